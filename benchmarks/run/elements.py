@@ -8,6 +8,8 @@ import argparse
 import contextlib
 import json
 import os
+import re
+import socket
 import statistics
 import time
 from typing import NamedTuple
@@ -15,12 +17,13 @@ from typing import NamedTuple
 import outputs
 from cold import install_kvrocks
 from filled import Found, bar_table, judged, say
-from processes import Process, cpu_seconds, run, wait_until
+from processes import Failure, Process, cpu_seconds, run, wait_until
 from servers import Kvrocks, Torc
 
 CLIENTS, REQUESTS, FEW = 64, 30000, 1000
 NUMBER = "__rand_int__"  # redis-benchmark puts 12 digits here, below the case's `spread`.
 VALUE = "v" * 64
+BULLMQ, JOBS = ["tests/clients/node.sh", "queues/bullmq_jobs"], 5000
 
 
 class Case(NamedTuple):
@@ -66,26 +69,31 @@ def send(server: Server, case: Case, count: int) -> tuple[float, float]:
 
 
 def fill(server: Server, many: int) -> None:
-    for name, size in ("few", FEW), ("many", many):
-        for first in range(0, size, FEW):
-            names = [f"{i:012}" for i in range(first, first + FEW)]
-            pairs = [word for one in names for word in (one, one)]
-            for command, kind, words in ("RPUSH", "list", names), ("HSET", "hash", pairs), ("ZADD", "zset", pairs):
-                run(["redis-cli", "-e", "-p", str(server.port), command, f"{kind}:{name}", *words])
+    with socket.create_connection(("127.0.0.1", server.port), timeout=60) as connection:
+        replies = connection.makefile()
+        for name, size in ("few", FEW), ("many", many):
+            for first in range(0, size, FEW):
+                names = [f"{i:012}" for i in range(first, first + FEW)]
+                pairs = [f"{one} {one}" for one in names]
+                for command, kind, words in ("RPUSH", "list", names), ("HSET", "hash", pairs), ("ZADD", "zset", pairs):
+                    connection.sendall(f"{command} {kind}:{name} {' '.join(words)}\r\n".encode())
+                    if not (reply := replies.readline()).startswith(":"):
+                        raise Failure(f"{server.name} has answered {command} with {reply!r}")
 
 
 def answers(port: int) -> bool:
     return os.system(f"redis-cli -p {port} PING >/dev/null 2>&1") == 0
 
 
-def start_servers(folder: str, port: int, stack: contextlib.ExitStack) -> list[Server]:
+def start_servers(options: argparse.Namespace, folder: str, stack: contextlib.ExitStack) -> list[Server]:
+    port = options.port
     torc = Torc(f"{folder}/torc", port)
     stack.callback(torc.stop)
     torc.start()
     servers = [Server("torc", port, torc.pids())]
     durable = ["--appendonly", "yes", "--appendfsync", "always", "--save", ""]
     peers = {"Redis": ["redis-server", *durable]}
-    if kvrocks := install_kvrocks(folder):
+    if kvrocks := install_kvrocks(options.dir):
         peers["Kvrocks"] = [kvrocks, "--workers", str(Kvrocks.WORKERS), "--rocksdb.write_options.sync", "yes"]
     for number, (name, command) in enumerate(peers.items(), port + 10):
         os.makedirs(f"{folder}/{name}")
@@ -110,12 +118,49 @@ def queue_share(torc: Server, jobs: int) -> float:
     return statistics.median(rate("queue:old") / rate(f"queue:{i}") for i in range(3))
 
 
+def job_rates(servers: list[Server], folder: str, rounds: int) -> dict[str, list[dict[str, float]]]:
+    """Returns for each server that can run BullMQ, and each round, how many jobs a second it adds, does, and both."""
+    env = {"TEST_TMPDIR": folder}
+    if why := run([*BULLMQ, "check"], env=env).strip():
+        say(f"BullMQ is skipped: {why.removeprefix('SKIPPED: ')}")
+        return {}
+    rates: dict[str, list[dict[str, float]]] = {server.name: [] for server in servers}
+    for server in servers * rounds:
+        if server.name not in rates:
+            continue
+        env["QUEUE_URL"] = f"redis://127.0.0.1:{server.port}"
+        try:
+            printed = run([*BULLMQ, "rate", str(JOBS), str(CLIENTS)], 120, env)
+        except Failure as failure:
+            if server.name != "Kvrocks":
+                raise
+            say(f"BullMQ is skipped on Kvrocks, which cannot run it: {failure}")
+            del rates[server.name]
+            continue
+        added, done = map(float, re.findall(r"(\d+) jobs/s", printed))
+        rates[server.name].append({"added": added, "done": done, "added and done": 1 / (1 / added + 1 / done)})
+    return rates
+
+
+def say_job_rates(rates: dict[str, list[dict[str, float]]]) -> float:
+    """Returns torc's share of Redis's rate."""
+
+    def median(server: str, step: str = "added and done") -> float:
+        return statistics.median(one[step] for one in rates[server])
+
+    say(f"\n| BullMQ's jobs a second | {' | '.join(rates)} |\n|---|{'---|' * len(rates)}")
+    for step in rates["torc"][0]:
+        say(f"| {step} | {' | '.join(f'{median(name, step):,.0f}' for name in rates)} |")
+    return median("torc") / median("Redis")
+
+
 def run_elements(options: argparse.Namespace, folder: str, machine: Found) -> bool:
     """Returns True if the report was written."""
     many = 100000 if options.quick else 1000000
     measured: dict[str, dict[str, list[tuple[float, float]]]] = {}
     with contextlib.ExitStack() as stack:
-        servers = start_servers(folder, options.port, stack)
+        servers = start_servers(options, folder, stack)
+        jobs = job_rates(servers, folder, options.rounds)
         for server in servers:
             say(f"{server.name} gets collections of {many:,} elements")
             fill(server, many)
@@ -139,7 +184,7 @@ def run_elements(options: argparse.Namespace, folder: str, machine: Found) -> bo
     for command in "ZRANK", "LINDEX":
         ratio = median(f"{command} many", column=1) / median(f"{command} few", column=1)
         listed.append((f"CPU of {command} in {many:,} / in {FEW:,} elements", "<=", 3, ratio))
-    bars = judged(listed)
+    bars = judged([*listed, ("BullMQ's jobs, torc / Redis", ">=", 0.2, say_job_rates(jobs) if jobs else None)])
     say("\n" + bar_table(bars))
-    report = {"machine": machine, "settings": {"elements": many}, "bars": bars, "measurements": measured}
+    report = {"machine": machine, "settings": {"elements": many}, "bars": bars, "measurements": measured, "jobs": jobs}
     return outputs.write({options.json: json.dumps(report, indent=1)})

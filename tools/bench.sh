@@ -1,5 +1,5 @@
 #!/bin/bash
-# bench.sh all|redis|torc|capacity|micro DIR -- installs and builds the programs that ./dev bench measures.
+# bench.sh all|redis|torc|capacity|micro|layout DIR -- installs and builds the programs that ./dev bench measures.
 set -euo pipefail
 
 # shellcheck source=tools/lib.sh
@@ -16,8 +16,8 @@ peers() {
 
 install_needed
 case $what in
-micro)
-    bazel_build "//benchmarks/micro"
+micro | layout)
+    bazel_build "//benchmarks/$what"
     exit
     ;;
 torc) ;; # No other peer.

@@ -17,7 +17,7 @@ cc_library(
     srcs = ["data.c"],
     hdrs = ["data.h"],
     linkopts = ["-lm"],
-    visibility = TESTS,
+    visibility = TESTS + ["//benchmarks/layout:__pkg__"],
     deps = ["//base"],
 )
 

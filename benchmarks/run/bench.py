@@ -54,6 +54,7 @@ MODES = {
     "bulk": Mode("torc", "quick keys"),
     "security": Mode("torc", "rounds value"),
     "elements": Mode("redis", "quick rounds"),
+    "layout": Mode("layout", "size", size=16),
     "cold": Mode("torc", "quick keys seconds value", value=1000),
     "protocols": Mode("redis", "value"),
     "transactions": Mode("redis", "seconds value"),
@@ -164,7 +165,9 @@ def make_parser() -> Parser:
     parser.add_argument("--security", action="store_true", help=security)
     elements = "only measure commands on collections, beside Redis and Kvrocks"
     parser.add_argument("--elements", action="store_true", help=elements)
-    size = "data for --move (512), --repair (2048) and --sizes (1430)"
+    layout = "only compare the trees of collections with a row for each element, without servers"
+    parser.add_argument("--layout", action="store_true", help=layout)
+    size = "data for --move (512), --repair (2048) and --sizes (1430), or for each flush of --layout (16)"
     parser.add_argument("--size", type=positive, metavar="MIB", help=size)
     return parser
 
@@ -182,7 +185,8 @@ def read_options(arguments: list[str]) -> argparse.Namespace:
         parser.error("--micro writes no file: leave --json away")
     for option in (f"--{name.replace('_', '-')}" for name in sorted(limited) if getattr(options, name)):
         if options.mode is None:
-            parser.error(f"{option} goes with " + ("--move, --repair or --sizes" if options.size else "--sizes"))
+            modes = "--move, --repair, --sizes or --layout" if options.size else "--sizes"
+            parser.error(f"{option} goes with {modes}")
         beside = ", ".join(f"--{name.replace('_', '-')}" for name in mode.takes.split())
         parser.error(f"--{options.mode} runs alone, without {option}: beside it there are {beside}, --json, --keep,"
                      " --dir and --port")

@@ -3,10 +3,10 @@ load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
 # Job queues of whole applications, while nodes are killed; docs/use/clients.md has the results.
 [
     sh_test(
-        name = application + "_test",
+        name = name + "_test",
         size = "enormous",
         srcs = ["queues.py"],
-        args = [application],
+        args = args,
         data = CLUSTER_BINARIES + glob(["*_jobs.*"]) + [
             ".npmrc",
             "journal.py",
@@ -22,11 +22,13 @@ load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
             "process",
         ],
     )
-    for application in [
-        "bullmq",
-        "celery",
-        "laravel",
-        "rq",
-        "sidekiq",
-    ]
+    for name, args in {
+        "bullmq": ["bullmq"],
+        "bullmq_bulk": ["bullmq --bulk"],
+        "celery": ["celery"],
+        "laravel": ["laravel"],
+        "laravel_bulk": ["laravel --bulk"],
+        "rq": ["rq"],
+        "sidekiq": ["sidekiq"],
+    }.items()
 ]

@@ -1,6 +1,6 @@
 // BullMQ's jobs for queues.py: plain ones, retries, delays, priorities and flows.
 //
-// `rate [JOBS [CONCURRENCY [QUEUE]]]` is not part of that test: it prints how many jobs a second the server at
+// `rate [JOBS [CONCURRENCY [QUEUE]]]` is for ./dev bench --elements: it prints how many jobs a second the server at
 // QUEUE_URL takes and hands out. A name like {rate} puts all keys of the queue into one shard.
 "use strict";
 
@@ -11,10 +11,12 @@ const readline = require("readline");
 const { setTimeout: sleep } = require("timers/promises");
 
 const { FlowProducer, Queue, Worker } = require("bullmq");
+const Redis = require("ioredis");
 
 const { hostname, port } = new URL(process.env.QUEUE_URL);
 const connection = { host: hostname, port: Number(port) };
 const WORKERS = 8;
+const HOUR_MS = 3600 * 1000;
 
 const note = (event, number) => fs.appendFileSync(process.env.QUEUE_JOURNAL, `${event} ${number}\n`);
 const range = (count) => Array.from({ length: count }, (_, i) => i);
@@ -110,6 +112,85 @@ async function list() {
     }
 }
 
+function* chunks(items) {
+    for (let at = 0; at < items.length; at += 1000) yield items.slice(at, at + 1000);
+}
+
+// Copies one real job, since BullMQ would run up to three scripts for each. Completed copies are two hours old.
+async function load(redis, queue, ids, size, isCompleted) {
+    const model = await queue.add("plain", "x".repeat(size));
+    if (isCompleted) await workOff(queue.name, 1, 1);
+    const fields = await redis.hgetall(queue.toKey(model.id));
+    await model.remove();
+    if (isCompleted) for (const time of ["timestamp", "processedOn", "finishedOn"]) fields[time] -= 2 * HOUR_MS;
+    for (const some of chunks(ids)) {
+        await Promise.all(some.map((id) => redis.hset(queue.toKey(id), fields)));
+        if (isCompleted) await redis.zadd(queue.toKey("completed"), some.flatMap((id) => [fields.finishedOn, id]));
+        else await redis.lpush(queue.toKey("wait"), some);
+    }
+    assert.equal(await (isCompleted ? queue.getCompletedCount() : queue.getWaitingCount()), ids.length);
+}
+
+// Another client adds jobs before, during and after the action. Returns their ids, and the longest time for one.
+async function addBeside(name, action) {
+    const queue = new Queue(name, { connection });
+    const added = { ids: [], longestMs: 0 };
+    let hasEnded = false;
+    async function addNext() {
+        const began = performance.now();
+        added.ids.push((await queue.add("plain", {}, { jobId: `new-${added.ids.length}` })).id);
+        added.longestMs = Math.max(added.longestMs, performance.now() - began);
+    }
+    async function keepAdding() {
+        while (!hasEnded) await addNext();
+    }
+    await queue.waitUntilReady();
+    await addNext();
+    await Promise.all([keepAdding(), action().then(() => (hasEnded = true))]);
+    await addNext();
+    return added;
+}
+
+async function bulk(call, jobs, size) {
+    const redis = new Redis({ ...connection, enableAutoPipelining: true });
+    const queue = new Queue(call, { connection });
+    const old = range(Number(jobs)).map((i) => `old-${i}`);
+    const calls = {
+        clean: async () => assert.deepEqual((await queue.clean(HOUR_MS, 0, "completed")).sort(), old.toSorted()),
+        drain: () => queue.drain(),
+        obliterate: () => queue.obliterate({ count: 1e9 }), // By default one script removes only 1,000 jobs.
+    };
+    async function timed(what, action) {
+        const began = performance.now();
+        await action();
+        console.log(`  ${what}: ${Math.round(performance.now() - began)} ms`);
+    }
+    async function countStored(ids) {
+        let count = 0;
+        for (const some of chunks(ids)) count += await redis.exists(some.map(queue.toKey));
+        return count;
+    }
+    await timed("load", () => load(redis, queue, old, Number(size), call === "clean"));
+    // In the other cases a worker would take the jobs that the call is to remove.
+    if (call === "clean") await new Worker(call, async () => {}, { connection }).on("error", assert.fail).waitUntilReady();
+    const { ids, longestMs } = await addBeside(call, () => timed(call, calls[call]));
+    console.log(`  another client added ${ids.length} jobs, and waited at most ${Math.round(longestMs)} ms`);
+
+    assert.equal(await countStored(old), 0);
+    if (call === "clean") {
+        while ((await queue.getJobCountByTypes("waiting", "active")) > 0) await sleep(100);
+        assert.equal(await queue.getCompletedCount(), ids.length);
+        assert.equal(await countStored(ids), ids.length);
+    } else {
+        // The call is atomic, so exactly the jobs after some instant are left.
+        const left = (await queue.getWaiting()).map((job) => job.id);
+        assert(left.length > 0 && left.length < ids.length);
+        assert.deepEqual(left, ids.slice(-left.length));
+        assert.equal(await queue.getWaitingCount(), left.length);
+        assert.equal(await countStored(ids), left.length);
+    }
+}
+
 async function rate(jobs = "5000", concurrency = "64", name = "rate") {
     const queue = new Queue(`${name}-${process.pid}`, { connection });
     async function timed(what, action) {
@@ -127,4 +208,10 @@ async function rate(jobs = "5000", concurrency = "64", name = "rate") {
     await queue.obliterate();
 }
 
-({ add, work, inspect, list, rate })[process.argv[2]](...process.argv.slice(3)).then(() => process.exit(0));
+({ add, work, inspect, list, bulk, rate })[process.argv[2]](...process.argv.slice(3)).then(
+    () => process.exit(0),
+    (error) => {
+        console.error(error.stack); // Node would also print the command, with the whole text of its script.
+        process.exit(1);
+    },
+);

@@ -84,6 +84,81 @@ function list_jobs(Application $app): void
     }
 }
 
+function check(bool $holds, string $otherwise): void
+{
+    $holds or throw new RuntimeException($otherwise);
+}
+
+function timed(callable $action): int
+{
+    $began = hrtime(true);
+    $action();
+    return intdiv(hrtime(true) - $began, 1000000);
+}
+
+// Stores what later() would, but many jobs with one command. They are due in the order of their numbers.
+function load_due(Application $app, int $count, int $size): void
+{
+    $create = fn (int $number) => $this->createPayload(new Job($number), 'queues:default');
+    foreach (array_chunk(range(1, $count), max(1, intdiv(256 << 10, $size))) as $numbers) {
+        $words = [];
+        foreach ($numbers as $number) {
+            $open = substr($create->call($app['queue']->connection(), $number), 0, -1) . ',"padding":"';
+            $room = $size - strlen($open) - 2;
+            check($room >= 0, 'a job needs ' . $size - $room . ' bytes');
+            array_push($words, $number, $open . substr(base64_encode(random_bytes($size)), 0, $room) . '"}');
+        }
+        $added = $app['redis']->client()->zadd('queues:default:delayed', ...$words);
+        check($added === count($numbers), 'ZADD: ' . $app['redis']->getLastError());
+    }
+}
+
+// The other client of migrate(). Until its input ends, it writes both keys of the move, with negative numbers.
+// It takes no jobs, since a worker would make the move itself.
+function push_beside(Application $app): void
+{
+    stream_set_blocking(STDIN, false);
+    $count = $longest_ms = 0;
+    do {
+        $is_last = fgets(STDIN) === false && feof(STDIN);
+        $job = new Job(-(++$count));
+        $longest_ms = max($longest_ms, timed(fn () => $app['queue']->push($job)));
+        $longest_ms = max($longest_ms, timed(fn () => $app['queue']->later(86400, $job)));
+        echo $count == 1 ? "ready\n" : '';
+    } while (!$is_last);
+    echo "$count $longest_ms\n";
+}
+
+function check_moved(Application $app, int $count, int $pushed): void
+{
+    $queued = [];
+    while ($payloads = $app['redis']->lrange('queues:default', count($queued), count($queued) + 999)) {
+        array_push($queued, ...array_map('number_of', $payloads));
+    }
+    // The move is atomic, so no job of the other client is among the moved ones.
+    $moved = array_splice($queued, (int) array_search(1, $queued), $count);
+    check($moved === range(1, $count), 'the due jobs are not in the queue in their order');
+    check($queued === range(-1, -$pushed), "the other client's jobs are not in the queue in their order");
+    check($app['redis']->zcard('queues:default:delayed') === $pushed, 'the number of delayed jobs is wrong');
+    check($app['redis']->llen('queues:default:notify') === $count + $pushed, 'the number of notifications is wrong');
+}
+
+function migrate(Application $app, int $count, int $size): void
+{
+    printf("  load: %d ms\n", timed(fn () => load_due($app, $count, $size)));
+    $other = proc_open([PHP_BINARY, __FILE__, 'push'], [['pipe', 'r'], ['pipe', 'w']], $pipes);
+    check(fgets($pipes[1]) === "ready\n", 'the other client has not started');
+    printf("  migrate: %d ms\n", timed(function () use ($app, $count) {
+        $moved = $app['queue']->migrateExpiredJobs('queues:default:delayed', 'queues:default');
+        check(is_array($moved) && count($moved) == $count, 'the move has failed: ' . $app['redis']->getLastError());
+    }));
+    fclose($pipes[0]);
+    [$pushed, $longest_ms] = fscanf($pipes[1], '%d %d');
+    check(proc_close($other) == 0, 'the other client has failed');
+    printf("  another client added %d jobs, and waited at most %d ms\n", 2 * $pushed, $longest_ms);
+    check_moved($app, $count, $pushed);
+}
+
 $app = application();
 switch ($argv[1]) {
     case 'check':
@@ -98,6 +173,12 @@ switch ($argv[1]) {
         break;
     case 'work':
         exit($app['queue.worker']->daemon('redis', 'default', new WorkerOptions()));
+    case 'bulk':
+        migrate($app, (int) $argv[3], (int) $argv[4]);
+        break;
+    case 'push':
+        push_beside($app);
+        break;
     case 'list':
         list_jobs($app);
         break;

@@ -8,6 +8,7 @@ Each application has a program in this folder, which takes one word:
     work      runs the application's worker
     inspect   checks the queue through the application's own interface, once all jobs are done
     list      prints a line `N PLACE` for each unfinished job that the server still has
+    bulk      takes CALL JOBS BYTES: checks and times one call on so many jobs, while another client uses the queue
 
 QUEUE_URL names the server. The programs append lines to the file QUEUE_JOURNAL, so the count does not depend on the
 server: `acknowledged N` or `refused N` when the call that adds job N has ended, and `done N` when a worker has run it.
@@ -39,10 +40,11 @@ APPLICATIONS = {
     "bullmq": (["tests/clients/node.sh", "queues/bullmq_jobs"], 1),
     "sidekiq": (["ruby", f"{HERE}/sidekiq_jobs.rb"], 1),
     "celery": ([f"{HERE}/celery_jobs.py"], 1),
-    "rq": ([f"{HERE}/rq_jobs.py"], 2),
+    "rq": ([f"{HERE}/rq_jobs.py"], 16),  # Each job takes many round trips, one after the other.
     "laravel": (["php", f"{HERE}/laravel_jobs.php"], 4),
 }
 PRODUCERS = 4
+BULK_CALLS = {"bullmq": ["clean", "drain", "obliterate"], "laravel": ["migrate"]}
 
 # Longer than BullMQ (60 s) and Laravel (90 s) take to hand out a job again whose worker has not reported.
 SILENCE_MAX_S = 120
@@ -52,7 +54,8 @@ class Torc(processes.Cluster):
     """Three nodes with three shards, and a router."""
 
     def begin(self):
-        self.settings["memory"] = self.router_settings["memory"] = "1GiB"
+        self.settings["memory"] = "1GiB"
+        self.router_settings["memory"] = "4GiB"  # With less, the router lowers the limits of scripts.
         self.create()
 
     def faults(self):
@@ -108,6 +111,10 @@ class Redis(processes.Cluster):
         assert self.client().info()["role"] == "master"
 
 
+def environment_for(server: Torc | Redis) -> dict[str, str]:
+    return dict(os.environ, QUEUE_URL=f"redis://{server.net}.200:{server.port}")
+
+
 class Application:
     """The producers and the workers, and what they have written to the journal."""
 
@@ -116,7 +123,7 @@ class Application:
         journal = server.dir / "journal"
         journal.touch()
         self.journal, self.rest = open(journal), ""
-        self.env = dict(os.environ, QUEUE_URL=f"redis://{server.net}.200:{server.port}", QUEUE_JOURNAL=str(journal))
+        self.env = dict(environment_for(server), QUEUE_JOURNAL=str(journal))
         self.log = open(server.dir / f"{name}.log", "ab")
         self.acknowledged, self.refused, self.done = (collections.Counter() for _ in range(3))
         self.restarts = 0
@@ -208,11 +215,22 @@ def count_lost(name, server, job_count):
         application.stop()
 
 
-def run_on(kind, name, job_count):
+def call_in_bulk(server: Torc | Redis, options: argparse.Namespace) -> None:
+    server.begin()
+    for call in options.bulk:
+        words = [*APPLICATIONS[options.application][0], "bulk", call, str(options.jobs), str(options.size)]
+        subprocess.run(words, env=environment_for(server), check=True, timeout=1800)
+    server.verify()
+
+
+def run_on(kind: type[Torc | Redis], options: argparse.Namespace) -> None:
     server = kind()
     try:
-        lost = count_lost(name, server, job_count)
-        assert lost == 0 or kind is Redis, "torc has lost acknowledged jobs"
+        if options.bulk:
+            call_in_bulk(server, options)
+        else:
+            lost = count_lost(options.application, server, options.jobs)
+            assert lost == 0 or kind is Redis, "torc has lost acknowledged jobs"
     except BaseException:
         for log in sorted(server.dir.glob("*.log")):
             print(f"--- {log.name}", *log.read_text().splitlines()[-30:], sep="\n")
@@ -228,14 +246,29 @@ def version_of(name):
     return subprocess.run([*program, "check"], check=True, stdout=subprocess.PIPE, text=True).stdout.strip() or name
 
 
-def main():
+def read_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("application", choices=APPLICATIONS)
-    parser.add_argument("--jobs", type=int, default=10000, help="at least 100 (default: 10000)")
+    parser.add_argument("--jobs", type=int, help="at least 100 (default: 10000; with --bulk: 100000)")
+    parser.add_argument("--bulk", nargs="*", metavar="CALL", choices=sum(BULK_CALLS.values(), []),
+                        help="kill nothing, and make calls on all jobs at once: %(choices)s (default: all that apply)")
+    parser.add_argument("--size", type=int, default=500, help="with --bulk: bytes of a job (default: 500)")
     parser.add_argument("--only", choices=("torc", "redis"), help="default: both")
     options = parser.parse_args()
+    if options.bulk is not None:
+        calls = BULK_CALLS.get(options.application, [])
+        if not calls or not set(options.bulk) <= set(calls):
+            parser.error(f"the calls of {options.application} for --bulk are: {', '.join(calls) or 'none'}")
+        options.bulk = options.bulk or calls
+    if options.jobs is None:
+        options.jobs = 100000 if options.bulk else 10000
     if options.jobs < 100:
         parser.error("--jobs must be at least 100")
+    return options
+
+
+def main() -> None:
+    options = read_options()
     with tempfile.TemporaryDirectory(dir=os.environ.get("TEST_TMPDIR")) as folder:
         os.environ.update(TEST_TMPDIR=str(Path(folder).resolve()), PYTHONDONTWRITEBYTECODE="1")
         version = version_of(options.application)
@@ -247,7 +280,7 @@ def main():
                 print("redis-server is not installed")
             elif options.only in (None, target):
                 print(f"{options.application} on {target}, {options.jobs:,} jobs:", flush=True)
-                run_on(kind, options.application, options.jobs)
+                run_on(kind, options)
 
 
 main()

@@ -10,6 +10,7 @@ from journal import add_all, note
 try:
     import redis
     import rq
+    import rq.results  # Otherwise the child process of each job would import it.
 except ImportError:
     print("SKIPPED: it needs the Debian package python3-rq")
     sys.exit(0)

@@ -68,15 +68,19 @@ def send(server: Server, case: Case, count: int) -> tuple[float, float]:
     return count / (time.monotonic() - began), (cpu_seconds(server.pids) - before) / count * 1e6
 
 
+def encoded(words: list[str]) -> bytes:
+    return (f"*{len(words)}\r\n" + "".join(f"${len(word)}\r\n{word}\r\n" for word in words)).encode()
+
+
 def fill(server: Server, many: int) -> None:
     with socket.create_connection(("127.0.0.1", server.port), timeout=60) as connection:
         replies = connection.makefile()
         for name, size in ("few", FEW), ("many", many):
             for first in range(0, size, FEW):
                 names = [f"{i:012}" for i in range(first, first + FEW)]
-                pairs = [f"{one} {one}" for one in names]
+                pairs = [word for one in names for word in (one, one)]
                 for command, kind, words in ("RPUSH", "list", names), ("HSET", "hash", pairs), ("ZADD", "zset", pairs):
-                    connection.sendall(f"{command} {kind}:{name} {' '.join(words)}\r\n".encode())
+                    connection.sendall(encoded([command, f"{kind}:{name}", *words]))
                     if not (reply := replies.readline()).startswith(":"):
                         raise Failure(f"{server.name} has answered {command} with {reply!r}")
 

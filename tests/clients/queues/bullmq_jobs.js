@@ -15,6 +15,7 @@ const Redis = require("ioredis");
 
 const { hostname, port } = new URL(process.env.QUEUE_URL);
 const connection = { host: hostname, port: Number(port) };
+const skipVersionCheck = process.argv[2] === "rate"; // Kvrocks calls itself Redis 4, which BullMQ refuses.
 const WORKERS = 8;
 const HOUR_MS = 3600 * 1000;
 
@@ -74,7 +75,7 @@ function work() {
 
 // Returns the data of the next `count` jobs, in the order of their completion.
 async function workOff(name, count, concurrency) {
-    const worker = new Worker(name, async () => {}, { connection, concurrency });
+    const worker = new Worker(name, async () => {}, { connection, concurrency, skipVersionCheck });
     const completed = [];
     worker.on("completed", (job) => completed.push(job.data) === count && worker.emit("finished"));
     await once(worker, "finished");
@@ -192,7 +193,7 @@ async function bulk(call, jobs, size) {
 }
 
 async function rate(jobs = "5000", concurrency = "64", name = "rate") {
-    const queue = new Queue(`${name}-${process.pid}`, { connection });
+    const queue = new Queue(`${name}-${process.pid}`, { connection, skipVersionCheck });
     async function timed(what, action) {
         const began = performance.now();
         await action();

@@ -136,7 +136,8 @@
         "The router closes a client that has sent and read nothing for so many seconds, unless "   \
         "it is subscribed or waits for a command. 0: never.")                                      \
     ROUTER(uint32_t, script_time_max_ms, "busy-reply-threshold", INTEGER, 1, 3600000, "5000",      \
-        "A script is stopped after so many milliseconds, and then has done nothing.")              \
+        "A script is stopped after so many milliseconds, and then has done nothing. A long " \
+        "transaction has long_timeout_ms instead.")              \
     ROUTER(int64_t, slowlog_slower_than_us, "slowlog-log-slower-than",                             \
         INTEGER, 0, 1000000000, "10000",                                                           \
         "SLOWLOG keeps commands that took so many microseconds or more. 0: all commands.")         \

@@ -277,7 +277,7 @@ enum router_progress router_eval_run(const struct router_execution *execution)
     if (router_courier_holds_map(
             router->courier)) /* The router serves nobody until it has ended. */
         return abandon(batch, base_bytes_text("-" ROUTER_USERS_UNKNOWN "\r\n"));
-    if (is_out_of_time(router, eval))
+    if (is_out_of_time(router, eval) && !router_batch_is_long(batch))
         return abandon(
             batch, base_bytes_text("-BUSY Script ran for longer than the limit "
                                    "busy-reply-threshold and was stopped: nothing was done\r\n"));

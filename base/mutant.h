@@ -211,6 +211,12 @@
     X(STAGE_GARBAGE_FIRST, "the garbage of a collection is written before its pages")              \
     X(WALK_PASSES_STAGES, "a walk does not wait for the parts of a committed transaction")         \
     X(BACKUP_CUTS_STAGES, "a backup holds a shard that has made only some parts of a commit")      \
+    X(SPLIT_KEEPS_COUNT, "the reference to a page that was split keeps its count")                 \
+    X(CURSOR_AMID_HASH, "a step of a scan ends between two names with the same hash")              \
+    X(COMMIT_MAKES_GARBAGE, "a commit discards the pages of each head that it writes to")          \
+    X(GUESS_COMMITTED, "a run that has guessed keys commits without checking them")                \
+    X(NULL_WITHOUT_TRY, "a blocking command replies null although no try has got an answer")       \
+    X(NULL_AMID_POP, "a blocking command times out while its pop is under way")                    \
     X(DATABASE_IGNORED, "commands in a transaction use database 0")
 
 enum torc_mutant {

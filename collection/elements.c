@@ -297,7 +297,7 @@ uint64_t collection_elements_scan(struct collection *collection, uint64_t cursor
     for (uint64_t i = 0; collection_tree_get(tree, rank + i, &item); i++) {
         if (!element_read(tree, item, &element))
             break;
-        if (i >= count && hash_of(item.key) != cursor)
+        if (i >= count && (hash_of(item.key) != cursor || TORC_MUTANT(CURSOR_AMID_HASH)))
             return hash_of(item.key);
         cursor = hash_of(item.key);
         take(context, element);

@@ -244,7 +244,8 @@ static void child_split(struct collection *collection, struct collection_node *p
     collection_page_insert_child(&parent->page, index + 1, separator, reference_to(right));
     collection_page_remove(&left->page, point, left->page.count - point);
     left->state = parent->state = COLLECTION_DIRTY;
-    child_update(parent, index, left);
+    if (!TORC_MUTANT(SPLIT_KEEPS_COUNT))
+        child_update(parent, index, left);
 
     child_split(collection, parent, index + 1, right, END_NONE);
     child_split(collection, parent, index, left, END_NONE);

@@ -36,7 +36,10 @@ static bool may_guess(struct router_batch *batch)
         if (row->wanted == ROUTER_DEPTH_PAGES)
             return false;
     }
-    return ++batch->script_stops > (runs == 0 ? FIRST_STOPS : LATER_STOPS);
+    /* Tests that make tiny transactions long also let tiny scripts guess. */
+    uint32_t key_count = batch->router->config.long_key_count;
+    return ++batch->script_stops > (runs == 0 ? FIRST_STOPS : LATER_STOPS) ||
+           (key_count != 0 && batch->script_stops >= key_count);
 }
 
 bool router_scout_guess(struct router_batch *batch)

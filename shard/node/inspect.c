@@ -137,13 +137,20 @@ const struct consensus_members *shard_node_members(const struct shard_node *node
                                                          : shard_group_members(replica->consensus);
 }
 
+const struct shard_machine *shard_node_machine(const struct shard_node *node, uint32_t group)
+{
+    const struct node_replica *replica = node_find_replica(&node->core, group);
+    return replica == NULL || replica->service == NULL ? NULL
+                                                       : shard_service_machine(replica->service);
+}
+
 bool shard_node_machine_info(const struct shard_node *node, uint32_t group,
                              struct shard_machine_info *ret_info)
 {
-    const struct node_replica *replica = node_find_replica(&node->core, group);
-    if (replica == NULL || replica->service == NULL)
+    const struct shard_machine *machine = shard_node_machine(node, group);
+    if (machine == NULL)
         return false;
-    shard_machine_info(shard_service_machine(replica->service), ret_info);
+    shard_machine_info(machine, ret_info);
     return true;
 }
 

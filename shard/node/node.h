@@ -152,6 +152,8 @@ const struct consensus_counters *shard_node_replica_counters(const struct shard_
 /* Describes the state machine of a data group's replica; false: no such replica runs here. */
 bool shard_node_machine_info(const struct shard_node *node, uint32_t group,
                              struct shard_machine_info *ret_info);
+/* That state machine itself, or NULL. It is borrowed until the next call that changes the node. */
+const struct shard_machine *shard_node_machine(const struct shard_node *node, uint32_t group);
 /* The newest members in the log of the replica here. NULL: none takes part in consensus. */
 const struct consensus_members *shard_node_members(const struct shard_node *node, uint32_t group);
 /* How far the replica here has come with a snapshot that it installs. */

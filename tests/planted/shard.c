@@ -8,7 +8,9 @@
 #include "shard/leader/reservations.h"
 #include "shard/machine/drafts.h"
 #include "shard/machine/machine_int.h"
+#include "shard/machine/pages.h"
 #include "shard/machine/records.h"
+#include "shard/machine/txn_int.h"
 #include "shard/machine/vnodes.h"
 #include "tests/planted/wrap.h"
 
@@ -159,4 +161,29 @@ void wrapped_shard_vnode_written(const struct shard_machine *machine, uint64_t t
 {
     if (!TORC_MUTANT(PAGE_NOT_REPORTED) || !base_key_is_page(key))
         real_shard_vnode_written(machine, token, key);
+}
+
+static bool is_in_commit;
+
+WRAP(shard_prepared_finish);
+enum torc_status wrapped_shard_prepared_finish(struct shard_run *run, struct base_bytes state_key,
+                                               bool commits, struct shard_prepared *ret_prepared)
+{
+    is_in_commit = true;
+    enum torc_status status = real_shard_prepared_finish(run, state_key, commits, ret_prepared);
+    is_in_commit = false;
+    return status;
+}
+
+WRAP(shard_row_put_head);
+void wrapped_shard_row_put_head(struct shard_run *run, uint64_t token, struct base_bytes key,
+                                const struct shard_row *old, uint64_t expiry_ms, size_t head_size)
+{
+    if (!TORC_MUTANT(COMMIT_MAKES_GARBAGE) || !is_in_commit) {
+        real_shard_row_put_head(run, token, key, old, expiry_ms, head_size);
+        return;
+    }
+    struct shard_discard discard = shard_discard_note(run, token, old);
+    real_shard_row_put_head(run, token, key, old, expiry_ms, head_size);
+    shard_discard_end(run, &discard, true /* is_replaced */);
 }

@@ -2,6 +2,7 @@
  * does. */
 #include "base/mutant.h"
 #include "router/transaction/transaction_int.h"
+#include "router/transaction/waiters.h"
 #include "tests/planted/wrap.h"
 
 WRAP(router_statements_take);
@@ -39,4 +40,34 @@ const struct wire_result *wrapped_router_workspace_run(struct router_workspace *
     const struct wire_result *result = real_router_workspace_run(space, op, value_size_max);
     row->now = deleted;
     return result;
+}
+
+WRAP(router_scout_ends);
+bool wrapped_router_scout_ends(struct router_batch *batch, enum router_progress progress)
+{
+    if (!TORC_MUTANT(GUESS_COMMITTED) || progress != ROUTER_DONE)
+        return real_router_scout_ends(batch, progress);
+    for (size_t i = 0; i < batch->space.count; i++)
+        batch->space.rows[i]->observed &= batch->space.rows[i]->guessed == ROUTER_DEPTH_NONE;
+    return false;
+}
+
+/* Both bugs park a waiter as if its try had found nothing. Its timeout then replies null. */
+WRAP(router_waiter_parks);
+bool wrapped_router_waiter_parks(struct router *router, struct router_transaction *transaction,
+                                 const struct router_outcome *failure)
+{
+    if (transaction->waiter == NULL)
+        return real_router_waiter_parks(router, transaction, failure);
+    struct collection_wait *wait = router_waiter_wait(transaction->waiter);
+    if (TORC_MUTANT(NULL_WITHOUT_TRY) && !wait->has_waited && failure != NULL &&
+        failure->type == ROUTER_NOTHING_DONE) {
+        wait->blocks = true;
+        wait->timeout_ms = 1;
+        failure = NULL;
+    }
+    if (TORC_MUTANT(NULL_AMID_POP) && wait->has_waited && wait->timeout_ms != 0)
+        wait->blocks |=
+            router->now_us > transaction->call->connection->progress_us + wait->timeout_ms * 1000;
+    return real_router_waiter_parks(router, transaction, failure);
 }

@@ -20,7 +20,7 @@ static const char help[] =
     "  --seed N              one run; prints its options first, and its hash last\n"
     "  --seeds A..B          the seeds from A to B\n"
     "  --minutes M           from the first seed on, until the time is up\n"
-    "  --replay FILE         the seeds with which lines of the file begin\n"
+    "  --replay FILE         the seeds with which lines of the file begin, and their options\n"
     "  --jobs J              J runs at once (1)\n"
     "  --twice               each seed twice; both runs must do the same, to the byte\n"
     "  --keep-going          goes on after a failure, and counts the failures at the end\n"
@@ -31,6 +31,7 @@ static const char help[] =
     "  --zones               five nodes on hosts and in zones, with repairs\n"
     "  --recover             a majority is lost for good, and `torc-admin recover` follows\n"
     "  --collections         clients also use hashes, lists, sets, sorted sets and streams\n"
+    "  --long                routers commit tiny transactions in parts; goes with each of these\n"
     "smaller runs\n"
     "  --faults LIST         only these kinds, with commas between them; or none, or all\n"
     "  --nodes N  --replicas R  --groups G  --routers R  --clients C\n"
@@ -96,6 +97,7 @@ static const struct option flags[] = {{"--trace", AT(trace), 0, 0},
                                       {"--zones", AT(narrowing.zones), 0, 0},
                                       {"--recover", AT(narrowing.recover), 0, 0},
                                       {"--collections", AT(narrowing.collections), 0, 0},
+                                      {"--long", AT(narrowing.long_transactions), 0, 0},
                                       {"--twice", AT(twice), 0, 0},
                                       {"--shrink", AT(shrink), 0, 0},
                                       {"--keep-going", AT(keep_going), 0, 0}};

@@ -333,7 +333,8 @@ static int conclude(const struct sim_arguments *arguments, const struct sim_tall
     }
     char missing[BATCH_TEXT_SIZE];
     struct sim_narrowing others = arguments->narrowing;
-    others.recover = others.collections = false; /* The table has rows for such batches. */
+    /* The table has rows for such batches. */
+    others.recover = others.collections = others.long_transactions = false;
     if (!sim_narrowing_any(&others) && sim_tally_missing(tally, missing, sizeof(missing)) > 0) {
         fprintf(stderr, "FAILED: never happened in %llu seeds:%s\n",
                 (unsigned long long)tally->seeds, missing);
@@ -358,6 +359,22 @@ int sim_batch_main(const struct sim_arguments *arguments)
     return conclude(arguments, &tally, &failures);
 }
 
+/* Options behind a seed replace the protocols, the scenario and the sizes of the command line. */
+static void replay_seed(struct sim_arguments arguments, uint64_t seed, char *options,
+                        struct sim_tally *tally)
+{
+    enum { WORDS_MAX = 32 };
+    char *words[WORDS_MAX] = {NULL}, *rest;
+    int count = 1; /* The first word of a command line is the program. */
+    if (strncmp(options, " --", strlen(" --")) == 0) {
+        for (char *word = strtok_r(options, " \n", &rest); word != NULL && count < WORDS_MAX;
+             word = strtok_r(NULL, " \n", &rest))
+            words[count++] = word;
+        arguments.narrowing = sim_arguments_read(count, words).narrowing;
+    }
+    run_checked(&arguments, seed, tally);
+}
+
 int sim_batch_replay(const struct sim_arguments *arguments)
 {
     FILE *file = fopen(arguments->replay, "r");
@@ -371,7 +388,7 @@ int sim_batch_replay(const struct sim_arguments *arguments)
         char *end;
         uint64_t seed = strtoull(line, &end, 0);
         if (end != line)
-            run_checked(arguments, seed, &tally);
+            replay_seed(*arguments, seed, end, &tally);
     }
     fclose(file);
     if (tally.seeds == 0)

@@ -89,12 +89,14 @@ static const struct sim_key *counter_of(const struct sim *sim, struct base_bytes
     return NULL;
 }
 
-static void note_moves(struct sim *sim, const struct wire_request *request,
-                       struct ledger_proposal *proposal)
+static void note_internal(struct sim *sim, uint32_t group, const struct wire_request *request,
+                          struct ledger_proposal *proposal)
 {
     struct wire_op op;
     struct move_entry entry;
     for (size_t cursor = 0; wire_op_next(request, &cursor, &op);) {
+        if (op.type == WIRE_OP_STAGE_STEP)
+            stages_note_step(sim, group, &op);
         if (op.type != WIRE_OP_MOVE)
             continue;
         if (move_entry_read(op.value, &entry) != TORC_OK)
@@ -150,7 +152,7 @@ void check_effects_proposed(struct sim *sim, const struct store_record *record,
         rest = base_bytes_of(rest.data + request.encoded.size, rest.size - request.encoded.size);
         note_request(sim, &request, proposal);
         if ((request.flags & WIRE_REQUEST_INTERNAL) != 0)
-            note_moves(sim, &request, proposal);
+            note_internal(sim, record->group, &request, proposal);
     }
 }
 

@@ -39,6 +39,7 @@ void check_request_sent(struct sim *sim, struct sim_router *router,
             bool stale = (request.flags & WIRE_REQUEST_STALE) != 0;
             kept->group = stale ? 0 : check_reads_group(sim, &request);
             kept->asked_us = sim->now_us;
+            stages_note_sent(sim, &request, kept);
         }
         rest = base_bytes_of(rest.data + request.encoded.size, rest.size - request.encoded.size);
     }
@@ -77,6 +78,8 @@ static void check_answer(struct sim *sim, const struct sim_host *host, struct si
     if (request->copies == 0)
         sim_fail(sim, "answers", "an answer to request %llu, which router %u did not send",
                  (unsigned long long)answer->number, router->index + 1);
+    check_stage_waited(sim, request, answer->number);
+    stages_note_answer(sim, request, answer);
     if (answer->status != WIRE_DONE)
         return;
     if (!request->writes) {

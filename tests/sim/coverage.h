@@ -23,6 +23,9 @@ enum sim_need {
     SIM_RECOVER = SIM_BATCH | SIM_OF_RECOVER,
     /* The same for batches with --collections, from 40 seeds on. */
     SIM_COLLECTIONS = 32,
+    /* Batches with both --collections and --long also have to take these, from 40 or 1,000 seeds on. */
+    SIM_LONG = 64,
+    SIM_LONG_BATCH = SIM_LONG | SIM_BATCH,
 };
 
 /* Three rows for each step of a vnode's way to another group. They count nodes that died during
@@ -226,6 +229,23 @@ enum sim_need {
     X(pages_checked, SIM_COLLECTIONS)                                                              \
     X(deep_pages_checked, SIM_COLLECTIONS) /* Two levels above the leaves, or more. */             \
     X(pages_moved, SIM_COLLECTIONS)                                                                \
+    /* Runs with --long. */                                                                        \
+    X(long_commits, SIM_LONG)                                                                      \
+    X(long_commits_spread, SIM_LONG) /* Sent with several stages. */                               \
+    X(long_commits_refused, SIM_LONG_BATCH)                                                        \
+    X(parts_staged, SIM_LONG)                                                                      \
+    X(parts_locking, SIM_LONG)    /* Before a run. */                                              \
+    X(parts_continuing, SIM_LONG) /* With further pages of a collection. */                        \
+    X(parts_in_conflict, SIM_LONG)                                                                 \
+    X(parts_giving_way, SIM_LONG)                                                                  \
+    X(parts_moved, SIM_LONG_BATCH) /* One of their vnodes had moved. */                            \
+    X(stages_abandoned, SIM_LONG_BATCH)                                                            \
+    X(restarts_with_stages, SIM_LONG_BATCH)                                                        \
+    X(snapshots_with_stages, SIM_LONG_BATCH)                                                       \
+    X(leaders_stalled, SIM_LONG_BATCH)                                                             \
+    X(holds_put_off, SIM_LONG) /* A backup met a commit. */                                        \
+    X(walks_judged, SIM_LONG)                                                                      \
+    X(sets_scanned, SIM_LONG)                                                                      \
     /* Requests. */                                                                                \
     X(answered_from_records, true)                                                                 \
     X(late_copies_refused, true)                                                                   \

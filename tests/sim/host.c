@@ -363,6 +363,8 @@ static void check_sent(struct sim *sim, const struct sim_host *host, const struc
     witness_sent(sim, host, envelope);
     if (envelope->type == WIRE_TYPE_REPLY)
         check_reply_sent(sim, host, head, envelope);
+    if (envelope->type == WIRE_TYPE_BACKUP_REPLY)
+        check_hold_answered(sim, host, envelope);
 }
 
 /* Sends the messages of a turn. Returns false if the node died meanwhile. */
@@ -527,6 +529,7 @@ void host_turn(struct sim *sim, struct sim_host *host)
     }
     note_info(sim, host);
     check_node_map(sim, host);
+    faults_meet_stages(sim, host);
     if (host->turns++ % HOST_CHECK_TURNS == 0)
         shard_node_check(host->node);
     if (has_stepped)
@@ -536,6 +539,8 @@ void host_turn(struct sim *sim, struct sim_host *host)
 bool host_receive(struct sim *sim, struct sim_host *host, const struct sim_head *head,
                   const struct wire_envelope *envelope)
 {
+    if (faults_stall(sim, host, envelope->type))
+        return false;
     struct store_sim_kv_counters before = store_sim_kv_counters(host->kv);
     enum torc_status status =
         shard_node_receive(host->node, NULL, head->on_dealer ? 0 : head->route, head->on_dealer,
@@ -556,6 +561,8 @@ bool host_receive(struct sim *sim, struct sim_host *host, const struct sim_head 
         host->seen_batch[head->from] = envelope->durable_batch;
     if (envelope->type == WIRE_TYPE_SNAPSHOT)
         check_snapshot_received(sim, host, envelope);
+    if (envelope->type == WIRE_TYPE_BACKUP && status == TORC_OK)
+        check_hold_asked(sim, host, envelope);
     host_turn_soon(sim, host);
     return status == TORC_OK;
 }

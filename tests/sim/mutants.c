@@ -70,7 +70,7 @@ static const char all_checkers[] =
     "coverage credit deadline delivery durable effects expiry handover idle lease library "
     "linearizability liveness log map members order own ownership promises reads recovery resp "
     "room routes scan snapshots pieces spread sums trimming words work "
-    "pages queues trees types wakes "
+    "pages queues trees types wakes stages backup walks cursors bulk "
     "bank expiring hot journal model progress recover serial skew swaps watch";
 
 static const struct known_bug *find(const struct known_bug *bugs, size_t count, const char *name)
@@ -166,10 +166,17 @@ static bool is_of_recovery(const struct mutant *mutant)
            mutant->other <= TORC_MUTANT_RECOVER_TABLES_DIFFER;
 }
 
+/* These are sought in runs with --collections and --long. */
+static bool is_of_long(const struct mutant *mutant)
+{
+    return mutant->other >= TORC_MUTANT_STAGE_COMMIT_UNCHECKED &&
+           mutant->other <= TORC_MUTANT_NULL_AMID_POP;
+}
+
 /* These show only in runs with --collections. FETCH_MISSES_WRITE needs their many reads from the disk. */
 static bool is_of_collections(const struct mutant *mutant)
 {
-    return mutant->other == TORC_MUTANT_FETCH_MISSES_WRITE ||
+    return mutant->other == TORC_MUTANT_FETCH_MISSES_WRITE || is_of_long(mutant) ||
            (mutant->other >= TORC_MUTANT_CUT_MAKES_NO_GARBAGE &&
             mutant->other <= TORC_MUTANT_LISTEN_IGNORES_VERSION);
 }
@@ -220,7 +227,8 @@ static _Noreturn void run_seeds(const struct mutant *mutant, struct verdict *ver
                                             .narrowing.consensus = options->consensus,
                                             .narrowing.zones = is_of_zones(mutant),
                                             .narrowing.recover = is_of_recovery(mutant),
-                                            .narrowing.collections = is_of_collections(mutant)};
+                                            .narrowing.collections = is_of_collections(mutant),
+                                            .narrowing.long_transactions = is_of_long(mutant)};
     dup2(fileno(errors), STDERR_FILENO);
     torc_mutant = (enum torc_mutant)mutant->other;
     paxos_mutant = (enum paxos_mutant)mutant->consensus;

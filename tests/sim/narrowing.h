@@ -14,9 +14,10 @@ enum sim_consensus { SIM_PAXOS = 0, SIM_RAFT, SIM_MIXED, SIM_CONSENSUS_COUNT };
 struct sim_narrowing { /* 0: as drawn. */
     enum sim_consensus consensus;
     bool three_phase;
-    bool zones;       /* See zones.h. */
-    bool recover;     /* See recover.h. */
-    bool collections; /* See jobs/types.c and jobs/queues.c. */
+    bool zones;             /* See zones.h. */
+    bool recover;           /* See recover.h. */
+    bool collections;       /* See jobs/types.c and jobs/queues.c. */
+    bool long_transactions; /* See stages.h. */
     uint32_t nodes, replicas, groups, routers, clients;
     uint32_t seconds;    /* How long faults happen. */
     uint64_t operations; /* Sent by all clients together before the faults end. */

@@ -215,6 +215,7 @@ void sim_options_draw_collections(struct sim_options *options)
 {
     enum { TINY_PAGES_WORK_MAX = 2 << 20 }; /* Up to this limit, shards make pages of 128 bytes. */
     struct base_prng drawn = base_prng_seeded(options->seed ^ UINT64_C(0x7061676573));
+    options->collections_share = 900;
     if (chance(&drawn, 900)) {
         options->page_size = (uint32_t)draw(&drawn, 64, 256);
         if (options->node.work_max == 0)
@@ -235,6 +236,33 @@ void sim_options_draw_collections(struct sim_options *options)
     options->stragglers = 1 + (options->stragglers >> draw(&drawn, 0, 6));
     while (options->chaos_us > COLLECTIONS_CHAOS_US_MAX)
         options->chaos_us /= 2;
+}
+
+void sim_options_draw_long(struct sim_options *options)
+{
+    struct base_prng drawn = base_prng_seeded(options->seed ^ UINT64_C(0x6C6F6E67));
+    struct base_prng *prng = &drawn;
+    bool are_rare = chance(prng, 200);
+    for (uint32_t i = 0; i < SIM_ROUTERS_MAX; i++)
+        options->long_key_counts[i] = (uint32_t)(are_rare ? draw(prng, 4, 8) : draw(prng, 1, 3));
+    if (chance(prng, 300))
+        options->long_key_counts[1] = 0;
+    options->part_size = (uint32_t)draw(prng, 64, chance(prng, 500) ? 256 : 1024);
+    if (chance(prng, 100)) {
+        options->stall = chance(prng, 500) ? SIM_STALL_OPEN : SIM_STALL_VOTED;
+        options->faults |= UINT64_C(1) << SIM_FAULT_lossy_links;
+    }
+    if (options->stall == SIM_STALL_OPEN) { /* Requests have to outlast the stall. */
+        options->request_timeout_ms = 8000;
+        options->node.request_time_max_ms = 60000;
+    }
+    options->long_timeout_ms = options->request_timeout_ms * (uint32_t)draw(prng, 1, 3);
+    /* Only the workloads on strings swap databases and watch keys. */
+    if (chance(prng, 300))
+        options->collections_share /= 3;
+    /* A stage lives for a moment, so many short runs with frequent faults find more than a few long ones. */
+    options->chaos_us = draw(prng, 1500000, chance(prng, 50) ? 12000000 : 4000000);
+    options->fault_us_mean = options->chaos_us / draw(prng, 3, 30);
 }
 
 /* In some runs with wrong clocks only one clock is wrong, by more than the run lasts. The others
@@ -310,6 +338,9 @@ void sim_options_print(const struct sim_options *o, FILE *out)
     fprintf(out, " faults=");
     sim_faults_print(o->faults, out);
     print_weights(o, out);
+    if (o->narrowing.long_transactions)
+        fprintf(out, " long_ms=%u long_keys=%u/%u part=%u stall=%d", o->long_timeout_ms,
+                o->long_key_counts[0], o->long_key_counts[1], o->part_size, (int)o->stall);
     fprintf(out, " limits=%u/%u/%u records=%llu request_time_ms=%llu", o->limits.key_size_max,
             o->limits.value_size_max, o->limits.request_size_max,
             (unsigned long long)n->records_bytes_max, (unsigned long long)n->request_time_max_ms);

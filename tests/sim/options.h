@@ -89,6 +89,11 @@ struct sim_options {
     uint32_t request_timeout_ms;
     uint32_t silence_ms; /* When a leader is silent for so long, routers ask who leads. */
 
+    /* For --long. router/router.h explains the first three. */
+    uint32_t long_timeout_ms, long_key_counts[SIM_ROUTERS_MAX], part_size;
+    enum { SIM_STALL_NONE, SIM_STALL_OPEN, SIM_STALL_VOTED } stall; /* See fault_stages.c. */
+    uint32_t collections_share;                                     /* Per mille of jobs. */
+
     struct wire_limits limits;      /* In the first cluster map. */
     struct shard_node_config node;  /* The settings that all nodes share. */
     struct sim_narrowing narrowing; /* The changes that the command line made. */
@@ -101,6 +106,8 @@ void sim_options_draw_repairs(struct sim_options *options, bool always);
 void sim_options_draw_recovery(struct sim_options *options);
 /* The same for --collections. */
 void sim_options_draw_collections(struct sim_options *options);
+/* The same for --long, after those of the other scenarios. */
+void sim_options_draw_long(struct sim_options *options);
 void sim_options_print(const struct sim_options *options, FILE *out);
 
 #endif /* TORC_TESTS_SIM_OPTIONS_H */

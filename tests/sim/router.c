@@ -62,6 +62,9 @@ static struct router *whole_new(struct sim *sim, const struct sim_router *router
         .transaction_size_max = 256 << 20,
         .script_memory_max = 256 << 20,
         .page_size = sim->options.page_size,
+        .long_timeout_ms = sim->options.long_timeout_ms,
+        .long_key_count = sim->options.long_key_counts[router->index],
+        .part_size = sim->options.part_size,
         .databases = JOBS_DATABASES,
         /* Without a clock for scripts, the time that one waits for shards counts as its own. */
         .script_time_max_ms = UINT32_MAX,
@@ -73,11 +76,11 @@ static struct router *whole_new(struct sim *sim, const struct sim_router *router
 }
 
 /* The first router is a whole one, so that every run has transactions. So is a third of the others,
- * or most of them with --collections. */
+ * or most of them with --collections or --long. */
 static bool is_whole(const struct sim *sim, uint32_t index)
 {
     struct base_prng drawn = base_prng_seeded(sim->options.seed ^ UINT64_C(0x646F6F72));
-    bool is_likely = sim->options.narrowing.collections;
+    bool is_likely = sim->options.narrowing.collections || sim->options.narrowing.long_transactions;
     return index == 0 ||
            (is_likely ? base_prng_chance(&drawn, 5, 6) : base_prng_chance(&drawn, 1, 3));
 }

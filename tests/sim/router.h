@@ -21,8 +21,10 @@ struct sim_request {
     uint32_t group;    /* The group that executes it. 0: not known, or a stale read. */
     uint64_t asked_us; /* When its first copy was sent. */
     uint32_t copies;
-    uint32_t dones;  /* Answers that said "done". */
-    uint64_t answer; /* Hash of the first of them. */
+    uint32_t dones;             /* Answers that said "done". */
+    uint64_t answer;            /* Hash of the first of them. */
+    enum wire_op_type stage_op; /* Its first operation, if that is on a stage. Otherwise 0. */
+    bool opens_stage;
 };
 
 /* How many requests for a group a node takes from a router. */

@@ -14,6 +14,7 @@
  *   keys.h     what clients know of keys      trace.h     the events, for people
  *   jobs/      transactions over RESP         protocol.h  how Multi-Paxos and Raft differ
  *   zones.h    hosts and zones                recover.h   a lost majority
+ *   stages.h   long transactions
  *
  * world.c runs the phases: the birth of the cluster, faults under load, and rest. After the last
  * fault every request must end, every key must be readable, and all replicas must reach the same
@@ -34,6 +35,7 @@
 #include "tests/sim/moves.h"
 #include "tests/sim/recover.h"
 #include "tests/sim/router.h"
+#include "tests/sim/stages.h"
 #include "tests/sim/trace.h"
 #include "tests/sim/zones.h"
 #include "wire/body.h"
@@ -125,6 +127,7 @@ struct sim {
     struct sim_moves moves;
     struct sim_zones zones;
     struct sim_recovery recovery;
+    struct sim_stages stages;
     struct sim_owner owners[SIM_VNODES_MAX];
     struct sim_state *states[SIM_GROUPS_MAX]; /* By slot, counted from states_base. */
     size_t states_capacity[SIM_GROUPS_MAX];

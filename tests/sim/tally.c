@@ -65,9 +65,15 @@ void sim_tally_add(struct sim_tally *tally, const struct sim_tally *other)
 static bool is_missing(const struct sim_tally *tally, uint32_t row)
 {
     uint32_t need = rows[row].need;
+    bool is_long = tally->coverage.parts_staged + tally->coverage.walks_judged > 0;
+    if ((need & SIM_LONG) != 0)
+        return is_long && tally->coverage.families_judged > 0 && counters(tally)[row] == 0 &&
+               tally->seeds >= (need == SIM_LONG ? TALLY_COLLECTIONS_SEEDS : TALLY_BATCH_SEEDS);
     if (tally->coverage.families_judged > 0)
         return need == SIM_COLLECTIONS && counters(tally)[row] == 0 &&
                tally->seeds >= TALLY_COLLECTIONS_SEEDS;
+    if (is_long) /* Such runs are too short for the other rows. */
+        return false;
     if (((need & SIM_OF_RECOVER) != 0) != (tally->coverage.losses > 0))
         return false;
     if (((need & SIM_OF_PAXOS) != 0 && tally->consensus != SIM_PAXOS) ||

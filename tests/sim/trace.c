@@ -72,6 +72,7 @@ static const struct trace_kind {
     {"trap", TRACE_COURSE, {"step", "passes left", "power"}},
     {"pause", TRACE_COURSE, {"life", "us", NULL}},
     {"slow node", TRACE_COURSE, {"life", "us", NULL}},
+    {"stalls", TRACE_COURSE, {"life", "has voted", NULL}},
     {"slow disk", TRACE_COURSE, {"life", "times", NULL}},
     {"drift", TRACE_COURSE, {"life", "rate", NULL}},
     {"partition", TRACE_COURSE, {NULL, NULL, "#cut"}},

@@ -1,6 +1,7 @@
 /* With --trace, prints what each message says: below the line about its sending, one line for each
  * consensus message, entry, request and answer in it. */
 #include "base/hlc.h"
+#include "base/key.h"
 #include "paxos/shared/messages.h"
 #include "tests/sim/protocol.h"
 #include "tests/sim/sim.h"
@@ -27,6 +28,15 @@ static void print_generation(const char *label, const Torc__Wire__Generation *ge
         printf(" %s %llu.%u", label, (unsigned long long)generation->round, generation->node);
 }
 
+static void print_op(const struct wire_op *op)
+{
+    printf(", %s ", sim_op_name(op->type));
+    if (wire_op_info(op->type)->kind == WIRE_KIND_STAGE)
+        printf("%08x/%llu", (uint32_t)base_key_stage_id(op->key).number, (unsigned long long)op->a);
+    else
+        printf("%.*s", (int)op->key.size, (const char *)op->key.data);
+}
+
 /* Prints a sequence of requests: their ids, or everything. */
 static void print_requests(struct base_bytes rest, uint32_t count, bool full)
 {
@@ -41,7 +51,7 @@ static void print_requests(struct base_bytes rest, uint32_t count, bool full)
         struct wire_op op;
         print_clock("(last time", request.last_time);
         for (size_t cursor = 0; full && wire_op_next(&request, &cursor, &op);)
-            printf(", %s %.*s", sim_op_name(op.type), (int)op.key.size, (const char *)op.key.data);
+            print_op(&op);
         putchar(')');
     }
 }

@@ -371,21 +371,33 @@ static void reach_rest(struct sim *sim)
     }
 }
 
+/* A stage whose router has died outlasts all requests. */
+static void reach_rest_without_stages(struct sim *sim)
+{
+    reach_rest(sim);
+    if (!sim->options.narrowing.long_transactions)
+        return;
+    check_stages_go(sim);
+    reach_rest(sim);
+}
+
 uint64_t sim_run(struct sim *sim)
 {
     create_cluster(sim);
     if (recover_is_wanted(sim))
         recover_run(sim);
     run_faults(sim);
+    if (sim->now_us < sim->stages.stall.until_us)
+        sim_run_until(sim, sim->stages.stall.until_us);
     faults_heal(sim);
-    reach_rest(sim);
+    reach_rest_without_stages(sim);
     if (sim->options.narrowing.collections) {
         jobs_run_collections(sim);
         check_garbage_goes(sim);
         reach_rest(sim);
     }
     jobs_ask_final(sim);
-    reach_rest(sim);
+    reach_rest_without_stages(sim);
     sim->coverage->nodes_left += moves_map(sim)->former_node_count;
     if (zones_are_wanted(sim))
         check_spread_end(sim);

@@ -15,6 +15,11 @@ static const struct workload {
 };
 static const struct workload journal = {"journal", journal_begin};
 static const struct workload types = {"types", types_begin}, queues = {"queues", queues_begin};
+/* Each run with --long adds one of these. The last two need --collections. */
+static const struct workload long_workloads[] = {{"walks", walks_begin},
+                                                 {"swaps", swaps_begin},
+                                                 {"bulk", bulk_begin},
+                                                 {"cursors", cursors_begin}};
 enum { WORKLOAD_COUNT = sizeof(workloads) / sizeof(workloads[0]) };
 
 void jobs_init(struct sim *sim)
@@ -24,6 +29,9 @@ void jobs_init(struct sim *sim)
     sim->jobs->favourite = (uint32_t)sim_draw(sim, 0, WORKLOAD_COUNT - 1);
     sim->jobs->words = base_builder_empty(sim->allocator);
     lists_init(sim);
+    if (sim->options.narrowing.long_transactions)
+        sim->jobs->added =
+            &long_workloads[sim_draw(sim, 0, sim->options.narrowing.collections ? 3 : 1)];
     if (!sim->options.narrowing.collections)
         return;
     sim->jobs->share = 800;
@@ -113,7 +121,9 @@ bool jobs_ask(struct sim *sim, struct sim_client *client)
             workload = sim->jobs->rush;
         else if (only_journal || (recover_is_wanted(sim) && sim_chance(sim, 200)))
             workload = &journal;
-        else if (sim->options.narrowing.collections && sim_chance(sim, 900))
+        else if (sim->options.narrowing.long_transactions && sim_chance(sim, 150))
+            workload = sim->jobs->added;
+        else if (sim_chance(sim, sim->options.collections_share))
             workload = sim_chance(sim, 650) ? &types : &queues;
         rushes = false; /* That workload may have nothing to send. */
         struct job *job = job_new(sim, client, i, workload->checker);

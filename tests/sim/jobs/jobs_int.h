@@ -109,14 +109,18 @@ struct job {
         struct {
             uint32_t queue, item;
         } queues;
+        struct {
+            uint32_t generation;
+        } walks;
     };
 };
 
 struct sim_jobs {
     struct job jobs[SIM_CLIENTS_MAX][JOBS_PIPELINE_MAX];
-    uint32_t share;              /* Per mille of the pipelines that go to whole routers. */
-    uint32_t favourite;          /* This workload gets half of the jobs, so that they meet. */
-    const struct workload *rush; /* All jobs are of this workload until that time. */
+    uint32_t share;               /* Per mille of the pipelines that go to whole routers. */
+    uint32_t favourite;           /* This workload gets half of the jobs, so that they meet. */
+    const struct workload *added; /* By --long. */
+    const struct workload *rush;  /* All jobs are of this workload until that time. */
     uint64_t rush_end_us;
     struct base_builder words; /* See job_words. */
 
@@ -157,6 +161,19 @@ struct sim_jobs {
         struct journal_key *keys;
         size_t count, capacity;
     } journal;
+    struct sim_walks {
+        uint32_t generation;
+        bool is_busy;
+    } walks;
+    struct sim_bulk {
+        uint32_t stamp;
+        bool is_filled, is_busy;
+    } bulk;
+    struct sim_cursors {
+        bool is_filled, is_busy;
+        uint64_t cursor;
+        uint32_t seen; /* A bit for each lasting member that this scan has returned. */
+    } cursors;
     struct sim_model {
         bool busy, has_database;
         uint32_t generation, last_value;
@@ -200,6 +217,8 @@ __attribute__((format(printf, 2, 3))) _Noreturn void job_fail(const struct job *
 /* ---- Workloads. Each `begin` returns false if it has nothing to send now ---- */
 
 bool bank_begin(struct job *job);
+bool bulk_begin(struct job *job);
+bool cursors_begin(struct job *job);
 bool expiring_begin(struct job *job);
 bool flash_begin(struct job *job);
 bool hot_begin(struct job *job);
@@ -210,6 +229,7 @@ bool queues_begin(struct job *job);
 bool skew_begin(struct job *job);
 bool swaps_begin(struct job *job);
 bool types_begin(struct job *job);
+bool walks_begin(struct job *job);
 
 void bank_final(struct job *job);
 void hot_final(struct job *job);

@@ -287,7 +287,9 @@ static void wake_round(struct job *pusher, struct job *const *waiters, uint32_t 
 
 void wakes_run(struct job *const *jobs, uint32_t count)
 {
-    for (uint32_t round = 0; round < WAKE_ROUNDS && count > 1; round++) {
+    /* Runs with --long are short, and would spend much of their time here. */
+    uint32_t rounds = jobs[0]->sim->options.narrowing.long_transactions ? 1 : WAKE_ROUNDS;
+    for (uint32_t round = 0; round < rounds && count > 1; round++) {
         uint32_t most = count - 1 < WAITERS_MAX ? count - 1 : WAITERS_MAX;
         wake_round(jobs[count - 1], jobs, 1 + job_draw(jobs[0], most), round);
     }

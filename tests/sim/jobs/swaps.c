@@ -107,7 +107,8 @@ static void write_stamps(struct job *job, struct sim_swaps *swaps)
     uint32_t stamp = job->swaps.stamp = (uint32_t)swaps->count;
     database_draw(job);
     job_add(job, "MSET t:d0 %u t:d1 %u t:d2 %u t:d3 %u", stamp, stamp, stamp, stamp);
-    job_send(job, 0, written);
+    /* Only a script makes this transaction long. */
+    job_send(job, job->sim->options.narrowing.long_transactions ? JOB_UNDECLARED : 0, written);
 }
 
 static void committed(struct job *job)

@@ -206,5 +206,6 @@ bool service_may_lock(struct shard_service *service, const struct wire_request *
     /* The requests that wait may wait for this very transaction, so it must not give way to them. */
     bool had_reserved = shard_reservations_queued(service->reservations, part, now_ms);
     service->unlocked |= had_reserved;
-    return had_reserved || !drains_locks(service, now_ms);
+    return had_reserved || part->ops.data[0] == WIRE_OP_STAGE_COMMIT ||
+           !drains_locks(service, now_ms);
 }

@@ -501,7 +501,9 @@ static bool may_prepare(struct shard_transactions *txns, const struct txn_voter_
     enum torc_status status = txn_entry_prepare_read(action->bytes, &entry);
     TORC_ASSERT(status == TORC_OK); /* receive_prepare wrote it. */
     struct wire_request request = txns_read_kept(entry.request);
-    if (!txns->is_held && !shard_moves_keep_locks_off(txns->moves, &request) &&
+    /* A vnode that is about to leave waits for the locks of a stage, and only the commit releases them. */
+    bool ends_stage = request.ops.data[0] == WIRE_OP_STAGE_COMMIT;
+    if (!txns->is_held && (ends_stage || !shard_moves_keep_locks_off(txns->moves, &request)) &&
         !shard_moves_await(txns->moves, &request) &&
         (sink->may_lock == NULL || sink->may_lock(sink->context, &request)))
         return true;

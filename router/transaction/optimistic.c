@@ -150,6 +150,7 @@ static void read_append(struct router_batch *batch, struct router_row *row)
 
 static void read_wanted(struct router_batch *batch)
 {
+    router_staging_note_reads(batch, batch->space.wanted != NULL);
     for (int i = 0; i++ < READS_MAX && batch->space.wanted != NULL;
          batch->space.wanted = batch->space.wanted->next_wanted) {
         read_append(batch, batch->space.wanted);
@@ -309,6 +310,7 @@ static void commit_send(struct router_batch *batch)
 
 enum router_progress router_optimistic_advance(struct router_batch *batch)
 {
+    router_staging_note_reads(batch, false /* are_under_way */);
     if (batch->phase == ROUTER_PHASE_LOCKING || batch->phase == ROUTER_PHASE_STAGING) {
         enum router_progress staged = router_staging_advance(batch);
         if (staged == ROUTER_DONE && batch->phase == ROUTER_PHASE_STAGING)

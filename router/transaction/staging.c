@@ -18,6 +18,7 @@ enum {
     PAUSE_MAX_US = 640000,
     FINISH_PAUSE_US = 10000,
     LOCK_ALL_FROM_CONFLICTS = 3,
+    READ_WAIT_SHARE = 4, /* A run keeps its locks while it waits for a quarter of a timeout. */
 };
 
 #define NO_STAGE                                                                                   \
@@ -52,6 +53,7 @@ struct router_staging {
     enum { SENDS_PARTS, BEGINS_AGAIN, COMMITS, IS_COMMITTED } step;
     bool has_asked; /* IS_COMMITTED: the last round has asked the shards, so a pause comes next. */
     uint64_t renew_at_us, resume_at_us, pause_us;
+    uint64_t unlock_at_us; /* Set while the run waits for reads. */
 };
 
 static void rows_append(struct rows *rows, struct router_row *row)
@@ -370,6 +372,7 @@ void router_staging_begin(struct router_batch *batch, enum router_phase phase)
                                                   .next = all->stagings,
                                                   .renew_at_us = batch->router->now_us + RENEW_US,
                                                   .resume_at_us = BASE_NEVER,
+                                                  .unlock_at_us = BASE_NEVER,
                                                   .pause_us = PAUSE_MIN_US};
         all->stagings = batch->staging;
         id_draw(batch->staging);
@@ -422,6 +425,14 @@ const struct router_row *router_staging_done(struct router_batch *batch, uint32_
     return row;
 }
 
+void router_staging_note_reads(struct router_batch *batch, bool are_under_way)
+{
+    const struct router *router = batch->router;
+    uint64_t wait_us = (uint64_t)router->config.courier.request_timeout_ms * 1000 / READ_WAIT_SHARE;
+    if (batch->staging != NULL)
+        batch->staging->unlock_at_us = are_under_way ? router->now_us + wait_us : BASE_NEVER;
+}
+
 bool router_staging_is_committed(const struct router_batch *batch)
 {
     return batch->staging != NULL && batch->staging->step == IS_COMMITTED;
@@ -448,6 +459,12 @@ uint64_t router_stagings_turn(struct router *router)
     uint64_t at_us = BASE_NEVER;
     for (struct router_staging *at = router_transactions_of(router)->stagings; at != NULL;
          at = at->next) {
+        if (at->unlock_at_us <= router->now_us) {
+            at->unlock_at_us = BASE_NEVER;
+            stages_drop(at);
+            id_draw(at);
+        }
+        at_us = base_earlier(at_us, at->unlock_at_us);
         if (at->renew_at_us <= router->now_us) {
             at->renew_at_us = router->now_us + RENEW_US;
             stages_tell(at, WIRE_OP_STAGE_RENEW);

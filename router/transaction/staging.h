@@ -24,6 +24,10 @@ enum router_progress router_staging_advance(struct router_batch *batch);
 const struct router_row *router_staging_done(struct router_batch *batch, uint32_t part,
                                              const struct router_outcome *outcome);
 
+/* A read has no age, so it may wait for a transaction that waits for this one's locks. A run whose reads take
+ * long therefore goes on without its locks. The batch may have none. */
+void router_staging_note_reads(struct router_batch *batch, bool are_under_way);
+
 /* True: the transaction must not fail any more. */
 bool router_staging_is_committed(const struct router_batch *batch);
 

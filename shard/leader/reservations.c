@@ -83,6 +83,9 @@ bool shard_reservations_hold_back(const struct shard_reservations *reservations,
                                   const struct wire_request *request)
 {
     struct wire_op op;
+    /* The holder may wait for a lock of the same long transaction, here or in another shard. */
+    if (wire_request_is_staged(request))
+        return false;
     for (size_t cursor = 0; reservations->count > 0 && wire_op_next(request, &cursor, &op);) {
         const struct txn_hold *hold = txn_locks_holder(reservations->keys, op.key);
         if (hold != NULL && wire_op_writes(op.type) && !is_of_holder(hold, request))

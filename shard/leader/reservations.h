@@ -30,7 +30,8 @@ enum {
 struct shard_reservations *shard_reservations_new(const struct base_allocator *allocator);
 void shard_reservations_free(struct shard_reservations *reservations);
 
-/* Whether the request must wait, because it writes or reserves a key that is reserved for another. */
+/* Whether the request must wait, because it writes or reserves a key that is reserved for another. A
+ * part of a long transaction never does. */
 bool shard_reservations_hold_back(const struct shard_reservations *reservations,
                                   const struct wire_request *request);
 /* Takes a request, or a part of a transaction, that goes to the log now. A client's request that

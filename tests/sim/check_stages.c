@@ -1,6 +1,8 @@
 /*
  * `stages`: at rest no stage of a long transaction is left, and no row of a part. Otherwise keys stay locked,
  * or disk space is lost. shard/leader/upkeep.c keeps this rule.
+ * A shard also keeps each stage open that it has voted for, and owns all keys that its stages have locked.
+ * Otherwise it loses its share of a commit. shard/machine/stages.c and staging.c keep these rules.
  *
  * `backup`: a node refuses a hold while it leads a shard with a stage that is committed or voted for. The
  * backup would have only some of the transaction's writes. shard/node/backup/backups.c keeps this rule.
@@ -51,6 +53,46 @@ void check_stages_go(struct sim *sim)
                          g, STAGES_US_MAX);
             sim_run_until(sim, sim->now_us + STEP_US);
         }
+    }
+}
+
+/* ---- After each entry ---- */
+
+static bool is_open(const struct shard_machine *machine, struct base_bytes key)
+{
+    const struct shard_stage *at = shard_stages_first(machine);
+    while (at != NULL && !base_bytes_equal(base_bytes_of(at->key, sizeof(at->key)), key))
+        at = at->next;
+    return at != NULL && at->state == SHARD_STAGE_OPEN;
+}
+
+static bool keeps_votes(const struct shard_machine *machine)
+{
+    const struct txn_participant *participant = shard_machine_participant(machine);
+    const struct txn_prepared *prepared;
+    struct txn_lock_want lock;
+    for (size_t i = 0; (prepared = txn_participant_prepared(participant, i)) != NULL; i++) {
+        for (const struct txn_lock *at = NULL; txn_hold_next(&prepared->hold, &at, &lock);) {
+            if (base_key_read(lock.key).kind == BASE_KEY_STAGE && !is_open(machine, lock.key))
+                return false;
+        }
+    }
+    return true;
+}
+
+void check_stages_applied(struct sim *sim, const struct sim_host *host, uint32_t group)
+{
+    const struct shard_machine *machine =
+        sim->options.narrowing.long_transactions ? shard_node_machine(host->node, group) : NULL;
+    if (machine == NULL)
+        return;
+    if (!keeps_votes(machine))
+        sim_fail(sim, "stages", "group %u: node %u has voted for a stage that is not open", group,
+                 host->id);
+    for (uint32_t vnode = 0; vnode < 1U << sim->options.vnode_bits; vnode++) {
+        if (shard_stage_in_vnode(machine, vnode) != NULL && !shard_machine_owns(machine, vnode))
+            sim_fail(sim, "stages", "group %u: node %u has a stage in vnode %u, which has left",
+                     group, host->id, vnode);
     }
 }
 

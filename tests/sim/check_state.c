@@ -83,6 +83,7 @@ void check_state(struct sim *sim, struct sim_host *host)
         compare(sim, host, g, &state);
         check_members(sim, host, g, &info);
         check_owner(sim, host, g);
+        check_stages_applied(sim, host, g);
         check_moves_applied(sim, host, g, state.slot, alone, clock_before);
     }
 }

@@ -9,7 +9,7 @@
 #include "tests/sim/operator.h"
 #include "tests/sim/sim.h"
 
-enum { HOLD_PER_MILLE = 2, STALL_PER_MILLE = 200, STALL_US = 6500000 };
+enum { HOLD_PER_MILLE = 2, STALL_PER_MILLE = 500, STALL_US = 6500000 };
 
 static void backup_begin(struct sim *sim, const struct sim_host *host)
 {

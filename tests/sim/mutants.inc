@@ -164,12 +164,12 @@
 
 /* The seeds of these are those of runs with --collections and --long. */
 #define WHOLE "types queues serial bank model swaps walks bulk"
-{"STAGE_COMMIT_UNCHECKED", WHOLE, 1},
-{"STAGE_ENDS_PREPARED", WHOLE, 1},
+{"STAGE_COMMIT_UNCHECKED", "stages " WHOLE, 1},
+{"STAGE_ENDS_PREPARED", "stages " WHOLE, 1},
 {"STAGE_RELEASES_EARLY", "bulk types queues cursors resp", 1},
 {"STAGE_LOCKS_FORGOTTEN", "agreement " WHOLE, 1},
 {"STAGE_IGNORES_SWAPS", "swaps", 1},
-{"STAGE_VNODE_SEALED", "handover ownership sums " WHOLE, 1},
+{"STAGE_VNODE_SEALED", "stages", 1},
 {"STAGE_NEVER_ABANDONED", "stages", 1},
 {"STAGE_GARBAGE_FIRST", "pages", 1},
 {"WALK_PASSES_STAGES", "walks model", 1},

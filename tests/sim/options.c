@@ -263,6 +263,8 @@ void sim_options_draw_long(struct sim_options *options)
     /* A stage lives for a moment, so many short runs with frequent faults find more than a few long ones. */
     options->chaos_us = draw(prng, 1500000, chance(prng, 50) ? 12000000 : 4000000);
     options->fault_us_mean = options->chaos_us / draw(prng, 3, 30);
+    if (chance(prng, 800)) /* The quiet time after one of these would fill the run. */
+        options->faults &= ~(quiet_faults | UINT64_C(1) << SIM_FAULT_candidates);
 }
 
 /* In some runs with wrong clocks only one clock is wrong, by more than the run lasts. The others

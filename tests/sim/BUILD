@@ -365,6 +365,22 @@ sh_test(
     ],
 )
 
+# Long transactions, with tiny parts.
+[
+    sh_test(
+        name = name,
+        size = "medium",
+        srcs = [":sim"],
+        args = ["--long --consensus mixed " + options],
+        tags = ["harness"] + tags,
+    )
+    for name, options, tags in [
+        ("long_test", "--collections --seeds 1..40", ["quick"]),
+        ("long_strings_test", "--seeds 41..55 --twice", []),
+        ("long_recover_test", "--recover --seeds 1..15", []),
+    ]
+]
+
 # Seeds that once failed in a recovery. In 82 a shard's clock was ahead of the wall. In 312 a group of one voter got a second one,
 # and then elected no leader. In 552 the plan overlooked an undecided change of members. In 1015 a deposed leader of group 0 applied
 # its undecided entries.

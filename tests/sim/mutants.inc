@@ -164,22 +164,22 @@
 
 /* The seeds of these are those of runs with --collections and --long. */
 #define WHOLE "types queues serial bank model swaps walks bulk"
-{"STAGE_COMMIT_UNCHECKED", "stages " WHOLE, 1},
-{"STAGE_ENDS_PREPARED", "stages " WHOLE, 1},
-{"STAGE_RELEASES_EARLY", "bulk types queues cursors resp", 1},
+{"STAGE_COMMIT_UNCHECKED", "stages " WHOLE, 124},
+{"STAGE_ENDS_PREPARED", "stages " WHOLE, 8},
+{"STAGE_RELEASES_EARLY", "bulk types queues cursors resp", 13},
 {"STAGE_LOCKS_FORGOTTEN", "agreement " WHOLE, 1},
-{"STAGE_IGNORES_SWAPS", "swaps", 1},
+{"STAGE_IGNORES_SWAPS", "swaps", 49},
 {"STAGE_VNODE_SEALED", "stages", 1},
-{"STAGE_NEVER_ABANDONED", "stages", 1},
-{"STAGE_GARBAGE_FIRST", "pages", 1},
-{"WALK_PASSES_STAGES", "walks model", 1},
-{"BACKUP_CUTS_STAGES", "backup", 1},
+{"STAGE_NEVER_ABANDONED", "stages", 25},
+{"STAGE_GARBAGE_FIRST", "pages", 32},
+{"WALK_PASSES_STAGES", "walks model", 5},
+{"BACKUP_CUTS_STAGES", "backup", 2},
 {"SPLIT_KEEPS_COUNT", "trees types resp", 1},
-{"CURSOR_AMID_HASH", "cursors", 1},
-{"COMMIT_MAKES_GARBAGE", "pages resp", 1},
-{"GUESS_COMMITTED", WHOLE, 1},
-{"NULL_WITHOUT_TRY", "bulk types", 1},
-{"NULL_AMID_POP", "types queues", 1},
+{"CURSOR_AMID_HASH", "cursors", 11},
+{"COMMIT_MAKES_GARBAGE", "pages resp", 5},
+{"GUESS_COMMITTED", WHOLE, 20},
+{"NULL_WITHOUT_TRY", "bulk types", 77},
+{"NULL_AMID_POP", "types queues", 16},
 
 /* Members and snapshots. These come last. */
 #define FIRST_OF_REPAIRS "SNAPSHOT_WITHOUT_VIEW"

@@ -6,7 +6,7 @@
 
 #include "tests/sim/jobs/jobs_int.h"
 
-/* Nobody removes these members. The first two have the same hash in the set's tree, and the last one is too
+/* These members always stay. The first two have the same hash in the set's tree, and the last one is too
  * long for a flat set. */
 static const char *const lasting[] = {
     "s2935628", "s471974",

@@ -107,8 +107,8 @@ static void stage_ask(struct router_staging *staging, const uint8_t *key, uint32
     router_batch_send(staging->batch, 1 /* operation */, part);
 }
 
-/* Nobody waits for these requests. If a renewal is lost, the commit fails. If an abort is lost, the
- * leader aborts the stage a few seconds later. */
+/* The batch does not wait for these requests. If a renewal is lost, the commit fails. If an abort is lost,
+ * the leader aborts the stage a few seconds later. */
 static void stages_tell(const struct router_staging *staging, enum wire_op_type type)
 {
     struct router *router = staging->batch->router;

@@ -125,7 +125,7 @@ static uint32_t vnode_of(const struct shard_machine *machine, struct base_bytes 
 }
 
 enum torc_status shard_stage_lock(struct shard_machine *machine, struct shard_stage *stage,
-                                  struct base_bytes row, bool is_loaded)
+                                  struct base_bytes row)
 {
     struct shard_prepared prepared;
     enum torc_status status = shard_prepared_read(row, &prepared);
@@ -135,9 +135,8 @@ enum torc_status shard_stage_lock(struct shard_machine *machine, struct shard_st
     *part = (struct shard_staged_part){.hold = {.age = prepared.age, .since = prepared.since},
 
                                        .size.rows = row.size};
-    txn_participant_stage(
-        machine->participant, &part->hold, shard_prepared_wants(machine, &prepared),
-        is_loaded && TORC_MUTANT(STAGE_LOCKS_FORGOTTEN) ? 0 : prepared.lock_count);
+    txn_participant_stage(machine->participant, &part->hold,
+                          shard_prepared_wants(machine, &prepared), prepared.lock_count);
     struct txn_lock_want lock;
     for (const struct txn_lock *at = NULL; txn_hold_next(&part->hold, &at, &lock);) {
         stage->vnode_locks[vnode_of(machine, lock.key)]++;
@@ -173,7 +172,7 @@ static enum torc_status part_load(struct shard_machine *machine, struct shard_st
     if (store_kv_get(machine->kv, NULL, shard_part_row_key(machine, stage->key, index, &room),
                      &row) != TORC_OK)
         return TORC_DAMAGED;
-    enum torc_status status = shard_stage_lock(machine, stage, row.bytes, true /* is_loaded */);
+    enum torc_status status = shard_stage_lock(machine, stage, row.bytes);
     store_value_release(&row);
     return status;
 }

@@ -20,7 +20,7 @@
 /* Stored, so the numbers never change. */
 enum shard_stage_state { SHARD_STAGE_OPEN = 1, SHARD_STAGE_COMMITTED, SHARD_STAGE_ABORTED };
 
-/* What parts take: about so many bytes of memory for locks, and of rows. */
+/* Parts take about so many bytes of memory for locks, and of rows. */
 struct shard_staged_size {
     uint64_t locks, rows;
 };

@@ -32,7 +32,7 @@ void shard_stage_store(struct shard_run *run, struct shard_stage *stage);
 
 /* Takes the locks of a part's row (prepared.h). TORC_DAMAGED, TORC_NEWER: the row does not decode. */
 enum torc_status shard_stage_lock(struct shard_machine *machine, struct shard_stage *stage,
-                                  struct base_bytes row, bool is_loaded) TORC_MUST_CHECK;
+                                  struct base_bytes row) TORC_MUST_CHECK;
 /* Releases the locks of the first part. */
 void shard_stage_unlock(struct shard_machine *machine, struct shard_stage *stage);
 

@@ -157,7 +157,7 @@ static enum torc_status part_keep(struct shard_run *run, const struct wire_reque
     stage->tree_token = tree.token;
     stage->tree_id = tree.id;
     shard_stage_store(run, stage);
-    return shard_stage_lock(machine, stage, row, false /* is_loaded */);
+    return shard_stage_lock(machine, stage, row);
 }
 
 /* Unlike an attempt, a part may use a key that only a lock keeps from expiring. That lock is of its own

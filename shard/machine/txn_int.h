@@ -33,8 +33,10 @@ static inline struct base_bytes attempt_key(const struct shard_machine *machine,
 
 static inline enum txn_lock_mode shard_lock_mode(const struct wire_op *op)
 {
-    bool is_skipped = op->type == WIRE_OP_STORE_MORE && TORC_MUTANT(STAGE_RELEASES_EARLY);
-    return wire_op_writes(op->type) && !is_skipped ? TXN_LOCK_EXCLUSIVE : TXN_LOCK_SHARED;
+    if (wire_op_writes(op->type) &&
+        !(TORC_MUTANT(STAGE_RELEASES_EARLY) && op->type == WIRE_OP_STORE_MORE))
+        return TXN_LOCK_EXCLUSIVE;
+    return TXN_LOCK_SHARED;
 }
 
 bool shard_txn_is_of_swap(const struct txn_lock_want *first_lock);

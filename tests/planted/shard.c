@@ -10,7 +10,7 @@
 #include "shard/machine/machine_int.h"
 #include "shard/machine/pages.h"
 #include "shard/machine/records.h"
-#include "shard/machine/txn_int.h"
+#include "shard/machine/stages_int.h"
 #include "shard/machine/vnodes.h"
 #include "tests/planted/wrap.h"
 
@@ -186,4 +186,26 @@ void wrapped_shard_row_put_head(struct shard_run *run, uint64_t token, struct ba
     struct shard_discard discard = shard_discard_note(run, token, old);
     real_shard_row_put_head(run, token, key, old, expiry_ms, head_size);
     shard_discard_end(run, &discard, true /* is_replaced */);
+}
+
+/* ---- Long transactions ---- */
+
+static bool is_loading_stages;
+
+WRAP(shard_stages_open);
+enum torc_status wrapped_shard_stages_open(struct shard_machine *machine)
+{
+    is_loading_stages = true;
+    enum torc_status status = real_shard_stages_open(machine);
+    is_loading_stages = false;
+    return status;
+}
+
+WRAP(txn_participant_stage);
+void wrapped_txn_participant_stage(struct txn_participant *participant, struct txn_hold *hold,
+                                   const struct txn_lock_want *wants, size_t count)
+{
+    if (TORC_MUTANT(STAGE_LOCKS_FORGOTTEN) && is_loading_stages)
+        count = 0;
+    real_txn_participant_stage(participant, hold, wants, count);
 }

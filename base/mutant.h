@@ -216,6 +216,9 @@
     X(COMMIT_MAKES_GARBAGE, "a commit discards the pages of each head that it writes to")          \
     X(GUESS_COMMITTED, "a run that has guessed keys commits without checking them")                \
     X(NULL_WITHOUT_TRY, "a blocking command replies null although no try has got an answer")       \
+    X(HEAD_KEEPS_VERSION, "a write of pages keeps the version of their head")                      \
+    X(MISS_TAKES_TICK, "an entry that lacks a row moves the clock before it runs again")           \
+    X(CACHED_ROWS_FREE, "an entry counts no work for its reads if all its rows were cached")       \
     X(NULL_AMID_POP, "a blocking command times out while its pop is under way")                    \
     X(DATABASE_IGNORED, "commands in a transaction use database 0")
 

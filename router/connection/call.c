@@ -222,7 +222,7 @@ void router_call_done(void *context, void *call_of, uint32_t part,
                       const struct router_outcome *outcome)
 {
     struct router_call *call = call_of;
-    if (call == NULL) /* Nobody waits for the outcome of this request. */
+    if (call == NULL) /* The sender of this request does not wait for its outcome. */
         return;
     TORC_ASSERT(call->pending > 0);
     call->pending--;

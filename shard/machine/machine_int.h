@@ -179,7 +179,7 @@ struct shard_run {
     bool is_bounded;    /* WIRE_REQUEST_BOUNDED. */
     bool read_overdue;  /* It has read a key that only a lock keeps from expiring. */
     bool has_written_pages;
-    struct shard_pages stored_tree; /* What the last STORE has written. Id 0: nothing. */
+    struct shard_pages stored_tree; /* The collection of the last STORE. Id 0: none. */
     struct shard_freed freed;
     size_t answer_at;      /* Where the answer that is being written begins in `outcomes`. */
     uint16_t result_count; /* Number of results in that answer. */

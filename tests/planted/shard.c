@@ -180,7 +180,11 @@ void wrapped_shard_row_put_head(struct shard_run *run, uint64_t token, struct ba
                                 const struct shard_row *old, uint64_t expiry_ms, size_t head_size)
 {
     if (!TORC_MUTANT(COMMIT_MAKES_GARBAGE) || !is_in_commit) {
+        uint64_t clock = run->clock;
+        if (TORC_MUTANT(HEAD_KEEPS_VERSION) && old != NULL && old->live && old->head.size > 0)
+            run->clock = old->version;
         real_shard_row_put_head(run, token, key, old, expiry_ms, head_size);
+        run->clock = clock;
         return;
     }
     struct shard_discard discard = shard_discard_note(run, token, old);
@@ -208,4 +212,30 @@ void wrapped_txn_participant_stage(struct txn_participant *participant, struct t
     if (TORC_MUTANT(STAGE_LOCKS_FORGOTTEN) && is_loading_stages)
         count = 0;
     real_txn_participant_stage(participant, hold, wants, count);
+}
+
+static bool is_cached; /* The entry that is being applied has fetched no row. */
+
+WRAP(shard_machine_apply);
+enum torc_status wrapped_shard_machine_apply(struct shard_machine *machine,
+                                             const struct shard_apply *apply,
+                                             struct store_batch *batch,
+                                             struct shard_outcomes *outcomes)
+{
+    is_cached = apply->hold != NULL && apply->hold->count == 0;
+    enum torc_status status = real_shard_machine_apply(machine, apply, batch, outcomes);
+    is_cached = false;
+    machine->state.clock += TORC_MUTANT(MISS_TAKES_TICK) && status == TORC_IO;
+    return status;
+}
+
+WRAP(shard_run_get);
+enum torc_status wrapped_shard_run_get(struct shard_run *run, struct base_bytes key,
+                                       struct store_value *ret_value)
+{
+    uint64_t work = run->machine->work;
+    enum torc_status status = real_shard_run_get(run, key, ret_value);
+    if (TORC_MUTANT(CACHED_ROWS_FREE) && is_cached)
+        run->machine->work = work;
+    return status;
 }

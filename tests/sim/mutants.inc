@@ -179,6 +179,9 @@
 {"COMMIT_MAKES_GARBAGE", "pages resp", 5},
 {"GUESS_COMMITTED", WHOLE, 20},
 {"NULL_WITHOUT_TRY", "bulk types", 77},
+{"HEAD_KEEPS_VERSION", "pages trees resp " WHOLE, 1},
+{"MISS_TAKES_TICK", "agreement", 1},
+{"CACHED_ROWS_FREE", "agreement", 1},
 {"NULL_AMID_POP", "types queues", 16},
 
 /* Members and snapshots. These come last. */

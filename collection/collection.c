@@ -62,10 +62,12 @@ static struct collection_node *node_load(struct collection *collection,
         is_stored ? config->get(config->context, child.number, size, &bytes) : TORC_DAMAGED;
     struct collection_node *node = node_add(collection, child.number, 0 /* level */);
     collection->read_size += status == TORC_OK ? bytes.size : size;
-    if (status != TORC_OK || !collection_page_read(&node->page, bytes)) {
+    if (status != TORC_OK || !(config->keeps_pages ? collection_page_borrow
+                                                   : collection_page_read)(&node->page, bytes)) {
         node->state = COLLECTION_MISSING;
         collection_trouble(collection, status == TORC_IO ? TORC_IO : TORC_DAMAGED);
     }
+    collection_spend(collection, COLLECTION_WORK_PAGE + bytes.size);
     return node;
 }
 
@@ -75,6 +77,7 @@ struct collection_node *collection_node_child(struct collection *collection,
 {
     struct collection_reference child = collection_page_child(&parent->page, index);
     int level = collection_page_level(&parent->page) - 1;
+    collection_spend(collection, COLLECTION_WORK_PAGE);
     if (collection->trouble != TORC_OK && collection->trouble != TORC_IO)
         return NULL;
     struct collection_node *node = collection_node_find(collection, child.number);
@@ -114,6 +117,7 @@ void collection_fini(struct collection *collection)
 {
     const struct base_allocator *allocator = collection->config.allocator;
     for (size_t i = 0; i < collection->node_count; i++) {
+        collection_spend(collection, COLLECTION_WORK_PAGE);
         collection_page_fini(&collection->nodes[i]->page);
         base_free(allocator, collection->nodes[i], sizeof(struct collection_node));
     }
@@ -196,25 +200,48 @@ enum collection_change collection_end(struct collection *collection)
     return collection->change;
 }
 
-void collection_changes_write(const struct collection *collection, struct base_builder *out)
+static void changes_begin(const struct collection *collection, struct base_builder *out)
 {
     struct collection_head head = collection->head;
     struct base_builder bytes = base_builder_empty(collection->config.allocator);
-    head.size = 0;
-    for (int i = 0; i < COLLECTION_TREES; i++) {
+    head.size = collection_size(collection);
+    for (int i = 0; i < COLLECTION_TREES; i++)
         head.roots[i] = base_builder_bytes(&collection->roots[i].page.bytes);
-        head.size += collection->roots[i].page.total_size;
-    }
     collection_head_write(&head, &bytes);
     collection_bundle_begin(out, base_builder_bytes(&bytes),
                             base_builder_bytes(&collection->garbage));
     base_builder_fini(&bytes);
+}
 
-    for (size_t i = 0; i < collection->node_count; i++) {
-        const struct collection_node *node = collection->nodes[i];
-        if (node->state == COLLECTION_DIRTY)
-            collection_bundle_add(out, node->number, base_builder_bytes(&node->page.bytes));
-        else if (node->state == COLLECTION_GONE && node->number < collection->first_new_page)
-            collection_bundle_add(out, node->number, base_bytes_of(NULL, 0));
+static void change_add(const struct collection *collection, const struct collection_node *node,
+                       struct base_builder *out)
+{
+    if (node->state == COLLECTION_DIRTY)
+        collection_bundle_add(out, node->number, base_builder_bytes(&node->page.bytes));
+    else if (node->state == COLLECTION_GONE && node->number < collection->first_new_page)
+        collection_bundle_add(out, node->number, base_bytes_of(NULL, 0));
+}
+
+void collection_changes_write(const struct collection *collection, struct base_builder *out)
+{
+    changes_begin(collection, out);
+    for (size_t i = 0; i < collection->node_count; i++)
+        change_add(collection, collection->nodes[i], out);
+}
+
+bool collection_changes_take(struct collection *collection, size_t *cursor,
+                             struct base_builder *out)
+{
+    enum { COUNT_MAX = 2048 }; /* Deleted pages take few bytes, but they cause work too. */
+    changes_begin(collection, out);
+    collection->garbage.size = 0;
+    size_t size_max = out->size + COLLECTION_PIECE_SIZE;
+    for (size_t i = 0; i < COUNT_MAX && *cursor < collection->node_count && out->size < size_max;
+         i++) {
+        struct collection_node *node = collection->nodes[(*cursor)++];
+        change_add(collection, node, out);
+        collection_spend(collection, COLLECTION_WORK_PAGE + node->page.bytes.size);
+        collection_page_fini(&node->page);
     }
+    return *cursor < collection->node_count;
 }

@@ -1,7 +1,7 @@
 /*
  * collection/collection -- the value of one key while one command works on it.
  *
- * A collection copies each page that it needs from its source, and changes only the copies. Afterwards
+ * A collection gets each page that it needs from its source, and changes only copies. Afterwards
  * the caller takes the changes or drops them. So a command that fails, or lacks a page, leaves no trace.
  *
  * No function here or in tree.h returns an error. A failure is noted in `trouble`, and the function acts
@@ -18,6 +18,7 @@
 #include "base/hash_table.h"
 #include "base/status.h"
 #include "collection/head.h"
+#include "collection/pace.h"
 #include "collection/page.h"
 
 struct collection_config {
@@ -31,6 +32,10 @@ struct collection_config {
     uint32_t value_size_max; /* A page may be only a little larger. */
     uint32_t page_size;      /* For a collection that begins now. */
     uint64_t now_ms;
+    struct collection_pace *pace; /* May be NULL. */
+    /* The source keeps all pages in memory until the command ends. So they are not copied for reading, and a
+     * range that must pass read_size_max is refused before its first page is asked for. */
+    bool keeps_pages;
 };
 
 enum collection_node_state {
@@ -101,12 +106,30 @@ void collection_take(struct collection *collection, struct collection *from);
 /* Notes a failure. Damage and limits outweigh a missing page. */
 void collection_trouble(struct collection *collection, enum torc_status trouble);
 
+/* Counts work (pace.h), and may pause. All searches of a stopped command fail, so its loops end. */
+static inline void collection_spend(struct collection *collection, uint64_t work)
+{
+    if (!collection_pace_spend(collection->config.pace, work))
+        collection_trouble(collection, TORC_TOO_LARGE);
+}
+
+/* The bytes of all items. */
+static inline uint64_t collection_size(const struct collection *collection)
+{
+    return collection->roots[0].page.total_size + collection->roots[1].page.total_size;
+}
+
 /* Says what the command has done to the key. A collection without elements is deleted, unless it is a
  * stream. May set `trouble`; then the result means nothing. */
 enum collection_change collection_end(struct collection *collection);
 
 /* Appends a bundle (bundle.h) with the changes of a PATCHED or REPLACED collection. */
 void collection_changes_write(const struct collection *collection, struct base_builder *out);
+
+/* The same in several bundles, from *cursor = 0 on. It frees the pages that it has passed, so the trees
+ * must not be used any more. False: this bundle was the last. */
+bool collection_changes_take(struct collection *collection, size_t *cursor,
+                             struct base_builder *out);
 
 /* ---- For tree.c ---- */
 

@@ -9,6 +9,7 @@ enum {
     /* No page of the largest size holds more. The limits bound the work that a damaged page causes. */
     ITEMS_MAX = 4096,
     CHILDREN_MAX = 512,
+    SPARE_SIZE = 128, /* A copy has room for a small item more. */
 };
 
 /* ---- Numbers ---- */
@@ -102,8 +103,26 @@ static void totals_count(struct collection_page *page)
     }
 }
 
+void collection_page_own(struct collection_page *page)
+{
+    if (page->bytes.capacity > 0 || page->bytes.size == 0)
+        return;
+    struct base_bytes bytes = base_builder_bytes(&page->bytes);
+    page->bytes = base_builder_empty(page->bytes.allocator);
+    base_builder_reserve(&page->bytes, bytes.size + SPARE_SIZE);
+    base_builder_append(&page->bytes, bytes);
+}
+
+static void bytes_drop(struct collection_page *page)
+{
+    if (page->bytes.capacity > 0)
+        base_builder_fini(&page->bytes);
+    page->bytes = base_builder_empty(page->bytes.allocator);
+}
+
 static void page_clear(struct collection_page *page, uint8_t level)
 {
+    bytes_drop(page);
     *base_builder_resize(&page->bytes, 1) = level;
     offsets_reserve(page, 0);
     page->offsets[0] = 1;
@@ -120,7 +139,8 @@ void collection_page_init(struct collection_page *page, const struct base_alloca
 void collection_page_fini(struct collection_page *page)
 {
     base_array_free(page->bytes.allocator, page->offsets, &page->capacity, sizeof(*page->offsets));
-    base_builder_fini(&page->bytes);
+    page->offsets = NULL;
+    bytes_drop(page);
 }
 
 static bool items_find(struct collection_page *page)
@@ -142,20 +162,28 @@ static bool items_find(struct collection_page *page)
     return is_leaf || count > 0;
 }
 
-bool collection_page_read(struct collection_page *page, struct base_bytes bytes)
+bool collection_page_borrow(struct collection_page *page, struct base_bytes bytes)
 {
-    enum { SPARE_SIZE = 128, ITEM_SIZE_USUAL = 16, COUNT_USUAL_MAX = 256 };
+    enum { ITEM_SIZE_USUAL = 16, COUNT_USUAL_MAX = 256 };
     bool is_page =
         bytes.size > 0 && bytes.size <= INT32_MAX && bytes.data[0] <= COLLECTION_LEVEL_MAX;
     if (is_page) {
         size_t count = bytes.size / ITEM_SIZE_USUAL;
-        base_builder_reserve(&page->bytes, bytes.size + SPARE_SIZE);
-        memcpy(base_builder_resize(&page->bytes, bytes.size), bytes.data, bytes.size);
+        bytes_drop(page);
+        page->bytes.data = (uint8_t *)bytes.data;
+        page->bytes.size = bytes.size;
         offsets_reserve(page, count < COUNT_USUAL_MAX ? count : COUNT_USUAL_MAX);
         is_page = items_find(page);
     }
     if (!is_page)
         page_clear(page, 0 /* level */);
+    return is_page;
+}
+
+bool collection_page_read(struct collection_page *page, struct base_bytes bytes)
+{
+    bool is_page = collection_page_borrow(page, bytes);
+    collection_page_own(page);
     return is_page;
 }
 
@@ -205,6 +233,7 @@ size_t collection_item_size(struct collection_item item)
 void collection_page_insert(struct collection_page *page, size_t index, struct collection_item item)
 {
     TORC_ASSERT(index <= page->count);
+    collection_page_own(page);
     size_t size = collection_item_size(item), from = page->offsets[index];
     size_t rest = page->bytes.size - from;
     TORC_ASSERT(page->bytes.size + size <= UINT32_MAX);
@@ -235,6 +264,7 @@ void collection_page_set_child(struct collection_page *page, size_t index,
                                struct collection_reference child)
 {
     struct collection_reference old = collection_page_child(page, index);
+    collection_page_own(page);
     collection_reference_write(child_at(page, index), child);
     child = collection_page_child(page, index); /* As it is stored, which totals_count adds up. */
     page->total_count += child.count - old.count;
@@ -244,6 +274,7 @@ void collection_page_set_child(struct collection_page *page, size_t index,
 void collection_page_remove(struct collection_page *page, size_t index, size_t count)
 {
     TORC_ASSERT(index <= page->count && count <= page->count - index);
+    collection_page_own(page);
     uint32_t from = page->offsets[index], size = page->offsets[index + count] - from;
     page->bytes.size -= size;
     memmove(page->bytes.data + from, page->bytes.data + from + size, page->bytes.size - from);
@@ -257,6 +288,7 @@ void collection_page_append(struct collection_page *page, const struct collectio
                             size_t first)
 {
     TORC_ASSERT(first <= from->count && collection_page_level(page) == collection_page_level(from));
+    collection_page_own(page);
     uint32_t start = from->offsets[first], end = (uint32_t)page->bytes.size;
     base_builder_append(&page->bytes,
                         base_bytes_of(from->bytes.data + start, from->bytes.size - start));

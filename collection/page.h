@@ -32,8 +32,8 @@ struct collection_reference collection_reference_read(const uint8_t *at);
 void collection_reference_write(uint8_t *at, struct collection_reference reference);
 
 struct collection_page {
-    struct base_builder bytes;
-    uint32_t *offsets; /* Where each item begins in `bytes`, and where the last one ends. */
+    struct base_builder bytes; /* Without capacity, they are borrowed. */
+    uint32_t *offsets;         /* Where each item begins in `bytes`, and where the last one ends. */
     size_t count, capacity;
     uint64_t total_count, total_size; /* Sums over the items in all leaves from this page down. */
 };
@@ -45,6 +45,12 @@ void collection_page_fini(struct collection_page *page);
 
 /* Replaces the page by a copy of stored bytes. False: they are no page, and the page is an empty leaf. */
 bool collection_page_read(struct collection_page *page, struct base_bytes bytes);
+
+/* The same, but borrows the bytes until the page changes. */
+bool collection_page_borrow(struct collection_page *page, struct base_bytes bytes);
+
+/* Copies the bytes if they are borrowed. */
+void collection_page_own(struct collection_page *page);
 
 static inline uint8_t collection_page_level(const struct collection_page *page)
 {

@@ -47,6 +47,10 @@ static bool is_broken(const struct collection *collection)
 static size_t child_by_rank(const struct collection_page *page, uint64_t *rank)
 {
     size_t index = 0;
+    if (*rank == page->total_count && page->count > 0) { /* Appending needs no search. */
+        *rank = collection_page_child(page, page->count - 1).count;
+        return page->count - 1;
+    }
     for (uint64_t count;
          index + 1 < page->count && *rank >= (count = collection_page_child(page, index).count);
          index++)
@@ -76,6 +80,7 @@ static struct collection_node *child_reach(struct collection *collection,
 /* The rank may be the count of the tree. False: there is trouble. */
 static bool path_by_rank(struct collection_tree tree, uint64_t rank, struct path *path)
 {
+    collection_spend(tree.collection, COLLECTION_WORK_ITEM);
     struct collection_node *node = is_broken(tree.collection) ? NULL : root_of(tree);
     path->rank = rank;
     for (path->leaf = 0; node != NULL; path->leaf++) {
@@ -97,6 +102,7 @@ static bool has_key_at(const struct collection_page *page, size_t index, struct 
 /* Goes to the place where the key is or belongs. False: there is trouble, and the rank is too low. */
 static bool path_by_key(struct collection_tree tree, struct base_bytes key, struct path *path)
 {
+    collection_spend(tree.collection, COLLECTION_WORK_PAGE + key.size);
     struct collection_node *node = is_broken(tree.collection) ? NULL : root_of(tree);
     path->rank = 0;
     for (path->leaf = 0; node != NULL; path->leaf++) {
@@ -136,6 +142,8 @@ bool collection_tree_get(struct collection_tree tree, uint64_t rank,
         tree.collection->last[tree.index].rank = rank - index;
     }
     *ret_item = collection_page_item(&leaf->page, (size_t)index);
+    collection_spend(tree.collection,
+                     COLLECTION_WORK_ITEM + ret_item->key.size + ret_item->value.size);
     return true;
 }
 
@@ -157,8 +165,25 @@ static bool node_want(struct collection *collection, const struct collection_nod
     return is_there;
 }
 
+/* Returns the bytes below those children of an inner page that lie wholly in the range. */
+static uint64_t covered_size(const struct collection_page *page, uint64_t rank, uint64_t count)
+{
+    uint64_t size = 0, first = 0;
+    for (size_t i = 0; i < page->count; i++) {
+        struct collection_reference child = collection_page_child(page, i);
+        size += first >= rank && first - rank + child.count <= count ? child.size : 0;
+        first += child.count;
+    }
+    return size;
+}
+
 bool collection_tree_want(struct collection_tree tree, uint64_t rank, uint64_t count)
 {
+    const struct collection_config *config = &tree.collection->config;
+    const struct collection_node *root = root_of(tree);
+    if (config->keeps_pages && root->page.total_size > config->read_size_max &&
+        level_of(root) > 0 && covered_size(&root->page, rank, count) > config->read_size_max)
+        collection_trouble(tree.collection, TORC_TOO_LARGE);
     return rank >= collection_tree_count(tree) ||
            node_want(tree.collection, root_of(tree), rank, count);
 }
@@ -308,6 +333,7 @@ static void path_insert(struct collection_tree tree, const struct path *path,
                         struct collection_item item, enum end end)
 {
     struct collection_page *leaf = &path->steps[path->leaf].node->page;
+    collection_spend(tree.collection, COLLECTION_WORK_PAGE + item.key.size + item.value.size);
     change_begin(tree);
     if (path->rank == collection_tree_count(tree))
         end = END_LAST;
@@ -471,6 +497,8 @@ static void root_shrink(struct collection_tree tree)
         struct collection_node *child = collection_node_child(tree.collection, root, 0);
         if (child == NULL || child->page.bytes.size > tree.collection->head.page_size / 2)
             return;
+        collection_page_own(
+            &child->page); /* The source may delete it before the head is written. */
         pages_swap(root, child);
         child->state = COLLECTION_GONE;
     }
@@ -479,6 +507,7 @@ static void root_shrink(struct collection_tree tree)
 void collection_tree_remove(struct collection_tree tree, uint64_t rank, uint64_t count)
 {
     uint64_t total = collection_tree_count(tree);
+    collection_spend(tree.collection, COLLECTION_WORK_PAGE);
     if (rank >= total || count == 0 || is_broken(tree.collection))
         return;
     change_begin(tree);
@@ -498,8 +527,29 @@ bool collection_tree_delete(struct collection_tree tree, struct base_bytes key)
 
 /* ---- Copying ---- */
 
+/* NOLINTNEXTLINE(misc-no-recursion): each call goes one level down. */
+static void node_copy(struct collection *to, struct collection_node *copy, struct collection *from,
+                      const struct collection_node *node)
+{
+    bool is_page = collection_page_read(&copy->page, base_builder_bytes(&node->page.bytes));
+    TORC_ASSERT(is_page);
+    collection_spend(to, COLLECTION_WORK_PAGE + 2 * node->page.bytes.size);
+    for (size_t i = 0; level_of(node) > 0 && i < node->page.count; i++) {
+        const struct collection_node *child = child_reach(from, node, i);
+        if (child == NULL)
+            return;
+        struct collection_node *below = collection_node_new(to, level_of(child));
+        node_copy(to, below, from, child);
+        collection_page_set_child(&copy->page, i, reference_to(below));
+    }
+}
+
+/* A copy item by item has full pages, but a large one would take seconds. That one goes page by page. */
 void collection_copy(struct collection *to, struct collection *from)
 {
+    enum { REPACKED_SIZE_MAX = 64 << 10 };
+    if (from->config.keeps_pages && collection_size(from) > from->config.read_size_max)
+        collection_trouble(from, TORC_TOO_LARGE);
     bool is_there = collection_tree_want(collection_first_tree(from), 0, UINT64_MAX);
     struct collection_item item;
     if (!collection_tree_want(collection_second_tree(from), 0, UINT64_MAX) || !is_there)
@@ -508,6 +558,10 @@ void collection_copy(struct collection *to, struct collection *from)
     to->head.is_flat = from->head.is_flat;
     to->head.page_size = from->head.page_size;
     for (int i = 0; i < COLLECTION_TREES; i++) {
+        if (collection_size(from) > REPACKED_SIZE_MAX) {
+            node_copy(to, &to->roots[i], from, &from->roots[i]);
+            continue;
+        }
         for (uint64_t rank = 0; collection_tree_get((struct collection_tree){from, i}, rank, &item);
              rank++)
             collection_tree_insert((struct collection_tree){to, i}, UINT64_MAX, item);

@@ -74,4 +74,7 @@ void rdb_number_write(struct base_builder *out, uint64_t number);
 /* Writes exactly the bytes that Redis 7.0 does. The string has less than 4 GiB. */
 void rdb_string_write(struct base_builder *out, struct base_bytes string);
 
+/* The work of rdb_string_write, in the units of collection/pace.h. */
+uint64_t rdb_string_work(size_t size);
+
 #endif /* TORC_RDB_ENCODING_H */

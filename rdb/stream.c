@@ -323,6 +323,7 @@ static void node_write(struct collection *stream, struct collection_span span,
         entry_write(&items, base, entry);
     rdb_number_write(out, ID_SIZE);
     raw_id_write(out, base.id);
+    collection_spend(stream, rdb_string_work(items.bytes.size));
     rdb_string_write(out, rdb_listpack_end(&items));
     base_builder_fini(&items.bytes);
 }

@@ -168,6 +168,8 @@ static void elements_write(struct collection *collection, struct base_builder *o
     struct collection_element element;
     rdb_number_write(out, collection_count(collection));
     for (uint64_t i = 0; collection_element_at(collection, i, &element); i++) {
+        collection_spend(collection,
+                         rdb_string_work(element.name.size) + rdb_string_work(element.value.size));
         rdb_string_write(out, element.name);
         if (type == BASE_TYPE_HASH) {
             rdb_string_write(out, element.value);

@@ -18,7 +18,7 @@ struct rdb_reader {
 static inline bool rdb_reader_has_room(struct rdb_reader *reader, size_t word_size)
 {
     const struct collection *collection = reader->collection;
-    uint64_t size = collection->roots[0].page.total_size + collection->roots[1].page.total_size;
+    uint64_t size = collection_size(collection);
     return rdb_input_require(reader->input,
                              word_size <= collection->config.value_size_max &&
                                  size <= reader->size_max && collection->trouble == TORC_OK,

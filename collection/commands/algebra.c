@@ -48,6 +48,9 @@ static void result_put(struct algebra *algebra, struct collection_element elemen
     algebra->found++;
     if (algebra->output != OUTPUT_COUNT)
         (void)collection_element_put(&algebra->result, element);
+    if (algebra->output == OUTPUT_STORE &&
+        collection_size(&algebra->result) > algebra->run->reply_size_max)
+        algebra->run->is_too_large = true;
 }
 
 /* Looks at an element of the first source. It asks all other sources, even when the answer is known, so
@@ -107,6 +110,7 @@ static void result_make(struct algebra *algebra)
     for (size_t i = 0; i < listed && is_there; i++) {
         const struct source *source = &algebra->sources[i];
         for (uint64_t rank = 0;
+             !algebra->run->is_too_large &&
              (algebra->limit == 0 || algebra->found < (uint64_t)algebra->limit) &&
              collection_element_at(source->collection, rank, &element);
              rank++) {

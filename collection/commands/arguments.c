@@ -71,7 +71,8 @@ void collection_result_init(const struct collection_run *run, const struct colle
                             enum base_type type, struct collection *result)
 {
     collection_init(result, &(struct collection_config){.allocator = run->allocator,
-                                                        .page_size = like->config.page_size});
+                                                        .page_size = like->config.page_size,
+                                                        .pace = run->pace});
     collection_start(result, type);
 }
 

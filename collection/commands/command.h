@@ -84,6 +84,7 @@ struct collection_run {
     bool hides_keys;            /* The client may not read all keys, so SORT takes no patterns. */
     struct base_builder *reply; /* Empty at first. See reply.h. */
     size_t reply_size_max;
+    struct collection_pace *pace; /* That of its keys. May be NULL. */
 
     /* Set by collection_command_run. In both cases the caller must drop all changes. */
     bool has_failed;   /* The reply is an error. */

@@ -26,6 +26,14 @@
 #define COLLECTION_NO_FLOAT     "ERR value is not a valid float"
 #define COLLECTION_NOT_POSITIVE "ERR value is out of range, must be positive"
 
+/* Counts work (pace.h), and may pause. False: the command is stopped, or its reply is too large. */
+static inline bool collection_goes_on(struct collection_run *run, uint64_t work)
+{
+    if (!collection_pace_spend(run->pace, work))
+        run->is_too_large = true;
+    return !run->is_too_large;
+}
+
 /* ---- replies.c. After an error, nothing more is added to the reply. ---- */
 
 /* These two replace the reply, and return false. */

@@ -177,7 +177,7 @@ void collection_lrem(struct collection_run *run)
     struct base_builder ranks = base_builder_empty(run->allocator);
     for (; removed < most && search_next(&search, &rank); removed++)
         base_put_le64(base_builder_grow(&ranks, sizeof(rank)), rank);
-    for (uint64_t i = 0; i < removed; i++) {
+    for (uint64_t i = 0; i < removed && collection_goes_on(run, COLLECTION_WORK_ITEM); i++) {
         rank = base_get_le64(ranks.data + i * sizeof(rank));
         collection_elements_remove(list, search.is_from_end ? rank : rank - i, 1);
     }

@@ -7,7 +7,7 @@ enum { SHOWN_SIZE_MAX = 4096 }; /* An error shows so many bytes of a word. */
 
 void collection_reply_part(struct collection_run *run, struct collection_part part)
 {
-    if (run->has_failed || run->is_too_large)
+    if (run->has_failed || !collection_goes_on(run, COLLECTION_WORK_ITEM + part.text.size))
         return;
     run->is_too_large = run->reply->size + part.text.size > run->reply_size_max;
     if (!run->is_too_large)

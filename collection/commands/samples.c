@@ -2,21 +2,45 @@
  * collection/commands/samples -- commands that show a part of a hash, set or sorted set: the elements of
  * one step of a scan, or elements that are drawn at random.
  */
+#include <string.h>
+
 #include "base/glob.h"
 #include "collection/commands/commands_int.h"
 
 /* ---- Random elements ---- */
 
-/* False: the rank was in the table already. */
-static bool rank_add(struct base_hash_table *ranks, uint64_t rank)
+/* The ranks that were drawn. A table grows in one piece, so a large sample has a bit for each element. */
+struct ranks {
+    struct base_hash_table table;
+    struct base_builder bits;
+};
+
+static struct ranks ranks_make(struct collection_run *run, uint64_t count, uint64_t total)
 {
+    enum { BITS_PER_RANK_MAX = 256, STEP_SIZE = 512 };
+    struct ranks ranks = {base_hash_table_empty(run->allocator),
+                          base_builder_empty(run->allocator)};
+    while (count > STEP_SIZE && total / BITS_PER_RANK_MAX <= count &&
+           ranks.bits.size <= total / 8 && collection_goes_on(run, STEP_SIZE))
+        memset(base_builder_grow(&ranks.bits, STEP_SIZE), 0, STEP_SIZE);
+    return ranks;
+}
+
+/* False: the rank was drawn already. */
+static bool rank_add(struct ranks *ranks, uint64_t rank)
+{
+    if (ranks->bits.size > 0) {
+        bool is_new = (ranks->bits.data[rank / 8] >> rank % 8 & 1) == 0;
+        ranks->bits.data[rank / 8] |= (uint8_t)(1 << rank % 8);
+        return is_new;
+    }
     uint64_t hash = rank * UINT64_C(0x9e3779b97f4a7c15) >> 16;
-    struct base_hash_search search = base_hash_table_search(ranks, hash);
+    struct base_hash_search search = base_hash_table_search(&ranks->table, hash);
     while (base_hash_search_next(&search)) {
         if (search.item.number == rank)
             return false;
     }
-    base_hash_table_add(ranks, hash, base_hash_number(rank));
+    base_hash_table_add(&ranks->table, hash, base_hash_number(rank));
     return true;
 }
 
@@ -24,12 +48,12 @@ static bool rank_add(struct base_hash_table *ranks, uint64_t rank)
 void collection_reply_sample(struct collection_run *run, struct collection *collection,
                              uint64_t count, unsigned shown, bool removes)
 {
-    struct base_hash_table ranks = base_hash_table_empty(run->allocator);
     struct base_builder names = base_builder_empty(run->allocator);
     uint64_t total = collection_count(collection);
     struct collection_element element;
     struct base_bytes name;
     run->is_too_large |= count > run->reply_size_max / (1 + COLLECTION_WORD_HEAD_SIZE);
+    struct ranks ranks = ranks_make(run, count, total);
     for (uint64_t last = total - count;
          last < total && !run->is_too_large &&
          (collection->trouble == TORC_OK || collection->trouble == TORC_IO);
@@ -43,10 +67,12 @@ void collection_reply_sample(struct collection_run *run, struct collection *coll
         if (removes)
             collection_word_append(&names, element.name);
     }
-    for (size_t at = 0; collection_word_next(base_builder_bytes(&names), &at, &name);)
+    for (size_t at = 0; collection_pace_spend(run->pace, COLLECTION_WORK_ITEM) &&
+                        collection_word_next(base_builder_bytes(&names), &at, &name);)
         (void)collection_element_remove(collection, name);
     base_builder_fini(&names);
-    base_hash_table_fini(&ranks);
+    base_hash_table_fini(&ranks.table);
+    base_builder_fini(&ranks.bits);
 }
 
 /* The elements may repeat. */
@@ -55,7 +81,7 @@ static void draws_reply(struct collection_run *run, struct collection *collectio
 {
     struct collection_element element;
     run->is_too_large |= count > run->reply_size_max / (1 + COLLECTION_WORD_HEAD_SIZE);
-    for (uint64_t i = 0; i < count && !run->is_too_large; i++) {
+    for (uint64_t i = 0; i < count && collection_goes_on(run, COLLECTION_WORK_ITEM); i++) {
         uint64_t rank = base_prng_range(&run->prng, 0, collection_count(collection) - 1);
         if (collection_element_at(collection, rank, &element))
             collection_reply_element(run, element, shown);
@@ -125,6 +151,8 @@ struct scan {
 static void scan_take(void *context, struct collection_element element)
 {
     struct scan *scan = context;
+    if (scan->pattern != NULL)
+        (void)collection_goes_on(scan->run, scan->pattern->size * element.name.size);
     if (scan->run->is_trial ||
         (scan->pattern != NULL && !base_glob_match(*scan->pattern, element.name)))
         return;
@@ -188,7 +216,7 @@ static void scan_run(struct collection_run *run, enum base_type type)
     (void)collection_reply_list(run, COLLECTION_ARRAY, 2);
     collection_reply_bulk(run, base_bytes_of(text, base_number_write((int64_t)cursor, text)));
     (void)collection_reply_list(run, COLLECTION_ARRAY, scan.replied);
-    base_builder_append(reply, base_builder_bytes(&elements));
+    collection_pace_append(run->pace, reply, base_builder_bytes(&elements));
     base_builder_fini(&elements);
 }
 

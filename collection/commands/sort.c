@@ -1,7 +1,6 @@
 /*
  * collection/commands/sort -- SORT and SORT_RO. Patterns name further keys, which may be in any shard.
  */
-#include <stdlib.h>
 #include <string.h>
 
 #include "collection/commands/commands_int.h"
@@ -15,12 +14,21 @@ struct sort {
     struct base_builder name; /* The key that a pattern names. */
 };
 
+/* It is packed, since there may be millions. */
 struct entry {
-    struct base_bytes element, weight;
+    const uint8_t *element;
+    union {
+        const uint8_t *weight; /* With ALPHA. */
+        double score;
+    };
+    uint32_t element_size, weight_size, rank;
     bool has_weight;
-    double score;
-    uint64_t rank;
 };
+
+static struct base_bytes element_of(const struct entry *entry)
+{
+    return base_bytes_of(entry->element, entry->element_size);
+}
 
 /* ---- Patterns ---- */
 
@@ -34,7 +42,8 @@ static bool pattern_find(struct sort *sort, struct base_bytes pattern, struct ba
         *ret_value = element;
         return true;
     }
-    if (star == NULL)
+    if (!collection_goes_on(sort->run, COLLECTION_WORK_PAGE + pattern.size + element.size) ||
+        star == NULL)
         return false;
     const uint8_t *end = pattern.data + pattern.size, *arrow = star + 1;
     while (end - arrow >= 2 && (arrow[0] != '-' || arrow[1] != '>'))
@@ -59,35 +68,79 @@ static bool pattern_find(struct sort *sort, struct base_bytes pattern, struct ba
 
 /* ---- The order ---- */
 
-static int numbers_compare(const void *left, const void *right)
+/* With ALPHA, entries without a weight come first, and the ranks keep the order the same for any pivots. */
+static bool is_before(const struct sort *sort, const struct entry *a, const struct entry *b)
 {
-    const struct entry *a = left, *b = right;
-    return a->score != b->score ? (a->score > b->score) - (a->score < b->score)
-                                : base_bytes_compare(a->element, b->element);
+    if (!sort->is_alphabetic)
+        return a->score != b->score ? a->score < b->score
+                                    : base_bytes_compare(element_of(a), element_of(b)) < 0;
+    int order = a->has_weight != b->has_weight
+                    ? a->has_weight - b->has_weight
+                    : base_bytes_compare(base_bytes_of(a->weight, a->weight_size),
+                                         base_bytes_of(b->weight, b->weight_size));
+    return order != 0 ? order < 0 : a->rank < b->rank;
 }
 
-/* Entries without a weight come first. The ranks keep the order the same for any qsort. */
-static int texts_compare(const void *left, const void *right)
+static void entries_swap(struct entry *a, struct entry *b)
 {
-    const struct entry *a = left, *b = right;
-    int order = a->has_weight != b->has_weight ? a->has_weight - b->has_weight
-                                               : base_bytes_compare(a->weight, b->weight);
-    return order != 0 ? order : (a->rank > b->rank) - (a->rank < b->rank);
+    struct entry entry = *a;
+    *a = *b;
+    *b = entry;
+}
+
+/* Hoare's partition of two or more entries. Returns where the second part begins. Neither part is empty,
+ * unless the command is stopped. */
+static uint64_t entries_split(struct sort *sort, struct entry *entries, uint64_t first,
+                              uint64_t end)
+{
+    entries_swap(&entries[first], &entries[base_prng_range(&sort->run->prng, first, end - 1)]);
+    const struct entry pivot = entries[first];
+    uint64_t work = COLLECTION_WORK_ITEM + ((uint64_t)pivot.element_size + pivot.weight_size) / 8;
+    for (uint64_t low = first, high = end - 1;; low++, high--) {
+        while (collection_goes_on(sort->run, work) && is_before(sort, &entries[low], &pivot))
+            low++;
+        while (collection_goes_on(sort->run, work) && is_before(sort, &pivot, &entries[high]))
+            high--;
+        if (low >= high || sort->run->is_too_large)
+            return high + 1;
+        entries_swap(&entries[low], &entries[high]);
+    }
+}
+
+/* Quicksort. Unlike qsort it can pause, needs no second array, and skips the parts that LIMIT leaves out. */
+/* NOLINTNEXTLINE(misc-no-recursion): each call takes at most half of the entries. */
+static void entries_sort(struct sort *sort, struct entry *entries, uint64_t first, uint64_t end,
+                         struct collection_range shown)
+{
+    while (end - first > 1 && end > shown.first && first < shown.first + shown.count &&
+           !sort->run->is_too_large) {
+        uint64_t middle = entries_split(sort, entries, first, end);
+        if (middle - first < end - middle) {
+            entries_sort(sort, entries, first, middle, shown);
+            first = middle;
+        } else {
+            entries_sort(sort, entries, middle, end, shown);
+            end = middle;
+        }
+    }
 }
 
 /* Returns false if a weight is no number. It goes on, so that one run names all missing keys. */
 static bool weights_find(struct sort *sort, struct entry *entries, uint64_t count)
 {
     bool are_numbers = true;
-    for (struct entry *entry = entries; entry < entries + count; entry++) {
-        struct base_bytes weight = entry->element;
+    for (struct entry *entry = entries;
+         entry < entries + count && collection_goes_on(sort->run, COLLECTION_WORK_ITEM); entry++) {
+        struct base_bytes weight = element_of(entry);
         entry->has_weight =
-            sort->by == 0 || pattern_find(sort, sort->run->args[sort->by], entry->element, &weight);
-        if (!entry->has_weight)
-            continue;
-        entry->weight = weight;
-        are_numbers &= sort->is_alphabetic ||
-                       collection_score_parse(weight, false /* is_strict */, &entry->score);
+            sort->by == 0 || pattern_find(sort, sort->run->args[sort->by], weight, &weight);
+        if (entry->has_weight && sort->is_alphabetic) {
+            entry->weight = weight.data;
+            entry->weight_size = (uint32_t)weight.size;
+        } else if (entry->has_weight &&
+                   collection_goes_on(sort->run, COLLECTION_WORK_NUMBER + weight.size)) {
+            are_numbers &= collection_score_parse(weight, false /* is_strict */, &entry->score);
+        }
     }
     return are_numbers;
 }
@@ -159,8 +212,8 @@ static void result_make(struct sort *sort, const struct collection *source,
     collection_result_init(run, source, BASE_TYPE_LIST, &list);
     if (sort->target == 0)
         collection_reply_elements(run, range.count * (get_count > 0 ? get_count : 1), 0);
-    for (uint64_t i = 0; i < range.count && !run->is_too_large; i++) {
-        struct base_bytes element = entries[collection_range_rank(range, i)].element;
+    for (uint64_t i = 0; i < range.count && collection_goes_on(run, COLLECTION_WORK_PAGE); i++) {
+        struct base_bytes element = element_of(&entries[collection_range_rank(range, i)]);
         if (get_count == 0)
             value_add(sort, &list, &element);
         for (size_t k = 0; k < get_count; k++) {
@@ -200,21 +253,25 @@ static void source_sort(struct sort *sort, struct collection *source)
     struct collection_range range = range_of(sort, collection_count(source));
     struct collection_range read =
         sort->is_unsorted ? range : (struct collection_range){.count = collection_count(source)};
-    if (!collection_tree_want(collection_first_tree(source), read.first, read.count))
+    size_t size = (size_t)(read.count + 1) * sizeof(struct entry);
+    run->is_too_large |= size / 2 > run->reply_size_max; /* Entries can be far larger than pages. */
+    if (run->is_too_large ||
+        !collection_tree_want(collection_first_tree(source), read.first, read.count))
         return;
 
-    size_t size = (size_t)(read.count + 1) * sizeof(struct entry);
-    struct entry *entries = base_alloc_zero(run->allocator, size);
-    for (uint64_t i = 0; i < read.count && collection_element_at(source, read.first + i, &element);
-         i++)
-        entries[i] = (struct entry){.element = element.name, .rank = sort->is_descending ? ~i : i};
-    if (!sort->is_unsorted && !weights_find(sort, entries, read.count))
+    struct entry *entries = base_alloc(run->allocator, size);
+    uint32_t count = 0;
+    for (; count < read.count && collection_element_at(source, read.first + count, &element);
+         count++)
+        entries[count] = (struct entry){.element = element.name.data,
+                                        .element_size = (uint32_t)element.name.size,
+                                        .rank = sort->is_descending ? ~count : count};
+    range.first -= read.first;
+    if (!sort->is_unsorted && !weights_find(sort, entries, count))
         (void)collection_fail(run, "ERR One or more scores can't be converted into double");
     else if (!sort->is_unsorted)
-        qsort(entries, (size_t)read.count, sizeof(*entries),
-              sort->is_alphabetic ? texts_compare : numbers_compare);
-    range.first -= read.first;
-    if (!run->has_failed)
+        entries_sort(sort, entries, 0, count, range);
+    if (!run->has_failed && count == read.count)
         result_make(sort, source, entries, range);
     base_free(run->allocator, entries, size);
 }

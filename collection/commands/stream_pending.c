@@ -315,7 +315,7 @@ void collection_xautoclaim(struct collection_run *run)
     run->reply = reply;
     (void)collection_reply_list(run, COLLECTION_ARRAY, 3);
     collection_reply_id(run, id);
-    base_builder_append(reply, base_builder_bytes(&entries));
+    collection_pace_append(run->pace, reply, base_builder_bytes(&entries));
     (void)collection_reply_list(run, COLLECTION_ARRAY, deleted.size / sizeof(id));
     for (size_t at = 0; at < deleted.size; at += sizeof(id)) {
         memcpy(&id, deleted.data + at, sizeof(id));

@@ -6,7 +6,10 @@ cc_library(
     name = "fiber",
     srcs = ["fiber.c"],
     hdrs = ["fiber.h"],
-    visibility = ["//tests:__subpackages__"],
+    visibility = [
+        "//router/transaction:__pkg__",
+        "//tests:__subpackages__",
+    ],
     deps = ["//base"],
 )
 

@@ -9,12 +9,14 @@
 #include "base/mutant.h"
 #include "router/transaction/eval.h"
 #include "router/transaction/pool.h"
+#include "router/transaction/slices.h"
 #include "router/transaction/staging.h"
 #include "router/transaction/waiters.h"
 
 void router_attempt_free(struct router_batch *batch)
 {
     struct router *router = batch->router;
+    router_slices_stop(batch);
     if (batch->first != NULL) {
         router_batch_count_size(batch, 0);
         router_transactions_of(router)->changed = true;
@@ -110,15 +112,24 @@ static const struct router_outcome too_large = {
               "over several transactions",
 };
 
-static const struct router_outcome long_too_large = {
-    .type = ROUTER_REFUSED,
-    .status = TORC_TOO_LARGE,
-    .reason =
-        "the transaction is too large, and nothing was done: its keys and values, and its reply, "
-        "may each take transaction_size_max bytes of the router's memory. It may use 256 shards, "
-        "and lock about a million keys in each. Raise that setting, or split the work over "
-        "several transactions",
-};
+static void end_too_large(struct router_batch *batch)
+{
+    struct base_builder text = base_builder_empty(batch->router->allocator);
+    struct router_outcome failure = too_large;
+    if (router_batch_may_be_long(batch)) {
+        base_builder_format(&text,
+                            "the transaction is too large, and nothing was done: its keys and "
+                            "values, and its reply, "
+                            "may each take %zu bytes (transaction_size_max). It may use 256 "
+                            "shards, and lock about a "
+                            "million keys in each. Raise that setting, or split the work",
+                            batch->router->config.transaction_size_max);
+        *base_builder_grow(&text, 1) = 0;
+        failure.reason = (const char *)text.data;
+    }
+    end(batch, &failure);
+    base_builder_fini(&text);
+}
 
 static const char long_too_slow[] =
     "a long transaction has long_timeout_ms, and this one did not end";
@@ -181,7 +192,7 @@ static void fail(struct router_batch *batch)
                router_batch_go_long(batch)) {
         router_attempt_free(batch); /* Its commit may fit into parts. */
     } else {
-        end(batch, router_batch_go_long(batch) ? &long_too_large : &too_large);
+        end_too_large(batch);
     }
 }
 

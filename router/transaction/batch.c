@@ -34,12 +34,17 @@ static bool nodes_stage(const struct router *router)
     return map != NULL && map->feature_level >= CLUSTER_LEVEL_STAGES;
 }
 
+bool router_batch_may_be_long(const struct router_batch *batch)
+{
+    return batch->router->config.long_timeout_ms != 0 && nodes_stage(batch->router);
+}
+
 bool router_batch_go_long(struct router_batch *batch)
 {
     struct router *router = batch->router;
     if (router_batch_is_long(batch))
         return true;
-    if (batch->count > 1 || router->config.long_timeout_ms == 0 || !nodes_stage(router))
+    if (batch->count > 1 || !router_batch_may_be_long(batch))
         return false;
     batch->first->long_since_us = router->now_us + 1; /* The clock may begin at 0. */
     batch->first->long_since_unix_us = router->unix_us;

@@ -70,7 +70,8 @@ struct router_batch {
     size_t statement; /* The next one of `current`. */
     size_t work;      /* Commands that it has run since it last stopped. */
     struct router_eval eval;
-    uint64_t seed; /* For the next command on collections. 0: none has run. */
+    struct router_slices *slices; /* Not NULL: a command is in the middle of its run (slices.h). */
+    uint64_t seed;                /* For the next command on collections. 0: none has run. */
     uint32_t scoutings;
     /* For scout.c. A batch with guesses never commits. */
     uint32_t script_stops, guess_count, guessing_yields;
@@ -115,6 +116,8 @@ bool router_batch_go_alone(struct router_batch *batch);
  * runs, and commits in parts (staging.h). Returns false if the batch cannot be long. */
 bool router_batch_go_long(struct router_batch *batch);
 void router_batch_go_long_if_large(struct router_batch *batch);
+/* Whether the settings and the feature level allow that, once a transaction is alone. */
+bool router_batch_may_be_long(const struct router_batch *batch);
 
 static inline bool router_batch_is_long(const struct router_batch *batch)
 {

@@ -8,12 +8,15 @@
 #include "router/command/users/users.h"
 #include "router/resp/reply.h"
 #include "router/transaction/pages.h"
+#include "router/transaction/slices.h"
 #include "router/transaction/waiters.h"
 
 enum {
     TRIAL_WORDS_SIZE_MAX = 16 << 10,
     SCOUTINGS_MAX = 8, /* Each tries all later commands of the batch, so their cost is limited. */
     SCOUTED_MAX = 512,
+    SCOUTING_WORK_MAX = 8 * ROUTER_SLICE_WORK,
+    OPENING_WORK = 1000,
 };
 
 struct router_opened {
@@ -21,6 +24,7 @@ struct router_opened {
     struct router_workspace *space;
     struct router_row *row; /* NULL: the key is too long. */
     enum collection_change change;
+    uint64_t missing_size; /* Bytes of the pages that the command has lacked. */
     struct router_opened *next;
 };
 
@@ -29,8 +33,18 @@ struct router_opened {
 static enum torc_status page_get(void *context, uint64_t number, uint64_t size,
                                  struct base_bytes *ret_page)
 {
-    const struct router_opened *opened = context;
-    return router_workspace_page(opened->space, opened->row, number, size, ret_page);
+    struct router_opened *opened = context;
+    enum torc_status status =
+        router_workspace_page(opened->space, opened->row, number, size, ret_page);
+    opened->missing_size += status == TORC_IO ? size : 0;
+    return status;
+}
+
+struct router_opening router_opening_begin(struct router_batch *batch)
+{
+    return (struct router_opening){.batch = batch,
+                                   .pace = router_slices_pace(batch),
+                                   .allocator = router_slices_allocator(batch)};
 }
 
 static bool is_at_hand(const struct router_row *row)
@@ -42,9 +56,11 @@ static struct router_opened *opened_new(struct router_opening *opening, struct r
 {
     struct router_batch *batch = opening->batch;
     const struct router *router = batch->router;
-    struct router_opened *opened = base_alloc(router->allocator, sizeof(*opened));
+    struct router_opened *opened = base_alloc(opening->allocator, sizeof(*opened));
     const struct collection_config config = {
-        .allocator = router->allocator,
+        .allocator = opening->allocator,
+        .pace = opening->pace,
+        .keeps_pages = true,
         .get = page_get,
         .context = opened,
         .read_size_max = router->config.transaction_size_max,
@@ -65,9 +81,10 @@ struct collection *router_opening_open(struct router_opening *opening, uint8_t d
 {
     struct router_batch *batch = opening->batch;
     /* The limit on keys also ends a command that would open ever more of them. */
-    struct router_row *row = router_batch_overflows(batch)
-                                 ? NULL
-                                 : router_batch_row(batch, database, name, ROUTER_DEPTH_VALUE);
+    struct router_row *row =
+        !collection_pace_spend(opening->pace, OPENING_WORK) || router_batch_overflows(batch)
+            ? NULL
+            : router_batch_row(batch, database, name, ROUTER_DEPTH_VALUE);
     struct router_opened **known = row != NULL ? &row->opened : &opening->too_long;
     if (*known != NULL)
         return &(*known)->collection;
@@ -80,21 +97,58 @@ struct collection *router_opening_open(struct router_opening *opening, uint8_t d
         collection_load(collection, row->now.value);
     else if (row->now.live)
         collection_load_string(collection, row->now.value);
+    collection_spend(collection, collection->roots[0].page.bytes.size);
     return collection;
 }
 
 /* ---- Ending ---- */
 
-static void opened_keep(struct router_batch *batch, struct router_opened *opened, bool adds)
+static void pages_forget(const struct router_opening *opening, struct router_row *row)
 {
-    struct base_builder changes = base_builder_empty(batch->router->allocator);
+    if (row->pages == NULL)
+        return;
+    while (router_pages_free_one(row->pages))
+        (void)collection_pace_spend(opening->pace, COLLECTION_WORK_PAGE);
+    opening->batch->space.size -= row->pages->size;
+    router_pages_free(row->pages);
+    row->pages = NULL;
+}
+
+/* A large result takes the place of its sources, so that each may have transaction_size_max. A later
+ * command fetches their pages again, and gets them only if the version is still the same. */
+static void sources_forget(const struct router_opening *opening)
+{
+    const struct router_batch *batch = opening->batch;
+    uint64_t size = 0;
+    for (const struct router_opened *at = opening->first; at != NULL; at = at->next)
+        size += at->change == COLLECTION_REPLACED ? collection_size(&at->collection) : 0;
+    if (size < COLLECTION_PIECE_SIZE ||
+        batch->space.size + size <= batch->router->config.transaction_size_max / 2)
+        return;
+    for (const struct router_opened *at = opening->first; at != NULL; at = at->next) {
+        if (at->change == COLLECTION_UNCHANGED && at->row != NULL &&
+            !router_row_is_replaced(at->row))
+            pages_forget(opening, at->row);
+    }
+}
+
+static void opened_keep(const struct router_opening *opening, struct router_opened *opened,
+                        bool adds)
+{
+    struct base_builder changes = base_builder_empty(opening->allocator);
+    bool replaces = opened->change == COLLECTION_REPLACED;
+    bool has_more = replaces || opened->change == COLLECTION_PATCHED;
     if (opened->change == COLLECTION_DELETED && opened->row->now.live)
         router_workspace_erase(opened->row);
-    if (opened->change != COLLECTION_PATCHED && opened->change != COLLECTION_REPLACED)
-        return;
-    collection_changes_write(&opened->collection, &changes);
-    router_workspace_change(&batch->space, opened->row, base_builder_bytes(&changes),
-                            opened->change == COLLECTION_REPLACED, adds);
+    if (replaces)
+        pages_forget(opening, opened->row);
+    for (size_t cursor = 0; has_more && collection_pace_spend(opening->pace, changes.size);
+         replaces = false) {
+        changes.size = 0;
+        has_more = collection_changes_take(&opened->collection, &cursor, &changes);
+        router_workspace_change(opened->space, opened->row, base_builder_bytes(&changes), replaces,
+                                adds);
+    }
     base_builder_fini(&changes);
 }
 
@@ -106,9 +160,10 @@ static void opening_free(struct router_opening *opening)
             at->row->opened = NULL;
         opening->batch->space.copied += at->collection.read_size;
         collection_fini(&at->collection);
-        base_free(opening->batch->router->allocator, at, sizeof(*at));
+        base_free(opening->allocator, at, sizeof(*at));
+        (void)collection_pace_spend(opening->pace, COLLECTION_WORK_PAGE);
     }
-    *opening = (struct router_opening){.batch = opening->batch};
+    opening->first = opening->last = opening->too_long = NULL;
 }
 
 /* Returns the error of a command that has had all its pages. NULL: there is none. */
@@ -131,24 +186,39 @@ static const char *changes_check(struct router_opening *opening, enum router_kee
     return error;
 }
 
+/* References tell the sizes of missing pages, so a batch need not fetch them to find that they do not fit. */
+static void size_check(const struct router_opening *opening)
+{
+    struct router_batch *batch = opening->batch;
+    uint64_t size = batch->space.size;
+    for (const struct router_opened *at = opening->first; at != NULL; at = at->next) {
+        batch->has_too_many_bytes |= at->collection.trouble == TORC_TOO_LARGE;
+        size += at->missing_size;
+    }
+    batch->has_too_many_bytes |= size > batch->router->config.transaction_size_max;
+    batch->overflows |= batch->has_too_many_bytes;
+}
+
 bool router_opening_end(struct router_opening *opening, enum router_keeping keeping,
                         struct base_builder *out)
 {
     struct router_batch *batch = opening->batch;
-    for (struct router_opened *at = opening->first; at != NULL; at = at->next)
-        batch->overflows |= at->collection.trouble == TORC_TOO_LARGE;
-    bool waits = batch->space.wanted != NULL || batch->overflows;
+    if (!opening->pace->is_stopped)
+        size_check(opening);
+    bool waits = batch->space.wanted != NULL || batch->overflows || opening->pace->is_stopped;
     const char *error = waits ? NULL : changes_check(opening, keeping);
+    if (!waits && error == NULL)
+        sources_forget(opening);
     for (struct router_opened *at = opening->first; at != NULL && !waits; at = at->next) {
         if (at->row != NULL)
             at->row->observed |= !at->row->written;
         if (error == NULL)
-            opened_keep(batch, at, keeping == ROUTER_KEEPS_ADDITIONS);
+            opened_keep(opening, at, keeping == ROUTER_KEEPS_ADDITIONS);
     }
     if (error != NULL)
         router_reply_error(out, error);
     opening_free(opening);
-    return !waits && error == NULL;
+    return !waits && error == NULL && !opening->pace->is_stopped;
 }
 
 /* ---- Commands ---- */
@@ -208,7 +278,8 @@ static struct collection_run run_of(struct running *running,
                                     struct base_builder *reply)
 {
     struct router_batch *batch = running->opening.batch;
-    return (struct collection_run){.allocator = batch->router->allocator,
+    return (struct collection_run){.allocator = running->opening.allocator,
+                                   .pace = running->opening.pace,
                                    .args = statement->args,
                                    .arg_count = statement->arg_count,
                                    .open = key_open,
@@ -251,23 +322,29 @@ static void keys_await(struct router_waiter *waiter, const struct router_opening
     }
 }
 
-enum router_progress router_collections_run(const struct router_execution *execution)
+void router_collections_run(const struct router_execution *execution)
 {
     const struct router_statement *statement = execution->statement;
     const struct collection_command *command = collection_command(statement->command->collection);
     struct router_batch *batch = execution->batch;
     struct router_waiter *waiter = batch->current->waiter;
-    struct running running = {{.batch = batch}, statement->database};
-    struct base_builder reply = base_builder_empty(batch->router->allocator);
+    struct running running = {router_opening_begin(batch), statement->database};
+    struct base_builder reply = base_builder_empty(running.opening.allocator);
     struct collection_run run = run_of(&running, statement, &reply);
     if ((waiter != NULL && router_waiter_skips(waiter, execution->out)) || !words_fit(execution))
-        return ROUTER_DONE;
+        return;
     run.wait = waiter == NULL ? NULL : router_waiter_wait(waiter);
     run.is_in_script = batch->eval.script != NULL;
     run.hides_keys =
         !router_guard_reads_all(batch->router, batch->current->user, statement->command);
     collection_command_run(command, &run);
+    if (run.pace->is_stopped) {
+        opening_free(&running.opening);
+        base_builder_fini(&reply);
+        return;
+    }
 
+    batch->has_too_many_bytes |= run.is_too_large;
     batch->overflows |= run.is_too_large;
     if (batch->space.wanted != NULL)
         trial_add(batch, statement);
@@ -279,28 +356,36 @@ enum router_progress router_collections_run(const struct router_execution *execu
                                                                            : ROUTER_KEEPS_CHANGES,
                                       execution->out);
     if (has_run)
-        router_collection_reply(base_builder_bytes(&reply), execution->protocol, execution->out);
+        router_collection_reply_paced(run.pace, base_builder_bytes(&reply), execution->protocol,
+                                      execution->out);
     else if (run.wait != NULL)
         run.wait->blocks = false;
     batch->space.copied += reply.size;
     base_builder_fini(&reply);
-    if (batch->space.wanted != NULL || batch->overflows)
-        return ROUTER_WAITS;
-    batch->seed = batch->seed * UINT64_C(0x9e3779b97f4a7c15) + 1;
-    return ROUTER_DONE;
+    if (batch->space.wanted == NULL && !batch->overflows)
+        batch->seed = batch->seed * UINT64_C(0x9e3779b97f4a7c15) + 1;
 }
 
 /* ---- Scouting ---- */
 
-static void statement_scout(struct router_batch *batch, const struct router_statement *statement)
+/* Scouting only saves rounds, so it ends where a command would pause. */
+static void scouting_stop(struct collection_pace *pace)
 {
-    if (!router_command_has(statement->command, COLLECTION_BOUNDED))
+    pace->is_stopped = true;
+}
+
+static void statement_scout(struct router_batch *batch, const struct router_statement *statement,
+                            struct collection_pace *pace)
+{
+    if (!router_command_has(statement->command, COLLECTION_BOUNDED) ||
+        !collection_pace_spend(pace, statement->arg_count * COLLECTION_WORK_ITEM))
         return;
     const struct router_row *row =
         router_batch_row(batch, statement->database, statement->args[1], ROUTER_DEPTH_NONE);
     if (row == NULL || row->pages == NULL || row->pages->count == 0 || !is_at_hand(row))
         return;
-    struct running running = {{.batch = batch}, statement->database};
+    struct running running = {{.batch = batch, .pace = pace, .allocator = batch->router->allocator},
+                              statement->database};
     struct base_builder reply = base_builder_empty(batch->router->allocator);
     struct collection_run run = run_of(&running, statement, &reply);
     run.is_trial = true;
@@ -312,11 +397,12 @@ static void statement_scout(struct router_batch *batch, const struct router_stat
 void router_collections_scout(struct router_batch *batch)
 {
     size_t first = batch->statement + 1, count = 0;
+    struct collection_pace pace = {.work_max = SCOUTING_WORK_MAX, .pause = scouting_stop};
     if (batch->seed == 0 || batch->scoutings++ >= SCOUTINGS_MAX)
         return;
     for (const struct router_transaction *at = batch->current; at != NULL; at = at->next_in_batch) {
         for (size_t i = first; i < at->statements.count && count++ < SCOUTED_MAX; i++)
-            statement_scout(batch, &at->statements.list[i]);
+            statement_scout(batch, &at->statements.list[i], &pace);
         first = 0;
     }
 }

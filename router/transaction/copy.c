@@ -40,7 +40,7 @@ static bool collection_copy_run(const struct router_execution *execution, struct
                                 struct router_row *to, const struct copy *copy)
 {
     const struct router_statement *statement = execution->statement;
-    struct router_opening opening = {.batch = execution->batch};
+    struct router_opening opening = router_opening_begin(execution->batch);
     struct collection *source =
         router_opening_open(&opening, statement->database, statement->args[1]);
     collection_copy(router_opening_open(&opening, copy->database, copy->name), source);

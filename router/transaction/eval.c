@@ -7,6 +7,7 @@
 #include "router/courier/users.h"
 #include "router/resp/reply.h"
 #include "router/transaction/execute.h"
+#include "router/transaction/slices.h"
 #include "router/transaction/transaction_int.h"
 
 enum {
@@ -20,6 +21,7 @@ enum {
 void router_eval_end(struct router_batch *batch)
 {
     struct router_eval *eval = &batch->eval;
+    router_slices_stop(batch); /* A paused command borrows its words from the script. */
     router_transactions_of(batch->router)->run_count -= eval->run != NULL;
     router_script_run_free(eval->run);
     router_script_release(eval->script);
@@ -154,6 +156,8 @@ static void call_local(struct router_batch *batch, const struct router_statement
 static enum router_progress call(struct router_batch *batch)
 {
     struct router_eval *eval = &batch->eval;
+    if (batch->slices != NULL)
+        return router_slices_resume(batch);
     batch->router->scratch.size = 0;
     const struct router_statement statement = {
         .command = router_command_find_words(router_table(batch->router), eval->step.args,

@@ -6,6 +6,7 @@
 #include "router/command/local/pubsub.h"
 #include "router/resp/reply.h"
 #include "router/transaction/collections.h"
+#include "router/transaction/slices.h"
 #include "router/transaction/transaction_int.h"
 
 /* ---- Commands with an operation for each key ---- */
@@ -214,17 +215,17 @@ enum router_progress router_execute(const struct router_execution *execution)
     const struct router_statement *statement = execution->statement;
     struct router_batch *batch = execution->batch;
     struct router_plan plan;
+    if (batch->slices != NULL)
+        return router_slices_resume(batch);
     if ((statement->command->flags & ROUTER_FLAG_WRITE) != 0 && !batch->fills &&
         !batch->eval.has_removed)
         router_batch_note_write(batch, may_add(execution));
     if (statement->command->walk != NULL)
         return router_listing_run(execution);
     if (statement->command->collection != COLLECTION_NO_COMMAND)
-        return router_collections_run(execution);
-    if (router_command_is_atomic(batch->router, statement->command, statement->args)) {
-        statement->command->atomic(execution);
-        return batch->space.wanted == NULL && !batch->overflows ? ROUTER_DONE : ROUTER_WAITS;
-    }
+        return router_slices_begin(execution, router_collections_run);
+    if (router_command_is_atomic(batch->router, statement->command, statement->args))
+        return router_slices_begin(execution, statement->command->atomic);
     if (!router_statement_plan(batch->router, statement, &batch->limits, &plan)) {
         router_reply_error_bytes(execution->out, base_builder_bytes(&batch->router->scratch));
         return ROUTER_DONE;

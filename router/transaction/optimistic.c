@@ -223,7 +223,7 @@ static enum router_progress transaction_run(struct router_batch *batch)
 {
     struct router_transaction *transaction = batch->current;
     if (batch->statement == 0 && batch->eval.script == NULL && batch->walk == NULL &&
-        !watches_hold(batch))
+        batch->slices == NULL && !watches_hold(batch))
         router_transaction_decline(transaction);
     for (; !transaction->is_void && batch->statement < transaction->statements.count;
          batch->statement++) {
@@ -320,7 +320,8 @@ enum router_progress router_optimistic_advance(struct router_batch *batch)
     }
     if (batch->phase == ROUTER_PHASE_RESERVING && reserve_next(batch))
         return ROUTER_WAITS;
-    enum router_progress progress = batch->space.wanted == NULL ? ROUTER_DONE : ROUTER_WAITS;
+    enum router_progress progress =
+        batch->space.wanted == NULL || batch->slices != NULL ? ROUTER_DONE : ROUTER_WAITS;
     batch->phase = ROUTER_PHASE_RUNNING;
     batch->work = batch->space.copied = 0;
     bool has_run = progress == ROUTER_DONE;

@@ -23,14 +23,22 @@ struct router_pages *router_pages_new(const struct base_allocator *allocator)
     return pages;
 }
 
+bool router_pages_free_one(struct router_pages *pages)
+{
+    if (pages->count == 0)
+        return false;
+    struct router_page *page = pages->list[--pages->count];
+    base_builder_fini(&page->bytes);
+    base_free(pages->allocator, page, sizeof(*page));
+    return true;
+}
+
 void router_pages_free(struct router_pages *pages)
 {
     if (pages == NULL)
         return;
-    for (size_t i = 0; i < pages->count; i++) {
-        base_builder_fini(&pages->list[i]->bytes);
-        base_free(pages->allocator, pages->list[i], sizeof(struct router_page));
-    }
+    while (router_pages_free_one(pages))
+        continue;
     base_array_free(pages->allocator, pages->list, &pages->capacity, sizeof(struct router_page *));
     base_hash_table_fini(&pages->by_number);
     base_builder_fini(&pages->garbage);

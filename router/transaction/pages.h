@@ -34,6 +34,8 @@ struct router_pages {
 
 struct router_pages *router_pages_new(const struct base_allocator *allocator);
 void router_pages_free(struct router_pages *pages); /* NULL is a no-op. */
+/* Frees one page. Afterwards the others may only be freed. False: none was left. */
+bool router_pages_free_one(struct router_pages *pages);
 
 /* Gets a page of about `size` bytes. TORC_IO: it is wanted now. TORC_DAMAGED: there is no such page. */
 enum torc_status router_pages_get(struct router_pages *pages, uint64_t number, uint64_t size,

@@ -1,5 +1,7 @@
 #include "router/transaction/pool.h"
 
+#include "router/transaction/slices.h"
+
 /* A workspace of this size never waits. It is bounded as part of its client's memory. */
 enum { SMALL_SIZE_MAX = 64 << 10 };
 
@@ -50,6 +52,7 @@ bool router_pool_holds(struct router_batch *batch)
     if (!router_batch_overflows(batch))
         batch->lacked_room = size;
     batch->overflows = true;
+    router_slices_stop(batch);
     router_workspace_free_values(&batch->space);
     count(batch, 0);
     return false;

@@ -16,7 +16,7 @@ bool router_pool_admits(const struct router *router, const struct router_transac
 void router_pool_enter(struct router_batch *batch, const struct router_transaction *transaction);
 void router_pool_leave(struct router_batch *batch);
 /* Counts the workspace of a batch that has not sent its commit. False: the batch overflows, and its
- * values are freed. So no command may be in the middle of its run. */
+ * values are freed. A paused command is stopped before, and no other may be in the middle of its run. */
 bool router_pool_holds(struct router_batch *batch);
 /* Has the one transaction of a batch that lacks room wait for memory. The caller frees the batch. */
 void router_pool_wait(struct router_batch *batch);

@@ -7,11 +7,19 @@
 #include "router/resp/reply.h"
 #include "router/transaction/collections.h"
 
+static void payload_reply(struct collection_pace *pace, struct base_bytes payload,
+                          struct base_builder *out)
+{
+    base_builder_format(out, "$%zu\r\n", payload.size);
+    collection_pace_append(pace, out, payload);
+    base_builder_text(out, "\r\n");
+}
+
 void router_atomic_dump(const struct router_execution *execution)
 {
     const struct router_statement *statement = execution->statement;
-    struct router_opening opening = {.batch = execution->batch};
-    struct base_builder dump = base_builder_empty(execution->batch->router->allocator);
+    struct router_opening opening = router_opening_begin(execution->batch);
+    struct base_builder dump = base_builder_empty(opening.allocator);
     struct collection *value =
         router_opening_open(&opening, statement->database, statement->args[1]);
     if (value->head.type == BASE_TYPE_STRING)
@@ -22,7 +30,7 @@ void router_atomic_dump(const struct router_execution *execution)
     if (has_run && dump.size == 0)
         router_reply_null(execution->out, execution->protocol);
     else if (has_run)
-        router_reply_bulk(execution->out, base_builder_bytes(&dump));
+        payload_reply(opening.pace, base_builder_bytes(&dump), execution->out);
     execution->batch->space.copied += dump.size;
     base_builder_fini(&dump);
 }
@@ -33,7 +41,7 @@ static const char *payload_read(const struct router_execution *execution,
 {
     struct router_batch *batch = execution->batch;
     struct base_bytes payload = execution->statement->args[3];
-    size_t size_max = batch->limits.request_size_max != 0
+    size_t size_max = batch->limits.request_size_max != 0 && !router_batch_may_be_long(batch)
                           ? batch->limits.request_size_max
                           : batch->router->config.transaction_size_max;
     if (plan->error != NULL)
@@ -45,7 +53,8 @@ static const char *payload_read(const struct router_execution *execution,
     enum router_dump_status status = router_dump_read_collection(payload, size_max, value);
     return status == ROUTER_DUMP_TOO_LARGE
                ? "ERR the value is too large, and nothing was done: an element may have "
-                 "value_size_max bytes, and all elements together request_size_max"
+                 "value_size_max bytes, and all elements together transaction_size_max, or "
+                 "request_size_max without long transactions"
                : router_restore_error(status);
 }
 
@@ -72,7 +81,7 @@ void router_atomic_restore(const struct router_execution *execution)
     if (batch->space.wanted != NULL)
         return;
 
-    struct router_opening opening = {.batch = batch};
+    struct router_opening opening = router_opening_begin(batch);
     struct collection *value =
         router_opening_open(&opening, statement->database, statement->args[1]);
     const char *error = value->head.type != BASE_TYPE_NONE && plan.op.condition == WIRE_IF_ABSENT

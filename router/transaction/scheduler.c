@@ -5,6 +5,7 @@
 #include "base/mutant.h"
 #include "router/command/key/call.h"
 #include "router/transaction/pool.h"
+#include "router/transaction/slices.h"
 #include "router/transaction/staging.h"
 #include "router/transaction/transaction_int.h"
 #include "router/transaction/waiters.h"
@@ -41,6 +42,7 @@ void router_transactions_free(const struct base_allocator *allocator,
                               struct router_transactions *all)
 {
     router_waiters_free(all->waiters);
+    router_slices_free(all->spare_slices);
     base_builder_fini(&all->ops);
     base_hash_table_fini(&all->claimed_by_hash);
     base_array_free(allocator, all->claimed, &all->claimed_capacity, sizeof(*all->claimed));

@@ -274,28 +274,72 @@ static void finish(struct router *router, struct router_transaction *transaction
     router_call_finish(router, call);
 }
 
+/* In a list of insertions, this follows the `size` bytes that belong at `at` in a reply. */
+struct insertion {
+    size_t at, size;
+};
+
+/* Ends the insertion whose bytes begin at `first` in the list. Returns their number. */
+static size_t insertion_end(struct base_builder *list, size_t first, size_t at)
+{
+    const struct insertion insertion = {at, list->size - first};
+    base_builder_append(list, base_bytes_of(&insertion, sizeof(insertion)));
+    return insertion.size;
+}
+
+/* Works in place from the end, since a copy of a large reply into new memory would hold up other clients. */
+static void insertions_make(struct base_builder *reply, struct base_bytes list, size_t size)
+{
+    size_t end = reply->size;
+    base_builder_reserve(reply, end + size);
+    uint8_t *data = base_builder_resize(reply, end + size);
+    for (struct insertion last; list.size > 0; end = last.at) {
+        memcpy(&last, list.data + list.size - sizeof(last), sizeof(last));
+        list.size -= sizeof(last) + last.size;
+        memmove(data + last.at + size, data + last.at, end - last.at);
+        size -= last.size;
+        memcpy(data + last.at + size, list.data + list.size, last.size);
+    }
+}
+
 /* Runs the LOCAL commands of an EXEC, and puts their replies between the others. They run only now,
  * since the transaction might have run several times, or failed. */
 static void exec_complete(struct router *router, struct router_transaction *transaction)
 {
     struct router_connection *connection = transaction->call->connection;
-    struct base_builder all = base_builder_empty(router->allocator);
-    router_reply_array(&all, transaction->statements.count);
+    struct base_builder list = base_builder_empty(router->allocator);
+    router_reply_array(&list, transaction->statements.count);
+    size_t size = insertion_end(&list, 0 /* first */, 0 /* at */);
     for (size_t i = 0, at = 0; i < transaction->statements.count; i++) {
         const struct router_statement *statement = &transaction->statements.list[i];
-        if (statement->reply_end > at)
-            base_builder_append(
-                &all, base_bytes_of(transaction->reply.data + at, statement->reply_end - at));
-        else if (all.size - at > LOCAL_REPLIES_SIZE_MAX)
-            router_reply_error(&all,
+        size_t first = list.size;
+        if (statement->reply_end > at) {
+            at = statement->reply_end;
+            continue;
+        }
+        if (size > LOCAL_REPLIES_SIZE_MAX)
+            router_reply_error(&list,
                                "ERR not run: replies to commands without keys have passed 16 MiB");
         else if (!router_is_closed(connection) ||
                  (statement->command->flags & ROUTER_FLAG_AFTER_COMMIT) != 0)
-            router_statement_run_local(router, connection, statement, &all);
-        at = statement->reply_end;
+            router_statement_run_local(router, connection, statement, &list);
+        size += insertion_end(&list, first, at);
     }
-    base_builder_fini(&transaction->reply);
-    transaction->reply = all;
+    insertions_make(&transaction->reply, base_builder_bytes(&list), size);
+    base_builder_fini(&list);
+}
+
+/* Moves a large reply instead of copying it, when nothing is before it. */
+static void reply_give(struct base_builder *reply, struct base_builder *out)
+{
+    enum { COPIED_SIZE_MAX = 1 << 20 };
+    if (out->size > 0 || reply->size <= COPIED_SIZE_MAX) {
+        base_builder_append(out, base_builder_bytes(reply));
+        return;
+    }
+    struct base_builder empty = *out;
+    *out = *reply;
+    *reply = empty;
 }
 
 void router_transaction_succeed(struct router *router, struct router_transaction *transaction)
@@ -313,8 +357,7 @@ void router_transaction_succeed(struct router *router, struct router_transaction
     connection->reply_size_mean = connection->reply_size_mean / 2 + transaction->reply.size / 2;
     connection->progress_us = router->now_us;
     router->stats.errors += transaction->reply.data[0] == '-';
-    base_builder_append(router_call_out(transaction->call),
-                        base_builder_bytes(&transaction->reply));
+    reply_give(&transaction->reply, router_call_out(transaction->call));
     finish(router, transaction);
 }
 

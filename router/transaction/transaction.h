@@ -94,6 +94,9 @@ struct router_transactions {
     uint64_t displace_at_us; /* When eval.c may look again for scripts that wait long. */
     size_t pool_size;        /* Bytes of all workspaces but that of `outside_pool`. */
     struct router_batch *outside_pool;
+    /* For slices.c: an idle fiber, the command that may pass the shared memory, and the bytes of all. */
+    struct router_slices *spare_slices, *largest_slices;
+    size_t slices_size;
     struct router_waiters *waiters;
     struct router_staging *stagings; /* A list, for their timers. */
     /* A bit for the hash of each key that the router itself computes on. A plain write of a collection

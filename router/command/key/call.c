@@ -124,10 +124,23 @@ static void part_write(struct collection_part part, unsigned protocol, struct ba
 
 void router_collection_reply(struct base_bytes reply, unsigned protocol, struct base_builder *out)
 {
+    router_collection_reply_paced(NULL, reply, protocol, out);
+}
+
+void router_collection_reply_paced(struct collection_pace *pace, struct base_bytes reply,
+                                   unsigned protocol, struct base_builder *out)
+{
     struct collection_part part;
     size_t at = 0, before = out->size;
-    while (collection_part_next(reply, &at, &part))
+    collection_pace_reserve(pace, out, reply.size + reply.size / 4); /* That is usually enough. */
+    while (collection_part_next(reply, &at, &part)) {
+        bool is_score = part.kind == COLLECTION_SCORE || part.kind == COLLECTION_SCORE_TEXT;
+        if (!collection_pace_spend(pace, is_score ? COLLECTION_WORK_NUMBER
+                                                  : COLLECTION_WORK_ITEM + part.text.size))
+            return;
+        collection_pace_reserve(pace, out, part.text.size);
         part_write(part, protocol, out);
+    }
     if (at == reply.size && out->size > before)
         return;
     out->size = before;

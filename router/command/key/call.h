@@ -25,5 +25,8 @@ bool router_command_is_atomic(const struct router *router, const struct router_c
 
 /* Appends a reply (collection/reply.h) in the client's protocol. */
 void router_collection_reply(struct base_bytes reply, unsigned protocol, struct base_builder *out);
+/* The same with pauses. The reply of a stopped command is incomplete. */
+void router_collection_reply_paced(struct collection_pace *pace, struct base_bytes reply,
+                                   unsigned protocol, struct base_builder *out);
 
 #endif /* TORC_ROUTER_COMMAND_KEY_CALL_H */

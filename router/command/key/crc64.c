@@ -34,7 +34,12 @@ static void tables_fill(uint64_t tables[SLICES][256], unsigned count)
 
 uint64_t router_crc64(struct base_bytes bytes)
 {
-    uint64_t tables[SLICES][256], crc = 0;
+    return router_crc64_extend(0, bytes);
+}
+
+uint64_t router_crc64_extend(uint64_t crc, struct base_bytes bytes)
+{
+    uint64_t tables[SLICES][256];
     size_t at = 0;
     bool sliced = bytes.size >= SLICED_MIN;
     tables_fill(tables, sliced ? SLICES : 1);

@@ -10,5 +10,7 @@
 #include "base/bytes.h"
 
 uint64_t router_crc64(struct base_bytes bytes);
+/* Goes on from `crc`, the checksum of all earlier bytes. */
+uint64_t router_crc64_extend(uint64_t crc, struct base_bytes bytes);
 
 #endif /* TORC_ROUTER_COMMAND_KEY_CRC64_H */

@@ -11,12 +11,24 @@ enum {
     FOOTER_SIZE = 10,
 };
 
+static uint64_t checksum_of(struct base_bytes bytes, struct collection_pace *pace)
+{
+    uint64_t crc = 0;
+    for (size_t at = 0; at < bytes.size; at += COLLECTION_PIECE_SIZE) {
+        size_t size =
+            bytes.size - at < COLLECTION_PIECE_SIZE ? bytes.size - at : COLLECTION_PIECE_SIZE;
+        if (collection_pace_spend(pace, size))
+            crc = router_crc64_extend(crc, base_bytes_of(bytes.data + at, size));
+    }
+    return crc;
+}
+
 /* ---- Writing ---- */
 
-static void footer_write(struct base_builder *out, size_t begin)
+static void footer_write(struct base_builder *out, size_t begin, struct collection_pace *pace)
 {
     base_put_le16(base_builder_grow(out, 2), VERSION);
-    uint64_t crc = router_crc64(base_bytes_of(out->data + begin, out->size - begin));
+    uint64_t crc = checksum_of(base_bytes_of(out->data + begin, out->size - begin), pace);
     base_put_le64(base_builder_grow(out, 8), crc);
 }
 
@@ -25,14 +37,14 @@ void router_dump_write(struct base_bytes value, struct base_builder *out)
     size_t begin = out->size;
     rdb_byte_write(out, RDB_FORM_STRING);
     rdb_string_write(out, value);
-    footer_write(out, begin);
+    footer_write(out, begin, NULL);
 }
 
 void router_dump_write_collection(struct collection *collection, struct base_builder *out)
 {
     size_t begin = out->size;
     rdb_value_write(collection, out);
-    footer_write(out, begin);
+    footer_write(out, begin, collection->config.pace);
 }
 
 /* ---- Reading ---- */
@@ -43,13 +55,13 @@ static bool is_known(uint16_t version)
     return version <= VERSION_REDIS || (version >= VERSION_VALKEY && version <= VERSION_VALKEY_MAX);
 }
 
-static bool footer_holds(struct base_bytes dump)
+static bool footer_holds(struct base_bytes dump, struct collection_pace *pace)
 {
     if (dump.size < FOOTER_SIZE)
         return false;
     const uint8_t *footer = dump.data + dump.size - FOOTER_SIZE;
     return is_known(base_get_le16(footer)) &&
-           router_crc64(base_bytes_of(dump.data, dump.size - 8)) == base_get_le64(footer + 2);
+           checksum_of(base_bytes_of(dump.data, dump.size - 8), pace) == base_get_le64(footer + 2);
 }
 
 /* As in Redis, the value may reach into the footer, and bytes behind the value are ignored. */
@@ -72,7 +84,7 @@ static enum router_dump_status status_of(const struct rdb_input *input)
 enum router_dump_status router_dump_read(struct base_bytes dump, size_t size_max,
                                          struct base_builder *value)
 {
-    if (!footer_holds(dump))
+    if (!footer_holds(dump, NULL))
         return ROUTER_DUMP_CHECKSUM;
     struct rdb_input input = input_of(dump, size_max);
     if (rdb_input_expect(&input, dump.data[0] == RDB_FORM_STRING))
@@ -89,7 +101,7 @@ bool router_dump_has_collection(struct base_bytes dump)
 enum router_dump_status router_dump_read_collection(struct base_bytes dump, size_t size_max,
                                                     struct collection *collection)
 {
-    if (!footer_holds(dump))
+    if (!footer_holds(dump, collection->config.pace))
         return ROUTER_DUMP_CHECKSUM;
     struct rdb_input input = input_of(dump, size_max);
     rdb_value_read(&input, dump.data[0], collection);

@@ -183,6 +183,7 @@ const char *stored_run(struct stored *stored, const char *text)
                                  .open = key_open,
                                  .context = stored,
                                  .seed = ++stored->seed,
+                                 .pace = stored->config.pace,
                                  .reply = &stored->reply,
                                  .reply_size_max = stored->reply_size_max};
     for (size_t i = 0; i < STORED_KEYS && stored->is_cold; i++) {
@@ -194,7 +195,8 @@ const char *stored_run(struct stored *stored, const char *text)
         stored->rounds++;
         stored->reply.size = 0;
         collection_command_run(collection_command(line.id), &run);
-        stored_close(stored, !run.has_failed && !run.is_too_large);
+        stored->has_ended = collection_pace_spend(run.pace, 0);
+        stored_close(stored, !run.has_failed && !run.is_too_large && stored->has_ended);
     } while (stored->trouble == TORC_IO);
     if (stored->trouble == TORC_OK && run.is_too_large)
         stored->trouble = TORC_TOO_LARGE;

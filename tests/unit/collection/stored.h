@@ -37,6 +37,7 @@ struct stored {
     /* These describe the last command. */
     unsigned rounds;
     uint64_t gets;
+    bool has_ended; /* config.pace has not stopped it. */
     enum torc_status trouble;
     struct base_builder reply, changes;
 };

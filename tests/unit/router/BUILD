@@ -260,6 +260,7 @@ cc_library(
         "command/key/restore_test",
         "transaction/collections_test",
         "transaction/scout_test",
+        "transaction/slices_test",
         "transaction/waiters_test",
     ]
 ]

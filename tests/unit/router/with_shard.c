@@ -136,8 +136,7 @@ static uint64_t now_us(void)
     return base_hlc_to_ms(fixture->stamp) * 1000;
 }
 
-/* Returns true if another turn is due. */
-static bool turn(void)
+bool with_shard_turn(void)
 {
     struct wire_envelope envelope = {
         .cluster = {{7}}, .storage = {{1}}, .node = 1, .incarnation = 1};
@@ -153,6 +152,7 @@ static bool turn(void)
     mail.size = 0;
     router_ready(with_shard.router, &ready);
     router_check(with_shard.router);
+    with_shard.turns++;
     with_shard.rounds += ready.message_count > 0;
     for (size_t i = 0; i < ready.message_count; i++)
         message_take(&ready.messages[i]);
@@ -173,17 +173,22 @@ static bool turn(void)
 void with_shard_wait(uint64_t ms)
 {
     fixture_sleep(fixture, ms);
-    for (int turns = 0; turn(); turns++)
+    for (int turns = 0; with_shard_turn(); turns++)
         cr_assert_lt(turns, 1000);
+}
+
+void with_shard_send(size_t client, const char *lines)
+{
+    with_shard.reads = with_shard.writes = with_shard.rounds = with_shard.turns = 0;
+    for (const char *at = lines; *at != '\0'; at++)
+        router_connection_bytes(with_shard.router, (uint32_t)client,
+                                base_bytes_of(*at == '|' ? "\n" : at, 1));
 }
 
 void with_shard_expect(size_t client, const char *lines, const char *reply)
 {
     struct base_builder *got = &replies[client];
-    with_shard.reads = with_shard.writes = with_shard.rounds = 0;
-    for (const char *at = lines; *at != '\0'; at++)
-        router_connection_bytes(with_shard.router, (uint32_t)client,
-                                base_bytes_of(*at == '|' ? "\n" : at, 1));
+    with_shard_send(client, lines);
     with_shard_wait(0);
     *base_builder_grow(got, 1) = 0;
     const char *dots = strstr(reply, "...");

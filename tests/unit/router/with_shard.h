@@ -18,6 +18,7 @@ struct with_shard {
     void (*before_write)(const struct wire_request *request); /* May be NULL. */
     unsigned reads, writes;                                   /* Requests since the last command. */
     unsigned rounds; /* Turns since then in which the router has sent anything. */
+    unsigned turns;  /* All turns since then. */
 };
 
 extern struct with_shard with_shard;
@@ -36,6 +37,12 @@ void with_shard_end(void);
  * the last call. In both texts a bar stands for the end of a line. Empty `lines` send nothing. Three dots
  * stand for the rest of the reply. */
 void with_shard_expect(size_t client, const char *lines, const char *reply);
+
+/* Sends lines, and runs no turn. */
+void with_shard_send(size_t client, const char *lines);
+
+/* Returns true if another turn is due. */
+bool with_shard_turn(void);
 
 void with_shard_wait(uint64_t ms);
 

@@ -15,6 +15,8 @@
 enum {
     FIRST_STOPS = 16, /* A batch waits so often before it guesses, since a second run costs too. */
     LATER_STOPS = 4,  /* The same after a run with guesses. */
+    KEYS_FOR_A_STOP =
+        512,          /* A second run reads all keys again, so a large batch waits more often. */
     GUESSES_MIN = 16, /* A run that has saved fewer stops is the last one with guesses. */
     RUNS_MAX = 8,
     /* A script may loop for ever on a wrong guess. So a run ends after so many yields without a new guess,
@@ -38,7 +40,8 @@ static bool may_guess(struct router_batch *batch)
     }
     /* Tests that make tiny transactions long also let tiny scripts guess. */
     uint32_t key_count = batch->router->config.long_key_count;
-    return ++batch->script_stops > (runs == 0 ? FIRST_STOPS : LATER_STOPS) ||
+    return ++batch->script_stops >
+               (runs == 0 ? FIRST_STOPS : LATER_STOPS) + batch->read_count / KEYS_FOR_A_STOP ||
            (key_count != 0 && batch->script_stops >= key_count);
 }
 

@@ -6,7 +6,6 @@
  * that stays locked would stop the requests on all others. A refused waiter waits in its router.
  */
 #include "base/assert.h"
-#include "base/hlc.h"
 #include "base/mutant.h"
 #include "shard/leader/service_int.h"
 #include "shard/leader/stuck_locks.h"
@@ -23,7 +22,6 @@ enum {
      * stays locked only from a refusal. */
     STUCK_WAITERS_MAX = 16,
     PASS_INTERVAL_MS = 250, /* Deadlines pass and locks become stuck without any event. */
-    EARLY_END_MS = 2 * PASS_INTERVAL_MS,
 };
 
 static uint32_t share_of(uint32_t places)
@@ -41,11 +39,12 @@ static bool count_waiter(struct shard_service *service, struct service_waiters *
     /* The reads of torc-admin have no last time. service_read_may_wait limits how long they wait. */
     bool has_last_time = request->flags != WIRE_REQUEST_STALE &&
                          (request->last_time != 0 || wire_request_writes(request));
-    /* Long transactions often outlast their waiters. A waiter that is refused before its deadline learns
-     * that nothing was done. Otherwise its outcome would be unknown. */
-    bool ends_early = is_stuck && shard_stages_first(service->machine) != NULL;
-    bool is_late = has_last_time &&
-                   request->last_time < stamp + (ends_early ? base_hlc_from_ms(EARLY_END_MS) : 0);
+    bool is_late = has_last_time && request->last_time < stamp;
+    /* Long transactions often outlast their waiters. A router sends an unanswered write again, and then
+     * cannot tell its client that nothing was done. So such a write waits in its router. */
+    if (is_stuck && shard_stages_first(service->machine) != NULL && wire_request_writes(request) &&
+        !wire_request_is_staged(request))
+        is_allowed = false;
     if (!is_allowed || is_late || waiters->count >= share_of(service->config.credit) ||
         (is_stuck && waiters->stuck_count >= STUCK_WAITERS_MAX)) {
         *ret_detail = is_stuck ? WIRE_BUSY_STUCK : WIRE_BUSY_KEY;

@@ -5,8 +5,9 @@
 
 static bool is_stuck(const struct txn_hold *hold, const struct txn_age *age, uint64_t stamp)
 {
-    return hold != NULL &&
-           base_hlc_to_ms(hold->since) + SHARD_LOCK_STUCK_MS <= base_hlc_to_ms(stamp) &&
+    return base_hlc_to_ms(hold->since) +
+                   (hold->is_staged ? SHARD_STAGED_LOCK_STUCK_MS : SHARD_LOCK_STUCK_MS) <=
+               base_hlc_to_ms(stamp) &&
            (age == NULL || txn_age_compare(age, &hold->age) != 0);
 }
 
@@ -37,7 +38,13 @@ bool shard_meets_stuck_lock(struct shard_machine *machine, const struct wire_req
             return any_is_stuck(participant, age, stamp);
         struct txn_lock_want want = {op.key, wire_op_writes(op.type) ? TXN_LOCK_EXCLUSIVE
                                                                      : TXN_LOCK_SHARED};
-        if (is_stuck(txn_locks_blocker(locks, &want), age, stamp))
+        const struct txn_hold *blocker = txn_locks_blocker(locks, &want);
+        if (blocker == NULL)
+            continue;
+        struct txn_hold hold = *blocker;
+        if (hold.is_staged) /* Each part of a collection locks its key anew. */
+            (void)txn_locks_since(locks, op.key, &hold.since);
+        if (is_stuck(&hold, age, stamp))
             return true;
     }
     return false;

@@ -10,7 +10,11 @@
 #include "shard/machine/machine.h"
 #include "txn/attempt.h"
 
-enum { SHARD_LOCK_STUCK_MS = 1000 }; /* A lock that was taken so long ago is stuck. */
+enum {
+    SHARD_LOCK_STUCK_MS = 1000, /* A lock that was taken so long ago is stuck. */
+    SHARD_STAGED_LOCK_STUCK_MS =
+        200, /* The same for a long transaction, which usually takes seconds. */
+};
 
 /* Whether the request has to wait for a stuck lock. `age`: the transaction of which the request is a
  * part, whose own locks do not count; or NULL. `stamp`: the clock that an entry would get now. */

@@ -132,6 +132,11 @@ async function load(redis, queue, ids, size, isCompleted) {
     assert.equal(await (isCompleted ? queue.getCompletedCount() : queue.getWaitingCount()), ids.length);
 }
 
+// A command that waits too long for the locks of a long transaction does nothing, and may be sent again.
+function ignoreTimeout(error) {
+    assert.match(error.message, /^TIMEOUT /);
+}
+
 // Another client adds jobs before, during and after the action. Returns their ids, and the longest time for one.
 async function addBeside(name, action) {
     const queue = new Queue(name, { connection });
@@ -139,7 +144,9 @@ async function addBeside(name, action) {
     let hasEnded = false;
     async function addNext() {
         const began = performance.now();
-        added.ids.push((await queue.add("plain", {}, { jobId: `new-${added.ids.length}` })).id);
+        let job;
+        while (!job) job = await queue.add("plain", {}, { jobId: `new-${added.ids.length}` }).catch(ignoreTimeout);
+        added.ids.push(job.id);
         added.longestMs = Math.max(added.longestMs, performance.now() - began);
     }
     async function keepAdding() {
@@ -173,7 +180,7 @@ async function bulk(call, jobs, size) {
     }
     await timed("load", () => load(redis, queue, old, Number(size), call === "clean"));
     // In the other cases a worker would take the jobs that the call is to remove.
-    if (call === "clean") await new Worker(call, async () => {}, { connection }).on("error", assert.fail).waitUntilReady();
+    if (call === "clean") await new Worker(call, async () => {}, { connection }).on("error", ignoreTimeout).waitUntilReady();
     const { ids, longestMs } = await addBeside(call, () => timed(call, calls[call]));
     console.log(`  another client added ${ids.length} jobs, and waited at most ${Math.round(longestMs)} ms`);
 

@@ -96,6 +96,20 @@ function timed(callable $action): int
     return intdiv(hrtime(true) - $began, 1000000);
 }
 
+// A command that waits too long for the locks of a long transaction does nothing, and may be sent again.
+function repeated(callable $action): callable
+{
+    return function () use ($action) {
+        while (true) {
+            try {
+                return $action();
+            } catch (RedisException $error) {
+                str_starts_with($error->getMessage(), 'TIMEOUT ') or throw $error;
+            }
+        }
+    };
+}
+
 // Stores what later() would, but many jobs with one command. They are due in the order of their numbers.
 function load_due(Application $app, int $count, int $size): void
 {
@@ -122,8 +136,8 @@ function push_beside(Application $app): void
     do {
         $is_last = fgets(STDIN) === false && feof(STDIN);
         $job = new Job(-(++$count));
-        $longest_ms = max($longest_ms, timed(fn () => $app['queue']->push($job)));
-        $longest_ms = max($longest_ms, timed(fn () => $app['queue']->later(86400, $job)));
+        $longest_ms = max($longest_ms, timed(repeated(fn () => $app['queue']->push($job))));
+        $longest_ms = max($longest_ms, timed(repeated(fn () => $app['queue']->later(86400, $job))));
         echo $count == 1 ? "ready\n" : '';
     } while (!$is_last);
     echo "$count $longest_ms\n";

@@ -77,9 +77,11 @@ bool router_batch_overflows(struct router_batch *batch)
             : batch->current->reply.size + batch->current->deferred.size + batch->eval.reply.size;
     size_t most = batch->router->config.transaction_size_max;
     batch->has_too_many_bytes |= size > most;
-    /* The memory of a closed connection is not counted, and nothing else would limit it. */
+    /* The memory of a closed connection is not counted, so its reads end early. Its writes go on, because later
+     * commands of its pipeline may rely on them. The pool limits their workspaces, and so their replies. */
     if (router_is_closed(connection))
-        most = batch->limits.value_size_max;
+        most = base_earlier(most, batch->limits.value_size_max +
+                                      ((batch->traits & ROUTER_WRITES) != 0 ? 2 * size : 0));
     router_batch_go_long_if_large(batch);
     batch->overflows |=
         size > most || replies > most ||

@@ -160,3 +160,16 @@ TEST(locked_keys_expire_only_after_the_commit)
         "*5|:0|:2|:3|:1001|:1001|");
     with_shard_expect(0, "EXISTS s l|GET 1|", ":0|$1|1|");
 }
+
+/* The list is larger than a value may be, which is all that a read of a closed connection may hold. */
+TEST(a_closed_connection_skips_no_write_of_its_pipeline)
+{
+    for (int i = 0; i < 20; i++)
+        on_machine_call(fixture, "RPUSH l 1..1000:element#");
+    with_shard_send(2, "COPY l c|DEL l other|");
+    (void)with_shard_turn();
+    router_connection_closed(with_shard.router, 2);
+    for (int i = 0; i < 10; i++)
+        with_shard_wait(20);
+    with_shard_expect(0, "LLEN l|LLEN c|", ":0|:20000|");
+}

@@ -115,6 +115,10 @@ enum torc_status shard_service_transaction(struct shard_service *service,
 enum torc_status shard_service_move(struct shard_service *service,
                                     const struct move_message *message);
 
+/* Makes new long transactions wait for the next second, so that the stages drain. Those that have begun go on,
+ * since they may hold locks in other shards. The caller repeats the call while it needs the pause. */
+void shard_service_drain_stages(struct shard_service *service, uint64_t now_ms);
+
 /* The last recovery that has ended for this shard. Messages between leaders name it, and a leader must
  * not get one with a lower number than its own: the sender's state may have been set back since. */
 uint32_t shard_service_recovery(const struct shard_service *service);

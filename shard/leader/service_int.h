@@ -105,6 +105,10 @@ struct shard_service {
     bool unlocked;             /* A lock was released or a vnode moved: look at `blocked` again. */
     uint64_t blocked_since_ms; /* Since when the first of `blocked` is the first. */
     struct service_all_waiters waiters;
+    /* Long transactions that began after `from_unix_us` open no stage before `until_ms`. 0: all may. */
+    struct {
+        uint64_t from_unix_us, until_ms;
+    } stages_off;
     /* Bytes of `waiting` that only finish transactions, and until when they wait for a write. */
     size_t finishing_size;
     uint64_t finish_at_ms;

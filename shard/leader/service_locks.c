@@ -6,6 +6,8 @@
  * that stays locked would stop the requests on all others. A refused waiter waits in its router.
  */
 #include "base/assert.h"
+#include "base/hlc.h"
+#include "base/key.h"
 #include "base/mutant.h"
 #include "shard/leader/service_int.h"
 #include "shard/leader/stuck_locks.h"
@@ -22,7 +24,15 @@ enum {
      * stays locked only from a refusal. */
     STUCK_WAITERS_MAX = 16,
     PASS_INTERVAL_MS = 250, /* Deadlines pass and locks become stuck without any event. */
+    STAGES_OFF_MS = 1000,   /* Longer than a backup or a router waits before it tries again. */
 };
+
+void shard_service_drain_stages(struct shard_service *service, uint64_t now_ms)
+{
+    if (now_ms >= service->stages_off.until_ms)
+        service->stages_off.from_unix_us = base_hlc_to_ms(service->stamp.last) * 1000;
+    service->stages_off.until_ms = now_ms + STAGES_OFF_MS;
+}
 
 static uint32_t share_of(uint32_t places)
 {
@@ -40,11 +50,14 @@ static bool count_waiter(struct shard_service *service, struct service_waiters *
     bool has_last_time = request->flags != WIRE_REQUEST_STALE &&
                          (request->last_time != 0 || wire_request_writes(request));
     bool is_late = has_last_time && request->last_time < stamp;
+    bool has_stages = shard_stages_first(service->machine) != NULL;
     /* Long transactions often outlast their waiters. A router sends an unanswered write again, and then
      * cannot tell its client that nothing was done. So such a write waits in its router. */
-    if (is_stuck && shard_stages_first(service->machine) != NULL && wire_request_writes(request) &&
-        !wire_request_is_staged(request))
+    if (is_stuck && has_stages && wire_request_writes(request) && !wire_request_is_staged(request))
         is_allowed = false;
+    /* A CLEAR needs a moment without any lock. */
+    if (has_stages && request->ops.data[0] == WIRE_OP_CLEAR)
+        shard_service_drain_stages(service, now_ms);
     if (!is_allowed || is_late || waiters->count >= share_of(service->config.credit) ||
         (is_stuck && waiters->stuck_count >= STUCK_WAITERS_MAX)) {
         *ret_detail = is_stuck ? WIRE_BUSY_STUCK : WIRE_BUSY_KEY;
@@ -83,15 +96,19 @@ void service_refuse_waiter(struct shard_service *service, const struct wire_requ
 }
 
 /* A recovery waits until all stages have gone, so none may open or stay open meanwhile. And a vnode that is
- * about to leave waits until its locks have gone. */
+ * about to leave waits until its locks have gone, as do a backup and a CLEAR. */
 static bool stage_must_wait(const struct shard_service *service, const struct wire_request *request)
 {
     struct wire_op op;
     if (!wire_request_is_staged(request) && request->ops.data[0] != WIRE_OP_STAGE_RENEW)
         return false;
-    return service_hold(service) != 0 ||
-           (wire_op_next(request, &(size_t){0}, &op) && op.type == WIRE_OP_STAGE && op.a == 0 &&
-            shard_moves_keep_locks_off(service->moves, request));
+    if (service_hold(service) != 0)
+        return true;
+    if (!wire_op_next(request, &(size_t){0}, &op) || op.type != WIRE_OP_STAGE || op.a != 0)
+        return false;
+    return shard_moves_keep_locks_off(service->moves, request) ||
+           (service->stages_off.until_ms != 0 &&
+            base_key_stage_id(op.key).time > service->stages_off.from_unix_us);
 }
 
 static bool must_wait(struct shard_service *service, const struct wire_request *request)
@@ -149,6 +166,10 @@ bool service_queue_again(struct shard_service *service, const struct wire_reques
 void service_unblock(struct shard_service *service, struct shard_turn *turn)
 {
     service->unlocked |= shard_reservations_expire(service->reservations, turn->now_ms);
+    if (service->stages_off.until_ms != 0 && turn->now_ms >= service->stages_off.until_ms) {
+        service->stages_off.until_ms = 0;
+        service->unlocked = true;
+    }
     uint64_t detail, pass_at_ms = service->waiters.pass_at_ms;
     if (!service->unlocked && turn->now_ms < pass_at_ms)
         return;

@@ -1,6 +1,7 @@
 #include "shard/leader/stuck_locks.h"
 
 #include "base/hlc.h"
+#include "shard/machine/stages.h"
 #include "txn/participant.h"
 
 static bool is_stuck(const struct txn_hold *hold, const struct txn_age *age, uint64_t stamp)
@@ -11,12 +12,16 @@ static bool is_stuck(const struct txn_hold *hold, const struct txn_age *age, uin
            (age == NULL || txn_age_compare(age, &hold->age) != 0);
 }
 
-static bool any_is_stuck(const struct txn_participant *participant, const struct txn_age *age,
-                         uint64_t stamp)
+static bool any_is_stuck(struct shard_machine *machine, const struct txn_age *age, uint64_t stamp)
 {
+    const struct txn_participant *participant = shard_machine_participant(machine);
     const struct txn_prepared *prepared;
     for (size_t i = 0; (prepared = txn_participant_prepared(participant, i)) != NULL; i++) {
         if (is_stuck(&prepared->hold, age, stamp))
+            return true;
+    }
+    for (const struct shard_stage *at = shard_stages_first(machine); at != NULL; at = at->next) {
+        if (is_stuck(&at->first->hold, age, stamp))
             return true;
     }
     return false;
@@ -31,11 +36,11 @@ bool shard_meets_stuck_lock(struct shard_machine *machine, const struct wire_req
         return false;
     struct wire_request stored = shard_request_stored(machine, request);
     if (shard_swap_holds_back(machine, &stored))
-        return any_is_stuck(participant, age, stamp);
+        return any_is_stuck(machine, age, stamp);
     struct wire_op op;
     for (size_t cursor = 0; wire_op_next(&stored, &cursor, &op);) {
         if (op.key.size == 0) /* A walk waits for all transactions that were prepared before it. */
-            return any_is_stuck(participant, age, stamp);
+            return any_is_stuck(machine, age, stamp);
         struct txn_lock_want want = {op.key, wire_op_writes(op.type) ? TXN_LOCK_EXCLUSIVE
                                                                      : TXN_LOCK_SHARED};
         const struct txn_hold *blocker = txn_locks_blocker(locks, &want);

@@ -66,6 +66,16 @@ static bool leads_long_commit(const struct node_replica *replica)
            shard_stages_are_committing(shard_service_machine(replica->service));
 }
 
+/* The tool needs an instant at which no node commits a long transaction, and a steady stream of them would
+ * leave none. So a node also drains its stages when it holds, since the next node may refuse. */
+static void drain_stages(struct node_core *node)
+{
+    for (size_t i = 0; i < node->replica_count; i++) {
+        if (node->replicas[i]->service != NULL)
+            shard_service_drain_stages(node->replicas[i]->service, node->now_ms);
+    }
+}
+
 /* Returns a refusal. */
 static const char *hold(struct node_backups *backups, uint64_t cut)
 {
@@ -76,6 +86,7 @@ static const char *hold(struct node_backups *backups, uint64_t cut)
         return "takes part in a recovery from a lost majority, which has not ended";
     if (backups->count == NODE_BACKUPS_MAX || node->turn.is_held)
         return "is busy with other backups; it drops one that was interrupted after a minute";
+    drain_stages(node);
     for (size_t i = 0; i < node->replica_count; i++) {
         const struct shard_group *group = node->replicas[i]->consensus;
         /* The state machine of a stalled group is ahead of the store. */

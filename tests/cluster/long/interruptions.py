@@ -115,10 +115,20 @@ def vnodes_move(cluster):
     expect((set(replies), cluster.values("k", FEW)), ({1}, {str(len(replies))}))
 
 
+def steady_transactions_leave_room_for_backups_and_flushes(cluster):
+    clients, replies, other = [cluster.first() for _ in range(8)], [], cluster.other()
+    expect(other.all(["SELECT", 5], ["MSET", *names("k", 200)]), ["OK", "OK"])
+    with repeating(lambda client: replies.append(client(*fill(f"{id(client)}:", FEW, "v"))), *clients):
+        wait_until(lambda: replies, "a transaction has ended")
+        cluster.admin("backup", cluster.dir / "steady", expect=0)
+        expect(other("FLUSHDB"), "OK")
+    expect((set(replies), other("DBSIZE")), ({1}, 0))
+
+
 def other_work(cluster):
     cluster.begin(nodes=1)
     cluster.run_parts(the_client_leaves, the_router_stands_still_until_its_stages_have_gone, databases_are_swapped,
-                      backups_have_all_or_nothing, vnodes_move)
+                      backups_have_all_or_nothing, vnodes_move, steady_transactions_leave_room_for_backups_and_flushes)
 
 
 run(kills, other_work)

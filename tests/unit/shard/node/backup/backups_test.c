@@ -100,3 +100,29 @@ Test(node_backups, a_committed_stage_refuses_the_cut)
     trio_run(trio, 2000);
     cr_assert(STEP(2, HOLD));
 }
+
+static bool opens_stage(uint64_t number, uint64_t began_unix_us, uint64_t wait_ms)
+{
+    uint8_t key[BASE_KEY_STAGE_SIZE];
+    struct trio_answer answer;
+    const struct wire_op ops[] = {
+        {.type = WIRE_OP_STAGE,
+         .key = base_key_stage_write(key, 0, (struct base_stage_id){began_unix_us, number})},
+        {.type = WIRE_OP_PUT, .key = base_bytes_of(&number, sizeof(number))},
+    };
+    return trio_request_ops(trio, leader, number, ops, 2, wait_ms, &answer) &&
+           answer.status == WIRE_DONE;
+}
+
+/* Otherwise steady long transactions would leave no instant for the cut. */
+Test(node_backups, new_long_transactions_wait_for_a_cut)
+{
+    const uint64_t past = 1, future = UINT64_MAX / 2;
+    trio_raise_level(trio, CLUSTER_LEVEL_STAGES);
+    cr_assert(opens_stage(1, future, 300));
+    cr_assert(STEP(1, HOLD) && STEP(1, RELEASE));
+    cr_assert(opens_stage(2, past, 300));
+    cr_assert(!opens_stage(3, future, 300));
+    trio_run(trio, 1500);
+    cr_assert(opens_stage(4, future, 300));
+}

@@ -315,10 +315,15 @@ static void lmove_left_right(struct run *run)
     insert(to, NAIVE_LIST, to->count, take(run->key, 0));
 }
 
+/* A client that has begun to wait passes over a key that gets another type, as in Redis. The model does not
+ * know who has waited, so it allows that to each pop that may have taken an element. */
 static void blpop(struct run *run)
 {
     char name[NAIVE_WORD_SIZE];
-    int32_t index = run->key->count > 0 ? 1 : 2;
+    bool may_have_popped = run->reply == NULL || strncmp(run->reply, "t:", 2) == 0;
+    if (!may_have_popped && !fits(run, run->key, NAIVE_LIST))
+        return;
+    int32_t index = run->key->type == NAIVE_LIST ? 1 : 2;
     struct naive_key *key = key_at(run, index);
     if (!fits(run, key, NAIVE_LIST) || key->count == 0)
         return;
@@ -556,7 +561,7 @@ static const struct command {
     {"LINSERT", linsert_before, NAIVE_LIST, 1},
     {"LMOVE", lmove_left_right, NAIVE_LIST, 1},
     {"BLMOVE", lmove_left_right, NAIVE_LIST, 1},
-    {"BLPOP", blpop, NAIVE_LIST, 1},
+    {"BLPOP", blpop, NAIVE_NONE, 1},
     {"SADD", sadd, NAIVE_SET, 1},
     {"SREM", remove_named, NAIVE_SET, 1},
     {"SPOP", spop, NAIVE_SET, 1},

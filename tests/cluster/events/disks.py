@@ -96,11 +96,15 @@ def another_program_takes_the_room_of_a_flush(cluster):
 def reads_of_the_state_fail(cluster):
     create(cluster)
     flush(cluster)
-    cluster.stop(1)
-    cluster.start(1, 1)
-    wait_until(cluster.is_healthy, "the node is back, with an empty cache")
-    fail_calls(cluster, "read", errno.ESTALE, "*.sst")  # With EIO, the node would call its state damaged.
-    cluster.admin("verify")
+    for _ in range(5):  # A get of the new leader may meet the failure before the walk does, and end the node.
+        cluster.stop(1)
+        cluster.start(1, 1)
+        wait_until(cluster.is_healthy, "the node is back, with an empty cache")
+        fail_calls(cluster, "read", errno.ESTALE, "*.sst")  # With EIO, the node would call its state damaged.
+        cluster.admin("verify")
+        if cluster.running[1].poll() is None:
+            break
+        heal_calls(cluster)
     cluster.wait_logged(1, "event=state_iteration_damaged")
 
 

@@ -1,7 +1,7 @@
 #include "router/command/key/dump.h"
 
+#include "rdb/crc64.h"
 #include "rdb/value.h"
-#include "router/command/key/crc64.h"
 
 enum {
     VERSION = 10,            /* The version of Redis 7.0, which every later server reads. */
@@ -18,7 +18,7 @@ static uint64_t checksum_of(struct base_bytes bytes, struct collection_pace *pac
         size_t size =
             bytes.size - at < COLLECTION_PIECE_SIZE ? bytes.size - at : COLLECTION_PIECE_SIZE;
         if (collection_pace_spend(pace, size))
-            crc = router_crc64_extend(crc, base_bytes_of(bytes.data + at, size));
+            crc = rdb_crc64_extend(crc, base_bytes_of(bytes.data + at, size));
     }
     return crc;
 }

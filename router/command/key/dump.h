@@ -5,7 +5,7 @@
  *
  *     0   u8 form of the value (rdb/value.h)
  *     1   the value
- *     ... u16 version, u64 checksum of all before it (router/command/key/crc64), both little-endian
+ *     ... u16 version, u64 checksum of all before it (rdb/crc64), both little-endian
  */
 #ifndef TORC_ROUTER_COMMAND_KEY_DUMP_H
 #define TORC_ROUTER_COMMAND_KEY_DUMP_H

@@ -42,6 +42,7 @@ torc_fuzz_test(
     name = "dump_fuzz",
     corpus = [":dump_corpus"],
     deps = [
+        "//rdb",
         "//router/command",
         "//router/resp",
     ],

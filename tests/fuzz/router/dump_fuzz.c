@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "router/command/key/crc64.h"
+#include "rdb/crc64.h"
 #include "router/command/key/dump.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -35,7 +35,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (size > 0)
         memcpy(dump, data, size);
     base_put_le16(dump + size, 10);
-    base_put_le64(dump + size + 2, router_crc64(base_bytes_of(dump, size + 2)));
+    base_put_le64(dump + size + 2, rdb_crc64(base_bytes_of(dump, size + 2)));
     enum router_dump_status status =
         router_dump_read(base_bytes_of(dump, size + 10), VALUE_SIZE_MAX, &value);
     TORC_ASSERT(status != ROUTER_DUMP_CHECKSUM);

@@ -27,7 +27,6 @@ package(default_visibility = ["//visibility:private"])
         "command/computed/bitop_test",
         "command/computed/lcs_test",
         "command/empty_key_test",
-        "command/key/crc64_test",
         "command/key/dump_lzf_test",
         "command/key/dump_test",
         "command/local/key_count_test",

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/prng.h"
-#include "router/command/key/crc64.h"
+#include "rdb/crc64.h"
 
 enum { SIZE_MAX_TRIED = 3000 };
 
@@ -66,7 +66,7 @@ static bool expands(struct base_bytes packed, size_t size)
     base_builder_append(&dump, base_bytes_of(head, sizeof(head)));
     base_builder_append(&dump, packed);
     base_put_le16(base_builder_grow(&dump, 2), 10 /* version */);
-    uint64_t checksum = router_crc64(base_builder_bytes(&dump));
+    uint64_t checksum = rdb_crc64(base_builder_bytes(&dump));
     base_put_le64(base_builder_grow(&dump, 8), checksum);
     enum router_dump_status status = router_dump_read(base_builder_bytes(&dump), 300, &value);
     cr_assert(status == ROUTER_DUMP_OK || status == ROUTER_DUMP_FORMAT);

@@ -3,7 +3,7 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "router/command/key/crc64.h"
+#include "rdb/crc64.h"
 
 static struct base_builder empty(void)
 {
@@ -49,7 +49,7 @@ static void expect_read(const char *body, size_t size, enum router_dump_status s
     struct base_builder dump = empty(), value = empty();
     base_builder_append(&dump, base_bytes_of(body, size));
     base_put_le16(base_builder_grow(&dump, 2), 10);
-    uint64_t crc = router_crc64(base_builder_bytes(&dump));
+    uint64_t crc = rdb_crc64(base_builder_bytes(&dump));
     base_put_le64(base_builder_grow(&dump, 8), crc);
     base_builder_text(&value, "kept");
     enum router_dump_status got = router_dump_read(base_builder_bytes(&dump), 100, &value);
@@ -125,7 +125,7 @@ Test(router_dump, unknown_versions_are_refused)
         struct base_builder dump = empty(), value = empty();
         base_builder_append(&dump, base_bytes_of("\0\5hello", 7));
         base_put_le16(base_builder_grow(&dump, 2), (uint16_t)version);
-        uint64_t crc = router_crc64(base_builder_bytes(&dump));
+        uint64_t crc = rdb_crc64(base_builder_bytes(&dump));
         base_put_le64(base_builder_grow(&dump, 8), crc);
         bool known = version <= 14 || version == 80 || version == 81;
         cr_assert_eq(router_dump_read(base_builder_bytes(&dump), 100, &value),

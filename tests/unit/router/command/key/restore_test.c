@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "router/command/key/crc64.h"
+#include "rdb/crc64.h"
 #include "tests/lib/test_body.h"
 #include "tests/unit/router/with_shard.h"
 
@@ -17,7 +17,7 @@ static void restore_expect(const char *before, struct base_bytes value, uint16_t
     struct base_builder payload = base_builder_empty(base_allocator_system()), line = payload;
     base_builder_append(&payload, value);
     base_put_le16(base_builder_grow(&payload, 2), version);
-    uint64_t crc = router_crc64(base_builder_bytes(&payload));
+    uint64_t crc = rdb_crc64(base_builder_bytes(&payload));
     base_put_le64(base_builder_grow(&payload, 8), crc);
     base_builder_format(&line, "RESTORE %s \"", before);
     for (size_t i = 0; i < payload.size; i++)

@@ -1,4 +1,4 @@
-#include "router/command/key/crc64.h"
+#include "rdb/crc64.h"
 
 #include <stdbool.h>
 
@@ -32,12 +32,12 @@ static void tables_fill(uint64_t tables[SLICES][256], unsigned count)
     }
 }
 
-uint64_t router_crc64(struct base_bytes bytes)
+uint64_t rdb_crc64(struct base_bytes bytes)
 {
-    return router_crc64_extend(0, bytes);
+    return rdb_crc64_extend(0, bytes);
 }
 
-uint64_t router_crc64_extend(uint64_t crc, struct base_bytes bytes)
+uint64_t rdb_crc64_extend(uint64_t crc, struct base_bytes bytes)
 {
     uint64_t tables[SLICES][256];
     size_t at = 0;

@@ -1,4 +1,4 @@
-#include "router/command/key/crc64.h"
+#include "rdb/crc64.h"
 
 #include <criterion/criterion.h>
 
@@ -17,15 +17,15 @@ static uint64_t slow_crc64(struct base_bytes bytes)
 }
 
 /* The first value is the usual check value of this kind of CRC. */
-Test(router_crc64, has_known_values)
+Test(rdb_crc64, has_known_values)
 {
-    cr_assert_eq(router_crc64(base_bytes_text("123456789")), UINT64_C(0xe9c6d914c4b8d9ca));
-    cr_assert_eq(router_crc64(base_bytes_text("")), 0);
-    cr_assert_neq(router_crc64(base_bytes_text("a")), router_crc64(base_bytes_text("b")));
+    cr_assert_eq(rdb_crc64(base_bytes_text("123456789")), UINT64_C(0xe9c6d914c4b8d9ca));
+    cr_assert_eq(rdb_crc64(base_bytes_text("")), 0);
+    cr_assert_neq(rdb_crc64(base_bytes_text("a")), rdb_crc64(base_bytes_text("b")));
 }
 
 /* Tries sizes and addresses for each loop of the function. */
-Test(router_crc64, is_the_same_bit_by_bit)
+Test(rdb_crc64, is_the_same_bit_by_bit)
 {
     static uint8_t bytes[5000];
     struct base_prng prng = base_prng_seeded(64);
@@ -33,8 +33,8 @@ Test(router_crc64, is_the_same_bit_by_bit)
         bytes[i] = (uint8_t)base_prng_range(&prng, 0, 255);
     for (size_t size = 0; size < 1100; size++) {
         struct base_bytes part = base_bytes_of(bytes + size % 13, size);
-        cr_assert_eq(router_crc64(part), slow_crc64(part), "%zu bytes", size);
+        cr_assert_eq(rdb_crc64(part), slow_crc64(part), "%zu bytes", size);
     }
-    cr_assert_eq(router_crc64(base_bytes_of(bytes, sizeof(bytes))),
+    cr_assert_eq(rdb_crc64(base_bytes_of(bytes, sizeof(bytes))),
                  slow_crc64(base_bytes_of(bytes, sizeof(bytes))));
 }

@@ -1,13 +1,14 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 load("//:torc.bzl", "TORC_CORE_COPTS")
 
-# Values in the format of Redis's RDB files. Pure.
+# Redis's RDB files, and the values in them. Pure.
 cc_library(
     name = "rdb",
     srcs = glob(["*.c"]),
     hdrs = glob(["*.h"]),
     copts = TORC_CORE_COPTS,
     visibility = [
+        "//admin/redis:__pkg__",
         "//router/command:__pkg__",
         "//tests:__subpackages__",
     ],

@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/number.h"
+#include "rdb/window.h"
 
 enum {
     INTEGER_TEXT_MAX = 11, /* "-2147483648" */
@@ -20,11 +21,22 @@ enum { ENCODED_INT8, ENCODED_INT16, ENCODED_INT32, ENCODED_LZF };
 
 struct base_bytes rdb_bytes_read(struct rdb_input *input, uint64_t size)
 {
+    if (size > input->rest.size && input->window != NULL)
+        rdb_window_fill(input, size);
     struct base_bytes rest = input->rest;
     if (!rdb_input_expect(input, size <= rest.size) || size == 0)
         return base_bytes_of(NULL, 0);
     input->rest = base_bytes_of(rest.data + size, rest.size - (size_t)size);
     return base_bytes_of(rest.data, (size_t)size);
+}
+
+void rdb_bytes_skip(struct rdb_input *input, uint64_t size)
+{
+    while (size > input->rest.size && input->window != NULL && rdb_input_is_ok(input)) {
+        size -= rdb_bytes_read(input, input->rest.size).size;
+        rdb_window_fill(input, 1);
+    }
+    (void)rdb_bytes_read(input, size);
 }
 
 uint64_t rdb_big_endian_read(struct rdb_input *input, size_t size)
@@ -72,7 +84,7 @@ static bool room_take(struct rdb_input *input, uint64_t size)
 {
     if (!rdb_input_require(input, size <= input->room && size <= UINT_MAX, RDB_TOO_LARGE))
         return false;
-    input->room -= (size_t)size;
+    input->room -= input->window == NULL ? (size_t)size : 0;
     return true;
 }
 
@@ -105,6 +117,18 @@ void rdb_string_append(struct rdb_input *input, struct base_builder *out)
     } else if (rdb_input_expect(input, size == ENCODED_LZF)) {
         compressed_append(input, out);
     }
+}
+
+void rdb_string_skip(struct rdb_input *input)
+{
+    uint64_t first = rdb_big_endian_read(input, 1), size = number_rest_read(input, first);
+    if (first >= ENCODED && size <= ENCODED_INT32) {
+        size = UINT64_C(1) << size;
+    } else if (first >= ENCODED && rdb_input_expect(input, size == ENCODED_LZF)) {
+        size = rdb_number_read(input);
+        (void)rdb_number_read(input);
+    }
+    rdb_bytes_skip(input, size);
 }
 
 struct base_bytes rdb_string_read(struct rdb_input *input, struct base_builder *memory)

@@ -23,11 +23,15 @@ enum rdb_status {
     RDB_FIELDS_EXPIRE, /* A hash has expiry times for its fields, which torc cannot keep. */
 };
 
+struct rdb_window;
+
 struct rdb_input {
     struct base_bytes rest;
-    /* The bytes that all further strings may have together, once they are expanded. Integers do not count. */
+    /* The bytes that all further strings may have together, once they are expanded. Integers do not count.
+     * With a window, each string may have so many. */
     size_t room;
     enum rdb_status status;
+    struct rdb_window *window; /* Gets more bytes (window.h). NULL: `rest` has all. */
 };
 
 static inline bool rdb_input_is_ok(const struct rdb_input *input)
@@ -50,8 +54,12 @@ static inline bool rdb_input_expect(struct rdb_input *input, bool holds)
 
 /* ---- Reading ---- */
 
-/* The bytes are borrowed from the input. */
+/* The bytes are borrowed from the input; with a window only until the next read. */
 struct base_bytes rdb_bytes_read(struct rdb_input *input, uint64_t size);
+
+/* These two take no memory, and no room. */
+void rdb_bytes_skip(struct rdb_input *input, uint64_t size);
+void rdb_string_skip(struct rdb_input *input);
 
 /* Each reads an integer of `size` bytes, up to 8. Signed integers are little-endian. */
 uint64_t rdb_big_endian_read(struct rdb_input *input, size_t size);

@@ -102,12 +102,17 @@ static struct rdb_item listpack_value(struct rdb_input *input)
 }
 
 /* The size at the end of an item has 7 bits a byte, the highest first. All bytes but the first have their
- * top bit set. From two bytes on, Redis takes one more for a size whose bits are all set. */
-static size_t trailer_write(uint8_t at[static 10], size_t size)
+ * top bit set. From two bytes on, Redis 7.0 takes one more for a size whose bits are all set. */
+static size_t trailer_write(uint8_t at[static 10], size_t size, struct rdb_dialect *dialect)
 {
     size_t count = 1;
-    while (count < 10 && (size + (count > 1)) >> 7 * count != 0)
+    while (count < 9 && size >> 7 * count != 0)
         count++;
+    if (count > 1 && (size + 1) >> 7 * count != 0) {
+        count += dialect == NULL || !dialect->is_newer;
+        if (dialect != NULL)
+            dialect->has_mattered = true;
+    }
     for (size_t i = 0; i < count; i++)
         at[i] = (uint8_t)((size >> 7 * (count - 1 - i) & 0x7f) | (i > 0 ? 0x80 : 0));
     return count;
@@ -208,8 +213,9 @@ static void item_add(struct rdb_listpack *listpack, struct base_bytes head, stru
     uint8_t trailer[10];
     base_builder_append(&listpack->bytes, head);
     base_builder_append(&listpack->bytes, rest);
-    base_builder_append(&listpack->bytes,
-                        base_bytes_of(trailer, trailer_write(trailer, head.size + rest.size)));
+    base_builder_append(
+        &listpack->bytes,
+        base_bytes_of(trailer, trailer_write(trailer, head.size + rest.size, listpack->dialect)));
     listpack->count++;
 }
 

@@ -48,9 +48,16 @@ int64_t rdb_packed_take_integer(struct rdb_packed *packed);
 
 /* ---- Writing a listpack ---- */
 
+/* Servers disagree about the end of an item whose size has all bits set (README.md). */
+struct rdb_dialect {
+    bool is_newer; /* Such items are written for Redis 8.8 and Valkey 9.1, and not for Redis 7.0. */
+    bool has_mattered; /* Such an item was written. */
+};
+
 struct rdb_listpack {
     struct base_builder bytes;
     uint64_t count;
+    struct rdb_dialect *dialect; /* NULL: that of Redis 7.0. */
 };
 
 /* Drops all bytes. */

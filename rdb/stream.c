@@ -20,7 +20,6 @@
 #include "rdb/packed.h"
 #include "rdb/value_int.h"
 
-enum { ID_SIZE = 16, TIME_SIZE = 8 };
 enum { ENTRY_DELETED = 1, ENTRY_HAS_NODE_FIELDS = 2 };
 enum { NODE_COUNT_MAX = 100, NODE_SIZE_MAX = 4096 }; /* Redis's defaults. */
 
@@ -56,6 +55,7 @@ struct node {
     int64_t field_count;
     struct collection_id base;
     struct collection_id top; /* The last live id, from this node or an earlier one. */
+    uint64_t live_count;      /* Live entries of all nodes so far. */
 };
 
 static void word_add(struct rdb_reader *reader, struct rdb_packed *from)
@@ -100,6 +100,7 @@ static bool entry_read(struct rdb_reader *reader, struct node *node)
         collection_entry_put(reader->collection,
                              (struct collection_entry){id, base_builder_bytes(&reader->second)});
     node->top = id;
+    node->live_count++;
     return true;
 }
 
@@ -107,7 +108,7 @@ static void node_read(struct rdb_reader *reader, struct node *node)
 {
     struct rdb_input *input = reader->input;
     struct rdb_input key = {.rest = rdb_string_read(input, &reader->first)};
-    (void)rdb_input_expect(input, key.rest.size == ID_SIZE);
+    (void)rdb_input_expect(input, key.rest.size == RDB_ID_SIZE);
     node->base = raw_id_read(&key);
     node->items = rdb_packed_open(RDB_LISTPACK, rdb_string_read(input, &reader->first));
     struct rdb_packed *items = &node->items;
@@ -131,78 +132,118 @@ static void node_read(struct rdb_reader *reader, struct node *node)
 
 /* A group's pending entries, in the order of their ids. They are stored once their consumers are known. */
 struct backlog {
-    struct collection_pending *entries;
-    size_t count, capacity, owned_count;
+    struct collection_pending *entries; /* The spill has the first `spilled_count` ones. */
+    size_t capacity;
+    uint64_t count, spilled_count, owned_count;
+    uint64_t found_end;            /* The index behind the entry that was found last. */
+    struct collection_id found_id; /* The id of that entry. */
 };
+
+static void backlog_add(struct rdb_reader *reader, struct backlog *backlog,
+                        struct collection_pending pending)
+{
+    const struct rdb_spill *spill = reader->spill;
+    size_t held = (size_t)(backlog->count - backlog->spilled_count), size = sizeof(pending);
+    bool fits = held <= reader->size_max / size;
+    if (spill != NULL && held == spill->pending_max) {
+        fits = spill->write(spill->context, backlog->spilled_count * size, backlog->entries,
+                            held * size);
+        backlog->spilled_count = backlog->count;
+        held = 0;
+    }
+    (void)rdb_input_require(reader->input, fits, RDB_TOO_LARGE);
+    backlog->entries = base_array_reserve(reader->first.allocator, backlog->entries,
+                                          &backlog->capacity, held + 1, size);
+    backlog->entries[held] = pending;
+    backlog->count++;
+}
 
 static void backlog_read(struct rdb_reader *reader, struct backlog *backlog)
 {
     struct rdb_input *input = reader->input;
+    struct collection_id last = COLLECTION_ID_MIN;
     for (uint64_t left = rdb_number_read(input); left > 0 && rdb_input_is_ok(input); left--) {
         struct collection_pending pending = {.id = raw_id_read(input)};
-        pending.delivered_ms = rdb_little_endian_read(input, TIME_SIZE);
+        pending.delivered_ms = rdb_little_endian_read(input, RDB_TIME_SIZE);
         pending.deliveries = rdb_number_read(input);
-        size_t count = backlog->count;
-        (void)rdb_input_expect(
-            input,
-            count == 0 || collection_id_compare(pending.id, backlog->entries[count - 1].id) > 0);
-        (void)rdb_input_require(input, count <= reader->size_max / sizeof(pending), RDB_TOO_LARGE);
-        backlog->entries = base_array_reserve(reader->first.allocator, backlog->entries,
-                                              &backlog->capacity, count + 1, sizeof(pending));
-        backlog->entries[backlog->count++] = pending;
+        (void)rdb_input_expect(input,
+                               backlog->count == 0 || collection_id_compare(pending.id, last) > 0);
+        last = pending.id;
+        backlog_add(reader, backlog, pending);
     }
 }
 
-/* NULL: the id is not pending. */
-static const struct collection_pending *backlog_find(const struct backlog *backlog,
-                                                     struct collection_id id)
+static bool backlog_get(struct rdb_reader *reader, const struct backlog *backlog, uint64_t index,
+                        struct collection_pending *pending)
 {
-    for (size_t low = 0, high = backlog->count; low < high;) {
-        size_t middle = low + (high - low) / 2;
-        int order = collection_id_compare(backlog->entries[middle].id, id);
-        if (order == 0)
-            return &backlog->entries[middle];
+    const struct rdb_spill *spill = reader->spill;
+    if (index < backlog->spilled_count)
+        return rdb_input_require(
+            reader->input,
+            spill->read(spill->context, index * sizeof(*pending), pending, sizeof(*pending)),
+            RDB_TOO_LARGE);
+    *pending = backlog->entries[index - backlog->spilled_count];
+    return true;
+}
+
+/* A consumer's ids ascend, and a probe may cost a read. So the search goes on behind the last entry found,
+ * in steps that double. False: the id is not pending. */
+static bool backlog_find(struct rdb_reader *reader, struct backlog *backlog,
+                         struct collection_id id, struct collection_pending *pending)
+{
+    uint64_t low = collection_id_compare(id, backlog->found_id) > 0 ? backlog->found_end : 0;
+    for (uint64_t high = backlog->count, step = 0; low < high; step = 2 * step + 1) {
+        step = step < (high - low) / 2 ? step : (high - low) / 2;
+        if (!backlog_get(reader, backlog, low + step, pending))
+            return false;
+        int order = collection_id_compare(pending->id, id);
+        if (order == 0) {
+            backlog->found_end = low + step + 1;
+            backlog->found_id = id;
+            return true;
+        }
         if (order < 0)
-            low = middle + 1;
+            low += step + 1;
         else
-            high = middle;
+            high = low + step;
     }
-    return NULL;
+    return false;
 }
 
 static void consumer_read(struct rdb_reader *reader, unsigned version, uint64_t group,
-                          struct backlog *backlog)
+                          struct backlog *backlog, struct collection_stream *state)
 {
     struct rdb_input *input = reader->input;
     struct collection *stream = reader->collection;
     struct collection_consumer consumer = {.name = rdb_string_read(input, &reader->first),
-                                           .group = group};
+                                           .group = group,
+                                           .number = state->next_number++};
     struct collection_consumer twin;
-    struct collection_pending owned;
-    consumer.seen_ms = rdb_little_endian_read(input, TIME_SIZE);
+    struct collection_pending pending, owned;
+    consumer.seen_ms = rdb_little_endian_read(input, RDB_TIME_SIZE);
     if (version >= 3)
-        (void)rdb_bytes_read(input, TIME_SIZE);
+        (void)rdb_bytes_read(input, RDB_TIME_SIZE);
     if (!rdb_reader_has_room(reader, consumer.name.size) ||
         !rdb_input_expect(input, !collection_consumer_find(stream, group, consumer.name, &twin)))
         return;
     collection_consumer_put(stream, &consumer);
     for (uint64_t left = rdb_number_read(input); left > 0 && rdb_reader_has_room(reader, 0);
          left--) {
-        const struct collection_pending *pending = backlog_find(backlog, raw_id_read(input));
-        bool is_free =
-            pending != NULL && !collection_pending_find(stream, group, pending->id, &owned);
+        bool is_free = backlog_find(reader, backlog, raw_id_read(input), &pending) &&
+                       !collection_pending_find(stream, group, pending.id, &owned);
         if (!rdb_input_expect(input, is_free))
             return;
-        collection_pending_put(stream, &consumer, *pending);
+        collection_pending_put(stream, &consumer, pending);
         backlog->owned_count++;
     }
 }
 
-static void group_read(struct rdb_reader *reader, unsigned version)
+static void group_read(struct rdb_reader *reader, unsigned version, struct collection_stream *state)
 {
     struct rdb_input *input = reader->input;
     struct collection_group group = {.name = rdb_string_read(input, &reader->first)}, twin;
     struct backlog backlog = {.entries = NULL};
+    group.number = state->next_number++;
     group.last = id_read(input);
     group.entries_read = version >= 2 ? (int64_t)rdb_number_read(input) : -1;
     if (!rdb_reader_has_room(reader, group.name.size) ||
@@ -212,7 +253,7 @@ static void group_read(struct rdb_reader *reader, unsigned version)
     collection_group_put(reader->collection, &group);
     backlog_read(reader, &backlog);
     for (uint64_t left = rdb_number_read(input); left > 0 && rdb_input_is_ok(input); left--)
-        consumer_read(reader, version, group.number, &backlog);
+        consumer_read(reader, version, group.number, &backlog, state);
     (void)rdb_input_expect(input, backlog.owned_count == backlog.count);
     (void)rdb_input_expect(input, version < 5 || rdb_number_read(input) == 0);
     base_array_free(reader->first.allocator, backlog.entries, &backlog.capacity,
@@ -235,11 +276,11 @@ void rdb_stream_read(struct rdb_reader *reader, unsigned version)
     }
     /* With a lower last id, XADD would overwrite an entry. */
     (void)rdb_input_expect(input, collection_id_compare(state.last, node.top) >= 0 &&
-                                      length == collection_count(reader->collection) &&
-                                      state.added >= length);
-    collection_stream_put(reader->collection, state);
+                                      length == node.live_count && state.added >= length);
     for (uint64_t left = rdb_number_read(input); left > 0 && rdb_input_is_ok(input); left--)
-        group_read(reader, version);
+        group_read(reader, version, &state);
+    /* It comes last and only once, since two portions of a spill must not have the same key. */
+    collection_stream_put(reader->collection, state);
     for (int i = 0; i < 5 && version >= 4; i++) {
         uint64_t number = rdb_number_read(input);
         (void)rdb_input_expect(input, i != 2 /* the producers */ || number == 0);
@@ -304,14 +345,16 @@ static uint64_t node_length(struct collection *stream, uint64_t rank)
     return count;
 }
 
-static void node_write(struct collection *stream, struct collection_span span,
-                       struct base_builder *out)
+static void node_write(const struct rdb_writer *writer, struct collection_span span)
 {
+    struct collection *stream = writer->collection;
+    struct base_builder *out = writer->out;
     struct collection_entry base, entry;
     struct base_bytes pair[2];
     if (!collection_entry_at(stream, span.first, &base))
         return;
-    struct rdb_listpack items = {.bytes = base_builder_empty(out->allocator)};
+    struct rdb_listpack items = {.bytes = base_builder_empty(out->allocator),
+                                 .dialect = writer->dialect};
     rdb_listpack_begin(&items);
     rdb_listpack_add_integer(&items, (int64_t)span.count);
     rdb_listpack_add_integer(&items, 0 /* deleted entries */);
@@ -321,30 +364,38 @@ static void node_write(struct collection *stream, struct collection_span span,
     rdb_listpack_add_integer(&items, 0);
     for (uint64_t i = 0; i < span.count && collection_entry_at(stream, span.first + i, &entry); i++)
         entry_write(&items, base, entry);
-    rdb_number_write(out, ID_SIZE);
+    rdb_number_write(out, RDB_ID_SIZE);
     raw_id_write(out, base.id);
     collection_spend(stream, rdb_string_work(items.bytes.size));
     rdb_string_write(out, rdb_listpack_end(&items));
     base_builder_fini(&items.bytes);
 }
 
-static void nodes_write(struct collection *stream, struct base_builder *out)
+static void nodes_write(const struct rdb_writer *writer)
 {
+    struct collection *stream = writer->collection;
+    struct base_builder *out = writer->out;
     struct collection_span span = {0, 0};
     uint64_t count = 0;
-    for (; (span.count = node_length(stream, span.first)) > 0; span.first += span.count)
+    for (; (span.count = node_length(stream, span.first)) > 0; span.first += span.count) {
         count++;
+        rdb_writer_drain(writer);
+    }
     rdb_number_write(out, count);
     for (span.first = 0; (span.count = node_length(stream, span.first)) > 0;
-         span.first += span.count)
-        node_write(stream, span, out);
+         span.first += span.count) {
+        node_write(writer, span);
+        rdb_writer_drain(writer);
+    }
 }
 
 /* ---- Writing groups ---- */
 
-static void pending_write(struct collection *stream, uint64_t group, struct collection_span span,
-                          bool has_deliveries, struct base_builder *out)
+static void pending_write(const struct rdb_writer *writer, uint64_t group,
+                          struct collection_span span, bool has_deliveries)
 {
+    struct collection *stream = writer->collection;
+    struct base_builder *out = writer->out;
     struct collection_pending pending;
     rdb_number_write(out, span.count);
     for (uint64_t i = 0; i < span.count; i++) {
@@ -354,43 +405,48 @@ static void pending_write(struct collection *stream, uint64_t group, struct coll
         }
         raw_id_write(out, pending.id);
         if (has_deliveries) {
-            base_put_le64(base_builder_grow(out, TIME_SIZE), pending.delivered_ms);
+            base_put_le64(base_builder_grow(out, RDB_TIME_SIZE), pending.delivered_ms);
             rdb_number_write(out, pending.deliveries);
         }
+        rdb_writer_drain(writer);
     }
+    rdb_writer_drain(writer); /* There may be many groups or consumers without pending entries. */
 }
 
-static void group_write(struct collection *stream, const struct collection_group *group,
-                        struct base_builder *out)
+static void group_write(const struct rdb_writer *writer, const struct collection_group *group)
 {
+    struct collection *stream = writer->collection;
+    struct base_builder *out = writer->out;
     const struct collection_id low = COLLECTION_ID_MIN, high = COLLECTION_ID_MAX;
     struct collection_span consumers = collection_consumers(stream, group->number);
     struct collection_consumer consumer;
     rdb_string_write(out, group->name);
     id_write(out, group->last);
     rdb_number_write(out, (uint64_t)group->entries_read);
-    pending_write(stream, group->number,
+    pending_write(writer, group->number,
                   collection_pending_of_group(stream, group->number, low, high),
-                  true /* has_deliveries */, out);
+                  true /* has_deliveries */);
     rdb_number_write(out, consumers.count);
     for (uint64_t i = 0;
          i < consumers.count && collection_consumer_at(stream, consumers.first + i, &consumer);
          i++) {
         rdb_string_write(out, consumer.name);
-        base_put_le64(base_builder_grow(out, TIME_SIZE), consumer.seen_ms);
-        pending_write(stream, group->number,
+        base_put_le64(base_builder_grow(out, RDB_TIME_SIZE), consumer.seen_ms);
+        pending_write(writer, group->number,
                       collection_pending_of_consumer(stream, consumer.number, low, high),
-                      false /* has_deliveries */, out);
+                      false /* has_deliveries */);
     }
 }
 
-void rdb_stream_write(struct collection *stream, struct base_builder *out)
+void rdb_stream_write(const struct rdb_writer *writer)
 {
+    struct collection *stream = writer->collection;
+    struct base_builder *out = writer->out;
     struct collection_stream state = collection_stream_get(stream);
     struct collection_span groups = collection_groups(stream);
     struct collection_entry first;
     struct collection_group group;
-    nodes_write(stream, out);
+    nodes_write(writer);
     rdb_number_write(out, collection_count(stream));
     id_write(out, state.last);
     id_write(out, collection_entry_at(stream, 0, &first) ? first.id : COLLECTION_ID_MIN);
@@ -399,5 +455,5 @@ void rdb_stream_write(struct collection *stream, struct base_builder *out)
     rdb_number_write(out, groups.count);
     for (uint64_t i = 0; i < groups.count && collection_group_at(stream, groups.first + i, &group);
          i++)
-        group_write(stream, &group, out);
+        group_write(writer, &group);
 }

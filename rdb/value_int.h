@@ -1,34 +1,76 @@
 /*
- * rdb/value_int -- what value.c and stream.c share.
+ * rdb/value_int -- what value.c, stream.c, skip.c and file.c share.
  */
 #ifndef TORC_RDB_VALUE_INT_H
 #define TORC_RDB_VALUE_INT_H
 
 #include "rdb/value.h"
 
+enum { RDB_ID_SIZE = 16, RDB_TIME_SIZE = 8 };
+
+enum rdb_layout {
+    RDB_UNKNOWN,
+    RDB_PLAIN, /* A count, and the strings of so many elements. A score is a double of 8 bytes. */
+    RDB_TEXT_SCORES, /* The same, but a score is a byte for its size, and its text. */
+    RDB_PACKED,      /* One container. */
+    RDB_QUICKLIST,   /* A count, and so many containers. */
+    RDB_QUICKLIST_2, /* The same, but a number before each says if it is a single element instead. */
+    RDB_STREAM,
+    RDB_TIMED_FIELDS, /* A hash with an expiry time for each field. skip.c has the layouts. */
+};
+
+struct rdb_form {
+    enum base_type type;
+    enum rdb_layout layout;
+    enum rdb_container container;
+    unsigned version;
+};
+
 struct rdb_reader {
     struct rdb_input *input;
     struct collection *collection;
+    const struct rdb_spill *spill;     /* May be NULL. */
     size_t size_max;                   /* The limit for all items of the collection. */
     struct base_builder first, second; /* Memory for strings. */
 };
 
-/* To be called before each addition, with the size of its largest word. A few bytes of input can stand for
- * many items, so the size of the input is no bound. False: the input has a failure. */
-static inline bool rdb_reader_has_room(struct rdb_reader *reader, size_t word_size)
+struct rdb_writer {
+    struct collection *collection;
+    struct base_builder *out;
+    const struct rdb_drain *drain; /* May be NULL. */
+    struct rdb_dialect *dialect;   /* May be NULL. */
+};
+
+static inline void rdb_writer_drain(const struct rdb_writer *writer)
 {
-    const struct collection *collection = reader->collection;
-    uint64_t size = collection_size(collection);
-    return rdb_input_require(reader->input,
-                             word_size <= collection->config.value_size_max &&
-                                 size <= reader->size_max && collection->trouble == TORC_OK,
-                             RDB_TOO_LARGE);
+    if (writer->drain != NULL)
+        writer->drain->call(writer->drain->context);
 }
+
+/* ---- value.c ---- */
+
+/* The form must have a type (rdb_form_type). */
+const struct rdb_form *rdb_form_find(uint8_t form);
+uint8_t rdb_form_written(enum base_type type);
+double rdb_score_read(struct rdb_input *input, enum rdb_layout layout);
+
+/* To be called before each addition, with the size of its largest word. A few bytes of input can stand for
+ * many items, so the size of the input is no bound. It may spill, so nothing may be borrowed from the
+ * collection. False: the input has a failure. */
+bool rdb_reader_has_room(struct rdb_reader *reader, size_t word_size);
 
 /* ---- stream.c ---- */
 
 /* `version` is from 1 to 5. The writer writes version 2. */
 void rdb_stream_read(struct rdb_reader *reader, unsigned version);
-void rdb_stream_write(struct collection *stream, struct base_builder *out);
+void rdb_stream_write(const struct rdb_writer *writer);
+
+/* ---- skip.c ---- */
+
+/* The form must have a type. Returns true for a stream with parts that torc's streams lack. */
+bool rdb_value_skip(struct rdb_input *input, uint8_t number);
+void rdb_module_fields_skip(struct rdb_input *input);
+void rdb_array_skip(struct rdb_input *input);
+void rdb_valkey_hash_skip(struct rdb_input *input);
 
 #endif /* TORC_RDB_VALUE_INT_H */

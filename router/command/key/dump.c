@@ -1,15 +1,9 @@
 #include "router/command/key/dump.h"
 
 #include "rdb/crc64.h"
-#include "rdb/value.h"
+#include "rdb/file.h"
 
-enum {
-    VERSION = 10,            /* The version of Redis 7.0, which every later server reads. */
-    VERSION_REDIS = 14,      /* The newest version of Redis, in 8.8. */
-    VERSION_VALKEY = 80,     /* The first version of Valkey 9. */
-    VERSION_VALKEY_MAX = 81, /* The newest version of Valkey. */
-    FOOTER_SIZE = 10,
-};
+enum { FOOTER_SIZE = 10 };
 
 static uint64_t checksum_of(struct base_bytes bytes, struct collection_pace *pace)
 {
@@ -27,7 +21,7 @@ static uint64_t checksum_of(struct base_bytes bytes, struct collection_pace *pac
 
 static void footer_write(struct base_builder *out, size_t begin, struct collection_pace *pace)
 {
-    base_put_le16(base_builder_grow(out, 2), VERSION);
+    base_put_le16(base_builder_grow(out, 2), RDB_VERSION_WRITTEN);
     uint64_t crc = checksum_of(base_bytes_of(out->data + begin, out->size - begin), pace);
     base_put_le64(base_builder_grow(out, 8), crc);
 }
@@ -52,7 +46,8 @@ void router_dump_write_collection(struct collection *collection, struct base_bui
 /* A form that torc reads means the same in all known versions. */
 static bool is_known(uint16_t version)
 {
-    return version <= VERSION_REDIS || (version >= VERSION_VALKEY && version <= VERSION_VALKEY_MAX);
+    return version <= RDB_VERSION_MAX ||
+           (version >= RDB_VERSION_VALKEY_MIN && version <= RDB_VERSION_VALKEY_MAX);
 }
 
 static bool footer_holds(struct base_bytes dump, struct collection_pace *pace)
@@ -67,7 +62,8 @@ static bool footer_holds(struct base_bytes dump, struct collection_pace *pace)
 /* As in Redis, the value may reach into the footer, and bytes behind the value are ignored. */
 static struct rdb_input input_of(struct base_bytes dump, size_t size_max)
 {
-    return (struct rdb_input){base_bytes_of(dump.data + 1, dump.size - 1), size_max, RDB_OK};
+    return (struct rdb_input){.rest = base_bytes_of(dump.data + 1, dump.size - 1),
+                              .room = size_max};
 }
 
 static enum router_dump_status status_of(const struct rdb_input *input)

@@ -14,3 +14,10 @@ torc_fuzz_test(
     corpus = glob(["corpus/invite/*"]),
     deps = ["//admin/cluster"],
 )
+
+# Files that the named servers have written.
+filegroup(
+    name = "rdb_files",
+    srcs = glob(["corpus/rdb/*"]),
+    visibility = ["//tests/unit:__subpackages__"],
+)

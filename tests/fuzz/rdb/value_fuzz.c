@@ -16,7 +16,7 @@ static bool rewrite(struct base_bytes bytes, size_t room, struct base_builder *o
     const struct collection_config config = {.allocator = out->allocator,
                                              .value_size_max = ROOM / 4,
                                              .page_size = COLLECTION_PAGE_SIZE_MIN};
-    struct rdb_input input = {bytes, room, RDB_OK};
+    struct rdb_input input = {.rest = bytes, .room = room};
     struct collection collection;
     collection_init(&collection, &config);
     rdb_value_read(&input, (uint8_t)rdb_big_endian_read(&input, 1), &collection);

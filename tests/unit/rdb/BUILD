@@ -3,7 +3,10 @@ load("//tests:defs.bzl", "torc_purity_test", "torc_unit_test")
 [
     torc_unit_test(
         name = source[:-2],
-        data = ["//tests/fuzz/rdb:corpus_files"],
+        data = [
+            "//tests/fuzz/admin:rdb_files",
+            "//tests/fuzz/rdb:corpus_files",
+        ],
         deps = [
             "//collection",
             "//rdb",

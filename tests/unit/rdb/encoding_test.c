@@ -5,7 +5,8 @@
 
 #include "tests/lib/counting.h"
 
-#define INPUT(text, room) ((struct rdb_input){base_bytes_of(text, sizeof(text) - 1), room, RDB_OK})
+#define INPUT(text, room)                                                                          \
+    ((struct rdb_input){base_bytes_of(text, sizeof(text) - 1), room, RDB_OK, NULL})
 
 /* Each number takes the fewest bytes, and is read back. */
 Test(rdb_encoding, numbers_come_back)

@@ -87,7 +87,7 @@ static enum rdb_status convert(struct base_bytes bytes, struct base_builder *tex
     const struct collection_config config = {.allocator = counting_init(&counting),
                                              .value_size_max = ELEMENT_SIZE_MAX,
                                              .page_size = COLLECTION_PAGE_SIZE};
-    struct rdb_input input = {bytes, ROOM, RDB_OK};
+    struct rdb_input input = {.rest = bytes, .room = ROOM};
     struct collection collection;
     collection_init(&collection, &config);
     rdb_value_read(&input, (uint8_t)rdb_big_endian_read(&input, 1), &collection);

@@ -16,6 +16,7 @@ cc_binary(
         "//admin/nodes",
         "//admin/rebalance",
         "//admin/recover",
+        "//admin/redis",
         "//admin/rehearse",
         "//admin/settings",
         "//admin/shards",

@@ -23,6 +23,7 @@
 #include "admin/rebalance/rebalance.h"
 #include "admin/rebalance/ring_plan.h"
 #include "admin/recover/commands.h"
+#include "admin/redis/commands.h"
 #include "admin/rehearse/commands.h"
 #include "admin/settings/commands.h"
 #include "admin/settings/upgrade.h"
@@ -106,9 +107,10 @@ static const struct command commands[] = {
     {"user load", "FILE: replace the users by those of an ACL file", admin_user_load_main, true},
     {"backup", "copy one instant of all keys into a directory", admin_backup_main, true},
     {"restore", "fill an empty cluster from a backup", admin_restore_main, true},
+    {"import", "FILE...: fill an empty cluster from RDB files of Redis", admin_import_main, true},
+    {"export", "BACKUP FILE: write a backup as an RDB file for Redis", admin_export_main, false},
     {"recover", "serve again after a majority is lost for good", admin_recover_main, true},
-    {"loading end", "open a cluster whose restore will not be finished", admin_loading_end_main,
-     true},
+    {"loading end", "give up an unfinished restore or import", admin_loading_end_main, true},
     {"limits", "show or change the largest key, value and request", admin_limits_main, true},
     {"upgrade", "raise the feature level after a new version was installed", admin_upgrade_main,
      true},

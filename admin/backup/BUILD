@@ -5,7 +5,10 @@ cc_library(
     name = "archive",
     srcs = ["archive.c"],
     hdrs = ["archive.h"],
-    visibility = ["//tests:__subpackages__"],
+    visibility = [
+        "//admin/redis:__pkg__",
+        "//tests:__subpackages__",
+    ],
     deps = [
         "//access",
         "//admin/cli",
@@ -28,6 +31,7 @@ cc_library(
     ),
     visibility = [
         "//admin:__pkg__",
+        "//admin/redis:__pkg__",
         "//tests:__subpackages__",
     ],
     deps = [

@@ -66,10 +66,7 @@ static int check_target(const struct restore *restore, uint64_t count)
     const struct cluster_map *map = &restore->view.map;
     admin_id_text(map->cluster.bytes, WIRE_ID_SIZE, cluster);
     if (cluster_map_is_loading(map) && !restore->resumes)
-        return admin_fail(
-            "the restore of %s has not ended, so nothing was restored. Finish it with "
-            "that backup, or give it up with `torc-admin loading end`",
-            map->settings.loading);
+        return admin_loading_refuse(map->settings.loading, "restored");
     bool must_be_empty = !restore->overwrite && !restore->resumes;
     if (count > 0 && must_be_empty && strcmp(cluster, manifest->cluster) == 0)
         return admin_fail("this cluster has keys, and the id of the one that the backup is from, "

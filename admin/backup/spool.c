@@ -22,25 +22,40 @@ static bool fail(const struct admin_spool *spool, const char *reason)
     return false;
 }
 
-/* The file loses its name at once, so it goes with the process. Not all file systems have O_TMPFILE. */
-static FILE *file_make(const char *dir)
+/* Not all file systems have O_TMPFILE. There the file has a name for a moment. Others may write to the
+ * directory, so a file that has the name already is never opened. */
+FILE *admin_spool_file_make(const char *dir)
 {
     char path[PATH_MAX];
-    snprintf(path, sizeof(path), "%s/" ADMIN_ARCHIVE_SPOOL, dir);
-    int fd = open(path, O_RDWR | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
-    FILE *file = fd >= 0 && unlink(path) == 0 ? fdopen(fd, "w") : NULL;
+    int fd = open(dir, O_RDWR | O_TMPFILE | O_CLOEXEC, 0600);
+    if (fd < 0) {
+        snprintf(path, sizeof(path), "%s/" ADMIN_ARCHIVE_SPOOL, dir);
+        (void)unlink(path);
+        fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+        if (fd >= 0)
+            (void)unlink(path);
+    }
+    FILE *file = fd >= 0 ? fdopen(fd, "w") : NULL;
     if (file == NULL && fd >= 0)
         close(fd);
     return file;
+}
+
+bool admin_spool_file_read(FILE *file, uint64_t offset, void *to, size_t size)
+{
+    ssize_t got = fflush(file) == 0 ? pread(fileno(file), to, size, (off_t)offset) : -1;
+    if (got >= 0 && got != (ssize_t)size)
+        errno = EIO;
+    return got == (ssize_t)size;
 }
 
 bool admin_spool_add(struct admin_spool *spool, struct admin_page_name name, struct base_bytes page)
 {
     const struct entry entry = {name, spool->size, page.size, base_hash(page)};
     if (spool->pages == NULL)
-        spool->pages = file_make(spool->dir);
+        spool->pages = admin_spool_file_make(spool->dir);
     if (spool->pages != NULL && spool->index == NULL)
-        spool->index = file_make(spool->dir);
+        spool->index = admin_spool_file_make(spool->dir);
     if (spool->index == NULL || fwrite(page.data, 1, page.size, spool->pages) != page.size ||
         fwrite(&entry, sizeof(entry), 1, spool->index) != 1)
         return fail(spool, strerror(errno));
@@ -52,8 +67,7 @@ bool admin_spool_add(struct admin_spool *spool, struct admin_page_name name, str
 static bool file_read(const struct admin_spool *spool, FILE *file, uint64_t offset, void *to,
                       size_t size)
 {
-    ssize_t got = fflush(file) == 0 ? pread(fileno(file), to, size, (off_t)offset) : -1;
-    return got == (ssize_t)size || fail(spool, got < 0 ? strerror(errno) : "a file ends too early");
+    return admin_spool_file_read(file, offset, to, size) || fail(spool, strerror(errno));
 }
 
 static int names_compare(struct admin_page_name a, struct admin_page_name b)

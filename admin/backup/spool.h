@@ -35,4 +35,11 @@ enum torc_status admin_spool_get(struct admin_spool *spool, struct admin_page_na
 /* Drops all pages and frees the files. The spool may be used again. */
 void admin_spool_clear(struct admin_spool *spool);
 
+/* ---- Files without names, also for other uses. After a failure these set errno, and print nothing. ---- */
+
+/* The file is for writing, and goes with fclose or with the process. NULL: it cannot be made. */
+FILE *admin_spool_file_make(const char *dir);
+/* Reads exactly so many bytes of those that were written. */
+bool admin_spool_file_read(FILE *file, uint64_t offset, void *to, size_t size);
+
 #endif /* TORC_ADMIN_BACKUP_SPOOL_H */

@@ -17,6 +17,7 @@ cc_library(
         "//admin/nodes:__pkg__",
         "//admin/rebalance:__pkg__",
         "//admin/recover:__pkg__",
+        "//admin/redis:__pkg__",
         "//admin/rehearse:__pkg__",
         "//admin/settings:__pkg__",
         "//admin/setup:__pkg__",

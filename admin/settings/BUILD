@@ -8,6 +8,7 @@ cc_library(
     visibility = [
         "//admin:__pkg__",
         "//admin/backup:__pkg__",
+        "//admin/redis:__pkg__",
         "//devcluster:__pkg__",
         "//tests:__subpackages__",
     ],

@@ -1,6 +1,6 @@
 /*
- * admin/settings/commands -- `limits` and `loading end`, and the loading mark of `restore`. They
- * change the map, and the leader of each shard copies the change into its log.
+ * admin/settings/commands -- `limits` and `loading end`, and the loading mark of `restore` and `import`.
+ * They change the map, and the leader of each shard copies the change into its log.
  *
  * The functions return 0, or the exit status after they have printed what is wrong.
  */
@@ -14,6 +14,9 @@ int admin_loading_end_main(int argc, char **argv);
 
 /* Sets or ends the loading mark of this source, as admin_settings_change does. */
 int admin_loading_set(struct admin_view *view, const char *source, bool begins);
+
+/* Says that the mark of this source is in the way, so that nothing was `undone`, such as "restored". */
+int admin_loading_refuse(const char *source, const char *undone);
 
 /* Has the placement group make the change, and waits until every shard has applied it. The view
  * then has the new map. */

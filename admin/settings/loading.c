@@ -4,6 +4,7 @@
 #include "admin/cli/agree.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
+#include "admin/client/mark.h"
 #include "admin/settings/commands.h"
 
 int admin_loading_set(struct admin_view *view, const char *source, bool begins)
@@ -20,14 +21,23 @@ int admin_loading_set(struct admin_view *view, const char *source, bool begins)
     return admin_settings_change(view, &place);
 }
 
+int admin_loading_refuse(const char *source, const char *undone)
+{
+    const struct admin_mark_words words = admin_mark_words(source);
+    return admin_fail("the %s of %s has not ended, so nothing was %s. Finish it with the same %s, "
+                      "or give it up with `torc-admin loading end`",
+                      words.command, source, undone, words.input);
+}
+
 static int end(struct admin_view *view, bool agreed, bool json)
 {
     bool was_loading = cluster_map_is_loading(&view->map);
     if (was_loading) {
+        const char *command = admin_mark_words(view->map.settings.loading).command;
         fprintf(json ? stderr : stdout,
-                "The restore of %s has not ended, so keys may be missing.\n"
-                "If the restore still runs, it will fail.\n",
-                view->map.settings.loading);
+                "The %s of %s has not ended, so keys may be missing.\n"
+                "If the %s still runs, it will fail.\n",
+                command, view->map.settings.loading, command);
         if (!admin_agree(agreed, "Let clients use the cluster as it is?") ||
             admin_loading_set(view, view->map.settings.loading, false) != 0)
             return 1;
@@ -51,8 +61,8 @@ int admin_loading_end_main(int argc, char **argv)
     };
     static const struct admin_usage usage = {
         "torc-admin loading end [OPTIONS]",
-        "Gives an unfinished restore up, and lets clients use the cluster with the keys that it\n"
-        "has. To finish the restore instead, run `torc-admin restore` again with the same backup.\n"
+        "Gives an unfinished restore or import up, and lets clients use the cluster with the keys\n"
+        "that it has. To finish it instead, run it again with the same backup or files.\n"
         "\n"
         "Exit status: 0, the cluster is open; 1, something did not work, or the answer was not "
         "yes.\n"

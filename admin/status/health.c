@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
+#include "admin/client/mark.h"
 #include "admin/client/target.h"
 #include "admin/status/blocked.h"
 #include "admin/status/rebuilds.h"
@@ -641,11 +642,12 @@ const char *admin_loading_text(const Torc__Wire__Map *map, char text[ADMIN_LOADI
 {
     if (map == NULL || map->settings == NULL || map->settings->loading[0] == '\0')
         return NULL;
+    const struct admin_mark_words words = admin_mark_words(map->settings->loading);
     snprintf(text, ADMIN_LOADING_TEXT_SIZE,
-             "the restore of %s has not ended, so keys may be missing, and clients get LOADING. If "
-             "the restore no longer runs, repeat it with the same backup. `torc-admin loading end` "
+             "the %s of %s has not ended, so keys may be missing, and clients get LOADING. If "
+             "the %s no longer runs, repeat it with the same %s. `torc-admin loading end` "
              "opens the cluster as it is",
-             map->settings->loading);
+             words.command, map->settings->loading, words.command, words.input);
     return text;
 }
 

@@ -21,3 +21,14 @@ filegroup(
     srcs = glob(["corpus/rdb/*"]),
     visibility = ["//tests/unit:__subpackages__"],
 )
+
+torc_fuzz_test(
+    name = "records_fuzz",
+    corpus = [":rdb_files"],
+    deps = [
+        "//admin/redis",
+        "//tests/lib:counting",
+        "//tests/lib:scratch",
+        "//tests/unit/admin/redis:rewrite",
+    ],
+)

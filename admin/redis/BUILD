@@ -1,0 +1,26 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+
+# The commands `import` and `export`.
+cc_library(
+    name = "redis",
+    srcs = glob(["*.c"]),
+    hdrs = glob(["*.h"]),
+    visibility = [
+        "//admin:__pkg__",
+        "//tests:__subpackages__",
+    ],
+    deps = [
+        "//admin/backup",
+        "//admin/backup:archive",
+        "//admin/cli",
+        "//admin/client",
+        "//admin/settings",
+        "//base",
+        "//base:jansson",
+        "//cluster:map",
+        "//collection",
+        "//rdb",
+        "//ring",
+        "//router/command:empty_key",
+    ],
+)

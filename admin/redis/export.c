@@ -1,0 +1,177 @@
+/*
+ * The command `export`. It needs no cluster. The file gets its name only when it is whole and synced.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "admin/cli/json.h"
+#include "admin/cli/options.h"
+#include "admin/cli/report.h"
+#include "admin/redis/commands.h"
+#include "admin/redis/dump.h"
+#include "rdb/file.h"
+
+enum { DATABASES_DEFAULT = 16 };
+
+struct exporting {
+    const char *backup, *path, *server;
+    bool overwrite, json;
+    struct admin_manifest manifest;
+    struct admin_workspace space;
+    char unfinished[PATH_MAX], dir[PATH_MAX];
+};
+
+static uint64_t taken_ms(const struct admin_manifest *manifest)
+{
+    struct tm date = {.tm_year = 0};
+    time_t seconds =
+        strptime(manifest->taken, "%Y-%m-%dT%H:%M:%SZ", &date) != NULL ? timegm(&date) : 0;
+    return seconds > 0 ? (uint64_t)seconds * 1000 : 0;
+}
+
+static int write_fail(const char *path)
+{
+    return admin_fail("%s cannot be written: %s", path, strerror(errno));
+}
+
+/* Another export may have renamed the file between open and flock. */
+static bool is_ours(int fd, const char *path)
+{
+    struct stat opened, named;
+    return (flock(fd, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) && fstat(fd, &opened) == 0 &&
+           lstat(path, &named) == 0 && opened.st_ino == named.st_ino;
+}
+
+/* Takes over the file of an export that was killed. The lock keeps a running one from losing its own. */
+static FILE *unfinished_open(const char *path)
+{
+    int fd = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+    bool is_taken = fd >= 0 && !is_ours(fd, path);
+    FILE *file = fd >= 0 && !is_taken && fchmod(fd, 0600) == 0 && ftruncate(fd, 0) == 0
+                     ? fdopen(fd, "w")
+                     : NULL;
+    if (is_taken)
+        admin_fail("another export is writing %s", path);
+    else if (file == NULL)
+        write_fail(path);
+    if (file == NULL && fd >= 0)
+        close(fd);
+    return file;
+}
+
+static int publish(const struct exporting *export, FILE *file)
+{
+    if (fsync(fileno(file)) != 0 || rename(export->unfinished, export->path) != 0)
+        return write_fail(export->path);
+    int dir_fd = open(export->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (dir_fd >= 0) { /* A directory may be writable without being readable. */
+        (void)fsync(dir_fd);
+        close(dir_fd);
+    }
+    return 0;
+}
+
+static void result_print(const struct exporting *export, const struct admin_dump *dump)
+{
+    char keys[ADMIN_NUMBER_SIZE], size[ADMIN_NUMBER_SIZE];
+    const struct admin_manifest *manifest = &export->manifest;
+    FILE *out = export->json ? stderr : stdout;
+    if (export->json)
+        admin_json_print(json_pack("{s:I, s:I, s:i, s:s}", "keys", (json_int_t)manifest->keys,
+                                   "bytes", (json_int_t)dump->size, "rdb_version",
+                                   RDB_VERSION_WRITTEN, "taken", manifest->taken));
+    else
+        printf("%s has %s keys (%s), as of %s. Redis 7.0 or later, and Valkey, load it.\n",
+               export->path, admin_count(manifest->keys, keys), admin_bytes(dump->size, size),
+               manifest->taken);
+    if (dump->database_count > DATABASES_DEFAULT)
+        fprintf(out, "note: the server needs the setting `databases %u`\n", dump->database_count);
+    if (manifest->users > 0)
+        fputs("note: an RDB file has no users, so those of the backup are left out\n", out);
+}
+
+static int export_run(struct exporting *export)
+{
+    struct admin_dump dump;
+    FILE *file = unfinished_open(export->unfinished);
+    if (file == NULL)
+        return 1;
+    admin_dump_init(&dump, &export->space, file, export->path, taken_ms(&export->manifest));
+    dump.is_dialect_chosen = export->server != NULL;
+    dump.dialect.is_newer = export->server != NULL && strcmp(export->server, "8.8") == 0;
+    int code = 1;
+    if (!admin_archive_read(export->backup, &export->manifest, "exporting", admin_dump_put, &dump))
+        code = dump.has_failed ? 1 : 2;
+    else if (admin_dump_finish(&dump))
+        code = publish(export, file);
+    if (code == 0)
+        result_print(export, &dump);
+    else
+        unlink(export->unfinished);
+    fclose(file);
+    admin_dump_fini(&dump);
+    return code;
+}
+
+int admin_export_main(int argc, char **argv)
+{
+    static struct exporting export;
+    export.space = (struct admin_workspace){base_allocator_system(), NULL, ADMIN_WORKSPACE_MEMORY};
+    const struct admin_option options[] = {
+        {"--overwrite", ADMIN_OPTION_FLAG, NULL, "replace FILE if it exists", &export.overwrite, 0,
+         0},
+        {"--for", ADMIN_OPTION_TEXT, "VERSION",
+         "7.0 or 8.8; only a few streams need it, and the command then says so", &export.server, 0,
+         0},
+        {"--temp-dir", ADMIN_OPTION_TEXT, "DIR", "for large collections (the directory of FILE)",
+         &export.space.dir, 0, 0},
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &export.json, 0, 0},
+    };
+    static const struct admin_usage usage = {
+        "torc-admin export BACKUP FILE [OPTIONS]",
+        "Writes the keys of a backup as an RDB file, with all types, databases and expiries. "
+        "Redis\n"
+        "7.0 or later, and Valkey, load it. The command needs no cluster: `torc-admin backup` "
+        "makes\n"
+        "the backup. Only its owner may read the file.\n"
+        "\n"
+        "Exit status:\n"
+        "  0  the file is written and synced\n"
+        "  1  something did not work, and FILE is as before\n"
+        "  2  the command line is wrong or the backup is damaged, and FILE is as before\n"
+        "\n"
+        "Fields of --json: keys, bytes, rdb_version, taken (UTC)\n",
+        "  torc-admin export /backups/monday dump.rdb\n", 2, 2};
+    char copy[PATH_MAX];
+    struct stat facts;
+    size_t count;
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &count);
+    if (code >= 0)
+        return code;
+    if (export.server != NULL && strcmp(export.server, "7.0") != 0 &&
+        strcmp(export.server, "8.8") != 0)
+        return admin_refuse("--for must be 7.0 (Redis 7.0) or 8.8 (Redis 8.8 and Valkey 9.1)");
+    export.backup = argv[1];
+    export.path = argv[2];
+    if (snprintf(export.unfinished, PATH_MAX, "%s.unfinished", export.path) >= PATH_MAX)
+        return admin_refuse("the name of FILE is too long");
+    snprintf(copy, sizeof(copy), "%s", export.path);
+    snprintf(export.dir, sizeof(export.dir), "%s", dirname(copy));
+    if (export.space.dir == NULL)
+        export.space.dir = export.dir;
+    bool exists = lstat(export.path, &facts) == 0;
+    if (exists && !S_ISREG(facts.st_mode))
+        return admin_refuse("%s is no regular file; name a new file, such as dump.rdb",
+                            export.path);
+    if (exists && !export.overwrite)
+        return admin_refuse("%s exists; name a new file, or add --overwrite", export.path);
+    return admin_archive_manifest(export.backup, &export.manifest) ? export_run(&export) : 2;
+}

@@ -1,0 +1,41 @@
+#include "tests/unit/admin/redis/rewrite.h"
+
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "admin/redis/dump.h"
+#include "base/assert.h"
+
+struct admin_rdb rewrite_file(struct base_bytes bytes)
+{
+    struct admin_rdb rdb = {.path = "in.rdb", .fd = memfd_create("rdb", 0), .size = bytes.size};
+    bool is_written = write(rdb.fd, bytes.data, bytes.size) == (ssize_t)bytes.size;
+    TORC_ASSERT(is_written);
+    return rdb;
+}
+
+enum torc_status rewrite(const struct admin_workspace *space, struct base_bytes file,
+                         struct base_builder *out)
+{
+    struct admin_rdb rdb = rewrite_file(file);
+    struct admin_dump dump;
+    char *bytes;
+    size_t size;
+    FILE *memory = open_memstream(&bytes, &size);
+    admin_dump_init(&dump, space, memory, "out.rdb", 0 /* saved_ms */);
+    enum torc_status status =
+        admin_rdb_read(&rdb, &(struct admin_reading){.space = space,
+                                                     .key_size_max = REWRITE_KEY_SIZE_MAX,
+                                                     .value_size_max = REWRITE_VALUE_SIZE_MAX,
+                                                     .page_size = COLLECTION_PAGE_SIZE_MIN,
+                                                     .take = admin_dump_put,
+                                                     .context = &dump});
+    if (status == TORC_OK && admin_dump_finish(&dump))
+        base_builder_append(out, base_bytes_of(bytes, size));
+    fclose(memory);
+    free(bytes);
+    admin_dump_fini(&dump);
+    admin_rdb_close(&rdb);
+    return status;
+}

@@ -1,0 +1,43 @@
+load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+
+DATA = CLUSTER_BINARIES + [
+    "servers.py",
+    "//tests/cluster/by_hand:libnames.so",
+    "//tests/cluster/by_hand:processes.py",
+    "//tests/cluster/payloads:samples.py",
+    "//tests/cluster/users:talk.py",
+]
+
+# `import` and `export` with Debian's Redis.
+sh_test(
+    name = "import_test",
+    size = "medium",
+    srcs = ["there_and_back.py"],
+    data = DATA,
+    tags = ["process"],
+)
+
+# The same with the servers that TORC_REDIS_SERVERS names.
+sh_test(
+    name = "newer_test",
+    size = "large",
+    srcs = ["newer.py"],
+    data = DATA,
+    tags = [
+        "long",
+        "process",
+    ],
+)
+
+# The memory of both commands with much data, and the speed of `import` beside that of `restore`.
+sh_test(
+    name = "large_test",
+    size = "large",
+    srcs = ["large.py"],
+    data = DATA,
+    tags = [
+        "exclusive",
+        "long",
+        "process",
+    ],
+)

@@ -30,7 +30,8 @@ struct rdb_spill {
     /* Takes the items of both trees. The reader then goes on with an empty collection. Only the taker can
      * see that two portions have the same key in a tree, which makes the value malformed. */
     bool (*take)(void *context, struct collection *collection);
-    /* These two are a scratch file, for more than `pending_max` pending entries of a stream's group. */
+    /* These two are a scratch file, for more than `pending_max` pending entries of a stream's group. Each
+     * group writes it from the start on, and then reads one entry at a time. */
     bool (*write)(void *context, uint64_t offset, const void *from, size_t size);
     bool (*read)(void *context, uint64_t offset, void *to, size_t size);
     size_t pending_max;

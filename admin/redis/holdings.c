@@ -200,23 +200,23 @@ static void lack_print(const struct admin_holdings *holdings, enum rdb_lack lack
 {
     char number[ADMIN_NUMBER_SIZE];
     const struct admin_lacking *lacking = &holdings->lacks[lack];
-    fprintf(out, "  %13s  %s", admin_count(lacking->count, number), lacks[lack].text);
+    fprintf(out, "  %s", lacks[lack].text);
     if (lack == RDB_LACK_KEY_SIZE || lack == RDB_LACK_VALUE_SIZE)
         fprintf(out, " of %s",
                 admin_bytes(lack == RDB_LACK_KEY_SIZE ? holdings->key_size_max
                                                       : holdings->value_size_max,
                             number));
-    if (lacks[lack].advice != NULL)
-        admin_print(out, "; %s", lacks[lack].advice);
-    fputc('\n', out);
+    fprintf(out, ": %s\n", admin_count(lacking->count, number));
     for (size_t i = 0; i < lacking->example_count; i++) {
         json_t *name = name_of(&lacking->examples[i]);
-        fprintf(out, "  %13s    \"%s\"", "", json_string_value(name));
+        fprintf(out, "    \"%s\"", json_string_value(name));
         if (lack != RDB_LACK_MODULE_DATA)
             fprintf(out, " in database %" PRIu64, lacking->examples[i].database);
         fputc('\n', out);
         json_decref(name);
     }
+    if (lacks[lack].advice != NULL)
+        admin_print(out, "    hint: %s\n", lacks[lack].advice);
 }
 
 void admin_holdings_print(const struct admin_holdings *holdings, FILE *out)

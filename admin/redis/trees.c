@@ -1,6 +1,6 @@
 #include "admin/redis/trees.h"
 
-#include <unistd.h>
+#include <string.h>
 
 #include "admin/backup/parts.h"
 #include "admin/backup/spool.h"
@@ -41,17 +41,33 @@ static bool backlog_check(struct admin_trees *trees, bool good)
 static bool backlog_write(void *context, uint64_t offset, const void *from, size_t size)
 {
     struct admin_trees *trees = context;
-    if (trees->backlog == NULL)
-        trees->backlog = admin_spool_file_make(trees->space->dir);
-    return backlog_check(trees, trees->backlog != NULL &&
-                                    fseeko(trees->backlog, (off_t)offset, SEEK_SET) == 0 &&
-                                    fwrite(from, size, 1, trees->backlog) == 1);
+    if (trees->backlog.file == NULL)
+        trees->backlog.file = admin_spool_file_make(trees->space->dir);
+    FILE *file = trees->backlog.file;
+    trees->backlog.size = offset + size;
+    trees->backlog.block_end = 0;
+    return backlog_check(trees, file != NULL && fseeko(file, (off_t)offset, SEEK_SET) == 0 &&
+                                    fwrite(from, size, 1, file) == 1);
 }
 
 static bool backlog_read(void *context, uint64_t offset, void *to, size_t size)
 {
     struct admin_trees *trees = context;
-    return backlog_check(trees, admin_spool_file_read(trees->backlog, offset, to, size));
+    TORC_ASSERT(size <= ADMIN_BACKLOG_BLOCK_SIZE / 2 && offset + size <= trees->backlog.size);
+    if (offset < trees->backlog.block_start || offset + size > trees->backlog.block_end) {
+        /* A search that has passed its entry turns back, so the block reaches back too. */
+        uint64_t start = offset - offset % (ADMIN_BACKLOG_BLOCK_SIZE / 2);
+        uint64_t end = start + ADMIN_BACKLOG_BLOCK_SIZE;
+        end = end < trees->backlog.size ? end : trees->backlog.size;
+        if (!backlog_check(trees,
+                           admin_spool_file_read(trees->backlog.file, start, trees->backlog.block,
+                                                 (size_t)(end - start))))
+            return false;
+        trees->backlog.block_start = start;
+        trees->backlog.block_end = end;
+    }
+    memcpy(to, trees->backlog.block + (offset - trees->backlog.block_start), size);
+    return true;
 }
 
 void admin_trees_init(struct admin_trees *trees, const struct admin_workspace *space)
@@ -71,9 +87,9 @@ void admin_trees_clear(struct admin_trees *trees)
 {
     for (int i = 0; i < COLLECTION_TREES && trees->has_portions; i++)
         admin_sorter_clear(&trees->sorters[i]);
-    if (trees->backlog != NULL)
-        fclose(trees->backlog);
-    trees->backlog = NULL;
+    if (trees->backlog.file != NULL)
+        fclose(trees->backlog.file);
+    trees->backlog.file = NULL;
     trees->has_portions = false;
     trees->spill.size_max = trees->space->memory_max / FIRST_PORTION_SHARE;
 }

@@ -12,12 +12,20 @@
 #include "admin/redis/sorter.h"
 #include "rdb/value.h"
 
+enum { ADMIN_BACKLOG_BLOCK_SIZE = 4096 };
+
 /* It must not be moved. */
 struct admin_trees {
     const struct admin_workspace *space;
     struct rdb_spill spill; /* For the reader of the file. */
     struct admin_sorter sorters[COLLECTION_TREES];
-    FILE *backlog;
+    struct {
+        FILE *file;
+        uint64_t size;
+        /* The bytes that were read last. Most searches end a few entries behind the one before. */
+        uint8_t block[ADMIN_BACKLOG_BLOCK_SIZE];
+        uint64_t block_start, block_end;
+    } backlog;
     struct base_builder bundle;
     bool has_portions;
     bool has_failed; /* A temporary file has failed, and that was printed. */

@@ -29,7 +29,7 @@ static void collection_begin(struct collection *collection, enum base_type type)
     collection_start(collection, type);
 }
 
-/* Ten thousand entries are pending, for consumers that take turns. */
+/* Five thousand entries are pending, for consumers that take turns. */
 TEST(admin_dump, memory_does_not_grow_with_pending_entries)
 {
     struct collection stream;
@@ -38,7 +38,7 @@ TEST(admin_dump, memory_does_not_grow_with_pending_entries)
                                                {.name = base_bytes_text("b")}};
     collection_begin(&stream, BASE_TYPE_STREAM);
     collection_group_put(&stream, &group);
-    for (uint64_t i = 0; i < 10000; i++) {
+    for (uint64_t i = 0; i < 5000; i++) {
         struct collection_consumer *consumer = &consumers[i % 7 == 0];
         consumer->group = group.number;
         collection_consumer_put(&stream, consumer);

@@ -56,7 +56,7 @@ TEST(admin_holdings, keys_and_lacks_are_told)
     admin_holdings_print(&holdings, memory);
     fclose(memory);
     const char *const lines[] = {"RDB 80 of Valkey 9.1.0", "RDB 14 of Redis 8.8.0",
-                                 "can take: 13\n", "2  hashes whose fields expire",
+                                 "can take: 13\n", "hashes whose fields expire: 2",
                                  "\"far\" in database 256"};
     for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++)
         cr_assert_not_null(strstr(text, lines[i]), "%s", text);

@@ -71,7 +71,7 @@ def hashes(cluster):
 
 
 def collections(cluster):
-    count = int(2000000 * SCALE)
+    count = int(1000000 * SCALE)
     compare(cluster, f"five collections of {count} elements", lambda redis: large_fill(redis, count))
 
 

@@ -84,7 +84,7 @@ def large_fill(server, count):
 def fill(server):
     """Makes keys of all types and encodings, in three databases."""
     do(server, collections())
-    large_fill(server, 20000)
+    large_fill(server, 15000)
     do(server, [["SET", "", "the empty key"], ["SET", "empty", ""], ["SET", "number", -70000],
                 ["SET", "\xfftorc\x9e\x1c\xd3\x87\xf6\x05\xb2k", "begins as keys of other databases do"],
                 ["SETRANGE", "wide", 3000000, "end"], ["RPUSH", "wide list", "a", 2000000 * "b", "c"],

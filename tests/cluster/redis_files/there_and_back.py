@@ -76,16 +76,17 @@ def unsupported(cluster, torc):
 
 def interrupt(cluster, file):
     """Kills an import between two parts of a collection."""
-    def applied():
-        return sum(replica["applied"] for group in cluster.status()["groups"][1:] for replica in group["replicas"])
-
-    before = applied()
+    at_mark = None
     process = subprocess.Popen(admin_words(cluster, "import", file, "--yes"), stdout=subprocess.DEVNULL)
     cluster.running["import"] = process
     while True:  # It runs in short steps, so that it cannot end between two looks.
         process.send_signal(signal.SIGSTOP)
         assert process.poll() is None, "the import has ended"
-        if applied() > before + 8:
+        status = cluster.status()
+        applied = sum(replica["applied"] for group in status["groups"] for replica in group["replicas"])
+        if at_mark is None and any(problem["code"] == "restore_unfinished" for problem in status["problem_details"]):
+            at_mark = applied
+        if at_mark is not None and applied > at_mark + 8:
             break
         process.send_signal(signal.SIGCONT)
         time.sleep(0.02)

@@ -5,7 +5,7 @@ ARCHIVES = glob(["*.tar.xz"])
 
 torc_cluster_test(
     name = "released_test",
-    size = "large",
+    size = "enormous",
     alone = False,
     args = ["$(location %s)" % file for file in ["released.py"] + ARCHIVES],
     data = [

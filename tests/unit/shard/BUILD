@@ -211,7 +211,10 @@ torc_program_test(
     name = "node/lifecycle/renewal_random_test",
     size = "small",
     args = ["sound"],
-    tags = ["unit"],
+    tags = [
+        "slow",
+        "unit",
+    ],
     deps = [
         "//shard/node",
         "//tests/lib:trio",
@@ -236,7 +239,10 @@ torc_program_test(
         "untouched_blind.c",
     ],
     args = ["planted"],
-    tags = ["unit"],
+    tags = [
+        "slow",
+        "unit",
+    ],
     deps = [
         "//paxos",
         "//shard/machine",

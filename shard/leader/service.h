@@ -118,6 +118,8 @@ enum torc_status shard_service_move(struct shard_service *service,
 /* Makes new long transactions wait for the next second, so that the stages drain. Those that have begun go on,
  * since they may hold locks in other shards. The caller repeats the call while it needs the pause. */
 void shard_service_drain_stages(struct shard_service *service, uint64_t now_ms);
+/* Ends that pause early. */
+void shard_service_admit_stages(struct shard_service *service);
 
 /* The last recovery that has ended for this shard. Messages between leaders name it, and a leader must
  * not get one with a lower number than its own: the sender's state may have been set back since. */

@@ -34,6 +34,12 @@ void shard_service_drain_stages(struct shard_service *service, uint64_t now_ms)
     service->stages_off.until_ms = now_ms + STAGES_OFF_MS;
 }
 
+void shard_service_admit_stages(struct shard_service *service)
+{
+    service->unlocked |= service->stages_off.until_ms != 0;
+    service->stages_off.until_ms = 0;
+}
+
 static uint32_t share_of(uint32_t places)
 {
     return places < WAITERS_SHARE ? 1 : places / WAITERS_SHARE;
@@ -166,10 +172,8 @@ bool service_queue_again(struct shard_service *service, const struct wire_reques
 void service_unblock(struct shard_service *service, struct shard_turn *turn)
 {
     service->unlocked |= shard_reservations_expire(service->reservations, turn->now_ms);
-    if (service->stages_off.until_ms != 0 && turn->now_ms >= service->stages_off.until_ms) {
-        service->stages_off.until_ms = 0;
-        service->unlocked = true;
-    }
+    if (turn->now_ms >= service->stages_off.until_ms)
+        shard_service_admit_stages(service);
     uint64_t detail, pass_at_ms = service->waiters.pass_at_ms;
     if (!service->unlocked && turn->now_ms < pass_at_ms)
         return;

@@ -147,8 +147,7 @@ void check_hold_answered(struct sim *sim, const struct sim_host *host,
 
 /* ---- Waits ---- */
 
-/* Other faults than moves, and scarce room for requests, delay a request for any time. */
-static bool is_undisturbed(const struct sim_options *options)
+bool stages_are_undisturbed(const struct sim_options *options)
 {
     return (options->faults & ~(UINT64_C(1) << SIM_FAULT_moves)) == 0 &&
            !options->narrowing.recover && options->node.records_bytes_max >= 1 << 20 &&
@@ -164,7 +163,7 @@ void check_stage_waited(struct sim *sim, const struct sim_request *request, uint
     uint64_t most_us = request->stage_op == WIRE_OP_STAGE_COMMIT
                            ? COMMIT_US_MAX
                            : options->request_timeout_ms * UINT64_C(1000) / 4 * 3;
-    if (request->stage_op != 0 && is_undisturbed(options) &&
+    if (request->stage_op != 0 && stages_are_undisturbed(options) &&
         waited_us > most_us + ROUNDS_MAX * round_us)
         sim_fail(sim, "progress", "request %llu, a %s, waits for %llu us without any fault",
                  (unsigned long long)number, sim_op_name(request->stage_op),

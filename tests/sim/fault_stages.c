@@ -82,7 +82,8 @@ void faults_meet_stages(struct sim *sim, const struct sim_host *host)
             sim->leaders[g] == host->id ? shard_node_machine(host->node, g) : NULL;
         if (machine == NULL || shard_stages_first(machine) == NULL)
             continue;
-        if (sim_chance(sim, HOLD_PER_MILLE))
+        /* A backup makes new long transactions wait, which `progress` would take for a circle. */
+        if (sim_chance(sim, HOLD_PER_MILLE) && !stages_are_undisturbed(&sim->options))
             backup_begin(sim, host);
         if (sim->options.stall == SIM_STALL_VOTED && awaits_decision(sim, host, machine))
             stall_sometimes(sim, host->index, WIRE_TYPE_TRANSACTION);

@@ -27,6 +27,9 @@ bool check_stages_stored(const struct sim *sim, const struct sim_host *host, str
 void check_stages_applied(struct sim *sim, const struct sim_host *host, uint32_t group);
 /* At rest: lets time pass until no leader has a stage, or a row of one. */
 void check_stages_go(struct sim *sim);
+/* Whether `progress` is checked. Other faults than moves, and scarce room for requests, delay a request for
+ * any time. */
+bool stages_are_undisturbed(const struct sim_options *options);
 /* Call these when a node has taken a request of a backup, and when it replies. */
 void check_hold_asked(struct sim *sim, const struct sim_host *host,
                       const struct wire_envelope *envelope);

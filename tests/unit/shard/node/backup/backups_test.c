@@ -120,9 +120,11 @@ Test(node_backups, new_long_transactions_wait_for_a_cut)
     const uint64_t past = 1, future = UINT64_MAX / 2;
     trio_raise_level(trio, CLUSTER_LEVEL_STAGES);
     cr_assert(opens_stage(1, future, 300));
-    cr_assert(STEP(1, HOLD) && STEP(1, RELEASE));
+    cr_assert(STEP(1, HOLD) && STEP(1, END)); /* Another node has refused. */
     cr_assert(opens_stage(2, past, 300));
     cr_assert(!opens_stage(3, future, 300));
     trio_run(trio, 1500);
     cr_assert(opens_stage(4, future, 300));
+    cr_assert(STEP(2, HOLD) && STEP(2, RELEASE));
+    cr_assert(opens_stage(5, future, 300));
 }

@@ -158,14 +158,15 @@ static void compare_records(struct sim *sim, const struct sim_host *source,
 /* ---- A group gets a vnode ---- */
 
 /* Returns a running node whose replica has sealed the vnode for this copy, or NULL. Nobody changes
- * the rows there any more. */
+ * the rows there any more. A node that drops its replica deletes the keys first, so it is no source. */
 static const struct sim_host *find_source(struct sim *sim, uint32_t group, uint32_t vnode,
                                           const struct move_copy *copy)
 {
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
         const struct sim_host *host = &sim->hosts[i];
         if (host->node == NULL || host->identity != SIM_GENUINE ||
-            (host->corrupt_groups >> group & 1) != 0)
+            (host->corrupt_groups >> group & 1) != 0 ||
+            shard_node_machine(host->node, group) == NULL)
             continue;
         struct move_vnode log = check_moves_read(sim, host, group, vnode);
         if (log.state == MOVE_SEALED && move_copy_equal(&log.sealed, copy))

@@ -132,9 +132,10 @@ async function load(redis, queue, ids, size, isCompleted) {
     assert.equal(await (isCompleted ? queue.getCompletedCount() : queue.getWaitingCount()), ids.length);
 }
 
-// A command that waits too long for the locks of a long transaction does nothing, and may be sent again.
+// A command may wait too long for the locks of a long transaction. Its outcome is unknown if the router has sent a copy
+// that the leader has not refused yet. A job with an id may be added again either way.
 function ignoreTimeout(error) {
-    assert.match(error.message, /^TIMEOUT /);
+    assert.match(error.message, /^(TIMEOUT|UNKNOWN) /);
 }
 
 // Another client adds jobs before, during and after the action. Returns their ids, and the longest time for one.
@@ -187,7 +188,11 @@ async function bulk(call, jobs, size) {
     assert.equal(await countStored(old), 0);
     if (call === "clean") {
         while ((await queue.getJobCountByTypes("waiting", "active")) > 0) await sleep(100);
-        assert.equal(await queue.getCompletedCount(), ids.length);
+        // A worker marks a job as failed if the script that completes it has waited too long.
+        const reasons = (await queue.getFailed()).map((job) => job.failedReason);
+        console.log(`  ${reasons.length} of them have failed`, ...new Set(reasons));
+        for (const message of reasons) ignoreTimeout({ message });
+        assert.equal((await queue.getCompletedCount()) + reasons.length, ids.length);
         assert.equal(await countStored(ids), ids.length);
     } else {
         // The call is atomic, so exactly the jobs after some instant are left.

@@ -98,7 +98,7 @@ async function inspect() {
     assert.equal(await queue.getWorkersCount(), WORKERS);
     const completed = await queue.getCompletedCount();
     let cleaned = 0;
-    // One call is one transaction, whose size is limited on torc.
+    // One call is one transaction, whose locks would hold up the workers.
     for (let ids; (ids = await queue.clean(0, 1000, "completed")).length > 0; ) cleaned += ids.length;
     assert(cleaned > 0 && cleaned === completed);
     assert.equal(await queue.getCompletedCount(), 0);

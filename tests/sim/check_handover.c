@@ -165,11 +165,11 @@ static const struct sim_host *find_source(struct sim *sim, uint32_t group, uint3
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
         const struct sim_host *host = &sim->hosts[i];
         if (host->node == NULL || host->identity != SIM_GENUINE ||
-            (host->corrupt_groups >> group & 1) != 0 ||
-            shard_node_machine(host->node, group) == NULL)
+            (host->corrupt_groups >> group & 1) != 0)
             continue;
         struct move_vnode log = check_moves_read(sim, host, group, vnode);
-        if (log.state == MOVE_SEALED && move_copy_equal(&log.sealed, copy))
+        if (log.state == MOVE_SEALED && move_copy_equal(&log.sealed, copy) &&
+            shard_node_machine(host->node, group) != NULL)
             return host;
     }
     return NULL;

@@ -68,14 +68,19 @@ static bool leads_long_commit(const struct node_replica *replica)
 
 /* The tool needs an instant at which no node commits a long transaction, and a steady stream of them would
  * leave none. So a node also drains its stages when it holds, since the next node may refuse. */
-static void drain_stages(struct node_core *node, bool drains)
+static void drain_stages(struct node_core *node)
 {
     for (size_t i = 0; i < node->replica_count; i++) {
-        struct shard_service *service = node->replicas[i]->service;
-        if (service != NULL && drains)
-            shard_service_drain_stages(service, node->now_ms);
-        else if (service != NULL)
-            shard_service_admit_stages(service);
+        if (node->replicas[i]->service != NULL)
+            shard_service_drain_stages(node->replicas[i]->service, node->now_ms);
+    }
+}
+
+static void admit_stages(struct node_core *node)
+{
+    for (size_t i = 0; i < node->replica_count; i++) {
+        if (node->replicas[i]->service != NULL)
+            shard_service_admit_stages(node->replicas[i]->service);
     }
 }
 
@@ -89,7 +94,7 @@ static const char *hold(struct node_backups *backups, uint64_t cut)
         return "takes part in a recovery from a lost majority, which has not ended";
     if (backups->count == NODE_BACKUPS_MAX || node->turn.is_held)
         return "is busy with other backups; it drops one that was interrupted after a minute";
-    drain_stages(node, true);
+    drain_stages(node);
     for (size_t i = 0; i < node->replica_count; i++) {
         const struct shard_group *group = node->replicas[i]->consensus;
         /* The state machine of a stalled group is ahead of the store. */
@@ -166,7 +171,7 @@ static const char *take_step(struct node_backups *backups, const Torc__Wire__Bac
     switch (request->step) {
     case TORC__WIRE__BACKUP__STEP__RELEASE:
         end_hold(node, backup);
-        drain_stages(node, false); /* All nodes have held. */
+        admit_stages(node); /* All nodes have held. */
         return NULL;
     case TORC__WIRE__BACKUP__STEP__READ:
         if (!take_read(node, backup, request))

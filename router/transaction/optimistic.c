@@ -27,6 +27,7 @@ enum {
     READS_MAX = 1024, /* Under way at once. */
     RESERVE_MS_MAX = 1000,
     RESERVE_MS_MIN = 50,
+    FOLLOWERS_MIN = 8,      /* See makes_room. */
     CONTENDED_US = 1000000, /* How long the router remembers that a collection had a conflict. */
 };
 
@@ -308,6 +309,23 @@ static void commit_send(struct router_batch *batch)
     base_builder_clear(commit.ops);
 }
 
+/* Clients that share a batch get their replies together. The quickest of them then begin a batch, and
+ * the others would wait for its commit. That takes longer than to read its keys again. So before its run, a
+ * batch with many followers leaves, and forms anew with them. Each transaction does that only once. */
+static bool makes_room(struct router_batch *batch)
+{
+    struct router_transaction *first = batch->first;
+    bool pays = batch->follower_count >= FOLLOWERS_MIN && batch->follower_count >= batch->count &&
+                2 * batch->count <= batch->count_max && 2 * batch->size <= ROUTER_BATCH_SIZE_MAX;
+    bool has_run = batch->current != first || batch->statement != 0 || batch->eval.script != NULL ||
+                   batch->walk != NULL || batch->slices != NULL;
+    if (!pays || has_run || first->has_made_room || first->is_slow || batch->reserve_ms != 0)
+        return false;
+    for (struct router_transaction *at = first; at != NULL; at = at->next_in_batch)
+        at->has_made_room = true;
+    return true;
+}
+
 enum router_progress router_optimistic_advance(struct router_batch *batch)
 {
     router_staging_note_reads(batch, false /* are_under_way */);
@@ -320,6 +338,8 @@ enum router_progress router_optimistic_advance(struct router_batch *batch)
     }
     if (batch->phase == ROUTER_PHASE_RESERVING && reserve_next(batch))
         return ROUTER_WAITS;
+    if (makes_room(batch))
+        return ROUTER_LEAVES;
     enum router_progress progress =
         batch->space.wanted == NULL || batch->slices != NULL ? ROUTER_DONE : ROUTER_WAITS;
     batch->phase = ROUTER_PHASE_RUNNING;

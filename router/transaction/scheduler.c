@@ -18,8 +18,9 @@ enum {
 
 /* A place in the table of claims, which each pass builds anew. */
 struct router_claimed {
-    bool blocked;               /* By a batch that runs, or by a transaction that waits. */
-    struct router_batch *batch; /* It is forming. */
+    bool blocked;                /* By a batch that runs, or by a transaction that waits. */
+    struct router_batch *batch;  /* It is forming. */
+    struct router_batch *holder; /* It runs. */
     uint32_t running; /* For a set of groups: batches of plain writes to it that are under way. */
 };
 
@@ -143,6 +144,17 @@ static void places_block(const struct places *places)
         places->at[i]->blocked = true;
 }
 
+/* Tells the first batch that holds one of the places that a transaction waits for it. */
+static void follower_count(const struct places *places)
+{
+    for (size_t i = 0; i < places->count; i++) {
+        if (places->at[i]->holder != NULL) {
+            places->at[i]->holder->follower_count++;
+            return;
+        }
+    }
+}
+
 /* A slow transaction holds up no other, until its conflicts show that it would starve. */
 static bool claims_keys(const struct router *router, const struct router_transaction *transaction)
 {
@@ -232,6 +244,7 @@ static bool join(struct router *router, struct router_transaction *transaction)
         /* A transaction may wait long for its own pipeline, so then it holds up no other client. */
         if (!places.at[0]->blocked)
             places_block(&places);
+        follower_count(&places);
         return false;
     }
     struct router_claimed *company = batch == NULL && !alone ? company_of(all, transaction) : NULL;
@@ -305,6 +318,9 @@ static void form_batches(struct router *router)
             company->running++;
         places_find(all, at, holds, &places);
         places_block(&places);
+        at->batch->follower_count = 0;
+        for (size_t i = 0; i < places.count; i++)
+            places.at[i]->holder = at->batch;
     }
     for (at = all->first; at != NULL; at = at->next) {
         if (at->batch == NULL && !join(router, at))

@@ -19,6 +19,9 @@ enum {
         512,          /* A second run reads all keys again, so a large batch waits more often. */
     GUESSES_MIN = 16, /* A run that has saved fewer stops is the last one with guesses. */
     RUNS_MAX = 8,
+    /* The scripts of a queue each read the keys of their own job, and the next batch waits for this one. So a
+     * batch of so many transactions guesses from its second stop on, and in each run. */
+    CROWDED_COUNT = 8,
     /* A script may loop for ever on a wrong guess. So a run ends after so many yields without a new guess,
      * and after so many guesses, or eight times the keys that it has really read. */
     YIELDS_MAX = 256,
@@ -40,8 +43,8 @@ static bool may_guess(struct router_batch *batch)
     }
     /* Tests that make tiny transactions long also let tiny scripts guess. */
     uint32_t key_count = batch->router->config.long_key_count;
-    return ++batch->script_stops >
-               (runs == 0 ? FIRST_STOPS : LATER_STOPS) + batch->read_count / KEYS_FOR_A_STOP ||
+    uint32_t stops = batch->count >= CROWDED_COUNT ? 1 : runs == 0 ? FIRST_STOPS : LATER_STOPS;
+    return ++batch->script_stops > stops + batch->read_count / KEYS_FOR_A_STOP ||
            (key_count != 0 && batch->script_stops >= key_count);
 }
 
@@ -89,7 +92,8 @@ bool router_scout_ends(struct router_batch *batch, enum router_progress progress
                                        batch->guess_count > GUESSES_FOR_A_KEY * batch->read_count));
     if (progress != ROUTER_DONE && !is_endless)
         return false;
-    uint32_t runs = batch->guess_count < GUESSES_MIN ? RUNS_MAX : batch->first->guessed_runs + 1;
+    bool is_last = batch->guess_count < GUESSES_MIN && batch->count < CROWDED_COUNT;
+    uint32_t runs = is_last ? RUNS_MAX : batch->first->guessed_runs + 1;
     for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
         at->guessed_runs = runs;
         at->last_keys.size = 0;

@@ -58,6 +58,7 @@ struct router_transaction {
     size_t
         room; /* The bytes of the pool that its next run waits for (pool.c). 0: it does not wait. */
     bool was_displaced; /* Its script has lost its place once (eval.c). */
+    bool has_made_room; /* It has left a batch once, so that others could join it (optimistic.c). */
     uint32_t conflicts;
     /* The keys that its last batch had, as encoded reads, and how long that batch took. */
     struct base_builder last_keys;

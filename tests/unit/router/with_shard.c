@@ -143,13 +143,14 @@ bool with_shard_turn(void)
     struct router_ready ready;
     bool is_written[CLIENTS] = {false}, is_due = false;
     router_turn(with_shard.router, now_us(), now_us());
-    for (size_t at = 0; at < mail.size;) {
+    for (size_t at = 0; at < mail.size && !with_shard.holds_answers;) {
         envelope.type = (enum wire_type)mail.data[at++];
         (void)collection_word_next(base_builder_bytes(&mail), &at, &envelope.body);
         (void)collection_word_next(base_builder_bytes(&mail), &at, &envelope.payload);
         router_receive(with_shard.router, &envelope);
     }
-    mail.size = 0;
+    if (!with_shard.holds_answers)
+        mail.size = 0;
     router_ready(with_shard.router, &ready);
     router_check(with_shard.router);
     with_shard.turns++;

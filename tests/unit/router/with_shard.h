@@ -14,7 +14,8 @@ struct with_shard {
     struct fixture fixture;
     struct router *router;
     bool loses_wakes;
-    bool holds_steps; /* If not, the shard finishes stages as soon as they have ended. */
+    bool holds_answers; /* Turns deliver nothing from the shard while this is set. */
+    bool holds_steps;   /* If not, the shard finishes stages as soon as they have ended. */
     void (*before_write)(const struct wire_request *request); /* May be NULL. */
     unsigned reads, writes;                                   /* Requests since the last command. */
     unsigned rounds; /* Turns since then in which the router has sent anything. */

@@ -1,3 +1,5 @@
+#include <stdio.h>
+
 #include "tests/lib/test_body.h"
 #include "tests/unit/router/with_shard.h"
 
@@ -61,4 +63,23 @@ TEST(guessing_stops_when_it_saves_nothing)
                       "i = redis.call('GET', 'b' .. i) + 1 end return i\" 0|",
                       ":201|");
     cr_assert_lt(with_shard.reads, 200 + 20);
+}
+
+/* The first script has sent its reads when the others come. Each reads a key that it has not declared. */
+TEST(scripts_on_one_key_share_their_rounds_and_their_commit)
+{
+    char line[128];
+    with_shard.holds_answers = true;
+    for (int i = 1; i <= 12; i++) {
+        snprintf(line, sizeof(line),
+                 "EVAL \"return redis.call('INCRBY', KEYS[1], redis.call('GET', 'b%d'))\" 1 sum|",
+                 i);
+        with_shard_send((size_t)i % 3, line);
+        (void)with_shard_turn();
+    }
+    with_shard.holds_answers = false;
+    with_shard_wait(0);
+    cr_assert_eq(with_shard.writes, 1);
+    cr_assert_lt(with_shard.rounds, 8);
+    with_shard_expect(3, "GET sum|", "$2|78|");
 }

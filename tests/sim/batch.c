@@ -8,6 +8,7 @@
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/time.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -32,13 +33,21 @@ static struct sim *running; /* The run that an assertion or signal interrupts. *
 static void on_signal(int number)
 {
     signal(number, SIG_DFL);
-    if (running != NULL && number == SIGALRM)
-        sim_fail(running, "time", "the run takes more than %d s of real time",
+    if (running != NULL && number == SIGPROF)
+        sim_fail(running, "time", "the run takes more than %d s of CPU time",
                  BATCH_RUN_SECONDS_MAX);
     if (running != NULL)
         sim_fail(running, "assertion", "%s",
                  number == SIGABRT ? "see above" : "an invalid memory access");
     raise(number);
+}
+
+/* A run waits for nothing, so an endless one uses CPU time. A limit of real time would also fail the runs
+ * of a batch that is paused, or has a low priority. 0 seconds: no limit. */
+static void limit_cpu_time(int seconds)
+{
+    const struct itimerval limit = {.it_value.tv_sec = seconds};
+    TORC_ASSERT(setitimer(ITIMER_PROF, &limit, NULL) == 0);
 }
 
 /* Signals get a stack of their own, since the normal one may be what overflowed. */
@@ -132,7 +141,7 @@ static _Noreturn void work(const struct sim_arguments *arguments, struct shared 
     dup2(fileno(worker->errors), STDERR_FILENO);
     signal(SIGINT, SIG_IGN);          /* Ctrl-C is for the waiting process. */
     prctl(PR_SET_PDEATHSIG, SIGTERM); /* End when that process ends. */
-    signal(SIGALRM, on_signal);
+    signal(SIGPROF, on_signal);
     for (;;) {
         if (now_us(CLOCK_MONOTONIC) >= shared->deadline_us)
             break;
@@ -142,10 +151,10 @@ static _Noreturn void work(const struct sim_arguments *arguments, struct shared 
             break;
         }
         worker->seed = seed;
-        alarm(BATCH_RUN_SECONDS_MAX);
+        limit_cpu_time(BATCH_RUN_SECONDS_MAX);
         run_checked(arguments, seed, &worker->tally);
     }
-    alarm(0);
+    limit_cpu_time(0);
     worker->tally.cpu_us += now_us(CLOCK_PROCESS_CPUTIME_ID);
     fflush(stdout);
     _exit(0);

@@ -6,6 +6,7 @@ import json
 import os
 import shutil
 import socket
+import statistics
 from collections.abc import Iterator
 from typing import Optional
 
@@ -19,7 +20,14 @@ CACHE_MIB = 8  # For blocks, and as much again for rows.
 CACHED_KEYS = 1000
 FEW_CLIENTS, MANY_CLIENTS, PIPELINE = 4, 256, 16
 COUNTERS_AT_ONCE = 1000
+TURN_SECONDS = 2
 GET_SHARE_LEAST, INCR_LEAST, P99_MOST = 0.5, 5000, 2
+
+# Who reads beside the client of one cached key: how many clients, and how many keys. 0 keys: all.
+ALONE, FEW_COLD, FEW_CACHED = "alone", f"beside {FEW_CLIENTS} cold readers", f"beside {FEW_CLIENTS} cached readers"
+MANY_COLD, MANY_CACHED = f"beside {CLIENTS} cold readers", f"beside {CLIENTS} cached readers"
+BESIDE = {ALONE: (0, 0), FEW_COLD: (FEW_CLIENTS, 0), FEW_CACHED: (FEW_CLIENTS, CACHED_KEYS),
+          MANY_COLD: (CLIENTS, 0), MANY_CACHED: (CLIENTS, CACHED_KEYS)}
 
 
 def install_kvrocks(folder: str) -> Optional[str]:
@@ -114,15 +122,18 @@ class Cold:
             self.measure(f"{server}: GET, slow disk", self.load("get", CLIENTS))
 
     def cached_key(self) -> None:
-        """The clients beside it also take processor time from it. Readers of cached keys show how much."""
+        """The clients beside it also take processor time from it. Readers of cached keys show how much.
+        The cases take turns, because the machine's speed changes within seconds."""
+        p99s: dict[str, list[float]] = {name: [] for name in BESIDE}
         with self.slow_disk():
-            self.measure("one cached key, alone", self.load("get", 1, keys=1))
-            for name, beside in (
-                (f"{FEW_CLIENTS} cold", self.load("get", FEW_CLIENTS)),
-                (f"{CLIENTS} cold", self.load("get", CLIENTS)),
-                (f"{CLIENTS} cached", self.load("get", CLIENTS, keys=CACHED_KEYS)),
-            ):
-                self.measure(f"one cached key, beside {name} readers", self.load("get", 1, keys=1), beside)
+            for turn in range(1, self.options.seconds + 1):
+                for name, (clients, keys) in BESIDE.items():
+                    beside = self.load("get", clients, keys, TURN_SECONDS) if clients else None
+                    one = self.measure(f"one cached key, {name}, turn {turn}", self.load("get", 1, 1, TURN_SECONDS), beside)
+                    p99s[name].append(one["p99_us"])
+        for name, turns in p99s.items():
+            say(f"  median p99 of one cached key, {name}: {statistics.median(turns) / 1000:.2f} ms")
+        self.found["p99s_us"] = list(p99s.items())
 
     def cached_cpu(self) -> None:
         pids = self.torc.pids()
@@ -198,7 +209,11 @@ def bars(found: Found) -> list[Found]:
     def ratio(figure: str, one: str, other: str) -> Optional[float]:
         return float(found[one][figure] / found[other][figure]) if other in found else None
 
-    slow, alone, beside = "torc: GET, slow disk", "one cached key, alone", "one cached key, beside {} {} readers".format
+    def p99_ratio(one: str, other: str) -> float:
+        p99s = dict(found["p99s_us"])
+        return float(statistics.median(a / b for a, b in zip(p99s[one], p99s[other], strict=True)))
+
+    slow = "torc: GET, slow disk"
     return judged([
         ("GETs a second, slow disk / fast disk", ">=", GET_SHARE_LEAST, ratio("ops_s", slow, "torc: GET, fast disk")),
         (f"GETs a second on the slow disk, torc / Kvrocks with {Kvrocks.WORKERS} workers", ">=", 1,
@@ -208,13 +223,11 @@ def bars(found: Found) -> list[Found]:
         ("meanwhile: vnodes moved", None, None, found["vnodes_moved"]),
         ("meanwhile: MB backed up", None, None, found["backup_bytes"] / 1e6),
         ("meanwhile: reads for which a loop waited", None, None, found["loop_waits"]),
-        (f"p99 of a cached key, beside {FEW_CLIENTS} cold readers / alone", "<=", P99_MOST,
-         ratio("p99_us", beside(FEW_CLIENTS, "cold"), alone)),
+        (f"p99 of a cached key, beside {FEW_CLIENTS} cold readers / alone", "<=", P99_MOST, p99_ratio(FEW_COLD, ALONE)),
         # So many readers keep a small machine busy, whatever they read. Only the difference is the disk's doing.
         (f"the same, beside {CLIENTS} cold readers / beside {CLIENTS} readers of cached keys", "<=", P99_MOST,
-         ratio("p99_us", beside(CLIENTS, "cold"), beside(CLIENTS, "cached"))),
-        (f"the same, beside {CLIENTS} cold readers / alone", None, None,
-         ratio("p99_us", beside(CLIENTS, "cold"), alone)),
+         p99_ratio(MANY_COLD, MANY_CACHED)),
+        (f"the same, beside {CLIENTS} cold readers / alone", None, None, p99_ratio(MANY_COLD, ALONE)),
         ("failed requests", "<=", 0, sum(one["errors"] for one in found.values() if isinstance(one, dict))),
         ("µs of server CPU for a cached GET", None, None, found["get_cpu_us"]),
         ("µs of server CPU for a cached SET", None, None, found["set_cpu_us"]),

@@ -2,6 +2,7 @@
 
 #include <poll.h>
 #include <pthread.h>
+#include <semaphore.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
 #include <time.h>
@@ -20,6 +21,10 @@ enum {
     JOB_NS_MAX = 1000 * 1000, /* A longer job counts as this, so that one outlier changes little. */
     STUCK_NS = 2 * 1000 * 1000, /* If no job has begun for so long, the disk has become slow. */
     AVERAGE_JOBS = 16,
+    /* While so many woken threads wait for a processor, a further one would only wait too. Each of them wakes
+     * the next ones when it runs. Meanwhile threads that end a job take the next one, and need no wake-up. */
+    WAKING_MAX = 2,
+    EARLY_JOBS_TOLD = 8, /* The loop hears of early jobs when so many have ended, or all. */
 };
 
 struct jobs {
@@ -30,9 +35,8 @@ struct jobs {
 struct reader {
     struct crew *crew;
     pthread_t thread;
-    pthread_cond_t wake;
-    bool sleeps;
-    struct reader *next; /* Among those that sleep. */
+    sem_t wake;
+    struct reader *next; /* Among those that sleep, or that are to be woken. */
 };
 
 /* The threads of one kind of job. */
@@ -42,6 +46,7 @@ struct crew {
     /* The thread that went to sleep last wakes first: the processor's cache still has its memory. */
     struct reader *sleeping;
     size_t awake_count, running_count; /* Threads that do not sleep, and those that run a job. */
+    size_t waking_count;               /* Awake threads that have not got a processor yet. */
     bool shares;                       /* Quick jobs share a thread. */
     uint64_t job_ns;                   /* The moving average of a job's time, if they do. */
     uint64_t moved_ns;                 /* When a job last began, or came into the empty queue. */
@@ -50,8 +55,10 @@ struct crew {
 };
 
 struct store_readers {
-    pthread_mutex_t mutex; /* Guards the crews, `finished`, `is_signalled` and `stopping`. */
+    pthread_mutex_t mutex; /* Guards the members up to `stopping`. */
     struct crew crews[STORE_READ_KINDS];
+    struct reader *to_wake; /* See unlock. */
+    size_t early_count;     /* Early jobs that wait or run. */
     struct jobs finished;
     bool is_signalled; /* The loop was told of the finished jobs. */
     bool stopping;
@@ -87,12 +94,26 @@ static uint64_t now_ns(void)
 
 /* ---- With the mutex held ---- */
 
+/* Wakes threads only after the mutex is free. Otherwise each would run, find it locked, and sleep again. */
+static void unlock(struct store_readers *readers)
+{
+    struct reader *next = readers->to_wake;
+    readers->to_wake = NULL;
+    pthread_mutex_unlock(&readers->mutex);
+    for (struct reader *reader; (reader = next) != NULL;) {
+        next = reader->next;
+        sem_post(&reader->wake);
+    }
+}
+
 /* Returns true if the caller must signal the loop. Otherwise a later job does, or one has done it. */
 static bool finish(struct crew *crew, struct store_read_job *job)
 {
     struct store_readers *readers = crew->readers;
     push(&readers->finished, job);
+    readers->early_count -= job->is_early;
     if (readers->is_signalled ||
+        (job->is_early && readers->early_count > 0 && readers->finished.count < EARLY_JOBS_TOLD) ||
         (crew->waiting.count > 0 && readers->finished.count * crew->job_ns < SHARE_NS))
         return false;
     readers->is_signalled = true;
@@ -107,14 +128,15 @@ static bool add_thread(struct crew *crew)
     struct reader *reader = crew->sleeping;
     if (reader != NULL) {
         crew->sleeping = reader->next;
-        reader->sleeps = false;
-        pthread_cond_signal(&reader->wake);
+        reader->next = crew->readers->to_wake;
+        crew->readers->to_wake = reader;
         return true;
     }
     if (crew->thread_count == crew->threads_max)
         return false;
     reader = &crew->threads[crew->thread_count];
-    *reader = (struct reader){.crew = crew, .wake = PTHREAD_COND_INITIALIZER};
+    *reader = (struct reader){.crew = crew};
+    sem_init(&reader->wake, 0 /* not shared */, 0);
     /* With the usual stacks of 8 MiB, the readers would take half a GiB of address space. */
     enum { STACK_SIZE = 512 << 10 };
     bool created = base_thread_start_sized(&reader->thread, STACK_SIZE, work, reader);
@@ -128,8 +150,10 @@ static void staff(struct crew *crew)
     size_t wanted = crew->waiting.count + crew->running_count;
     if (crew->job_ns < SHARE_NS)
         wanted = (wanted * crew->job_ns + SHARE_NS - 1) / SHARE_NS;
-    while (crew->awake_count < wanted && add_thread(crew))
+    while (crew->awake_count < wanted && crew->waking_count < WAKING_MAX && add_thread(crew)) {
         crew->awake_count++;
+        crew->waking_count++;
+    }
 }
 
 /* Runs the first job that waits. Does not hold the mutex meanwhile. */
@@ -139,7 +163,7 @@ static void run_next(struct crew *crew)
     struct store_read_job *job = pop(&crew->waiting);
     uint64_t began_ns = crew->moved_ns = now_ns();
     crew->running_count++;
-    pthread_mutex_unlock(&readers->mutex);
+    unlock(readers);
     job->run(job);
     uint64_t took_ns = now_ns() - began_ns;
     pthread_mutex_lock(&readers->mutex);
@@ -160,6 +184,7 @@ static void *work(void *context)
     struct crew *crew = reader->crew;
     struct store_readers *readers = crew->readers;
     pthread_mutex_lock(&readers->mutex);
+    crew->waking_count--;
     while (!readers->stopping) {
         if (crew->waiting.count > 0) {
             staff(crew);
@@ -167,11 +192,13 @@ static void *work(void *context)
             continue;
         }
         crew->awake_count--;
-        reader->sleeps = true;
         reader->next = crew->sleeping;
         crew->sleeping = reader;
-        while (reader->sleeps && !readers->stopping)
-            pthread_cond_wait(&reader->wake, &readers->mutex);
+        pthread_mutex_unlock(&readers->mutex);
+        while (sem_wait(&reader->wake) != 0)
+            continue;
+        pthread_mutex_lock(&readers->mutex);
+        crew->waking_count--;
     }
     pthread_mutex_unlock(&readers->mutex);
     return NULL;
@@ -192,13 +219,15 @@ static void hand_over(struct crew *crew, struct jobs *jobs)
         readers->is_signalled = eventfd_write(readers->event_fd, 1) == 0;
     if (crew->waiting.count == 0 && jobs->count > 0)
         crew->moved_ns = at_ns;
-    while (jobs->count > 0)
+    while (jobs->count > 0) {
+        readers->early_count += jobs->first->is_early;
         push(&crew->waiting, pop(jobs));
+    }
     staff(crew);
     /* The system has no thread to spare. A slow node is better than none. */
     while (crew->thread_count == 0 && crew->waiting.count > 0)
         run_next(crew);
-    pthread_mutex_unlock(&readers->mutex);
+    unlock(readers);
 }
 
 struct store_readers *store_readers_new(void)
@@ -228,9 +257,9 @@ void store_readers_free(struct store_readers *readers)
     for (size_t kind = 0; kind < STORE_READ_KINDS; kind++) {
         struct crew *crew = &readers->crews[kind];
         for (size_t i = 0; i < crew->thread_count; i++) {
-            pthread_cond_signal(&crew->threads[i].wake);
+            sem_post(&crew->threads[i].wake);
             pthread_join(crew->threads[i].thread, NULL);
-            pthread_cond_destroy(&crew->threads[i].wake);
+            sem_destroy(&crew->threads[i].wake);
         }
     }
     pthread_mutex_destroy(&readers->mutex);

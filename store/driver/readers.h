@@ -12,6 +12,8 @@
 #ifndef TORC_STORE_DRIVER_READERS_H
 #define TORC_STORE_DRIVER_READERS_H
 
+#include <stdbool.h>
+
 enum store_read_kind {
     STORE_READ_GET,
     STORE_READ_WALK,
@@ -28,7 +30,9 @@ enum {
 struct store_read_job {
     void (*run)(struct store_read_job *job);  /* Called in a reader thread. */
     void (*done)(struct store_read_job *job); /* Called in the loop. It may submit or free jobs. */
-    struct store_read_job *next;              /* For this module's use. */
+    /* The loop needs its result only together with those of other early jobs, so they share a wake-up. */
+    bool is_early;
+    struct store_read_job *next; /* For this module's use. */
 };
 
 struct store_readers;

@@ -116,8 +116,10 @@ void rocks_fetch(struct store_kv *store, struct store_fetch *fetch)
 {
     struct rocks_kv *kv = rocks_of(store);
     struct fetch_job *job = assert_allocated(malloc(sizeof(*job)));
-    *job =
-        (struct fetch_job){.job = {.run = fetch_run, .done = fetch_done}, .kv = kv, .fetch = fetch};
+    *job = (struct fetch_job){
+        .job = {.run = fetch_run, .done = fetch_done, .is_early = fetch->is_early},
+        .kv = kv,
+        .fetch = fetch};
     store_readers_submit(kv->readers, STORE_READ_GET, &job->job);
 }
 

@@ -140,6 +140,7 @@ static void fetches_start(struct fetcher *fetcher)
             continue;
         }
         fetcher->started++;
+        row->fetch.is_early = !row->is_needed;
         fetcher->below->table->fetch(fetcher->below, &row->fetch);
     }
 }
@@ -190,10 +191,11 @@ static struct store_held_row *row_new(struct fetcher *fetcher, struct base_bytes
                                       enum row_state state)
 {
     struct store_held_row *row = memory_take(fetcher, sizeof(*row) + key.size);
-    *row = (struct store_held_row){.fetch = {base_bytes_of(row->key, key.size), row_fetched},
-                                   .fetcher = fetcher,
-                                   .hash = base_hash_seeded(key, fetcher->seed),
-                                   .state = state};
+    *row = (struct store_held_row){
+        .fetch = {.key = base_bytes_of(row->key, key.size), .done = row_fetched},
+        .fetcher = fetcher,
+        .hash = base_hash_seeded(key, fetcher->seed),
+        .state = state};
     memcpy(row->key, key.data, key.size);
     base_hash_table_add(&fetcher->rows, row->hash, base_hash_pointer(row));
     return row;

@@ -16,6 +16,7 @@ struct store_fetch {
      * since the fetch began, and is borrowed for the call. value.data NULL: the key had no row. It may
      * begin other fetches. */
     void (*done)(struct store_fetch *fetch, struct base_bytes value);
+    bool is_early; /* Only early holds have the row, so `done` may wait for other such fetches. */
 };
 
 struct store_kv_table {

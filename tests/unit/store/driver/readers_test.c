@@ -74,6 +74,30 @@ Test(store_readers, a_get_that_hangs_holds_up_no_other, .timeout = 60)
     cr_assert_eq(done_count, JOBS);
 }
 
+/* One early job hangs. The loop hears of the other one only once it has looked for a stuck read. */
+Test(store_readers, early_gets_share_a_wake_up, .timeout = 60)
+{
+    struct store_readers *readers = store_readers_new();
+    struct pollfd finished = {.fd = store_readers_fd(readers), .events = POLLIN};
+    sem_init(&go_on, 0, 0);
+    loop = pthread_self();
+    for (size_t i = 0; i < 2; i++) {
+        jobs[i] = (struct store_read_job){
+            .run = i == 0 ? wait_to_go_on : do_nothing, .done = count, .is_early = true};
+        store_readers_submit(readers, STORE_READ_GET, &jobs[i]);
+    }
+    store_readers_start(readers);
+    cr_assert_eq(poll(&finished, 1, 100 /* ms */), 0);
+    while (poll(&finished, 1, 1 /* ms */) == 0)
+        store_readers_start(readers);
+    store_readers_collect(readers);
+    cr_assert_eq(done_count, 1);
+    sem_post(&go_on);
+    cr_assert_eq(poll(&finished, 1, -1), 1);
+    store_readers_free(readers);
+    cr_assert_eq(done_count, 2);
+}
+
 Test(store_readers, gets_pass_walks_and_wake_the_loop, .timeout = 60)
 {
     enum { WALKS = 2 * STORE_READERS_WALK_THREADS_MAX };

@@ -44,23 +44,25 @@ static inline int base_bytes_compare(struct base_bytes a, struct base_bytes b)
     return a.size < b.size ? -1 : a.size > b.size;
 }
 
+#define BASE_IS_LITTLE_ENDIAN (__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__)
+
 static inline void base_put_le16(uint8_t *at, uint16_t value)
 {
     at[0] = (uint8_t)value;
     at[1] = (uint8_t)(value >> 8);
 }
 
-/* Without a loop, because gcc then merges the bytes into one store. */
+/* Not byte by byte: gcc merges single bytes into one store only in simple cases. */
 static inline void base_put_le32(uint8_t *at, uint32_t value)
 {
-    base_put_le16(at, (uint16_t)value);
-    base_put_le16(at + 2, (uint16_t)(value >> 16));
+    value = BASE_IS_LITTLE_ENDIAN ? value : __builtin_bswap32(value);
+    memcpy(at, &value, sizeof(value));
 }
 
 static inline void base_put_le64(uint8_t *at, uint64_t value)
 {
-    base_put_le32(at, (uint32_t)value);
-    base_put_le32(at + 4, (uint32_t)(value >> 32));
+    value = BASE_IS_LITTLE_ENDIAN ? value : __builtin_bswap64(value);
+    memcpy(at, &value, sizeof(value));
 }
 
 static inline uint16_t base_get_le16(const uint8_t *at)
@@ -80,14 +82,14 @@ static inline uint64_t base_get_le64(const uint8_t *at)
 
 static inline void base_put_be32(uint8_t *at, uint32_t value)
 {
-    for (unsigned i = 0; i < 4; i++)
-        at[i] = (uint8_t)(value >> (24 - 8 * i));
+    value = BASE_IS_LITTLE_ENDIAN ? __builtin_bswap32(value) : value;
+    memcpy(at, &value, sizeof(value));
 }
 
 static inline void base_put_be64(uint8_t *at, uint64_t value)
 {
-    for (unsigned i = 0; i < 8; i++)
-        at[i] = (uint8_t)(value >> (56 - 8 * i));
+    value = BASE_IS_LITTLE_ENDIAN ? __builtin_bswap64(value) : value;
+    memcpy(at, &value, sizeof(value));
 }
 
 static inline uint32_t base_get_be32(const uint8_t *at)

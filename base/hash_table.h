@@ -111,8 +111,10 @@ static inline bool base_hash_search_next(struct base_hash_search *search)
     return false;
 }
 
-/* Asks the processor to load the slot at which a search for the hash begins. */
-static inline void base_hash_table_prefetch(const struct base_hash_table *table, uint64_t hash)
+/* Asks the processor to load the slot at which a search for the hash begins. It must be inlined early:
+ * gcc holds that a function which only prefetches has no effect, and removes its calls. */
+__attribute__((always_inline)) static inline void
+base_hash_table_prefetch(const struct base_hash_table *table, uint64_t hash)
 {
     if (table->count > 0)
         __builtin_prefetch(&table->slots[hash & (table->slot_count - 1)]);

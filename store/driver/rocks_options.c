@@ -43,6 +43,9 @@ static rocksdb_options_t *with_text_options(rocksdb_options_t *options)
     static const char text[] =
         /* A large file must not reach the disk all at once, and delay the syncs of the log. */
         "strict_bytes_per_sync=true;"
+        /* Batches are sorted (store/state/gather.h). With this option RocksDB seeks a key's place from that of
+         * the last key with the same first byte. Without it, any row between the two sends it back to the top. */
+        "memtable_insert_with_hint_prefix_extractor=rocksdb.FixedPrefix.1;"
         /* A reader thread waits for the disk during a walk. The kernel reads ahead in the background,
          * also from one walk to the next. RocksDB would wait for each step, and begin anew. */
         "advise_random_on_open=false;"

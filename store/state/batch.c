@@ -19,6 +19,7 @@ struct batch_write {
 
 /* Used for sorting: a write with its key beside it. */
 struct batch_order {
+    uint64_t first_words[2]; /* The key's first bytes as numbers. They decide most comparisons. */
     struct base_bytes key;
     struct batch_write write;
 };
@@ -208,10 +209,28 @@ enum torc_status store_batch_find(const struct store_batch *batch, struct base_b
     return TORC_OK;
 }
 
+void store_batch_expect(const struct store_batch *batch, struct base_bytes key)
+{
+    if (batch->write_count > 0)
+        base_hash_table_prefetch(&batch->table, base_hash(key));
+}
+
 static int order_compare(const void *left, const void *right)
 {
-    return base_bytes_compare(((const struct batch_order *)left)->key,
-                              ((const struct batch_order *)right)->key);
+    const struct batch_order *one = left, *other = right;
+    for (size_t i = 0; i < 2; i++) {
+        if (one->first_words[i] != other->first_words[i])
+            return one->first_words[i] < other->first_words[i] ? -1 : 1;
+    }
+    return base_bytes_compare(one->key, other->key);
+}
+
+static struct batch_order order_of(const struct store_batch *batch, const struct batch_write *write)
+{
+    struct base_bytes key = base_bytes_of(batch->bytes.data + write->key_at, write->key_size);
+    uint8_t first[16] = {0};
+    memcpy(first, key.data, key.size < sizeof(first) ? key.size : sizeof(first));
+    return (struct batch_order){{base_get_be64(first), base_get_be64(first + 8)}, key, *write};
 }
 
 void store_batch_sort(struct store_batch *batch)
@@ -219,11 +238,8 @@ void store_batch_sort(struct store_batch *batch)
     size_t count = batch->write_count;
     batch->order = base_array_reserve(batch->allocator, batch->order, &batch->order_capacity, count,
                                       sizeof(*batch->order));
-    for (size_t i = 0; i < count; i++) {
-        const struct batch_write *write = &batch->writes[i];
-        batch->order[i] = (struct batch_order){
-            base_bytes_of(batch->bytes.data + write->key_at, write->key_size), *write};
-    }
+    for (size_t i = 0; i < count; i++)
+        batch->order[i] = order_of(batch, &batch->writes[i]);
     if (count > 1)
         qsort(batch->order, count, sizeof(*batch->order), order_compare);
     base_hash_table_clear(&batch->table);

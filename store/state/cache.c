@@ -18,6 +18,7 @@ enum {
     SHRINK_SIZE_MIN = 8 << 20, /* Fewer bytes of deleted rows are not worth emptying the cache. */
     PREFIX_BITS = 12,          /* Bits of the hash of a prefix. A collision only costs a search. */
     EXPECTED_MAX = 128,
+    UPDATED_TOGETHER = 32,
     EXPECTED_SIZE = 384, /* The processor loads so many bytes of an expected row. */
     LINE_SIZE = 64,      /* It loads so many at a time. */
 };
@@ -265,13 +266,17 @@ static enum torc_status cache_write(struct store_kv *kv, const struct store_batc
     if (status != TORC_OK || (cache->table.count == 0 && cache->should_keep == NULL))
         return status;
     struct base_bytes key, value;
-    /* Fetched together, the slots arrive from memory in about the time of a few. */
-    for (size_t cursor = 0; store_batch_next(batch, &cursor, &key, &value);) {
-        if (*prefix_count(cache, key) > 0)
-            base_hash_table_prefetch(&cache->table, base_hash_seeded(key, cache->seed));
+    /* Loaded together, the rows arrive from memory in about the time of a few. */
+    for (size_t ahead = 0, cursor = 0; cursor < store_batch_count(batch);) {
+        for (int i = 0; i < UPDATED_TOGETHER && store_batch_next(batch, &ahead, &key, &value);
+             i++) {
+            if (*prefix_count(cache, key) > 0)
+                cache_expect(kv, key);
+        }
+        expected_load(cache);
+        while (cursor < ahead && store_batch_next(batch, &cursor, &key, &value))
+            row_update(cache, key, value);
     }
-    for (size_t cursor = 0; store_batch_next(batch, &cursor, &key, &value);)
-        row_update(cache, key, value);
     return TORC_OK;
 }
 

@@ -159,6 +159,7 @@ static enum torc_status gather_try_get(struct store_kv *kv, struct store_hold *h
 
 static void gather_expect(struct store_kv *kv, struct base_bytes key)
 {
+    store_batch_expect(gather_of(kv)->part->batch, key);
     store_kv_expect(gather_of(kv)->below, key);
 }
 

@@ -51,6 +51,8 @@ size_t store_batch_size(const struct store_batch *batch);
  * the store. */
 enum torc_status store_batch_find(const struct store_batch *batch, struct base_bytes key,
                                   struct base_bytes *ret_value) TORC_MUST_CHECK;
+/* Says that the key will be looked for in a moment. See store_kv_expect. */
+void store_batch_expect(const struct store_batch *batch, struct base_bytes key);
 /* Sorts the writes by key for store_batch_next, until another key is written. */
 void store_batch_sort(struct store_batch *batch);
 /* Returns the newest write of each key, in the order of first writes. `value.data` is NULL for a

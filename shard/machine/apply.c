@@ -21,6 +21,8 @@
  * block, so a backlog shrinks, and no entry takes long. */
 enum { EXPIRED_BLOCKS_MAX = 16 };
 
+enum { NAMED_TOGETHER = 16 }; /* See requests_name. */
+
 /* Every decided entry must be applied, even if the limits were lowered after its proposal. So
  * limits are checked before a request is proposed, and not here. */
 static const struct wire_limits no_limits = {UINT32_MAX, UINT32_MAX, UINT32_MAX};
@@ -40,6 +42,18 @@ static void request_name(struct shard_needs *needs, const struct wire_request *r
         shard_needs_internal(needs, &op);
 }
 
+/* A cached row is seldom in the processor's cache. So the rows of several requests are loaded together. */
+static void requests_name(struct shard_needs *needs, const struct wire_request *requests,
+                          size_t count)
+{
+    for (size_t i = 0; i < count && count > 1; i++) {
+        if ((requests[i].flags & WIRE_REQUEST_INTERNAL) == 0)
+            shard_machine_expect(needs->machine, &requests[i]);
+    }
+    for (size_t i = 0; i < count; i++)
+        request_name(needs, &requests[i]);
+}
+
 /* Checks that the entry decodes. If `needs` has a hold, also names the rows that the entry will read.
  * *ret_records: the entry adds at most that many request records. */
 static enum torc_status entry_check(struct shard_needs *needs, struct base_bytes bytes,
@@ -52,6 +66,8 @@ static enum torc_status entry_check(struct shard_needs *needs, struct base_bytes
         return status;
     size_t at = 0;
     uint32_t records = entry.request_count;
+    struct wire_request unnamed[NAMED_TOGETHER];
+    size_t unnamed_count = 0;
     needs->clock = entry.clock > machine->state.clock ? entry.clock : machine->state.clock;
     for (uint32_t i = 0; i < entry.request_count; i++) {
         struct wire_request request;
@@ -66,7 +82,11 @@ static enum torc_status entry_check(struct shard_needs *needs, struct base_bytes
                 records += shard_move_records(op.value);
         }
         if (needs->hold != NULL)
-            request_name(needs, &request);
+            unnamed[unnamed_count++] = request;
+        if (unnamed_count == NAMED_TOGETHER || i + 1 == entry.request_count) {
+            requests_name(needs, unnamed, unnamed_count);
+            unnamed_count = 0;
+        }
         at += request.encoded.size;
     }
     if (at != entry.requests.size)

@@ -2,6 +2,7 @@
 #include "shard/machine/pages.h"
 #include "shard/machine/split_rows.h"
 #include "shard/machine/stages_int.h"
+#include "shard/machine/sums.h"
 
 /*
  * Names the rows that a request or an entry will read, so that those that are not in memory come from
@@ -148,6 +149,8 @@ static void key_op_name(struct shard_needs *needs, const struct wire_op *op)
                          needs->machine->settings.limits.request_size_max);
     if (!wire_op_writes(op->type))
         return;
+    shard_sums_expect(needs->machine->sums,
+                      ring_vnode(named.token, needs->machine->config.vnode_bits));
     index_name(needs, &named, named.stored.expiry_ms);
     index_name(needs, &named, new_expiry_ms(needs, op));
     if (op->type == WIRE_OP_DELETE && named.stored.version != 0)

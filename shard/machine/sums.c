@@ -349,6 +349,17 @@ static void journal_empty(struct shard_sums *sums, struct store_batch *batch)
         store_batch_delete(batch, page_key(sums, FIRST_SEGMENT + --sums->full_segments, key));
 }
 
+void shard_sums_expect(const struct shard_sums *sums, uint32_t vnode)
+{
+    uint32_t part = SHARD_PART_VNODES + vnode;
+    const struct page *page =
+        part / PAGE_PARTS < sums->page_count ? sums->pages[part / PAGE_PARTS] : NULL;
+    if (page == NULL)
+        return;
+    __builtin_prefetch(page->sums + (size_t)(part % PAGE_PARTS) * SUM_SIZE);
+    __builtin_prefetch(&page->is_changed);
+}
+
 void shard_sums_change(struct shard_sums *sums, struct store_batch *batch, struct base_bytes key,
                        struct shard_sum change)
 {

@@ -96,6 +96,9 @@ uint32_t shard_sums_next_part(const struct shard_sums *sums, uint32_t first);
 /* Returns the sum of the rows in which the sums themselves were stored when they were loaded. */
 struct shard_sum shard_sums_of_loaded_rows(const struct shard_sums *sums);
 
+/* Says that a key of the vnode will be written in a moment, so that the processor loads its sum. */
+void shard_sums_expect(const struct shard_sums *sums, uint32_t vnode);
+
 /* Adds `change` to the part of a covered key, and puts the changed rows into the batch. */
 void shard_sums_change(struct shard_sums *sums, struct store_batch *batch, struct base_bytes key,
                        struct shard_sum change);

@@ -23,7 +23,7 @@ COUNTERS_AT_ONCE = 1000
 TURN_SECONDS = 2
 GET_SHARE_LEAST, INCR_LEAST, P99_MOST = 0.5, 5000, 2
 
-# Who reads beside the client of one cached key: how many clients, and how many keys. 0 keys: all.
+# One client reads a cached key. Each case has the number of other clients, and that of their keys. 0 keys: all.
 ALONE, FEW_COLD, FEW_CACHED = "alone", f"beside {FEW_CLIENTS} cold readers", f"beside {FEW_CLIENTS} cached readers"
 MANY_COLD, MANY_CACHED = f"beside {CLIENTS} cold readers", f"beside {CLIENTS} cached readers"
 BESIDE = {ALONE: (0, 0), FEW_COLD: (FEW_CLIENTS, 0), FEW_CACHED: (FEW_CLIENTS, CACHED_KEYS),
@@ -129,8 +129,8 @@ class Cold:
             for turn in range(1, self.options.seconds + 1):
                 for name, (clients, keys) in BESIDE.items():
                     beside = self.load("get", clients, keys, TURN_SECONDS) if clients else None
-                    one = self.measure(f"one cached key, {name}, turn {turn}", self.load("get", 1, 1, TURN_SECONDS), beside)
-                    p99s[name].append(one["p99_us"])
+                    one = self.load("get", 1, 1, TURN_SECONDS)
+                    p99s[name].append(self.measure(f"one cached key, {name}, turn {turn}", one, beside)["p99_us"])
         for name, turns in p99s.items():
             say(f"  median p99 of one cached key, {name}: {statistics.median(turns) / 1000:.2f} ms")
         self.found["p99s_us"] = list(p99s.items())

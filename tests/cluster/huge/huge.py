@@ -18,6 +18,7 @@ parser.add_argument("--elements", type=int, default=10_000_000, help="a multiple
 parser.add_argument("--worst-ms", type=int, default=500, help="the latency from which the test fails")
 options, sys.argv[1:] = parser.parse_known_args()
 COUNT, STEP, MIB = options.elements, 1000, 1 << 20
+PART = 5 * STEP
 
 
 class Probe:
@@ -166,7 +167,10 @@ def a_list(cluster):
 
 def a_set(cluster):
     with Bench(cluster) as bench:
-        bench.load(numbers("SADD huge"))
+        # Each SADD into the huge set would change a thousand pages, so small sets are united.
+        bench.load(lambda some: numbers(f"SADD part{some[0] // PART}")(some))
+        with bench.measured("SUNIONSTORE of small sets"):
+            assert bench.client("SUNIONSTORE", "huge", *(f"part{i}" for i in range(-(-COUNT // PART)))) == COUNT
         bench.expect_array("SMEMBERS huge", COUNT)
         bench.expect_array(f"SRANDMEMBER huge {COUNT // 2}", COUNT // 2)
         bench.expect("SUNIONSTORE united huge none", COUNT)

@@ -110,7 +110,7 @@ void router_batch_count_size(struct router_batch *batch, size_t size);
 bool router_batch_overflows(struct router_batch *batch);
 /* Whether the batch has run for so long that it must yield. */
 bool router_batch_is_spent(const struct router_batch *batch);
-/* Marks the present transaction as slow. False: it must leave its batch. */
+/* Marks the present transaction as slow, unless a guess may be the cause. False: its batch must break up. */
 bool router_batch_go_alone(struct router_batch *batch);
 
 /* A transaction with many keys or bytes becomes *long*. It then runs alone, has long_timeout_ms for all its

@@ -57,7 +57,8 @@ struct router_transaction {
     bool is_slow; /* It runs alone, and others do not wait for it. */
     size_t
         room; /* The bytes of the pool that its next run waits for (pool.c). 0: it does not wait. */
-    bool was_displaced; /* Its script has lost its place once (eval.c). */
+    bool was_displaced;      /* Its script has lost its place once (eval.c). */
+    bool guesses_only_alone; /* A run with guesses has broken up its batch (batch.c). */
     bool has_made_room; /* It has left a batch once, so that others could join it (optimistic.c). */
     uint32_t conflicts;
     /* The keys that its last batch had, as encoded reads, and how long that batch took. */

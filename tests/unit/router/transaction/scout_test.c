@@ -83,3 +83,20 @@ TEST(scripts_on_one_key_share_their_rounds_and_their_commit)
     cr_assert_lt(with_shard.rounds, 8);
     with_shard_expect(3, "GET sum|", "$2|78|");
 }
+
+/* Only the wrong guess makes these scripts loop. If they counted as slow, each would run alone, and they
+ * would conflict with each other. */
+TEST(a_wrong_guess_does_not_break_up_a_batch)
+{
+    char line[160];
+    for (int i = 1; i <= 12; i++) {
+        snprintf(line, sizeof(line),
+                 "EVAL \"while not redis.call('GET', 'a%d') do end "
+                 "return redis.call('INCR', KEYS[1])\" 1 sum|",
+                 i);
+        with_shard_send((size_t)i % 3, line);
+    }
+    with_shard_wait(0);
+    cr_assert_eq(with_shard.writes, 1);
+    with_shard_expect(3, "GET sum|", "$2|12|");
+}

@@ -2,6 +2,7 @@
 
 import argparse
 import contextlib
+import glob
 import json
 import os
 import shutil
@@ -85,8 +86,17 @@ class Cold:
         self.runs = 0
         self.found: Found = {}
 
+    def cache_files(self) -> None:
+        """Reads all table files into the page cache. Some virtual machines drop pages that were idle for a minute.
+        A read would then take the time of the real disk too, on the fast disk as on the slow one."""
+        for path in glob.glob(f"{glob.escape(self.folder)}/**/*.sst", recursive=True):
+            with contextlib.suppress(FileNotFoundError), open(path, "rb", buffering=0) as table:
+                while table.read(1 << 20):
+                    pass
+
     @contextlib.contextmanager
     def slow_disk(self) -> Iterator[None]:
+        self.cache_files()
         with open(self.switch, "wb"):
             pass
         try:
@@ -117,6 +127,7 @@ class Cold:
         run([LOAD, "--backend", "resp", "--ports", str(self.port)] + FILL + self.data)
 
     def gets(self, server: str) -> None:
+        self.cache_files()
         self.measure(f"{server}: GET, fast disk", self.load("get", CLIENTS))
         with self.slow_disk():
             self.measure(f"{server}: GET, slow disk", self.load("get", CLIENTS))

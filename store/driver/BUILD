@@ -235,6 +235,7 @@ cc_library(
     ],
     visibility = [":users"],
     deps = [
+        ":absent_keys",
         ":background",
         ":compactor",
         ":loader",
@@ -248,6 +249,15 @@ cc_library(
         "//store/state:kv",
         "//store/state:kv_int",
     ],
+)
+
+# The latest keys for which RocksDB had no row.
+cc_library(
+    name = "absent_keys",
+    srcs = ["absent_keys.c"],
+    hdrs = ["absent_keys.h"],
+    visibility = ["//tests/unit/store/driver:__pkg__"],
+    deps = ["//base"],
 )
 
 # tests/models checks that the functions named in docs/models/README.md are in these files.

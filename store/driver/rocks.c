@@ -219,6 +219,7 @@ static void fill_batch(struct rocks_kv *kv, const struct store_batch *batch)
     rocksdb_writebatch_clear(kv->batch);
     for (size_t cursor = 0; store_batch_next(batch, &cursor, &key, &value);) {
         if (value.data != NULL) {
+            store_absent_keys_remove(kv->absent, key);
             rocksdb_writebatch_put(kv->batch, (const char *)key.data, key.size,
                                    (const char *)value.data, value.size);
             continue;
@@ -326,6 +327,7 @@ static struct store_load *rocks_load(struct store_kv *store)
     struct rocks_load *load = assert_allocated(malloc(sizeof(*load)));
     *load = (struct rocks_load){.load.table = store->table, .kv = kv, .loader = loader};
     kv->loads_out++;
+    store_absent_keys_clear(kv->absent);
     return &load->load;
 }
 
@@ -418,6 +420,7 @@ static void rocks_close(struct store_kv *store)
     rocksdb_readoptions_destroy(kv->read_flushed);
     rocksdb_readoptions_destroy(kv->read_cached);
     rocksdb_readoptions_destroy(kv->read);
+    free(kv->absent);
     free(kv->path);
     free(kv);
 }
@@ -576,6 +579,7 @@ enum torc_status store_rocks_open(const struct store_rocks_config *config, char 
     kv->damaged = config->damaged;
     kv->damaged_context = config->damaged_context;
     kv->unchecked_size = CHECK_SIZE; /* So that the first write checks the disk. */
+    kv->absent = assert_allocated(calloc(1, sizeof(*kv->absent)));
     kv->read = store_read_options_new();
     kv->read_cached = store_read_options_new();
     rocksdb_readoptions_set_read_tier(kv->read_cached, READ_TIER_BLOCK_CACHE);

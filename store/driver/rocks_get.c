@@ -69,6 +69,8 @@ enum torc_status rocks_get_cached(struct store_kv *store, struct base_bytes key,
                                   struct store_value *ret_value)
 {
     const struct rocks_kv *kv = rocks_of(store);
+    if (store_absent_keys_have(kv->absent, key))
+        return TORC_NOT_FOUND;
     struct got got = get_with(kv, kv->read_cached, key);
     if (is_miss(got.error)) {
         rocksdb_free(got.error);
@@ -82,6 +84,8 @@ enum torc_status rocks_get_cached(struct store_kv *store, struct base_bytes key,
     }
     if (status == TORC_OK)
         *ret_value = value;
+    else if (kv->loads_out == 0)
+        store_absent_keys_add(kv->absent, key);
     return status;
 }
 

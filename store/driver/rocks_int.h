@@ -11,6 +11,7 @@
 #include <rocksdb/c.h>
 
 #include "base/assert.h"
+#include "store/driver/absent_keys.h"
 #include "store/driver/compactor.h"
 #include "store/driver/readers.h"
 #include "store/driver/rocks.h"
@@ -58,6 +59,8 @@ struct rocks_kv {
     size_t snapshots_out, iterators_out, loads_out;
     void (*damaged)(void *context, const char *error); /* See struct store_rocks_config. */
     void *damaged_context;
+    /* It is empty while a load exists, because the rows of a load appear without a write. */
+    struct store_absent_keys *absent;
 };
 
 static inline struct rocks_kv *rocks_of(struct store_kv *kv)

@@ -64,6 +64,11 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "absent_keys_test",
+    deps = ["//store/driver:absent_keys"],
+)
+
+torc_unit_test(
     name = "loader_test",
     deps = [
         "//store/driver:rocks",

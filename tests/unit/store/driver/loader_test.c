@@ -14,6 +14,7 @@
 #include "base/prng.h"
 #include "store/state/cache.h"
 #include "store/driver/rocks.h"
+#include "store/state/fetcher.h"
 #include "store/state/gather.h"
 #include "tests/sim/store/sim_kv.h"
 #include "tests/lib/test_body.h"
@@ -182,6 +183,27 @@ TEST_BODY(store_loader, rocks_keeps_the_order_of_writes, setup, teardown)
 {
     open_rocks(true);
     load_over_a_deleted_row();
+}
+
+/* The driver remembers absent keys only for a fetcher's gets. Rows come by a write and by a load. */
+TEST_BODY(store_loader, a_key_that_was_absent_gets_its_row, setup, teardown)
+{
+    open_rocks(true);
+    struct store_kv *gather = kv;
+    kv = store_fetcher_new(base_allocator_system(), bottom, 1 << 20, 1 /* seed */);
+    for (int i = 0; i < 2; i++)
+        cr_assert_eq(value_size(base_bytes_text("written")) + value_size(key_of(3)), 0);
+    write_key(base_bytes_text("written"), "new");
+    cr_assert_eq(value_size(base_bytes_text("written")), 3);
+    struct store_load *load = store_kv_load(kv);
+    cr_assert_eq(value_size(key_of(4)), 0);
+    cr_assert_eq(add(load, 0, 10), TORC_OK);
+    cr_assert_eq(finish(load), TORC_OK);
+    store_load_free(load);
+    cr_assert_eq(value_size(key_of(3)), VALUE_SIZE);
+    cr_assert_eq(value_size(key_of(4)), VALUE_SIZE);
+    store_kv_close(kv);
+    kv = gather;
 }
 
 /* The simulator's store does the same. */

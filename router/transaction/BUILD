@@ -12,6 +12,7 @@ cc_library(
         "execute.h",
         "pages.h",
         "pool.h",
+        "read_ahead.h",
         "slices.h",
         "staging.h",
         "statements.h",

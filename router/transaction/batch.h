@@ -61,6 +61,9 @@ struct router_batch {
     size_t counted_size; /* Its part of transactions_size of the first transaction's connection. */
     size_t pooled_size;  /* Its part of the pool. */
     size_t read_count;
+    /* For read_ahead.c: the row for which a script has last stopped, and that script's transaction. */
+    const struct router_row *stopped_at;
+    const struct router_transaction *stopped_in;
     bool has_fetched_ahead; /* It has asked for values that its scripts may not need. */
     uint32_t reserve_ms, reserved_group; /* Groups up to that one were asked. */
     struct router_staging *staging;      /* NULL: it has no stages. */

@@ -185,6 +185,8 @@ void router_execute_want(struct router_batch *batch, const struct router_stateme
         for (size_t i = 0; i < keys.count && !router_batch_overflows(batch); i++)
             (void)router_batch_row(batch, statement->database, statement->args[keys.first + i],
                                    ahead ? ROUTER_DEPTH_VALUE : ROUTER_DEPTH_STAT);
+        if (ahead && keys.count > 0)
+            router_read_ahead_begin(batch, statement);
     } else if (statement->command->collection != COLLECTION_NO_COMMAND ||
                (statement->command->plan != NULL &&
                 router_command_is_atomic(batch->router, statement->command, statement->args))) {

@@ -19,9 +19,6 @@ enum {
         512,          /* A second run reads all keys again, so a large batch waits more often. */
     GUESSES_MIN = 16, /* A run that has saved fewer stops is the last one with guesses. */
     RUNS_MAX = 8,
-    /* The scripts of a queue each read the keys of their own job, and the next batch waits for this one. So a
-     * batch of so many transactions guesses from its second stop on, and in each run. */
-    CROWDED_COUNT = 8,
     /* A script may loop for ever on a wrong guess. So a run ends after so many yields without a new guess,
      * and after so many guesses, or eight times the keys that it has really read. */
     YIELDS_MAX = 256,
@@ -44,7 +41,9 @@ static bool may_guess(struct router_batch *batch)
     }
     /* Tests that make tiny transactions long also let tiny scripts guess. */
     uint32_t key_count = batch->router->config.long_key_count;
-    uint32_t stops = batch->count >= CROWDED_COUNT ? 1 : runs == 0 ? FIRST_STOPS : LATER_STOPS;
+    uint32_t stops = batch->count >= ROUTER_CROWDED_COUNT ? 1
+                     : runs == 0                          ? FIRST_STOPS
+                                                          : LATER_STOPS;
     return ++batch->script_stops > stops + batch->read_count / KEYS_FOR_A_STOP ||
            (key_count != 0 && batch->script_stops >= key_count);
 }
@@ -53,7 +52,7 @@ bool router_scout_guess(struct router_batch *batch)
 {
     static const struct wire_result absent = {.kind = WIRE_RESULT_NIL};
     struct router_workspace *space = &batch->space;
-    if (!may_guess(batch))
+    if (router_read_ahead_stop(batch) || !may_guess(batch))
         return false;
     for (; space->wanted != NULL; space->wanted = space->wanted->next_wanted) {
         struct router_row *row = space->wanted;
@@ -93,7 +92,7 @@ bool router_scout_ends(struct router_batch *batch, enum router_progress progress
                                        batch->guess_count > GUESSES_FOR_A_KEY * batch->read_count));
     if (progress != ROUTER_DONE && !is_endless)
         return false;
-    bool is_last = batch->guess_count < GUESSES_MIN && batch->count < CROWDED_COUNT;
+    bool is_last = batch->guess_count < GUESSES_MIN && batch->count < ROUTER_CROWDED_COUNT;
     uint32_t runs = is_last ? RUNS_MAX : batch->first->guessed_runs + 1;
     for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
         at->guessed_runs = runs;

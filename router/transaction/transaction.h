@@ -9,10 +9,14 @@
 #include "router/command/command_int.h"
 #include "router/command/key/plan.h"
 #include "router/transaction/statements.h"
+#include "router/transaction/read_ahead.h"
 
 enum {
     ROUTER_CLAIMS_MAX = 16, /* Claims only avoid conflicts, so further keys need none. */
     ROUTER_BATCH_COUNT_MAX = 256,
+    /* The scripts of a queue each read the keys of their own job, and the next batch waits for this one. So a
+     * batch of so many transactions spends reads and runs to save rounds (scout.c, read_ahead.h). */
+    ROUTER_CROWDED_COUNT = 8,
     ROUTER_RESERVE_FROM_CONFLICTS = 2,
     ROUTER_USED_BITS = 8192,
     ROUTER_CONTENDED_COUNT = 256,
@@ -106,6 +110,7 @@ struct router_transactions {
     uint8_t used[ROUTER_USED_BITS / 8];
     /* By the hash of a collection's key: until when batches reserve it at once, since it had a conflict. */
     uint64_t contended_us[ROUTER_CONTENDED_COUNT];
+    struct router_suffixes suffixes[ROUTER_SUFFIXED_SCRIPTS]; /* By the hash of a script. */
     struct base_builder ops; /* For the request that is being made. */
 };
 

@@ -258,6 +258,7 @@ cc_library(
         "command/key/call_test",
         "command/key/restore_test",
         "transaction/collections_test",
+        "transaction/read_ahead_test",
         "transaction/scout_test",
         "transaction/slices_test",
         "transaction/waiters_test",

@@ -73,7 +73,7 @@ TEST(scripts_on_one_key_share_their_rounds_and_their_commit)
     for (int i = 1; i <= 12; i++) {
         snprintf(line, sizeof(line),
                  "EVAL \"return redis.call('INCRBY', KEYS[1], redis.call('GET', 'b%d'))\" 1 sum|",
-                 i);
+                 13 - i); /* Rising numbers would be read ahead. */
         with_shard_send((size_t)i % 3, line);
         (void)with_shard_turn();
     }
@@ -93,7 +93,7 @@ TEST(a_wrong_guess_does_not_break_up_a_batch)
         snprintf(line, sizeof(line),
                  "EVAL \"while not redis.call('GET', 'a%d') do end "
                  "return redis.call('INCR', KEYS[1])\" 1 sum|",
-                 i);
+                 13 - i);
         with_shard_send((size_t)i % 3, line);
     }
     with_shard_wait(0);

@@ -21,7 +21,7 @@ enum { ROUTER_SUFFIXED_SCRIPTS = 64, ROUTER_SUFFIXES_MAX = 8, ROUTER_SUFFIX_SIZE
 struct router_batch;
 struct router_statement;
 
-/* What is known of one script. All zero: nothing. */
+/* The suffixes of one script. All zero: none. */
 struct router_suffixes {
     uint64_t script_hash;
     uint64_t

@@ -407,6 +407,7 @@ static bool row_fill(struct router_batch *batch, struct router_row *row, struct 
 {
     uint64_t ahead_ms = router_courier_clock_ahead_ms(batch->router->courier, row->key);
     uint64_t ahead = base_hlc_from_ms(ahead_ms);
+    router_read_ahead_filled(batch, row, result.bytes.size);
     result.number = base_hlc_expiry_to_unix(result.number, ahead_ms);
     if (router_workspace_fill(&batch->space, row, &result, ahead < clock ? clock - ahead : clock))
         return true;

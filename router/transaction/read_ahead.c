@@ -9,14 +9,14 @@ enum {
     KEPT_US = 10000000,
     KEYS_MAX = 32, /* Only so many declared keys are compared. */
     DIGITS_MAX = 18,
+    VALUE_SIZE_MAX = 32 << 10,
+    PAUSE_US = 60000000,
 };
 
 static bool is_digit(uint8_t byte)
 {
     return byte >= '0' && byte <= '9';
 }
-
-/* ---- Suffixes ---- */
 
 /* The SHA-1 or the text names the script. Each call of a script may bring the text, so only its end counts. */
 static uint64_t script_hash(const struct router_statement *statement)
@@ -37,6 +37,27 @@ static struct router_suffixes *suffixes_of(const struct router_batch *batch,
         *known = (struct router_suffixes){.script_hash = hash, .until_us = now_us + KEPT_US};
     return known;
 }
+
+static void row_want(struct router_batch *batch, struct router_suffixes *known, uint8_t database,
+                     const struct base_builder *name, enum router_depth depth)
+{
+    size_t count = batch->space.count;
+    struct router_row *row = router_batch_row(batch, database, base_builder_bytes(name), depth);
+    if (batch->space.count > count)
+        row->predicted_for = known;
+}
+
+/* Values that no script uses must not fill the workspaces, or their transactions would time out. */
+void router_read_ahead_filled(const struct router_batch *batch, const struct router_row *row,
+                              size_t size)
+{
+    if (row->predicted_for == NULL || size <= VALUE_SIZE_MAX)
+        return;
+    row->predicted_for->is_paused = true;
+    row->predicted_for->until_us = batch->router->now_us + PAUSE_US;
+}
+
+/* ---- Suffixes ---- */
 
 static void suffix_add(struct router_suffixes *known, size_t key_index, struct base_bytes suffix,
                        enum router_depth depth)
@@ -85,7 +106,9 @@ void router_read_ahead_begin(struct router_batch *batch, const struct router_sta
 {
     if (batch->count < ROUTER_CROWDED_COUNT)
         return;
-    const struct router_suffixes *known = suffixes_of(batch, statement);
+    struct router_suffixes *known = suffixes_of(batch, statement);
+    if (known->is_paused)
+        return;
     struct router_key_words keys =
         router_command_keys(statement->command, statement->args, statement->arg_count);
     struct base_builder name = base_builder_empty(batch->router->allocator);
@@ -95,7 +118,7 @@ void router_read_ahead_begin(struct router_batch *batch, const struct router_sta
         name.size = 0;
         base_builder_append(&name, statement->args[keys.first + at->key_index]);
         base_builder_append(&name, base_bytes_of(at->bytes, at->size));
-        (void)router_batch_row(batch, statement->database, base_builder_bytes(&name), at->depth);
+        row_want(batch, known, statement->database, &name, at->depth);
     }
     base_builder_fini(&name);
 }
@@ -126,9 +149,11 @@ static bool numbered_read(struct base_bytes key, struct numbered *ret_numbered)
 static bool numbers_want(struct router_batch *batch, const struct router_row *row)
 {
     struct numbered last, now;
-    if (batch->stopped_at == NULL || !numbered_read(batch->stopped_at->key, &last) ||
-        !numbered_read(row->key, &now) || now.number != last.number + 1 ||
-        !base_bytes_equal(now.prefix, last.prefix))
+    struct router_suffixes *known =
+        suffixes_of(batch, &batch->current->statements.list[batch->statement]);
+    if (known->is_paused || batch->stopped_at == NULL ||
+        !numbered_read(batch->stopped_at->key, &last) || !numbered_read(row->key, &now) ||
+        now.number != last.number + 1 || !base_bytes_equal(now.prefix, last.prefix))
         return false;
     struct base_builder name = base_builder_empty(batch->router->allocator);
     for (const struct router_transaction *at = batch->current->next_in_batch; at != NULL;
@@ -136,7 +161,7 @@ static bool numbers_want(struct router_batch *batch, const struct router_row *ro
         name.size = 0;
         base_builder_append(&name, now.prefix);
         base_builder_format(&name, "%lld", (long long)++now.number);
-        (void)router_batch_row(batch, now.database, base_builder_bytes(&name), row->wanted);
+        row_want(batch, known, now.database, &name, row->wanted);
     }
     base_builder_fini(&name);
     return true;

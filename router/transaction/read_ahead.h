@@ -8,17 +8,19 @@
  *   - One script after the other reads the key of the next job, which ends in the next number.
  *
  * A wrong prediction costs a read. It changes no result, because the commit checks only the keys that a command
- * has used.
+ * has used. A prediction that brings a large value ends the predictions for its script for a minute.
  */
 #ifndef TORC_ROUTER_TRANSACTION_READ_AHEAD_H
 #define TORC_ROUTER_TRANSACTION_READ_AHEAD_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 enum { ROUTER_SUFFIXED_SCRIPTS = 64, ROUTER_SUFFIXES_MAX = 8, ROUTER_SUFFIX_SIZE_MAX = 24 };
 
 struct router_batch;
+struct router_row;
 struct router_statement;
 
 /* The suffixes of one script. All zero: none. */
@@ -26,6 +28,7 @@ struct router_suffixes {
     uint64_t script_hash;
     uint64_t
         until_us; /* Then the suffixes are learned anew, since the script may need others by now. */
+    bool is_paused; /* Nothing is read ahead for the script until then. */
     uint32_t count;
     struct router_suffix {
         uint32_t key_index;
@@ -39,5 +42,8 @@ struct router_suffixes {
 void router_read_ahead_begin(struct router_batch *batch, const struct router_statement *statement);
 /* Call it when a script stops for the wanted rows. True: the keys of the next scripts are wanted too now. */
 bool router_read_ahead_stop(struct router_batch *batch);
+/* Call it when so many bytes of a row have come. */
+void router_read_ahead_filled(const struct router_batch *batch, const struct router_row *row,
+                              size_t size);
 
 #endif /* TORC_ROUTER_TRANSACTION_READ_AHEAD_H */

@@ -41,6 +41,7 @@ struct router_row {
     struct base_builder value;
     struct router_pages *pages;   /* NULL: none. They count only while `now` is a collection. */
     struct router_opened *opened; /* For collections.c. */
+    struct router_suffixes *predicted_for; /* Not NULL: read_ahead.c has named the row first. */
     /* The encoded CHECK of a WATCH, borrowed. If there is one, it is the row's check. */
     struct base_bytes watch;
     struct base_bytes key;

@@ -59,3 +59,14 @@ TEST(a_wrong_prediction_changes_no_result)
     (void)batch_run("'job' .. redis.call('GET', 'sum')");
     with_shard_expect(3, "GET sum|", "$2|32|");
 }
+
+/* Large values that no script uses would fill the workspace of every batch. */
+TEST(a_large_value_ends_the_predictions)
+{
+    static const char key[] = "redis.call('EXISTS', 'job30') == 1 and KEYS[2] .. ':cost' or 'sum'";
+    (void)batch_run(key);
+    with_shard_expect(3, "DEL job30 sum|", ":2|");
+    with_shard_expect(3, "SETRANGE job5:cost 40000 x|", ":40001|");
+    cr_assert_geq(batch_run(key), 2 * SCRIPTS);
+    cr_assert_eq(batch_run(key), 2 + SCRIPTS);
+}

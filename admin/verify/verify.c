@@ -30,6 +30,7 @@ struct verify {
     uint32_t vnode_bits, vnode_count;
     uint32_t *shards; /* Ids of the shards. */
     size_t shard_count;
+    uint64_t map_version; /* The version of the map that had these shards. */
     /* For each vnode, the first shard in which keys of it were found. 0: none yet. */
     uint32_t *seen;
     /* For each vnode: keys of it were found in two shards, or outside its owner. It may have
@@ -87,6 +88,12 @@ static const char *keys_ask(struct verify *run, uint32_t shard, uint64_t from, u
         uint64_t began_ms = admin_now_ms();
         uint32_t node;
         size_t cursor = 0;
+        /* A shard that was removed meanwhile has no leader any more. It had handed over all its keys. */
+        if (run->status->map->version > run->map_version &&
+            admin_status_map_group(run->status, shard) == NULL) {
+            *ret_result = (struct wire_result){.kind = WIRE_RESULT_KEYS};
+            return NULL;
+        }
         reading.address = admin_read_leader(run->status, run->status->map, shard, &node);
         problem = reading.address == NULL ? "it has no leader"
                                           : admin_read_ask(run->caller, &reading, &answer);
@@ -210,6 +217,7 @@ static void verify_begin(struct verify *run)
 {
     const Torc__Wire__Map *map = run->status->map;
     run->caller = admin_caller_new(&run->target.cluster);
+    run->map_version = map->version;
     run->vnode_bits = map->ring->vnode_bits;
     run->vnode_count = (uint32_t)map->ring->n_owners;
     run->shard_count = map->n_groups - 1;

@@ -96,7 +96,7 @@ bool router_batch_is_spent(const struct router_batch *batch)
 
 bool router_batch_go_alone(struct router_batch *batch)
 {
-    /* A wrong guess may be the cause. So the batch first runs again without guesses (scout.c). */
+    /* A wrong guess may have made the script slow. So the batch first runs again without guesses (scout.c). */
     if (batch->guess_count > 0 && batch->count > 1) {
         for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch)
             at->guesses_only_alone = true;

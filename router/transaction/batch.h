@@ -39,7 +39,7 @@ struct router_batch {
     struct router_transaction *first, *last;
     size_t count, count_max, size;
     struct router_batch *merged_into; /* While it is FORMING. */
-    size_t follower_count;            /* Transactions that wait for its keys or its connections. */
+    size_t waiting_count;             /* Transactions that wait for its keys or its connections. */
     enum router_phase phase;
     unsigned traits;
     struct wire_limits limits; /* As they were when it began. */

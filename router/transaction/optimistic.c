@@ -27,7 +27,7 @@ enum {
     READS_MAX = 1024, /* Under way at once. */
     RESERVE_MS_MAX = 1000,
     RESERVE_MS_MIN = 50,
-    FOLLOWERS_MIN = 8,      /* See makes_room. */
+    WAITING_MIN = 8,        /* See makes_room. */
     CONTENDED_US = 1000000, /* How long the router remembers that a collection had a conflict. */
 };
 
@@ -310,12 +310,12 @@ static void commit_send(struct router_batch *batch)
 }
 
 /* Clients that share a batch get their replies together. The quickest of them then begin a batch, and
- * the others would wait for its commit. That takes longer than to read its keys again. So before its run, a
- * batch with many followers leaves, and forms anew with them. Each transaction does that only once. */
+ * the others would wait for its commit. That wait is longer than a second read of its keys. So a batch for
+ * which many transactions wait breaks up before its run, and forms anew with them. Each transaction does that only once. */
 static bool makes_room(struct router_batch *batch)
 {
     struct router_transaction *first = batch->first;
-    bool pays = batch->follower_count >= FOLLOWERS_MIN && batch->follower_count >= batch->count &&
+    bool pays = batch->waiting_count >= WAITING_MIN && batch->waiting_count >= batch->count &&
                 2 * batch->count <= batch->count_max && 2 * batch->size <= ROUTER_BATCH_SIZE_MAX;
     bool has_run = batch->current != first || batch->statement != 0 || batch->eval.script != NULL ||
                    batch->walk != NULL || batch->slices != NULL;

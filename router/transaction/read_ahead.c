@@ -18,7 +18,7 @@ static bool is_digit(uint8_t byte)
     return byte >= '0' && byte <= '9';
 }
 
-/* The SHA-1 or the text names the script. Each call of a script may bring the text, so only its end counts. */
+/* The SHA-1 or the text names the script. Each call may bring a long text, so only its end is hashed. */
 static uint64_t script_hash(const struct router_statement *statement)
 {
     enum { HASHED_MAX = 256 };
@@ -167,7 +167,7 @@ static bool numbers_want(struct router_batch *batch, const struct router_row *ro
     return true;
 }
 
-bool router_read_ahead_stop(struct router_batch *batch)
+bool router_read_ahead_at_stop(struct router_batch *batch)
 {
     const struct router_row *row = batch->space.wanted;
     if (row == NULL || row->wanted == ROUTER_DEPTH_PAGES || batch->count < ROUTER_CROWDED_COUNT)

@@ -26,9 +26,9 @@ struct router_statement;
 /* The suffixes of one script. All zero: none. */
 struct router_suffixes {
     uint64_t script_hash;
-    uint64_t
-        until_us; /* Then the suffixes are learned anew, since the script may need others by now. */
-    bool is_paused; /* Nothing is read ahead for the script until then. */
+    /* The router forgets the entry at this time, since the script may need other suffixes by then. */
+    uint64_t until_us;
+    bool is_paused; /* The router reads nothing ahead for the script before until_us. */
     uint32_t count;
     struct router_suffix {
         uint32_t key_index;
@@ -41,8 +41,8 @@ struct router_suffixes {
 /* Wants the keys that a statement of a script will probably make. */
 void router_read_ahead_begin(struct router_batch *batch, const struct router_statement *statement);
 /* Call it when a script stops for the wanted rows. True: the keys of the next scripts are wanted too now. */
-bool router_read_ahead_stop(struct router_batch *batch);
-/* Call it when so many bytes of a row have come. */
+bool router_read_ahead_at_stop(struct router_batch *batch);
+/* Call it for each answer to a read, with the size of the answer. A large one pauses the predictions. */
 void router_read_ahead_filled(const struct router_batch *batch, const struct router_row *row,
                               size_t size);
 

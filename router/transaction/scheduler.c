@@ -20,7 +20,7 @@ enum {
 struct router_claimed {
     bool blocked;                /* By a batch that runs, or by a transaction that waits. */
     struct router_batch *batch;  /* It is forming. */
-    struct router_batch *holder; /* It runs. */
+    struct router_batch *holder; /* The running batch that has this claim. */
     uint32_t running; /* For a set of groups: batches of plain writes to it that are under way. */
 };
 
@@ -145,11 +145,11 @@ static void places_block(const struct places *places)
 }
 
 /* Tells the first batch that holds one of the places that a transaction waits for it. */
-static void follower_count(const struct places *places)
+static void holder_tell(const struct places *places)
 {
     for (size_t i = 0; i < places->count; i++) {
         if (places->at[i]->holder != NULL) {
-            places->at[i]->holder->follower_count++;
+            places->at[i]->holder->waiting_count++;
             return;
         }
     }
@@ -244,7 +244,7 @@ static bool join(struct router *router, struct router_transaction *transaction)
         /* A transaction may wait long for its own pipeline, so then it holds up no other client. */
         if (!places.at[0]->blocked)
             places_block(&places);
-        follower_count(&places);
+        holder_tell(&places);
         return false;
     }
     struct router_claimed *company = batch == NULL && !alone ? company_of(all, transaction) : NULL;
@@ -318,7 +318,7 @@ static void form_batches(struct router *router)
             company->running++;
         places_find(all, at, holds, &places);
         places_block(&places);
-        at->batch->follower_count = 0;
+        at->batch->waiting_count = 0;
         for (size_t i = 0; i < places.count; i++)
             places.at[i]->holder = at->batch;
     }

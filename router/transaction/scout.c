@@ -52,7 +52,7 @@ bool router_scout_guess(struct router_batch *batch)
 {
     static const struct wire_result absent = {.kind = WIRE_RESULT_NIL};
     struct router_workspace *space = &batch->space;
-    if (router_read_ahead_stop(batch) || !may_guess(batch))
+    if (router_read_ahead_at_stop(batch) || !may_guess(batch))
         return false;
     for (; space->wanted != NULL; space->wanted = space->wanted->next_wanted) {
         struct router_row *row = space->wanted;

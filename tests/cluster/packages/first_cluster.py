@@ -105,7 +105,13 @@ def check_later_runs(network):
     assert "log.level" in (HOME / "torc-a/node-1.yaml").read_text() and set(before) < set(network.servers("a"))
     assert "newer invite" in network.type("ssh a torc-setup --dir torc-a old", expect=2)
     routers = set()
-    wait_until(lambda: routers.add(client("a").info("server")["process_id"]) or len(routers) == 2, "both get clients")
+
+    def both_answer():
+        routers.add(client("a").info("server")["process_id"])
+        return len(routers) == 2
+
+    # The new router listens a moment before it knows the users, and answers LOADING until then.
+    wait_until(lambda: succeeds(both_answer), "both get clients")
     network.type("ssh a torc-setup stop router-2 --dir torc-a")
     await_certificate("a")
     assert "stopped" in network.type("ssh a torc-setup status --dir torc-a", expect=3)

@@ -54,6 +54,10 @@ static rocksdb_options_t *with_text_options(rocksdb_options_t *options)
          * into blocks, or a get that misses the cache would read those of a whole file. */
         "cache_index_and_filter_blocks=true;cache_index_and_filter_blocks_with_high_priority=true;"
         "pin_top_level_index_and_filter=true;"
+        /* Each get asks the filters of all files of level 0. Pinned blocks need no search in the cache. */
+        "pin_l0_filter_and_index_blocks_in_cache=true;"
+        /* A block of RocksDB's 4,096 bytes and its checksum would take 5,120 bytes of the heap and the cache. */
+        "metadata_block_size=4000;"
         /* The format that store/driver/table.c reads. */
         "index_type=kTwoLevelIndexSearch;partition_filters=true;"
         "format_version=5;checksum=kXXH3}";

@@ -18,6 +18,13 @@
 
 enum { DELAY_US = 1000 };
 
+static _Thread_local bool is_main_thread;
+
+__attribute__((constructor)) static void mark_main_thread(void)
+{
+    is_main_thread = true;
+}
+
 static bool is_table_file(int fd)
 {
     char name[32], path[PATH_MAX];
@@ -43,7 +50,7 @@ ssize_t pread64(int fd, void *buffer, size_t size, off64_t offset)
     const char *path = getenv("TORC_TEST_SLOW_READS");
     const char *delay_us = getenv("TORC_TEST_SLOW_READS_US");
     if (path != NULL && access(path, F_OK) == 0 && is_table_file(fd)) {
-        if (gettid() == getpid())
+        if (is_main_thread)
             count_wait(path);
         usleep(delay_us != NULL ? (useconds_t)strtoul(delay_us, NULL, 10) : DELAY_US);
     }

@@ -17,6 +17,7 @@ static struct store_hold *hold_of(struct shard_service *service, uint64_t slot)
 {
     struct store_hold *hold = &service->fetch.holds[slot % SERVICE_ENTRIES_AHEAD];
     hold->asks_twice = true; /* An entry names its rows, and then reads them. */
+    hold->is_patient = !shard_service_leads(service);
     return hold;
 }
 

@@ -25,6 +25,10 @@ enum {
      * the next ones when it runs. Meanwhile threads that end a job take the next one, and need no wake-up. */
     WAKING_MAX = 2,
     EARLY_JOBS_TOLD = 8, /* The loop hears of early jobs when so many have ended, or all. */
+    /* So many patient gets share a thread, which then rarely sleeps without work. They fill the gaps that the
+     * gets of waiting clients leave on the processors. */
+    PATIENT_JOBS_SHARED = 8,
+    PATIENT_JOBS_TOLD = 32,
 };
 
 struct jobs {
@@ -42,7 +46,11 @@ struct reader {
 /* The threads of one kind of job. */
 struct crew {
     struct store_readers *readers;
+    struct jobs unstarted; /* Gets that wait for store_readers_start. Only the loop uses it. */
     struct jobs waiting;
+    size_t early_count; /* Early jobs that wait or run. */
+    size_t early_told;  /* The loop hears of them when so many jobs have ended, or all. */
+    size_t jobs_shared; /* So many jobs share a thread, however slow they are. */
     /* The thread that went to sleep last wakes first: the processor's cache still has its memory. */
     struct reader *sleeping;
     size_t awake_count, running_count; /* Threads that do not sleep, and those that run a job. */
@@ -58,13 +66,11 @@ struct store_readers {
     pthread_mutex_t mutex; /* Guards the members up to `stopping`. */
     struct crew crews[STORE_READ_KINDS];
     struct reader *to_wake; /* See unlock. */
-    size_t early_count;     /* Early jobs that wait or run. */
     struct jobs finished;
     bool is_signalled; /* The loop was told of the finished jobs. */
     bool stopping;
     int event_fd;
-    struct jobs unstarted; /* Gets that wait for store_readers_start. */
-    size_t in_flight;      /* Submitted, and not collected yet. */
+    size_t in_flight; /* Submitted, and not collected yet. */
 };
 
 static void push(struct jobs *jobs, struct store_read_job *job)
@@ -111,9 +117,9 @@ static bool finish(struct crew *crew, struct store_read_job *job)
 {
     struct store_readers *readers = crew->readers;
     push(&readers->finished, job);
-    readers->early_count -= job->is_early;
+    crew->early_count -= job->is_early;
     if (readers->is_signalled ||
-        (job->is_early && readers->early_count > 0 && readers->finished.count < EARLY_JOBS_TOLD) ||
+        (job->is_early && crew->early_count > 0 && readers->finished.count < crew->early_told) ||
         (crew->waiting.count > 0 && readers->finished.count * crew->job_ns < SHARE_NS))
         return false;
     readers->is_signalled = true;
@@ -150,6 +156,7 @@ static void staff(struct crew *crew)
     size_t wanted = crew->waiting.count + crew->running_count;
     if (crew->job_ns < SHARE_NS)
         wanted = (wanted * crew->job_ns + SHARE_NS - 1) / SHARE_NS;
+    wanted = (wanted + crew->jobs_shared - 1) / crew->jobs_shared;
     while (crew->awake_count < wanted && crew->waking_count < WAKING_MAX && add_thread(crew)) {
         crew->awake_count++;
         crew->waking_count++;
@@ -206,9 +213,10 @@ static void *work(void *context)
 
 /* ---- In the loop ---- */
 
-static void hand_over(struct crew *crew, struct jobs *jobs)
+static void hand_over(struct crew *crew)
 {
     struct store_readers *readers = crew->readers;
+    struct jobs *jobs = &crew->unstarted;
     uint64_t at_ns = now_ns();
     pthread_mutex_lock(&readers->mutex);
     /* A read that hangs must hold up neither the jobs behind it nor the news of those before it. */
@@ -220,7 +228,7 @@ static void hand_over(struct crew *crew, struct jobs *jobs)
     if (crew->waiting.count == 0 && jobs->count > 0)
         crew->moved_ns = at_ns;
     while (jobs->count > 0) {
-        readers->early_count += jobs->first->is_early;
+        crew->early_count += jobs->first->is_early;
         push(&crew->waiting, pop(jobs));
     }
     staff(crew);
@@ -238,11 +246,16 @@ struct store_readers *store_readers_new(void)
     TORC_ASSERT(readers->event_fd >= 0);
     pthread_mutex_init(&readers->mutex, NULL);
     for (size_t kind = 0; kind < STORE_READ_KINDS; kind++) {
-        readers->crews[kind].readers = readers;
-        readers->crews[kind].job_ns = JOB_NS_MAX;
+        struct crew *crew = &readers->crews[kind];
+        bool is_patient = kind == STORE_READ_PATIENT_GET;
+        crew->readers = readers;
+        crew->job_ns = JOB_NS_MAX;
+        crew->shares = kind != STORE_READ_WALK;
+        crew->early_told = is_patient ? PATIENT_JOBS_TOLD : EARLY_JOBS_TOLD;
+        crew->jobs_shared = is_patient ? PATIENT_JOBS_SHARED : 1;
     }
-    readers->crews[STORE_READ_GET].shares = true;
     readers->crews[STORE_READ_GET].threads_max = STORE_READERS_GET_THREADS_MAX;
+    readers->crews[STORE_READ_PATIENT_GET].threads_max = STORE_READERS_PATIENT_THREADS_MAX;
     readers->crews[STORE_READ_WALK].threads_max = STORE_READERS_WALK_THREADS_MAX;
     return readers;
 }
@@ -270,17 +283,18 @@ void store_readers_free(struct store_readers *readers)
 void store_readers_submit(struct store_readers *readers, enum store_read_kind kind,
                           struct store_read_job *job)
 {
-    struct jobs one = {0};
     readers->in_flight++;
-    push(kind == STORE_READ_GET ? &readers->unstarted : &one, job);
-    if (one.count > 0)
-        hand_over(&readers->crews[kind], &one);
+    push(&readers->crews[kind].unstarted, job);
+    if (kind == STORE_READ_WALK)
+        hand_over(&readers->crews[kind]);
 }
 
 void store_readers_start(struct store_readers *readers)
 {
-    if (readers->in_flight > 0)
-        hand_over(&readers->crews[STORE_READ_GET], &readers->unstarted);
+    if (readers->in_flight == 0)
+        return;
+    hand_over(&readers->crews[STORE_READ_GET]);
+    hand_over(&readers->crews[STORE_READ_PATIENT_GET]);
 }
 
 int store_readers_fd(const struct store_readers *readers)

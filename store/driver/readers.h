@@ -16,6 +16,7 @@
 
 enum store_read_kind {
     STORE_READ_GET,
+    STORE_READ_PATIENT_GET, /* No client waits for it, so several share a thread even on a slow disk. */
     STORE_READ_WALK,
     STORE_READ_KINDS,
 };
@@ -23,6 +24,7 @@ enum store_read_kind {
 enum {
     /* A thread has one read in flight. At 1 ms for a read, these make 64,000 reads a second. */
     STORE_READERS_GET_THREADS_MAX = 64,
+    STORE_READERS_PATIENT_THREADS_MAX = 8,
     STORE_READERS_WALK_THREADS_MAX = 4,
 };
 

@@ -124,7 +124,8 @@ void rocks_fetch(struct store_kv *store, struct store_fetch *fetch)
         .job = {.run = fetch_run, .done = fetch_done, .is_early = fetch->is_early},
         .kv = kv,
         .fetch = fetch};
-    store_readers_submit(kv->readers, STORE_READ_GET, &job->job);
+    store_readers_submit(kv->readers, fetch->is_patient ? STORE_READ_PATIENT_GET : STORE_READ_GET,
+                         &job->job);
 }
 
 void rocks_fetch_wait(struct store_kv *store)

@@ -16,6 +16,9 @@ enum {
     /* Two for each reader thread. While the threads have work, they all compete with the loop for the
      * processors. With thousands of fetches, the loop would miss its heartbeats before they run dry. */
     STARTED_MAX = 128,
+    /* Patient fetches take longer. Past this number they would keep others from starting, and their replica
+     * would fall behind its leader. */
+    PATIENT_MAX = STARTED_MAX / 2,
     /* One request or entry may need more rows than size_max has room for. The loop would read each row that
      * is not kept, and miss its heartbeats. So needed rows are kept up to so many times size_max. */
     OVERDRAFT = 3,
@@ -43,6 +46,7 @@ struct store_held_row {
     size_t hold_count;
     enum row_state state;
     bool is_needed;              /* A hold that is not early has taken the row. */
+    bool is_urgent;              /* A hold that is not patient has taken the row. */
     bool is_in_flight;           /* Its fetch is in the queue, or has started. */
     struct store_held_row *next; /* In the queue. */
     struct value *value;
@@ -141,6 +145,7 @@ static void fetches_start(struct fetcher *fetcher)
         }
         fetcher->started++;
         row->fetch.is_early = !row->is_needed;
+        row->fetch.is_patient = !row->is_urgent && fetcher->started <= PATIENT_MAX;
         fetcher->below->table->fetch(fetcher->below, &row->fetch);
     }
 }
@@ -211,6 +216,7 @@ static void hold_add(struct store_hold *hold, struct store_held_row *row)
         hold->id = ++fetcher->hold_ids;
     hold->was_refused = false;
     row->is_needed |= !hold->is_early;
+    row->is_urgent |= !hold->is_patient;
     if (row->newest_hold == hold->id)
         return;
     row->newest_hold = hold->id;

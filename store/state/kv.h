@@ -129,6 +129,8 @@ struct store_hold {
     bool reads_later;
     /* Set by the caller: it does not need the rows yet, so even one that is in memory may be fetched. */
     bool is_early;
+    /* Set by the caller: no client waits for the rows, so they may take the time of a few reads. */
+    bool is_patient;
     /* The rest is for store/state/fetcher.c. */
     struct store_held_row **rows;
     size_t count, capacity;

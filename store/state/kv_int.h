@@ -16,7 +16,8 @@ struct store_fetch {
      * since the fetch began, and is borrowed for the call. value.data NULL: the key had no row. It may
      * begin other fetches. */
     void (*done)(struct store_fetch *fetch, struct base_bytes value);
-    bool is_early; /* Only early holds have the row, so `done` may wait for other such fetches. */
+    bool is_early;   /* Only early holds have the row, so `done` may wait for other such fetches. */
+    bool is_patient; /* Only patient holds have the row. */
 };
 
 struct store_kv_table {

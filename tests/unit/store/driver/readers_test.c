@@ -98,6 +98,24 @@ Test(store_readers, early_gets_share_a_wake_up, .timeout = 60)
     cr_assert_eq(done_count, 2);
 }
 
+/* Both patient gets have one thread, so the second cannot run while the first hangs. Other gets can. */
+Test(store_readers, patient_gets_share_a_thread_and_hold_up_no_other, .timeout = 60)
+{
+    struct store_readers *readers = store_readers_new();
+    sem_init(&go_on, 0, 0);
+    submit(readers, STORE_READ_PATIENT_GET, 0, 1, wait_to_go_on);
+    submit(readers, STORE_READ_PATIENT_GET, 1, 2, do_nothing);
+    submit(readers, STORE_READ_GET, 2, JOBS, do_nothing);
+    while (done_count < JOBS - 2)
+        store_readers_wait(readers);
+    (void)poll(NULL, 0, 50 /* ms */);
+    store_readers_collect(readers);
+    cr_assert_eq(done_count, JOBS - 2);
+    sem_post(&go_on);
+    store_readers_free(readers);
+    cr_assert_eq(done_count, JOBS);
+}
+
 Test(store_readers, gets_pass_walks_and_wake_the_loop, .timeout = 60)
 {
     enum { WALKS = 2 * STORE_READERS_WALK_THREADS_MAX };

@@ -56,6 +56,9 @@ enum {
     CLUSTER_LEVEL_COLLECTIONS = 11,
     /* From this one on, long transactions commit in parts (shard/machine/stages.h). */
     CLUSTER_LEVEL_STAGES = 12,
+    /* From this one on, leaders tell routers which keys have changed (wire/changes.h), the map has the classes of
+     * keyspace notifications, and shards store scripts and functions. */
+    CLUSTER_LEVEL_CACHES = 13,
     CLUSTER_FORMER_NODES_MAX = 65536,
     /* The highest number of a recovery. With higher group ids, the owners of all vnodes might not
      * fit into one change. */

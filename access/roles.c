@@ -17,6 +17,8 @@ struct right {
 
 static struct right place_right(const Torc__Wire__Place *place)
 {
+    if (place->change_case == TORC__WIRE__PLACE__CHANGE_SET_KEYSPACE_EVENTS)
+        return (struct right){ROUTER | ADMIN, "choose keyspace notifications"};
     if (place->change_case != TORC__WIRE__PLACE__CHANGE_CHANGE_ACCESS)
         return (struct right){ADMIN, "change the cluster"};
     if (access_change_has_keys(place->change_access))

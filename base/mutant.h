@@ -220,6 +220,21 @@
     X(MISS_TAKES_TICK, "an entry that lacks a row moves the clock before it runs again")           \
     X(CACHED_ROWS_FREE, "an entry counts no work for its reads if all its rows were cached")       \
     X(NULL_AMID_POP, "a blocking command times out while its pop is under way")                    \
+    X(REPORT_GAP_IGNORED, "a router does not notice that it has missed a report")                  \
+    X(NEW_LEADER_TRUSTED, "the answer to a SUBSCRIBE always continues the chain")                  \
+    X(NEW_CHAIN_UNTOLD, "tracking clients do not hear that a new chain has begun")                 \
+    X(SILENCE_UNTOLD, "tracking clients do not hear that a group is silent")                       \
+    X(PREPARE_UNREPORTED, "a leader does not report the keys of transactions")                     \
+    X(VNODE_UNREPORTED, "a leader does not report that a vnode has left")                          \
+    X(CACHE_OUTLIVES_CHAIN, "a new chain vouches for what was read before it")                     \
+    X(CACHE_IGNORES_AGE, "the cache answers although it has heard nothing for long")               \
+    X(OLD_MISS_SHARED, "a read joins a miss that is older than its bound")                         \
+    X(MISS_OUTLIVES_CHANGE, "the cache keeps an answer although its key was reported meanwhile")   \
+    X(OWN_WRITE_CACHED, "the cache waits for the report of the router's own write")                \
+    X(WRITE_PASSES_MISS, "a write overtakes an earlier miss of its connection")                    \
+    X(HIT_PASSES_WRITE, "the cache answers while the connection's write is under way")             \
+    X(INVALIDATION_OVERTAKES, "an invalidation comes only before the reply that it outdates")      \
+    X(SCRIPT_TRACKS_LATE, "a script tracks a key only from its call on")                           \
     X(DATABASE_IGNORED, "commands in a transaction use database 0")
 
 enum torc_mutant {

@@ -431,6 +431,13 @@ static enum torc_status set_moves(struct cluster_map *map, const Torc__Wire__Mov
     return TORC_OK;
 }
 
+static enum torc_status set_keyspace_events(struct cluster_map *map, uint32_t classes)
+{
+    map->version += map->keyspace_events != classes;
+    map->keyspace_events = classes;
+    return TORC_OK;
+}
+
 /* ---- Any change ---- */
 
 const char *cluster_change_unknown(const Torc__Wire__Place *place)
@@ -452,6 +459,8 @@ const char *cluster_change_unknown(const Torc__Wire__Place *place)
 /* The lowest feature level at which a change does something. */
 static uint32_t level_of(Torc__Wire__Place__ChangeCase change)
 {
+    if (change == TORC__WIRE__PLACE__CHANGE_SET_KEYSPACE_EVENTS)
+        return CLUSTER_LEVEL_CACHES;
     if (change >= TORC__WIRE__PLACE__CHANGE_LABEL_NODE)
         return CLUSTER_LEVEL_PLACES;
     if (change == TORC__WIRE__PLACE__CHANGE_CHANGE_ACCESS)
@@ -507,6 +516,8 @@ enum torc_status cluster_change_apply(struct cluster_map *map, const Torc__Wire_
         return publish(map, place->publish, ret_text);
     case TORC__WIRE__PLACE__CHANGE_SET_MOVES:
         return set_moves(map, place->set_moves);
+    case TORC__WIRE__PLACE__CHANGE_SET_KEYSPACE_EVENTS:
+        return set_keyspace_events(map, place->set_keyspace_events->classes);
     case TORC__WIRE__PLACE__CHANGE_CLOSE_GROUP:
         return close_group(map, place->close_group, ret_text);
     case TORC__WIRE__PLACE__CHANGE_RETURN_GROUP:

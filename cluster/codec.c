@@ -154,6 +154,7 @@ static void map_message_build(const struct cluster_map *map, const struct base_a
     message->map.lease_ms = map->lease_ms;
     message->map.commit = map->commit;
     message->map.access_version = map->access_version;
+    message->map.keyspace_events = map->keyspace_events;
     message->map.preferred_zone = (char *)(uintptr_t)map->preferred_zone;
     if (map->feature_level >= CLUSTER_LEVEL_MOVES)
         map_message_moves(map, message);
@@ -343,6 +344,7 @@ static bool map_read_routes(const Torc__Wire__Map *message, struct cluster_map *
     ret_map->lease_ms = message->lease_ms;
     ret_map->commit = message->commit;
     ret_map->access_version = message->access_version;
+    ret_map->keyspace_events = message->keyspace_events;
     for (uint32_t i = 0; i < ret_map->node_count; i++) {
         if (!cluster_node_read(message->nodes[i], &ret_map->nodes[i]))
             return false;

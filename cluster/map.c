@@ -69,6 +69,7 @@ void cluster_map_copy(struct cluster_map *map, const struct cluster_map *from)
     map->limits = from->limits;
     map->settings = from->settings;
     map->access_version = from->access_version;
+    map->keyspace_events = from->keyspace_events;
     map->next_replica = from->next_replica;
     map->next_group = from->next_group;
     cluster_map_set_unasked(map, from->unasked, from->unasked_count);
@@ -489,6 +490,8 @@ const char *cluster_map_flaw(const struct cluster_map *map)
         return "the settings have changed below feature level 7, or the first limits fit nothing";
     if (map->access_version > 0 && (map->feature_level < CLUSTER_LEVEL_ACCESS || map->version == 1))
         return "there is an access record, in a first map or below feature level 9";
+    if (map->keyspace_events != 0 && map->feature_level < CLUSTER_LEVEL_CACHES)
+        return "keyspace notifications are on below feature level 13";
     flaw = protocols_flaw(map);
     if (flaw == NULL)
         flaw = members_flaw(map);

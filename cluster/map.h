@@ -210,6 +210,8 @@ struct cluster_map {
     uint32_t commit; /* enum cluster_commit. No change of the map changes it. */
     char preferred_zone[CLUSTER_ZONE_SIZE]; /* Leaders go there. "": there is none. */
     struct cluster_map_recovery recovery;
+    uint32_t
+        keyspace_events; /* The classes of notifications that routers publish. Nodes only keep them. */
     const struct base_allocator *allocator;
 };
 

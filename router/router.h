@@ -70,11 +70,13 @@ struct router_config {
     uint32_t page_size; /* Tests give new collections small pages. 0: COLLECTION_PAGE_SIZE. */
     /* Tests make transactions long from so many keys on, and give parts this size. 0: as in the product. */
     uint32_t long_key_count, part_size;
-    const char *version;      /* The version of torc. The router borrows all texts for its life. */
-    const char *run_id;       /* 40 hexadecimal digits. */
-    const char *resp_address; /* Where clients connect, for INFO. */
-    uint32_t process_id;      /* For INFO. */
-    /* A monotonic clock that ends slices of scripts. NULL: counted work does, which is repeatable. */
+    const char *version;       /* The version of torc. The router borrows all texts for its life. */
+    const char *redis_version; /* NULL: ROUTER_REDIS_VERSION. */
+    const char *run_id;        /* 40 hexadecimal digits. */
+    const char *resp_address;  /* Where clients connect, for INFO. */
+    uint32_t process_id;       /* For INFO. */
+    /* The clock of router_turn, to read within a turn. It ends slices of scripts, and tells the age of cached
+     * results. NULL: counted work and the time of the turn do, which is repeatable. */
     uint64_t (*script_clock_us)(void);
     /* Fills up to 256 bytes for ACL GENPASS, the only reply that is not repeatable. NULL: it is refused. */
     void (*entropy)(void *at, size_t size);

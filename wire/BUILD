@@ -34,10 +34,12 @@ package_group(
 cc_library(
     name = "op",
     srcs = [
+        "changes.c",
         "cover.c",
         "op.c",
     ],
     hdrs = [
+        "changes.h",
         "cover.h",
         "op.h",
     ],

@@ -198,7 +198,8 @@ static enum torc_status request_ops_check(const struct wire_request *request,
             return status;
         if (is_leaders(&op) != internal)
             return TORC_MALFORMED;
-        if (info_of(op.type)->kind == WIRE_KIND_WALK && request->op_count != 1)
+        enum wire_op_kind kind = info_of(op.type)->kind;
+        if ((kind == WIRE_KIND_WALK || kind == WIRE_KIND_FEED) && request->op_count != 1)
             return TORC_MALFORMED;
         cursor += size;
     }

@@ -98,6 +98,7 @@ enum wire_op_kind {
     WIRE_KIND_KEY = 1, /* On a client's key. */
     WIRE_KIND_PAGES,   /* On a client's key, and the pages of its collection. */
     WIRE_KIND_WALK,    /* Visits many keys, so it must be the only operation of its request. */
+    WIRE_KIND_FEED,    /* On the leader of a group. It must be the only operation too. */
     WIRE_KIND_TABLE,   /* On a vnode's table of databases. */
     WIRE_KIND_STAGE,   /* On a stage of a long transaction. */
     /* The leader's own operations. */

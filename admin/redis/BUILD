@@ -21,6 +21,6 @@ cc_library(
         "//collection",
         "//rdb",
         "//ring",
-        "//router/command:empty_key",
+        "//router/resp",
     ],
 )

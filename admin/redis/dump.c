@@ -11,7 +11,7 @@
 #include "collection/bundle.h"
 #include "rdb/crc64.h"
 #include "rdb/file.h"
-#include "router/command/empty_key.h"
+#include "router/resp/empty_key.h"
 
 /* Shares of the workspace's memory. A page takes several times its bytes once it is read. */
 enum { OUT_SHARE = 32, PAGES_SHARE = 8 };

@@ -6,7 +6,7 @@
 #include "admin/cli/report.h"
 #include "base/hash.h"
 #include "base/hlc.h"
-#include "router/command/empty_key.h"
+#include "router/resp/empty_key.h"
 
 enum { HASH_SIZE = 8, DATABASES_DEFAULT = 16 };
 

@@ -10,7 +10,7 @@
 #include "admin/redis/trees.h"
 #include "base/hlc.h"
 #include "base/key.h"
-#include "router/command/empty_key.h"
+#include "router/resp/empty_key.h"
 
 enum { PIECE_SHARE = 32 }; /* One read of the file takes this share of the workspace's memory. */
 

@@ -90,6 +90,8 @@ struct collection_run {
     bool has_failed;   /* The reply is an error. */
     bool is_too_large; /* The reply is incomplete. */
     struct base_prng prng;
+    bool has_trimmed,
+        has_made_consumer; /* XADD has removed entries; a group has got a new consumer. */
 };
 
 /* The number of words must fit. If a collection is in trouble afterwards, the reply means nothing. */

@@ -179,7 +179,7 @@ void collection_xadd(struct collection_run *run)
     base_builder_fini(&fields);
     state.added++;
     collection_stream_put(stream, state);
-    (void)trim_run(stream, &trim);
+    run->has_trimmed = trim_run(stream, &trim) > 0;
     collection_reply_id(run, state.last);
 }
 

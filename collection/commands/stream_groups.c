@@ -107,7 +107,7 @@ void collection_xgroup_createconsumer(struct collection_run *run)
         return;
     bool exists = collection_consumer_find(stream, group.number, run->args[SUBJECT], &consumer);
     if (!exists)
-        (void)collection_consumer_greet(stream, group.number, run->args[SUBJECT]);
+        (void)collection_consumer_greet(run, stream, group.number, run->args[SUBJECT]);
     collection_reply_integer(run, !exists);
 }
 

@@ -164,7 +164,7 @@ static enum claimed entry_claim(struct claim *claim, struct collection_id id)
 
     if (claim->consumer.number == 0)
         claim->consumer =
-            collection_consumer_greet(stream, claim->group.number, claim->run->args[3]);
+            collection_consumer_greet(claim->run, stream, claim->group.number, claim->run->args[3]);
     pending.delivered_ms = (uint64_t)claim->delivered_ms;
     pending.deliveries = claim->deliveries >= 0 ? (uint64_t)claim->deliveries
                                                 : pending.deliveries + !claim->has_only_ids;

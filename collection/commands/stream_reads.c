@@ -152,7 +152,7 @@ static bool source_open(const struct reading *reading, size_t index, struct sour
 static struct collection_consumer consumer_greet(const struct reading *reading,
                                                  const struct source *source)
 {
-    return collection_consumer_greet(source->stream, source->group.number,
+    return collection_consumer_greet(reading->run, source->stream, source->group.number,
                                      reading->run->args[reading->group + 1]);
 }
 

@@ -126,11 +126,12 @@ struct collection *collection_group_key(struct collection_run *run,
     return NULL;
 }
 
-struct collection_consumer collection_consumer_greet(struct collection *stream, uint64_t group,
+struct collection_consumer collection_consumer_greet(struct collection_run *run,
+                                                     struct collection *stream, uint64_t group,
                                                      struct base_bytes name)
 {
     struct collection_consumer consumer = {.name = name, .group = group};
-    (void)collection_consumer_find(stream, group, name, &consumer);
+    run->has_made_consumer |= !collection_consumer_find(stream, group, name, &consumer);
     consumer.seen_ms = stream->config.now_ms;
     collection_consumer_put(stream, &consumer);
     return consumer;

@@ -34,7 +34,8 @@ struct collection *collection_group_key(struct collection_run *run,
                                         struct collection_group *ret_group);
 
 /* Finds or makes a consumer, and notes that it is seen now. */
-struct collection_consumer collection_consumer_greet(struct collection *stream, uint64_t group,
+struct collection_consumer collection_consumer_greet(struct collection_run *run,
+                                                     struct collection *stream, uint64_t group,
                                                      struct base_bytes name);
 
 /* 0-0 if the stream is empty. */

@@ -1,33 +1,17 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 load("//:torc.bzl", "TORC_CORE_COPTS")
 
-# The name under which nodes store the empty key. Pure.
-cc_library(
-    name = "empty_key",
-    srcs = ["empty_key.c"],
-    hdrs = ["empty_key.h"],
-    copts = TORC_CORE_COPTS,
-    visibility = ["//admin/redis:__pkg__"],
-    deps = ["//base"],
-)
-
 # The rows of commands, and all that carries them out but transactions. Pure.
 cc_library(
     name = "command",
-    srcs = glob(
-        [
-            "*.c",
-            "*/*.c",
-        ],
-        exclude = ["empty_key.c"],
-    ),
-    hdrs = glob(
-        [
-            "*.h",
-            "*/*.h",
-        ],
-        exclude = ["empty_key.h"],
-    ),
+    srcs = glob([
+        "*.c",
+        "*/*.c",
+    ]),
+    hdrs = glob([
+        "*.h",
+        "*/*.h",
+    ]),
     copts = TORC_CORE_COPTS,
     textual_hdrs = ["commands.def"],
     visibility = [
@@ -36,7 +20,6 @@ cc_library(
         "//tests:__subpackages__",
     ],
     deps = [
-        ":empty_key",
         "//access",
         "//acl",
         "//base",
@@ -44,6 +27,7 @@ cc_library(
         "//monitor",
         "//rdb",
         "//ring",
+        "//router/cache",
         "//router/connection",
         "//router/courier",
         "//router/resp",

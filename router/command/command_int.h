@@ -75,6 +75,13 @@ void router_key_error(const struct router_command *command, enum wire_error erro
 void router_command_error(struct router *router, struct router_call *call,
                           struct base_builder *out);
 
+/* Whether a tracking client hears of the keys that the command names. Those of a script are tracked as it reads them. */
+bool router_command_is_tracked(const struct router_command *command);
+/* Tracks them, for a call that `tracks` and has not sent its reads yet. Both are in local/caching.c. */
+void router_track_keys(struct router *router, struct router_call *call,
+                       const struct router_command *command, const struct base_bytes *args,
+                       size_t arg_count);
+
 /* The cluster's limits. Without a map they are the limits that most clusters have, and
  * request_size_max is 0. */
 static inline const struct wire_limits *router_limits(const struct router *router)

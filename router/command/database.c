@@ -5,7 +5,7 @@
 #include "router/command/command_int.h"
 
 #include "base/key.h"
-#include "router/command/empty_key.h"
+#include "router/resp/empty_key.h"
 
 const char router_database_out_of_range[] = "ERR DB index is out of range";
 

@@ -12,6 +12,12 @@ static void describe_flags(const struct router_connection *connection, struct ba
         base_builder_text(text, "x");
     if (connection->wait == ROUTER_WAIT_PAUSE || connection->blocking >= ROUTER_BLOCKED)
         base_builder_text(text, "b");
+    if (connection->tracker.is_on)
+        base_builder_text(text, "t");
+    if (connection->tracker.is_broken)
+        base_builder_text(text, "R");
+    if (connection->tracker.is_broadcast)
+        base_builder_text(text, "B");
     if (connection->state == ROUTER_CONNECTION_KILLED)
         base_builder_text(text, "A");
     else if (connection->state == ROUTER_CONNECTION_CLOSING)
@@ -54,5 +60,7 @@ void router_client_describe(const struct router *router, const struct router_con
     base_builder_format(text, " events=%s%s cmd=%s user=", connection->reading ? "r" : "",
                         connection->is_writing ? "w" : "", command);
     base_builder_append(text, router_user_name(connection));
-    base_builder_format(text, " redir=-1 resp=%u\n", connection->protocol);
+    base_builder_format(text, " redir=%lld resp=%u\n",
+                        (long long)router_tracker_redirect(&connection->tracker),
+                        connection->protocol);
 }

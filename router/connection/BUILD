@@ -5,6 +5,7 @@ load("//base:counters.bzl", "torc_counters_from_files")
 # All code that has a struct router may declare counters.
 torc_counters_from_files(
     srcs = glob(["*.c"]) + [
+        "//router/cache:sources",
         "//router/command:sources",
         "//router/dispatch:sources",
         "//router/transaction:sources",
@@ -26,6 +27,7 @@ cc_library(
     copts = TORC_CORE_COPTS,
     textual_hdrs = ["router_stats.inc"],
     visibility = [
+        "//router/cache:__pkg__",
         "//router/command:__pkg__",
         "//router/dispatch:__pkg__",
         "//router/transaction:__pkg__",

@@ -18,6 +18,7 @@ void router_call_free(struct router *router, struct router_call *call)
 {
     work_free(router, call);
     base_builder_fini(&call->out);
+    base_builder_fini(&call->pushes);
     base_builder_fini(&call->words);
     base_builder_fini(&call->state);
     base_free(router->allocator, call, sizeof(*call));
@@ -45,7 +46,8 @@ static void call_spare(struct router *router, struct router_call *call)
 {
     work_free(router, call);
     if (router->spare_call_count >= SPARE_MAX || call->out.capacity > SPARE_BYTES_MAX ||
-        call->words.capacity > SPARE_BYTES_MAX || call->state.capacity > SPARE_BYTES_MAX) {
+        call->pushes.capacity > 0 || call->words.capacity > SPARE_BYTES_MAX ||
+        call->state.capacity > SPARE_BYTES_MAX) {
         router_call_free(router, call);
         return;
     }
@@ -71,6 +73,8 @@ struct router_call *router_call_new(struct router *router, struct router_connect
     call->command = command;
     call->type = type;
     call->protocol = connection->protocol;
+    call->pushes = base_builder_empty(router->allocator);
+    call->tracks = router_tracker_wants(&connection->tracker);
     call->drops_reply = drops_reply(connection) || connection->is_gone;
     call->started_us = connection->waiting_us != 0 ? connection->waiting_us : router->now_us;
     if (connection->last_call != NULL)
@@ -97,8 +101,9 @@ struct base_builder *router_call_out(struct router_call *call)
 
 void router_call_held(struct router_call *call)
 {
-    call->connection->held_size += call->out.size - call->held_size;
-    call->held_size = call->out.size;
+    size_t size = call->out.size + call->pushes.size;
+    call->connection->held_size += size - call->held_size;
+    call->held_size = size;
 }
 
 /* ---- Replies in order ---- */
@@ -123,6 +128,10 @@ static void calls_flush(struct router *router, struct router_connection *connect
         struct router_call *call = connection->first_call;
         if (!router_is_closed(connection) && !call->drops_reply)
             output_append(connection, &call->out);
+        if (call->pushes.size > 0)
+            output_append(connection, &call->pushes);
+        if (connection->tracked_call == call)
+            connection->tracked_call = NULL;
         connection->first_call = call->next;
         if (connection->first_call == NULL)
             connection->last_call = NULL;

@@ -44,16 +44,20 @@ struct router_call {
     bool finished;                /* `out` is its reply. */
     bool drops_reply;             /* After CLIENT REPLY OFF or SKIP, or the client is gone. */
     bool alone;                   /* No command behind it begins before it has ended. */
+    bool tracks;                  /* The client wants to hear when the keys change that it reads. */
+    bool is_shared;               /* Its requests have writes of other connections too. */
     uint32_t pending, part_count; /* Parts without an outcome, and all parts. */
     uint64_t started_us;          /* When the command was read first. */
     struct router_tally tally;
-    struct base_builder out;   /* Values that have come, and then the reply. */
-    size_t held_size;          /* The part of `out` that connection->held_size counts. */
-    struct base_builder words; /* For SLOWLOG, while that is on. */
-    void *work;                /* Data of its type. Freed with work_free. */
+    struct base_builder out;    /* Values that have come, and then the reply. */
+    struct base_builder pushes; /* Invalidations that follow the reply. */
+    size_t held_size;           /* The part of both that connection->held_size counts. */
+    struct base_builder words;  /* For SLOWLOG, while that is on. */
+    void *work;                 /* Data of its type. Freed with work_free. */
     /* Memory for a type whose calls must allocate nothing: a spare call keeps it. */
     struct base_builder state;
     struct router_call *next; /* The next command of the connection; or the next spare call. */
+    struct router_call *next_waiting; /* Among those that wait for one read of the cache. */
 
     /* For EXEC: the size of the replies to MULTI and its commands. If the output has nothing else, it
      * waits for this reply, which saves a write. */
@@ -72,7 +76,7 @@ void router_call_run_alone(struct router_call *call);
 struct base_builder *router_call_out(struct router_call *call);
 /* Ends a call whose reply is in router_call_out. The caller must not use the call afterwards. */
 void router_call_finish(struct router *router, struct router_call *call);
-/* Updates connection->held_size after call->out has changed. */
+/* Updates connection->held_size after call->out or call->pushes has changed. */
 void router_call_held(struct router_call *call);
 void router_call_free(struct router *router, struct router_call *call);
 /* Counts an outcome in call->tally. */

@@ -46,6 +46,7 @@ static struct router_connection *connection_new(struct router *router,
     connection->id = ++router->connection_last_id;
     connection->subscriber =
         (struct router_subscriber){.connection = connection, .id = connection->id};
+    connection->tracker.keys = connection->subscriber;
     connection->state = ROUTER_CONNECTION_OPEN;
     connection->reading = true;
     connection->protocol = ROUTER_PROTOCOL_2;
@@ -99,6 +100,7 @@ void router_connection_free(struct router *router, struct router_connection *con
     if (connection->next != NULL)
         connection->next->previous = connection->previous;
     router_subscriptions_end(&router->subscriptions, &connection->subscriber);
+    router_tracker_end(router, connection);
     acl_user_release(connection->user);
     router_resp_fini(&connection->resp);
     base_builder_fini(&connection->input);
@@ -127,6 +129,7 @@ static void connection_close(struct router *router, struct router_connection *co
     router->slots_free[router->slots_free_count++] = connection->slot;
     router->connection_count--;
     router_subscriptions_end(&router->subscriptions, &connection->subscriber);
+    router_tracker_end(router, connection);
     base_builder_fini(&connection->input);
     router_backlog_clear(&connection->backlog);
     base_builder_fini(&connection->output);

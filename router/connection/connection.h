@@ -41,6 +41,7 @@ enum router_wait {
     ROUTER_WAIT_ROOM,    /* Too much is under way. The connection is in the queue for room. */
     ROUTER_WAIT_PAUSE,   /* CLIENT PAUSE holds it back. */
     ROUTER_WAIT_RELAY,   /* SUBSCRIBE or PUBLISH waits for the nodes that relay messages. */
+    ROUTER_WAIT_REPORTS, /* CLIENT TRACKING waits until the shards report changed keys. */
     ROUTER_WAIT_REPLIES, /* It runs alone, so all earlier calls must end first. */
     ROUTER_WAIT_LOGIN,   /* A login has just failed, or the router does not know the users yet. */
 };
@@ -74,6 +75,17 @@ struct router_multi {
 struct router_key_set {
     bool has_some, has_all;
     uint8_t bits[128];
+};
+
+/* The state of CLIENT TRACKING: router/cache/tracking.h. */
+struct router_tracker {
+    bool is_on;
+    bool is_broadcast, opts_in, opts_out, skips_own; /* BCAST, OPTIN, OPTOUT, NOLOOP. */
+    bool has_opted;                                  /* CLIENT CACHING, for the next command. */
+    bool is_broken;                                  /* The connection of REDIRECT has gone. */
+    uint32_t redirect_slot;
+    uint64_t redirect_id; /* 0: there is no REDIRECT. */
+    struct router_subscriber keys;
 };
 
 struct router_connection {
@@ -143,6 +155,14 @@ struct router_connection {
     bool write_lingers; /* A sweep has met the write that is under way. */
 
     struct router_subscriber subscriber;
+
+    /* Caches: router/cache. */
+    uint32_t staleness_ms; /* CLIENT READCACHE. 0: its reads are linearizable. */
+    uint32_t miss_count;   /* Its calls that wait for a read of the cache. */
+    struct router_tracker tracker;
+    /* No later call reads a tracked key. NULL: no call does. Each such key has set one of the bits. */
+    struct router_call *tracked_call;
+    uint64_t tracked_bits;
 
     /* Whether the client reads its replies: unread_replies.c. */
     bool watched; /* The driver reports at intervals how much the client has not received. */
@@ -216,6 +236,14 @@ struct router {
     struct router_relay *relay;
     bool subscribers_wait, publishers_wait; /* Such connections may have ROUTER_WAIT_RELAY. */
 
+    /* Caches: router/cache. */
+    struct router_feed *feed;
+    struct router_cache *cache;
+    struct router_tracking *tracking;
+    struct router_subscriptions tracked;
+    uint32_t tracker_count; /* Connections that have tracking on. */
+    bool trackers_wait;     /* Connections may have ROUTER_WAIT_REPORTS. */
+
     struct router_call *spare_calls;
     size_t spare_call_count, call_count;
     struct base_builder scratch;   /* Texts of errors. */
@@ -275,6 +303,25 @@ void router_login_wait(struct router *router, struct router_connection *connecti
                        uint64_t until_us);
 /* Ends such waits, and closes the strangers whose time is over. */
 void router_logins_look(struct router *router);
+
+/* ---- push.c ---- */
+
+/* Whether the client can take a message of this size that is no reply. One that has no room for it is closed. */
+bool router_push_fits(struct router *router, struct router_connection *connection, size_t size);
+/* Switches tracking off. */
+void router_tracker_end(struct router *router, struct router_connection *connection);
+
+/* Whether the keys that the connection's next command reads are tracked. */
+static inline bool router_tracker_wants(const struct router_tracker *tracker)
+{
+    return tracker->is_on && tracker->has_opted == tracker->opts_in;
+}
+
+/* The reply of CLIENT GETREDIR. */
+static inline int64_t router_tracker_redirect(const struct router_tracker *tracker)
+{
+    return tracker->is_on ? (int64_t)tracker->redirect_id : -1;
+}
 
 /* ---- pause.c ---- */
 

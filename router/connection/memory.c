@@ -18,7 +18,8 @@ static size_t held_size(const struct router_connection *connection)
                   connection->transactions_size + router_resp_size(&connection->resp);
     if (first != NULL && first->work != NULL)
         size += first->type->work_size(first->work);
-    return size + connection->subscriber.size + connection->driver_size;
+    return size + connection->subscriber.size + connection->tracker.keys.size +
+           connection->driver_size;
 }
 
 void router_memory_count(struct router *router, struct router_connection *connection)
@@ -72,7 +73,8 @@ static size_t connection_size(const struct router_connection *connection)
                   connection->name.capacity;
     for (const struct router_call *call = connection->first_call; call != NULL; call = call->next)
         size += sizeof(*call) + call->out.capacity + call->words.capacity + call->state.capacity;
-    return size + connection->subscriber.size + connection->driver_size;
+    return size + connection->subscriber.size + connection->tracker.keys.size +
+           connection->driver_size;
 }
 
 size_t router_memory_clients(const struct router *router)

@@ -123,6 +123,7 @@ void router_subscriptions_add(struct router_subscriptions *all,
     list_append(&topic->shown.subscribers, &subscription->in_topic, subscriber);
     list_append(&subscriber->topics[kind], &subscription->in_subscriber, &topic->shown);
     subscriber->size += subscription_size(name);
+    all->size += subscription_size(name);
 }
 
 void router_subscriptions_remove(struct router_subscriptions *all,
@@ -136,6 +137,7 @@ void router_subscriptions_remove(struct router_subscriptions *all,
         return;
     struct topic_entry *topic = subscription->entry.topic;
     subscriber->size -= subscription_size(name);
+    all->size -= subscription_size(name);
     list_remove(&subscriber->topics[kind], &subscription->in_subscriber);
     list_remove(&topic->shown.subscribers, &subscription->in_topic);
     table_remove(all, &subscription->entry);

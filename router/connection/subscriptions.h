@@ -45,6 +45,7 @@ struct router_subscriptions {
     uint64_t seed; /* Seeds the hash, so that clients cannot choose names that collide. */
     struct router_list topics[ROUTER_TOPIC_KINDS]; /* Items: struct router_topic. */
     struct base_hash_table entries;
+    size_t size; /* The sum of the subscribers' sizes. */
 };
 
 static inline struct router_subscriptions

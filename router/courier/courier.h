@@ -86,6 +86,10 @@ struct router_courier_sink {
     void *context;
     /* A leader has written a collection for which it had got a LISTEN. May be NULL. */
     void (*wake)(void *context, uint64_t token);
+    /* A leader that has got a SUBSCRIBE has sent a report (wire/changes.h). May be NULL. */
+    void (*report)(void *context, uint32_t group, const struct wire_answer *answer);
+    /* See router_courier_report_writes. It must not add operations. */
+    void (*wrote)(void *context, const struct wire_op *op);
 };
 
 enum { ROUTER_PUBLIC_KEY_SIZE = 32 };
@@ -214,6 +218,14 @@ struct router_courier_request {
  */
 void router_courier_add_request(struct router_courier *courier,
                                 const struct router_courier_request *added);
+
+/* From now on, sink.wrote gets each operation that may have written, before its outcome goes out. Or no longer. */
+void router_courier_report_writes(struct router_courier *courier, bool reports);
+/* Whether an operation that router_courier_add has got for this owner and key is under way. */
+bool router_courier_has_key(const struct router_courier *courier, uint64_t owner,
+                            struct base_bytes key);
+/* Returns the `call` of the last write in the request with this number. NULL: there is none under way. */
+void *router_courier_writer(const struct router_courier *courier, uint64_t number);
 
 /* Ends all operations, as if their deadlines had passed. `done` must not add any. */
 void router_courier_abandon(struct router_courier *courier);

@@ -192,6 +192,7 @@ struct router_courier {
     const struct base_allocator *allocator;
     struct router_courier_config config;
     struct router_courier_sink sink;
+    bool reports_writes;
     struct base_prng prng;
     uint64_t arrived_us; /* When the client sent the operations that are added now; 0: unknown. */
     uint64_t now_us, wake_at_us;

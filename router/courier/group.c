@@ -456,6 +456,8 @@ static void answer_take(struct router_courier *courier, struct router_group *gro
 {
     if (answer->status == WIRE_WAKE && courier->sink.wake != NULL)
         courier->sink.wake(courier->sink.context, answer->detail);
+    if (answer->status == WIRE_DONE && answer->number == 0 && courier->sink.report != NULL)
+        courier->sink.report(courier->sink.context, group->id, answer);
     struct router_request *request = router_request_by_number(courier, answer->number);
     if (request == NULL)
         return; /* The request has ended: this answers another copy, or comes after the deadline. */

@@ -86,6 +86,7 @@ static struct router_map *make_tables(const struct cluster_map *from)
     map->feature_level = from->feature_level;
     map->limits = from->limits;
     map->access_version = from->access_version;
+    map->keyspace_events = from->keyspace_events;
     map->is_loading = cluster_map_is_loading(from);
     take_nodes(map, from);
     take_groups(map, from);

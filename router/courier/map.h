@@ -40,7 +40,8 @@ struct router_map {
     uint64_t access_version;           /* The version of that record. 0: there is none. */
     struct ring *ring;
     struct wire_limits limits;
-    bool is_loading;   /* The map has the loading mark. */
+    bool is_loading;          /* The map has the loading mark. */
+    uint32_t keyspace_events; /* enum router_keyspace_class. */
     uint32_t recovery; /* The number of the last recovery from a lost majority that has begun. */
 };
 

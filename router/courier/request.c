@@ -257,9 +257,12 @@ uint32_t router_courier_key_group(const struct router_courier *courier, struct b
     return ring_lookup(ring, ring_token(key, ring->vnode_bits));
 }
 
-/* The group that owns the operation's key, or the token at which it begins. */
+/* The group that owns the operation's key, or the token at which it begins. If the group of a SUBSCRIBE has
+ * gone, another one answers. */
 static uint32_t op_group(const struct router_courier *courier, const struct wire_op *op)
 {
+    if (op->type == WIRE_OP_SUBSCRIBE && router_courier_group(courier, (uint32_t)op->a) != NULL)
+        return (uint32_t)op->a;
     return op->key.size > 0 ? router_courier_key_group(courier, op->key)
                             : ring_lookup(courier->map->ring, op->a);
 }
@@ -328,6 +331,27 @@ void router_courier_add(struct router_courier *courier, uint64_t owner, const st
         if (request->deadline_us <= courier->now_us)
             router_request_fail(courier, request);
     }
+}
+
+bool router_courier_has_key(const struct router_courier *courier, uint64_t owner,
+                            struct base_bytes key)
+{
+    return find_by_key(courier, owner, base_hash(key)) != NULL;
+}
+
+void *router_courier_writer(const struct router_courier *courier, uint64_t number)
+{
+    const struct router_request *request = router_request_by_number(courier, number);
+    for (size_t i = request != NULL ? request->recipient_count : 0; i > 0; i--) {
+        if (request->recipients[i - 1].writes)
+            return request->recipients[i - 1].call;
+    }
+    return NULL;
+}
+
+void router_courier_report_writes(struct router_courier *courier, bool reports)
+{
+    courier->reports_writes = reports;
 }
 
 void router_courier_set_arrival(struct router_courier *courier, uint64_t arrived_us)
@@ -622,9 +646,22 @@ static void recipients_tell(struct router_courier *courier, struct router_reques
     }
 }
 
+static void writes_report(const struct router_courier *courier,
+                          const struct router_request *request)
+{
+    struct wire_request ops = whole_ops(request);
+    struct wire_op op;
+    for (size_t cursor = 0; wire_op_next(&ops, &cursor, &op);) {
+        if (wire_op_writes(op.type))
+            courier->sink.wrote(courier->sink.context, &op);
+    }
+}
+
 void router_request_finish(struct router_courier *courier, struct router_request *request,
                            const struct router_outcome *outcome, const struct wire_answer *answer)
 {
+    if (courier->reports_writes && request->writes)
+        writes_report(courier, request);
     request_forget(courier, request);
     recipients_tell(courier, request, outcome, answer, request->recipient_count);
     request->recipient_count = 0;

@@ -170,7 +170,7 @@ static bool record_take(struct router_courier *courier, const struct wire_envelo
      * this one is at least as new as its RESULT. */
     bool is_current = users->result.status == TORC_OK && envelope->node == users->leader_node &&
                       reply->version <= users->record.version;
-    if (users->phase == ROUTER_USERS_FETCHING &&
+    if (users->phase == ROUTER_USERS_FETCHING && users->change.keyspace_events == NULL &&
         (is_current || users->record.version > users->base_version))
         users->phase = ROUTER_USERS_ENDED;
     return true;
@@ -198,6 +198,9 @@ bool router_courier_take_users_result(struct router_courier *courier,
 {
     struct router_users_copy *users = &courier->users;
     TORC_ASSERT(users->phase != ROUTER_USERS_IDLE);
+    if (users->phase == ROUTER_USERS_FETCHING && users->change.keyspace_events != NULL &&
+        courier->map != NULL && courier->map->keyspace_events == *users->change.keyspace_events)
+        users->phase = ROUTER_USERS_ENDED;
     if (users->phase != ROUTER_USERS_ENDED && courier->now_us < users->change.deadline_us)
         return false;
     *ret_result = users->result;
@@ -243,6 +246,12 @@ static void change_send(struct router_courier *courier, const struct cluster_map
     place.id = ++users->last_id;
     place.change_case = TORC__WIRE__PLACE__CHANGE_CHANGE_ACCESS;
     place.change_access = &access;
+    Torc__Wire__SetKeyspaceEvents events = TORC__WIRE__SET_KEYSPACE_EVENTS__INIT;
+    if (change->keyspace_events != NULL) {
+        events.classes = *change->keyspace_events;
+        place.change_case = TORC__WIRE__PLACE__CHANGE_SET_KEYSPACE_EVENTS;
+        place.set_keyspace_events = &events;
+    }
     router_courier_send(courier, router_courier_node_peer(courier, node), node->id, WIRE_TYPE_PLACE,
                         &place.base);
     base_free(courier->allocator, access.delete_users, names_size);
@@ -291,6 +300,8 @@ static bool result_take(struct router_courier *courier, const struct wire_envelo
     users->result.status = status;
     users->leader_node = users->fetch_node = envelope->node;
     users->fetch_at_us = 0;
+    if (users->change.keyspace_events != NULL)
+        courier->map_ask_node = envelope->node;
     users->phase =
         status == TORC_OK || status == TORC_STALE ? ROUTER_USERS_FETCHING : ROUTER_USERS_ENDED;
     return true;

@@ -31,16 +31,18 @@ bool router_courier_holds_map(const struct router_courier *courier);
 /* Only while it does, and when no operation is under way. */
 void router_courier_release_map(struct router_courier *courier);
 
-/* Sets one user, or deletes some, if the record still has the version of the courier's copy. */
+/* Sets one user, or deletes some, if the record still has the version of the courier's copy. Or it chooses the
+ * keyspace notifications, which is the only other change that routers ask of the placement group. */
 struct router_users_change {
-    const struct access_user *set; /* NULL: none. */
+    const uint32_t *keyspace_events; /* NULL: it is a change of users. */
+    const struct access_user *set;   /* NULL: none. */
     const struct base_bytes *deleted;
     size_t deleted_count;
     uint64_t deadline_us;
 };
 
 struct router_users_result {
-    /* TORC_OK: the change is made, and the copy has it unless the deadline has passed.
+    /* TORC_OK: the change is made, and the copy or the map has it unless the deadline has passed.
      * TORC_STALE: the record had another version, and the copy is newer now.
      * TORC_TIMEOUT: the deadline has passed. Any other: the placement group has refused the change. */
     enum torc_status status;

@@ -19,6 +19,7 @@ cc_library(
     deps = [
         "//base",
         "//monitor",
+        "//router/cache",
         "//router/command",
         "//router/connection",
         "//router/courier",

@@ -1,5 +1,8 @@
 #include "router/dispatch/dispatch.h"
 
+#include "base/mutant.h"
+#include "base/word.h"
+#include "router/cache/feed.h"
 #include "router/command/all_keys/walk.h"
 #include "router/command/handlers.h"
 #include "router/command/key/call.h"
@@ -43,6 +46,10 @@ static bool is_kept_out(const struct router *router, const struct router_command
 static bool waits_for_all(const struct router_connection *connection,
                           const struct router_command *command, bool walks)
 {
+    /* A read of the cache is shared, so the courier cannot keep a later write behind it. */
+    if (connection->miss_count > 0 && command->local == NULL &&
+        (command->flags & ROUTER_FLAG_READONLY) == 0 && !TORC_MUTANT(WRITE_PASSES_MISS))
+        return true;
     if (is_exec(command))
         return connection->multi.runs_alone;
     return walks || command->begin != NULL || router_command_has(command, COLLECTION_BLOCKS) ||
@@ -77,11 +84,17 @@ static enum router_begun begin(struct router *router, struct router_connection *
         base_builder_format(&router->scratch, "LOADING %s", torc_status_text(TORC_LOADING));
         return router_fail(router, connection);
     }
+    if (command->local == router_local_client_tracking && base_word_is(resp->args[2], "on") &&
+        !router_feed_is_ready(router)) {
+        router->trackers_wait = true;
+        return wait_for(connection, ROUTER_WAIT_REPORTS);
+    }
     if (walks)
         return router_walk_begin(router, connection, command);
     if (command->local != NULL)
-        return router_sets_requirepass(&(struct router_words){command, resp->args, resp->arg_count})
-                   ? router_requirepass_begin(router, connection, command)
+        return router_configures_cluster(
+                   &(struct router_words){command, resp->args, resp->arg_count})
+                   ? router_configure_cluster_begin(router, connection, command)
                    : router_local_begin(router, connection, command);
     if ((command->plan != NULL || command->computation != NULL) &&
         !router_command_is_atomic(router, command, resp->args) &&
@@ -125,6 +138,15 @@ static void count_command(struct router *router, struct router_connection *conne
     router->stats.commands++;
 }
 
+/* CLIENT CACHING holds for the next command or transaction. Other commands of CLIENT leave it in place, as in Redis. */
+static void tracker_advance(struct router_connection *connection,
+                            const struct router_command *command)
+{
+    if (!connection->multi.open &&
+        (command == NULL || !base_word_is(connection->resp.args[0], "client")))
+        connection->tracker.has_opted = false;
+}
+
 static bool run(struct router *router, struct router_connection *connection)
 {
     const struct router_resp *resp = &connection->resp;
@@ -152,6 +174,8 @@ static bool run(struct router *router, struct router_connection *connection)
             router_replied_at_once(router, connection, command);
         }
     }
+    if (connection->tracker.has_opted)
+        tracker_advance(connection, command);
     count_command(router, connection);
     return true;
 }

@@ -16,4 +16,13 @@ bool router_order_admit(struct router_connection *connection, const struct route
 /* Whether the connection's next write must go as a transaction, to stay behind its earlier ones. */
 bool router_order_joins(const struct router_connection *connection);
 
+/* ---- changes.c ---- */
+
+/* For the courier's sink. */
+void router_report_take(void *router, uint32_t group, const struct wire_answer *answer);
+/* Call it before the turn's commands are settled. */
+void router_reports_resume(struct router *router);
+/* Call it after them. Returns when the next turn is due. */
+uint64_t router_reports_turn(struct router *router);
+
 #endif /* TORC_ROUTER_DISPATCH_DISPATCH_INT_H */

@@ -5,8 +5,11 @@
 #include "router/dispatch/dispatch_int.h"
 
 #include "base/mutant.h"
+#include "router/cache/cache.h"
 #include "router/command/key/executor.h"
 #include "router/transaction/scheduler.h"
+
+enum { CACHED_WORDS_SIZE_MAX = 4096 };
 
 /* The place of one key's value in call->out. */
 struct kept_value {
@@ -105,6 +108,16 @@ static void key_done(struct router *router, struct router_call *call, uint32_t p
 
 /* ---- Beginning ---- */
 
+/* Whether the operation's result may come from the cache. */
+static bool is_cached(const struct router *router, const struct router_call *call,
+                      const struct router_plan *plan, const struct wire_op *op)
+{
+    return call->connection->staleness_ms != 0 && !plan->writes && plan->op_count == 1 &&
+           op->value.size <= CACHED_WORDS_SIZE_MAX && router_courier_map(router->courier) != NULL &&
+           (!router_courier_has_key(router->courier, call->connection->id, op->key) ||
+            TORC_MUTANT(HIT_PASSES_WRITE));
+}
+
 /* Sends the operations. The call may have ended when this returns. */
 static void operations_begin(struct router *router, struct router_connection *connection,
                              const struct router_command *command, const struct router_plan *plan)
@@ -117,6 +130,8 @@ static void operations_begin(struct router *router, struct router_connection *co
     router_results_init(&state->results, command, plan, call->protocol);
     state->absent = router_courier_map(router->courier) == NULL ? router_steps_absent(plan) : NULL;
     call->pending = call->part_count = state->results.step_count;
+    if (call->tracks)
+        router_track_keys(router, call, command, connection->resp.args, connection->resp.arg_count);
     router_courier_set_arrival(router->courier, connection->heard_us);
     struct router_steps steps = {router, plan, connection->resp.args, connection->database, 0};
     for (struct router_step step; router_steps_next(&steps, &step);) {
@@ -124,6 +139,8 @@ static void operations_begin(struct router *router, struct router_connection *co
             router_call_done(
                 router, call, step.key_index,
                 &(struct router_outcome){.type = ROUTER_ANSWERED, .result = step.known});
+        else if (is_cached(router, call, plan, &step.op))
+            router_cache_read(router, &step.op, call);
         else
             router_courier_add(router->courier, connection->id, &step.op, call, step.key_index);
     }
@@ -179,7 +196,7 @@ enum router_begun router_key_begin(struct router *router, struct router_connecti
                           &router->scratch))
         return router_fail(router, connection);
     bool atomic =
-        is_atomic(router, command, &plan) ||
+        is_atomic(router, command, &plan) || router_transactions_notify(router, command) ||
         (plan.writes && (router_order_joins(connection) ||
                          (command->collection != COLLECTION_NO_COMMAND &&
                           router_transactions_use(router, connection->database, args[1]))));

@@ -3,6 +3,7 @@
  * this file or from the table of commands, so no byte of a client reaches one.
  */
 #include "monitor/page.h"
+#include "router/cache/cache.h"
 #include "router/command/command_int.h"
 #include "router/script/script.h"
 
@@ -49,16 +50,31 @@ static void write_courier(const struct router_courier *courier, struct monitor_p
                         router_courier_inflight_size(courier));
 }
 
+static void write_caches(const struct router *router, struct monitor_page *page)
+{
+    const struct router_stats *stats = &router->stats;
+    monitor_page_add_by(page, MONITOR_cache_reads_total, "hit", stats->cache_hits);
+    monitor_page_add_by(page, MONITOR_cache_reads_total, "miss", stats->cache_misses);
+    monitor_page_add_by(page, MONITOR_cache_reads_total, "shared_miss", stats->cache_joins);
+    monitor_page_add_by(page, MONITOR_cache_reads_total, "prefetch", stats->cache_prefetches);
+    monitor_page_add_by(page, MONITOR_cache_drops_total, "changed", stats->cache_invalidations);
+    monitor_page_add_by(page, MONITOR_cache_drops_total, "memory", stats->cache_evictions);
+    monitor_page_add(page, MONITOR_change_report_gaps_total, stats->feed_restarts);
+    monitor_page_add(page, MONITOR_tracked_keys, router->tracked.topics[ROUTER_CHANNEL].count);
+}
+
 void router_metrics(const struct router *router, struct monitor_page *page)
 {
     write_commands(router->command_state, page);
     write_errors(&router->stats, page);
     write_courier(router->courier, page);
+    write_caches(router, page);
     monitor_page_add(page, MONITOR_clients, router->connection_count);
     monitor_page_add(page, MONITOR_clients_max, router->config.clients_max);
     monitor_page_add_by(page, MONITOR_client_bytes_total, "in", router->stats.bytes_in);
     monitor_page_add_by(page, MONITOR_client_bytes_total, "out", router->stats.bytes_out);
     monitor_page_add_by(page, MONITOR_memory_bytes, "clients", router->clients_size);
+    monitor_page_add_by(page, MONITOR_memory_bytes, "cache", router_cache_size(router->cache));
     monitor_page_add_by(page, MONITOR_memory_bytes, "scripts",
                         router_scripts_memory(router->command_state->scripts));
 }

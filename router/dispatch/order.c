@@ -14,7 +14,7 @@
 #include "router/dispatch/dispatch_int.h"
 
 #include "base/hash.h"
-#include "router/command/empty_key.h"
+#include "router/resp/empty_key.h"
 
 /* Bytes of a connection's transactions past which its next one waits. */
 enum { TRANSACTIONS_SIZE_MAX = 4 << 20 };

@@ -6,10 +6,15 @@
 
 #include "base/assert.h"
 #include "router/command/local/pubsub.h"
+#include "router/cache/cache.h"
+#include "router/cache/feed.h"
+#include "router/cache/tracking.h"
+#include "router/command/local/local.h"
 #include "router/command/users/users.h"
 #include "router/connection/call.h"
 #include "router/connection/connection.h"
 #include "router/dispatch/dispatch.h"
+#include "router/dispatch/dispatch_int.h"
 #include "router/transaction/scheduler.h"
 
 struct router *router_new(const struct base_allocator *allocator,
@@ -33,11 +38,16 @@ struct router *router_new(const struct base_allocator *allocator,
     router->slots_free = base_alloc(allocator, config->clients_max * sizeof(*router->slots_free));
     for (uint32_t i = config->clients_max; i > 0; i--)
         router->slots_free[router->slots_free_count++] = i - 1;
-    struct router_courier_sink sink = {router_call_done, router, router_transactions_wake};
+    struct router_courier_sink sink = {router_call_done, router, router_transactions_wake,
+                                       router_report_take, router_cache_wrote};
     router->courier = router_courier_new(allocator, &config->courier, sink);
     router_courier_turn(router->courier, now_us);
     router->relay = router_relay_new(router->courier);
     router->subscriptions = router_subscriptions_empty(allocator, config->courier.seed);
+    router->tracked = router->subscriptions;
+    router->feed = router_feed_new(allocator);
+    router->cache = router_cache_new(allocator, config->courier.seed);
+    router->tracking = router_tracking_new(allocator, router_user_may_read);
     router_users_init(router);
     return router;
 }
@@ -63,6 +73,9 @@ void router_free(struct router *router)
     base_array_free(allocator, router->actions, &router->action_capacity, sizeof(*router->actions));
     base_array_free(allocator, router->slow_readers, &router->slow_reader_capacity,
                     sizeof(*router->slow_readers));
+    router_tracking_free(router->tracking);
+    router_cache_free(router->cache);
+    router_feed_free(router->feed);
     router_users_fini(router);
     router_command_state_free(router->command_state);
     base_builder_fini(&router->scratch);
@@ -91,10 +104,12 @@ void router_ready(struct router *router, struct router_ready *ret_ready)
     router->action_count = 0;
     router_idle_sweep(router);
     router_transactions_resume(router);
+    router_reports_resume(router);
     router_connections_settle(router);
     router_admit_waiting(router);
     uint64_t transactions_at_us = router_transactions_start(router);
     router_changes_turn(router);
+    uint64_t reports_at_us = router_reports_turn(router);
     router_memory_evict(router);
     uint64_t pubsub_at_us = router_pubsub_send(router);
     ret_ready->message_count = router_courier_messages(router->courier, &ret_ready->messages);
@@ -103,6 +118,8 @@ void router_ready(struct router *router, struct router_ready *ret_ready)
     ret_ready->wake_at_us = router_courier_wake_at_us(router->courier);
     if (transactions_at_us < ret_ready->wake_at_us)
         ret_ready->wake_at_us = transactions_at_us;
+    if (reports_at_us < ret_ready->wake_at_us)
+        ret_ready->wake_at_us = reports_at_us;
     if (router->logins_at_us < ret_ready->wake_at_us)
         ret_ready->wake_at_us = router->logins_at_us;
     if (pubsub_at_us < ret_ready->wake_at_us)

@@ -1,6 +1,7 @@
 #include "router/driver/config.h"
 
 #include <stddef.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/cgroup.h"
@@ -30,6 +31,13 @@ static const char *check_listen(const char *text)
         return NULL;
     return colon != NULL && colon > text && colon[1] != '\0' ? NULL
                                                              : "an address such as 127.0.0.1:7379";
+}
+
+static const char *check_version(const char *text)
+{
+    int end = 0;
+    (void)sscanf(text, "%*3[0-9].%*3[0-9].%*3[0-9]%n", &end);
+    return end > 0 && text[end] == '\0' ? NULL : "three numbers such as 7.4.0";
 }
 
 struct tls_context_config router_driver_tls(const struct router_driver_config *config)
@@ -74,6 +82,9 @@ static void derive(void *target)
     settle(&config->inflight_size_max, unit);
     settle(&config->transaction_size_max, unit);
     settle(&config->script_memory_max, unit);
+    /* The cache borrows a unit from the clients, and gets half of what the units have left. */
+    settle(&config->cache_size_max,
+           unit + (config->memory - PROGRAM_SIZE - UNITS * unit) / 2 / MIB * MIB);
 }
 
 void router_driver_log_memory(const struct router_driver_config *config)

@@ -419,6 +419,7 @@ static void give_settings(const struct router_driver_config *from, struct router
 {
     ROUTER_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_COPY, BASE_SETTING_SKIP)
     give_courier_settings(from, &to->courier);
+    to->redis_version = from->redis_version;
     if (to->client_output_max < to->client_output_pause)
         to->client_output_max = to->client_output_pause;
     /* A client's first replies may be four times as large as expected, and must not get it closed. */

@@ -7,17 +7,20 @@ exports_files(
     visibility = ["//tests:__subpackages__"],
 )
 
-# Redis's protocol: requests, replies and numbers. Pure.
+# Redis's protocol: requests, replies, numbers and the empty key. Pure.
 cc_library(
     name = "resp",
     srcs = glob(["*.c"]),
     hdrs = [
+        "empty_key.h",
         "reply.h",
         "resp.h",
     ],
     copts = TORC_CORE_COPTS,
     visibility = [
+        "//admin/redis:__pkg__",
         "//benchmarks:__subpackages__",
+        "//router/cache:__pkg__",
         "//router/command:__pkg__",
         "//router/connection:__pkg__",
         "//router/transaction:__pkg__",

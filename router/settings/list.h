@@ -14,6 +14,8 @@
 
 #include "base/settings_list.h"
 
+#define ROUTER_REDIS_VERSION "7.0.15"
+
 /* clang-format off */
 #define ROUTER_SETTINGS(DRIVER, ROUTER, COURIER)                                                   \
     DRIVER(char *, id, "id", STRING, 0, 0, "r1",                                                   \
@@ -45,6 +47,10 @@
         "Whether a TLS client needs a certificate. optional: it needs none, but one that it "      \
         "shows must be valid.",                                                                    \
         .names = auth_clients)                                                                     \
+    DRIVER(char *, redis_version, "redis_version", STRING, 0, 0, ROUTER_REDIS_VERSION,             \
+        "The version of Redis that HELLO and INFO name. Some libraries ask for a later one "       \
+        "before they cache. The commands stay those of Redis 7.0.",                                \
+        .check = check_version)                                                                    \
     DRIVER(char *, http_listen, "http.listen", STRING, 0, 0, "",                                   \
         "The IP address and port of /metrics, /healthz and /readyz, such as 127.0.0.1:9379. If "   \
         "the port is *, the system chooses one. Empty: they are not served.")                      \
@@ -129,6 +135,9 @@
         SIZE, 16 << 20, UINT64_C(1) << 40, "auto",                                                 \
         "Memory for all Lua scripts that run. Past it, a script ends with an error and does "      \
         "nothing. Cached scripts may take a quarter as much. auto: at most 256MiB.")               \
+    ROUTER(size_t, cache_size_max, "cache_size_max", SIZE, 1 << 20, UINT64_C(1) << 40, "auto",     \
+        "Memory for the results that the router keeps for connections with CLIENT READCACHE. "     \
+        "Past it, the router drops those that were not read lately.")                              \
     /* These have the names of Redis, since tools ask for them with CONFIG GET. */                 \
     ROUTER(uint32_t, databases, "databases", INTEGER, 1, BASE_DATABASES_MAX, "16",                 \
         "How many databases clients can SELECT. Keys of further databases stay stored.")           \
@@ -138,6 +147,10 @@
     ROUTER(uint32_t, script_time_max_ms, "busy-reply-threshold", INTEGER, 1, 3600000, "5000",      \
         "A script is stopped after so many milliseconds, and then has done nothing. A long " \
         "transaction has long_timeout_ms instead.")              \
+    ROUTER(uint32_t, tracked_keys_max, "tracking-table-max-keys",                                  \
+        INTEGER, 0, INT32_MAX, "1000000",                                                          \
+        "How many keys the router remembers for CLIENT TRACKING. Past it, or past a quarter of "   \
+        "clients_size_max, it invalidates the oldest. 0: only the memory limits them.")            \
     ROUTER(int64_t, slowlog_slower_than_us, "slowlog-log-slower-than",                             \
         INTEGER, 0, 1000000000, "10000",                                                           \
         "SLOWLOG keeps commands that took so many microseconds or more. 0: all commands.")         \

@@ -9,6 +9,7 @@ cc_library(
         "collections.h",
         "commit.h",
         "eval.h",
+        "events.h",
         "execute.h",
         "pages.h",
         "pool.h",
@@ -26,6 +27,7 @@ cc_library(
         "scheduler.h",
     ],
     copts = TORC_CORE_COPTS,
+    textual_hdrs = ["events.def"],
     visibility = [
         "//router/dispatch:__pkg__",
         "//tests:__subpackages__",
@@ -34,6 +36,7 @@ cc_library(
         "//base",
         "//collection",
         "//ring",
+        "//router/cache",
         "//router/command",
         "//router/connection",
         "//router/courier",

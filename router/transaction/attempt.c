@@ -225,6 +225,7 @@ static void begin(struct router_batch *batch)
     batch->deadline_us = BASE_NEVER;
     batch->router->stats.batches++;
     for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
+        batch->first->call->is_shared |= at->call->connection != batch->first->call->connection;
         deadline_renew(batch->router, at);
         at->batch = batch;
         at->is_void = false;

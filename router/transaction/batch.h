@@ -29,6 +29,7 @@ struct router_eval {
     uint8_t database;
     bool read_only, killed;
     bool has_removed; /* It has called a command that writes and adds nothing. */
+    bool has_tracked; /* Its declared keys are tracked. */
     uint32_t slices;
     uint64_t began_us, resumed_us, computed_us;
 };
@@ -70,6 +71,8 @@ struct router_batch {
     /* A command has added data, and no removal of the same script came before it. If not, the commit
      * has WIRE_OP_DRAINS. */
     bool fills;
+    bool has_trimmed,
+        has_made_consumer; /* Effects of the last command on a stream, for events.c. */
     struct router_transaction *current;
     size_t statement; /* The next one of `current`. */
     size_t work;      /* Commands that it has run since it last stopped. */

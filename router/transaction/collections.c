@@ -344,6 +344,8 @@ void router_collections_run(const struct router_execution *execution)
         return;
     }
 
+    batch->has_trimmed = run.has_trimmed;
+    batch->has_made_consumer = run.has_made_consumer;
     batch->has_too_many_bytes |= run.is_too_large;
     batch->overflows |= run.is_too_large;
     if (batch->space.wanted != NULL)

@@ -156,8 +156,6 @@ static void call_local(struct router_batch *batch, const struct router_statement
 static enum router_progress call(struct router_batch *batch)
 {
     struct router_eval *eval = &batch->eval;
-    if (batch->slices != NULL)
-        return router_slices_resume(batch);
     batch->router->scratch.size = 0;
     const struct router_statement statement = {
         .command = router_command_find_words(router_table(batch->router), eval->step.args,
@@ -166,7 +164,8 @@ static enum router_progress call(struct router_batch *batch)
         .arg_count = eval->step.arg_count,
         .database = eval->database,
     };
-    const char *refusal = refusal_of(batch, statement.command);
+    /* A command that has paused goes on, whatever has become of the user. */
+    const char *refusal = batch->slices != NULL ? NULL : refusal_of(batch, statement.command);
     if (refusal != NULL) {
         router_reply_error(&eval->reply, refusal);
     } else if ((statement.command->flags & ROUTER_FLAG_AFTER_COMMIT) != 0) {

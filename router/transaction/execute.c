@@ -1,11 +1,14 @@
 #include "router/transaction/execute.h"
 
 #include "base/assert.h"
+#include "router/cache/tracking.h"
 #include "router/command/computation.h"
 #include "router/command/key/call.h"
+#include "router/command/keyspace.h"
 #include "router/command/local/pubsub.h"
 #include "router/resp/reply.h"
 #include "router/transaction/collections.h"
+#include "router/transaction/events.h"
 #include "router/transaction/slices.h"
 #include "router/transaction/transaction_int.h"
 
@@ -47,7 +50,14 @@ static void plan_want(struct router_batch *batch, const struct router_statement 
 {
     struct router_steps steps = steps_of(batch, statement, plan);
     struct router_step step;
+    bool needs_old_key = router_events_need_old_key(batch->router, statement->command);
     while (router_steps_next(&steps, &step) && !router_batch_overflows(batch)) {
+        if (step.known == NULL && needs_old_key) {
+            struct router_row *row = router_workspace_row(&batch->space, step.op.key);
+            router_workspace_want(&batch->space, row,
+                                  row->written ? ROUTER_DEPTH_NONE : ROUTER_DEPTH_STAT);
+            row->observed |= !row->written;
+        }
         if (step.known != NULL || is_only_written(statement, &step))
             continue;
         if (step.op.expiry_mode >= WIRE_EXPIRY_RELATIVE)
@@ -212,13 +222,15 @@ static bool may_add(const struct router_execution *execution)
            wire_op_info(plan.op.type)->effect == WIRE_ADDS;
 }
 
-enum router_progress router_execute(const struct router_execution *execution)
+static enum router_progress command_run(const struct router_execution *execution)
 {
     const struct router_statement *statement = execution->statement;
     struct router_batch *batch = execution->batch;
     struct router_plan plan;
     if (batch->slices != NULL)
         return router_slices_resume(batch);
+    router_workspace_forget_writes(&batch->space);
+    batch->has_trimmed = batch->has_made_consumer = false;
     if ((statement->command->flags & ROUTER_FLAG_WRITE) != 0 && !batch->fills &&
         !batch->eval.has_removed)
         router_batch_note_write(batch, may_add(execution));
@@ -241,6 +253,38 @@ enum router_progress router_execute(const struct router_execution *execution)
         computation_run(execution, &plan);
     batch->work += plan.op_count - 1;
     return batch->overflows ? ROUTER_WAITS : ROUTER_DONE;
+}
+
+static void keys_track(struct router_batch *batch, const struct router_statement *statement)
+{
+    struct router_key_words keys =
+        router_command_keys(statement->command, statement->args, statement->arg_count);
+    for (size_t i = 0; i < keys.count; i++)
+        router_tracking_has_read(batch->router, batch->current->call,
+                                 statement->args[router_key_word(keys, i)], batch->began_us);
+}
+
+/* A script that reads tracks that key. The first time it also tracks its declared keys, as in Redis 7.0. */
+static void script_track(struct router_batch *batch, const struct router_statement *statement)
+{
+    if (!batch->eval.has_tracked)
+        keys_track(batch, &batch->current->statements.list[batch->statement]);
+    batch->eval.has_tracked = true;
+    keys_track(batch, statement);
+}
+
+enum router_progress router_execute(const struct router_execution *execution)
+{
+    struct router_batch *batch = execution->batch;
+    enum router_progress progress = command_run(execution);
+    if (progress != ROUTER_DONE)
+        return progress;
+    if (router_keyspace_wants(batch->router, UINT32_MAX))
+        router_events_add(execution);
+    if (batch->eval.script != NULL && batch->current->call->tracks &&
+        router_command_is_tracked(execution->statement->command))
+        script_track(batch, execution->statement);
+    return ROUTER_DONE;
 }
 
 void router_execute_later(const struct router_execution *execution)

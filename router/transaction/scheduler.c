@@ -7,6 +7,7 @@
 #include "router/transaction/pool.h"
 #include "router/transaction/slices.h"
 #include "router/transaction/staging.h"
+#include "router/transaction/events.h"
 #include "router/transaction/transaction_int.h"
 #include "router/transaction/waiters.h"
 
@@ -104,6 +105,11 @@ bool router_transactions_use(struct router *router, uint8_t database, struct bas
     const struct router_transactions *all = router_transactions_of(router);
     return all->first != NULL &&
            router_key_is_used(all, base_hash(router_key_in(router, database, name)));
+}
+
+bool router_transactions_notify(const struct router *router, const struct router_command *command)
+{
+    return router_events_wanted(router, command);
 }
 
 void router_transactions_wake(void *router, uint64_t token)

@@ -26,6 +26,9 @@ router_begin_function router_transaction_of_command;
 /* Whether a batch may be reading the key. A plain write of a collection should then go as a transaction. */
 bool router_transactions_use(struct router *router, uint8_t database, struct base_bytes name);
 
+/* Whether the command must go as a transaction, because it may have keyspace notifications. */
+bool router_transactions_notify(const struct router *router, const struct router_command *command);
+
 /* For the courier's sink. */
 void router_transactions_wake(void *router, uint64_t token);
 

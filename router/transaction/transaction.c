@@ -8,6 +8,7 @@
 #include "router/command/local/local.h"
 #include "router/command/users/users.h"
 #include "router/resp/reply.h"
+#include "router/transaction/events.h"
 
 enum { LOCAL_REPLIES_SIZE_MAX = 16 << 20 }; /* An EXEC makes them all in one turn. */
 
@@ -107,7 +108,7 @@ static unsigned traits_of(struct router *router, const struct router_statement *
     struct router_plan plan;
     if (router_command_is_local(statement->command))
         return 0;
-    if (statement->command->plan == NULL ||
+    if (statement->command->plan == NULL || router_events_wanted(router, statement->command) ||
         router_command_is_atomic(router, statement->command, statement->args) ||
         router_command_needs_router(statement->command, statement->args, statement->arg_count,
                                     router_limits(router)))
@@ -160,6 +161,9 @@ static void analyse(struct router *router, struct router_transaction *transactio
         statement->protocol = (uint8_t)protocol;
         if (statement->command->local == router_local_hello)
             protocol = protocol_after_hello(router, statement);
+        if (transaction->call->tracks)
+            router_track_keys(router, transaction->call, statement->command, statement->args,
+                              statement->arg_count);
         transaction->traits |= traits_of(router, statement, transaction->is_exec);
         has_collections |= statement->command->collection != COLLECTION_NO_COMMAND;
         for (size_t k = 0; k < keys.count && transaction->claim_count < ROUTER_CLAIMS_MAX; k++)

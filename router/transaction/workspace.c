@@ -64,7 +64,8 @@ struct router_row *router_workspace_row(struct router_workspace *space, struct b
     row = base_alloc(space->allocator, sizeof(*row) + key.size);
     *row = (struct router_row){.index = (uint32_t)space->count,
                                .value = base_builder_empty(space->allocator),
-                               .key = base_bytes_of(row + 1, key.size)};
+                               .key = base_bytes_of(row + 1, key.size),
+                               .space = space};
     memcpy(row + 1, key.data, key.size);
     base_hash_table_add(&space->by_key, base_hash(key), base_hash_pointer(row));
     space->rows = base_array_reserve(space->allocator, space->rows, &space->capacity,
@@ -72,6 +73,25 @@ struct router_row *router_workspace_row(struct router_workspace *space, struct b
     space->rows[space->count++] = row;
     space->size += sizeof(*row) + key.size;
     return row;
+}
+
+/* Call it before the row is written. */
+static void write_note(struct router_row *row)
+{
+    struct router_workspace *space = row->space;
+    if (row->is_noted)
+        return;
+    row->is_noted = true;
+    row->lived = row->now.live;
+    row->next_noted = NULL;
+    *(space->noted != NULL ? &space->noted_last->next_noted : &space->noted) = row;
+    space->noted_last = row;
+}
+
+void router_workspace_forget_writes(struct router_workspace *space)
+{
+    for (; space->noted != NULL; space->noted = space->noted->next_noted)
+        space->noted->is_noted = false;
 }
 
 /* ---- Collections ---- */
@@ -113,6 +133,7 @@ void router_workspace_change(struct router_workspace *space, struct router_row *
     struct collection_bundle bundle;
     bool is_read = collection_bundle_read(changes, &bundle);
     TORC_ASSERT(is_read);
+    write_note(row);
     if (replaces) {
         pages_drop(space, row);
         row->now = (struct value_row){.live = true};
@@ -262,6 +283,7 @@ void router_workspace_watch(struct router_workspace *space, struct base_bytes wa
 
 void router_workspace_erase(struct router_row *row)
 {
+    write_note(row);
     row->written = true;
     row->keeps_value = false;
     row->now = (struct value_row){.live = false};
@@ -283,6 +305,7 @@ void router_workspace_take_back(struct router_workspace *space, struct router_ro
     space->size += value.capacity;
     if (!changed)
         return;
+    write_note(row);
     space->copied += value.size - row->now.value.size;
     row->value = value;
     row->written = row->was_put = true;
@@ -346,6 +369,7 @@ static void row_put(void *context, struct base_bytes key, const struct value_cha
     struct router_row *row = at->row;
     struct base_builder before = row->value;
     (void)key;
+    write_note(row);
     row->keeps_value = change->kind == VALUE_CHANGE_EXPIRY && !router_row_is_replaced(row);
     if (row->keeps_value) {
         row->written = true;

@@ -46,6 +46,10 @@ struct router_row {
     struct base_bytes watch;
     struct base_bytes key;
     struct router_row *next_wanted, *next_staged;
+    struct router_workspace *space;
+    /* For the list `noted`: whether the row is in it, and whether its key existed before. */
+    bool is_noted, lived;
+    struct router_row *next_noted;
 };
 
 struct router_workspace {
@@ -54,7 +58,9 @@ struct router_workspace {
     size_t count, capacity;
     struct base_hash_table by_key;
     struct router_row *wanted, *wanted_last; /* The rows that must be read before commands go on. */
-    size_t size;                             /* Bytes of all rows. */
+    /* The rows that were written since router_workspace_forget_writes, in that order. */
+    struct router_row *noted, *noted_last;
+    size_t size;               /* Bytes of all rows. */
     size_t copied;             /* Bytes that operations have touched. The caller may reset it. */
     struct base_builder spare; /* Takes the new value of a write, and then keeps the old one. */
     struct value_run run;
@@ -118,6 +124,9 @@ enum torc_status router_workspace_page(struct router_workspace *space, struct ro
 /* Takes the changes of a command on a collection, as a bundle. */
 void router_workspace_change(struct router_workspace *space, struct router_row *row,
                              struct base_bytes changes, bool replaces, bool adds);
+
+/* Empties the list `noted`. */
+void router_workspace_forget_writes(struct router_workspace *space);
 
 /* Deletes a key, whatever it has. */
 void router_workspace_erase(struct router_row *row);

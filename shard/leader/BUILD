@@ -20,6 +20,7 @@ cc_library(
     ],
     hdrs = [
         "clock.h",
+        "feed.h",
         "leader.h",
         "linger.h",
         "listeners.h",

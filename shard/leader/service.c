@@ -44,6 +44,7 @@ enum torc_status shard_service_new(const struct shard_service_config *config,
         .allocator = allocator, .birth = birth, .map = config->map, .machine = machine};
     service->reservations = shard_reservations_new(allocator);
     service->listeners = shard_listeners_empty(allocator);
+    service->feed = shard_feed_new(allocator, machine, config->machine.group);
     service->outcomes = shard_outcomes_new(allocator);
     service->answers = shard_outcomes_new(allocator);
     service->reads_free = SERVICE_READ_NONE;
@@ -77,6 +78,7 @@ void shard_service_free(struct shard_service *service)
     shard_transactions_free(service->txns);
     shard_reservations_free(service->reservations);
     shard_listeners_clear(&service->listeners);
+    shard_feed_free(service->feed);
     shard_owners_free(service->owners);
     shard_moves_free(service->moves);
     list_free(service, &service->usual_reads);
@@ -309,6 +311,7 @@ static void stop_leading(struct shard_service *service, struct shard_turn *turn)
     shard_transactions_retire(service->txns);
     (void)shard_reservations_expire(service->reservations, BASE_NEVER);
     shard_listeners_clear(&service->listeners);
+    shard_feed_end(service->feed);
     shard_moves_retire(service->moves);
     service_recover_reset(service);
     service->timed_slot = 0;
@@ -513,6 +516,7 @@ static void wake_listeners(struct shard_service *service, uint64_t token, struct
 static void take_outcomes(struct shard_service *service, struct shard_turn *turn)
 {
     shard_machine_applied(service->machine);
+    shard_feed_report(service->feed, turn);
     size_t cursor = 0;
     struct shard_outcome outcome;
     while (shard_outcomes_next(service->outcomes, &cursor, &outcome)) {

@@ -6,6 +6,7 @@
 #ifndef TORC_SHARD_LEADER_SERVICE_INT_H
 #define TORC_SHARD_LEADER_SERVICE_INT_H
 
+#include "shard/leader/feed.h"
 #include "shard/leader/linger.h"
 #include "shard/leader/listeners.h"
 #include "shard/leader/moves.h"
@@ -116,6 +117,7 @@ struct shard_service {
     bool requeued; /* A full entry has given writes back since the leader's last turn. */
     struct shard_reservations *reservations;
     struct shard_listeners listeners;
+    struct shard_feed *feed;
     struct shard_transactions *txns;
     struct shard_moves *moves;
     /* Measures how long clients' writes take: the slot and start of one entry. Slot 0: none now. */

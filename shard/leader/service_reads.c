@@ -207,6 +207,11 @@ static enum torc_status evaluate_read(struct shard_service *service, struct serv
 {
     if (shard_replies_are_full(&turn->replies))
         return TORC_FULL;
+    if (request->ops.data[0] == WIRE_OP_SUBSCRIBE) {
+        shard_feed_subscribe(service->feed, request, reads->route, service->leadership.generation,
+                             turn);
+        return TORC_OK;
+    }
     if (shard_moves_await(service->moves, request) || walk_must_wait(service, reads, request))
         return TORC_BUSY;
     if (is_walk(request) &&

@@ -13,6 +13,7 @@ cc_library(
     ],
     hdrs = [
         "arrivals.h",
+        "changes.h",
         "chunks.h",
         "database_table.h",
         "drafts.h",

@@ -468,6 +468,7 @@ static enum torc_status entry_apply(struct shard_run *run, const struct wire_ent
         status = wire_request_read(rest, &no_limits, &request);
         TORC_ASSERT(status == TORC_OK);
         bool internal = (request.flags & WIRE_REQUEST_INTERNAL) != 0;
+        shard_changes_origin(machine, &request);
         if (!internal)
             request = shard_request_stored(machine, &request);
         status =

@@ -88,6 +88,7 @@ struct shard_machine {
     uint32_t vnodes_owned;
     uint64_t vnodes_version; /* Rises whenever the state of a vnode's move or ownership changes. */
     struct shard_vnodes_watch watch;
+    struct shard_changes *changes; /* Borrowed. NULL: nobody wants to know which keys change. */
     struct shard_deletion deletion;
     struct shard_arrivals arrivals;
     struct shard_sums *sums;
@@ -324,6 +325,22 @@ void shard_row_expire(struct shard_run *run, uint64_t token, struct base_bytes k
  * vnode's deletion clock stays. */
 void shard_row_drop(struct shard_run *run, uint64_t token, struct base_bytes key,
                     const struct shard_row *old);
+
+/* ---- changes.c. Only shard_changes_row needs machine->changes; without it the others do nothing. ---- */
+
+/* Says which request the next changes are of. */
+void shard_changes_origin(const struct shard_machine *machine, const struct wire_request *request);
+/* A row is written or deleted. `old` may be NULL. */
+void shard_changes_row(const struct shard_machine *machine, uint64_t token, struct base_bytes key,
+                       const struct shard_row *old, bool is_deleted);
+/* The request has locked the keys of machine->tentative. */
+void shard_changes_prepared(const struct shard_machine *machine,
+                            const struct wire_request *request);
+/* The writing of such keys begins or ends. */
+void shard_changes_commit(const struct shard_machine *machine, bool begins);
+/* The group has given a vnode away. */
+void shard_changes_vnode(const struct shard_machine *machine, uint32_t vnode);
+void shard_changes_all(const struct shard_machine *machine);
 
 /* ---- work.c ---- */
 

@@ -146,6 +146,14 @@ static enum torc_status tick_run(struct shard_run *run, const struct wire_op *op
     return TORC_OK;
 }
 
+/* A leader answers a SUBSCRIBE by itself (shard/leader/feed.h). Only a STALE one gets here, and subscribes nobody. */
+static enum torc_status subscribe_run(struct shard_run *run, const struct wire_op *op)
+{
+    (void)op;
+    shard_answer_result(run, &(struct wire_result){.kind = WIRE_RESULT_NIL});
+    return TORC_OK;
+}
+
 struct functions {
     shard_fits_function *fits; /* NULL: wire_request_read has checked all. */
     shard_run_function *run;   /* NULL: the operation is on a key. */

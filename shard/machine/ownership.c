@@ -136,6 +136,8 @@ void shard_vnode_changed(struct shard_run *run, uint32_t vnode, enum move_state 
     machine->vnodes_owned += state == MOVE_OWNED;
     machine->vnodes_owned -= before == MOVE_OWNED;
     machine->vnodes_version++;
+    if (before == MOVE_OWNED && state != MOVE_OWNED)
+        shard_changes_vnode(machine, vnode);
     if (before == MOVE_LEAVING && machine->deletion.vnode == vnode)
         machine->deletion = (struct shard_deletion){0};
     if (state != before && (before == MOVE_RECEIVING || before == MOVE_SEALED))

@@ -228,6 +228,8 @@ static void row_written(struct shard_run *run, uint64_t token, struct base_bytes
     if (run->tentative != NULL)
         return;
     report_written(run, token, key);
+    if (run->machine->changes != NULL)
+        shard_changes_row(run->machine, token, key, old, false /* is_deleted */);
     if (old != NULL && old->stored && old->expiry_ms != 0 && old->expiry_ms != expiry_ms)
         shard_index_delete(run, old->expiry_ms, token, key);
     if (expiry_ms != 0)
@@ -404,6 +406,8 @@ static void row_remove(struct shard_run *run, uint64_t token, struct base_bytes 
         return;
     if (old != NULL && old->head.size > 0)
         collection_written(run, token);
+    if (run->machine->changes != NULL)
+        shard_changes_row(run->machine, token, key, old, true /* is_deleted */);
     shard_deleted_keys_add(run, key, clock);
     shard_vnode_deleted(run, ring_vnode(token, run->machine->config.vnode_bits), clock);
 }

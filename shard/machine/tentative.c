@@ -73,6 +73,7 @@ struct base_bytes shard_prepared_make(struct shard_machine *machine, const struc
                                       struct base_bytes answer)
 {
     size_t size = 0;
+    shard_changes_prepared(machine, request);
     uint8_t *head = prepared_grow(machine, &size, SHARD_PREPARED_HEAD_SIZE);
     memset(head, 0, SHARD_PREPARED_HEAD_SIZE);
     head[0] = SHARD_STATE_VERSION;
@@ -134,11 +135,13 @@ static enum torc_status changes_run(struct shard_run *run, const struct shard_pr
     uint64_t clock = run->clock;
     struct shard_change change;
     enum torc_status status = TORC_OK;
+    shard_changes_commit(run->machine, true /* begins */);
     for (size_t at = 0;
          status == TORC_OK && shard_prepared_change_next(prepared->changes, &at, &change);) {
         if (!TORC_MUTANT(TXN_HALF) || at < prepared->changes.size)
             status = change_run(run, &change);
     }
+    shard_changes_commit(run->machine, false /* begins */);
     run->clock = clock;
     return status;
 }

@@ -371,6 +371,7 @@ static enum torc_status walk_clear(struct shard_run *run, struct base_bytes keys
     uint64_t token;
     struct base_bytes key;
     enum torc_status status;
+    shard_changes_all(run->machine);
     for (size_t cursor = 0; (status = wire_key_next(keys, &cursor, &token, &key)) == TORC_OK;) {
         struct shard_row row;
         status = shard_row_read(run, token, key, &row);

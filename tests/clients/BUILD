@@ -3,7 +3,7 @@ load("//tests/cluster:defs.bzl", "torc_cluster_test")
 
 exports_files(
     ["node.sh"],
-    visibility = ["//tests/clients:__subpackages__"],
+    visibility = ["//tests:__subpackages__"],
 )
 
 # Each client against a cluster; docs/use/clients.md says what is tried.
@@ -11,6 +11,12 @@ NODE = glob([
     "node/*",
     "node/.npmrc",
 ])
+
+filegroup(
+    name = "node_packages",
+    srcs = NODE,
+    visibility = ["//tests/cluster/caches:__pkg__"],
+)
 
 cc_binary(
     name = "hiredis",

@@ -9,6 +9,7 @@ cc_library(
     name = "world",
     testonly = True,
     srcs = [
+        "caches.c",
         "check_clock.c",
         "check_codec.c",
         "check_credit.c",
@@ -112,6 +113,7 @@ cc_library(
         "world.c",
     ],
     hdrs = [
+        "caches.h",
         "checks.h",
         "client.h",
         "coverage.h",
@@ -154,6 +156,7 @@ cc_library(
         "//paxos",
         "//ring",
         "//router",
+        "//router/cache",
         "//router/courier",
         "//router/libtorc:client",
         "//shard/group",
@@ -359,6 +362,18 @@ sh_test(
     size = "medium",
     srcs = [":sim"],
     args = ["--collections --consensus mixed --seeds 1..40"],
+    tags = [
+        "harness",
+        "quick",
+    ],
+)
+
+# The routers' caches, and those of tracking clients.
+sh_test(
+    name = "caches_test",
+    size = "medium",
+    srcs = [":sim"],
+    args = ["--caches --consensus mixed --seeds 1..40"],
     tags = [
         "harness",
         "quick",

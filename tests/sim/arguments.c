@@ -31,6 +31,7 @@ static const char help[] =
     "  --zones               five nodes on hosts and in zones, with repairs\n"
     "  --recover             a majority is lost for good, and `torc-admin recover` follows\n"
     "  --collections         clients also use hashes, lists, sets, sorted sets and streams\n"
+    "  --caches              clients also use the routers' caches, and CLIENT TRACKING\n"
     "  --long                routers commit tiny transactions in parts; goes with each of these\n"
     "smaller runs\n"
     "  --faults LIST         only these kinds, with commas between them; or none, or all\n"
@@ -97,6 +98,7 @@ static const struct option flags[] = {{"--trace", AT(trace), 0, 0},
                                       {"--zones", AT(narrowing.zones), 0, 0},
                                       {"--recover", AT(narrowing.recover), 0, 0},
                                       {"--collections", AT(narrowing.collections), 0, 0},
+                                      {"--caches", AT(narrowing.caches), 0, 0},
                                       {"--long", AT(narrowing.long_transactions), 0, 0},
                                       {"--twice", AT(twice), 0, 0},
                                       {"--shrink", AT(shrink), 0, 0},
@@ -205,6 +207,8 @@ static void check(const struct sim_arguments *arguments)
         refuse("--zones and --recover are two scenarios: give one of them");
     if (arguments->narrowing.collections && arguments->narrowing.recover)
         refuse("--collections and --recover are two scenarios: give one of them");
+    if (arguments->narrowing.caches && arguments->narrowing.recover)
+        refuse("--caches and --recover are two scenarios: give one of them");
     if (arguments->shrink && !arguments->one)
         refuse("--shrink needs one failing run: give it with --seed N");
     if (arguments->trace && !arguments->one)

@@ -59,6 +59,7 @@ void client_init(struct sim *sim)
 void client_fini(struct sim *sim)
 {
     jobs_fini(sim);
+    caches_free(sim);
     for (uint32_t i = 0; i < sim->options.clients; i++)
         stream_fini(sim, &sim->clients[i]);
     for (uint32_t i = 0; i < sim->key_count; i++) {

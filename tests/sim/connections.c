@@ -120,7 +120,10 @@ bool connections_act(struct sim *sim, struct sim_router *router,
     bool again = false;
     for (size_t i = 0; i < count; i++) {
         struct sim_stream *stream = router->streams[actions[i].connection];
-        TORC_ASSERT(stream != NULL);
+        if (stream == NULL) {
+            again |= caches_act(sim, router, &actions[i]);
+            continue;
+        }
         switch (actions[i].type) {
         case ROUTER_WRITE:
             again |= start_write(sim, stream, actions[i].bytes);
@@ -159,7 +162,7 @@ bool connections_report_unread(struct sim_router *router, const uint32_t *connec
 
 void connections_router_died(struct sim *sim, struct sim_router *router)
 {
-    for (uint32_t i = 0; i < SIM_CLIENTS_MAX; i++) {
+    for (uint32_t i = 0; i < SIM_CLIENTS_MAX + SIM_PROBES; i++) {
         struct sim_stream *stream = router->streams[i];
         if (stream == NULL)
             continue;

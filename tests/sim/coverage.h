@@ -26,6 +26,8 @@ enum sim_need {
     /* Batches with both --collections and --long also have to take these, from 40 or 1,000 seeds on. */
     SIM_LONG = 64,
     SIM_LONG_BATCH = SIM_LONG | SIM_BATCH,
+    SIM_OF_CACHES =
+        128, /* Batches with --caches have to take these paths, and no others, from 40 seeds on. */
 };
 
 /* Three rows for each step of a vnode's way to another group. They count nodes that died during
@@ -229,6 +231,10 @@ enum sim_need {
     X(pages_checked, SIM_COLLECTIONS)                                                              \
     X(deep_pages_checked, SIM_COLLECTIONS) /* Two levels above the leaves, or more. */             \
     X(pages_moved, SIM_COLLECTIONS)                                                                \
+    /* Runs with --caches. */                                                                      \
+    X(stale_reads_judged, SIM_OF_CACHES) /* They have missed an acknowledged write. */             \
+    X(keys_invalidated, SIM_OF_CACHES)                                                             \
+    X(caches_forgotten, SIM_OF_CACHES)                                                             \
     /* Runs with --long. */                                                                        \
     X(long_commits, SIM_LONG)                                                                      \
     X(long_commits_spread, SIM_LONG) /* Sent with several stages. */                               \

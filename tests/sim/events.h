@@ -43,6 +43,7 @@ enum sim_event_type {
     SIM_UPGRADE, /* Raises the feature level. */
     SIM_REPAIRS, /* Changes nodes or replicas. */
     SIM_MOVES,   /* Changes which group should own which vnode. */
+    SIM_CACHES,  /* See caches.h. */
 };
 
 struct sim_event {

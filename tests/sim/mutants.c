@@ -70,7 +70,7 @@ static const char all_checkers[] =
     "coverage credit deadline delivery durable effects expiry handover idle lease library "
     "linearizability liveness log map members order own ownership promises reads recovery resp "
     "room routes scan snapshots pieces spread sums trimming words work "
-    "pages queues trees types wakes stages backup walks cursors bulk "
+    "pages queues trees types wakes stages backup walks cursors bulk staleness tracking "
     "bank expiring hot journal model progress recover serial skew swaps watch";
 
 static const struct known_bug *find(const struct known_bug *bugs, size_t count, const char *name)
@@ -181,6 +181,12 @@ static bool is_of_collections(const struct mutant *mutant)
             mutant->other <= TORC_MUTANT_LISTEN_IGNORES_VERSION);
 }
 
+static bool is_of_caches(const struct mutant *mutant)
+{
+    return mutant->other >= TORC_MUTANT_REPORT_GAP_IGNORED &&
+           mutant->other <= TORC_MUTANT_SCRIPT_TRACKS_LATE;
+}
+
 /* Returns true if a seed belongs to the first half of the search. For bugs of repairs and of moves these
  * are the runs that have them, and for bugs of transactions those with several groups.
  * For other bugs they are the runs with neither, which change less often. */
@@ -191,7 +197,8 @@ static bool is_tried_first(const struct mutant *mutant, uint64_t seed)
     bool moves = (options.faults >> SIM_FAULT_moves & 1) != 0;
     bool repairs = (options.faults >> SIM_FAULT_repairs & 1) != 0;
     const struct known_bug *bug = FIND(known, mutant->name);
-    if (is_of_zones(mutant) || is_of_recovery(mutant) || is_of_collections(mutant))
+    if (is_of_zones(mutant) || is_of_recovery(mutant) || is_of_collections(mutant) ||
+        is_of_caches(mutant))
         return true;
     if (mutant->other >= TORC_MUTANT_SWAP_NOT_MOVED &&
         mutant->other <= TORC_MUTANT_DATABASE_IGNORED)
@@ -228,6 +235,7 @@ static _Noreturn void run_seeds(const struct mutant *mutant, struct verdict *ver
                                             .narrowing.zones = is_of_zones(mutant),
                                             .narrowing.recover = is_of_recovery(mutant),
                                             .narrowing.collections = is_of_collections(mutant),
+                                            .narrowing.caches = is_of_caches(mutant),
                                             .narrowing.long_transactions = is_of_long(mutant)};
     dup2(fileno(errors), STDERR_FILENO);
     torc_mutant = (enum torc_mutant)mutant->other;

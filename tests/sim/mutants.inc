@@ -184,6 +184,23 @@
 {"CACHED_ROWS_FREE", "agreement", 1},
 {"NULL_AMID_POP", "types queues", 16},
 
+/* The seeds of these are those of runs with --caches. */
+{"REPORT_GAP_IGNORED", "staleness tracking", 14},
+{"NEW_LEADER_TRUSTED", "staleness tracking", 4},
+{"NEW_CHAIN_UNTOLD", "tracking", 2},
+{"SILENCE_UNTOLD", "tracking", 57},
+{"PREPARE_UNREPORTED", "staleness tracking", 4},
+{"VNODE_UNREPORTED", "staleness tracking", 0},
+{"CACHE_OUTLIVES_CHAIN", "staleness tracking", 9},
+{"CACHE_IGNORES_AGE", "staleness tracking", 1},
+{"OLD_MISS_SHARED", "staleness", 0},
+{"MISS_OUTLIVES_CHANGE", "staleness tracking", 35},
+{"OWN_WRITE_CACHED", "staleness", 9},
+{"WRITE_PASSES_MISS", "staleness", 10},
+{"HIT_PASSES_WRITE", "staleness", 4},
+{"INVALIDATION_OVERTAKES", "tracking", 2},
+{"SCRIPT_TRACKS_LATE", "tracking", 0},
+
 /* Members and snapshots. These come last. */
 #define FIRST_OF_REPAIRS "SNAPSHOT_WITHOUT_VIEW"
 {"SNAPSHOT_WITHOUT_VIEW", "snapshots agreement sums", 7},

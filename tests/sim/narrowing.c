@@ -24,7 +24,8 @@ bool sim_narrowing_any(const struct sim_narrowing *n)
 {
     return n->nodes != 0 || n->replicas != 0 || n->groups != 0 || n->routers != 0 ||
            n->clients != 0 || n->seconds != 0 || n->operations != 0 || n->faults_given ||
-           n->three_phase || n->zones || n->recover || n->collections || n->long_transactions;
+           n->three_phase || n->zones || n->recover || n->collections || n->long_transactions ||
+           n->caches;
 }
 
 static void set(uint32_t *value, uint32_t given)
@@ -44,6 +45,8 @@ void sim_narrowing_apply(const struct sim_narrowing *narrowing, struct sim_optio
         sim_options_draw_collections(options);
     if (narrowing->long_transactions)
         sim_options_draw_long(options);
+    if (narrowing->caches)
+        sim_options_draw_caches(options);
     set(&options->nodes, narrowing->nodes);
     set(&options->replicas, narrowing->replicas);
     set(&options->groups, narrowing->groups);
@@ -81,6 +84,8 @@ void sim_narrowing_print(const struct sim_narrowing *narrowing, FILE *out)
         fprintf(out, " --collections");
     if (narrowing->long_transactions)
         fprintf(out, " --long");
+    if (narrowing->caches)
+        fprintf(out, " --caches");
     print_count("nodes", narrowing->nodes, out);
     print_count("replicas", narrowing->replicas, out);
     print_count("groups", narrowing->groups, out);

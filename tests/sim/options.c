@@ -238,6 +238,18 @@ void sim_options_draw_collections(struct sim_options *options)
         options->chaos_us /= 2;
 }
 
+void sim_options_draw_caches(struct sim_options *options)
+{
+    struct base_prng drawn = base_prng_seeded(options->seed ^ UINT64_C(0x6361636865));
+    options->routers = SIM_ROUTERS_MAX;
+    if (chance(&drawn, 400))
+        options->faults |= UINT64_C(1) << SIM_FAULT_moves;
+    options->vnode_bits = (uint32_t)draw(&drawn, 3, 4);
+    options->think_us_mean *= 4; /* The other clients only have to be there. */
+    while (options->chaos_us > COLLECTIONS_CHAOS_US_MAX)
+        options->chaos_us /= 2;
+}
+
 void sim_options_draw_long(struct sim_options *options)
 {
     struct base_prng drawn = base_prng_seeded(options->seed ^ UINT64_C(0x6C6F6E67));

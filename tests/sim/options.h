@@ -106,6 +106,7 @@ void sim_options_draw_repairs(struct sim_options *options, bool always);
 void sim_options_draw_recovery(struct sim_options *options);
 /* The same for --collections. */
 void sim_options_draw_collections(struct sim_options *options);
+void sim_options_draw_caches(struct sim_options *options);
 /* The same for --long, after those of the other scenarios. */
 void sim_options_draw_long(struct sim_options *options);
 void sim_options_print(const struct sim_options *options, FILE *out);

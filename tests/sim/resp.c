@@ -126,8 +126,12 @@ enum resp_status resp_read(struct base_bytes bytes, struct resp_reply *ret_reply
         ret_reply->bytes = line;
         return RESP_WHOLE;
     }
+    ret_reply->nil = ret_reply->type == '_';
+    if (ret_reply->nil)
+        return RESP_WHOLE;
     if (!read_number(line, &ret_reply->number))
         return RESP_BROKEN;
+    ret_reply->number *= ret_reply->type == '%' ? 2 : 1;
     ret_reply->nil = ret_reply->type != ':' && ret_reply->number == -1;
     if (ret_reply->type == ':')
         return RESP_WHOLE;
@@ -135,5 +139,6 @@ enum resp_status resp_read(struct base_bytes bytes, struct resp_reply *ret_reply
         return RESP_BROKEN;
     if (ret_reply->type == '$')
         return read_bulk(bytes, at, ret_reply, ret_size);
-    return ret_reply->type == '*' ? read_array(bytes, at, ret_reply, ret_size) : RESP_BROKEN;
+    return strchr("*%>", ret_reply->type) != NULL ? read_array(bytes, at, ret_reply, ret_size)
+                                                  : RESP_BROKEN;
 }

@@ -21,9 +21,9 @@ void resp_arg_text(struct resp_out *out, const char *text);
 void resp_arg_number(struct resp_out *out, int64_t number);
 
 struct resp_reply {
-    char type;               /* '+', '-', ':', '$', '*' */
-    bool nil;                /* With '$' and '*'. */
-    int64_t number;          /* With ':'. With '*': the number of elements. */
+    char type;      /* '+', '-', ':', '$', '*'; in RESP3 also '_', and the arrays '%' and '>' */
+    bool nil;       /* With '$' and '*'. */
+    int64_t number; /* With ':'. With '*': the number of elements. */
     struct base_bytes bytes; /* With '+', '-' and '$'. With '*': all elements, encoded. */
 };
 

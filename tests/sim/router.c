@@ -52,7 +52,9 @@ static struct router *whole_new(struct sim *sim, const struct sim_router *router
 {
     struct router_config config = {
         .courier = courier_config(sim, router),
-        .clients_max = SIM_CLIENTS_MAX,
+        .clients_max = SIM_CLIENTS_MAX + (sim->options.narrowing.caches ? SIM_PROBES : 0),
+        .cache_size_max = sim->options.seed % 4 == 0 ? 4096 : 1 << 20,
+        .tracked_keys_max = sim->options.seed % 5 == 0 ? 10 : 0,
         .client_inflight_max = router->commands_max,
         .client_output_pause = sim->options.output_pause,
         .client_output_max = 1 << 20,
@@ -81,7 +83,7 @@ static bool is_whole(const struct sim *sim, uint32_t index)
 {
     struct base_prng drawn = base_prng_seeded(sim->options.seed ^ UINT64_C(0x646F6F72));
     bool is_likely = sim->options.narrowing.collections || sim->options.narrowing.long_transactions;
-    return index == 0 ||
+    return index == 0 || sim->options.narrowing.caches ||
            (is_likely ? base_prng_chance(&drawn, 5, 6) : base_prng_chance(&drawn, 1, 3));
 }
 

@@ -6,6 +6,7 @@
 #define TORC_TESTS_SIM_ROUTER_H
 
 #include "router/router.h"
+#include "tests/sim/caches.h"
 #include "tests/sim/network.h"
 #include "wire/dedup.h"
 
@@ -41,10 +42,11 @@ struct sim_router {
     struct libtorc_client *library; /* Has that courier. NULL: the courier is used directly. */
     uint32_t commands_max;          /* Commands in flight of each connection. */
     uint64_t wake_us;
-    bool turn_wanted;                            /* Something arrived since the last turn. */
-    struct sim_stream *streams[SIM_CLIENTS_MAX]; /* By the router's number of the connection. */
-    uint64_t message_number;                     /* The last message has it. */
-    struct wire_window windows[SIM_NODES_MAX];   /* Messages that nodes have sent. */
+    bool turn_wanted; /* Something arrived since the last turn. */
+    struct sim_stream
+        *streams[SIM_CLIENTS_MAX + SIM_PROBES]; /* By the router's number of the connection. */
+    uint64_t message_number;                    /* The last message has it. */
+    struct wire_window windows[SIM_NODES_MAX];  /* Messages that nodes have sent. */
 
     /* A REQUEST message to repeat long after its answers. */
     uint8_t *kept;

@@ -108,6 +108,7 @@ struct sim {
     } usurped;
 
     /* Clients. */
+    struct sim_caches *caches; /* NULL without --caches. */
     struct sim_jobs *jobs;
     struct sim_key *keys;
     uint32_t key_count;

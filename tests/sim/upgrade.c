@@ -30,7 +30,7 @@ uint32_t upgrade_first_level(const struct sim *sim)
     enum { OLDER_SEEDS = 8 };
     bool lower = sim->options.seed / UPGRADE_SEEDS % 2 == 0;
     bool stays_older = sim->options.narrowing.consensus == SIM_PAXOS && may_begin_older(sim) &&
-                       !sim->options.narrowing.collections &&
+                       !sim->options.narrowing.collections && !sim->options.narrowing.caches &&
                        !sim->options.narrowing.long_transactions &&
                        sim->options.seed % OLDER_SEEDS == 0;
     if (!upgrade_is_wanted(sim) && !stays_older)

@@ -148,6 +148,9 @@ static void handle(struct sim *sim, const struct sim_event *event)
     case SIM_FAULT:
         faults_happen(sim);
         return;
+    case SIM_CACHES:
+        caches_step(sim);
+        break;
     case SIM_FLAP:
         fault_flap(sim, event->place, event->life);
         return;
@@ -386,10 +389,14 @@ uint64_t sim_run(struct sim *sim)
     create_cluster(sim);
     if (recover_is_wanted(sim))
         recover_run(sim);
+    if (sim->options.narrowing.caches)
+        caches_begin(sim);
     run_faults(sim);
     if (sim->now_us < sim->stages.stall.until_us)
         sim_run_until(sim, sim->stages.stall.until_us);
     faults_heal(sim);
+    if (sim->options.narrowing.caches)
+        caches_end(sim);
     reach_rest_without_stages(sim);
     if (sim->options.narrowing.collections) {
         jobs_run_collections(sim);

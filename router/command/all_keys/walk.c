@@ -3,7 +3,7 @@
 #include "base/assert.h"
 #include "ring/ring.h"
 #include "base/glob.h"
-#include "router/command/empty_key.h"
+#include "router/resp/empty_key.h"
 
 enum {
     /* If a client asks for so few keys, the owner of the first token is asked for all of them. */

@@ -3,7 +3,7 @@
 #include "base/assert.h"
 #include "base/number.h"
 #include "router/command/computation.h"
-#include "router/command/empty_key.h"
+#include "router/resp/empty_key.h"
 
 bool router_planning_fail(struct router_planning *planning, const char *text)
 {

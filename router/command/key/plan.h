@@ -18,7 +18,7 @@
 #include "base/builder.h"
 #include "base/bytes.h"
 #include "router/command/command.h"
-#include "router/command/empty_key.h"
+#include "router/resp/empty_key.h"
 #include "router/command/key/reply.h"
 #include "wire/op.h"
 

@@ -8,6 +8,7 @@
 #include "base/number.h"
 #include "base/word.h"
 #include "router/command/handlers.h"
+#include "router/command/keyspace.h"
 #include "router/command/local/local.h"
 #include "router/command/users/users.h"
 #include "router/resp/reply.h"
@@ -26,6 +27,7 @@ enum {
     CONFIG_SCRIPT_TIME_OLD_NAME,
     CONFIG_ACL_LOG_LENGTH,
     CONFIG_ACL_CHANNELS,
+    CONFIG_TRACKED_KEYS,
     CONFIG_COUNT,
 };
 
@@ -58,6 +60,7 @@ static const struct {
     {"lua-time-limit", NULL, NULL, &ranges.script_time_max_ms},
     {"acllog-max-len", NULL, NULL, &(const struct range){0, ROUTER_DENIALS_MAX}},
     {"acl-pubsub-default", "resetchannels", "') - give a user its channels with allchannels", NULL},
+    {"tracking-table-max-keys", NULL, NULL, &ranges.tracked_keys_max},
 };
 
 /* Returns the index in `changeable`. CONFIG_COUNT: there is no such parameter. */
@@ -84,6 +87,7 @@ static const char *changeable_value(const struct router *router, size_t which,
         [CONFIG_SCRIPT_TIME] = router->config.script_time_max_ms,
         [CONFIG_SCRIPT_TIME_OLD_NAME] = router->config.script_time_max_ms,
         [CONFIG_ACL_LOG_LENGTH] = (int64_t)router_users_of(router)->denials_max,
+        [CONFIG_TRACKED_KEYS] = router->config.tracked_keys_max,
     };
     memory[base_number_write(values[which], memory)] = '\0';
     return memory;
@@ -125,6 +129,9 @@ static size_t config_write(const struct router_local *local, struct base_builder
     const struct acl_user *first = local->router->default_user;
     bool has_password = first != NULL && first->passwords.count > 0;
     size_t count = config_matches(local, "requirepass", has_password ? ROUTER_HIDDEN : "", out);
+    char events[ROUTER_KEYSPACE_TEXT_SIZE];
+    router_keyspace_text(local->router, events);
+    count += config_matches(local, ROUTER_KEYSPACE_SETTING, events, out);
     for (size_t i = 0; i < CONFIG_COUNT; i++)
         count += config_matches(local, changeable[i].name, changeable_value(local->router, i, text),
                                 out);
@@ -209,7 +216,7 @@ static bool check_value(struct router_local *local, const struct base_bytes *pai
     return true;
 }
 
-/* Sets all parameters, or none if one is wrong. router/command/users/change.c sets requirepass. */
+/* Sets all parameters, or none if one is wrong. router/command/users/change.c sets those of the whole cluster. */
 void router_local_config_set(struct router_local *local)
 {
     struct router_slowlog *slowlog = &local->router->command_state->slowlog;
@@ -238,6 +245,8 @@ void router_local_config_set(struct router_local *local)
         local->router->config.idle_timeout_s = (uint32_t)change.values[CONFIG_TIMEOUT];
     if (change.wanted[CONFIG_SLOWLOG_LENGTH])
         router_slowlog_resize(slowlog, (size_t)change.values[CONFIG_SLOWLOG_LENGTH]);
+    if (change.wanted[CONFIG_TRACKED_KEYS])
+        local->router->config.tracked_keys_max = (uint32_t)change.values[CONFIG_TRACKED_KEYS];
     if (change.wanted[CONFIG_ACL_LOG_LENGTH])
         router_users_of(local->router)->denials_max = (size_t)change.values[CONFIG_ACL_LOG_LENGTH];
     router_local_ok(local);

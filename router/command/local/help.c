@@ -68,6 +68,8 @@ static const char *const client[] = {
     "    Stop the current client pause, resuming traffic.",
     "PAUSE <timeout> [WRITE|ALL]",
     "    Suspend all, or just write, clients for <timeout> milliseconds.",
+    "READCACHE [<milliseconds>|OFF]",
+    "    Accept replies from the router's cache that are at most so old.",
     "REPLY (ON|OFF|SKIP)",
     "    Control the replies sent to the current connection.",
     "SETNAME <name>",

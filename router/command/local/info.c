@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/word.h"
+#include "router/cache/cache.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
 #include "router/resp/reply.h"
@@ -18,6 +19,7 @@
     X(clients_max, "maxclients", GAUGE, "connections",                                             \
       "The setting clients_max, or less if the limit on open files is lower.")                     \
     X(paused, "blocked_clients", GAUGE, "connections", "Clients in a blocking command, or held by CLIENT PAUSE.")    \
+    X(trackers, "tracking_clients", GAUGE, "connections", "Clients with CLIENT TRACKING.")         \
     X(clients_size, "clients_size", GAUGE, "bytes", "Commands and unread replies of all clients.") \
     X(clients_size_max, "clients_size_max", GAUGE, "bytes", "The setting of this name.")           \
     X(memory, "used_memory", GAUGE, "bytes",                                                       \
@@ -27,6 +29,10 @@
     X(channels, "pubsub_channels", GAUGE, "channels",                                              \
       "Channels to which clients of this router subscribe.")                                       \
     X(patterns, "pubsub_patterns", GAUGE, "patterns", "Patterns to which they subscribe.")         \
+    X(tracked_keys, "tracking_total_keys", GAUGE, "keys",                                          \
+      "Keys that clients of this router have read, and want to hear of.")                          \
+    X(tracked_items, "tracking_total_items", GAUGE, "keys", "The same, counted for each client.")  \
+    X(prefixes, "tracking_total_prefixes", GAUGE, "prefixes", "Prefixes that they have given to BCAST.") \
     X(call_us_average, "key_command_us_average", GAUGE, "microseconds",                            \
       "The average time that the key_commands took.")                                              \
     X(map_version, "map_version", GAUGE, "version",                                                \
@@ -34,6 +40,8 @@
     X(nodes, "nodes", GAUGE, "nodes", "Nodes in that map.")                                        \
     X(groups, "groups", GAUGE, "shards", "Shards in that map, with shard 0.")                      \
     X(vnodes, "vnodes", GAUGE, "vnodes", "Vnodes in that map.")                                    \
+    X(cached, "cache_results", GAUGE, "results", "Results of reads in the router's cache.")        \
+    X(cache_size, "cache_size", GAUGE, "bytes", "Their memory.")                                   \
     X(inflight, "inflight", GAUGE, "operations", "Operations that wait for an answer.")
 /* clang-format on */
 
@@ -130,7 +138,7 @@ static void info_server(const struct router *router, struct base_builder *text)
     const struct router_config *config = &router->config;
     uint64_t uptime_s = (router->now_us - router->started_us) / 1000000;
     struct gauges gauges = {.uptime_s = uptime_s, .uptime_days = uptime_s / 86400};
-    base_builder_text(text, "# Server\r\nredis_version:" ROUTER_REDIS_VERSION "\r\n");
+    base_builder_format(text, "# Server\r\nredis_version:%s\r\n", router_redis_version(router));
     base_builder_format(text, "torc_version:%s\r\nredis_mode:standalone\r\n", config->version);
     base_builder_format(text, "process_id:%u\r\nrun_id:%s\r\n", (unsigned)config->process_id,
                         config->run_id);
@@ -144,6 +152,7 @@ static void info_clients(const struct router *router, struct base_builder *text)
 {
     struct gauges gauges = {.clients = router->connection_count,
                             .clients_max = router->config.clients_max,
+                            .trackers = router->tracker_count,
                             .clients_size = router->clients_size,
                             .clients_size_max = router->config.clients_size_max};
     for (const struct router_connection *at = router->connections; at != NULL; at = at->next)
@@ -159,7 +168,11 @@ static void info_stats(const struct router *router, struct base_builder *text)
         .channels = router->subscriptions.topics[ROUTER_CHANNEL].count,
         .patterns = router->subscriptions.topics[ROUTER_PATTERN].count,
         .call_us_average = stats->calls == 0 ? 0 : stats->call_us_total / stats->calls,
+        .tracked_keys = router->tracked.topics[ROUTER_CHANNEL].count,
+        .prefixes = router->tracked.topics[ROUTER_PATTERN].count,
     };
+    for (const struct router_connection *at = router->connections; at != NULL; at = at->next)
+        gauges.tracked_items += at->tracker.keys.topics[ROUTER_CHANNEL].count;
     write_counters(router, "Stats", &gauges, text);
 }
 
@@ -204,7 +217,9 @@ static void info_modules(const struct router *router, struct base_builder *text)
 static void info_torc(const struct router *router, struct base_builder *text)
 {
     const struct router_map *map = router_courier_map(router->courier);
-    struct gauges gauges = {.inflight = router_courier_inflight(router->courier)};
+    struct gauges gauges = {.cached = router_cache_count(router->cache),
+                            .cache_size = router_cache_size(router->cache),
+                            .inflight = router_courier_inflight(router->courier)};
     if (map != NULL) {
         gauges.map_version = map->version;
         gauges.nodes = map->node_count;

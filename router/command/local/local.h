@@ -18,7 +18,11 @@
 #include "router/command/local/key_count.h"
 
 /* The version of Redis that the router claims to be. Tools choose commands by it. */
-#define ROUTER_REDIS_VERSION "7.0.15"
+static inline const char *router_redis_version(const struct router *router)
+{
+    return router->config.redis_version != NULL ? router->config.redis_version
+                                                : ROUTER_REDIS_VERSION;
+}
 
 struct router_local {
     struct router *router;
@@ -54,6 +58,10 @@ void router_local_begin_reply(struct router_local *local);
 /* Sets the connection's name. An empty name removes it. False: the error was replied. In
  * client.c. */
 bool router_client_set_name(struct router_local *local, struct base_bytes name);
+
+/* For BCAST (router/cache/tracking.h). In caching.c. */
+bool router_user_may_read(const struct router *router, const struct router_connection *connection,
+                          struct base_bytes name);
 
 /* Logs the client in. False: the error was replied. In login.c. */
 bool router_login(struct router_local *local, struct base_bytes name, struct base_bytes password);

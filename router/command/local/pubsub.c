@@ -5,8 +5,6 @@
 #include "router/command/local/local.h"
 #include "router/resp/reply.h"
 
-enum { UNREAD_MAX = 32 << 20 }; /* Bytes for one subscriber: Redis's usual hard limit. */
-
 /* ---- Whether a command may begin ---- */
 
 bool router_pubsub_is_restricted(const struct router_connection *connection)
@@ -73,27 +71,6 @@ bool router_pubsub_intercepts(struct router *router, struct router_connection *c
 
 /* ---- Delivering ---- */
 
-/* Closes a subscriber that has no room for a message. This cannot wait for the end of the turn: a
- * message is copied for each subscriber, so one turn could take any amount of memory. */
-static bool fits_or_close(struct router *router, struct router_connection *connection, size_t size)
-{
-    size_t unread = router_unread_size(connection) + size;
-    if (unread > UNREAD_MAX || unread > router->config.client_output_max) {
-        router->stats.connections_killed++;
-        connection->close_reason =
-            "it left more than 32 MiB, or client_output_max bytes, of published messages unread";
-    } else if (router->clients_size + size > router->config.clients_size_max &&
-               unread > ROUTER_EVICT_MIN && !connection->no_evict) {
-        router->stats.connections_evicted++;
-        connection->close_reason =
-            "all clients together held clients_size_max bytes, and a message for this one came";
-    } else {
-        return true;
-    }
-    connection->state = ROUTER_CONNECTION_KILLED;
-    return false;
-}
-
 static void topic_deliver(struct router *router, const struct router_topic *topic,
                           enum router_topic_kind kind, const struct wire_published *message)
 {
@@ -103,8 +80,7 @@ static void topic_deliver(struct router *router, const struct router_topic *topi
         const struct router_subscriber *subscriber = at->item;
         struct router_connection *connection = subscriber->connection;
         struct base_builder *out = &connection->output;
-        router_connection_touch(router, connection);
-        if (connection->state != ROUTER_CONNECTION_OPEN || !fits_or_close(router, connection, size))
+        if (!router_push_fits(router, connection, size))
             continue;
         router_reply_push(out, connection->protocol, by_pattern ? 4 : 3);
         router_reply_bulk_text(out, by_pattern ? "pmessage" : "message");
@@ -140,8 +116,7 @@ size_t router_pubsub_receivers(const struct router *router, struct base_bytes ch
     return count;
 }
 
-/* Returns the same number as router_pubsub_receivers. */
-static size_t deliver(struct router *router, const struct wire_published *message)
+size_t router_pubsub_deliver(struct router *router, const struct wire_published *message)
 {
     const struct router_link *cursor = router->subscriptions.topics[ROUTER_PATTERN].first;
     const struct router_topic *topic =
@@ -171,7 +146,7 @@ void router_local_publish(struct router_local *local)
         return;
     }
     router_relay_publish(local->router->relay, &message);
-    router_reply_integer(local->out, (int64_t)deliver(local->router, &message));
+    router_reply_integer(local->out, (int64_t)router_pubsub_deliver(local->router, &message));
 }
 
 /* ---- Other routers ---- */
@@ -182,7 +157,7 @@ void router_pubsub_receive(struct router *router, const struct wire_envelope *en
     struct base_bytes batch = router_relay_receive(router->relay, envelope);
     /* A router that drains waits until all output is written, which a busy channel would prevent. */
     while (!router->draining && wire_published_next(&batch, &message))
-        deliver(router, &message);
+        router_pubsub_deliver(router, &message);
 }
 
 /* Lets all connections that wait for the relays try their commands again in the next turn. */

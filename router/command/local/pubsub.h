@@ -22,6 +22,8 @@ bool router_pubsub_intercepts(struct router *router, struct router_connection *c
 bool router_pubsub_fits(struct base_bytes channel, struct base_bytes text);
 /* The reply that PUBLISH would have now: the subscriptions of this router that match. */
 size_t router_pubsub_receivers(const struct router *router, struct base_bytes channel);
+/* Gives the message to those subscriptions, and returns their number. */
+size_t router_pubsub_deliver(struct router *router, const struct wire_published *message);
 
 /* Takes a message of the type RELAY, and delivers what other routers have published. */
 void router_pubsub_receive(struct router *router, const struct wire_envelope *envelope);

@@ -50,6 +50,8 @@ void router_local_reset(struct router_local *local)
     connection->protocol = ROUTER_PROTOCOL_2;
     base_builder_clear(&connection->name);
     router_subscriptions_end(&local->router->subscriptions, &connection->subscriber);
+    router_tracker_end(local->router, connection);
+    connection->staleness_ms = 0;
     router_local_begin_reply(local);
     router_reply_simple(local->out, "RESET");
 }
@@ -80,7 +82,7 @@ static void reply_hello(struct router_local *local)
     router_reply_bulk_text(out, "server");
     router_reply_bulk_text(out, "redis");
     router_reply_bulk_text(out, "version");
-    router_reply_bulk_text(out, ROUTER_REDIS_VERSION);
+    router_reply_bulk_text(out, router_redis_version(local->router));
     router_reply_bulk_text(out, "proto");
     router_reply_integer(out, (int64_t)protocol);
     router_reply_bulk_text(out, "id");

@@ -1,5 +1,6 @@
 /*
  * router/command/users/change -- ACL SETUSER, ACL DELUSER and CONFIG SET requirepass change the access record.
+ * CONFIG SET notify-keyspace-events changes the map in the same way.
  *
  * The router applies the rules to its copy of the user, and has the placement group store the result if the
  * record still has the copy's version. If not, it starts again with the newer copy. The changes of one router take
@@ -8,9 +9,12 @@
 #include "base/assert.h"
 #include "base/word.h"
 #include "router/command/handlers.h"
+#include "router/command/keyspace.h"
 #include "router/command/users/users.h"
 #include "router/courier/users.h"
 #include "router/resp/reply.h"
+
+#define NOT_ALONE "it changes the whole cluster, so set it alone"
 
 /* It is the work of its call. */
 struct router_change {
@@ -18,6 +22,8 @@ struct router_change {
     struct router_change *next;
     uint64_t deadline_us;
     bool deletes;
+    bool sets_events; /* Then its only word is the name of that setting. */
+    uint32_t events;
     /* The name and its rules, or the names to delete. */
     struct acl_list words;
     struct base_bytes *list; /* The same as an array. */
@@ -151,6 +157,13 @@ static void attempt(struct router *router, struct router_change *change)
         fail(router, "error", ROUTER_USERS_UNKNOWN, "");
     } else if (router->now_us >= change->deadline_us) {
         fail_for_time(router);
+    } else if (change->sets_events && map->feature_level < CLUSTER_LEVEL_CACHES) {
+        fail(router, "error",
+             "ERR keyspace notifications need feature level 13: run `torc-admin upgrade`", "");
+    } else if (change->sets_events) {
+        sent.keyspace_events = &change->events;
+        change->is_sent = true;
+        router_courier_change_users(router->courier, &sent);
     } else if (!change->deletes && !rules_prepare(router, change, &sent)) {
         router->scratch.size = 0;
         base_builder_text(&router->scratch, "ERR ");
@@ -183,8 +196,11 @@ static void result_take(struct router *router, struct router_change *change,
     } else if (result->status != TORC_TIMEOUT) {
         fail(router, "error", "ERR refused: ", result->text);
     } else if (result->is_in_doubt) {
-        fail_in_doubt(router, "group 0 has not answered in time; see ACL GETUSER, and torc-admin "
-                              "status");
+        fail_in_doubt(
+            router, change->sets_events
+                        ? "group 0 has not answered in time; see CONFIG GET, and torc-admin status"
+                        : "group 0 has not answered in time; see ACL GETUSER, and torc-admin "
+                          "status");
     } else {
         fail_for_time(router);
     }
@@ -283,19 +299,52 @@ enum router_begun router_acl_deluser_begin(struct router *router,
     return ROUTER_BEGUN_REPLIED;
 }
 
-bool router_sets_requirepass(const struct router_words *words)
+static bool sets(const struct router_words *words, const char *parameter)
 {
     for (size_t i = 2;
          (words->command->flags & ROUTER_FLAG_CONFIGURES) != 0 && i < words->arg_count; i += 2) {
-        if (base_word_is(words->args[i], "requirepass"))
+        if (base_word_is(words->args[i], parameter))
             return true;
     }
     return false;
 }
 
-enum router_begun router_requirepass_begin(struct router *router,
-                                           struct router_connection *connection,
-                                           const struct router_command *command)
+bool router_configures_cluster(const struct router_words *words)
+{
+    return sets(words, "requirepass") || sets(words, ROUTER_KEYSPACE_SETTING);
+}
+
+static enum router_begun setting_fail(struct router *router, struct router_connection *connection,
+                                      const char *parameter, const char *flaw)
+{
+    router->scratch.size = 0;
+    base_builder_format(&router->scratch,
+                        "ERR CONFIG SET failed (possibly related to argument '%s') - %s", parameter,
+                        flaw);
+    return router_fail(router, connection);
+}
+
+static enum router_begun events_begin(struct router *router, struct router_connection *connection,
+                                      const struct router_command *command)
+{
+    const struct router_resp *resp = &connection->resp;
+    struct acl_list words = {.count = 0};
+    uint32_t classes;
+    if (resp->arg_count != 4)
+        return setting_fail(router, connection, ROUTER_KEYSPACE_SETTING, NOT_ALONE);
+    if (!router_keyspace_read(resp->args[3], &classes))
+        return setting_fail(router, connection, ROUTER_KEYSPACE_SETTING,
+                            "Invalid event class character. Use 'Ag$lshzxeKEtmdn'.");
+    word_add(router, &words, base_bytes_text(ROUTER_KEYSPACE_SETTING));
+    enum router_begun begun = begin(router, connection, command, words);
+    router_users_of(router)->last_change->sets_events = true;
+    router_users_of(router)->last_change->events = classes;
+    return begun;
+}
+
+enum router_begun router_configure_cluster_begin(struct router *router,
+                                                 struct router_connection *connection,
+                                                 const struct router_command *command)
 {
     const struct router_resp *resp = &connection->resp;
     struct acl_list words = {.count = 0};
@@ -303,19 +352,17 @@ enum router_begun router_requirepass_begin(struct router *router,
         connection->wait = ROUTER_WAIT_REPLIES;
         return ROUTER_BEGUN_LATER;
     }
+    if (!sets(&(struct router_words){command, resp->args, resp->arg_count}, "requirepass"))
+        return events_begin(router, connection, command);
     /* A client that writes back what CONFIG GET has shown would set a password that everybody knows. */
-    const char *flaw = resp->arg_count != 4 ? "it changes the whole cluster, so set it alone"
+    const char *flaw = resp->arg_count != 4                     ? NOT_ALONE
                        : resp->args[3].size > ACL_TEXT_SIZE_MAX ? "it has at most 16384 bytes"
                        : base_word_is(resp->args[3], ROUTER_HIDDEN)
                            ? "this is what CONFIG GET shows in place of the password"
                            : NULL;
+    if (flaw != NULL)
+        return setting_fail(router, connection, "requirepass", flaw);
     router->scratch.size = 0;
-    if (flaw != NULL) {
-        base_builder_format(
-            &router->scratch,
-            "ERR CONFIG SET failed (possibly related to argument 'requirepass') - %s", flaw);
-        return router_fail(router, connection);
-    }
     base_builder_text(&router->scratch, resp->args[3].size > 0 ? ">" : "nopass");
     base_builder_append(&router->scratch, resp->args[3]);
     word_add(router, &words, base_bytes_text(ACL_DEFAULT_NAME));

@@ -112,7 +112,7 @@ bool router_guard_needs_users(const struct router_words *words)
 
 bool router_guard_bars_from_multi(const struct router *router, const struct router_words *words)
 {
-    return router_sets_requirepass(words) || (router_users_are_stored(router) && is_login(words));
+    return router_configures_cluster(words) || (router_users_are_stored(router) && is_login(words));
 }
 
 /* ---- A client's next command ---- */

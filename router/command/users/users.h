@@ -102,9 +102,9 @@ enum router_entry router_guard_enter(struct router *router, struct router_connec
 
 /* ---- change.c ---- */
 
-/* Whether the command is a CONFIG SET that names requirepass. */
-bool router_sets_requirepass(const struct router_words *words);
-router_begin_function router_requirepass_begin;
+/* Whether the command is a CONFIG SET that names a parameter of the whole cluster. */
+bool router_configures_cluster(const struct router_words *words);
+router_begin_function router_configure_cluster_begin;
 /* Ends the change under way if it has a result, and begins the next. */
 void router_changes_turn(struct router *router);
 /* Whether the change under way is one of this connection. */

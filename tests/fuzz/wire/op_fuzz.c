@@ -30,7 +30,7 @@ static void op_verify(const struct wire_request *request, const struct wire_op *
     bool internal = (request->flags & WIRE_REQUEST_INTERNAL) != 0;
     bool leaders = info->kind >= WIRE_KIND_UPKEEP;
     TORC_ASSERT(leaders == internal);
-    bool walk = info->kind == WIRE_KIND_WALK;
+    bool walk = info->kind == WIRE_KIND_WALK || info->kind == WIRE_KIND_FEED;
     TORC_ASSERT((!leaders && !walk) == (op->key.size > 0));
     if (op->type == WIRE_OP_PUT && op->condition == WIRE_IF_VALUE)
         TORC_ASSERT(op->a <= op->value.size);

@@ -26,7 +26,6 @@ package(default_visibility = ["//visibility:private"])
         "command/computed/bitfield_test",
         "command/computed/bitop_test",
         "command/computed/lcs_test",
-        "command/empty_key_test",
         "command/key/dump_lzf_test",
         "command/key/dump_test",
         "command/local/key_count_test",
@@ -39,6 +38,7 @@ package(default_visibility = ["//visibility:private"])
         "courier/map_test",
         "courier/seed_answers_test",
         "courier/sweep_test",
+        "resp/empty_key_test",
         "resp/reply_test",
         "resp/resp_test",
     ]

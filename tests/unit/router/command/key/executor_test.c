@@ -3,7 +3,7 @@
 #include <criterion/criterion.h>
 
 #include "router/command/command_int.h"
-#include "router/command/empty_key.h"
+#include "router/resp/empty_key.h"
 #include "router/dispatch/commands.h"
 #include "tests/unit/router/command/plans.h"
 

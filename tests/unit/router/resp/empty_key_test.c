@@ -1,4 +1,4 @@
-#include "router/command/empty_key.h"
+#include "router/resp/empty_key.h"
 
 #include <criterion/criterion.h>
 

@@ -1,4 +1,4 @@
-#include "router/command/empty_key.h"
+#include "router/resp/empty_key.h"
 
 /* This name is in stored data, so it must never change. */
 static const char empty_key[] = "<torc:empty>";

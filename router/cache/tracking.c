@@ -1,0 +1,336 @@
+#include "router/cache/tracking.h"
+
+#include "base/assert.h"
+#include "base/hash.h"
+#include "base/mutant.h"
+#include "router/resp/empty_key.h"
+#include "router/resp/reply.h"
+
+enum {
+    CHANGE_SLOTS = 16384,
+    TRACKED_SHARE = 4, /* Tracked keys may take this part of clients_size_max. */
+};
+
+struct router_tracking {
+    const struct base_allocator *allocator;
+    router_may_read *may_read;
+    /* By the hash of a name: when such a key was last reported. NULL: none was. */
+    uint64_t *changed_us;
+    uint64_t forgot_us;
+    /* Whether some prefix has, or once had, this size. */
+    bool has_prefix_size[ROUTER_PREFIX_SIZE_MAX + 1];
+    struct base_bytes *names; /* Scratch memory: the keys of a message. */
+    size_t name_count, name_capacity;
+    struct base_builder message;
+};
+
+/* The content of one message. */
+struct invalidation {
+    const struct base_bytes *names; /* NULL: all keys. */
+    size_t count;
+    struct router_call *origin; /* The command that has made the change, if it is under way here. */
+};
+
+BASE_COUNTER(router_stats, invalidations, "tracking_invalidations", TOTAL, "messages",
+             "Messages that told a tracking client of changed keys.");
+
+struct router_tracking *router_tracking_new(const struct base_allocator *allocator,
+                                            router_may_read *may_read)
+{
+    struct router_tracking *tracking = base_alloc_zero(allocator, sizeof(*tracking));
+    tracking->allocator = allocator;
+    tracking->may_read = may_read;
+    tracking->message = base_builder_empty(allocator);
+    return tracking;
+}
+
+void router_tracking_free(struct router_tracking *tracking)
+{
+    const struct base_allocator *allocator = tracking->allocator;
+    if (tracking->changed_us != NULL)
+        base_free(allocator, tracking->changed_us, CHANGE_SLOTS * sizeof(uint64_t));
+    base_array_free(allocator, tracking->names, &tracking->name_capacity, sizeof(*tracking->names));
+    base_builder_fini(&tracking->message);
+    base_free(allocator, tracking, sizeof(*tracking));
+}
+
+void router_tracking_add_prefix(struct router *router, struct router_connection *connection,
+                                struct base_bytes prefix)
+{
+    TORC_ASSERT(prefix.size <= ROUTER_PREFIX_SIZE_MAX);
+    router->tracking->has_prefix_size[prefix.size] = true;
+    router_subscriptions_add(&router->tracked, &connection->tracker.keys, ROUTER_PATTERN, prefix);
+}
+
+/* ---- Messages ---- */
+
+static uint64_t name_bit(struct base_bytes name)
+{
+    return UINT64_C(1) << base_hash(name) % 64;
+}
+
+static bool is_told(const struct router *router, const struct router_connection *connection,
+                    struct base_bytes name)
+{
+    return !connection->tracker.is_broadcast ||
+           router->tracking->may_read(router, connection, name);
+}
+
+/* Makes tracking->message for `connection`, in the protocol of `receiver`. False: there is nothing to tell. */
+static bool message_make(struct router *router, const struct router_connection *connection,
+                         const struct router_connection *receiver, const struct invalidation *what)
+{
+    struct base_builder *out = &router->tracking->message;
+    bool is_push = receiver->protocol == ROUTER_PROTOCOL_3;
+    size_t count = 0;
+    for (size_t i = 0; i < what->count; i++)
+        count += is_told(router, connection, what->names[i]);
+    /* RESP2 has no pushes, so only a subscriber can take the message. */
+    if ((what->names != NULL && count == 0) ||
+        (!is_push && (connection->tracker.redirect_id == 0 ||
+                      router_subscriber_count(&receiver->subscriber) == 0)))
+        return false;
+    base_builder_clear(out);
+    router_reply_push(out, receiver->protocol, is_push ? 2 : 3);
+    if (!is_push)
+        router_reply_bulk_text(out, "message");
+    router_reply_bulk_text(out, is_push ? "invalidate" : "__redis__:invalidate");
+    if (what->names == NULL)
+        router_reply_null(out, receiver->protocol);
+    else
+        router_reply_array(out, count);
+    for (size_t i = 0; i < what->count; i++) {
+        if (is_told(router, connection, what->names[i]))
+            router_reply_bulk(out, what->names[i]);
+    }
+    return true;
+}
+
+/* Sends tracking->message behind the reply of the call, or at once if that is NULL. */
+static void message_send(struct router *router, struct router_connection *receiver,
+                         struct router_call *behind)
+{
+    struct base_bytes message = base_builder_bytes(&router->tracking->message);
+    if (!router_push_fits(router, receiver, message.size))
+        return;
+    router->stats.invalidations++;
+    base_builder_append(behind != NULL ? &behind->pushes : &receiver->output, message);
+    if (behind != NULL)
+        router_call_held(behind);
+    router_memory_count(router, receiver);
+}
+
+/* Returns the connection that gets the client's invalidations. NULL: it has gone, and the client was told so. */
+static struct router_connection *receiver_of(struct router *router,
+                                             struct router_connection *connection)
+{
+    struct router_tracker *tracker = &connection->tracker;
+    struct base_builder *out = &router->tracking->message;
+    if (tracker->redirect_id == 0)
+        return connection;
+    struct router_connection *receiver = router->slots[tracker->redirect_slot];
+    if (receiver != NULL && receiver->id == tracker->redirect_id &&
+        receiver->state == ROUTER_CONNECTION_OPEN)
+        return receiver;
+    tracker->is_broken = true;
+    if (connection->protocol == ROUTER_PROTOCOL_3) {
+        base_builder_clear(out);
+        router_reply_push(out, connection->protocol, 2);
+        router_reply_bulk_text(out, "tracking-redir-broken");
+        router_reply_integer(out, (int64_t)tracker->redirect_id);
+        message_send(router, connection, NULL);
+    }
+    return NULL;
+}
+
+/* Whether a reply that the client has not got yet may have the old value of such a key. */
+static bool races_with_read(const struct router_connection *connection,
+                            const struct invalidation *what)
+{
+    uint64_t bits = what->names == NULL ? UINT64_MAX : 0;
+    for (size_t i = 0; i < what->count && connection->tracked_call != NULL; i++)
+        bits |= name_bit(what->names[i]);
+    return connection->tracked_call != NULL && (connection->tracked_bits & bits) != 0;
+}
+
+/* Returns true if the client has now forgotten the keys, or will. */
+static bool invalidate(struct router *router, struct router_connection *connection,
+                       const struct invalidation *what)
+{
+    bool is_own = what->origin != NULL && what->origin->connection == connection;
+    if (is_own && connection->tracker.skips_own && !what->origin->is_shared)
+        return false;
+    struct router_connection *receiver = receiver_of(router, connection);
+    bool races = races_with_read(connection, what);
+    if (receiver == NULL || !message_make(router, connection, receiver, what))
+        return true;
+    /* Redis tells a client of its own write behind the reply. */
+    struct router_call *behind = is_own && receiver == connection ? what->origin : NULL;
+    message_send(router, receiver, behind);
+    if (races && receiver == connection && connection->tracked_call != behind &&
+        !TORC_MUTANT(INVALIDATION_OVERTAKES))
+        message_send(router, receiver, connection->tracked_call);
+    return !races || receiver == connection;
+}
+
+/* ---- Reads ---- */
+
+void router_tracking_read(struct router *router, struct router_call *call, struct base_bytes name)
+{
+    struct router_connection *connection = call->connection;
+    if (!connection->tracker.is_on)
+        return;
+    /* A script names its keys late. The last call is behind it in any case. */
+    connection->tracked_bits =
+        (connection->tracked_call != NULL ? connection->tracked_bits : 0) | name_bit(name);
+    connection->tracked_call = connection->last_call;
+    if (!connection->tracker.is_broadcast)
+        router_subscriptions_add(&router->tracked, &connection->tracker.keys, ROUTER_CHANNEL, name);
+}
+
+void router_tracking_has_read(struct router *router, struct router_call *call,
+                              struct base_bytes name, uint64_t read_us)
+{
+    struct router_tracking *tracking = router->tracking;
+    struct router_connection *connection = call->connection;
+    if (!connection->tracker.is_on)
+        return;
+    router_tracking_read(router, call, name);
+    bool may_have_changed = tracking->forgot_us >= read_us ||
+                            (tracking->changed_us != NULL &&
+                             tracking->changed_us[base_hash(name) % CHANGE_SLOTS] >= read_us);
+    if (!may_have_changed || TORC_MUTANT(SCRIPT_TRACKS_LATE))
+        return;
+    struct router_connection *receiver = receiver_of(router, connection);
+    if (receiver != NULL &&
+        message_make(router, connection, receiver, &(struct invalidation){&name, 1, NULL}))
+        message_send(router, receiver, receiver == connection ? call : NULL);
+}
+
+/* ---- Changes ---- */
+
+static void key_invalidate(struct router *router, struct base_bytes name,
+                           struct router_call *origin)
+{
+    const struct router_topic *key =
+        router_subscriptions_find(&router->tracked, ROUTER_CHANNEL, name);
+    /* The last removal frees the key. */
+    for (struct router_link *at = key != NULL ? key->subscribers.first : NULL, *next; at != NULL;
+         at = next) {
+        struct router_subscriber *subscriber = at->item;
+        next = at->next;
+        if (invalidate(router, subscriber->connection, &(struct invalidation){&name, 1, origin}))
+            router_subscriptions_remove(&router->tracked, subscriber, ROUTER_CHANNEL, name);
+    }
+}
+
+/* Gets the next changed key, and the command that has changed it. *origin carries over from call to call. */
+static bool key_next(const struct router *router, struct base_bytes *rest,
+                     struct router_call **origin, struct base_bytes *ret_name,
+                     struct router_call **ret_origin)
+{
+    for (struct wire_change change; wire_change_next(rest, &change);) {
+        if (change.kind == WIRE_CHANGE_ORIGIN)
+            *origin = change.a == router->config.courier.client.low
+                          ? router_courier_writer(router->courier, change.b)
+                          : NULL;
+        if (change.name.size == 0)
+            continue;
+        *ret_name = router_key_given(change.name);
+        *ret_origin = change.kind == WIRE_CHANGE_WRITTEN ? *origin : NULL;
+        /* Only a client that tracks keys cares which write is its own. */
+        if (*ret_origin != NULL &&
+            ((*ret_origin)->connection == NULL || !(*ret_origin)->connection->tracker.is_on))
+            *ret_origin = NULL;
+        return true;
+    }
+    return false;
+}
+
+static void names_send(struct router *router, const struct router_topic *prefix,
+                       struct router_call *origin)
+{
+    struct router_tracking *tracking = router->tracking;
+    const struct invalidation what = {tracking->names, tracking->name_count, origin};
+    for (const struct router_link *at = what.count > 0 ? prefix->subscribers.first : NULL;
+         at != NULL; at = at->next)
+        (void)invalidate(router, ((const struct router_subscriber *)at->item)->connection, &what);
+    tracking->name_count = 0;
+}
+
+/* Keys that follow each other share a message, if they have the same prefix of this size and the same origin. */
+static void prefixes_invalidate(struct router *router, struct base_bytes changes, size_t size)
+{
+    struct router_tracking *tracking = router->tracking;
+    const struct router_topic *shared = NULL;
+    struct router_call *last = NULL, *origin, *shared_origin = NULL;
+    for (struct base_bytes name; key_next(router, &changes, &last, &name, &origin);) {
+        const struct router_topic *prefix =
+            name.size < size ? NULL
+                             : router_subscriptions_find(&router->tracked, ROUTER_PATTERN,
+                                                         base_bytes_of(name.data, size));
+        if (prefix == NULL)
+            continue;
+        if (prefix != shared || origin != shared_origin)
+            names_send(router, shared, shared_origin);
+        shared = prefix;
+        shared_origin = origin;
+        tracking->names =
+            base_array_reserve(tracking->allocator, tracking->names, &tracking->name_capacity,
+                               tracking->name_count + 1, sizeof(*tracking->names));
+        tracking->names[tracking->name_count++] = name;
+    }
+    names_send(router, shared, shared_origin);
+}
+
+void router_tracking_take(struct router *router, struct base_bytes changes)
+{
+    struct router_tracking *tracking = router->tracking;
+    struct router_call *last = NULL, *origin;
+    struct base_bytes rest = changes, name;
+    size_t longest = 0;
+    if (router->tracker_count == 0)
+        return;
+    if (tracking->changed_us == NULL)
+        tracking->changed_us =
+            base_alloc_zero(tracking->allocator, CHANGE_SLOTS * sizeof(uint64_t));
+    while (key_next(router, &rest, &last, &name, &origin)) {
+        tracking->changed_us[base_hash(name) % CHANGE_SLOTS] = router->now_us;
+        longest = name.size > longest ? name.size : longest;
+        key_invalidate(router, name, origin);
+    }
+    for (size_t size = 0; size <= longest && size <= ROUTER_PREFIX_SIZE_MAX &&
+                          router->tracked.topics[ROUTER_PATTERN].count > 0;
+         size++) {
+        if (tracking->has_prefix_size[size])
+            prefixes_invalidate(router, changes, size);
+    }
+}
+
+/* A client that has nothing to forget gets no message. */
+void router_tracking_forget(struct router *router)
+{
+    router->tracking->forgot_us = router->now_us;
+    for (struct router_connection *at = router->connections;
+         at != NULL && router->tracker_count > 0; at = at->next) {
+        struct router_subscriber *keys = &at->tracker.keys;
+        if (router_subscriber_count(keys) > 0 &&
+            invalidate(router, at, &(struct invalidation){0}) && !at->tracker.is_broadcast)
+            router_subscriptions_end(&router->tracked, keys);
+    }
+}
+
+void router_tracking_trim(struct router *router)
+{
+    struct router_subscriptions *tracked = &router->tracked;
+    const struct router_list *keys = &tracked->topics[ROUTER_CHANNEL];
+    uint32_t count_max = router->config.tracked_keys_max;
+    while (keys->count > 0 && ((count_max != 0 && keys->count > count_max) ||
+                               tracked->size > router->config.clients_size_max / TRACKED_SHARE)) {
+        const struct router_topic *key = keys->first->item;
+        struct router_subscriber *subscriber = key->subscribers.first->item;
+        (void)invalidate(router, subscriber->connection,
+                         &(struct invalidation){&key->name, 1, NULL});
+        router_subscriptions_remove(tracked, subscriber, ROUTER_CHANNEL, key->name);
+    }
+}

@@ -1,0 +1,57 @@
+#include "router/command/keyspace.h"
+
+#include "router/resp/empty_key.h"
+
+/* In the order of the bits. */
+static const char letters[] = "g$lshzxetdnKEm";
+
+enum { ALIASED = ROUTER_KEYSPACE_NEW - 1 }; /* The classes for which A stands. */
+
+bool router_keyspace_read(struct base_bytes text, uint32_t *ret_classes)
+{
+    uint32_t classes = 0;
+    for (size_t i = 0; i < text.size; i++) {
+        size_t bit = 0;
+        while (letters[bit] != '\0' && (uint8_t)letters[bit] != text.data[i])
+            bit++;
+        if (letters[bit] == '\0' && text.data[i] != 'A')
+            return false;
+        classes |= text.data[i] == 'A' ? ALIASED : 1U << bit;
+    }
+    *ret_classes = classes;
+    return true;
+}
+
+void router_keyspace_text(const struct router *router, char text[ROUTER_KEYSPACE_TEXT_SIZE])
+{
+    const struct router_map *map = router_courier_map(router->courier);
+    uint32_t classes = map != NULL ? map->keyspace_events : 0;
+    if ((classes & ALIASED) == ALIASED) {
+        *text++ = 'A';
+        classes &= ~(uint32_t)ALIASED;
+    }
+    for (size_t bit = 0; letters[bit] != '\0'; bit++) {
+        if ((classes >> bit & 1) != 0)
+            *text++ = letters[bit];
+    }
+    *text = '\0';
+}
+
+void router_keyspace_messages(struct router *router, const struct router_keyspace_event *event,
+                              router_keyspace_sink *sink, void *context)
+{
+    struct base_builder *channel = &router->scratch;
+    struct base_bytes key = router_key_given(event->key), name = base_bytes_text(event->name);
+    if (!router_keyspace_wants(router, event->class))
+        return;
+    for (int by_key = 1; by_key >= 0; by_key--) {
+        if (!router_keyspace_wants(router,
+                                   by_key ? ROUTER_KEYSPACE_BY_KEY : ROUTER_KEYSPACE_BY_EVENT))
+            continue;
+        channel->size = 0;
+        base_builder_format(channel, "__key%s@%u__:", by_key ? "space" : "event",
+                            (unsigned)event->database);
+        base_builder_append(channel, by_key ? key : name);
+        sink(context, &(struct wire_published){base_builder_bytes(channel), by_key ? name : key});
+    }
+}

@@ -1,0 +1,40 @@
+/*
+ * router/connection/push -- messages that a client gets without a command: published ones, and invalidations.
+ */
+#include "router/connection/connection.h"
+
+enum {
+    UNREAD_MAX = 32 << 20
+}; /* Bytes for one client: Redis's usual hard limit for subscribers. */
+
+/* Closing cannot wait for the end of the turn: a message is copied for each client, so one turn could take any
+ * amount of memory. */
+bool router_push_fits(struct router *router, struct router_connection *connection, size_t size)
+{
+    size_t unread = router_unread_size(connection) + size;
+    router_connection_touch(router, connection);
+    if (connection->state != ROUTER_CONNECTION_OPEN)
+        return false;
+    if (unread > UNREAD_MAX || unread > router->config.client_output_max) {
+        router->stats.connections_killed++;
+        connection->close_reason =
+            "it left more than 32 MiB, or client_output_max bytes, of published messages unread";
+    } else if (router->clients_size + size > router->config.clients_size_max &&
+               unread > ROUTER_EVICT_MIN && !connection->no_evict) {
+        router->stats.connections_evicted++;
+        connection->close_reason =
+            "all clients together held clients_size_max bytes, and a message for this one came";
+    } else {
+        return true;
+    }
+    connection->state = ROUTER_CONNECTION_KILLED;
+    return false;
+}
+
+void router_tracker_end(struct router *router, struct router_connection *connection)
+{
+    struct router_tracker *tracker = &connection->tracker;
+    router->tracker_count -= tracker->is_on;
+    router_subscriptions_end(&router->tracked, &tracker->keys);
+    *tracker = (struct router_tracker){.keys = {.connection = connection, .id = connection->id}};
+}

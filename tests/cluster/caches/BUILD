@@ -1,0 +1,31 @@
+load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+
+# The router's cache, CLIENT TRACKING and keyspace notifications, with two routers.
+[
+    sh_test(
+        name = name + "_test",
+        size = "medium",
+        srcs = [name + ".py"],
+        data = CLUSTER_BINARIES + data + [
+            "two_routers.py",
+            "//tests/cluster/by_hand:libnames.so",
+            "//tests/cluster/by_hand:processes.py",
+            "//tests/cluster/users:talk.py",
+        ],
+        tags = ["process"] + tags,
+    )
+    for name, data, tags in [
+        ("readcache", [], []),
+        ("tracking", ["//router/libtorc/examples:put_get"], []),
+        ("notifications", [], []),
+        (
+            "libraries",
+            [
+                "//tests/clients:node.sh",
+                "//tests/clients:node_packages",
+                "redis_py.py",
+            ],
+            ["long"],
+        ),
+    ]
+]

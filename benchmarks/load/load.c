@@ -69,7 +69,8 @@ static enum load_op pick_op(struct load *load)
 {
     if (load->options.mode == LOAD_MODE_GET)
         return LOAD_GET;
-    if (load->options.mode == LOAD_MODE_MIX && base_prng_chance(&load->prng, 1, 2))
+    if (load->options.mode == LOAD_MODE_MIX &&
+        !base_prng_chance(&load->prng, load->options.writes_percent, 100))
         return LOAD_GET;
     return LOAD_SET;
 }

@@ -35,7 +35,9 @@ struct load_options {
     unsigned port_count;
     const char *cluster;           /* For libtorc: id of the cluster. */
     const char *commands, *owners; /* For load_commands. */
+    const char *first;             /* For RESP: a command with which each connection begins. */
     enum load_mode mode;
+    unsigned writes_percent; /* For LOAD_MODE_MIX. */
     /* Send WAIT 1 after the SETs of a round. They count as errors unless it returns 1 or more. */
     bool wait;
     unsigned clients, pipeline, connections, seconds;

@@ -13,7 +13,9 @@ static const char help[] =
     "  --backend NAME     resp, redis-cluster, etcd (its gRPC, port of the leader), libtorc\n"
     "  --ports P[,P...]   ports of the servers; resp and etcd use the first\n"
     "  --cluster ID       libtorc: the cluster's id\n"
-    "  --op OP            set, get, mix (half and half) or fill (each key once)\n"
+    "  --op OP            set, get, mix or fill (each key once)\n"
+    "  --writes PERCENT   the share of SETs in a mix (50)\n"
+    "  --first TEXT       resp: a command that each client sends first, and that answers OK\n"
     "  --commands TEXT    instead of --backend and --op: commands of Redis, joined by ';'. The\n"
     "                     words KEY, OTHER (a second key) and VALUE are replaced\n"
     "  --owners TEXT      a character for each vnode's shard; OTHER is then not in KEY's shard\n"
@@ -108,6 +110,8 @@ static bool read_numeric(const char *name, const char *text, struct load_options
         options->seed = number;
     else if (strcmp(name, "--report") == 0 && read_number(text, 1, 86400, &number))
         options->report_seconds = (unsigned)number;
+    else if (strcmp(name, "--writes") == 0 && read_number(text, 0, 100, &number))
+        options->writes_percent = (unsigned)number;
     else if (strcmp(name, "--cpu") == 0 && read_number(text, 0, 1023, &number))
         options->cpu = (int)number;
     else
@@ -132,6 +136,10 @@ static bool read_option(const char *name, const char *text, struct load_options 
         options->commands = text;
         return true;
     }
+    if (strcmp(name, "--first") == 0) {
+        options->first = text;
+        return true;
+    }
     if (strcmp(name, "--owners") == 0) {
         options->owners = text;
         return true;
@@ -153,6 +161,8 @@ static const char *check_combination(struct load_options *options, bool op_given
     bool resp = options->backend == &load_resp || options->backend == &load_resp_cluster;
     if (options->wait && !resp)
         return "--wait works only with --backend resp or redis-cluster";
+    if (options->first != NULL && options->backend != &load_resp)
+        return "--first works only with --backend resp";
     if ((options->backend == &load_torc) != (options->cluster != NULL))
         return "--cluster ID is required with --backend libtorc and not allowed with others";
     if (options->connections != 0 && options->backend != &load_etcd)
@@ -173,6 +183,7 @@ enum options_outcome options_read(int argc, char **argv, struct load_options *re
 {
     struct load_options options = {.clients = 1,
                                    .pipeline = 1,
+                                   .writes_percent = 50,
                                    .seconds = 5,
                                    .value_size = 256,
                                    .key_count = 1000000,

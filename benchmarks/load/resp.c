@@ -111,6 +111,17 @@ static void resp_open(struct load *load)
 {
     unsigned first = 0;
     load_connect_all(load, &first, 1);
+    for (unsigned i = 0; load->options.first != NULL && i < load->options.connections; i++) {
+        struct load_connection *connection = &load->connections[i];
+        load_append(connection, load->options.first, strlen(load->options.first));
+        load_append(connection, "\r\n", 2);
+        load_flush(connection);
+        while (memchr(connection->in, '\n', connection->in_size) == NULL)
+            load_receive(connection);
+        if (connection->in[0] != '+')
+            load_fail("--first: %.*s", (int)connection->in_size - 1, (const char *)connection->in);
+        load_consume(connection, connection->in_size);
+    }
 }
 
 static void resp_close(struct load *load)

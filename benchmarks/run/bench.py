@@ -52,6 +52,8 @@ class Mode(NamedTuple):
 MODES = {
     "capacity": Mode("capacity", "quick rounds value"),
     "bulk": Mode("torc", "quick keys"),
+    "cache": Mode("redis", "quick keys rounds seconds value"),
+    "against": Mode("torc", "rounds value"),
     "security": Mode("torc", "rounds value"),
     "elements": Mode("redis", "quick rounds"),
     "layout": Mode("layout", "size", size=16),
@@ -161,6 +163,10 @@ def make_parser() -> Parser:
     parser.add_argument("--capacity", action="store_true", help=capacity)
     bulk = "only measure how fast one connection loads keys of 1,000 bytes"
     parser.add_argument("--bulk", action="store_true", help=bulk)
+    cache = "only measure what the router's cache saves the nodes, and its rate beside Redis"
+    parser.add_argument("--cache", action="store_true", help=cache)
+    against = "only compare the CPU time for cached GETs and SETs with that of another built checkout"
+    parser.add_argument("--against", metavar="DIR", help=against)
     security = "only measure what users, keys and TLS add to the servers' CPU time"
     parser.add_argument("--security", action="store_true", help=security)
     elements = "only measure commands on collections, beside Redis and Kvrocks"

@@ -13,6 +13,8 @@ struct base_key base_key_read(struct base_bytes key)
         base_bytes_of(key.data + BASE_KEY_HEAD_SIZE, key.size - BASE_KEY_HEAD_SIZE);
     if (letter == 'k' && base_key_head_size(database, name) > 0)
         return (struct base_key){BASE_KEY_NAMED, database, name};
+    if (base_key_is_code(key))
+        return (struct base_key){BASE_KEY_CODE, 0, name};
     if (base_key_is_page(key))
         return (struct base_key){BASE_KEY_PAGE, 0, key};
     if (letter == 's' && database == 0 && key.size == BASE_KEY_STAGE_SIZE)
@@ -36,6 +38,14 @@ struct base_bytes base_key_write(uint8_t *at, uint8_t database, struct base_byte
         head_write(at, 'k', database);
     memcpy(at + head_size, name.data, name.size);
     return base_bytes_of(at, head_size + name.size);
+}
+
+struct base_bytes base_key_code_write(uint8_t *at, struct base_bytes name)
+{
+    TORC_ASSERT(name.size > 0);
+    head_write(at, 'c', 0);
+    memcpy(at + BASE_KEY_HEAD_SIZE, name.data, name.size);
+    return base_bytes_of(at, BASE_KEY_HEAD_SIZE + name.size);
 }
 
 struct base_bytes base_key_table_write(uint8_t at[BASE_KEY_TABLE_SIZE], uint64_t token)

@@ -6,6 +6,7 @@
  *     mark 't' 0, u16 top of a token  a vnode's table of databases (shard/machine/databases.c)
  *     mark 'p' 0, the same, be64 id, be64 number    a page of a collection (shard/machine/pages.h)
  *     mark 's' 0, the same, be64 time, be64 number  a stage of a long transaction (shard/machine/stages.h)
+ *     mark 'c' 0, name                code: a script, or the functions (router/transaction/catalog.h)
  *
  * The mark has 12 bytes, 7 of them drawn at random, so no key from before databases begins with it.
  * Each pair of database and name has exactly one form, and no two pairs have the same. The other
@@ -36,13 +37,14 @@ enum base_key_kind {
     BASE_KEY_TABLE,
     BASE_KEY_PAGE,
     BASE_KEY_STAGE,
+    BASE_KEY_CODE,
     BASE_KEY_INVALID
 };
 
 struct base_key {
     enum base_key_kind kind;
     uint8_t database;       /* 0 unless it is NAMED. */
-    struct base_bytes name; /* Borrowed. All bytes of the key, unless it is NAMED. */
+    struct base_bytes name; /* Borrowed. All bytes of the key, unless it is NAMED or CODE. */
 };
 
 static inline bool base_key_is_marked(struct base_bytes key)
@@ -97,6 +99,18 @@ static inline struct base_stage_id base_key_stage_id(struct base_bytes key)
 {
     return (struct base_stage_id){base_key_page_id(key), base_key_page_number(key)};
 }
+
+/* Rows of code take the operations of strings, and belong to no database. Their names give their tokens. */
+struct base_bytes base_key_code_write(uint8_t *at, struct base_bytes name);
+
+static inline bool base_key_is_code(struct base_bytes key)
+{
+    return key.size > BASE_KEY_HEAD_SIZE && base_key_is_marked(key) &&
+           key.data[BASE_KEY_MARK_SIZE] == 'c' && key.data[BASE_KEY_MARK_SIZE + 1] == 0;
+}
+
+/* The name of the row with all libraries of functions, in the form of rdb/library.h. */
+#define BASE_KEY_FUNCTIONS "{code}functions"
 
 /* The token of a table, a page or a stage. */
 uint64_t base_key_token(struct base_bytes key);

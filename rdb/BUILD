@@ -10,6 +10,7 @@ cc_library(
     visibility = [
         "//admin/redis:__pkg__",
         "//router/command:__pkg__",
+        "//router/transaction:__pkg__",
         "//tests:__subpackages__",
     ],
     deps = [

@@ -3,6 +3,7 @@
 #include "base/key.h"
 #include "base/number.h"
 #include "rdb/crc64.h"
+#include "rdb/library.h"
 #include "rdb/value_int.h"
 
 enum {
@@ -11,7 +12,7 @@ enum {
     FORM_ARRAY = 28,
     CODE_KEY_DATA = 243, /* In Valkey: a slot that is being imported. */
     CODE_SLOT_SIZES,
-    CODE_FUNCTIONS,
+    CODE_FUNCTIONS = RDB_LIBRARY_CODE,
     CODE_MODULE_DATA = 247,
     CODE_IDLE_TIME,
     CODE_FREQUENCY,
@@ -187,7 +188,8 @@ static void code_read(struct rdb_file *file, struct rdb_entry *entry)
         break;
     case CODE_FUNCTIONS:
         entry->lack = RDB_LACK_FUNCTIONS;
-        rdb_string_skip(input);
+        if (string_read_or_skip(input, &file->string))
+            entry->string = base_builder_bytes(&file->string);
         break;
     case CODE_MODULE_DATA:
         entry->lack = RDB_LACK_MODULE_DATA;

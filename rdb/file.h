@@ -36,7 +36,7 @@ enum rdb_lack {
     RDB_LACK_MODULE_VALUE,
     /* The next two entries are no keys. */
     RDB_LACK_MODULE_DATA,
-    RDB_LACK_FUNCTIONS,
+    RDB_LACK_FUNCTIONS, /* A library. `string` has its text, or is empty if that is too large. */
     RDB_LACK_COUNT
 };
 

@@ -325,6 +325,7 @@ bool wire_op_answers_value(const struct wire_op *op)
 /* ---- Feature levels ---- */
 
 enum { LEVEL_DATABASES = 5, LEVEL_WATCH = 7, LEVEL_TYPES = 11, LEVEL_DRAINS = 12 };
+enum { LEVEL_CODE = 13 };
 
 bool wire_request_ops_fit_level(const struct wire_request *request, uint32_t level)
 {
@@ -333,6 +334,8 @@ bool wire_request_ops_fit_level(const struct wire_request *request, uint32_t lev
         uint32_t needed = op.type == WIRE_OP_SCAN && op.value.size > 1 ? LEVEL_TYPES
                           : op_drains(&op)                             ? LEVEL_DRAINS
                                                                        : info_of(op.type)->level;
+        if (level < LEVEL_CODE && base_key_is_code(op.key))
+            return false;
         if (needed > TORC_LEVEL_MIN && needed > level) /* A node without a map has the level 0. */
             return false;
     }

@@ -15,12 +15,14 @@
 #include "admin/cli/report.h"
 #include "base/alloc.h"
 #include "base/hash.h"
+#include "base/key.h"
 #include "collection/bundle.h"
 
 enum {
     FORMAT_OF_KEYS = 1,
     FORMAT_WITH_USERS = 2, /* An older tool would restore the keys, and leave them open to all. */
     FORMAT_WITH_COLLECTIONS = 3,
+    FORMAT_WITH_CODE = 4,
     BLOCK_HEAD_SIZE = 12,
     RECORD_HEAD_SIZE = 16,
     BLOCK_SIZE_WANTED = 1 << 20,
@@ -53,9 +55,10 @@ static uint64_t chain_start(const struct admin_manifest *manifest)
 
 json_t *admin_manifest_json(const struct admin_manifest *manifest)
 {
-    int format = manifest->collections > 0 ? FORMAT_WITH_COLLECTIONS
-                 : manifest->users > 0     ? FORMAT_WITH_USERS
-                                           : FORMAT_OF_KEYS;
+    int format = manifest->code_rows > 0     ? FORMAT_WITH_CODE
+                 : manifest->collections > 0 ? FORMAT_WITH_COLLECTIONS
+                 : manifest->users > 0       ? FORMAT_WITH_USERS
+                                             : FORMAT_OF_KEYS;
     json_t *json = json_pack("{s:i, s:s, s:s, s:I, s:I, s:o}", "format", format, "cluster",
                              manifest->cluster, "taken", manifest->taken, "keys",
                              (json_int_t)manifest->keys, "bytes", (json_int_t)manifest->bytes,
@@ -67,12 +70,16 @@ json_t *admin_manifest_json(const struct admin_manifest *manifest)
     }
     if (manifest->collections > 0)
         json_object_set_new(json, "collections", json_integer((json_int_t)manifest->collections));
+    if (manifest->code_rows > 0)
+        json_object_set_new(json, "code_rows", json_integer((json_int_t)manifest->code_rows));
     return json;
 }
 
 static void count_record(struct admin_manifest *manifest, const struct admin_record *record)
 {
-    manifest->keys += !record->has_more;
+    bool is_code = base_key_is_code(record->key);
+    manifest->code_rows += is_code;
+    manifest->keys += !record->has_more && !is_code;
     manifest->collections += record->is_collection && !record->has_more;
 }
 
@@ -261,17 +268,18 @@ bool admin_archive_manifest(const char *dir, struct admin_manifest *ret_manifest
     char path[PATH_MAX];
     json_error_t error;
     const char *cluster, *taken, *checksum, *users_checksum = "0";
-    json_int_t keys, bytes, users = 0, collections = 0;
+    json_int_t keys, bytes, users = 0, collections = 0, code_rows = 0;
     snprintf(path, sizeof(path), "%s/" MANIFEST, dir);
     json_t *json = json_load_file(path, JSON_REJECT_DUPLICATES, &error);
     bool good = false;
-    if (json_integer_value(json_object_get(json, "format")) > FORMAT_WITH_COLLECTIONS) {
+    if (json_integer_value(json_object_get(json, "format")) > FORMAT_WITH_CODE) {
         admin_fail("a newer torc has made the backup in %s; restore it with that version", dir);
     } else if (json == NULL ||
-               json_unpack_ex(json, &error, 0, "{s:s, s:s, s:I, s:I, s:s, s?I, s?s, s?I}",
+               json_unpack_ex(json, &error, 0, "{s:s, s:s, s:I, s:I, s:s, s?I, s?s, s?I, s?I}",
                               "cluster", &cluster, "taken", &taken, "keys", &keys, "bytes", &bytes,
                               "checksum", &checksum, "users", &users, "users_checksum",
-                              &users_checksum, "collections", &collections) != 0) {
+                              &users_checksum, "collections", &collections, "code_rows",
+                              &code_rows) != 0) {
         admin_fail("%s holds no finished backup (" MANIFEST ": %s)", dir, error.text);
     } else {
         *ret_manifest = (struct admin_manifest){
@@ -279,6 +287,7 @@ bool admin_archive_manifest(const char *dir, struct admin_manifest *ret_manifest
             .bytes = (uint64_t)bytes,
             .checksum = strtoull(checksum, NULL, 16),
             .collections = (uint64_t)collections,
+            .code_rows = (uint64_t)code_rows,
             .users = (uint64_t)users,
             .users_checksum = users == 0 ? 0 : strtoull(users_checksum, NULL, 16)};
         snprintf(ret_manifest->cluster, sizeof(ret_manifest->cluster), "%.*s",
@@ -384,7 +393,8 @@ static const char *read_record(struct reader *reader, struct admin_record *ret_r
     if (key_size == 0 || key_size + value_size > rest - RECORD_HEAD_SIZE)
         return "a record has a wrong size";
     uint8_t flags = at[3];
-    if (flags > FLAGS_ALL || (flags != 0 && (flags & IS_COLLECTION) == 0))
+    bool is_code = base_key_is_code(base_bytes_of(at + RECORD_HEAD_SIZE, key_size));
+    if (flags > FLAGS_ALL || (flags != 0 && ((flags & IS_COLLECTION) == 0 || is_code)))
         return "a record has wrong flags";
     *ret_record =
         (struct admin_record){.key = base_bytes_of(at + RECORD_HEAD_SIZE, key_size),
@@ -416,7 +426,8 @@ bool admin_archive_read(const char *dir, const struct admin_manifest *manifest, 
     admin_progress_start(&progress, stderr, label, "keys", manifest->keys);
     const char *flaw = NULL;
     bool good = true;
-    while (good && reader.seen.keys < manifest->keys) {
+    while (good &&
+           (reader.seen.keys < manifest->keys || reader.seen.code_rows < manifest->code_rows)) {
         struct admin_record record;
         flaw = read_record(&reader, &record);
         good = flaw == NULL && (take == NULL || take(context, &record));
@@ -426,6 +437,7 @@ bool admin_archive_read(const char *dir, const struct admin_manifest *manifest, 
     if (good &&
         (reader.at != reader.block.size || fgetc(reader.file) != EOF ||
          reader.seen.bytes != manifest->bytes || reader.seen.checksum != manifest->checksum ||
+         reader.seen.keys != manifest->keys || reader.seen.code_rows != manifest->code_rows ||
          reader.seen.collections != manifest->collections))
         flaw = "it is not the file that " MANIFEST " describes";
     if (flaw != NULL)

@@ -242,6 +242,8 @@ static void report(const struct backup *backup, bool json)
     for (size_t i = 0; i < json_array_size(backup->deleted); i++)
         printf("Deleted the older backup %s.\n",
                json_string_value(json_array_get(backup->deleted, i)));
+    if (manifest->code_rows > 0)
+        puts("It has the cluster's scripts and functions too.");
     if (manifest->users > 0)
         printf("Users in it, with the hashes of their passwords: %" PRIu64 ".\n", manifest->users);
     if (missing > 0)

@@ -132,8 +132,9 @@ static bool take_record(struct extraction *run, struct admin_record record)
                fail(run, undecodable);
     if (!run->has_databases || key.kind == BASE_KEY_TABLE)
         return true;
-    record.key =
-        base_key_write(run->key, shard_database_given(&run->databases, key.database), key.name);
+    if (key.kind != BASE_KEY_CODE)
+        record.key =
+            base_key_write(run->key, shard_database_given(&run->databases, key.database), key.name);
     return run->take(run->context, &record);
 }
 

@@ -33,7 +33,8 @@ static bool check_record(void *context, const struct admin_record *record)
 {
     struct restore *restore = context;
     const struct wire_limits *limits = &restore->view.map.limits;
-    restore->lasting += record->expiry_ms == 0 && !record->continues;
+    restore->lasting +=
+        record->expiry_ms == 0 && !record->continues && !base_key_is_code(record->key);
     if (base_key_is_marked(record->key) &&
         restore->view.map.feature_level < CLUSTER_LEVEL_DATABASES) {
         admin_fail("the backup has several databases, and this cluster only one; run `torc-admin "
@@ -84,6 +85,10 @@ static int check_target(const struct restore *restore, uint64_t count)
             "the backup has hashes, lists, sets, sorted sets or streams, which need "
             "feature level %d, so nothing was restored. Run `torc-admin upgrade` first",
             CLUSTER_LEVEL_COLLECTIONS);
+    if (manifest->code_rows > 0 && map->feature_level < CLUSTER_LEVEL_CACHES)
+        return admin_fail("the backup has scripts or functions, which need feature level %d, so "
+                          "nothing was restored. Run `torc-admin upgrade` first",
+                          CLUSTER_LEVEL_CACHES);
     FILE *out = restore->json ? stderr : stdout;
     fprintf(out, "%s keys of cluster %s, as of %s, go into cluster %s, which has %s.\n",
             admin_count(manifest->keys, keys), manifest->cluster, manifest->taken, cluster,
@@ -91,6 +96,9 @@ static int check_target(const struct restore *restore, uint64_t count)
     if (sets_users(restore))
         fprintf(out, "The users of the backup (%" PRIu64 ") replace those of the cluster.\n",
                 manifest->users);
+    if (manifest->code_rows > 0)
+        fputs("The backup has code too. Its functions, if any, replace those of the cluster.\n",
+              out);
     if (restore->marks)
         fputs("Clients get the error LOADING until the restore has ended.\n", out);
     else

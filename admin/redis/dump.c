@@ -11,6 +11,7 @@
 #include "collection/bundle.h"
 #include "rdb/crc64.h"
 #include "rdb/file.h"
+#include "rdb/library.h"
 #include "router/command/empty_key.h"
 
 /* Shares of the workspace's memory. A page takes several times its bytes once it is read. */
@@ -186,11 +187,28 @@ void admin_dump_fini(struct admin_dump *dump)
     base_builder_fini(&dump->out);
 }
 
+/* An RDB file has functions, and no scripts. */
+static bool code_write(struct admin_dump *dump, struct base_bytes name, struct base_bytes value)
+{
+    if (!base_bytes_equal(name, base_bytes_text(BASE_KEY_FUNCTIONS)))
+        return true;
+    struct base_builder text = base_builder_empty(dump->space->allocator);
+    struct rdb_input input = rdb_libraries_input(value);
+    while (rdb_library_next(&input, &text))
+        rdb_library_write(&dump->out, base_builder_bytes(&text));
+    base_builder_fini(&text);
+    if (!rdb_input_is_ok(&input))
+        admin_fail("the backup is damaged: its functions do not decode");
+    return rdb_input_is_ok(&input) && out_drain(dump);
+}
+
 bool admin_dump_put(void *context, const struct admin_record *record)
 {
     struct admin_dump *dump = context;
     struct base_key key = base_key_read(record->key);
     struct base_bytes name = router_key_given(key.name);
+    if (key.kind == BASE_KEY_CODE)
+        return code_write(dump, key.name, record->value);
     if (key.kind != BASE_KEY_NAMED) {
         admin_fail("the backup is damaged: it has a key that no client can have written");
         return false;

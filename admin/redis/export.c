@@ -136,11 +136,9 @@ int admin_export_main(int argc, char **argv)
     };
     static const struct admin_usage usage = {
         "torc-admin export BACKUP FILE [OPTIONS]",
-        "Writes the keys of a backup as an RDB file, with all types, databases and expiries. "
-        "Redis\n"
-        "7.0 or later, and Valkey, load it. The command needs no cluster: `torc-admin backup` "
-        "makes\n"
-        "the backup. Only its owner may read the file.\n"
+        "Writes a backup as an RDB file, with all types, databases, expiries and functions.\n"
+        "Redis 7.0 or later, and Valkey, load it. The command needs no cluster:\n"
+        "`torc-admin backup` makes the backup. Only its owner may read the file.\n"
         "\n"
         "Exit status:\n"
         "  0  the file is written and synced\n"

@@ -28,7 +28,9 @@ static const struct {
     [RDB_LACK_ARRAY] = {"array", "arrays", NULL},
     [RDB_LACK_MODULE_VALUE] = {"module_value", "keys with a module's type", NULL},
     [RDB_LACK_MODULE_DATA] = {"module_data", "other data of modules", NULL},
-    [RDB_LACK_FUNCTIONS] = {"functions", "libraries of functions", "torc runs scripts with EVAL"},
+    [RDB_LACK_FUNCTIONS] = {"functions", "libraries of functions",
+                            "they need feature level 13, and different names. There may be 1,024, "
+                            "of 1 MiB each and 8 MiB in all"},
 };
 
 /* ---- Counting ---- */
@@ -181,6 +183,8 @@ static void keys_print(const struct admin_holdings *holdings, FILE *out)
     }
     if (holdings->expiring > 0)
         fprintf(out, "  %13s  with an expiry\n", admin_count(holdings->expiring, number));
+    if (holdings->libraries > 0)
+        fprintf(out, "Libraries of functions: %s\n", admin_count(holdings->libraries, number));
     if (holdings->expired > 0)
         fprintf(out, "Keys that have expired already: %s\n",
                 admin_count(holdings->expired, number));
@@ -280,8 +284,8 @@ json_t *admin_holdings_json(const struct admin_holdings *holdings)
         if (holdings->lacks[lack].count > 0)
             json_array_append_new(unsupported, lack_json(&holdings->lacks[lack], lack));
     }
-    return json_pack("{s:o, s:I, s:o, s:o, s:I, s:I, s:o}", "files", files, "importable",
+    return json_pack("{s:o, s:I, s:o, s:o, s:I, s:I, s:I, s:o}", "files", files, "importable",
                      (json_int_t)holdings->keys, "types", types, "databases", databases, "expiring",
                      (json_int_t)holdings->expiring, "expired", (json_int_t)holdings->expired,
-                     "unsupported", unsupported);
+                     "libraries", (json_int_t)holdings->libraries, "unsupported", unsupported);
 }

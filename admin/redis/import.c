@@ -15,6 +15,7 @@
 #include "admin/client/view.h"
 #include "admin/redis/commands.h"
 #include "admin/redis/holdings.h"
+#include "admin/redis/libraries.h"
 #include "admin/settings/commands.h"
 #include "ring/token.h"
 
@@ -28,6 +29,7 @@ struct import {
     struct admin_view view;
     struct admin_writer *writer;
     struct admin_holdings holdings;
+    struct admin_libraries libraries;
     bool is_surveyed;
     char source[CLUSTER_SOURCE_SIZE]; /* Names the files in the loading mark. */
 
@@ -93,6 +95,12 @@ static enum torc_status files_read(struct import *import, const char *label,
 static bool entry_count(void *context, const struct rdb_entry *entry, struct base_bytes key)
 {
     struct import *import = context;
+    if (entry->lack == RDB_LACK_FUNCTIONS &&
+        import->view.map.feature_level >= CLUSTER_LEVEL_CACHES &&
+        admin_libraries_add(&import->libraries, entry->string, import->holdings.value_size_max)) {
+        import->holdings.libraries = import->libraries.count;
+        return true;
+    }
     return admin_holdings_add(&import->holdings, import->file, entry, key);
 }
 
@@ -183,6 +191,15 @@ static bool record_write(void *context, const struct admin_record *record)
            admin_sorter_add(&import->gathered, item);
 }
 
+static bool libraries_write(struct import *import)
+{
+    uint8_t key[BASE_KEY_HEAD_SIZE + sizeof(BASE_KEY_FUNCTIONS)];
+    const struct admin_record record = {
+        .key = base_key_code_write(key, base_bytes_text(BASE_KEY_FUNCTIONS)),
+        .value = base_builder_bytes(&import->libraries.row)};
+    return import->libraries.count == 0 || admin_writer_put(import->writer, &record);
+}
+
 static bool keys_write(struct import *import)
 {
     import->gathered = (struct admin_sorter){.space = &import->space};
@@ -254,9 +271,13 @@ static int fill(struct import *import, uint64_t *count)
             admin_id_text(map->cluster.bytes, WIRE_ID_SIZE, cluster),
             *count == 0 ? "none" : admin_count(*count, number),
             resumes ? " after an interrupted import of these files" : "");
+    if (holdings->libraries > 0)
+        fputs("The functions of the files replace those of the cluster.\n",
+              import->json ? stderr : stdout);
     if (!admin_agree(import->agreed, "Import them?") || clients_exclude(import, resumes) != 0)
         return 1;
-    if (!keys_write(import) || !admin_writer_count(import->writer, count))
+    if (!libraries_write(import) || !keys_write(import) ||
+        !admin_writer_count(import->writer, count))
         return admin_fail("the import is not complete; run it again");
     if (*count < holdings->keys - holdings->expiring)
         return admin_fail("all keys were acknowledged, but the cluster has only %s; run it again",
@@ -273,6 +294,7 @@ static int fill(struct import *import, uint64_t *count)
 static int import_run(struct import *import)
 {
     uint64_t count = 0;
+    import->libraries = admin_libraries_empty(import->space.allocator);
     int code = import->only_checks ? 0 : target_check(import, &count);
     if (code == 0)
         code = survey(import);
@@ -287,6 +309,7 @@ static int import_run(struct import *import)
     }
     if (import->writer != NULL)
         admin_writer_free(import->writer);
+    admin_libraries_fini(&import->libraries);
     return code;
 }
 
@@ -302,10 +325,11 @@ static bool workspace_check(const struct admin_workspace *space)
 
 static const struct admin_usage usage = {
     "torc-admin import FILE... [OPTIONS]",
-    "Fills an empty cluster from RDB files of Redis or Valkey, with all types, databases and\n"
-    "expiries. For a Redis Cluster, name one file of each primary. The command first checks all\n"
-    "files, and says what they hold and what torc cannot take. Clients then get the error LOADING\n"
-    "until the end. If the command is interrupted, run it again with the same files.\n"
+    "Fills an empty cluster from RDB files of Redis or Valkey, with all types, databases, "
+    "expiries\n"
+    "and functions. For a Redis Cluster, name one file of each primary. The command first checks\n"
+    "all files, and says what they hold and what torc cannot take. Clients then get the error\n"
+    "LOADING until the end. If the command is interrupted, run it again with the same files.\n"
     "\n"
     "Exit status:\n"
     "  0  all keys are imported, except those that --skip-unsupported leaves out\n"
@@ -314,8 +338,8 @@ static const struct admin_usage usage = {
     "     nothing was written\n"
     "\n"
     "Fields of --json: files (path, bytes, rdb_version, server, server_version, saved,\n"
-    "has_checksum), importable (keys), types, databases, expiring, expired, unsupported (kind,\n"
-    "count, examples), keys (of the cluster now), error\n",
+    "has_checksum), importable (keys), types, databases, expiring, expired, libraries,\n"
+    "unsupported (kind, count, examples), keys (of the cluster now), error\n",
     "  redis-cli -h old-redis --rdb dump.rdb\n"
     "  torc-admin import dump.rdb --nodes tcp://10.0.1.1:7380\n"
     "  torc-admin import primary1.rdb primary2.rdb primary3.rdb --check\n",

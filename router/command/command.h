@@ -10,7 +10,8 @@
  *     CALL(name)               on a collection; small ones as one operation    key/call.h
  *     COLLECTION(name)         on collections, always in a transaction         transaction/collections.h
  *     ATOMIC(function)         reads and writes in a transaction               transaction/copy.c
- *     SCRIPT(how)              a script, by its text or its SHA-1              transaction/eval.c
+ *     SCRIPT(how)              a script by its text or SHA-1, or a function    transaction/eval.c
+ *     CODE(function)           reads or changes stored scripts or functions    transaction/catalog.h
  *     OWN(function)            a call of its own kind                          transaction/multi.c
  *     COMPUTED(struct)         the router computes something of whole values   computation.h
  *     ALL_KEYS(struct)         a walk over the keys of all groups              all_keys/walk.h
@@ -63,7 +64,12 @@ typedef enum router_begun router_begin_function(struct router *router,
                                                 struct router_connection *connection,
                                                 const struct router_command *command);
 
-enum router_script_source { ROUTER_NO_SCRIPT, ROUTER_SCRIPT_BY_TEXT, ROUTER_SCRIPT_BY_SHA };
+enum router_script_source {
+    ROUTER_NO_SCRIPT,
+    ROUTER_SCRIPT_BY_TEXT,
+    ROUTER_SCRIPT_BY_SHA,
+    ROUTER_SCRIPT_BY_FUNCTION,
+};
 
 /* Which words behind a command's name need a permission for channels. */
 enum router_channels {
@@ -93,7 +99,6 @@ enum router_command_flags {
     /* The router's own flags, which clients do not see. */
     ROUTER_FLAG_NOT_QUEUED = 1 << 12,   /* It runs at once after MULTI. */
     ROUTER_FLAG_AFTER_COMMIT = 1 << 13, /* If a script calls it, it runs after the commit. */
-    ROUTER_FLAG_REPEATABLE = 1 << 14,   /* It is LOCAL, but may run with each run of an EXEC. */
     ROUTER_FLAG_MAY_WRITE = 1 << 24,    /* It runs commands, which may write. */
     ROUTER_FLAG_WHILE_PAUSED = 1 << 15, /* CLIENT PAUSE does not hold it back. */
     ROUTER_FLAG_SETS_REPLIES = 1 << 16, /* It changes whether commands have replies. So its
@@ -125,6 +130,7 @@ struct router_command {
     router_plan_function *plan;
     router_atomic_function *atomic;
     enum router_script_source script;
+    router_atomic_function *code;
     router_begin_function *begin;
     const struct router_computation *computation;
     const struct router_walk_type *walk;

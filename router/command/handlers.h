@@ -13,6 +13,7 @@
 #define COLLECTION(name)            struct router_command
 #define ATOMIC(function)            router_atomic_function function
 #define SCRIPT(how)                 struct router_command
+#define CODE(function)              router_atomic_function function
 #define OWN(function)               router_begin_function function
 #define COMPUTED(name)              extern const struct router_computation name
 #define ALL_KEYS(name)              extern const struct router_walk_type name
@@ -27,6 +28,7 @@
 #undef COLLECTION
 #undef ATOMIC
 #undef SCRIPT
+#undef CODE
 #undef OWN
 #undef COMPUTED
 #undef ALL_KEYS

@@ -21,7 +21,6 @@ enum {
     MOVABLE_KEYS = ROUTER_FLAG_MOVABLE_KEYS,
     NOT_QUEUED = ROUTER_FLAG_NOT_QUEUED,
     AFTER_COMMIT = ROUTER_FLAG_AFTER_COMMIT,
-    REPEATABLE = ROUTER_FLAG_REPEATABLE,
     MAY_WRITE = ROUTER_FLAG_MAY_WRITE,
     WHILE_PAUSED = ROUTER_FLAG_WHILE_PAUSED,
     SETS_REPLIES = ROUTER_FLAG_SETS_REPLIES,
@@ -37,6 +36,7 @@ enum {
 #define COLLECTION(name)             .collection = COLLECTION_##name
 #define ATOMIC(function)             .atomic = function
 #define SCRIPT(how)                  .script = how
+#define CODE(function)               .code = function
 #define OWN(function)                .begin = function
 #define COMPUTED(name)               .computation = &name
 #define ALL_KEYS(name)               .walk = &name

@@ -39,13 +39,14 @@ static bool is_kept_out(const struct router *router, const struct router_command
 }
 
 /* Whether the command waits for all earlier ones of the connection. A LOCAL command must not overtake
- * an EXEC or a script: SCRIPT EXISTS would miss the script of an earlier EVAL. */
+ * an EXEC or a script: INFO would miss the script of an earlier EVAL. */
 static bool waits_for_all(const struct router_connection *connection,
                           const struct router_command *command, bool walks)
 {
     if (is_exec(command))
         return connection->multi.runs_alone;
-    return walks || command->begin != NULL || router_command_has(command, COLLECTION_BLOCKS) ||
+    return walks || command->begin != NULL || command->code != NULL ||
+           router_command_has(command, COLLECTION_BLOCKS) ||
            (command->local != NULL && command->local != router_local_multi &&
             connection->key_sets[1].has_all && connection->transactions_size > 0);
 }

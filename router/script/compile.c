@@ -59,16 +59,17 @@ static int write_piece(lua_State *lua, const void *data, size_t size, void *byte
     return 0;
 }
 
-bool router_script_compile(struct base_bytes text, struct base_builder *bytecode,
+bool router_script_compile(struct base_bytes text, bool is_library, struct base_builder *bytecode,
                            struct base_builder *error)
 {
     struct base_allocator allocator = *bytecode->allocator;
     lua_State *lua = lua_newstate(resize, &allocator);
-    bool is_compiled = compile(lua, text, "@user_script");
+    bool is_compiled = compile(lua, text, is_library ? "@user_function" : "@user_script");
     if (is_compiled) {
         lua_dump(lua, write_piece, bytecode);
     } else {
-        base_builder_text(error, "ERR Error compiling script (new function): ");
+        base_builder_text(error, is_library ? "ERR Error compiling function: "
+                                            : "ERR Error compiling script (new function): ");
         for (const char *at = lua_tostring(lua, -1); *at != '\0'; at++)
             *base_builder_grow(error, 1) = *at == '\r' || *at == '\n' ? ' ' : (uint8_t)*at;
     }

@@ -19,6 +19,18 @@ static void push_error_text(lua_State *lua)
     lua_concat(lua, 2);
 }
 
+/* Pushes the name by which errors know the run's script or function. */
+static const char *push_name(lua_State *lua)
+{
+    const struct router_script_run *run = router_vm_of(lua)->run;
+    const struct router_function *function = run->input.function;
+    if (function != NULL)
+        lua_pushlstring(lua, (const char *)function->name.data, function->name.size);
+    else
+        lua_pushstring(lua, run->script->sha);
+    return lua_tostring(lua, -1);
+}
+
 /* The handler of errors that the script does not catch. Adds the innermost place in Lua code. */
 static int describe_error(lua_State *lua)
 {
@@ -27,15 +39,16 @@ static int describe_error(lua_State *lua)
     for (int level = 1; lua_getstack(lua, level, &frame); level++) {
         lua_getinfo(lua, "Sl", &frame);
         if (strcmp(frame.what, "C") != 0) {
-            lua_pushfstring(lua, "%s script: %s, on %s:%d.", lua_tostring(lua, -1),
-                            router_vm_of(lua)->run->script->sha, frame.source, frame.currentline);
+            const char *text = lua_tostring(lua, -1);
+            lua_pushfstring(lua, "%s script: %s, on %s:%d.", text, push_name(lua), frame.source,
+                            frame.currentline);
             break;
         }
     }
     return 1;
 }
 
-static void set_words(lua_State *lua, const char *name, size_t begin, size_t end)
+static void push_words(lua_State *lua, size_t begin, size_t end)
 {
     const struct base_bytes *words = router_vm_of(lua)->run->input.words;
     lua_createtable(lua, (int)(end - begin), 0);
@@ -43,7 +56,45 @@ static void set_words(lua_State *lua, const char *name, size_t begin, size_t end
         router_lua_push_bytes(lua, words[i]);
         lua_rawseti(lua, -2, (int)(i - begin + 1));
     }
-    lua_setfield(lua, -2, name);
+}
+
+/* Pushes the keys, and the other arguments. */
+static void push_arguments(lua_State *lua)
+{
+    const struct router_script_input *input = &router_vm_of(lua)->run->input;
+    push_words(lua, 0, input->key_count);
+    push_words(lua, input->key_count, input->word_count);
+}
+
+/* Pops the values of KEYS and ARGV. */
+static void set_arguments(lua_State *lua)
+{
+    lua_rawgeti(lua, LUA_REGISTRYINDEX, ROUTER_VM_GLOBALS);
+    lua_insert(lua, -3);
+    lua_setfield(lua, -3, "ARGV");
+    lua_setfield(lua, -2, "KEYS");
+    lua_pop(lua, 1);
+}
+
+/* These two pop the compiled text, push its result or its error, and return Lua's status. */
+static int call_script(lua_State *lua)
+{
+    push_arguments(lua);
+    set_arguments(lua);
+    return lua_pcall(lua, 0, 1, 1 /* handler */);
+}
+
+static int call_library(struct router_vm *vm)
+{
+    lua_State *lua = vm->thread;
+    lua_pushnil(lua);
+    lua_pushnil(lua);
+    set_arguments(lua);
+    int status = router_vm_register(vm);
+    if (status != 0 || vm->run->input.function == NULL)
+        return status;
+    push_arguments(lua);
+    return lua_pcall(lua, 2, 1, 1 /* handler */);
 }
 
 /* Pushes the script's function, or an error. Returns Lua's status. Runs can share the function,
@@ -70,17 +121,13 @@ static void run_script(struct router_vm *vm)
     struct router_script_run *run = vm->run;
     int status = push_function(vm, run->script);
     run->work = 0; /* Slices do not depend on whether the function was loaded already. */
-    lua_rawgeti(lua, LUA_REGISTRYINDEX, ROUTER_VM_GLOBALS);
-    set_words(lua, "KEYS", 0, run->input.key_count);
-    set_words(lua, "ARGV", run->input.key_count, run->input.word_count);
-    lua_pop(lua, 1);
-
+    router_vm_set_registering(vm, false); /* A run may have been dropped in a top level. */
     if (status == 0)
-        status = lua_pcall(lua, 0, 1, 1 /* handler */);
+        status = run->script->library != NULL ? call_library(vm) : call_script(lua);
     if (status != 0) {
+        const char *text = lua_tostring(lua, -1);
         if (status != LUA_ERRRUN)
-            lua_pushfstring(lua, "ERR Error running script %s, %s", run->script->sha,
-                            lua_tostring(lua, -1));
+            lua_pushfstring(lua, "ERR Error running script %s, %s", push_name(lua), text);
         lua_createtable(lua, 0, 1);
         router_lua_set_text(lua, "err", lua_tostring(lua, -2));
     }

@@ -51,14 +51,32 @@ static void mask_metatable(lua_State *lua)
     lua_pop(lua, 3);
 }
 
-static void protect_globals(lua_State *lua)
+/* From now on it is an error to read a missing field of the table on top of the stack. */
+static void refuse_unknown_fields(lua_State *lua)
 {
     lua_createtable(lua, 0, 1);
     lua_pushcfunction(lua, refuse_unknown_global);
     lua_setfield(lua, -2, "__index");
-    lua_setmetatable(lua, LUA_GLOBALSINDEX);
+    lua_setmetatable(lua, -2);
+}
 
+/* The top level of a library sees only a small `redis`. */
+static void open_library_globals(lua_State *lua)
+{
+    lua_newtable(lua);
+    lua_newtable(lua);
+    router_lua_open_registering(lua);
+    refuse_unknown_fields(lua);
+    router_lua_protect(lua);
+    lua_setfield(lua, -2, "redis");
+    refuse_unknown_fields(lua);
+    lua_rawseti(lua, LUA_REGISTRYINDEX, ROUTER_VM_LIBRARY_GLOBALS);
+}
+
+static void protect_globals(lua_State *lua)
+{
     lua_pushvalue(lua, LUA_GLOBALSINDEX);
+    refuse_unknown_fields(lua);
     router_lua_protect(lua);
     lua_pushvalue(lua, -1);
     lua_setglobal(lua, "_G");
@@ -86,6 +104,7 @@ void router_lua_open_sandbox(lua_State *lua)
     open_library(lua, "string", router_lua_open_string);
     open_library(lua, "struct", router_lua_open_struct);
     open_library(lua, "table", router_lua_open_table);
+    open_library_globals(lua);
 
     lua_pushliteral(lua, "");
     lua_getglobal(lua, "string");

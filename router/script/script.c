@@ -23,6 +23,7 @@ void router_scripts_free(struct router_scripts *scripts)
     if (scripts == NULL)
         return;
     TORC_ASSERT(scripts->busy == NULL);
+    TORC_ASSERT(scripts->libraries == NULL);
     router_scripts_flush(scripts);
     TORC_ASSERT(scripts->heap_size == 0);
     TORC_ASSERT(scripts->charged_size == 0);
@@ -57,7 +58,7 @@ struct router_script *router_scripts_load(struct router_scripts *scripts, struct
     if (script != NULL)
         return script;
     if (!router_script_read_shebang(&text, error, &made.access) ||
-        !router_script_compile(text, &made.bytecode, error))
+        !router_script_compile(text, false /* is_library */, &made.bytecode, error))
         return NULL;
 
     scripts->cache_size += size_of(&made);
@@ -117,10 +118,18 @@ size_t router_scripts_memory(const struct router_scripts *scripts)
     return scripts->cache_size + scripts->heap_size;
 }
 
+struct router_script *router_script_hold(struct router_script *script)
+{
+    script->reference_count++;
+    return script;
+}
+
 void router_script_release(struct router_script *script)
 {
     if (script == NULL || --script->reference_count > 0)
         return;
+    if (script->library != NULL)
+        router_library_free(script);
     base_builder_fini(&script->bytecode);
     base_free(script->scripts->allocator, script, sizeof(*script));
 }
@@ -133,4 +142,9 @@ struct base_bytes router_script_sha(const struct router_script *script)
 enum router_script_access router_script_access(const struct router_script *script)
 {
     return script->access;
+}
+
+struct router_script_note *router_script_note(struct router_script *script)
+{
+    return &script->note;
 }

@@ -57,6 +57,8 @@ void router_scripts_flush(struct router_scripts *scripts);
 size_t router_scripts_count(const struct router_scripts *scripts);
 size_t router_scripts_memory(const struct router_scripts *scripts); /* Bytes, for INFO. */
 
+/* Adds a reference, which the caller releases. */
+struct router_script *router_script_hold(struct router_script *script);
 void router_script_release(struct router_script *script); /* NULL is a no-op. */
 /* In lower case. Valid as long as the script. */
 struct base_bytes router_script_sha(const struct router_script *script);
@@ -69,10 +71,53 @@ enum router_script_access {
 };
 enum router_script_access router_script_access(const struct router_script *script);
 
+/* For the caller: what it knows of a cached script's copy in the cluster. All zero at first. */
+struct router_script_note {
+    uint64_t generation;
+    uint64_t store_at_us, renew_at_us;
+    bool is_being_stored;
+};
+struct router_script_note *router_script_note(struct router_script *script);
+
+/* ---- Libraries of functions ---- */
+
+enum { ROUTER_FUNCTION_NO_WRITES = 1, ROUTER_FUNCTION_FLAG_COUNT = 5 };
+
+struct router_function {
+    struct router_script *library;
+    struct base_builder name, description;
+    bool has_description;
+    unsigned flags;
+};
+
+struct router_library {
+    struct base_builder name, text;
+    /* Not empty: Redis's error, without line end. The library then has no functions, and may lack a name. */
+    struct base_builder failure;
+    bool may_load_later; /* It has failed for lack of memory or of processor time. */
+    struct router_function *functions;
+    size_t function_count, function_capacity;
+    uint64_t work; /* The top level has run about so many instructions. */
+};
+
+/* Compiles a library and runs its top level, unless the same text is loaded. That takes up to tens of
+ * milliseconds. The caller releases the result, also if it has a failure. It is not in the cache. */
+struct router_script *router_scripts_load_library(struct router_scripts *scripts,
+                                                  struct base_bytes text);
+/* NULL: it is a plain script. */
+const struct router_library *router_script_library(const struct router_script *script);
+
+/* The case of a function's name does not matter to these two. */
+bool router_function_is_called(const struct router_function *function, struct base_bytes name);
+uint64_t router_function_name_hash(struct base_bytes name);
+/* The name of the flag 1 << index. */
+const char *router_function_flag_name(unsigned index);
+
 /* ---- Runs ---- */
 
 struct router_script_input {
-    const struct base_bytes *words; /* KEYS, then ARGV. Borrowed for the life of the run. */
+    const struct router_function *function; /* For a library: the one of its functions that runs. */
+    const struct base_bytes *words;         /* KEYS, then ARGV. Borrowed for the life of the run. */
     size_t key_count, word_count;
     unsigned protocol; /* Protocol of the script's own reply: 2 or 3. */
     uint32_t seed;     /* The run begins as after math.randomseed(seed). */

@@ -19,7 +19,9 @@ enum {
 enum {
     ROUTER_VM_GLOBALS = 1, /* The writable table behind _G. */
     ROUTER_VM_THREAD,
-    ROUTER_VM_LOADED, /* The first of ROUTER_VM_LOADED_MAX functions. */
+    ROUTER_VM_LIBRARY_GLOBALS, /* The globals that the top level of a library sees. */
+    ROUTER_VM_CALLBACK,        /* The function that it has registered for this run. */
+    ROUTER_VM_LOADED,          /* The first of ROUTER_VM_LOADED_MAX functions. */
 };
 
 struct router_scripts {
@@ -28,6 +30,7 @@ struct router_scripts {
     struct base_hash_table by_sha;
     struct router_script *by_use; /* The least recently used script is first. */
     size_t cache_size;
+    struct router_script *libraries; /* The list holds no references. */
     uint64_t serial_last;
     struct router_vm *busy, *spare;
     size_t spare_count;
@@ -42,6 +45,8 @@ struct router_script {
     char sha[ROUTER_SCRIPT_SHA_SIZE + 1];
     enum router_script_access access;
     struct base_builder bytecode;
+    struct router_script_note note;
+    struct router_library *library;
     struct router_script *prev, *next;
 };
 
@@ -52,6 +57,7 @@ struct router_vm {
     struct router_fiber *fiber;
     struct router_script_run *run; /* NULL: it is spare. */
     bool is_running;
+    bool is_registering; /* Its globals are those for the top level of a library. */
 
     lua_State *lua;     /* NULL: not started, or wiped. */
     lua_State *thread;  /* Scripts run here, so that a stopped one can be left to the collector. */
@@ -76,6 +82,7 @@ struct router_script_run {
     uint64_t random_state;
 
     size_t work;             /* Units since the slice began. */
+    size_t earlier_work;     /* Units of all earlier slices. */
     size_t instruction_cost; /* Units. */
     uint64_t busy_us;        /* Running time since the slice began, if there is a clock. */
     uint64_t clock_us;       /* Its last reading. */
@@ -132,6 +139,21 @@ void router_vm_count_block(struct router_vm *vm, size_t old_size, size_t size);
 /* Returns `step` to the caller. Comes back at the next step, if there is one. */
 void router_vm_stop(struct router_vm *vm, struct router_script_step step);
 
+/* ---- functions.c, register.c ---- */
+
+#define ROUTER_LIBRARY_BAD_NAME                                                                    \
+    "ERR Library names can only contain letters, numbers, or underscores(_) and must be at least " \
+    "one character long"
+
+bool router_library_name_is_valid(struct base_bytes name);
+void router_library_free(struct router_script *script);
+/* Sets the fields of a top level's `redis` in the table on top of the stack. */
+void router_lua_open_registering(lua_State *lua);
+void router_vm_set_registering(struct router_vm *vm, bool is_registering);
+/* Pops a library and runs its top level. Pushes the function that the run wants, or else an error's text.
+ * Returns Lua's status. */
+int router_vm_register(struct router_vm *vm);
+
 /* ---- sandbox.c, numbers.c ---- */
 
 void router_lua_open_sandbox(lua_State *lua);
@@ -142,7 +164,10 @@ void router_lua_seed(struct router_script_run *run, uint32_t seed);
 /* Removes a first line "#!..." from *text, but not its line end. */
 bool router_script_read_shebang(struct base_bytes *text, struct base_builder *error,
                                 enum router_script_access *ret_access);
-bool router_script_compile(struct base_bytes text, struct base_builder *bytecode,
+/* The same for a library, which must have the line. */
+bool router_library_read_shebang(struct base_bytes *text, struct base_builder *error,
+                                 struct base_builder *name);
+bool router_script_compile(struct base_bytes text, bool is_library, struct base_builder *bytecode,
                            struct base_builder *error);
 
 /* ---- from_resp.c, to_resp.c ---- */

@@ -1,6 +1,7 @@
-/* Reads a first line such as "#!lua flags=no-writes,allow-stale". */
+/* Reads a first line such as "#!lua flags=no-writes,allow-stale", or "#!lua name=mine". */
 #include <ctype.h>
 
+#include "base/word.h"
 #include "router/script/script_int.h"
 
 static bool is(struct base_bytes word, const char *text)
@@ -74,4 +75,44 @@ bool router_script_read_shebang(struct base_bytes *text, struct base_builder *er
     }
     *ret_access = access;
     return true;
+}
+
+static struct base_bytes unquoted(struct base_bytes word)
+{
+    bool is_quoted = word.size >= 2 && (word.data[0] == '"' || word.data[0] == '\'') &&
+                     word.data[word.size - 1] == word.data[0];
+    return is_quoted ? base_bytes_of(word.data + 1, word.size - 2) : word;
+}
+
+bool router_library_read_shebang(struct base_bytes *text, struct base_builder *error,
+                                 struct base_builder *name)
+{
+    const struct base_bytes nothing = base_bytes_text("");
+    if (text->size < 2 || memcmp(text->data, "#!", 2) != 0)
+        return refuse(error, "Missing library metadata", nothing);
+    const uint8_t *end = memchr(text->data, '\n', text->size);
+    if (end == NULL)
+        return refuse(error, "Invalid library metadata", nothing);
+    struct base_bytes line = take(text, (size_t)(end - text->data));
+    take(&line, strlen("#!"));
+    struct base_bytes engine = take_word(&line);
+    bool has_name = false;
+    while (line.size > 0) {
+        struct base_bytes option = unquoted(take_word(&line)), value = option;
+        if (value.size < strlen("name=") || !base_word_is(take(&value, strlen("name=")), "name="))
+            return refuse(error, "Invalid metadata value given: ", option);
+        if (has_name)
+            return refuse(error, "Invalid metadata value, name argument was given multiple times",
+                          nothing);
+        has_name = true;
+        base_builder_append(name, unquoted(value));
+    }
+    if (!has_name)
+        return refuse(error, "Library name was not given", nothing);
+    if (!router_library_name_is_valid(base_builder_bytes(name)))
+        base_builder_text(error, ROUTER_LIBRARY_BAD_NAME);
+    else if (!base_word_is(engine, "lua"))
+        base_builder_format(error, "ERR Engine '%.*s' not found", (int)engine.size,
+                            (const char *)engine.data);
+    return error->size == 0;
 }

@@ -39,6 +39,7 @@ static void add_work(struct router_vm *vm, size_t units)
     router_fiber_note_depth(vm->fiber);
     if (run->work < SLICE_UNITS && run->busy_us < SLICE_US)
         return;
+    run->earlier_work += run->work;
     run->work = 0;
     run->busy_us = 0;
     router_vm_stop(vm, (struct router_script_step){.state = ROUTER_SCRIPT_YIELDS});
@@ -55,7 +56,8 @@ void router_lua_spend(lua_State *lua, size_t units)
 void router_lua_spend_period(lua_State *lua)
 {
     struct router_vm *vm = router_vm_of(lua);
-    size_t cost = vm->scripts->config.now_us == NULL ? vm->run->instruction_cost : 1;
+    bool only_counts = vm->scripts->config.now_us == NULL || vm->is_registering;
+    size_t cost = only_counts ? vm->run->instruction_cost : 1;
     vm->run->busy_us += read_clock(vm);
     router_lua_spend(lua, (size_t)lua_gethookcount(lua) * cost);
 }

@@ -51,6 +51,7 @@ struct router_vm *router_vm_take(struct router_script_run *run, void (*body)(voi
     vm->json = router_json_defaults();
     if (vm->lua == NULL) {
         vm->lua = lua_newstate(router_vm_resize, vm);
+        vm->is_registering = false;
         lua_gc(vm->lua, LUA_GCSTOP, 0);
         router_lua_check_interning(vm->lua);
         router_lua_open_sandbox(vm->lua);

@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "base/mutant.h"
+#include "router/transaction/catalog.h"
 #include "router/transaction/eval.h"
 #include "router/transaction/pool.h"
 #include "router/transaction/slices.h"
@@ -148,7 +149,7 @@ static void fail(struct router_batch *batch)
 {
     struct router_outcome failure = batch->failure;
     uint64_t timeout_us = (uint64_t)batch->router->config.courier.request_timeout_ms * 1000;
-    if (failure.reason == long_too_slow) {
+    if (failure.reason == long_too_slow || batch->first->code_needs != 0) {
         end(batch, &failure);
         return;
     }
@@ -235,7 +236,9 @@ static void begin(struct router_batch *batch)
         batch->deadline_us =
             at->deadline_us < batch->deadline_us ? at->deadline_us : batch->deadline_us;
     }
-    if (batch->first->room > 0 && batch->began_us >= batch->deadline_us)
+    if (batch->first->code_needs != 0)
+        batch->failure = router_catalog_failure(batch->router);
+    else if (batch->first->room > 0 && batch->began_us >= batch->deadline_us)
         batch->failure = (struct router_outcome){.type = ROUTER_NOTHING_DONE};
     else if ((batch->traits & ROUTER_KEY_BY_KEY) != 0)
         router_key_by_key_send(batch);
@@ -287,7 +290,8 @@ void router_attempt_advance(struct router_batch *batch)
         return;
     }
     if (batch->phase == ROUTER_PHASE_DIRECT || batch->phase == ROUTER_PHASE_COMMITTING) {
-        end(batch, NULL);
+        if (!router_catalog_holds(batch))
+            end(batch, NULL);
         return;
     }
     batch->pending = 1; /* An outcome may come at once, and must not make the batch ready yet. */

@@ -23,6 +23,7 @@ enum router_phase {
 /* The script that a batch runs now. */
 struct router_eval {
     struct router_script *script; /* NULL: none. */
+    const struct router_statement *statement;
     struct router_script_run *run;
     struct router_script_step step; /* CALLS: that command has no reply yet. */
     struct base_builder reply;
@@ -85,7 +86,12 @@ struct router_batch {
     size_t listed_count;   /* Keys that its walks have seen. */
     uint64_t walked_swaps; /* How often databases were swapped before its walks. */
 
-    struct router_batch *next; /* In the list of ready or of yielded batches. */
+    /* For catalog.c. After the commit, the replies wait for these. */
+    bool changes_code; /* All routers must notice that. */
+    uint64_t held_until_us;
+    uint64_t last_store; /* The scripts up to this number must be stored. */
+
+    struct router_batch *next; /* In the list of ready, of yielded or of held batches. */
 };
 
 enum router_progress {
@@ -126,6 +132,15 @@ bool router_batch_may_be_long(const struct router_batch *batch);
 static inline bool router_batch_is_long(const struct router_batch *batch)
 {
     return batch->first->long_since_us != 0;
+}
+
+/* Many scripts are under way at any time. Only those that have been slow for a while are shown or killed. */
+static inline bool router_transaction_runs_for_long(const struct router_transaction *transaction)
+{
+    enum { AGE_MIN_US = 1000000 };
+    const struct router_batch *batch = transaction->batch;
+    return transaction->is_slow && batch != NULL && batch->eval.script != NULL &&
+           batch->router->now_us - batch->eval.began_us >= AGE_MIN_US;
 }
 
 /* ---- Requests ---- */

@@ -7,6 +7,8 @@
 #include "router/courier/users.h"
 #include "router/resp/reply.h"
 #include "router/transaction/execute.h"
+#include "router/transaction/functions.h"
+#include "router/transaction/scripts.h"
 #include "router/transaction/slices.h"
 #include "router/transaction/transaction_int.h"
 
@@ -34,7 +36,9 @@ void router_eval_end(struct router_batch *batch)
 static const char *key_count_read(const struct router_statement *statement, int64_t *ret_count)
 {
     if (!base_number_read(statement->args[2], ret_count))
-        return "ERR value is not an integer or out of range";
+        return statement->command->script == ROUTER_SCRIPT_BY_FUNCTION
+                   ? "ERR Bad number of keys provided"
+                   : "ERR value is not an integer or out of range";
     if (*ret_count > (int64_t)statement->arg_count - FIRST_KEY)
         return "ERR Number of keys can't be greater than number of args";
     return *ret_count < 0 ? "ERR Number of keys can't be negative" : NULL;
@@ -61,34 +65,64 @@ static bool allows(const void *context, const struct base_bytes *args, size_t ar
            router_guard_judge(router, batch->current->user, &words).denial == ACL_ALLOWED;
 }
 
-/* False: the error is in router->scratch. */
-static bool begin(const struct router_execution *execution)
+/* Sets eval->script. False: the error is in router->scratch, or the batch wants rows. */
+static bool script_find(const struct router_execution *execution)
 {
     static const char missing[] = "NOSCRIPT No matching script. Please use EVAL.";
     const struct router_statement *statement = execution->statement;
-    struct router *router = execution->batch->router;
-    struct router_scripts *scripts = router->command_state->scripts;
-    struct router_eval *eval = &execution->batch->eval;
+    struct router_batch *batch = execution->batch;
     bool by_sha = statement->command->script == ROUTER_SCRIPT_BY_SHA;
-    int64_t key_count;
     const char *error = by_sha && statement->args[1].size != ROUTER_SCRIPT_SHA_SIZE
                             ? missing
-                            : key_count_read(statement, &key_count);
+                            : key_count_read(statement, &(int64_t){0});
+    if (error != NULL)
+        return fail(batch->router, error);
+    batch->eval.script =
+        by_sha ? router_script_by_sha(batch, statement->args[1])
+               : router_script_by_text(batch, statement->args[1], &batch->router->scratch);
+    return batch->eval.script != NULL || fail(batch->router, by_sha ? missing : "");
+}
+
+static enum router_script_access access_of(const struct router_script *script,
+                                           const struct router_function *function)
+{
+    if (function == NULL)
+        return router_script_access(script);
+    return (function->flags & ROUTER_FUNCTION_NO_WRITES) != 0 ? ROUTER_SCRIPT_NO_WRITES
+                                                              : ROUTER_SCRIPT_WRITES;
+}
+
+/* False: the error is in router->scratch, or the batch wants rows. */
+static bool begin(const struct router_execution *execution)
+{
+    const struct router_statement *statement = execution->statement;
+    struct router *router = execution->batch->router;
+    struct router_eval *eval = &execution->batch->eval;
+    const struct router_function *function = NULL;
+    int64_t key_count;
     router->scratch.size = 0;
+    if (statement->command->script == ROUTER_SCRIPT_BY_FUNCTION) {
+        function = router_function_find(execution->batch, statement->args[1], &router->scratch);
+        if (function == NULL)
+            return false;
+        eval->script = router_script_hold(function->library);
+    } else if (!script_find(execution)) {
+        return false;
+    }
+    const char *error = key_count_read(statement, &key_count);
     if (error != NULL)
         return fail(router, error);
-    eval->script = by_sha ? router_scripts_find(scripts, statement->args[1])
-                          : router_scripts_load(scripts, statement->args[1], &router->scratch);
-    if (eval->script == NULL)
-        return fail(router, by_sha ? missing : "");
+    enum router_script_access access = access_of(eval->script, function);
     eval->read_only = (statement->command->flags & ROUTER_FLAG_READONLY) != 0;
-    if (eval->read_only && router_script_access(eval->script) == ROUTER_SCRIPT_WRITES)
+    if (eval->read_only && access == ROUTER_SCRIPT_WRITES)
         return fail(router, "ERR Can not execute a script with write flag using *_ro command.");
-    eval->read_only |= router_script_access(eval->script) == ROUTER_SCRIPT_NO_WRITES;
+    eval->read_only |= access == ROUTER_SCRIPT_NO_WRITES;
+    eval->statement = statement;
     eval->database = statement->database;
     eval->began_us = router->now_us;
     eval->run = router_script_run_new(
         eval->script, &(struct router_script_input){
+                          .function = function,
                           .words = statement->args + FIRST_KEY,
                           .key_count = (size_t)key_count,
                           .word_count = statement->arg_count - FIRST_KEY,
@@ -271,6 +305,8 @@ enum router_progress router_eval_run(const struct router_execution *execution)
     if (eval->script == NULL && router_transactions_of(router)->run_count == RUNS_MAX)
         return ROUTER_YIELDS;
     if (eval->script == NULL && !begin(execution)) {
+        if (eval->script == NULL && batch->space.wanted != NULL)
+            return ROUTER_WAITS;
         router_reply_error_bytes(execution->out, base_builder_bytes(&router->scratch));
         router_eval_end(batch);
         return ROUTER_DONE;
@@ -296,21 +332,29 @@ enum router_progress router_eval_run(const struct router_execution *execution)
     return progress;
 }
 
-/* ---- SCRIPT KILL ---- */
+/* ---- SCRIPT KILL and FUNCTION KILL ---- */
 
-/* Many scripts are under way at any time. Only those that have been slow for a while are meant. */
-void router_local_script_kill(struct router_local *local)
+static void slow_kill(struct router_local *local, bool kills_functions)
 {
-    enum { AGE_MIN_US = 1000000 };
     bool any = false;
     for (struct router_transaction *at = router_transactions_of(local->router)->first; at != NULL;
          at = at->next) {
-        if (at->is_slow && at->batch != NULL && at->batch->eval.script != NULL &&
-            local->router->now_us - at->batch->eval.began_us >= AGE_MIN_US)
+        if (router_transaction_runs_for_long(at) &&
+            (router_script_library(at->batch->eval.script) != NULL) == kills_functions)
             any = at->batch->eval.killed = true;
     }
     if (any)
         router_local_ok(local);
     else
         router_local_fail(local, "NOTBUSY No scripts in execution right now.");
+}
+
+void router_local_script_kill(struct router_local *local)
+{
+    slow_kill(local, false /* kills_functions */);
+}
+
+void router_local_function_kill(struct router_local *local)
+{
+    slow_kill(local, true /* kills_functions */);
 }

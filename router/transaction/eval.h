@@ -1,5 +1,5 @@
 /*
- * router/transaction/eval -- EVAL and its variants: runs a script, and the commands that it calls.
+ * router/transaction/eval -- EVAL, FCALL and their variants: runs a script, and the commands that it calls.
  */
 #ifndef TORC_ROUTER_TRANSACTION_EVAL_H
 #define TORC_ROUTER_TRANSACTION_EVAL_H

@@ -212,12 +212,11 @@ static enum router_progress statement_run(struct router_batch *batch,
         return router_eval_run(&execution);
     if ((command->flags & ROUTER_FLAG_AFTER_COMMIT) != 0) /* In order with those of scripts. */
         router_execute_later(&execution);
-    if (!router_command_is_local(command))
-        return router_execute(&execution);
-    if ((command->flags & ROUTER_FLAG_REPEATABLE) != 0)
-        router_statement_run_local(batch->router, transaction->call->connection, statement,
-                                   execution.out);
-    return ROUTER_DONE;
+    if (command->code != NULL) {
+        command->code(&execution);
+        return batch->space.wanted != NULL ? ROUTER_WAITS : ROUTER_DONE;
+    }
+    return router_command_is_local(command) ? ROUTER_DONE : router_execute(&execution);
 }
 
 static enum router_progress transaction_run(struct router_batch *batch)

@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "base/mutant.h"
 #include "router/command/key/call.h"
+#include "router/transaction/catalog.h"
 #include "router/transaction/pool.h"
 #include "router/transaction/slices.h"
 #include "router/transaction/staging.h"
@@ -34,6 +35,7 @@ struct router_transactions *router_transactions_new(const struct base_allocator 
     struct router_transactions *all = base_alloc_zero(allocator, sizeof(*all));
     all->lapse_at_us = BASE_NEVER;
     all->ops = base_builder_empty(allocator);
+    all->catalog = router_catalog_new(allocator);
     all->waiters = router_waiters_new(allocator);
     all->claimed_by_hash = base_hash_table_empty(allocator);
     return all;
@@ -42,6 +44,7 @@ struct router_transactions *router_transactions_new(const struct base_allocator 
 void router_transactions_free(const struct base_allocator *allocator,
                               struct router_transactions *all)
 {
+    router_catalog_free(all->catalog);
     router_waiters_free(all->waiters);
     router_slices_free(all->spare_slices);
     base_builder_fini(&all->ops);
@@ -96,6 +99,8 @@ enum router_begun router_transaction_of_command(struct router *router,
     router_transaction_begin(router, connection, command, false /* is_exec */);
     if (router_command_has(command, COLLECTION_BLOCKS))
         router_waiter_begin(router, connection->last_call->work);
+    if (command->code != NULL)
+        router_call_run_alone(connection->last_call);
     return ROUTER_BEGUN_CALL;
 }
 
@@ -231,13 +236,14 @@ static struct router_claimed *company_of(struct router_transactions *all,
 static bool join(struct router *router, struct router_transaction *transaction)
 {
     struct router_transactions *all = router_transactions_of(router);
-    bool alone = transaction->is_slow || transaction->room > 0 ||
+    bool knows_code = transaction->code_needs == 0 || router_catalog_admits(router, transaction);
+    bool alone = transaction->is_slow || transaction->room > 0 || transaction->code_needs != 0 ||
                  router_transaction_lacks_leader(router, transaction);
     size_t count_max = alone ? 1 : transaction->batch_count_max,
            size = transaction->statements.bytes.size;
     struct router_batch *batch;
     struct places places;
-    bool is_admitted = router_pool_admits(router, transaction);
+    bool is_admitted = knows_code && router_pool_admits(router, transaction);
     places_find(all, transaction, is_admitted && claims_keys(router, transaction), &places);
     if (!is_admitted || !batch_find(&places, &batch) ||
         (batch != NULL && !has_room(batch, 1, count_max, size))) {
@@ -347,14 +353,17 @@ void router_transactions_resume(struct router *router)
 uint64_t router_transactions_start(struct router *router)
 {
     struct router_transactions *all = router_transactions_of(router);
+    router_catalog_release(router);
     if (all->changed || router->now_us >= all->lapse_at_us)
         form_batches(router);
     advance_ready(all);
+    uint64_t catalog_at_us = router_catalog_turn(router);
     uint64_t waiters_at_us = router_waiters_turn(router);
     uint64_t stagings_at_us = router_stagings_turn(router);
     router_connections_settle(router);
     return (all->changed && all->first != NULL) || all->yielded.first != NULL ||
                    router->has_released
                ? router->now_us
-               : base_earlier(all->lapse_at_us, base_earlier(waiters_at_us, stagings_at_us));
+               : base_earlier(base_earlier(all->lapse_at_us, catalog_at_us),
+                              base_earlier(waiters_at_us, stagings_at_us));
 }

@@ -121,6 +121,24 @@ static unsigned traits_of(struct router *router, const struct router_statement *
            (wire_op_answers_value(&plan.op) ? ROUTER_RETURNS_VALUES : 0U);
 }
 
+static unsigned code_needs_of(const struct router_command *command)
+{
+    static const unsigned needs[] = {
+        [ROUTER_SCRIPT_BY_TEXT] = ROUTER_NEEDS_GENERATION,
+        [ROUTER_SCRIPT_BY_SHA] = ROUTER_NEEDS_LEVEL | ROUTER_NEEDS_GENERATION,
+        [ROUTER_SCRIPT_BY_FUNCTION] = ROUTER_NEEDS_LEVEL | ROUTER_NEEDS_FUNCTIONS,
+    };
+    return command->code != NULL ? ROUTER_NEEDS_LEVEL : needs[command->script];
+}
+
+/* All commands on stored code claim one row, so that those of one router meet no conflicts. */
+static void code_claim(struct router *router, struct router_transaction *transaction)
+{
+    uint8_t key[BASE_KEY_HEAD_SIZE + sizeof(BASE_KEY_FUNCTIONS)];
+    router_transaction_claim(router, transaction,
+                             base_key_code_write(key, base_bytes_text(BASE_KEY_FUNCTIONS)));
+}
+
 static bool spans_groups(const struct router_transaction *transaction)
 {
     for (size_t i = 1; i < transaction->claim_count; i++) {
@@ -161,6 +179,9 @@ static void analyse(struct router *router, struct router_transaction *transactio
         if (statement->command->local == router_local_hello)
             protocol = protocol_after_hello(router, statement);
         transaction->traits |= traits_of(router, statement, transaction->is_exec);
+        transaction->code_needs |= code_needs_of(statement->command);
+        if (statement->command->code != NULL)
+            code_claim(router, transaction);
         has_collections |= statement->command->collection != COLLECTION_NO_COMMAND;
         for (size_t k = 0; k < keys.count && transaction->claim_count < ROUTER_CLAIMS_MAX; k++)
             router_transaction_claim(router, transaction,
@@ -238,6 +259,7 @@ void router_transaction_new(struct router *router, struct router_connection *con
         .is_exec = is_exec,
         .user = acl_user_hold(connection->user),
         .deadline_us = router_deadline_us(router),
+        .code_asked_us = router->now_us,
         .batch_count_max = ROUTER_BATCH_COUNT_MAX,
         .last_keys = empty,
         .reply = empty,

@@ -35,6 +35,13 @@ enum router_traits {
     ROUTER_FETCHES_ON_DEMAND = 32,
 };
 
+/* What a router must know before a transaction with scripts or functions begins. */
+enum router_code_needs {
+    ROUTER_NEEDS_LEVEL = 1,
+    ROUTER_NEEDS_GENERATION = 2,
+    ROUTER_NEEDS_FUNCTIONS = 4,
+};
+
 struct router_claim {
     uint64_t hash;
     uint32_t group; /* 0: not known. */
@@ -79,6 +86,10 @@ struct router_transaction {
     struct base_builder deferred; /* Statements of scripts that run after the commit. */
     bool is_void;                 /* Nothing takes effect, and `reply` is all of the reply. */
 
+    /* For catalog.c. */
+    unsigned code_needs;    /* enum router_code_needs. 0: it has all that it needs. */
+    uint64_t code_asked_us; /* When it came. */
+
     struct router_waiter *waiter; /* Not NULL: it is a blocking command (waiters.h). */
     struct router_batch *batch;   /* NULL: it waits. */
     struct router_transaction *previous, *next, *next_in_batch;
@@ -103,6 +114,7 @@ struct router_transactions {
     /* For slices.c: an idle fiber, the command that may pass the shared memory, and the bytes of all. */
     struct router_slices *spare_slices, *largest_slices;
     size_t slices_size;
+    struct router_catalog *catalog;
     struct router_waiters *waiters;
     struct router_staging *stagings; /* A list, for their timers. */
     /* A bit for the hash of each key that the router itself computes on. A plain write of a collection

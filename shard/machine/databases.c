@@ -77,8 +77,7 @@ bool shard_request_keys_fit(const struct shard_machine *machine, const struct wi
     if (swap && request->op_count != 1U << machine->config.vnode_bits)
         return false;
     for (uint32_t i = 0; wire_op_next(request, &cursor, &op); i++) {
-        if (!swap &&
-            (base_key_read(op.key).kind != BASE_KEY_NAMED || op.type == WIRE_OP_STORE_MORE))
+        if (!swap && (!shard_key_takes_operations(op.key) || op.type == WIRE_OP_STORE_MORE))
             return false;
         if (swap && i == 0)
             first = op;

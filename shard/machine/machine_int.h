@@ -416,6 +416,13 @@ enum torc_status shard_decision_complete(struct shard_run *run,
 enum torc_status shard_databases_update(struct shard_run *run) TORC_MUST_CHECK;
 shard_run_function shard_swap_run;
 
+/* Whether a request may read and write the row with the operations for keys. */
+static inline bool shard_key_takes_operations(struct base_bytes key)
+{
+    enum base_key_kind kind = base_key_read(key).kind;
+    return kind == BASE_KEY_NAMED || kind == BASE_KEY_CODE;
+}
+
 /* ---- move.c ---- */
 
 /* The number of request records in the value of a MOVE, which must fit (shard_move_fits). */

@@ -29,7 +29,7 @@ bool shard_stage_request_fits(const struct wire_request *request)
     struct wire_op first = first_op(request, &rest), op;
     for (size_t cursor = 0; wire_op_next(&rest, &cursor, &op);) {
         if (first.type == WIRE_OP_STAGE
-                ? base_key_read(op.key).kind != BASE_KEY_NAMED
+                ? !shard_key_takes_operations(op.key)
                 : first.type != WIRE_OP_STAGE_COMMIT || op.type != first.type)
             return false;
     }

@@ -194,7 +194,7 @@ static bool found_add(struct shard_walk *walk, uint64_t token, struct base_bytes
 {
     struct walk_found *found = &walk->found;
     struct base_key read = base_key_read(key);
-    if (read.kind == BASE_KEY_TABLE)
+    if (read.kind == BASE_KEY_TABLE || read.kind == BASE_KEY_CODE)
         return false;
     uint8_t database = shard_database_given(&walk->databases, read.database);
     found->databases[database / 8] |= (uint8_t)(1 << database % 8);

@@ -181,6 +181,16 @@ def write_collections(port: int) -> dict[str, str]:
     return {read: digest(client.run([read.encode().split()])[0]) for read in reads}
 
 
+def store_code(port: int) -> dict[str, str]:
+    """Leaves a flushed script, a loaded one and a library. Returns commands with their replies."""
+    client = Client(port)
+    library = b"#!lua name=kept\nredis.register_function('echo', function(keys, args) return args[1] end)"
+    flushed, _, loaded, _ = client.run([[b"SCRIPT", b"LOAD", b"return 'flushed'"], [b"SCRIPT", b"FLUSH"],
+                                        [b"SCRIPT", b"LOAD", b"return 'loaded'"], [b"FUNCTION", b"LOAD", library]])
+    reads = [f"SCRIPT EXISTS {flushed.decode()} {loaded.decode()}", f"EVALSHA {loaded.decode()} 0", "FCALL echo 0 word"]
+    return dict(zip(reads, map(repr, [[0, 1], b"loaded", b"word"])))
+
+
 def swap_databases(port: int) -> dict[str, str]:
     """Leaves database 0 empty and stored under another number. Returns what the key `which` has in the others."""
     client = Client(port)
@@ -311,6 +321,7 @@ def make(commit, port, directory):
     databases = swap_databases(port)
     writers = [write_keys(port)]
     collections = write_collections(port)
+    code = store_code(port)
     access_keys, users = store_access(cluster, port)
     recover(cluster)
     replace_replicas(cluster)
@@ -343,6 +354,7 @@ def make(commit, port, directory):
         "staged": [key.decode() for key in stages.OPEN],
         "databases": databases,
         "collections": collections,
+        "code": code,
         "access_keys": access_keys,
         "users": users,
         "removed": [removed, closing, ready],

@@ -113,6 +113,9 @@ def check(archive):
     for command, found in wanted.get("collections", {}).items():
         expect("the reply to", command, digest(client.run([command.encode().split()])[0]), found)
 
+    for command, found in wanted.get("code", {}).items():
+        expect("the reply to", command, repr(client.run([command.encode().split()])[0]), found)
+
     for database, value in wanted.get("databases", {}).items():
         found = client.run([[b"SELECT", database.encode()], [b"GET", b"which"], [b"DBSIZE"]])
         expect("the database", database, found, [b"OK", value.encode(), 1])

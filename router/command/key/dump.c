@@ -41,6 +41,11 @@ void router_dump_write_collection(struct collection *collection, struct base_bui
     footer_write(out, begin, collection->config.pace);
 }
 
+void router_dump_seal(struct base_builder *out)
+{
+    footer_write(out, 0 /* begin */, NULL);
+}
+
 /* ---- Reading ---- */
 
 /* A form that torc reads means the same in all known versions. */
@@ -57,6 +62,14 @@ static bool footer_holds(struct base_bytes dump, struct collection_pace *pace)
     const uint8_t *footer = dump.data + dump.size - FOOTER_SIZE;
     return is_known(base_get_le16(footer)) &&
            checksum_of(base_bytes_of(dump.data, dump.size - 8), pace) == base_get_le64(footer + 2);
+}
+
+bool router_dump_unseal(struct base_bytes dump, struct base_bytes *ret_content)
+{
+    if (!footer_holds(dump, NULL))
+        return false;
+    *ret_content = base_bytes_of(dump.data, dump.size - FOOTER_SIZE);
+    return true;
 }
 
 /* As in Redis, the value may reach into the footer, and bytes behind the value are ignored. */

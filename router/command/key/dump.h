@@ -32,6 +32,11 @@ void router_dump_write(struct base_bytes value, struct base_builder *out);
 enum router_dump_status router_dump_read(struct base_bytes dump, size_t size_max,
                                          struct base_builder *value);
 
+/* Appends version and checksum to a payload that is all of `out`. */
+void router_dump_seal(struct base_builder *out);
+/* Gets the bytes before version and checksum. False: these are wrong. */
+bool router_dump_unseal(struct base_bytes dump, struct base_bytes *ret_content);
+
 /* Looks only at the first byte. */
 bool router_dump_has_collection(struct base_bytes dump);
 /* If the collection is in trouble afterwards, the output means nothing. */

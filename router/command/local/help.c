@@ -118,6 +118,27 @@ static const char *const config[] = {
     NULL,
 };
 
+static const char *const function[] = {
+    "DELETE <library>",
+    "    Delete a library with its functions.",
+    "DUMP",
+    "    Return all libraries as a payload for FUNCTION RESTORE.",
+    "FLUSH [ASYNC|SYNC]",
+    "    Delete all libraries.",
+    "KILL",
+    "    Stop the functions that run for long on this router. They take no effect.",
+    "LIST [LIBRARYNAME <pattern>] [WITHCODE]",
+    "    List libraries and their functions.",
+    "LOAD [REPLACE] <code>",
+    "    Store a library in the cluster, and return its name.",
+    "RESTORE <payload> [APPEND|FLUSH|REPLACE]",
+    "    Add the libraries of a payload. FLUSH first deletes all others, and REPLACE those",
+    "    with the same names.",
+    "STATS",
+    "    Count libraries and functions, and show one that runs for long on this router.",
+    NULL,
+};
+
 static const char *const latency[] = {
     "DOCTOR",
     "    Return a human readable latency analysis report.",
@@ -207,13 +228,13 @@ static const char *const object[] = {
 
 static const char *const script[] = {
     "EXISTS <sha1> [<sha1> ...]",
-    "    Tell which of these scripts are in the cache of this router.",
+    "    Tell which of these scripts EVALSHA would find.",
     "FLUSH [ASYNC|SYNC]",
-    "    Empty that cache.",
+    "    Make the cluster and all routers forget all scripts.",
     "KILL",
     "    Stop the scripts that run for long. They take no effect.",
     "LOAD <script>",
-    "    Put a script into the cache, and return its SHA-1.",
+    "    Store a script in the cluster, and return its SHA-1.",
     NULL,
 };
 
@@ -262,6 +283,11 @@ void router_local_command_help(struct router_local *local)
 void router_local_config_help(struct router_local *local)
 {
     reply_lines(local, "CONFIG", config);
+}
+
+void router_local_function_help(struct router_local *local)
+{
+    reply_lines(local, "FUNCTION", function);
 }
 
 void router_local_latency_help(struct router_local *local)

@@ -72,22 +72,11 @@ void router_local_replicaof(struct router_local *local)
                                  "replicate all data by themselves");
 }
 
-/* ---- Modules and functions ---- */
+/* ---- Modules ---- */
 
 void router_local_module_list(struct router_local *local)
 {
     router_reply_array(local->out, 0);
-}
-
-void router_local_function_flush(struct router_local *local)
-{
-    if (local->arg_count > 3)
-        router_local_fail_subcommand(local, "FUNCTION");
-    else if (local->arg_count == 3 && !base_word_is(local->args[2], "sync") &&
-             !base_word_is(local->args[2], "async"))
-        router_local_fail(local, "ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
-    else
-        router_local_ok(local);
 }
 
 /* ---- The process ---- */

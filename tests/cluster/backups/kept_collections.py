@@ -252,7 +252,8 @@ def collections_are_kept(cluster):
             cluster.admin("replica", "replace", shard, 2, "--yes", expect=0)
             cluster.admin("leader", "transfer", shard, 2, "--yes", expect=0)
         result = cluster.ask("backup", backup)
-    assert (result["format"], result["keys"], result["collections"], result["summed"]) == (3, 23, 22, True), result
+    assert result["code_rows"] == 1, "the script that has filled the streams"
+    assert (result["format"], result["keys"], result["collections"], result["summed"]) == (4, 23, 22, True), result
     assert sorted(os.listdir(backup)) == ["backup.json", "keys.torc"]
     assert cluster.ask("backup", backup, "--check")["collections"] == 22
     assert cluster.ask("verify") == {"keys": 22, "flaws": [], "uncompared": []}

@@ -41,3 +41,8 @@ sh_test(
         "process",
     ],
 )
+
+exports_files(
+    ["servers.py"],
+    visibility = ["//tests/cluster/functions:__pkg__"],
+)

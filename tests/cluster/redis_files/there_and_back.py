@@ -62,7 +62,8 @@ def unsupported(cluster, torc):
     refused(cluster, torc, [file, "--yes"], "--skip-unsupported", '"long" in database 0', "has no checksum")
     told = admin_json(cluster, "import", file, "--yes", "--skip-unsupported")
     assert {lack["kind"]: lack["count"] for lack in told["unsupported"]} == {
-        "key_size": 1, "value_size": 2, "database": 1, "functions": 1}, told
+        "key_size": 1, "value_size": 2, "database": 1}, told
+    assert told["libraries"] == 1, told
     assert told["expired"] == 1 and sorted(torc("KEYS", "*")) == ["kept", "late"] and torc("TTL", "late") > 10**10
 
     # A cluster with keys takes files only with --overwrite.

@@ -257,6 +257,7 @@ cc_library(
     for name in [
         "command/key/call_test",
         "command/key/restore_test",
+        "transaction/catalog_test",
         "transaction/collections_test",
         "transaction/read_ahead_test",
         "transaction/scout_test",

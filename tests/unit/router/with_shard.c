@@ -229,6 +229,11 @@ void with_shard_begin_long(void)
     begin(CLUSTER_LEVEL_STAGES);
 }
 
+void with_shard_begin_code(void)
+{
+    begin(CLUSTER_LEVEL_CACHES);
+}
+
 void with_shard_end(void)
 {
     router_free(with_shard.router);

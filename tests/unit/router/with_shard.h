@@ -28,6 +28,9 @@ void with_shard_begin(void);
 /* The same at feature level 12. A transaction with four keys is long, and a part has two keys. */
 void with_shard_begin_long(void);
 
+/* The same at feature level 13, which stores scripts and functions. */
+void with_shard_begin_code(void);
+
 /* Applies STAGE_STEPs until none is due, and frees garbage between them as a leader does. */
 void with_shard_finish_stages(uint64_t abandoned);
 

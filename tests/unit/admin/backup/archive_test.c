@@ -146,6 +146,16 @@ Test(admin_archive, the_third_format_stays_readable)
     cr_assert_not(admin_archive_read(released, &manifest, "reading", NULL, NULL));
 }
 
+/* tests/cluster/functions restores this backup, and runs its code. */
+Test(admin_archive, the_fourth_format_stays_readable)
+{
+    static const char released[] = "tests/released/backup-4";
+    cr_assert(admin_archive_manifest(released, &manifest) &&
+              admin_archive_read(released, &manifest, "reading", NULL, NULL));
+    cr_assert(manifest.keys == 1 && manifest.code_rows-- == 4);
+    cr_assert_not(admin_archive_read(released, &manifest, "reading", NULL, NULL));
+}
+
 /* `parts` has a word for each record: its key, and its flags as a digit. */
 static bool accepts(const char *parts, size_t cut_size)
 {

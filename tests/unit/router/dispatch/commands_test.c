@@ -67,6 +67,7 @@ Test(command_table, rows_have_one_handler)
                        (command->begin != NULL) + (command->script != ROUTER_NO_SCRIPT) +
                        (command->computation != NULL) + (command->walk != NULL) +
                        (command->local != NULL) + (command->refusal != NULL) +
+                       (command->code != NULL) +
                        (command->collection != COLLECTION_NO_COMMAND && command->plan == NULL);
         int expected = strcmp(command->name, "info") == 0 || command->needs_atomic != NULL ? 2 : 1;
         if (handlers == 0)

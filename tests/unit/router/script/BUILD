@@ -22,6 +22,7 @@ cc_library(
         deps = [":engine"],
     )
     for name in [
+        "functions_test",
         "intern_test",
         "memory_limit_test",
         "run_test",

@@ -43,7 +43,7 @@ static const char introduction[] =
     "\n"
     "| missing | in torc |\n"
     "|---|---|\n"
-    "| HyperLogLog and geo commands, FCALL, MIGRATE | `ERR unknown command` |\n"
+    "| HyperLogLog and geo commands, MIGRATE | `ERR unknown command` |\n"
     "| BUSY while a script runs | other clients go on, and the router stops the script after "
     "`busy-reply-threshold` |\n"
     "| `maxmemory` and eviction | data is on the disks of the nodes, and no key is evicted |\n"

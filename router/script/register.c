@@ -148,7 +148,7 @@ static int register_function(lua_State *lua)
     return 0;
 }
 
-void router_lua_open_registering(lua_State *lua)
+static void open_redis(lua_State *lua)
 {
     static const char shared[][18] = {
         "log",         "LOG_DEBUG",     "LOG_VERBOSE",      "LOG_NOTICE",
@@ -197,6 +197,10 @@ static void callback_clear(lua_State *lua)
 int router_vm_register(struct router_vm *vm)
 {
     lua_State *lua = vm->thread;
+    lua_rawgeti(lua, LUA_REGISTRYINDEX, ROUTER_VM_LIBRARY_GLOBALS);
+    if (lua_isnil(lua, -1)) /* Most interpreters never need them. */
+        router_lua_open_library_globals(lua, open_redis);
+    lua_pop(lua, 1);
     callback_clear(lua); /* A dropped run may have left one. */
     router_vm_set_registering(vm, true);
     int status = lua_pcall(lua, 0, 0, 0 /* handler */);

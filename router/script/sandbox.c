@@ -60,12 +60,11 @@ static void refuse_unknown_fields(lua_State *lua)
     lua_setmetatable(lua, -2);
 }
 
-/* The top level of a library sees only a small `redis`. */
-static void open_library_globals(lua_State *lua)
+void router_lua_open_library_globals(lua_State *lua, void (*open)(lua_State *lua))
 {
     lua_newtable(lua);
     lua_newtable(lua);
-    router_lua_open_registering(lua);
+    open(lua);
     refuse_unknown_fields(lua);
     router_lua_protect(lua);
     lua_setfield(lua, -2, "redis");
@@ -104,7 +103,6 @@ void router_lua_open_sandbox(lua_State *lua)
     open_library(lua, "string", router_lua_open_string);
     open_library(lua, "struct", router_lua_open_struct);
     open_library(lua, "table", router_lua_open_table);
-    open_library_globals(lua);
 
     lua_pushliteral(lua, "");
     lua_getglobal(lua, "string");

@@ -147,8 +147,6 @@ void router_vm_stop(struct router_vm *vm, struct router_script_step step);
 
 bool router_library_name_is_valid(struct base_bytes name);
 void router_library_free(struct router_script *script);
-/* Sets the fields of a top level's `redis` in the table on top of the stack. */
-void router_lua_open_registering(lua_State *lua);
 void router_vm_set_registering(struct router_vm *vm, bool is_registering);
 /* Pops a library and runs its top level. Pushes the function that the run wants, or else an error's text.
  * Returns Lua's status. */
@@ -157,6 +155,8 @@ int router_vm_register(struct router_vm *vm);
 /* ---- sandbox.c, numbers.c ---- */
 
 void router_lua_open_sandbox(lua_State *lua);
+/* Makes ROUTER_VM_LIBRARY_GLOBALS. They have only a `redis`, whose fields `open` sets. */
+void router_lua_open_library_globals(lua_State *lua, void (*open)(lua_State *lua));
 void router_lua_seed(struct router_script_run *run, uint32_t seed);
 
 /* ---- shebang.c, compile.c. False: an error was appended. ---- */

@@ -56,6 +56,7 @@ struct router_catalog {
     uint64_t store_last;
     uint64_t budget_full_us; /* From then on the budget is BUDGET_MAX. */
     struct router_batch_list held;
+    uint64_t awaited_version, awaited_until_us; /* For router_catalog_await. */
 };
 
 BASE_COUNTER(router_stats, code_checks, "code_checks", TOTAL, "requests",
@@ -467,11 +468,21 @@ static uint64_t held_until_us(const struct router_batch *batch)
     return until_us;
 }
 
+void router_catalog_await(struct router_batch *batch, const struct router_row *row)
+{
+    struct router_catalog *catalog = catalog_of(batch->router);
+    if (row->version != catalog->awaited_version)
+        catalog->awaited_until_us = batch->router->now_us + HOLD_US;
+    catalog->awaited_version = row->version;
+    batch->held_until_us = catalog->awaited_until_us;
+}
+
 bool router_catalog_holds(struct router_batch *batch)
 {
     struct router *router = batch->router;
-    if (batch->changes_code && batch->held_until_us == 0)
+    if (batch->changes_code)
         batch->held_until_us = router->now_us + HOLD_US;
+    batch->changes_code = false;
     if (held_until_us(batch) <= router->now_us)
         return false;
     router_batch_list_append(&catalog_of(router)->held, batch);

@@ -71,6 +71,9 @@ void router_catalog_note_renewed(const struct router *router, struct router_scri
 
 /* ---- The turn ---- */
 
+/* A command has found the row of functions as it wants it. That may be the work of a change which is still
+ * held, so its reply waits until this router has known the row's version for as long. */
+void router_catalog_await(struct router_batch *batch, const struct router_row *row);
 /* The batch has committed. True: its replies have to wait, and it will be ready again. */
 bool router_catalog_holds(struct router_batch *batch);
 /* Makes held batches ready, and has the scheduler ask again for transactions that may go on. */

@@ -93,15 +93,18 @@ static bool libraries_put(struct router_batch *batch, const struct router_librar
     struct base_builder value = base_builder_empty(batch->router->allocator);
     router_libraries_write(libraries, &value);
     bool fits = value.size <= batch->limits.value_size_max;
+    bool is_same = base_bytes_equal(base_builder_bytes(&value), row->now.value);
     if (!fits)
         base_builder_text(error, "ERR all libraries together would be larger than the limit "
                                  "value_size_max");
+    else if (is_same)
+        router_catalog_await(batch, row);
     else if (value.size == 0)
         router_workspace_erase(row);
     else
         (void)router_batch_run(
             batch, row, (struct wire_op){.type = WIRE_OP_PUT, .value = base_builder_bytes(&value)});
-    batch->changes_code |= fits;
+    batch->changes_code |= fits && !is_same;
     base_builder_fini(&value);
     return fits;
 }
@@ -163,7 +166,8 @@ void router_function_load(const struct router_execution *execution)
     batch->space.copied += router_script_library(script)->work;
     if (statement->arg_count > 3)
         (void)router_libraries_remove(libraries, name_of(script));
-    if (router_libraries_have(libraries, name_of(script))) {
+    if (router_script_library(script)->failure.size == 0 &&
+        router_libraries_have(libraries, name_of(script))) {
         fail_word(execution, "ERR Library '", name_of(script), "' already exists");
     } else if (add(libraries, script, error) && libraries_put(batch, libraries, error)) {
         router_batch_note_write(batch, true /* adds */);
@@ -276,6 +280,8 @@ void router_function_flush(const struct router_execution *execution)
         batch->changes_code |= row->now.live;
         if (row->now.live)
             router_workspace_erase(row);
+        else
+            router_catalog_await(batch, row);
     }
     router_reply_simple(execution->out, "OK");
 }

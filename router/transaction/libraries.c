@@ -49,13 +49,23 @@ static uint64_t hash_of(const struct router_function *function)
     return router_function_name_hash(base_builder_bytes(&function->name));
 }
 
+static struct base_bytes name_at(const struct router_libraries *libraries, size_t index)
+{
+    return base_builder_bytes(&router_script_library(libraries->list[index])->name);
+}
+
 void router_libraries_add(struct router_libraries *libraries, struct router_script *script)
 {
     const struct router_library *library = router_script_library(script);
     libraries->list =
         base_array_reserve(libraries->functions.allocator, libraries->list, &libraries->capacity,
                            libraries->count + 1, sizeof(struct router_script *));
-    libraries->list[libraries->count++] = router_script_hold(script);
+    size_t index = libraries->count++;
+    for (; index > 0 && base_bytes_compare(name_at(libraries, index - 1),
+                                           base_builder_bytes(&library->name)) > 0;
+         index--)
+        libraries->list[index] = libraries->list[index - 1];
+    libraries->list[index] = router_script_hold(script);
     libraries->text_size += library->text.size;
     libraries->work += library->work;
     for (size_t i = 0; i < library->function_count; i++)
@@ -67,9 +77,7 @@ void router_libraries_add(struct router_libraries *libraries, struct router_scri
 static size_t index_of(const struct router_libraries *libraries, struct base_bytes name)
 {
     size_t index = 0;
-    while (index < libraries->count &&
-           !base_bytes_equal(
-               base_builder_bytes(&router_script_library(libraries->list[index])->name), name))
+    while (index < libraries->count && !base_bytes_equal(name_at(libraries, index), name))
         index++;
     return index;
 }

@@ -8,7 +8,7 @@
 #include "router/script/script.h"
 
 struct router_libraries {
-    struct router_script **list; /* It holds a reference to each. */
+    struct router_script **list; /* Sorted by name. It holds a reference to each. */
     size_t count, capacity;
     struct base_hash_table functions;
     size_t text_size; /* These two are sums over all libraries. */

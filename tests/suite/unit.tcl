@@ -130,11 +130,12 @@ rename test redis_test
 proc test {name code {okpattern undefined} {tags {}}} {
     # scripting.tcl runs most tests twice under one name: with FCALL, then with EVAL.
     upvar 1 is_eval is_eval
-    if {[info exists is_eval] && !$is_eval} {set name "FCALL: $name"}
     set name [string trim $name]
+    set plain_name $name
+    if {[info exists is_eval] && !$is_eval} {set name "FCALL: $name"}
     if {[incr ::name_counts($name)] > 1} {append name ", number $::name_counts($name)"}
 
-    set tag [skipped_tag $name [concat $::tags $tags]]
+    set tag [skipped_tag $plain_name [concat $::tags $tags]]
     if {$tag ne "" || [search_pattern_list $name $::skipped_names true]} {
         report skipped $name $tag
         return

@@ -91,7 +91,7 @@ def are_no_keys(cluster, client):
 
 
 def users(client, at):
-    assert client("ACL", "SETUSER", "app", "on", "nopass", "~app:*", "+fcall") == "OK"
+    assert client("ACL", "SETUSER", "app", "on", "nopass", "~app:*", "+fcall", "+set") == "OK"
     assert client("FUNCTION", "LOAD", library("return redis.call('SET', args[1], 1)", "set")) == "set"
     app = Client(at, "app", "")
     assert app("FCALL", "set", 0, "app:1") == "OK" and "can't access" in app("FCALL", "set", 0, "other")

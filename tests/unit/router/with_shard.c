@@ -168,7 +168,7 @@ bool with_shard_turn(void)
     }
     for (uint32_t i = 0; i < CLIENTS; i++)
         is_due |= is_written[i] && router_connection_written(with_shard.router, i);
-    return is_due || mail.size > 0 || ready.wake_at_us <= now_us();
+    return is_due || (mail.size > 0 && !with_shard.holds_answers) || ready.wake_at_us <= now_us();
 }
 
 void with_shard_wait(uint64_t ms)

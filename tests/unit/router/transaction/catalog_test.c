@@ -18,6 +18,13 @@ static void change(const char *lines, const char *reply)
     with_shard_expect(0, "", reply);
 }
 
+/* A shard answers that a row has expired only once its log has that time. */
+static void days_pass(uint64_t days)
+{
+    with_shard_wait(days * DAY_MS);
+    fixture_do_op(&with_shard.fixture, op_walk(WIRE_OP_CLEAR, 0, 1000));
+}
+
 /* The router then knows only what a new one would. */
 static void cache_drop(void)
 {
@@ -35,6 +42,19 @@ Test(catalog, a_change_replies_when_all_leases_have_ended)
     with_shard_expect(0, "", "");
     with_shard_wait(1);
     with_shard_expect(0, "", "$1|l|:2|");
+    with_shard_end();
+}
+
+/* Programs load their library whenever they start. The first of them may still wait for its reply. */
+Test(catalog, the_same_library_is_not_written_again)
+{
+    with_shard_begin_code();
+    with_shard_expect(1, LOAD("return 1"), "");
+    with_shard_wait(110);
+    with_shard_expect(0, LOAD("return 1"), "");
+    cr_assert_eq(with_shard.writes, 0);
+    with_shard_wait(HOLD_MS);
+    with_shard_expect(0, LOAD("return 1"), "$1|l|$1|l|");
     with_shard_end();
 }
 
@@ -78,11 +98,11 @@ Test(catalog, the_script_of_an_eval_lives_while_it_is_used)
     with_shard_begin_code();
     with_shard_expect(0, "EVAL 'return 7' 0|", ":7|");
     for (int i = 0; i < 2; i++) {
-        with_shard_wait(UINT64_C(6) * DAY_MS);
+        days_pass(6);
         cache_drop();
         with_shard_expect(0, "EVALSHA " SHA_OF_7 " 0|", ":7|");
     }
-    with_shard_wait(UINT64_C(8) * DAY_MS);
+    days_pass(8);
     cache_drop();
     with_shard_expect(0, "SCRIPT EXISTS " SHA_OF_7 "|", "*1|:0|");
     with_shard_end();
@@ -111,7 +131,7 @@ Test(catalog, a_loaded_script_stays_until_a_flush)
     with_shard_begin_code();
     with_shard_expect(0, "SCRIPT LOAD 'return 7'|SCRIPT LOAD 'return 8'|", "$40|" SHA_OF_7 "|...");
     with_shard_expect(0, "EVAL 'return 7' 0|", ":7|");
-    with_shard_wait(UINT64_C(30) * DAY_MS);
+    days_pass(30);
     cache_drop();
     with_shard_expect(0, "EVALSHA " SHA_OF_7 " 0|", ":7|");
     size_t row_count = fixture_space_count(&with_shard.fixture, 'd');
@@ -132,7 +152,7 @@ Test(catalog, the_oldest_of_too_many_loaded_scripts_gets_an_expiry)
     }
     cache_drop();
     with_shard_expect(0, "SCRIPT EXISTS " SHA_OF_7 "|", "*1|:1|");
-    with_shard_wait(UINT64_C(8) * DAY_MS);
+    days_pass(8);
     with_shard_expect(0, "SCRIPT EXISTS " SHA_OF_7 "|", "*1|:0|");
     with_shard_end();
 }

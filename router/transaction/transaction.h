@@ -35,7 +35,7 @@ enum router_traits {
     ROUTER_FETCHES_ON_DEMAND = 32,
 };
 
-/* What a router must know before a transaction with scripts or functions begins. */
+/* A router must know these before a transaction with scripts or functions begins. */
 enum router_code_needs {
     ROUTER_NEEDS_LEVEL = 1,
     ROUTER_NEEDS_GENERATION = 2,

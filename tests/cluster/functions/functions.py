@@ -5,7 +5,7 @@ import hashlib
 import sys
 
 sys.path[:0] = [f"tests/cluster/{name}" for name in ("by_hand", "payloads", "redis_files", "users")]
-from processes import run, wait_until  # noqa: E402
+from processes import Cluster, run, wait_until  # noqa: E402
 from servers import Server, admin_json, exported  # noqa: E402
 from talk import Client, add_router, address  # noqa: E402
 
@@ -15,6 +15,13 @@ EVALUATED = [f"return 'evaluated {i}'" for i in range(12)]
 LARGE = ("#!lua name=large\nredis.register_function{function_name='size', flags={'no-writes'}, description='text',\n"
          "callback=function() return #'%s' end}" % "".join(hashlib.sha1(bytes([i % 256, i // 256])).hexdigest()
                                                            for i in range(2000)))
+
+
+class SmallRing(Cluster):
+    """Few vnodes move quickly."""
+
+    def admin(self, *words, nodes=None, expect=None):
+        return super().admin(*words, *(["--vnodes", 64] if words[0] == "init" else []), nodes=nodes, expect=expect)
 
 
 def sha(script):
@@ -145,4 +152,4 @@ def code_is_kept(cluster):
     users(first, address(cluster))
 
 
-run(code_is_kept)
+run(code_is_kept, kind=SmallRing)

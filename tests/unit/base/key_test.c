@@ -30,3 +30,13 @@ Test(key, forms_stay)
     cr_assert_eq(ring_token(base_key_table_write(bytes, UINT64_C(5) << 52), 12), UINT64_C(5) << 52);
     cr_assert_eq(base_key_read(base_bytes_of(BASE_KEY_MARK "k\0x", 15)).kind, BASE_KEY_INVALID);
 }
+
+/* Stored data has these bytes too. No client's key can be taken for such a row. */
+Test(key, code_is_in_no_database)
+{
+    uint8_t bytes[64], named[64];
+    struct base_bytes key = base_key_code_write(bytes, base_bytes_text("x"));
+    cr_assert(base_bytes_equal(key, base_bytes_of(BASE_KEY_MARK "c\0x", BASE_KEY_HEAD_SIZE + 1)));
+    cr_assert_eq(base_key_read(key).kind, BASE_KEY_CODE);
+    cr_assert_eq(base_key_read(base_key_write(named, 0, key)).kind, BASE_KEY_NAMED);
+}

@@ -5,6 +5,8 @@
 
 #include "base/hlc.h"
 #include "collection/words.h"
+#include "router/command/command_int.h"
+#include "router/script/script.h"
 #include "shard/machine/keys.h"
 #include "shard/machine/stages.h"
 #include "tests/lib/simple_map.h"
@@ -176,6 +178,17 @@ void with_shard_wait(uint64_t ms)
     fixture_sleep(fixture, ms);
     for (int turns = 0; with_shard_turn(); turns++)
         cr_assert_lt(turns, 1000);
+}
+
+void with_shard_wait_days(uint64_t days)
+{
+    with_shard_wait(days * 24 * 3600 * 1000);
+    fixture_do_op(fixture, op_walk(WIRE_OP_CLEAR, 0, 1000));
+}
+
+void with_shard_drop_scripts(void)
+{
+    router_scripts_flush(with_shard.router->command_state->scripts);
 }
 
 void with_shard_send(size_t client, const char *lines)

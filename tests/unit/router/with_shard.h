@@ -49,5 +49,10 @@ void with_shard_send(size_t client, const char *lines);
 bool with_shard_turn(void);
 
 void with_shard_wait(uint64_t ms);
+/* Also deletes all keys. That entry gives the shard the time, which it needs to read expired rows. */
+void with_shard_wait_days(uint64_t days);
+
+/* Empties the router's cache of scripts, as a restart does. */
+void with_shard_drop_scripts(void);
 
 #endif /* TORC_TESTS_UNIT_ROUTER_WITH_SHARD_H */

@@ -9,26 +9,13 @@
     " end)\"|"
 #define SHA_OF_7 "59b6ab2fbe0ee4b25733de0f62e6cda4899ef8e9"
 
-enum { HOLD_MS = 125, DAY_MS = 24 * 3600 * 1000 };
+enum { HOLD_MS = 125 };
 
 static void change(const char *lines, const char *reply)
 {
     with_shard_expect(0, lines, "");
     with_shard_wait(HOLD_MS);
     with_shard_expect(0, "", reply);
-}
-
-/* A shard answers that a row has expired only once its log has that time. */
-static void days_pass(uint64_t days)
-{
-    with_shard_wait(days * DAY_MS);
-    fixture_do_op(&with_shard.fixture, op_walk(WIRE_OP_CLEAR, 0, 1000));
-}
-
-/* The router then knows only what a new one would. */
-static void cache_drop(void)
-{
-    router_scripts_flush(with_shard.router->command_state->scripts);
 }
 
 /* Until a change replies, a router may have a lease on the old functions. */
@@ -98,12 +85,12 @@ Test(catalog, the_script_of_an_eval_lives_while_it_is_used)
     with_shard_begin_code();
     with_shard_expect(0, "EVAL 'return 7' 0|", ":7|");
     for (int i = 0; i < 2; i++) {
-        days_pass(6);
-        cache_drop();
+        with_shard_wait_days(6);
+        with_shard_drop_scripts();
         with_shard_expect(0, "EVALSHA " SHA_OF_7 " 0|", ":7|");
     }
-    days_pass(8);
-    cache_drop();
+    with_shard_wait_days(8);
+    with_shard_drop_scripts();
     with_shard_expect(0, "SCRIPT EXISTS " SHA_OF_7 "|", "*1|:0|");
     with_shard_end();
 }
@@ -122,38 +109,6 @@ Test(catalog, endless_new_scripts_are_not_stored)
     cr_assert(stored > 3900 && stored < 4096, "%u", stored);
     with_shard_expect(0, line, ":7|");
     cr_assert_eq(with_shard.writes, 1);
-    with_shard_end();
-}
-
-/* An EVAL must not give the row an expiry. A flush deletes it, also in a long transaction. */
-Test(catalog, a_loaded_script_stays_until_a_flush)
-{
-    with_shard_begin_code();
-    with_shard_expect(0, "SCRIPT LOAD 'return 7'|SCRIPT LOAD 'return 8'|", "$40|" SHA_OF_7 "|...");
-    with_shard_expect(0, "EVAL 'return 7' 0|", ":7|");
-    days_pass(30);
-    cache_drop();
-    with_shard_expect(0, "EVALSHA " SHA_OF_7 " 0|", ":7|");
-    size_t row_count = fixture_space_count(&with_shard.fixture, 'd');
-    change("SCRIPT FLUSH|", "+OK|");
-    with_shard_expect(0, "EVALSHA " SHA_OF_7 " 0|", "-NOSCRIPT...");
-    cr_assert_eq(fixture_space_count(&with_shard.fixture, 'd'), row_count - 3);
-    with_shard_end();
-}
-
-Test(catalog, the_oldest_of_too_many_loaded_scripts_gets_an_expiry)
-{
-    char line[64];
-    with_shard_begin_code();
-    with_shard_expect(0, "SCRIPT LOAD 'return 7'|", "$40|...");
-    for (int i = 0; i < 1024; i++) {
-        (void)snprintf(line, sizeof(line), "SCRIPT LOAD 'return 7 --%d'|", i);
-        with_shard_expect(0, line, "$40|...");
-    }
-    cache_drop();
-    with_shard_expect(0, "SCRIPT EXISTS " SHA_OF_7 "|", "*1|:1|");
-    days_pass(8);
-    with_shard_expect(0, "SCRIPT EXISTS " SHA_OF_7 "|", "*1|:0|");
     with_shard_end();
 }
 

@@ -1,0 +1,40 @@
+#include <criterion/criterion.h>
+#include <stdio.h>
+
+#include "tests/unit/router/with_shard.h"
+
+#define SHA_OF_7 "59b6ab2fbe0ee4b25733de0f62e6cda4899ef8e9"
+
+/* An EVAL must not give the row an expiry. A flush deletes it, also in a long transaction. */
+Test(scripts, a_loaded_script_stays_until_a_flush)
+{
+    with_shard_begin_code();
+    with_shard_expect(0, "SCRIPT LOAD 'return 7'|SCRIPT LOAD 'return 8'|", "$40|" SHA_OF_7 "|...");
+    with_shard_expect(0, "EVAL 'return 7' 0|", ":7|");
+    with_shard_wait_days(30);
+    with_shard_drop_scripts();
+    with_shard_expect(0, "EVALSHA " SHA_OF_7 " 0|", ":7|");
+    size_t row_count = fixture_space_count(&with_shard.fixture, 'd');
+    with_shard_expect(0, "SCRIPT FLUSH|", "");
+    with_shard_wait(125);
+    with_shard_expect(0, "", "+OK|");
+    with_shard_expect(0, "EVALSHA " SHA_OF_7 " 0|", "-NOSCRIPT...");
+    cr_assert_eq(fixture_space_count(&with_shard.fixture, 'd'), row_count - 3);
+    with_shard_end();
+}
+
+Test(scripts, the_oldest_of_too_many_loaded_scripts_gets_an_expiry)
+{
+    char line[64];
+    with_shard_begin_code();
+    with_shard_expect(0, "SCRIPT LOAD 'return 7'|", "$40|...");
+    for (int i = 0; i < 1024; i++) {
+        (void)snprintf(line, sizeof(line), "SCRIPT LOAD 'return 7 --%d'|", i);
+        with_shard_expect(0, line, "$40|...");
+    }
+    with_shard_drop_scripts();
+    with_shard_expect(0, "SCRIPT EXISTS " SHA_OF_7 "|", "*1|:1|");
+    with_shard_wait_days(8);
+    with_shard_expect(0, "SCRIPT EXISTS " SHA_OF_7 "|", "*1|:0|");
+    with_shard_end();
+}

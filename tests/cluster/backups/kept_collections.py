@@ -60,8 +60,10 @@ def fill(call, prefix, count, words=word):
         call("SADD", f"{prefix}set", *map(words, numbers))
         call("HSET", f"{prefix}hash", *(part for i in numbers for part in (words(i), i)))
         call("ZADD", f"{prefix}zset", *(part for i in numbers for part in (i % 97 / 2, words(i))))
-        call("EVAL", "for i = 1, #ARGV do redis.call('XADD', KEYS[1], '7-*', 'field', ARGV[i]) end", 1,
-             f"{prefix}stream", *map(words, numbers))
+        call("MULTI")  # The cluster would store a script, and so never be empty.
+        for i in numbers:
+            call("XADD", f"{prefix}stream", "7-*", "field", words(i))
+        call("EXEC")
     call("XGROUP", "CREATE", f"{prefix}stream", "group", 0)
     call("XREADGROUP", "GROUP", "group", "reader", "COUNT", min(count - 1, STEP), "STREAMS", f"{prefix}stream", ">")
 
@@ -252,8 +254,7 @@ def collections_are_kept(cluster):
             cluster.admin("replica", "replace", shard, 2, "--yes", expect=0)
             cluster.admin("leader", "transfer", shard, 2, "--yes", expect=0)
         result = cluster.ask("backup", backup)
-    assert result["code_rows"] == 1, "the script that has filled the streams"
-    assert (result["format"], result["keys"], result["collections"], result["summed"]) == (4, 23, 22, True), result
+    assert (result["format"], result["keys"], result["collections"], result["summed"]) == (3, 23, 22, True), result
     assert sorted(os.listdir(backup)) == ["backup.json", "keys.torc"]
     assert cluster.ask("backup", backup, "--check")["collections"] == 22
     assert cluster.ask("verify") == {"keys": 22, "flaws": [], "uncompared": []}

@@ -238,6 +238,8 @@ cc_library(
         "//base:criterion",
         "//collection",
         "//router",
+        "//router/command",
+        "//router/script",
         "//tests/lib:simple_map",
         "//tests/unit/collection:on_machine",
         "//wire:body",
@@ -257,9 +259,13 @@ cc_library(
     for name in [
         "command/key/call_test",
         "command/key/restore_test",
+        "transaction/catalog_test",
         "transaction/collections_test",
+        "transaction/functions_test",
+        "transaction/libraries_test",
         "transaction/read_ahead_test",
         "transaction/scout_test",
+        "transaction/scripts_test",
         "transaction/slices_test",
         "transaction/waiters_test",
     ]

@@ -28,6 +28,9 @@ void with_shard_begin(void);
 /* The same at feature level 12. A transaction with four keys is long, and a part has two keys. */
 void with_shard_begin_long(void);
 
+/* The same at feature level 13, which stores scripts and functions. */
+void with_shard_begin_code(void);
+
 /* Applies STAGE_STEPs until none is due, and frees garbage between them as a leader does. */
 void with_shard_finish_stages(uint64_t abandoned);
 
@@ -46,5 +49,10 @@ void with_shard_send(size_t client, const char *lines);
 bool with_shard_turn(void);
 
 void with_shard_wait(uint64_t ms);
+/* Also deletes all keys. That entry gives the shard the time, which it needs to read expired rows. */
+void with_shard_wait_days(uint64_t days);
+
+/* Empties the router's cache of scripts, as a restart does. */
+void with_shard_drop_scripts(void);
 
 #endif /* TORC_TESTS_UNIT_ROUTER_WITH_SHARD_H */

@@ -11,7 +11,7 @@ enum {
      * this much. Their middle is then off by at most half of it, whichever clock is right. */
     AGREE_MS = SHARD_CLOCK_ERROR_MS + 500,
     /* Messages that waited in a queue make all clocks look slow for a moment. So the time goes back
-     * by much only when the clocks have said so for this long. */
+     * by much only when the clocks say so again after this long. */
     SET_BACK_AFTER_MS = 1000,
     ADJUST_INTERVAL_MS = 1000,
     SLOW_DOWN_MS = 10, /* In each interval, while the time is a little ahead of most clocks. */
@@ -120,6 +120,17 @@ static uint32_t deciding_count(const struct shard_clocks *clocks)
     return count < most && count >= 3 ? count : most;
 }
 
+/* Counts the clocks that still were far behind the time when the wait for setting it back had ended. */
+static uint32_t count_still_behind(const struct shard_clocks *clocks,
+                                   const struct shard_clock_sample *heard)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < clocks->heard_count; i++)
+        count += clocks->offset_ms - heard[i].offset_ms > SHARD_CLOCK_ERROR_MS &&
+                 heard[i].heard_ms >= clocks->ahead_since_ms + SET_BACK_AFTER_MS;
+    return count;
+}
+
 /* Corrects the time only if the clocks of most nodes say that it is too low, or too high. So one
  * wrong clock cannot move it, whichever nodes are away. */
 static void correct(struct shard_clocks *clocks, const struct shard_clock_sample *heard,
@@ -141,7 +152,7 @@ static void correct(struct shard_clocks *clocks, const struct shard_clock_sample
         clocks->ahead_since_ms = 0;
     else if (clocks->ahead_since_ms == 0)
         clocks->ahead_since_ms = now_ms;
-    if (clocks->ahead_since_ms != 0 && now_ms - clocks->ahead_since_ms >= SET_BACK_AFTER_MS)
+    if (clocks->ahead_since_ms != 0 && count_still_behind(clocks, heard) >= most)
         clocks->offset_ms = high_ms;
     else if (ahead_ms > 0 && adjusts)
         clocks->offset_ms -= ahead_ms < SLOW_DOWN_MS ? ahead_ms : SLOW_DOWN_MS;

@@ -62,6 +62,16 @@ Test(clock, most_clocks_move_the_time)
     cr_assert_eq(stamp_error_ms(), 0);
 }
 
+/* The own clock is slow, one peer is away, and the other's last message before a partition was late. */
+Test(clock, one_late_message_does_not_set_the_time_back)
+{
+    RUN(1000, -MINUTE_MS, 0, 0);
+    RUN(20000, -MINUTE_MS, 0, AWAY);
+    RUN(STEP_MS, -MINUTE_MS, -3000, AWAY);
+    RUN(5000, -MINUTE_MS, AWAY, AWAY);
+    cr_assert_gt(stamp_error_ms(), -100);
+}
+
 /* Late messages make the clocks of all peers look slow. */
 Test(clock, late_messages_hardly_move_the_time)
 {

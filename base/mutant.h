@@ -230,6 +230,7 @@
     X(CACHE_IGNORES_AGE, "the cache answers although it has heard nothing for long")               \
     X(OLD_MISS_SHARED, "a read joins a miss that is older than its bound")                         \
     X(MISS_OUTLIVES_CHANGE, "the cache keeps an answer although its key was reported meanwhile")   \
+    X(ANY_STATE_CACHED, "the cache takes the answer of a replica that is behind the reports")      \
     X(OWN_WRITE_CACHED, "the cache waits for the report of the router's own write")                \
     X(WRITE_PASSES_MISS, "a write overtakes an earlier miss of its connection")                    \
     X(HIT_PASSES_WRITE, "the cache answers while the connection's write is under way")             \

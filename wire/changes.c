@@ -61,8 +61,7 @@ bool wire_change_next(struct base_bytes *rest, struct wire_change *ret_change)
     return true;
 }
 
-void wire_report_write(const struct wire_report *report, uint64_t number, uint64_t clock,
-                       struct base_builder *out)
+void wire_report_write(const struct wire_report *report, uint64_t number, struct base_builder *out)
 {
     const struct wire_result result = {.kind = WIRE_RESULT_BYTES,
                                        .number = report->after,
@@ -71,7 +70,8 @@ void wire_report_write(const struct wire_report *report, uint64_t number, uint64
     size_t size = WIRE_ANSWER_HEADER_SIZE + wire_result_size(&result);
     out->size = 0;
     uint8_t *answer = base_builder_grow(out, size);
-    size_t at = wire_answer_begin(answer, size, WIRE_DONE, number, clock, report->leadership);
+    size_t at =
+        wire_answer_begin(answer, size, WIRE_DONE, number, report->clock, report->leadership);
     at += wire_result_write(answer + at, size - at, &result);
     wire_answer_end(answer, at, 1 /* result */);
 }
@@ -86,6 +86,7 @@ bool wire_report_read(const struct wire_answer *answer, struct wire_report *ret_
     *ret_report = (struct wire_report){.leadership = answer->detail,
                                        .after = result.number,
                                        .last = result.version,
-                                       .changes = result.bytes};
+                                       .changes = result.bytes,
+                                       .clock = answer->clock};
     return true;
 }

@@ -39,15 +39,15 @@ struct wire_report {
     /* The entries after the slot `after`, up to the slot `last`, have made no other changes than these. */
     uint64_t after, last;
     struct base_bytes changes;
+    uint64_t clock; /* The group's clock after the slot `last`. */
 };
 
 void wire_change_append(struct base_builder *changes, const struct wire_change *change);
 /* Takes the first change off *rest. Bytes that are no change count as one WIRE_CHANGE_ALL. False: the end. */
 bool wire_change_next(struct base_bytes *rest, struct wire_change *ret_change);
 
-/* Makes `out` the answer with this number and clock. */
-void wire_report_write(const struct wire_report *report, uint64_t number, uint64_t clock,
-                       struct base_builder *out);
+/* Makes `out` the answer with this number. */
+void wire_report_write(const struct wire_report *report, uint64_t number, struct base_builder *out);
 /* Borrows the bytes of the answer, which wire_answer_read has accepted. False: it is no report. */
 bool wire_report_read(const struct wire_answer *answer, struct wire_report *ret_report);
 

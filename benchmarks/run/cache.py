@@ -12,7 +12,7 @@ from servers import FILL, LOAD, Torc
 from transactions import start_redis
 
 WRITES_PERCENT, STALENESS_MS = 5, 100
-WARM_UP_TURNS = 4
+WARM_UP_READS_PER_KEY = 8
 CPU_SHARE_MOST, GET_SHARE_LEAST = 0.333, 0.8
 REDIS_PORT_OFFSET = 30
 PLAIN, CACHED, REDIS = "torc", "torc with the cache", "Redis"
@@ -79,7 +79,7 @@ def run_cache(options: argparse.Namespace, folder: str, machine: Found) -> bool:
         torc.settle()
         turns.nodes = [one["pid"] for one in torc.processes() if one["id"].startswith("s")]
         say("pipelines of the same commands warm the caches")
-        for _ in range(WARM_UP_TURNS):
+        while turns.counts()[1] < WARM_UP_READS_PER_KEY * options.keys:
             turns.zipf(CACHED, MIX, pipeline=16)
         for _ in range(options.rounds):
             for mix in OPS:

@@ -22,6 +22,8 @@ enum {
     VALUE_SHARE = 16,    /* A value that takes more than this part of the cache is not kept. */
     OVERHEAD_SIZE = 128, /* For an item's places in the tables, and what the heap adds. */
     VNODE_SLOTS = 4096,
+    /* Only a linearizable read tells exactly whether a key has expired. So a key that ends sooner gets one. */
+    EXPIRY_NEAR_MS = 10000,
 };
 
 struct item {
@@ -29,6 +31,7 @@ struct item {
     struct item *previous_of_key, *next_of_key; /* A ring of the key's items. */
     struct fill *fill;                          /* Not NULL: its read is under way. */
     uint64_t tick, asked_us;                    /* When that read was sent. */
+    uint64_t right_at_us; /* The result shows all writes that were acknowledged before. */
     uint64_t expires_us;
     uint64_t clock; /* The group's clock at the read. */
     uint32_t group;
@@ -46,6 +49,13 @@ struct fill {
     struct item *item;       /* NULL: the key has changed meanwhile, so the result is not kept. */
     struct router_call *first_waiting, *last_waiting;
     struct fill *previous, *next;
+    uint64_t deadline_us;
+    /* Not 0: any replica of this group may answer, and the answer counts if its clock is at least least_clock. */
+    uint32_t group;
+    uint64_t least_clock;
+    uint16_t op_count;
+    size_t ops_size;
+    uint8_t ops[];
 };
 
 struct router_cache {
@@ -58,6 +68,8 @@ struct router_cache {
     size_t fill_count;
     /* Items from before these ticks are outdated: all of them, or those of some vnodes. */
     uint64_t all_tick, *vnode_ticks;
+    /* Writes of this router until then may be missing from the clocks of the feed. */
+    uint64_t unsure_us;
     uint64_t used_until_us;         /* 0: the cache is not in use. */
     struct base_builder prefetches; /* Each is a u8 of credits, and an encoded operation. */
     struct base_builder ops;        /* Scratch memory. */
@@ -202,7 +214,7 @@ static void fill_free(struct router_cache *cache, struct fill *fill)
     if (fill->next != NULL)
         fill->next->previous = fill->previous;
     cache->fill_count--;
-    base_free(cache->allocator, fill, sizeof(*fill));
+    base_free(cache->allocator, fill, sizeof(*fill) + fill->ops_size);
 }
 
 /* `stat` has the key's expiry, by the clock of the outcome. */
@@ -227,6 +239,31 @@ static void item_fill(struct router_cache *cache, struct item *item,
     queue_append(cache, item);
 }
 
+static void fill_send(struct router *router, struct fill *fill)
+{
+    const struct router_courier_request request = {.ops = base_bytes_of(fill->ops, fill->ops_size),
+                                                   .op_count = fill->op_count,
+                                                   .flags =
+                                                       fill->group != 0 ? WIRE_REQUEST_STALE : 0,
+                                                   .staleness_ms = UINT32_MAX,
+                                                   .deadline_us = fill->deadline_us,
+                                                   .call = &fill->call};
+    fill->call.pending++;
+    router_courier_add_request(router->courier, &request);
+}
+
+/* For the answer to a stale read. If it will do, gives the outcome the present clock, as a linearizable read has it. */
+static bool stale_answer_take(const struct router *router, const struct fill *fill,
+                              struct router_outcome *outcome, const struct wire_result *stat)
+{
+    if ((outcome->group != fill->group || outcome->clock < fill->least_clock) &&
+        !TORC_MUTANT(ANY_STATE_CACHED))
+        return false;
+    outcome->clock = router_courier_group_clock(router->courier, outcome->group);
+    return stat->kind == WIRE_RESULT_NIL || stat->number == 0 ||
+           stat->number > base_hlc_to_ms(outcome->clock) + EXPIRY_NEAR_MS;
+}
+
 static void fill_done(struct router *router, struct router_call *call, uint32_t part,
                       const struct router_outcome *whole)
 {
@@ -244,6 +281,14 @@ static void fill_done(struct router *router, struct router_call *call, uint32_t 
         outcome = (struct router_outcome){.type = ROUTER_REFUSED, .status = TORC_MALFORMED};
     }
     outcome.answer = NULL;
+    if (outcome.type == ROUTER_ANSWERED && fill->group != 0 &&
+        !stale_answer_take(router, fill, &outcome, &stat)) {
+        fill->group = 0;
+        if (fill->item != NULL)
+            fill->item->asked_us = router->now_us;
+        fill_send(router, fill);
+        return;
+    }
     if (fill->item != NULL && result.kind != WIRE_RESULT_ERROR && stat.kind != WIRE_RESULT_ERROR &&
         result.bytes.size <= router->config.cache_size_max / VALUE_SHARE)
         item_fill(cache, fill->item, &outcome, &stat);
@@ -266,38 +311,47 @@ static void fill_join(struct fill *fill, struct router_call *call)
     call->connection->miss_count++;
 }
 
-/* Adds an item for the operation in cache->ops, and sends its read. `waiting` may be NULL. */
-static void fill_begin(struct router *router, uint8_t credits, struct router_call *waiting)
+/* Adds an item for the operation in cache->ops, and sends its read. The result must be right at `oldest_us` or later.
+ * `waiting` may be NULL. */
+static void fill_begin(struct router *router, uint8_t credits, uint64_t oldest_us,
+                       struct router_call *waiting)
 {
     static const struct router_call_type type = {.done = fill_done};
     struct router_cache *cache = router->cache;
     unsigned vnode_bits = router_courier_map(router->courier)->ring->vnode_bits;
     struct item *item = item_new(cache, base_builder_bytes(&cache->ops));
     struct wire_op op = op_of(op_bytes(item));
-    struct fill *fill = base_alloc(cache->allocator, sizeof(*fill));
-    *fill = (struct fill){
-        .call = {.type = &type, .work = fill, .pending = 1}, .item = item, .next = cache->fills};
-    if (cache->fills != NULL)
-        cache->fills->previous = fill;
-    cache->fills = item->fill = fill;
-    cache->fill_count++;
+    uint32_t group = router_courier_key_group(router->courier, op.key);
     item->tick = router_feed_tick(router);
+    uint64_t heard_us = router_feed_heard_until_us(router, group, item->tick);
+    bool may_be_stale = heard_us >= oldest_us && heard_us > cache->unsure_us;
     item->asked_us = router->now_us;
+    item->right_at_us = may_be_stale ? heard_us : router->now_us;
     item->credits = credits;
     item->vnode_slot =
         (uint16_t)(ring_vnode(ring_token(op.key, vnode_bits), vnode_bits) % VNODE_SLOTS);
-    if (waiting != NULL)
-        fill_join(fill, waiting);
 
     bool tells_expiry = op.type == WIRE_OP_GET || op.type == WIRE_OP_STAT;
     if (!tells_expiry)
         router_ops_append(&cache->ops, &(struct wire_op){.type = WIRE_OP_STAT, .key = op.key});
-    const struct router_courier_request request = {
-        .ops = base_builder_bytes(&cache->ops),
-        .op_count = tells_expiry ? 1 : 2,
-        .deadline_us = router->now_us + (uint64_t)router->config.courier.request_timeout_ms * 1000,
-        .call = &fill->call};
-    router_courier_add_request(router->courier, &request);
+    struct fill *fill = base_alloc(cache->allocator, sizeof(*fill) + cache->ops.size);
+    *fill = (struct fill){.call = {.type = &type, .work = fill},
+                          .item = item,
+                          .next = cache->fills,
+                          .deadline_us = router->now_us +
+                                         (uint64_t)router->config.courier.request_timeout_ms * 1000,
+                          .group = may_be_stale ? group : 0,
+                          .least_clock = router_feed_clock(router, group),
+                          .op_count = tells_expiry ? 1 : 2,
+                          .ops_size = cache->ops.size};
+    memcpy(fill->ops, cache->ops.data, cache->ops.size);
+    if (cache->fills != NULL)
+        cache->fills->previous = fill;
+    cache->fills = item->fill = fill;
+    cache->fill_count++;
+    if (waiting != NULL)
+        fill_join(fill, waiting);
+    fill_send(router, fill);
 }
 
 /* ---- Reading ---- */
@@ -315,9 +369,9 @@ static bool is_usable(const struct router *router, const struct item *item, uint
     if (is_outdated(router->cache, item))
         return false;
     if (item->fill != NULL)
-        return item->asked_us >= oldest_us || TORC_MUTANT(OLD_MISS_SHARED);
+        return item->right_at_us >= oldest_us || TORC_MUTANT(OLD_MISS_SHARED);
     return now_us < item->expires_us &&
-           (item->asked_us >= oldest_us || TORC_MUTANT(CACHE_IGNORES_AGE) ||
+           (item->right_at_us >= oldest_us || TORC_MUTANT(CACHE_IGNORES_AGE) ||
             router_feed_heard_until_us(router, item->group, item->tick) >= oldest_us);
 }
 
@@ -329,8 +383,10 @@ void router_cache_read(struct router *router, const struct wire_op *op, struct r
         router->config.script_clock_us != NULL ? router->config.script_clock_us() : router->now_us;
     uint64_t bound_us = (uint64_t)call->connection->staleness_ms * 1000;
     uint64_t oldest_us = now_us > bound_us ? now_us - bound_us : 1;
-    if (cache->used_until_us == 0)
+    if (cache->used_until_us == 0) {
         router_courier_report_writes(router->courier, true);
+        cache->unsure_us = router->now_us;
+    }
     cache->used_until_us = router->now_us + UNUSED_US;
     base_builder_clear(&cache->ops);
     router_ops_append(&cache->ops, op);
@@ -338,11 +394,14 @@ void router_cache_read(struct router *router, const struct wire_op *op, struct r
     uint8_t credits = item == NULL ? 1 : (uint8_t)(item->credits + (item->credits < CREDITS_MAX));
     if (item != NULL && item->fill == NULL)
         router_feed_hurry(router, item->group, oldest_us + bound_us / 2);
+    else if (item == NULL)
+        router_feed_hurry(router, router_courier_key_group(router->courier, op->key),
+                          oldest_us + bound_us / 2);
     if (item == NULL || !is_usable(router, item, oldest_us, now_us)) {
         if (item != NULL)
             item_free(cache, item);
         router->stats.cache_misses++;
-        fill_begin(router, credits, call);
+        fill_begin(router, credits, oldest_us, call);
         return;
     }
     item->credits = credits;
@@ -396,9 +455,12 @@ void router_cache_take(struct router *router, const struct wire_change *change)
     }
 }
 
-void router_cache_wrote(void *context, const struct wire_op *op)
+void router_cache_wrote(void *context, const struct wire_op *op, uint32_t group, uint64_t clock)
 {
     struct router *router = context;
+    router_feed_raise(router, group, clock);
+    if (clock == 0)
+        router->cache->unsure_us = router->now_us;
     if (op->type == WIRE_OP_CLEAR || op->type == WIRE_OP_SWAP)
         router->cache->all_tick = router_feed_tick(router);
     else if (!TORC_MUTANT(OWN_WRITE_CACHED))
@@ -423,7 +485,7 @@ static void prefetch(struct router *router)
         router->stats.cache_prefetches++;
         base_builder_clear(&cache->ops);
         base_builder_append(&cache->ops, encoded);
-        fill_begin(router, credits, NULL);
+        fill_begin(router, credits, 1 /* oldest_us: any time */, NULL);
     }
     base_builder_clear(&cache->prefetches);
 }

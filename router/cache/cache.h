@@ -2,10 +2,13 @@
  * router/cache/cache -- keeps the results of reads for connections that accept old ones (CLIENT READCACHE,
  * docs/use/caches.md).
  *
- * An item is the result of one operation on one key. It was right when its read was sent. It stays right for as long
+ * An item is the result of one operation on one key. It was right at a known time. It stays right for as long
  * as its group reports no change of the key, and the feed tells up to when the router has all reports. So an item has an
  * age, and a connection gets it only while that age is within its bound. Nothing depends on a message that arrives in
  * time, or on the clock of another machine.
+ *
+ * A miss needs no round to a majority either, if the feed vouches for a time within the bound. Then any state will do
+ * that has all changes which the router has heard of. The answer's clock shows whether it is of such a state.
  */
 #ifndef TORC_ROUTER_CACHE_CACHE_H
 #define TORC_ROUTER_CACHE_CACHE_H
@@ -24,7 +27,7 @@ void router_cache_read(struct router *router, const struct wire_op *op, struct r
 /* Drops the items that a reported change may have outdated. */
 void router_cache_take(struct router *router, const struct wire_change *change);
 /* For the courier's sink. Does the same for a write of this router, whose report may come after its answer. */
-void router_cache_wrote(void *router, const struct wire_op *op);
+void router_cache_wrote(void *router, const struct wire_op *op, uint32_t group, uint64_t clock);
 
 /* Fetches changed keys again that are read often, and keeps the memory within its limit. Returns when to call it
  * again. */

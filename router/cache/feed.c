@@ -17,6 +17,7 @@ struct chain {
     uint64_t began_tick;
     uint64_t heard_until_us; /* When the last SUBSCRIBE was sent that a leader has answered. */
     uint64_t newest;         /* The highest slot of any report. */
+    uint64_t clock;          /* For router_feed_clock. */
 
     bool is_asking, has_asked_for_all;
     uint64_t asked_us, renew_at_us;
@@ -76,6 +77,7 @@ bool router_feed_take(struct router *router, uint32_t group, const struct wire_r
     struct chain *chain = chain_of(feed, group);
     if (chain == NULL)
         return false;
+    router_feed_raise(router, group, report->clock);
     if (continues(chain, report) || TORC_MUTANT(REPORT_GAP_IGNORED))
         advance(chain, report);
     else if (feed->want == ROUTER_FEED_ALL)
@@ -113,6 +115,7 @@ static void subscribe_done(struct router *router, struct router_call *call, uint
     }
     chain->leadership = report.leadership;
     advance(chain, &report);
+    router_feed_raise(router, group, report.clock);
     if (chain->has_asked_for_all)
         chain->heard_until_us = chain->asked_us;
 }
@@ -262,6 +265,19 @@ uint64_t router_feed_heard_until_us(const struct router *router, uint32_t group,
     return chain != NULL && (chain->began_tick < tick || TORC_MUTANT(CACHE_OUTLIVES_CHAIN))
                ? chain->heard_until_us
                : 0;
+}
+
+uint64_t router_feed_clock(const struct router *router, uint32_t group)
+{
+    const struct chain *chain = chain_of(router->feed, group);
+    return chain != NULL ? chain->clock : 0;
+}
+
+void router_feed_raise(struct router *router, uint32_t group, uint64_t clock)
+{
+    struct chain *chain = chain_of(router->feed, group);
+    if (chain != NULL && clock > chain->clock)
+        chain->clock = clock;
 }
 
 void router_feed_hurry(struct router *router, uint32_t group, uint64_t before_us)

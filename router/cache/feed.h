@@ -38,6 +38,10 @@ uint64_t router_feed_tick(struct router *router);
 /* For a read of the group that was sent at this tick: the router has heard of all changes of its key that were
  * acknowledged before the returned time. 0: there is no such time. */
 uint64_t router_feed_heard_until_us(const struct router *router, uint32_t group, uint64_t tick);
+/* Returns a clock of the group. A state whose clock is as high has all changes that the router has heard of, and
+ * all that router_feed_raise has named. */
+uint64_t router_feed_clock(const struct router *router, uint32_t group);
+void router_feed_raise(struct router *router, uint32_t group, uint64_t clock);
 /* Renews the group's subscription in this turn, if the last SUBSCRIBE was sent before `before_us`. */
 void router_feed_hurry(struct router *router, uint32_t group, uint64_t before_us);
 

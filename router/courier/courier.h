@@ -88,8 +88,9 @@ struct router_courier_sink {
     void (*wake)(void *context, uint64_t token);
     /* A leader that has got a SUBSCRIBE has sent a report (wire/changes.h). May be NULL. */
     void (*report)(void *context, uint32_t group, const struct wire_answer *answer);
-    /* See router_courier_report_writes. It must not add operations. */
-    void (*wrote)(void *context, const struct wire_op *op);
+    /* See router_courier_report_writes. It must not add operations. `clock`: every state of that
+     * group whose clock is as high has the write. 0: the courier cannot tell, as for a transaction. */
+    void (*wrote)(void *context, const struct wire_op *op, uint32_t group, uint64_t clock);
 };
 
 enum { ROUTER_PUBLIC_KEY_SIZE = 32 };
@@ -249,6 +250,8 @@ const struct router_map *router_courier_map(const struct router_courier *courier
 
 /* The group that owns a key, as far as the courier knows. There must be a map. */
 uint32_t router_courier_key_group(const struct router_courier *courier, struct base_bytes key);
+/* The present clock of a group of the map, estimated from its leader's last message. */
+uint64_t router_courier_group_clock(const struct router_courier *courier, uint32_t group);
 /* How far the clock of that group was ahead of Unix time at its last answer
  * (docs/understand/time.md). */
 uint64_t router_courier_clock_ahead_ms(const struct router_courier *courier, struct base_bytes key);

@@ -138,6 +138,12 @@ static int64_t clock_lead_ms(const struct router_courier *courier, const struct 
     return (int64_t)now_ms - (int64_t)(courier->now_us / 1000);
 }
 
+uint64_t router_courier_group_clock(const struct router_courier *courier, uint32_t group)
+{
+    int64_t lead_ms = clock_lead_ms(courier, router_courier_group(courier, group));
+    return base_hlc_from_ms((uint64_t)((int64_t)(courier->now_us / 1000) + lead_ms));
+}
+
 /* Notes the clock of a message, and the stamp of a leader (else 0). Of several stamps the last one
  * counts and not the highest, since the clocks of two leaders may differ. */
 static void clock_note(struct router_courier *courier, struct router_group *group, uint64_t clock,

@@ -647,13 +647,15 @@ static void recipients_tell(struct router_courier *courier, struct router_reques
 }
 
 static void writes_report(const struct router_courier *courier,
-                          const struct router_request *request)
+                          const struct router_request *request,
+                          const struct router_outcome *outcome)
 {
     struct wire_request ops = whole_ops(request);
     struct wire_op op;
+    uint64_t clock = outcome->type == ROUTER_ANSWERED && !request->whole ? outcome->clock : 0;
     for (size_t cursor = 0; wire_op_next(&ops, &cursor, &op);) {
         if (wire_op_writes(op.type))
-            courier->sink.wrote(courier->sink.context, &op);
+            courier->sink.wrote(courier->sink.context, &op, outcome->group, clock);
     }
 }
 
@@ -661,7 +663,7 @@ void router_request_finish(struct router_courier *courier, struct router_request
                            const struct router_outcome *outcome, const struct wire_answer *answer)
 {
     if (courier->reports_writes && request->writes)
-        writes_report(courier, request);
+        writes_report(courier, request, outcome);
     request_forget(courier, request);
     recipients_tell(courier, request, outcome, answer, request->recipient_count);
     request->recipient_count = 0;

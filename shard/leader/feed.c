@@ -72,8 +72,8 @@ static void report_make(struct shard_feed *feed, uint64_t number, uint64_t after
 {
     struct shard_machine_info info;
     shard_machine_info(feed->machine, &info);
-    const struct wire_report report = {feed->leadership, after, info.applied, changes};
-    wire_report_write(&report, number, info.clock, &feed->answer);
+    const struct wire_report report = {feed->leadership, after, info.applied, changes, info.clock};
+    wire_report_write(&report, number, &feed->answer);
 }
 
 static void report_send(struct shard_feed *feed, bool wants_all, struct shard_turn *turn)

@@ -195,6 +195,7 @@
 {"CACHE_IGNORES_AGE", "staleness tracking", 1},
 {"OLD_MISS_SHARED", "staleness", 0},
 {"MISS_OUTLIVES_CHANGE", "staleness tracking", 35},
+{"ANY_STATE_CACHED", "staleness tracking", 0},
 {"OWN_WRITE_CACHED", "staleness", 9},
 {"WRITE_PASSES_MISS", "staleness", 10},
 {"HIT_PASSES_WRITE", "staleness", 4},

@@ -330,7 +330,7 @@ static uint64_t slots_missed(const struct sim *sim)
 }
 
 /* Returns how long the cluster may take to come to rest: some elections and greetings, the timeouts
- * of requests under way, a round trip for each missing slot, and time for vnodes that still
+ * of requests under way, a round trip for each missing slot, the last reads of all keys, and time for vnodes that still
  * move. */
 static uint64_t rest_limit_us(const struct sim *sim)
 {
@@ -343,7 +343,7 @@ static uint64_t rest_limit_us(const struct sim *sim)
         moving_us += WORLD_REPAIRS_US;
     return moving_us + 5000000 + 20000ull * timing->election_timeout_ms +
            3000ull * options->request_timeout_ms + slots_missed(sim) * trip_us +
-           (uint64_t)options->keys * SIM_KEY_KINDS * 200000;
+           (uint64_t)options->keys * SIM_KEY_KINDS * (200000 + 3 * options->think_us_mean);
 }
 
 /* Faults under load. A run that would prove little goes on for longer, until enough kinds of fault

@@ -98,11 +98,12 @@ static const struct grammar grammars[] = {
      GRAMMAR_ERRORS, GRAMMAR_ANY},
     {"client|no-evict", "{ON|OFF|on|FOO|%v}", GRAMMAR_SAME, GRAMMAR_ANY},
     {"client|pause", "{-1|abc|1 FOO|9223372036854775808|0|0 WRITE}", GRAMMAR_SAME, GRAMMAR_EXACT},
+    {"client|readcache", "?{OFF|0|-1|FOO}", GRAMMAR_SAME, GRAMMAR_ANY},
     {"client|reply", "{FOO|ON|on|%v}", GRAMMAR_SAME, GRAMMAR_EXACT},
     {"client|setinfo", "{LIB-NAME %v|LIB-VER %v|FOO %v}", GRAMMAR_SAME, GRAMMAR_ANY},
     {"client|setname", "%v", GRAMMAR_SAME, GRAMMAR_ANY},
     {"client|tracking",
-     "{OFF|off|ON|FOO|OFF BCAST|OFF FOO|OFF REDIRECT 99999999|OFF PREFIX a|OFF OPTIN OPTOUT|"
+     "{OFF|off|FOO|OFF BCAST|OFF FOO|OFF REDIRECT 99999999|OFF PREFIX a|OFF OPTIN OPTOUT|"
      "ON OPTIN OPTOUT|ON PREFIX a|ON BCAST PREFIX a PREFIX ab|ON REDIRECT abc|ON BCAST OPTIN}",
      GRAMMAR_SAME, GRAMMAR_ANY},
     {"client|trackinginfo", "", GRAMMAR_SAME, GRAMMAR_ANY},

@@ -41,7 +41,7 @@ static const struct known knowns[] = {
     {"client|reply", "-ERR Command not allowed inside a*", "+QUEUED*", 0, false,
      "MULTI\nCLIENT REPLY ON"},
     {"client|setinfo", "*", "-ERR *", 0, true, "CLIENT SETINFO LIB-NAME x"},
-    {"client|tracking", "-ERR CLIENT TRACKING is not supp*", "*", 0, false, "CLIENT TRACKING ON"},
+    {"client|readcache", "*", "-ERR *", 0, true, "CLIENT READCACHE OFF"},
     {"wait", ":1*", ":0*", 0, true, "WAIT 0 0"},
     {"bit[cp]*", "-ERR *", "-WRONGTYPE *", 0, true, "SADD k 1\nBITCOUNT k abc 1"},
     {"getex", "-ERR *", "-WRONGTYPE *", 0, true, "SADD k 1\nGETEX k EX abc"},

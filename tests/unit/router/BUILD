@@ -240,6 +240,7 @@ cc_library(
         "//router",
         "//router/command",
         "//router/script",
+        "//shard/leader",
         "//tests/lib:simple_map",
         "//tests/unit/collection:on_machine",
         "//wire:body",
@@ -257,10 +258,15 @@ cc_library(
         ],
     )
     for name in [
+        "cache/cache_test",
+        "cache/feed_test",
+        "cache/tracking_test",
         "command/key/call_test",
         "command/key/restore_test",
+        "command/keyspace_test",
         "transaction/catalog_test",
         "transaction/collections_test",
+        "transaction/events_test",
         "transaction/functions_test",
         "transaction/libraries_test",
         "transaction/read_ahead_test",
@@ -318,6 +324,7 @@ sh_test(
         core = "//router/" + room,
     )
     for room in [
+        "cache",
         "command",
         "connection",
         "courier",

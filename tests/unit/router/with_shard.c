@@ -6,7 +6,9 @@
 #include "base/hlc.h"
 #include "collection/words.h"
 #include "router/command/command_int.h"
+#include "router/command/keyspace.h"
 #include "router/script/script.h"
+#include "shard/leader/feed.h"
 #include "shard/machine/keys.h"
 #include "shard/machine/stages.h"
 #include "tests/lib/simple_map.h"
@@ -17,8 +19,10 @@ enum { CLIENTS = 4, PAGE_SIZE = 128, CREDIT = 1000 };
 
 struct with_shard with_shard;
 static struct fixture *const fixture = &with_shard.fixture;
+static uint32_t keyspace_events;
 static struct base_builder replies[CLIENTS];
 static struct base_builder mail; /* For the router: words with type, body and payload. */
+static struct shard_feed *feed;
 
 /* ---- The node ---- */
 
@@ -39,6 +43,7 @@ static void map_post(void)
     simple_map_init(&map, 1 /* node */, 1 /* shard */, FIXTURE_VNODE_BITS);
     map.limits = fixture->config.limits;
     map.feature_level = fixture->level;
+    map.keyspace_events = keyspace_events;
     reply.map = simple_map_message(&map);
     reply.version = map.version;
     post(WIRE_TYPE_MAP, &reply.base, base_bytes_of(NULL, 0));
@@ -58,11 +63,46 @@ void with_shard_finish_stages(uint64_t abandoned)
     }
 }
 
+/* Appends what the feed has to report, and its answer to a SUBSCRIBE unless that is NULL. Returns their number. */
+static uint32_t reports_append(const struct wire_request *subscribe, struct base_builder *answers)
+{
+    struct shard_turn turn = {.allocator = fixture->allocator,
+                              .now_ms = base_hlc_to_ms(fixture->stamp)};
+    uint32_t count = 0;
+    if (subscribe != NULL)
+        shard_feed_subscribe(feed, subscribe, 1 /* route */, (struct base_generation){.round = 1},
+                             &turn);
+    shard_feed_report(feed, &turn);
+    if (turn.replies.count > 0 && (subscribe != NULL || !with_shard.loses_reports)) {
+        const struct shard_reply *reply = &turn.replies.list[0];
+        base_builder_append(answers, base_bytes_of(reply->answers, reply->answers_size));
+        count = reply->answer_count;
+    }
+    shard_replies_free(&turn.replies, fixture->allocator);
+    return count;
+}
+
+void with_shard_write(struct wire_op op)
+{
+    struct base_builder answers = base_builder_empty(fixture->allocator);
+    Torc__Wire__Reply reply = TORC__WIRE__REPLY__INIT;
+    fixture_do_op(fixture, op);
+    reply.answer_count = reports_append(NULL, &answers);
+    reply.group = reply.leader_node = 1;
+    reply.clock = reply.stamp = fixture->stamp;
+    if (reply.answer_count > 0)
+        post(WIRE_TYPE_REPLY, &reply.base, base_builder_bytes(&answers));
+    base_builder_fini(&answers);
+}
+
 /* Appends the answer, and a wake for each written collection. Returns their number. */
 static uint32_t request_answer(const struct wire_request *request, struct base_builder *answers)
 {
     struct shard_outcome outcome;
     uint32_t count = 0;
+    struct wire_op first;
+    if (wire_op_next(request, &(size_t){0}, &first) && first.type == WIRE_OP_SUBSCRIBE)
+        return reports_append(request, answers);
     shard_outcomes_clear(fixture->outcomes);
     if (wire_request_writes(request)) {
         with_shard.writes++;
@@ -71,6 +111,7 @@ static uint32_t request_answer(const struct wire_request *request, struct base_b
         fixture_request_encoded(fixture, request->encoded);
         fixture_apply(fixture);
         fixture_write(fixture);
+        count = reports_append(NULL, answers);
     } else {
         with_shard.reads++;
         cr_assert_eq(
@@ -125,7 +166,7 @@ static void message_take(const struct router_message *message)
         welcome.clock = welcome.stamp = fixture->stamp;
         welcome.credit = ((const Torc__Wire__Hello *)body)->sequence + CREDIT;
         post(WIRE_TYPE_WELCOME, &welcome.base, base_bytes_of(NULL, 0));
-    } else {
+    } else if (message->type == WIRE_TYPE_REQUEST) {
         requests_take((const Torc__Wire__Request *)body, message->payload);
     }
     wire_arena_free(arena);
@@ -221,8 +262,11 @@ static void begin(uint32_t level)
     config.long_timeout_ms = WITH_SHARD_LONG_TIMEOUT_MS;
     config.long_key_count = 4;
     config.part_size = 512;
+    config.cache_size_max = WITH_SHARD_CACHE_SIZE;
+    config.tracked_keys_max = WITH_SHARD_TRACKED_MAX;
     on_machine_init(fixture, PAGE_SIZE);
     fixture->level = level;
+    feed = shard_feed_new(fixture->allocator, fixture->machine, 1 /* group */);
     with_shard.router = router_new(fixture->allocator, &config, now_us());
     mail = base_builder_empty(fixture->allocator);
     for (uint32_t i = 0; i < CLIENTS; i++) {
@@ -247,9 +291,16 @@ void with_shard_begin_code(void)
     begin(CLUSTER_LEVEL_CACHES);
 }
 
+void with_shard_begin_events(const char *classes)
+{
+    cr_assert(router_keyspace_read(base_bytes_text(classes), &keyspace_events));
+    begin(CLUSTER_LEVEL_CACHES);
+}
+
 void with_shard_end(void)
 {
     router_free(with_shard.router);
+    shard_feed_free(feed);
     fixture_do_op(fixture, op_walk(WIRE_OP_CLEAR, 0, 1000));
     (void)on_machine_free_garbage(fixture);
     cr_assert_eq(fixture_space_count(fixture, SHARD_PAGE_SPACE), 0);

@@ -8,12 +8,16 @@
 #include "router/router.h"
 #include "tests/unit/collection/on_machine.h"
 
-enum { WITH_SHARD_LONG_TIMEOUT_MS = 2000 };
+enum {
+    WITH_SHARD_LONG_TIMEOUT_MS = 2000,
+    WITH_SHARD_CACHE_SIZE = 2048,
+    WITH_SHARD_TRACKED_MAX = 3
+};
 
 struct with_shard {
     struct fixture fixture;
     struct router *router;
-    bool loses_wakes;
+    bool loses_wakes, loses_reports;
     bool holds_answers; /* Turns deliver nothing from the shard while this is set. */
     bool holds_steps;   /* If not, the shard finishes stages as soon as they have ended. */
     void (*before_write)(const struct wire_request *request); /* May be NULL. */
@@ -30,6 +34,8 @@ void with_shard_begin_long(void);
 
 /* The same at feature level 13, which stores scripts and functions. */
 void with_shard_begin_code(void);
+/* The same with these letters for notify-keyspace-events. */
+void with_shard_begin_events(const char *classes);
 
 /* Applies STAGE_STEPs until none is due, and frees garbage between them as a leader does. */
 void with_shard_finish_stages(uint64_t abandoned);
@@ -47,6 +53,9 @@ void with_shard_send(size_t client, const char *lines);
 
 /* Returns true if another turn is due. */
 bool with_shard_turn(void);
+
+/* Writes as another router would. A turn delivers the report. */
+void with_shard_write(struct wire_op op);
 
 void with_shard_wait(uint64_t ms);
 /* Also deletes all keys. That entry gives the shard the time, which it needs to read expired rows. */

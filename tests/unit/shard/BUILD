@@ -363,6 +363,7 @@ torc_purity_test(
         ],
     )
     for name in [
+        "machine/changes_test",
         "machine/chunks_test",
         "machine/drafts_test",
         "machine/expiry_test",
@@ -398,6 +399,14 @@ torc_unit_test(
 torc_unit_test(
     name = "leader/reservations_test",
     deps = ["//shard/leader"],
+)
+
+torc_unit_test(
+    name = "leader/feed_test",
+    deps = [
+        "//shard/leader",
+        "//tests/lib:machine_fixture",
+    ],
 )
 
 torc_unit_test(

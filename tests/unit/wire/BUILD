@@ -8,6 +8,11 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "changes_test",
+    deps = ["//wire:op"],
+)
+
+torc_unit_test(
     name = "dedup_test",
     deps = ["//wire:envelope"],
 )

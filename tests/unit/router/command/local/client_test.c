@@ -193,9 +193,6 @@ Test(client_command, reply_off_and_skip_drop_replies)
 Test(client_command, tracking_is_off)
 {
     talk_begin(&talk);
-    talk_expect(&talk, 0, "CLIENT TRACKING ON",
-                "-ERR CLIENT TRACKING is not supported: a router does not see all writes. Switch "
-                "client-side caching off\r\n");
     talk_expect(&talk, 0, "HELLO 3", talk_ask(&talk, 0, "HELLO 3"));
     talk_expect(&talk, 0, "CLIENT TRACKINGINFO",
                 "%3\r\n$5\r\nflags\r\n~1\r\n$3\r\noff\r\n$8\r\nredirect\r\n:-1\r\n$8\r\n"

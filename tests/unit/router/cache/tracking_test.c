@@ -1,0 +1,49 @@
+#include "router/cache/tracking.h"
+
+#include "tests/lib/test_body.h"
+#include "tests/unit/router/with_shard.h"
+
+#define INVALID(key) ">2|$10|invalidate|*1|$1|" key "|"
+
+static void begin(void)
+{
+    with_shard_begin_code();
+    with_shard_expect(1, "HELLO 3|", "%7...");
+}
+
+#define TEST(name) TEST_BODY(tracking, name, begin, with_shard_end)
+
+TEST(a_read_earns_one_invalidation)
+{
+    with_shard_expect(1, "CLIENT TRACKING ON|GET k|", "+OK|_|");
+    with_shard_write(op_put("k", "1"));
+    with_shard_write(op_put("k", "2"));
+    with_shard_expect(1, "", INVALID("k"));
+}
+
+TEST(noloop_hides_only_own_writes)
+{
+    with_shard_expect(1, "CLIENT TRACKING ON BCAST PREFIX k NOLOOP|SET k 1|", "+OK|+OK|");
+    with_shard_expect(0, "SET other 1|SET k 2|", "+OK|+OK|");
+    with_shard_expect(1, "", INVALID("k"));
+}
+
+TEST(the_oldest_key_goes_past_the_limit)
+{
+    with_shard_expect(1, "CLIENT TRACKING ON|MGET a b c|", "+OK|*3|_|_|_|");
+    with_shard_expect(2, "CLIENT TRACKING ON|GET d|", "+OK|$-1|");
+    with_shard_expect(1, "", INVALID("a"));
+}
+
+/* The script's key is read ahead. Its change is reported before the script calls GET. */
+TEST(a_script_tracks_a_key_from_its_read_on)
+{
+    const char *lines = "EVAL_RO \"return redis.call('GET', KEYS[1])\" 1 k|";
+    with_shard_expect(0, lines, "$-1|");
+    with_shard_expect(1, "CLIENT TRACKING ON|", "+OK|");
+    with_shard_send(1, lines);
+    while (with_shard.reads == 0)
+        with_shard_turn();
+    with_shard_write(op_put("k", "1"));
+    with_shard_expect(1, "", "_|" INVALID("k") "...");
+}

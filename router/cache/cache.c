@@ -22,6 +22,9 @@ enum {
     VALUE_SHARE = 16,    /* A value that takes more than this part of the cache is not kept. */
     OVERHEAD_SIZE = 128, /* For an item's places in the tables, and what the heap adds. */
     VNODE_SLOTS = 4096,
+    /* Values above SMALL_SIZE are copied to clients only up to COPIED_PER_TURN bytes. */
+    SMALL_SIZE = 1024,
+    COPIED_PER_TURN = 8 << 20,
     /* Only a linearizable read tells exactly whether a key has expired. So a key that ends sooner gets one. */
     EXPIRY_NEAR_MS = 10000,
 };
@@ -66,6 +69,7 @@ struct router_cache {
     size_t size;
     struct fill *fills;
     size_t fill_count;
+    size_t copied; /* Bytes that clients have got in this turn. */
     /* Items from before these ticks are outdated: all of them, or those of some vnodes. */
     uint64_t all_tick, *vnode_ticks;
     /* Writes of this router until then may be missing from the clocks of the feed. */
@@ -206,6 +210,20 @@ static void evict(struct router *router)
     }
 }
 
+/* Many clients may want one large value at once. The answers of nodes come at a pace that the memory of clients can
+ * take, and copies from the cache would not. So a client that gets no copy asks the shard. */
+static bool may_copy(struct router *router, const struct wire_result *result)
+{
+    struct router_cache *cache = router->cache;
+    if (result->bytes.size <= SMALL_SIZE)
+        return true;
+    if (cache->copied >= COPIED_PER_TURN ||
+        router->clients_size > router->config.clients_size_max / 2)
+        return false;
+    cache->copied += result->bytes.size;
+    return true;
+}
+
 /* ---- Reads under way ---- */
 
 static void fill_free(struct router_cache *cache, struct fill *fill)
@@ -294,13 +312,17 @@ static void fill_done(struct router *router, struct router_call *call, uint32_t 
         item_fill(cache, fill->item, &outcome, &stat);
     else if (fill->item != NULL)
         item_free(cache, fill->item);
-    fill_free(cache, fill);
     evict(router);
+    struct wire_op op = op_of(base_bytes_of(fill->ops, fill->ops_size));
     for (struct router_call *waiting; (waiting = next) != NULL;) {
         next = waiting->next_waiting;
         waiting->connection->miss_count--;
-        router_call_done(router, waiting, part, &outcome);
+        if (may_copy(router, &result) || waiting == fill->first_waiting)
+            router_call_done(router, waiting, part, &outcome);
+        else
+            router_courier_add(router->courier, waiting->connection->id, &op, waiting, part);
     }
+    fill_free(cache, fill);
 }
 
 static void fill_join(struct fill *fill, struct router_call *call)
@@ -411,6 +433,11 @@ void router_cache_read(struct router *router, const struct wire_op *op, struct r
         fill_join(item->fill, call);
         return;
     }
+    if (!may_copy(router, &item->result)) {
+        router->stats.cache_misses++;
+        router_courier_add(router->courier, call->connection->id, op, call, 0 /* part */);
+        return;
+    }
     router->stats.cache_hits++;
     /* TTL needs the present clock of the group. */
     const struct router_outcome outcome = {
@@ -495,6 +522,7 @@ uint64_t router_cache_turn(struct router *router)
     struct router_cache *cache = router->cache;
     if (cache->used_until_us == 0)
         return BASE_NEVER;
+    cache->copied = 0;
     prefetch(router);
     evict(router);
     if (router->now_us < cache->used_until_us)

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/hash.h"
+#include "base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/key/call.h"
 #include "router/command/key/executor.h"
@@ -39,6 +40,13 @@ void router_statement_run_local(struct router *router, struct router_connection 
 #define NO_LONGER                                                                                  \
     "NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC "   \
     "call. This command is no longer allowed for the following reason: no permission to "
+
+/* The command would run after the commit, so the reads of the transaction would not be tracked. */
+static bool begins_tracking(const struct router_statement *statement)
+{
+    return statement->command->local == router_local_client_tracking &&
+           base_word_is(statement->args[2], "on");
+}
 
 /* Checks the queued commands again, since the user may have changed. A denied one only replies an error,
  * and none of its keys is read. */
@@ -165,6 +173,8 @@ static unsigned protocol_after_hello(struct router *router, const struct router_
 
 static void analyse(struct router *router, struct router_transaction *transaction)
 {
+    static const struct router_command too_late = {
+        .name = "", .refusal = "ERR CLIENT TRACKING ON must come before MULTI"};
     unsigned protocol = transaction->call->protocol;
     bool has_collections = false;
     struct wire_op watch;
@@ -174,11 +184,16 @@ static void analyse(struct router *router, struct router_transaction *transactio
     }
     for (size_t i = 0; i < transaction->statements.count; i++) {
         struct router_statement *statement = &transaction->statements.list[i];
+        if (begins_tracking(statement))
+            statement->command = &too_late;
         struct router_key_words keys =
             router_command_keys(statement->command, statement->args, statement->arg_count);
         statement->protocol = (uint8_t)protocol;
         if (statement->command->local == router_local_hello)
             protocol = protocol_after_hello(router, statement);
+        /* CLIENT CACHING runs after the commit, which is too late for the reads behind it. */
+        if (statement->command->local == router_local_client_caching)
+            transaction->call->tracks |= transaction->call->connection->tracker.opts_in;
         if (transaction->call->tracks)
             router_track_keys(router, transaction->call, statement->command, statement->args,
                               statement->arg_count);

@@ -1,6 +1,7 @@
 #!/usr/bin/python3 -B
 """CLIENT READCACHE: the router's cache."""
 
+import contextlib
 import threading
 import time
 
@@ -90,6 +91,28 @@ def users_and_memory_limit_the_cache(cluster):
     assert 900000 < int(small("INFO", "torc").split("cache_size:")[1].split()[0]) <= 1 << 20
 
 
+def a_herd_on_a_large_value_stays_within_the_memory(cluster):
+    address, value = talk.add_router(cluster, OTHER_ROUTER + 2, {"memory": "256MiB"}), 1000000 * "v"
+    router = cluster.running[OTHER_ROUTER + 2]
+    expect(cluster.writer("SET", "large", value), "OK")
+    herd = [talk.Client(address) for _ in range(600)]
+    wait_until(lambda: herd[0]("STRLEN", "large") == len(value), "it serves")
+    expect({client("CLIENT", "READCACHE", HOUR) for client in herd}, {"OK"})
+    for clients in (herd[:300], herd[300:]):  # First they share a miss, and then the value is cached.
+        with cluster.paused(OTHER_ROUTER + 2):
+            for client in clients:
+                client.send(["GET", "large"])
+        for client in clients:
+            with contextlib.suppress(ConnectionResetError):
+                client.file.peek(1)  # Waits for the reply, or for the end of the connection.
+        for client in clients:
+            client.file.close()
+            client.socket.close()
+    with open(f"/proc/{router.pid}/status", encoding="ascii") as status:
+        peak_kib = int(status.read().split("VmHWM:")[1].split()[0])
+    assert peak_kib < 1.1 * 256 * 1024, peak_kib
+
+
 def a_paused_router_gives_no_old_reply(cluster):
     client = reader(cluster, 50)
     for i in range(5):
@@ -153,5 +176,6 @@ def the_bound_holds_over_moves_and_failovers(cluster):
 
 run(only_who_asks_gets_cached_results, each_kind_of_change_is_seen, a_connection_sees_its_own_writes,
     misses_share_a_read_and_hot_keys_are_fetched_again, users_and_memory_limit_the_cache,
+    a_herd_on_a_large_value_stays_within_the_memory,
     a_paused_router_gives_no_old_reply, a_router_without_shards_gives_no_old_reply,
     the_bound_holds_over_moves_and_failovers)

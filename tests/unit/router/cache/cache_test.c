@@ -72,6 +72,7 @@ TEST(a_key_that_expires_soon_is_read_twice)
     cr_assert_eq(with_shard.reads, 2);
     with_shard.loses_reports = true;
     with_shard_wait(5000);
+    with_shard_write(op_put("moves the clock", "1"));
     with_shard_expect(1, "GET soon|TTL late|", "$-1|:45|");
 }
 

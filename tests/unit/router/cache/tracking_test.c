@@ -28,6 +28,23 @@ TEST(noloop_hides_only_own_writes)
     with_shard_expect(1, "", INVALID("k"));
 }
 
+TEST(multi_can_opt_in_but_not_begin_tracking)
+{
+    with_shard_expect(1, "MULTI|CLIENT TRACKING ON|EXEC|",
+                      "+OK|+QUEUED|*1|-ERR CLIENT TRACKING ON must...");
+    with_shard_expect(1, "CLIENT TRACKING ON OPTIN|MULTI|CLIENT CACHING YES|GET k|EXEC|",
+                      "+OK|+OK|+QUEUED|+QUEUED|*2|+OK|_|");
+    with_shard_write(op_put("k", "1"));
+    with_shard_expect(1, "", INVALID("k"));
+}
+
+TEST(clients_forget_when_the_router_stops)
+{
+    with_shard_expect(1, "CLIENT TRACKING ON|GET k|", "+OK|_|");
+    router_drain(with_shard.router);
+    with_shard_expect(1, "", ">2|$10|invalidate|_|");
+}
+
 TEST(the_oldest_key_goes_past_the_limit)
 {
     with_shard_expect(1, "CLIENT TRACKING ON|MGET a b c|", "+OK|*3|_|_|_|");

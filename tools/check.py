@@ -304,6 +304,8 @@ def rule_named_tests(tree: Tree) -> Iterator[str]:
     for path, text in tree.items():
         if path.startswith("tests/") and path.endswith(".c"):
             names |= set(re.findall(r"^(?:Test|TEST_BODY)\((\w+, \w+)", text, flags=re.M))
+            for suite in re.findall(r"^#define TEST\(name\) TEST_BODY\((\w+), name", text, flags=re.M):
+                names |= {f"{suite}, {name}" for name in re.findall(r"^TEST\((\w+)\)", text, flags=re.M)}
             names |= {f"paxos, {name}" for name in re.findall(r"^RULE\((\w+)", text, flags=re.M)}
             names |= {f"raft, {name}" for name in re.findall(r"^RAFT_RULE\((\w+)", text, flags=re.M)}
     named = re.compile(r"`(?:([a-z]\w*): ([a-z0-9]\w*_\w+)|(rule_\d+_\w+))`")

@@ -254,7 +254,7 @@ static bool join(struct router *router, struct router_transaction *transaction)
     if (!is_admitted || !batch_find(&places, &batch) ||
         (batch != NULL && !has_room(batch, 1, count_max, size))) {
         /* A transaction may wait long for its own pipeline, so then it holds up no other client. */
-        if (!places.at[0]->blocked)
+        if (places.count > 0 && !places.at[0]->blocked)
             places_block(&places);
         holder_tell(&places);
         return false;

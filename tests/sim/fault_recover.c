@@ -265,6 +265,10 @@ bool recover_drops(const struct sim *sim, const struct sim_head *head)
     uint32_t other = head->from < head->to ? head->to : head->from;
     if (head->from == SIM_TOOL)
         return recovery->opened_us != 0 && head->route != sim_route(SIM_TOOL, MAP_TOOL_LIFE);
+    /* A new node that gets its first map from a lost one is one of them, and rightly stops. */
+    if (other < SIM_NODES_MAX && sim->hosts[head->from].identity == SIM_LEFT_OUT &&
+        sim->hosts[head->to].map_version == 0)
+        return true;
     if (sim->hosts[node].identity != SIM_LEFT_OUT || other < SIM_NODES_MAX || other == SIM_TOOL)
         return false;
     return recovery->opened_us == 0 ||

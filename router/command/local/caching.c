@@ -191,7 +191,7 @@ static const char *flaw_of(const struct router_local *local, const struct router
     if (wanted->is_broadcast && (wanted->opts_in || wanted->opts_out))
         return "ERR OPTIN and OPTOUT are not compatible with BCAST";
     if (wanted->opts_in && wanted->opts_out)
-        return "ERR You can't use both OPTIN and OPTOUT";
+        return "ERR You can't specify both OPTIN mode and OPTOUT mode";
     if ((wanted->opts_in && now->opts_out) || (wanted->opts_out && now->opts_in))
         return "ERR You can't switch OPTIN/OPTOUT mode before disabling tracking for this client, "
                "and then re-enabling it with a different mode.";

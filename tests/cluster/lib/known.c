@@ -42,6 +42,8 @@ static const struct known knowns[] = {
      "MULTI\nCLIENT REPLY ON"},
     {"client|setinfo", "*", "-ERR *", 0, true, "CLIENT SETINFO LIB-NAME x"},
     {"client|readcache", "*", "-ERR *", 0, true, "CLIENT READCACHE OFF"},
+    {"client|tracking", "*-ERR CLIENT TRACKING ON must come before*", "*", 0, false,
+     "MULTI\nCLIENT TRACKING ON PREFIX a\nEXEC"},
     {"wait", ":1*", ":0*", 0, true, "WAIT 0 0"},
     {"bit[cp]*", "-ERR *", "-WRONGTYPE *", 0, true, "SADD k 1\nBITCOUNT k abc 1"},
     {"getex", "-ERR *", "-WRONGTYPE *", 0, true, "SADD k 1\nGETEX k EX abc"},

@@ -93,7 +93,6 @@ def compare(cluster, addresses):
     arities = {info[0]: abs(info[1]) for info in ours("COMMAND", "INFO", *commands)}
     # torc has no subcommands of CLUSTER. A container without a subcommand has too few words.
     commands_to_try = [name for name in commands if name != "cluster" and name + "|help" not in commands]
-    commands_to_try.remove("function")
     admin.all(["ACL", "SETUSER", "u", "on", "nopass"])
     user = Pair(addresses, "u", "any")
     denied = 0

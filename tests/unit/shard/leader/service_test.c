@@ -840,6 +840,7 @@ Test(service, an_expiry_is_converted_only_once)
     rig_run(&bench->rig, 20);
     hear_peers(bench, 0);
     rig_run(&bench->rig, 1100);
+    hear_peers(bench, 0);
     uint64_t expiry_ms = bench->rig.now_ms + RIG_WALL_MS + LIFE_MS;
     for (size_t i = 0; i < 5; i++)
         add(bench, (struct wire_op){.type = WIRE_OP_PUT,

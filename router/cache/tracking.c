@@ -307,6 +307,18 @@ void router_tracking_take(struct router *router, struct base_bytes changes)
     }
 }
 
+/* node-redis keeps the reply to a read that was in flight when it forgot everything. It drops that reply only for
+ * the key's name. */
+static void reads_invalidate(struct router *router, struct router_connection *connection)
+{
+    for (const struct router_link *at = connection->tracker.keys.topics[ROUTER_CHANNEL].first;
+         at != NULL && connection->tracked_call != NULL; at = at->next) {
+        const struct invalidation what = {&((const struct router_topic *)at->item)->name, 1, NULL};
+        if (races_with_read(connection, &what))
+            (void)invalidate(router, connection, &what);
+    }
+}
+
 /* A client that has nothing to forget gets no message. */
 void router_tracking_forget(struct router *router)
 {
@@ -314,6 +326,7 @@ void router_tracking_forget(struct router *router)
     for (struct router_connection *at = router->connections;
          at != NULL && router->tracker_count > 0; at = at->next) {
         struct router_subscriber *keys = &at->tracker.keys;
+        reads_invalidate(router, at);
         if (router_subscriber_count(keys) > 0 &&
             invalidate(router, at, &(struct invalidation){0}) && !at->tracker.is_broadcast)
             router_subscriptions_end(&router->tracked, keys);

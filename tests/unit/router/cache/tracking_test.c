@@ -38,6 +38,16 @@ TEST(multi_can_opt_in_but_not_begin_tracking)
     with_shard_expect(1, "", INVALID("k"));
 }
 
+TEST(a_read_in_flight_is_named_before_all_is_forgotten)
+{
+    with_shard_expect(1, "CLIENT TRACKING ON|", "+OK|");
+    with_shard.holds_answers = true;
+    with_shard_expect(1, "GET k|", "");
+    with_shard_wait(900);
+    router_tracking_forget(with_shard.router);
+    with_shard_expect(1, "PING|", INVALID("k") ">2|$10|invalidate|_|");
+}
+
 TEST(clients_forget_when_the_router_stops)
 {
     with_shard_expect(1, "CLIENT TRACKING ON|GET k|", "+OK|_|");

@@ -1,6 +1,6 @@
 """./dev bench --against DIR: the servers' CPU time for cached GETs and SETs, beside that of another checkout.
 
-Two clusters of the same programs differ by a third, for as long as they run. So the run has many fresh pairs.
+Two clusters of the same programs may differ widely, for as long as they run. So the run has many fresh pairs.
 """
 
 import argparse

@@ -62,17 +62,28 @@ def events_are_those_of_redis(cluster):
         assert not different, "\n".join([setting, *different])
 
 
+def hears_all_shards(cluster, listener):
+    """Whether the listener hears of the expiry of 50 keys, which lie in all shards."""
+    prefix, heard = f"probe{time.monotonic_ns()}:", []
+    cluster.writer.all(*(["SET", f"{prefix}{i}", 1, "PX", 500] for i in range(50)))
+    deadline = time.monotonic() + 3
+    while len(heard) < 50 and time.monotonic() < deadline:
+        heard += [message for message in listener.take() if "expired" in message[2] and message[3].startswith(prefix)]
+    return len(heard) == 50
+
+
 def the_setting_and_the_events_reach_all_routers(cluster):
     listener = subscriber(cluster.first(), "__keyevent@0__:*")
     assert "Invalid event class" in listener("CONFIG", "SET", SETTING, "Kq")
     assert "alone" in listener("CONFIG", "SET", SETTING, "K", "timeout", 0)
     expect(listener("CONFIG", "SET", SETTING, "Ex$"), "OK")
     wait_until(lambda: cluster.writer("CONFIG", "GET", SETTING)[1] == "$xE", "the other router has the setting")
-    time.sleep(0.3)  # The first router subscribes to the shards.
+    wait_until(lambda: hears_all_shards(cluster, listener), "the first router has subscribed to the shards")
     keys, heard = [f"k{i}" for i in range(100)], []
-    cluster.writer.all(*(["SET", key, 1, "PX", 200] for key in keys))
-    expired_at = time.monotonic() + 0.2
-    wait_until(lambda: heard.extend(listener.take()) or len(heard) >= 200, "all events come", 20)
+    cluster.writer.all(*(["SET", key, 1, "PX", 2000] for key in keys))
+    expired_at = time.monotonic() + 2
+    wait_until(lambda: heard.extend(one for one in listener.take() if one[3] in keys) or len(heard) >= 200,
+               "all events come", 20)
     print(f"the last key was told {time.monotonic() - expired_at:.2f} s after its expiry, at the latest")
     expect(sorted(message[2:] for message in heard),
            sorted([f"__keyevent@0__:{event}", key] for key in keys for event in ("set", "expired")))

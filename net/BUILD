@@ -37,6 +37,18 @@ cc_library(
     ],
 )
 
+# Replaces getpid, so it is only for the servers' main programs.
+cc_library(
+    name = "process_id",
+    srcs = ["process_id.c"],
+    hdrs = ["process_id.h"],
+    visibility = [
+        "//router/driver:__pkg__",
+        "//shard/driver:__pkg__",
+        "//tests:__subpackages__",
+    ],
+)
+
 # Key files and cluster.yaml.
 cc_library(
     name = "key",

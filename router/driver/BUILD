@@ -142,5 +142,6 @@ cc_binary(
         "//base:scheduling",
         "//base:settings",
         "//monitor/driver",
+        "//net:process_id",
     ],
 )

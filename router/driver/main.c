@@ -11,6 +11,7 @@
 #include "base/scheduling.h"
 #include "monitor/driver/endpoint.h"
 #include "net/address.h"
+#include "net/process_id.h"
 #include "router/driver/config.h"
 #include "router/driver/host.h"
 
@@ -159,6 +160,7 @@ int main(int argc, char **argv)
     int code = base_settings_start(settings, &program, argc, argv);
     if (code < 0) {
         signal(SIGPIPE, SIG_IGN);
+        net_process_id_remember();
         base_log_open_queued((enum base_log_level)config.log_level,
                              (enum base_log_format)config.log_format);
         if (config.resp_tls_listen[0] == '\0') /* Else SIGHUP loads the TLS files again. */

@@ -282,5 +282,6 @@ cc_binary(
         "//base:program",
         "//base:scheduling",
         "//monitor/driver",
+        "//net:process_id",
     ],
 )

@@ -10,6 +10,7 @@
 #include "base/scheduling.h"
 #include "monitor/driver/endpoint.h"
 #include "net/address.h"
+#include "net/process_id.h"
 #include "shard/driver/audit.h"
 #include "shard/driver/config.h"
 #include "shard/driver/format.h"
@@ -158,6 +159,7 @@ int main(int argc, char **argv)
     int code = base_settings_start(settings, &program, argc, argv);
     if (code < 0) {
         signal(SIGPIPE, SIG_IGN);
+        net_process_id_remember();
         base_log_open_queued((enum base_log_level)config.log_level,
                              (enum base_log_format)config.log_format);
         base_hangup_log();

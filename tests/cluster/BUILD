@@ -167,6 +167,7 @@ cc_binary(
         "//base:heap",
         "//base:log",
         "//base:scheduling",
+        "//net:process_id",
         "//shard/driver:config",
         "//shard/driver:format",
         "//shard/driver:host",

@@ -42,6 +42,14 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "process_id_test",
+    deps = [
+        "//base:zmq",
+        "//net:process_id",
+    ],
+)
+
+torc_unit_test(
     name = "routes_test",
     deps = ["//net:routes"],
 )

@@ -62,6 +62,7 @@ cc_library(
         "key.h",
         "mutant.h",
         "number.h",
+        "prefetch.h",
         "prng.h",
         "search.h",
         "settings_list.h",

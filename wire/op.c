@@ -109,8 +109,9 @@ static bool op_meets_rule(const struct wire_op *op)
 
 /* ---- Reading: operations ---- */
 
-/* Reads the fields of an operation. The caller has checked that the operation is complete. */
-static struct wire_op op_fields(const uint8_t *at)
+/* Reads the fields of an operation. The caller has checked that the operation is complete.
+ * Inlined, the fields stay in registers. Otherwise the caller stalls when it copies them. */
+__attribute__((always_inline)) static inline struct wire_op op_fields(const uint8_t *at)
 {
     struct wire_op op = {
         .type = (enum wire_op_type)at[0],

@@ -1,10 +1,12 @@
 #include "router/connection/call.h"
 
 #include "base/assert.h"
+#include "base/prefetch.h"
 
 enum {
     SPARE_MAX = 4096,       /* Ended calls that are kept, so that new ones allocate nothing. */
     SPARE_BYTES_MAX = 1024, /* A call with a larger buffer is freed instead. */
+    EXPECTED_SIZE = 320,    /* So much of each buffer of a call is prefetched. */
 };
 
 static void work_free(struct router *router, struct router_call *call)
@@ -24,6 +26,11 @@ void router_call_free(struct router *router, struct router_call *call)
     base_free(router->allocator, call, sizeof(*call));
 }
 
+static size_t expected_size(const struct base_builder *buffer)
+{
+    return buffer->capacity < EXPECTED_SIZE ? buffer->capacity : EXPECTED_SIZE;
+}
+
 /* Takes a spare call with its memory, or makes one. */
 static struct router_call *call_take(struct router *router)
 {
@@ -37,6 +44,11 @@ static struct router_call *call_take(struct router *router)
     }
     router->spare_calls = call->next;
     router->spare_call_count--;
+    if (call->next != NULL) { /* The call before this one has prefetched call->next itself. */
+        base_prefetch(call->next->words.data, expected_size(&call->next->words));
+        base_prefetch(call->next->state.data, expected_size(&call->next->state));
+        base_prefetch(call->next->next, sizeof(*call));
+    }
     struct base_builder out = call->out, words = call->words, state = call->state;
     *call = (struct router_call){.out = out, .words = words, .state = state};
     return call;
@@ -225,6 +237,14 @@ void router_call_tally(struct router_call *call, const struct router_outcome *ou
         tally->worst = *outcome;
         tally->worst.result = NULL;
     }
+}
+
+void router_call_expect(const void *call_of)
+{
+    const struct router_call *call = call_of;
+    base_prefetch(call, sizeof(*call));
+    base_prefetch(call->state.data, expected_size(&call->state));
+    base_prefetch(call->out.data, expected_size(&call->out));
 }
 
 void router_call_done(void *context, void *call_of, uint32_t part,

@@ -84,6 +84,8 @@ void router_call_tally(struct router_call *call, const struct router_outcome *ou
 /* The courier's sink: `context` is the router, `call` a call. */
 void router_call_done(void *context, void *call, uint32_t part,
                       const struct router_outcome *outcome);
+/* The sink's hint that router_call_done will get the call soon. */
+void router_call_expect(const void *call);
 
 /* The buffer for the reply to a command that needs no node. The caller writes one reply, and then
  * calls router_reply_end. */

@@ -91,6 +91,8 @@ struct router_courier_sink {
     /* See router_courier_report_writes. It must not add operations. `clock`: every state of that
      * group whose clock is as high has the write. 0: the courier cannot tell, as for a transaction. */
     void (*wrote)(void *context, const struct wire_op *op, uint32_t group, uint64_t clock);
+    /* `done` will probably get this call soon: a hint for prefetching. May be NULL. */
+    void (*expect)(const void *call);
 };
 
 enum { ROUTER_PUBLIC_KEY_SIZE = 32 };

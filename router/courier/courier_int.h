@@ -267,6 +267,9 @@ void router_deadlines_check(const struct router_courier *courier);
 /* request.c */
 struct router_request *router_request_by_number(const struct router_courier *courier,
                                                 uint64_t number);
+/* Prefetches what the first `count` requests of the list need when they end. */
+void router_requests_expect(const struct router_courier *courier,
+                            const struct router_request_list *list, size_t count);
 /* Adds a request, which must be in no list, to the list of its group or to the unrouted ones. */
 void router_request_route(struct router_courier *courier, struct router_request *request);
 /* Routes the unrouted requests again: all, or those whose route_at_us has come. */

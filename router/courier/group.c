@@ -13,8 +13,9 @@ enum {
     BUSY_PAUSE_US = 10 * 1000, /* The first pause after "busy". It doubles. */
     BUSY_ROUNDS_MAX = 6,
     RESEND_GROWTH_MAX = 8,
-    MOVE_PAUSE_US = 1000, /* The first pause while no group owns a vnode. It doubles. */
-    CLOCK_JUMP_MS = 1000, /* A group's clock that differs by more from the estimate has jumped. */
+    EXPECTED_ANSWERS = 16, /* The requests of so many answers are prefetched together. */
+    MOVE_PAUSE_US = 1000,  /* The first pause while no group owns a vnode. It doubles. */
+    CLOCK_JUMP_MS = 1000,  /* A group's clock that differs by more from the estimate has jumped. */
     /* A node that has just started usually finds the time within this wait. */
     NO_TIME_WAIT_US = 1000 * 1000,
     NO_TIME_PAUSE_US = 50 * 1000,
@@ -533,6 +534,10 @@ static void answers_take(struct router_courier *courier, struct router_group *gr
 {
     struct base_bytes rest = envelope->payload;
     for (uint32_t i = 0; i < count; i++) {
+        /* A leader mostly answers in the order in which the requests were sent. */
+        if (i % EXPECTED_ANSWERS == 0)
+            router_requests_expect(courier, &group->sent,
+                                   count - i < EXPECTED_ANSWERS ? count - i : EXPECTED_ANSWERS);
         struct wire_answer answer;
         if (wire_answer_read(rest, &answer) != TORC_OK) {
             courier->counters.messages_rejected++;

@@ -6,11 +6,13 @@
 #include "base/hash.h"
 #include "base/hlc.h"
 #include "base/mutant.h"
+#include "base/prefetch.h"
 
 enum {
     /* Ended requests that are kept, so that new ones allocate nothing. */
     SPARE_MAX = 4096,
     SPARE_BYTES_MAX = 4096, /* A request with more memory is freed instead. */
+    EXPECTED_SIZE = 384,    /* So much of a spare request's buffer is prefetched. */
     /* Operations that share a request, and (below) their bytes. */
     REQUEST_OPS_MAX = 1024,
     REQUEST_SIZE_MAX = ROUTER_LARGE_MIN,                /* A larger operation is sent alone. */
@@ -111,6 +113,26 @@ static void remove_by_number(struct router_courier *courier, struct router_reque
     TORC_ASSERT(removed);
 }
 
+/* With many requests in flight, a request has left the processor's cache when its answer comes. The
+ * processor loads the memory of many requests at once if it is asked in one pass. A request's call is
+ * known only from its recipients, so the calls get a second pass. */
+void router_requests_expect(const struct router_courier *courier,
+                            const struct router_request_list *list, size_t count)
+{
+    const struct router_request *at = list->first;
+    for (size_t i = 0; i < count && at != NULL; i++, at = at->next) {
+        base_prefetch(at, sizeof(*at));
+        base_prefetch(at->recipients, sizeof(*at->recipients));
+        base_hash_table_prefetch(&courier->by_number, spread(at->number));
+        base_hash_table_prefetch(&courier->by_key, at->key_hash ^ spread(at->owner));
+    }
+    at = courier->sink.expect != NULL ? list->first : NULL;
+    for (size_t i = 0; i < count && at != NULL; i++, at = at->next) {
+        if (!at->is_part && !at->is_question && at->recipients[0].call != NULL)
+            courier->sink.expect(at->recipients[0].call);
+    }
+}
+
 /* ---- Requests ---- */
 
 /* The cost of no operation. The router does not know the key's value, so that may have any size. */
@@ -142,6 +164,20 @@ static void cost_add(const struct router_courier *courier, struct value_cost *co
                    (uint32_t)cost_begin(courier).size_max);
 }
 
+/* Prefetches the buffers of the next new request, and the spare request after that one. */
+__attribute__((always_inline)) static inline void
+expect_next_request(const struct router_courier *courier)
+{
+    const struct router_request *spare = courier->spare;
+    base_hash_table_prefetch(&courier->by_number, spread(courier->number_last + 1));
+    if (spare == NULL)
+        return;
+    base_prefetch(spare->bytes.data,
+                  spare->bytes.capacity < EXPECTED_SIZE ? spare->bytes.capacity : EXPECTED_SIZE);
+    base_prefetch(spare->recipients, sizeof(*spare->recipients));
+    base_prefetch(spare->next, sizeof(*spare));
+}
+
 static struct router_request *request_new(struct router_courier *courier, uint64_t deadline_us,
                                           uint8_t flags)
 {
@@ -152,12 +188,14 @@ static struct router_request *request_new(struct router_courier *courier, uint64
     } else {
         courier->spare = request->next;
         courier->spare_count--;
-        struct router_request kept = *request;
-        *request = (struct router_request){.bytes = kept.bytes,
-                                           .recipients = kept.recipients,
-                                           .recipient_capacity = kept.recipient_capacity};
+        struct base_builder bytes = request->bytes;
+        struct router_recipient *recipients = request->recipients;
+        size_t recipient_capacity = request->recipient_capacity;
+        *request = (struct router_request){
+            .bytes = bytes, .recipients = recipients, .recipient_capacity = recipient_capacity};
     }
     request->number = ++courier->number_last;
+    expect_next_request(courier);
     request->cost = cost_begin(courier);
     request->created_us = courier->now_us;
     request->deadline_us = deadline_us;

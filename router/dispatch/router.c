@@ -38,8 +38,12 @@ struct router *router_new(const struct base_allocator *allocator,
     router->slots_free = base_alloc(allocator, config->clients_max * sizeof(*router->slots_free));
     for (uint32_t i = config->clients_max; i > 0; i--)
         router->slots_free[router->slots_free_count++] = i - 1;
-    struct router_courier_sink sink = {router_call_done, router, router_transactions_wake,
-                                       router_report_take, router_cache_wrote};
+    struct router_courier_sink sink = {.done = router_call_done,
+                                       .context = router,
+                                       .wake = router_transactions_wake,
+                                       .report = router_report_take,
+                                       .wrote = router_cache_wrote,
+                                       .expect = router_call_expect};
     router->courier = router_courier_new(allocator, &config->courier, sink);
     router_courier_turn(router->courier, now_us);
     router->relay = router_relay_new(router->courier);

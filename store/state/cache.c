@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/hash_table.h"
+#include "base/prefetch.h"
 #include "store/state/kv_int.h"
 
 enum {
@@ -20,7 +21,6 @@ enum {
     EXPECTED_MAX = 128,
     UPDATED_TOGETHER = 32,
     EXPECTED_SIZE = 384, /* The processor loads so many bytes of an expected row. */
-    LINE_SIZE = 64,      /* It loads so many at a time. */
 };
 
 /* A row in the ring. key_size 0: unused space up to the ring's end. */
@@ -195,9 +195,8 @@ static void expected_load(struct cache *cache)
         if (!base_hash_search_next(&search))
             continue;
         size_t first = search.item.number % cache->ring_size;
-        for (size_t at = first; at < first + EXPECTED_SIZE && at < cache->ring_size;
-             at += LINE_SIZE)
-            __builtin_prefetch(cache->ring + at);
+        size_t rest = cache->ring_size - first;
+        base_prefetch(cache->ring + first, rest < EXPECTED_SIZE ? rest : EXPECTED_SIZE);
     }
     cache->expected_count = 0;
 }

@@ -1,6 +1,8 @@
 """./dev bench --against DIR: the servers' CPU time for cached GETs and SETs, beside that of another checkout.
 
-Two clusters of the same programs may differ widely, for as long as they run. So the run has many fresh pairs.
+Shards with one leader share their messages. So a cluster whose leaders happen to be on one node takes a third less CPU
+time than one whose leaders are spread. Therefore each cluster spreads its leaders first, as it should in production.
+The machine's speed changes from second to second, so the run has many short turns, and many fresh pairs of clusters.
 """
 
 import argparse
@@ -15,7 +17,7 @@ from filled import CLIENTS, Found, bar_table, judged, say
 from processes import Failure, cpu_seconds, run
 from servers import ADMIN, FILL, LOAD
 
-KEYS, PAIRS_PER_ROUND, TURNS = 10000, 4, 2
+KEYS, PAIRS_PER_ROUND, TURNS = 10000, 4, 4
 CASES = [(op, pipeline) for pipeline in (1, 16) for op in ("get", "set")]
 
 
@@ -34,6 +36,7 @@ class Cluster:
         self.dev("up", "--detach", "--no-load", "--port", str(self.port))
         self.pids = [one["pid"] for one in json.loads(self.dev("ps", "--json"))]
         run(self.load + FILL)
+        run([self.admin, "leader", "balance", "--dir", self.folder], 120)
 
     def stop(self) -> None:
         if os.path.exists(f"{self.folder}/cluster.json"):

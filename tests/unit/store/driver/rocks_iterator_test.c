@@ -1,6 +1,11 @@
 #include <criterion/criterion.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
+#include "store/driver/background.h"
 #include "store/driver/readers.h"
 #include "tests/unit/store/driver/rocks_rig.h"
 
@@ -78,6 +83,51 @@ Test(rocks_iterator, iterators_and_snapshots_may_go_while_threads_read)
         store_iterator_free(iterator);
         store_snapshot_release(kv, snapshot);
     }
+    store_kv_close(kv);
+}
+
+static _Thread_local unsigned files_deleted; /* RocksDB's threads count in their own. */
+
+int unlink(const char *name)
+{
+    files_deleted++;
+    return unlinkat(AT_FDCWD, name, 0);
+}
+
+static size_t table_file_count(void)
+{
+    glob_t files = rig_files("*.sst");
+    size_t count = files.gl_pathc;
+    globfree(&files);
+    return count;
+}
+
+/* An iterator keeps the files that compactions have replaced. To delete them may take longer than an
+ * election timeout. */
+Test(rocks_iterator, the_loop_deletes_no_file_that_an_iterator_has_kept)
+{
+    enum { FLUSHES = 8 }; /* With the first file they start a compaction. */
+    char kept[PATH_MAX];
+    struct store_kv *kv = open_filled(NULL);
+    glob_t files = rig_files("*.sst");
+    (void)snprintf(kept, sizeof(kept), "%s", files.gl_pathv[0]);
+    globfree(&files);
+    struct store_iterator *iterator = iterate(kv, NULL);
+    wait_until_ready(kv, iterator);
+    for (unsigned version = 1; version <= FLUSHES; version++) {
+        rig_write(kv, (struct rig_rows){.end = 10, .step = 1, .size = 10, .version = version});
+        rig_flush(kv);
+    }
+    for (uint64_t began_ms = store_background_now_ms(); table_file_count() > FLUSHES / 2;)
+        rig_pause(began_ms, "the compaction has ended");
+    cr_assert_eq(access(kept, F_OK), 0);
+    files_deleted = 0;
+    store_iterator_free(iterator);
+    for (uint64_t began_ms = store_background_now_ms(); access(kept, F_OK) == 0;) {
+        store_readers_collect(store_rocks_readers(kv));
+        rig_pause(began_ms, "the kept file is deleted");
+    }
+    cr_assert_eq(files_deleted, 0);
     store_kv_close(kv);
 }
 

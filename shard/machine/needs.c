@@ -310,6 +310,24 @@ static void removal_name(struct shard_needs *needs, struct base_bytes value)
     }
 }
 
+/* Names what a step reads when the group gains or loses the vnode by it. The group reads its table of
+ * databases from its first vnode (databases.c), and that may be another one after the step. */
+static void ownership_name(struct shard_needs *needs, const struct move_entry *entry)
+{
+    const struct shard_machine *machine = needs->machine;
+    uint8_t key[BASE_KEY_TABLE_SIZE];
+    uint32_t vnode = entry->vnode;
+    bool may_be_first = false;
+    if (entry->kind == MOVE_ENTRY_SEAL) /* The same entry may seal all vnodes before this one. */
+        may_be_first = shard_vnode_next_owned(machine, vnode + 1, &vnode);
+    else if (entry->kind == MOVE_ENTRY_ACTIVATE || entry->kind == MOVE_ENTRY_REFUSED)
+        may_be_first = machine->databases_epoch == 0 || vnode < machine->databases_vnode;
+    if (may_be_first)
+        (void)key_name(needs, base_key_table_write(key, shard_vnode_first_token(machine, vnode)));
+    if (entry->kind == MOVE_ENTRY_ACTIVATE && machine->deleted_keys != NULL)
+        shard_deleted_keys_name(needs);
+}
+
 static void move_name(struct shard_needs *needs, struct base_bytes value)
 {
     struct move_entry entry;
@@ -326,6 +344,7 @@ static void move_name(struct shard_needs *needs, struct base_bytes value)
     if (entry.kind != MOVE_ENTRY_CHUNK && entry.kind != MOVE_ENTRY_FINAL) {
         shard_key_open_write(key, needs->machine->config.group, entry.vnode);
         shard_needs_row(needs, base_bytes_of(key, sizeof(key)));
+        ownership_name(needs, &entry);
         return;
     }
     struct shard_arrival arrival = {.token = UINT64_MAX};

@@ -6,6 +6,7 @@
 #include "shard/machine/first_count.h"
 #include "shard/machine/keys.h"
 #include "shard/machine/vnodes.h"
+#include "store/state/fetcher.h"
 
 enum { REQUEST_SIZE_MAX = 1 << 20, LAST_TIME_MS = 60 * 1000 };
 
@@ -456,4 +457,38 @@ struct wire_op op_walk(enum wire_op_type type, uint64_t token, uint64_t count)
 bool bytes_are(struct base_bytes bytes, const char *text)
 {
     return base_bytes_equal(bytes, base_bytes_text(text));
+}
+
+uint64_t fixture_apply_cold(struct fixture *fixture)
+{
+    enum { ALWAYS_PPM = 1000000, ROUNDS_MAX = 16 };
+    struct store_kv *disk = fixture->kv;
+    struct store_hold hold = {0};
+    const struct shard_apply entry = {fixture_info(fixture).applied + 1,
+                                      {1, 1, 1},
+                                      .effective = true,
+                                      fixture_entry(fixture),
+                                      &hold};
+    enum torc_status status;
+    int rounds = 0;
+    fixture->kv = store_fetcher_new(fixture->allocator, disk, STORE_FETCH_SIZE_MAX, 1);
+    fixture_reopen(fixture);
+    store_sim_kv_faults_set(disk, (struct store_sim_kv_faults){.miss_ppm = ALWAYS_PPM});
+    while ((status = shard_machine_apply(fixture->machine, &entry, fixture->batch,
+                                         fixture->outcomes)) == TORC_IO) {
+        TORC_ASSERT(rounds < ROUNDS_MAX);
+        rounds++;
+        store_sim_kv_reads_end(disk, ALWAYS_PPM);
+    }
+    TORC_ASSERT(status == TORC_OK && rounds > 0);
+    uint64_t blocked = store_fetcher_stats(fixture->kv).waited_for;
+    store_hold_release(&hold);
+    fixture_write(fixture);
+    store_sim_kv_faults_set(disk, (struct store_sim_kv_faults){0});
+    shard_machine_close(fixture->machine);
+    store_kv_close(fixture->kv);
+    fixture->machine = NULL;
+    fixture->kv = disk;
+    fixture_reopen(fixture);
+    return blocked;
 }

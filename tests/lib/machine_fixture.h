@@ -68,6 +68,9 @@ struct base_bytes fixture_entry(struct fixture *fixture);
 enum torc_status fixture_apply_bytes(struct fixture *fixture, struct base_bytes entry);
 /* Applies the entry and asserts TORC_OK. Collects the changes in the batch. */
 void fixture_apply(struct fixture *fixture);
+/* Applies and writes the entry while no row is in memory. It must be put off until its rows have come.
+ * Returns the number of rows for which it has blocked all the same. */
+uint64_t fixture_apply_cold(struct fixture *fixture);
 /* Writes the batch. The outcomes stay valid until the next apply. */
 void fixture_write(struct fixture *fixture);
 void fixture_reopen(struct fixture *fixture);

@@ -26,7 +26,7 @@
     {"ACK_CONTIGUOUS", "durable " VALUES, 2}, {"CHOSEN_BLIND", VALUES, 25},
     {"LEARNED_UNLOGGED", "durable recovery " VALUES, 2},
     {"APPLIED_UNLOGGED", "durable recovery " VALUES, 2},
-    {"OLD_REPLIES_COUNTED", "durable " VALUES, 671}, {"QUORUM_OFF_BY_ONE", VALUES, 2},
+    {"OLD_REPLIES_COUNTED", "durable " VALUES, 831}, {"QUORUM_OFF_BY_ONE", VALUES, 2},
     {"APPLY_OUT_OF_ORDER", VALUES, 2}, {"NO_BARRIER_RULE", VALUES, 2485},
     {"READ_WITHOUT_ROUND", READS, 99}, {"READ_ROUND_REUSED", READS, 131},
     {"READ_BEFORE_BARRIER", READS, 917}, {"READ_BEFORE_APPLIED", READS, 461},
@@ -65,7 +65,7 @@
     {"VERSION_SHARED", "linearizability effects", 95}, {"EXPIRED_SEEN", "expiry linearizability", 2},
     {"EXPIRED_SEEN_HERE", "agreement expiry linearizability", 2},
     {"CLOCK_NOT_MOVED", "expiry linearizability", 12},
-    {"REMOVAL_BLIND", "expiry linearizability", 83}, {"RECORD_BY_SESSION", "expiry " EFFECTS, 19},
+    {"REMOVAL_BLIND", "expiry linearizability", 83}, {"RECORD_BY_SESSION", "expiry " EFFECTS, 27},
     {"RECORD_NOT_ASKED", EFFECTS, 34}, {"RECORDS_NOT_LOADED", "agreement " EFFECTS, 2},
     {"REFUSAL_UNRECORDED", EFFECTS, 58}, {"LAST_TIME_UNCHECKED", EFFECTS, 72},
     {"DELETE_IN_BATCH_UNSEEN", "agreement " EFFECTS, 10}, {"INDEX_ROW_MISSING", "agreement sums", 15},
@@ -93,22 +93,22 @@
 
     /* Transactions over several groups. */
     {"TXN_ABORT_SAID_EARLY", "own assertion liveness " EFFECTS, 1052},
-    {"TXN_LOCKS_UNSEEN", "own " EFFECTS, 1027}, {"TXN_READS_UNLOCKED", "own " READS, 704},
+    {"TXN_LOCKS_UNSEEN", "own " EFFECTS, 3195}, {"TXN_READS_UNLOCKED", "own " READS, 704},
     {"TXN_NOT_RECOVERED", "liveness", 360}, {"TXN_FORGOTTEN_EARLY", "own liveness " EFFECTS, 72},
     {"TXN_UNRECORDED", "own effects " EFFECTS, 318}, {"TXN_HALF", "own " EFFECTS, 16},
     {"TXN_ROOM_UNHEARD", "idle", 358},
 
     /* A leader that wakes too late, or without work. */
-    {"LOCKED_EXPIRY_DUE", "idle", 62},
+    {"LOCKED_EXPIRY_DUE", "idle", 87},
 
     /* Disks that are nearly full. */
     {"DELETES_REFUSED", "room", 418},
 
     /* Vnodes that move. */
-    {"MOVE_ACTIVATED_GUESSED", MOVED, 47}, {"MOVE_OLD_COPY_UNANSWERED", MOVED, 3204},
+    {"MOVE_ACTIVATED_GUESSED", MOVED, 47}, {"MOVE_OLD_COPY_UNANSWERED", MOVED, 3294},
     {"MOVE_OLD_ANSWER_COUNTS", MOVED, 441}, {"MOVE_CLEANED_EARLY", MOVED, 1},
     {"MOVE_OPEN_UNNAMED", MOVED, 313}, {"MOVE_LOCK_SEALED", MOVED, 119},
-    {"MOVE_ROW_LOST", "copies", 163}, {"MOVE_RECORDS_LEFT", MOVED, 300},
+    {"MOVE_ROW_LOST", "copies", 174}, {"MOVE_RECORDS_LEFT", MOVED, 300},
     {"MOVE_ON_REMAINS", MOVED, 600}, {"MOVE_CLOCK_LEFT", MOVED, 171},
     {"MOVE_CHANGE_FORGOTTEN", MOVED, 216}, {"MOVE_REFUSED_EARLY", MOVED, 47},
     {"MOVE_SEALED_AMID_WRITES", MOVED, 62}, {"MOVE_SEALED_SERVES", MOVED, 28},
@@ -141,14 +141,14 @@
 {"WATCH_IGNORES_SWAPS", "swaps", 75},
 {"DELETED_KEY_FORGOTTEN", "watch", 10},
 {"SECOND_READ_TRUSTED", "swaps", 545},
-{"OVERDUE_KEY_SHARED", "expiring", 428},
+{"OVERDUE_KEY_SHARED", "expiring", 511},
 {"CONNECTION_UNCLAIMED", ATOMIC, 48},
 {"SEVERAL_KEYS_ONE_BY_ONE", ATOMIC, 30},
 {"DATABASE_IGNORED", ATOMIC, 2},
 
 /* Collections. The seeds are those of runs with --collections. A damaged collection answers an error, which
  * `resp` notices. */
-{"FETCH_MISSES_WRITE", "agreement sums reads own expiry " EFFECTS, 17},
+{"FETCH_MISSES_WRITE", "agreement sums reads own expiry " EFFECTS, 40},
 {"CUT_MAKES_NO_GARBAGE", "pages", 7},
 {"SCORE_NOT_INDEXED", "trees types", 2},
 {"SET_LEAKS_PAGES", "pages", 4},
@@ -166,18 +166,18 @@
 #define WHOLE "types queues serial bank model swaps walks bulk"
 {"STAGE_COMMIT_UNCHECKED", "stages " WHOLE, 154},
 {"STAGE_ENDS_PREPARED", "stages " WHOLE, 93},
-{"STAGE_RELEASES_EARLY", "bulk types queues cursors resp", 17},
+{"STAGE_RELEASES_EARLY", "bulk types queues cursors resp", 32},
 {"STAGE_LOCKS_FORGOTTEN", "agreement " WHOLE, 2},
-{"STAGE_IGNORES_SWAPS", "swaps", 71},
+{"STAGE_IGNORES_SWAPS", "swaps", 91},
 {"STAGE_VNODE_SEALED", "stages", 1},
 {"STAGE_NEVER_ABANDONED", "stages", 50},
 {"STAGE_GARBAGE_FIRST", "pages", 32},
 {"WALK_PASSES_STAGES", "walks model", 5},
 {"BACKUP_CUTS_STAGES", "backup", 2},
 {"SPLIT_KEEPS_COUNT", "trees types resp", 1},
-{"CURSOR_AMID_HASH", "cursors", 113},
+{"CURSOR_AMID_HASH", "cursors", 164},
 {"COMMIT_MAKES_GARBAGE", "pages resp", 5},
-{"GUESS_COMMITTED", WHOLE, 23},
+{"GUESS_COMMITTED", WHOLE, 27},
 {"NULL_WITHOUT_TRY", "bulk types", 153},
 {"HEAD_KEEPS_VERSION", "pages trees resp " WHOLE, 1},
 {"MISS_TAKES_TICK", "agreement", 12},
@@ -228,7 +228,7 @@
 {"LEARNER_COUNTED", "members ballots chosen durable", 24},
 {"CHANGE_AMID_UNCHOSEN", "members ballots chosen durable", 2},
 {"CHANGE_OVER_HOLE", "members ballots chosen durable", 1},
-{"CHANGE_BY_OLD_MEMBERS", "members ballots chosen durable", 22},
+{"CHANGE_BY_OLD_MEMBERS", "members ballots chosen durable", 23},
 {"LEASE_SURVIVES_CHANGE", "members ballots chosen durable", 1},
 {"SUCCESSOR_REUSES_ROUNDS", "members ballots chosen durable", 19},
 {"SNAPSHOT_OLD_LOG_SERVED", "snapshots", 73},
@@ -251,7 +251,7 @@
 {"RECOVER_MOVES_GO_ON", "ownership handover journal recover", 220},
 {"RECOVER_UNACKNOWLEDGED", "recover", 67},
 {"RECOVER_UNDRAINED", "recover journal liveness", 424},
-{"RECOVER_CLAIM_STAYS", "ownership", 118},
+{"RECOVER_CLAIM_STAYS", "ownership", 151},
 {"RECOVER_TABLES_DIFFER", "recover", 103},
 
 /* Runs hardly reach these rules. service_recover_test.c and verdict_test.c in tests/unit test them. */

@@ -496,6 +496,40 @@ Test(machine_move, a_refusal_follows_the_vnode)
     fixture_fini(&fixture);
 }
 
+/* ---- Rows that are not in memory ---- */
+
+static void apply_cold(struct fixture *fixture, struct move_entry entry, enum move_state state)
+{
+    fixture_move(fixture, &entry);
+    uint64_t blocked = fixture_apply_cold(fixture);
+    cr_expect_eq(blocked, 0, "kind %d: %d rows", (int)entry.kind, (int)blocked);
+    cr_assert_eq(state_of(fixture, entry.vnode), state);
+}
+
+/* The group reads its table of databases from its first vnode, and lists an arrived vnode among its
+ * deleted keys. */
+Test(machine_move, no_step_blocks_on_a_cold_row)
+{
+    struct fixture fixture;
+    init_without(&fixture, 0);
+    fixture.level = WIRE_ENTRY_LEVEL_MIN;
+    fixture_count_rows(&fixture);
+    cr_assert_neq(vnode_of("{v}"), 0);
+    fixture_do_op(&fixture, op_put("{v}a", "1"));
+    fixture_do_op(&fixture,
+                  (struct wire_op){.type = WIRE_OP_DELETE, .key = base_bytes_text("{v}a")});
+    struct move_entry seal = entry_of(MOVE_ENTRY_SEAL, 1, copy_of(2, 1));
+    seal.to = OTHER;
+    apply_cold(&fixture, seal, MOVE_SEALED);
+    apply_cold(&fixture, entry_of(MOVE_ENTRY_REFUSED, 1, seal.copy), MOVE_OWNED);
+    struct move_entry activate = entry_of(MOVE_ENTRY_ACTIVATE, 0, copy_of(4, 3));
+    activate.number = 1;
+    apply_cold(&fixture, entry_of(MOVE_ENTRY_CHUNK, 0, activate.copy), MOVE_RECEIVING);
+    apply_cold(&fixture, entry_of(MOVE_ENTRY_FINAL, 0, activate.copy), MOVE_RECEIVING);
+    apply_cold(&fixture, activate, MOVE_OWNED);
+    fixture_fini(&fixture);
+}
+
 /* ---- The last entry ---- */
 
 static bool close_group(struct fixture *fixture)

@@ -3,11 +3,8 @@
 
 #include <string.h>
 
-#include "store/state/fetcher.h"
 #include "tests/lib/test_body.h"
 #include "tests/unit/collection/on_machine.h"
-
-enum { ALWAYS_PPM = 1000000 };
 
 #define FILL "RPUSH k 1..1000:#x*8"
 
@@ -180,40 +177,6 @@ TEST_BODY(pages, a_set_sees_the_pages_of_its_own_entry, set_up, tear_down)
 
 /* ---- Cold pages ---- */
 
-/* Applies the entry while no row is in memory. It must be put off until its rows have come.
- * Returns the number of rows for which it has blocked all the same. */
-static uint64_t apply_cold(void)
-{
-    struct store_kv *disk = fixture.kv;
-    struct store_hold hold = {0};
-    const struct shard_apply entry = {fixture_info(&fixture).applied + 1,
-                                      {1, 1, 1},
-                                      .effective = true,
-                                      fixture_entry(&fixture),
-                                      &hold};
-    enum torc_status status;
-    int rounds = 0;
-    fixture.kv = store_fetcher_new(fixture.allocator, disk, STORE_FETCH_SIZE_MAX, 1);
-    fixture_reopen(&fixture);
-    store_sim_kv_faults_set(disk, (struct store_sim_kv_faults){.miss_ppm = ALWAYS_PPM});
-    while ((status = shard_machine_apply(fixture.machine, &entry, fixture.batch,
-                                         fixture.outcomes)) == TORC_IO) {
-        cr_assert_lt(++rounds, 16);
-        store_sim_kv_reads_end(disk, ALWAYS_PPM);
-    }
-    cr_assert(status == TORC_OK && rounds > 1);
-    uint64_t blocked = store_fetcher_stats(fixture.kv).waited_for;
-    store_hold_release(&hold);
-    fixture_write(&fixture);
-    store_sim_kv_faults_set(disk, (struct store_sim_kv_faults){0});
-    shard_machine_close(fixture.machine);
-    store_kv_close(fixture.kv);
-    fixture.machine = NULL;
-    fixture.kv = disk;
-    fixture_reopen(&fixture);
-    return blocked;
-}
-
 TEST_BODY(pages, an_entry_does_not_block_on_a_cold_page, set_up, tear_down)
 {
     static const char *const lines[] = {"LSET k 500 x", "RPOP k 100", "SPOP s 5", "ZINCRBY z 900 7",
@@ -224,16 +187,16 @@ TEST_BODY(pages, an_entry_does_not_block_on_a_cold_page, set_up, tear_down)
     for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
         struct wire_op op = line_call(lines[i]);
         fixture_request(&fixture, &op, 1);
-        uint64_t blocked = apply_cold();
+        uint64_t blocked = fixture_apply_cold(&fixture);
         cr_expect_eq(blocked, 0, "%s: %d", lines[i], (int)blocked);
     }
     /* The keys of a garbage row and of its index row have the entry's clock, which is not known before. */
     struct wire_op trim = line_call("LTRIM k 400 410");
     fixture_request(&fixture, &trim, 1);
-    cr_expect_leq(apply_cold(), 2);
+    cr_expect_leq(fixture_apply_cold(&fixture), 2);
     size_t count = page_count();
     cr_assert(on_machine_add_removal(&fixture));
-    cr_expect_leq(apply_cold(), 1);
+    cr_expect_leq(fixture_apply_cold(&fixture), 1);
     cr_assert_lt(page_count(), count);
     expect("LLEN k", "i11");
 }

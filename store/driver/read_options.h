@@ -17,6 +17,9 @@ static inline rocksdb_readoptions_t *store_read_options_new(void)
 {
     rocksdb_readoptions_t *options = rocksdb_readoptions_create();
     rocksdb_readoptions_set_ignore_range_deletions(options, 1);
+    /* The loop would otherwise delete the replaced files that an iterator has kept, which may take longer
+     * than an election timeout. */
+    rocksdb_readoptions_set_background_purge_on_iterator_cleanup(options, 1);
     return options;
 }
 

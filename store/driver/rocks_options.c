@@ -43,9 +43,6 @@ static rocksdb_options_t *with_text_options(rocksdb_options_t *options)
     static const char text[] =
         /* A large file must not reach the disk all at once, and delay the syncs of the log. */
         "strict_bytes_per_sync=true;"
-        /* The loop would delete the replaced files that one of its iterators or gets has kept, which may take
-         * longer than an election timeout. With this option a thread of RocksDB deletes them. */
-        "avoid_unnecessary_blocking_io=true;"
         /* Batches are sorted (store/state/gather.h). With this option RocksDB seeks a key's place from that of
          * the last key with the same first byte. Without it, any row between the two sends it back to the top. */
         "memtable_insert_with_hint_prefix_extractor=rocksdb.FixedPrefix.1;"

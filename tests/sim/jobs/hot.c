@@ -7,7 +7,7 @@
  */
 #include "tests/sim/jobs/jobs_int.h"
 
-enum { HOT_FINAL_ROUNDS = 2, HOT_CONSENSUS_ROUNDS_MIN = 64 };
+enum { HOT_FINAL_ROUNDS = 2, HOT_CONSENSUS_ROUNDS_MIN = 64, HOT_ROUNDS_BESIDE_LONG_MIN = 128 };
 
 static const char increment[] = "local value = (redis.call('GET', ARGV[1]) or 0) + 1 "
                                 "for i = 1, #ARGV - 1 do redis.call('SET', ARGV[i], value) end "
@@ -83,13 +83,15 @@ static void final_incr_done(struct job *job)
 }
 
 /* A reservation may run out while its commit waits for locks. The script then reserves for twice as
- * long, but on slow disks and links a short deadline can come first. That may happen once to a client. */
+ * long, but on slow disks and links a short deadline can come first. That may happen once to a client.
+ * A commit also waits while long transactions follow each other on its keys, which takes more rounds. */
 static bool may_time_out(const struct job *job)
 {
     const struct sim_options *options = &job->sim->options;
     uint64_t round_us = options->sync_us_max + 2 * (options->delay_us_max + options->turn_us_max);
-    return !job->hot.timed_out &&
-           options->request_timeout_ms * UINT64_C(1000) < HOT_CONSENSUS_ROUNDS_MIN * round_us;
+    uint64_t rounds = options->narrowing.long_transactions ? HOT_ROUNDS_BESIDE_LONG_MIN
+                                                           : HOT_CONSENSUS_ROUNDS_MIN;
+    return !job->hot.timed_out && options->request_timeout_ms * UINT64_C(1000) < rounds * round_us;
 }
 
 static void final_script_done(struct job *job)

@@ -102,7 +102,7 @@
         "does not read more of them as long as the client reads replies.")                         \
     ROUTER(size_t, client_output_max, "client_output_max", SIZE, 1024, 1 << 30, "auto",            \
         "Unread replies of one client. Past it, the router closes the client. A value below "      \
-        "client_output_pause counts as that. auto: at most 256MiB.")                                              \
+        "client_output_pause counts as that. auto: at most 256MiB.")                               \
     ROUTER(size_t, client_input_max, "client_input_max", SIZE, 1024, 1 << 30, "auto",              \
         "Commands that the router keeps for a client that sends them and reads no replies, as "    \
         "programs do that write a whole pipeline first. Past it, and after 10 seconds in which "   \

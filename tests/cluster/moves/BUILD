@@ -14,7 +14,10 @@ torc_cluster_test(
     name = "large_test",
     srcs = ["//tests/cluster/transactions:main.c"],
     alone = False,
-    args = ["$(location large.py)"],
+    args = [
+        "$(location large.py)",
+        "long_timeouts",  # A new leader would begin the copy again, with the written keys in its snapshot.
+    ],
     data = [
         "large.py",
         "//tests/cluster/transactions:running.py",

@@ -5,7 +5,7 @@ load("//tests/cluster:defs.bzl", "torc_cluster_test")
         name = name + "_test",
         srcs = ["//tests/cluster/transactions:main.c"],
         alone = False,
-        args = ["$(location %s.py)" % name] + (["largest"] if name == "limits" else []),
+        args = ["$(location %s.py)" % name] + (["long_timeouts"] if name == "limits" else []),
         data = [
             name + ".py",
             "//tests/cluster/transactions:running.py",

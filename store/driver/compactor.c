@@ -69,6 +69,7 @@ struct store_compactor {
     _Atomic uint64_t deleted;      /* Rows with these keys deleted since the last worker began. */
     _Atomic uint64_t written_size; /* Since the last check. */
     _Atomic uint64_t upcoming_size;
+    atomic_bool has_deleted; /* Rows with these keys, since the last check. */
     atomic_bool bulk;
 
     struct store_background background;
@@ -360,14 +361,18 @@ static struct store_dead_plan plan_for_dead_bytes(struct store_compactor *compac
 
 /* ---- The block cache ---- */
 
-bool store_shrinking_look(struct store_shrinking *shrinking, uint64_t files_size, bool is_busy)
+bool store_shrinking_look(struct store_shrinking *shrinking, uint64_t files_size, bool has_deleted,
+                          uint64_t now_ms)
 {
+    if (has_deleted)
+        shrinking->deleting_until_ms = now_ms + REST_MS;
+    bool is_deleting = now_ms < shrinking->deleting_until_ms;
     bool has_shrunk = files_size * SHRUNK_SHARE < shrinking->files_size_most;
     if (has_shrunk || files_size > shrinking->files_size_most)
         shrinking->files_size_most = files_size;
-    bool is_due = has_shrunk || (shrinking->awaits_rest && !is_busy);
+    bool is_due = has_shrunk || (shrinking->awaits_rest && !is_deleting);
     if (is_due)
-        shrinking->awaits_rest = is_busy;
+        shrinking->awaits_rest = is_deleting;
     return is_due;
 }
 
@@ -376,7 +381,8 @@ static void empty_cache_if_shrunk(struct store_compactor *compactor,
 {
     uint64_t files_size = levels->first_size + levels->second_size + levels->rest_size;
     if (!store_shrinking_look(&compactor->shrinking, files_size,
-                              store_background_now_ms() < compactor->busy_until_ms))
+                              atomic_exchange(&compactor->has_deleted, false),
+                              store_background_now_ms()))
         return;
     size_t capacity = rocksdb_cache_get_capacity(compactor->block_cache);
     for (size_t size = rocksdb_cache_get_usage(compactor->block_cache); size > 0;) {
@@ -484,6 +490,8 @@ void store_compactor_written(struct store_compactor *compactor, const struct sto
                    (key.data[0] == compactor->bulk_key || key.data[0] == compactor->page_key);
     }
     compactor->deleted += deleted;
+    if (deleted > 0)
+        compactor->has_deleted = true;
     compactor->written_size += store_batch_size(batch);
 }
 

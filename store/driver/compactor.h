@@ -81,11 +81,14 @@ bool store_compaction_may_wait(const struct store_levels *levels, uint64_t free_
 
 struct store_shrinking {      /* Starts as all zero. */
     uint64_t files_size_most; /* Since the files last shrank. */
+    uint64_t deleting_until_ms;
     bool awaits_rest;
 };
 /* True if the block cache should be emptied now: the files have shrunk to a small part of their size.
- * Deletes that go on fill the cache again with the rows that they delete. So it is true once more when
- * the store is no longer busy. */
-bool store_shrinking_look(struct store_shrinking *shrinking, uint64_t files_size, bool is_busy);
+ * Deletes that go on fill the cache again with the rows that they delete. So it is true once more
+ * some seconds after the last delete. `has_deleted`: rows were deleted since the last look, which may be as
+ * long ago as a compaction takes. */
+bool store_shrinking_look(struct store_shrinking *shrinking, uint64_t files_size, bool has_deleted,
+                          uint64_t now_ms);
 
 #endif /* TORC_STORE_DRIVER_COMPACTOR_H */

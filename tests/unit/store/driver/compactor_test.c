@@ -65,10 +65,12 @@ Test(store_driver, compactor_waits_only_within_bounds)
 Test(compactor, the_block_cache_is_emptied_again_after_the_last_delete)
 {
     struct store_shrinking shrinking = {0};
-    cr_assert_not(store_shrinking_look(&shrinking, 1400 * MIB, true));
-    cr_assert_not(store_shrinking_look(&shrinking, 400 * MIB, false));
-    cr_assert(store_shrinking_look(&shrinking, 290 * MIB, true));
-    cr_assert_not(store_shrinking_look(&shrinking, 110 * MIB, true));
-    cr_assert(store_shrinking_look(&shrinking, 75 * MIB, false));
-    cr_assert_not(store_shrinking_look(&shrinking, 75 * MIB, false));
+    cr_assert_not(store_shrinking_look(&shrinking, 1400 * MIB, true, 1000));
+    cr_assert_not(store_shrinking_look(&shrinking, 400 * MIB, false, 10000));
+    /* No look happens during a compaction, however long it takes. */
+    cr_assert(store_shrinking_look(&shrinking, 290 * MIB, true, 60000));
+    cr_assert_not(store_shrinking_look(&shrinking, 290 * MIB, false, 60500));
+    cr_assert_not(store_shrinking_look(&shrinking, 110 * MIB, true, 70000));
+    cr_assert(store_shrinking_look(&shrinking, 75 * MIB, false, 73000));
+    cr_assert_not(store_shrinking_look(&shrinking, 75 * MIB, false, 80000));
 }

@@ -10,7 +10,7 @@ import statistics
 import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 
 import outputs
 from filled import KEY_SIZE, Found, bar_table, judged, say
@@ -22,6 +22,7 @@ MEMORY_MIB, PEAK_PERCENT_MOST, GROWTH_MOST = 512, 110, 2
 HOURS = 4 * 3600  # The limit of each step that depends on the size.
 STARTS, LOAD_SECONDS = 5, 10
 GROUPS = 1000
+SECOND_PORT_OFFSET = 20
 # Sizes of values, and their clients. With more, the router would close some for its `clients_size_max`.
 LARGE = {MIB: 32, 8 * MIB - 1: 8}
 KEPT_SHARE, DELETED_AT_ONCE, RETURN_SECONDS = 20, 500, 5
@@ -55,8 +56,8 @@ def key_of(index: int) -> bytes:
 class Cluster:
     """A development cluster whose processes all have the budget MEMORY_MIB."""
 
-    def __init__(self, options: argparse.Namespace, folder: str, size_mib: int) -> None:
-        self.folder, self.port, self.value = folder, options.port, options.value
+    def __init__(self, options: argparse.Namespace, folder: str, size_mib: int, port: int) -> None:
+        self.folder, self.port, self.value = folder, port, options.value
         self.keys = max(KEPT_SHARE, size_mib * MIB // (KEY_SIZE + self.value))
         self.peaks: dict[str, int] = {}
 
@@ -83,7 +84,8 @@ class Cluster:
         found: Found = json.loads(run(command, HOURS))
         if found["errors"] > 0:
             raise Failure(f"{found['errors']} requests of the load `{op}` failed")
-        say(f"  {op}: {found['ops_s']:,.0f} a second; peaks in MiB: {self.note_peaks()}")
+        say(f"  {os.path.basename(self.folder)}, {op}: {found['ops_s']:,.0f} a second;"
+            f" peaks in MiB: {self.note_peaks()}")
         return found
 
     def mix(self) -> None:
@@ -100,11 +102,11 @@ class Cluster:
 
 
 @contextmanager
-def started(options: argparse.Namespace, folder: str, size_mib: int, nodes: int = 1) -> Iterator[Cluster]:
-    cluster = Cluster(options, folder, size_mib)
+def started(options: argparse.Namespace, folder: str, size_mib: int, port: int, nodes: int = 1) -> Iterator[Cluster]:
+    cluster = Cluster(options, folder, size_mib, port)
     say(f"{os.path.basename(folder)}: {nodes} node(s), {size_mib:,} MiB")
     try:
-        cluster.admin("dev", "up", "--detach", "--no-load", f"--port={options.port}", f"--nodes={nodes}",
+        cluster.admin("dev", "up", "--detach", "--no-load", f"--port={port}", f"--nodes={nodes}",
                       "--set", f"memory={MEMORY_MIB}MiB")
         yield cluster
     finally:
@@ -124,23 +126,46 @@ def start_seconds(cluster: Cluster) -> float:
     return time.monotonic() - began
 
 
-def costs(cluster: Cluster) -> Found:
-    """Every cost includes the compactions that follow it. The bytes written include the log."""
-    node = cluster.pids()["s1"]
+def written_for_a_byte(cluster: Cluster) -> float:
+    """Fills the cluster. The bytes written include the log, and the compactions that follow."""
     cluster.load("fill")
     cluster.settle()
-    written = proc_number(node, "io", "write_bytes") / (cluster.keys * (KEY_SIZE + cluster.value))
-    # At least a tenth of the keys are set again, so that compactions of the lower levels take part.
-    sets, before = 0.0, cpu_seconds([node])
-    while sets < cluster.keys / 10:
-        seed = str(int(sets) + 2)
-        sets += LOAD_SECONDS * cluster.load("set", "--seconds", str(LOAD_SECONDS), "--seed", seed)["ops_s"]
-    cluster.settle()
-    set_us = (cpu_seconds([node]) - before) / sets * 1e6
-    cluster.mix()
-    cluster.settle()
-    start = statistics.median(start_seconds(cluster) for _ in range(STARTS))
-    return {"written": written, "set_us": set_us, "start_seconds": start, **cluster.note_peaks()}
+    return proc_number(cluster.pids()["s1"], "io", "write_bytes") / (cluster.keys * (KEY_SIZE + cluster.value))
+
+
+def set_us(clusters: list[Cluster]) -> list[float]:
+    """Returns each node's CPU time for a SET, with the compactions that follow.
+
+    The clusters take turns, because the machine's speed changes within minutes. They go on until each has had SETs for
+    a tenth of the keys of the largest. So compactions of the lower levels take part in all of them: a few seconds of
+    SETs may end before any compaction is due.
+    """
+    nodes = [cluster.pids()["s1"] for cluster in clusters]
+    before, sets = [cpu_seconds([node]) for node in nodes], [0] * len(clusters)
+    while min(sets) < max(cluster.keys for cluster in clusters) / 10:
+        for i, cluster in enumerate(clusters):
+            sets[i] += cluster.load("set", "--seconds", str(LOAD_SECONDS), "--seed", str(sets[i] + 2))["operations"]
+    for cluster in clusters:
+        cluster.settle()
+    return [(cpu_seconds([node]) - began) / count * 1e6 for node, began, count in zip(nodes, before, sets, strict=True)]
+
+
+def costs(options: argparse.Namespace, folder: str, sizes_mib: dict[str, int]) -> Found:
+    """Measures one or both sizes, whose clusters run side by side."""
+    found: Found = {}
+    clusters: dict[str, Cluster] = {}
+    with ExitStack() as stack:
+        # The big one first, since its long fill would push the small one's files out of the page cache.
+        for i, part in enumerate(reversed(sizes_mib)):
+            port = options.port + i * SECOND_PORT_OFFSET
+            clusters[part] = stack.enter_context(started(options, f"{folder}/{part}", sizes_mib[part], port))
+            found[part] = {"written": written_for_a_byte(clusters[part])}
+        for (part, cluster), us in zip(clusters.items(), set_us(list(clusters.values())), strict=True):
+            cluster.mix()
+            cluster.settle()
+            start = statistics.median(start_seconds(cluster) for _ in range(STARTS))
+            found[part] |= {"set_us": us, "start_seconds": start, **cluster.note_peaks()}
+    return {part: found[part] for part in sizes_mib}
 
 
 def deleted(cluster: Cluster) -> Found:
@@ -211,10 +236,9 @@ def groups(cluster: Cluster) -> Found:
     return cluster.note_peaks()
 
 
-# Each part has a function that measures, a number of nodes, and its words in the table.
+SIZES = {"small": "the small size", "big": "the big size"}
+# Each other part has a function that measures, a number of nodes, and its words in the table.
 PARTS: dict[str, tuple[Callable[[Cluster], Found], int, str]] = {
-    "small": (costs, 1, "the small size"),
-    "big": (costs, 1, "the big size"),
     "values": (large_values, 1, "large values"),
     "rebuild": (rebuild, 3, "a rebuild"),
     "move": (move, 1, "a move"),
@@ -229,11 +253,11 @@ def bars(found: Found) -> list[Found]:
     listed = []
     for part, one in found.items():
         for kind in ("node", "router"):
-            name = f"{PARTS[part][2]}: peak of a {kind}, percent of {MEMORY_MIB} MiB"
+            name = f"{SIZES.get(part) or PARTS[part][2]}: peak of a {kind}, percent of {MEMORY_MIB} MiB"
             listed += judged([(name, "<=", PEAK_PERCENT_MOST, 100 * one[f"{kind}_peak_mib"] / MEMORY_MIB)])
-    sizes = [part for part in ("small", "big") if part in found]
+    sizes = [part for part in SIZES if part in found]
     for cost, words in COSTS.items() if sizes else ():
-        listed += judged([(f"{words}, {PARTS[part][2]}", None, None, found[part][cost]) for part in sizes])
+        listed += judged([(f"{words}, {SIZES[part]}", None, None, found[part][cost]) for part in sizes])
         growth = found["big"][cost] / found["small"][cost] if len(sizes) == 2 else None
         listed += judged([(f"{words}, big / small", "<=", GROWTH_MOST, growth)])
     if "deleted" in found:
@@ -244,11 +268,13 @@ def bars(found: Found) -> list[Found]:
 
 def run_sizes(options: argparse.Namespace, folder: str, machine: Found) -> bool:
     """Returns True if the report was written."""
-    found: Found = {}
     big_size = options.big_size or 10 * options.size
+    sizes_mib = {"small": options.size, "big": big_size}
+    chosen = {part: mib for part, mib in sizes_mib.items() if options.sizes in ("all", "growth", part)}
+    found = costs(options, folder, chosen) if chosen else {}
     for part, (measure, nodes, _) in PARTS.items():
-        if options.sizes in ("all", part) or (options.sizes == "growth" and measure is costs):
-            with started(options, f"{folder}/{part}", big_size if part == "big" else options.size, nodes) as cluster:
+        if options.sizes in ("all", part):
+            with started(options, f"{folder}/{part}", options.size, options.port, nodes) as cluster:
                 found[part] = measure(cluster)
     listed = bars(found)
     say(bar_table(listed))

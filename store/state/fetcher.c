@@ -12,6 +12,7 @@ enum {
     /* The size of a row is not known before its fetch. Few are larger than a piece of a split value. */
     ROW_SIZE_EXPECTED = 64 << 10,
     UNASKED_ROWS = 7, /* See get_cached_for. */
+    COLD_MISSES = 16, /* After so many misses in a row, the next row will hardly be in memory. */
     STARTED_MIN = 4,  /* Fetches that may run even without room, so that no hold waits for ever. */
     /* Two for each reader thread. While the threads have work, they all compete with the loop for the
      * processors. With thousands of fetches, the loop would miss its heartbeats before they run dry. */
@@ -19,6 +20,7 @@ enum {
     /* Patient fetches take longer. Past this number they would keep others from starting, and their replica
      * would fall behind its leader. */
     PATIENT_MAX = STARTED_MAX / 2,
+    THREADS = STARTED_MAX / 2,
     /* One request or entry may need more rows than size_max has room for. The loop would read each row that
      * is not kept, and miss its heartbeats. So needed rows are kept up to so many times size_max. */
     OVERDRAFT = 3,
@@ -64,6 +66,7 @@ struct fetcher {
     size_t in_flight, started;           /* Fetches that have not ended; those that have started. */
     size_t size_max;
     unsigned unasked_left;
+    size_t misses_in_a_row;
     struct store_fetcher_stats stats;
 };
 
@@ -295,17 +298,28 @@ static bool refuses(const struct fetcher *fetcher, const struct store_hold *hold
             fetcher->stats.size >= fetcher->size_max / 2);
 }
 
+/* A row that is needed now may be in memory after all. It must not wait behind rows from the disk then, so
+ * its fetch has to get a thread at once. */
+static bool may_fetch_unasked(const struct fetcher *fetcher, const struct store_hold *hold)
+{
+    return hold->is_early ||
+           (fetcher->misses_in_a_row >= COLD_MISSES && fetcher->in_flight < THREADS &&
+            may_start(fetcher) && !refuses(fetcher, hold));
+}
+
 /* To find that a row is not in memory costs most of what its fetch costs. So after a miss, the next few
- * rows of early holds go straight to the threads, which are awake anyway. */
+ * rows may go straight to the threads, which are awake anyway. */
 static enum torc_status get_cached_for(struct fetcher *fetcher, const struct store_hold *hold,
                                        struct base_bytes key, struct store_value *ret_value)
 {
-    if (hold->is_early && fetcher->unasked_left > 0) {
+    bool may_skip = may_fetch_unasked(fetcher, hold);
+    if (may_skip && fetcher->unasked_left > 0) {
         fetcher->unasked_left--;
         return TORC_IO;
     }
     enum torc_status status = fetcher->below->table->get_cached(fetcher->below, key, ret_value);
-    if (hold->is_early && status == TORC_IO)
+    fetcher->misses_in_a_row = status == TORC_IO ? fetcher->misses_in_a_row + 1 : 0;
+    if (may_skip && status == TORC_IO)
         fetcher->unasked_left = UNASKED_ROWS;
     return status;
 }

@@ -278,6 +278,34 @@ Test(fetcher, an_early_hold_fetches_a_few_rows_unasked)
     end();
 }
 
+/* Misses `misses` rows, whose fetches stay in flight. Then all rows are in memory. Returns how many of
+ * them are fetched before the first one is found. */
+static int unasked_after(int misses)
+{
+    struct store_hold hold = {0};
+    char key[16];
+    int count = 0;
+    begin(STORE_FETCH_SIZE_MAX);
+    for (int i = 0; i < misses; i++) {
+        snprintf(key, sizeof(key), "cold%d", i);
+        cr_assert_str_eq(get(&hold, key), "missing");
+    }
+    store_sim_kv_faults_set(below, (struct store_sim_kv_faults){0});
+    while (count < 20 && strcmp(get(&hold, (char[]){(char)('a' + count), '\0'}), "missing") == 0)
+        count++;
+    cr_assert_str_eq(get(&hold, "z"), "absent");
+    store_hold_release(&hold);
+    end();
+    return count;
+}
+
+Test(fetcher, needed_rows_are_fetched_unasked_only_while_all_are_cold_and_a_thread_is_free)
+{
+    cr_assert_eq(unasked_after(15), 0);
+    cr_assert_eq(unasked_after(17), 7);
+    cr_assert_eq(unasked_after(17 + 6 * 8), 0);
+}
+
 /* Fetches that no hold wants any more count too, or a disk that has stopped would let them pile up. */
 Test(fetcher, fetches_are_bounded)
 {

@@ -69,7 +69,7 @@ struct store_compactor {
     _Atomic uint64_t deleted;      /* Rows with these keys deleted since the last worker began. */
     _Atomic uint64_t written_size; /* Since the last check. */
     _Atomic uint64_t upcoming_size;
-    atomic_bool has_deleted; /* Rows with these keys, since the last check. */
+    atomic_bool has_deleted; /* `deleted` has grown since the last check. */
     atomic_bool bulk;
 
     struct store_background background;

@@ -85,9 +85,9 @@ struct store_shrinking {      /* Starts as all zero. */
     bool awaits_rest;
 };
 /* True if the block cache should be emptied now: the files have shrunk to a small part of their size.
- * Deletes that go on fill the cache again with the rows that they delete. So it is true once more
- * some seconds after the last delete. `has_deleted`: rows were deleted since the last look, which may be as
- * long ago as a compaction takes. */
+ * Deletes that go on fill the cache again with the rows that they delete. So the result is true once
+ * more, some seconds after the last delete. `has_deleted`: rows were deleted since the last call. A whole
+ * compaction may lie between two calls. */
 bool store_shrinking_look(struct store_shrinking *shrinking, uint64_t files_size, bool has_deleted,
                           uint64_t now_ms);
 

@@ -14,13 +14,13 @@ enum {
     UNASKED_ROWS = 7, /* See get_cached_for. */
     COLD_MISSES = 16, /* After so many misses in a row, the next row will hardly be in memory. */
     STARTED_MIN = 4,  /* Fetches that may run even without room, so that no hold waits for ever. */
+    READER_THREADS = 64, /* As many as store/driver/readers.h has for gets. */
     /* Two for each reader thread. While the threads have work, they all compete with the loop for the
      * processors. With thousands of fetches, the loop would miss its heartbeats before they run dry. */
-    STARTED_MAX = 128,
+    STARTED_MAX = 2 * READER_THREADS,
     /* Patient fetches take longer. Past this number they would keep others from starting, and their replica
      * would fall behind its leader. */
     PATIENT_MAX = STARTED_MAX / 2,
-    THREADS = STARTED_MAX / 2,
     /* One request or entry may need more rows than size_max has room for. The loop would read each row that
      * is not kept, and miss its heartbeats. So needed rows are kept up to so many times size_max. */
     OVERDRAFT = 3,
@@ -298,12 +298,12 @@ static bool refuses(const struct fetcher *fetcher, const struct store_hold *hold
             fetcher->stats.size >= fetcher->size_max / 2);
 }
 
-/* A row that is needed now may be in memory after all. It must not wait behind rows from the disk then, so
- * its fetch has to get a thread at once. */
+/* True if a row may be fetched without asking whether it is in memory. If a caller needs the row now, and
+ * the row is in memory after all, it should not wait in a queue of fetches from the disk. */
 static bool may_fetch_unasked(const struct fetcher *fetcher, const struct store_hold *hold)
 {
     return hold->is_early ||
-           (fetcher->misses_in_a_row >= COLD_MISSES && fetcher->in_flight < THREADS &&
+           (fetcher->misses_in_a_row >= COLD_MISSES && fetcher->in_flight < READER_THREADS &&
             may_start(fetcher) && !refuses(fetcher, hold));
 }
 

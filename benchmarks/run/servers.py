@@ -19,9 +19,10 @@ BIN = "bazel-bin"
 LOAD = f"{BIN}/benchmarks/load/torc-load"
 ADMIN = f"{BIN}/admin/torc-admin"
 FILL = ["--op", "fill", "--clients", "16", "--pipeline", "16"]
-# Servers are idle if they use less than QUIET_SHARE of a CPU for QUIET_SECONDS.
+# Servers are idle if they use less than QUIET_SHARE of a CPU for QUIET_SECONDS. A node of torc begins some flushes
+# and compactions only 3.5 s after its last writes.
 QUIET_SHARE = 0.1
-QUIET_SECONDS = 3
+QUIET_SECONDS = 5
 
 
 def counting(folder: str) -> dict[str, str]:

@@ -51,6 +51,9 @@ enum {
     SNAPSHOT_SECONDS_MAX = 5, /* An older snapshot may still need the dead rows. */
     BOTTOMMOST_FORCE_OPTIMIZED = 3,
     LEVEL0_FILES_MAX = 8, /* With low space, this many files are compacted in any case. */
+    EARLY_FILES = STORE_LEVEL0_FILES / 2,
+    EARLY_SHARE = 4, /* For an early compaction, level 1 is at most so many times level 0. */
+    EARLY_SIZE_MIN = 32 << 20, /* The rows of smaller files are mostly in the caches. */
     /* To leave the low-space state, the disk must have the required space and this fraction of it
      * in addition. */
     ROOM_SHARE = 8,
@@ -81,6 +84,7 @@ struct store_compactor {
     bool worker_started; /* The worker was started and must be joined. */
     bool low_space;      /* The next automatic compaction may not fit. */
     bool disabled;       /* Automatic compactions are disabled. */
+    bool is_early;       /* RocksDB compacts level 0 at EARLY_FILES. */
     uint64_t retry_ms, survey_ms, checked_ms;
     uint64_t busy_until_ms, growing_since_ms, growing_until_ms;
     uint64_t dead_size; /* When it last grew or shrank. */
@@ -142,6 +146,12 @@ bool store_compaction_may_wait(const struct store_levels *levels, uint64_t free_
                                  (uint64_t)BULK_FREE_GIB << 30, false);
 }
 
+bool store_compaction_is_early(const struct store_levels *levels)
+{
+    return levels->first_files >= EARLY_FILES && levels->first_size >= EARLY_SIZE_MIN &&
+           levels->first_size * EARLY_SHARE >= levels->second_size;
+}
+
 /* ---- State of the disk and the store ---- */
 
 static uint64_t free_size(const struct store_compactor *compactor)
@@ -172,13 +182,25 @@ static struct store_levels levels_of(const struct store_compactor *compactor)
 /* ---- Compactions ---- */
 
 /* RocksDB also saves the option in a file. It does not matter if that fails. */
-static void set_disabled(struct store_compactor *compactor, bool disabled)
+static void set_option(const struct store_compactor *compactor, const char *name, const char *value)
 {
-    const char *name = "disable_auto_compactions", *value = disabled ? "true" : "false";
     char *error = NULL;
-    compactor->disabled = disabled;
     rocksdb_set_options(compactor->db, 1, &name, &value, &error);
     rocksdb_free(error);
+}
+
+static void set_disabled(struct store_compactor *compactor, bool disabled)
+{
+    compactor->disabled = disabled;
+    set_option(compactor, "disable_auto_compactions", disabled ? "true" : "false");
+}
+
+static void set_early(struct store_compactor *compactor, bool is_early)
+{
+    char files[16];
+    snprintf(files, sizeof(files), "%d", is_early ? EARLY_FILES : STORE_LEVEL0_FILES);
+    compactor->is_early = is_early;
+    set_option(compactor, "level0_file_num_compaction_trigger", files);
 }
 
 /* True if the remaining rows fit on the disk beside the files that contain them now. Reads them
@@ -337,9 +359,10 @@ static bool has_old_snapshot(const struct store_compactor *compactor)
     return taken != 0 && taken + SNAPSHOT_SECONDS_MAX < (uint64_t)now.tv_sec;
 }
 
-static struct store_dead_plan plan_for_dead_bytes(struct store_compactor *compactor)
+static struct store_dead_plan plan_for_dead_bytes(struct store_compactor *compactor,
+                                                  bool has_many_writes)
 {
-    bool low_space = compactor->low_space, busy = is_busy(compactor) && !low_space;
+    bool low_space = compactor->low_space, busy = has_many_writes && !low_space;
     if (store_background_now_ms() < compactor->survey_ms)
         return (struct store_dead_plan){.action = STORE_DEAD_WAIT};
     survey(compactor, busy);
@@ -416,15 +439,17 @@ static void check(struct store_compactor *compactor)
     compactor->low_space = low_space;
     if ((low_space || waits) != compactor->disabled)
         set_disabled(compactor, low_space || waits);
+    bool busy = is_busy(compactor), is_early = !busy && store_compaction_is_early(&levels);
+    if (is_early != compactor->is_early)
+        set_early(compactor, is_early);
     uint64_t unflushed = property(compactor, "rocksdb.cur-size-all-mem-tables");
     if (waits || store_background_now_ms() < compactor->retry_ms ||
         !store_compaction_fits(unflushed, free_bytes, compactor->free_size_min, false))
         return;
-    struct store_dead_plan plan = plan_for_dead_bytes(compactor);
+    struct store_dead_plan plan = plan_for_dead_bytes(compactor, busy);
     /* Rows in memory would be replayed after a crash, and the survey cannot tell which older rows
      * they have replaced. */
-    if (plan.action == STORE_DEAD_WAIT && !low_space && unflushed >= IDLE_FLUSH_SIZE &&
-        store_background_now_ms() >= compactor->busy_until_ms)
+    if (plan.action == STORE_DEAD_WAIT && !low_space && unflushed >= IDLE_FLUSH_SIZE && !busy)
         plan.action = STORE_DEAD_FLUSH;
     if (low_space && levels.first_files >= LEVEL0_FILES_MAX)
         plan = (struct store_dead_plan){.action = STORE_DEAD_COMPACT_ALL};

@@ -1,7 +1,7 @@
 /*
  * store/driver/compactor -- starts additional compactions of RocksDB, and prevents some.
  *
- * RocksDB compacts when enough data was written. It does not handle three cases well:
+ * RocksDB compacts when enough data was written. It does not handle four cases well:
  *
  * - Deleted and overwritten rows keep their disk space, and walks must skip them, until enough new
  *   rows were written. The compactor estimates the dead bytes of each file (dead_rows.h), and
@@ -12,6 +12,8 @@
  * - Each compaction of level 0 rewrites all of level 1. While rows arrive in bulk, these rewrites
  *   cost several times as much as the rows themselves. So the compactor then lets level 0 grow to
  *   STORE_BULK_FILES_MAX files. Reads have to ask the filters of more files meanwhile.
+ * - When the writes end, up to seven files stay in level 0, and every get asks the filter of each.
+ *   So a store that has come to rest compacts them early (store_compaction_is_early).
  *
  * RocksDB also keeps the cached blocks of deleted files until other blocks need the room. So the
  * compactor empties the block cache when the files have shrunk to a small part of their size.
@@ -32,7 +34,10 @@ struct store_compactor;
 /* The largest compaction above level 1 that RocksDB may choose. */
 #define STORE_COMPACTION_SIZE_MAX (UINT64_C(512) << 20)
 
-enum { STORE_BULK_FILES_MAX = 20 };
+enum {
+    STORE_LEVEL0_FILES = 8, /* So many files of level 0 start a compaction. */
+    STORE_BULK_FILES_MAX = 20,
+};
 
 struct store_compactor_config {
     void *db;                   /* A rocksdb_t. Borrowed until store_compactor_free. */
@@ -78,6 +83,10 @@ bool store_compaction_fits(uint64_t size, uint64_t free_bytes, uint64_t free_siz
  * while RocksDB has any to do (`compacts`), or level 1 would grow without a bound. */
 bool store_compaction_may_wait(const struct store_levels *levels, uint64_t free_bytes,
                                bool compacts);
+
+/* True if a store without many writes should compact level 0 now. That takes at least half of the usual
+ * files, and they must not be small, also beside level 1, which the compaction writes again. */
+bool store_compaction_is_early(const struct store_levels *levels);
 
 struct store_shrinking {      /* Starts as all zero. */
     uint64_t files_size_most; /* Since the files last shrank. */

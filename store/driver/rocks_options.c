@@ -7,7 +7,6 @@ enum {
     MEMTABLE_SIZE = 2 << 20,
     MEMTABLES_MERGED_MIN = 8,
     MEMTABLES_MERGED_MAX = 32,
-    LEVEL0_COMPACTION_FILES = 8,
     LEVEL1_SIZE_MIN = 128 << 20, /* Two files. */
     /* Each level is so many times as large as the one above. A row is written about half as many
      * times on its way into a level, so RocksDB's 10 would cost more than the added levels do. */
@@ -73,7 +72,7 @@ static rocksdb_options_t *with_text_options(rocksdb_options_t *options)
  * files. */
 static uint64_t level1_size(const struct store_rocks_config *config)
 {
-    uint64_t size = LEVEL0_COMPACTION_FILES * (uint64_t)config->write_buffer_size;
+    uint64_t size = STORE_LEVEL0_FILES * (uint64_t)config->write_buffer_size;
     return size > LEVEL1_SIZE_MIN ? size : LEVEL1_SIZE_MIN;
 }
 
@@ -112,7 +111,7 @@ rocksdb_options_t *rocks_options_new(const struct store_rocks_config *config,
     rocksdb_options_set_write_buffer_size(options, config->write_buffer_size / merged);
     rocksdb_options_set_min_write_buffer_number_to_merge(options, (int)merged);
     rocksdb_options_set_max_write_buffer_number(options, rocks_memtables_max(config));
-    rocksdb_options_set_level0_file_num_compaction_trigger(options, LEVEL0_COMPACTION_FILES);
+    rocksdb_options_set_level0_file_num_compaction_trigger(options, STORE_LEVEL0_FILES);
     rocksdb_options_set_level0_slowdown_writes_trigger(options, LEVEL0_SLOWDOWN_FILES);
     rocksdb_options_set_max_bytes_for_level_base(options, level1_size(config));
     rocksdb_options_set_max_bytes_for_level_multiplier(options, LEVEL_GROWTH);

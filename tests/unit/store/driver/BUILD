@@ -60,7 +60,11 @@ torc_program_test(
 
 torc_unit_test(
     name = "compactor_test",
-    deps = ["//store/driver:compactor"],
+    deps = [
+        ":rocks_rig",
+        "//store/driver:background",
+        "//store/driver:compactor",
+    ],
 )
 
 torc_unit_test(

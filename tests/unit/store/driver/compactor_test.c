@@ -2,6 +2,10 @@
 
 #include <criterion/criterion.h>
 
+#include "store/driver/background.h"
+#include "tests/lib/test_body.h"
+#include "tests/unit/store/driver/rocks_rig.h"
+
 #define MIB (UINT64_C(1) << 20)
 
 static const char stats[] = "Level Files Size(MB)\n"
@@ -59,6 +63,45 @@ Test(store_driver, compactor_waits_only_within_bounds)
     cr_assert_not(store_compaction_may_wait(&levels, enough - 1, false));
     levels.first_files++;
     cr_assert_not(store_compaction_may_wait(&levels, enough, false));
+}
+
+Test(compactor, only_enough_bytes_in_enough_files_are_compacted_early)
+{
+    const struct store_levels enough = {
+        .first_files = 4, .first_size = 128 * MIB, .second_size = 512 * MIB};
+    cr_assert(store_compaction_is_early(&enough));
+    struct store_levels levels = enough;
+    levels.first_files--;
+    cr_assert_not(store_compaction_is_early(&levels));
+    levels = enough;
+    levels.second_size++;
+    cr_assert_not(store_compaction_is_early(&levels));
+    cr_assert_not(store_compaction_is_early(
+        &(struct store_levels){.first_files = 7, .first_size = 31 * MIB}));
+}
+
+static size_t table_count(void)
+{
+    glob_t files = rig_files("*.sst");
+    size_t count = files.gl_pathc;
+    globfree(&files);
+    return count;
+}
+
+/* The files overlap, but no row replaces another, so no dead bytes call for a compaction. */
+TEST_BODY(compactor, level_0_is_compacted_when_the_writes_have_ended, rig_set_up, rig_tear_down)
+{
+    enum { FILES = STORE_LEVEL0_FILES / 2, ROWS = 160, ROW_SIZE = 256 << 10 };
+    struct store_kv *kv = rig_open(NULL);
+    for (unsigned file = 0; file < FILES; file++) {
+        rig_write(kv,
+                  (struct rig_rows){.first = file, .end = ROWS, .step = FILES, .size = ROW_SIZE});
+        rig_flush(kv);
+    }
+    cr_assert_geq(table_count(), FILES);
+    for (uint64_t began_ms = store_background_now_ms(); table_count() > 1;)
+        rig_pause(began_ms, "the files are merged");
+    store_kv_close(kv);
 }
 
 /* The last deletes shrink the files by less than is needed to empty the cache a second time. */

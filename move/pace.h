@@ -25,7 +25,7 @@ enum {
     MOVE_PACE_PERIOD_MS = 400,
     /* Less than the share that moves get: chunks that are on their way when a rest begins are still
      * written, and RocksDB compacts their rows later. */
-    MOVE_PACE_WORK_MS = 110,
+    MOVE_PACE_WORK_MS = 170,
     /* Bytes that a vnode takes from a budget beside its rows. However small it is, it costs entries
      * in two logs, and a moment in which no client can write to the group. */
     MOVE_PACE_VNODE_COST = 32 << 10,

@@ -199,8 +199,6 @@ enum {
     MOVE_BUSY_READS = 1,
     /* A vnode waits for about four entries, one after the other, and a leader moves eight at once. */
     VNODES_IN_ENTRY_TIME = 2,
-    /* Under --throttle auto, moves on a busy node take so many times as long as without a throttle. */
-    SHARED_SLOWER = 3,
 };
 
 static uint64_t part_of(const struct admin_plan_shard *shard, uint64_t whole)
@@ -229,7 +227,7 @@ static uint64_t duration_ms(const struct admin_plan *plan, uint64_t bytes_max)
             budget_ms = cost * 1000 / rate;
     }
     if (bytes_max == MOVE_PACE_AUTO && is_shared)
-        work_ms *= SHARED_SLOWER;
+        work_ms = work_ms * MOVE_PACE_PERIOD_MS / MOVE_PACE_WORK_MS;
     return work_ms > budget_ms ? work_ms : budget_ms;
 }
 

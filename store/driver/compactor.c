@@ -50,7 +50,6 @@ enum {
     SURVEY_PAUSE_MS_MAX = 5000,
     SNAPSHOT_SECONDS_MAX = 5, /* An older snapshot may still need the dead rows. */
     BOTTOMMOST_FORCE_OPTIMIZED = 3,
-    LEVEL0_FILES_MAX = 8, /* With low space, this many files are compacted in any case. */
     EARLY_FILES = STORE_LEVEL0_FILES / 2,
     EARLY_SHARE = 4, /* For an early compaction, level 1 is at most so many times level 0. */
     EARLY_SIZE_MIN = 32 << 20, /* The rows of smaller files are mostly in the caches. */
@@ -146,9 +145,9 @@ bool store_compaction_may_wait(const struct store_levels *levels, uint64_t free_
                                  (uint64_t)BULK_FREE_GIB << 30, false);
 }
 
-bool store_compaction_is_early(const struct store_levels *levels)
+bool store_compaction_is_early(const struct store_levels *levels, bool busy)
 {
-    return levels->first_files >= EARLY_FILES && levels->first_size >= EARLY_SIZE_MIN &&
+    return !busy && levels->first_files >= EARLY_FILES && levels->first_size >= EARLY_SIZE_MIN &&
            levels->first_size * EARLY_SHARE >= levels->second_size;
 }
 
@@ -439,7 +438,7 @@ static void check(struct store_compactor *compactor)
     compactor->low_space = low_space;
     if ((low_space || waits) != compactor->disabled)
         set_disabled(compactor, low_space || waits);
-    bool busy = is_busy(compactor), is_early = !busy && store_compaction_is_early(&levels);
+    bool busy = is_busy(compactor), is_early = store_compaction_is_early(&levels, busy);
     if (is_early != compactor->is_early)
         set_early(compactor, is_early);
     uint64_t unflushed = property(compactor, "rocksdb.cur-size-all-mem-tables");
@@ -451,7 +450,8 @@ static void check(struct store_compactor *compactor)
      * they have replaced. */
     if (plan.action == STORE_DEAD_WAIT && !low_space && unflushed >= IDLE_FLUSH_SIZE && !busy)
         plan.action = STORE_DEAD_FLUSH;
-    if (low_space && levels.first_files >= LEVEL0_FILES_MAX)
+    /* With low space, RocksDB does not compact level 0 by itself. */
+    if (low_space && levels.first_files >= STORE_LEVEL0_FILES)
         plan = (struct store_dead_plan){.action = STORE_DEAD_COMPACT_ALL};
     if (plan.action != STORE_DEAD_WAIT)
         start_worker(compactor, plan);

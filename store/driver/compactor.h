@@ -13,7 +13,7 @@
  *   cost several times as much as the rows themselves. So the compactor then lets level 0 grow to
  *   STORE_BULK_FILES_MAX files. Reads have to ask the filters of more files meanwhile.
  * - When the writes end, up to seven files stay in level 0, and every get asks the filter of each.
- *   So a store that has come to rest compacts them early (store_compaction_is_early).
+ *   So a store with few writes compacts these files early (store_compaction_is_early).
  *
  * RocksDB also keeps the cached blocks of deleted files until other blocks need the room. So the
  * compactor empties the block cache when the files have shrunk to a small part of their size.
@@ -84,9 +84,10 @@ bool store_compaction_fits(uint64_t size, uint64_t free_bytes, uint64_t free_siz
 bool store_compaction_may_wait(const struct store_levels *levels, uint64_t free_bytes,
                                bool compacts);
 
-/* True if a store without many writes should compact level 0 now. That takes at least half of the usual
- * files, and they must not be small, also beside level 1, which the compaction writes again. */
-bool store_compaction_is_early(const struct store_levels *levels);
+/* True if level 0 should be compacted before it has STORE_LEVEL0_FILES files. The compaction rewrites
+ * level 1. So level 0 must be large enough to be worth that, and the store must not have many writes
+ * (`busy`), which would soon bring further files. */
+bool store_compaction_is_early(const struct store_levels *levels, bool busy);
 
 struct store_shrinking {      /* Starts as all zero. */
     uint64_t files_size_most; /* Since the files last shrank. */

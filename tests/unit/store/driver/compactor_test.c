@@ -65,19 +65,20 @@ Test(store_driver, compactor_waits_only_within_bounds)
     cr_assert_not(store_compaction_may_wait(&levels, enough, false));
 }
 
-Test(compactor, only_enough_bytes_in_enough_files_are_compacted_early)
+Test(compactor, an_early_compaction_needs_few_writes_and_a_large_level_0)
 {
     const struct store_levels enough = {
         .first_files = 4, .first_size = 128 * MIB, .second_size = 512 * MIB};
-    cr_assert(store_compaction_is_early(&enough));
+    cr_assert(store_compaction_is_early(&enough, false));
+    cr_assert_not(store_compaction_is_early(&enough, true));
     struct store_levels levels = enough;
     levels.first_files--;
-    cr_assert_not(store_compaction_is_early(&levels));
+    cr_assert_not(store_compaction_is_early(&levels, false));
     levels = enough;
     levels.second_size++;
-    cr_assert_not(store_compaction_is_early(&levels));
+    cr_assert_not(store_compaction_is_early(&levels, false));
     cr_assert_not(store_compaction_is_early(
-        &(struct store_levels){.first_files = 7, .first_size = 31 * MIB}));
+        &(struct store_levels){.first_files = 7, .first_size = 31 * MIB}, false));
 }
 
 static size_t table_count(void)

@@ -14,7 +14,7 @@
 
 enum {
     TORC_LEVEL_MIN = 1, /* The level of released versions that do not report one. */
-    TORC_LEVEL_MAX = 13,
+    TORC_LEVEL_MAX = 14,
 };
 
 #endif /* TORC_BASE_VERSION_H */

@@ -59,6 +59,9 @@ enum {
     /* From this one on, leaders tell routers which keys have changed (wire/changes.h), the map has the classes of
      * keyspace notifications, and shards store scripts and functions. */
     CLUSTER_LEVEL_CACHES = 13,
+    /* From this one on, no limit stops a request on collections halfway, and shards remove expired keys and
+     * garbage as fast as writes make them. */
+    CLUSTER_LEVEL_STEADY = 14,
     CLUSTER_FORMER_NODES_MAX = 65536,
     /* The highest number of a recovery. With higher group ids, the owners of all vnodes might not
      * fit into one change. */

@@ -33,6 +33,7 @@ enum {
     SHARD_HEAD_TAIL_SIZE = 8,   /* Behind the head of a collection. */
     SHARD_PAGE_SPACE = 'c',
     SHARD_LEVEL_COLLECTIONS = 11,
+    SHARD_LEVEL_STEADY = 14,
     SHARD_INDEX_SIZE = 8,
     SHARD_STATE_SIZE = 48,
     SHARD_SETTINGS_SIZE = 24,

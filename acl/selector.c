@@ -319,3 +319,50 @@ struct acl_verdict acl_selector_check(const struct acl_selector *selector,
     }
     return (struct acl_verdict){ACL_ALLOWED, 0};
 }
+
+/* ---- Comparisons ---- */
+
+static bool covers_commands(const struct acl_selector *wide, const struct acl_selector *narrow)
+{
+    for (size_t command = 0; command < ACL_COMMAND_COUNT; command++) {
+        if (narrow->allowed[command] && !wide->allowed[command])
+            return false;
+    }
+    for (size_t i = 0; i < narrow->rules.count; i++) {
+        const struct acl_item *rule = &narrow->rules.items[i];
+        if (rule->kind == RULE_FIRST_WORD && !wide->allowed[rule->number] &&
+            acl_list_find(&wide->rules, rule->word) == wide->rules.count)
+            return false;
+    }
+    return true;
+}
+
+/* Whether the list has this very pattern, or the pattern *, with all these uses. */
+static bool has_pattern(const struct acl_list *patterns, struct base_bytes pattern, unsigned uses)
+{
+    for (size_t i = 0; i < patterns->count; i++) {
+        const struct acl_item *item = &patterns->items[i];
+        if ((item->kind & uses) == uses &&
+            (acl_word_is(item->word, "*") || base_bytes_equal(item->word, pattern)))
+            return true;
+    }
+    return false;
+}
+
+static bool covers_patterns(const struct acl_list *wide, const struct acl_list *narrow)
+{
+    for (size_t i = 0; i < narrow->count; i++) {
+        if (!has_pattern(wide, narrow->items[i].word, narrow->items[i].kind))
+            return false;
+    }
+    return true;
+}
+
+bool acl_selector_covers(const struct acl_selector *wide, const struct acl_selector *narrow)
+{
+    bool has_keys = wide->all_keys || has_pattern(&wide->keys, base_bytes_text("*"), BOTH_USES) ||
+                    (!narrow->all_keys && covers_patterns(&wide->keys, &narrow->keys));
+    bool has_channels = wide->all_channels || (!narrow->all_channels &&
+                                               covers_patterns(&wide->channels, &narrow->channels));
+    return has_keys && has_channels && covers_commands(wide, narrow);
+}

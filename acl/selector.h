@@ -69,6 +69,8 @@ void acl_selector_write(const struct acl_selector *selector, struct base_builder
 
 struct acl_verdict acl_selector_check(const struct acl_selector *selector,
                                       const struct acl_request *request);
+/* Whether `wide` allows all that `narrow` does. It compares patterns as words, so in doubt the answer is no. */
+bool acl_selector_covers(const struct acl_selector *wide, const struct acl_selector *narrow);
 /* A pattern is allowed only if the selector has the very same one. */
 bool acl_selector_has_channel(const struct acl_selector *selector, struct base_bytes name,
                               bool is_pattern);

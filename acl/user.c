@@ -367,6 +367,40 @@ bool acl_user_admits(const struct acl_user *user, struct base_bytes password)
     return user != NULL && user->is_on && (knows || user->needs_no_password);
 }
 
+bool acl_user_is_open(const struct acl_user *user)
+{
+    return user->is_on && user->needs_no_password;
+}
+
+static bool has_word(struct base_bytes text, const char *wanted)
+{
+    for (struct base_bytes word; acl_word_next(&text, &word);) {
+        if (acl_word_is(word, wanted))
+            return true;
+    }
+    return false;
+}
+
+static bool covers(const struct acl_user *user, const struct acl_selector *selector)
+{
+    for (size_t i = 0; i < user->selector_count; i++) {
+        if (acl_selector_covers(&user->selectors[i], selector))
+            return true;
+    }
+    return false;
+}
+
+bool acl_user_opens_more(const struct acl_user *next, const struct acl_user *present)
+{
+    if (next->is_unreadable) /* A newer router can read it. */
+        return has_word(base_builder_bytes(&next->text), "nopass");
+    for (size_t i = 0; i < next->selector_count && acl_user_is_open(next); i++) {
+        if (!acl_user_is_open(present) || !covers(present, &next->selectors[i]))
+            return true;
+    }
+    return false;
+}
+
 struct acl_verdict acl_user_check(const struct acl_user *user, const struct acl_request *request)
 {
     struct acl_verdict worst = {ACL_DENIED_COMMAND, 0};

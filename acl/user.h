@@ -51,7 +51,8 @@ bool acl_name_is_default(struct base_bytes name);
 const char *acl_name_flaw(struct base_bytes name);
 
 /* Whether this is `default` with the text that it has if it is not stored. Delete such a user instead of storing
- * it: a cluster without stored users checks nothing. */
+ * it: a cluster without stored users checks nothing. Other texts may mean the same, and are stored, so that
+ * ACL LIST shows them. So use acl_user_is_open to learn whether a user is open. */
 bool acl_user_is_implied(struct base_bytes name, struct base_bytes text);
 /* Returns NULL, or why these are too many rules for one change. */
 const char *acl_rules_size_flaw(const struct base_bytes *rules, size_t count);
@@ -73,6 +74,10 @@ size_t acl_user_flags(const struct acl_user *user, const char *ret_flags[3]);
 
 /* Whether the user may log in with this password. NULL: there is no such user; that takes as long. */
 bool acl_user_admits(const struct acl_user *user, struct base_bytes password);
+/* Whether any password will do for a login. */
+bool acl_user_is_open(const struct acl_user *user);
+/* Whether a client that knows no password might do more as `next` than as `present`. */
+bool acl_user_opens_more(const struct acl_user *next, const struct acl_user *present);
 struct acl_verdict acl_user_check(const struct acl_user *user, const struct acl_request *request);
 bool acl_user_has_channel(const struct acl_user *user, struct base_bytes name, bool is_pattern);
 

@@ -99,6 +99,18 @@ static int plan_key(struct admin_admission *plan, const struct admin_dev *dev,
     return code;
 }
 
+static bool default_is_open(const struct access_record *record)
+{
+    const struct access_user *stored =
+        access_record_find_user(record, base_bytes_text(ACL_DEFAULT_NAME));
+    if (stored == NULL)
+        return true;
+    struct acl_user *user = acl_user_new(base_allocator_system(), stored->name, stored->rules);
+    bool is_open = acl_user_is_open(user);
+    acl_user_release(user);
+    return is_open;
+}
+
 /* A new password is written last. After a crash its file is missing, and the next start sets another. */
 static int admit(struct admin_admission *plan, const struct admin_dev *dev,
                  const Torc__Wire__Map *map)
@@ -112,8 +124,7 @@ static int admit(struct admin_admission *plan, const struct admin_dev *dev,
     int code = plan_key(plan, dev, ACCESS_ROLE_ROUTER);
     if (code == 0 && plan->record->version == 0)
         code = plan_key(plan, dev, ACCESS_ROLE_ADMIN);
-    if (code == 0 && (password_is_new ||
-                      !access_record_find_user(plan->record, base_bytes_text(ACL_DEFAULT_NAME))))
+    if (code == 0 && (password_is_new || default_is_open(plan->record)))
         code = admin_admission_set_password(plan, password);
     if (code != 0 || plan->change.n_add_keys + plan->change.n_set_users == 0)
         return code;

@@ -144,12 +144,29 @@ static int prepare(struct restore *restore, struct admin_writer *writer, uint64_
     return code;
 }
 
-/* Comes before the keys, so that they are never open to all. If the backup lacks `default`, the cluster keeps
- * its own: deleting that user would remove the cluster's password. */
+static struct acl_user *default_of(const struct access_record *record)
+{
+    const struct base_bytes name = base_bytes_text(ACL_DEFAULT_NAME);
+    const struct access_user *user = access_record_find_user(record, name);
+    return acl_user_new(base_allocator_system(), name,
+                        user != NULL ? user->rules : base_bytes_text(ACL_DEFAULT_TEXT));
+}
+
+/* Returns the cluster's `default` if that user must stay, or NULL. */
+static const struct access_user *kept_default(const struct access_record *backup,
+                                              const struct access_record *present)
+{
+    struct acl_user *next = default_of(backup), *now = default_of(present);
+    bool stays = acl_user_opens_more(next, now);
+    acl_user_release(next);
+    acl_user_release(now);
+    return stays ? access_record_find_user(present, base_bytes_text(ACL_DEFAULT_NAME)) : NULL;
+}
+
+/* Comes before the keys, so that they are never open to all. */
 static int users_restore(const struct restore *restore)
 {
     static Torc__Wire__AccessUser users[ACCESS_USERS_MAX + 1], *list[ACCESS_USERS_MAX + 1];
-    const struct base_bytes name = base_bytes_text(ACL_DEFAULT_NAME);
     const Torc__Wire__Map *map = restore->view.status.map;
     char text[ADMIN_PLACE_TEXT_SIZE] = "no node answers";
     struct access_record record, present;
@@ -158,19 +175,24 @@ static int users_restore(const struct restore *restore)
     access_record_init(&present, base_allocator_system());
     int code = admin_archive_users(restore->dir, &restore->manifest, &record) ? 0 : 1;
     bool is_read = code == 0 && map != NULL && admin_access_read(map, &present, text) == TORC_OK;
-    const struct access_user *kept = access_record_find_user(&record, name) == NULL
-                                         ? access_record_find_user(&present, name)
-                                         : NULL;
+    const struct access_user *kept = kept_default(&record, &present);
     Torc__Wire__ChangeAccess change = TORC__WIRE__CHANGE_ACCESS__INIT;
     change.deletes_all_users = true;
     change.set_users = list;
-    change.n_set_users = record.user_count + (kept != NULL);
-    for (size_t i = 0; i < change.n_set_users; i++) {
-        users[i] = access_user_message(i < record.user_count ? &record.users[i] : kept);
-        list[i] = &users[i];
+    for (size_t i = 0; i < record.user_count; i++) {
+        if (kept == NULL || !acl_name_is_default(record.users[i].name))
+            users[change.n_set_users++] = access_user_message(&record.users[i]);
     }
+    if (kept != NULL)
+        users[change.n_set_users++] = access_user_message(kept);
+    for (size_t i = 0; i < change.n_set_users; i++)
+        list[i] = &users[i];
     if (code == 0 && (!is_read || admin_access_change(map, &change, text, &version) != TORC_OK))
         code = admin_fail("the users are not restored: %s", text);
+    if (code == 0 && kept != NULL)
+        admin_print(restore->json ? stderr : stdout,
+                    "The user default stays as it is: with that of the backup, clients could do "
+                    "more without a password.\n");
     access_record_fini(&present);
     access_record_fini(&record);
     return code;

@@ -76,9 +76,9 @@ static void list_make(struct router *router, const struct access_record *record)
     router->default_user = stored_count > 0 ? first : NULL;
     router->is_guarded =
         record == NULL || stored_count > 0 || router_courier_users_are_denied(router->courier);
-    router->first_login = record == NULL                             ? ROUTER_LOGIN_UNDECIDED
-                          : first->is_on && first->needs_no_password ? ROUTER_LOGIN_DONE
-                                                                     : ROUTER_LOGIN_MISSING;
+    router->first_login = record == NULL            ? ROUTER_LOGIN_UNDECIDED
+                          : acl_user_is_open(first) ? ROUTER_LOGIN_DONE
+                                                    : ROUTER_LOGIN_MISSING;
 }
 
 /* ---- Live clients ---- */

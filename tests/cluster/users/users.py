@@ -202,5 +202,17 @@ def users_survive_a_restore(cluster):
     cluster.admin("restore", cluster.dir / "open", "--overwrite", "--yes", expect=0)
     assert users_of(cluster) == mine and "nopass" not in mine["default"]
 
+    # Nor if other words say that it is open. An open cluster takes that user.
+    cluster.admin("user", "set", "default", "nopass", "sanitize-payload", "resetchannels", expect=0)
+    opened = users_of(cluster)
+    cluster.admin("backup", cluster.dir / "flagged", expect=0)
+    set_password(cluster, "default")
+    mine = users_of(cluster)
+    assert "default stays" in cluster.admin("restore", cluster.dir / "flagged", "--overwrite", "--yes", expect=0)[1]
+    assert users_of(cluster) == mine
+    cluster.admin("user", "set", "default", "nopass", "allchannels", expect=0)
+    cluster.admin("restore", cluster.dir / "flagged", "--overwrite", "--yes", expect=0)
+    assert users_of(cluster) == opened
+
 
 run(all_routers_have_the_users, users_survive_a_restore)

@@ -181,3 +181,38 @@ Test(acl_user, a_pattern_of_channels_needs_the_same_pattern)
     cr_assert_eq(check("&a* +@all", "psubscribe a*"), ACL_ALLOWED);
     cr_assert_eq(check("&a? +@all", "psubscribe a*"), ACL_DENIED_CHANNEL);
 }
+
+/* What the rules mean decides whether a user opens a cluster, and not how they are written. */
+Test(acl_user, opens_more_by_meaning)
+{
+    static const struct {
+        const char *next, *present;
+        bool opens;
+    } rows[] = {
+        {ACL_DEFAULT_TEXT, "on #" ABC " ~* &* +@all", true},
+        {"on nopass sanitize-payload ~* &* +@all", "on #" ABC " ~* &* +@all", true},
+        {"on nopass ~a* resetchannels -@all +get", "on #" ABC " ~* &* +@all", true},
+        {"on nopass -@all (~* +@all)", "off nopass ~* &* +@all", true},
+        {"on nopass ~* +@all -flushall", "on nopass ~* -@all +ping", true},
+        {"on nopass -@all (~b* -@all +get)", "on nopass ~a* +@all", true},
+        {"on nopass ~a* +@all", "on nopass %R~a* +@all", true},
+        {"on nopass ~* +@all", "on nopass ~a* +@all", true},
+        {"on nopass &a +@all", "on nopass &b +@all", true},
+        {"on nopass -@all +select|1", "on nopass -@all +select|2", true},
+        {"on nopass ~a* -@all +get", "on nopass ~a* -@all (~b* -@all +get)", true},
+        {"on nopass newer-rule ~* +@all", "on #" ABC " ~* &* +@all", true},
+        {"on #" ABC " newer-rule", ACL_DEFAULT_TEXT, false},
+        {"on #" ABC " ~* &* +@all", "off -@all", false},
+        {"off nopass ~* &* +@all", "on #" ABC " -@all", false},
+        {"on nopass sanitize-payload ~* &* +@all", ACL_DEFAULT_TEXT, false},
+        {ACL_DEFAULT_TEXT, "on nopass %RW~* &* +@all", false},
+        {"on nopass %R~a* &c -@all +get +select|1", "on nopass ~a* &c -@all +@read +select|1",
+         false},
+    };
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        struct acl_user *next = user_of(rows[i].next), *present = user_of(rows[i].present);
+        cr_expect_eq(acl_user_opens_more(next, present), rows[i].opens, "row %zu", i);
+        acl_user_release(next);
+        acl_user_release(present);
+    }
+}

@@ -202,7 +202,7 @@ def users_survive_a_restore(cluster):
     cluster.admin("restore", cluster.dir / "open", "--overwrite", "--yes", expect=0)
     assert users_of(cluster) == mine and "nopass" not in mine["default"]
 
-    # Nor if other words say that it is open. An open cluster takes that user.
+    # The same holds if other rules make that user open. An open cluster takes the user.
     cluster.admin("user", "set", "default", "nopass", "sanitize-payload", "resetchannels", expect=0)
     opened = users_of(cluster)
     cluster.admin("backup", cluster.dir / "flagged", expect=0)

@@ -182,7 +182,7 @@ Test(acl_user, a_pattern_of_channels_needs_the_same_pattern)
     cr_assert_eq(check("&a? +@all", "psubscribe a*"), ACL_DENIED_CHANNEL);
 }
 
-/* What the rules mean decides whether a user opens a cluster, and not how they are written. */
+/* The meaning of the rules decides whether a user opens a cluster, and not their text. */
 Test(acl_user, opens_more_by_meaning)
 {
     static const struct {

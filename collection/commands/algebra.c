@@ -29,7 +29,7 @@ struct algebra {
     uint64_t found;
 };
 
-/* ---- The result ---- */
+/* ---- Sources and the result ---- */
 
 static double weighted(const struct source *source, double score)
 {
@@ -53,74 +53,170 @@ static void result_put(struct algebra *algebra, struct collection_element elemen
         algebra->run->is_too_large = true;
 }
 
-/* Looks at an element of the first source. It asks all other sources, even when the answer is known, so
- * that one run names the missing pages of all. */
-static void element_filter(struct algebra *algebra, struct collection_element element)
+static uint64_t size_of(const struct source *source)
 {
-    struct collection_element other;
-    size_t count = 0;
-    element.score = weighted(&algebra->sources[0], element.score);
-    for (size_t i = 1; i < algebra->count; i++) {
-        const struct source *source = &algebra->sources[i];
-        if (!collection_element_find(source->collection, element.name, &other))
-            continue;
-        count++;
-        element.score = aggregated(algebra, element.score, other.score * source->weight);
-    }
-    if (count == (algebra->operation == INTERSECTION ? algebra->count - 1 : 0))
-        result_put(algebra, element);
+    return collection_count(source->collection);
 }
 
-static void element_unite(struct algebra *algebra, const struct source *source,
-                          struct collection_element element)
+/* Asks for all elements of a source. False: a page is missing. */
+static bool source_want(const struct source *source)
 {
-    struct collection_element old;
-    element.score = weighted(source, element.score);
-    if (collection_element_find(&algebra->result, element.name, &old))
-        element.score = aggregated(algebra, old.score, element.score);
-    result_put(algebra, element);
+    return collection_tree_want(collection_first_tree(source->collection), 0, UINT64_MAX);
 }
 
-/* The order of a sum changes its last digits. Redis begins with the smallest source. */
+/* False: the source has no such rank, or the command must end. */
+static bool source_get(const struct algebra *algebra, const struct source *source, uint64_t rank,
+                       struct collection_element *ret_element)
+{
+    return collection_goes_on(algebra->run, 0) &&
+           collection_element_at(source->collection, rank, ret_element);
+}
+
+/* The order of a sum changes its last digits. Redis begins with the smallest source. This is a merge sort,
+ * which keeps the order of equal sizes and can pause. */
 static void sources_sort(struct algebra *algebra)
 {
-    enum { SORTED_MAX = 1024 };
-    struct source *sources = algebra->sources;
-    for (size_t i = 1; i < algebra->count && i < SORTED_MAX; i++) {
-        struct source source = sources[i];
-        size_t at = i;
-        for (; at > 0 &&
-               collection_count(sources[at - 1].collection) > collection_count(source.collection);
-             at--)
-            sources[at] = sources[at - 1];
-        sources[at] = source;
+    size_t count = algebra->count, size = count * sizeof(struct source);
+    struct source *from = algebra->sources, *to = base_alloc(algebra->run->allocator, size);
+    for (size_t width = 1; width < count; width *= 2) {
+        for (size_t first = 0; first < count; first += 2 * width) {
+            size_t middle = first + width < count ? first + width : count;
+            size_t end = middle + width < count ? middle + width : count;
+            for (size_t at = first, left = first, right = middle; at < end; at++) {
+                bool takes_left = right == end ||
+                                  (left < middle && size_of(&from[left]) <= size_of(&from[right]));
+                to[at] = from[takes_left ? left++ : right++];
+                (void)collection_goes_on(algebra->run, COLLECTION_WORK_ITEM);
+            }
+        }
+        algebra->sources = to;
+        to = from;
+        from = algebra->sources;
     }
+    base_free(algebra->run->allocator, to, size);
 }
 
-static void result_make(struct algebra *algebra)
+/* ---- Unions ---- */
+
+static void union_make(struct algebra *algebra)
 {
-    size_t listed = algebra->operation == UNION ? algebra->count : 1;
-    struct collection_element element;
+    struct collection_element element, old;
     bool is_there = true;
-    if (algebra->operation != DIFFERENCE)
-        sources_sort(algebra);
-    for (size_t i = 0; i < listed; i++)
-        is_there &= collection_tree_want(collection_first_tree(algebra->sources[i].collection), 0,
-                                         UINT64_MAX);
-    for (size_t i = 0; i < listed && is_there; i++) {
+    sources_sort(algebra);
+    for (size_t i = 0; i < algebra->count; i++)
+        is_there &= source_want(&algebra->sources[i]);
+    for (size_t i = 0; i < algebra->count && is_there; i++) {
         const struct source *source = &algebra->sources[i];
-        for (uint64_t rank = 0;
-             !algebra->run->is_too_large &&
-             (algebra->limit == 0 || algebra->found < (uint64_t)algebra->limit) &&
-             collection_element_at(source->collection, rank, &element);
-             rank++) {
-            if (algebra->operation == UNION)
-                element_unite(algebra, source, element);
-            else
-                element_filter(algebra, element);
+        for (uint64_t rank = 0; source_get(algebra, source, rank, &element); rank++) {
+            element.score = weighted(source, element.score);
+            if (collection_element_find(&algebra->result, element.name, &old))
+                element.score = aggregated(algebra, old.score, element.score);
+            result_put(algebra, element);
         }
     }
 }
+
+/* ---- Intersections ---- */
+
+/* Looks for an element of the smallest source in the others. It goes on behind a source that lacks a page,
+ * so that one run names the missing pages of all. Returns false if any does. */
+static bool element_intersect(struct algebra *algebra, struct collection_element element)
+{
+    struct collection_element other;
+    bool is_there = true;
+    element.score = weighted(&algebra->sources[0], element.score);
+    for (size_t i = 1; i < algebra->count && collection_goes_on(algebra->run, COLLECTION_WORK_ITEM);
+         i++) {
+        const struct source *source = &algebra->sources[i];
+        if (collection_element_find(source->collection, element.name, &other))
+            element.score = aggregated(algebra, element.score, other.score * source->weight);
+        else if (source->collection->trouble == TORC_OK)
+            return is_there;
+        else
+            is_there = false;
+    }
+    if (is_there)
+        result_put(algebra, element);
+    return is_there;
+}
+
+/* With LIMIT it reads the smallest source in growing windows, and ends the run in the first window that
+ * lacks a page. So it reads a few times what it needs, in a logarithmic number of rounds. */
+static void intersection_make(struct algebra *algebra)
+{
+    enum { WINDOW_GROWTH = 8 };
+    uint64_t limit = algebra->limit > 0 ? (uint64_t)algebra->limit : UINT64_MAX;
+    struct collection_element element;
+    bool is_there = true;
+    sources_sort(algebra);
+    const struct source *smallest = &algebra->sources[0];
+    for (uint64_t rank = 0, end = limit;
+         is_there && rank < size_of(smallest) && algebra->found < limit; end *= WINDOW_GROWTH) {
+        end = end < size_of(smallest) ? end : size_of(smallest);
+        if (!collection_tree_want(collection_first_tree(smallest->collection), rank, end - rank))
+            return;
+        for (; rank < end && algebra->found < limit; rank++) {
+            if (!source_get(algebra, smallest, rank, &element))
+                return;
+            is_there &= element_intersect(algebra, element);
+        }
+    }
+}
+
+/* ---- Differences ---- */
+
+/* Moves the sources that are at least as large as the first one to the front. Returns where the others begin. */
+static size_t sources_split(struct algebra *algebra)
+{
+    struct source *sources = algebra->sources;
+    size_t split = 1;
+    for (size_t i = 1; i < algebra->count; i++) {
+        struct source source = sources[i];
+        if (size_of(&source) < size_of(&sources[0]))
+            continue;
+        sources[i] = sources[split];
+        sources[split++] = source;
+    }
+    return split;
+}
+
+/* Collects the names of all sources from `split` on. */
+static void excluded_collect(struct algebra *algebra, size_t split, struct collection *excluded)
+{
+    struct collection_element element;
+    for (size_t i = split; i < algebra->count; i++) {
+        for (uint64_t rank = 0; source_get(algebra, &algebra->sources[i], rank, &element); rank++)
+            (void)collection_element_put(excluded,
+                                         (struct collection_element){.name = element.name});
+    }
+}
+
+/* A source that is smaller than the first one is read whole, and a larger one is searched for each element
+ * of the first. So every source costs the smaller of the two sizes. */
+static void difference_make(struct algebra *algebra)
+{
+    const struct source *sources = algebra->sources;
+    struct collection_element element, other;
+    struct collection excluded;
+    size_t split = sources_split(algebra);
+    bool is_there = source_want(&sources[0]);
+    for (size_t i = split; i < algebra->count; i++)
+        is_there &= source_want(&sources[i]);
+    if (!is_there)
+        return;
+    collection_result_init(algebra->run, sources[0].collection, BASE_TYPE_SET, &excluded);
+    excluded_collect(algebra, split, &excluded);
+    for (uint64_t rank = 0; source_get(algebra, &sources[0], rank, &element); rank++) {
+        bool stays = !collection_element_find(&excluded, element.name, &other);
+        for (size_t i = 1; i < split && stays; i++)
+            stays = !collection_element_find(sources[i].collection, element.name, &other);
+        if (stays)
+            result_put(algebra, element);
+    }
+    collection_fini(&excluded);
+}
+
+/* ---- The reply ---- */
 
 static void result_reply(struct algebra *algebra)
 {
@@ -210,7 +306,12 @@ static void algebra_run(struct algebra *algebra)
                                        : sources_open(algebra) && options_read(algebra)) {
         collection_result_init(algebra->run, algebra->sources[0].collection, algebra->type,
                                &algebra->result);
-        result_make(algebra);
+        if (algebra->operation == UNION)
+            union_make(algebra);
+        else if (algebra->operation == INTERSECTION)
+            intersection_make(algebra);
+        else
+            difference_make(algebra);
         result_reply(algebra);
     }
     base_free(allocator, algebra->sources, algebra->count * sizeof(struct source));

@@ -275,9 +275,50 @@ static void long_deadline_renew(struct router_batch *batch)
     batch->yielded_us = 0;
 }
 
+/* A client that has closed its socket still gets its writes done, since it may have sent them and left. After
+ * CLIENT KILL even a write is given up if it is slow, unless a later command may rely on it. */
+static bool is_unwanted(const struct router_transaction *transaction)
+{
+    const struct router_connection *connection = transaction->call->connection;
+    bool only_reads = (transaction->traits & ROUTER_WRITES) == 0;
+    if (transaction->waiter != NULL || (!connection->is_gone && !router_is_closed(connection)))
+        return false;
+    return (only_reads && !transaction->is_exec) ||
+           (router_is_closed(connection) && transaction->call == connection->last_call &&
+            (only_reads || transaction->is_slow));
+}
+
+static bool computes_for_nobody(const struct router_batch *batch)
+{
+    const struct router_transaction *at = batch->first;
+    if (batch->yielded_us == 0 || batch->phase != ROUTER_PHASE_RUNNING)
+        return false;
+    while (at != NULL && is_unwanted(at))
+        at = at->next_in_batch;
+    return at == NULL;
+}
+
+/* Otherwise only a request would notice the deadline. Scripts and long transactions have limits of their own. */
+static bool computes_past_deadline(const struct router_batch *batch)
+{
+    const struct router_transaction *current = batch->current;
+    return batch->yielded_us != 0 && batch->phase == ROUTER_PHASE_RUNNING && current != NULL &&
+           batch->router->now_us >= batch->deadline_us && !router_batch_is_long(batch) &&
+           current->statements.list[batch->statement].command->script == ROUTER_NO_SCRIPT;
+}
+
 void router_attempt_advance(struct router_batch *batch)
 {
+    static const struct router_outcome unwanted = {
+        .type = ROUTER_REFUSED, .status = TORC_BUSY, .reason = "its client has left"};
     TORC_ASSERT(batch->pending == 0);
+    if (computes_for_nobody(batch)) {
+        end(batch, &unwanted);
+        return;
+    }
+    if (computes_past_deadline(batch))
+        batch->failure = (struct router_outcome){
+            .type = ROUTER_NOTHING_DONE, .reason = "the router did not finish computing it"};
     if (batch->first != NULL && router_batch_is_long(batch) && batch->failure.type == 0)
         long_deadline_renew(batch);
     if (batch->failure.type != 0 || batch->overflows) {

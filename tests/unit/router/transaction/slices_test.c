@@ -1,6 +1,7 @@
 #include "router/transaction/slices.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "tests/lib/test_body.h"
 #include "tests/unit/router/with_shard.h"
@@ -91,6 +92,80 @@ TEST(script_kill_stops_a_paused_command)
     with_shard_expect(1, "SCRIPT KILL|", "+OK|");
     with_shard_expect(0, "LLEN l|", "-ERR Script killed by user with SCRIPT KILL...|:20000|");
     cr_assert_eq(all()->slices_size, 0);
+}
+
+static void expect_stopped(void)
+{
+    for (int turns = 0; with_shard_turn(); turns++)
+        cr_assert_lt(turns, 3);
+    cr_assert_null(all()->first);
+    cr_assert_eq(all()->slices_size, 0);
+}
+
+TEST(a_command_stops_at_its_deadline)
+{
+    with_shard_send(0, "SORT l DESC GET # GET # STORE t|");
+    pauses_await(10);
+    fixture_sleep(&with_shard.fixture, 1000);
+    expect_stopped();
+    with_shard_expect(0, "", "-TIMEOUT nothing was done: the router did not finish computing...");
+    with_shard_expect(0, "EXISTS t|", ":0|");
+}
+
+TEST(a_transaction_of_many_computations_stops_at_its_deadline)
+{
+    with_shard_expect(0, "SETRANGE a 1023 x|MULTI|", ":1024|+OK|");
+    for (int i = 0; i < 30; i++)
+        with_shard_expect(0, "LCS a a LEN|", "+QUEUED|");
+    with_shard_send(0, "EXEC|");
+    for (int i = 0; i < 4; i++)
+        cr_assert(with_shard_turn());
+    fixture_sleep(&with_shard.fixture, 1000);
+    expect_stopped();
+    with_shard_expect(0, "", "-TIMEOUT ...");
+}
+
+TEST(client_kill_stops_a_slow_command)
+{
+    with_shard_send(0, "SORT l DESC GET # GET # GET # STORE t|");
+    pauses_await(40);
+    with_shard_send(1, "CLIENT KILL TYPE normal|");
+    expect_stopped();
+    with_shard_expect(1, "EXISTS t|", ":3|:0|");
+}
+
+TEST(a_read_stops_when_its_client_has_gone_and_its_writes_go_on)
+{
+    with_shard_send(0, "SORT_RO l DESC|");
+    pauses_await(10);
+    router_connection_gone(with_shard.router, 0);
+    expect_stopped();
+    with_shard_expect(0, "SORT l DESC GET # GET # GET # STORE t|", "");
+    with_shard_expect(1, "LLEN t|", ":60000|");
+}
+
+TEST(a_difference_costs_its_members_once)
+{
+    char line[512] = "SDIFFSTORE t s", add[32];
+    fill("SADD s", "#");
+    for (int i = 1; i <= 100; i++) {
+        snprintf(add, sizeof(add), "SADD %d %d", i, i);
+        on_machine_call(&with_shard.fixture, add);
+        snprintf(line + strlen(line), sizeof(line) - strlen(line), " %d%s", i, i < 100 ? "" : "|");
+    }
+    with_shard_expect(0, line, ":19900|");
+    cr_assert_lt(with_shard.turns, 100);
+}
+
+TEST(a_limit_ends_the_reads_of_an_intersection)
+{
+    fill("SADD s", "#");
+    fill("SADD t", "#");
+    with_shard_expect(0, "SINTERCARD 2 s t LIMIT 1|", ":1|");
+    cr_assert_eq(with_shard.turns - with_shard.rounds, 1);
+    with_shard_expect(0, "SINTERCARD 2 s t LIMIT 19999|", ":19999|");
+    with_shard_expect(0, "SADD u 0 7 -1 -2 8|SINTERCARD 2 u t LIMIT 1|SINTERCARD 2 u t LIMIT 3|",
+                      ":5|:1|:2|");
 }
 
 /* with_shard_end finds a leak. */

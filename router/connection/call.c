@@ -87,7 +87,8 @@ struct router_call *router_call_new(struct router *router, struct router_connect
     call->protocol = connection->protocol;
     call->pushes = base_builder_empty(router->allocator);
     call->tracks = router_tracker_wants(&connection->tracker);
-    call->drops_reply = drops_reply(connection) || connection->is_gone;
+    call->wants_reply = !drops_reply(connection);
+    call->drops_reply = !call->wants_reply || connection->is_gone;
     call->started_us = connection->waiting_us != 0 ? connection->waiting_us : router->now_us;
     if (connection->last_call != NULL)
         connection->last_call->next = call;
@@ -179,8 +180,10 @@ void router_call_finish(struct router *router, struct router_call *call)
     if (call->drops_reply)
         base_builder_clear(&call->out);
     router_call_held(call);
-    if (connection->first_call == call)
+    if (connection->first_call == call) {
+        router_departure_note_progress(router, connection);
         calls_flush(router, connection);
+    }
     router_connection_touch(router, connection);
 }
 
@@ -237,6 +240,13 @@ void router_call_tally(struct router_call *call, const struct router_outcome *ou
         tally->worst = *outcome;
         tally->worst.result = NULL;
     }
+}
+
+bool router_call_is_unwanted(void *context, const void *call_of, bool may_have_run)
+{
+    const struct router_call *call = call_of;
+    return call != NULL && call->type->is_unwanted != NULL &&
+           call->type->is_unwanted(context, call, may_have_run);
 }
 
 void router_call_expect(const void *call_of)

@@ -34,6 +34,9 @@ struct router_call_type {
     /* Both NULL: calls of this type have no `work`. */
     void (*work_free)(struct router *router, void *work);
     size_t (*work_size)(const void *work); /* Bytes that it holds. */
+    /* As the courier's sink.is_unwanted. NULL: all its writes are sent. */
+    bool (*is_unwanted)(const struct router *router, const struct router_call *call,
+                        bool may_have_run);
 };
 
 struct router_call {
@@ -43,6 +46,7 @@ struct router_call {
     unsigned protocol;
     bool finished;                /* `out` is its reply. */
     bool drops_reply;             /* After CLIENT REPLY OFF or SKIP, or the client is gone. */
+    bool wants_reply;             /* The client has not switched it off with CLIENT REPLY. */
     bool alone;                   /* No command behind it begins before it has ended. */
     bool tracks;                  /* The client wants to hear when the keys change that it reads. */
     bool is_shared;               /* Its requests have writes of other connections too. */
@@ -84,6 +88,7 @@ void router_call_tally(struct router_call *call, const struct router_outcome *ou
 /* The courier's sink: `context` is the router, `call` a call. */
 void router_call_done(void *context, void *call, uint32_t part,
                       const struct router_outcome *outcome);
+bool router_call_is_unwanted(void *context, const void *call, bool may_have_run);
 /* The sink's hint that router_call_done will get the call soon. */
 void router_call_expect(const void *call);
 
@@ -93,6 +98,13 @@ struct base_builder *router_reply_begin(struct router *router,
                                         struct router_connection *connection);
 /* Ends such a reply. If it has to wait for earlier calls, it counts as unread from now on. */
 void router_reply_end(struct router_connection *connection);
+
+/* Whether the client has asked for the call's reply, and has departed without it. */
+static inline bool router_call_is_abandoned(const struct router *router,
+                                            const struct router_call *call)
+{
+    return call->wants_reply && router_has_departed(router, call->connection);
+}
 
 /* Whether the connection's first call keeps all later commands from beginning. */
 static inline bool router_runs_alone(const struct router_connection *connection)

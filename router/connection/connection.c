@@ -224,7 +224,12 @@ static bool may_read(const struct router *router, const struct router_connection
     /* Only reading past its later commands shows that a blocked client has left. */
     if (connection->blocking != ROUTER_UNBLOCKED && connection->backlog.size < BLOCKED_BACKLOG_MAX)
         return true;
-    return (connection->backlog.size == 0 && router_input_may_run(router, connection)) ||
+    /* A client that is held up may leave too, and its pops must not run then. */
+    bool may_leave = connection->login == ROUTER_LOGIN_DONE &&
+                     connection->state == ROUTER_CONNECTION_OPEN &&
+                     router_is_held_up(router, connection);
+    return (connection->backlog.size == 0 &&
+            (may_leave || router_input_may_run(router, connection))) ||
            router_unread_reads_on(router, connection);
 }
 
@@ -267,6 +272,7 @@ static void actions_make(struct router *router, struct router_connection *connec
         connection->reading = reading;
         add_action(router, connection, reading ? ROUTER_RESUME : ROUTER_PAUSE);
     }
+    router_departure_watch(router, connection);
 }
 
 static void connection_settle(struct router *router, struct router_connection *connection)

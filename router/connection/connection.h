@@ -108,6 +108,10 @@ struct router_connection {
     /* Input. */
     bool reading;     /* The driver reads its socket. */
     bool input_ended; /* The client has closed its sending side, and may still read. */
+    /* For departure.c: the answer of router_has_departed at advanced_us, when the client's oldest command last
+     * ended or stopped waiting. */
+    bool has_departed;
+    uint64_t advanced_us;
     struct router_resp resp;
     struct base_builder input;     /* Begins with the next command. */
     struct router_backlog backlog; /* Later input, while commands wait. */
@@ -222,6 +226,7 @@ struct router {
     uint32_t *slow_readers;
     size_t slow_reader_capacity;
     uint64_t idle_swept_us;
+    uint64_t departures_at_us; /* When router_departures_look has something to do. */
 
     /* The queue for room: admission.c. */
     struct router_connection *room_first, *room_last;
@@ -289,6 +294,19 @@ void router_input_run(struct router *router, struct router_connection *connectio
 void router_input_resume_later(struct router *router, struct router_connection *connection);
 /* Called when a turn begins. Those connections go on. */
 void router_input_resume(struct router *router);
+
+/* ---- departure.c ---- */
+
+/* Whether the client has waited for its next reply for so long that it may have given up. */
+bool router_is_held_up(const struct router *router, const struct router_connection *connection);
+/* Whether a reply would probably reach nobody. Once true, it stays true. */
+bool router_has_departed(const struct router *router, const struct router_connection *connection);
+/* Call it before the connection's oldest call ends, and before a command stops waiting to begin. */
+void router_departure_note_progress(const struct router *router,
+                                    struct router_connection *connection);
+/* A socket that is not read does not show its end. Has the connection touched once it is held up. */
+void router_departure_watch(struct router *router, const struct router_connection *connection);
+void router_departures_look(struct router *router);
 
 /* ---- login.c ---- */
 

@@ -80,6 +80,8 @@ static size_t commands_run(struct router *router, struct router_connection *conn
                 connection->waiting_us = router->now_us;
             break;
         }
+        if (connection->waiting_us != 0 && connection->first_call == NULL)
+            router_departure_note_progress(router, connection);
         connection->waiting_us = 0;
         at += used;
     }

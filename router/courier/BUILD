@@ -10,7 +10,10 @@ torc_counters_from_files(
 # Requests to the leaders of groups, and their answers: knows nothing of Redis. Pure.
 cc_library(
     name = "courier",
-    srcs = glob(["*.c"]) + ["courier_int.h"],
+    srcs = glob(["*.c"]) + [
+        "courier_int.h",
+        "withdraw.h",
+    ],
     hdrs = [
         "courier.h",
         "covered.h",

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "router/courier/withdraw.h"
 #include "base/search.h"
 #include "router/courier/courier_int.h"
 
@@ -588,6 +589,8 @@ size_t router_courier_messages(struct router_courier *courier,
             router_requests_reroute(courier, false /* all */);
         router_courier_wake(courier, courier->unrouted_at_us);
     }
+    for (size_t i = 0; i < courier->group_count; i++)
+        router_requests_withdraw(courier, courier->groups[i]);
     for (size_t i = 0; i < courier->group_count; i++)
         router_group_turn(courier,
                           courier->groups[(courier->group_first + i) % courier->group_count]);

@@ -80,6 +80,9 @@ struct router_outcome {
     const char *no_time;
 };
 
+/* REFUSED, for a write that sink.is_unwanted has kept back. No other outcome has this `reason`. */
+struct router_outcome router_outcome_withdrawn(void);
+
 /* Gets the outcomes. `done` may add operations, and must not free the courier. */
 struct router_courier_sink {
     void (*done)(void *context, void *call, uint32_t part, const struct router_outcome *outcome);
@@ -93,6 +96,10 @@ struct router_courier_sink {
     void (*wrote)(void *context, const struct wire_op *op, uint32_t group, uint64_t clock);
     /* `done` will probably get this call soon: a hint for prefetching. May be NULL. */
     void (*expect)(const void *call);
+    /* Asked before a write is sent, for the first time or again. True: the write is not sent. It then ends with
+     * router_outcome_withdrawn, unless an earlier copy `may_have_run`. Such a write waits for its deadline, and
+     * is sent all the same if a wanted write shares its request or waits behind it. May be NULL. */
+    bool (*is_unwanted)(void *context, const void *call, bool may_have_run);
 };
 
 enum { ROUTER_PUBLIC_KEY_SIZE = 32 };

@@ -6,6 +6,7 @@
 
 #include "base/mutant.h"
 #include "router/cache/cache.h"
+#include "router/command/key/call.h"
 #include "router/command/key/executor.h"
 #include "router/transaction/scheduler.h"
 
@@ -106,6 +107,13 @@ static void key_done(struct router *router, struct router_call *call, uint32_t p
     router_call_finish(router, call);
 }
 
+static bool key_is_unwanted(const struct router *router, const struct router_call *call,
+                            bool may_have_run)
+{
+    (void)may_have_run;
+    return router_command_takes(call->command) && router_call_is_abandoned(router, call);
+}
+
 /* ---- Beginning ---- */
 
 /* Whether the operation's result may come from the cache. */
@@ -122,7 +130,7 @@ static bool is_cached(const struct router *router, const struct router_call *cal
 static void operations_begin(struct router *router, struct router_connection *connection,
                              const struct router_command *command, const struct router_plan *plan)
 {
-    static const struct router_call_type type = {.done = key_done};
+    static const struct router_call_type type = {.done = key_done, .is_unwanted = key_is_unwanted};
     struct router_call *call = router_command_call(router, connection, command, &type);
     size_t values_size = plan->lists_values ? plan->op_count * sizeof(struct kept_value) : 0;
     (void)base_builder_resize(&call->state, sizeof(struct key_call) + values_size);

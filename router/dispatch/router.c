@@ -30,6 +30,7 @@ struct router *router_new(const struct base_allocator *allocator,
     router->config = *config;
     router->now_us = now_us;
     router->started_us = now_us;
+    router->departures_at_us = BASE_NEVER;
     router->dispatcher = &router_command_dispatcher;
     router->command_state = router_command_state_new(allocator, &router->config);
     router->scratch = base_builder_empty(allocator);
@@ -43,7 +44,8 @@ struct router *router_new(const struct base_allocator *allocator,
                                        .wake = router_transactions_wake,
                                        .report = router_report_take,
                                        .wrote = router_cache_wrote,
-                                       .expect = router_call_expect};
+                                       .expect = router_call_expect,
+                                       .is_unwanted = router_call_is_unwanted};
     router->courier = router_courier_new(allocator, &config->courier, sink);
     router_courier_turn(router->courier, now_us);
     router->relay = router_relay_new(router->courier);
@@ -107,6 +109,7 @@ void router_ready(struct router *router, struct router_ready *ret_ready)
     router_users_turn(router);
     router->action_count = 0;
     router_idle_sweep(router);
+    router_departures_look(router);
     router_transactions_resume(router);
     router_reports_resume(router);
     router_connections_settle(router);
@@ -126,6 +129,7 @@ void router_ready(struct router *router, struct router_ready *ret_ready)
         ret_ready->wake_at_us = reports_at_us;
     if (router->logins_at_us < ret_ready->wake_at_us)
         ret_ready->wake_at_us = router->logins_at_us;
+    ret_ready->wake_at_us = base_earlier(ret_ready->wake_at_us, router->departures_at_us);
     if (pubsub_at_us < ret_ready->wake_at_us)
         ret_ready->wake_at_us = pubsub_at_us;
     ret_ready->warning = router_courier_warning(router->courier);

@@ -24,6 +24,7 @@ cc_library(
         "transaction.h",
         "transaction_int.h",
         "waiters.h",
+        "withdrawal.h",
         "workspace.h",
     ],
     hdrs = [

@@ -13,6 +13,7 @@
 #include "router/transaction/slices.h"
 #include "router/transaction/staging.h"
 #include "router/transaction/waiters.h"
+#include "router/transaction/withdrawal.h"
 
 void router_attempt_free(struct router_batch *batch)
 {
@@ -229,7 +230,7 @@ static void begin(struct router_batch *batch)
         batch->first->call->is_shared |= at->call->connection != batch->first->call->connection;
         deadline_renew(batch->router, at);
         at->batch = batch;
-        at->is_void = false;
+        at->is_void = at->has_taken = at->has_written = false;
         if (!TORC_MUTANT(RERUN_KEEPS_REPLY))
             at->reply.size = 0;
         at->deferred.size = 0;
@@ -321,6 +322,10 @@ void router_attempt_advance(struct router_batch *batch)
             .type = ROUTER_NOTHING_DONE, .reason = "the router did not finish computing it"};
     if (batch->first != NULL && router_batch_is_long(batch) && batch->failure.type == 0)
         long_deadline_renew(batch);
+    if (router_withdrawal_breaks_up(batch)) {
+        router_attempt_free(batch);
+        return;
+    }
     if (batch->failure.type != 0 || batch->overflows) {
         fail(batch);
         return;

@@ -279,6 +279,10 @@ enum router_progress router_execute(const struct router_execution *execution)
     enum router_progress progress = command_run(execution);
     if (progress != ROUTER_DONE)
         return progress;
+    if (batch->space.noted != NULL && router_command_takes(execution->statement->command))
+        batch->current->has_taken = true;
+    else if (batch->space.noted != NULL)
+        batch->current->has_written = true;
     if (router_keyspace_wants(batch->router, UINT32_MAX))
         router_events_add(execution);
     if (batch->eval.script != NULL && batch->current->call->tracks &&

@@ -11,6 +11,7 @@
 #include "router/transaction/events.h"
 #include "router/transaction/transaction_int.h"
 #include "router/transaction/waiters.h"
+#include "router/transaction/withdrawal.h"
 
 enum {
     CLAIM_US = 100000,
@@ -81,8 +82,10 @@ static size_t transaction_size(const void *work)
 void router_transaction_begin(struct router *router, struct router_connection *connection,
                               const struct router_command *command, bool is_exec)
 {
-    static const struct router_call_type type = {router_attempt_done, transaction_free,
-                                                 transaction_size};
+    static const struct router_call_type type = {.done = router_attempt_done,
+                                                 .work_free = transaction_free,
+                                                 .work_size = transaction_size,
+                                                 .is_unwanted = router_withdrawal_is_due};
     router_transaction_new(router, connection, command, is_exec, &type);
 }
 
@@ -305,6 +308,7 @@ static void form_batches(struct router *router)
     size_t claims = 0, waiting = 0;
     uint64_t lapse_at_us = router->now_us + CLAIM_US;
     struct router_transaction *at;
+    router_withdrawals_end(router);
     all->changed = false;
     all->lapse_at_us = BASE_NEVER;
     keys_note(all);

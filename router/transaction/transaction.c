@@ -171,6 +171,20 @@ static unsigned protocol_after_hello(struct router *router, const struct router_
     return trial.protocol;
 }
 
+/* A blocking command that finds nothing must begin to wait, so its words show nothing. */
+static bool only_takes(const struct router_transaction *transaction)
+{
+    bool takes = false;
+    for (size_t i = 0; i < transaction->statements.count; i++) {
+        const struct router_command *command = transaction->statements.list[i].command;
+        if (router_command_takes(command))
+            takes = transaction->is_exec || !router_command_has(command, COLLECTION_BLOCKS);
+        else if ((command->flags & ROUTER_FLAG_READONLY) == 0 || router_command_is_local(command))
+            return false;
+    }
+    return takes;
+}
+
 static void analyse(struct router *router, struct router_transaction *transaction)
 {
     static const struct router_command too_late = {
@@ -207,6 +221,7 @@ static void analyse(struct router *router, struct router_transaction *transactio
                                      router_key_in(router, statement->database,
                                                    statement->args[router_key_word(keys, k)]));
     }
+    transaction->only_takes = only_takes(transaction);
     /* Any other transaction neither takes locks nor runs again, so it need not wait for its turn. */
     bool takes_locks = (transaction->traits & ROUTER_WRITES) != 0 && spans_groups(transaction);
     transaction->takes_turns = takes_locks || (transaction->traits & ROUTER_COMPUTES) != 0;

@@ -54,6 +54,8 @@ struct router_transaction {
     struct base_builder watches; /* Encoded CHECKs. */
     bool watch_failed;           /* One of them has failed in the commit of an earlier run. */
     bool is_exec;
+    /* For withdrawal.h: its words show that it has takes, and no other writes. Its commit was kept back. */
+    bool only_takes, is_withdrawn;
     /* The client's user when the transaction began. It holds a reference, so all its runs have the same
      * rights, whoever else is in the batch. NULL: no users were stored. */
     struct acl_user *user;
@@ -85,6 +87,7 @@ struct router_transaction {
     struct base_builder reply;    /* It lacks the statements that run after the commit. */
     struct base_builder deferred; /* Statements of scripts that run after the commit. */
     bool is_void;                 /* Nothing takes effect, and `reply` is all of the reply. */
+    bool has_taken, has_written;  /* A take has changed a key. Another command has. */
 
     /* For catalog.c. */
     unsigned code_needs;    /* enum router_code_needs. 0: it has all that it needs. */

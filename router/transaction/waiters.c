@@ -15,6 +15,8 @@ enum {
     SWEEP_MIN_US = 10000, /* One look at all waiters ends the waits of this period together. */
     /* So many pops try at once for a key. If it has more elements, the next LISTEN wakes further ones. */
     TRIES_MAX = 64,
+    /* However short its timeout is, a command gets an element that is there. So its first try has this time. */
+    FIRST_TRY_MS_MIN = 1000,
 };
 
 struct awaited;
@@ -34,7 +36,7 @@ struct router_waiter {
     /* The last try got no answer, and so may all tries while one of its shards is down. Younger waiters
      * for its other keys must not starve. So it tries alone, and does not count towards TRIES_MAX. */
     bool has_failed;
-    uint64_t until_us; /* Set by the first try that finds nothing. */
+    uint64_t began_us;
     struct interest **interests;
     size_t count, capacity;
     struct router_waiter *previous, *next;
@@ -218,7 +220,7 @@ void router_waiter_begin(struct router *router, struct router_transaction *trans
     struct router_waiter *waiter = base_alloc(all->allocator, sizeof(*waiter));
     *waiter = (struct router_waiter){.transaction = transaction,
                                      .wait.ids = base_builder_empty(all->allocator),
-                                     .until_us = BASE_NEVER,
+                                     .began_us = router->now_us,
                                      .next = all->first};
     if (all->first != NULL)
         all->first->previous = waiter;
@@ -270,6 +272,25 @@ static bool is_released(const struct router_waiter *waiter)
     return connection->blocking > ROUTER_BLOCKED || router_has_left(connection);
 }
 
+static uint64_t timeout_ms_of(const struct router_waiter *waiter)
+{
+    uint64_t ms = waiter->wait.timeout_ms;
+    return ms == 0 || waiter->wait.has_waited || ms > FIRST_TRY_MS_MIN ? ms : FIRST_TRY_MS_MIN;
+}
+
+static uint64_t until_us_of(const struct router_waiter *waiter)
+{
+    uint64_t ms = timeout_ms_of(waiter);
+    return ms != 0 && ms < (BASE_NEVER - waiter->began_us) / 1000 ? waiter->began_us + ms * 1000
+                                                                  : BASE_NEVER;
+}
+
+bool router_waiter_is_over(const struct router *router, const struct router_waiter *waiter)
+{
+    return until_us_of(waiter) <= router->now_us ||
+           (waiter->wait.has_waited && is_released(waiter));
+}
+
 /* A client that has left must not have its later commands run as if this one had timed out. */
 static void reply_write(const struct router_waiter *waiter, struct base_builder *out)
 {
@@ -285,11 +306,37 @@ static void reply_write(const struct router_waiter *waiter, struct base_builder 
         router_reply_null_array(out, waiter->transaction->call->protocol);
 }
 
-/* So a client that has left takes no element with it, unless its commit was already sent. */
+/* The transaction must be in no batch. */
+static void wait_end(struct router *router, struct router_transaction *transaction)
+{
+    transaction->reply.size = 0;
+    reply_write(transaction->waiter, &transaction->reply);
+    router_waiter_end(router, transaction);
+    router_transaction_succeed(router, transaction);
+}
+
+/* Null would say that the keys had nothing, which no try has seen. So a first try ends with an error. */
+bool router_waiter_gives_up(struct router *router, struct router_transaction *transaction,
+                            struct router_outcome *failure)
+{
+    const struct router_waiter *waiter = transaction->waiter;
+    if (waiter->wait.has_waited) {
+        wait_end(router, transaction);
+        return true;
+    }
+    if (!router_call_is_abandoned(router, transaction->call))
+        *failure = (struct router_outcome){
+            .type = ROUTER_NOTHING_DONE,
+            .reason = "the command's timeout has passed, since its keys could not be used",
+            .timeout_ms = (uint32_t)timeout_ms_of(waiter)};
+    return false;
+}
+
 bool router_waiter_skips(struct router_waiter *waiter, struct base_builder *out)
 {
     waiter->wait.blocks = false;
-    if (!waiter->wait.has_waited || !is_released(waiter))
+    if (!waiter->wait.has_waited ||
+        !router_waiter_is_over(waiter->transaction->batch->router, waiter))
         return false;
     reply_write(waiter, out);
     return true;
@@ -318,15 +365,6 @@ void router_waiter_saw(struct router_waiter *waiter, size_t index, struct base_b
     waiter->interests[index]->version = version;
 }
 
-static void wait_begin(const struct router *router, struct router_waiter *waiter)
-{
-    uint64_t timeout_ms = waiter->wait.timeout_ms;
-    waiter->wait.has_waited = true;
-    connection_of(waiter)->blocking = ROUTER_BLOCKED;
-    if (timeout_ms != 0 && timeout_ms < (BASE_NEVER - router->now_us) / 1000)
-        waiter->until_us = router->now_us + timeout_ms * 1000;
-}
-
 bool router_waiter_parks(struct router *router, struct router_transaction *transaction,
                          const struct router_outcome *failure)
 {
@@ -339,7 +377,8 @@ bool router_waiter_parks(struct router *router, struct router_transaction *trans
                         : failure->type != ROUTER_NOTHING_DONE || !waiter->wait.has_waited)
         return false;
     if (!waiter->wait.has_waited)
-        wait_begin(router, waiter);
+        connection_of(waiter)->blocking = ROUTER_BLOCKED;
+    waiter->wait.has_waited = true;
     waiter->has_failed = failure != NULL;
     waiter->is_parked = true;
     router_transaction_park(router, transaction);
@@ -349,7 +388,7 @@ bool router_waiter_parks(struct router *router, struct router_transaction *trans
         key_listen_soon(all, waiter->interests[i]->key);
     }
     router->has_released |= is_released(waiter) || router->draining;
-    all->sweep_at_us = base_earlier(all->sweep_at_us, waiter->until_us);
+    all->sweep_at_us = base_earlier(all->sweep_at_us, until_us_of(waiter));
     return true;
 }
 
@@ -366,14 +405,11 @@ static void sweep(struct router *router)
         next = waiter->next;
         if (!waiter->is_parked)
             continue;
-        if (waiter->until_us > router->now_us && !is_released(waiter) && !router->draining) {
-            next_us = base_earlier(next_us, waiter->until_us);
+        if (!router_waiter_is_over(router, waiter) && !router->draining) {
+            next_us = base_earlier(next_us, until_us_of(waiter));
             continue;
         }
-        transaction->reply.size = 0;
-        reply_write(waiter, &transaction->reply);
-        router_waiter_end(router, transaction);
-        router_transaction_succeed(router, transaction);
+        wait_end(router, transaction);
     }
     all->sweep_at_us =
         next_us > router->now_us + SWEEP_MIN_US ? next_us : router->now_us + SWEEP_MIN_US;

@@ -32,8 +32,16 @@ void router_waiter_end(struct router *router, struct router_transaction *transac
 
 /* ---- A try ---- */
 
+/* Whether the timeout has passed, or a client that had begun to wait has left or was released. */
+bool router_waiter_is_over(const struct router *router, const struct router_waiter *waiter);
+
 /* True: the wait is over, so the command must not run. Its reply was written. */
 bool router_waiter_skips(struct router_waiter *waiter, struct base_builder *out);
+
+/* The commit of a try was withdrawn. True: the command had begun to wait, and has ended like any wait.
+ * Otherwise the caller ends it with `failure`, which this may change. */
+bool router_waiter_gives_up(struct router *router, struct router_transaction *transaction,
+                            struct router_outcome *failure);
 
 struct collection_wait *router_waiter_wait(struct router_waiter *waiter);
 

@@ -169,6 +169,21 @@ bool service_queue_again(struct shard_service *service, const struct wire_reques
     return queue_or_block(service, request, now_ms, ret_detail) != NULL;
 }
 
+/* A pop whose client leaves meanwhile must not run, and only the router learns of that. So a write that
+ * answers with data goes back to its router, unless the lock goes soon. */
+static bool may_stay(const struct shard_service *service, const struct wire_request *request,
+                     uint64_t now_ms)
+{
+    struct wire_op op;
+    if (now_ms - service->blocked_since_ms < PASS_INTERVAL_MS)
+        return true;
+    for (size_t cursor = 0; wire_op_next(request, &cursor, &op);) {
+        if (wire_op_writes(op.type) && wire_op_answers_value(&op))
+            return false;
+    }
+    return true;
+}
+
 void service_unblock(struct shard_service *service, struct shard_turn *turn)
 {
     service->unlocked |= shard_reservations_expire(service->reservations, turn->now_ms);
@@ -185,8 +200,9 @@ void service_unblock(struct shard_service *service, struct shard_turn *turn)
     while (rest.size > 0) {
         struct wire_request request = service_read_queued(rest);
         bool waits = must_wait(service, &request);
-        if (waits && !count_waiter(service, &service->waiters.writes, &request, true /* allowed */,
-                                   turn->now_ms, &detail)) {
+        if (waits &&
+            !count_waiter(service, &service->waiters.writes, &request,
+                          may_stay(service, &request, turn->now_ms), turn->now_ms, &detail)) {
             service_refuse_waiter(service, &request, detail, turn);
         } else if (waits || !queue(service, &request, turn->now_ms)) {
             bool added = shard_waiting_add(&kept, request.encoded);

@@ -210,7 +210,8 @@ bool router_walk_is_needed(const struct router *router, const struct router_comm
     return type != NULL && (type->is_needed == NULL || type->is_needed(router, args, arg_count));
 }
 
-const struct router_call_type router_walk_call = {walk_done, walk_free, walk_size};
+const struct router_call_type router_walk_call = {
+    .done = walk_done, .work_free = walk_free, .work_size = walk_size};
 
 struct router_walk *router_walk_new(struct router *router, const struct router_command *command,
                                     const struct base_bytes *args, size_t arg_count,

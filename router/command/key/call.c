@@ -23,6 +23,23 @@ bool router_command_has(const struct router_command *command, unsigned traits)
            collection_command_is(collection_command(command->collection), traits);
 }
 
+bool router_command_takes(const struct router_command *command)
+{
+    switch (command->collection) {
+    case COLLECTION_NO_COMMAND: /* GETDEL. */
+        return command->op.type == WIRE_OP_DELETE && (command->op.flags & WIRE_OP_RETURN_OLD) != 0;
+    case COLLECTION_LMOVE:
+    case COLLECTION_RPOPLPUSH:
+    case COLLECTION_LMPOP:
+    case COLLECTION_ZMPOP:
+        return true;
+    default: /* The pops with a count, and all blocking commands but XREAD. */
+        return (command->flags & ROUTER_FLAG_WRITE) != 0 &&
+               (router_command_has(command, COLLECTION_COUNTED) ||
+                router_command_has(command, COLLECTION_BLOCKS));
+    }
+}
+
 bool router_command_needs_router(const struct router_command *command,
                                  const struct base_bytes *args, size_t arg_count,
                                  const struct wire_limits *limits)

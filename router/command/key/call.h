@@ -13,6 +13,9 @@
 /* Whether the row is that of a command on collections with these traits. */
 bool router_command_has(const struct router_command *command, unsigned traits);
 
+/* Whether the command is a *take*: it removes data from its place, and hands it to its caller in the reply. */
+bool router_command_takes(const struct router_command *command);
+
 /* Whether a command on collections must run on the router. False for all other commands. */
 bool router_command_needs_router(const struct router_command *command,
                                  const struct base_bytes *args, size_t arg_count,

@@ -264,6 +264,7 @@ cc_library(
         "command/key/call_test",
         "command/key/restore_test",
         "command/keyspace_test",
+        "courier/withdraw_test",
         "transaction/catalog_test",
         "transaction/collections_test",
         "transaction/events_test",
@@ -274,6 +275,7 @@ cc_library(
         "transaction/scripts_test",
         "transaction/slices_test",
         "transaction/waiters_test",
+        "transaction/withdrawal_test",
     ]
 ]
 

@@ -9,7 +9,7 @@
 
 /* The tests begin calls that no command has, and end them by hand. */
 
-static const struct router_call_type type = {NULL, NULL, NULL};
+static const struct router_call_type type = {.done = NULL};
 static struct counting counting;
 static struct router_config config;
 static struct router *router;

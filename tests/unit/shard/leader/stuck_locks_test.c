@@ -96,6 +96,17 @@ Test(stuck_locks, waiters_go_at_their_deadline)
     trio_free(trio);
 }
 
+/* Only the router knows whether the client still waits for the value. */
+Test(stuck_locks, a_write_that_returns_data_goes_back_to_its_router)
+{
+    lock_key();
+    const struct wire_op getdel = {
+        .type = WIRE_OP_DELETE, .flags = WIRE_OP_RETURN_OLD, .key = base_bytes_text(hot.names[1])};
+    cr_assert(trio_request(trio, 2, ++number, &getdel, 500, &answer));
+    cr_assert(answer.status == WIRE_BUSY && answer.detail == WIRE_BUSY_KEY);
+    trio_free(trio);
+}
+
 /* Such transactions would fill the table of their coordinator, here that of group 3. */
 Test(stuck_locks, transactions_do_not_wait_for_a_stuck_lock)
 {

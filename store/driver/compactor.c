@@ -64,6 +64,7 @@ enum {
 struct store_compactor {
     rocksdb_t *db;
     rocksdb_cache_t *block_cache;
+    pthread_mutex_t *write_lock;
     char *path;
     uint64_t free_size_min;
     uint8_t bulk_key, page_key;
@@ -180,11 +181,14 @@ static struct store_levels levels_of(const struct store_compactor *compactor)
 
 /* ---- Compactions ---- */
 
-/* RocksDB also saves the option in a file. It does not matter if that fails. */
+/* RocksDB also saves the option in a file. It does not matter if that fails. But until the file is
+ * synced, RocksDB makes every write wait, even one with no_slowdown. */
 static void set_option(const struct store_compactor *compactor, const char *name, const char *value)
 {
     char *error = NULL;
+    pthread_mutex_lock(compactor->write_lock);
     rocksdb_set_options(compactor->db, 1, &name, &value, &error);
+    pthread_mutex_unlock(compactor->write_lock);
     rocksdb_free(error);
 }
 
@@ -474,6 +478,17 @@ static void *run(void *context)
     return NULL;
 }
 
+/* Runs before the thread does, so that a store that has just been opened is not busy. */
+static void check_first(struct store_compactor *compactor)
+{
+    struct store_levels levels = levels_of(compactor);
+    compactor->low_space =
+        !store_compaction_fits(store_levels_upcoming_size(&levels), free_size(compactor),
+                               compactor->free_size_min, compactor->low_space);
+    if (compactor->low_space != compactor->disabled)
+        set_disabled(compactor, compactor->low_space);
+}
+
 /* ---- Interface ---- */
 
 struct store_compactor *store_compactor_new(const struct store_compactor_config *config)
@@ -482,6 +497,7 @@ struct store_compactor *store_compactor_new(const struct store_compactor_config 
     TORC_ASSERT(compactor != NULL);
     compactor->db = config->db;
     compactor->block_cache = config->block_cache;
+    compactor->write_lock = config->write_lock;
     compactor->path = strdup(config->path);
     TORC_ASSERT(compactor->path != NULL);
     compactor->free_size_min = config->free_size_min;
@@ -490,6 +506,7 @@ struct store_compactor *store_compactor_new(const struct store_compactor_config 
     compactor->page_key = config->page_key;
     compactor->dead_rows = store_dead_rows_new(config->db, compactor->path);
     compactor->checked_ms = store_background_now_ms();
+    check_first(compactor);
     store_background_start(&compactor->background, run, compactor);
     return compactor;
 }

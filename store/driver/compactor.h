@@ -23,6 +23,7 @@
 #ifndef TORC_STORE_DRIVER_COMPACTOR_H
 #define TORC_STORE_DRIVER_COMPACTOR_H
 
+#include <pthread.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -46,6 +47,8 @@ struct store_compactor_config {
     uint64_t free_size_min;     /* Bytes that compactions must leave free on the disk. */
     uint8_t bulk_key, page_key; /* See struct store_rocks_config. */
     bool started_without;       /* The store was opened with automatic compactions disabled. */
+    /* Borrowed. The compactor holds it while it changes an option, which makes writes and flushes wait. */
+    pthread_mutex_t *write_lock;
 };
 
 struct store_compactor *store_compactor_new(const struct store_compactor_config *config);

@@ -30,7 +30,8 @@ struct chunk {
 struct store_loader {
     struct store_loader_config config;
     pthread_t thread;
-    atomic_bool stopping;
+    atomic_bool stopping, has_exited;
+    pthread_mutex_t ingest_lock; /* The thread holds it while rows may appear in the store. */
     _Atomic(char *) error;
     _Atomic size_t queued_size;
     _Atomic size_t pending_size; /* Rows that were added, and are not ingested yet. */
@@ -62,6 +63,23 @@ static char *open_file(struct store_loader *loader)
     return error;
 }
 
+/* By default RocksDB writes a sequence number into the ingested file, for its versions before 5.16. It syncs
+ * that write while it holds the mutex that snapshots and properties need, so the loop would wait. The C
+ * interface has no function for write_global_seqno. That flag follows ingest_behind, which has one. */
+static void keep_file_unchanged(rocksdb_ingestexternalfileoptions_t *options)
+{
+    enum { FIRST_FLAGS = 8 };
+    uint8_t *flags = (uint8_t *)options, before[FIRST_FLAGS];
+    memcpy(before, flags, sizeof(before));
+    rocksdb_ingestexternalfileoptions_set_ingest_behind(options, 1);
+    size_t behind = 0;
+    while (behind < FIRST_FLAGS && flags[behind] == before[behind])
+        behind++;
+    rocksdb_ingestexternalfileoptions_set_ingest_behind(options, 0);
+    if (behind + 1 < FIRST_FLAGS)
+        flags[behind + 1] = false;
+}
+
 static char *ingest_file(struct store_loader *loader)
 {
     const char *path = loader->file_path;
@@ -69,9 +87,13 @@ static char *ingest_file(struct store_loader *loader)
     rocksdb_ingestexternalfileoptions_t *options = rocksdb_ingestexternalfileoptions_create();
     rocksdb_ingestexternalfileoptions_set_move_files(options, 1);
     rocksdb_ingestexternalfileoptions_set_allow_blocking_flush(options, 0);
+    keep_file_unchanged(options);
     while (!loader->stopping) {
         pthread_mutex_lock(loader->config.write_lock);
-        rocksdb_ingest_external_file(loader->config.db, &path, 1, options, &error);
+        pthread_mutex_lock(&loader->ingest_lock);
+        if (!loader->stopping)
+            rocksdb_ingest_external_file(loader->config.db, &path, 1, options, &error);
+        pthread_mutex_unlock(&loader->ingest_lock);
         pthread_mutex_unlock(loader->config.write_lock);
         if (error == NULL || strstr(error, "External file requires flush") == NULL)
             break;
@@ -155,6 +177,7 @@ static void *run(void *context)
     if (loader->file != NULL)
         rocksdb_sstfilewriter_destroy(loader->file);
     (void)unlink(loader->file_path);
+    loader->has_exited = true;
     return NULL;
 }
 
@@ -162,11 +185,7 @@ static void *run(void *context)
 
 static void release(struct store_loader *loader)
 {
-    while (loader->first != NULL) {
-        struct chunk *chunk = loader->first;
-        loader->first = chunk->next;
-        free(chunk);
-    }
+    pthread_mutex_destroy(&loader->ingest_lock);
     pthread_cond_destroy(&loader->wake);
     pthread_mutex_destroy(&loader->mutex);
     rocksdb_options_destroy(loader->options);
@@ -185,6 +204,7 @@ struct store_loader *store_loader_new(const struct store_loader_config *config)
                         (unsigned long long)config->number);
     TORC_ASSERT(size > 0);
     pthread_mutex_init(&loader->mutex, NULL);
+    pthread_mutex_init(&loader->ingest_lock, NULL);
     pthread_cond_init(&loader->wake, NULL);
     if (base_thread_start(&loader->thread, run, loader))
         return loader;
@@ -192,12 +212,30 @@ struct store_loader *store_loader_new(const struct store_loader_config *config)
     return NULL;
 }
 
-void store_loader_free(struct store_loader *loader)
+void store_loader_stop(struct store_loader *loader)
 {
+    pthread_mutex_lock(&loader->ingest_lock);
     pthread_mutex_lock(&loader->mutex);
     loader->stopping = true;
+    struct chunk *unwritten = loader->first;
+    loader->first = NULL;
     pthread_mutex_unlock(&loader->mutex);
+    pthread_mutex_unlock(&loader->ingest_lock);
     pthread_cond_signal(&loader->wake);
+    for (struct chunk *next; unwritten != NULL; unwritten = next) {
+        next = unwritten->next;
+        free(unwritten);
+    }
+}
+
+bool store_loader_has_exited(const struct store_loader *loader)
+{
+    return loader->has_exited;
+}
+
+void store_loader_free(struct store_loader *loader)
+{
+    TORC_ASSERT(loader->stopping);
     pthread_join(loader->thread, NULL);
     release(loader);
 }

@@ -29,7 +29,11 @@ struct store_loader_config { /* All pointers are borrowed until store_loader_fre
 
 /* NULL: the system has no thread to spare. */
 struct store_loader *store_loader_new(const struct store_loader_config *config);
-/* Drops the rows that are not ingested. Waits for a write or sync that is under way. */
+/* Drops the rows that are not ingested. Waits only if RocksDB is ingesting a file at this moment. */
+void store_loader_stop(struct store_loader *loader);
+/* True if the thread has ended, so that store_loader_free does not wait. */
+bool store_loader_has_exited(const struct store_loader *loader);
+/* Call it after store_loader_stop. Waits for a write or sync that is under way. */
 void store_loader_free(struct store_loader *loader);
 
 /* Copies packed rows (store/state/kv.h). False: the queue is full. */

@@ -310,7 +310,23 @@ struct rocks_load {
     struct rocks_kv *kv;
     struct store_loader *loader;
     bool is_fenced;
+    struct rocks_load *next_ended;
 };
+
+/* Frees the loads whose threads have exited. With `waits`, frees all. */
+static void ended_loads_free(struct rocks_kv *kv, bool waits)
+{
+    for (struct rocks_load **at = &kv->ended_loads; *at != NULL;) {
+        struct rocks_load *load = *at;
+        if (waits || store_loader_has_exited(load->loader)) {
+            *at = load->next_ended;
+            store_loader_free(load->loader);
+            free(load);
+        } else {
+            at = &load->next_ended;
+        }
+    }
+}
 
 static struct store_load *rocks_load(struct store_kv *store)
 {
@@ -394,10 +410,13 @@ static enum torc_status rocks_load_finish(struct store_load *handle)
 static void rocks_load_free(struct store_load *handle)
 {
     struct rocks_load *load = (struct rocks_load *)handle;
-    store_loader_free(load->loader);
-    flush_if_wanted(load->kv); /* The loader may have held it up. */
-    load->kv->loads_out--;
-    free(load);
+    struct rocks_kv *kv = load->kv;
+    store_loader_stop(load->loader);
+    flush_if_wanted(kv); /* The loader may have held it up. */
+    kv->loads_out--;
+    load->next_ended = kv->ended_loads;
+    kv->ended_loads = load;
+    ended_loads_free(kv, false /* waits */);
 }
 
 /* ---- Lifecycle ---- */
@@ -409,6 +428,7 @@ static void rocks_close(struct store_kv *store)
     TORC_ASSERT(kv->snapshots_out == 0);
     TORC_ASSERT(kv->iterators_out == 0);
     TORC_ASSERT(kv->loads_out == 0);
+    ended_loads_free(kv, true /* waits */);
     store_scrubber_free(kv->scrubber);
     store_compactor_free(kv->compactor);
     rocksdb_writebatch_destroy(kv->batch);
@@ -603,7 +623,8 @@ enum torc_status store_rocks_open(const struct store_rocks_config *config, char 
                                                              .free_size_min = kv->free_size_min,
                                                              .bulk_key = config->bulk_key,
                                                              .page_key = config->page_key,
-                                                             .started_without = !roomy});
+                                                             .started_without = !roomy,
+                                                             .write_lock = &kv->write_lock});
     kv->scrubber = store_scrubber_new(&(struct store_scrubber_config){
         .db = db, .path = kv->path, .interval_ms = config->scrub_interval_ms});
     *ret_kv = &kv->kv;

@@ -32,7 +32,9 @@ struct rocks_kv {
     struct store_kv kv; /* First. */
     rocksdb_t *db;
     rocksdb_options_t *options;
-    pthread_mutex_t write_lock; /* See struct store_loader_config. The loop never waits for it. */
+    /* Other threads hold it during calls in which RocksDB stops all writes. The loop never waits for it. */
+    pthread_mutex_t write_lock;
+    struct rocks_load *ended_loads; /* Their threads may still wait for the disk. */
     uint64_t load_count;
     size_t load_file_size;
     rocksdb_readoptions_t *read, *read_cached, *read_flushed;

@@ -200,3 +200,13 @@ torc_unit_test(
         "//store/driver:readers",
     ],
 )
+
+torc_unit_test(
+    name = "slow_sync_test",
+    size = "medium",
+    deps = [
+        ":rocks_rig",
+        "//store/driver:background",
+        "//store/state:kv",
+    ],
+)

@@ -246,7 +246,8 @@ TEST_BODY(store_loader, a_load_can_be_given_up, setup, teardown)
     struct store_load *load = store_kv_load(kv);
     cr_assert_eq(add(load, 0, ROWS), TORC_OK);
     store_load_free(load);
-    cr_assert_neq(access(first_file, F_OK), 0);
+    while (access(first_file, F_OK) == 0)
+        wait_for_store();
     load = store_kv_load(kv);
     cr_assert_eq(add(load, count_rows(NULL), ROWS), TORC_OK);
     cr_assert_eq(finish(load), TORC_OK);

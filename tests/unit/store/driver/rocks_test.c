@@ -71,12 +71,21 @@ static enum torc_status open_status(bool create)
     return status;
 }
 
-static enum torc_status put(struct store_kv *kv, const char *key, struct base_bytes value)
+static enum torc_status put_once(struct store_kv *kv, const char *key, struct base_bytes value)
 {
     struct store_batch *batch = store_batch_new(base_allocator_system());
     store_batch_put(batch, base_bytes_text(key), value);
     enum torc_status status = store_kv_write(kv, batch);
     store_batch_free(batch);
+    return status;
+}
+
+/* The store is busy for a moment whenever the compactor changes an option. */
+static enum torc_status put(struct store_kv *kv, const char *key, struct base_bytes value)
+{
+    enum torc_status status;
+    while ((status = put_once(kv, key, value)) == TORC_BUSY)
+        nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
     return status;
 }
 
@@ -233,7 +242,7 @@ TEST_BODY(store_driver, rocks_says_busy_instead_of_stalling, setup, teardown)
     enum torc_status status;
     do {
         base_put_le32(bytes, ++written);
-        status = put(kv, "key", base_bytes_of(bytes, VALUE_SIZE));
+        status = put_once(kv, "key", base_bytes_of(bytes, VALUE_SIZE));
     } while (status == TORC_OK && now_ms() < deadline_ms);
     cr_assert_eq(status, TORC_BUSY);
     struct store_value value;
@@ -241,7 +250,7 @@ TEST_BODY(store_driver, rocks_says_busy_instead_of_stalling, setup, teardown)
     cr_assert_eq(base_get_le32(value.bytes.data), written - 1);
     store_value_release(&value);
     while (status == TORC_BUSY && now_ms() < deadline_ms)
-        status = put(kv, "key", base_bytes_of(bytes, VALUE_SIZE));
+        status = put_once(kv, "key", base_bytes_of(bytes, VALUE_SIZE));
     cr_assert_eq(status, TORC_OK);
     store_kv_close(kv);
 }
@@ -255,7 +264,7 @@ TEST_BODY(store_driver, rocks_limits_the_memory_of_large_writes, setup, teardown
     for (int i = 0; i < WRITES; i++) {
         uint64_t deadline_ms = now_ms() + 30000;
         enum torc_status status;
-        while ((status = put(kv, "key", base_bytes_of(bytes, VALUE_SIZE))) == TORC_BUSY &&
+        while ((status = put_once(kv, "key", base_bytes_of(bytes, VALUE_SIZE))) == TORC_BUSY &&
                now_ms() < deadline_ms)
             nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
         cr_assert_eq(status, TORC_OK);
@@ -296,7 +305,7 @@ TEST_BODY(store_driver, rocks_slows_down_behind_its_compactions, setup, teardown
     while (busy < BUSY_MAX && now_ms() < deadline_ms) {
         char key[16];
         snprintf(key, sizeof(key), "%u", written % 50);
-        bool done = put(kv, key, base_bytes_of(bytes, VALUE_SIZE)) == TORC_OK;
+        bool done = put_once(kv, key, base_bytes_of(bytes, VALUE_SIZE)) == TORC_OK;
         written += done;
         busy += !done;
         store_kv_flush(kv);
@@ -306,7 +315,7 @@ TEST_BODY(store_driver, rocks_slows_down_behind_its_compactions, setup, teardown
     cr_assert_lt(written * VALUE_SIZE, 64U << 20); /* RocksDB's memory was not full. */
     rocksdb_env_set_background_threads(env, 1);
     for (unsigned in_a_row = 0; in_a_row < 20 && now_ms() < deadline_ms; in_a_row++) {
-        if (put(kv, "key", base_bytes_of(bytes, VALUE_SIZE)) != TORC_OK)
+        if (put_once(kv, "key", base_bytes_of(bytes, VALUE_SIZE)) != TORC_OK)
             in_a_row = 0;
         nanosleep(&(struct timespec){.tv_nsec = 5000000}, NULL);
     }
@@ -382,7 +391,10 @@ static void write_bulk(struct store_kv *kv, int first, int end, struct base_byte
         else
             store_batch_put(batch, base_bytes_text(key), value);
         if (i % 20 == 19) {
-            cr_assert_eq(store_kv_write(kv, batch), TORC_OK);
+            enum torc_status status;
+            while ((status = store_kv_write(kv, batch)) == TORC_BUSY)
+                nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
+            cr_assert_eq(status, TORC_OK);
             store_batch_clear(batch);
         }
     }
@@ -793,16 +805,7 @@ TEST_BODY(store_driver, rocks_corruption_in_a_get_ends_the_process, setup, teard
     cr_assert(WIFEXITED(status) && WEXITSTATUS(status) == STORE_ROCKS_FAILED_EXIT);
 }
 
-static size_t table_count(void)
-{
-    size_t count = 0;
-    DIR *directory = opendir(path);
-    cr_assert_not_null(directory);
-    for (const struct dirent *entry; (entry = readdir(directory)) != NULL;)
-        count += strstr(entry->d_name, ".sst") != NULL;
-    closedir(directory);
-    return count;
-}
+static uint64_t table_size; /* The size of one file that tables_add makes. */
 
 /* Adds files to level 0. They overlap, so a compaction merges them. */
 static void tables_add(struct store_kv *kv, int count)
@@ -823,11 +826,14 @@ static void tables_add(struct store_kv *kv, int count)
     }
 }
 
-static bool tables_merge_within(uint64_t ms)
+/* Counts what RocksDB still uses. If a get runs while a compaction ends, the replaced files stay in the
+ * directory until the next flush. */
+static bool tables_merge_within(struct store_kv *kv, uint64_t ms)
 {
-    for (uint64_t end_ms = now_ms() + ms; table_count() >= 8 && now_ms() < end_ms;)
+    uint64_t end_ms = now_ms() + ms;
+    while (store_rocks_usage(kv).files_bytes >= 8 * table_size && now_ms() < end_ms)
         nanosleep(&(struct timespec){.tv_nsec = 5000000}, NULL);
-    return table_count() < 8;
+    return store_rocks_usage(kv).files_bytes < 8 * table_size;
 }
 
 /* Returns a store that has more files in level 0 than it would keep without a bulk load. */
@@ -840,8 +846,10 @@ static struct store_kv *open_store_in_bulk(void)
     struct store_kv *kv = open_store(true, 64 << 20);
     store_rocks_expect_bulk(kv, true);
     nanosleep(&(struct timespec){.tv_sec = 1}, NULL); /* The compactor looks twice a second. */
-    tables_add(kv, 12);
-    cr_assert_not(tables_merge_within(600));
+    tables_add(kv, 1);
+    table_size = store_rocks_usage(kv).files_bytes;
+    tables_add(kv, 11);
+    cr_assert_not(tables_merge_within(kv, 600));
     return kv;
 }
 
@@ -850,7 +858,7 @@ TEST_BODY(store_driver, rocks_compacts_after_a_bulk_load, setup, teardown)
 {
     struct store_kv *kv = open_store_in_bulk();
     store_rocks_expect_bulk(kv, false);
-    cr_assert(tables_merge_within(20000));
+    cr_assert(tables_merge_within(kv, 20000));
     store_kv_close(kv);
 }
 
@@ -859,6 +867,6 @@ TEST_BODY(store_driver, rocks_compacts_during_a_long_bulk_load, setup, teardown)
 {
     struct store_kv *kv = open_store_in_bulk();
     tables_add(kv, 8);
-    cr_assert(tables_merge_within(20000));
+    cr_assert(tables_merge_within(kv, 20000));
     store_kv_close(kv);
 }

@@ -194,6 +194,7 @@ cc_library(
         "//base",
         "//base:descriptors",
         "//base:log",
+        "//base:thread",
         "//base:uv",
         "//shard/node",
         "//store/driver:directory",

@@ -81,26 +81,26 @@ static size_t filled_size(size_t length)
     return (length / SLOT_SIZE + 1) * SLOT_SIZE;
 }
 
-bool shard_rebuild_keep_peers(const struct shard_driver_config *config,
-                              const struct cluster_map *map)
+void shard_rebuild_encode_peers(const struct shard_driver_config *config,
+                                const struct cluster_map *map, struct base_builder *out)
 {
     struct peers peers;
-    struct base_bytes stored;
     size_t count = peers_of(map, config->node, &peers);
-    struct base_builder contents = base_builder_empty(base_allocator_system());
-    base_builder_append(&contents, base_bytes_of(peers.birth, sizeof(peers.birth)));
+    base_builder_append(out, base_bytes_of(peers.birth, sizeof(peers.birth)));
     for (size_t i = 0; i < count; i++)
         base_builder_append(
-            &contents, base_bytes_of(peers.addresses[i], filled_size(strlen(peers.addresses[i]))));
-    const struct base_bytes wanted = base_builder_bytes(&contents);
+            out, base_bytes_of(peers.addresses[i], filled_size(strlen(peers.addresses[i]))));
+}
+
+bool shard_rebuild_keep_peers(const struct shard_driver_config *config, struct base_bytes contents)
+{
+    struct base_bytes stored;
     bool is_kept = false;
     if (store_note_read(config->dir, &peers_note, &stored) == TORC_OK) {
-        is_kept = base_bytes_equal(stored, wanted);
+        is_kept = base_bytes_equal(stored, contents);
         store_note_free(stored);
     }
-    is_kept = is_kept || store_note_write(config->dir, &peers_note, wanted);
-    base_builder_fini(&contents);
-    return is_kept;
+    return is_kept || store_note_write(config->dir, &peers_note, contents);
 }
 
 /* Returns their number. */

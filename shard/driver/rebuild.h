@@ -17,6 +17,7 @@
 
 #include <stdbool.h>
 
+#include "base/builder.h"
 #include "cluster/map.h"
 #include "shard/driver/config.h"
 #include "store/driver/directory.h"
@@ -24,9 +25,11 @@
 
 struct shard_rebuild; /* Opaque. */
 
-/* Writes the file with the peers of this map, unless it has them already. False: try again later. */
-bool shard_rebuild_keep_peers(const struct shard_driver_config *config,
-                              const struct cluster_map *map);
+/* Appends the contents of the file with the peers of this map. */
+void shard_rebuild_encode_peers(const struct shard_driver_config *config,
+                                const struct cluster_map *map, struct base_builder *out);
+/* Writes and syncs that file, unless it has these contents already. False: try again later. */
+bool shard_rebuild_keep_peers(const struct shard_driver_config *config, struct base_bytes contents);
 
 /* Whether replace_after allows a rebuild, and the data directory names a peer to ask. */
 bool shard_rebuild_is_possible(const struct shard_driver_config *config);

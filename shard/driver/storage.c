@@ -13,6 +13,7 @@
 #include "base/assert.h"
 #include "base/descriptors.h"
 #include "base/log.h"
+#include "base/thread.h"
 #include "shard/driver/rebuild.h"
 #include "shard/driver/refusal.h"
 #include "shard/machine/keys.h"
@@ -360,6 +361,48 @@ static uint64_t resident_bytes(void)
     return uv_resident_set_memory(&size) == 0 ? size : 0;
 }
 
+/* ---- The file of peers. A thread writes it, so that the loop does not wait for the sync. ---- */
+
+static void *peers_write(void *context)
+{
+    struct host_storage *storage = context;
+    struct host_peers *peers = &storage->peers;
+    peers->is_kept =
+        shard_rebuild_keep_peers(storage->config, base_builder_bytes(&peers->contents));
+    peers->is_written = true;
+    return NULL;
+}
+
+static void peers_join(struct host_peers *peers)
+{
+    if (!peers->has_thread)
+        return;
+    pthread_join(peers->thread, NULL);
+    peers->has_thread = false;
+    base_builder_fini(&peers->contents);
+}
+
+static void peers_follow(struct host_storage *storage, const struct cluster_map *map)
+{
+    struct host_peers *peers = &storage->peers;
+    if (peers->has_thread && !peers->is_written)
+        return;
+    peers_join(peers);
+    if (map->version == 0 ||
+        (peers->is_kept && map->version == peers->version && map->birth.hash == peers->birth))
+        return;
+    peers->version = map->version;
+    peers->birth = map->birth.hash;
+    peers->is_written = peers->is_kept = false;
+    peers->contents = base_builder_empty(base_allocator_system());
+    shard_rebuild_encode_peers(storage->config, map, &peers->contents);
+    peers->has_thread = base_thread_start(&peers->thread, peers_write, storage);
+    if (!peers->has_thread)
+        base_builder_fini(&peers->contents);
+}
+
+/* ---- While the node runs ---- */
+
 void host_storage_watch(struct host_storage *storage, struct shard_node *node)
 {
     const struct shard_driver_config *config = storage->config;
@@ -376,12 +419,7 @@ void host_storage_watch(struct host_storage *storage, struct shard_node *node)
     (void)status;
     sample_rows(storage, node); /* Samples too see only the rows that have reached RocksDB. */
     shard_node_memory_facts(node, resident_bytes());
-    const struct cluster_map *map = shard_node_map(node);
-    if ((map->version != storage->peers_version || map->birth.hash != storage->peers_birth) &&
-        shard_rebuild_keep_peers(config, map)) {
-        storage->peers_version = map->version;
-        storage->peers_birth = map->birth.hash;
-    }
+    peers_follow(storage, shard_node_map(node));
 }
 
 void host_storage_recovered(struct host_storage *storage)
@@ -392,6 +430,7 @@ void host_storage_recovered(struct host_storage *storage)
 
 struct store_request *host_storage_stop(struct host_storage *storage)
 {
+    peers_join(&storage->peers);
     if (storage->thread == NULL)
         return NULL;
     struct store_request *left = store_thread_stop(storage->thread);

@@ -6,9 +6,12 @@
 #ifndef TORC_SHARD_DRIVER_STORAGE_H
 #define TORC_SHARD_DRIVER_STORAGE_H
 
+#include <pthread.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 
 #include "base/buffer.h"
+#include "base/builder.h"
 #include "shard/driver/config.h"
 #include "shard/node/node.h"
 #include "shard/node/lifecycle/recovery.h"
@@ -17,6 +20,16 @@
 #include "store/driver/rocks_sample.h"
 #include "store/driver/storage_thread.h"
 #include "store/state/kv.h"
+
+/* The last write of the file with the node's peers (shard/driver/rebuild.h). */
+struct host_peers {
+    uint64_t version, birth; /* These two name the map. */
+    pthread_t thread;
+    bool has_thread;
+    atomic_bool is_written; /* Until it is set, the thread owns the next two fields. */
+    struct base_builder contents;
+    bool is_kept;
+};
 
 struct host_storage {
     const struct shard_driver_config *config;
@@ -34,8 +47,8 @@ struct host_storage {
     struct shard_row_sample samples[STORE_SAMPLES_MAX];
     uint32_t sampled_group; /* The group of the last sample that the node was told. */
     uint64_t recovered_batch;
-    uint64_t peers_version, peers_birth; /* The map whose peers the directory has. */
-    bool full;                           /* The open failed because the disk has no room. */
+    struct host_peers peers;
+    bool full; /* The open failed because the disk has no room. */
 };
 
 /* False: a log line says what was expected and what was found. Close the storage then too. */

@@ -92,7 +92,8 @@ static void ops_withdraw(struct router_courier *courier, struct router_request *
 /* False: the request stays in its place, and is sent. */
 static bool request_withdraw(struct router_courier *courier, struct router_request *request)
 {
-    size_t count = request->writes ? unwanted_count(courier, request) : 0;
+    /* A read over several groups writes when it takes locks, and the recipient of that part is no caller. */
+    size_t count = request->writes && !request->is_part ? unwanted_count(courier, request) : 0;
     if (count == 0 || (request->in_doubt && has_wanted_write(courier, request)))
         return false;
     if (request->in_doubt) {

@@ -283,13 +283,21 @@ static bool has_key(const struct acl_selector *selector, struct base_bytes key, 
     return false;
 }
 
-bool acl_selector_reads_all(const struct acl_selector *selector, size_t command)
+/* Whether the list has this very pattern, or the pattern *, with all these uses. */
+static bool has_pattern(const struct acl_list *patterns, struct base_bytes pattern, unsigned uses)
 {
-    bool reads_all = selector->all_keys;
-    for (size_t i = 0; i < selector->keys.count; i++)
-        reads_all |= (selector->keys.items[i].kind & ACL_READS) != 0 &&
-                     base_bytes_equal(selector->keys.items[i].word, base_bytes_text("*"));
-    return reads_all && selector->allowed[command];
+    for (size_t i = 0; i < patterns->count; i++) {
+        const struct acl_item *item = &patterns->items[i];
+        if ((item->kind & uses) == uses &&
+            (acl_word_is(item->word, "*") || base_bytes_equal(item->word, pattern)))
+            return true;
+    }
+    return false;
+}
+
+bool acl_selector_reads_all(const struct acl_selector *selector)
+{
+    return selector->all_keys || has_pattern(&selector->keys, base_bytes_text("*"), ACL_READS);
 }
 
 bool acl_selector_has_channel(const struct acl_selector *selector, struct base_bytes name,
@@ -320,6 +328,24 @@ struct acl_verdict acl_selector_check(const struct acl_selector *selector,
     return (struct acl_verdict){ACL_ALLOWED, 0};
 }
 
+bool acl_selector_allows_any(const struct acl_selector *selector,
+                             const bool commands[ACL_COMMAND_COUNT], struct base_bytes key,
+                             unsigned uses)
+{
+    if (!selector->all_keys && !has_key(selector, key, uses))
+        return false;
+    for (size_t command = 0; command < ACL_COMMAND_COUNT; command++) {
+        if (commands[command] && selector->allowed[command])
+            return true;
+    }
+    for (size_t i = 0; i < selector->rules.count; i++) {
+        const struct acl_item *rule = &selector->rules.items[i];
+        if (rule->kind == RULE_FIRST_WORD && commands[rule->number])
+            return true;
+    }
+    return false;
+}
+
 /* ---- Comparisons ---- */
 
 static bool covers_commands(const struct acl_selector *wide, const struct acl_selector *narrow)
@@ -335,18 +361,6 @@ static bool covers_commands(const struct acl_selector *wide, const struct acl_se
             return false;
     }
     return true;
-}
-
-/* Whether the list has this very pattern, or the pattern *, with all these uses. */
-static bool has_pattern(const struct acl_list *patterns, struct base_bytes pattern, unsigned uses)
-{
-    for (size_t i = 0; i < patterns->count; i++) {
-        const struct acl_item *item = &patterns->items[i];
-        if ((item->kind & uses) == uses &&
-            (acl_word_is(item->word, "*") || base_bytes_equal(item->word, pattern)))
-            return true;
-    }
-    return false;
 }
 
 static bool covers_patterns(const struct acl_list *wide, const struct acl_list *narrow)

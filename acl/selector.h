@@ -56,8 +56,8 @@ const char *acl_selector_apply(const struct base_allocator *allocator,
                                bool is_stored);
 /* Call it after the last rule. Also drops rules on single commands that change nothing. */
 void acl_selector_settle(const struct base_allocator *allocator, struct acl_selector *selector);
-/* Whether it allows the command, and reading any key. */
-bool acl_selector_reads_all(const struct acl_selector *selector, size_t command);
+/* Whether it allows reading any key. */
+bool acl_selector_reads_all(const struct acl_selector *selector);
 /* Frees its memory. Then it allows nothing. */
 void acl_selector_clear(const struct base_allocator *allocator, struct acl_selector *selector);
 
@@ -69,6 +69,10 @@ void acl_selector_write(const struct acl_selector *selector, struct base_builder
 
 struct acl_verdict acl_selector_check(const struct acl_selector *selector,
                                       const struct acl_request *request);
+/* Whether it allows one of these commands, if only with a certain first word, and these uses of the key. */
+bool acl_selector_allows_any(const struct acl_selector *selector,
+                             const bool commands[ACL_COMMAND_COUNT], struct base_bytes key,
+                             unsigned uses);
 /* Whether `wide` allows all that `narrow` does. It compares patterns as words, so in doubt the answer is no. */
 bool acl_selector_covers(const struct acl_selector *wide, const struct acl_selector *narrow);
 /* A pattern is allowed only if the selector has the very same one. */

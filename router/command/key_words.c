@@ -31,7 +31,7 @@ struct router_key_words router_keys_stored(const struct base_bytes *args, size_t
         .first = 1, .count = count == 0 ? 0 : 1 + count, .step = 1, .gap = 1};
 }
 
-/* These two pass over the options as the commands do, so a value that looks like an option is none. */
+/* These three pass over the options as the commands do, so a value that looks like an option is none. */
 
 struct router_key_words router_keys_of_sort(const struct base_bytes *args, size_t arg_count)
 {
@@ -45,6 +45,25 @@ struct router_key_words router_keys_of_sort(const struct base_bytes *args, size_
             i++;
     }
     return keys;
+}
+
+bool router_command_has_key_patterns(const struct router_command *command,
+                                     const struct base_bytes *args, size_t arg_count)
+{
+    if (command->collection != COLLECTION_SORT && command->collection != COLLECTION_SORT_RO)
+        return false;
+    for (size_t i = 2; i + 1 < arg_count; i++) {
+        if (base_word_is(args[i], "STORE")) {
+            i++;
+        } else if (base_word_is(args[i], "LIMIT")) {
+            i += 2;
+        } else if (base_word_is(args[i], "BY") || base_word_is(args[i], "GET")) {
+            struct base_bytes pattern = args[++i];
+            if (pattern.size > 0 && memchr(pattern.data, '*', pattern.size) != NULL)
+                return true;
+        }
+    }
+    return false;
 }
 
 struct router_key_words router_keys_of_streams(const struct base_bytes *args, size_t arg_count)

@@ -49,7 +49,8 @@ bool router_order_admit(struct router_connection *connection, const struct route
     struct router_key_set *own = &connection->key_sets[is_transaction];
     const struct router_key_set *other = &connection->key_sets[!is_transaction];
     struct router_key_words keys = router_command_keys(command, resp->args, resp->arg_count);
-    bool any_key = command->first_key == 0; /* EXEC and scripts. */
+    bool any_key = command->first_key == 0 || /* EXEC and scripts. */
+                   router_command_has_key_patterns(command, resp->args, resp->arg_count);
     connection->orders_writes = router_order_joins(connection);
     if (connection->first_call == NULL) {
         memset(connection->key_sets, 0, sizeof(connection->key_sets));

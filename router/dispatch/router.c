@@ -53,7 +53,7 @@ struct router *router_new(const struct base_allocator *allocator,
     router->tracked = router->subscriptions;
     router->feed = router_feed_new(allocator);
     router->cache = router_cache_new(allocator, config->courier.seed);
-    router->tracking = router_tracking_new(allocator, router_user_may_read);
+    router->tracking = router_tracking_new(allocator, router_guard_may_read);
     router_users_init(router);
     return router;
 }

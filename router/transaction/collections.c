@@ -335,8 +335,9 @@ void router_collections_run(const struct router_execution *execution)
         return;
     run.wait = waiter == NULL ? NULL : router_waiter_wait(waiter);
     run.is_in_script = batch->eval.script != NULL;
-    run.hides_keys =
-        !router_guard_reads_all(batch->router, batch->current->user, statement->command);
+    run.hides_keys = router_guard_hides_keys(
+        batch->router, batch->current->user,
+        &(struct router_words){statement->command, statement->args, statement->arg_count});
     collection_command_run(command, &run);
     if (run.pace->is_stopped) {
         opening_free(&running.opening);

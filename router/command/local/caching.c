@@ -7,7 +7,6 @@
 #include "router/cache/tracking.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
-#include "router/command/users/users.h"
 #include "router/resp/reply.h"
 
 enum {
@@ -49,24 +48,6 @@ void router_track_keys(struct router *router, struct router_call *call,
     struct router_key_words keys = router_command_keys(command, args, arg_count);
     for (size_t i = 0; i < keys.count && router_command_is_tracked(command); i++)
         router_tracking_read(router, call, args[router_key_word(keys, i)]);
-}
-
-bool router_user_may_read(const struct router *router, const struct router_connection *connection,
-                          struct base_bytes name)
-{
-    /* A user may be allowed only the commands of one type. */
-    static const char *const readers[] = {"get",    "exists",   "hget",  "hgetall",
-                                          "lrange", "smembers", "zrange"};
-    if (connection->user == NULL)
-        return true;
-    for (size_t i = 0; i < sizeof(readers) / sizeof(readers[0]); i++) {
-        const struct base_bytes args[] = {base_bytes_text(readers[i]), name};
-        const struct router_words words = {router_command_find(router_table(router), args[0]), args,
-                                           2};
-        if (router_guard_judge(router, connection->user, &words).denial == ACL_ALLOWED)
-            return true;
-    }
-    return false;
 }
 
 static bool fail(struct router_local *local, const char *text)

@@ -59,10 +59,6 @@ void router_local_begin_reply(struct router_local *local);
  * client.c. */
 bool router_client_set_name(struct router_local *local, struct base_bytes name);
 
-/* For BCAST (router/cache/tracking.h). In caching.c. */
-bool router_user_may_read(const struct router *router, const struct router_connection *connection,
-                          struct base_bytes name);
-
 /* Logs the client in. False: the error was replied. In login.c. */
 bool router_login(struct router_local *local, struct base_bytes name, struct base_bytes password);
 

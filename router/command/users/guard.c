@@ -10,10 +10,9 @@ enum { STRANGER_UNREAD_MAX = 64 << 10 };
 
 /* ---- Permissions ---- */
 
-static unsigned key_use(const struct acl_request *request, size_t key)
+static unsigned uses_of(const char *access)
 {
-    struct base_bytes rest = base_bytes_text(
-        router_command_key_access(request->context, request->args, request->arg_count, key));
+    struct base_bytes rest = base_bytes_text(access);
     unsigned uses = 0;
     /* The first word, such as RW, tells what happens to the key. The others tell what the client learns
      * or decides, and only that needs a permission. */
@@ -23,12 +22,52 @@ static unsigned key_use(const struct acl_request *request, size_t key)
     return uses;
 }
 
-struct acl_verdict router_guard_judge(const struct router *router, const struct acl_user *user,
-                                      const struct router_words *words)
+static unsigned key_use(const struct acl_request *request, size_t key)
+{
+    return uses_of(
+        router_command_key_access(request->context, request->args, request->arg_count, key));
+}
+
+/* A script reads only through the commands that it calls. */
+void router_guard_init(struct router *router)
+{
+    const struct router_command_table *table = router_table(router);
+    struct router_users *users = router_users_of(router);
+    for (size_t i = 0; i < table->count; i++) {
+        const struct router_command *row = &table->rows[i];
+        if ((row->first_key == 0 && row->keys_of == NULL) || row->script != ROUTER_NO_SCRIPT ||
+            row->channels != ROUTER_NO_CHANNELS)
+            continue;
+        /* If the words decide, as for SET with GET, then some words read. */
+        unsigned uses = row->key_access_of != NULL
+                            ? ACL_READS
+                            : uses_of(router_command_key_access(row, NULL, 0, 0 /* key */)) |
+                                  uses_of(router_command_key_access(row, NULL, 0, 1 /* key */));
+        users->shows_key[users->commands[i]] = (uses & ACL_READS) != 0;
+        users->tells_of_key[users->commands[i]] =
+            uses == 0 && (row->flags & ROUTER_FLAG_READONLY) != 0;
+    }
+}
+
+bool router_guard_may_read(const struct router *router, const struct router_connection *connection,
+                           struct base_bytes name)
+{
+    const struct router_users *users = router_users_of(router);
+    const struct acl_user *user = connection->user;
+    for (size_t i = 0; user != NULL && i < user->selector_count; i++) {
+        const struct acl_selector *selector = &user->selectors[i];
+        if (acl_selector_allows_any(selector, users->shows_key, name, ACL_READS) ||
+            acl_selector_allows_any(selector, users->tells_of_key, name, 0 /* either use */))
+            return true;
+    }
+    return user == NULL;
+}
+
+static struct acl_request request_of(const struct router *router, const struct router_words *words)
 {
     const struct router_command *command = words->command;
     struct router_key_words keys = router_command_keys(command, words->args, words->arg_count);
-    const struct acl_request request = {
+    return (struct acl_request){
         .command = router_users_command(router, command),
         .is_free = (command->flags & ROUTER_FLAG_NO_AUTH) != 0,
         .args = words->args,
@@ -44,17 +83,28 @@ struct acl_verdict router_guard_judge(const struct router *router, const struct 
                                                                    : words->arg_count - 1,
         .has_patterns = command->channels == ROUTER_CHANNEL_PATTERNS,
     };
+}
+
+struct acl_verdict router_guard_judge(const struct router *router, const struct acl_user *user,
+                                      const struct router_words *words)
+{
+    const struct acl_request request = request_of(router, words);
     return acl_user_check(user, &request);
 }
 
-bool router_guard_reads_all(const struct router *router, const struct acl_user *user,
-                            const struct router_command *command)
+bool router_guard_hides_keys(const struct router *router, const struct acl_user *user,
+                             const struct router_words *words)
 {
-    for (size_t i = 0; user != NULL && i < user->selector_count; i++) {
-        if (acl_selector_reads_all(&user->selectors[i], router_users_command(router, command)))
-            return true;
+    enum collection_command_id id = words->command->collection;
+    if (user == NULL || (id != COLLECTION_SORT && id != COLLECTION_SORT_RO))
+        return false;
+    const struct acl_request request = request_of(router, words);
+    for (size_t i = 0; i < user->selector_count; i++) {
+        if (acl_selector_reads_all(&user->selectors[i]) &&
+            acl_selector_check(&user->selectors[i], &request).denial == ACL_ALLOWED)
+            return false;
     }
-    return user == NULL;
+    return true;
 }
 
 BASE_COUNTER(router_stats, commands_denied, NULL, TOTAL, "commands",

@@ -175,6 +175,7 @@ void router_users_init(struct router *router)
         TORC_ASSERT(command < ACL_COMMAND_COUNT); /* Each row needs one in acl/commands.def. */
         users->commands[i] = (uint16_t)command;
     }
+    router_guard_init(router);
     list_make(router, router_courier_users(router->courier));
 }
 

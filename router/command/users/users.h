@@ -27,6 +27,8 @@ struct router_users {
     struct acl_user **list;
     size_t count;
     uint16_t *commands; /* The number in acl/command.h for each row of the table. */
+    /* By these numbers: the commands that show what a key holds, and those that only tell of it, as STRLEN. */
+    bool shows_key[ACL_COMMAND_COUNT], tells_of_key[ACL_COMMAND_COUNT];
 
     struct router_change *first_change, *last_change; /* change.c. Only the first is under way. */
 
@@ -75,6 +77,12 @@ struct router_words {
     size_t arg_count;
 };
 
+/* Fills shows_key and tells_of_key from the table of commands. */
+void router_guard_init(struct router *router);
+/* Whether any command lets the connection's user read the key. The type is router_may_read. */
+bool router_guard_may_read(const struct router *router, const struct router_connection *connection,
+                           struct base_bytes name);
+
 /* Has no side effect. */
 struct acl_verdict router_guard_judge(const struct router *router, const struct acl_user *user,
                                       const struct router_words *words);
@@ -83,6 +91,10 @@ enum acl_denial router_guard_check(struct router *router,
                                    const struct router_connection *connection,
                                    const struct acl_user *user, const struct router_words *words,
                                    enum router_context context);
+/* Whether this is a SORT that must take no patterns. A pattern may read any key, and one selector has to allow
+ * that together with the rest of the command. `user` may be NULL. */
+bool router_guard_hides_keys(const struct router *router, const struct acl_user *user,
+                             const struct router_words *words);
 /* Whether the command must not run while the users are unknown. Commands on keys need not wait here: the
  * courier sends none of that time (router/courier/users.h). */
 bool router_guard_needs_users(const struct router_words *words);
@@ -129,9 +141,5 @@ void router_denials_add(struct router *router, const struct router_connection *c
                         const struct router_denied *denied);
 /* Keeps the newest `count`. */
 void router_denials_trim(struct router *router, size_t count);
-
-/* Whether the user may read any key with this command, as the patterns of SORT do. NULL may. */
-bool router_guard_reads_all(const struct router *router, const struct acl_user *user,
-                            const struct router_command *command);
 
 #endif /* TORC_ROUTER_COMMAND_USERS_USERS_H */

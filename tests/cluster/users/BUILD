@@ -15,6 +15,7 @@ load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
     )
     for name in [
         "beside_redis",
+        "one_selector",
         "users",
     ]
 ]

@@ -265,6 +265,7 @@ cc_library(
         "command/key/restore_test",
         "command/keyspace_test",
         "courier/withdraw_test",
+        "dispatch/order_test",
         "transaction/catalog_test",
         "transaction/collections_test",
         "transaction/events_test",

@@ -15,7 +15,8 @@ static bool rules_read(struct base_bytes rest, struct base_builder *out)
         rules = base_array_reserve(out->allocator, rules, &capacity, count + 1, sizeof(*rules));
         rules[count++] = word;
     }
-    bool fits = acl_rules_apply(&(struct acl_change){.rules = rules, .rule_count = count}, out);
+    bool fits = acl_rules_apply(
+        &(struct acl_change){.rules = rules, .rule_count = count, .origin = ACL_FILED}, out);
     base_array_free(out->allocator, rules, &capacity, sizeof(*rules));
     return fits;
 }

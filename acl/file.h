@@ -1,6 +1,6 @@
 /*
  * acl/file -- reads an ACL file of Redis: a line "user NAME RULE..." for each user. Empty lines, and lines
- * that begin with #, mean nothing.
+ * that begin with #, mean nothing. Lines end with LF (base/text.h).
  */
 #ifndef TORC_ACL_FILE_H
 #define TORC_ACL_FILE_H

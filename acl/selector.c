@@ -1,5 +1,6 @@
 #include "acl/selector.h"
 
+#include "acl/newer.h"
 #include "base/glob.h"
 
 /* The kinds of selector->rules. `number` is the category or the command. */
@@ -93,7 +94,7 @@ static const char *first_word_read(struct base_bytes rule, struct acl_item *item
     return acl_word_has_blank(rule) || rule.data[rule.size - 1] == ')' ? acl_syntax_error : NULL;
 }
 
-static const char *command_rule_read(struct base_bytes rule, bool is_stored,
+static const char *command_rule_read(struct base_bytes rule, enum acl_origin origin,
                                      struct acl_item *ret_item)
 {
     *ret_item = (struct acl_item){.word = rule, .kind = RULE_CATEGORY};
@@ -107,7 +108,9 @@ static const char *command_rule_read(struct base_bytes rule, bool is_stored,
     if (ret_item->number < ACL_COMMAND_COUNT)
         return NULL;
     const char *error = first_word_read(rule, ret_item);
-    if (error != unknown_name || !is_stored || rule.data[rule.size - 1] == ')')
+    bool may_be_unknown = origin == ACL_STORED ||
+                          (origin == ACL_FILED && acl_newer_has_command(acl_word_from(rule, 1)));
+    if (error != unknown_name || !may_be_unknown || rule.data[rule.size - 1] == ')')
         return error;
     ret_item->kind = RULE_UNKNOWN;
     return NULL;
@@ -123,10 +126,14 @@ static bool replaces(struct base_bytes later, struct base_bytes earlier)
 
 static const char *command_add(const struct base_allocator *allocator,
                                struct acl_selector *selector, struct base_bytes rule,
-                               bool is_stored)
+                               enum acl_origin origin)
 {
     struct acl_item item;
-    const char *error = command_rule_read(rule, is_stored, &item);
+    /* Routers could not read a stored text with such a category. */
+    if (origin == ACL_FILED && rule.size > 1 && rule.data[1] == '@' &&
+        acl_newer_has_category(acl_word_from(rule, 2)))
+        return NULL;
+    const char *error = command_rule_read(rule, origin, &item);
     if (error != NULL)
         return error;
     for (size_t i = selector->rules.count; i > 0; i--) {
@@ -137,9 +144,20 @@ static const char *command_add(const struct base_allocator *allocator,
     return NULL;
 }
 
+/* Valkey can limit a user to some databases. To ignore such a limit would give the user more rights. */
+static const char *database_rule_flaw(struct base_bytes rule)
+{
+    size_t size = strlen("db=");
+    if (acl_word_is(rule, "resetdbs") ||
+        (rule.size >= size && acl_word_is(base_bytes_of(rule.data, size), "db=")))
+        return "torc cannot limit a user to some databases. Remove this rule if the user may have "
+               "all of them";
+    return acl_word_is(rule, "alldbs") ? NULL : acl_syntax_error;
+}
+
 const char *acl_selector_apply(const struct base_allocator *allocator,
                                struct acl_selector *selector, struct base_bytes rule,
-                               bool is_stored)
+                               enum acl_origin origin)
 {
     bool all_keys = acl_word_is(rule, "allkeys") || acl_word_is(rule, "~*");
     bool all_channels = acl_word_is(rule, "allchannels") || acl_word_is(rule, "&*");
@@ -159,9 +177,9 @@ const char *acl_selector_apply(const struct base_allocator *allocator,
     } else if (sign == '&') {
         return channel_add(allocator, selector, acl_word_from(rule, 1));
     } else if (sign == '+' || sign == '-') {
-        return command_add(allocator, selector, rule, is_stored);
+        return command_add(allocator, selector, rule, origin);
     } else {
-        return acl_syntax_error;
+        return origin == ACL_FILED ? database_rule_flaw(rule) : acl_syntax_error;
     }
     return NULL;
 }

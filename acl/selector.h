@@ -49,11 +49,18 @@ struct acl_verdict {
 
 extern const char acl_syntax_error[];
 
-/* Applies one rule. Returns NULL, or why the rule is wrong. A stored rule may name a command that only a
- * newer version knows: it is kept, and has no effect here. */
+/* Where a rule comes from. That decides which unknown names it may have. */
+enum acl_origin {
+    ACL_TYPED,  /* None, as in Redis 7.0. */
+    ACL_FILED,  /* The names of acl/newer.h, and the rule `alldbs` of Valkey. */
+    ACL_STORED, /* Any command, since a newer version of torc may know it. */
+};
+
+/* Applies one rule. Returns NULL, or why the rule is wrong. A rule on an unknown command is kept, and has no
+ * effect here. A rule on a category of acl/newer.h is dropped. */
 const char *acl_selector_apply(const struct base_allocator *allocator,
                                struct acl_selector *selector, struct base_bytes rule,
-                               bool is_stored);
+                               enum acl_origin origin);
 /* Call it after the last rule. Also drops rules on single commands that change nothing. */
 void acl_selector_settle(const struct base_allocator *allocator, struct acl_selector *selector);
 /* Whether it allows reading any key. */

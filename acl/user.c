@@ -87,7 +87,8 @@ static bool closes_selector(struct base_bytes rule)
     return rule.size > 0 && rule.data[rule.size - 1] == ')';
 }
 
-static const char *selector_apply(struct acl_user *user, struct base_bytes rule, bool is_stored)
+static const char *selector_apply(struct acl_user *user, struct base_bytes rule,
+                                  enum acl_origin origin)
 {
     if (user->selector_count > ACL_SELECTORS_MAX)
         return "A user has at most 64 selectors";
@@ -95,19 +96,19 @@ static const char *selector_apply(struct acl_user *user, struct base_bytes rule,
     struct base_bytes rest = base_bytes_of(rule.data + 1, rule.size - 2), word;
     const char *error = NULL;
     while (error == NULL && acl_word_next(&rest, &word))
-        error = acl_selector_apply(user->allocator, selector, word, is_stored);
+        error = acl_selector_apply(user->allocator, selector, word, origin);
     return error;
 }
 
 /* Returns NULL, or why the rule is wrong. A selector with its parentheses is one rule. */
-static const char *rule_apply(struct acl_user *user, struct base_bytes rule, bool is_stored)
+static const char *rule_apply(struct acl_user *user, struct base_bytes rule, enum acl_origin origin)
 {
     if (is_password_rule(rule))
         return password_apply(user, rule);
     if (rule.size > ACL_TEXT_SIZE_MAX)
         return "The rules of a user have at most 16384 bytes";
     if (opens_selector(rule) && closes_selector(rule))
-        return selector_apply(user, rule, is_stored);
+        return selector_apply(user, rule, origin);
     if (acl_word_is(rule, "on") || acl_word_is(rule, "off")) {
         user->is_on = acl_word_is(rule, "on");
     } else if (acl_word_is(rule, "nopass") || acl_word_is(rule, "resetpass")) {
@@ -124,7 +125,7 @@ static const char *rule_apply(struct acl_user *user, struct base_bytes rule, boo
         user->sanitize = ACL_SANITIZE;
         user->is_unreadable = false;
     } else if (rule.size > 0) {
-        return acl_selector_apply(user->allocator, &user->selectors[0], rule, is_stored);
+        return acl_selector_apply(user->allocator, &user->selectors[0], rule, origin);
     }
     return NULL;
 }
@@ -165,7 +166,7 @@ static bool text_read(struct acl_user *user, struct base_bytes text)
         return false;
     for (struct base_bytes rule; acl_word_next(&text, &rule);) {
         if ((opens_selector(rule) && !stored_selector_extend(&text, &rule)) ||
-            rule_apply(user, rule, true /* is_stored */) != NULL)
+            rule_apply(user, rule, ACL_STORED) != NULL)
             return false;
     }
     return true;
@@ -302,7 +303,7 @@ static bool change_apply(struct acl_user *user, const struct acl_change *change,
             base_builder_text(&rule, i > first ? " " : "");
             base_builder_append(&rule, change->rules[i]);
         }
-        why = rule_apply(user, base_builder_bytes(&rule), false /* is_stored */);
+        why = rule_apply(user, base_builder_bytes(&rule), change->origin);
     }
     if (why != NULL) {
         base_builder_text(error, "Error in ACL SETUSER modifier '");
@@ -372,15 +373,6 @@ bool acl_user_is_open(const struct acl_user *user)
     return user->is_on && user->needs_no_password;
 }
 
-static bool has_word(struct base_bytes text, const char *wanted)
-{
-    for (struct base_bytes word; acl_word_next(&text, &word);) {
-        if (acl_word_is(word, wanted))
-            return true;
-    }
-    return false;
-}
-
 static bool covers(const struct acl_user *user, const struct acl_selector *selector)
 {
     for (size_t i = 0; i < user->selector_count; i++) {
@@ -393,7 +385,7 @@ static bool covers(const struct acl_user *user, const struct acl_selector *selec
 bool acl_user_opens_more(const struct acl_user *next, const struct acl_user *present)
 {
     if (next->is_unreadable) /* A newer router can read it. */
-        return has_word(base_builder_bytes(&next->text), "nopass");
+        return acl_text_has_word(base_builder_bytes(&next->text), base_bytes_text("nopass"));
     for (size_t i = 0; i < next->selector_count && acl_user_is_open(next); i++) {
         if (!acl_user_is_open(present) || !covers(present, &next->selectors[i]))
             return true;

@@ -62,6 +62,7 @@ struct acl_change {
     uint64_t born;          /* 0: it stays as the text has it. */
     const struct base_bytes *rules;
     size_t rule_count;
+    enum acl_origin origin; /* The source of the rules. */
 };
 /* Applies rules as ACL SETUSER does, and appends the user's next stored text to `out`. False: a rule is wrong,
  * and the reason was appended instead. It may quote the rule, but never a password. */

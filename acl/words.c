@@ -47,6 +47,15 @@ bool acl_word_next(struct base_bytes *text, struct base_bytes *ret_word)
     return true;
 }
 
+bool acl_text_has_word(struct base_bytes text, struct base_bytes wanted)
+{
+    for (struct base_bytes word; acl_word_next(&text, &word);) {
+        if (acl_words_match(word, wanted))
+            return true;
+    }
+    return false;
+}
+
 /* ---- Lists ---- */
 
 size_t acl_list_find(const struct acl_list *list, struct base_bytes word)

@@ -29,6 +29,8 @@ bool acl_word_is(struct base_bytes word, const char *text);
 bool acl_word_has_blank(struct base_bytes word);
 /* Takes the next word off the front of *text. False: there is none. */
 bool acl_word_next(struct base_bytes *text, struct base_bytes *ret_word);
+/* Ignores the case of ASCII letters. */
+bool acl_text_has_word(struct base_bytes text, struct base_bytes wanted);
 
 struct acl_item {
     struct base_bytes word; /* The list owns it. */

@@ -13,6 +13,7 @@ package(default_visibility = ["//visibility:private"])
     for name in [
         "command_test",
         "file_test",
+        "newer_test",
         "password_test",
         "user_test",
         "words_test",

@@ -30,8 +30,14 @@ static FILE *open_in(const char *directory, const char *name)
     return size < 0 || (size_t)size >= sizeof(path) ? NULL : fopen(path, "re");
 }
 
-/* Returns word number `index` of a file as a number. UINT64_MAX: it is missing, or says "no limit",
- * as "max" and "-1" do. */
+/* UINT64_MAX: the word says "no limit", as "max" and "-1" do. */
+static uint64_t limit_of(const char *word)
+{
+    uint64_t number = isdigit((unsigned char)word[0]) ? strtoull(word, NULL, 10) : UINT64_MAX;
+    return number < LIMIT_MAX ? number : UINT64_MAX;
+}
+
+/* Returns word number `index` of a file as a limit. UINT64_MAX: there is none. */
 static uint64_t number_in(const char *directory, const char *name, unsigned index)
 {
     char word[32];
@@ -42,17 +48,31 @@ static uint64_t number_in(const char *directory, const char *name, unsigned inde
     for (unsigned i = 0; i <= index && found; i++)
         found = fscanf(file, "%31s", word) == 1;
     fclose(file);
-    if (!found || !isdigit((unsigned char)word[0]))
-        return UINT64_MAX;
-    uint64_t number = strtoull(word, NULL, 10);
-    return number < LIMIT_MAX ? number : UINT64_MAX;
+    return found ? limit_of(word) : UINT64_MAX;
+}
+
+/* Version 1 states the lowest limit of a group and all its parents, also of those that no mount shows. */
+static uint64_t inherited_memory_in(const char *directory)
+{
+    static const char name[] = "hierarchical_memory_limit ";
+    char line[128];
+    uint64_t limit = UINT64_MAX;
+    FILE *file = open_in(directory, "memory.stat");
+    if (file == NULL)
+        return limit;
+    while (fgets(line, sizeof(line), file) != NULL) {
+        if (strncmp(line, name, strlen(name)) == 0)
+            limit = limit_of(line + strlen(name));
+    }
+    fclose(file);
+    return limit;
 }
 
 /* Above memory.high the kernel does not end the process, but almost stops it. */
 static uint64_t memory_in(const char *directory)
 {
     return lower(
-        number_in(directory, "memory.limit_in_bytes", 0),
+        lower(number_in(directory, "memory.limit_in_bytes", 0), inherited_memory_in(directory)),
         lower(number_in(directory, "memory.max", 0), number_in(directory, "memory.high", 0)));
 }
 

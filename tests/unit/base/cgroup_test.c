@@ -113,3 +113,16 @@ Test(cgroup, the_budget_leaves_half_for_the_page_cache)
     put("cg/memory.max", "1000000000000000000\n");
     cr_assert_eq(base_cgroup_budget(root, 1), of_machine);
 }
+
+/* A container cannot see the group of its task or pod. Only memory.stat has that group's limit. */
+Test(cgroup, version_1_with_a_hidden_parent)
+{
+    put("proc/self/cgroup", "4:memory:/task/one\n");
+    put("proc/self/mountinfo", "40 36 0:36 /task/one /cg ro - cgroup cgroup rw,memory\n");
+    put("cg/memory.limit_in_bytes", "9223372036854771712\n");
+    put("cg/memory.stat", "rss 5\nhierarchical_memory_limit 9223372036854771712\n");
+    cr_assert_eq(base_cgroup_memory(root), UINT64_MAX);
+    put("cg/memory.stat",
+        "rss 5\nhierarchical_memory_limit 1073741824\nhierarchical_memsw_limit 2147483648\n");
+    cr_assert_eq(base_cgroup_memory(root), 1024 * MIB);
+}

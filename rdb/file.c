@@ -27,6 +27,8 @@ enum {
 /* A container has small elements beside a large one, or a large field with a large value. */
 enum { CONTAINER_SLACK = 1 << 20 };
 
+enum { TRANSFER_MARK_SIZE = 40 };
+
 /* ---- The head ---- */
 
 /* 0: the bytes are not only digits. */
@@ -64,11 +66,29 @@ static enum rdb_flaw magic_read(struct rdb_file *file)
     return is_known ? RDB_FLAW_NONE : version == 0 ? RDB_FLAW_FOREIGN : RDB_FLAW_VERSION;
 }
 
+/* A server that sends its snapshot without a disk ends it with 40 random hexadecimal digits. redis-cli cuts
+ * them off a file, but cannot cut its standard output. A whole file never ends so by itself: CODE_END is
+ * among its last bytes. */
+static bool has_transfer_mark(const struct rdb_source *source)
+{
+    uint8_t mark[TRANSFER_MARK_SIZE];
+    if (source->size <= RDB_MAGIC_SIZE + sizeof(mark) ||
+        !source->read(source->context, source->size - sizeof(mark), mark, sizeof(mark)))
+        return false;
+    for (size_t i = 0; i < sizeof(mark); i++) {
+        if ((mark[i] < '0' || mark[i] > '9') && (mark[i] < 'a' || mark[i] > 'f'))
+            return false;
+    }
+    return true;
+}
+
 void rdb_file_open(struct rdb_file *file, const struct rdb_file_config *config)
 {
     struct base_builder empty = base_builder_empty(config->allocator);
     *file = (struct rdb_file){.config = *config, .name = empty, .string = empty};
-    file->input = rdb_window_open(&file->window, &config->source, config->allocator,
+    if (has_transfer_mark(&config->source))
+        file->config.source.size -= TRANSFER_MARK_SIZE;
+    file->input = rdb_window_open(&file->window, &file->config.source, config->allocator,
                                   2 * (size_t)config->value_size_max + CONTAINER_SLACK);
     file->flaw = magic_read(file);
 }

@@ -130,6 +130,16 @@ Test(rdb_file, each_flaw_has_its_name)
     cr_assert_eq(file_read(BYTES("REDIS0010" END "*1\r\n")), RDB_FLAW_TRAILING);
 }
 
+/* `redis-cli --rdb -` leaves the mark of a diskless transfer behind the checksum. */
+Test(rdb_file, the_mark_of_a_transfer_is_passed_over)
+{
+#define DIGITS_39 "0123456789abcdef0123456789abcdef0123456"
+    cr_assert_eq(file_read(BYTES("REDIS0010\0\1k\1v" END DIGITS_39 "7")), RDB_FLAW_NONE);
+    cr_assert_eq(file_read(BYTES("REDIS0010\0\1k\1v" END DIGITS_39)), RDB_FLAW_TRAILING);
+    cr_assert_eq(file_read(BYTES("REDIS0010\0\1k\1v" END DIGITS_39 "78")), RDB_FLAW_TRAILING);
+    cr_assert_eq(file_read(BYTES("REDIS0010\0\1k\x28" DIGITS_39 "7")), RDB_FLAW_TRUNCATED);
+}
+
 /* The file claims a key and a value of 4 GiB, each in two compressed bytes. file_read checks the memory. */
 Test(rdb_file, claimed_sizes_take_no_memory)
 {

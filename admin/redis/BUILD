@@ -22,5 +22,6 @@ cc_library(
         "//rdb",
         "//ring",
         "//router/resp",
+        "//router/script",
     ],
 )

@@ -29,7 +29,8 @@ static const struct {
     [RDB_LACK_MODULE_VALUE] = {"module_value", "keys with a module's type", NULL},
     [RDB_LACK_MODULE_DATA] = {"module_data", "other data of modules", NULL},
     [RDB_LACK_FUNCTIONS] = {"functions", "libraries of functions",
-                            "they need feature level 13, and different names. There may be 1,024, "
+                            "they need feature level 13 and different names, and must load as in "
+                            "Redis 7.0. There may be 1,024, "
                             "of 1 MiB each and 8 MiB in all"},
 };
 
@@ -47,6 +48,21 @@ static void lack_add(struct admin_holdings *holdings, const struct rdb_entry *en
         entry->name.size < sizeof(example->name) ? entry->name.size : sizeof(example->name);
     memcpy(example->name, entry->name.data, example->name_size);
     example->database = entry->database;
+}
+
+void admin_holdings_refuse_library(struct admin_holdings *holdings, struct base_bytes name,
+                                   struct base_bytes why)
+{
+    struct admin_lacking *lacking = &holdings->lacks[RDB_LACK_FUNCTIONS];
+    size_t place = lacking->example_count;
+    lack_add(holdings, &(struct rdb_entry){.lack = RDB_LACK_FUNCTIONS,
+                                           .name = name.size > 0 ? name : base_bytes_text("?")});
+    if (lacking->example_count == place)
+        return;
+    struct admin_example *example = &lacking->examples[place];
+    size_t size = why.size < sizeof(example->why) ? why.size : sizeof(example->why) - 1;
+    for (size_t i = 0; i < size; i++) /* A library chooses the text of its own error. */
+        example->why[i] = (char)(why.data[i] >= ' ' && why.data[i] <= '~' ? why.data[i] : '?');
 }
 
 static void key_add(struct admin_holdings *holdings, const struct rdb_entry *entry)
@@ -139,6 +155,11 @@ void admin_holdings_fini(struct admin_holdings *holdings)
 
 /* ---- For people ---- */
 
+static bool is_of_keys(enum rdb_lack lack)
+{
+    return lack != RDB_LACK_MODULE_DATA && lack != RDB_LACK_FUNCTIONS;
+}
+
 static const char *server_of(const struct rdb_facts *facts)
 {
     return facts->is_valkey ? "Valkey" : "Redis";
@@ -214,8 +235,10 @@ static void lack_print(const struct admin_holdings *holdings, enum rdb_lack lack
     for (size_t i = 0; i < lacking->example_count; i++) {
         json_t *name = name_of(&lacking->examples[i]);
         fprintf(out, "    \"%s\"", json_string_value(name));
-        if (lack != RDB_LACK_MODULE_DATA)
+        if (is_of_keys(lack))
             fprintf(out, " in database %" PRIu64, lacking->examples[i].database);
+        if (lacking->examples[i].why[0] != '\0')
+            fprintf(out, ": %s", lacking->examples[i].why);
         fputc('\n', out);
         json_decref(name);
     }
@@ -256,10 +279,9 @@ static json_t *lack_json(const struct admin_lacking *lacking, enum rdb_lack lack
     json_t *examples = json_array();
     for (size_t i = 0; i < lacking->example_count; i++) {
         const struct admin_example *example = &lacking->examples[i];
-        json_array_append_new(
-            examples,
-            json_pack("{s:o, s:o}", "name", name_of(example), "database",
-                      admin_json_number(lack != RDB_LACK_MODULE_DATA, example->database)));
+        json_array_append_new(examples,
+                              json_pack("{s:o, s:o}", "name", name_of(example), "database",
+                                        admin_json_number(is_of_keys(lack), example->database)));
     }
     return json_pack("{s:s, s:I, s:o}", "kind", lacks[lack].code, "count",
                      (json_int_t)lacking->count, "examples", examples);

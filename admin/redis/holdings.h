@@ -14,6 +14,7 @@ struct admin_example {
     uint8_t name[ADMIN_ESCAPED_SIZE_MAX]; /* Only the beginning of a longer one. */
     size_t name_size;
     uint64_t database;
+    char why[200]; /* Only a library has a reason of its own. */
 };
 
 struct admin_lacking {
@@ -42,6 +43,9 @@ struct admin_holdings {
 /* Counts an entry of the file with this index. The key is that of admin_reading's `see`. */
 bool admin_holdings_add(struct admin_holdings *holdings, size_t file, const struct rdb_entry *entry,
                         struct base_bytes key);
+/* Counts a library of functions that torc cannot take. */
+void admin_holdings_refuse_library(struct admin_holdings *holdings, struct base_bytes name,
+                                   struct base_bytes why);
 /* TORC_MALFORMED: a key has come twice. TORC_IO. Both are printed. */
 enum torc_status admin_holdings_check_twins(struct admin_holdings *holdings) TORC_MUST_CHECK;
 /* Frees memory and files. The counts stay. */

@@ -95,13 +95,18 @@ static enum torc_status files_read(struct import *import, const char *label,
 static bool entry_count(void *context, const struct rdb_entry *entry, struct base_bytes key)
 {
     struct import *import = context;
-    if (entry->lack == RDB_LACK_FUNCTIONS &&
-        import->view.map.feature_level >= CLUSTER_LEVEL_CACHES &&
-        admin_libraries_add(&import->libraries, entry->string, import->holdings.value_size_max)) {
-        import->holdings.libraries = import->libraries.count;
-        return true;
-    }
-    return admin_holdings_add(&import->holdings, import->file, entry, key);
+    struct admin_libraries *libraries = &import->libraries;
+    /* The text of a library is empty if it passes the limit on values. */
+    if (entry->lack != RDB_LACK_FUNCTIONS || entry->string.size == 0 ||
+        import->view.map.feature_level < CLUSTER_LEVEL_CACHES)
+        return admin_holdings_add(&import->holdings, import->file, entry, key);
+    if (admin_libraries_add(libraries, entry->string, import->holdings.value_size_max))
+        import->holdings.libraries = libraries->count;
+    else
+        admin_holdings_refuse_library(&import->holdings,
+                                      base_builder_bytes(&libraries->refused_name),
+                                      base_builder_bytes(&libraries->refusal));
+    return true;
 }
 
 /* The source depends on the bytes of the files, and neither on their names nor on their order. */
@@ -294,7 +299,7 @@ static int fill(struct import *import, uint64_t *count)
 static int import_run(struct import *import)
 {
     uint64_t count = 0;
-    import->libraries = admin_libraries_empty(import->space.allocator);
+    admin_libraries_init(&import->libraries, import->space.allocator);
     int code = import->only_checks ? 0 : target_check(import, &count);
     if (code == 0)
         code = survey(import);

@@ -27,6 +27,7 @@ cc_library(
     copts = TORC_CORE_COPTS,
     linkstatic = True,  # intern.c calls functions that Lua's archive hides from shared objects.
     visibility = [
+        "//admin/redis:__pkg__",
         "//router:__subpackages__",
         "//tests:__subpackages__",
     ],

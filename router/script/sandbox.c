@@ -3,6 +3,8 @@
 
 #include "router/script/script_int.h"
 
+#define VALKEY_NAME "server" /* Valkey's second name for the table `redis`. */
+
 int luaopen_bit(lua_State *lua);
 
 static int refuse_unknown_global(lua_State *lua)
@@ -67,6 +69,8 @@ void router_lua_open_library_globals(lua_State *lua, void (*open)(lua_State *lua
     open(lua);
     refuse_unknown_fields(lua);
     router_lua_protect(lua);
+    lua_pushvalue(lua, -1);
+    lua_setfield(lua, -3, VALKEY_NAME);
     lua_setfield(lua, -2, "redis");
     refuse_unknown_fields(lua);
     lua_rawseti(lua, LUA_REGISTRYINDEX, ROUTER_VM_LIBRARY_GLOBALS);
@@ -100,6 +104,8 @@ void router_lua_open_sandbox(lua_State *lua)
     open_library(lua, "coroutine", router_lua_open_coroutine);
     open_library(lua, "math", router_lua_open_math);
     open_library(lua, "redis", router_lua_open_redis);
+    lua_getglobal(lua, "redis");
+    lua_setglobal(lua, VALKEY_NAME);
     open_library(lua, "string", router_lua_open_string);
     open_library(lua, "struct", router_lua_open_struct);
     open_library(lua, "table", router_lua_open_table);

@@ -68,3 +68,13 @@ ENGINE_TEST(functions, a_library_has_at_most_1024_functions)
                  "ERR Error registering functions: ERR a library may have at most 1024 functions");
     router_script_release(library);
 }
+
+/* Valkey's manual teaches this name. */
+ENGINE_TEST(functions, server_is_another_name_for_redis)
+{
+    struct router_script *library = library_load(
+        HEAD "server.register_function('f', function() return server.status_reply('hi') end)");
+    expect_call(library, 0, "+hi\r\n");
+    router_script_release(library);
+    REPLIES("return server == redis", ":1\r\n");
+}

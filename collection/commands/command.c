@@ -46,7 +46,9 @@ void collection_command_run(const struct collection_command *command, struct col
     TORC_ASSERT(collection_command_takes(command, run->arg_count) && run->reply->size == 0);
     run->has_failed = run->is_too_large = false;
     run->prng = base_prng_seeded(run->seed);
-    if (run->wait != NULL)
+    if (run->wait != NULL) {
         run->wait->blocks = run->wait->is_shared = false;
+        run->wait->demand = 0;
+    }
     command->function(run);
 }

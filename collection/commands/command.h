@@ -64,7 +64,9 @@ struct collection_wait {
 
     /* Set by the command. Its reply is then the one for a timeout. */
     bool blocks;
-    bool is_shared;      /* Whether others are served says nothing of whether it would be. */
+    /* A hash of what it waits for. If it finds nothing in a key, neither does any command with this demand. */
+    uint64_t demand;
+    bool is_shared; /* It takes nothing, so one element may serve all commands with its demand. */
     uint64_t timeout_ms; /* 0: for ever. */
 };
 

@@ -104,10 +104,11 @@ struct collection *collection_awaited_key(struct collection_run *run, size_t wor
                                           enum base_type type)
 {
     struct collection *collection = run->open(run->context, run->args[word]);
+    if (run->wait != NULL && run->wait->demand == 0)
+        run->wait->demand = type;
     if (run->wait == NULL || !run->wait->has_waited || !collection_exists(collection) ||
         collection->head.type == type)
         return collection_key(run, word, type);
-    run->wait->is_shared = true;
     return NULL;
 }
 

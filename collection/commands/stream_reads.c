@@ -3,6 +3,7 @@
  */
 #include <string.h>
 
+#include "base/hash.h"
 #include "collection/commands/streams_int.h"
 
 enum { WOKEN_COUNT_MAX = 1000 }; /* As in Redis, for a client that has waited and gave no COUNT. */
@@ -211,6 +212,18 @@ static void entries_deliver(const struct reading *reading, struct source *source
     collection_group_put(stream, group);
 }
 
+/* The consumers of a group wait for the same entries. Other readers do if their streams and ids are the same. */
+static void demand_note(const struct reading *reading, size_t index, const struct source *source)
+{
+    struct collection_run *run = reading->run;
+    if (run->wait == NULL)
+        return;
+    const uint64_t parts[] = {run->wait->demand, base_hash(run->args[reading->first_key + index]),
+                              source->after.ms, source->after.sequence};
+    run->wait->demand = base_hash(reading->is_grouped ? run->args[reading->group]
+                                                      : base_bytes_of(parts, sizeof(parts)));
+}
+
 /* Returns true if the reply has got a part for this stream. */
 static bool source_serve(const struct reading *reading, size_t index, struct source *source)
 {
@@ -242,11 +255,13 @@ static void read_run(struct collection_run *run, bool is_grouped)
         return;
     if (run->wait != NULL) {
         (void)base_builder_resize(&run->wait->ids, reading.key_count * sizeof(source.after));
-        run->wait->is_shared = true;
+        run->wait->is_shared = !is_grouped;
     }
     size_t place = collection_reply_list(run, COLLECTION_STREAMS, 0);
-    for (size_t i = 0; i < reading.key_count && source_open(&reading, i, &source); i++)
+    for (size_t i = 0; i < reading.key_count && source_open(&reading, i, &source); i++) {
+        demand_note(&reading, i, &source);
         served += source_serve(&reading, i, &source);
+    }
     collection_reply_recount(run, place, served);
     if (served > 0 || run->has_failed)
         return;

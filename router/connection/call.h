@@ -37,6 +37,8 @@ struct router_call_type {
     /* As the courier's sink.is_unwanted. NULL: all its writes are sent. */
     bool (*is_unwanted)(const struct router *router, const struct router_call *call,
                         bool may_have_run);
+    /* Ends the wait of a blocking command: its client has left or was released, or the router stops. */
+    void (*release)(struct router *router, const struct router_call *call);
 };
 
 struct router_call {

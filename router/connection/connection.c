@@ -282,7 +282,10 @@ static void connection_settle(struct router *router, struct router_connection *c
         router_input_run(router, connection);
         actions_make(router, connection);
     }
-    router->has_released |= connection->blocking != ROUTER_UNBLOCKED && router_has_left(connection);
+    if (connection->blocking > ROUTER_BLOCKED ||
+        (connection->blocking == ROUTER_BLOCKED &&
+         (router_has_left(connection) || router->draining)))
+        connection->first_call->type->release(router, connection->first_call);
     router_memory_count(router, connection);
     if (router_is_closed(connection) && connection->first_call == NULL && !connection->touched &&
         connection->wait != ROUTER_WAIT_ROOM && !connection->resumes)

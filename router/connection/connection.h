@@ -200,9 +200,8 @@ struct router {
     const struct router_dispatcher *dispatcher;
     struct router_command_state *command_state; /* router/command/command_int.h */
     uint64_t now_us, started_us;
-    uint64_t unix_us;  /* The wall clock of this turn; 0 before the first. */
-    bool draining;     /* No further command is run. */
-    bool has_released; /* A blocked client has left, or was released. */
+    uint64_t unix_us; /* The wall clock of this turn; 0 before the first. */
+    bool draining;    /* No further command is run. */
     enum router_pause pause;
     uint64_t pause_until_us; /* BASE_NEVER: until CLIENT UNPAUSE. */
 

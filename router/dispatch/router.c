@@ -145,7 +145,7 @@ void router_ready(struct router *router, struct router_ready *ret_ready)
 void router_drain(struct router *router)
 {
     router_tracking_forget(router); /* No invalidation goes out from now on. */
-    router->draining = router->has_released = true;
+    router->draining = true;
     for (struct router_connection *at = router->connections; at != NULL; at = at->next)
         router_connection_touch(router, at);
 }

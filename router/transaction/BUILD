@@ -21,6 +21,7 @@ cc_library(
         "slices.h",
         "staging.h",
         "statements.h",
+        "timers.h",
         "transaction.h",
         "transaction_int.h",
         "waiters.h",

@@ -85,7 +85,8 @@ void router_transaction_begin(struct router *router, struct router_connection *c
     static const struct router_call_type type = {.done = router_attempt_done,
                                                  .work_free = transaction_free,
                                                  .work_size = transaction_size,
-                                                 .is_unwanted = router_withdrawal_is_due};
+                                                 .is_unwanted = router_withdrawal_is_due,
+                                                 .release = router_waiter_release};
     router_transaction_new(router, connection, command, is_exec, &type);
 }
 
@@ -368,12 +369,11 @@ uint64_t router_transactions_start(struct router *router)
         form_batches(router);
     advance_ready(all);
     uint64_t catalog_at_us = router_catalog_turn(router);
-    uint64_t waiters_at_us = router_waiters_turn(router);
+    router_waiters_turn(router);
     uint64_t stagings_at_us = router_stagings_turn(router);
     router_connections_settle(router);
-    return (all->changed && all->first != NULL) || all->yielded.first != NULL ||
-                   router->has_released
+    return (all->changed && all->first != NULL) || all->yielded.first != NULL
                ? router->now_us
                : base_earlier(base_earlier(all->lapse_at_us, catalog_at_us),
-                              base_earlier(waiters_at_us, stagings_at_us));
+                              base_earlier(router_waiters_wake_at_us(router), stagings_at_us));
 }

@@ -8,38 +8,51 @@
 #include "ring/token.h"
 #include "router/resp/reply.h"
 #include "router/transaction/batch.h"
+#include "router/transaction/timers.h"
 
 enum {
     RENEWAL_US = 1000000,
-    LISTENS_MAX = 1024,   /* Under way at once. */
-    SWEEP_MIN_US = 10000, /* One look at all waiters ends the waits of this period together. */
-    /* So many pops try at once for a key. If it has more elements, the next LISTEN wakes further ones. */
-    TRIES_MAX = 64,
+    LISTENS_MAX = 1024, /* Under way at once. */
+    /* So many waiters of a line try at once, or so many for each that the last wave has served. If the
+     * key has more elements, the next LISTEN wakes the next wave. */
+    WAVE_MIN = 4,
+    WAVE_MAX = 64,
+    SLOW_TRY_US = 100000,
     /* However short its timeout is, a command gets an element that is there. So its first try has this time. */
     FIRST_TRY_MS_MIN = 1000,
 };
 
 struct awaited;
 
+/* The waiters of one key that have the same demand, the oldest first. What one try finds holds for them all. */
+struct line {
+    struct awaited *key;
+    uint64_t demand;
+    uint64_t version;    /* The key has nothing for them at this version. */
+    size_t served_count; /* Waiters that have ended by a try since the last wave. */
+    struct interest *first, *last;
+    struct line *previous, *next;
+};
+
 /* One key of a waiter. */
 struct interest {
     struct router_waiter *waiter;
-    struct awaited *key;
-    uint64_t version;
-    struct interest *previous, *next; /* The key's list, the oldest first. */
+    struct line *line;
+    struct interest *previous, *next;
 };
 
 struct router_waiter {
+    struct router_timer
+        timer; /* First, so that it leads to the rest. Set only while it is parked. */
     struct router_transaction *transaction;
     struct collection_wait wait;
     bool is_parked;
     /* The last try got no answer, and so may all tries while one of its shards is down. Younger waiters
-     * for its other keys must not starve. So it tries alone, and does not count towards TRIES_MAX. */
+     * for its other keys must not starve. So it tries alone, and does not count in a wave. */
     bool has_failed;
     uint64_t began_us;
     struct interest **interests;
     size_t count, capacity;
-    struct router_waiter *previous, *next;
 };
 
 /* A key for which clients wait. It is in the queue unless its LISTEN is under way. */
@@ -47,7 +60,7 @@ struct awaited {
     struct router_call call; /* Only takes the outcome of the LISTEN. */
     struct base_bytes key;
     uint64_t token;
-    struct interest *first, *last;
+    struct line *first;
     bool is_heard; /* As far as the router knows, the leader will tell it of the next write. */
     uint64_t listen_at_us;
     struct awaited *previous, *next;
@@ -55,8 +68,9 @@ struct awaited {
 
 struct router_waiters {
     const struct base_allocator *allocator;
-    struct router_waiter *first;
-    uint64_t sweep_at_us;
+    size_t count;
+    struct router_timers timers;
+    struct base_hash_table lines;             /* By line_hash. */
     struct base_hash_table keys;              /* By token. */
     struct awaited *queue_first, *queue_last; /* In the order of listen_at_us. */
     size_t listen_count;
@@ -108,22 +122,45 @@ static void key_listen_soon(struct router_waiters *all, struct awaited *key)
 static void waiter_wake(struct router *router, struct router_waiter *waiter)
 {
     waiter->is_parked = false;
+    router_timers_set(&waiters_of(router)->timers, &waiter->timer, BASE_NEVER);
     router_transaction_resume(router, waiter->transaction);
     waiter->transaction->is_slow = waiter->has_failed;
 }
 
-/* Wakes the waiters that have seen another version. The last of them to park or to end listens again. */
+/* A try that hangs on another key must not hold up the younger waiters. Its place goes to two of them, so that
+ * a few waves get past many such tries. Returns how many places are left behind this waiter. */
+static size_t wave_take(const struct router *router, const struct router_waiter *waiter,
+                        size_t left)
+{
+    if (waiter->has_failed || router_transaction_lacks_leader(router, waiter->transaction))
+        return left;
+    return router->now_us - waiter->transaction->call->started_us < SLOW_TRY_US ? left - 1
+                                                                                : left + 1;
+}
+
+static void line_wake(struct router *router, struct line *line)
+{
+    size_t served = line->served_count;
+    size_t left = served > 0 && line->first->waiter->wait.is_shared
+                      ? waiters_of(router)->count
+                      : base_earlier(WAVE_MIN * (served > 0 ? served : 1), WAVE_MAX);
+    for (const struct interest *at = line->first; at != NULL && left > 0; at = at->next) {
+        if (at->waiter->is_parked) {
+            waiter_wake(router, at->waiter);
+            line->served_count = 0;
+        }
+        left = wave_take(router, at->waiter, left);
+    }
+}
+
+/* Wakes the lines that have seen another version. The last waiter to park or to end listens again. */
 static void key_wake(struct router *router, struct awaited *key, uint64_t version)
 {
-    size_t tries = 0;
-    for (struct interest *at = key->first; at != NULL; at = at->next) {
-        struct router_waiter *waiter = at->waiter;
-        if (at->version == version && version != ROUTER_VERSION_UNKNOWN)
+    for (struct line *line = key->first; line != NULL; line = line->next) {
+        if (line->version == version && version != ROUTER_VERSION_UNKNOWN)
             continue;
         key->is_heard = false;
-        bool counts = !waiter->wait.is_shared && !waiter->has_failed;
-        if ((!counts || tries++ < TRIES_MAX) && waiter->is_parked)
-            waiter_wake(router, waiter);
+        line_wake(router, line);
     }
 }
 
@@ -191,13 +228,77 @@ void router_waiters_wake(struct router *router, uint64_t token)
         key_wake(router, search.item.pointer, ROUTER_VERSION_UNKNOWN);
 }
 
+/* ---- Lines ---- */
+
+static uint64_t line_hash(const struct awaited *key, uint64_t demand)
+{
+    return key->token ^ demand;
+}
+
+static struct line *line_of(struct router_waiters *all, struct awaited *key, uint64_t demand)
+{
+    struct base_hash_search search = base_hash_table_search(&all->lines, line_hash(key, demand));
+    while (base_hash_search_next(&search)) {
+        struct line *line = search.item.pointer;
+        if (line->key == key && line->demand == demand)
+            return line;
+    }
+    struct line *line = base_alloc(all->allocator, sizeof(*line));
+    *line = (struct line){.key = key, .demand = demand, .next = key->first};
+    if (key->first != NULL)
+        key->first->previous = line;
+    base_hash_table_add(&all->lines, line_hash(key, demand), base_hash_pointer(line));
+    return key->first = line;
+}
+
+static void line_free(struct router_waiters *all, struct line *line)
+{
+    struct awaited *key = line->key;
+    bool is_removed =
+        base_hash_table_remove(&all->lines, line_hash(key, line->demand), base_hash_pointer(line));
+    TORC_ASSERT(is_removed);
+    *(line->previous != NULL ? &line->previous->next : &key->first) = line->next;
+    if (line->next != NULL)
+        line->next->previous = line->previous;
+    base_free(all->allocator, line, sizeof(*line));
+}
+
+static struct interest *interest_new(struct router *router, struct router_waiter *waiter,
+                                     struct base_bytes key)
+{
+    struct line *line = line_of(waiters_of(router), key_of(router, key), waiter->wait.demand);
+    struct interest *interest = base_alloc(router->allocator, sizeof(*interest));
+    *interest = (struct interest){.waiter = waiter, .line = line, .previous = line->last};
+    *(line->last != NULL ? &line->last->next : &line->first) = interest;
+    return line->last = interest;
+}
+
+static void interest_free(struct router_waiters *all, struct interest *interest)
+{
+    struct line *line = interest->line;
+    struct awaited *key = line->key;
+    *(interest->previous != NULL ? &interest->previous->next : &line->first) = interest->next;
+    *(interest->next != NULL ? &interest->next->previous : &line->last) = interest->previous;
+    line->served_count += !interest->waiter->wait.blocks;
+    base_free(all->allocator, interest, sizeof(*interest));
+    if (line->first == NULL)
+        line_free(all, line);
+    if (key->first != NULL) {
+        key_listen_soon(all, key);
+    } else if (key->call.pending == 0) {
+        queue_remove(all, key);
+        key_free(all, key);
+    }
+}
+
 /* ---- Life ---- */
 
 struct router_waiters *router_waiters_new(const struct base_allocator *allocator)
 {
     struct router_waiters *all = base_alloc(allocator, sizeof(*all));
     *all = (struct router_waiters){.allocator = allocator,
-                                   .sweep_at_us = BASE_NEVER,
+                                   .timers.allocator = allocator,
+                                   .lines = base_hash_table_empty(allocator),
                                    .keys = base_hash_table_empty(allocator)};
     return all;
 }
@@ -205,12 +306,14 @@ struct router_waiters *router_waiters_new(const struct base_allocator *allocator
 void router_waiters_free(struct router_waiters *all)
 {
     union base_hash_item item;
-    TORC_ASSERT(all->first == NULL);
+    TORC_ASSERT(all->count == 0);
     for (size_t at = 0; base_hash_table_next(&all->keys, &at, &item);) {
         struct awaited *key = item.pointer; /* Its LISTEN was under way. */
         base_free(all->allocator, key, sizeof(*key) + key->key.size);
     }
     base_hash_table_fini(&all->keys);
+    base_hash_table_fini(&all->lines);
+    router_timers_fini(&all->timers);
     base_free(all->allocator, all, sizeof(*all));
 }
 
@@ -220,27 +323,11 @@ void router_waiter_begin(struct router *router, struct router_transaction *trans
     struct router_waiter *waiter = base_alloc(all->allocator, sizeof(*waiter));
     *waiter = (struct router_waiter){.transaction = transaction,
                                      .wait.ids = base_builder_empty(all->allocator),
-                                     .began_us = router->now_us,
-                                     .next = all->first};
-    if (all->first != NULL)
-        all->first->previous = waiter;
-    all->first = transaction->waiter = waiter;
+                                     .began_us = router->now_us};
+    all->count++;
+    transaction->waiter = waiter;
     connection_of(waiter)->blocking = ROUTER_TRIES;
     router_call_run_alone(transaction->call);
-}
-
-static void interest_free(struct router_waiters *all, struct interest *interest)
-{
-    struct awaited *key = interest->key;
-    *(interest->previous != NULL ? &interest->previous->next : &key->first) = interest->next;
-    *(interest->next != NULL ? &interest->next->previous : &key->last) = interest->previous;
-    base_free(all->allocator, interest, sizeof(*interest));
-    if (key->first != NULL) {
-        key_listen_soon(all, key);
-    } else if (key->call.pending == 0) {
-        queue_remove(all, key);
-        key_free(all, key);
-    }
 }
 
 void router_waiter_end(struct router *router, struct router_transaction *transaction)
@@ -253,9 +340,7 @@ void router_waiter_end(struct router *router, struct router_transaction *transac
         waiter_wake(router, waiter);
     for (size_t i = 0; i < waiter->count; i++)
         interest_free(all, waiter->interests[i]);
-    *(waiter->previous != NULL ? &waiter->previous->next : &all->first) = waiter->next;
-    if (waiter->next != NULL)
-        waiter->next->previous = waiter->previous;
+    all->count--;
     connection_of(waiter)->blocking = ROUTER_UNBLOCKED;
     base_array_free(all->allocator, waiter->interests, &waiter->capacity,
                     sizeof(struct interest *));
@@ -352,17 +437,17 @@ void router_waiter_saw(struct router_waiter *waiter, size_t index, struct base_b
 {
     struct router *router = waiter->transaction->batch->router;
     if (index == waiter->count) {
-        struct interest *interest = base_alloc(router->allocator, sizeof(*interest));
-        struct awaited *awaited = key_of(router, key);
-        *interest = (struct interest){.waiter = waiter, .key = awaited, .previous = awaited->last};
-        *(awaited->last != NULL ? &awaited->last->next : &awaited->first) = interest;
-        awaited->last = interest;
         waiter->interests =
             base_array_reserve(router->allocator, waiter->interests, &waiter->capacity, index + 1,
                                sizeof(struct interest *));
-        waiter->interests[waiter->count++] = interest;
+        waiter->interests[waiter->count++] = interest_new(router, waiter, key);
+    } else if (waiter->interests[index]->line->demand != waiter->wait.demand) {
+        /* The first try has run again, and `$` stands for another id now. */
+        struct interest *old = waiter->interests[index];
+        waiter->interests[index] = interest_new(router, waiter, key);
+        interest_free(waiters_of(router), old);
     }
-    waiter->interests[index]->version = version;
+    waiter->interests[index]->line->version = version;
 }
 
 bool router_waiter_parks(struct router *router, struct router_transaction *transaction,
@@ -384,46 +469,41 @@ bool router_waiter_parks(struct router *router, struct router_transaction *trans
     router_transaction_park(router, transaction);
     for (size_t i = 0; i < waiter->count; i++) {
         if (failure != NULL)
-            waiter->interests[i]->version = ROUTER_VERSION_UNKNOWN;
-        key_listen_soon(all, waiter->interests[i]->key);
+            waiter->interests[i]->line->version = ROUTER_VERSION_UNKNOWN;
+        key_listen_soon(all, waiter->interests[i]->line->key);
     }
-    router->has_released |= is_released(waiter) || router->draining;
-    all->sweep_at_us = base_earlier(all->sweep_at_us, until_us_of(waiter));
+    router_timers_set(&all->timers, &waiter->timer,
+                      is_released(waiter) || router->draining ? 0 : until_us_of(waiter));
     return true;
 }
 
 /* ---- The turn ---- */
 
-/* Only a parked waiter ends here. A try that is under way may still bring an element. */
-static void sweep(struct router *router)
+/* A try that is under way may still bring an element. If it does not, router_waiter_parks sets the timer. */
+void router_waiter_release(struct router *router, const struct router_call *call)
 {
-    struct router_waiters *all = waiters_of(router);
-    uint64_t next_us = BASE_NEVER;
-    router->has_released = false;
-    for (struct router_waiter *waiter = all->first, *next; waiter != NULL; waiter = next) {
-        struct router_transaction *transaction = waiter->transaction;
-        next = waiter->next;
-        if (!waiter->is_parked)
-            continue;
-        if (!router_waiter_is_over(router, waiter) && !router->draining) {
-            next_us = base_earlier(next_us, until_us_of(waiter));
-            continue;
-        }
-        wait_end(router, transaction);
-    }
-    all->sweep_at_us =
-        next_us > router->now_us + SWEEP_MIN_US ? next_us : router->now_us + SWEEP_MIN_US;
+    struct router_waiter *waiter = ((struct router_transaction *)call->work)->waiter;
+    if (waiter->is_parked)
+        router_timers_set(&waiters_of(router)->timers, &waiter->timer, 0 /* at once */);
 }
 
-uint64_t router_waiters_turn(struct router *router)
+void router_waiters_turn(struct router *router)
 {
     struct router_waiters *all = waiters_of(router);
-    if (router->has_released || router->now_us >= all->sweep_at_us)
-        sweep(router);
-    while (all->queue_first != NULL && all->listen_count < LISTENS_MAX) {
-        if (all->queue_first->listen_at_us > router->now_us)
-            return base_earlier(all->sweep_at_us, all->queue_first->listen_at_us);
+    for (struct router_timer *timer;
+         (timer = router_timers_first(&all->timers)) != NULL && timer->at_us <= router->now_us;)
+        wait_end(router, ((struct router_waiter *)timer)->transaction);
+    while (all->queue_first != NULL && all->listen_count < LISTENS_MAX &&
+           all->queue_first->listen_at_us <= router->now_us)
         key_listen(router, all->queue_first);
-    }
-    return all->sweep_at_us;
+}
+
+uint64_t router_waiters_wake_at_us(const struct router *router)
+{
+    const struct router_waiters *all = waiters_of(router);
+    const struct router_timer *timer = router_timers_first(&all->timers);
+    uint64_t at_us = timer != NULL ? timer->at_us : BASE_NEVER;
+    if (all->queue_first != NULL && all->listen_count < LISTENS_MAX)
+        at_us = base_earlier(at_us, all->queue_first->listen_at_us);
+    return at_us > router->now_us ? at_us : router->now_us;
 }

@@ -3,8 +3,9 @@
  *
  * Such a command is a transaction that may run many times. If a *try* finds nothing, its transaction is
  * parked here, and the router sends LISTEN for its keys. The answer has a key's version, which shows a write
- * since the try. Of a later write the leader tells the router by itself. Either way the parked transactions
- * try again, the oldest first. The router repeats each LISTEN every second, so a new leader, a move or a lost
+ * since the try. Of a later write the leader tells the router by itself. Either way parked transactions
+ * try again, the oldest first. Of those that wait for the same thing only a few do, since a try that finds
+ * nothing speaks for the others. The router repeats each LISTEN every second, so a new leader, a move or a lost
  * message delays a client by about that long. No shard stores anything about a waiter.
  */
 #ifndef TORC_ROUTER_TRANSACTION_WAITERS_H
@@ -60,7 +61,11 @@ bool router_waiter_parks(struct router *router, struct router_transaction *trans
 /* A leader has written a collection with this token. */
 void router_waiters_wake(struct router *router, uint64_t token);
 
-/* Ends the waits that are over, and sends the LISTENs that are due. Returns when to call it again. */
-uint64_t router_waiters_turn(struct router *router);
+/* For the type of a transaction's call. */
+void router_waiter_release(struct router *router, const struct router_call *call);
+
+/* Ends the waits that are over, and sends the LISTENs that are due. */
+void router_waiters_turn(struct router *router);
+uint64_t router_waiters_wake_at_us(const struct router *router);
 
 #endif /* TORC_ROUTER_TRANSACTION_WAITERS_H */

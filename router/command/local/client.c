@@ -356,7 +356,8 @@ static bool release(struct router *router, int64_t id, bool with_error)
     if (at == NULL || at->blocking != ROUTER_BLOCKED || router_has_left(at))
         return false;
     at->blocking = with_error ? ROUTER_RELEASED_WITH_ERROR : ROUTER_RELEASED;
-    return router->has_released = true;
+    router_connection_touch(router, at);
+    return true;
 }
 
 void router_local_client_unblock(struct router_local *local)

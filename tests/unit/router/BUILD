@@ -275,6 +275,7 @@ cc_library(
         "transaction/scout_test",
         "transaction/scripts_test",
         "transaction/slices_test",
+        "transaction/timers_test",
         "transaction/waiters_test",
         "transaction/withdrawal_test",
     ]

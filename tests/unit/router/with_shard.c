@@ -15,7 +15,7 @@
 #include "tests/unit/router/small_router.h"
 #include "wire/body.h"
 
-enum { CLIENTS = 4, PAGE_SIZE = 128, CREDIT = 1000 };
+enum { CLIENTS = 4, SILENT_CLIENTS_MAX = 1000, PAGE_SIZE = 128, CREDIT = 1000 };
 
 struct with_shard with_shard;
 static struct fixture *const fixture = &with_shard.fixture;
@@ -207,7 +207,8 @@ bool with_shard_turn(void)
             if (byte != '\r')
                 *base_builder_grow(&replies[action->connection], 1) = byte == '\n' ? '|' : byte;
         }
-        is_written[action->connection] |= action->type == ROUTER_WRITE;
+        if (action->type == ROUTER_WRITE)
+            is_written[action->connection] = true;
     }
     for (uint32_t i = 0; i < CLIENTS; i++)
         is_due |= is_written[i] && router_connection_written(with_shard.router, i);
@@ -253,10 +254,19 @@ void with_shard_expect(size_t client, const char *lines, const char *reply)
     got->size = 0;
 }
 
+void with_shard_add_silent_client(const char *lines)
+{
+    uint32_t client = small_open(with_shard.router);
+    with_shard_send(client, "CLIENT REPLY OFF|");
+    with_shard_send(client, lines);
+    with_shard_wait(0);
+}
+
 static void begin(uint32_t level)
 {
     struct router_config config = small_config();
     config.page_size = PAGE_SIZE;
+    config.clients_max = CLIENTS + SILENT_CLIENTS_MAX;
     config.client_output_pause = config.client_output_max = 1 << 19;
     config.clients_size_max = 64 << 20;
     config.long_timeout_ms = WITH_SHARD_LONG_TIMEOUT_MS;

@@ -51,6 +51,9 @@ void with_shard_expect(size_t client, const char *lines, const char *reply);
 /* Sends lines, and runs no turn. */
 void with_shard_send(size_t client, const char *lines);
 
+/* Opens a further connection, which gets no replies, and runs its lines. */
+void with_shard_add_silent_client(const char *lines);
+
 /* Returns true if another turn is due. */
 bool with_shard_turn(void);
 

@@ -87,3 +87,61 @@ TEST(a_router_is_freed_with_its_waiters)
     with_shard_expect(1, "BLPOP k 0|", "");
     with_shard_expect(0, "MULTI|BLPOP k 0|EXEC|", "+OK|+QUEUED|*1|*-1|");
 }
+
+static void clients_add(int count, const char *lines)
+{
+    for (int i = 0; i < count; i++)
+        with_shard_add_silent_client(lines);
+}
+
+/* Each try allocates, so the calls of the allocator measure the tries. */
+static uint64_t work_of(const char *lines)
+{
+    uint64_t before = with_shard.fixture.counting.call_count;
+    with_shard_expect(0, lines, "...");
+    return with_shard.fixture.counting.call_count - before;
+}
+
+static void expect_no_cost_of_idle_clients(const char *wait, const char *job)
+{
+    clients_add(10, wait);
+    uint64_t few = work_of(job);
+    clients_add(200, wait);
+    cr_assert_lt(work_of(job), 2 * few, "%s", wait);
+}
+
+TEST(idle_clients_add_nothing_to_the_cost_of_a_write)
+{
+    with_shard_expect(0, "XGROUP CREATE x g $ MKSTREAM|XADD y 1 f v|", "+OK|$3|1-0|");
+    expect_no_cost_of_idle_clients("XREADGROUP GROUP g c BLOCK 0 STREAMS x >|", "XADD x * f v|");
+    with_shard_expect(0, "XPENDING x g|", "*4|:2|...");
+    expect_no_cost_of_idle_clients("BRPOP l 0|", "LPUSH l a|");
+    expect_no_cost_of_idle_clients("XREAD BLOCK 0 STREAMS y $|", "XSETID y 1|");
+    expect_no_cost_of_idle_clients("BZPOPMIN other 0|", "LPUSH other a|");
+}
+
+TEST(one_write_serves_many_waves)
+{
+    with_shard_expect(0, "XGROUP CREATE x g $ MKSTREAM|XGROUP CREATE x h $|", "+OK|+OK|");
+    clients_add(100, "XREAD BLOCK 0 STREAMS x $|INCR read|");
+    clients_add(100, "XREADGROUP GROUP g c COUNT 1 BLOCK 0 STREAMS x >|INCR g|");
+    clients_add(1, "XREADGROUP GROUP h c COUNT 1 BLOCK 0 STREAMS x >|INCR h|");
+    with_shard_expect(0, "EVAL \"for i = 1, 90 do redis.call('XADD', 'x', i, 'f', 'v') end\" 0|",
+                      "$-1|");
+    with_shard_expect(0, "MGET read g h|", "*3|$3|100|$2|90|$1|1|");
+    clients_add(100, "XREADGROUP GROUP g c BLOCK 0 STREAMS x >|INCR g|");
+    with_shard_expect(0, "XGROUP DESTROY x g|", ":1|");
+    with_shard_expect(0, "GET g|", "$3|200|");
+}
+
+TEST(waiters_for_another_type_or_id_hold_up_nobody)
+{
+    clients_add(100, "BZPOPMIN k 0|");
+    with_shard_expect(1, "BLPOP k 0|", "");
+    with_shard_expect(0, "RPUSH k a|", ":1|");
+    with_shard_expect(1, "", "*2|$1|k|$1|a|");
+    clients_add(100, "XREAD BLOCK 0 STREAMS x 9|");
+    with_shard_expect(1, "XREAD BLOCK 0 STREAMS x $|", "");
+    with_shard_expect(0, "XADD x 1 f v|", "$3|1-0|");
+    with_shard_expect(1, "", "*1|...");
+}

@@ -54,6 +54,7 @@ cc_library(
         "counters.h",
         "deadline.h",
         "decimal.h",
+        "delay.h",
         "generation.h",
         "glob.h",
         "hash.h",

@@ -58,6 +58,8 @@ struct net_peer {
     char address[NET_ADDRESS_SIZE];
     void *owner;
     struct net_peer *next;
+    struct net_peer *bypass; /* See net_open_bypass. NULL: it has none. */
+    bool is_bypass;
     bool closing;
     bool expects; /* net_peer_expect has set the next two fields. */
     struct wire_id cluster;
@@ -124,6 +126,14 @@ static uint64_t route_of(struct net *net, struct base_bytes identity)
     return net_routes_of(net->routes, base_bytes_of(name, NET_KEY_SIZE + identity.size));
 }
 
+/* Nothing else arrives on a bypass. */
+static void take_probe_answer(struct net_peer *bypass, struct base_bytes message)
+{
+    struct wire_envelope answer;
+    if (wire_envelope_read(message, &answer) == TORC_OK)
+        net_peer_heard(bypass, &answer);
+}
+
 /* Delivers one message. On the ROUTER, it has two parts: the sender's identity and the message. On
  * a DEALER, it has only the message. */
 static bool receive_one(struct net *net, struct net_watch *watch, struct net_peer *peer)
@@ -170,6 +180,8 @@ static bool receive_one(struct net *net, struct net_watch *watch, struct net_pee
         net->request = peer == NULL ? &part : NULL;
         if (peer == NULL)
             net->callbacks.on_request(net->callbacks.context, route, message);
+        else if (peer->is_bypass)
+            take_probe_answer(peer, message);
         else
             net->callbacks.on_answer(net->callbacks.context, peer, message);
         net->request = NULL;
@@ -560,7 +572,8 @@ static void on_dial(uv_timer_t *timer)
         bool connected = net_dial_is_connected(peer->dial);
         check_node(peer, connected, now_ms);
         uint64_t peer_next_ms = net_dial_step(peer->dial, now_ms);
-        report_trouble(net, peer, connected, now_ms);
+        if (!peer->is_bypass)
+            report_trouble(net, peer, connected, now_ms);
         next_ms = peer_next_ms < next_ms ? peer_next_ms : next_ms;
         peer->watch.may_have_messages = true; /* As in net_send. */
     }
@@ -594,15 +607,10 @@ static bool open_dealer(struct net *net, struct net_dial_config *ret_config)
     return ret_config->events != NULL;
 }
 
-struct net_peer *net_connect(struct net *net, const char *address, void *owner)
+/* Returns NULL if the process has no descriptors left. */
+static struct net_peer *open_peer(struct net *net, const char *address, void *owner)
 {
     TORC_ASSERT(!net->closing); /* Otherwise the new socket would never be closed. */
-    for (struct net_peer *peer = net->peers; peer != NULL; peer = peer->next) {
-        if (!peer->closing && strcmp(peer->address, address) == 0)
-            return peer;
-    }
-    if (strlen(address) >= NET_ADDRESS_SIZE || !net_address_is_peer(address))
-        return NULL;
     struct net_dial_config dial;
     if (!open_dealer(net, &dial))
         return NULL;
@@ -622,6 +630,29 @@ struct net_peer *net_connect(struct net *net, const char *address, void *owner)
     peer->next = net->peers;
     net->peers = peer;
     return peer;
+}
+
+struct net_peer *net_connect(struct net *net, const char *address, void *owner)
+{
+    for (struct net_peer *peer = net->peers; peer != NULL; peer = peer->next) {
+        if (!peer->closing && !peer->is_bypass && strcmp(peer->address, address) == 0)
+            return peer;
+    }
+    if (strlen(address) >= NET_ADDRESS_SIZE || !net_address_is_peer(address))
+        return NULL;
+    return open_peer(net, address, owner);
+}
+
+struct net_peer *net_open_bypass(struct net *net, struct net_peer *peer)
+{
+    TORC_ASSERT(!peer->closing && !peer->is_bypass && peer->expects);
+    if (peer->bypass == NULL)
+        peer->bypass = open_peer(net, peer->address, peer->owner);
+    if (peer->bypass == NULL)
+        return NULL;
+    peer->bypass->is_bypass = true;
+    net_peer_expect(peer->bypass, &peer->cluster, peer->node);
+    return peer->bypass;
 }
 
 void *net_peer_owner(const struct net_peer *peer)
@@ -691,14 +722,21 @@ static void on_peer_closed(uv_handle_t *handle)
     handle_closed(net);
 }
 
-void net_disconnect(struct net *net, struct net_peer *peer)
+static void close_peer(struct net_peer *peer)
 {
-    TORC_ASSERT(!net->closing && !peer->closing);
     peer->closing = true;
     peer->watch.poll.data = peer->events.poll.data = peer;
     uv_close((uv_handle_t *)&peer->watch.poll, on_peer_closed);
     if (peer->events.socket != NULL)
         uv_close((uv_handle_t *)&peer->events.poll, on_peer_closed);
+}
+
+void net_disconnect(struct net *net, struct net_peer *peer)
+{
+    TORC_ASSERT(!net->closing && !peer->closing && !peer->is_bypass);
+    if (peer->bypass != NULL)
+        close_peer(peer->bypass);
+    close_peer(peer);
 }
 
 /* ---- Sending ---- */

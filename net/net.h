@@ -145,6 +145,10 @@ enum net_refusal net_peer_refusal(const struct net_peer *peer);
  * that an operator can mend: once, when that begins. `why` says what to do, and has no quotes. */
 void net_report_troubles(struct net *net,
                          void (*report)(void *context, const char *address, const char *why));
+/* Returns a second connection to the peer, which must expect a node, and opens it at the first call. Messages on
+ * it do not wait behind those on the first one, and get no answers. It closes with the peer. NULL: the process has
+ * no descriptors left. */
+struct net_peer *net_open_bypass(struct net *net, struct net_peer *peer);
 /* Closes the connection. No more messages of the peer are delivered. */
 void net_disconnect(struct net *net, struct net_peer *peer);
 

@@ -204,6 +204,9 @@ enum consensus_event_type {
     /* Messages may take long now. The timeouts for elections and for sending again become the configured
      * ones plus u.stretch_ms. Leases keep their length. */
     CONSENSUS_STRETCH,
+    /* A node is alive now, but messages to and from it are queued for up to u.delayed.ms. Timeouts for its
+     * replicas do not count that time (base/delay.h). Leases and reads still need real answers. */
+    CONSENSUS_DELAYED,
 };
 
 enum consensus_read_mode {
@@ -239,6 +242,9 @@ struct consensus_event {
         } installed;
         bool may_rest;
         uint32_t stretch_ms;
+        struct {
+            uint32_t node, ms;
+        } delayed;
         uint64_t heard_ms; /* CONSENSUS_WAKE: when that node was last heard. */
     } u;
 };

@@ -154,6 +154,8 @@ const ProtobufCMessageDescriptor *wire_body_descriptor(enum wire_type type)
         return &torc__wire__recover__descriptor;
     case WIRE_TYPE_RECOVER_REPLY:
         return &torc__wire__recover_reply__descriptor;
+    case WIRE_TYPE_BEACON:
+        return &torc__wire__beacon__descriptor;
     }
     TORC_ASSERT(!"a message type without a body");
     return NULL;

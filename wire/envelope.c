@@ -171,6 +171,8 @@ const char *wire_type_name(enum wire_type type)
         return "recover";
     case WIRE_TYPE_RECOVER_REPLY:
         return "recover_reply";
+    case WIRE_TYPE_BEACON:
+        return "beacon";
     }
     return "unknown";
 }

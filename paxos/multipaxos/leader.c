@@ -129,13 +129,13 @@ void paxos_leader_flush(struct replica *replica)
 static void resend_to(struct replica *replica, uint32_t member)
 {
     uint32_t place = replica->output.entry_count;
-    uint64_t first = 0, last = 0;
+    uint64_t first = 0, last = 0, *resent_ms = &paxos_of(replica)->resent_ms[member];
     size_t bytes = 0;
     for (uint64_t s = replica->decided + 1; s <= paxos_of(replica)->sent; s++) {
         const struct replica_slot *slot = replica_window_get(&replica->window, s);
-        uint64_t age_ms = replica->now_ms - slot->sent_ms;
+        uint64_t sent_ms = slot->sent_ms > *resent_ms ? slot->sent_ms : *resent_ms;
         if ((slot->acks & replica_mask_of(member)) != 0 ||
-            age_ms < replica->config.retransmit_timeout_ms)
+            replica->now_ms < replica_repeat_at(replica, member, sent_ms, replica->undecided_bytes))
             continue;
         bytes += replica_entry_cost(&slot->entry);
         if (first != 0 && bytes > replica->config.message_bytes_max)
@@ -145,8 +145,10 @@ static void resend_to(struct replica *replica, uint32_t member)
         last = s;
         replica->counters.retransmitted++;
     }
-    if (first != 0)
-        accept_send(replica, member, place, first, last);
+    if (first == 0)
+        return;
+    *resent_ms = replica->now_ms;
+    accept_send(replica, member, place, first, last);
 }
 
 void paxos_resend(struct replica *replica)

@@ -56,9 +56,13 @@ static void request_missing(struct replica *replica)
         paxos_of(replica)->learn_at_ms = BASE_NEVER;
         return;
     }
-    if (paxos_of(replica)->learn_at_ms != BASE_NEVER &&
-        replica->now_ms < paxos_of(replica)->learn_at_ms)
-        return;
+    uint32_t leader = replica_member_of(replica, replica->leader);
+    if (paxos_of(replica)->learn_at_ms != BASE_NEVER) {
+        paxos_of(replica)->learn_at_ms =
+            replica_repeat_at(replica, leader, paxos_of(replica)->learn_ms, 0 /* size */);
+        if (replica->now_ms < paxos_of(replica)->learn_at_ms)
+            return;
+    }
     paxos_of(replica)->learn_at_ms = BASE_NEVER;
     uint64_t end = replica_slot_max(replica);
     if (end > replica->leader_decided)
@@ -71,12 +75,12 @@ static void request_missing(struct replica *replica)
     uint64_t last = first;
     while (last < end && is_missing(replica, last + 1))
         last++;
-    struct consensus_message *message =
-        replica_send(replica, replica_member_of(replica, replica->leader), PAXOS_LEARN);
+    struct consensus_message *message = replica_send(replica, leader, PAXOS_LEARN);
     message->generation = replica->highest;
     message->first = first;
     message->last = last;
     paxos_of(replica)->learn_first = first;
+    paxos_of(replica)->learn_ms = replica->now_ms;
     paxos_of(replica)->learn_at_ms = replica->now_ms + replica->config.retransmit_timeout_ms;
 }
 

@@ -19,10 +19,12 @@ struct paxos {
     uint64_t sent;         /* The highest slot that was sent at this ballot. */
     uint64_t own_acked;    /* The highest slot whose own record is known to be durable. */
     uint64_t resend_at_ms; /* When to repeat unanswered entries. BASE_NEVER: there are none. */
+    uint64_t resent_ms[REPLICA_PEERS_MAX]; /* When each peer was last sent entries again. */
 
     /* Learner. */
     uint64_t learn_at_ms; /* When to send LEARN again. BASE_NEVER: no answer is expected. */
-    uint64_t learn_first; /* The first slot of the last LEARN. */
+    uint64_t learn_first; /* The first slot of the last LEARN, */
+    uint64_t learn_ms;    /* and its time. */
     /* Highest slot counted in counters.generation_mismatch, so that each slot counts once. */
     uint64_t mismatch_counted;
 };

@@ -63,7 +63,7 @@ static void match_raise(const struct replica *replica, struct raft_progress *pro
         return;
     progress->base = slot + 1;
     progress->sent_round = replica->round;
-    progress->retry_at_ms = replica->now_ms + replica->config.retransmit_timeout_ms;
+    raft_wait_begin(replica, progress);
     if (progress->next <= progress->base) {
         progress->next = progress->base;
         progress->retry_at_ms = BASE_NEVER;
@@ -132,7 +132,7 @@ enum torc_status raft_on_appended(struct replica *replica, uint32_t from,
     match_raise(replica, progress, counts ? message->last : replica->decided);
     if ((message->flags & RAFT_FULL) != 0) {
         raft_rewind(progress, progress->base, RAFT_BLOCKED);
-        progress->retry_at_ms = replica->now_ms + replica->config.retransmit_timeout_ms;
+        raft_wait_begin(replica, progress);
     } else if (progress->flow == RAFT_BLOCKED) {
         raft_rewind(progress, progress->base, RAFT_STREAMING);
     } else if (progress->match + 1 == progress->base) {

@@ -22,6 +22,7 @@ struct raft_progress {
     uint64_t base;        /* The slots [base, next) are sent and not acknowledged. */
     uint64_t next;        /* The paper's nextIndex. */
     uint64_t retry_at_ms; /* When to go back to `base`. BASE_NEVER: no answer is expected. */
+    uint64_t waits_ms;    /* When the wait for that answer began. */
     uint64_t sent_round;  /* Heartbeats of later rounds were sent after slot `base`. */
     uint32_t timeouts;    /* Timeouts since the member's last answer of any kind. */
     /* A stream is cut into bursts, and at most two are under way. */
@@ -115,6 +116,8 @@ enum torc_status raft_on_mismatch(struct replica *replica, uint32_t from,
 /* ---- send.c ---- */
 /* Makes the leader send from `slot` on again, in the given way. */
 void raft_rewind(struct raft_progress *progress, uint64_t slot, enum raft_flow flow);
+/* Starts the timeout for the member's next answer anew. */
+void raft_wait_begin(const struct replica *replica, struct raft_progress *progress);
 void raft_leader_flush(struct replica *replica);
 void raft_loaded(struct replica *replica, uint32_t member, uint64_t first,
                  const struct consensus_entry *entries, uint32_t count);

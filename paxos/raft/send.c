@@ -17,11 +17,17 @@ void raft_rewind(struct raft_progress *progress, uint64_t slot, enum raft_flow f
     progress->retry_at_ms = BASE_NEVER;
 }
 
+void raft_wait_begin(const struct replica *replica, struct raft_progress *progress)
+{
+    progress->waits_ms = replica->now_ms;
+    progress->retry_at_ms = replica->now_ms + replica->config.retransmit_timeout_ms;
+}
+
 static void await_answer(const struct replica *replica, struct raft_progress *progress)
 {
     if (progress->retry_at_ms != BASE_NEVER)
         return;
-    progress->retry_at_ms = replica->now_ms + replica->config.retransmit_timeout_ms;
+    raft_wait_begin(replica, progress);
     progress->sent_round = replica->round;
 }
 
@@ -149,10 +155,26 @@ void raft_loaded(struct replica *replica, uint32_t member, uint64_t first,
     }
 }
 
+/* Entries that were loaded from the log are no longer in memory, but they belong to the newest burst. */
+static size_t unacknowledged_size(const struct replica *replica,
+                                  const struct raft_progress *progress)
+{
+    if (progress->base < replica->window.first)
+        return progress->burst_bytes;
+    size_t size = 0;
+    for (uint64_t s = progress->base; s < progress->next; s++)
+        size += replica_entry_cost(&replica_window_get(&replica->window, s)->entry);
+    return size;
+}
+
 void raft_retry(struct replica *replica)
 {
     for (uint32_t i = 0; replica->role == CONSENSUS_LEADER && i < replica->peer_count; i++) {
         struct raft_progress *progress = &raft_of(replica)->progress[i];
+        if (replica->now_ms < progress->retry_at_ms)
+            continue;
+        progress->retry_at_ms = replica_repeat_at(replica, i, progress->waits_ms,
+                                                  unacknowledged_size(replica, progress));
         if (replica->now_ms < progress->retry_at_ms)
             continue;
         replica->counters.retransmitted += progress->next - progress->base;

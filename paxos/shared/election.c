@@ -105,6 +105,18 @@ void replica_await_candidate(struct replica *replica, uint64_t id)
     replica->election_at_ms = replica->now_ms + replica->silence_max_ms;
 }
 
+/* The time from which the silence of the leader or candidate counts. */
+static uint64_t silent_since_ms(const struct replica *replica)
+{
+    uint32_t member =
+        replica_member_of(replica, replica->leader != 0 ? replica->leader : replica->candidate);
+    if (member == REPLICA_PEERS_MAX)
+        return replica->heard_ms;
+    /* A candidate speaks again only when this replica's vote has reached it. */
+    return base_delay_start(replica->peers[member].delay, replica->heard_ms,
+                            replica->leader != 0 ? BASE_DELAY_ONE_WAY : BASE_DELAY_ROUND_TRIP);
+}
+
 /* True if there is a leader, or a candidate past its canvass, other than `id`. `id` itself does
  * not count: it no longer leads if it asks for votes. */
 static bool hears_other_leader(const struct replica *replica, uint64_t id)
@@ -115,7 +127,7 @@ static bool hears_other_leader(const struct replica *replica, uint64_t id)
     bool other = (replica->leader != 0 && replica->leader != id) ||
                  (replica->candidate != 0 && replica->candidate != id);
     return other && (PAXOS_MUTANT(LEADER_HEARD_FOREVER) ||
-                     replica->now_ms - replica->heard_ms < replica_patience_ms(replica));
+                     replica->now_ms - silent_since_ms(replica) < replica_patience_ms(replica));
 }
 
 void replica_election_now(struct replica *replica)
@@ -135,14 +147,26 @@ static void canvass_send(struct replica *replica, uint32_t member)
     replica->protocol->describe_log(replica, message);
 }
 
-/* Sends the current stage's request to the voters, before and after a change that is not decided,
- * that have not fully answered it. */
+/* Whether the peer is a voter, before or after a change that is not decided, and has not fully answered the
+ * current stage's request. */
+static bool owes_answer(const struct replica *replica, uint32_t member)
+{
+    uint32_t open = (replica->voters | replica->decided_voters) & ~replica->yes_votes;
+    return member != replica->self && (open & replica_mask_of(member)) != 0;
+}
+
+/* A promise of Multi-Paxos can be large, and each request makes the voter send it again. */
+static bool answer_may_be_queued(const struct replica *replica, uint32_t member)
+{
+    return replica_wait_start(replica, member, replica->asked_ms) > replica->asked_ms &&
+           replica->now_ms < replica_repeat_at(replica, member, replica->asked_ms, 0 /* size */);
+}
+
 static void ask_voters(struct replica *replica)
 {
     replica->resend_at_ms = replica->now_ms + replica->config.retransmit_timeout_ms;
     for (uint32_t i = 0; i < replica->peer_count; i++) {
-        if (i == replica->self || ((replica->voters | replica->decided_voters) &
-                                   ~replica->yes_votes & replica_mask_of(i)) == 0)
+        if (!owes_answer(replica, i) || answer_may_be_queued(replica, i))
             continue;
         if (replica->stage == REPLICA_CANVASSING)
             canvass_send(replica, i);
@@ -170,6 +194,7 @@ void replica_count_vote(struct replica *replica, uint32_t from)
 static void own_vote_durable(struct replica *replica)
 {
     replica->stage = REPLICA_REQUESTING;
+    replica->asked_ms = replica->now_ms;
     replica_count_vote(replica, replica->self);
     if (replica->role == CONSENSUS_CANDIDATE)
         ask_voters(replica);
@@ -184,6 +209,7 @@ void replica_vote_begin(struct replica *replica, struct base_generation handover
     replica->generation = generation_above_all(replica);
     replica->role = CONSENSUS_CANDIDATE;
     replica->stage = REPLICA_VOTING;
+    replica->asked_ms = replica->now_ms;
     replica->handover = handover;
     replica->yes_votes = 0;
     replica->resend_at_ms = replica->now_ms + replica->config.retransmit_timeout_ms;
@@ -210,6 +236,7 @@ static void canvass_begin(struct replica *replica)
     replica->counters.elections_started++;
     replica->role = CONSENSUS_CANDIDATE;
     replica->stage = REPLICA_CANVASSING;
+    replica->asked_ms = replica->now_ms;
     replica->leader = 0;
     replica->generation = generation_above_all(replica);
     replica->resting = false;
@@ -234,6 +261,27 @@ void replica_stretch(struct replica *replica, uint32_t stretch_ms)
     /* The spread is drawn again, since the spread of a longer timeout would delay the next failover. */
     replica->silence_max_ms = config->election_timeout_ms +
                               base_prng_range(&replica->prng, 0, config->election_timeout_ms / 3);
+}
+
+static void election_postpone(struct replica *replica, uint64_t wait_start_ms)
+{
+    if (replica->election_at_ms < wait_start_ms + replica->silence_max_ms)
+        replica->election_at_ms = wait_start_ms + replica->silence_max_ms;
+}
+
+void replica_delayed(struct replica *replica, uint32_t node, uint32_t delay_ms)
+{
+    for (uint32_t i = 0; i < replica->peer_count; i++) {
+        struct replica_peer *peer = &replica->peers[i];
+        if (peer->node != node || i == replica->self)
+            continue;
+        base_delay_note(&peer->delay, replica->now_ms, delay_ms);
+        bool is_awaited = peer->replica == replica->leader || peer->replica == replica->candidate;
+        if (replica->role == CONSENSUS_FOLLOWER && is_awaited)
+            election_postpone(replica, silent_since_ms(replica));
+        else if (replica->role == CONSENSUS_CANDIDATE && owes_answer(replica, i))
+            election_postpone(replica, replica_wait_start(replica, i, replica->asked_ms));
+    }
 }
 
 void replica_election_tick(struct replica *replica)

@@ -27,6 +27,7 @@ void replica_lead(struct replica *replica)
             .node = peer->node,
             .incarnation = peer->incarnation,
             .amnesiac = peer->amnesiac,
+            .delay = peer->delay,
             .heard_ms = replica->now_ms,
         };
     }
@@ -69,7 +70,8 @@ void replica_leader_tick(struct replica *replica)
 {
     uint64_t heard[REPLICA_PEERS_MAX] = {0};
     for (uint32_t i = 0; i < replica->peer_count; i++)
-        heard[i] = i == replica->self ? replica->now_ms : replica->peers[i].heard_ms;
+        heard[i] = i == replica->self ? replica->now_ms
+                                      : replica_wait_start(replica, i, replica->peers[i].heard_ms);
     uint64_t quorum_ms = replica_quorum_value(heard, replica->voters);
     if (quorum_ms < replica->woken_ms)
         quorum_ms = replica->woken_ms;

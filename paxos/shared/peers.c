@@ -54,6 +54,19 @@ bool replica_peer_answers(const struct replica *replica, uint32_t member)
            (replica->resting && peer->round + 1 >= replica->round);
 }
 
+uint64_t replica_wait_start(const struct replica *replica, uint32_t member, uint64_t since_ms)
+{
+    TORC_ASSERT(member < replica->peer_count);
+    return base_delay_start(replica->peers[member].delay, since_ms, BASE_DELAY_ROUND_TRIP);
+}
+
+uint64_t replica_repeat_at(const struct replica *replica, uint32_t member, uint64_t sent_ms,
+                           size_t size)
+{
+    return replica_wait_start(replica, member, sent_ms) + replica->config.retransmit_timeout_ms +
+           base_delay_of_size(size);
+}
+
 void replica_peer_progress(struct replica_peer *peer, const struct consensus_message *answer)
 {
     if (answer->decided > peer->decided)

@@ -183,6 +183,9 @@ enum torc_status replica_step(struct consensus *machine, const struct consensus_
     case CONSENSUS_STRETCH:
         replica_stretch(replica, event->u.stretch_ms);
         return TORC_OK;
+    case CONSENSUS_DELAYED:
+        replica_delayed(replica, event->u.delayed.node, event->u.delayed.ms);
+        return TORC_OK;
     }
     TORC_ASSERT(!"an event of no known type");
     return TORC_OK;

@@ -6,6 +6,7 @@
 #define TORC_PAXOS_SHARED_REPLICA_INT_H
 
 #include "base/assert.h"
+#include "base/delay.h"
 #include "base/prng.h"
 #include "paxos/mutant.h"
 #include "paxos/shared/messages.h"
@@ -32,8 +33,9 @@ enum replica_stage {
 struct replica_peer {
     uint64_t replica;
     uint32_t node;
-    uint32_t incarnation; /* The highest incarnation seen. Messages of lower ones are dropped. */
-    bool amnesiac;        /* The member said that it lost its log. The leader never counts it. */
+    uint32_t incarnation;    /* The highest incarnation seen. Messages of lower ones are dropped. */
+    bool amnesiac;           /* The member said that it lost its log. The leader never counts it. */
+    struct base_delay delay; /* The delay on the link to its node. */
     /* Used by a leader, which starts with all of these at 0: */
     uint64_t heard_ms;
     uint64_t round; /* The highest round that the member answered. */
@@ -178,6 +180,7 @@ struct replica {
     uint64_t canvass; /* Number of the current canvass. Answers repeat it. */
     /* Bit mask of the members that agreed to the canvass, or gave their vote. */
     uint32_t yes_votes;
+    uint64_t asked_ms;     /* When the candidate's stage began, or last made progress. */
     uint64_t resend_at_ms; /* When a candidate repeats unanswered messages. */
     uint32_t
         stretch_ms; /* The part of the timeouts in `config` that CONSENSUS_STRETCH has added. */
@@ -286,6 +289,11 @@ uint32_t replica_member_of(const struct replica *replica, uint64_t id);
 uint32_t replica_peer_add(struct replica *replica, uint64_t id, uint32_t node);
 /* Whether the peer has answered this leader recently. */
 bool replica_peer_answers(const struct replica *replica, uint32_t member);
+/* The time from which a timeout counts, for a wait for the peer's answer that began at `since_ms`. */
+uint64_t replica_wait_start(const struct replica *replica, uint32_t member, uint64_t since_ms);
+/* When a message to the peer may be repeated. It was sent at `sent_ms`, and `size` bytes are unanswered. */
+uint64_t replica_repeat_at(const struct replica *replica, uint32_t member, uint64_t sent_ms,
+                           size_t size);
 /* Notes the decided slot and the durable slot of a member's answer. */
 void replica_peer_progress(struct replica_peer *peer, const struct consensus_message *answer);
 
@@ -376,6 +384,8 @@ void replica_vote_begin(struct replica *replica, struct base_generation handover
 /* Counts a vote for this candidate, which leads if the votes are enough. */
 void replica_count_vote(struct replica *replica, uint32_t from);
 void replica_stretch(struct replica *replica, uint32_t stretch_ms);
+/* See CONSENSUS_DELAYED. */
+void replica_delayed(struct replica *replica, uint32_t node, uint32_t delay_ms);
 void replica_election_tick(struct replica *replica);
 void replica_election_persisted(struct replica *replica);
 enum torc_status replica_on_canvass(struct replica *replica, uint32_t from,

@@ -9,6 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/delay.h"
 #include "base/hash_table.h"
 #include "base/prng.h"
 #include "cluster/addresses.h"
@@ -107,6 +108,8 @@ struct router_replica {
     uint64_t sequence;    /* The number of requests that were sent to that incarnation. */
     uint64_t credit;      /* `sequence` may rise up to this. */
     uint64_t hello_at_us; /* When the last HELLO was sent. */
+    /* When the newest HELLO was sent that the node has answered. 0: the node is too old to say. */
+    uint64_t echo_us;
     bool hello_wanted;
 };
 
@@ -131,8 +134,9 @@ struct router_group {
     bool is_refused; /* Since a leader was last found, a node has had no place for this courier. */
     uint64_t pause_until_us; /* The leader was busy, and gets no request before this time. */
     uint32_t busy_rounds;
-    uint64_t resend_us;   /* A request is sent again after so long without an answer. */
-    uint64_t answered_us; /* When the leader last sent an answer; 0: never. */
+    uint64_t resend_us;      /* A request is sent again after so long without an answer. */
+    struct base_delay delay; /* The sum for the links to the leader and from it to other nodes. */
+    uint64_t answered_us;    /* When the leader last sent an answer; 0: never. */
     /* When a request timed out although the leader had answered nothing at all since it was added.
      * 0: the leader has answered since. */
     uint64_t given_up_us;

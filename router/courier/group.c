@@ -13,6 +13,7 @@ enum {
     BUSY_PAUSE_US = 10 * 1000, /* The first pause after "busy". It doubles. */
     BUSY_ROUNDS_MAX = 6,
     RESEND_GROWTH_MAX = 8,
+    DELAY_MS_MIN = 25,     /* A shorter delay is no sign of a queue. */
     EXPECTED_ANSWERS = 16, /* The requests of so many answers are prefetched together. */
     MOVE_PAUSE_US = 1000,  /* The first pause while no group owns a vnode. It doubles. */
     CLOCK_JUMP_MS = 1000,  /* A group's clock that differs by more from the estimate has jumped. */
@@ -92,6 +93,7 @@ static void leader_set(struct router_courier *courier, struct router_group *grou
     group->probe_at_us = group->probed_us == 0 ? 0 : group->probed_us + HINT_PAUSE_US;
     group->pause_until_us = 0;
     group->busy_rounds = 0;
+    group->delay = (struct base_delay){0};
     group->resend_us = (uint64_t)courier->config.resend_ms * 1000;
     group->silent_since_us = courier->now_us;
 }
@@ -123,6 +125,7 @@ static bool incarnation_note(struct router_courier *courier, struct router_group
         replica->incarnation = incarnation;
         replica->sequence = 0;
         replica->credit = 0;
+        replica->echo_us = 0;
         if (group->leader == index)
             leader_set(courier, group, ROUTER_NO_LEADER);
     }
@@ -192,6 +195,20 @@ static void deny_waiting(struct router_courier *courier, struct router_group *gr
     }
 }
 
+/* A HELLO waits behind the requests before it, and its WELCOME behind their answers. So the round trip
+ * measures both queues. */
+static void echo_take(const struct router_courier *courier, struct router_group *group,
+                      uint32_t index, const Torc__Wire__Welcome *welcome)
+{
+    struct router_replica *replica = &group->replicas[index];
+    if (welcome->echo_us <= replica->echo_us || welcome->echo_us > courier->now_us)
+        return;
+    replica->echo_us = welcome->echo_us;
+    uint64_t delay_ms = (courier->now_us - welcome->echo_us) / 1000 + welcome->delay_ms;
+    if (index == group->leader && delay_ms >= DELAY_MS_MIN)
+        base_delay_note(&group->delay, courier->now_us / 1000, delay_ms);
+}
+
 void router_group_welcome(struct router_courier *courier, struct router_group *group,
                           const struct wire_envelope *envelope, const Torc__Wire__Welcome *welcome)
 {
@@ -204,6 +221,7 @@ void router_group_welcome(struct router_courier *courier, struct router_group *g
     struct router_replica *replica = &group->replicas[index];
     if (welcome->credit > replica->credit)
         replica->credit = welcome->credit;
+    echo_take(courier, group, index, welcome);
     group->is_refused |= welcome->status == TORC_FULL;
     if (welcome->status == TORC_DENIED)
         deny_waiting(courier, group);
@@ -592,6 +610,7 @@ static void hello_send(struct router_courier *courier, struct router_group *grou
     hello.group = group->id;
     hello.map_version = courier->map->version;
     hello.sequence = replica->sequence;
+    hello.sent_us = courier->now_us;
     hello.key = router_courier_public_key(&courier->config);
     hello.knows_access = router_courier_knows_access(courier);
     replica->hello_wanted = false;
@@ -701,18 +720,40 @@ static void message_send(struct router_courier *courier, struct router_group *gr
     courier->large_delayed &= large.data == NULL;
 }
 
-/* Sends requests to the same leader again if it has not answered them for too long. */
+static uint64_t overdue_at_us(const struct router_group *group,
+                              const struct router_request *request)
+{
+    uint64_t sent_ms = request->sent_at_us / 1000;
+    uint64_t held_ms = base_delay_start(group->delay, sent_ms, BASE_DELAY_ROUND_TRIP) - sent_ms +
+                       base_delay_of_size(request->bytes.size);
+    return request->sent_at_us + held_ms * 1000 + group->resend_us;
+}
+
+/* Sends requests to the same leader again if it has not answered them for too long. A connection keeps the
+ * order of messages. So until the leader answers a later HELLO, the request or its answer may only be queued,
+ * and another copy would lengthen that queue. */
 static void resend_overdue(struct router_courier *courier, struct router_group *group)
 {
-    struct router_request *request = group->sent.first;
-    if (request == NULL)
+    struct router_replica *leader = &group->replicas[group->leader];
+    const struct router_request *at = group->sent.first;
+    if (at == NULL)
         return;
-    if (courier->now_us - request->sent_at_us >= group->resend_us) {
-        copies_give_up(group, courier->now_us - group->resend_us);
+    uint64_t overdue_us = overdue_at_us(group, at);
+    uint64_t known_us = leader->echo_us != 0 ? leader->echo_us : courier->now_us;
+    if (courier->now_us < overdue_us) {
+        router_courier_wake(courier, overdue_us);
+    } else if (known_us < overdue_us) {
+        uint64_t pause_us = (uint64_t)courier->config.silence_ms * 1000;
+        leader->hello_wanted |=
+            leader->hello_at_us < overdue_us || courier->now_us - leader->hello_at_us >= pause_us;
+        router_courier_wake(
+            courier, (leader->hello_wanted ? courier->now_us : leader->hello_at_us) + pause_us);
+    } else {
+        while (at->next != NULL && overdue_at_us(group, at->next) <= known_us)
+            at = at->next;
+        copies_give_up(group, at->sent_at_us);
         if (group->resend_us < (uint64_t)courier->config.resend_ms * 1000 * RESEND_GROWTH_MAX)
             group->resend_us *= 2;
-    } else {
-        router_courier_wake(courier, request->sent_at_us + group->resend_us);
     }
 }
 

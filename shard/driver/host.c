@@ -150,6 +150,10 @@ static void connect_peers(struct host *host, const struct cluster_map *map)
         struct net_peer *peer = node->id == host->config->node ? NULL : connect_to(host, node);
         if (peer == NULL)
             continue;
+        /* The first beacon must not wait for a handshake on a link that is full by then. */
+        if (map->feature_level >= CLUSTER_LEVEL_STEADY &&
+            shard_node_shares_group(host->node, node->id))
+            net_open_bypass(host->net, peer);
         host->peer_nodes[host->peer_count] = node->id;
         /* net_connect returns the same peer for the same address. */
         host->peers[host->peer_count++] = peer;
@@ -217,6 +221,8 @@ static void on_wake(uv_timer_t *timer)
 static enum torc_status send_to_peer(struct host *host, const struct shard_send *send, size_t index)
 {
     struct net_peer *peer = find_peer(host, send->node);
+    if (peer != NULL && send->is_beacon)
+        peer = net_open_bypass(host->net, peer);
     if (peer == NULL)
         return TORC_NOT_FOUND;
     /* net calls free on this memory, so the node must allocate with malloc. */

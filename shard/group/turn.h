@@ -11,6 +11,7 @@
 
 #include "base/alloc.h"
 #include "base/buffer.h"
+#include "base/delay.h"
 #include "monitor/histogram.h"
 #include "move/pace.h"
 #include "paxos/consensus.h"
@@ -106,6 +107,8 @@ struct shard_turn {
     uint64_t work_last;                /* The last step's part of `work`, for the simulator. */
     struct move_processors processors; /* As the driver last measured them. */
     uint64_t request_ms;               /* When the node last got a request. 0: not yet. */
+    struct base_delay
+        delay; /* The longest on the links of this node, and of those that it sends bulk to. */
     struct shard_log_batch *log;
     struct shard_replies replies;
     /* Returns the outbox for messages to a node. NULL: the node is unknown, drop the message. */

@@ -39,6 +39,13 @@ uint64_t shard_node_silence_ms(const struct shard_node *node, uint32_t peer)
     return core->now_ms - core->peers[at].heard_ms;
 }
 
+bool shard_node_shares_group(const struct shard_node *node, uint32_t peer)
+{
+    const struct node_core *core = &node->core;
+    size_t at = BASE_LOWER_BOUND(i, core->peer_count, core->peers[i].id < peer);
+    return at < core->peer_count && core->peers[at].id == peer && core->peers[at].shares_group;
+}
+
 static bool is_degraded(const struct cluster_map_group *group, const struct node_replica *leader)
 {
     const struct consensus_members *members = shard_group_members(leader->consensus);

@@ -380,6 +380,7 @@ void shard_node_turn(struct shard_node *node, uint64_t now_ms, uint64_t wall_ms,
     if (core->greeting) /* A new map may have begun the greeting within this turn. */
         wake_at_ms = node_greeting_wake_at(core);
     node_send_collected(core);
+    wake_at_ms = base_earlier(wake_at_ms, node_send_beacons(core));
     node_sweep_replicas(node);
     if (!ends(core, ret_ready)) /* A replica of the placement group may have brought a fatal map. */
         finish_ready(node, wake_at_ms, ret_ready);

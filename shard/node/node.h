@@ -165,6 +165,8 @@ struct shard_speed shard_node_speed(const struct shard_node *node);
 int64_t shard_node_clock_error_ms(const struct shard_node *node);
 /* For how long the node has had no message of a peer. 0: it is no peer, or need not send any. */
 uint64_t shard_node_silence_ms(const struct shard_node *node, uint32_t peer);
+/* Whether the map has a group with replicas here and on the peer. */
+bool shard_node_shares_group(const struct shard_node *node, uint32_t peer);
 /* False: no replica of the group takes part in consensus here. */
 bool shard_node_replica_facts(const struct shard_node *node, uint32_t group,
                               struct shard_replica_facts *ret_facts);

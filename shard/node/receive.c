@@ -119,6 +119,12 @@ static void receive_hello(struct node_core *core, const struct node_sender *send
         welcome.credit = shard_service_credit(replica->service, route);
         welcome.leader_node = shard_service_leader_node(replica->service);
     }
+    if (hello->sent_us != 0) {
+        node_send_replies(
+            core); /* The requester takes an answer that the echo has overtaken for lost. */
+        welcome.echo_us = hello->sent_us;
+        welcome.delay_ms = node_present_delay_ms(core, core->turn.delay);
+    }
     node_send(core, 0, route, WIRE_TYPE_WELCOME, &welcome.base, base_bytes_of(NULL, 0));
 }
 
@@ -236,7 +242,7 @@ static bool is_from_peer(enum wire_type type)
 {
     return type == WIRE_TYPE_CONSENSUS || type == WIRE_TYPE_WELCOME || type == WIRE_TYPE_MAP ||
            type == WIRE_TYPE_RESULT || type == WIRE_TYPE_TRANSACTION || type == WIRE_TYPE_MOVE ||
-           type == WIRE_TYPE_SNAPSHOT || type == WIRE_TYPE_ACCESS;
+           type == WIRE_TYPE_SNAPSHOT || type == WIRE_TYPE_ACCESS || type == WIRE_TYPE_BEACON;
 }
 
 /* Whether the type answers a question of this node. Such messages count only on the connection that
@@ -258,6 +264,8 @@ static enum torc_status receive_from_peer(struct shard_node *node, struct node_p
     }
     if (envelope->type == WIRE_TYPE_CONSENSUS)
         receive_consensus(node, peer, (const Torc__Wire__Consensus *)body, envelope->payload);
+    else if (envelope->type == WIRE_TYPE_BEACON)
+        node_handle_beacon(&node->core, peer, (const Torc__Wire__Beacon *)body);
     else if (envelope->type == WIRE_TYPE_TRANSACTION)
         node_receive_transaction(&node->core, (const Torc__Wire__Transaction *)body,
                                  envelope->payload);
@@ -386,7 +394,7 @@ static enum torc_status check_node(struct shard_node *node, uint64_t route, bool
     enum torc_status status = node_check_peer(core, peer, on_dealer, envelope);
     if (status == TORC_OK) {
         node_pulse_peer_heard(node->health, peer);
-        node_peer_heard(core, peer, envelope->wall_ms);
+        node_peer_heard(core, peer, envelope);
     }
     /* A greeting is answered in any case. The answer tells a node with the wrong storage why it
      * is ignored, and a node whose disk is an older copy how much it has forgotten. Such a copy

@@ -35,7 +35,7 @@ struct snapshot_install {
     size_t waiting_count;
     bool store_is_busy;
     bool has_news; /* The sender has not been told of the newest rows that are written. */
-    uint64_t heard_ms, resend_at_ms;
+    uint64_t heard_ms, asked_ms, resend_at_ms;
     uint32_t
         resend_ms; /* Doubles while nothing arrives, so that repeats do not fill a slow link. */
 };
@@ -331,11 +331,20 @@ static bool ask(struct snapshot_install *install, uint64_t now_ms,
     }
     if (install->resend_ms > RESEND_MS_MAX)
         install->resend_ms = RESEND_MS_MAX;
+    install->asked_ms = now_ms;
     install->resend_at_ms = now_ms + install->resend_ms;
     install->resend_ms *= 2;
     install->has_news = false;
     *ret_message = message;
     return true;
+}
+
+void snapshot_install_delayed(struct snapshot_install *install, struct base_delay delay)
+{
+    uint64_t start_ms = base_delay_start(delay, install->asked_ms, BASE_DELAY_ROUND_TRIP);
+    bool waits = install->progress.stage == SNAPSHOT_RECEIVING && install->resend_at_ms != 0;
+    if (waits && install->resend_at_ms < start_ms + install->config.resend_ms)
+        install->resend_at_ms = start_ms + install->config.resend_ms;
 }
 
 bool snapshot_install_turn(struct snapshot_install *install, uint64_t now_ms,

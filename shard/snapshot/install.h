@@ -11,6 +11,7 @@
 #ifndef TORC_SHARD_SNAPSHOT_INSTALL_H
 #define TORC_SHARD_SNAPSHOT_INSTALL_H
 
+#include "base/delay.h"
 #include "shard/snapshot/message.h"
 #include "shard/snapshot/start.h"
 
@@ -65,6 +66,8 @@ void snapshot_install_free(struct snapshot_install *install); /* NULL is a no-op
 enum torc_status snapshot_install_receive(struct snapshot_install *install,
                                           const struct snapshot_message *message,
                                           uint64_t now_ms) TORC_MUST_CHECK;
+/* Tells how long messages are queued on the node's links, so that queued chunks are not asked for again. */
+void snapshot_install_delayed(struct snapshot_install *install, struct base_delay delay);
 /* Does the next step. True: send *ret_message, which is valid until the next call. */
 bool snapshot_install_turn(struct snapshot_install *install, uint64_t now_ms,
                            struct snapshot_message *ret_message);

@@ -16,6 +16,7 @@
 #include "shard/leader/clock.h"
 #include "shard/machine/records.h"
 #include "shard/node/core/counters.h"
+#include "shard/node/core/link.h"
 #include "shard/node/core/replica.h"
 #include "shard/node/core/stretch.h"
 #include "shard/node/core/types.h"
@@ -36,8 +37,9 @@ struct node_peer {
     uint32_t incarnation; /* The newest in any of its messages; 0: there was none. */
     /* The last batch of its own log that the peer has called durable, in any incarnation. */
     uint64_t durable_batch;
-    bool welcomed;                               /* The peer has answered this node's greeting. */
-    struct wire_window from_dealer, from_router; /* One window per socket. */
+    bool welcomed; /* The peer has answered this node's greeting. */
+    struct wire_window from_dealer, from_router, beacons; /* One window per connection. */
+    struct shard_link link;
     struct shard_codec_outbox *outbox;
     uint64_t heard_ms; /* Its last message; before the first, when it became a peer. */
     /* The same for the connection that the peer has opened. A peer that connects to a wrong address
@@ -171,6 +173,7 @@ struct node_core {
 
     uint64_t now_ms, wall_ms;
     struct shard_stretch stretch;
+    struct base_delay own_delay; /* The longest on this node's links. */
     struct shard_clocks clocks;
     char no_time[WIRE_NO_TIME_TEXT_SIZE]; /* shard_clocks_explain, as of the last replies. */
 
@@ -280,8 +283,9 @@ void node_free_peers(struct node_core *node);
  * earlier incarnation, and for the first time. */
 enum torc_status node_check_peer(struct node_core *node, struct node_peer *peer, bool on_dealer,
                                  const struct wire_envelope *envelope);
-/* Call it for every accepted message of a peer, with the sender's Unix time. */
-void node_peer_heard(struct node_core *node, struct node_peer *peer, uint64_t wall_ms);
+/* Call it for every accepted message of a peer. */
+void node_peer_heard(struct node_core *node, struct node_peer *peer,
+                     const struct wire_envelope *envelope);
 /* Call it for every message of this cluster. */
 void node_note_witness(struct node_core *node, const struct wire_envelope *envelope);
 /* Call it for a message that is not for this incarnation of the node. */
@@ -327,7 +331,17 @@ void *node_take_message(struct node_core *node, size_t index);
 void node_shrink_sends(struct node_core *node);
 void node_free_sends(struct node_core *node);
 
+/* beacons.c */
+void node_handle_beacon(struct node_core *node, struct node_peer *peer,
+                        const Torc__Wire__Beacon *beacon);
+/* Returns the delay if it was measured just now, else 0. */
+uint32_t node_present_delay_ms(const struct node_core *node, struct base_delay delay);
+/* Call it after the other messages of a turn. Returns when it is due again. */
+uint64_t node_send_beacons(struct node_core *node);
+
 /* replies.c */
+/* Queues the answers that were collected for requesters. */
+void node_send_replies(struct node_core *node);
 /* Queues what the groups collected for peers and requesters in this turn. */
 void node_send_collected(struct node_core *node);
 

@@ -49,6 +49,7 @@ void node_rebuild_peers(struct node_core *node)
             peers[at].id = from->id;
             peers[at].heard_ms = peers[at].reached_ms = node->now_ms;
             peers[at].storage = from->storage;
+            peers[at].link.interval_ms = node->config.timing.heartbeat_interval_ms;
             peers[at].outbox = shard_codec_outbox_new(node->allocator);
         }
         at++;
@@ -79,7 +80,10 @@ enum torc_status node_check_peer(struct node_core *node, struct node_peer *peer,
         node->counters.refused_repeated++;
         return TORC_STALE;
     }
-    struct wire_window *window = on_dealer ? &peer->from_router : &peer->from_dealer;
+    bool is_beacon = envelope->type == WIRE_TYPE_BEACON;
+    struct wire_window *window = is_beacon   ? &peer->beacons
+                                 : on_dealer ? &peer->from_router
+                                             : &peer->from_dealer;
     if (!wire_window_take(window, envelope->incarnation, envelope->number)) {
         node->counters.refused_repeated++;
         return TORC_STALE;
@@ -88,16 +92,21 @@ enum torc_status node_check_peer(struct node_core *node, struct node_peer *peer,
         peer->incarnation = envelope->incarnation;
     if (envelope->durable_batch > peer->durable_batch)
         peer->durable_batch = envelope->durable_batch;
-    if (!on_dealer)
+    if (!on_dealer && !is_beacon) {
         peer->reached_ms = node->now_ms;
+        shard_link_taken(&peer->link, envelope->incarnation, envelope->number);
+    }
     return TORC_OK;
 }
 
-void node_peer_heard(struct node_core *node, struct node_peer *peer, uint64_t wall_ms)
+void node_peer_heard(struct node_core *node, struct node_peer *peer,
+                     const struct wire_envelope *envelope)
 {
     peer->heard_ms = node->now_ms;
     node->clocks.has_no_pulses = node->map.feature_level < CLUSTER_LEVEL_MEMBERS;
-    shard_clocks_heard(&node->clocks, peer->id, wall_ms, node->now_ms);
+    /* A message that was queued would make the peer's clock seem behind. */
+    if (envelope->type == WIRE_TYPE_BEACON || !shard_link_is_behind(&peer->link))
+        shard_clocks_heard(&node->clocks, peer->id, envelope->wall_ms, node->now_ms);
 }
 
 /* A node without a map notes that another node spoke to it. That node must have a map, or it would

@@ -53,8 +53,7 @@ static size_t find_moved(const struct node_core *node, const struct shard_reply 
     return count;
 }
 
-/* Sends the answers of the turn to the requesters. */
-static void send_replies(struct node_core *node)
+void node_send_replies(struct node_core *node)
 {
     Torc__Wire__VnodeOwner owners[NODE_MOVED_MAX];
     Torc__Wire__VnodeOwner *moved[NODE_MOVED_MAX];
@@ -93,7 +92,7 @@ static void send_replies(struct node_core *node)
 void node_send_collected(struct node_core *node)
 {
     node_send_outboxes(node);
-    send_replies(node);
+    node_send_replies(node);
     /* Only now: the answers may have had clocks from before the node found the time. */
     shard_clocks_explain(&node->clocks, node->now_ms, node->no_time);
 }

@@ -35,17 +35,19 @@ static void end_message(struct node_core *node, uint8_t *at, uint32_t to, uint64
                         enum wire_type type, struct base_bytes body, struct base_bytes payload)
 {
     struct node_sends *sends = &node->sends;
-    /* Only messages of consensus name the peer's incarnation, and only that one takes them.
+    /* Only beacons and messages of consensus name the peer's incarnation, and only that one takes them.
      * Requests are for any incarnation: a peer that restarted and has sent nothing since is known
      * here by its old one, and would refuse them for ever. */
-    const struct node_peer *peer = type == WIRE_TYPE_CONSENSUS ? node_find_peer(node, to) : NULL;
+    struct node_peer *peer = to == 0 ? NULL : node_find_peer(node, to);
+    bool is_beacon = type == WIRE_TYPE_BEACON;
+    bool names_life = peer != NULL && (type == WIRE_TYPE_CONSENSUS || is_beacon);
     struct wire_envelope envelope = {.type = type,
                                      .cluster = node->config.cluster,
                                      .storage = node->config.storage,
                                      .node = node->config.id,
                                      .incarnation = node->config.incarnation,
                                      .to_node = to,
-                                     .to_incarnation = peer == NULL ? 0 : peer->incarnation,
+                                     .to_incarnation = names_life ? peer->incarnation : 0,
                                      .number = ++sends->number,
                                      .durable_batch = node->log.durable_batch,
                                      .wall_ms = node->wall_ms,
@@ -53,12 +55,17 @@ static void end_message(struct node_core *node, uint8_t *at, uint32_t to, uint64
                                      .payload = payload};
     size_t size = wire_envelope_size(&envelope);
     wire_envelope_write(&envelope, at);
+    if (peer != NULL && !is_beacon)
+        shard_link_sent(&peer->link, envelope.number, size, node->now_ms);
     sends->list = base_array_reserve(node->allocator, sends->list, &sends->capacity,
                                      sends->count + 1, sizeof(*sends->list));
     /* Later messages may move the shared buffer, so node_finish_sends fills in addresses there. */
     bool is_large = has_own_memory(to, size);
-    sends->list[sends->count++] = (struct shard_send){
-        .node = to, .route = route, .message = {.data = is_large ? at : NULL, .size = size}};
+    sends->list[sends->count++] =
+        (struct shard_send){.node = to,
+                            .route = route,
+                            .is_beacon = is_beacon,
+                            .message = {.data = is_large ? at : NULL, .size = size}};
     sends->size += is_large ? 0 : size;
 }
 

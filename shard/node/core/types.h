@@ -64,6 +64,8 @@ enum { SHARD_SEND_LARGE_SIZE = 64 << 10 }; /* See shard_node_take_message. */
 struct shard_send { /* A whole message (wire/envelope.h). */
     uint32_t node;  /* To this peer; or 0: */
     uint64_t route; /* back to where a message came from. */
+    bool
+        is_beacon; /* It takes the second connection to the peer, where no other message is before it. */
     struct base_bytes message;
 };
 

@@ -81,7 +81,8 @@ void node_pulse_heard(struct node_health *health, const struct node_peer *peer,
     known->arrived_ms = node->now_ms;
     known->cost_ms = (uint64_t)pulse->disk_ms + pulse->link_ms;
     shard_clocks_told(&node->clocks, pulse->time_ms, pulse->echo_ms, node->now_ms);
-    if (pulse->echo_ms != 0)
+    /* A pulse that has waited behind bulk says nothing about which node should lead. */
+    if (pulse->echo_ms != 0 && pulse->echo_ms > node->own_delay.at_ms)
         shard_delays_add(&known->trips,
                          node->now_ms > pulse->echo_ms ? node->now_ms - pulse->echo_ms : 0);
 }

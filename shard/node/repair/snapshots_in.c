@@ -158,7 +158,8 @@ static bool ask_leader(struct node_repair *repair, struct node_replica *replica)
     struct node_rebuild *rebuild = rebuild_of(node, replica);
     rebuild->sender = (struct node_remote){info.leader_node, info.leader};
     repair->in.busy_sender = info.leader_node;
-    rebuild->asked_until_ms = node->now_ms + node->config.timing.election_timeout_ms;
+    rebuild->asked_until_ms = node->now_ms + node->config.timing.election_timeout_ms +
+                              node_present_delay_ms(node, node->own_delay);
     node_send_snapshot(node, replica, rebuild->sender,
                        &(struct snapshot_message){
                            .type = SNAPSHOT_WANT, .slot = info.applied + 1, .takes_pieces = true});
@@ -184,6 +185,7 @@ static enum snapshot_stage advance(struct node_repair *repair, struct node_repli
     struct node_rebuild *rebuild = rebuild_of(node, replica);
     const struct snapshot_progress *progress = snapshot_install_progress(rebuild->install);
     struct snapshot_message message;
+    snapshot_install_delayed(rebuild->install, node->own_delay);
     if (snapshot_install_turn(rebuild->install, node->now_ms, &message)) {
         node_send_snapshot(node, replica, rebuild->sender, &message);
         if (message.type == SNAPSHOT_DONE && all_rows_are_written(node))

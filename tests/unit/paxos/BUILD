@@ -56,6 +56,7 @@ cc_library(
         ],
         ":rig_mutants": [
             "multipaxos/paxos_test",
+            "shared/delay_test",
             "shared/election_test",
             "shared/rules_test",
         ],

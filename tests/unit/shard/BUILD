@@ -72,6 +72,7 @@ torc_unit_test(
         "node/health/peers_test",
         "node/health/slowness_test",
         "node/core/requesters_test",
+        "node/core/link_test",
         "node/core/stretch_test",
         "node/sizes_test",
         "node/start_test",

@@ -1,4 +1,4 @@
-/* Leaders refuse requests: because the disk of a node is nearly full, or a key is locked. One node
+/* Leaders refuse requests, because the disk of a node is nearly full or a key is locked; or they are slow. One node
  * leads two groups, and the tests decide what it answers. */
 #include <criterion/criterion.h>
 #include <stdio.h>
@@ -366,4 +366,57 @@ Test(locked_keys, waiters_have_a_share_of_the_courier)
     router_courier_free(world.courier);
     wire_arena_free(world.arena);
     counting_fini(&world.counting);
+}
+
+/* Answers a HELLO that was sent so long ago. */
+static void echo(struct world *world, uint64_t age_us, uint32_t delay_ms)
+{
+    Torc__Wire__Welcome welcome = TORC__WIRE__WELCOME__INIT;
+    welcome.map_version = welcome.group = welcome.leader_node = 1;
+    welcome.clock = welcome.stamp = base_hlc_from_ms(1000000);
+    welcome.echo_us = world->now_us - age_us;
+    welcome.delay_ms = delay_ms;
+    receive(world, WIRE_TYPE_WELCOME, &welcome.base, base_bytes_of(NULL, 0));
+    turn(world, 0);
+}
+
+static void send_put(struct world *world)
+{
+    world_init(world);
+    echo(world, 0, 0);
+    add(world, WIRE_OP_PUT, 0);
+    turn(world, 0);
+    cr_assert_str_eq(world->sent, "1: PUT");
+}
+
+/* While no HELLO gets through, the request may only be queued. Once one does, the request is lost. */
+Test(slow_link, a_request_is_repeated_only_after_an_echo)
+{
+    struct world world;
+    send_put(&world);
+    turn(&world, 700000);
+    cr_assert_str_empty(world.sent);
+    echo(&world, 0, 0);
+    cr_assert_str_eq(world.sent, "1: PUT");
+    answer(&world, 1, false, 0);
+    world_fini(&world);
+}
+
+/* The leader needs time for a request that has just left the queue, or whose entry is queued. */
+Test(slow_link, a_delay_moves_the_timeout)
+{
+    for (uint32_t is_between_nodes = 0; is_between_nodes < 2; is_between_nodes++) {
+        struct world world;
+        send_put(&world);
+        turn(&world, 400000);
+        echo(&world, is_between_nodes ? 0 : 250000, is_between_nodes ? 250 : 0);
+        turn(&world, 499000);
+        echo(&world, 0, 0);
+        cr_assert_str_empty(world.sent);
+        turn(&world, 1000);
+        echo(&world, 0, 0);
+        cr_assert_str_eq(world.sent, "1: PUT");
+        answer(&world, 1, false, 0);
+        world_fini(&world);
+    }
 }

@@ -127,6 +127,7 @@ static const struct row {
     {WIRE_TYPE_INIT, BODY(""), "a"},
     {WIRE_TYPE_BACKUP, BODY(""), "a"},
     {WIRE_TYPE_RECOVER, BODY(""), "a"},
+    {WIRE_TYPE_BEACON, BODY(""), ""},
 };
 
 /* `role` is the one that the node's record gives the caller's key. */

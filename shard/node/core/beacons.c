@@ -1,0 +1,64 @@
+/*
+ * Sends and takes beacons (link.h), and tells the replicas how long their messages are queued.
+ */
+#include "shard/node/core/core.h"
+
+BASE_COUNTER(shard_node_counters, link_delays, "link_delays", TOTAL, "messages",
+             "Beacons that have shown a queue on the link to another node. They rise while the "
+             "network is the bottleneck.");
+
+/* A resting group has nothing on its way, and long timeouts. */
+static void tell_replicas(struct node_core *node, uint32_t peer, uint32_t delay_ms)
+{
+    const struct consensus_event event = {.type = CONSENSUS_DELAYED, .u.delayed = {peer, delay_ms}};
+    for (size_t i = 0; i < node->replica_count; i++) {
+        struct node_replica *replica = node->replicas[i];
+        struct consensus_info info;
+        if (replica->consensus == NULL || replica->is_stopped)
+            continue;
+        shard_group_info(replica->consensus, &info);
+        if (!info.resting &&
+            (info.leader_node == peer || shard_group_member_on(replica->consensus, peer) != NULL))
+            node_tell_replica(node, replica, event);
+    }
+}
+
+void node_handle_beacon(struct node_core *node, struct node_peer *peer,
+                        const Torc__Wire__Beacon *beacon)
+{
+    uint32_t delay_ms = shard_link_heard(&peer->link, peer->incarnation, beacon, node->now_ms);
+    if (beacon->worst_ms > 0)
+        base_delay_note(&node->turn.delay, node->now_ms, beacon->worst_ms);
+    if (delay_ms > 0)
+        tell_replicas(node, peer->id, delay_ms);
+    /* A beacon overtakes a large message on a fast link too, but not by half an interval. */
+    if (delay_ms < peer->link.interval_ms + peer->link.interval_ms / 2)
+        return;
+    node->counters.link_delays++;
+    base_delay_note(&node->own_delay, node->now_ms, delay_ms);
+    base_delay_note(&node->turn.delay, node->now_ms, delay_ms);
+}
+
+uint32_t node_present_delay_ms(const struct node_core *node, struct base_delay delay)
+{
+    uint64_t recent_ms = 2 * (uint64_t)node->config.timing.heartbeat_interval_ms;
+    return node->now_ms - delay.at_ms < recent_ms ? delay.ms : 0;
+}
+
+uint64_t node_send_beacons(struct node_core *node)
+{
+    uint64_t at_ms = BASE_NEVER;
+    if (node->map.feature_level < CLUSTER_LEVEL_STEADY)
+        return at_ms;
+    for (size_t i = 0; i < node->peer_count; i++) {
+        struct node_peer *peer = &node->peers[i];
+        if (shard_link_beacon_at(&peer->link, node->now_ms) <= node->now_ms) {
+            Torc__Wire__Beacon beacon = shard_link_beacon(&peer->link, node->now_ms);
+            /* Delays that peers have reported stay out, or two nodes would keep each other's alive. */
+            beacon.worst_ms = node_present_delay_ms(node, node->own_delay);
+            node_send(node, peer->id, 0, WIRE_TYPE_BEACON, &beacon.base, base_bytes_of(NULL, 0));
+        }
+        at_ms = base_earlier(at_ms, shard_link_beacon_at(&peer->link, node->now_ms));
+    }
+    return at_ms;
+}

@@ -1,0 +1,121 @@
+#include "shard/node/core/link.h"
+
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/deadline.h"
+#include "base/delay.h"
+
+/* A measurement counts for so many intervals. A sender goes on asking for as long after its bulk, since the
+ * peer may have to pass the bytes on before it can answer. */
+enum { LINK_RECENT_INTERVALS = 3 };
+
+static uint64_t recent_ms(const struct shard_link *link)
+{
+    return (uint64_t)LINK_RECENT_INTERVALS * link->interval_ms;
+}
+
+void shard_link_sent(struct shard_link *link, uint64_t number, size_t size, uint64_t now_ms)
+{
+    TORC_ASSERT(number > link->sent);
+    link->sent = number;
+    if (now_ms - link->counted_ms >= link->interval_ms) {
+        link->counted_ms = now_ms;
+        link->counted_size = 0;
+    }
+    link->counted_size += size;
+    if (link->counted_size < SHARD_LINK_BULK_SIZE)
+        return;
+    link->bulk = number;
+    link->bulk_ms = now_ms;
+    link->asks_until_ms = now_ms + recent_ms(link);
+}
+
+/* A peer that has restarted numbers its messages from 1 again. */
+static void follow_incarnation(struct shard_link *link, uint32_t incarnation)
+{
+    if (incarnation == link->incarnation)
+        return;
+    link->incarnation = incarnation;
+    link->taken = 0;
+    link->mark_count = link->delay_ms = 0;
+}
+
+void shard_link_taken(struct shard_link *link, uint32_t incarnation, uint64_t number)
+{
+    follow_incarnation(link, incarnation);
+    if (number > link->taken)
+        link->taken = number;
+    uint32_t passed = 0;
+    while (passed < link->mark_count && link->marks[passed].number <= link->taken)
+        passed++;
+    link->mark_count -= passed;
+    if (passed > 0)
+        memmove(link->marks, link->marks + passed, link->mark_count * sizeof(link->marks[0]));
+}
+
+bool shard_link_is_behind(const struct shard_link *link)
+{
+    return link->mark_count > 0;
+}
+
+/* Without room, the newest mark stands for this message too. That overstates the delay, at most twofold. */
+static void mark(struct shard_link *link, uint64_t number, uint64_t now_ms)
+{
+    uint32_t count = link->mark_count;
+    if (number <= link->taken || (count > 0 && number <= link->marks[count - 1].number))
+        return;
+    if (count == SHARD_LINK_MARKS_MAX)
+        link->marks[count - 1].number = number;
+    else
+        link->marks[link->mark_count++] = (struct shard_link_mark){number, now_ms};
+}
+
+uint32_t shard_link_heard(struct shard_link *link, uint32_t incarnation,
+                          const Torc__Wire__Beacon *beacon, uint64_t now_ms)
+{
+    follow_incarnation(link, incarnation);
+    mark(link, beacon->sent, now_ms);
+    uint64_t overdue_ms = link->mark_count == 0 ? 0 : now_ms - link->marks[0].announced_ms;
+    link->delay_ms = (uint32_t)base_earlier(overdue_ms, BASE_DELAY_MS_MAX);
+    link->beacon_ms = now_ms;
+    link->owes_answer |= beacon->asks;
+    if (beacon->taken > link->confirmed && beacon->taken <= link->sent)
+        link->confirmed = beacon->taken;
+    uint64_t both_ms = (uint64_t)link->delay_ms + beacon->delay_ms;
+    bool is_under_way = both_ms > 0 || link->mark_count > 0 || link->confirmed < link->bulk;
+    if (link->bulk != 0 && (is_under_way || beacon->worst_ms > 0))
+        link->asks_until_ms = now_ms + recent_ms(link);
+    /* A message may have waited for an interval before a beacon announced it. So the first beacon counts already:
+     * on a network whose switches have long queues, the second one may come too late. */
+    return is_under_way ? (uint32_t)base_earlier(both_ms + link->interval_ms, BASE_DELAY_MS_MAX)
+                        : 0;
+}
+
+static bool asks(const struct shard_link *link, uint64_t at_ms)
+{
+    return (link->confirmed < link->bulk || at_ms < link->asks_until_ms) &&
+           at_ms - link->bulk_ms < BASE_DELAY_MS_MAX;
+}
+
+uint64_t shard_link_beacon_at(const struct shard_link *link, uint64_t now_ms)
+{
+    if (link->owes_answer)
+        return now_ms;
+    uint64_t at_ms = link->ask_at_ms > now_ms ? link->ask_at_ms : now_ms;
+    return asks(link, at_ms) ? at_ms : BASE_NEVER;
+}
+
+Torc__Wire__Beacon shard_link_beacon(struct shard_link *link, uint64_t now_ms)
+{
+    Torc__Wire__Beacon beacon = TORC__WIRE__BEACON__INIT;
+    beacon.sent = link->sent;
+    beacon.taken = link->taken;
+    /* If the peer's beacons no longer arrive, its link is broken, not slow. */
+    beacon.delay_ms = now_ms - link->beacon_ms < recent_ms(link) ? link->delay_ms : 0;
+    beacon.asks = now_ms >= link->ask_at_ms && asks(link, now_ms);
+    if (beacon.asks)
+        link->ask_at_ms = now_ms + link->interval_ms;
+    link->owes_answer = false;
+    return beacon;
+}

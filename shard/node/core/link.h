@@ -1,0 +1,58 @@
+/*
+ * shard/node/core/link -- measures how long the messages between this node and one peer are queued.
+ *
+ * Messages to a peer share one connection and keep their order, so a heartbeat waits behind a large entry. While a
+ * node sends bulk, it also sends beacons on a second connection. A beacon names the last message that was sent on
+ * the first one. The time for which that message stays overdue is the delay. The receiver measures it on its own
+ * clock, and answers with it (docs/adr/0045-beacons.md).
+ */
+#ifndef TORC_SHARD_NODE_CORE_LINK_H
+#define TORC_SHARD_NODE_CORE_LINK_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "wire/torc.pb-c.h"
+
+enum {
+    SHARD_LINK_BULK_SIZE = 16 << 10, /* So many bytes within one interval are bulk. */
+    SHARD_LINK_MARKS_MAX = 8,
+};
+
+struct shard_link {       /* Starts as all zero, but for the interval. */
+    uint32_t interval_ms; /* Between two beacons. */
+
+    /* To the peer. */
+    uint64_t sent;                     /* The number of the last message. */
+    uint64_t counted_size, counted_ms; /* The bytes that were sent since this time. */
+    uint64_t bulk, bulk_ms;            /* The last message that was bulk, and its time. */
+    uint64_t confirmed; /* The peer has got the messages up to this number, or missed them. */
+    uint64_t asks_until_ms, ask_at_ms;
+    bool owes_answer;
+
+    /* From the peer. */
+    uint32_t incarnation;
+    uint64_t taken; /* The highest number that has arrived. */
+    struct shard_link_mark {
+        uint64_t number, announced_ms;
+    } marks[SHARD_LINK_MARKS_MAX]; /* Overdue messages, the oldest first. */
+    uint32_t mark_count;
+    uint32_t delay_ms;  /* As of the peer's last beacon, */
+    uint64_t beacon_ms; /* which came at this time. */
+};
+
+/* Call these for each message on the first connection, in either direction. */
+void shard_link_sent(struct shard_link *link, uint64_t number, size_t size, uint64_t now_ms);
+void shard_link_taken(struct shard_link *link, uint32_t incarnation, uint64_t number);
+/* Whether a beacon has overtaken messages of the peer that have not arrived yet. */
+bool shard_link_is_behind(const struct shard_link *link);
+/* Takes a beacon. Returns how long a message and its answer may be queued now. 0: nothing is overdue. */
+uint32_t shard_link_heard(struct shard_link *link, uint32_t incarnation,
+                          const Torc__Wire__Beacon *beacon, uint64_t now_ms);
+/* When the next beacon is due, or BASE_NEVER. */
+uint64_t shard_link_beacon_at(const struct shard_link *link, uint64_t now_ms);
+/* Makes the beacon that is due, without `worst_ms`. */
+Torc__Wire__Beacon shard_link_beacon(struct shard_link *link, uint64_t now_ms);
+
+#endif /* TORC_SHARD_NODE_CORE_LINK_H */

@@ -1,0 +1,96 @@
+#include "shard/node/core/link.h"
+
+#include <criterion/criterion.h>
+
+#include "base/deadline.h"
+#include "base/delay.h"
+
+enum { INTERVAL_MS = 50, START_MS = 1000, LARGE_SIZE = 1 << 20 };
+
+static struct shard_link sender, receiver;
+static uint32_t sender_delay_ms, receiver_delay_ms;
+
+static void begin(void)
+{
+    sender = receiver = (struct shard_link){.interval_ms = INTERVAL_MS};
+}
+
+TestSuite(link, .init = begin);
+
+/* Exchanges the beacons that are due in these times. Returns how many the sender has sent. */
+static uint32_t run(uint64_t from_ms, uint64_t to_ms)
+{
+    uint32_t count = 0;
+    for (uint64_t now_ms = from_ms; now_ms <= to_ms; now_ms++) {
+        if (shard_link_beacon_at(&sender, now_ms) > now_ms)
+            continue;
+        Torc__Wire__Beacon beacon = shard_link_beacon(&sender, now_ms);
+        receiver_delay_ms = shard_link_heard(&receiver, 1, &beacon, now_ms);
+        cr_assert_eq(shard_link_beacon_at(&receiver, now_ms), now_ms);
+        beacon = shard_link_beacon(&receiver, now_ms);
+        sender_delay_ms = shard_link_heard(&sender, 1, &beacon, now_ms);
+        count++;
+    }
+    return count;
+}
+
+/* Heartbeats and small writes cost no beacons, however long they go on. */
+Test(link, small_messages_need_no_beacons)
+{
+    for (uint64_t i = 1; i < 1000; i++) {
+        shard_link_sent(&sender, i, 1000, START_MS + 10 * i);
+        cr_assert_eq(shard_link_beacon_at(&sender, START_MS + 10 * i), BASE_NEVER);
+    }
+}
+
+/* On a fast link a few beacons follow a large message, and show no delay. */
+Test(link, a_fast_link_has_no_delay)
+{
+    shard_link_sent(&sender, 1, LARGE_SIZE, START_MS);
+    cr_assert_eq(run(START_MS, START_MS), 1);
+    shard_link_taken(&receiver, 1, 1);
+    cr_assert_leq(run(START_MS + 1, START_MS + 5000), 3);
+    cr_assert_eq(sender_delay_ms + receiver_delay_ms, 0);
+}
+
+/* Both sides learn for how long the message is under way, and the beacons end soon after it has arrived. */
+Test(link, both_sides_learn_the_delay)
+{
+    shard_link_sent(&sender, 1, LARGE_SIZE, START_MS);
+    for (uint64_t i = 0; i <= 20; i++) {
+        shard_link_sent(&sender, 2 + i, 100, START_MS + i * INTERVAL_MS);
+        cr_assert_eq(run(START_MS + i * INTERVAL_MS, START_MS + i * INTERVAL_MS), 1);
+        cr_assert_eq(receiver_delay_ms, (i + 1) * INTERVAL_MS);
+        cr_assert_eq(sender_delay_ms, receiver_delay_ms);
+    }
+    shard_link_taken(&receiver, 1, 22);
+    cr_assert_not(shard_link_is_behind(&receiver));
+    cr_assert_leq(run(START_MS + 1001, START_MS + 5000), 3);
+    cr_assert_eq(sender_delay_ms + receiver_delay_ms, 0);
+}
+
+/* Otherwise a first connection that is stuck would keep off elections for ever. */
+Test(link, beacons_end_if_the_message_never_arrives)
+{
+    shard_link_sent(&sender, 1, LARGE_SIZE, START_MS);
+    run(START_MS, START_MS + BASE_DELAY_MS_MAX);
+    cr_assert_eq(shard_link_beacon_at(&sender, START_MS + BASE_DELAY_MS_MAX), BASE_NEVER);
+}
+
+/* If the link is cut in one direction, beacons in the other one must not go on reporting a queue. */
+Test(link, an_old_measurement_is_not_reported)
+{
+    shard_link_sent(&sender, 1, LARGE_SIZE, START_MS);
+    run(START_MS, START_MS + 500);
+    cr_assert_eq(shard_link_beacon(&receiver, START_MS + 500).delay_ms, 500);
+    cr_assert_eq(shard_link_beacon(&receiver, START_MS + 500 + 3 * INTERVAL_MS).delay_ms, 0);
+}
+
+/* The messages of the peer's earlier life never arrive. */
+Test(link, a_restart_forgets_what_was_announced)
+{
+    shard_link_sent(&sender, 900, LARGE_SIZE, START_MS);
+    run(START_MS, START_MS + 500);
+    shard_link_taken(&receiver, 2, 1);
+    cr_assert_not(shard_link_is_behind(&receiver));
+}

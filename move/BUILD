@@ -27,6 +27,7 @@ cc_library(
         ":users",
         "//admin/rebalance:__pkg__",
     ],
+    deps = ["//base"],
 )
 
 # Moving vnodes between groups while clients use them. Pure.

@@ -358,6 +358,7 @@ void move_mover_turn(struct move_mover *mover, const struct move_turn *turn)
     mover->wake_at_ms = BASE_NEVER;
     mover->wants_quiet = false;
     mover->begins_no_more = false;
+    move_pace_network(&mover->pace, turn->now_ms, turn->delay);
     move_pace_turn(&mover->pace, turn->now_ms, turn->bytes_max, turn->processors, turn->request_ms);
     postpone(mover, turn);
     /* Counts come first, because new copies may use up what the pace allows. */

@@ -98,7 +98,8 @@ struct move_turn {
     bool removed_groups_answer;
     uint64_t bytes_max; /* The limit of move/pace.h, for all copies that the group sends. */
     struct move_processors processors;
-    uint64_t request_ms; /* When the node last got a request, for any group. 0: not yet. */
+    uint64_t request_ms;     /* When the node last got a request, for any group. 0: not yet. */
+    struct base_delay delay; /* The longest on the links between the nodes. */
     /* Proposes an entry (move/entry.h) for the group's log. Returns false if the log has no room
      * now. */
     bool (*propose)(void *context, struct base_bytes entry);

@@ -78,6 +78,7 @@ struct mover_copy {
     size_t bytes;
     uint64_t next_number;
     bool heard;            /* The destination has answered since the last turn. */
+    uint64_t waits_ms;     /* When the wait for an answer began. */
     uint64_t resend_at_ms; /* In the stage PAUSE: the time when the pause ends. */
 
     /* SEAL, FINISH */

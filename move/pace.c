@@ -9,6 +9,10 @@ enum {
     GENTLE_BUSY_PROCESSOR_RATE = 84 << 10,
     GENTLE_RATE_MIN = 168 << 10,
     GENTLE_RATE_MAX = 16 << 20,
+    NETWORK_STEP_MS = 250,       /* The rate for a full network changes this often. */
+    NETWORK_QUEUE_MS = 125,      /* A shorter delay may come from a busy receiver. */
+    NETWORK_CALM_MS = 5000,      /* After so long without a queue, the network sets no rate. */
+    NETWORK_RATE_MIN = 64 << 10, /* Moves go on, even if clients alone fill the network. */
 };
 
 static uint64_t least(uint64_t a, uint64_t b)
@@ -43,12 +47,35 @@ uint64_t move_pace_cost(uint64_t vnodes, uint64_t keys, uint64_t bytes)
 
 struct move_pace move_pace_begin(uint64_t now_ms)
 {
-    return (struct move_pace){.now_ms = now_ms, .waited_from_ms = now_ms};
+    return (struct move_pace){
+        .now_ms = now_ms, .waited_from_ms = now_ms, .network.spent_from_ms = now_ms};
 }
 
 void move_pace_wrote(struct move_pace *pace, uint64_t ms)
 {
     pace->waited_ms += ms;
+}
+
+/* The windows of the copies alone would let each pair of groups queue 2 MiB before clients' entries. So the
+ * rate halves while links have a queue, and grows again while they have none. */
+void move_pace_network(struct move_pace *pace, uint64_t now_ms, struct base_delay delay)
+{
+    uint64_t passed_ms = now_ms - pace->network.spent_from_ms, rate = pace->network.rate;
+    if (passed_ms < NETWORK_STEP_MS)
+        return;
+    uint64_t spent_rate = least(pace->network.spent * 1000 / passed_ms, UINT32_MAX);
+    pace->network.spent_rate = (pace->network.spent_rate + spent_rate) / 2;
+    pace->network.spent = 0;
+    pace->network.spent_from_ms = now_ms;
+    if (delay.ms >= NETWORK_QUEUE_MS && now_ms < delay.at_ms + NETWORK_STEP_MS) {
+        rate = (rate == 0 ? pace->network.spent_rate : least(rate, pace->network.spent_rate)) / 2;
+        pace->network.rate = rate < NETWORK_RATE_MIN ? NETWORK_RATE_MIN : rate;
+        pace->network.queued_ms = now_ms;
+    } else if (rate != 0 && now_ms - pace->network.queued_ms < NETWORK_CALM_MS) {
+        pace->network.rate = least(rate + rate / 4 + NETWORK_RATE_MIN, UINT32_MAX);
+    } else {
+        pace->network.rate = 0;
+    }
 }
 
 static void budget_fill(struct move_pace *pace, uint64_t now_ms)
@@ -76,6 +103,8 @@ void move_pace_turn(struct move_pace *pace, uint64_t now_ms, uint64_t limit,
     pace->shares = limit == MOVE_PACE_AUTO && move_load_is_busy(pace->load);
     pace->rests = pace->shares && now_ms % MOVE_PACE_PERIOD_MS >= MOVE_PACE_WORK_MS;
     pace->rate = move_pace_rate(limit, pace->load);
+    if (pace->network.rate != 0 && (pace->rate == 0 || pace->network.rate < pace->rate))
+        pace->rate = pace->network.rate;
     budget_fill(pace, now_ms);
     pace->now_ms = now_ms;
 }
@@ -103,6 +132,7 @@ uint64_t move_pace_wake_at(const struct move_pace *pace)
 
 void move_pace_spend(struct move_pace *pace, uint64_t bytes)
 {
+    pace->network.spent += bytes;
     if (pace->rate != 0)
         pace->bytes -= (int64_t)bytes;
 }

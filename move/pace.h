@@ -14,6 +14,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/delay.h"
+
 /* A `limit` is the throttle in the cluster map: bytes a second for each leader, or one of these. */
 #define MOVE_PACE_AUTO UINT64_C(0)
 /* Earlier versions read this as a rate, which is about what they send beside busy clients. */
@@ -59,13 +61,21 @@ struct move_pace {
     uint64_t waited_ms, waited_from_ms; /* The sum of the waits of writes since that time. */
     bool shares;                        /* Moves get only a share of the time, */
     bool rests;                         /* and not the present moment. */
-    uint64_t rate;                      /* As move_pace_rate. */
+    uint64_t rate;                      /* The lower of move_pace_rate and network.rate. 0: none. */
+    struct {
+        uint64_t rate;                 /* 0: the network has had no queues lately. */
+        uint64_t queued_ms;            /* When it last had one. */
+        uint64_t spent, spent_from_ms; /* Bytes since the last change of the rate. */
+        uint64_t spent_rate;           /* An average over the last changes. */
+    } network;
     int64_t bytes; /* The budget, if there is a rate. Negative: more was sent than it had. */
 };
 
 struct move_pace move_pace_begin(uint64_t now_ms);
 /* Clients' writes of one entry waited so long for it to be applied. */
 void move_pace_wrote(struct move_pace *pace, uint64_t ms);
+/* Adapts the rate to the delay on the links between the nodes. Call it before move_pace_turn. */
+void move_pace_network(struct move_pace *pace, uint64_t now_ms, struct base_delay delay);
 /* Time has passed. `request_ms`: when the node last got a request, or 0. */
 void move_pace_turn(struct move_pace *pace, uint64_t now_ms, uint64_t limit,
                     struct move_processors processors, uint64_t request_ms);

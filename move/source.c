@@ -224,15 +224,33 @@ static void chunk_send(struct move_mover *mover, struct mover_copy *copy, struct
     turn->send(turn->context, &message);
 }
 
+static void wait_begin(const struct move_mover *mover, struct mover_copy *copy, uint64_t now_ms)
+{
+    copy->waits_ms = now_ms;
+    copy->resend_at_ms = now_ms + mover->config.resend_ms;
+}
+
+/* Whether the timeout has passed, without the time for which the message or its answer may be queued. */
+static bool is_overdue(const struct move_mover *mover, struct mover_copy *copy,
+                       const struct move_turn *turn)
+{
+    if (copy->resend_at_ms != 0) {
+        size_t size = copy->first != NULL ? copy->first->size : 0;
+        copy->resend_at_ms = base_delay_start(turn->delay, copy->waits_ms, BASE_DELAY_ROUND_TRIP) +
+                             mover->config.resend_ms + base_delay_of_size(size);
+    }
+    return turn->now_ms >= copy->resend_at_ms;
+}
+
 /* Sends chunks up to the size of the window. Sends all of them again if the destination has not
  * answered for too long. */
 static void chunks_send(struct move_mover *mover, struct mover_copy *copy,
                         const struct move_turn *turn)
 {
     if (copy->heard) /* The destination is alive, so the timeout starts again. */
-        copy->resend_at_ms = turn->now_ms + mover->config.resend_ms;
+        wait_begin(mover, copy, turn->now_ms);
     copy->heard = false;
-    bool again = turn->now_ms >= copy->resend_at_ms;
+    bool again = is_overdue(mover, copy, turn);
     if (again && copy->first != NULL && copy->first->sent)
         mover_stall_repeated(mover, copy);
     size_t bytes = 0;
@@ -245,7 +263,7 @@ static void chunks_send(struct move_mover *mover, struct mover_copy *copy,
         mover->history->counters.sent_again += chunk->sent;
         copy->sent_bytes += chunk->sent ? 0 : chunk->size; /* Repeats are no progress. */
         chunk->sent = true;
-        copy->resend_at_ms = turn->now_ms + mover->config.resend_ms;
+        wait_begin(mover, copy, turn->now_ms);
         chunk_send(mover, copy, base_bytes_of(chunk->bytes, chunk->size), turn);
     }
     if (copy->first != NULL)
@@ -265,14 +283,14 @@ static void offer(struct move_mover *mover, struct mover_copy *copy, const struc
         copy_end(mover, copy);
         return;
     }
-    if (turn->now_ms >= copy->resend_at_ms) {
+    if (is_overdue(mover, copy, turn)) {
         size_t size = move_entry_size(&first);
         TORC_ASSERT(size <= sizeof(bytes));
         move_entry_write(&first, bytes);
         if (copy->resend_at_ms != 0)
             mover_stall_repeated(mover, copy);
         chunk_send(mover, copy, base_bytes_of(bytes, size), turn);
-        copy->resend_at_ms = turn->now_ms + mover->config.resend_ms;
+        wait_begin(mover, copy, turn->now_ms);
     }
     mover_wake(mover, copy->resend_at_ms);
 }
@@ -477,7 +495,7 @@ static void finish_begin(struct move_mover *mover, struct mover_copy *copy, uint
     copy->stage = MOVER_FINISH;
     copy->obstacle = NULL;
     copy->next_number = 0;
-    copy->resend_at_ms = now_ms;
+    copy->resend_at_ms = 0;
     if (!mover_chunks_finish(mover, copy))
         copy_fail(mover, copy, now_ms, "its rows do not decode");
 }

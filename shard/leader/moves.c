@@ -352,6 +352,7 @@ void shard_moves_turn(struct shard_moves *moves, const struct shard_moves_turn *
         .bytes_max = moves->map->moves.bytes_max,
         .processors = turn->processors,
         .request_ms = turn->request_ms,
+        .delay = turn->delay,
         .propose = turn_propose,
         .propose_next = turn_propose_next,
         .send = turn_send,

@@ -48,10 +48,11 @@ void shard_moves_wrote(struct shard_moves *moves, uint64_t ms);
 
 struct shard_moves_turn {
     uint64_t now_ms;
-    bool quiet;          /* All proposed entries are applied. */
-    bool disk_full;      /* The disk of a voter is nearly full. */
-    bool clock_is_ahead; /* See service_outruns_other_groups. */
-    uint64_t request_ms; /* As in struct shard_turn. */
+    bool quiet;              /* All proposed entries are applied. */
+    bool disk_full;          /* The disk of a voter is nearly full. */
+    bool clock_is_ahead;     /* See service_outruns_other_groups. */
+    uint64_t request_ms;     /* As in struct shard_turn. */
+    struct base_delay delay; /* The same. */
     struct move_processors processors;
 };
 /* Sends and proposes everything that is due. Call it only on the leader, when all applied changes

@@ -125,3 +125,32 @@ Test(pace, a_new_throttle_holds_at_once)
     leader.limit = MOVE_PACE_AUTO;
     expect_rate(FULL);
 }
+
+/* The leader sends into a link whose queue shows as a delay. */
+Test(pace, moves_keep_the_queue_of_a_slow_link_short)
+{
+    enum { LINK = 4 * MIB, WINDOW = 8 * MIB, CHUNK = 64 * KIB, SETTLED_MS = 10000, END_MS = 70000 };
+    struct move_pace pace = move_pace_begin(0);
+    struct base_delay delay = {0};
+    uint64_t queued = 0, carried = 0, worst_ms = 0, now_ms = 1;
+    for (; now_ms < END_MS; now_ms++) {
+        uint64_t leaves = queued < LINK / 1000 ? queued : LINK / 1000, ms = queued * 1000 / LINK;
+        queued -= leaves;
+        carried += now_ms < SETTLED_MS ? 0 : leaves;
+        worst_ms = now_ms >= SETTLED_MS && ms > worst_ms ? ms : worst_ms;
+        if (now_ms % 50 == 0 && ms >= 50)
+            base_delay_note(&delay, now_ms, ms + 50);
+        move_pace_network(&pace, now_ms, delay);
+        move_pace_turn(&pace, now_ms, MOVE_PACE_AUTO, idle, 0);
+        if (move_pace_allows(&pace) && queued < WINDOW) {
+            move_pace_spend(&pace, CHUNK);
+            queued += CHUNK;
+        }
+    }
+    cr_expect_lt(worst_ms, 400, "%llu", (unsigned long long)worst_ms);
+    cr_expect_gt(carried, (uint64_t)LINK * (END_MS - SETTLED_MS) / 1000 / 2, "%llu",
+                 (unsigned long long)carried);
+    move_pace_network(&pace, now_ms + 6000, delay);
+    move_pace_turn(&pace, now_ms + 6000, MOVE_PACE_AUTO, idle, 0);
+    cr_expect(move_pace_is_full_speed(&pace));
+}

@@ -201,6 +201,13 @@ static bool walk_must_wait(const struct shard_service *service, const struct ser
     return false;
 }
 
+/* A read of several rows would run and name all of them only to find that some are still on their way.
+ * Turns with such runs are long, and the fetcher starts only a few rows in each turn. */
+static bool still_waits(bool has_missing_rows, const struct wire_request *request)
+{
+    return has_missing_rows && request->op_count > 1;
+}
+
 /* Statuses of shard_machine_read, and TORC_FULL: the answers of this turn are full. */
 static enum torc_status evaluate_read(struct shard_service *service, struct service_reads *reads,
                                       const struct wire_request *request, struct shard_turn *turn)
@@ -257,7 +264,7 @@ static void evaluate_reads(struct shard_service *service, uint32_t slot, struct 
     uint8_t *bytes = reads->requests->data;
     enum torc_status status = TORC_OK;
     size_t kept = 0, expected_end = 0;
-    bool deferred = false;
+    bool deferred = false, has_missing_rows = reads->parked && !store_hold_is_ready(&reads->hold);
     reads->locked = false;
     unpark(service, reads);
     set_deferred(service, reads, false);
@@ -269,7 +276,10 @@ static void evaluate_reads(struct shard_service *service, uint32_t slot, struct 
         struct wire_request request = service_read_queued(unanswered(reads));
         bool defers = shard_turn_is_full(turn) ||
                       (is_walk(&request) && !service_walks_have_room(service, turn->now_ms));
-        status = defers ? TORC_BUSY : evaluate_read(service, reads, &request, turn);
+        status = defers ? TORC_BUSY
+                 : still_waits(has_missing_rows, &request)
+                     ? TORC_IO
+                     : evaluate_read(service, reads, &request, turn);
         if (status != TORC_OK && status != TORC_BUSY && status != TORC_IO)
             break;
         uint64_t detail = 0;
@@ -354,13 +364,16 @@ static void evaluate_stale_reads(struct shard_service *service, uint32_t slot,
 {
     struct service_reads *reads = &service->reads[slot];
     struct base_bytes rest = unanswered(reads);
+    bool has_missing_rows = reads->parked && !store_hold_is_ready(&reads->hold);
     unpark(service, reads);
     reads->end = 0;
     while (rest.size > 0) {
         struct wire_request request = service_read_queued(rest);
         size_t size = request.encoded.size;
         enum torc_status status =
-            evaluate_stale(service, &request, &reads->hold, reads->route, turn);
+            still_waits(has_missing_rows, &request)
+                ? TORC_IO
+                : evaluate_stale(service, &request, &reads->hold, reads->route, turn);
         if (status == TORC_IO && park(service, reads, &request, turn->now_ms)) {
             memmove(reads->requests->data + reads->end, rest.data, size);
             reads->end += size;

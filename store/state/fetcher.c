@@ -24,6 +24,9 @@ enum {
     /* One request or entry may need more rows than size_max has room for. The loop would read each row that
      * is not kept, and miss its heartbeats. So needed rows are kept up to so many times size_max. */
     OVERDRAFT = 3,
+    /* A hold that has fetched so many rows also keeps those that are in memory. Otherwise its own fetches
+     * could push them out of a small cache, and each round of its request would miss some others. */
+    KEEPS_ALL_FROM = 128,
 };
 
 /* The value of a kept row. It outlives the row's next write while a caller has it. */
@@ -350,7 +353,7 @@ static enum torc_status fetcher_try_get(struct store_kv *kv, struct store_hold *
     if (row != NULL)
         return try_held(hold, row, ret_value);
     enum torc_status status = get_cached_for(fetcher, hold, key, ret_value);
-    if (!hold->reads_later &&
+    if (!hold->reads_later && hold->fetched_count < KEEPS_ALL_FROM &&
         (status == TORC_OK || (status == TORC_NOT_FOUND && !hold->asks_twice)))
         return status;
     hold->was_refused = status != TORC_OK && refuses(fetcher, hold);
@@ -358,6 +361,7 @@ static enum torc_status fetcher_try_get(struct store_kv *kv, struct store_hold *
         return TORC_IO;
     row = row_new(fetcher, key, status == TORC_IO ? ROW_MISSING : ROW_KEPT);
     hold_add(hold, row);
+    hold->fetched_count += status == TORC_IO;
     if (status == TORC_IO)
         flight_begin(row);
     else if (status == TORC_OK)

@@ -133,7 +133,7 @@ struct store_hold {
     bool is_patient;
     /* The rest is for store/state/fetcher.c. */
     struct store_held_row **rows;
-    size_t count, capacity;
+    size_t count, capacity, fetched_count;
     uint64_t id;
 };
 

@@ -62,8 +62,8 @@ Test(service, cached_reads_pass_a_parked_one)
     bench_end(bench);
 }
 
-/* A read of a split value needs one round for the head, and one for all pieces. */
-Test(service, pieces_are_fetched_together)
+/* Also has the split value "large". */
+static struct bench *bench_begin_with_pieces(void)
 {
     static char value[VALUE_SIZE_MAX + 1];
     struct bench *bench = bench_begin_cold();
@@ -76,6 +76,35 @@ Test(service, pieces_are_fetched_together)
         rig_run(&bench->rig, 500);
     }
     set_cold(bench, true);
+    return bench;
+}
+
+/* The leader looks at a parked read's deadline four times a second. A run for each look would keep the loop
+ * from starting the fetches of a large read. */
+Test(service, a_read_of_several_rows_does_not_run_again_while_they_are_on_their_way)
+{
+    struct bench *bench = bench_begin_with_pieces();
+    struct wire_op second = get("large");
+    uint64_t read = add(bench, get("a"));
+    bench->size +=
+        wire_op_write(bench->message + bench->size, MESSAGE_SIZE_MAX - bench->size, &second);
+    wire_request_end(bench->message, bench->size, 2);
+    send(bench);
+    rig_run(&bench->rig, 10);
+    rows_come(bench); /* Now only the pieces are missing. */
+    for (int ms = 0; ms < 1000; ms++) {
+        rig_turn(&bench->rig);
+        cr_assert_eq(bench->rig.turn.work, 0);
+    }
+    rows_come(bench);
+    cr_assert_eq(status_of(bench, read), WIRE_DONE);
+    bench_end(bench);
+}
+
+/* A read of a split value needs one round for the head, and one for all pieces. */
+Test(service, pieces_are_fetched_together)
+{
+    struct bench *bench = bench_begin_with_pieces();
     uint64_t read = add(bench, get("large"));
     send(bench);
     rig_run(&bench->rig, 10);

@@ -56,6 +56,30 @@ static const char *get(struct store_hold *hold, const char *key)
     return text;
 }
 
+/* The fetches of a large request push its other rows out of the caches. */
+Test(fetcher, a_hold_with_many_fetches_keeps_the_cached_rows_too)
+{
+    struct store_hold few = {0}, many = {0};
+    char key[16];
+    begin(ROOM);
+    put("a", "1");
+    put("b", "2");
+    cr_assert_str_eq(get(&few, "cold"), "missing");
+    for (int i = 0; i < 200; i++) {
+        snprintf(key, sizeof(key), "cold%d", i);
+        cr_assert_str_eq(get(&many, key), "missing");
+    }
+    store_sim_kv_faults_set(below, (struct store_sim_kv_faults){0});
+    cr_assert_str_eq(get(&few, "a"), "1");
+    cr_assert_str_eq(get(&many, "b"), "2");
+    store_sim_kv_faults_set(below, (struct store_sim_kv_faults){.miss_ppm = ALL});
+    cr_assert_str_eq(get(&few, "a"), "missing");
+    cr_assert_str_eq(get(&many, "b"), "2");
+    store_hold_release(&few);
+    store_hold_release(&many);
+    end();
+}
+
 /* Present, empty and absent rows are fetched once for all holds, and stay until the last lets go. */
 Test(fetcher, rows_stay_while_they_are_held)
 {

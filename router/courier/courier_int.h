@@ -290,7 +290,7 @@ size_t router_request_ops(const struct router_request *request);
 void router_request_finish(struct router_courier *courier, struct router_request *request,
                            const struct router_outcome *outcome, const struct wire_answer *answer);
 /* How many results of an answer can be used. An answer to several reads may lack room for a value.
- * Then only the results before that one count. */
+ * Then only the results before that one count, or that one alone if it is the first. */
 size_t router_request_fitting(const struct router_request *request,
                               const struct wire_answer *answer);
 /* Ends the first `count` operations of a request that only reads. The others go out again, as a new
@@ -309,9 +309,10 @@ bool router_request_full(struct router_courier *courier, struct router_request *
 /* The text about a full disk, of a group whose keys the request writes. */
 const char *router_request_shortage(const struct router_courier *courier,
                                     const struct router_request *request);
-/* Gives each operation of a request that is not whole a request of its own. All its copies must have been
- * refused. */
-void router_request_split(struct router_courier *courier, struct router_request *request);
+/* Divides a request that is not whole into requests of at most `ops_max` operations, which keep their order.
+ * All its copies must have been refused. */
+void router_request_split(struct router_courier *courier, struct router_request *request,
+                          size_t ops_max);
 /* Sends a request anew, with another number and last time. All its copies must have been refused. */
 void router_request_renew(struct router_courier *courier, struct router_request *request);
 /* Ends a request whose deadline has passed, or that came too late. */

@@ -384,6 +384,13 @@ static void request_refused(struct router_courier *courier, struct router_reques
         router_request_fail(courier, request);
         return;
     }
+    /* Only the shard knows the sizes of elements. Each refusal costs it the limit of work, so the commands
+     * of a pipeline go into many parts at once. */
+    if (answer->detail == WIRE_REFUSED_COSTLY && !request->whole && request->recipient_count > 1) {
+        enum { PARTS = 16 };
+        router_request_split(courier, request, (request->recipient_count + PARTS - 1) / PARTS);
+        return;
+    }
     bool full = answer->detail == TORC_FULL;
     if (full && router_request_full(courier, request))
         return;
@@ -420,7 +427,8 @@ static void request_lacks_time(struct router_courier *courier, struct router_req
 {
     const struct router_group *group = request->group;
     if (!request->whole && request->recipient_count > 1 && !request->in_doubt) {
-        router_request_split(courier, request); /* Operations without an expiry go on. */
+        /* Operations without an expiry go on. */
+        router_request_split(courier, request, 1 /* operation */);
         return;
     }
     uint64_t since_us = group->lacks_time ? group->no_time_since_us : request->created_us;

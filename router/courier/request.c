@@ -720,7 +720,7 @@ size_t router_request_fitting(const struct router_request *request,
     size_t cursor = 0, count = 0;
     while (!request->whole && !request->writes && wire_result_next(answer, &cursor, &result)) {
         if (result.kind == WIRE_RESULT_ERROR && result.error == WIRE_ERROR_TOO_LARGE)
-            return count;
+            return count > 0 ? count : 1; /* The first operation would fail alone too. */
         count++;
     }
     return request->recipient_count;
@@ -805,26 +805,30 @@ static struct router_request *request_new_behind(struct router_courier *courier,
     return request;
 }
 
-void router_request_split(struct router_courier *courier, struct router_request *request)
+void router_request_split(struct router_courier *courier, struct router_request *request,
+                          size_t ops_max)
 {
     struct wire_request ops = whole_ops(request);
     struct router_request *last = request;
-    struct wire_op first, op;
+    struct wire_op op;
     size_t cursor = 0;
-    bool more = wire_op_next(&ops, &cursor, &first);
-    TORC_ASSERT(more && request->ordered);
+    TORC_ASSERT(request->ordered && ops_max > 0 && ops_max < request->recipient_count);
+    request->writes = false;
+    request->cost = cost_begin(courier);
+    for (size_t i = 0; i < ops_max && wire_op_next(&ops, &cursor, &op); i++) {
+        request->writes |= request->recipients[i].writes;
+        cost_add(courier, &request->cost, &op);
+    }
     size_t size = WIRE_REQUEST_HEADER_SIZE + cursor;
-    for (size_t i = 1; wire_op_next(&ops, &cursor, &op); i++) {
-        last = request_new_behind(courier, last);
+    for (size_t i = ops_max; wire_op_next(&ops, &cursor, &op); i++) {
+        if (i % ops_max == 0)
+            last = request_new_behind(courier, last);
         op_append(courier, last, &op, request->recipients[i]);
     }
     courier->bytes_size -= request->bytes.size - size;
-    courier->recipient_count -= request->recipient_count - 1;
+    courier->recipient_count -= request->recipient_count - ops_max;
     request->bytes.size = size;
-    request->recipient_count = 1;
-    request->writes = request->recipients[0].writes;
-    request->cost = cost_begin(courier);
-    cost_add(courier, &request->cost, &first);
+    request->recipient_count = ops_max;
     router_request_unlist(courier, request);
     renumber(courier, request);
     router_request_route(courier, request);
@@ -886,7 +890,7 @@ static bool ask_other_groups(struct router_courier *courier, struct router_reque
 bool router_request_full(struct router_courier *courier, struct router_request *request)
 {
     if (!request->whole && request->recipient_count > 1) {
-        router_request_split(courier, request);
+        router_request_split(courier, request, 1 /* operation */);
         return true;
     }
     return request->whole && request->keyed && !request->has_questions &&

@@ -201,7 +201,8 @@ static void fail(struct router_batch *batch)
 /* ---- Going on ---- */
 
 /* Whether the operations of all transactions can simply go into one request. A failed CHECK would stop
- * all of them. And a request that writes cannot be repeated if its answer lacks room for a value. */
+ * all of them. And below feature level 14, a request that writes cannot be repeated if its answer lacks
+ * room for a value. */
 static bool is_direct(const struct router_batch *batch)
 {
     const unsigned both = ROUTER_WRITES | ROUTER_RETURNS_VALUES;

@@ -108,9 +108,12 @@ static void statement_reply(struct router_batch *batch, struct router_transactio
     router_results_init(&results, statement->command, &plan, statement->protocol);
     for (struct router_step step; router_steps_next(&steps, &step);) {
         struct wire_result result = step.known != NULL ? *step.known : result_next(reader);
-        /* The answer had no room for the value. Reads can be repeated in another way. */
-        batch->overflows |=
-            result.error == WIRE_ERROR_TOO_LARGE && (batch->traits & ROUTER_WRITES) == 0;
+        /* The operation has passed a limit of the shard. If the request has changed nothing, it can be
+         * repeated in another way. */
+        batch->overflows |= result.error == WIRE_ERROR_TOO_LARGE &&
+                            ((batch->traits & ROUTER_WRITES) == 0 ||
+                             (reader->answer->result_count == 1 && step.known == NULL &&
+                              statement->command->collection != COLLECTION_NO_COMMAND));
         router_results_add(&results, &result, reader->answer->clock, &transaction->reply);
     }
 }

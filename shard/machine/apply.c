@@ -14,7 +14,8 @@
  *  6. From feature level 7 on: the entry has room for the request's work, the request records for its
  *     answer, and the request is within its own limits (work.c).
  *
- * Then it runs, and its answer becomes its record.
+ * Then it runs, and its answer becomes its record. The sizes of elements are not known before the run. So
+ * from level 14 on, a request that a limit might stop halfway runs tentatively, and is refused if one does.
  */
 
 /* Each entry deletes up to this many expired blocks of request records. An entry adds at most one
@@ -172,6 +173,11 @@ static struct base_bytes answer_moved(struct shard_run *run, const struct wire_r
     return shard_answer_moved(run, request->client, request->number, vnode);
 }
 
+static struct base_bytes answer_costly(struct shard_run *run, const struct wire_request *request)
+{
+    return answer_refusal(run, request->client, request->number, WIRE_REFUSED, WIRE_REFUSED_COSTLY);
+}
+
 /* Answers a request that must not run in this group: the loading mark keeps it out, or one of its
  * vnodes is elsewhere. Returns false if the request may run. */
 static bool answer_if_kept_out(struct shard_run *run, const struct wire_request *request,
@@ -255,6 +261,7 @@ static enum torc_status request_run(struct shard_run *run, const struct wire_req
     shard_answer_begin(run, WIRE_DONE, request->number, after > run->stamp ? after : run->stamp,
                        machine->databases.swaps);
     run->values_left = machine->settings.limits.request_size_max;
+    run->is_cut_short = false;
     struct wire_op op;
     size_t cursor = 0;
     for (uint16_t i = 0; wire_op_next(request, &cursor, &op); i++) {
@@ -265,8 +272,37 @@ static enum torc_status request_run(struct shard_run *run, const struct wire_req
             shard_answer_drop(run);
             return status;
         }
+        if (run->is_cut_short && shard_runs_whole(run)) {
+            shard_answer_drop(run);
+            *ret_answer = answer_costly(run, request);
+            return TORC_OK;
+        }
     }
     *ret_answer = shard_answer_end(run, request->client, request->number);
+    return TORC_OK;
+}
+
+/* As request_run, but makes the changes only after the last operation. */
+static enum torc_status request_try(struct shard_run *run, const struct wire_request *request,
+                                    const struct request_plan *plan, struct base_bytes *ret_answer)
+{
+    struct shard_outcome outcome = {
+        .kind = SHARD_ANSWERED, .client = request->client, .number = request->number};
+    shard_rows_settle(run); /* The drafts of earlier requests must not go with this one. */
+    struct shard_run tentative = shard_tentative_begin(run);
+    tentative.has_drafts = true;
+    tentative.kept_size = 0;
+    tentative.request_work = run->machine->work;
+    enum torc_status status = request_run(&tentative, request, plan, &outcome.answer);
+    shard_rows_settle(&tentative);
+    run->clock = tentative.clock;
+    if (status == TORC_OK && wire_answer_status_of(outcome.answer) == WIRE_DONE)
+        status = shard_tentative_keep(run);
+    shard_tentative_end(run->machine);
+    if (status != TORC_OK)
+        return status;
+    shard_outcomes_add(run->outcomes, &outcome);
+    *ret_answer = outcome.answer;
     return TORC_OK;
 }
 
@@ -342,8 +378,9 @@ static enum torc_status request_check_and_run(struct shard_run *run,
     if (verdict == SHARD_VERDICT_BUSY)
         *ret_answer = answer_refusal(run, request->client, request->number, WIRE_BUSY, 0);
     if (verdict == SHARD_VERDICT_TOO_LARGE)
-        *ret_answer = answer_refusal(run, request->client, request->number, WIRE_REFUSED,
-                                     WIRE_REFUSED_COSTLY);
+        *ret_answer = answer_costly(run, request);
+    if (verdict == SHARD_VERDICT_TRIED)
+        return request_try(run, request, plan, ret_answer);
     return verdict == SHARD_VERDICT_RUNS ? request_run(run, request, plan, ret_answer) : TORC_OK;
 }
 

@@ -3,6 +3,7 @@
  * router the head and pages for a transaction, and a STORE takes the transaction's changes.
  *
  * An operation that passes a limit, or meets a damaged collection, answers an error and changes nothing.
+ * After a limit, apply.c drops the request's other operations too.
  * Damage does not stop the group: routers write pages, so one could have written them wrongly.
  */
 #include <string.h>
@@ -47,18 +48,31 @@ static void held_release(struct opened *opened)
     opened->held = (struct store_value){0};
 }
 
+static enum torc_status page_name(struct opened *opened, uint64_t number, uint64_t size,
+                                  struct base_bytes *ret_page)
+{
+    struct shard_needs *needs = opened->needs;
+    if (!shard_page_name(needs, opened->pages, number, &opened->held, ret_page)) {
+        needs->missing_size += size;
+        return TORC_IO;
+    }
+    needs->found_size += ret_page->size;
+    return TORC_OK;
+}
+
 static enum torc_status page_get(void *context, uint64_t number, uint64_t size,
                                  struct base_bytes *ret_page)
 {
     struct opened *opened = context;
-    (void)size;
     held_release(opened);
     if (opened->needs != NULL)
-        return shard_page_name(opened->needs, opened->pages, number, &opened->held, ret_page)
-                   ? TORC_OK
-                   : TORC_IO;
+        return page_name(opened, number, size, ret_page);
+    uint64_t work = opened->machine->work;
     enum torc_status status =
         shard_page_get(opened->run, opened->pages, number, &opened->held, ret_page);
+    /* A page that this request has written is copied like a stored one. */
+    if (status == TORC_OK && opened->machine->work == work && shard_runs_whole(opened->run))
+        opened->machine->work += ret_page->size;
     if (status == TORC_DAMAGED || (status == TORC_IO && opened->status == TORC_OK))
         opened->status = status;
     /* A large page goes only to a router that names it. */
@@ -108,6 +122,9 @@ static uint64_t call_read_max(const struct shard_machine *machine)
 
 static void error_answer(struct shard_run *run, enum wire_error error, uint64_t version)
 {
+    /* A router takes the error of a read's first operation for final, and may use the later results. */
+    run->is_cut_short |=
+        error == WIRE_ERROR_TOO_LARGE && (run->batch != NULL || run->result_count > 0);
     shard_answer_result(
         run, &(struct wire_result){.kind = WIRE_RESULT_ERROR, .error = error, .version = version});
 }
@@ -151,6 +168,11 @@ static void collection_keep(struct opened *opened, struct base_bytes key,
     }
     changes_make(opened->run, key, opened->pages.token, row, change, &bundle,
                  change == COLLECTION_PATCHED ? row->expiry_ms : 0);
+    if (shard_runs_whole(opened->run)) {
+        opened->machine->work += bytes.size;
+        opened->run->is_cut_short |=
+            store_batch_live_size(opened->run->tentative) > WIRE_REQUEST_PATCHED_MAX;
+    }
     base_builder_fini(&bytes);
 }
 
@@ -340,8 +362,10 @@ enum torc_status shard_collection_run(struct shard_run *run, const struct wire_o
     enum torc_status status = shard_row_read_for(run, token, op->key, VALUE_USE_HEAD, &row);
     if (status != TORC_OK)
         return status;
-    /* One FETCH may pass the room for values, since a router needs at least a head and a page. */
+    /* A router sends the rest of a read again once an operation has passed a limit.
+     * One FETCH may pass the room for values, since a router needs at least a head and a page. */
     bool is_spent = run->machine->work - run->request_work > WIRE_REQUEST_TOUCHED_MAX ||
+                    (run->batch == NULL && run->is_cut_short) ||
                     (op->type == WIRE_OP_FETCH && run->values_left == 0);
     if (op->type == WIRE_OP_FETCH && (!row.live || row.head.size == 0))
         status = shard_op_run(run, &(struct wire_op){.type = WIRE_OP_GET, .key = op->key}, token);
@@ -378,7 +402,8 @@ void shard_collection_name(struct shard_needs *needs, const struct wire_op *op, 
     struct collection_head read;
     struct collection_call call;
     if (!collection_head_read(row->value, &read) || read.next_page == 1 ||
-        op->type == WIRE_OP_FETCH || needs->pieces_size >= SHARD_WORK_MAX)
+        op->type == WIRE_OP_FETCH || !shard_needs_have_room(needs) ||
+        needs->reply_size > needs->machine->settings.limits.request_size_max)
         return;
     opened_begin(&opened, true /* is_live */, row->value, needs->clock,
                  call_read_max(needs->machine));
@@ -393,7 +418,7 @@ void shard_collection_name(struct shard_needs *needs, const struct wire_op *op, 
         for (uint64_t number = read.next_page; number < opened.collection.head.next_page; number++)
             (void)page_get(&opened, number, 0 /* size */, &(struct base_bytes){NULL, 0});
     }
-    needs->pieces_size += opened.collection.read_size;
+    needs->reply_size += reply.size;
     opened_end(&opened);
     base_builder_fini(&reply);
 }

@@ -180,6 +180,7 @@ struct shard_run {
     bool is_bounded;    /* WIRE_REQUEST_BOUNDED. */
     bool read_overdue;  /* It has read a key that only a lock keeps from expiring. */
     bool has_written_pages;
+    bool is_cut_short; /* A limit of the request has kept one of its operations from running. */
     struct shard_pages stored_tree; /* The collection of the last STORE. Id 0: none. */
     struct shard_freed freed;
     size_t answer_at;      /* Where the answer that is being written begins in `outcomes`. */
@@ -229,8 +230,11 @@ struct shard_needs {
     const struct store_batch *batch; /* Applied changes that kv does not have yet. May be NULL. */
     struct store_hold *hold;         /* Gets the rows that are not in memory. */
     uint64_t clock;                  /* About the clock at which the operations will run. */
-    uint64_t pieces_size;            /* Bytes of the pieces and pages that were named. */
-    uint64_t deletion_count;         /* Deletions that were named. */
+    /* Bytes of the pieces and pages that were named: those in memory, and the missing ones. */
+    uint64_t found_size, missing_size;
+    uint64_t earlier_size; /* The part of their sum that is of earlier requests. */
+    uint64_t reply_size; /* Bytes that the request's commands on collections will reply at least. */
+    uint64_t deletion_count; /* Deletions that were named. */
     struct shard_freed freed;
     bool is_missing; /* A row is not in memory. */
 };
@@ -240,6 +244,8 @@ void shard_needs_row(struct shard_needs *needs, struct base_bytes state_key);
 /* The same, and returns true if the row is in memory and exists. Release it if it has a handle. */
 bool shard_needs_find(struct shard_needs *needs, struct base_bytes key,
                       struct store_value *ret_row);
+/* Returns false if no further pieces and pages should be named in this round. */
+bool shard_needs_have_room(const struct shard_needs *needs);
 /* For a client's request, as shard_request_stored returns it. */
 void shard_needs_request(struct shard_needs *needs, const struct wire_request *stored);
 /* For one of the leader's own operations. */
@@ -348,8 +354,15 @@ void shard_changes_all(const struct shard_machine *machine);
  * Never below feature level 7. */
 bool shard_entry_is_full(const struct shard_run *run);
 
+/* Returns true if a limit that stops one operation of this run must refuse the whole request. */
+static inline bool shard_runs_whole(const struct shard_run *run)
+{
+    return run->tentative != NULL && run->machine->state.level >= SHARD_LEVEL_STEADY;
+}
+
 enum shard_verdict {
     SHARD_VERDICT_RUNS = 1,
+    SHARD_VERDICT_TRIED,     /* Only its run can tell whether the request passes a limit. */
     SHARD_VERDICT_DEFERRED,  /* The entry is full. */
     SHARD_VERDICT_BUSY,      /* The request records have no room for the answer. */
     SHARD_VERDICT_TOO_LARGE, /* The request passes a limit in any entry. */

@@ -43,6 +43,18 @@ void shard_needs_row(struct shard_needs *needs, struct base_bytes state_key)
         row_release(&row);
 }
 
+/* Each round names a request from its beginning. So a round may ask for as many bytes as it has found: the
+ * rounds of a large request then double in size, and all of them cost a few times as much as the last.
+ * The requests behind a full entry are deferred, so their pages are not needed yet. */
+bool shard_needs_have_room(const struct shard_needs *needs)
+{
+    enum { FIRST_ROUND_SHARE = 4 };
+    uint64_t work_max = shard_work_max(needs->machine->config.work_max);
+    uint64_t own_size = needs->found_size + needs->missing_size - needs->earlier_size;
+    return needs->earlier_size < work_max && own_size <= WIRE_REQUEST_TOUCHED_MAX &&
+           needs->missing_size < needs->found_size + work_max / FIRST_ROUND_SHARE;
+}
+
 /* ---- Keys ---- */
 
 struct named_key {
@@ -143,8 +155,7 @@ static void key_op_name(struct shard_needs *needs, const struct wire_op *op)
     enum wire_op_kind kind = wire_op_info(op->type)->kind;
     if (kind != WIRE_KIND_KEY && kind != WIRE_KIND_PAGES)
         return;
-    if (kind == WIRE_KIND_KEY && named.stored.piece_size != 0 &&
-        needs->pieces_size < shard_work_max(needs->machine->config.work_max))
+    if (kind == WIRE_KIND_KEY && named.stored.piece_size != 0 && shard_needs_have_room(needs))
         shard_split_name(needs, named.state_key, &named.stored, op,
                          needs->machine->settings.limits.request_size_max);
     if (!wire_op_writes(op->type))
@@ -175,6 +186,8 @@ static void stage_op_name(struct shard_needs *needs, const struct wire_op *op)
 void shard_needs_request(struct shard_needs *needs, const struct wire_request *stored)
 {
     struct wire_op op;
+    needs->earlier_size = needs->found_size + needs->missing_size;
+    needs->reply_size = 0;
     for (size_t cursor = 0; wire_op_next(stored, &cursor, &op);) {
         if (wire_op_info(op.type)->kind == WIRE_KIND_STAGE)
             stage_op_name(needs, &op);

@@ -83,6 +83,10 @@ static const struct value_rows rows = {row_get, row_room, row_put, row_delete};
 static void answer(void *context, const struct wire_result *result)
 {
     const struct key_run *at = context;
+    /* The answer has no room for the value. A value that would grow too large is the operation's own error. */
+    if (result->kind == WIRE_RESULT_ERROR && result->error == WIRE_ERROR_TOO_LARGE &&
+        wire_op_answers_value(at->op))
+        at->run->is_cut_short = true;
     shard_answer_result(at->run, result);
 }
 

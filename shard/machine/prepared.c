@@ -34,6 +34,24 @@ static bool split_change_read(struct base_bytes row, struct shard_change *change
     return at == change->pieces.size;
 }
 
+bool shard_change_read(struct base_bytes key, struct base_bytes row,
+                       struct shard_change *ret_change)
+{
+    TORC_ASSERT(row.size >= SHARD_DATA_HEAD_SIZE);
+    *ret_change = (struct shard_change){
+        .key = key,
+        .deleted = base_get_le64(row.data + 8) == SHARD_ROW_DELETED_MS,
+        .data = {.version = base_get_le64(row.data),
+                 .expiry_ms = base_get_le64(row.data + 8),
+                 .value = base_bytes_of(row.data + SHARD_DATA_HEAD_SIZE,
+                                        row.size - SHARD_DATA_HEAD_SIZE)},
+    };
+    if (shard_data_is_split(row))
+        return split_change_read(row, ret_change);
+    return ret_change->data.expiry_ms <= SHARD_ROW_DELETED_MS ||
+           shard_data_read(row, &ret_change->data) == TORC_OK;
+}
+
 bool shard_prepared_change_next(struct base_bytes changes, size_t *cursor,
                                 struct shard_change *ret_change)
 {
@@ -46,20 +64,10 @@ bool shard_prepared_change_next(struct base_bytes changes, size_t *cursor,
         key_size > rest - SHARD_PREPARED_CHANGE_SIZE ||
         row_size > rest - SHARD_PREPARED_CHANGE_SIZE - key_size)
         return false;
-    const uint8_t *row = at + SHARD_PREPARED_CHANGE_SIZE + key_size;
-    *ret_change = (struct shard_change){
-        .key = base_bytes_of(at + SHARD_PREPARED_CHANGE_SIZE, key_size),
-        .deleted = base_get_le64(row + 8) == SHARD_ROW_DELETED_MS,
-        .data = {.version = base_get_le64(row),
-                 .expiry_ms = base_get_le64(row + 8),
-                 .value =
-                     base_bytes_of(row + SHARD_DATA_HEAD_SIZE, row_size - SHARD_DATA_HEAD_SIZE)},
-    };
+    const uint8_t *key = at + SHARD_PREPARED_CHANGE_SIZE;
     *cursor += SHARD_PREPARED_CHANGE_SIZE + key_size + row_size;
-    if (shard_data_is_split(base_bytes_of(row, row_size)))
-        return split_change_read(base_bytes_of(row, row_size), ret_change);
-    return ret_change->data.expiry_ms <= SHARD_ROW_DELETED_MS ||
-           shard_data_read(base_bytes_of(row, row_size), &ret_change->data) == TORC_OK;
+    return shard_change_read(base_bytes_of(key, key_size), base_bytes_of(key + key_size, row_size),
+                             ret_change);
 }
 
 enum torc_status shard_prepared_read(struct base_bytes bytes, struct shard_prepared *ret_prepared)

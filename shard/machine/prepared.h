@@ -39,6 +39,9 @@ struct shard_change {
 /* Checks a row, and splits it into its parts. TORC_DAMAGED, TORC_NEWER. */
 enum torc_status shard_prepared_read(struct base_bytes bytes,
                                      struct shard_prepared *ret_prepared) TORC_MUST_CHECK;
+/* Reads the row that a tentative run has left for a key. False: the row does not decode. */
+bool shard_change_read(struct base_bytes key, struct base_bytes row,
+                       struct shard_change *ret_change);
 /* These walk over a part, from *cursor = 0 on. False: the end. */
 bool shard_prepared_lock_next(struct base_bytes locks, size_t *cursor,
                               struct txn_lock_want *ret_lock);

@@ -229,10 +229,14 @@ static void span_name(struct shard_needs *needs, struct base_bytes state_key,
     if (span.first == span.end)
         return;
     struct shard_piece_keys keys = shard_piece_keys_new(needs->machine->allocator, state_key);
-    for (uint32_t i = span.first; i < span.end; i++)
-        shard_needs_row(needs, shard_piece_key(&keys, i));
+    for (uint32_t i = span.first; i < span.end; i++) {
+        struct store_value piece;
+        bool is_found = shard_needs_find(needs, shard_piece_key(&keys, i), &piece);
+        *(is_found ? &needs->found_size : &needs->missing_size) += shard_piece_size(head, i);
+        if (piece.handle != NULL)
+            store_value_release(&piece);
+    }
     shard_piece_keys_free(&keys);
-    needs->pieces_size += span_size(head, span);
 }
 
 void shard_split_name(struct shard_needs *needs, struct base_bytes state_key,

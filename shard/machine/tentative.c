@@ -1,6 +1,7 @@
 /*
  * Runs a request without showing its changes, keeps them in a prepared row (prepared.h), and makes them
- * later. Attempts of two-phase commit and parts of long transactions both work so.
+ * later. Attempts of two-phase commit and parts of long transactions both work so. A request that a limit
+ * may stop halfway needs no prepared row: its changes are made or dropped right after its run.
  */
 #include "base/mutant.h"
 #include "shard/machine/split_rows.h"
@@ -127,6 +128,26 @@ static enum torc_status change_run(struct shard_run *run, const struct shard_cha
             run, token, change->key, &old, change->data.expiry_ms, value.size);
     }
     shard_row_release(&old);
+    return status;
+}
+
+enum torc_status shard_tentative_keep(struct shard_run *run)
+{
+    uint64_t clock = run->clock;
+    struct base_bytes state_key, row;
+    enum torc_status status = TORC_OK;
+    TORC_ASSERT(run->tentative == NULL && !run->has_drafts);
+    for (size_t cursor = 0; status == TORC_OK &&
+                            store_batch_next(run->machine->tentative, &cursor, &state_key, &row);) {
+        struct shard_change change;
+        bool is_read = shard_change_read(base_bytes_of(state_key.data + SHARD_KEY_DATA_SIZE,
+                                                       state_key.size - SHARD_KEY_DATA_SIZE),
+                                         row, &change);
+        TORC_ASSERT(is_read);
+        run->has_written_pages |= base_key_is_page(change.key) && !change.deleted;
+        status = change_run(run, &change);
+    }
+    run->clock = clock;
     return status;
 }
 

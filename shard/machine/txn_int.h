@@ -55,6 +55,8 @@ enum torc_status shard_txn_commit(struct shard_run *run,
 /* Returns a run whose changes stay in machine->tentative, and whose answer no client gets. */
 struct shard_run shard_tentative_begin(const struct shard_run *run);
 void shard_tentative_end(struct shard_machine *machine);
+/* Makes those changes at once. TORC_OK, TORC_DAMAGED. */
+enum torc_status shard_tentative_keep(struct shard_run *run) TORC_MUST_CHECK;
 /* Returns the prepared row with those changes, and with the locks of `request`. The row is valid until the
  * next one is made or finished. */
 struct base_bytes shard_prepared_make(struct shard_machine *machine, const struct txn_age *age,

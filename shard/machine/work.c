@@ -85,6 +85,8 @@ struct request_cost {
     uint64_t added;   /* The part of `written` that the entry would not write anyway. */
     uint64_t values;  /* In the answer. */
     uint64_t results; /* All else in the answer. */
+    bool has_calls;   /* Commands on collections. Their parts of these sums are only estimates. */
+    bool has_others;  /* Operations that are not on a client's key. */
 };
 
 /* Reads what the operation needs of its row. Large rows stay in drafts, so that the operation finds
@@ -192,6 +194,7 @@ static void pages_cost_add(const struct wire_op *op, struct request_cost *cost)
     value_cost_add(&pages, op, 0 /* time */, 0 /* size of values */);
     cost->touched += pages.scanned + 2 * op->value.size;
     cost->values += pages.answered;
+    cost->has_calls |= wire_op_info(op->type)->answers != WIRE_ANSWERS_OK;
 }
 
 /* The size of the operation's result, without a value. */
@@ -240,12 +243,14 @@ static enum torc_status request_cost_find(struct shard_run *run, const struct wi
     for (size_t cursor = 0, i = 0; status == TORC_OK && wire_op_next(request, &cursor, &op) &&
                                    verdict_of(run, cost, only_cheap) == SHARD_VERDICT_RUNS;
          i++) {
+        enum wire_op_kind kind = wire_op_info(op.type)->kind;
         cost->results += result_size(machine, &op);
+        cost->has_others |= kind != WIRE_KIND_KEY && kind != WIRE_KIND_PAGES;
         if (op.key.size == 0) /* A walk reads up to its own limit. */
             cost->touched += shard_work_max(machine->config.work_max);
-        else if (wire_op_info(op.type)->kind == WIRE_KIND_PAGES)
+        else if (kind == WIRE_KIND_PAGES)
             pages_cost_add(&op, cost);
-        else if (wire_op_info(op.type)->kind == WIRE_KIND_KEY &&
+        else if (kind == WIRE_KIND_KEY &&
                  (request->op_count > 1 || only_cheap || wire_op_answers_value(&op)))
             status = op_cost_add(run, &op, tokens[i], cost);
     }
@@ -255,6 +260,17 @@ static enum torc_status request_cost_find(struct shard_run *run, const struct wi
     }
     store_batch_clear(machine->costs);
     return status;
+}
+
+/* Whether a limit may stop one operation of the request after another one has changed a row. A single
+ * operation fails as a whole, and a tentative run changes no row anyway. */
+static bool needs_try(const struct shard_run *run, const struct wire_request *request,
+                      const struct request_cost *cost)
+{
+    const struct shard_machine *machine = run->machine;
+    return machine->state.level >= SHARD_LEVEL_STEADY && run->tentative == NULL &&
+           request->op_count > 1 && !cost->has_others &&
+           (cost->has_calls || cost->values > machine->settings.limits.request_size_max);
 }
 
 /* A full entry still runs cheap requests, so that these do not wait behind a queue of costly ones.
@@ -285,6 +301,8 @@ enum torc_status shard_request_judge(struct shard_run *run, const struct wire_re
     machine->counters.deferred += verdict == SHARD_VERDICT_DEFERRED;
     if (verdict == SHARD_VERDICT_RUNS && entry_work > machine->counters.entry_work_most)
         machine->counters.entry_work_most = entry_work;
-    *ret_verdict = verdict;
+    *ret_verdict = verdict == SHARD_VERDICT_RUNS && needs_try(run, request, &cost)
+                       ? SHARD_VERDICT_TRIED
+                       : verdict;
     return TORC_OK;
 }

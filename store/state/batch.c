@@ -189,6 +189,11 @@ size_t store_batch_count(const struct store_batch *batch)
     return batch->write_count;
 }
 
+size_t store_batch_live_size(const struct store_batch *batch)
+{
+    return batch->live_size;
+}
+
 size_t store_batch_size(const struct store_batch *batch)
 {
     return batch->bytes.size;

@@ -478,7 +478,9 @@ uint64_t fixture_apply_cold(struct fixture *fixture)
                                          fixture->outcomes)) == TORC_IO) {
         TORC_ASSERT(rounds < ROUNDS_MAX);
         rounds++;
-        store_sim_kv_reads_end(disk, ALWAYS_PPM);
+        do
+            store_sim_kv_reads_end(disk, ALWAYS_PPM);
+        while (!store_hold_is_ready(&hold));
     }
     TORC_ASSERT(status == TORC_OK && rounds > 0);
     uint64_t blocked = store_fetcher_stats(fixture->kv).waited_for;

@@ -268,6 +268,7 @@ cc_library(
         "dispatch/order_test",
         "transaction/catalog_test",
         "transaction/collections_test",
+        "transaction/direct_test",
         "transaction/events_test",
         "transaction/functions_test",
         "transaction/libraries_test",

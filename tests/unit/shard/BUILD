@@ -427,6 +427,15 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "machine/collections_test",
+    deps = [
+        "//shard/machine",
+        "//store/state:kv",
+        "//tests/unit/collection:on_machine",
+    ],
+)
+
+torc_unit_test(
     name = "machine/pages_test",
     deps = [
         "//shard/machine",

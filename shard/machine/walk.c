@@ -6,6 +6,7 @@
 #include "shard/machine/pages.h"
 #include "shard/machine/pieces.h"
 #include "shard/machine/stages.h"
+#include "shard/machine/sums.h"
 #include "wire/cover.h"
 
 /*
@@ -24,6 +25,7 @@ enum {
     /* Deleted rows that RocksDB still has to step over. Their number is estimated from the recent
      * deletions, as if these were spread evenly over the ring. Not for CLEAR: replicas differ in it. */
     WALK_DELETED_MAX = 2048,
+    WALK_DELETED_IN_STEPS_MAX = 32768, /* A thread steps over these, so the loop does not wait. */
     /* A walk passes so many keys of other databases, or as many as it is asked for. */
     WALK_OTHERS_MIN = 2048,
     WALK_ROW_SIZE = 1024,
@@ -70,17 +72,45 @@ struct shard_walk {
     uint64_t number, stamp;
 };
 
-/* Decides at which token the walk stops because of WALK_DELETED_MAX. It covers at least one
- * vnode. */
-static uint64_t walk_stop(const struct shard_machine *machine, const struct wire_op *op)
+/* The tokens that a walk reads, and the one at which the next walk begins. For the last two, 0 is the end of
+ * the ring. No row lies between the walk's origin and `first`, nor between `end` and `stop`. */
+struct walk_range {
+    uint64_t first, end, stop;
+};
+
+/* Returns the first vnode from `vnode` on that may have rows, or the number of vnodes. */
+static uint32_t next_filled_vnode(const struct shard_machine *machine, uint32_t vnode)
 {
-    uint64_t vnodes = UINT64_C(1) << machine->config.vnode_bits;
+    uint32_t vnodes = UINT32_C(1) << machine->config.vnode_bits;
+    if (!shard_sums_first_count(machine->sums)->is_done)
+        return vnode;
+    uint32_t part = shard_sums_next_part(machine->sums, SHARD_PART_VNODES + vnode);
+    return part - SHARD_PART_VNODES < vnodes ? part - SHARD_PART_VNODES : vnodes;
+}
+
+/* After many deletions, a walk reads only a few vnodes, and at least one. It leaves out those at both ends
+ * that have nothing but deleted rows. */
+static struct walk_range range_of(const struct shard_machine *machine, const struct wire_op *op,
+                                  bool is_in_steps)
+{
+    uint32_t vnodes = UINT32_C(1) << machine->config.vnode_bits;
     uint64_t deleted = shard_rows_deleted_lately(machine);
     if (deleted <= WALK_DELETED_MAX || op->type == WIRE_OP_CLEAR)
-        return 0;
-    uint64_t most = vnodes * WALK_DELETED_MAX / deleted;
-    uint64_t end = ring_vnode(op->a, machine->config.vnode_bits) + (most > 0 ? most : 1);
-    return end < vnodes ? shard_vnode_first_token(machine, (uint32_t)end) : 0;
+        return (struct walk_range){.first = op->a};
+    uint64_t most =
+        (uint64_t)vnodes * (is_in_steps ? WALK_DELETED_IN_STEPS_MAX : WALK_DELETED_MAX) / deleted;
+    uint32_t origin = ring_vnode(op->a, machine->config.vnode_bits);
+    uint32_t first = next_filled_vnode(machine, origin), end = first, stop = first;
+    if (first == vnodes)
+        return (struct walk_range){.first = UINT64_MAX, .end = UINT64_MAX};
+    do {
+        end = stop + 1;
+        stop = next_filled_vnode(machine, end);
+    } while (stop < vnodes && stop - first < most);
+    return (struct walk_range){.first = first == origin ? op->a
+                                                        : shard_vnode_first_token(machine, first),
+                               .end = shard_vnode_first_token(machine, end),
+                               .stop = shard_vnode_first_token(machine, stop)};
 }
 
 static size_t owned_size(const struct shard_walk *walk)
@@ -134,13 +164,14 @@ static void walk_open(struct shard_walk *walk, struct shard_machine *machine,
                       const struct wire_op *op, uint64_t clock, struct shard_merge merge)
 {
     uint32_t first_vnode = ring_vnode(op->a, machine->config.vnode_bits);
+    struct walk_range range = range_of(machine, op, merge.never_waits);
     *walk = (struct shard_walk){
         .machine = machine,
         .op = {.type = op->type, .flags = op->flags, .a = op->a, .b = op->b},
         .database = op->value.size > 0 ? op->value.data[0] : 0,
         .type = op->value.size > 1 ? op->value.data[1] : -1,
         .merge = merge,
-        .stop = walk_stop(machine, op),
+        .stop = range.stop,
         .first_vnode = first_vnode,
         .vnodes = (UINT32_C(1) << machine->config.vnode_bits) - first_vnode,
         .clock = clock,
@@ -149,15 +180,15 @@ static void walk_open(struct shard_walk *walk, struct shard_machine *machine,
     group_remember(walk);
     if ((op->flags & WIRE_OP_COVER) != 0 && op->type != WIRE_OP_SCAN)
         walk->found.counts = base_alloc_zero(machine->allocator, walk->vnodes * sizeof(uint32_t));
-    if (walk->stop == 0) {
+    if (range.end == 0) {
         shard_key_space_end_write(walk->end, 'd', machine->config.group);
     } else {
         shard_key_space_write(walk->end, 'd', machine->config.group);
-        base_put_be64(walk->end + SHARD_KEY_SPACE_SIZE, walk->stop);
+        base_put_be64(walk->end + SHARD_KEY_SPACE_SIZE, range.end);
     }
     walk->merge.end =
-        base_bytes_of(walk->end, walk->stop == 0 ? SHARD_KEY_SPACE_SIZE : SHARD_KEY_DATA_SIZE);
-    walk_seek(walk, op->a);
+        base_bytes_of(walk->end, range.end == 0 ? SHARD_KEY_SPACE_SIZE : SHARD_KEY_DATA_SIZE);
+    walk_seek(walk, range.first);
 }
 
 static void walk_close(struct shard_walk *walk)

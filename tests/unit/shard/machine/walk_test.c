@@ -159,6 +159,58 @@ Test(walk, count_goes_on_where_it_stopped)
     fixture_fini(&fixture);
 }
 
+/* Returns the number of walks in steps that cover the ring. */
+static size_t walks_to_count(struct fixture *fixture, uint64_t expected)
+{
+    uint64_t token = 0, count = 0;
+    size_t walks = 0;
+    do {
+        uint8_t at[256];
+        struct wire_op op = op_walk(WIRE_OP_COUNT, token, 100000);
+        struct wire_request request;
+        size_t size = wire_request_begin(at, sizeof(at), fixture_client(), 1, 0, 0);
+        size += wire_op_write(at + size, sizeof(at) - size, &op);
+        wire_request_end(at, size, 1);
+        cr_assert_eq(wire_request_read(base_bytes_of(at, size), &fixture->config.limits, &request),
+                     TORC_OK);
+        struct shard_walk *walk = shard_walk_new(fixture->machine, &request, fixture->stamp);
+        shard_outcomes_clear(fixture->outcomes);
+        cr_assert_eq(shard_walk_step(walk, fixture->outcomes), TORC_OK);
+        shard_walk_free(walk);
+        struct wire_answer answer = fixture_answer(fixture, 1);
+        count += count_of(fixture_result(&answer, 0));
+        token = fixture_result(&answer, 0).number;
+        walks++;
+    } while (token != 0);
+    cr_assert_eq(count, expected);
+    return walks;
+}
+
+/* 70,000 deletions cost a few more walks while all vnodes have keys, and none when one key is left, or none. */
+Test(walk, few_walks_cover_what_a_mass_deletion_has_left)
+{
+    enum { ROUNDS = 70, KEYS = 1000 };
+    struct fixture fixture;
+    char key[16];
+    fixture_init_large(&fixture);
+    put_many(&fixture, 1);
+    fixture_count_rows(&fixture);
+    for (int round = 0; round < ROUNDS; round++) {
+        put_many(&fixture, KEYS);
+        if (round == ROUNDS - 1)
+            cr_assert_eq(walks_to_count(&fixture, KEYS), 3);
+        (void)fixture_do_op(&fixture, op_walk(WIRE_OP_CLEAR, 0, KEYS));
+    }
+    cr_assert_eq(walks_to_count(&fixture, 0), 1);
+    for (int i = 0; i < 50; i++) { /* Each vnode has its turn. */
+        snprintf(key, sizeof(key), "key%d", i);
+        (void)fixture_do_op(&fixture, op_put(key, "v"));
+        cr_assert_eq(walks_to_count(&fixture, 1), 1);
+        (void)fixture_do_op(&fixture, op_delete(key));
+    }
+    fixture_fini(&fixture);
+}
+
 /* After many deletions, a COUNT covers only a few vnodes, because RocksDB has to step over the
  * deleted rows. Two minutes later it covers all of them again. */
 Test(walk, counting_after_many_deletes_takes_pages)

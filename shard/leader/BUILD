@@ -1,9 +1,10 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 load("//:torc.bzl", "TORC_CORE_COPTS")
 
-# For the test that plants bugs in it.
+# For the tests that plant bugs in it.
 exports_files(
     [
+        "pace.c",
         "service.c",
         "service_clock.c",
         "service_reads.c",
@@ -26,8 +27,10 @@ cc_library(
         "listeners.h",
         "moves.h",
         "owners.h",
+        "pace.h",
         "parts.h",
         "pending.h",
+        "remover.h",
         "reservations.h",
         "service.h",
         "stuck_locks.h",

@@ -29,7 +29,7 @@ enum torc_status shard_service_new(const struct shard_service_config *config,
     service->config = *config;
     service->machine = machine;
     service->pending = shard_pending_new(allocator, config->pending_max);
-    service->waiting = service->blocked = shard_waiting_empty(
+    service->waiting = service->blocked = service->slowed = shard_waiting_empty(
         allocator, config->waiting_bytes_max > 0 ? config->waiting_bytes_max : SHARD_WAITING_MAX);
     struct shard_transactions_config txns = shard_transactions_preset(
         config->machine.group, config->entry_bytes_max - WIRE_ENTRY_HEADER_SIZE, config->seed);
@@ -42,6 +42,10 @@ enum torc_status shard_service_new(const struct shard_service_config *config,
                                            &service->leadership, allocator);
     service->upkeep = (struct shard_upkeep){
         .allocator = allocator, .birth = birth, .map = config->map, .machine = machine};
+    service->upkeep.remover = (struct shard_remover){.allocator = allocator,
+                                                     .machine = machine,
+                                                     .request_size_max = config->entry_bytes_max -
+                                                                         WIRE_ENTRY_HEADER_SIZE};
     service->reservations = shard_reservations_new(allocator);
     service->listeners = shard_listeners_empty(allocator);
     service->feed = shard_feed_new(allocator, machine, config->machine.group);
@@ -73,6 +77,7 @@ void shard_service_free(struct shard_service *service)
                     sizeof(*service->routes));
     shard_waiting_fini(&service->waiting);
     shard_waiting_fini(&service->blocked);
+    shard_waiting_fini(&service->slowed);
     base_array_free(allocator, service->groups, &service->groups_capacity,
                     sizeof(*service->groups));
     shard_transactions_free(service->txns);
@@ -95,6 +100,7 @@ void shard_service_trim(struct shard_service *service, size_t keep_max)
 {
     shard_waiting_trim(&service->waiting, keep_max);
     shard_waiting_trim(&service->blocked, keep_max);
+    shard_waiting_trim(&service->slowed, keep_max);
     shard_pending_trim(service->pending, keep_max);
     shard_outcomes_trim(service->outcomes, keep_max);
     shard_outcomes_trim(service->answers, keep_max);
@@ -286,7 +292,7 @@ static void admit_write(struct shard_service *service, const struct wire_request
     if (status == TORC_OK && spans) {
         status = begin_transaction(service, request, stamp, turn->now_ms);
     } else if (status == TORC_OK) {
-        status = service_queue_write(service, request, turn->now_ms, &detail) ? TORC_OK : TORC_BUSY;
+        status = service_take_write(service, request, turn->now_ms, &detail) ? TORC_OK : TORC_BUSY;
     }
     if (status != TORC_OK) {
         bool large = status == TORC_TOO_LARGE;
@@ -317,6 +323,7 @@ static void stop_leading(struct shard_service *service, struct shard_turn *turn)
     service->timed_slot = 0;
     service_waiting_refuse(service, &service->waiting, turn);
     service_waiting_refuse(service, &service->blocked, turn);
+    service_waiting_refuse(service, &service->slowed, turn);
     while (shard_pending_take_oldest(service->pending, &number, &route))
         service_answer_status(service, turn, route, WIRE_NO_ANSWER, number, 0);
     service_reads_refuse_all(service, turn);
@@ -570,7 +577,7 @@ bool shard_service_awaits_rows(const struct shard_service *service)
 {
     return service->reads_parked > 0 || service->fetch.awaited != NULL ||
            service->walks.count > 0 || shard_moves_await_rows(service->moves) ||
-           shard_removal_is_running(service->machine);
+           shard_remover_is_searching(&service->upkeep.remover);
 }
 
 /* ---- Other leaders, and status ---- */

@@ -158,6 +158,18 @@ uint64_t shard_service_peek_stamp(const struct shard_service *service,
  * this replica does not lead. */
 uint64_t shard_service_clock_ahead_ms(const struct shard_service *service,
                                       const struct shard_clocks *clocks, uint64_t now_ms);
+
+/* The background work of some replicas, and their stored rows by kind. For the metrics. */
+struct shard_backlog {
+    uint64_t expiry_ms, garbage_ms; /* For how long the oldest has been due, on any leader. */
+    uint64_t sweeps, slowed_writes;
+    uint64_t keys, pages, expiries, records, attempts, stages;
+};
+/* Adds this replica. */
+void shard_service_add_backlog(const struct shard_service *service,
+                               const struct shard_clocks *clocks, uint64_t now_ms,
+                               struct shard_backlog *backlog);
+
 const struct shard_machine *shard_service_machine(const struct shard_service *service);
 const struct shard_moves *shard_service_moves(const struct shard_service *service);
 const struct shard_transactions *shard_service_transactions(const struct shard_service *service);

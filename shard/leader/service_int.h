@@ -103,6 +103,9 @@ struct shard_service {
     struct shard_pending *pending;
     struct shard_waiting waiting; /* Writes that wait for an entry. */
     struct shard_waiting blocked; /* Writes that wait for a lock or a moving vnode. */
+    /* Writes that wait until removal has caught up, at most until slowed_until_ms, and how many ever did. */
+    struct shard_waiting slowed;
+    uint64_t slowed_until_ms, slowed_count;
     bool unlocked;             /* A lock was released or a vnode moved: look at `blocked` again. */
     uint64_t blocked_since_ms; /* Since when the first of `blocked` is the first. */
     struct service_all_waiters waiters;
@@ -224,6 +227,15 @@ bool service_locks_are_awaited(const struct shard_service *service);
 /* See `may_lock` in struct shard_leader_sink. */
 bool service_may_lock(struct shard_service *service, const struct wire_request *part,
                       uint64_t now_ms);
+
+/* service_backlog.c */
+
+/* As service_queue_write, for a write that has just come. It may have to wait for removal first. */
+bool service_take_write(struct shard_service *service, const struct wire_request *request,
+                        uint64_t now_ms, uint64_t *ret_detail);
+/* Queues those writes when they have waited enough. Call it in each turn of a leader. */
+void service_slowed_turn(struct shard_service *service, struct shard_turn *turn);
+uint64_t service_slowed_wake_at(const struct shard_service *service);
 
 /* service_turn.c */
 

@@ -343,6 +343,7 @@ void shard_service_lead(struct shard_service *service, struct shard_clocks *cloc
     service->pool_full = service->window_full = service->requeued = false;
     /* Reads answer with the last stamp, also while the parts may not act. */
     (void)service_next_stamp(service, clocks, turn->now_ms);
+    service_slowed_turn(service, turn);
     propose_waiting(service, clocks, turn);
     if (!may_act(service, &info))
         return;
@@ -375,8 +376,6 @@ bool shard_service_has_work(const struct shard_service *service)
 uint64_t shard_service_wake_at(const struct shard_service *service,
                                const struct shard_clocks *clocks, uint64_t now_ms)
 {
-    struct shard_machine_info machine;
-    shard_machine_info(service->machine, &machine);
     struct consensus_info info;
     shard_group_info(service->group, &info);
     if (service_walks_are_ready(service) ||
@@ -391,6 +390,8 @@ uint64_t shard_service_wake_at(const struct shard_service *service,
         wake_at = service->finish_at_ms;
     if (shard_service_leads(service) && service->linger.until_ms != 0)
         wake_at = base_earlier(wake_at, service->linger.until_ms);
+    uint64_t slowed_at = service_slowed_wake_at(service);
+    wake_at = base_earlier(wake_at, slowed_at > now_ms ? slowed_at : now_ms);
     /* While the parts may not act, their timers would wake the leader again and again for nothing.
      * The event that lets them act causes a turn anyway. */
     if (!acts)
@@ -414,12 +415,9 @@ uint64_t shard_service_wake_at(const struct shard_service *service,
         return wake_at;
     uint64_t stages_at = shard_upkeep_stages_at(&service->upkeep);
     wake_at = base_earlier(wake_at, stages_at > now_ms ? stages_at : now_ms);
-    if (machine.next_expiry_ms == 0 || shard_removal_is_waiting(service->machine))
-        return wake_at;
-    uint64_t clock_ms = base_hlc_to_ms(service_peek_stamp(service, clocks, now_ms));
-    uint64_t expiry_at =
-        machine.next_expiry_ms <= clock_ms ? now_ms : now_ms + (machine.next_expiry_ms - clock_ms);
-    return expiry_at < wake_at ? expiry_at : wake_at;
+    return base_earlier(wake_at,
+                        shard_remover_wake_at(&service->upkeep.remover, now_ms,
+                                              service_peek_stamp(service, clocks, now_ms)));
 }
 
 bool shard_service_is_held_up(const struct shard_service *service)

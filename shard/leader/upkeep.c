@@ -6,7 +6,6 @@
 #include "shard/machine/stages.h"
 
 enum {
-    REMOVAL_SIZE_MAX = 64 * 1024,
     COUNT_INTERVAL_MS = 20, /* Leaves most of the time to clients' writes. */
     /* A stage without a renewal is aborted after one to two such periods. Routers renew every second. */
     STAGE_PERIOD_MS = 3000,
@@ -16,7 +15,7 @@ void shard_upkeep_reset(struct shard_upkeep *upkeep)
 {
     upkeep->tick_wanted = false;
     upkeep->slot = upkeep->abandon_at_ms = upkeep->abandoned = 0;
-    shard_removal_end(upkeep->machine);
+    shard_remover_reset(&upkeep->remover);
 }
 
 bool shard_upkeep_is_waiting(const struct shard_upkeep *upkeep)
@@ -77,17 +76,22 @@ static void propose_close(struct shard_upkeep *upkeep, const struct shard_leader
     (void)propose(upkeep, request, size, sink);
 }
 
-static void propose_removal(struct shard_upkeep *upkeep, const struct shard_leader_sink *sink)
+static bool propose_removal(struct shard_upkeep *upkeep, uint64_t stamp,
+                            const struct shard_leader_sink *sink)
 {
-    if (shard_removal_is_waiting(upkeep->machine))
-        return;
-    uint8_t *request = base_alloc(upkeep->allocator, REMOVAL_SIZE_MAX);
-    size_t size;
-    enum torc_status status = shard_removal_write(upkeep->machine, SHARD_UPKEEP_KEYS_MAX, request,
-                                                  REMOVAL_SIZE_MAX, &size);
-    if (status == TORC_OK && size > 0)
-        (void)propose(upkeep, request, size, sink);
-    base_free(upkeep->allocator, request, REMOVAL_SIZE_MAX);
+    uint64_t slot = shard_remover_turn(&upkeep->remover, upkeep->now_ms, stamp, sink);
+    if (slot > 0)
+        upkeep->slot = slot;
+    return slot > 0;
+}
+
+/* The sweep of the index begins with the first entry that names its level, and an idle group has none. */
+static bool has_to_name_level(const struct shard_upkeep *upkeep)
+{
+    struct shard_machine_info machine;
+    shard_machine_info(upkeep->machine, &machine);
+    return upkeep->map->feature_level >= CLUSTER_LEVEL_STEADY &&
+           machine.level < CLUSTER_LEVEL_STEADY && machine.next_expiry_ms != 0;
 }
 
 static bool has_to_count(const struct shard_upkeep *upkeep)
@@ -106,7 +110,7 @@ static void propose_count(struct shard_upkeep *upkeep, const struct shard_leader
 
 uint64_t shard_upkeep_wake_at(const struct shard_upkeep *upkeep, uint64_t now_ms)
 {
-    if (!has_to_count(upkeep))
+    if (!has_to_count(upkeep) && !has_to_name_level(upkeep))
         return BASE_NEVER;
     return upkeep->count_at_ms > now_ms ? upkeep->count_at_ms : now_ms + COUNT_INTERVAL_MS;
 }
@@ -155,18 +159,14 @@ void shard_upkeep_turn(struct shard_upkeep *upkeep, uint64_t stamp,
     stages_watch(upkeep, machine.clock);
     if (propose_step(upkeep, sink))
         return;
-    bool expired = machine.next_expiry_ms != 0 && machine.next_expiry_ms <= base_hlc_to_ms(stamp);
-    bool clock_behind = base_hlc_to_ms(machine.clock) < machine.next_expiry_ms;
     if (machine.settings.version < upkeep->map->settings.version && !upkeep->is_held)
         propose_settings(upkeep, sink);
-    else if (upkeep->tick_wanted || (expired && clock_behind))
+    else if (upkeep->tick_wanted || has_to_name_level(upkeep))
         propose_tick(upkeep, sink);
     else if (has_to_count(upkeep) && upkeep->now_ms >= upkeep->count_at_ms)
         propose_count(upkeep, sink);
-    else if (expired)
-        propose_removal(upkeep, sink);
-    else if (upkeep->closes && !upkeep->is_held && !machine.closed &&
-             shard_machine_is_unused(upkeep->machine))
+    else if (!propose_removal(upkeep, stamp, sink) && upkeep->closes && !upkeep->is_held &&
+             !machine.closed && shard_machine_is_unused(upkeep->machine))
         propose_close(upkeep, sink);
     if (!shard_upkeep_is_waiting(upkeep))
         (void)propose_step(upkeep, sink);

@@ -1,7 +1,7 @@
 /*
  * shard/leader/upkeep -- proposes the entries that a group needs besides clients' writes: GENESIS,
  * which gives a new group its vnodes; TICK, which moves the group's clock; the removal of expired
- * keys; SETTINGS, which copies the limits and the loading mark from the map; the steps of the first
+ * keys and garbage (remover.h); SETTINGS, which copies the limits and the loading mark from the map; the steps of the first
  * count of the rows; the steps that finish long transactions; and CLOSE, which ends a group before it
  * is removed. Has at most one such entry under way.
  */
@@ -15,9 +15,8 @@
 #include "base/deadline.h"
 #include "cluster/codec.h"
 #include "shard/leader/leader.h"
+#include "shard/leader/remover.h"
 #include "shard/machine/machine.h"
-
-enum { SHARD_UPKEEP_KEYS_MAX = 256 /* Expired keys removed by one entry. */ };
 
 /* The fields are public so that the service can embed the struct. */
 struct shard_upkeep {
@@ -25,6 +24,7 @@ struct shard_upkeep {
     const struct cluster_birth *birth; /* Has the group's first vnodes. */
     const struct cluster_map *map;
     struct shard_machine *machine;
+    struct shard_remover remover;
     bool closes;      /* The cluster map wants to remove the group. */
     bool is_held;     /* A recovery is under way, so the map may be one that was set back. */
     bool tick_wanted; /* A read found a key that has expired now, but not by the group's clock. */
@@ -43,7 +43,7 @@ bool shard_upkeep_is_waiting(const struct shard_upkeep *upkeep);
 /* Proposes an entry if one is due. `stamp` is the clock that an entry would get now. */
 void shard_upkeep_turn(struct shard_upkeep *upkeep, uint64_t stamp,
                        const struct shard_leader_sink *sink);
-/* Returns when the next step of the first count needs a turn, always after `now_ms`. BASE_NEVER: none does. */
+/* Returns when the first count or the beginning of a sweep needs a turn, always after `now_ms`. BASE_NEVER: none does. */
 uint64_t shard_upkeep_wake_at(const struct shard_upkeep *upkeep, uint64_t now_ms);
 /* Returns when long transactions need a turn, which may be at once. */
 uint64_t shard_upkeep_stages_at(const struct shard_upkeep *upkeep);

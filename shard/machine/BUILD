@@ -1,6 +1,12 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 load("//:torc.bzl", "TORC_CORE_COPTS")
 
+# For the test that plants a bug in it.
+exports_files(
+    ["ops.c"],
+    visibility = ["//tests:__subpackages__"],
+)
+
 # The state machine of a group: applies the entries of its log to its keys. Pure.
 cc_library(
     name = "machine",
@@ -27,6 +33,7 @@ cc_library(
         "prepared.h",
         "records.h",
         "recover.h",
+        "removal.h",
         "settings.h",
         "stages.h",
         "sums.h",

@@ -55,6 +55,12 @@ static void requests_name(struct shard_needs *needs, const struct wire_request *
         request_name(needs, &requests[i]);
 }
 
+static bool begins_sweep(const struct shard_machine *machine, const struct wire_entry *entry)
+{
+    return entry->level >= SHARD_LEVEL_STEADY && !shard_is_steady(machine) &&
+           machine->state.genesis;
+}
+
 /* Checks that the entry decodes. If `needs` has a hold, also names the rows that the entry will read.
  * *ret_records: the entry adds at most that many request records. */
 static enum torc_status entry_check(struct shard_needs *needs, struct base_bytes bytes,
@@ -92,6 +98,8 @@ static enum torc_status entry_check(struct shard_needs *needs, struct base_bytes
     }
     if (at != entry.requests.size)
         return TORC_MALFORMED;
+    if (needs->hold != NULL && begins_sweep(machine, &entry))
+        shard_sweep_name(needs);
     *ret_entry = entry;
     *ret_records = records;
     return TORC_OK;
@@ -489,6 +497,8 @@ static enum torc_status entry_apply(struct shard_run *run, const struct wire_ent
     uint64_t least = machine->state.clock + 1;
     machine->state.clock = stamp > least && !TORC_MUTANT(LOCAL_CLOCK) ? stamp : least;
     run->entry_clock = machine->state.clock;
+    if (begins_sweep(machine, entry))
+        shard_sweep_begin(run);
     if (entry->level > machine->state.level)
         machine->state.level = entry->level;
 

@@ -43,6 +43,9 @@ enum {
     SHARD_OPEN_HEAD_SIZE = 4,     /* Before the open keys of a sealed vnode. */
 };
 
+/* From feature level 14 on, the expiry of a garbage row is this plus the time at which it was made (pages.h). */
+#define SHARD_GARBAGE_MS (UINT64_C(1) << 62)
+
 /* ---- Keys ---- */
 
 /* The first bytes of a group's keys, ascending: pieces, pages, clients' keys, expiry index, the group's own

@@ -51,7 +51,7 @@ static enum torc_status records_load(struct shard_machine *machine)
  * of torc knows: this one would ignore what they say. Reads one row of each kind. */
 static enum torc_status letters_check(struct shard_machine *machine)
 {
-    static const char known[] = "acfilmnopqrstuvwx"; /* shard/machine/machine.h has the list. */
+    static const char known[] = "acfilmnopqrstuvwxy"; /* shard/machine/machine.h has the list. */
     uint8_t first[SHARD_KEY_STATE_SIZE], end[SHARD_KEY_SPACE_SIZE];
     shard_key_state_write(first, machine->config.group);
     shard_key_space_end_write(end, 'g', machine->config.group);
@@ -92,7 +92,7 @@ static enum torc_status machine_load(struct shard_machine *machine)
     if (status == TORC_OK)
         status = records_load(machine);
     if (status == TORC_OK)
-        status = shard_index_open(machine);
+        status = shard_removal_open(machine);
     if (status == TORC_OK)
         status = shard_txn_open(machine);
     if (status == TORC_OK)
@@ -117,7 +117,7 @@ enum torc_status shard_machine_open(const struct shard_machine_config *config, s
     machine->settings.limits = config->limits;
     machine->key = machine->value = machine->tokens = base_builder_empty(allocator);
     machine->stored_ops = machine->locks = machine->prepared = base_builder_empty(allocator);
-    machine->search.from = base_builder_empty(allocator);
+    shard_removal_init(machine);
     shard_vnode_pages_init(machine);
     machine->vnodes_version = 1;
     shard_records_init(&machine->records, allocator);
@@ -168,8 +168,7 @@ void shard_machine_close(struct shard_machine *machine)
     shard_loss_close(machine);
     shard_sums_free(machine->sums);
     shard_machine_drop_lookahead(machine);
-    shard_removal_end(machine);
-    base_builder_fini(&machine->search.from);
+    shard_removal_close(machine);
     base_builder_fini(&machine->key);
     base_builder_fini(&machine->value);
     base_builder_fini(&machine->tokens);
@@ -241,7 +240,7 @@ void shard_machine_info(const struct shard_machine *machine, struct shard_machin
         .vnodes_owned = machine->vnodes_owned,
         .records_count = machine->records.count,
         .records_bytes = machine->records.bytes,
-        .next_expiry_ms = machine->next_expiry_ms,
+        .next_expiry_ms = machine->queues[SHARD_REMOVAL_KEYS].next_ms,
         .txn_prepared = txn_participant_prepared_count(machine->participant),
         .txn_ends = txn_participant_ends_count(machine->participant),
         .txn_unfinished = machine->unfinished_count,

@@ -26,6 +26,7 @@
  *     'g' group32 't' stage              a stage of a long transaction: see shard/machine/stages.h
  *     'g' group32 'u' stage index32      one of its parts: locks and changes
  *     'g' group32 'x'                    the last recovery: see shard/machine/recover.h
+ *     'g' group32 'y'                    how far the sweep of the index has come: see sweep.c
  *     'g' group32 's' ...                the sums of the other rows: see shard/machine/sums.h
  *     'g' group32 'n', 'g' group32 'i'   not the machine's: see shard/snapshot/start.h
  *
@@ -238,19 +239,6 @@ size_t shard_tick_write(uint8_t *at, size_t capacity);
 /* CLOSE ends the group: it never owns a vnode again. It does nothing if the group is still used
  * when the entry is applied (shard_machine_is_unused). */
 size_t shard_close_write(uint8_t *at, size_t capacity);
-/* Finds up to `keys_max` keys that have expired by the group's clock, and writes the request that
- * removes as many of them as fit. *ret_size is 0 if no key can be removed now, if not even one
- * fits, or if applied changes are not written yet (the index in kv is outdated then).
- * TORC_IO: rows of the index are on their way; call again with the same limits.
- * TORC_DAMAGED: the stored state does not decode. */
-enum torc_status shard_removal_write(struct shard_machine *machine, uint32_t keys_max, uint8_t *at,
-                                     size_t capacity, size_t *ret_size) TORC_MUST_CHECK;
-/* Whether the rows for which shard_removal_write has returned TORC_IO are still on their way. */
-bool shard_removal_is_waiting(const struct shard_machine *machine);
-/* Whether it has returned TORC_IO, and its search has not ended since. */
-bool shard_removal_is_running(const struct shard_machine *machine);
-/* Gives that search up. */
-void shard_removal_end(struct shard_machine *machine);
 
 /* ---- Transactions over several groups: queries of the leader ---- */
 

@@ -20,6 +20,7 @@
 #include "shard/machine/merge.h"
 #include "shard/machine/records.h"
 #include "shard/machine/recover.h"
+#include "shard/machine/removal.h"
 #include "shard/machine/vnodes.h"
 #include "value/cost.h"
 #include "value/op.h"
@@ -61,15 +62,21 @@ enum shard_blocker {
     SHARD_BLOCKER_COUNT,
 };
 
-/* Where the leader's next search for expired keys begins. All expired keys before that place are
- * blocked, and the search does not look at them again. When a blocker goes away, the search goes
- * back to the earliest key that it may have blocked. */
-struct shard_index_search {
-    struct base_builder from; /* A key of the index. */
-    size_t from_size;         /* 0: the search begins at the start of the index. */
-    /* For each blocker: no key that it blocks expired earlier. 0: it blocks none. */
+/* The rows of the expiry index that one kind of removal takes (removal.h). All rows before `from` are
+ * blocked, and the next search does not look at them again. When a blocker goes away, `from` goes back to
+ * the earliest row that it may have blocked. Only `from` and `next_ms` of the sweep are replicated. */
+struct shard_removal_queue {
+    struct base_builder from; /* A key of the index, or its first bytes up to the expiry. */
+    uint64_t
+        next_ms; /* No row that the leader may remove has an earlier expiry. 0: there is none. */
+    /* For each blocker: no row that it blocks has an earlier expiry. 0: it blocks none. */
     uint64_t blocked_ms[SHARD_BLOCKER_COUNT];
     struct shard_removal_search *running; /* A search that waits for the disk, or NULL. */
+    uint32_t horizon_step;                /* Searches in a row that have found nothing. */
+    bool is_behind;
+    /* The change of the stored load since the machine was opened, and the part that removals have
+     * taken away. Both wrap around. */
+    uint64_t load, removed;
 };
 
 /* Invariant: `state`, `settings` and `vnodes` already include the changes of the batch that is being
@@ -94,9 +101,9 @@ struct shard_machine {
     struct shard_sums *sums;
     struct shard_deletion_count deletions;
     struct shard_records records;
-    /* No key that the leader may remove expires earlier. 0: there is none to remove. */
-    uint64_t next_expiry_ms;
-    struct shard_index_search search;
+    struct shard_removal_queue queues[SHARD_REMOVAL_KIND_COUNT];
+    uint64_t index_deleted_count;      /* Rows of the expiry index, since the machine was opened. */
+    uint64_t sweep_clock;              /* The sweep checks the index rows up to this version. */
     bool unwritten;                    /* Applied changes are not yet written to kv. */
     struct shard_lookahead *lookahead; /* For the next entry, or NULL. */
     bool wants_lookahead;              /* That entry has got none, because the node had too many. */
@@ -138,6 +145,12 @@ static inline bool shard_is_guarded(const struct shard_machine *machine)
     return machine->state.level >= WIRE_ENTRY_LEVEL_MIN;
 }
 
+/* The same for feature level 14. */
+static inline bool shard_is_steady(const struct shard_machine *machine)
+{
+    return machine->state.level >= SHARD_LEVEL_STEADY;
+}
+
 /* An attempt that this group has committed as the coordinator's, and that some participants may not
  * have applied yet. */
 struct shard_unfinished {
@@ -155,6 +168,7 @@ struct shard_pages {
 /* The pages that an entry has freed so far, and about their size (pages.h). */
 struct shard_freed {
     uint64_t count, size;
+    uint64_t more_shares; /* The entry may free so many shares beside the first (removal.h). */
 };
 
 /* The context in which a request or an internal operation runs. */
@@ -308,7 +322,7 @@ uint64_t shard_rows_deleted_lately(const struct shard_machine *machine);
 /* Returns room for a new value of `size` bytes. Fill it, then call shard_row_put. */
 uint8_t *shard_row_value(struct shard_run *run, size_t size);
 /* Writes a row with the value from shard_row_value. `old` is the row that it replaces. NULL: that
- * row was not read (a blind write), so its place in the expiry index stays behind. */
+ * row was not read (a blind write), so its row in the expiry index stays behind. */
 void shard_row_put(struct shard_run *run, uint64_t token, struct base_bytes key,
                    const struct shard_row *old, uint64_t expiry_ms, size_t value_size);
 /* The same for the head of a collection. */
@@ -524,17 +538,53 @@ void shard_index_put(struct shard_run *run, uint64_t expiry_ms, uint64_t token,
                      struct base_bytes key);
 void shard_index_delete(struct shard_run *run, uint64_t expiry_ms, uint64_t token,
                         struct base_bytes key);
-/* A lock was released, or a vnode has changed its state: the next search looks again at the expired
- * keys that this may have blocked. */
-void shard_index_unblock(struct shard_machine *machine, enum shard_blocker blocker);
-/* Sets next_expiry_ms from the first row of the index. TORC_OK, TORC_DAMAGED. */
-enum torc_status shard_index_open(struct shard_machine *machine) TORC_MUST_CHECK;
+/* Returns true if a row that is due must not be removed now. */
+bool shard_removal_is_blocked(const struct shard_machine *machine, uint64_t token,
+                              struct base_bytes key, enum shard_blocker *ret_blocker);
+
+/* A row of the index, and an item in the value of REMOVE_EXPIRED. */
+struct shard_index_row {
+    uint64_t version, expiry_ms;
+    struct base_bytes key;
+};
+enum { SHARD_REMOVAL_HEAD_SIZE = 18 }; /* An item without its key. */
+void shard_removal_item_write(uint8_t *at, const struct shard_index_row *row);
+/* Reads the item at *cursor. Returns false at the end, and if the rest is not a whole item. */
+bool shard_removal_item_next(struct base_bytes value, size_t *cursor,
+                             struct shard_index_row *ret_item);
+
 /* REMOVE_EXPIRED. */
 shard_fits_function shard_removal_fits;
 shard_run_function shard_removal_run;
-/* Walks over the keys in its value, from *cursor = 0 on. False: the end. */
-bool shard_removal_key_next(struct base_bytes value, size_t *cursor, struct base_bytes *ret_key,
-                            uint64_t *ret_expiry_ms);
+
+/* ---- removal.c ---- */
+
+void shard_removal_init(struct shard_machine *machine);
+/* Finds the first row of each kind. TORC_OK, TORC_DAMAGED, TORC_NEWER. */
+enum torc_status shard_removal_open(struct shard_machine *machine) TORC_MUST_CHECK;
+void shard_removal_close(struct shard_machine *machine);
+/* The index has got this row. */
+void shard_removal_note(struct shard_machine *machine, uint64_t expiry_ms, uint64_t token,
+                        struct base_bytes key);
+/* The next search of a kind begins at this row, or after it. */
+void shard_removal_seek_row(struct shard_machine *machine, enum shard_removal_kind kind,
+                            const struct shard_index_row *row, bool is_after);
+/* A lock was released, or a vnode has changed its state: the next searches look again at the rows
+ * that this may have blocked. */
+void shard_index_unblock(struct shard_machine *machine, enum shard_blocker blocker);
+/* False: no key has an expiry, and there is no garbage. */
+bool shard_index_may_have_rows(const struct shard_machine *machine);
+
+/* ---- sweep.c ---- */
+
+enum { SHARD_SWEEP_STEP = 1, SHARD_SWEEP_END = 2 }; /* `b` of a REMOVE_EXPIRED. */
+/* TORC_OK, TORC_DAMAGED, TORC_NEWER. */
+enum torc_status shard_sweep_open(struct shard_machine *machine) TORC_MUST_CHECK;
+/* Call it when the level of a group that has begun rises to 14. */
+void shard_sweep_begin(struct shard_run *run);
+/* Names the row that the beginning and each step write. */
+void shard_sweep_name(struct shard_needs *needs);
+shard_run_function shard_sweep_run;
 
 /* ---- ownership.c ---- */
 

@@ -399,10 +399,16 @@ enum torc_status shard_move_run(struct shard_run *run, const struct wire_op *op)
 {
     struct move_entry entry = entry_read(op->value);
     struct shard_outcome outcome = {.kind = SHARD_VNODE_MOVES, .number = entry.vnode};
+    struct shard_removal_queue *queues = run->machine->queues;
+    uint64_t keys_load = queues[SHARD_REMOVAL_KEYS].load;
+    uint64_t garbage_load = queues[SHARD_REMOVAL_GARBAGE].load;
     enum torc_status status = TORC_OK;
     /* A group takes no vnodes before GENESIS has given it its first ones, and none after CLOSE. */
     if (run->machine->state.genesis && !run->machine->state.closed)
         status = entry_run(run, &entry);
+    /* Writers slow down only for the load that clients add. */
+    queues[SHARD_REMOVAL_KEYS].load = keys_load;
+    queues[SHARD_REMOVAL_GARBAGE].load = garbage_load;
     shard_outcomes_add(run->outcomes, &outcome);
     return status;
 }

@@ -309,16 +309,21 @@ static void txn_op_name(struct shard_needs *needs, const struct wire_op *op)
 
 /* ---- Expiry and moves ---- */
 
-static void removal_name(struct shard_needs *needs, struct base_bytes value)
+static void removal_name(struct shard_needs *needs, const struct wire_op *op)
 {
-    struct base_bytes key;
-    uint64_t expiry_ms;
-    for (size_t cursor = 0; shard_removal_key_next(value, &cursor, &key, &expiry_ms);) {
-        struct named_key named = key_name(needs, key);
-        index_name(needs, &named, expiry_ms);
-        if (base_key_is_page(key))
-            shard_garbage_name(needs, key);
-        else
+    struct shard_index_row item;
+    needs->freed.more_shares = op->a;
+    if (op->b != 0)
+        shard_sweep_name(needs);
+    for (size_t cursor = 0; shard_removal_item_next(op->value, &cursor, &item);) {
+        if (item.expiry_ms >= SHARD_GARBAGE_MS &&
+            shard_freed_is_spent(needs->machine, &needs->freed))
+            return;
+        struct named_key named = key_name(needs, item.key);
+        index_name(needs, &named, item.expiry_ms);
+        if (op->b == 0 && base_key_is_page(item.key))
+            shard_garbage_name(needs, item.key);
+        else if (op->b == 0)
             deletion_rows_name(needs, &named);
     }
 }
@@ -378,7 +383,7 @@ void shard_needs_internal(struct shard_needs *needs, const struct wire_op *op)
     if (shard_op_is_txn(op->type))
         txn_op_name(needs, op);
     else if (op->type == WIRE_OP_REMOVE_EXPIRED)
-        removal_name(needs, op->value);
+        removal_name(needs, op);
     else if (op->type == WIRE_OP_MOVE)
         move_name(needs, op->value);
     else if (op->type == WIRE_OP_STAGE_STEP)

@@ -99,6 +99,15 @@ static bool read_has_passed_limit(const struct shard_run *run)
                                      (run->is_bounded ? READ_SIZE_MAX : WIRE_REQUEST_TOUCHED_MAX);
 }
 
+/* A blind write must not leave the pages of a collection without an owner, nor the index row of an expiry
+ * without its key. The commit of a tentative write deletes the index row by itself. */
+static bool must_read_old_row(const struct shard_run *run, uint64_t token)
+{
+    return (shard_is_steady(run->machine) && run->tentative == NULL &&
+            shard_index_may_have_rows(run->machine)) ||
+           shard_pages_may_exist(run, token);
+}
+
 static enum torc_status key_op_run(struct shard_run *run, const struct wire_op *op, uint64_t token)
 {
     if (read_has_passed_limit(run) && op->type != WIRE_OP_CHECK) {
@@ -113,9 +122,7 @@ static enum torc_status key_op_run(struct shard_run *run, const struct wire_op *
                               .clock = run->clock,
                               .value_size_max = run->machine->settings.limits.value_size_max,
                               .values_left = run->values_left};
-    /* A blind write must not leave the pages of a collection without an owner. */
-    if (op->type == WIRE_OP_PUT && shard_pages_may_exist(run, token) &&
-        value_op_is_blind(&value, op) &&
+    if (op->type == WIRE_OP_PUT && must_read_old_row(run, token) && value_op_is_blind(&value, op) &&
         row_get(&at, op->key, VALUE_USE_HEAD, &(struct value_row){0}) != VALUE_OK)
         return at.status;
     if (value_op_run(&value, op) == VALUE_MISSING)

@@ -11,7 +11,7 @@
 #include "shard/machine/sums.h"
 
 /* Each deletion reads its row, for the sums. So an operation deletes few pages, and leaves the others to
- * a garbage row. The two limits of an entry's removals are shares of its work: 256 pages and 1 MiB. */
+ * a garbage row. The limits for one share of a removal are parts of an entry's work: 256 pages, 1 MiB. */
 enum { DELETED_MAX = 256, FREED_COUNT_SHARE = 128 << 10, FREED_SIZE_SHARE = 32, FREED_MIN = 4 };
 
 /* Each removal writes its garbage row again, so a long list of references is divided among several rows. */
@@ -114,7 +114,12 @@ static void row_put(struct shard_run *run, const struct page_key *key, const str
 static void garbage_put(struct shard_run *run, const struct page_key *key,
                         const struct shard_row *old, struct base_bytes references)
 {
-    row_put(run, key, old, base_hlc_to_ms(run->clock) + 1, references);
+    uint64_t now_ms = base_hlc_to_ms(run->clock);
+    /* Garbage keeps its place in its queue, so the first row tells the age of the backlog. */
+    uint64_t expiry_ms = old != NULL && old->expiry_ms >= SHARD_GARBAGE_MS ? old->expiry_ms
+                         : shard_is_steady(run->machine) ? SHARD_GARBAGE_MS + now_ms
+                                                         : now_ms + 1;
+    row_put(run, key, old, expiry_ms, references);
 }
 
 static void garbage_add(struct shard_run *run, struct shard_pages pages,
@@ -191,15 +196,20 @@ void shard_discard_end(struct shard_run *run, struct shard_discard *discard, boo
 
 /* ---- Freeing ---- */
 
+bool shard_freed_is_spent(const struct shard_machine *machine, const struct shard_freed *freed)
+{
+    uint64_t work_max = shard_work_max(machine->config.work_max) * (1 + freed->more_shares);
+    return (freed->count >= FREED_MIN && freed->count >= work_max / FREED_COUNT_SHARE) ||
+           freed->size >= work_max / FREED_SIZE_SHARE;
+}
+
 /* Returns where the references begin that this entry frees now: the last ones of the list. Since their
  * children take their place, the list stays about as short as a few paths through the tree. */
 static size_t freed_from(const struct shard_machine *machine, struct base_bytes references,
                          struct shard_freed *freed)
 {
-    uint64_t work_max = shard_work_max(machine->config.work_max);
     size_t end = references.size - references.size % COLLECTION_REFERENCE_SIZE;
-    while (end > 0 && (freed->count < FREED_MIN || freed->count < work_max / FREED_COUNT_SHARE) &&
-           freed->size < work_max / FREED_SIZE_SHARE) {
+    while (end > 0 && !shard_freed_is_spent(machine, freed)) {
         end -= COLLECTION_REFERENCE_SIZE;
         freed->count++;
         freed->size += collection_reference_read(references.data + end).size;

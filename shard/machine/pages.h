@@ -10,6 +10,9 @@
  * each REMOVE_EXPIRED that names it deletes some of its pages. A reference with the count 0 stands for its
  * page alone.
  *
+ * From feature level 14 on, that expiry lies beyond all times (SHARD_GARBAGE_MS). So garbage has a range of the
+ * index to itself, where it is due at once, and keys that expire do not queue behind it.
+ *
  * Only clients' operations and expiry make garbage. A commit and a move write rows as they are given.
  */
 #ifndef TORC_SHARD_MACHINE_PAGES_H
@@ -48,6 +51,9 @@ void shard_discard_end(struct shard_run *run, struct shard_discard *discard, boo
 /* Deletes some pages of a garbage row whose index row has this expiry. TORC_OK, TORC_DAMAGED. */
 enum torc_status shard_garbage_free(struct shard_run *run, struct base_bytes key,
                                     uint64_t expiry_ms) TORC_MUST_CHECK;
+
+/* Returns true if the entry has freed all the pages that it may. */
+bool shard_freed_is_spent(const struct shard_machine *machine, const struct shard_freed *freed);
 
 /* Names the rows that shard_garbage_free will read. */
 void shard_garbage_name(struct shard_needs *needs, struct base_bytes key);

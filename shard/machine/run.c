@@ -23,6 +23,21 @@ static void batch_delete(struct shard_run *run, struct base_bytes key)
     store_batch_delete(run->batch, key);
 }
 
+/* Counts a row that is written, or with `sign` -1 one that goes, in the load of its removal (removal.h). A
+ * share of a removal takes 256 rows, or keys of 64 KiB, or pages of 1 MiB. */
+static void load_count(struct shard_machine *machine, struct base_bytes key, size_t value_size,
+                       int64_t sign)
+{
+    enum { KEY_BYTES_PER_UNIT = 256, PAGE_BYTES_PER_UNIT = 4096 };
+    if (key.data[0] == SHARD_PAGE_SPACE)
+        machine->queues[SHARD_REMOVAL_GARBAGE].load +=
+            (uint64_t)sign * (1 + value_size / PAGE_BYTES_PER_UNIT);
+    else if (key.data[0] == 'e' &&
+             base_get_be64(key.data + SHARD_KEY_SPACE_SIZE) < SHARD_GARBAGE_MS)
+        machine->queues[SHARD_REMOVAL_KEYS].load +=
+            (uint64_t)sign * (1 + key.size / KEY_BYTES_PER_UNIT);
+}
+
 /* Returns the sum of the row that a write is about to replace or delete. If that row is the head of a
  * split value, also sets *ret_head. */
 static struct shard_sum replaced_sum(struct shard_run *run, struct base_bytes key, bool deletes,
@@ -37,6 +52,7 @@ static struct shard_sum replaced_sum(struct shard_run *run, struct base_bytes ke
     if ((TORC_MUTANT(SUM_KEEPS_OLD_ROW) && !deletes) || shard_run_get(run, key, &old) != TORC_OK)
         return (struct shard_sum){0};
     struct shard_sum sum = shard_sum_of_row(key, old.bytes);
+    load_count(run->machine, key, old.bytes.size, -1);
     if (key.data[0] == 'd' && shard_data_is_split(old.bytes) &&
         shard_data_read(old.bytes, ret_head) != TORC_OK)
         shard_sums_note_mismatch(run->machine->sums);
@@ -53,6 +69,8 @@ static uint64_t sums_update(struct shard_run *run, struct base_bytes key,
     if (!shard_sums_cover(run->machine->sums, key))
         return 0;
     struct shard_sum change = value == NULL ? (struct shard_sum){0} : shard_sum_of_row(key, *value);
+    if (value != NULL)
+        load_count(run->machine, key, value->size, 1);
     shard_sum_subtract(&change, replaced_sum(run, key, value == NULL, ret_head));
     shard_sums_change(run->machine->sums, run->batch, key, change);
     return change.hash;

@@ -301,8 +301,12 @@ struct shard_sum shard_sums_of_part(const struct shard_sums *sums, uint32_t part
 struct shard_sum shard_sums_of_parts(const struct shard_sums *sums, uint32_t first, uint32_t end)
 {
     struct shard_sum sum = {0};
-    for (uint32_t part = first; part < end && part / PAGE_PARTS < sums->page_count; part++)
-        shard_sum_add(&sum, shard_sums_of_part(sums, part));
+    for (uint32_t part = first; part < end && part / PAGE_PARTS < sums->page_count; part++) {
+        if (sums->pages[part / PAGE_PARTS] == NULL)
+            part += PAGE_PARTS - 1 - part % PAGE_PARTS;
+        else
+            shard_sum_add(&sum, shard_sums_of_part(sums, part));
+    }
     return sum;
 }
 

@@ -16,6 +16,7 @@ struct tally {
     uint64_t replicas[STATE_COUNT];
     uint64_t led, leaderless, degraded, misplaced, differing;
     uint64_t elections, moved_bytes, committed, aborted, transaction_oldest_ms;
+    struct shard_backlog backlog;
     bool is_damaged;
     uint32_t silent[CLUSTER_MAP_NODES_MAX]; /* Ids of nodes. */
     size_t silent_count;
@@ -176,6 +177,7 @@ static void tally_replica(const struct node_core *node, const struct node_replic
     if (node->map.feature_level >= CLUSTER_LEVEL_GUARDS)
         tally->differing += shard_first_count_differs(shard_service_machine(replica->service));
     tally_transactions(node, replica->service, tally);
+    shard_service_add_backlog(replica->service, &node->clocks, node->now_ms, &tally->backlog);
 }
 
 static uint64_t vnodes_moving(const struct cluster_map *map)
@@ -196,6 +198,22 @@ static uint64_t total_of(struct node_rising_sum *rising, uint64_t sum)
         rising->total += sum - rising->last;
     rising->last = sum;
     return rising->total;
+}
+
+static void write_backlog(struct shard_node *node, const struct shard_backlog *backlog,
+                          struct monitor_page *page)
+{
+    monitor_page_add_by(page, MONITOR_state_rows, "keys", backlog->keys);
+    monitor_page_add_by(page, MONITOR_state_rows, "pages", backlog->pages);
+    monitor_page_add_by(page, MONITOR_state_rows, "expiries", backlog->expiries);
+    monitor_page_add_by(page, MONITOR_state_rows, "records", backlog->records);
+    monitor_page_add_by(page, MONITOR_state_rows, "attempts", backlog->attempts);
+    monitor_page_add_by(page, MONITOR_state_rows, "stages", backlog->stages);
+    monitor_page_add_time(page, MONITOR_expiry_lag_seconds, (int64_t)(backlog->expiry_ms * 1000));
+    monitor_page_add_time(page, MONITOR_garbage_lag_seconds, (int64_t)(backlog->garbage_ms * 1000));
+    monitor_page_add(page, MONITOR_index_sweeps, backlog->sweeps);
+    monitor_page_add(page, MONITOR_writes_slowed_total,
+                     total_of(&node->watch.slowed_writes, backlog->slowed_writes));
 }
 
 static void write_groups(struct shard_node *node, struct monitor_page *page)
@@ -227,6 +245,7 @@ static void write_groups(struct shard_node *node, struct monitor_page *page)
                         total_of(&node->watch.aborted, tally.aborted));
     monitor_page_add_time(page, MONITOR_transaction_oldest_seconds,
                           (int64_t)(tally.transaction_oldest_ms * 1000));
+    write_backlog(node, &tally.backlog, page);
 }
 
 static void write_counters(const struct node_core *node, struct monitor_page *page)

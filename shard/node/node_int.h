@@ -21,7 +21,7 @@ struct node_rising_sum {
 
 struct node_watch { /* The memory of metrics.c. No turn reads it. */
     bool was_ready;
-    struct node_rising_sum elections, moved_bytes, committed, aborted;
+    struct node_rising_sum elections, moved_bytes, committed, aborted, slowed_writes;
 };
 
 struct shard_node {

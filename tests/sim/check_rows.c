@@ -86,8 +86,22 @@ static void check_index(struct sim *sim, const struct sim_host *host, char lette
     store_iterator_free(rows);
 }
 
-/* An index row without a key is left by a write that did not read the old row. It is removed when
- * its time comes. An index row with a key must have the key's version, or the key would never be
+/* Returns true if the group has left feature level 13 behind, and has swept its index since. */
+static bool is_swept(const struct sim_host *host, uint32_t group)
+{
+    uint8_t key[SHARD_KEY_STATE_SIZE], end[SHARD_KEY_STATE_SIZE];
+    struct shard_machine_info info;
+    struct store_value row;
+    shard_key_letter_write(key, end, group, 'y');
+    if (store_kv_get(host->gather, NULL, base_bytes_of(key, sizeof(key)), &row) == TORC_OK) {
+        store_value_release(&row);
+        return false;
+    }
+    return shard_node_machine_info(host->node, group, &info) && info.level >= SHARD_LEVEL_STEADY;
+}
+
+/* Below feature level 14, a write that does not read the old row leaves an index row without a key. It
+ * is removed when its time comes, or by the sweep. An index row with a key must have the key's version, or the key would never be
  * removed. */
 static void check_index_row(struct sim *sim, const struct sim_host *host, uint32_t group,
                             struct base_bytes row, struct base_bytes value)
@@ -109,16 +123,20 @@ static void check_index_row(struct sim *sim, const struct sim_host *host, uint32
     struct store_value stored;
     struct shard_data data;
     shard_key_data_write(at, group, token, key);
-    if (store_kv_get(host->gather, NULL, base_bytes_of(at, SHARD_KEY_DATA_SIZE + key.size),
-                     &stored) != TORC_OK)
-        return;
-    bool same = shard_data_read(stored.bytes, &data) == TORC_OK && data.expiry_ms == expiry_ms;
+    bool same = store_kv_get(host->gather, NULL, base_bytes_of(at, SHARD_KEY_DATA_SIZE + key.size),
+                             &stored) == TORC_OK;
+    if (same) {
+        same = shard_data_read(stored.bytes, &data) == TORC_OK && data.expiry_ms == expiry_ms;
+        store_value_release(&stored);
+    }
+    if (!same && is_swept(host, group))
+        sim_fail(sim, "agreement", "group %u: node %u has an outdated index row for key %.*s",
+                 group, host->id, (int)key.size, (const char *)key.data);
     if (same && data.version != version)
         sim_fail(sim, "agreement",
                  "group %u: node %u has key %.*s at version %llu, in its index at %llu", group,
                  host->id, (int)key.size, (const char *)key.data, (unsigned long long)data.version,
                  (unsigned long long)version);
-    store_value_release(&stored);
 }
 
 static void check_index_rows(struct sim *sim, const struct sim_host *host, uint32_t group)

@@ -45,6 +45,8 @@ bool on_machine_add_removal(struct fixture *fixture)
     tick(fixture);
     enum torc_status status =
         shard_removal_write(fixture->machine, 16, request, sizeof(request), &size);
+    if (status == TORC_OK && size == 0)
+        status = shard_garbage_write(fixture->machine, 1, request, sizeof(request), &size);
     TORC_ASSERT(status == TORC_OK);
     if (size > 0)
         fixture_request_encoded(fixture, base_bytes_of(request, size));

@@ -308,6 +308,7 @@ torc_unit_test(
 torc_unit_test(
     name = "leader/service_test",
     srcs = [
+        "leader/service_backlog_test.c",
         "leader/service_bench.h",
         "leader/service_fetch_test.c",
         "leader/service_recover_test.c",
@@ -443,3 +444,19 @@ torc_unit_test(
         "//tests/unit/collection:on_machine",
     ],
 )
+
+[
+    torc_unit_test(
+        name = name,
+        deps = [
+            "//shard/leader",
+            "//shard/machine",
+            "//tests/unit/collection:on_machine",
+        ],
+    )
+    for name in [
+        "leader/pace_test",
+        "leader/remover_test",
+        "machine/removal_test",
+    ]
+]

@@ -325,7 +325,7 @@ Test(op, unused_fields_are_refused)
         bool a = type == WIRE_OP_ADD || type == WIRE_OP_SWAP || type == WIRE_OP_SET_RANGE ||
                  type == WIRE_OP_SCAN || type == WIRE_OP_COUNT || type == WIRE_OP_CLEAR ||
                  type == WIRE_OP_SETTINGS || (type >= WIRE_OP_GET_RANGE && type <= WIRE_OP_SET_BIT);
-        a |= type == WIRE_OP_ROWS_COUNTED;
+        a |= type == WIRE_OP_ROWS_COUNTED || type == WIRE_OP_REMOVE_EXPIRED;
         cr_assert_eq(read_one(op), a ? TORC_OK : TORC_MALFORMED, "a of %d", number);
         op = op_of(type);
         op.b = 1;
@@ -335,7 +335,7 @@ Test(op, unused_fields_are_refused)
         bool b = type == WIRE_OP_EXPIRE || type == WIRE_OP_RESERVE || type == WIRE_OP_SWAP ||
                  type == WIRE_OP_SCAN || type == WIRE_OP_COUNT || type == WIRE_OP_CLEAR ||
                  (type >= WIRE_OP_GET_RANGE && type < WIRE_OP_SET_BIT);
-        b |= type == WIRE_OP_ROWS_COUNTED;
+        b |= type == WIRE_OP_ROWS_COUNTED || type == WIRE_OP_REMOVE_EXPIRED;
         cr_assert_eq(read_one(op), b ? TORC_OK : TORC_MALFORMED, "b of %d", number);
         for (unsigned flag = 1; flag <= 128; flag *= 2) {
             op = op_of(type);

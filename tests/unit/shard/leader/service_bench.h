@@ -49,6 +49,7 @@ static uint64_t work_max;                      /* The work of an entry. 0: the u
 static uint32_t held_for; /* The recovery for which the node holds. */
 static bool has_fetcher;
 static uint32_t pending_max = PENDING_MAX;
+static uint64_t records_bytes_max = 1 << 20;
 
 static inline void lead(struct rig *rig)
 {
@@ -84,7 +85,7 @@ static inline void bench_init(struct bench *bench, size_t pool_size, size_t entr
                                                       .limits = limits,
                                                       .request_time_max_ms = 60000,
                                                       .work_max = work_max,
-                                                      .records_bytes_max = 1 << 20},
+                                                      .records_bytes_max = records_bytes_max},
                                           .credit = 4,
                                           .pending_max = pending_max,
                                           .read_batches_max = READ_BATCHES_MAX,

@@ -422,10 +422,10 @@ Test(expiry, a_slow_search_forgets_no_new_expiry)
     store_sim_kv_faults_set(fixture.kv, (struct store_sim_kv_faults){.miss_ppm = ALWAYS_PPM});
     cr_assert_eq(shard_removal_write(fixture.machine, 10, request, sizeof(request), &size),
                  TORC_IO);
-    cr_assert(shard_removal_is_waiting(fixture.machine));
+    cr_assert(shard_removal_info(fixture.machine, SHARD_REMOVAL_KEYS).is_waiting);
     fixture_do_op(&fixture, op_put_for("early", "1", 100));
     store_sim_kv_reads_end(fixture.kv, ALWAYS_PPM);
-    cr_assert(!shard_removal_is_waiting(fixture.machine));
+    cr_assert(!shard_removal_info(fixture.machine, SHARD_REMOVAL_KEYS).is_waiting);
     cr_assert_eq(shard_removal_write(fixture.machine, 10, request, sizeof(request), &size),
                  TORC_OK);
     cr_assert_eq(size, 0);

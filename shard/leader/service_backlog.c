@@ -1,0 +1,82 @@
+/*
+ * shard/leader/service_backlog -- holds back the writes that add to a backlog which the leader does not
+ * remove fast enough (pace.h), and reports the backlogs. All other requests pass those writes.
+ */
+#include "base/hlc.h"
+#include "shard/leader/service_int.h"
+#include "shard/machine/first_count.h"
+
+/* Writes wait at most so long, even if removal stands still. Routers would give them up. */
+enum { SLOWED_MS_MAX = 1000 };
+
+bool service_take_write(struct shard_service *service, const struct wire_request *request,
+                        uint64_t now_ms, uint64_t *ret_detail)
+{
+    /* The parts of a long transaction hold locks, and come one at a time anyway. */
+    if (!shard_remover_slows(&service->upkeep.remover, request) || wire_request_is_staged(request))
+        return service_queue_write(service, request, now_ms, ret_detail);
+    if (service->slowed.end == 0)
+        service->slowed_until_ms = now_ms + SLOWED_MS_MAX;
+    service->slowed_count++;
+    return shard_waiting_add(&service->slowed, request->encoded);
+}
+
+uint64_t service_slowed_wake_at(const struct shard_service *service)
+{
+    if (service->slowed.end == 0)
+        return BASE_NEVER;
+    return shard_remover_slows_writers(&service->upkeep.remover) ? service->slowed_until_ms : 0;
+}
+
+void service_slowed_turn(struct shard_service *service, struct shard_turn *turn)
+{
+    shard_remover_update(&service->upkeep.remover);
+    if (service_slowed_wake_at(service) > turn->now_ms)
+        return;
+    for (struct base_bytes rest; (rest = shard_waiting_bytes(&service->slowed)).size > 0;) {
+        struct wire_request request = service_read_queued(rest);
+        uint64_t detail = 0;
+        if (!service_queue_write(service, &request, turn->now_ms, &detail))
+            service_refuse_waiter(service, &request, detail, turn);
+        shard_waiting_drop(&service->slowed, request.encoded.size);
+    }
+}
+
+static uint64_t age_ms(const struct shard_service *service, enum shard_removal_kind kind,
+                       uint64_t clock_ms)
+{
+    uint64_t due_ms = shard_removal_info(service->machine, kind).due_ms;
+    return due_ms != 0 && due_ms < clock_ms ? clock_ms - due_ms : 0;
+}
+
+static uint64_t rows_between(const struct shard_sums *sums, uint32_t first, uint32_t end)
+{
+    return shard_sums_of_parts(sums, first, end).rows;
+}
+
+static uint64_t rows_of_letter(const struct shard_sums *sums, char letter)
+{
+    return shard_sums_of_part(sums, (uint32_t)(letter - 'a')).rows;
+}
+
+void shard_service_add_backlog(const struct shard_service *service,
+                               const struct shard_clocks *clocks, uint64_t now_ms,
+                               struct shard_backlog *backlog)
+{
+    const struct shard_sums *sums = shard_machine_sums(service->machine);
+    /* 0 on a follower, which does not search, and so does not know what is due. */
+    uint64_t clock_ms = base_hlc_to_ms(shard_service_peek_stamp(service, clocks, now_ms));
+    uint64_t expiry_ms = age_ms(service, SHARD_REMOVAL_KEYS, clock_ms);
+    uint64_t garbage_ms = age_ms(service, SHARD_REMOVAL_GARBAGE, clock_ms);
+    backlog->expiry_ms = expiry_ms > backlog->expiry_ms ? expiry_ms : backlog->expiry_ms;
+    backlog->garbage_ms = garbage_ms > backlog->garbage_ms ? garbage_ms : backlog->garbage_ms;
+    backlog->sweeps += shard_removal_info(service->machine, SHARD_REMOVAL_SWEEP).due_ms != 0;
+    backlog->slowed_writes += service->slowed_count;
+    backlog->keys += rows_between(sums, SHARD_PART_VNODES, shard_sums_first_page_part(sums));
+    backlog->pages += rows_between(sums, shard_sums_first_page_part(sums), SHARD_PART_NONE);
+    backlog->expiries += shard_sums_of_part(sums, SHARD_PART_INDEX).rows;
+    backlog->records += rows_of_letter(sums, 'r');
+    for (const char *letter = "cfpq"; *letter != '\0'; letter++)
+        backlog->attempts += rows_of_letter(sums, *letter);
+    backlog->stages += rows_of_letter(sums, 't') + rows_of_letter(sums, 'u');
+}

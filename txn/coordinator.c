@@ -27,7 +27,7 @@ static void answer_drop(const struct txn_coordinator *coordinator, struct part *
 static struct txn *txn_new(struct txn_coordinator *coordinator, uint32_t part_count)
 {
     struct txn *txn = base_alloc_zero(coordinator->allocator, sizeof(*txn));
-    txn->votes_due_ms = BASE_NEVER;
+    txn->voted_ms = BASE_NEVER;
     txn->parts = base_alloc_zero(coordinator->allocator, part_count * sizeof(*txn->parts));
     txn->part_count = part_count;
     coordinator->txns =
@@ -170,7 +170,7 @@ static bool has_window(const struct txn_coordinator *coordinator)
 static void attempt_begin(struct txn_coordinator *coordinator, struct txn *txn)
 {
     txn->state = TXN_VOTING;
-    txn->votes_due_ms = BASE_NEVER;
+    txn->voted_ms = BASE_NEVER;
     txn->may_decide = txn->own_part_last;
     txn->attempt = (struct txn_attempt){coordinator->config.group, coordinator->generation,
                                         ++coordinator->counter};
@@ -433,13 +433,23 @@ static bool is_silent(const struct txn_coordinator *coordinator, const struct pa
     return !part->settled && coordinator->silent[part->group % SILENT_PLACES] == part->group;
 }
 
+/* The time from which a timeout for a vote counts. Before a group votes, `size` bytes have to reach its leader
+ * and the disks of its followers. */
+static uint64_t wait_start(const struct txn_coordinator *coordinator, uint64_t since_ms,
+                           size_t size)
+{
+    return base_delay_start(coordinator->delay, since_ms, BASE_DELAY_ROUND_TRIP) +
+           base_delay_of_size(size);
+}
+
 /* A group without a majority must not keep the keys of healthy groups locked. So the attempt ends,
  * and later ones ask that group first. */
 static void watch_votes(struct txn_coordinator *coordinator, struct txn *txn, uint64_t now_ms)
 {
-    for (uint32_t i = 0; i < txn->part_count && txn->votes_due_ms == BASE_NEVER; i++)
-        txn->votes_due_ms = txn->parts[i].settled ? now_ms + txn->vote_ms : BASE_NEVER;
-    if (now_ms < txn->votes_due_ms)
+    for (uint32_t i = 0; i < txn->part_count && txn->voted_ms == BASE_NEVER; i++)
+        txn->voted_ms = txn->parts[i].settled ? now_ms : BASE_NEVER;
+    if (txn->voted_ms == BASE_NEVER ||
+        now_ms < wait_start(coordinator, txn->voted_ms, txn->request.bytes.size) + txn->vote_ms)
         return;
     for (const struct part *part = txn->parts; part < txn->parts + txn->part_count; part++) {
         if (part->asked && !part->settled && part->group != coordinator->config.group)
@@ -457,12 +467,16 @@ static void send_prepare(struct txn_coordinator *coordinator, struct txn *txn, u
         any_silent |= is_silent(coordinator, &txn->parts[i]);
     for (uint32_t i = 0; i < txn->part_count; i++) {
         struct part *part = &txn->parts[i];
+        if (part->asked && part->send_at_ms != 0)
+            part->send_at_ms = wait_start(coordinator, part->asked_ms, part->request_size) +
+                               coordinator->config.resend_ms;
         bool is_last = txn->own_part_last && part->group == coordinator->config.group;
         if (part->settled || now_ms < part->send_at_ms ||
             (is_last && !others_settled(coordinator, txn)) ||
             (any_silent && !part->asked && !is_silent(coordinator, part)))
             continue;
         part->asked = true;
+        part->asked_ms = now_ms;
         part->send_at_ms = now_ms + coordinator->config.resend_ms;
         add_action(coordinator, txn, TXN_SEND_PREPARE, part->group,
                    base_bytes_of(part->request, part->request_size));
@@ -555,6 +569,11 @@ static uint64_t wake_at(const struct txn *txn)
             at_ms = base_earlier(at_ms, txn->parts[i].send_at_ms);
     }
     return at_ms;
+}
+
+void txn_coordinator_delayed(struct txn_coordinator *coordinator, struct base_delay delay)
+{
+    coordinator->delay = delay;
 }
 
 void txn_coordinator_turn(struct txn_coordinator *coordinator, uint64_t now_ms,

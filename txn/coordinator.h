@@ -36,6 +36,7 @@
 #include "base/alloc.h"
 #include "base/deadline.h"
 #include "base/bytes.h"
+#include "base/delay.h"
 #include "base/prng.h"
 #include "base/status.h"
 #include "txn/attempt.h"
@@ -187,6 +188,8 @@ struct txn_ready {
     uint64_t wake_at_ms;
 };
 
+/* Tells how long messages between the nodes are queued. The timeouts for votes do not count that time. */
+void txn_coordinator_delayed(struct txn_coordinator *coordinator, struct base_delay delay);
 /* Returns all actions that are due. `now_ms` must never go back. */
 void txn_coordinator_turn(struct txn_coordinator *coordinator, uint64_t now_ms,
                           struct txn_ready *ret_ready);

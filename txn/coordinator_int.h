@@ -25,6 +25,7 @@ struct part {
     bool asked; /* PREPARE was sent in this attempt. */
     /* In VOTING: the group voted YES. In FINISHING: it has acknowledged the commit. */
     bool settled;
+    uint64_t asked_ms; /* When PREPARE was last sent. */
     uint64_t send_at_ms;
     uint8_t *request, *answer;
     size_t request_size, answer_size;
@@ -38,8 +39,9 @@ struct txn {
     uint64_t since_ms; /* Its first turn. Only for txn/view.h. */
     uint32_t tries;
     bool own_part_last;
-    bool may_decide;                /* See txn_coordinator_may_decide. */
-    uint64_t vote_ms, votes_due_ms; /* BASE_NEVER until a group votes YES in this attempt. */
+    bool may_decide; /* See txn_coordinator_may_decide. */
+    uint64_t vote_ms;
+    uint64_t voted_ms;   /* When the first group voted YES in this attempt, or BASE_NEVER. */
     uint32_t refused_by; /* In REFUSED: the group that voted NO. 0: a group voted AGAIN. */
     struct part *parts;
     uint32_t part_count;
@@ -69,6 +71,7 @@ struct txn_coordinator {
     struct question *asks;
     size_t ask_count, ask_capacity;
     uint32_t silent[SILENT_PLACES]; /* Groups whose vote was overdue, each at its id's remainder. */
+    struct base_delay delay;
     struct base_prng *prng;
 };
 

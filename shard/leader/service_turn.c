@@ -279,6 +279,7 @@ static void lead_moves(struct shard_service *service, const struct shard_clocks 
                                                 .disk_full = service->shortage.any_full,
                                                 .clock_is_ahead = is_ahead,
                                                 .request_ms = turn->request_ms,
+                                                .delay = turn->delay,
                                                 .processors = turn->processors};
     shard_moves_turn(service->moves, &moves_turn, sink);
 }
@@ -317,6 +318,7 @@ static void lead_parts(struct shard_service *service, const struct shard_clocks 
     if (!shard_moves_wants_quiet(service->moves))
         shard_upkeep_turn(&service->upkeep, service_next_stamp(service, clocks, turn->now_ms),
                           &sink);
+    shard_transactions_delayed(service->txns, turn->delay);
     if (shard_transactions_wake_at(service->txns) <= turn->now_ms)
         shard_transactions_turn(service->txns, turn->now_ms, &sink);
 }

@@ -577,6 +577,12 @@ static void voter_act(struct shard_transactions *txns, const struct txn_voter_ac
     }
 }
 
+void shard_transactions_delayed(struct shard_transactions *txns, struct base_delay delay)
+{
+    if (acts(txns))
+        txn_coordinator_delayed(txns->coordinator, delay);
+}
+
 void shard_transactions_turn(struct shard_transactions *txns, uint64_t now_ms,
                              const struct shard_leader_sink *sink)
 {

@@ -97,6 +97,8 @@ bool shard_transactions_wants_room(const struct shard_transactions *txns);
  * written. */
 void shard_transactions_turn(struct shard_transactions *txns, uint64_t now_ms,
                              const struct shard_leader_sink *sink);
+/* See txn_coordinator_delayed. */
+void shard_transactions_delayed(struct shard_transactions *txns, struct base_delay delay);
 /* Latest time for the next turn. 0: at once. BASE_NEVER: no timer is running. */
 uint64_t shard_transactions_wake_at(const struct shard_transactions *txns);
 

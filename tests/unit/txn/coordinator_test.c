@@ -406,3 +406,23 @@ Test(coordinator, an_aborted_vote_counts_no_earlier_yes)
     cr_assert_eq(count(&bench, TXN_SEND_PREPARE, 7), 1);
     bench_end(&bench);
 }
+
+/* While the part may be queued, it is not sent again, and the attempt does not end for lack of a vote. */
+Test(coordinator, timeouts_leave_out_the_time_in_a_queue)
+{
+    struct bench bench;
+    bench_begin(&bench);
+    cr_assert_eq(begin(&bench), TORC_OK);
+    turn(&bench, 1);
+    vote(&bench, 1, HOME, TXN_VOTE_YES);
+    for (uint32_t now_ms = 50; now_ms <= 2000; now_ms += 50) {
+        txn_coordinator_delayed(bench.coordinator, (struct base_delay){now_ms, now_ms});
+        turn(&bench, now_ms);
+        cr_assert_eq(bench.ready.action_count, 0);
+    }
+    turn(&bench, 2000 + RESEND_MS);
+    cr_assert_eq(count(&bench, TXN_SEND_PREPARE, 7), 1);
+    turn(&bench, 2000 + config.vote_ms);
+    cr_assert_eq(count(&bench, TXN_SEND_ABORT, HOME), 1);
+    bench_end(&bench);
+}

@@ -15,6 +15,7 @@ cc_library(
         "functions.h",
         "libraries.h",
         "pages.h",
+        "pages_ahead.h",
         "pool.h",
         "read_ahead.h",
         "scripts.h",

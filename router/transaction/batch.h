@@ -20,6 +20,8 @@ enum router_phase {
     ROUTER_PHASE_STAGING, /* and this instead of committing by one request. */
 };
 
+enum { ROUTER_SAMPLES_MAX = 4 };
+
 /* The script that a batch runs now. */
 struct router_eval {
     struct router_script *script; /* NULL: none. */
@@ -31,6 +33,14 @@ struct router_eval {
     bool read_only, killed;
     bool has_removed; /* It has called a command that writes and adds nothing. */
     bool has_tracked; /* Its declared keys are tracked. */
+    bool has_stopped; /* The command in `step` has stopped for pages. */
+    /* A ZREM behind a range of a sorted set probably removes what this pop would. 0: there was no range. */
+    enum collection_command_id implied_pop;
+    /* For scout.c: the first kinds of command that have stopped for pages, and a reply of each. */
+    struct router_sample {
+        const struct router_command *command;
+        struct base_builder reply;
+    } samples[ROUTER_SAMPLES_MAX];
     uint32_t slices;
     uint64_t began_us, resumed_us, computed_us;
 };
@@ -80,7 +90,14 @@ struct router_batch {
     struct router_eval eval;
     struct router_slices *slices; /* Not NULL: a command is in the middle of its run (slices.h). */
     uint64_t seed;                /* For the next command on collections. 0: none has run. */
-    uint32_t scoutings;
+    size_t command_count;         /* Commands on keys that have ended. */
+    size_t page_stop_count;       /* How often a command has stopped for pages. */
+    size_t scouted_count;         /* Later statements that were tried (collections.h). */
+    /* first->stops as it was when the batch began, the first of these commands that may lack pages, and how
+     * often that one was tried. */
+    struct router_statements foreseen;
+    size_t foreseen_at;
+    uint32_t foreseen_tries;
     /* For scout.c. A batch with guesses never commits. */
     uint32_t script_stops, guess_count, guessing_yields;
     struct router_call *walk;

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/hlc.h"
+#include "base/number.h"
 #include "collection/commands/call.h"
 #include "router/command/key/call.h"
 #include "router/command/key/plan.h"
@@ -13,8 +14,12 @@
 
 enum {
     TRIAL_WORDS_SIZE_MAX = 16 << 10,
-    SCOUTINGS_MAX = 8, /* Each tries all later commands of the batch, so their cost is limited. */
-    SCOUTED_MAX = 512,
+    SCOUTED_MAX = 512, /* Later commands that one stop tries. */
+    /* A batch tries so many commands for each that it has run, and as many for SCOUTED_MAX further ones. */
+    SCOUTINGS_MAX = 8,
+    POP_STOPS_MIN = 3,
+    POPS_AHEAD_MAX = 4096,
+    LEVELS_MAX = 16,
     SCOUTING_WORK_MAX = 8 * ROUTER_SLICE_WORK,
     OPENING_WORK = 1000,
 };
@@ -377,35 +382,88 @@ static void scouting_stop(struct collection_pace *pace)
     pace->is_stopped = true;
 }
 
-static void statement_scout(struct router_batch *batch, const struct router_statement *statement,
-                            struct collection_pace *pace)
+/* Wants the pages of a ONE_KEY command, and changes nothing. */
+static void statement_try(struct router_batch *batch, enum collection_command_id id,
+                          const struct router_statement *statement, struct collection_pace *pace)
 {
-    if (!router_command_has(statement->command, COLLECTION_BOUNDED) ||
-        !collection_pace_spend(pace, statement->arg_count * COLLECTION_WORK_ITEM))
+    if (!collection_pace_spend(pace, statement->arg_count * COLLECTION_WORK_ITEM))
         return;
     const struct router_row *row =
         router_batch_row(batch, statement->database, statement->args[1], ROUTER_DEPTH_NONE);
-    if (row == NULL || row->pages == NULL || row->pages->count == 0 || !is_at_hand(row))
+    if (row == NULL || !is_at_hand(row) || row->now.summary == 0)
         return;
     struct running running = {{.batch = batch, .pace = pace, .allocator = batch->router->allocator},
                               statement->database};
     struct base_builder reply = base_builder_empty(batch->router->allocator);
     struct collection_run run = run_of(&running, statement, &reply);
     run.is_trial = true;
-    collection_command_run(collection_command(statement->command->collection), &run);
+    collection_command_run(collection_command(id), &run);
     opening_free(&running.opening);
     base_builder_fini(&reply);
+}
+
+static void statement_scout(struct router_batch *batch, const struct router_statement *statement,
+                            struct collection_pace *pace)
+{
+    if (!router_command_has(statement->command, COLLECTION_BOUNDED))
+        return;
+    const struct router_row *row =
+        router_batch_row(batch, statement->database, statement->args[1], ROUTER_DEPTH_NONE);
+    if (row != NULL && row->pages != NULL && row->pages->count > 0)
+        statement_try(batch, statement->command->collection, statement, pace);
+}
+
+void router_collections_scout_pops(struct router_batch *batch,
+                                   const struct router_statement *statement)
+{
+    struct collection_pace pace = {.work_max = SCOUTING_WORK_MAX, .pause = scouting_stop};
+    enum collection_command_id id = statement->command->collection;
+    char count[sizeof("-9223372036854775808")];
+    id = id == COLLECTION_ZREM ? batch->eval.implied_pop : id;
+    if ((id != COLLECTION_ZPOPMIN && id != COLLECTION_ZPOPMAX) ||
+        batch->space.wanted->pages->stop_count < POP_STOPS_MIN)
+        return;
+    uint64_t ahead = base_earlier(2 * batch->command_count, POPS_AHEAD_MAX);
+    const struct base_bytes args[] = {
+        statement->args[0], statement->args[1],
+        base_bytes_of(count, base_number_write((int64_t)ahead, count))};
+    batch->has_fetched_ahead = true;
+    statement_try(
+        batch, id,
+        &(struct router_statement){.args = args, .arg_count = 3, .database = statement->database},
+        &pace);
 }
 
 void router_collections_scout(struct router_batch *batch)
 {
     size_t first = batch->statement + 1, count = 0;
     struct collection_pace pace = {.work_max = SCOUTING_WORK_MAX, .pause = scouting_stop};
-    if (batch->seed == 0 || batch->scoutings++ >= SCOUTINGS_MAX)
+    if (batch->seed == 0 ||
+        batch->scouted_count >= SCOUTINGS_MAX * (batch->command_count + SCOUTED_MAX))
         return;
     for (const struct router_transaction *at = batch->current; at != NULL; at = at->next_in_batch) {
-        for (size_t i = first; i < at->statements.count && count++ < SCOUTED_MAX; i++)
+        for (size_t i = first; i < at->statements.count && count < SCOUTED_MAX && !pace.is_stopped;
+             i++, count++)
             statement_scout(batch, &at->statements.list[i], &pace);
         first = 0;
     }
+    batch->scouted_count += count > 0 ? SCOUTED_MAX : 0;
+}
+
+enum router_progress router_collections_foresee(struct router_batch *batch)
+{
+    struct collection_pace pace = {.work_max = SCOUTING_WORK_MAX, .pause = scouting_stop};
+    size_t end = batch->foreseen_at;
+    if (end == batch->foreseen.count)
+        return ROUTER_DONE;
+    batch->has_fetched_ahead = true;
+    for (; end < batch->foreseen.count && !pace.is_stopped; end++)
+        statement_try(batch, batch->foreseen.list[end].command->collection,
+                      &batch->foreseen.list[end], &pace);
+    /* The same commands come again for the next level of their trees. */
+    if (batch->space.wanted == NULL || ++batch->foreseen_tries == LEVELS_MAX) {
+        batch->foreseen_at = end;
+        batch->foreseen_tries = 0;
+    }
+    return batch->space.wanted != NULL ? ROUTER_WAITS : ROUTER_YIELDS;
 }

@@ -28,6 +28,8 @@ void router_eval_end(struct router_batch *batch)
     router_script_run_free(eval->run);
     router_script_release(eval->script);
     base_builder_clear(&eval->reply);
+    for (size_t i = 0; i < ROUTER_SAMPLES_MAX && eval->samples[i].command != NULL; i++)
+        base_builder_fini(&eval->samples[i].reply);
     *eval = (struct router_eval){.reply = eval->reply};
 }
 
@@ -208,8 +210,9 @@ static enum router_progress call(struct router_batch *batch)
     } else if (router_command_is_local(statement.command)) {
         call_local(batch, &statement);
     } else {
-        return router_execute(
-            &(struct router_execution){batch, &statement, eval->step.protocol, &eval->reply});
+        const struct router_execution execution = {batch, &statement, eval->step.protocol,
+                                                   &eval->reply};
+        return router_scout_after_call(&execution, router_execute(&execution));
     }
     return ROUTER_DONE;
 }

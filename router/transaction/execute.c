@@ -279,6 +279,7 @@ enum router_progress router_execute(const struct router_execution *execution)
     enum router_progress progress = command_run(execution);
     if (progress != ROUTER_DONE)
         return progress;
+    batch->command_count++;
     if (batch->space.noted != NULL && router_command_takes(execution->statement->command))
         batch->current->has_taken = true;
     else if (batch->space.noted != NULL)

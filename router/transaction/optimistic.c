@@ -20,6 +20,7 @@
 #include "base/mutant.h"
 #include "router/transaction/eval.h"
 #include "router/transaction/execute.h"
+#include "router/transaction/pages_ahead.h"
 #include "router/transaction/pool.h"
 #include "router/transaction/staging.h"
 
@@ -27,6 +28,7 @@ enum {
     READS_MAX = 1024, /* Under way at once. */
     RESERVE_MS_MAX = 1000,
     RESERVE_MS_MIN = 50,
+    LONG_FROM_STOPS = 64,   /* See router_optimistic_remember. */
     WAITING_MIN = 8,        /* See makes_room. */
     CONTENDED_US = 1000000, /* How long the router remembers that a collection had a conflict. */
 };
@@ -73,8 +75,18 @@ static void want_all(struct router_batch *batch, const struct base_builder *ops)
                               op.type == WIRE_OP_GET ? ROUTER_DEPTH_VALUE : ROUTER_DEPTH_STAT);
 }
 
+static void stops_recall(struct router_batch *batch)
+{
+    struct base_builder copy = base_builder_empty(batch->router->allocator);
+    if (batch->first->stops.size == 0 || (batch->traits & ROUTER_FETCHES_ON_DEMAND) != 0)
+        return;
+    base_builder_append(&copy, base_builder_bytes(&batch->first->stops));
+    batch->foreseen = router_statements_take(router_table(batch->router), &copy);
+}
+
 void router_optimistic_begin(struct router_batch *batch)
 {
+    stops_recall(batch);
     batch->current = batch->first;
     for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
         want_all(batch, &at->watches);
@@ -343,6 +355,8 @@ enum router_progress router_optimistic_advance(struct router_batch *batch)
         batch->space.wanted == NULL || batch->slices != NULL ? ROUTER_DONE : ROUTER_WAITS;
     batch->phase = ROUTER_PHASE_RUNNING;
     batch->work = batch->space.copied = 0;
+    if (progress == ROUTER_DONE)
+        progress = router_collections_foresee(batch);
     bool has_run = progress == ROUTER_DONE;
     while (progress == ROUTER_DONE && batch->current != NULL &&
            (progress = transaction_run(batch)) == ROUTER_DONE) {
@@ -352,8 +366,10 @@ enum router_progress router_optimistic_advance(struct router_batch *batch)
     }
     if (router_scout_ends(batch, progress))
         return ROUTER_LEAVES;
-    if (progress == ROUTER_WAITS && has_run && !batch->overflows)
+    if (progress == ROUTER_WAITS && has_run && !batch->overflows) {
+        router_pages_ahead_want(batch);
         router_collections_scout(batch);
+    }
     if (progress == ROUTER_WAITS && batch->count > 1 && wants_group_without_leader(batch) &&
         !router_batch_go_alone(batch))
         return ROUTER_LEAVES;
@@ -438,6 +454,9 @@ void router_optimistic_answered(struct router_batch *batch, uint32_t part,
 void router_optimistic_remember(struct router_batch *batch)
 {
     batch->router->stats.conflicts++;
+    /* A run with so many rounds may outlast every reservation. A long transaction locks its keys instead. */
+    if (batch->page_stop_count >= LONG_FROM_STOPS && (batch->traits & ROUTER_WRITES) != 0)
+        (void)router_batch_go_long(batch);
     for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
         at->takes_turns = true;
         at->conflicts++;

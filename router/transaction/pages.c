@@ -46,23 +46,46 @@ void router_pages_free(struct router_pages *pages)
     base_free(pages->allocator, pages, sizeof(*pages));
 }
 
-/* A page that the batch has not met before is wanted. */
-static struct router_page *page_of(struct router_pages *pages, uint64_t number, uint64_t size)
+static uint64_t hash_of(uint64_t number)
 {
-    uint64_t hash = number * UINT64_C(0x9e3779b97f4a7c15) >> 32;
-    struct base_hash_search search = base_hash_table_search(&pages->by_number, hash);
+    return number * UINT64_C(0x9e3779b97f4a7c15) >> 32;
+}
+
+static struct router_page *page_find(const struct router_pages *pages, uint64_t number)
+{
+    struct base_hash_search search = base_hash_table_search(&pages->by_number, hash_of(number));
     while (base_hash_search_next(&search)) {
         struct router_page *page = search.item.pointer;
         if (page->number == number)
             return page;
     }
-    struct router_page *page = base_alloc(pages->allocator, sizeof(*page));
+    return NULL;
+}
+
+enum router_page_state router_pages_peek(const struct router_pages *pages, uint64_t number,
+                                         struct base_bytes *ret_page)
+{
+    const struct router_page *page = page_find(pages, number);
+    if (page == NULL || page->is_wanted)
+        return page == NULL ? ROUTER_PAGE_UNKNOWN : ROUTER_PAGE_WANTED;
+    if (ret_page != NULL)
+        *ret_page = base_builder_bytes(&page->bytes);
+    return ROUTER_PAGE_HELD;
+}
+
+/* A page that the batch has not met before is wanted. */
+static struct router_page *page_of(struct router_pages *pages, uint64_t number, uint64_t size)
+{
+    struct router_page *page = page_find(pages, number);
+    if (page != NULL)
+        return page;
+    page = base_alloc(pages->allocator, sizeof(*page));
     *page = (struct router_page){number, size, .is_wanted = true,
                                  .bytes = base_builder_empty(pages->allocator)};
     pages->list = base_array_reserve(pages->allocator, pages->list, &pages->capacity,
                                      pages->count + 1, sizeof(struct router_page *));
     pages->list[pages->count++] = page;
-    base_hash_table_add(&pages->by_number, hash, base_hash_pointer(page));
+    base_hash_table_add(&pages->by_number, hash_of(number), base_hash_pointer(page));
     pages->wanted_count++;
     pages->size += 2 * sizeof(*page);
     return page;

@@ -28,6 +28,10 @@ struct router_pages {
     uint64_t trial_id, trial_seed;
     struct base_builder trial_words;
 
+    /* For pages_ahead.c: the commands that have stopped for pages, those of them that did not walk, and the
+     * batch's command_count at the last one. */
+    uint64_t stop_count, jump_count, stopped_at;
+
     bool replaces; /* The collection has begun in this batch, and has no stored pages. */
     bool adds;     /* A command that adds data has changed it. */
 };
@@ -40,6 +44,12 @@ bool router_pages_free_one(struct router_pages *pages);
 /* Gets a page of about `size` bytes. TORC_IO: it is wanted now. TORC_DAMAGED: there is no such page. */
 enum torc_status router_pages_get(struct router_pages *pages, uint64_t number, uint64_t size,
                                   struct base_bytes *ret_page) TORC_MUST_CHECK;
+
+enum router_page_state { ROUTER_PAGE_UNKNOWN, ROUTER_PAGE_WANTED, ROUTER_PAGE_HELD };
+
+/* Wants nothing. Gets the bytes of a HELD page, which are empty if it does not exist. `ret_page` may be NULL. */
+enum router_page_state router_pages_peek(const struct router_pages *pages, uint64_t number,
+                                         struct base_bytes *ret_page);
 
 /* Appends the value of a FETCH for the trial, and for as many wanted pages as an answer has room for. */
 void router_pages_ask(struct router_pages *pages, struct base_builder *value);

@@ -6,11 +6,18 @@
  * are absent, and runs on. That run never commits, and no client sees its replies. The transactions run
  * again, and read all keys of that run together at the start. They may guess again, since the values may
  * name further keys.
+ *
+ * A script that jumps around in a large collection stops for pages in the same way. There the guess is that a
+ * command replies as an earlier one of its kind did. The transaction keeps the commands that have lacked pages,
+ * and each later run fetches their pages together at its start (router_collections_foresee).
  */
 #include "router/transaction/transaction_int.h"
 
 #include "base/assert.h"
 #include "base/hlc.h"
+#include "router/command/key/call.h"
+#include "router/transaction/collections.h"
+#include "router/transaction/pages_ahead.h"
 
 enum {
     FIRST_STOPS = 16, /* A batch waits so often before it guesses, since a second run costs too. */
@@ -24,6 +31,9 @@ enum {
     YIELDS_MAX = 256,
     GUESSES_MAX = 32768,
     GUESSES_FOR_A_KEY = 8,
+    PAGE_RUNS_MAX = 3,
+    STOPS_SIZE_MAX = 1 << 20,
+    SAMPLE_SIZE_MAX = 256 << 10,
 };
 
 static bool may_guess(struct router_batch *batch)
@@ -34,7 +44,7 @@ static bool may_guess(struct router_batch *batch)
         map->feature_level < CLUSTER_LEVEL_COLLECTIONS || runs >= RUNS_MAX ||
         (batch->count > 1 && batch->first->guesses_only_alone))
         return false;
-    /* The next run could not ask for pages at its start, so a guess would save nothing. */
+    /* The key exists, so it must not be guessed to be absent. */
     for (const struct router_row *row = batch->space.wanted; row != NULL; row = row->next_wanted) {
         if (row->wanted == ROUTER_DEPTH_PAGES)
             return false;
@@ -65,6 +75,69 @@ bool router_scout_guess(struct router_batch *batch)
     batch->guess_count++;
     batch->guessing_yields = 0;
     return true;
+}
+
+/* Returns the command's sample, or a free one. NULL: there is neither. */
+static struct router_sample *sample_of(struct router_eval *eval,
+                                       const struct router_command *command)
+{
+    for (struct router_sample *at = eval->samples; at < eval->samples + ROUTER_SAMPLES_MAX; at++) {
+        if (at->command == command || at->command == NULL)
+            return at;
+    }
+    return NULL;
+}
+
+/* The next run could not tell which pages a pop needs after a thousand others. */
+static bool names_its_pages(const struct router_command *command)
+{
+    return router_command_has(command, COLLECTION_ONE_KEY) &&
+           !router_command_has(command, COLLECTION_COUNTED);
+}
+
+static bool may_guess_reply(const struct router_batch *batch, const struct router_row *row)
+{
+    return batch->count == 1 && batch->first->guessed_runs < PAGE_RUNS_MAX &&
+           (router_pages_ahead_fails(row) || batch->guess_count >= GUESSES_MIN);
+}
+
+enum router_progress router_scout_after_call(const struct router_execution *execution,
+                                             enum router_progress progress)
+{
+    struct router_batch *batch = execution->batch;
+    const struct router_command *command = execution->statement->command;
+    struct router_sample *sample = sample_of(&batch->eval, command);
+    struct router_row *row = batch->space.wanted;
+    if (command->collection == COLLECTION_ZRANGE || command->collection == COLLECTION_ZRANGEBYSCORE)
+        batch->eval.implied_pop = COLLECTION_ZPOPMIN;
+    if (command->collection == COLLECTION_ZREVRANGE ||
+        command->collection == COLLECTION_ZREVRANGEBYSCORE)
+        batch->eval.implied_pop = COLLECTION_ZPOPMAX;
+    if (progress == ROUTER_DONE && batch->eval.has_stopped && sample != NULL &&
+        sample->command == NULL && execution->out->size <= SAMPLE_SIZE_MAX) {
+        *sample = (struct router_sample){command, base_builder_empty(batch->router->allocator)};
+        base_builder_append(&sample->reply, base_builder_bytes(execution->out));
+    }
+    batch->eval.has_stopped &= progress != ROUTER_DONE;
+    if (progress != ROUTER_WAITS || batch->eval.has_stopped || batch->overflows || row == NULL ||
+        row->wanted != ROUTER_DEPTH_PAGES || row->next_wanted != NULL ||
+        (batch->traits & ROUTER_FETCHES_ON_DEMAND) != 0)
+        return progress;
+    router_collections_scout_pops(batch, execution->statement);
+    if (!names_its_pages(command) || batch->current->stops.size >= STOPS_SIZE_MAX)
+        return ROUTER_WAITS;
+    router_statement_append(router_table(batch->router), &batch->current->stops,
+                            execution->statement);
+    if (sample == NULL || sample->command == NULL || !may_guess_reply(batch, row)) {
+        batch->eval.has_stopped = true;
+        return ROUTER_WAITS;
+    }
+    row->wanted = row->read;
+    batch->space.wanted = NULL;
+    base_builder_append(execution->out, base_builder_bytes(&sample->reply));
+    batch->guess_count++;
+    batch->guessing_yields = 0;
+    return ROUTER_DONE;
 }
 
 /* Asks for no value of which the run has needed only the existence. */
@@ -113,5 +186,6 @@ bool router_scout_gives_up(struct router_batch *batch)
     transaction->guessed_runs = RUNS_MAX;
     transaction->has_guessed_keys = false;
     base_builder_fini(&transaction->last_keys);
+    base_builder_fini(&transaction->stops);
     return true;
 }

@@ -274,6 +274,7 @@ void router_transaction_free(struct router *router, struct router_transaction *t
     router_statements_fini(&transaction->statements);
     base_builder_fini(&transaction->watches);
     base_builder_fini(&transaction->last_keys);
+    base_builder_fini(&transaction->stops);
     base_builder_fini(&transaction->reply);
     base_builder_fini(&transaction->deferred);
     base_free(router->allocator, transaction, sizeof(*transaction));
@@ -296,6 +297,7 @@ void router_transaction_new(struct router *router, struct router_connection *con
         .code_asked_us = router->now_us,
         .batch_count_max = ROUTER_BATCH_COUNT_MAX,
         .last_keys = empty,
+        .stops = empty,
         .reply = empty,
         .deferred = empty,
     };

@@ -31,7 +31,8 @@ enum router_traits {
     ROUTER_IS_CONDITIONAL = 4, /* It watches keys, or is an MSETNX. */
     ROUTER_COMPUTES = 8,       /* Nodes cannot run it by themselves. */
     ROUTER_KEY_BY_KEY = 16,    /* It costs too much for one request, and need not be one. */
-    /* The values of its scripts' KEYS are too large to be fetched ahead, so only their sizes are. */
+    /* The values of its scripts' KEYS are too large to be fetched ahead, so only their sizes are. Pages
+     * are not fetched ahead either. */
     ROUTER_FETCHES_ON_DEMAND = 32,
 };
 
@@ -77,8 +78,9 @@ struct router_transaction {
     /* The keys that its last batch had, as encoded reads, and how long that batch took. */
     struct base_builder last_keys;
     uint64_t last_us;
-    uint32_t guessed_runs; /* scout.c */
-    bool has_guessed_keys; /* last_keys has come from such a run. */
+    struct base_builder stops; /* Statements of its scripts that have lacked pages in any run. */
+    uint32_t guessed_runs;     /* scout.c */
+    bool has_guessed_keys;     /* last_keys has come from such a run. */
     /* When it has become long (batch.h), by both clocks of the router. 0: it is not long. */
     uint64_t long_since_us, long_since_unix_us;
     uint32_t long_conflicts; /* Its conflicts since then. */

@@ -15,6 +15,9 @@ enum router_progress router_listing_run(const struct router_execution *execution
 
 /* A script's command waits. True: its rows are guessed now, and the command must be called again. */
 bool router_scout_guess(struct router_batch *batch);
+/* Takes the progress of a script's command. Turns a stop for pages into DONE if it guesses the reply. */
+enum router_progress router_scout_after_call(const struct router_execution *execution,
+                                             enum router_progress progress);
 /* Call it whenever a batch has stopped running. True: a run with guesses has ended, and the caller must
  * free the batch, so that its transactions run again. */
 bool router_scout_ends(struct router_batch *batch, enum router_progress progress);

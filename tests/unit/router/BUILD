@@ -272,6 +272,7 @@ cc_library(
         "transaction/events_test",
         "transaction/functions_test",
         "transaction/libraries_test",
+        "transaction/pages_ahead_test",
         "transaction/read_ahead_test",
         "transaction/scout_test",
         "transaction/scripts_test",

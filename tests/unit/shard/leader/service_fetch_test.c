@@ -92,10 +92,9 @@ Test(service, a_read_of_several_rows_does_not_run_again_while_they_are_on_their_
     send(bench);
     rig_run(&bench->rig, 10);
     rows_come(bench); /* Now only the pieces are missing. */
-    for (int ms = 0; ms < 1000; ms++) {
-        rig_turn(&bench->rig);
-        cr_assert_eq(bench->rig.turn.work, 0);
-    }
+    bench->rig.turn.work_last = 0;
+    rig_run(&bench->rig, 1000);
+    cr_assert_eq(bench->rig.turn.work_last, 0);
     rows_come(bench);
     cr_assert_eq(status_of(bench, read), WIRE_DONE);
     bench_end(bench);

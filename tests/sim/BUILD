@@ -9,7 +9,9 @@ cc_library(
     name = "world",
     testonly = True,
     srcs = [
+        "bandwidth.c",
         "caches.c",
+        "check_bandwidth.c",
         "check_clock.c",
         "check_codec.c",
         "check_credit.c",
@@ -113,6 +115,7 @@ cc_library(
         "world.c",
     ],
     hdrs = [
+        "bandwidth.h",
         "caches.h",
         "checks.h",
         "client.h",
@@ -374,6 +377,18 @@ sh_test(
     size = "medium",
     srcs = [":sim"],
     args = ["--caches --consensus mixed --seeds 1..40"],
+    tags = [
+        "harness",
+        "quick",
+    ],
+)
+
+# Large values on slow links.
+sh_test(
+    name = "bandwidth_test",
+    size = "medium",
+    srcs = [":sim"],
+    args = ["--bandwidth --consensus mixed --seeds 1..24"],
     tags = [
         "harness",
         "quick",

@@ -33,6 +33,7 @@ static const char help[] =
     "  --collections         clients also use hashes, lists, sets, sorted sets and streams\n"
     "  --caches              clients also use the routers' caches, and CLIENT TRACKING\n"
     "  --long                routers commit tiny transactions in parts; goes with each of these\n"
+    "  --bandwidth           large values on slow links; goes with no other scenario\n"
     "smaller runs\n"
     "  --faults LIST         only these kinds, with commas between them; or none, or all\n"
     "  --nodes N  --replicas R  --groups G  --routers R  --clients C\n"
@@ -99,6 +100,7 @@ static const struct option flags[] = {{"--trace", AT(trace), 0, 0},
                                       {"--recover", AT(narrowing.recover), 0, 0},
                                       {"--collections", AT(narrowing.collections), 0, 0},
                                       {"--caches", AT(narrowing.caches), 0, 0},
+                                      {"--bandwidth", AT(narrowing.bandwidth), 0, 0},
                                       {"--long", AT(narrowing.long_transactions), 0, 0},
                                       {"--twice", AT(twice), 0, 0},
                                       {"--shrink", AT(shrink), 0, 0},
@@ -209,6 +211,12 @@ static void check(const struct sim_arguments *arguments)
         refuse("--collections and --recover are two scenarios: give one of them");
     if (arguments->narrowing.caches && arguments->narrowing.recover)
         refuse("--caches and --recover are two scenarios: give one of them");
+    const struct sim_narrowing *n = &arguments->narrowing;
+    if (n->bandwidth &&
+        (n->zones || n->recover || n->collections || n->caches || n->long_transactions))
+        refuse("--bandwidth goes with no other scenario: give one of them");
+    if (n->bandwidth && n->routers == 1)
+        refuse("--bandwidth needs two routers: the second one writes the large values");
     if (arguments->shrink && !arguments->one)
         refuse("--shrink needs one failing run: give it with --seed N");
     if (arguments->trace && !arguments->one)

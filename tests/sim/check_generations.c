@@ -53,7 +53,8 @@ static uint32_t add_proposal(struct sim *sim, const struct sim_host *host,
                                     .generation = record->generation,
                                     .origin = record->origin,
                                     .kind = (enum consensus_entry_kind)record->tag,
-                                    .value = value};
+                                    .value = value,
+                                    .size = record->payload.size};
     if (record->kind == STORE_RECORD_LEARNED)
         check_decided_value(sim, host, record->group, record->slot, value, "is taught");
     sim_protocol_of(sim, record->group)->proposed(sim, host, record, &added);

@@ -39,11 +39,12 @@ enum sim_event_type {
     SIM_SUCCESSION, /* By now another leader must have been elected. */
     SIM_HANDOVER,   /* A fault that was planned for a moving vnode. */
     /* The operator. */
-    SIM_INIT,    /* Sends the first map. */
-    SIM_UPGRADE, /* Raises the feature level. */
-    SIM_REPAIRS, /* Changes nodes or replicas. */
-    SIM_MOVES,   /* Changes which group should own which vnode. */
-    SIM_CACHES,  /* See caches.h. */
+    SIM_INIT,      /* Sends the first map. */
+    SIM_UPGRADE,   /* Raises the feature level. */
+    SIM_REPAIRS,   /* Changes nodes or replicas. */
+    SIM_MOVES,     /* Changes which group should own which vnode. */
+    SIM_CACHES,    /* See caches.h. */
+    SIM_BANDWIDTH, /* See bandwidth.h. */
 };
 
 struct sim_event {

@@ -163,6 +163,7 @@ void host_crash(struct sim *sim, struct sim_host *host, bool power)
     repairs_note_death(sim, host);
     sim_trace(sim, power ? "power loss" : "crash", host->index, host->life, 0, 0);
     close_process(sim, host, power);
+    network_drop_queues(sim, host->index);
     faults_note_disk(sim, host);
     host->trap = (struct sim_trap){0};
     host->disk_fault = SIM_FAULT_COUNT;

@@ -248,6 +248,7 @@ static bool decide(struct ledger *ledger, struct ledger_group *group, uint32_t p
         if (slot->decided != 0)
             return slot->decided == decided->value;
         slot->decided = decided->value;
+        ledger->decided_size += decided->size;
     }
     return true;
 }

@@ -22,6 +22,7 @@ struct ledger_proposal {
     uint64_t slot;
     struct base_generation generation;
     uint64_t value;
+    size_t size;        /* The bytes of the value. */
     uint32_t next;      /* The next proposal for the same slot. 0: none. */
     uint32_t acceptors; /* Bits of nodes that have accepted and synced it at some time. */
     uint32_t members;   /* Their majority decides it: an index of ledger_group.members. */
@@ -167,6 +168,7 @@ struct ledger {
     struct ledger_group groups[SIM_GROUPS_MAX];
     struct ledger_proposal *proposals; /* Counted from 1. */
     size_t proposal_count, proposals_capacity;
+    uint64_t decided_size;                /* Bytes of all decided values. */
     uint32_t incarnations[SIM_NODES_MAX]; /* The newest of each node. */
     uint64_t batches[SIM_NODES_MAX];      /* The last synced batch of each node's log. */
     struct ledger_found *found;

@@ -25,7 +25,7 @@ bool sim_narrowing_any(const struct sim_narrowing *n)
     return n->nodes != 0 || n->replicas != 0 || n->groups != 0 || n->routers != 0 ||
            n->clients != 0 || n->seconds != 0 || n->operations != 0 || n->faults_given ||
            n->three_phase || n->zones || n->recover || n->collections || n->long_transactions ||
-           n->caches;
+           n->caches || n->bandwidth;
 }
 
 static void set(uint32_t *value, uint32_t given)
@@ -47,6 +47,8 @@ void sim_narrowing_apply(const struct sim_narrowing *narrowing, struct sim_optio
         sim_options_draw_long(options);
     if (narrowing->caches)
         sim_options_draw_caches(options);
+    if (narrowing->bandwidth)
+        sim_options_draw_bandwidth(options);
     set(&options->nodes, narrowing->nodes);
     set(&options->replicas, narrowing->replicas);
     set(&options->groups, narrowing->groups);
@@ -86,6 +88,8 @@ void sim_narrowing_print(const struct sim_narrowing *narrowing, FILE *out)
         fprintf(out, " --long");
     if (narrowing->caches)
         fprintf(out, " --caches");
+    if (narrowing->bandwidth)
+        fprintf(out, " --bandwidth");
     print_count("nodes", narrowing->nodes, out);
     print_count("replicas", narrowing->replicas, out);
     print_count("groups", narrowing->groups, out);

@@ -19,6 +19,7 @@ struct sim_narrowing { /* 0: as drawn. */
     bool collections;       /* See jobs/types.c and jobs/queues.c. */
     bool long_transactions; /* See stages.h. */
     bool caches;            /* See caches.h. */
+    bool bandwidth;         /* See bandwidth.h. */
     uint32_t nodes, replicas, groups, routers, clients;
     uint32_t seconds;    /* How long faults happen. */
     uint64_t operations; /* Sent by all clients together before the faults end. */

@@ -12,7 +12,8 @@ enum {
     NETWORK_MOVE_US_MAX = 2000000,
     NETWORK_STRAGGLER_FACTOR = 50,
     NETWORK_MAPS_FACTOR = 8,
-    NETWORK_LATE_US_MAX = 8000000
+    NETWORK_LATE_US_MAX = 8000000,
+    NETWORK_QUEUE_US_MAX = 8000000, /* A link with a longer queue drops messages. */
 };
 
 uint64_t sim_route(uint32_t place, uint32_t life)
@@ -58,37 +59,54 @@ static bool straggles(struct sim *sim, uint8_t type)
 
 /* Returns when a message arrives. Links keep the order of their messages, apart from those that a
  * fault holds up. */
-static uint64_t arrival_us(struct sim *sim, const struct sim_head *head, uint8_t type)
+static uint64_t arrival_us(struct sim *sim, const struct sim_packet *packet, uint8_t type)
 {
+    const struct sim_head *head = &packet->head;
     const struct sim_options *options = &sim->options;
     struct sim_link *link = &sim->links[head->from][head->to];
     uint64_t delay = sim_draw(sim, options->delay_us_min, options->delay_us_max) + link->slow_us;
     bool calm = is_calm(sim);
     if (is_guarded(sim, head))
-        return sim->now_us + sim_draw(sim, options->delay_us_min, options->delay_us_max);
+        return packet->left_us + sim_draw(sim, options->delay_us_min, options->delay_us_max);
     if (sim->next_delay_us > 0) {
         delay += sim->next_delay_us;
         sim->next_delay_us = 0;
-        return sim->now_us + delay;
+        return packet->left_us + delay;
     }
     if (type == WIRE_TYPE_MOVE && sim_has(sim, SIM_FAULT_handovers) && !calm &&
         sim_chance(sim, sim->now_us < sim->moves.slow_until_us ? NETWORK_MOVES_LATE
                                                                : NETWORK_MOVES_LATE / 5))
-        return sim->now_us + delay + sim_draw(sim, 0, NETWORK_MOVE_US_MAX);
+        return packet->left_us + delay + sim_draw(sim, 0, NETWORK_MOVE_US_MAX);
     if (straggles(sim, type)) {
         /* A few arrive only after their sender has given up. */
         sim_happened(sim, SIM_FAULT_stragglers);
-        return sim->now_us + sim_draw(sim, delay,
-                                      sim_chance(sim, 50) ? NETWORK_LATE_US_MAX
-                                                          : delay * NETWORK_STRAGGLER_FACTOR);
+        return packet->left_us + sim_draw(sim, delay,
+                                          sim_chance(sim, 50) ? NETWORK_LATE_US_MAX
+                                                              : delay * NETWORK_STRAGGLER_FACTOR);
     }
-    uint64_t at_us = sim->now_us + delay;
+    uint64_t at_us = packet->left_us + delay;
+    if (type == WIRE_TYPE_BEACON)
+        return at_us;
     if (at_us >= link->last_us)
         return link->last_us = at_us;
     if (calm || !sim_has(sim, SIM_FAULT_reorder))
         return link->last_us;
     sim_happened(sim, SIM_FAULT_reorder);
     return at_us;
+}
+
+/* Puts the message into the queue of its link. False: the queue is full. */
+static bool enqueue(struct sim *sim, struct sim_packet *packet, uint8_t type)
+{
+    uint64_t *until_us = &sim->queued_until_us[packet->head.from][packet->head.to];
+    packet->left_us = sim->now_us;
+    if (sim->options.link_rate == 0 || type == WIRE_TYPE_BEACON)
+        return true;
+    if (*until_us > sim->now_us + NETWORK_QUEUE_US_MAX)
+        return false;
+    packet->left_us = *until_us = (*until_us > sim->now_us ? *until_us : sim->now_us) +
+                                  packet->size * 1000000 / sim->options.link_rate;
+    return true;
 }
 
 static bool is_lost(struct sim *sim, const struct sim_head *head)
@@ -130,9 +148,10 @@ void network_send(struct sim *sim, struct sim_head head, struct base_bytes bytes
     packet->head = head;
     packet->size = bytes.size;
     packet->taken = 0;
+    packet->is_dropped = false;
     memcpy(packet->bytes, bytes.data, bytes.size);
-    packet->copies = 1;
-    if (!is_calm(sim) && !is_guarded(sim, &head))
+    packet->copies = enqueue(sim, packet, bytes.data[5]);
+    if (packet->copies > 0 && !is_calm(sim) && !is_guarded(sim, &head))
         mistreat(sim, packet);
     sim_trace(sim, packet->copies == 0 ? "lost" : "send", head.from, head.to, bytes.data[5],
               bytes.size);
@@ -144,14 +163,17 @@ void network_send(struct sim *sim, struct sim_head head, struct base_bytes bytes
         return;
     }
     for (uint32_t i = 0, count = packet->copies; i < count; i++)
-        sim_push(sim, (struct sim_event){.at_us = arrival_us(sim, &packet->head, bytes.data[5]),
+        sim_push(sim, (struct sim_event){.at_us = arrival_us(sim, packet, bytes.data[5]),
                                          .type = SIM_PACKET,
                                          .place = head.to,
                                          .packet = packet});
 }
 
-static void count_delivered(struct sim *sim, const struct wire_envelope *envelope)
+static void count_delivered(struct sim *sim, const struct sim_head *head,
+                            const struct wire_envelope *envelope)
 {
+    if (bandwidth_is_calm(&sim->options))
+        check_bandwidth_arrived(sim, head, envelope);
     bool carries = envelope->type == WIRE_TYPE_REQUEST || envelope->type == WIRE_TYPE_REPLY ||
                    envelope->type == WIRE_TYPE_CONSENSUS;
     sim->coverage->messages_delivered++;
@@ -165,7 +187,7 @@ static void give_to_node(struct sim *sim, struct sim_packet *packet,
     uint64_t route = packet->head.to_route;
     if (host->node == NULL || (route != 0 && route != sim_route(packet->head.to, host->life)))
         return;
-    count_delivered(sim, envelope);
+    count_delivered(sim, &packet->head, envelope);
     if (host_receive(sim, host, &packet->head, envelope))
         check_delivery(sim, packet, envelope, host->life, host->superblock.incarnation);
 }
@@ -176,7 +198,7 @@ static void give_to_router(struct sim *sim, struct sim_packet *packet,
     struct sim_router *router = &sim->routers[packet->head.to - SIM_NODES_MAX];
     if (packet->head.to_route != sim_route(packet->head.to, router->life))
         return;
-    count_delivered(sim, envelope);
+    count_delivered(sim, &packet->head, envelope);
     if (sim_router_receive(sim, router, &packet->head, envelope))
         check_delivery(sim, packet, envelope, router->life, router->life);
 }
@@ -184,7 +206,7 @@ static void give_to_router(struct sim *sim, struct sim_packet *packet,
 void network_deliver(struct sim *sim, struct sim_packet *packet)
 {
     if ((sim->cut[packet->head.from][packet->head.to] && !is_guarded(sim, &packet->head)) ||
-        recover_drops(sim, &packet->head)) {
+        packet->is_dropped || recover_drops(sim, &packet->head)) {
         sim->coverage->messages_lost++;
         sim_trace(sim, "cut", packet->head.to, packet->head.from, packet->bytes[5], packet->size);
         return;
@@ -204,6 +226,19 @@ void network_deliver(struct sim *sim, struct sim_packet *packet)
         give_to_router(sim, packet, &envelope);
     else
         tool_receive(sim, &packet->head, &envelope);
+}
+
+void network_drop_queues(struct sim *sim, uint32_t place)
+{
+    for (size_t i = 0; i < sim->heap_count; i++) {
+        struct sim_packet *packet = sim->heap[i].type == SIM_PACKET ? sim->heap[i].packet : NULL;
+        if (packet == NULL || packet->left_us <= sim->now_us ||
+            (packet->head.from != place && packet->head.to != place))
+            continue;
+        packet->is_dropped = true;
+        sim->queued_until_us[packet->head.from][packet->head.to] = 0;
+        sim->links[packet->head.from][packet->head.to].last_us = 0;
+    }
 }
 
 /* Also forgets when the last messages of slow links arrive, so that they hold up nothing after

@@ -2,7 +2,8 @@
  * tests/sim/network -- messages between places, and the links that they take. A place is a node, a
  * router, or the operator's tool.
  *
- * A link keeps the order of its messages, except where a fault reorders them. Messages are the
+ * A link keeps the order of its messages, except where a fault reorders them. Beacons have a
+ * connection of their own. With --bandwidth, a message leaves only when those before it have. Messages are the
  * bytes that the product would send over ZeroMQ. (Connections of Redis clients are in stream.h;
  * link faults do not affect them.)
  */
@@ -34,8 +35,10 @@ struct sim_head {
 
 struct sim_packet {
     struct sim_head head;
-    uint32_t copies; /* Events that still refer to the packet; the last one frees it. */
-    uint64_t taken;  /* The route of the receiver that accepted it. 0: none has. */
+    uint32_t copies;  /* Events that still refer to the packet; the last one frees it. */
+    uint64_t taken;   /* The route of the receiver that accepted it. 0: none has. */
+    uint64_t left_us; /* When its last byte leaves the sender. */
+    bool is_dropped;  /* Its connection ended before that. */
     size_t size;
     uint8_t bytes[];
 };
@@ -52,6 +55,8 @@ uint64_t sim_route(uint32_t place, uint32_t life);
 void network_send(struct sim *sim, struct sim_head head, struct base_bytes bytes);
 void network_deliver(struct sim *sim, struct sim_packet *packet);
 void network_unref(struct sim *sim, struct sim_packet *packet);
+/* A process has died: messages from it and to it that are still queued are lost. */
+void network_drop_queues(struct sim *sim, uint32_t place);
 /* Restores all links. */
 void network_heal(struct sim *sim);
 

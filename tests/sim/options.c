@@ -1,6 +1,7 @@
 #include "tests/sim/options.h"
 
 #include "base/prng.h"
+#include "tests/sim/bandwidth.h"
 
 enum {
     WAITING_SCARCE_SEEDS = 10, /* One seed in so many. */
@@ -250,6 +251,45 @@ void sim_options_draw_caches(struct sim_options *options)
         options->chaos_us /= 2;
 }
 
+/* Timeouts and windows are those of production. Values and rates are about a thirtieth of 8 MiB and 100 Mbit/s. */
+void sim_options_draw_bandwidth(struct sim_options *options)
+{
+    struct base_prng drawn = base_prng_seeded(options->seed ^ UINT64_C(0x72617465));
+    struct shard_node_config *node = &options->node;
+    struct shard_timing *timing = &node->timing;
+    options->link_rate = draw(&drawn, 200 << 10, 600 << 10);
+    options->routers = SIM_ROUTERS_MAX;
+    options->groups = (uint32_t)draw(&drawn, 2, SIM_BORN_GROUPS_MAX);
+    options->vnode_bits = 3;
+    options->chaos_us = draw(&drawn, 25000000, 35000000);
+    options->think_us_mean *= 8; /* The other clients only have to be there. */
+    options->request_timeout_ms = 20000;
+    options->silence_ms = 150;
+    options->lease_ms = options->lease_ms == 0 ? 0 : 200;
+    options->batch_size_max = 1 << 20;
+    options->segment_size = UINT64_C(2) * options->batch_size_max;
+    options->small_log_size = 0;
+    options->limits.value_size_max = SIM_BANDWIDTH_VALUE_SIZE_MAX;
+    options->limits.request_size_max = SIM_BANDWIDTH_VALUE_SIZE_MAX + (64 << 10);
+    timing->election_timeout_ms = 300;
+    timing->heartbeat_interval_ms = 50;
+    timing->retransmit_timeout_ms = 200;
+    timing->window_entries_max = 1024;
+    timing->window_bytes_max = 16 << 20;
+    node->entry_bytes_max = options->batch_size_max - STORE_RECORD_HEADER_SIZE;
+    node->flush_bytes = options->segment_size;
+    node->log_size_max = 1024 * options->segment_size;
+    node->records_bytes_max = 4 << 20;
+    node->request_time_max_ms = 60000;
+    node->work_max = node->waiting_bytes_max = node->move_chunk_bytes = 0;
+    node->snapshot_chunk_bytes = 32 << 10;
+    if (!bandwidth_is_calm(options))
+        return;
+    options->faults = options->seed % 4 == 0 ? UINT64_C(1) << SIM_FAULT_moves : 0;
+    options->wrong_clock_node = 0;
+    options->nodes = options->replicas = 3;
+}
+
 void sim_options_draw_long(struct sim_options *options)
 {
     struct base_prng drawn = base_prng_seeded(options->seed ^ UINT64_C(0x6C6F6E67));
@@ -352,6 +392,8 @@ void sim_options_print(const struct sim_options *o, FILE *out)
     fprintf(out, " faults=");
     sim_faults_print(o->faults, out);
     print_weights(o, out);
+    if (o->link_rate != 0)
+        fprintf(out, " link_rate=%llu", (unsigned long long)o->link_rate);
     if (o->narrowing.long_transactions)
         fprintf(out, " long_ms=%u long_keys=%u/%u part=%u stall=%d", o->long_timeout_ms,
                 o->long_key_counts[0], o->long_key_counts[1], o->part_size, (int)o->stall);

@@ -61,6 +61,7 @@ struct sim_options {
     uint32_t busy;                         /* Per mille of turns in which the store turns busy. */
 
     uint64_t delay_us_min, delay_us_max; /* How long a message travels. */
+    uint64_t link_rate;                  /* Bytes per second on each link. 0: no limit. */
     uint64_t sync_us_min, sync_us_max;   /* How long a job of the storage thread takes. */
     uint64_t turn_us_max;                /* The longest delay until a node reacts to an event. */
     uint32_t rate_min, rate_max; /* Speed of the nodes' clocks, in thousandths of the true one. */
@@ -107,6 +108,7 @@ void sim_options_draw_recovery(struct sim_options *options);
 /* The same for --collections. */
 void sim_options_draw_collections(struct sim_options *options);
 void sim_options_draw_caches(struct sim_options *options);
+void sim_options_draw_bandwidth(struct sim_options *options);
 /* The same for --long, after those of the other scenarios. */
 void sim_options_draw_long(struct sim_options *options);
 void sim_options_print(const struct sim_options *options, FILE *out);

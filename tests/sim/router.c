@@ -82,6 +82,8 @@ static struct router *whole_new(struct sim *sim, const struct sim_router *router
 static bool is_whole(const struct sim *sim, uint32_t index)
 {
     struct base_prng drawn = base_prng_seeded(sim->options.seed ^ UINT64_C(0x646F6F72));
+    if (sim->options.narrowing.bandwidth)
+        return index != SIM_BANDWIDTH_ROUTER;
     bool is_likely = sim->options.narrowing.collections || sim->options.narrowing.long_transactions;
     return index == 0 || sim->options.narrowing.caches ||
            (is_likely ? base_prng_chance(&drawn, 5, 6) : base_prng_chance(&drawn, 1, 3));
@@ -92,13 +94,14 @@ static bool is_whole(const struct sim *sim, uint32_t index)
 static bool is_library(const struct sim *sim, uint32_t index)
 {
     struct base_prng drawn = base_prng_seeded(sim->options.seed ^ UINT64_C(0x6C6962) ^ index);
-    return base_prng_chance(&drawn, 1, 2);
+    return !sim->options.narrowing.bandwidth && base_prng_chance(&drawn, 1, 2);
 }
 
 static void courier_start(struct sim *sim, struct sim_router *router,
                           const struct router_courier_config *config)
 {
-    struct router_courier_sink sink = {.done = client_done, .context = sim};
+    struct router_courier_sink sink = {
+        .done = sim->options.narrowing.bandwidth ? bandwidth_done : client_done, .context = sim};
     if (is_library(sim, router->index)) {
         router->library = libtorc_client_new(sim->allocator, config);
         router->courier = libtorc_client_courier(router->library);
@@ -348,6 +351,15 @@ void sim_router_add(struct sim *sim, struct sim_router *router, struct sim_task 
     flush_courier(sim, router);
 }
 
+void sim_router_add_whole(struct sim *sim, struct sim_router *router,
+                          const struct router_courier_request *request)
+{
+    router_courier_turn(router->courier, sim->now_us);
+    TORC_ASSERT(router_courier_has_room(router->courier, request->op_count, request->ops.size));
+    router_courier_add_request(router->courier, request);
+    flush_courier(sim, router);
+}
+
 void sim_router_add_request(struct sim *sim, struct sim_router *router, struct sim_task *tasks,
                             uint8_t flags)
 {
@@ -363,10 +375,7 @@ void sim_router_add_request(struct sim *sim, struct sim_router *router, struct s
     for (uint32_t i = 0; i < tasks->request_size; i++)
         size += wire_op_write(ops + size, sizeof(ops) - size, &tasks[i].op);
     request.ops = base_bytes_of(ops, size);
-    router_courier_turn(router->courier, sim->now_us);
-    TORC_ASSERT(router_courier_has_room(router->courier, request.op_count, size));
-    router_courier_add_request(router->courier, &request);
-    flush_courier(sim, router);
+    sim_router_add_whole(sim, router, &request);
 }
 
 static void receive(struct sim *sim, struct sim_router *router,

@@ -80,6 +80,9 @@ void sim_router_add(struct sim *sim, struct sim_router *router, struct sim_task 
 /* Sends the operations of tasks[0] and the tasks after it as one request (tasks->request_size). */
 void sim_router_add_request(struct sim *sim, struct sim_router *router, struct sim_task *tasks,
                             uint8_t flags);
+/* The same for a request that is encoded already. */
+void sim_router_add_whole(struct sim *sim, struct sim_router *router,
+                          const struct router_courier_request *request);
 /* Repeats a message whose requests were all answered. Returns false if there is none that is old
  * enough. */
 bool sim_router_send_kept(struct sim *sim, struct sim_router *router);

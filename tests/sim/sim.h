@@ -14,7 +14,7 @@
  *   keys.h     what clients know of keys      trace.h     the events, for people
  *   jobs/      transactions over RESP         protocol.h  how Multi-Paxos and Raft differ
  *   zones.h    hosts and zones                recover.h   a lost majority
- *   stages.h   long transactions
+ *   stages.h   long transactions              bandwidth.h large values on slow links
  *
  * world.c runs the phases: the birth of the cluster, faults under load, and rest. After the last
  * fault every request must end, every key must be readable, and all replicas must reach the same
@@ -28,6 +28,7 @@
 #include "cluster/map.h"
 #include "cluster/recovery.h"
 #include "tests/history/text.h"
+#include "tests/sim/bandwidth.h"
 #include "tests/sim/client.h"
 #include "tests/sim/coverage.h"
 #include "tests/sim/figures.h"
@@ -84,8 +85,10 @@ struct sim {
     /* The network. */
     bool cut[SIM_PLACES_MAX][SIM_PLACES_MAX]; /* [from][to] */
     struct sim_link links[SIM_PLACES_MAX][SIM_PLACES_MAX];
-    uint64_t next_delay_us; /* Added to the next message alone. */
-    uint8_t *message;       /* Scratch memory of a router or the tool. */
+    uint64_t queued_until_us[SIM_PLACES_MAX]
+                            [SIM_PLACES_MAX]; /* When each link has sent all that it has. */
+    uint64_t next_delay_us;                   /* Added to the next message alone. */
+    uint8_t *message;                         /* Scratch memory of a router or the tool. */
     size_t message_capacity;
     struct wire_arena *arena; /* Decoded messages. */
 
@@ -129,6 +132,7 @@ struct sim {
     struct sim_zones zones;
     struct sim_recovery recovery;
     struct sim_stages stages;
+    struct sim_bandwidth bandwidth;
     struct sim_owner owners[SIM_VNODES_MAX];
     struct sim_state *states[SIM_GROUPS_MAX]; /* By slot, counted from states_base. */
     size_t states_capacity[SIM_GROUPS_MAX];

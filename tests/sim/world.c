@@ -151,6 +151,9 @@ static void handle(struct sim *sim, const struct sim_event *event)
     case SIM_CACHES:
         caches_step(sim);
         break;
+    case SIM_BANDWIDTH:
+        bandwidth_step(sim);
+        return;
     case SIM_FLAP:
         fault_flap(sim, event->place, event->life);
         return;
@@ -248,6 +251,8 @@ void sim_fini(struct sim *sim)
                         sizeof(*sim->states[i]));
     base_array_free(sim->allocator, sim->moves.activations, &sim->moves.activations_capacity,
                     sizeof(*sim->moves.activations));
+    base_array_free(sim->allocator, sim->bandwidth.payloads, &sim->bandwidth.payloads_capacity,
+                    sizeof(*sim->bandwidth.payloads));
     base_array_free(sim->allocator, sim->message, &sim->message_capacity, 1);
     base_array_free(sim->allocator, sim->heap, &sim->heap_capacity, sizeof(*sim->heap));
 }
@@ -341,6 +346,8 @@ static uint64_t rest_limit_us(const struct sim *sim)
         sim_has(sim, SIM_FAULT_moves) ? (20ull + (1u << options->vnode_bits)) * WORLD_MOVE_US : 0;
     if (repairs_are_wanted(sim))
         moving_us += WORLD_REPAIRS_US;
+    if (options->link_rate != 0) /* A replica may need all entries, and from one link. */
+        moving_us += sim->ledger->decided_size * 1000000 / options->link_rate;
     return moving_us + 5000000 + 20000ull * timing->election_timeout_ms +
            3000ull * options->request_timeout_ms + slots_missed(sim) * trip_us +
            (uint64_t)options->keys * SIM_KEY_KINDS * (200000 + 3 * options->think_us_mean);
@@ -391,6 +398,8 @@ uint64_t sim_run(struct sim *sim)
         recover_run(sim);
     if (sim->options.narrowing.caches)
         caches_begin(sim);
+    if (sim->options.narrowing.bandwidth)
+        bandwidth_step(sim);
     run_faults(sim);
     if (sim->now_us < sim->stages.stall.until_us)
         sim_run_until(sim, sim->stages.stall.until_us);
@@ -408,6 +417,8 @@ uint64_t sim_run(struct sim *sim)
     sim->coverage->nodes_left += moves_map(sim)->former_node_count;
     if (zones_are_wanted(sim))
         check_spread_end(sim);
+    if (bandwidth_is_calm(&sim->options))
+        check_bandwidth(sim);
     check_owners(sim);
     check_moves(sim);
     check_rows(sim);

@@ -1,0 +1,79 @@
+/*
+ * Checks in calm runs with --bandwidth that a byte crosses a link about once, and that a queue causes no election.
+ * A timeout that counts the time in a queue repeats what is still on its way, and so makes the queue longer.
+ * base/delay.h and its users keep this rule.
+ */
+#include "tests/sim/ledger.h"
+#include "tests/sim/sim.h"
+
+enum {
+    LARGE_SIZE = 16 << 10,
+    /* Bytes that may come again, in percent of the committed ones. */
+    ENTRIES_PERCENT = 15,
+    OTHERS_PERCENT = 5,
+    /* A new leader, or a new owner of a vnode, needs the requests under way again. */
+    SPARE_SIZE = SIM_BANDWIDTH_CALLS * SIM_BANDWIDTH_VALUE_SIZE_MAX,
+};
+
+void check_bandwidth_arrived(struct sim *sim, const struct sim_head *head,
+                             const struct wire_envelope *envelope)
+{
+    struct sim_bandwidth *bandwidth = &sim->bandwidth;
+    if (envelope->type == WIRE_TYPE_CONSENSUS)
+        bandwidth->entries_size += envelope->payload.size;
+    if (envelope->type == WIRE_TYPE_CONSENSUS || envelope->type >= WIRE_TYPE_BEACON ||
+        envelope->payload.size < LARGE_SIZE)
+        return;
+    uint64_t hash = base_hash_seeded(envelope->payload, (uint64_t)head->from << 32 | head->to);
+    for (size_t i = 0; i < bandwidth->payload_count; i++) {
+        if (bandwidth->payloads[i] == hash) {
+            bandwidth->repeated_size[envelope->type] += envelope->payload.size;
+            return;
+        }
+    }
+    bandwidth->payloads =
+        base_array_reserve(sim->allocator, bandwidth->payloads, &bandwidth->payloads_capacity,
+                           bandwidth->payload_count + 1, sizeof(*bandwidth->payloads));
+    bandwidth->payloads[bandwidth->payload_count++] = hash;
+}
+
+/* Groups that are added later need an election, so only the first ones count. */
+void check_bandwidth_elections(struct sim *sim)
+{
+    struct sim_bandwidth *bandwidth = &sim->bandwidth;
+    for (uint32_t i = 0; i < sim->options.nodes; i++) {
+        uint64_t count = 0;
+        for (uint32_t g = 0; g <= sim->options.groups && sim->hosts[i].node != NULL; g++) {
+            const struct consensus_counters *counters =
+                shard_node_replica_counters(sim->hosts[i].node, g);
+            count += counters == NULL ? 0 : counters->elections_started;
+        }
+        /* Before the first request, the count is that of the cluster's birth. */
+        if (count > bandwidth->elections[i] && bandwidth->value_number > 0 &&
+            sim->now_us > bandwidth->elections_until_us)
+            sim_fail(sim, "bandwidth", "node %u starts an election, although all leaders live",
+                     i + 1);
+        bandwidth->elections[i] = count;
+    }
+}
+
+void check_bandwidth(struct sim *sim)
+{
+    const struct sim_bandwidth *bandwidth = &sim->bandwidth;
+    uint64_t committed = sim->ledger->decided_size, followers = sim->options.replicas - 1;
+    if (bandwidth->answered == 0)
+        sim_fail(sim, "bandwidth", "no large request was answered");
+    if (bandwidth->entries_size >
+        followers * (committed * (100 + ENTRIES_PERCENT) / 100 + SPARE_SIZE))
+        sim_fail(sim, "bandwidth",
+                 "%llu followers have got %llu bytes of entries for %llu committed ones",
+                 (unsigned long long)followers, (unsigned long long)bandwidth->entries_size,
+                 (unsigned long long)committed);
+    for (enum wire_type type = WIRE_TYPE_REQUEST; type < WIRE_TYPE_BEACON; type++) {
+        if (bandwidth->repeated_size[type] > committed * OTHERS_PERCENT / 100 + SPARE_SIZE)
+            sim_fail(sim, "bandwidth",
+                     "%llu bytes of %s messages came again, for %llu committed ones",
+                     (unsigned long long)bandwidth->repeated_size[type], wire_type_name(type),
+                     (unsigned long long)committed);
+    }
+}

@@ -265,8 +265,10 @@ void replica_stretch(struct replica *replica, uint32_t stretch_ms)
 
 static void election_postpone(struct replica *replica, uint64_t wait_start_ms)
 {
-    if (replica->election_at_ms < wait_start_ms + replica->silence_max_ms)
-        replica->election_at_ms = wait_start_ms + replica->silence_max_ms;
+    uint64_t rest_ms = replica_patience_ms(replica) - replica->config.election_timeout_ms;
+    uint64_t at_ms = wait_start_ms + replica->silence_max_ms + rest_ms;
+    if (replica->election_at_ms < at_ms)
+        replica->election_at_ms = at_ms;
 }
 
 void replica_delayed(struct replica *replica, uint32_t node, uint32_t delay_ms)

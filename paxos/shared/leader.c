@@ -69,12 +69,13 @@ void replica_leader_persisted(struct replica *replica)
 void replica_leader_tick(struct replica *replica)
 {
     uint64_t heard[REPLICA_PEERS_MAX] = {0};
-    for (uint32_t i = 0; i < replica->peer_count; i++)
-        heard[i] = i == replica->self ? replica->now_ms
-                                      : replica_wait_start(replica, i, replica->peers[i].heard_ms);
+    for (uint32_t i = 0; i < replica->peer_count; i++) {
+        uint64_t heard_ms = replica->peers[i].heard_ms;
+        if (heard_ms < replica->woken_ms)
+            heard_ms = replica->woken_ms;
+        heard[i] = i == replica->self ? replica->now_ms : replica_wait_start(replica, i, heard_ms);
+    }
     uint64_t quorum_ms = replica_quorum_value(heard, replica->voters);
-    if (quorum_ms < replica->woken_ms)
-        quorum_ms = replica->woken_ms;
     if (replica->now_ms - quorum_ms >= replica_patience_ms(replica)) {
         replica_step_down(replica);
         return;

@@ -7,7 +7,7 @@ BASE_COUNTER(shard_node_counters, link_delays, "link_delays", TOTAL, "messages",
              "Beacons that have shown a queue on the link to another node. They rise while the "
              "network is the bottleneck.");
 
-/* A resting group has nothing on its way, and long timeouts. */
+/* A resting group has long timeouts, so a short delay is not worth a turn of it. */
 static void tell_replicas(struct node_core *node, uint32_t peer, uint32_t delay_ms)
 {
     const struct consensus_event event = {.type = CONSENSUS_DELAYED, .u.delayed = {peer, delay_ms}};
@@ -17,7 +17,7 @@ static void tell_replicas(struct node_core *node, uint32_t peer, uint32_t delay_
         if (replica->consensus == NULL || replica->is_stopped)
             continue;
         shard_group_info(replica->consensus, &info);
-        if (!info.resting &&
+        if ((!info.resting || delay_ms >= node->config.timing.rest_interval_ms) &&
             (info.leader_node == peer || shard_group_member_on(replica->consensus, peer) != NULL))
             node_tell_replica(node, replica, event);
     }

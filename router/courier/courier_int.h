@@ -110,6 +110,7 @@ struct router_replica {
     uint64_t hello_at_us; /* When the last HELLO was sent. */
     /* When the newest HELLO was sent that the node has answered. 0: the node is too old to say. */
     uint64_t echo_us;
+    uint64_t copied_us; /* When it got copies of stale reads. 0: it has replied since. */
     bool hello_wanted;
 };
 

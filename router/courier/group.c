@@ -586,6 +586,7 @@ void router_group_reply(struct router_courier *courier, struct router_group *gro
     struct router_replica *replica = &group->replicas[index];
     if (reply->credit > replica->credit)
         replica->credit = reply->credit;
+    replica->copied_us = 0;
     clock_note(courier, group, reply->clock, group->leader == index ? reply->stamp : 0);
     if (reply->stamp != 0)
         group->clock_ahead_ms = reply->clock_ahead_ms;
@@ -805,13 +806,15 @@ static uint64_t stale_copy_at_us(const struct router_courier *courier,
     return group->leader == ROUTER_NO_LEADER ? 0 : request->created_us + silence_us;
 }
 
-/* The next replica in turn that has credit and does not lead. NULL: there is none. */
+/* The next replica in turn that has credit and does not lead. NULL: there is none. A replica whose answer
+ * to earlier copies may still be queued gets no more, since each copy would bring the values again. */
 static struct router_replica *stale_replica(struct router_group *group)
 {
     for (uint32_t i = 0; i < group->replica_count; i++) {
         uint32_t index = group->stale_next++ % group->replica_count;
         struct router_replica *replica = &group->replicas[index];
-        if (index != group->leader && replica->sequence < replica->credit)
+        bool is_answering = replica->echo_us != 0 && replica->echo_us < replica->copied_us;
+        if (index != group->leader && replica->sequence < replica->credit && !is_answering)
             return replica;
     }
     return NULL;
@@ -875,6 +878,7 @@ static void stale_turn(struct router_courier *courier, struct router_group *grou
     head.request_count += stale_copy(courier, group, group->sent.first, replica, start);
     if (head.request_count == 0)
         return;
+    replica->copied_us = courier->now_us;
     struct router_message *message =
         router_courier_send(courier, replica->peer, replica->node, WIRE_TYPE_REQUEST, &head.base);
     message->incarnation = replica->incarnation;

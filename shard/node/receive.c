@@ -267,7 +267,7 @@ static enum torc_status receive_from_peer(struct shard_node *node, struct node_p
     else if (envelope->type == WIRE_TYPE_BEACON)
         node_handle_beacon(&node->core, peer, (const Torc__Wire__Beacon *)body);
     else if (envelope->type == WIRE_TYPE_TRANSACTION)
-        node_receive_transaction(&node->core, (const Torc__Wire__Transaction *)body,
+        node_receive_transaction(node->groups, peer, (const Torc__Wire__Transaction *)body,
                                  envelope->payload);
     else if (envelope->type == WIRE_TYPE_MOVE)
         node_receive_move(node->groups, peer, (const Torc__Wire__Move *)body, envelope->payload);

@@ -50,8 +50,8 @@ void node_settle_receive(struct node_core *node, uint64_t route,
                          const Torc__Wire__Recover *request);
 
 /* leaders.c */
-void node_receive_transaction(struct node_core *node, const Torc__Wire__Transaction *body,
-                              struct base_bytes payload);
+void node_receive_transaction(struct node_groups *groups, const struct node_peer *peer,
+                              const Torc__Wire__Transaction *body, struct base_bytes payload);
 void node_receive_move(struct node_groups *groups, const struct node_peer *peer,
                        const Torc__Wire__Move *body, struct base_bytes payload);
 /* Delivers the answers for removed groups to the leaders that asked. These must have finished their

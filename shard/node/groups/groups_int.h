@@ -11,6 +11,7 @@ enum { NODE_LEADERS_MAX = 64 };
 struct node_leader { /* The leader of a group that has no replica here. */
     uint32_t group, node;
     uint64_t heard_ms;
+    uint64_t guessed_ms; /* When a large message was first sent there since then. 0: none was. */
 };
 
 struct node_replica_groups { /* Each replica with consensus has one. */

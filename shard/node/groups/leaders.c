@@ -5,7 +5,11 @@
 #include "base/assert.h"
 #include "shard/node/groups/groups_int.h"
 
-enum { LEADERS_TRUSTED_MS = 1000 };
+enum {
+    LEADERS_TRUSTED_MS = 1000,
+    LEADERS_LARGE_SIZE = 64 << 10, /* A larger payload does not go to all replicas at first. */
+    LEADERS_GUESS_MS = 50,         /* Less than any sender waits before it repeats a message. */
+};
 
 /* ---- Who leads ---- */
 
@@ -36,6 +40,24 @@ static uint32_t leader_of(const struct node_groups *groups, const struct node_re
         const struct node_leader *leader = &groups->leaders[i];
         if (leader->group == group && groups->node->now_ms - leader->heard_ms < LEADERS_TRUSTED_MS)
             return leader->node;
+    }
+    return 0;
+}
+
+/* Returns the node that last spoke for the group, however long ago. That node may no longer lead, and then
+ * stays silent. So a repeat of the message gets 0, as does a group that was never heard. */
+static uint32_t guess_leader(struct node_groups *groups, uint32_t group)
+{
+    const struct node_core *node = groups->node;
+    for (uint32_t i = 0; i < groups->leader_count; i++) {
+        struct node_leader *leader = &groups->leaders[i];
+        if (leader->group != group)
+            continue;
+        if (leader->guessed_ms == 0)
+            leader->guessed_ms = node->now_ms;
+        uint64_t start_ms =
+            base_delay_start(node->turn.delay, leader->guessed_ms, BASE_DELAY_ROUND_TRIP);
+        return node->now_ms < start_ms + LEADERS_GUESS_MS ? leader->node : 0;
     }
     return 0;
 }
@@ -105,11 +127,14 @@ void node_removed_answers_turn(struct node_groups *groups)
 
 /* Sends a message to the node that leads the group. If that is unknown (0), all nodes with a
  * replica get it, and those that do not lead ignore it. */
-static void send_to_leader(struct node_core *node, uint32_t group_id, uint32_t leader,
+static void send_to_leader(struct node_groups *groups, uint32_t group_id, uint32_t leader,
                            enum wire_type type, const ProtobufCMessage *body,
                            struct base_bytes payload)
 {
+    struct node_core *node = groups->node;
     const struct cluster_map_group *group = cluster_map_find_group(&node->map, group_id);
+    if (leader == 0 && payload.size > LEADERS_LARGE_SIZE)
+        leader = guess_leader(groups, group_id);
     for (uint32_t i = 0; group != NULL && i < group->replica_count; i++) {
         uint32_t to = group->replicas[i].node;
         if (to != node->config.id && (leader == 0 || to == leader))
@@ -132,13 +157,13 @@ void node_leader_says(struct node_groups *groups, const struct shard_leader_mess
         struct shard_codec_move encoded;
         shard_codec_move_init(&encoded, message->move);
         encoded.body.recovery = recovery;
-        send_to_leader(node, message->to, leader, WIRE_TYPE_MOVE, &encoded.body.base,
+        send_to_leader(groups, message->to, leader, WIRE_TYPE_MOVE, &encoded.body.base,
                        message->move->entry);
     } else {
         struct shard_codec_transaction encoded;
         shard_codec_transaction_init(&encoded, message->transaction);
         encoded.body.recovery = recovery;
-        send_to_leader(node, message->to, replica == NULL ? 0 : leader, WIRE_TYPE_TRANSACTION,
+        send_to_leader(groups, message->to, replica == NULL ? 0 : leader, WIRE_TYPE_TRANSACTION,
                        &encoded.body.base, message->transaction->payload);
     }
 }
@@ -155,9 +180,10 @@ static void note_received(struct node_core *node, struct node_replica *replica,
         node_wake_replica(replica);
 }
 
-void node_receive_transaction(struct node_core *node, const Torc__Wire__Transaction *body,
-                              struct base_bytes payload)
+void node_receive_transaction(struct node_groups *groups, const struct node_peer *peer,
+                              const Torc__Wire__Transaction *body, struct base_bytes payload)
 {
+    struct node_core *node = groups->node;
     struct txn_message message;
     struct node_replica *replica = find_running(node, body->to);
     if (!listens(replica, body->recovery) || node->greeting) {
@@ -167,6 +193,8 @@ void node_receive_transaction(struct node_core *node, const Torc__Wire__Transact
     enum torc_status status = shard_codec_transaction_read(body, payload, &message);
     if (status == TORC_OK)
         status = take_transaction(node, replica, &message);
+    if (status == TORC_OK)
+        note_leader(groups, message.from, peer->id);
     note_received(node, replica, status);
 }
 

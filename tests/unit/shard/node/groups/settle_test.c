@@ -78,7 +78,8 @@ Test(node_settle, messages_from_before_the_recovery_are_dropped)
     struct node_core *node = &trio_node(trio, 1)->core;
     uint64_t refused = node->counters.refused_replica;
     for (encoded.body.recovery = 0; encoded.body.recovery <= 1; encoded.body.recovery++) {
-        node_receive_transaction(node, &encoded.body, base_bytes_of(NULL, 0));
+        node_receive_transaction(trio_node(trio, 1)->groups, &node->peers[0], &encoded.body,
+                                 base_bytes_of(NULL, 0));
         cr_assert_eq(node->counters.refused_replica, refused + 1);
     }
 }

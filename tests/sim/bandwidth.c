@@ -11,6 +11,7 @@ enum {
     BANDWIDTH_STEP_US = 20000,
     BANDWIDTH_KEYS = 4, /* For each call. Calls share no key, so no transaction has to try again. */
     BANDWIDTH_OPS_MAX = 2,
+    BANDWIDTH_STALENESS_MS = 10000,
     BANDWIDTH_PAUSE_US_MAX = 500000,
     /* A node that dies may lead, and its successor may need a large entry of the third node. */
     BANDWIDTH_ELECTION_US = 4000000,
@@ -28,6 +29,7 @@ static void ask(struct sim *sim, uint32_t index)
     static uint8_t value[SIM_BANDWIDTH_VALUE_SIZE_MAX], ops[SIM_BANDWIDTH_VALUE_SIZE_MAX + 1024];
     struct sim_router *router = &sim->routers[SIM_BANDWIDTH_ROUTER];
     bool reads = sim_chance(sim, 200);
+    bool is_stale = reads && sim_chance(sim, 500);
     uint16_t count = (uint16_t)(reads ? 1 : sim_draw(sim, 1, BANDWIDTH_OPS_MAX));
     uint64_t first = sim_draw(sim, 0, BANDWIDTH_KEYS - 1);
     size_t size = 0, left = sim_draw(sim, sizeof(value) / 3, sizeof(value));
@@ -50,6 +52,8 @@ static void ask(struct sim *sim, uint32_t index)
         &(struct router_courier_request){
             .ops = base_bytes_of(ops, size),
             .op_count = count,
+            .flags = is_stale ? WIRE_REQUEST_STALE : 0,
+            .staleness_ms = is_stale ? BANDWIDTH_STALENESS_MS : 0,
             .deadline_us = sim->now_us + sim->options.request_timeout_ms * UINT64_C(1000),
             .call = &sim->bandwidth.calls[index]});
 }

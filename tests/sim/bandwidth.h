@@ -28,9 +28,9 @@ struct sim_bandwidth {
     uint64_t leaves_us, returns_us;
 
     /* For the checker. */
-    uint64_t elections[SIM_NODES_MAX]; /* As last seen. */
-    uint64_t elections_until_us;       /* They have a reason until then. */
-    uint64_t entries_size;             /* Bytes of entries that have arrived. */
+    uint64_t elections[SIM_NODES_MAX][SIM_GROUPS_MAX]; /* As last seen. */
+    uint64_t elections_until_us;                       /* They have a reason until then. */
+    uint64_t entries_size;                             /* Bytes of entries that have arrived. */
     uint64_t
         repeated_size[WIRE_TYPE_BEACON]; /* Bytes of large payloads that came again, by type. */
     uint64_t *payloads;                  /* A hash of each large payload with its link. */

@@ -4,6 +4,7 @@
  * base/delay.h and its users keep this rule.
  */
 #include "tests/sim/ledger.h"
+#include "tests/sim/operator.h"
 #include "tests/sim/sim.h"
 
 enum {
@@ -37,23 +38,24 @@ void check_bandwidth_arrived(struct sim *sim, const struct sim_head *head,
     bandwidth->payloads[bandwidth->payload_count++] = hash;
 }
 
-/* Groups that are added later need an election, so only the first ones count. */
+/* A group that is added needs an election, and the last replica of a removed one may try one. */
 void check_bandwidth_elections(struct sim *sim)
 {
     struct sim_bandwidth *bandwidth = &sim->bandwidth;
+    /* Before the first request, the counts are those of the cluster's birth. */
+    bool has_reason = bandwidth->value_number == 0 || sim->now_us <= bandwidth->elections_until_us;
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
-        uint64_t count = 0;
         for (uint32_t g = 0; g <= sim->options.groups && sim->hosts[i].node != NULL; g++) {
             const struct consensus_counters *counters =
                 shard_node_replica_counters(sim->hosts[i].node, g);
-            count += counters == NULL ? 0 : counters->elections_started;
+            uint64_t count = counters == NULL ? 0 : counters->elections_started;
+            if (count > bandwidth->elections[i][g] && !has_reason &&
+                cluster_map_find_group(moves_map(sim), g) != NULL)
+                sim_fail(sim, "bandwidth",
+                         "group %u: node %u starts an election, although all leaders live", g,
+                         i + 1);
+            bandwidth->elections[i][g] = count;
         }
-        /* Before the first request, the count is that of the cluster's birth. */
-        if (count > bandwidth->elections[i] && bandwidth->value_number > 0 &&
-            sim->now_us > bandwidth->elections_until_us)
-            sim_fail(sim, "bandwidth", "node %u starts an election, although all leaders live",
-                     i + 1);
-        bandwidth->elections[i] = count;
     }
 }
 

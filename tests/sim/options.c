@@ -287,7 +287,8 @@ void sim_options_draw_bandwidth(struct sim_options *options)
         return;
     options->faults = options->seed % 4 == 0 ? UINT64_C(1) << SIM_FAULT_moves : 0;
     options->wrong_clock_node = 0;
-    options->nodes = options->replicas = 3;
+    options->nodes = options->seed % 3 == 0 ? SIM_NODES_MAX : 3;
+    options->replicas = 3;
 }
 
 void sim_options_draw_long(struct sim_options *options)

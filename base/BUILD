@@ -163,6 +163,16 @@ cc_library(
     deps = [":base"],
 )
 
+# Text files as users save them.
+cc_library(
+    name = "text",
+    srcs = ["text.c"],
+    hdrs = ["text.h"],
+    copts = TORC_CORE_COPTS,
+    visibility = [":shells"],
+    deps = [":base"],
+)
+
 # The scheduling policy of threads. For the servers' main programs.
 cc_library(
     name = "scheduling",
@@ -211,6 +221,7 @@ cc_library(
         ":log",
         ":program",
         ":yaml",
+        ":text",
     ],
 )
 

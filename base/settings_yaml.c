@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/settings_int.h"
+#include "base/text.h"
 
 /* The state while one text is read. */
 struct reader {
@@ -304,6 +305,18 @@ static void stream_read(struct reader *reader)
                  "settings must be a single document: remove the line \"---\"");
 }
 
+static void text_read(struct base_settings *settings, const char *file, struct base_bytes text,
+                      struct base_settings_error *error)
+{
+    struct reader reader = {.settings = settings, .file = file, .text = text, .error = error};
+    TORC_ASSERT(yaml_parser_initialize(&reader.yaml) == 1);
+    yaml_parser_set_input_string(&reader.yaml, text.data, text.size);
+    stream_read(&reader);
+    if (reader.has_event)
+        yaml_event_delete(&reader.event);
+    yaml_parser_delete(&reader.yaml);
+}
+
 enum torc_status base_settings_parse(struct base_settings *settings, const char *file,
                                      struct base_bytes text, struct base_settings_error *ret_error)
 {
@@ -314,13 +327,16 @@ enum torc_status base_settings_parse(struct base_settings *settings, const char 
         return TORC_MALFORMED;
     }
     snprintf(settings->file, sizeof(settings->file), "%.200s", file);
-    struct reader reader = {.settings = settings, .file = file, .text = text, .error = ret_error};
-    TORC_ASSERT(yaml_parser_initialize(&reader.yaml) == 1);
-    yaml_parser_set_input_string(&reader.yaml, text.data, text.size);
-    stream_read(&reader);
-    if (reader.has_event)
-        yaml_event_delete(&reader.event);
-    yaml_parser_delete(&reader.yaml);
+    size_t size, room = BASE_TEXT_ROOM(text.size);
+    uint8_t *plain = base_alloc(base_allocator_system(), room);
+    const char *flaw = base_text_read(text, BASE_TEXT_WORDS, plain, &size);
+    if (flaw == NULL) {
+        text_read(settings, file, base_bytes_of(plain, size), ret_error);
+    } else {
+        settings_error_add(ret_error, "%.200s: %s", file, flaw);
+        settings->cut = true;
+    }
+    base_free(base_allocator_system(), plain, room);
     settings_derive(settings);
     return ret_error->count == 0 ? TORC_OK : TORC_MALFORMED;
 }

@@ -70,6 +70,7 @@ cc_library(
     deps = [
         ":address",
         "//base",
+        "//base:text",
         "//base:zmq",
     ],
 )

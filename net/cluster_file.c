@@ -73,7 +73,7 @@ enum torc_status net_cluster_file_read(const char *path, char error[NET_KEY_ERRO
 {
     struct net_small_file file;
     char flaw[NET_KEY_ERROR_SIZE];
-    enum torc_status status = net_small_file_read(path, error, &file);
+    enum torc_status status = net_small_file_read_text(path, error, &file);
     if (status != TORC_OK)
         return status;
     if ((file.mode & S_IWOTH) != 0)

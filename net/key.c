@@ -93,7 +93,7 @@ enum torc_status net_key_file_read(const char *path, char error[NET_KEY_ERROR_SI
     struct net_small_file file;
     struct net_key_pair pair;
     char flaw[NET_KEY_ERROR_SIZE];
-    enum torc_status status = net_small_file_read(path, error, &file);
+    enum torc_status status = net_small_file_read_text(path, error, &file);
     if (status != TORC_OK)
         return status;
     status = TORC_INVALID;

@@ -14,9 +14,12 @@ struct net_small_file {
     mode_t mode; /* Only the permissions. */
 };
 
-/* Both return as net_key_file_read and net_key_file_write do. */
+/* These return as net_key_file_read and net_key_file_write do. */
 enum torc_status net_small_file_read(const char *path, char error[NET_KEY_ERROR_SIZE],
                                      struct net_small_file *ret_file) TORC_MUST_CHECK;
+/* As net_small_file_read, and turns the bytes into plain lines (base/text.h). */
+enum torc_status net_small_file_read_text(const char *path, char error[NET_KEY_ERROR_SIZE],
+                                          struct net_small_file *ret_file) TORC_MUST_CHECK;
 enum torc_status net_small_file_make(const char *path, struct base_bytes content, mode_t mode,
                                      char error[NET_KEY_ERROR_SIZE]) TORC_MUST_CHECK;
 

@@ -33,6 +33,7 @@ cc_library(
     deps = [
         ":openssl",
         "//base",
+        "//base:text",
     ],
 )
 

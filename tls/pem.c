@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/text.h"
 
 const char *tls_pem_reason(void)
 {
@@ -39,7 +40,22 @@ static const char *copy_file(int fd, BIO *to)
     return count < 0 ? strerrordesc_np(errno) : NULL;
 }
 
-/* Returns the bytes of the file in memory that is wiped when it is freed. */
+/* Replaces the bytes by their plain lines. Returns NULL, or what is wrong. */
+static const char *make_plain(BIO *bytes)
+{
+    char *data = NULL;
+    size_t file_size = (size_t)BIO_get_mem_data(bytes, &data), size = 0;
+    uint8_t *text = OPENSSL_secure_malloc(BASE_TEXT_ROOM(file_size));
+    TORC_ASSERT(text != NULL);
+    const char *flaw = base_text_read(base_bytes_of(data, file_size), BASE_TEXT_WORDS, text, &size);
+    (void)BIO_reset(bytes);
+    int written = size > 0 ? BIO_write(bytes, text, (int)size) : 0;
+    TORC_ASSERT((size_t)written == size);
+    OPENSSL_secure_clear_free(text, BASE_TEXT_ROOM(file_size));
+    return flaw;
+}
+
+/* Returns the text of the file in memory that is wiped when it is freed. */
 static BIO *read_file(const char *role, const char *path, char text[TLS_TEXT_SIZE])
 {
     BIO *bytes = BIO_new(BIO_s_secmem());
@@ -49,6 +65,8 @@ static BIO *read_file(const char *role, const char *path, char text[TLS_TEXT_SIZ
     const char *flaw = fd < 0 ? strerrordesc_np(errno) : copy_file(fd, bytes);
     if (fd >= 0)
         close(fd);
+    if (flaw == NULL)
+        flaw = make_plain(bytes);
     ERR_clear_error();
     if (flaw == NULL)
         return bytes;

@@ -49,6 +49,16 @@ static enum tls_probe_result ask(SSL *ssl, const char *question, char text[TLS_T
     return TLS_PROBE_REFUSED;
 }
 
+/* If the file cannot be read, the context trusts nobody. */
+static void trust(SSL_CTX *context, const char *path)
+{
+    char unused[TLS_TEXT_SIZE];
+    STACK_OF(X509) *certificates = tls_pem_certificates("ca-cert-file", path, unused);
+    for (int i = 0; i < sk_X509_num(certificates); i++)
+        (void)X509_STORE_add_cert(SSL_CTX_get_cert_store(context), sk_X509_value(certificates, i));
+    tls_pem_certificates_free(certificates);
+}
+
 enum tls_probe_result tls_probe(const struct tls_probe *probe, char text[TLS_TEXT_SIZE])
 {
     text[0] = '\0';
@@ -59,7 +69,7 @@ enum tls_probe_result tls_probe(const struct tls_probe *probe, char text[TLS_TEX
     TORC_ASSERT(context != NULL);
     SSL_CTX_set_verify(context, SSL_VERIFY_PEER, NULL);
     SSL_CTX_set_options(context, SSL_OP_IGNORE_UNEXPECTED_EOF);
-    (void)SSL_CTX_load_verify_file(context, probe->ca_cert_file); /* Else it trusts nobody. */
+    trust(context, probe->ca_cert_file);
     ERR_clear_error();
     SSL *ssl = SSL_new(context);
     int done = ssl != NULL && SSL_set_fd(ssl, fd) == 1 && SSL_set1_host(ssl, "127.0.0.1") == 1;

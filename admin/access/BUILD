@@ -33,6 +33,7 @@ cc_library(
         "//access",
         "//acl",
         "//admin/cli",
+        "//base:text",
         "//net:key",
     ],
 )

@@ -8,6 +8,7 @@
 #include "acl/user.h"
 #include "admin/cli/report.h"
 #include "base/assert.h"
+#include "base/text.h"
 
 void admin_admission_init(struct admin_admission *plan, const struct access_record *record)
 {
@@ -64,16 +65,21 @@ int admin_admission_set_password(struct admin_admission *plan, const char *passw
 
 bool admin_password_read(const char *path, char ret_password[ADMIN_PASSWORD_SIZE])
 {
-    static const char byte_order_mark[] = "\xef\xbb\xbf";
+    uint8_t file[4 * ADMIN_PASSWORD_SIZE], text[BASE_TEXT_ROOM(sizeof(file))];
+    size_t size = 0;
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    ssize_t size = fd >= 0 ? read(fd, ret_password, ADMIN_PASSWORD_SIZE - 1) : 0;
+    ssize_t file_size = fd >= 0 ? read(fd, file, sizeof(file)) : 0;
     if (fd >= 0)
         close(fd);
-    ret_password[size > 0 && size < ADMIN_PASSWORD_SIZE - 1 ? size : 0] = '\0';
+    bool fits = file_size > 0 && (size_t)file_size < sizeof(file) &&
+                base_text_read(base_bytes_of(file, (size_t)file_size), BASE_TEXT_VALUES, text,
+                               &size) == NULL &&
+                size < ADMIN_PASSWORD_SIZE - 1;
+    (void)snprintf(ret_password, ADMIN_PASSWORD_SIZE, "%.*s", fits ? (int)size : 0,
+                   (const char *)text);
     ret_password[strcspn(ret_password, "\r\n")] = '\0';
-    size_t skipped = strlen(byte_order_mark);
-    if (strncmp(ret_password, byte_order_mark, skipped) == 0)
-        memmove(ret_password, ret_password + skipped, strlen(ret_password + skipped) + 1);
+    explicit_bzero(file, sizeof(file));
+    explicit_bzero(text, sizeof(text));
     return ret_password[0] != '\0';
 }
 

@@ -18,6 +18,7 @@ cc_library(
         "//admin/client",
         "//base",
         "//base:log",
+        "//base:text",
         "//cluster",
         "//net:address",
         "//net:key",

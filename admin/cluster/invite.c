@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/hash.h"
+#include "base/text.h"
 
 #define HEADING "== "
 #define MADE    "== made "
@@ -32,8 +33,6 @@ static bool take_line(struct base_bytes *text, struct base_bytes *ret_line)
         size_t size = end != NULL ? (size_t)(end - text->data) + 1 : text->size;
         struct base_bytes line = base_bytes_of(text->data, size);
         *text = base_bytes_of(text->data + size, text->size - size);
-        while (take_prefix(&line, "\xef\xbb\xbf"))
-            continue;
         while (line.size > 0 && memchr(" \t\r\n", line.data[line.size - 1], 4) != NULL)
             line.size--;
         *ret_line = line;
@@ -147,7 +146,13 @@ bool admin_invite_parse(struct base_bytes text, char error[NET_KEY_ERROR_SIZE],
 {
     char flaw[NET_KEY_ERROR_SIZE];
     memset(invite, 0, sizeof(*invite));
-    const char *damage = split(text, invite);
+    size_t size, room = BASE_TEXT_ROOM(text.size);
+    uint8_t *plain = base_alloc(base_allocator_system(), room);
+    const char *damage = base_text_read(text, BASE_TEXT_WORDS, plain, &size);
+    if (damage == NULL)
+        damage = split(base_bytes_of(plain, size), invite);
+    explicit_bzero(plain, room);
+    base_free(base_allocator_system(), plain, room);
     if (damage != NULL) {
         snprintf(error, NET_KEY_ERROR_SIZE, "%s", damage);
         return false;

@@ -7,7 +7,7 @@
  *   == end 5f0c2e1d4b3a6978
  *
  * The last line has a checksum of the lines before it, so that a paste that lost or changed a line is
- * noticed. It is no signature. Byte order marks, blanks at the end of a line, empty lines, and whatever stands
+ * noticed. It is no signature. The encoding, the ends of lines (base/text.h), empty lines, and whatever stands
  * before the first file or after the last line do not count.
  */
 #ifndef TORC_ADMIN_CLUSTER_INVITE_H

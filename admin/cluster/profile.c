@@ -127,11 +127,12 @@ static int read_names(struct profile *profile)
 {
     static struct net_small_file file;
     char path[PATH_MAX], error[NET_KEY_ERROR_SIZE], text[sizeof(file.bytes) + 1];
-    enum torc_status status = net_small_file_read(path_of(profile, "names", path), error, &file);
+    enum torc_status status =
+        net_small_file_read_text(path_of(profile, "names", path), error, &file);
     if (status != TORC_OK)
         return status == TORC_NOT_FOUND ? 0 : admin_refuse("%s", error);
     snprintf(text, sizeof(text), "%.*s", (int)file.size, (const char *)file.bytes);
-    return add_each(profile, text + (strncmp(text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0), 0 /* port */);
+    return add_each(profile, text, 0 /* port */);
 }
 
 static int write_names(const struct profile *profile)
@@ -206,7 +207,7 @@ static int write_invites(const struct profile *profile)
     invite.made_ms = (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
     for (size_t i = 0; i < ADMIN_INVITE_FILES; i++) {
         path_of(profile, admin_invite_names[i], path);
-        if (net_small_file_read(path, error, &invite.files[i]) != TORC_OK)
+        if (net_small_file_read_text(path, error, &invite.files[i]) != TORC_OK)
             return admin_refuse("%s", error);
     }
     int code = write_invite(profile, "invite", &invite);

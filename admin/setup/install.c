@@ -186,7 +186,7 @@ static bool file_has(const char *path, const char *text)
 {
     static struct net_small_file file;
     char error[NET_KEY_ERROR_SIZE];
-    return net_small_file_read(path, error, &file) == TORC_OK &&
+    return net_small_file_read_text(path, error, &file) == TORC_OK &&
            memmem(file.bytes, file.size, text, strlen(text)) != NULL;
 }
 

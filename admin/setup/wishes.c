@@ -65,7 +65,7 @@ int admin_setup_wishes_read(const char *path, struct admin_setup_wishes *ret_wis
     char *rest = NULL;
     size_t count = 1, none;
     admin_setup_wishes_init(ret_wishes, options);
-    enum torc_status status = net_small_file_read(path, error, &file);
+    enum torc_status status = net_small_file_read_text(path, error, &file);
     if (status != TORC_OK)
         return status == TORC_NOT_FOUND ? 0 : admin_fail("%s", error);
     snprintf(text, sizeof(text), "%.*s", (int)file.size, (const char *)file.bytes);

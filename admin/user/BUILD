@@ -17,5 +17,6 @@ cc_library(
         "//admin/client",
         "//base",
         "//base:jansson",
+        "//base:text",
     ],
 )

@@ -55,7 +55,7 @@ static int plan(struct admin_users *users, void *context)
 static int file_read(const char *path, struct acl_file *ret_file)
 {
     struct base_builder text = base_builder_empty(base_allocator_system()), error = text;
-    int code = admin_users_file(path, FILE_SIZE_MAX, &text);
+    int code = admin_users_file(path, FILE_SIZE_MAX, BASE_TEXT_WORDS, &text);
     if (code == 0 && !acl_file_read(base_builder_bytes(&text), ret_file, &error))
         code = admin_refuse("%s, %.*s", path, (int)error.size, (const char *)error.data);
     base_builder_fini(&text);

@@ -1,4 +1,5 @@
 /* The commands `user set` and `user delete`. */
+#include <ctype.h>
 #include <stdlib.h>
 
 #include "admin/cli/json.h"
@@ -35,7 +36,7 @@ static int set_plan(struct admin_users *users, void *context)
 static int password_add(struct setting *setting, const char *path)
 {
     struct base_builder *text = &setting->text;
-    int code = admin_users_file(path, ACL_TEXT_SIZE_MAX, text);
+    int code = admin_users_file(path, ACL_TEXT_SIZE_MAX, BASE_TEXT_VALUES, text);
     if (code != 0)
         return code;
     while (text->size > 0 &&
@@ -43,6 +44,11 @@ static int password_add(struct setting *setting, const char *path)
         text->size--;
     if (text->size == 0 || memchr(text->data, '\n', text->size) != NULL)
         return admin_refuse("%s must have one line, the password", path);
+    if (isblank(text->data[0]) || isblank(text->data[text->size - 1]))
+        admin_print(stderr,
+                    "warning: the password in %s begins or ends with a blank. Clients must send "
+                    "that too.\n",
+                    path);
     base_builder_text(&setting->password, ">");
     base_builder_append(&setting->password, base_builder_bytes(text));
     setting->rules[setting->rule_count++] = base_bytes_text("resetpass");

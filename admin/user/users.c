@@ -119,7 +119,7 @@ int admin_users_change(struct admin_users *users, admin_users_plan *plan, void *
 
 /* ---- Files and output ---- */
 
-int admin_users_file(const char *path, size_t size_max, struct base_builder *out)
+static int bytes_read(const char *path, size_t size_max, struct base_builder *out)
 {
     bool is_input = strcmp(path, "-") == 0;
     FILE *file = is_input ? stdin : fopen(path, "re");
@@ -133,6 +133,32 @@ int admin_users_file(const char *path, size_t size_max, struct base_builder *out
         code = admin_refuse("%s has more than %zu bytes", path, size_max);
     if (!is_input)
         fclose(file);
+    return code;
+}
+
+static int text_make(const char *path, struct base_bytes bytes, enum base_text_kind kind,
+                     struct base_builder *out)
+{
+    uint8_t *text = base_builder_resize(out, BASE_TEXT_ROOM(bytes.size));
+    const char *flaw = base_text_read(bytes, kind, text, &out->size);
+    if (flaw != NULL)
+        return admin_refuse("%s: %s", path, flaw);
+    if (kind == BASE_TEXT_VALUES && (base_text_has_mark(bytes) || base_text_is_wide(bytes)))
+        admin_print(stderr,
+                    "warning: %s has a byte order mark, or is in UTF-16. Clients must send its "
+                    "text in UTF-8, without the mark.\n",
+                    path);
+    return 0;
+}
+
+int admin_users_file(const char *path, size_t size_max, enum base_text_kind kind,
+                     struct base_builder *out)
+{
+    struct base_builder bytes = base_builder_empty(base_allocator_system());
+    int code = bytes_read(path, size_max, &bytes);
+    if (code == 0)
+        code = text_make(path, base_builder_bytes(&bytes), kind, out);
+    base_builder_fini(&bytes);
     return code;
 }
 

@@ -11,6 +11,7 @@
 #include "access/record.h"
 #include "acl/user.h"
 #include "admin/client/target.h"
+#include "base/text.h"
 
 struct admin_users {
     struct admin_target target;
@@ -34,8 +35,10 @@ typedef int admin_users_plan(struct admin_users *users, void *context);
 /* Stores what `plan` makes. If another command changes the record first, it plans again. */
 int admin_users_change(struct admin_users *users, admin_users_plan *plan, void *context);
 
-/* Reads a file, or standard input for "-". */
-int admin_users_file(const char *path, size_t size_max, struct base_builder *out);
+/* Reads the text of a file, or of standard input for "-". For values, it warns if the bytes begin with a byte
+ * order mark or are wide: a client that sends the file's bytes as its password is then refused. */
+int admin_users_file(const char *path, size_t size_max, enum base_text_kind kind,
+                     struct base_builder *out);
 /* Prints the user as a line of an ACL file. Control bytes become \xNN. */
 void admin_user_print(struct base_bytes name, struct base_bytes text);
 /* Returns {name, rules}. Backslashes and all bytes outside printable ASCII become \xNN. */

@@ -19,6 +19,7 @@ cc_library(
         "//admin/cli",
         "//base",
         "//base:log",
+        "//base:text",
         "//router:torc_h",
         "//router/libtorc/driver:torc",
     ],

@@ -15,6 +15,7 @@
 #include "base/builder.h"
 #include "base/hash.h"
 #include "base/hash_table.h"
+#include "base/text.h"
 #include "devcluster/data/encoding.h"
 #include "devcluster/data/tsv.h"
 
@@ -307,7 +308,7 @@ static bool has_rows(const struct parser *parser)
 const char *admin_dataset_parse(uint8_t *text, size_t size, bool verbatim,
                                 struct admin_dataset *ret_dataset, size_t *ret_line)
 {
-    size = admin_encoding_tidy(text, size);
+    size = base_text_tidy(text, size, BASE_TEXT_VALUES);
     struct parser parser = {
         .dataset = {.text = text, .text_size = size}, .verbatim = verbatim, .end = text + size};
     const char *flaw = has_rows(&parser) ? rows_parse(&parser) : stanzas_parse(&parser);

@@ -16,6 +16,7 @@ load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
     for name in [
         "beside_redis",
         "one_selector",
+        "saved_files",
         "users",
     ]
 ]

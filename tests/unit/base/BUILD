@@ -157,3 +157,8 @@ torc_unit_test(
         "process_events_test",
     ]
 ]
+
+torc_unit_test(
+    name = "text_test",
+    deps = ["//base:text"],
+)

@@ -175,6 +175,7 @@ TEST_BODY(settings, ordinary_spellings_are_taken, set_up, tear_down)
         {"cluster: 00112233445566778899AABBCCDDEEFF\n", "cluster",
          "00112233445566778899aabbccddeeff"},
         {"\xef\xbb\xbflog:\r\n  level:\twarn\r\n", "log.level", "warn"},
+        {"# one\r\xef\xbb\xbflog:\t\r\t\r  level: warn\r\x1a", "log.level", "warn"},
     };
     for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
         cr_assert_eq(parse(texts[i][0]), TORC_OK, "%s: %s", texts[i][0], error.text);

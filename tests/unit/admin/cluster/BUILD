@@ -13,7 +13,9 @@ torc_unit_test(
 torc_unit_test(
     name = "invite_test",
     deps = [
+        "//admin/access:admission",
         "//admin/cluster",
         "//tests/lib:scratch",
+        "//tls:pem",
     ],
 )

@@ -3,9 +3,11 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "admin/access/admission.h"
 #include "admin/cluster/commands.h"
 #include "admin/cluster/invite.h"
 #include "tests/lib/scratch.h"
+#include "tls/pem.h"
 
 static struct net_small_file text;
 static struct admin_invite invite, other;
@@ -85,4 +87,39 @@ Test(admin_invite, is_not_written_with_a_cluster_key_that_is_not_listed)
     cr_assert_eq(rename("prod/admin.key", "prod/cluster.key"), 0);
     cr_assert_eq(admin_cluster_invite_main(1, (char *[]){word}), 2);
     cr_assert(parse_file("prod/invite", &invite));
+}
+
+/* Rewrites the file in UTF-16, with CR at the ends of its lines. */
+static void save_wide(const char *path)
+{
+    cr_assert_eq(net_small_file_read(path, error, &text), TORC_OK, "%s", error);
+    FILE *file = fopen(path, "we");
+    fputs("\xff\xfe", file);
+    for (size_t i = 0; i < text.size; i++)
+        fprintf(file, "%c%c", text.bytes[i] == '\n' ? '\r' : text.bytes[i], 0);
+    cr_assert_eq(fclose(file), 0);
+}
+
+Test(admin_invite, all_files_of_a_profile_may_come_from_another_system)
+{
+    static const char *const paths[] = {"prod/invite",       "prod/admin.key", "prod/password",
+                                        "prod/cluster.yaml", "prod/tls.key",   "prod/tls.crt"};
+    static struct net_cluster_file cluster;
+    char before[ADMIN_PASSWORD_SIZE], after[ADMIN_PASSWORD_SIZE], why[TLS_TEXT_SIZE];
+    struct net_key_pair pair;
+    profile_make();
+    cr_assert(admin_password_read("prod/password", before));
+    for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++)
+        save_wide(paths[i]);
+    cr_assert(parse_file("prod/invite", &invite), "%s", error);
+    cr_assert_eq(net_key_file_read("prod/admin.key", error, &pair), TORC_OK, "%s", error);
+    cr_assert_eq(net_cluster_file_read("prod/cluster.yaml", error, &cluster), TORC_OK, "%s", error);
+    cr_assert_eq(cluster.seed_count, 3);
+    cr_assert(admin_password_read("prod/password", after));
+    cr_assert_str_eq(after, before);
+    EVP_PKEY *key = tls_pem_key("key", "prod/tls.key", why);
+    STACK_OF(X509) *certificates = tls_pem_certificates("certificate", "prod/tls.crt", why);
+    cr_assert(key != NULL && certificates != NULL, "%s", why);
+    EVP_PKEY_free(key);
+    tls_pem_certificates_free(certificates);
 }

@@ -24,7 +24,7 @@ Test(encoding, the_encoding_is_recognised)
         size_t size = files[i].size;
         uint8_t *text = memcpy(malloc(size), files[i].bytes, size);
         cr_assert_eq(admin_encoding_decode(&text, &size) == NULL, files[i].is_text, "file %zu", i);
-        struct base_bytes plain = base_bytes_of(text, admin_encoding_tidy(text, size));
+        struct base_bytes plain = base_bytes_of(text, size);
         cr_assert_eq(base_bytes_equal(plain, base_bytes_text("k\tv")), files[i].is_text);
         free(text);
     }

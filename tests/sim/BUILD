@@ -484,28 +484,25 @@ mutants_binary(
     visibility = ["//tests/purity:__pkg__"],
 )
 
-# Only the bugs with a known seed, which takes a minute. For all of them: ./dev sim --mutants
-sh_test(
-    name = "mutants_test",
-    size = "medium",
-    srcs = ["mutants_test.sh"],
-    args = ["$(location :mutants)"],
-    data = [":mutants"],
-    tags = ["harness"],
-)
-
-sh_test(
-    name = "mutants_raft_test",
-    size = "medium",
-    srcs = ["mutants_test.sh"],
-    args = [
-        "$(location :mutants)",
-        "--consensus",
-        "raft",
-    ],
-    data = [":mutants"],
-    tags = ["harness"],
-)
+# Only the bugs with a known seed. The long tests also search for the rare bugs whose seed is stale.
+[
+    sh_test(
+        name = "mutants" + protocol + kind + "_test",
+        size = "large",
+        srcs = ["mutants_test.sh"],
+        args = ["$(location :mutants)"] + consensus + search,
+        data = [":mutants"],
+        tags = ["harness"] + tags,
+    )
+    for protocol, consensus in [
+        ("", []),
+        ("_raft", ["--consensus raft"]),
+    ]
+    for kind, search, tags in [
+        ("", ["--quick"], []),
+        ("_rare", ["--known"], ["long"]),
+    ]
+]
 
 # Checks the verdicts and exit statuses of --mutants.
 sh_test(

@@ -53,8 +53,12 @@ _Static_assert(MUTANT_COUNT == TORC_MUTANT_COUNT + PAXOS_MUTANT_COUNT - 1, "all 
 /* Which checkers may notice a bug, and the lowest known seed at which one of them did. */
 struct known_bug {
     const char *name, *checkers;
-    uint64_t seed;
+    uint64_t seed; /* May have RARE_MARK. */
 };
+
+/* Marks the seed of a bug that few runs show. Nearly any change of the cores makes such a seed stale. */
+#define RARE_MARK  (UINT64_C(1) << 63)
+#define RARE(seed) (RARE_MARK | (seed))
 
 static const struct known_bug known[] = {
 #include "tests/sim/mutants.inc"
@@ -98,6 +102,12 @@ static struct known_bug known_of(const struct sim_mutants *options, const char *
     return bug;
 }
 
+/* Returns true if the bug gets only its known seed, and may stay uncaught. */
+static bool may_be_stale(const struct sim_mutants *options, const char *name)
+{
+    return options->quick && (known_of(options, name).seed & RARE_MARK) != 0;
+}
+
 /* Returns true if the list of words has this checker. */
 static bool is_named(const char *words, const char *checker)
 {
@@ -137,7 +147,7 @@ struct verdict {
     bool done, caught;
     uint64_t at, end; /* The next place in the order of seeds (seed_at), and the end. */
     uint64_t seed;    /* The last one that ran. */
-    uint64_t runs;
+    uint64_t runs, runs_max;
     uint32_t others; /* Failures by checkers that do not count. */
     double seconds;
     char checker[MUTANTS_CHECKER_SIZE], text[MUTANTS_TEXT_SIZE];
@@ -241,7 +251,7 @@ static _Noreturn void run_seeds(const struct mutant *mutant, struct verdict *ver
     dup2(fileno(errors), STDERR_FILENO);
     torc_mutant = (enum torc_mutant)mutant->other;
     paxos_mutant = (enum paxos_mutant)mutant->consensus;
-    while (verdict->at < verdict->end) {
+    while (verdict->at < verdict->end && verdict->runs < verdict->runs_max) {
         uint64_t seed = seed_at(mutant, verdict->at++, options->seeds);
         if (seed == 0)
             continue;
@@ -275,7 +285,8 @@ static void run_until_caught(const struct mutant *mutant, const char *checkers, 
 {
     verdict->at = search_start(mutant, first, options->seeds);
     verdict->end = verdict->at + 2 * options->seeds;
-    while (verdict->at < verdict->end && !verdict->caught) {
+    verdict->runs_max = may_be_stale(options, mutant->name) ? 1 : options->runs_max;
+    while (verdict->at < verdict->end && verdict->runs < verdict->runs_max && !verdict->caught) {
         FILE *errors = tmpfile();
         TORC_ASSERT(errors != NULL);
         pid_t child = fork();
@@ -303,7 +314,7 @@ static _Noreturn void run_bug(const struct mutant *mutant, const struct sim_muta
                               struct verdict *verdict)
 {
     double began = seconds();
-    uint64_t first = options->quick ? known_of(options, mutant->name).seed : 0;
+    uint64_t first = options->known ? known_of(options, mutant->name).seed & ~RARE_MARK : 0;
     run_until_caught(mutant, checkers_of(options, mutant->name), first, options, verdict);
     verdict->seconds = seconds() - began;
     verdict->done = true;
@@ -345,7 +356,7 @@ static bool applies(const struct sim_mutants *options, const struct mutant *muta
 static bool is_wanted(const struct sim_mutants *options, const struct mutant *mutant)
 {
     struct known_bug bug = known_of(options, mutant->name);
-    if (!applies(options, mutant) || (options->quick && bug.seed == 0))
+    if (!applies(options, mutant) || (options->known && bug.seed == 0))
         return false;
     for (uint32_t i = 0; i < options->name_count; i++) {
         if (names_bug(options->names[i], mutant->name))
@@ -454,7 +465,7 @@ int sim_mutants_main(const struct sim_mutants *options)
         return 2;
     struct verdict *verdicts = share(MUTANT_COUNT * sizeof(*verdicts));
     run_all(options, verdicts);
-    uint32_t caught = 0, wanted = 0;
+    uint32_t caught = 0, stale = 0, wanted = 0;
     for (uint32_t i = 1; i < MUTANT_COUNT; i++) {
         if (!is_wanted(options, &mutants[i]))
             continue;
@@ -462,11 +473,23 @@ int sim_mutants_main(const struct sim_mutants *options)
         caught += verdicts[i].caught;
         if (verdicts[i].caught)
             continue;
+        if (may_be_stale(options, mutants[i].name)) {
+            print(&mutants[i], &verdicts[i], "STALE");
+            stale++;
+            continue;
+        }
+        if (options->known) { /* Runs without the bug would have other seeds. */
+            print(&mutants[i], &verdicts[i], "SURVIVES");
+            continue;
+        }
         if (verdicts[0].runs == 0)
             run_until_caught(&mutants[0], "", 0, options, &verdicts[0]);
         print(&mutants[i], &verdicts[i],
               is_equal(&verdicts[i], &verdicts[0], options->seeds) ? "EQUAL" : "SURVIVES");
     }
     printf("%u of %u caught\n", caught, wanted);
-    return wanted > 0 && caught == wanted ? 0 : 1;
+    if (stale > 0)
+        printf("%u rare bugs have a stale seed; ./dev sim --mutants --renew finds new ones\n",
+               stale);
+    return wanted > 0 && caught + stale == wanted ? 0 : 1;
 }

@@ -13,9 +13,10 @@ struct sim_mutants {
     uint32_t name_count;
     enum sim_consensus consensus; /* Not SIM_MIXED. */
     uint32_t jobs;
-    uint64_t seeds; /* Seeds 1 to this one. */
-    /* Only bugs with a known seed, beginning with that seed. */
-    bool quick;
+    uint64_t seeds;    /* Seeds 1 to this one. */
+    uint64_t runs_max; /* For each bug. */
+    bool known;        /* Only bugs with a known seed, beginning with that seed. */
+    bool quick;        /* As `known`, but a rare bug gets only that seed, and may stay uncaught. */
 };
 
 /* Prints a line for each bug. Returns the exit status: 0 if all were caught. */

@@ -1,6 +1,7 @@
 /*
  * Each row: a planted bug, the checkers that may notice it, and the lowest known seed at which one
- * of them did (0: none is known).
+ * of them did (0: none is known). RARE marks the bugs that few runs show. ./dev sim --mutants --renew
+ * writes both.
  *
  * A bug does not count as caught if another checker, an assertion or a time limit ends the run:
  * that checker's subject is another. NULL instead of checkers: here the bug changes nothing that

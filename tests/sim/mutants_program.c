@@ -12,7 +12,10 @@ static const char usage[] =
     "  --consensus paxos|raft   the protocol of all groups (paxos)\n"
     "  --jobs J     J bugs at once (1)\n"
     "  --seeds N    tries the first N seeds, at most 4000 (4000)\n"
-    "  --quick      begins with the seed that is known to show each bug\n"
+    "  --runs N     gives up on a bug after N runs (4000)\n"
+    "  --known      begins with the seed that is known to show each bug\n"
+    "  --quick      the same, but a rare bug gets only that seed, and may stay uncaught\n"
+    "  --renew      searches on from the known seeds of both protocols, and stores the new ones\n"
     "NAME=CHECKERS: only these checkers count, with spaces between them. base/mutant.h and\n"
     "paxos/mutant.h list the names, docs/change/simulator.md the checkers.\n";
 
@@ -35,7 +38,7 @@ static uint32_t number_of(const char *name, const char *text, uint32_t most)
 
 int main(int argc, char **argv)
 {
-    struct sim_mutants mutants = {.jobs = 1, .seeds = 4000};
+    struct sim_mutants mutants = {.jobs = 1, .seeds = 4000, .runs_max = 4000};
     const char **names = calloc((size_t)argc, sizeof(*names));
     TORC_ASSERT(names != NULL);
     mutants.names = names;
@@ -47,7 +50,12 @@ int main(int argc, char **argv)
             free(names);
             return 0;
         } else if (strcmp(argv[at], "--quick") == 0) {
-            mutants.quick = true;
+            mutants.quick = mutants.known = true;
+        } else if (strcmp(argv[at], "--known") == 0) {
+            mutants.known = true;
+        } else if (strcmp(argv[at], "--runs") == 0) {
+            at++;
+            mutants.runs_max = number_of("--runs", argv[at], 4000);
         } else if (strcmp(argv[at], "--consensus") == 0) {
             const char *name = ++at < argc ? argv[at] : "";
             if (!sim_consensus_parse(name, &mutants.consensus) || mutants.consensus == SIM_MIXED)
@@ -59,7 +67,8 @@ int main(int argc, char **argv)
             at++;
             mutants.seeds = number_of("--seeds", argv[at], 4000);
         } else if (strcmp(argv[at], "--mutants") != 0) {
-            refuse("takes --consensus NAME, --jobs J, --seeds N, --quick, and names of mutants",
+            refuse("takes --consensus NAME, --jobs J, --seeds N, --runs N, --known, --quick, and "
+                   "names of mutants",
                    argv[at]);
         }
     }

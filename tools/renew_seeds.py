@@ -1,0 +1,60 @@
+#!/usr/bin/python3
+"""Renews the known seeds of the simulator's planted bugs. ./dev sim --mutants --renew builds the program and calls it.
+
+It writes each seed as soon as it is found, so an interrupted search loses nothing.
+"""
+
+import argparse
+import os
+import re
+import subprocess
+import sys
+
+PROGRAM = "bazel-bin/tests/sim/mutants"
+TABLES = {"paxos": "tests/sim/mutants.inc", "raft": "tests/sim/mutants_raft.inc"}
+COMMON_RUNS_MAX = 30
+VERDICT = re.compile(r"(?P<name>[A-Z0-9_]+) +(?:caught +by \w+ +seed +(?P<seed>\d+), +|SURVIVES +)(?P<runs>\d+) runs")
+
+
+def renewed(table: str, name: str, seed: int | None, runs: int) -> str:
+    """Returns the table with the bug's new seed. None: the search has found no seed. A rare bug stays rare."""
+
+    def row(old: re.Match[str]) -> str:
+        number = seed or int(old["seed"])
+        return old["head"] + (f"RARE({number})" if old["rare"] or runs > COMMON_RUNS_MAX else str(number))
+
+    return re.sub(rf'(?P<head>\{{"{name}",[^{{}}]*,\s*)(?P<rare>RARE\()?(?P<seed>\d+)\)?(?=\}})', row, table)
+
+
+def renew(protocol: str, options: list[str]) -> bool:
+    """Returns True if every bug was caught."""
+    command = [PROGRAM, "--known", "--consensus", protocol, *options]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as search:
+        assert search.stdout is not None
+        for line in search.stdout:
+            print(protocol, line, end="", flush=True)
+            if verdict := VERDICT.match(line):
+                with open(TABLES[protocol]) as file:
+                    table = file.read()
+                seed = int(verdict["seed"]) if verdict["seed"] else None
+                with open(TABLES[protocol], "w") as file:
+                    file.write(renewed(table, verdict["name"], seed, int(verdict["runs"])))
+    return search.returncode == 0
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(prog="./dev sim", description=__doc__)
+    parser.add_argument("--mutants", action="store_true")
+    parser.add_argument("--renew", action="store_true")
+    parser.add_argument("--consensus", choices=list(TABLES), help="only this protocol")
+    parser.add_argument("--jobs", default=str(os.cpu_count() or 1), help="bugs at once (%(default)s)")
+    parser.add_argument("--runs", default="4000", help="gives up on a bug after so many runs (%(default)s)")
+    parser.add_argument("names", nargs="*", metavar="NAME", help="only these bugs")
+    given = parser.parse_args()
+    options = ["--jobs", given.jobs, "--runs", given.runs, *given.names]
+    results = [renew(protocol, options) for protocol in TABLES if given.consensus in (None, protocol)]
+    return 0 if all(results) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -236,6 +236,11 @@
     X(HIT_PASSES_WRITE, "the cache answers while the connection's write is under way")             \
     X(INVALIDATION_OVERTAKES, "an invalidation comes only before the reply that it outdates")      \
     X(SCRIPT_TRACKS_LATE, "a script tracks a key only from its call on")                           \
+    X(QUEUED_ENTRY_REPEATED, "a replica sends or asks for entries that are still queued")          \
+    X(QUEUED_LEADER_DEPOSED, "a follower takes a leader behind a queue for dead")                  \
+    X(QUEUED_REQUEST_REPEATED, "a router repeats a request that is still queued")                  \
+    X(QUEUED_PART_REPEATED, "a coordinator repeats a PREPARE that is still queued")                \
+    X(QUEUED_CHUNK_REPEATED, "a mover repeats chunks that are still queued")                       \
     X(DATABASE_IGNORED, "commands in a transaction use database 0")
 
 enum torc_mutant {

@@ -198,6 +198,12 @@ static bool is_of_caches(const struct mutant *mutant)
            mutant->other <= TORC_MUTANT_SCRIPT_TRACKS_LATE;
 }
 
+static bool is_of_bandwidth(const struct mutant *mutant)
+{
+    return mutant->other >= TORC_MUTANT_QUEUED_ENTRY_REPEATED &&
+           mutant->other <= TORC_MUTANT_QUEUED_CHUNK_REPEATED;
+}
+
 /* Returns true if a seed belongs to the first half of the search. For bugs of repairs and of moves these
  * are the runs that have them, and for bugs of transactions those with several groups.
  * For other bugs they are the runs with neither, which change less often. */
@@ -208,6 +214,8 @@ static bool is_tried_first(const struct mutant *mutant, uint64_t seed)
     bool moves = (options.faults >> SIM_FAULT_moves & 1) != 0;
     bool repairs = (options.faults >> SIM_FAULT_repairs & 1) != 0;
     const struct known_bug *bug = FIND(known, mutant->name);
+    if (is_of_bandwidth(mutant))
+        return seed % 2 == 0; /* The calm runs. */
     if (is_of_zones(mutant) || is_of_recovery(mutant) || is_of_collections(mutant) ||
         is_of_caches(mutant))
         return true;
@@ -247,6 +255,7 @@ static _Noreturn void run_seeds(const struct mutant *mutant, struct verdict *ver
                                             .narrowing.recover = is_of_recovery(mutant),
                                             .narrowing.collections = is_of_collections(mutant),
                                             .narrowing.caches = is_of_caches(mutant),
+                                            .narrowing.bandwidth = is_of_bandwidth(mutant),
                                             .narrowing.long_transactions = is_of_long(mutant)};
     dup2(fileno(errors), STDERR_FILENO);
     torc_mutant = (enum torc_mutant)mutant->other;

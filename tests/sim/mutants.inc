@@ -259,3 +259,10 @@
 {"RECOVER_SERVES_EARLY", NULL, 0},
 {"RECOVER_OLDER_UNLISTED", NULL, 0},
 {"RECOVER_LIST_IN_TOOL", NULL, 0},
+
+/* Slow links. The seeds are those of runs with --bandwidth. */
+{"QUEUED_ENTRY_REPEATED", "bandwidth", 2},
+{"QUEUED_LEADER_DEPOSED", "bandwidth", 2},
+{"QUEUED_REQUEST_REPEATED", "bandwidth", 2},
+{"QUEUED_PART_REPEATED", "bandwidth", 2},
+{"QUEUED_CHUNK_REPEATED", "bandwidth", 8},

@@ -36,6 +36,9 @@ struct collection_config {
     /* The source keeps all pages in memory until the command ends. So they are not copied for reading, and a
      * range that must pass read_size_max is refused before its first page is asked for. */
     bool keeps_pages;
+    /* A removal goes through its range from left to right, as shards must below feature level 14. The first
+     * page may then merge with each page of the range in turn, and so read them all. */
+    bool cuts_in_order;
 };
 
 enum collection_node_state {

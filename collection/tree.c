@@ -457,6 +457,28 @@ static bool child_shrink(struct collection *collection, struct collection_node *
     return true;
 }
 
+/* Removes the children that lie wholly in the range, and returns the number of their items. */
+static uint64_t children_cut(struct collection *collection, struct collection_node *node,
+                             uint64_t rank, uint64_t count)
+{
+    uint64_t before = node->page.total_count, skipped = rank;
+    size_t first = child_by_rank(&node->page, &skipped), end;
+    if (skipped > 0) {
+        uint64_t rest = collection_page_child(&node->page, first++).count - skipped;
+        count -= rest < count ? rest : count;
+    }
+    for (end = first; end < node->page.count; end++) {
+        uint64_t whole = collection_page_child(&node->page, end).count;
+        if (whole > count || whole == 0)
+            break;
+        child_cut(collection, node, end);
+        count -= whole;
+    }
+    if (end > first)
+        collection_page_remove(&node->page, first, end - first);
+    return before - node->page.total_count;
+}
+
 /* Removes items that lie below this page: the end of one child, whole children, and the beginning of
  * another. Each round finds its child anew, since a merge changes the indexes. */
 /* NOLINTNEXTLINE(misc-no-recursion): each call goes one level down. */
@@ -468,6 +490,8 @@ static void node_remove(struct collection *collection, struct collection_node *n
         collection_page_remove(&node->page, (size_t)rank, (size_t)count);
         return;
     }
+    if (count > 1 && !collection->config.cuts_in_order)
+        count -= children_cut(collection, node, rank, count);
     while (count > 0 && rank < node->page.total_count && !is_broken(collection)) {
         uint64_t inner = rank, before = node->page.total_count;
         size_t index = child_by_rank(&node->page, &inner);

@@ -97,6 +97,7 @@ static void opened_begin(struct opened *opened, bool is_live, struct base_bytes 
                      : page_size > COLLECTION_PAGE_SIZE ? COLLECTION_PAGE_SIZE
                                                         : (uint32_t)page_size,
         .now_ms = base_hlc_to_ms(clock),
+        .cuts_in_order = opened->machine->state.level < SHARD_LEVEL_STEADY,
     };
     collection_init(&opened->collection, &config);
     if (is_live && head.size > 0)

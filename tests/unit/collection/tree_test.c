@@ -1,6 +1,7 @@
 #include "collection/tree.h"
 
 #include <criterion/criterion.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/assert.h"
@@ -116,6 +117,7 @@ Test(tree, equals_a_plain_array)
     for (uint64_t seed = 0; seed < SEEDS; seed++) {
         model = (struct model){.prng = base_prng_seeded(seed), .is_list = seed % 2 == 0};
         stored_init(&model.stored, (uint32_t)COLLECTION_PAGE_SIZE_MIN << seed / 2 % 3);
+        model.stored.config.cuts_in_order = seed >= SEEDS / 2;
         for (int i = 0; i < 120; i++) {
             command_run(&model);
             stored_check(&model.stored);
@@ -143,6 +145,27 @@ Test(tree, work_does_not_grow_with_the_list)
     cr_assert_leq(stored.gets, 9);
     cr_assert_eq(stored.keys[0].page_count, 0);
     stored_fini(&stored);
+}
+
+/* Growing elements leave all pages half full. Then the rest of the first page fits into its neighbour. */
+Test(tree, a_removal_does_not_merge_its_way_through_the_range)
+{
+    for (int is_old = 0; is_old < 2; is_old++) {
+        struct stored stored;
+        char line[LINE_SIZE_MAX];
+        stored_init(&stored, 256);
+        stored.config.cuts_in_order = is_old;
+        stored_run(&stored, "RPUSH a 1..2000:x*8");
+        for (int i = 0; i < 2000; i += 5) {
+            snprintf(line, sizeof(line), "LSET a %d x*20", i);
+            stored_run(&stored, line);
+        }
+        cr_assert_str_eq(stored_run(&stored, "LTRIM a 0 1"), "+OK");
+        cr_assert(is_old ? stored.gets > 8 : stored.gets <= 4, "%d", (int)stored.gets);
+        cr_assert_str_eq(stored_run(&stored, "LLEN a"), "i2");
+        stored_check(&stored);
+        stored_fini(&stored);
+    }
 }
 
 /* If references share a child, then a few pages stand for very many items. No walk may follow them. */

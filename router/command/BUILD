@@ -42,3 +42,9 @@ filegroup(
     srcs = glob(["**/*.c"]),
     visibility = ["//router/connection:__pkg__"],
 )
+
+# tests/cost checks that it measures each command.
+exports_files(
+    ["commands.def"],
+    visibility = ["//tests/cost:__pkg__"],
+)

@@ -104,3 +104,9 @@ cc_library(
     deps = ["//paxos:paxos_mutants"],
     alwayslink = True,
 )
+
+cc_library(
+    name = "wrap",
+    testonly = True,
+    hdrs = ["wrap.h"],
+)

@@ -154,7 +154,7 @@ TEST(a_difference_costs_its_members_once)
         snprintf(line + strlen(line), sizeof(line) - strlen(line), " %d%s", i, i < 100 ? "" : "|");
     }
     with_shard_expect(0, line, ":19900|");
-    cr_assert_lt(with_shard.turns, 100);
+    cr_assert_lt(with_shard.turns, 55);
 }
 
 TEST(a_limit_ends_the_reads_of_an_intersection)

@@ -1,0 +1,91 @@
+load("@rules_cc//cc:defs.bzl", "cc_binary", "cc_library")
+load(":counted.bzl", "counted_binary")
+
+# The functions that meters.c and planted.c wrap (tests/planted/wrap.h).
+WRAPPED = [
+    "collection_element_find",
+    "collection_tree_remove",
+    "collection_tree_want",
+    "memcmp",
+    "memcpy",
+    "memmove",
+    "memset",
+    "router_ready",
+    "router_statement_append",
+    "store_iterator_next",
+    "store_kv_get",
+    "store_kv_try_get",
+    "store_kv_write",
+]
+
+# Fails if a command has no row.
+genrule(
+    name = "complete",
+    testonly = True,
+    srcs = [
+        "rows.def",
+        "//router/command:commands.def",
+    ],
+    outs = ["complete.h"],
+    cmd = "$(location complete.sh) $(location //router/command:commands.def) $(location rows.def) >$@",
+    tools = ["complete.sh"],
+)
+
+# Built as it is, this program counts no basic blocks, and refuses to run. Use :cost.
+cc_binary(
+    name = "uncounted",
+    testonly = True,
+    srcs = glob([
+        "*.c",
+        "*.h",
+    ]) + [":complete"],
+    copts = ["-fno-sanitize-coverage=trace-pc"],
+    linkopts = ["-Wl,--wrap=" + name for name in WRAPPED],
+    tags = ["manual"],
+    deps = [
+        ":tables",
+        "//admin/init",
+        "//base",
+        "//base:settings",
+        "//collection",
+        "//router",
+        "//router/command",
+        "//router/connection",
+        "//router/dispatch",
+        "//router/driver:config",
+        "//router/resp",
+        "//router/transaction",
+        "//shard/driver:config",
+        "//shard/node",
+        "//store/state:cache",
+        "//store/state:kv",
+        "//tests/planted:wrap",
+        "//tests/sim/store:sim_kv",
+    ],
+)
+
+cc_library(
+    name = "tables",
+    testonly = True,
+    textual_hdrs = glob(["*.def"]),
+)
+
+counted_binary(
+    name = "cost",
+    testonly = True,
+    binary = ":uncounted",
+)
+
+[
+    sh_test(
+        name = name,
+        size = "medium",
+        srcs = [":cost"],
+        args = args,
+        tags = ["harness"],
+    )
+    for name, args in [
+        ("cost_test", []),
+        ("planted_test", ["--planted"]),
+    ]
+]

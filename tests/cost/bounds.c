@@ -1,0 +1,117 @@
+#include "tests/cost/bounds.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/glob.h"
+#include "router/command/key/call.h"
+
+enum { PIECE_SIZE = 64 << 10 };
+
+/* The growth on each axis that a documented complexity allows. A command does not depend on what it does not name. */
+static const struct meaning {
+    const char *pattern;
+    enum cost_growth elements, element_size, keys, waiters;
+} meanings[] = {
+    {"O(1)*", .elements = CONSTANT},
+    {"O(log N*", .elements = LOGARITHMIC, .element_size = LINEAR},
+    {"O(M log N) for*", .elements = LOGARITHMIC, .element_size = LINEAR},
+    {"O(N)", .elements = LINEAR, .element_size = LINEAR},
+    {"O(N) for the N elements*", .elements = LINEAR, .element_size = LINEAR},
+    {"O(N log N) for*", .elements = N_LOG_N, .element_size = LINEAR},
+    {"O(N) where N is the size of *value*", .elements = LINEAR, .element_size = LINEAR},
+    {"O(N\\*M) where N and M are the sizes*", .element_size = QUADRATIC},
+    {"O(N) * number of keys", .keys = LINEAR},
+    {"O(N) * number of keys in *", .keys = LINEAR},
+    {"O(N) * number of *connections", .waiters = LINEAR},
+    {"O(N) * number of active channels", .waiters = LINEAR},
+    /* These count arguments, or things of which all worlds have equally many. */
+    {"O(N)*N is the *", .elements = CONSTANT},
+    {"O(N+M) where N is the number of receivers*", .elements = CONSTANT},
+    {"Depends on *", .elements = CONSTANT},
+};
+
+static const struct meaning *meaning_of(const struct router_command *command)
+{
+    for (size_t i = 0; i < sizeof(meanings) / sizeof(meanings[0]); i++) {
+        if (base_glob_match(base_bytes_text(meanings[i].pattern),
+                            base_bytes_text(command->complexity)))
+            return &meanings[i];
+    }
+    fprintf(stderr, "bounds.c has no meaning for %s: %s\n", command->name, command->complexity);
+    TORC_ASSERT(false);
+    return NULL;
+}
+
+static enum cost_growth growth_of(const struct cost_case *of)
+{
+    const struct meaning *meaning = meaning_of(of->command);
+    const enum cost_growth growths[] = {
+        meaning->elements, meaning->element_size, meaning->keys, meaning->waiters, LINEAR, LINEAR};
+    enum cost_growth growth = growths[of->axis] == AS_DOCUMENTED ? CONSTANT : growths[of->axis];
+    if (of->axis == COST_ELEMENTS && of->row->elements != AS_DOCUMENTED) {
+        TORC_ASSERT(of->row->elements < growth);
+        return of->row->elements;
+    }
+    /* docs/use/transactions.md: the values of a script travel whole. */
+    if (of->axis == COST_ELEMENT_SIZE && growth < LINEAR &&
+        (of->mode == COST_IN_SCRIPT || of->command->script != ROUTER_NO_SCRIPT))
+        return LINEAR;
+    return growth;
+}
+
+bool cost_row_reads_all(const struct cost_row *row, const struct router_command *command)
+{
+    return growth_of(&(struct cost_case){row, command, .axis = COST_ELEMENTS}) >= LINEAR ||
+           growth_of(&(struct cost_case){row, command, .axis = COST_KEYS}) >= LINEAR;
+}
+
+/* Whether each command of the case waits for the one before, as router/README.md says. */
+static bool runs_one_by_one(const struct cost_case *of)
+{
+    const struct router_command *command = of->command;
+    return of->axis == COST_REPETITIONS &&
+           (command->walk != NULL ||
+            (of->mode == COST_PIPELINED &&
+             (of->row->is_serial || command->begin != NULL || command->code != NULL ||
+              (command->flags & ROUTER_FLAG_BLOCKING) != 0)));
+}
+
+/* A round costs a trip over the network. So rounds may grow only with the levels of a tree, and with the
+ * bytes that fill a message, however the work may grow. */
+static uint64_t rounds_bound(const struct cost_case *of, const struct cost_counts counts[2])
+{
+    enum { SPARE_ROUNDS = 6, BYTES_PER_ROUND = 1 << 20 };
+    uint64_t rounds = counts[0].of[COST_ROUNDS];
+    return (runs_one_by_one(of) ? 15 : 2) * rounds + SPARE_ROUNDS +
+           counts[1].of[COST_BYTES] / BYTES_PER_ROUND;
+}
+
+uint64_t cost_case_bound(const struct cost_case *of, enum cost_meter meter,
+                         const struct cost_counts counts[2])
+{
+    /* Each factor lies between that of its growth and that of the next worse power of N. */
+    static const double factors[] = {
+        [CONSTANT] = 1.5, [LOGARITHMIC] = 3, [LINEAR] = 25, [N_LOG_N] = 40, [QUADRATIC] = 200};
+    /* A tree may have a level more, and a key may be in another page. */
+    static const uint64_t spares[] = {[COST_DISK_ROUNDS] = 6,
+                                      [COST_ROWS] = 24,
+                                      [COST_BYTES] = 32 << 10,
+                                      [COST_ROUTER_WORK] = 3000,
+                                      [COST_NODE_WORK] = 20000};
+    if (meter == COST_ROUNDS)
+        return rounds_bound(of, counts);
+    double factor = factors[growth_of(of)];
+    /* No complexity counts the bytes that a client sends and gets, as for a GET of a large value. */
+    if (counts[1].client_bytes > 3 * counts[0].client_bytes && factor < factors[LINEAR])
+        factor = factors[LINEAR];
+    /* From some number of elements on, the router does the work of the shard. */
+    uint64_t base = counts[0].of[meter];
+    if (meter == COST_ROUTER_WORK && of->axis >= COST_ARGUMENTS &&
+        router_command_has(of->command, COLLECTION_BOUNDED))
+        base += counts[0].of[COST_NODE_WORK];
+    /* A change of a large string reads and writes a piece of it, which may be fuller at 10 N. */
+    uint64_t piece = meter == COST_BYTES && of->axis == COST_ELEMENT_SIZE ? 2 * PIECE_SIZE : 0;
+    return (uint64_t)(factor * (double)base) + spares[meter] + piece;
+}

@@ -1,0 +1,418 @@
+#include "tests/cost/cluster.h"
+
+#include <string.h>
+
+#include "admin/init/map.h"
+#include "base/assert.h"
+#include "base/builder.h"
+#include "base/deadline.h"
+#include "base/version.h"
+#include "collection/words.h"
+#include "router/driver/config.h"
+#include "router/router.h"
+#include "shard/driver/config.h"
+#include "shard/node/node.h"
+#include "store/state/cache.h"
+#include "tests/cost/meters.h"
+#include "tests/sim/store/sim_kv.h"
+
+enum {
+    NODE = 1,
+    TOOL_ROUTE = 1,
+    ROUTER_ROUTE = 2,
+    CLIENT = 0, /* The measured one. */
+    CACHE_SIZE = 2 << 20,
+    READ_SIZE = 64 << 10, /* As the driver reads a socket. */
+    ALWAYS_PPM = 1000000,
+    PATIENCE_MS = 200000,
+};
+
+#define ADDRESS        "tcp://127.0.0.1:1"
+#define MEMORY         "memory=4GiB"
+#define WALL_OFFSET_MS UINT64_C(1700000000000)
+/* The reply to this PING follows all others, also after SUBSCRIBE. */
+#define LAST_COMMAND "PING the-end\r\n"
+#define LAST_REPLY   "the-end\r\n"
+
+static const struct wire_id cluster_id = {{7}}, storage_id = {{1}};
+
+static struct {
+    uint64_t now_ms;
+
+    struct shard_node *node;
+    struct base_pool pool, leader_pool;
+    struct store_kv *disk, *cache;
+    uint64_t batches, node_due_ms;
+
+    struct router *router;
+    uint64_t message_number, router_due_us;
+    struct base_builder to_node, to_router; /* Lists of words, each a whole message. */
+    struct base_builder replies;
+    bool is_closed;
+} cluster = {.now_ms = 1000};
+
+/* ---- Messages ---- */
+
+static void post(struct wire_envelope envelope)
+{
+    envelope.cluster = cluster_id;
+    envelope.incarnation = 1;
+    size_t size = wire_envelope_size(&envelope);
+    uint8_t *at = base_builder_grow(&cluster.to_node, COLLECTION_WORD_HEAD_SIZE + size);
+    base_put_le32(at, (uint32_t)size);
+    wire_envelope_write(&envelope, at + COLLECTION_WORD_HEAD_SIZE);
+}
+
+static bool message_next(const struct base_builder *mail, size_t *at,
+                         struct wire_envelope *ret_envelope)
+{
+    struct base_bytes bytes;
+    if (!collection_word_next(base_builder_bytes(mail), at, &bytes))
+        return false;
+    enum torc_status status = wire_envelope_read(bytes, ret_envelope);
+    TORC_ASSERT(status == TORC_OK);
+    cost_counts.of[COST_BYTES] += bytes.size;
+    return true;
+}
+
+/* ---- The node ---- */
+
+static bool keeps_row(void *context, struct base_bytes state_key)
+{
+    return shard_node_keeps_row(context, state_key);
+}
+
+static void memory_set(struct base_settings *settings)
+{
+    struct base_settings_error error;
+    enum torc_status status = base_settings_set(settings, MEMORY, &error);
+    TORC_ASSERT(status == TORC_OK);
+}
+
+static void timing_copy(const struct shard_driver_config *from, struct shard_timing *to)
+{
+    SHARD_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_SKIP, BASE_SETTING_SKIP, BASE_SETTING_COPY)
+}
+
+static struct shard_node_config node_config(void)
+{
+    struct shard_driver_config presets = {0}, *from = &presets;
+    struct base_settings *settings = shard_driver_settings(&presets);
+    memory_set(settings);
+    struct shard_node_config config = {.cluster = cluster_id,
+                                       .storage = storage_id,
+                                       .id = NODE,
+                                       .incarnation = 1,
+                                       .level = TORC_LEVEL_MAX,
+                                       .seed = 1,
+                                       .memory = presets.split,
+                                       .leader_pool = &cluster.leader_pool,
+                                       .timing = {.window_entries_max = 1024,
+                                                  .window_bytes_max = 16 << 20,
+                                                  .cache_bytes_max = 2 << 20,
+                                                  .message_bytes_max = 1 << 20,
+                                                  .reads_max = 4096},
+                                       .apply_bytes_max = 256 << 10,
+                                       .credit = 4096,
+                                       .pending_max = 16384,
+                                       .read_batches_max = 2048,
+                                       .entries_max = 1,
+                                       .entry_bytes_max = SHARD_LOG_BATCH_SIZE_MAX,
+                                       .restless_groups_max = 32},
+                             *to = &config;
+    SHARD_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_COPY, BASE_SETTING_COPY, BASE_SETTING_SKIP)
+    timing_copy(from, &config.timing);
+    base_settings_free(settings);
+    return config;
+}
+
+static void node_start(const struct base_allocator *allocator)
+{
+    const struct shard_node_config config = node_config();
+    const char *text = "";
+    base_pool_init(&cluster.pool, allocator, config.memory.memory_entries / 2);
+    base_pool_init(&cluster.leader_pool, allocator, config.memory.memory_entries / 2);
+    cluster.disk = store_sim_kv_new(allocator, 1 /* seed */);
+    cluster.cache = store_cache_new(
+        allocator, store_fetcher_new(allocator, cluster.disk, STORE_FETCH_SIZE_MAX, 1 /* seed */),
+        CACHE_SIZE, 1 /* seed */);
+    cost_rows_come_from(cluster.cache);
+    struct shard_recovery *recovery = shard_recovery_new(cluster.cache, &cluster.pool, allocator);
+    enum torc_status status =
+        shard_node_new(&config, recovery, cluster.cache, &cluster.pool, allocator, cluster.now_ms,
+                       cluster.now_ms + WALL_OFFSET_MS, &text, &cluster.node);
+    TORC_ASSERT(status == TORC_OK);
+    shard_recovery_free(recovery);
+    store_cache_keep_written(cluster.cache, keeps_row, cluster.node);
+}
+
+static void first_map_post(const struct base_allocator *allocator)
+{
+    static struct admin_map_spec spec = {.nodes = {{.id = NODE, .address = ADDRESS}},
+                                         .node_count = 1,
+                                         .shard_count = 2,
+                                         .replica_count = 1,
+                                         .vnode_count = 16,
+                                         .feature_level = TORC_LEVEL_MAX,
+                                         .made_ms = WALL_OFFSET_MS};
+    Torc__Wire__Init init = TORC__WIRE__INIT__INIT;
+    struct base_builder body = base_builder_empty(allocator);
+    spec.cluster = cluster_id;
+    spec.nodes[0].storage = storage_id;
+    const char *flaw = admin_map_make(&spec, &init.map);
+    TORC_ASSERT(flaw == NULL);
+    protobuf_c_message_pack(
+        &init.base, base_builder_grow(&body, protobuf_c_message_get_packed_size(&init.base)));
+    post((struct wire_envelope){
+        .type = WIRE_TYPE_INIT, .number = 1, .body = base_builder_bytes(&body)});
+    base_builder_fini(&body);
+    admin_map_free(init.map);
+}
+
+/* Returns true if another turn is due. A sync and a read of the disk take no time. */
+static bool node_turn(void)
+{
+    struct shard_node_ready ready;
+    shard_node_turn(cluster.node, cluster.now_ms, cluster.now_ms + WALL_OFFSET_MS, &ready);
+    TORC_ASSERT(ready.fatal == NULL && ready.level == 0 && ready.load_count == 0);
+    for (size_t i = 0; i < ready.send_count; i++) {
+        TORC_ASSERT(ready.sends[i].node == 0);
+        if (ready.sends[i].route == ROUTER_ROUTE)
+            collection_word_append(&cluster.to_router, ready.sends[i].message);
+    }
+    cluster.node_due_ms = ready.wake_at_ms;
+    if (ready.log != NULL)
+        shard_node_stored(cluster.node, ready.log, ++cluster.batches, cluster.now_ms);
+    if (ready.log != NULL || ready.wake_at_ms <= cluster.now_ms)
+        return true;
+    if (!store_sim_kv_is_reading(cluster.disk))
+        return false;
+    cost_counts.of[COST_DISK_ROUNDS]++;
+    store_sim_kv_reads_end(cluster.disk, ALWAYS_PPM);
+    return true;
+}
+
+/* No client waits for the turns after the last answer, which free garbage for example. They do not count. */
+static void node_run(void)
+{
+    struct wire_envelope envelope;
+    cost_work_goes_to(COST_NODE_WORK);
+    for (size_t at = 0; message_next(&cluster.to_node, &at, &envelope);)
+        (void)shard_node_receive(cluster.node, NULL,
+                                 envelope.type == WIRE_TYPE_INIT ? TOOL_ROUTE : ROUTER_ROUTE,
+                                 false /* on_dealer */, &envelope, cluster.now_ms);
+    cluster.to_node.size = 0;
+    struct cost_counts answered = cost_counts;
+    for (bool is_due = true; is_due;) {
+        size_t size = cluster.to_router.size;
+        is_due = node_turn();
+        cost_work_goes_to(is_due ? COST_NODE_WORK : COST_METER_COUNT);
+        if (cluster.to_router.size > size)
+            answered = cost_counts;
+    }
+    cost_counts = answered;
+}
+
+/* ---- The router ---- */
+
+static void entropy(void *at, size_t size)
+{
+    memset(at, 1, size);
+}
+
+static void courier_settings_copy(const struct router_driver_config *from,
+                                  struct router_courier_config *to)
+{
+    ROUTER_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_SKIP, BASE_SETTING_COPY)
+}
+
+static void router_start(const struct base_allocator *allocator)
+{
+    static const char *const seeds[] = {ADDRESS};
+    struct router_driver_config presets = {0}, *from = &presets;
+    struct base_settings *settings = router_driver_settings(&presets);
+    struct router_config config = {.courier = {.cluster = cluster_id,
+                                               .client = {1, 1},
+                                               .seeds = seeds,
+                                               .seed_count = 1,
+                                               .fetches_users = true,
+                                               .probe_ms = 50,
+                                               .probe_max_ms = 1000,
+                                               .resend_ms = 500,
+                                               .message_size_max = 1 << 20},
+                                   .entropy = entropy,
+                                   .version = TORC_VERSION,
+                                   .run_id = "",
+                                   .resp_address = ""},
+                         *to = &config;
+    memory_set(settings);
+    ROUTER_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_COPY, BASE_SETTING_SKIP)
+    courier_settings_copy(from, &config.courier);
+    base_settings_free(settings);
+    cluster.router = router_new(allocator, &config, cluster.now_ms * 1000);
+}
+
+static uint32_t client_open(void)
+{
+    static const struct router_peer peer = {"127.0.0.1:40000", "127.0.0.1:7379"};
+    uint32_t client;
+    enum torc_status status = router_connection_opened(cluster.router, &peer, &client);
+    TORC_ASSERT(status == TORC_OK);
+    return client;
+}
+
+static void turn_begin(void)
+{
+    cost_work_goes_to(COST_ROUTER_WORK);
+    router_turn(cluster.router, cluster.now_ms * 1000, (cluster.now_ms + WALL_OFFSET_MS) * 1000);
+}
+
+static void turn_end(void)
+{
+    struct router_ready ready;
+    bool has_requests = false;
+    router_ready(cluster.router, &ready);
+    cost_work_goes_to(COST_METER_COUNT);
+    cluster.router_due_us = ready.wake_at_us;
+    for (const struct router_message *message = ready.messages;
+         message < ready.messages + ready.message_count; message++) {
+        has_requests |= message->type == WIRE_TYPE_REQUEST;
+        post((struct wire_envelope){.type = message->type,
+                                    .to_node = message->node,
+                                    .to_incarnation = message->incarnation,
+                                    .number = ++cluster.message_number,
+                                    .body = message->body,
+                                    .payload = message->payload});
+    }
+    cost_counts.of[COST_ROUNDS] += has_requests;
+    for (const struct router_action *action = ready.actions;
+         action < ready.actions + ready.action_count; action++) {
+        cluster.is_closed |= action->type == ROUTER_CLOSE && action->connection == CLIENT;
+        if (action->type != ROUTER_WRITE)
+            continue;
+        if (action->connection == CLIENT)
+            base_builder_append(&cluster.replies, action->bytes);
+        if (router_connection_written(cluster.router, action->connection))
+            cluster.router_due_us = 0;
+    }
+}
+
+static void router_run(void)
+{
+    struct wire_envelope envelope;
+    turn_begin();
+    for (size_t at = 0; message_next(&cluster.to_router, &at, &envelope);)
+        router_receive(cluster.router, &envelope);
+    cluster.to_router.size = 0;
+    turn_end();
+}
+
+/* ---- The cluster ---- */
+
+static void settle(void)
+{
+    for (;;) {
+        if (cluster.to_node.size > 0 || cluster.node_due_ms <= cluster.now_ms)
+            node_run();
+        else if (cluster.router != NULL &&
+                 (cluster.to_router.size > 0 || cluster.router_due_us <= cluster.now_ms * 1000))
+            router_run();
+        else
+            return;
+    }
+}
+
+static void clock_advance(uint64_t until_ms)
+{
+    uint64_t router_ms = cluster.router == NULL ? until_ms : (cluster.router_due_us - 1) / 1000 + 1;
+    cluster.now_ms = base_earlier(until_ms, base_earlier(router_ms, cluster.node_due_ms));
+    settle();
+}
+
+void cost_cluster_wait(uint64_t ms)
+{
+    settle();
+    for (uint64_t until_ms = cluster.now_ms + ms; cluster.now_ms < until_ms;)
+        clock_advance(until_ms);
+}
+
+static bool has_all_replies(void)
+{
+    const struct base_builder *replies = &cluster.replies;
+    size_t size = strlen(LAST_REPLY);
+    return cluster.is_closed ||
+           (replies->size >= size &&
+            memcmp(replies->data + replies->size - size, LAST_REPLY, size) == 0);
+}
+
+struct base_bytes cost_cluster_ask(struct base_bytes commands)
+{
+    uint64_t until_ms = cluster.now_ms + PATIENCE_MS;
+    cluster.replies.size = 0;
+    turn_begin();
+    for (size_t at = 0; at < commands.size; at += READ_SIZE)
+        router_connection_bytes(
+            cluster.router, CLIENT,
+            base_bytes_of(commands.data + at, base_earlier(commands.size - at, READ_SIZE)));
+    router_connection_bytes(cluster.router, CLIENT, base_bytes_text(LAST_COMMAND));
+    turn_end();
+    for (settle(); !has_all_replies(); clock_advance(until_ms))
+        TORC_ASSERT(cluster.now_ms < until_ms);
+    cost_counts.client_bytes += commands.size + cluster.replies.size;
+    return base_builder_bytes(&cluster.replies);
+}
+
+void cost_cluster_add_bystander(struct base_bytes commands)
+{
+    turn_begin();
+    router_connection_bytes(cluster.router, client_open(), commands);
+    turn_end();
+    settle();
+}
+
+void cost_cluster_start(void)
+{
+    enum { ELECTION_MS = 5000, GREETING_MS = 100 };
+    const struct base_allocator *allocator = base_allocator_system();
+    cluster.to_node = cluster.to_router = cluster.replies = base_builder_empty(allocator);
+    node_start(allocator);
+    first_map_post(allocator);
+    cost_cluster_wait(ELECTION_MS);
+    router_start(allocator);
+    cost_cluster_wait(GREETING_MS);
+    uint32_t client = client_open();
+    TORC_ASSERT(client == CLIENT);
+}
+
+/* The cache drops its oldest rows first. So rows that the node does not know push all others out. */
+void cost_cluster_evict(void)
+{
+    enum { FILLER_SIZE = 32 << 10 };
+    static const uint8_t filler[FILLER_SIZE];
+    static uint32_t number;
+    uint8_t bytes[] = {0xff, 0xff, 0, 0, 0, 0};
+    const struct base_bytes key = base_bytes_of(bytes, sizeof(bytes));
+    struct store_batch *put = store_batch_new(base_allocator_system());
+    struct store_batch *deletion = store_batch_new(base_allocator_system());
+    struct store_value value;
+    for (int i = 0; i <= CACHE_SIZE / FILLER_SIZE; i++) {
+        base_put_be32(bytes + 2, number++);
+        store_batch_put(put, key, base_bytes_of(filler, sizeof(filler)));
+        store_batch_delete(deletion, key);
+        bool is_read = store_kv_write(cluster.disk, put) == TORC_OK &&
+                       store_kv_get(cluster.cache, NULL, key, &value) == TORC_OK;
+        TORC_ASSERT(is_read);
+        store_value_release(&value);
+        store_batch_clear(put);
+    }
+    enum torc_status status = store_kv_write(cluster.disk, deletion);
+    TORC_ASSERT(status == TORC_OK);
+    store_kv_flush(cluster.disk); /* It frees old versions, which would slow each fork down. */
+    store_batch_free(put);
+    store_batch_free(deletion);
+}
+
+void cost_cluster_go_cold(void)
+{
+    store_sim_kv_faults_set(cluster.disk, (struct store_sim_kv_faults){.miss_ppm = ALWAYS_PPM});
+}

@@ -1,0 +1,35 @@
+/*
+ * tests/cost/cluster -- the real cores of one router and one node with two shards, with the default settings.
+ *
+ * Router and node take turns, and each runs until it must wait. The virtual clock stands still while either
+ * has work. So a round is one wait for the other side, and the same calls give the same counts.
+ * A process has one cluster, which lives until the process exits.
+ */
+#ifndef TORC_TESTS_COST_CLUSTER_H
+#define TORC_TESTS_COST_CLUSTER_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+
+/* Returns when the cluster serves. */
+void cost_cluster_start(void);
+
+/* Connects a client that sends these commands, and whose replies are dropped. */
+void cost_cluster_add_bystander(struct base_bytes commands);
+
+/* Sends commands of the measured client. Returns their replies when all have come and nothing else moves.
+ * The replies are valid until the next call. */
+struct base_bytes cost_cluster_ask(struct base_bytes commands);
+
+/* Lets background work run for so long. */
+void cost_cluster_wait(uint64_t ms);
+
+/* Empties the node's cache of rows. */
+void cost_cluster_evict(void);
+
+/* From now on a row that the cache lacks comes from the disk, in the background. */
+void cost_cluster_go_cold(void);
+
+#endif /* TORC_TESTS_COST_CLUSTER_H */

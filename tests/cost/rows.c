@@ -1,0 +1,49 @@
+#include "tests/cost/rows.h"
+
+#include <string.h>
+
+#include "base/assert.h"
+#include "router/dispatch/commands.h"
+#include "tests/cost/complete.h"
+
+const struct cost_row cost_rows[] = {
+#define ROW(...) {.line = __VA_ARGS__},
+#include "tests/cost/rows.def"
+#undef ROW
+};
+const size_t cost_row_count = sizeof(cost_rows) / sizeof(cost_rows[0]);
+
+const char *const cost_axis_names[] = {"elements", "size",      "keys",
+                                       "waiters",  "arguments", "repetitions"};
+const char *const cost_mode_names[] = {"alone", "pipelined", "multi", "script"};
+
+const struct router_command *cost_row_command(const struct cost_row *row)
+{
+    struct base_builder error = base_builder_empty(base_allocator_system());
+    size_t first = strcspn(row->line, " ;");
+    const char *rest = row->line + first + (row->line[first] == ' ');
+    const struct base_bytes words[] = {base_bytes_of(row->line, first),
+                                       base_bytes_of(rest, strcspn(rest, " ;"))};
+    const struct router_command *command =
+        router_command_find_words(&router_commands, words, words[1].size > 0 ? 2 : 1, &error);
+    TORC_ASSERT(command != NULL);
+    return command;
+}
+
+static bool mode_exists(const struct cost_case *of)
+{
+    const struct router_command *command = of->command;
+    bool is_queued = (command->flags & (ROUTER_FLAG_NO_MULTI | ROUTER_FLAG_NOT_QUEUED)) == 0 &&
+                     command->begin == NULL;
+    if (of->mode == COST_ALONE)
+        return of->axis != COST_REPETITIONS;
+    return !of->row->is_single && (of->mode == COST_PIPELINED ||
+                                   (is_queued && (of->mode == COST_IN_MULTI ||
+                                                  (command->flags & ROUTER_FLAG_NOSCRIPT) == 0)));
+}
+
+bool cost_case_exists(const struct cost_case *of)
+{
+    return mode_exists(of) && (!of->is_cold || !router_command_is_local(of->command)) &&
+           (of->axis != COST_ARGUMENTS || strpbrk(of->row->line, "[&^") != NULL);
+}

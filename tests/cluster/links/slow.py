@@ -29,7 +29,7 @@ def tc(words):
 
 class Cluster(processes.Cluster):
     def begin(self, consensus, shards=3):
-        self.settings = {"memory": "512MiB", **({} if DEFAULTS else {"election_timeout_ms": 1000})}
+        self.settings = {"memory": "512MiB", **({} if DEFAULTS else {"election_timeout_ms": 2000})}
         self.router_settings = {} if DEFAULTS else {"request_timeout_ms": 30000}
         self.consensus = consensus
         self.create(shards=shards)

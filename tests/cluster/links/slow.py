@@ -118,12 +118,16 @@ def beside_small_writes(cluster, is_done):
 
 def copies(cluster, consensus):
     cluster.begin(consensus, shards=2)
-    size = 48 * MIB
-    for i in range(size // 65536):
-        cluster.redis.set(f"row{i}", os.urandom(65536))
+    row_size, row_count = 65536, 768
+    for i in range(row_count):
+        cluster.redis.set(f"row{i}", os.urandom(row_size))
     cluster.admin("shard", "add", "--yes", expect=0)
     cluster.pin(3)
     cluster.slow_down()
+
+    def rebuild():
+        cluster.admin("replica", "replace", 1, 2, "--yes", expect=0)
+        beside_small_writes(cluster, cluster.has_caught_up)
 
     def rebalance():
         with ThreadPoolExecutor(1) as pool:
@@ -131,17 +135,9 @@ def copies(cluster, consensus):
             beside_small_writes(cluster, moved.done)
             moved.result()
 
-    cluster.measure("a third moves", size, rebalance)
-
-    def follower_of(shard):
-        return cluster.shards()[shard]["leader"] % 3 + 1
-
-    def rebuild():
-        cluster.admin("replica", "replace", 1, follower_of(1), "--yes", expect=0)
-        beside_small_writes(cluster, cluster.has_caught_up)
-
-    # The test's own questions for the status take the link too.
-    cluster.measure("a snapshot", size // 3 + 4 * MIB, rebuild)
+    cluster.measure("a snapshot", cluster.shards()[1]["keys"] * row_size, rebuild)
+    # Each row that moves crosses the link three times. The steps of 1,365 vnodes, and their maps, add a fifth.
+    cluster.measure("a third moves", row_count * row_size * 6 // 5, rebalance)
 
 
 def failover(cluster, consensus):

@@ -10,7 +10,7 @@
 
 struct node_peer_pulse {
     uint64_t sent_ms, arrived_ms; /* The peer's newest pulse, by its clock and by this node's. */
-    uint64_t cost_ms;
+    uint32_t disk_ms, link_ms;    /* As the peer has reported. */
     struct shard_delays trips;
     struct shard_slowness slowness;
     bool is_faster;       /* The peer should lead instead of this node. */

@@ -79,10 +79,10 @@ void node_pulse_heard(struct node_health *health, const struct node_peer *peer,
     struct node_peer_pulse *known = &node_peer_health(health, peer)->pulse;
     known->sent_ms = pulse->sent_ms;
     known->arrived_ms = node->now_ms;
-    known->cost_ms = (uint64_t)pulse->disk_ms + pulse->link_ms;
+    known->disk_ms = pulse->disk_ms;
+    known->link_ms = pulse->link_ms;
     shard_clocks_told(&node->clocks, pulse->time_ms, pulse->echo_ms, node->now_ms);
-    /* A pulse that has waited behind bulk says nothing about which node should lead. */
-    if (pulse->echo_ms != 0 && pulse->echo_ms > node->own_delay.at_ms)
+    if (pulse->echo_ms != 0)
         shard_delays_add(&known->trips,
                          node->now_ms > pulse->echo_ms ? node->now_ms - pulse->echo_ms : 0);
 }
@@ -119,10 +119,14 @@ static void watch(struct node_health *health, const struct node_peer *peer)
         pulse->is_silent = true;
         wake_groups(node, peer);
     }
-    uint64_t own_ms = (uint64_t)health->pulse.disk_ms + health->pulse.link_ms;
+    /* Round trips behind bulk say nothing about which node should lead: the bulk would follow the leader. */
+    bool is_queued = node->own_delay.ms != 0 && node->now_ms - node->own_delay.at_ms <
+                                                    (uint64_t)SHARD_DELAYS_KEPT * interval_ms(node);
+    uint64_t own_ms = (uint64_t)health->pulse.disk_ms + (is_queued ? 0 : health->pulse.link_ms);
+    uint64_t peer_ms = (uint64_t)pulse->disk_ms + (is_queued ? 0 : pulse->link_ms);
     bool compares = peer->shares_group && !pulse->is_silent && pulse->sent_ms != 0;
-    pulse->is_faster = shard_slowness_compare(&pulse->slowness, own_ms,
-                                              compares ? pulse->cost_ms : own_ms, node->now_ms);
+    pulse->is_faster =
+        shard_slowness_compare(&pulse->slowness, own_ms, compares ? peer_ms : own_ms, node->now_ms);
 }
 
 static void send_pulse(struct node_health *health, struct node_peer *peer)

@@ -170,6 +170,7 @@ def under(consensus, case):
 
 
 if "TORC_TEST_UNSHARED" not in os.environ:
+    os.environ["PATH"] += ":/usr/sbin:/sbin"
     unshare = ["unshare", "--map-root-user", "--net"]
     if subprocess.run([*unshare, "sh", "-c", "tc qdisc add dev lo root htb"]).returncode != 0:
         print("SKIPPED: this machine has no network namespaces, or no tc with htb")

@@ -17,7 +17,7 @@ enum {
     SCOUTED_MAX = 512, /* Later commands that one stop tries. */
     /* A batch tries so many commands for each that it has run, and as many for SCOUTED_MAX further ones. */
     SCOUTINGS_MAX = 8,
-    POP_STOPS_MIN = 3,
+    MANY_STOPS = 3,
     POPS_AHEAD_MAX = 4096,
     LEVELS_MAX = 16,
     SCOUTING_WORK_MAX = 8 * ROUTER_SLICE_WORK,
@@ -402,15 +402,22 @@ static void statement_try(struct router_batch *batch, enum collection_command_id
     base_builder_fini(&reply);
 }
 
+/* A command that is not BOUNDED may ask for many pages in vain, so only many stops justify trying it. */
 static void statement_scout(struct router_batch *batch, const struct router_statement *statement,
                             struct collection_pace *pace)
 {
-    if (!router_command_has(statement->command, COLLECTION_BOUNDED))
+    const struct router_command *command = statement->command;
+    bool is_bounded = router_command_has(command, COLLECTION_BOUNDED);
+    if (!router_command_has(command, COLLECTION_ONE_KEY) && command->collection != COLLECTION_SMOVE)
         return;
     const struct router_row *row =
         router_batch_row(batch, statement->database, statement->args[1], ROUTER_DEPTH_NONE);
-    if (row != NULL && row->pages != NULL && row->pages->count > 0)
-        statement_try(batch, statement->command->collection, statement, pace);
+    if (row == NULL || row->pages == NULL || row->pages->count == 0 ||
+        (!is_bounded &&
+         (batch->page_stop_count < MANY_STOPS || (batch->traits & ROUTER_FETCHES_ON_DEMAND) != 0)))
+        return;
+    batch->has_fetched_ahead |= !is_bounded;
+    statement_try(batch, command->collection, statement, pace);
 }
 
 void router_collections_scout_pops(struct router_batch *batch,
@@ -421,7 +428,7 @@ void router_collections_scout_pops(struct router_batch *batch,
     char count[sizeof("-9223372036854775808")];
     id = id == COLLECTION_ZREM ? batch->eval.implied_pop : id;
     if ((id != COLLECTION_ZPOPMIN && id != COLLECTION_ZPOPMAX) ||
-        batch->space.wanted->pages->stop_count < POP_STOPS_MIN)
+        batch->space.wanted->pages->stop_count < MANY_STOPS)
         return;
     uint64_t ahead = base_earlier(2 * batch->command_count, POPS_AHEAD_MAX);
     const struct base_bytes args[] = {
@@ -447,7 +454,7 @@ void router_collections_scout(struct router_batch *batch)
             statement_scout(batch, &at->statements.list[i], &pace);
         first = 0;
     }
-    batch->scouted_count += count > 0 ? SCOUTED_MAX : 0;
+    batch->scouted_count += pace.is_stopped ? SCOUTED_MAX : count;
 }
 
 enum router_progress router_collections_foresee(struct router_batch *batch)

@@ -12,6 +12,7 @@
 #include "base/key.h"
 #include "ring/token.h"
 #include "router/command/all_keys/walk.h"
+#include "router/command/handlers.h"
 #include "router/resp/reply.h"
 
 /* Each step takes a round trip and a pass over the workspace, and the COUNT of SCAN is only a hint. */
@@ -147,7 +148,8 @@ enum router_progress router_listing_run(const struct router_execution *execution
         walk->op = WIRE_OP_SCAN;
         walk->type = &flush;
     }
-    if (router_batch_is_long(batch) && walk->count < LONG_STEP_COUNT)
+    if (router_batch_is_long(batch) && walk->count < LONG_STEP_COUNT &&
+        walk->type != &router_randomkey)
         walk->count = LONG_STEP_COUNT;
     walk->host = &host;
     walk->host_context = batch;

@@ -119,3 +119,17 @@ TEST(a_large_exec_takes_few_rounds)
     cr_assert_lt(with_shard.rounds, 150);
     with_shard_expect(1, "HGET k " PADDING "1|", "$1|x|");
 }
+
+TEST(an_exec_of_ranges_takes_few_rounds)
+{
+    char line[100];
+    fill("ZADD", "#,#" PADDING);
+    with_shard_send(0, "CLIENT REPLY OFF|MULTI|");
+    for (int i = 0; i < 300; i++) {
+        snprintf(line, sizeof(line), "ZREMRANGEBYSCORE k %d (%d|", i * 23 + 1, i * 23 + 2);
+        with_shard_send(0, line);
+    }
+    with_shard_expect(0, "EXEC|", "");
+    cr_assert_lt(with_shard.rounds, 30, "%u", with_shard.rounds);
+    with_shard_expect(1, "ZCARD k|", ":7700|");
+}

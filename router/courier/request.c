@@ -913,6 +913,21 @@ const char *router_request_shortage(const struct router_courier *courier,
     return "a shard is read-only: the disk of one of its nodes is nearly full";
 }
 
+/* A leader that answers other messages is not at fault. NULL: the leader has been silent, or no lock is likely. */
+static const char *held_reason(const struct router_courier *courier,
+                               const struct router_request *request)
+{
+    const struct router_group *group = request->group;
+    if (group->answered_us <= request->created_us ||
+        courier->now_us - group->answered_us > (uint64_t)courier->config.probe_max_ms * 1500)
+        return NULL;
+    if (request->pauses > 0)
+        return "a key is locked by transactions, or is moving to another group";
+    if (request->whole && request->writes && spans_groups(courier, request))
+        return "the transaction waited for the locks of others, or for another of its shards";
+    return NULL;
+}
+
 static const char *fail_reason(const struct router_courier *courier,
                                const struct router_request *request)
 {
@@ -923,8 +938,10 @@ static const char *fail_reason(const struct router_courier *courier,
         if (request->has_questions)
             return request->reason;
         return "an earlier command of this connection on the same key has no answer yet";
-    case ROUTER_REQUEST_SENT:
-        return "the leader did not answer";
+    case ROUTER_REQUEST_SENT: {
+        const char *reason = held_reason(courier, request);
+        return reason != NULL ? reason : "the leader did not answer";
+    }
     case ROUTER_REQUEST_UNROUTED:
     case ROUTER_REQUEST_WAITING:
         break;

@@ -236,6 +236,7 @@ static enum torc_status begin_transaction(struct shard_service *service,
     uint64_t left_ms = last_ms > stamp_ms ? last_ms - stamp_ms : 0;
     if (service->config.map->feature_level >= CLUSTER_LEVEL_DATABASES)
         shard_transactions_allow_decide(service->txns);
+    service_keep_place(service, request, now_ms);
     return shard_transactions_begin(service->txns, request, service->groups, now_ms + left_ms);
 }
 
@@ -274,6 +275,11 @@ static void admit_write(struct shard_service *service, const struct wire_request
         bool internal = (request->flags & WIRE_REQUEST_INTERNAL) != 0;
         service_answer_status(service, turn, route, internal ? WIRE_REFUSED : WIRE_TOO_EARLY,
                               request->number, internal ? TORC_INVALID : 0);
+        return;
+    }
+    if (status == TORC_OK && service_stage_gives_way(service, request, turn->now_ms)) {
+        service_answer_status(service, turn, route, WIRE_CHECK_FAILED, request->number,
+                              (uint64_t)WIRE_PART_AGAIN << 32);
         return;
     }
     bool spans = request->op_count > 1 && !wire_request_is_staged(request) &&

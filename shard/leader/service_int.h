@@ -93,6 +93,11 @@ enum service_recover_stage { /* service_recover.c has the diagram. */
                              SERVICE_SETTLING,
 };
 
+/* Long transactions that began after `from_unix_us` open no stage before `until_ms`. 0: all may. */
+struct service_stages_off {
+    uint64_t from_unix_us, until_ms;
+};
+
 struct shard_service {
     const struct base_allocator *allocator;
     struct base_pool *pool;
@@ -109,10 +114,9 @@ struct shard_service {
     bool unlocked;             /* A lock was released or a vnode moved: look at `blocked` again. */
     uint64_t blocked_since_ms; /* Since when the first of `blocked` is the first. */
     struct service_all_waiters waiters;
-    /* Long transactions that began after `from_unix_us` open no stage before `until_ms`. 0: all may. */
-    struct {
-        uint64_t from_unix_us, until_ms;
-    } stages_off;
+    struct service_stages_off stages_off;
+    struct service_stages_off
+        stages_behind; /* The same while short requests wait for long transactions. */
     /* Bytes of `waiting` that only finish transactions, and until when they wait for a write. */
     size_t finishing_size;
     uint64_t finish_at_ms;
@@ -213,6 +217,12 @@ bool service_queue_again(struct shard_service *service, const struct wire_reques
 /* Queues a write until it need not wait any more. */
 bool service_block(struct shard_service *service, const struct wire_request *request,
                    uint64_t now_ms, uint64_t *ret_detail);
+/* If the request must wait for a long transaction, keeps later long transactions behind it. */
+void service_keep_place(struct shard_service *service, const struct wire_request *request,
+                        uint64_t now_ms);
+/* Whether the request would open a stage for such a later transaction. */
+bool service_stage_gives_way(const struct shard_service *service,
+                             const struct wire_request *request, uint64_t now_ms);
 /* Counts a read of this slot that has to wait. Until the first one, `locked` must be false. */
 bool service_read_may_wait(struct shard_service *service, const struct service_reads *reads,
                            const struct wire_request *request, uint64_t now_ms,

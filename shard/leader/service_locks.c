@@ -25,13 +25,31 @@ enum {
     STUCK_WAITERS_MAX = 16,
     PASS_INTERVAL_MS = 250, /* Deadlines pass and locks become stuck without any event. */
     STAGES_OFF_MS = 1000,   /* Longer than a backup or a router waits before it tries again. */
+    BEHIND_MS = 400, /* Longer than a coordinator or a router pauses after it has met a lock. */
+    /* A long transaction gives way to short ones only while it is so young, since its keys may be other ones. */
+    BEHIND_AGE_MAX_US = 5000000,
 };
+
+static void stages_keep_off(const struct shard_service *service, struct service_stages_off *off,
+                            uint64_t now_ms, uint64_t for_ms)
+{
+    if (now_ms >= off->until_ms)
+        off->from_unix_us = base_hlc_to_ms(service->stamp.last) * 1000;
+    off->until_ms = now_ms + for_ms;
+}
+
+/* A request on several keys holds no lock while it waits, and a refused one has no place in any queue. Long
+ * transactions that follow each other would never leave it a moment with all its keys free. */
+void service_keep_place(struct shard_service *service, const struct wire_request *request,
+                        uint64_t now_ms)
+{
+    if (shard_meets_staged_lock(service->machine, request))
+        stages_keep_off(service, &service->stages_behind, now_ms, BEHIND_MS);
+}
 
 void shard_service_drain_stages(struct shard_service *service, uint64_t now_ms)
 {
-    if (now_ms >= service->stages_off.until_ms)
-        service->stages_off.from_unix_us = base_hlc_to_ms(service->stamp.last) * 1000;
-    service->stages_off.until_ms = now_ms + STAGES_OFF_MS;
+    stages_keep_off(service, &service->stages_off, now_ms, STAGES_OFF_MS);
 }
 
 void shard_service_admit_stages(struct shard_service *service)
@@ -61,6 +79,8 @@ static bool count_waiter(struct shard_service *service, struct service_waiters *
      * cannot tell its client that nothing was done. So such a write waits in its router. */
     if (is_stuck && has_stages && wire_request_writes(request) && !wire_request_is_staged(request))
         is_allowed = false;
+    if (request->op_count > 1 || !is_allowed)
+        service_keep_place(service, request, now_ms);
     /* A CLEAR needs a moment without any lock. */
     if (has_stages && request->ops.data[0] == WIRE_OP_CLEAR)
         shard_service_drain_stages(service, now_ms);
@@ -115,6 +135,19 @@ static bool stage_must_wait(const struct shard_service *service, const struct wi
     return shard_moves_keep_locks_off(service->moves, request) ||
            (service->stages_off.until_ms != 0 &&
             base_key_stage_id(op.key).time > service->stages_off.from_unix_us);
+}
+
+/* The transaction must not wait here. It may have locks in other shards, for which an older one waits. */
+bool service_stage_gives_way(const struct shard_service *service,
+                             const struct wire_request *request, uint64_t now_ms)
+{
+    struct wire_op op;
+    if (now_ms >= service->stages_behind.until_ms || !wire_request_is_staged(request) ||
+        !wire_op_next(request, &(size_t){0}, &op) || op.a != 0)
+        return false;
+    uint64_t began_us = base_key_stage_id(op.key).time;
+    return began_us > service->stages_behind.from_unix_us &&
+           began_us + BEHIND_AGE_MAX_US > base_hlc_to_ms(service->stamp.last) * 1000;
 }
 
 static bool must_wait(struct shard_service *service, const struct wire_request *request)
@@ -189,6 +222,8 @@ void service_unblock(struct shard_service *service, struct shard_turn *turn)
     service->unlocked |= shard_reservations_expire(service->reservations, turn->now_ms);
     if (turn->now_ms >= service->stages_off.until_ms)
         shard_service_admit_stages(service);
+    if (shard_transactions_take_met_stage(service->txns))
+        stages_keep_off(service, &service->stages_behind, turn->now_ms, BEHIND_MS);
     uint64_t detail, pass_at_ms = service->waiters.pass_at_ms;
     if (!service->unlocked && turn->now_ms < pass_at_ms)
         return;

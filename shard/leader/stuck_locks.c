@@ -54,3 +54,21 @@ bool shard_meets_stuck_lock(struct shard_machine *machine, const struct wire_req
     }
     return false;
 }
+
+bool shard_meets_staged_lock(struct shard_machine *machine, const struct wire_request *request)
+{
+    if (shard_stages_first(machine) == NULL || wire_request_is_staged(request) ||
+        request->ops.data[0] == WIRE_OP_STAGE_COMMIT)
+        return false;
+    const struct txn_locks *locks = txn_participant_locks(shard_machine_participant(machine));
+    struct wire_request stored = shard_request_stored(machine, request);
+    struct wire_op op;
+    for (size_t cursor = 0; wire_op_next(&stored, &cursor, &op);) {
+        const struct txn_lock_want want = {op.key, wire_op_writes(op.type) ? TXN_LOCK_EXCLUSIVE
+                                                                           : TXN_LOCK_SHARED};
+        const struct txn_hold *blocker = op.key.size > 0 ? txn_locks_blocker(locks, &want) : NULL;
+        if (blocker != NULL && blocker->is_staged)
+            return true;
+    }
+    return false;
+}

@@ -21,4 +21,7 @@ enum {
 bool shard_meets_stuck_lock(struct shard_machine *machine, const struct wire_request *request,
                             const struct txn_age *age, uint64_t stamp);
 
+/* Whether the request is of no long transaction, and has to wait for the lock of one. */
+bool shard_meets_staged_lock(struct shard_machine *machine, const struct wire_request *request);
+
 #endif /* TORC_SHARD_LEADER_STUCK_LOCKS_H */

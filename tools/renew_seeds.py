@@ -29,7 +29,7 @@ def renewed(table: str, name: str, seed: int | None, runs: int) -> str:
 def renew(protocol: str, options: list[str]) -> bool:
     """Returns True if every bug was caught."""
     command = [PROGRAM, "--known", "--consensus", protocol, *options]
-    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as search:
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True, errors="replace") as search:
         assert search.stdout is not None
         for line in search.stdout:
             print(protocol, line, end="", flush=True)

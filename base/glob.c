@@ -60,14 +60,15 @@ static bool match_one(struct base_bytes pattern, size_t at, uint8_t byte, bool n
     return fold(element, nocase) == fold(byte, nocase);
 }
 
-static bool match(struct base_bytes pattern, struct base_bytes text, bool nocase)
+static bool match(struct base_bytes pattern, struct base_bytes text, bool nocase,
+                  base_glob_progress *progress, void *context)
 {
     size_t p = 0, t = 0;
     /* The position behind the last star in the pattern, and the end of the text that this star
      * matches. After a mismatch, the star takes one byte more. */
     size_t star_p = SIZE_MAX, star_t = 0;
     for (;;) {
-        size_t next;
+        size_t next = p;
         if (p < pattern.size && pattern.data[p] == '*') {
             star_p = ++p;
             star_t = t;
@@ -78,6 +79,8 @@ static bool match(struct base_bytes pattern, struct base_bytes text, bool nocase
         } else if (t == text.size && p == pattern.size) {
             return true;
         } else if (star_p != SIZE_MAX && star_t < text.size) {
+            if (progress != NULL && !progress(context, 1 + next - star_p))
+                return false;
             p = star_p;
             t = ++star_t;
         } else {
@@ -88,10 +91,16 @@ static bool match(struct base_bytes pattern, struct base_bytes text, bool nocase
 
 bool base_glob_match(struct base_bytes pattern, struct base_bytes text)
 {
-    return match(pattern, text, false);
+    return match(pattern, text, false, NULL, NULL);
 }
 
 bool base_glob_match_nocase(struct base_bytes pattern, struct base_bytes text)
 {
-    return match(pattern, text, true);
+    return match(pattern, text, true, NULL, NULL);
+}
+
+bool base_glob_match_with_progress(struct base_bytes pattern, struct base_bytes text,
+                                   base_glob_progress *progress, void *context)
+{
+    return match(pattern, text, false, progress, context);
 }

@@ -17,4 +17,10 @@ bool base_glob_match(struct base_bytes pattern, struct base_bytes text);
 /* The same, ignoring the case of ASCII letters. */
 bool base_glob_match_nocase(struct base_bytes pattern, struct base_bytes text);
 
+/* Hears how many bytes of the pattern were compared in vain. False: give up, as if nothing matched. */
+typedef bool base_glob_progress(void *context, size_t size);
+/* The same as base_glob_match, for sizes whose product may take long. */
+bool base_glob_match_with_progress(struct base_bytes pattern, struct base_bytes text,
+                                   base_glob_progress *progress, void *context);
+
 #endif /* TORC_BASE_GLOB_H */

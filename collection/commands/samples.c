@@ -148,13 +148,22 @@ struct scan {
     uint64_t replied;
 };
 
+static bool match_goes_on(void *run, size_t size)
+{
+    return collection_goes_on(run, 4 * (uint64_t)size);
+}
+
+static bool scan_matches(const struct scan *scan, struct base_bytes name)
+{
+    return scan->pattern == NULL ||
+           (collection_goes_on(scan->run, scan->pattern->size + name.size) &&
+            base_glob_match_with_progress(*scan->pattern, name, match_goes_on, scan->run));
+}
+
 static void scan_take(void *context, struct collection_element element)
 {
     struct scan *scan = context;
-    if (scan->pattern != NULL)
-        (void)collection_goes_on(scan->run, scan->pattern->size * element.name.size);
-    if (scan->run->is_trial ||
-        (scan->pattern != NULL && !base_glob_match(*scan->pattern, element.name)))
+    if (scan->run->is_trial || !scan_matches(scan, element.name))
         return;
     collection_reply_bulk(scan->run, element.name);
     if (scan->type == BASE_TYPE_HASH)

@@ -125,6 +125,20 @@ TEST(a_transaction_of_many_computations_stops_at_its_deadline)
     with_shard_expect(0, "", "-TIMEOUT ...");
 }
 
+/* The pattern nearly matches at each byte of the one member. */
+TEST(a_match_pauses_and_stops_at_its_deadline)
+{
+    char line[1024] = "SSCAN m 0 MATCH *";
+    on_machine_call(&with_shard.fixture, "SADD m a*10000");
+    memset(line + strlen(line), 'a', 900);
+    memcpy(line + strlen(line), "b|", 2);
+    with_shard_send(0, line);
+    pauses_await(8);
+    fixture_sleep(&with_shard.fixture, 1000);
+    expect_stopped();
+    with_shard_expect(0, "", "-TIMEOUT ...");
+}
+
 TEST(client_kill_stops_a_slow_command)
 {
     with_shard_send(0, "SORT l DESC GET # GET # GET # STORE t|");

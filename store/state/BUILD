@@ -28,6 +28,7 @@ cc_library(
     hdrs = ["kv_int.h"],
     visibility = [
         "//store/driver:__pkg__",
+        "//tests/cost:__pkg__",
         "//tests/sim/store:__pkg__",
         "//tests/unit/store/state:__pkg__",
     ],

@@ -59,6 +59,7 @@ cc_binary(
         "//shard/node",
         "//store/state:cache",
         "//store/state:kv",
+        "//store/state:kv_int",
         "//tests/planted:wrap",
         "//tests/sim/store:sim_kv",
     ],

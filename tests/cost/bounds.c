@@ -84,8 +84,9 @@ static uint64_t rounds_bound(const struct cost_case *of, const struct cost_count
 {
     enum { SPARE_ROUNDS = 6, BYTES_PER_ROUND = 1 << 20 };
     uint64_t rounds = counts[0].of[COST_ROUNDS];
-    return (runs_one_by_one(of) ? 15 : 2) * rounds + SPARE_ROUNDS +
-           counts[1].of[COST_BYTES] / BYTES_PER_ROUND;
+    bool walks_in_steps = of->axis == COST_KEYS && growth_of(of) == LINEAR;
+    return (runs_one_by_one(of) || walks_in_steps ? 15 : 2) * rounds + SPARE_ROUNDS +
+           counts[1].message_bytes / BYTES_PER_ROUND;
 }
 
 uint64_t cost_case_bound(const struct cost_case *of, enum cost_meter meter,

@@ -13,8 +13,8 @@
 #include "shard/driver/config.h"
 #include "shard/node/node.h"
 #include "store/state/cache.h"
+#include "tests/cost/disk.h"
 #include "tests/cost/meters.h"
-#include "tests/sim/store/sim_kv.h"
 
 enum {
     NODE = 1,
@@ -23,7 +23,6 @@ enum {
     CLIENT = 0, /* The measured one. */
     CACHE_SIZE = 2 << 20,
     READ_SIZE = 64 << 10, /* As the driver reads a socket. */
-    ALWAYS_PPM = 1000000,
     PATIENCE_MS = 200000,
 };
 
@@ -72,6 +71,7 @@ static bool message_next(const struct base_builder *mail, size_t *at,
     enum torc_status status = wire_envelope_read(bytes, ret_envelope);
     TORC_ASSERT(status == TORC_OK);
     cost_counts.of[COST_BYTES] += bytes.size;
+    cost_counts.message_bytes += bytes.size;
     return true;
 }
 
@@ -132,7 +132,7 @@ static void node_start(const struct base_allocator *allocator)
     const char *text = "";
     base_pool_init(&cluster.pool, allocator, config.memory.memory_entries / 2);
     base_pool_init(&cluster.leader_pool, allocator, config.memory.memory_entries / 2);
-    cluster.disk = store_sim_kv_new(allocator, 1 /* seed */);
+    cluster.disk = cost_disk_new(allocator);
     cluster.cache = store_cache_new(
         allocator, store_fetcher_new(allocator, cluster.disk, STORE_FETCH_SIZE_MAX, 1 /* seed */),
         CACHE_SIZE, 1 /* seed */);
@@ -169,7 +169,7 @@ static void first_map_post(const struct base_allocator *allocator)
     admin_map_free(init.map);
 }
 
-/* Returns true if another turn is due. A sync and a read of the disk take no time. */
+/* Returns true if another turn is due. A sync takes no time. */
 static bool node_turn(void)
 {
     struct shard_node_ready ready;
@@ -185,10 +185,10 @@ static bool node_turn(void)
         shard_node_stored(cluster.node, ready.log, ++cluster.batches, cluster.now_ms);
     if (ready.log != NULL || ready.wake_at_ms <= cluster.now_ms)
         return true;
-    if (!store_sim_kv_is_reading(cluster.disk))
+    if (!cost_disk_is_reading())
         return false;
     cost_counts.of[COST_DISK_ROUNDS]++;
-    store_sim_kv_reads_end(cluster.disk, ALWAYS_PPM);
+    cluster.now_ms += cost_disk_read();
     return true;
 }
 
@@ -326,6 +326,12 @@ static void clock_advance(uint64_t until_ms)
 {
     uint64_t router_ms = cluster.router == NULL ? until_ms : (cluster.router_due_us - 1) / 1000 + 1;
     cluster.now_ms = base_earlier(until_ms, base_earlier(router_ms, cluster.node_due_ms));
+    if (router_ms == cluster.now_ms && cluster.router != NULL) {
+        /* Timers fire whether or not a command waits, so their work does not count. */
+        uint64_t work = cost_counts.of[COST_ROUTER_WORK];
+        router_run();
+        cost_counts.of[COST_ROUTER_WORK] = work;
+    }
     settle();
 }
 
@@ -410,9 +416,4 @@ void cost_cluster_evict(void)
     store_kv_flush(cluster.disk); /* It frees old versions, which would slow each fork down. */
     store_batch_free(put);
     store_batch_free(deletion);
-}
-
-void cost_cluster_go_cold(void)
-{
-    store_sim_kv_faults_set(cluster.disk, (struct store_sim_kv_faults){.miss_ppm = ALWAYS_PPM});
 }

@@ -1,8 +1,8 @@
 /*
  * tests/cost/cluster -- the real cores of one router and one node with two shards, with the default settings.
  *
- * Router and node take turns, and each runs until it must wait. The virtual clock stands still while either
- * has work. So a round is one wait for the other side, and the same calls give the same counts.
+ * Router and node take turns, and each runs until it must wait. Work takes no time on the virtual
+ * clock. So a round is one wait for the other side, and the same calls give the same counts.
  * A process has one cluster, which lives until the process exits.
  */
 #ifndef TORC_TESTS_COST_CLUSTER_H
@@ -28,8 +28,5 @@ void cost_cluster_wait(uint64_t ms);
 
 /* Empties the node's cache of rows. */
 void cost_cluster_evict(void);
-
-/* From now on a row that the cache lacks comes from the disk, in the background. */
-void cost_cluster_go_cold(void);
 
 #endif /* TORC_TESTS_COST_CLUSTER_H */

@@ -7,7 +7,10 @@
 #include "router/resp/reply.h"
 #include "tests/cost/bounds.h"
 #include "tests/cost/cluster.h"
+#include "tests/cost/disk.h"
 #include "tests/cost/world.h"
+
+enum { SLOW_DISK_MS = 6 };
 
 /* An element of 72 bytes is too large for a flat hash, and 25 of them fill a page. */
 static const struct cost_sizes small = {
@@ -27,6 +30,7 @@ struct cost_sizes cost_case_sizes(const struct cost_case *of, bool is_large)
         sizes.keys = 300;
     }
     sizes.element_size = of->axis == COST_ELEMENT_SIZE ? 3000 * factor : sizes.element_size;
+    sizes.element_size = of->row->is_scattered ? 1100 : sizes.element_size;
     sizes.keys = of->axis == COST_KEYS ? 300 * factor : sizes.keys;
     sizes.waiters = of->axis == COST_WAITERS ? 30 * factor : 0;
     sizes.arguments = of->axis == COST_ARGUMENTS ? n : sizes.arguments;
@@ -103,7 +107,7 @@ void cost_case_measure(const struct cost_case *of, const struct cost_sizes *size
     if (of->row->before != NULL)
         before_run(of, *sizes);
     if (of->is_cold)
-        cost_cluster_go_cold();
+        cost_disk_go_cold(of->row->is_scattered ? SLOW_DISK_MS : 1);
     if (of->mode == COST_IN_MULTI)
         base_builder_text(&commands, "MULTI\r\n");
     if (of->mode == COST_IN_SCRIPT)

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "tests/cost/planted.h"
 #include "tests/planted/wrap.h"
 
 enum { BYTES_PER_WORK = 16 };
@@ -89,6 +90,8 @@ WRAP(store_kv_try_get);
 enum torc_status wrapped_store_kv_try_get(struct store_kv *kv, struct store_hold *hold,
                                           struct base_bytes key, struct store_value *ret_value)
 {
+    if (cost_bug_skips_fetch(hold))
+        return get_count(kv, TORC_IO, ret_value);
     return get_count(kv, real_store_kv_try_get(kv, hold, key, ret_value), ret_value);
 }
 

@@ -23,7 +23,8 @@ enum cost_meter {
 
 struct cost_counts {
     uint64_t of[COST_METER_COUNT];
-    uint64_t client_bytes; /* The bytes of commands and replies. */
+    uint64_t message_bytes; /* The bytes between router and node. */
+    uint64_t client_bytes;  /* The bytes of commands and replies. */
 };
 
 extern struct cost_counts cost_counts;

@@ -20,6 +20,9 @@ const struct cost_planted cost_planted[] = {
                               COST_IN_MULTI, .meter = COST_ROUTER_WORK},
     [COST_TURN_VISITS_CLIENTS] = {"each turn of a router visits all clients", "GET v", COST_WAITERS,
                                   COST_ALONE, .meter = COST_ROUTER_WORK},
+    [COST_READ_RUNS_FOR_EACH_ROW] = {"a cold read fetches one row in each run", "HGET h m#",
+                                     COST_REPETITIONS, COST_IN_MULTI, .meter = COST_NODE_WORK,
+                                     .is_cold = true},
 };
 
 WRAP(collection_tree_want);
@@ -68,4 +71,9 @@ void wrapped_router_ready(struct router *router, struct router_ready *ret_ready)
     if (cost_bug == COST_TURN_VISITS_CLIENTS)
         (void)router_memory_clients(router);
     real_router_ready(router, ret_ready);
+}
+
+bool cost_bug_skips_fetch(const struct store_hold *hold)
+{
+    return cost_bug == COST_READ_RUNS_FOR_EACH_ROW && hold != NULL && !store_hold_is_ready(hold);
 }

@@ -16,6 +16,7 @@ enum cost_bug {
     COST_SEARCH_IS_LINEAR,
     COST_QUEUE_IS_COPIED,
     COST_TURN_VISITS_CLIENTS,
+    COST_READ_RUNS_FOR_EACH_ROW,
     COST_BUG_COUNT
 };
 
@@ -30,5 +31,8 @@ struct cost_planted {
 
 extern const struct cost_planted cost_planted[COST_BUG_COUNT];
 extern enum cost_bug cost_bug; /* The one that is switched on. */
+
+/* meters.c wraps store_kv_try_get, and asks this function whether a bug withholds the row. */
+bool cost_bug_skips_fetch(const struct store_hold *hold);
 
 #endif /* TORC_TESTS_COST_PLANTED_H */

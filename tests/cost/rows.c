@@ -44,6 +44,7 @@ static bool mode_exists(const struct cost_case *of)
 
 bool cost_case_exists(const struct cost_case *of)
 {
-    return mode_exists(of) && (!of->is_cold || !router_command_is_local(of->command)) &&
+    return mode_exists(of) && (!of->row->is_scattered || of->axis == COST_REPETITIONS) &&
+           (!of->is_cold || !router_command_is_local(of->command)) &&
            (of->axis != COST_ARGUMENTS || strpbrk(of->row->line, "[&^") != NULL);
 }

@@ -33,8 +33,10 @@ struct cost_row {
     const char *before;
     enum cost_growth elements; /* A bound for this line that is tighter than the documented one. */
     uint32_t n;                /* N for arguments and repetitions. 0: 30. */
-    bool fails;                /* Its reply is an error. */
-    bool is_single;            /* It can be neither repeated nor queued. */
+    /* Only its repetitions are measured. Each has a page of its own, and the disk is slow. */
+    bool is_scattered;
+    bool fails;     /* Its reply is an error. */
+    bool is_single; /* It can be neither repeated nor queued. */
     bool
         is_serial; /* It writes one key and replies a value, so it cannot share a request with the next. */
 };

@@ -69,6 +69,7 @@ static void waiters_add(struct cost_sizes sizes)
     struct base_builder command = base_builder_empty(base_allocator_system());
     sizes.repetitions = sizes.waiters;
     cost_line_expand("BLPOP own? 0; BLPOP queue 0; BZPOPMIN due 0; SUBSCRIBE channel?;"
+                     "XREAD BLOCK 0 STREAMS log? $; WATCH watched?; CLIENT TRACKING ON;"
                      "XREADGROUP GROUP g c? COUNT 1 BLOCK 0 STREAMS jobs >",
                      &sizes, waiter_add, &command);
     base_builder_fini(&command);

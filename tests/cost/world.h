@@ -12,7 +12,7 @@
  *     n        a string with a number
  *
  * As many clients as `waiters` do each of these: BLPOP of a key of their own, BLPOP `queue`, BZPOPMIN `due`,
- * XREADGROUP of the group `g` of `jobs`, and SUBSCRIBE to a channel of their own.
+ * XREADGROUP of the group `g` of `jobs`, CLIENT TRACKING, and SUBSCRIBE, XREAD and WATCH of a name of their own.
  */
 #ifndef TORC_TESTS_COST_WORLD_H
 #define TORC_TESTS_COST_WORLD_H

@@ -23,12 +23,18 @@ static const struct meaning {
     {"O(N) where N is the size of *value*", .elements = LINEAR, .element_size = LINEAR},
     {"O(N\\*M) where N and M are the sizes*", .element_size = QUADRATIC},
     {"O(N) * number of keys", .keys = LINEAR},
-    {"O(N) * number of keys in *", .keys = LINEAR},
+    {"O(N) for N stored keys", .keys = LINEAR},
+    {"O(N) for N open connections", .waiters = LINEAR},
     {"O(N) * number of *connections", .waiters = LINEAR},
     {"O(N) * number of active channels", .waiters = LINEAR},
     /* These count arguments, or things of which all worlds have equally many. */
     {"O(N)*N is the *", .elements = CONSTANT},
     {"O(N+M) where N is the number of receivers*", .elements = CONSTANT},
+    {"O(N) for N given *", .elements = CONSTANT},
+    {"O(N) for N * commands", .elements = CONSTANT},
+    {"O(N) for N stored users", .elements = CONSTANT},
+    {"That of the subcommand", .elements = CONSTANT},
+    {"The sum over the queued commands", .elements = CONSTANT},
     {"Depends on *", .elements = CONSTANT},
 };
 

@@ -1,5 +1,5 @@
 /*
- * router/command/local/help -- the HELP subcommands, in Redis's words.
+ * router/command/local/help -- the HELP subcommands, in the layout that Redis has.
  */
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
@@ -19,7 +19,7 @@ static const char *const acl[] = {
     "GETUSER <username>",
     "    Return the rules of the user.",
     "LIST",
-    "    Show users details in config file format.",
+    "    Show each user as a line of an ACL file.",
     "LOAD",
     "    Refused. Use torc-admin user load.",
     "LOG [<count> | RESET]",
@@ -29,94 +29,79 @@ static const char *const acl[] = {
     "SETUSER <username> [<rule> ...]",
     "    Create or change a user of the cluster.",
     "USERS",
-    "    List all the registered usernames.",
+    "    Name the users of the cluster.",
     "WHOAMI",
-    "    Return the current connection username.",
+    "    Tell as which user this connection runs.",
     NULL,
 };
 
 static const char *const client[] = {
     "CACHING (YES|NO)",
-    "    Enable/disable tracking of the keys for next command in OPTIN/OPTOUT modes.",
+    "    With OPTIN or OPTOUT, decide whether the next command's keys are tracked.",
     "GETREDIR",
-    "    Return the client ID we are redirecting to when tracking is enabled.",
+    "    Tell which connection gets the invalidations of this one.",
     "GETNAME",
-    "    Return the name of the current connection.",
+    "    Tell the name that SETNAME has given.",
     "ID",
-    "    Return the ID of the current connection.",
+    "    Tell the number by which the router knows this connection.",
     "INFO",
-    "    Return information about the current client connection.",
+    "    Show this connection's line of LIST.",
     "KILL <ip:port>",
-    "    Kill connection made from <ip:port>.",
-    "KILL <option> <value> [<option> <value> [...]]",
-    "    Kill connections. Options are:",
-    "    * ADDR (<ip:port>|<unixsocket>:0)",
-    "      Kill connections made from the specified address",
-    "    * LADDR (<ip:port>|<unixsocket>:0)",
-    "      Kill connections made to specified local address",
-    "    * TYPE (NORMAL|MASTER|REPLICA|PUBSUB)",
-    "      Kill connections by type.",
-    "    * USER <username>",
-    "      Kill connections authenticated by <username>.",
-    "    * SKIPME (YES|NO)",
-    "      Skip killing current connection (default: yes).",
-    "LIST [options ...]",
-    "    Return information about client connections. Options:",
-    "    * TYPE (NORMAL|MASTER|REPLICA|PUBSUB)",
-    "      Return clients of specified type.",
+    "    Close the connection that comes from this address.",
+    "KILL <filter> <value> [<filter> <value> ...]",
+    "    Close the connections of this router that pass all filters:",
+    "    ID <id>, ADDR <ip:port> of the client, LADDR <ip:port> of the router,",
+    "    TYPE (NORMAL|PUBSUB) and USER <username>. This connection stays without SKIPME NO.",
+    "LIST [TYPE (NORMAL|PUBSUB)] [ID <id> ...]",
+    "    Show a line for each connection of this router, or for the chosen ones.",
     "UNPAUSE",
-    "    Stop the current client pause, resuming traffic.",
-    "PAUSE <timeout> [WRITE|ALL]",
-    "    Suspend all, or just write, clients for <timeout> milliseconds.",
+    "    End a PAUSE early.",
+    "PAUSE <milliseconds> [WRITE|ALL]",
+    "    Hold back the writes of this router, or all its commands.",
     "READCACHE [<milliseconds>|OFF]",
     "    Accept replies from the router's cache that are at most so old.",
     "REPLY (ON|OFF|SKIP)",
-    "    Control the replies sent to the current connection.",
+    "    Switch the replies of this connection on or off, or skip one.",
     "SETNAME <name>",
-    "    Assign the name <name> to the current connection.",
-    "UNBLOCK <clientid> [TIMEOUT|ERROR]",
-    "    Unblock the specified blocked client.",
-    "TRACKING (ON|OFF) [REDIRECT <id>] [BCAST] [PREFIX <prefix> [...]]",
-    "         [OPTIN] [OPTOUT] [NOLOOP]",
-    "    Control server assisted client side caching.",
+    "    Give this connection a name, for LIST.",
+    "UNBLOCK <id> [TIMEOUT|ERROR]",
+    "    End another connection's wait in a blocking command.",
+    "TRACKING (ON|OFF) [REDIRECT <id>] [BCAST] [PREFIX <prefix> ...] [OPTIN] [OPTOUT] [NOLOOP]",
+    "    Switch the invalidations for a client's own cache on or off.",
     "TRACKINGINFO",
-    "    Report tracking status for the current connection.",
+    "    Show the options of TRACKING that this connection has.",
     "NO-EVICT (ON|OFF)",
-    "    Protect current client connection from eviction.",
+    "    Keep this connection open when clients hold too much memory.",
     NULL,
 };
 
 static const char *const command_lines[] = {
     "(no subcommand)",
-    "    Return details about all Redis commands.",
+    "    Describe every command, as INFO does.",
     "COUNT",
-    "    Return the total number of commands in this Redis server.",
+    "    Tell how many commands the router knows.",
     "LIST",
-    "    Return a list of all commands in this Redis server.",
-    "INFO [<command-name> ...]",
-    "    Return details about multiple Redis commands.",
-    "    If no command names are given, documentation details for all",
-    "    commands are returned.",
-    "DOCS [<command-name> ...]",
-    "    Return documentation details about multiple Redis commands.",
-    "    If no command names are given, documentation details for all",
-    "    commands are returned.",
-    "GETKEYS <full-command>",
-    "    Return the keys from a full Redis command.",
-    "GETKEYSANDFLAGS <full-command>",
-    "    Return the keys and the access flags from a full Redis command.",
+    "    Name those commands.",
+    "INFO [<command> ...]",
+    "    Show the arity, flags and key positions of these commands, or of all.",
+    "DOCS [<command> ...]",
+    "    Show their summaries, groups and complexities.",
+    "GETKEYS <command> [<arg> ...]",
+    "    Tell which words of a command line are keys.",
+    "GETKEYSANDFLAGS <command> [<arg> ...]",
+    "    Also tell how the command uses each key.",
     NULL,
 };
 
 static const char *const config[] = {
-    "GET <pattern>",
-    "    Return parameters matching the glob-like <pattern> and their values.",
-    "SET <directive> <value>",
-    "    Set the configuration <directive> to <value>.",
+    "GET <pattern> [<pattern> ...]",
+    "    Show the settings of this router whose names match.",
+    "SET <name> <value> [<name> <value> ...]",
+    "    Change settings while the router runs.",
     "RESETSTAT",
-    "    Reset statistics reported by the INFO command.",
+    "    Set the counters of this router back to zero.",
     "REWRITE",
-    "    Rewrite the configuration file.",
+    "    Refused. The router does not write its settings file.",
     NULL,
 };
 
@@ -143,48 +128,43 @@ static const char *const function[] = {
 
 static const char *const latency[] = {
     "DOCTOR",
-    "    Return a human readable latency analysis report.",
+    "    Say that there is no latency monitor.",
     "GRAPH <event>",
-    "    Return an ASCII latency graph for the <event> class.",
+    "    Give an error, since no event has samples.",
     "HISTORY <event>",
-    "    Return time-latency samples for the <event> class.",
+    "    Reply with an empty list, for the same reason.",
     "LATEST",
-    "    Return the latest latency samples for all events.",
+    "    Reply with an empty list too.",
     "RESET [<event> ...]",
-    "    Reset latency data of one or more <event> classes.",
-    "    (default: reset all data for all event classes)",
-    "HISTOGRAM [COMMAND ...]",
-    "    Return a cumulative distribution of latencies in the format of a histogram for the "
-    "specified command names.",
-    "    If no commands are specified then all histograms are replied.",
+    "    Do nothing.",
+    "HISTOGRAM [<command> ...]",
+    "    Show how many calls of these commands, or of all, took at most certain times.",
     NULL,
 };
 
 static const char *const memory[] = {
     "DOCTOR",
-    "    Return memory problems reports.",
+    "    Say that all is well. The data lies on the disks of the nodes.",
     "STATS",
-    "    Return information about the memory usage of the server.",
+    "    Show what this router holds for its clients.",
     "USAGE <key> [SAMPLES <count>]",
-    "    Return memory in bytes used by <key> and its value. Nested values are",
-    "    sampled up to <count> times (default: 5, 0 means sample all).",
+    "    Tell about how many bytes the key takes on one replica's disk.",
     NULL,
 };
 
 static const char *const module[] = {
     "LIST",
-    "    Return a list of loaded modules.",
+    "    Reply with an empty list. torc has no modules.",
     NULL,
 };
 
 static const char *const pubsub[] = {
     "CHANNELS [<pattern>]",
-    "    Return the currently active channels matching a <pattern> (default: '*').",
+    "    Name the channels that have subscribers on this router.",
     "NUMPAT",
-    "    Return number of subscriptions to patterns.",
+    "    Tell how many different patterns have subscribers there.",
     "NUMSUB [<channel> ...]",
-    "    Return the number of subscribers for the specified channels, excluding",
-    "    pattern subscriptions(default: no channels).",
+    "    Tell how many subscribers each channel has there. Patterns do not count.",
     NULL,
 };
 
@@ -214,17 +194,13 @@ static const char *const xinfo[] = {
 
 static const char *const object[] = {
     "ENCODING <key>",
-    "    Return the kind of internal representation used in order to store the value",
-    "    associated with a <key>.",
+    "    Tell in which form Redis would keep the value.",
     "FREQ <key>",
-    "    Return the access frequency index of the <key>. The returned integer is",
-    "    proportional to the logarithm of the recent access frequency of the key.",
+    "    Give an error. torc does not count the uses of a key.",
     "IDLETIME <key>",
-    "    Return the idle time of the <key>, that is the approximated number of",
-    "    seconds elapsed since the last access to the key.",
+    "    Reply 0. torc does not note when a key was used.",
     "REFCOUNT <key>",
-    "    Return the number of references of the value associated with the specified",
-    "    <key>.",
+    "    Reply 1. Keys share no values.",
     NULL,
 };
 
@@ -242,14 +218,12 @@ static const char *const script[] = {
 
 static const char *const slowlog[] = {
     "GET [<count>]",
-    "    Return top <count> entries from the slowlog (default: 10, -1 mean all).",
-    "    Entries are made of:",
-    "    id, timestamp, time in microseconds, arguments array, client IP and port,",
-    "    client name",
+    "    Show the 10 newest slow commands of this router, or <count>; -1 shows all.",
+    "    Each has its number, Unix time, microseconds, words, client's address and name.",
     "LEN",
-    "    Return the length of the slowlog.",
+    "    Tell how many slow commands the router remembers.",
     "RESET",
-    "    Reset the slowlog.",
+    "    Forget them.",
     NULL,
 };
 
@@ -260,11 +234,11 @@ static void reply_lines(struct router_local *local, const char *container, const
         count++;
     router_reply_array(local->out, count + 3);
     base_builder_format(
-        local->out, "+%s <subcommand> [<arg> [value] [opt] ...]. Subcommands are:\r\n", container);
+        local->out, "+%s <subcommand> [<arg> ...], with one of these subcommands:\r\n", container);
     for (size_t i = 0; i < count; i++)
         router_reply_simple(local->out, lines[i]);
     router_reply_simple(local->out, "HELP");
-    router_reply_simple(local->out, "    Prints this help.");
+    router_reply_simple(local->out, "    Show this list.");
 }
 
 void router_local_acl_help(struct router_local *local)

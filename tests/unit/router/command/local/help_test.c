@@ -39,19 +39,14 @@ Test(help, every_help_has_as_many_lines_as_it_announces)
     base_builder_fini(&out);
 }
 
-/* This is the reply of redis-server 7.0.15 without the subcommands that torc does not have. */
-Test(help, memory)
+/* Each subcommand has a line with its words, and an indented one below it. */
+Test(help, module)
 {
-    replies_expect(NULL, "MEMORY HELP", 2,
-                   "*10\r\n"
-                   "+MEMORY <subcommand> [<arg> [value] [opt] ...]. Subcommands are:\r\n"
-                   "+DOCTOR\r\n"
-                   "+    Return memory problems reports.\r\n"
-                   "+STATS\r\n"
-                   "+    Return information about the memory usage of the server.\r\n"
-                   "+USAGE <key> [SAMPLES <count>]\r\n"
-                   "+    Return memory in bytes used by <key> and its value. Nested values are\r\n"
-                   "+    sampled up to <count> times (default: 5, 0 means sample all).\r\n"
+    replies_expect(NULL, "MODULE HELP", 2,
+                   "*5\r\n"
+                   "+MODULE <subcommand> [<arg> ...], with one of these subcommands:\r\n"
+                   "+LIST\r\n"
+                   "+    Reply with an empty list. torc has no modules.\r\n"
                    "+HELP\r\n"
-                   "+    Prints this help.\r\n");
+                   "+    Show this list.\r\n");
 }

@@ -171,18 +171,29 @@ static unsigned protocol_after_hello(struct router *router, const struct router_
     return trial.protocol;
 }
 
-/* A blocking command that finds nothing must begin to wait, so its words show nothing. */
-static bool only_takes(const struct router_transaction *transaction)
+static bool changes_nothing(const struct router_command *command)
 {
-    bool takes = false;
+    if (!router_command_is_local(command))
+        return (command->flags & ROUTER_FLAG_READONLY) != 0;
+    return command->local == router_local_ping || command->local == router_local_echo ||
+           command->local == router_local_time || command->local == router_local_unwatch;
+}
+
+/* A blocking command that finds nothing must begin to wait, so its words show nothing. Nor do a script's. */
+static void takes_note(struct router_transaction *transaction)
+{
+    bool takes = false, has_script = false;
     for (size_t i = 0; i < transaction->statements.count; i++) {
         const struct router_command *command = transaction->statements.list[i].command;
         if (router_command_takes(command))
             takes = transaction->is_exec || !router_command_has(command, COLLECTION_BLOCKS);
-        else if ((command->flags & ROUTER_FLAG_READONLY) == 0 || router_command_is_local(command))
-            return false;
+        else if (command->script != ROUTER_NO_SCRIPT)
+            has_script = true;
+        else if (!changes_nothing(command))
+            return;
     }
-    return takes;
+    transaction->may_only_take = true;
+    transaction->only_takes = takes && !has_script;
 }
 
 static void analyse(struct router *router, struct router_transaction *transaction)
@@ -221,7 +232,7 @@ static void analyse(struct router *router, struct router_transaction *transactio
                                      router_key_in(router, statement->database,
                                                    statement->args[router_key_word(keys, k)]));
     }
-    transaction->only_takes = only_takes(transaction);
+    takes_note(transaction);
     /* Any other transaction neither takes locks nor runs again, so it need not wait for its turn. */
     bool takes_locks = (transaction->traits & ROUTER_WRITES) != 0 && spans_groups(transaction);
     transaction->takes_turns = takes_locks || (transaction->traits & ROUTER_COMPUTES) != 0;

@@ -7,7 +7,7 @@
 static bool only_takes(const struct router_transaction *transaction)
 {
     return transaction->only_takes ||
-           (!transaction->is_exec && transaction->has_taken && !transaction->has_written &&
+           (transaction->may_only_take && transaction->has_taken && !transaction->has_written &&
             transaction->deferred.size == 0);
 }
 

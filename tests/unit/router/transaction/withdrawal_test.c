@@ -34,6 +34,8 @@ static const char *const takes[] = {
     "XREADGROUP GROUP g c BLOCK 0 STREAMS x >|",
     "MULTI|LPOP l|SPOP s|LLEN l|EXEC|",
     "MULTI|BLPOP l 0|EXEC|",
+    "MULTI|PING|TIME|LPOP l|EXEC|",
+    "MULTI|EVAL \"return redis.call('LPOP', 'l')\" 0|SPOP s|EXEC|",
     "EVAL \"return redis.call('LPOP', 'l')\" 0|",
 };
 

@@ -247,6 +247,42 @@ static bool fits_level(const struct shard_service *service, const struct wire_re
     return wire_request_fits_level(request, service->config.map->feature_level);
 }
 
+void service_start_write(struct shard_service *service, const struct wire_request *request,
+                         bool has_room, uint64_t route, struct shard_turn *turn)
+{
+    enum torc_status status = has_room ? TORC_OK : TORC_BUSY;
+    if (status == TORC_OK && service_stage_gives_way(service, request, turn->now_ms)) {
+        service_answer_status(service, turn, route, WIRE_CHECK_FAILED, request->number,
+                              (uint64_t)WIRE_PART_AGAIN << 32);
+        return;
+    }
+    bool spans = request->op_count > 1 && !wire_request_is_staged(request) &&
+                 !shard_moves_await(service->moves, request) && spans_groups(service, request);
+    /* In a transaction each group decides this for its own part. */
+    if (status == TORC_OK && !spans && service->shortage.node != 0 &&
+        (wire_request_growth(request) > growth_max(&service->shortage) ||
+         TORC_MUTANT(DELETES_REFUSED))) {
+        service_answer_status(service, turn, route, WIRE_REFUSED, request->number, TORC_FULL);
+        return;
+    }
+    if (status == TORC_OK &&
+        (shard_pending_is_full(service->pending) || !fits_level(service, request)))
+        status = TORC_BUSY;
+    uint64_t detail = 0;
+    if (status == TORC_OK && spans) {
+        status = begin_transaction(service, request, service->leadership.stamp, turn->now_ms);
+    } else if (status == TORC_OK) {
+        status = service_queue_write(service, request, turn->now_ms, &detail) ? TORC_OK : TORC_BUSY;
+    }
+    if (status != TORC_OK) {
+        bool large = status == TORC_TOO_LARGE;
+        service_answer_status(service, turn, route, large ? WIRE_REFUSED : WIRE_BUSY,
+                              request->number, large ? TORC_TOO_LARGE : detail);
+        return;
+    }
+    shard_pending_add(service->pending, request->client, request->number, route);
+}
+
 /* Takes one request that writes. Queues it, starts a transaction for it, or answers it. */
 static void admit_write(struct shard_service *service, const struct wire_request *request,
                         uint64_t route, uint64_t stamp, struct shard_turn *turn)
@@ -277,36 +313,15 @@ static void admit_write(struct shard_service *service, const struct wire_request
                               request->number, internal ? TORC_INVALID : 0);
         return;
     }
-    if (status == TORC_OK && service_stage_gives_way(service, request, turn->now_ms)) {
-        service_answer_status(service, turn, route, WIRE_CHECK_FAILED, request->number,
-                              (uint64_t)WIRE_PART_AGAIN << 32);
+    if (status == TORC_OK && !shard_pending_is_full(service->pending) &&
+        service_must_slow(service, request)) {
+        if (service_slow(service, request, turn->now_ms))
+            shard_pending_add(service->pending, request->client, request->number, route);
+        else
+            service_answer_status(service, turn, route, WIRE_BUSY, request->number, 0);
         return;
     }
-    bool spans = request->op_count > 1 && !wire_request_is_staged(request) &&
-                 !shard_moves_await(service->moves, request) && spans_groups(service, request);
-    /* In a transaction each group decides this for its own part. */
-    if (status == TORC_OK && !spans && service->shortage.node != 0 &&
-        (wire_request_growth(request) > growth_max(&service->shortage) ||
-         TORC_MUTANT(DELETES_REFUSED))) {
-        service_answer_status(service, turn, route, WIRE_REFUSED, request->number, TORC_FULL);
-        return;
-    }
-    if (status == TORC_OK &&
-        (shard_pending_is_full(service->pending) || !fits_level(service, request)))
-        status = TORC_BUSY;
-    uint64_t detail = 0;
-    if (status == TORC_OK && spans) {
-        status = begin_transaction(service, request, stamp, turn->now_ms);
-    } else if (status == TORC_OK) {
-        status = service_take_write(service, request, turn->now_ms, &detail) ? TORC_OK : TORC_BUSY;
-    }
-    if (status != TORC_OK) {
-        bool large = status == TORC_TOO_LARGE;
-        service_answer_status(service, turn, route, large ? WIRE_REFUSED : WIRE_BUSY,
-                              request->number, large ? TORC_TOO_LARGE : detail);
-        return;
-    }
-    shard_pending_add(service->pending, request->client, request->number, route);
+    service_start_write(service, request, status == TORC_OK, route, turn);
 }
 
 /* ---- Leadership ---- */

@@ -9,12 +9,21 @@
 /* Writes wait at most so long, even if removal stands still. Routers would give them up. */
 enum { SLOWED_MS_MAX = 1000 };
 
-bool service_take_write(struct shard_service *service, const struct wire_request *request,
-                        uint64_t now_ms, uint64_t *ret_detail)
+bool service_must_slow(const struct shard_service *service, const struct wire_request *request)
 {
-    /* The parts of a long transaction hold locks, and come one at a time anyway. */
-    if (!shard_remover_slows(&service->upkeep.remover, request) || wire_request_is_staged(request))
-        return service_queue_write(service, request, now_ms, ret_detail);
+    struct wire_op op;
+    /* Until the leader acts, an entry of its predecessor may still answer the request. */
+    if (service->leadership.stage != SHARD_ACTS ||
+        !shard_remover_slows(&service->upkeep.remover, request))
+        return false;
+    /* Once a long transaction has opened its stage, others wait for its locks. */
+    return !wire_request_is_staged(request) ||
+           (wire_op_next(request, &(size_t){0}, &op) && op.a == 0);
+}
+
+bool service_slow(struct shard_service *service, const struct wire_request *request,
+                  uint64_t now_ms)
+{
     if (service->slowed.end == 0)
         service->slowed_until_ms = now_ms + SLOWED_MS_MAX;
     service->slowed_count++;
@@ -35,9 +44,9 @@ void service_slowed_turn(struct shard_service *service, struct shard_turn *turn)
         return;
     for (struct base_bytes rest; (rest = shard_waiting_bytes(&service->slowed)).size > 0;) {
         struct wire_request request = service_read_queued(rest);
-        uint64_t detail = 0;
-        if (!service_queue_write(service, &request, turn->now_ms, &detail))
-            service_refuse_waiter(service, &request, detail, turn);
+        uint64_t route;
+        if (shard_pending_take(service->pending, request.client, request.number, &route))
+            service_start_write(service, &request, true /* has_room */, route, turn);
         shard_waiting_drop(&service->slowed, request.encoded.size);
     }
 }
@@ -46,7 +55,9 @@ static uint64_t age_ms(const struct shard_service *service, enum shard_removal_k
                        uint64_t clock_ms)
 {
     uint64_t due_ms = shard_removal_info(service->machine, kind).due_ms;
-    return due_ms != 0 && due_ms < clock_ms ? clock_ms - due_ms : 0;
+    /* Until its first search, a new leader does not know what its predecessors have removed. */
+    bool has_searched = service->upkeep.remover.kinds[kind].at_ms != 0;
+    return has_searched && due_ms != 0 && due_ms < clock_ms ? clock_ms - due_ms : 0;
 }
 
 static uint64_t rows_between(const struct shard_sums *sums, uint32_t first, uint32_t end)

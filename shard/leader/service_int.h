@@ -180,6 +180,10 @@ void service_answer_status(struct shard_service *service, struct shard_turn *tur
 /* Sends all `answers` to one requester and clears them. */
 void service_show_answers(struct shard_service *service, struct shard_turn *turn, uint64_t route);
 
+/* Queues an admitted write or starts a transaction for it, and makes it pending. Or refuses it, for example
+ * if the request records have no room. */
+void service_start_write(struct shard_service *service, const struct wire_request *request,
+                         bool has_room, uint64_t route, struct shard_turn *turn);
 /* Answers a client's request if it is pending here. Otherwise does nothing. */
 void service_answer_pending(struct shard_service *service, struct wire_client_id client,
                             uint64_t number, struct base_bytes answer, struct shard_turn *turn);
@@ -240,10 +244,12 @@ bool service_may_lock(struct shard_service *service, const struct wire_request *
 
 /* service_backlog.c */
 
-/* As service_queue_write, for a write that has just come. It may have to wait for removal first. */
-bool service_take_write(struct shard_service *service, const struct wire_request *request,
-                        uint64_t now_ms, uint64_t *ret_detail);
-/* Queues those writes when they have waited enough. Call it in each turn of a leader. */
+/* Whether a write that has just come must wait for removal. */
+bool service_must_slow(const struct shard_service *service, const struct wire_request *request);
+/* Lets it wait. False: there is no room for it. */
+bool service_slow(struct shard_service *service, const struct wire_request *request,
+                  uint64_t now_ms);
+/* Starts those writes when they have waited enough. Call it in each turn of a leader. */
 void service_slowed_turn(struct shard_service *service, struct shard_turn *turn);
 uint64_t service_slowed_wake_at(const struct shard_service *service);
 

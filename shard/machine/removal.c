@@ -13,9 +13,9 @@
 enum {
     ROWS_MAX = 8192, /* Index rows that one search reads, or one call of a sweep. */
     /* The horizon grows while searches find nothing, so that an idle group soon stops searching. */
-    HORIZON_MIN_MS = 1000,
-    HORIZON_GROWTH_BITS = 4,
-    HORIZON_STEPS = 6,
+    HORIZON_MIN_MS = 32,
+    HORIZON_GROWTH_BITS = 2,
+    HORIZON_STEPS = 11,
     HORIZON_DELETED_MIN = 4096, /* An index with fewer deleted rows needs no horizon. */
     REQUEST_HEAD_SIZE = WIRE_REQUEST_HEADER_SIZE + WIRE_OP_HEADER_SIZE,
     POSITION_SIZE = SHARD_KEY_SPACE_SIZE + sizeof(uint64_t),

@@ -240,7 +240,7 @@ TEST_BODY(removal, a_search_does_not_begin_among_removed_rows, set_up, tear_down
     cr_assert_eq(fixture_space_count(&fixture, 'd'), 0);
 }
 
-/* After many deletions a search looks only a second ahead. Still, a few searches reach a key that is due in a day. */
+/* After many deletions a search looks only a moment ahead. Still, a few searches reach a key that is due in a day. */
 TEST_BODY(removal, a_search_ends_at_its_horizon, set_up, tear_down)
 {
     upgrade();
@@ -250,9 +250,9 @@ TEST_BODY(removal, a_search_ends_at_its_horizon, set_up, tear_down)
     fixture_sleep(&fixture, 100);
     tick();
     cr_assert(remove_keys() && !remove_keys());
-    cr_assert_leq(info_of(SHARD_REMOVAL_KEYS).due_ms, FIXTURE_START_MS + 2000);
+    cr_assert_leq(info_of(SHARD_REMOVAL_KEYS).due_ms, FIXTURE_START_MS + 500);
     for (int searches = 0; !remove_keys(); searches++) {
-        cr_assert_leq(searches, 6);
+        cr_assert_leq(searches, 11);
         fixture.stamp = base_hlc_from_ms(info_of(SHARD_REMOVAL_KEYS).due_ms);
         tick();
     }

@@ -417,9 +417,9 @@ uint64_t shard_service_wake_at(const struct shard_service *service,
         return wake_at;
     uint64_t stages_at = shard_upkeep_stages_at(&service->upkeep);
     wake_at = base_earlier(wake_at, stages_at > now_ms ? stages_at : now_ms);
-    return base_earlier(wake_at,
-                        shard_remover_wake_at(&service->upkeep.remover, now_ms,
-                                              service_peek_stamp(service, clocks, now_ms)));
+    uint64_t stamp = service_peek_stamp(service, clocks, now_ms);
+    wake_at = base_earlier(wake_at, shard_upkeep_records_at(&service->upkeep, now_ms, stamp));
+    return base_earlier(wake_at, shard_remover_wake_at(&service->upkeep.remover, now_ms, stamp));
 }
 
 bool shard_service_is_held_up(const struct shard_service *service)

@@ -9,6 +9,10 @@ enum {
     COUNT_INTERVAL_MS = 20, /* Leaves most of the time to clients' writes. */
     /* A stage without a renewal is aborted after one to two such periods. Routers renew every second. */
     STAGE_PERIOD_MS = 3000,
+    /* Only entries delete request records. If clients' entries have not done that for so long, TICKs do,
+     * down to a size that is not worth waking a group for. */
+    RECORDS_OVERDUE_MS = 1000,
+    RECORDS_KEPT_SIZE = 1 << 20,
 };
 
 void shard_upkeep_reset(struct shard_upkeep *upkeep)
@@ -115,6 +119,16 @@ uint64_t shard_upkeep_wake_at(const struct shard_upkeep *upkeep, uint64_t now_ms
     return upkeep->count_at_ms > now_ms ? upkeep->count_at_ms : now_ms + COUNT_INTERVAL_MS;
 }
 
+uint64_t shard_upkeep_records_at(const struct shard_upkeep *upkeep, uint64_t now_ms, uint64_t stamp)
+{
+    struct shard_machine_info machine;
+    shard_machine_info(upkeep->machine, &machine);
+    if (machine.records_bytes <= RECORDS_KEPT_SIZE)
+        return BASE_NEVER;
+    uint64_t due_ms = base_hlc_to_ms(machine.records_first_time) + RECORDS_OVERDUE_MS;
+    return due_ms > base_hlc_to_ms(stamp) ? now_ms + (due_ms - base_hlc_to_ms(stamp)) : now_ms;
+}
+
 /* The leader's monotonic clock measures the period, since the group's clock may jump or stand still. */
 static void stages_watch(struct shard_upkeep *upkeep, uint64_t clock)
 {
@@ -145,6 +159,18 @@ static bool propose_step(struct shard_upkeep *upkeep, const struct shard_leader_
     return upkeep->has_stepped;
 }
 
+/* Proposes the entries that can wait until nothing else is due. */
+static void propose_at_leisure(struct shard_upkeep *upkeep,
+                               const struct shard_machine_info *machine, uint64_t stamp,
+                               const struct shard_leader_sink *sink)
+{
+    if (upkeep->closes && !upkeep->is_held && !machine->closed &&
+        shard_machine_is_unused(upkeep->machine))
+        propose_close(upkeep, sink);
+    else if (shard_upkeep_records_at(upkeep, upkeep->now_ms, stamp) <= upkeep->now_ms)
+        propose_tick(upkeep, sink);
+}
+
 void shard_upkeep_turn(struct shard_upkeep *upkeep, uint64_t stamp,
                        const struct shard_leader_sink *sink)
 {
@@ -165,9 +191,8 @@ void shard_upkeep_turn(struct shard_upkeep *upkeep, uint64_t stamp,
         propose_tick(upkeep, sink);
     else if (has_to_count(upkeep) && upkeep->now_ms >= upkeep->count_at_ms)
         propose_count(upkeep, sink);
-    else if (!propose_removal(upkeep, stamp, sink) && upkeep->closes && !upkeep->is_held &&
-             !machine.closed && shard_machine_is_unused(upkeep->machine))
-        propose_close(upkeep, sink);
+    else if (!propose_removal(upkeep, stamp, sink))
+        propose_at_leisure(upkeep, &machine, stamp, sink);
     if (!shard_upkeep_is_waiting(upkeep))
         (void)propose_step(upkeep, sink);
 }

@@ -45,6 +45,9 @@ void shard_upkeep_turn(struct shard_upkeep *upkeep, uint64_t stamp,
                        const struct shard_leader_sink *sink);
 /* Returns when the first count or the beginning of a sweep needs a turn, always after `now_ms`. BASE_NEVER: none does. */
 uint64_t shard_upkeep_wake_at(const struct shard_upkeep *upkeep, uint64_t now_ms);
+/* Returns when the request records of an idle group need a turn, which may be `now_ms`. */
+uint64_t shard_upkeep_records_at(const struct shard_upkeep *upkeep, uint64_t now_ms,
+                                 uint64_t stamp);
 /* Returns when long transactions need a turn, which may be at once. */
 uint64_t shard_upkeep_stages_at(const struct shard_upkeep *upkeep);
 

@@ -240,6 +240,7 @@ void shard_machine_info(const struct shard_machine *machine, struct shard_machin
         .vnodes_owned = machine->vnodes_owned,
         .records_count = machine->records.count,
         .records_bytes = machine->records.bytes,
+        .records_first_time = shard_records_first_time(&machine->records),
         .next_expiry_ms = machine->queues[SHARD_REMOVAL_KEYS].next_ms,
         .txn_prepared = txn_participant_prepared_count(machine->participant),
         .txn_ends = txn_participant_ends_count(machine->participant),

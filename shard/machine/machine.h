@@ -316,6 +316,7 @@ struct shard_machine_info {
     bool closed;   /* The group has applied CLOSE, and never owns a vnode again. */
     uint32_t vnodes_owned;
     uint64_t records_count, records_bytes;
+    uint64_t records_first_time; /* An entry after this clock deletes some of the records. */
     uint64_t next_expiry_ms; /* No removable key expires earlier. 0: no key is known to expire. */
     size_t txn_prepared;     /* Prepared attempts. */
     size_t txn_ends;         /* Finished attempts that the group has to remember. */

@@ -333,6 +333,11 @@ bool shard_records_due(const struct shard_records *records, uint64_t clock)
     return records->heap_count > 0 && records->heap[0]->last_time < clock;
 }
 
+uint64_t shard_records_first_time(const struct shard_records *records)
+{
+    return records->heap_count > 0 ? records->heap[0]->last_time : 0;
+}
+
 bool shard_records_expire(struct shard_records *records, uint64_t clock, uint64_t *ret_slot)
 {
     if (!shard_records_due(records, clock))

@@ -103,6 +103,8 @@ bool shard_records_next_of(const struct shard_records *records, uint32_t vnode, 
  * slot under which it was stored. Returns false if no block has expired. */
 bool shard_records_expire(struct shard_records *records, uint64_t clock, uint64_t *ret_slot);
 
+/* The clock after which the first block expires. 0: there is no block. */
+uint64_t shard_records_first_time(const struct shard_records *records);
 /* Returns true if a block has expired. */
 bool shard_records_due(const struct shard_records *records, uint64_t clock);
 

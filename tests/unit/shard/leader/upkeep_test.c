@@ -160,3 +160,29 @@ Test(upkeep, a_read_can_have_the_clock_moved)
     cr_assert_eq(keeper.proposed, 2);
     fixture_fini(&keeper.fixture);
 }
+
+/* After a burst of writes no entry comes that would delete their records, so the leader proposes some. */
+Test(upkeep, an_idle_group_frees_its_records)
+{
+    uint32_t vnodes[16];
+    struct keeper keeper = {.birth = {.vnode_count = 16, .vnodes = vnodes}};
+    struct fixture *fixture = &keeper.fixture;
+    for (uint32_t i = 0; i < 16; i++)
+        vnodes[i] = i;
+    begin(&keeper);
+    turn_applies(&keeper, WIRE_OP_GENESIS);
+    while (fixture_info(fixture).records_bytes < 4 << 20) {
+        const struct wire_op put = op_put("k", "v");
+        for (int i = 0; i < 500; i++)
+            fixture_request(fixture, &put, 1);
+        fixture_apply(fixture);
+        fixture_write(fixture);
+    }
+    turn(&keeper);
+    cr_assert_eq(keeper.proposed, 1);
+    fixture_sleep(fixture, shard_upkeep_records_at(&keeper.upkeep, 0 /* now */, fixture->stamp));
+    while (fixture_info(fixture).records_bytes > 1 << 20)
+        turn_applies(&keeper, WIRE_OP_TICK);
+    cr_assert_eq(shard_upkeep_records_at(&keeper.upkeep, 0 /* now */, fixture->stamp), BASE_NEVER);
+    fixture_fini(fixture);
+}

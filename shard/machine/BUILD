@@ -1,9 +1,12 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 load("//:torc.bzl", "TORC_CORE_COPTS")
 
-# For the test that plants a bug in it.
+# For the test that plants bugs in it.
 exports_files(
-    ["ops.c"],
+    [
+        "ops.c",
+        "pages.c",
+    ],
     visibility = ["//tests:__subpackages__"],
 )
 

@@ -1,0 +1,73 @@
+load("@rules_cc//cc:defs.bzl", "cc_binary")
+load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+
+# Builds a torc-shard whose background work falls behind. The linker prefers the changed files to the originals.
+[
+    genrule(
+        name = "plant_" + name,
+        testonly = True,
+        srcs = [
+            "planted.sed",
+            source,
+        ],
+        outs = ["planted_%s.c" % name],
+        cmd = ("sed -f $(location planted.sed) $(location {0}) >$@ && " +
+               "test $$(diff $(location {0}) $@ | grep -c '^>') -eq 1").format(source),
+    )
+    for name, source in [
+        ("ops", "//shard/machine:ops.c"),
+        ("pages", "//shard/machine:pages.c"),
+        ("pace", "//shard/leader:pace.c"),
+    ]
+]
+
+cc_binary(
+    name = "torc-shard-planted",
+    testonly = True,
+    srcs = [
+        "planted_ops.c",
+        "planted_pace.c",
+        "planted_pages.c",
+        "//shard/driver:main.c",
+    ],
+    deps = [
+        "//base:heap",
+        "//base:log",
+        "//base:scheduling",
+        "//net:process_id",
+        "//shard/driver:config",
+        "//shard/driver:format",
+        "//shard/driver:host",
+        "//shard/leader",
+        "//shard/machine",
+    ],
+)
+
+# Five workloads on a constant amount of live data: short, against the planted bugs, and for minutes on three nodes.
+[
+    sh_test(
+        name = name,
+        size = size,
+        srcs = ["steady.py"],
+        args = args,
+        data = CLUSTER_BINARIES + data + [
+            "workloads.py",
+            "//tests/cluster/by_hand:libnames.so",
+            "//tests/cluster/by_hand:processes.py",
+            "//tests/cluster/monitor:watched.py",
+            "//tests/cluster/users:talk.py",
+        ],
+        tags = ["process"] + tags,
+    )
+    for name, size, args, data, tags in [
+        ("steady_test", "large", [], [], []),
+        (
+            "planted_test",
+            "large",
+            ["--planted=$(location :torc-shard-planted)", "sessions", "rate_limiter", "capped_log"],
+            [":torc-shard-planted"],
+            [],
+        ),
+        ("steady_long_test", "enormous", ["--times=10", "--nodes=3"], [], ["exclusive", "long"]),
+    ]
+]

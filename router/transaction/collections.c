@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/hlc.h"
+#include "base/word.h"
 #include "base/number.h"
 #include "collection/commands/call.h"
 #include "router/command/key/call.h"
@@ -420,19 +421,51 @@ static void statement_scout(struct router_batch *batch, const struct router_stat
     statement_try(batch, command->collection, statement, pace);
 }
 
+/* Returns the pop that takes from the same end of a sorted set as the command. NO_COMMAND: there is none. */
+static enum collection_command_id pop_like(const struct router_batch *batch,
+                                           const struct router_statement *statement)
+{
+    const struct base_bytes *args = statement->args;
+    size_t count = statement->arg_count;
+    switch (statement->command->collection) {
+    case COLLECTION_ZPOPMIN:
+    case COLLECTION_BZPOPMIN:
+        return COLLECTION_ZPOPMIN;
+    case COLLECTION_ZPOPMAX:
+    case COLLECTION_BZPOPMAX:
+        return COLLECTION_ZPOPMAX;
+    case COLLECTION_ZMPOP:
+    case COLLECTION_BZMPOP: /* COUNT and a number may follow the end. */
+        return base_word_is(args[count - 1], "MAX") || base_word_is(args[count - 3], "MAX")
+                   ? COLLECTION_ZPOPMAX
+                   : COLLECTION_ZPOPMIN;
+    case COLLECTION_ZREMRANGEBYRANK:
+    case COLLECTION_ZREMRANGEBYSCORE:
+        if (base_word_is(args[2], "0") || base_word_is(args[2], "-INF"))
+            return COLLECTION_ZPOPMIN;
+        return base_word_is(args[3], "-1") || base_word_is(args[3], "+INF") ? COLLECTION_ZPOPMAX
+                                                                            : COLLECTION_NO_COMMAND;
+    case COLLECTION_ZREM:
+        return batch->eval.implied_pop;
+    default:
+        return COLLECTION_NO_COMMAND;
+    }
+}
+
 void router_collections_scout_pops(struct router_batch *batch,
                                    const struct router_statement *statement)
 {
     struct collection_pace pace = {.work_max = SCOUTING_WORK_MAX, .pause = scouting_stop};
-    enum collection_command_id id = statement->command->collection;
+    const struct router_row *row = batch->space.wanted;
+    enum collection_command_id id = pop_like(batch, statement);
     char count[sizeof("-9223372036854775808")];
-    id = id == COLLECTION_ZREM ? batch->eval.implied_pop : id;
-    if ((id != COLLECTION_ZPOPMIN && id != COLLECTION_ZPOPMAX) ||
-        batch->space.wanted->pages->stop_count < MANY_STOPS)
+    if (id == COLLECTION_NO_COMMAND || row == NULL || row->wanted != ROUTER_DEPTH_PAGES ||
+        row->pages->stop_count < MANY_STOPS || (batch->traits & ROUTER_FETCHES_ON_DEMAND) != 0)
         return;
-    uint64_t ahead = base_earlier(2 * batch->command_count, POPS_AHEAD_MAX);
+    /* Each element that has gone has needed about one page. */
+    uint64_t ahead = base_earlier(2 * row->pages->count, POPS_AHEAD_MAX);
     const struct base_bytes args[] = {
-        statement->args[0], statement->args[1],
+        statement->args[0], base_key_read(row->key).name,
         base_bytes_of(count, base_number_write((int64_t)ahead, count))};
     batch->has_fetched_ahead = true;
     statement_try(
@@ -445,6 +478,8 @@ void router_collections_scout(struct router_batch *batch)
 {
     size_t first = batch->statement + 1, count = 0;
     struct collection_pace pace = {.work_max = SCOUTING_WORK_MAX, .pause = scouting_stop};
+    if (batch->current != NULL && batch->statement < batch->current->statements.count)
+        router_collections_scout_pops(batch, &batch->current->statements.list[batch->statement]);
     if (batch->seed == 0 ||
         batch->scouted_count >= SCOUTINGS_MAX * (batch->command_count + SCOUTED_MAX))
         return;

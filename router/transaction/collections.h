@@ -46,7 +46,7 @@ void router_collections_run(const struct router_execution *execution);
 /* While the batch waits for one command, tries the later ones, so that one round fetches pages for all. */
 void router_collections_scout(struct router_batch *batch);
 
-/* A script's command has stopped for pages. Pops walk along one tree of a sorted set, but jump around in the
+/* A command has stopped for pages. Pops walk along one tree of a sorted set, but jump around in the
  * other. So if the command is such a pop, this tries a larger one, which shows the pages of the next pops. */
 void router_collections_scout_pops(struct router_batch *batch,
                                    const struct router_statement *statement);

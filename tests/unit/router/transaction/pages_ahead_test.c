@@ -70,6 +70,39 @@ TEST(a_script_uses_a_sorted_set_in_few_rounds)
     expect_few_rounds("c('ZADD', 'k', j, j .. 'new') == 1");
 }
 
+/* The names are in no order, so each removed member needs another page of the tree by names. */
+static void fill_scattered(void)
+{
+    char line[200];
+    for (int i = 1; i <= COUNT; i++) {
+        snprintf(line, sizeof(line), "ZADD k %d %d" PADDING, i, i * 7919 % COUNT);
+        on_machine_call(&with_shard.fixture, line);
+        store_kv_flush(with_shard.fixture.kv);
+    }
+}
+
+TEST(all_kinds_of_pops_take_few_rounds_in_a_script)
+{
+    fill_scattered();
+    expect_few_rounds("c('ZMPOP', 1, 'k', 'MIN')");
+    expect_few_rounds("c('ZMPOP', 1, 'k', 'MAX', 'COUNT', 2)");
+    expect_few_rounds("c('ZREMRANGEBYRANK', 'k', 0, 0) == 1");
+    expect_few_rounds("c('ZREMRANGEBYSCORE', 'k', 7001 - i, '+inf') == 1");
+}
+
+TEST(pops_take_few_rounds_in_an_exec)
+{
+    static const char *const pops[] = {"ZMPOP 1 k MIN|", "ZREMRANGEBYRANK k -2 -1|"};
+    fill_scattered();
+    for (size_t i = 0; i < sizeof(pops) / sizeof(*pops); i++) {
+        with_shard_expect(0, "MULTI|", "+OK|");
+        for (int count = 0; count < 500; count++)
+            with_shard_expect(0, pops[i], "+QUEUED|");
+        with_shard_expect(0, "EXEC|", "*500|...");
+        cr_assert_lt(with_shard.rounds, ROUNDS_MAX, "%u rounds: %s", with_shard.rounds, pops[i]);
+    }
+}
+
 TEST(a_script_uses_a_stream_in_few_rounds)
 {
     with_shard_expect(0,

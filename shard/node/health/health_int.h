@@ -20,8 +20,8 @@ struct node_peer_pulse {
 
 struct node_pulse {
     uint64_t at_ms, to_all_at_ms;
-    uint64_t unstored;          /* Log batches that the driver has. */
-    uint64_t waits_since_ms;    /* None of them has come back since then. */
+    uint64_t unstored, unstored_size; /* Log batches that the driver has, and their bytes. */
+    uint64_t waits_since_ms;          /* None of them has come back since then. */
     uint64_t stored, stored_ms; /* Batches since the last pulse, and the sum of their times. */
     struct shard_delays syncs;
     uint32_t disk_ms, link_ms;

@@ -57,6 +57,7 @@ void node_pulse_submitted(struct node_health *health, struct shard_log_batch *ba
 {
     struct node_core *node = health->node;
     batch->submitted_ms = node->now_ms;
+    health->pulse.unstored_size += batch->bytes;
     if (health->pulse.unstored++ == 0)
         health->pulse.waits_since_ms = node->now_ms;
 }
@@ -69,7 +70,8 @@ void node_pulse_stored(struct node_health *health, const struct shard_log_batch 
     pulse->unstored--;
     pulse->waits_since_ms = node->now_ms;
     pulse->stored++;
-    pulse->stored_ms += node->now_ms - batch->submitted_ms;
+    pulse->stored_ms += shard_disk_delay_ms(node->now_ms - batch->submitted_ms, batch->bytes);
+    pulse->unstored_size -= batch->bytes;
 }
 
 void node_pulse_heard(struct node_health *health, const struct node_peer *peer,
@@ -91,7 +93,10 @@ static void measure(struct node_health *health)
 {
     struct node_core *node = health->node;
     struct node_pulse *pulse = &health->pulse;
-    uint64_t waited_ms = pulse->unstored == 0 ? 0 : node->now_ms - pulse->waits_since_ms;
+    uint64_t waited_ms =
+        pulse->unstored == 0
+            ? 0
+            : shard_disk_delay_ms(node->now_ms - pulse->waits_since_ms, pulse->unstored_size);
     if (pulse->stored > 0)
         shard_delays_add(&pulse->syncs, pulse->stored_ms / pulse->stored);
     else if (waited_ms > pulse->disk_ms)

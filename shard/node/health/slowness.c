@@ -39,3 +39,9 @@ bool shard_slowness_compare(struct shard_slowness *slowness, uint64_t own_ms, ui
            (now_ms >= slowness->peer_slow_until_ms ||
             own_ms > SHARD_SLOW_FACTOR * peer_ms + STALLED_MARGIN_MS);
 }
+
+uint64_t shard_disk_delay_ms(uint64_t ms, uint64_t size)
+{
+    enum { BYTES_PER_MS = 50 << 10 };
+    return ms > size / BYTES_PER_MS ? ms - size / BYTES_PER_MS : 0;
+}

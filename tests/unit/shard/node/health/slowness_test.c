@@ -41,3 +41,11 @@ Test(slowness, the_median_ignores_outliers)
     cr_assert_eq(shard_median((uint32_t[]){90, 3}, 2), 3);
     cr_assert_eq(shard_median(NULL, 0), 0);
 }
+
+/* The follower has not stored the large entry yet, so its disk still looks fast. */
+Test(slowness, one_large_write_does_not_make_a_leader_slow)
+{
+    cr_assert_not(gives_way(shard_disk_delay_ms(110, 8 << 20), 1, 60000));
+    cr_assert(gives_way(shard_disk_delay_ms(110, 4096), 1, 2200));
+    cr_assert(gives_way(shard_disk_delay_ms(1000, 8 << 20), 1, 2200));
+}

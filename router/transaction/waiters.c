@@ -18,6 +18,7 @@ enum {
     WAVE_MIN = 4,
     WAVE_MAX = 64,
     SLOW_TRY_US = 100000,
+    SLOW_LISTEN_US = 500000,
     /* However short its timeout is, a command gets an element that is there. So its first try has this time. */
     FIRST_TRY_MS_MIN = 1000,
 };
@@ -63,6 +64,8 @@ struct awaited {
     struct line *first;
     bool is_heard; /* As far as the router knows, the leader will tell it of the next write. */
     uint64_t listen_at_us;
+    uint64_t
+        unanswered_since_us; /* No LISTEN from then on has got an answer. 0: the last one has. */
     struct awaited *previous, *next;
 };
 
@@ -119,12 +122,23 @@ static void key_listen_soon(struct router_waiters *all, struct awaited *key)
     queue_add(all, key, 0 /* at once */);
 }
 
+/* A router takes a leader that hangs for alive. But the LISTENs of its keys show that a try would hang too. */
+static bool is_hindered(const struct router *router, const struct router_waiter *waiter)
+{
+    for (size_t i = 0; i < waiter->count && !waiter->has_failed; i++) {
+        uint64_t since_us = waiter->interests[i]->line->key->unanswered_since_us;
+        if (since_us != 0 && router->now_us - since_us >= SLOW_LISTEN_US)
+            return true;
+    }
+    return waiter->has_failed;
+}
+
 static void waiter_wake(struct router *router, struct router_waiter *waiter)
 {
     waiter->is_parked = false;
     router_timers_set(&waiters_of(router)->timers, &waiter->timer, BASE_NEVER);
     router_transaction_resume(router, waiter->transaction);
-    waiter->transaction->is_slow = waiter->has_failed;
+    waiter->transaction->is_slow = is_hindered(router, waiter);
 }
 
 /* A try that hangs on another key must not hold up the younger waiters. Its place goes to two of them, so that
@@ -132,7 +146,7 @@ static void waiter_wake(struct router *router, struct router_waiter *waiter)
 static size_t wave_take(const struct router *router, const struct router_waiter *waiter,
                         size_t left)
 {
-    if (waiter->has_failed || router_transaction_lacks_leader(router, waiter->transaction))
+    if (is_hindered(router, waiter) || router_transaction_lacks_leader(router, waiter->transaction))
         return left;
     return router->now_us - waiter->transaction->call->started_us < SLOW_TRY_US ? left - 1
                                                                                 : left + 1;
@@ -177,6 +191,8 @@ static void listen_done(struct router *router, struct router_call *call, uint32_
         key_free(all, key);
         return;
     }
+    if (outcome->type == ROUTER_ANSWERED)
+        key->unanswered_since_us = 0;
     queue_add(all, key, was_woken ? 0 : router->now_us + RENEWAL_US);
     if (outcome->type == ROUTER_ANSWERED &&
         wire_result_next(outcome->answer, &(size_t){0}, &result) &&
@@ -192,6 +208,8 @@ static void key_listen(struct router *router, struct awaited *key)
     waiters_of(router)->listen_count++;
     key->call.pending = 1;
     key->is_heard = true;
+    if (key->unanswered_since_us == 0)
+        key->unanswered_since_us = router->now_us;
     router_courier_add_request(
         router->courier, &(struct router_courier_request){.ops = base_builder_bytes(&ops),
                                                           .op_count = 1,

@@ -16,6 +16,6 @@ load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
     )
     for name, cases, tags in [
         ("blocking_test", ["without_faults"], []),
-        ("blocking_long_test", ["with_faults", "with_a_dead_shard"], ["long"]),
+        ("blocking_long_test", ["with_faults", "with_a_dead_shard", "with_a_hung_shard"], ["long"]),
     ]
 ]

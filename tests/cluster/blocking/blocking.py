@@ -344,4 +344,18 @@ def with_a_dead_shard(cluster):
     assert sorted(int(waiter.read()[1]) for waiter in older) == list(range(100))
 
 
-run(without_faults, with_faults, with_a_dead_shard)
+def with_a_hung_shard(cluster):
+    """The same if the shard's node hangs, so that the router still takes it for the leader."""
+    cluster.router_settings["request_timeout_ms"] = 30000
+    create(cluster, replicas=1)
+    router, (hung, live, _) = Router(address(cluster)), keys_apart(cluster)
+    older, last = router.block_many(3, ["BLPOP", hung, live, 0]), router.block(["BLPOP", live, 0])
+    cluster.running[place(cluster, hung)["leader"]].send_signal(signal.SIGSTOP)
+    time.sleep(3)  # The length of the fault before the push.
+    began = time.monotonic()
+    push(router, live, "x")
+    assert last.read() == [live, "x"] and time.monotonic() - began < 10
+    assert router.blocked() == len(older)
+
+
+run(without_faults, with_faults, with_a_dead_shard, with_a_hung_shard)

@@ -13,6 +13,8 @@
  */
 #include "router/transaction/transaction_int.h"
 
+#include <string.h>
+
 #include "base/assert.h"
 #include "base/hlc.h"
 #include "router/command/key/call.h"
@@ -32,7 +34,7 @@ enum {
     GUESSES_MAX = 32768,
     GUESSES_FOR_A_KEY = 8,
     PAGE_RUNS_MAX = 3,
-    STOPS_SIZE_MAX = 1 << 20,
+    STOPS_SHARE = 16, /* The kept commands may take this part of transaction_size_max. */
     SAMPLE_SIZE_MAX = 256 << 10,
 };
 
@@ -101,6 +103,23 @@ static bool may_guess_reply(const struct router_batch *batch, const struct route
            (router_pages_ahead_fails(row) || batch->guess_count >= GUESSES_MIN);
 }
 
+/* Keeps a command for the next run. The value of a field names no page, and may be large. */
+static void stop_keep(struct router_batch *batch, const struct router_statement *statement)
+{
+    enum collection_command_id id = statement->command->collection;
+    size_t size = statement->arg_count * sizeof(struct base_bytes);
+    struct base_bytes *args =
+        memcpy(base_alloc(batch->router->allocator, size), statement->args, size);
+    struct router_statement kept = *statement;
+    bool has_values = id == COLLECTION_HSET || id == COLLECTION_HMSET || id == COLLECTION_HSETNX ||
+                      id == COLLECTION_LSET;
+    for (size_t i = 3; i < statement->arg_count && has_values; i += 2)
+        args[i].size = 0;
+    kept.args = args;
+    router_statement_append(router_table(batch->router), &batch->current->stops, &kept);
+    base_free(batch->router->allocator, args, size);
+}
+
 enum router_progress router_scout_after_call(const struct router_execution *execution,
                                              enum router_progress progress)
 {
@@ -124,10 +143,10 @@ enum router_progress router_scout_after_call(const struct router_execution *exec
         (batch->traits & ROUTER_FETCHES_ON_DEMAND) != 0)
         return progress;
     router_collections_scout_pops(batch, execution->statement);
-    if (!names_its_pages(command) || batch->current->stops.size >= STOPS_SIZE_MAX)
+    if (!names_its_pages(command) ||
+        batch->current->stops.size >= batch->router->config.transaction_size_max / STOPS_SHARE)
         return ROUTER_WAITS;
-    router_statement_append(router_table(batch->router), &batch->current->stops,
-                            execution->statement);
+    stop_keep(batch, execution->statement);
     if (sample == NULL || sample->command == NULL || !may_guess_reply(batch, row)) {
         batch->eval.has_stopped = true;
         return ROUTER_WAITS;

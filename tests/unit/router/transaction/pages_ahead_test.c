@@ -70,6 +70,14 @@ TEST(a_script_uses_a_sorted_set_in_few_rounds)
     expect_few_rounds("c('ZADD', 'k', j, j .. 'new') == 1");
 }
 
+TEST(large_values_do_not_end_the_guessing)
+{
+    fill("HSET", PADDING "#,#");
+    with_shard.router->config.transaction_size_max = 16 << 20;
+    expect_few_rounds("c('HSETNX', 'k', p .. j, 'v') == 0");
+    expect_few_rounds("c('HSETNX', 'k', p .. j, string.rep('v', 4000)) == 0");
+}
+
 /* The names are in no order, so each removed member needs another page of the tree by names. */
 static void fill_scattered(void)
 {

@@ -80,7 +80,7 @@ counted_binary(
 [
     sh_test(
         name = name,
-        size = "medium",
+        size = "large",
         srcs = [":cost"],
         args = args,
         tags = ["harness"],

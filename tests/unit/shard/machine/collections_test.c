@@ -220,7 +220,7 @@ Test(collections, a_refused_request_keeps_the_changes_of_earlier_ones_in_its_ent
     end();
 }
 
-/* Returns a hash of the answers to random requests, and of what is left at the end. */
+/* Returns a hash of the answers to random requests. They must leave no page without an owner. */
 static uint64_t random_requests_hash(uint32_t level, uint64_t seed)
 {
     struct base_prng prng = base_prng_seeded(seed);
@@ -240,7 +240,9 @@ static uint64_t random_requests_hash(uint32_t level, uint64_t seed)
                 request % 20 == 9 ? op_delete("b") : op_put("a", "");
         hash = base_hash_seeded(fixture_do(&fixture, ops, op_count).encoded, hash);
     }
-    hash += fixture_space_count(&fixture, SHARD_PAGE_SPACE);
+    fixture_do_op(&fixture, op_walk(WIRE_OP_CLEAR, 0, 1000));
+    (void)on_machine_free_garbage(&fixture);
+    cr_assert_eq(fixture_space_count(&fixture, SHARD_PAGE_SPACE), 0);
     end();
     return hash;
 }

@@ -89,6 +89,21 @@ void node_pulse_heard(struct node_health *health, const struct node_peer *peer,
                          node->now_ms > pulse->echo_ms ? node->now_ms - pulse->echo_ms : 0);
 }
 
+/* Whether bulk has lately filled a link of this node or of a peer. Times behind bulk say nothing about which
+ * node should lead: the bulk would follow the leader. */
+static bool is_queued(const struct node_core *node)
+{
+    return node->turn.delay.ms != 0 &&
+           node->now_ms - node->turn.delay.at_ms < (uint64_t)SHARD_DELAYS_KEPT * interval_ms(node);
+}
+
+/* Few batches are stored during a large write, and the median would keep their times long after it. */
+static void sync_note(struct node_health *health, uint64_t ms)
+{
+    if (!is_queued(health->node) || ms >= SHARD_STALLED_MARGIN_MS)
+        shard_delays_add(&health->pulse.syncs, ms);
+}
+
 static void measure(struct node_health *health)
 {
     struct node_core *node = health->node;
@@ -98,9 +113,9 @@ static void measure(struct node_health *health)
             ? 0
             : shard_disk_delay_ms(node->now_ms - pulse->waits_since_ms, pulse->unstored_size);
     if (pulse->stored > 0)
-        shard_delays_add(&pulse->syncs, pulse->stored_ms / pulse->stored);
+        sync_note(health, pulse->stored_ms / pulse->stored);
     else if (waited_ms > pulse->disk_ms)
-        shard_delays_add(&pulse->syncs, waited_ms); /* A disk that hangs reports nothing. */
+        sync_note(health, waited_ms); /* A disk that hangs reports nothing. */
     pulse->stored = pulse->stored_ms = 0;
     pulse->disk_ms = shard_median(pulse->syncs.ms, SHARD_DELAYS_KEPT);
 
@@ -124,11 +139,9 @@ static void watch(struct node_health *health, const struct node_peer *peer)
         pulse->is_silent = true;
         wake_groups(node, peer);
     }
-    /* Round trips behind bulk say nothing about which node should lead: the bulk would follow the leader. */
-    bool is_queued = node->own_delay.ms != 0 && node->now_ms - node->own_delay.at_ms <
-                                                    (uint64_t)SHARD_DELAYS_KEPT * interval_ms(node);
-    uint64_t own_ms = (uint64_t)health->pulse.disk_ms + (is_queued ? 0 : health->pulse.link_ms);
-    uint64_t peer_ms = (uint64_t)pulse->disk_ms + (is_queued ? 0 : pulse->link_ms);
+    uint64_t own_ms =
+        (uint64_t)health->pulse.disk_ms + (is_queued(node) ? 0 : health->pulse.link_ms);
+    uint64_t peer_ms = (uint64_t)pulse->disk_ms + (is_queued(node) ? 0 : pulse->link_ms);
     bool compares = peer->shares_group && !pulse->is_silent && pulse->sent_ms != 0;
     pulse->is_faster =
         shard_slowness_compare(&pulse->slowness, own_ms, compares ? peer_ms : own_ms, node->now_ms);

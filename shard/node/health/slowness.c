@@ -1,8 +1,5 @@
 #include "shard/node/health/slowness.h"
 
-/* A node that costs this much more hardly serves at all, so even a peer that was slow is better. */
-enum { STALLED_MARGIN_MS = 1000 };
-
 void shard_delays_add(struct shard_delays *delays, uint64_t ms)
 {
     delays->ms[delays->next] = ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX;
@@ -37,7 +34,7 @@ bool shard_slowness_compare(struct shard_slowness *slowness, uint64_t own_ms, ui
         slowness->peer_slow_until_ms = now_ms + SHARD_SLOW_MEMORY_MS;
     return slower > 0 && held_ms >= SHARD_SLOW_HOLD_MS &&
            (now_ms >= slowness->peer_slow_until_ms ||
-            own_ms > SHARD_SLOW_FACTOR * peer_ms + STALLED_MARGIN_MS);
+            own_ms > SHARD_SLOW_FACTOR * peer_ms + SHARD_STALLED_MARGIN_MS);
 }
 
 uint64_t shard_disk_delay_ms(uint64_t ms, uint64_t size)

@@ -29,6 +29,9 @@ void shard_delays_add(struct shard_delays *delays, uint64_t ms);
 /* The lower median of `count` numbers. 0 if there are none. */
 uint32_t shard_median(const uint32_t *numbers, uint32_t count);
 
+/* A node that costs this much more hardly serves at all, so even a peer that was slow is better. */
+enum { SHARD_STALLED_MARGIN_MS = 1000 };
+
 /* A large batch takes long on any disk, and a leader has it before its followers. So a batch's time counts only
  * beyond what a disk of 50 MiB per second needs for its bytes. */
 uint64_t shard_disk_delay_ms(uint64_t ms, uint64_t size);

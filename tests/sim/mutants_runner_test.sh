@@ -21,7 +21,7 @@ expect() {
 
 expect 0 '^SYNC_SKIPPED  *caught  *by recovery ' SYNC_SKIPPED
 # This bug changes nothing in so few runs.
-expect 1 '^NO_BARRIER_RULE  *EQUAL ' NO_BARRIER_RULE
+expect 1 '^LOWEST_BALLOT  *EQUAL ' LOWEST_BALLOT
 # Runs fail, but not by the only checker that counts here.
 expect 1 '^SYNC_SKIPPED  *SURVIVES .* by others)' SYNC_SKIPPED=lease
 expect 1 '^1 of 2 caught' SYNC_SKIPPED NO_BARRIER_RULE

@@ -30,7 +30,7 @@
     {"OLD_REPLIES_COUNTED", "durable " VALUES, RARE(874)}, {"QUORUM_OFF_BY_ONE", VALUES, 2},
     {"APPLY_OUT_OF_ORDER", VALUES, 2}, {"NO_BARRIER_RULE", VALUES, RARE(2485)},
     {"READ_WITHOUT_ROUND", READS, 99}, {"READ_ROUND_REUSED", READS, 131},
-    {"READ_BEFORE_BARRIER", READS, RARE(917)}, {"READ_BEFORE_APPLIED", READS, RARE(461)},
+    {"READ_BEFORE_BARRIER", READS, RARE(1124)}, {"READ_BEFORE_APPLIED", READS, RARE(716)},
     {"LEASE_FROM_ANSWER", "lease " READS, RARE(510)}, {"LEASE_GRANT_FORGOTTEN", "lease " READS, RARE(390)},
     {"LEASE_FORGOTTEN_AT_BOOT", "lease " READS, RARE(390)},
     {"LEASE_SURVIVES_TRANSFER", "lease " READS, 41}, {"AMNESIAC_VOTES", "promises amnesiac", RARE(2612)},
@@ -66,7 +66,7 @@
     {"VERSION_SHARED", "linearizability effects", 95}, {"EXPIRED_SEEN", "expiry linearizability", 2},
     {"EXPIRED_SEEN_HERE", "agreement expiry linearizability", 2},
     {"CLOCK_NOT_MOVED", "expiry linearizability", 12},
-    {"REMOVAL_BLIND", "expiry linearizability", RARE(83)}, {"RECORD_BY_SESSION", "expiry " EFFECTS, 27},
+    {"REMOVAL_BLIND", "expiry linearizability", RARE(185)}, {"RECORD_BY_SESSION", "expiry " EFFECTS, 27},
     {"RECORD_NOT_ASKED", EFFECTS, 48}, {"RECORDS_NOT_LOADED", "agreement " EFFECTS, 2},
     {"REFUSAL_UNRECORDED", EFFECTS, 58}, {"LAST_TIME_UNCHECKED", EFFECTS, 72},
     {"DELETE_IN_BATCH_UNSEEN", "agreement " EFFECTS, 10}, {"INDEX_ROW_MISSING", "agreement sums", 15},
@@ -106,8 +106,8 @@
     {"DELETES_REFUSED", "room", RARE(418)},
 
     /* Vnodes that move. */
-    {"MOVE_ACTIVATED_GUESSED", MOVED, 47}, {"MOVE_OLD_COPY_UNANSWERED", MOVED, RARE(3299)},
-    {"MOVE_OLD_ANSWER_COUNTS", MOVED, RARE(464)}, {"MOVE_CLEANED_EARLY", MOVED, 1},
+    {"MOVE_ACTIVATED_GUESSED", MOVED, 47}, {"MOVE_OLD_COPY_UNANSWERED", MOVED, RARE(3329)},
+    {"MOVE_OLD_ANSWER_COUNTS", MOVED, RARE(657)}, {"MOVE_CLEANED_EARLY", MOVED, 1},
     {"MOVE_OPEN_UNNAMED", MOVED, RARE(323)}, {"MOVE_LOCK_SEALED", MOVED, 119},
     {"MOVE_ROW_LOST", "copies", 174}, {"MOVE_RECORDS_LEFT", MOVED, 300},
     {"MOVE_ON_REMAINS", MOVED, RARE(621)}, {"MOVE_CLOCK_LEFT", MOVED, 215},
@@ -136,13 +136,13 @@
 {"RERUN_KEEPS_REPLY", "resp " ATOMIC, 1},
 {"RERUN_AFTER_UNKNOWN", ATOMIC, 36},
 {"WATCH_UNCHECKED", ATOMIC, 2},
-{"WATCH_IGNORES_BATCH", ATOMIC, RARE(323)},
+{"WATCH_IGNORES_BATCH", ATOMIC, RARE(351)},
 {"WATCH_NOT_COMMITTED", ATOMIC, 60},
 {"WATCH_ABSENT_BY_STATE", ATOMIC, 10},
 {"WATCH_IGNORES_SWAPS", "swaps", 75},
 {"DELETED_KEY_FORGOTTEN", "watch", 10},
 {"SECOND_READ_TRUSTED", "swaps", RARE(623)},
-{"OVERDUE_KEY_SHARED", "expiring", RARE(511)},
+{"OVERDUE_KEY_SHARED", "expiring", RARE(588)},
 {"CONNECTION_UNCLAIMED", ATOMIC, 48},
 {"SEVERAL_KEYS_ONE_BY_ONE", ATOMIC, 30},
 {"DATABASE_IGNORED", ATOMIC, 2},
@@ -166,7 +166,7 @@
 /* The seeds of these are those of runs with --collections and --long. */
 #define WHOLE "types queues serial bank model swaps walks bulk"
 {"STAGE_COMMIT_UNCHECKED", "stages " WHOLE, 154},
-{"STAGE_ENDS_PREPARED", "stages " WHOLE, RARE(93)},
+{"STAGE_ENDS_PREPARED", "stages " WHOLE, RARE(193)},
 {"STAGE_RELEASES_EARLY", "bulk types queues cursors resp", 35},
 {"STAGE_LOCKS_FORGOTTEN", "agreement " WHOLE, 8},
 {"STAGE_IGNORES_SWAPS", "swaps", RARE(91)},
@@ -183,7 +183,7 @@
 {"HEAD_KEEPS_VERSION", "pages trees resp " WHOLE, 9},
 {"MISS_TAKES_TICK", "agreement", 12},
 {"CACHED_ROWS_FREE", "agreement", 37},
-{"NULL_AMID_POP", "types queues", RARE(23)},
+{"NULL_AMID_POP", "types queues", RARE(91)},
 
 /* The seeds of these are those of runs with --caches. */
 {"REPORT_GAP_IGNORED", "staleness tracking", 38},
@@ -196,7 +196,7 @@
 {"CACHE_IGNORES_AGE", "staleness tracking", 1},
 {"OLD_MISS_SHARED", NULL, 0},
 {"MISS_OUTLIVES_CHANGE", "staleness tracking", 83},
-{"ANY_STATE_CACHED", "staleness tracking", RARE(252)},
+{"ANY_STATE_CACHED", "staleness tracking", RARE(447)},
 {"OWN_WRITE_CACHED", "staleness", 19},
 {"WRITE_PASSES_MISS", "staleness", 4},
 {"HIT_PASSES_WRITE", "staleness", 4},
@@ -241,7 +241,7 @@
 /* Hosts and zones. The seeds are those of runs with --zones. */
 {"HOSTS_UNCOUNTED", "spread", 7},
 {"ZONES_UNCOUNTED", "spread", 25},
-{"REPAIR_ANYWHERE", "spread", RARE(44)},
+{"REPAIR_ANYWHERE", "spread", RARE(53)},
 {"HEIR_TAKES_ALL", "spread", 92},
 
 /* A lost majority. The seeds are those of runs with --recover. */
@@ -249,11 +249,11 @@
 {"RECOVER_RETIRED_FORGOTTEN", "recover", 1},
 {"RECOVER_FORCE_UNFLUSHED", "recover recovery durable journal", 31},
 {"RECOVER_TIME_UNREPORTED", "journal", 4},
-{"RECOVER_MOVES_GO_ON", "ownership handover journal recover", RARE(220)},
-{"RECOVER_UNACKNOWLEDGED", "recover", RARE(67)},
-{"RECOVER_UNDRAINED", "recover journal liveness", RARE(539)},
-{"RECOVER_CLAIM_STAYS", "ownership", RARE(151)},
-{"RECOVER_TABLES_DIFFER", "recover", RARE(103)},
+{"RECOVER_MOVES_GO_ON", "ownership handover journal recover", RARE(251)},
+{"RECOVER_UNACKNOWLEDGED", "recover", RARE(253)},
+{"RECOVER_UNDRAINED", "recover journal liveness", RARE(587)},
+{"RECOVER_CLAIM_STAYS", "ownership", RARE(200)},
+{"RECOVER_TABLES_DIFFER", "recover", RARE(116)},
 
 /* Runs hardly reach these rules. service_recover_test.c and verdict_test.c in tests/unit test them. */
 {"RECOVER_SERVES_EARLY", NULL, 0},

@@ -10,6 +10,8 @@
  * peer may have to pass the bytes on before it can answer. */
 enum { LINK_RECENT_INTERVALS = 3 };
 
+enum { LINK_MUCH_SIZE = 128 << 10 };
+
 static uint64_t recent_ms(const struct shard_link *link)
 {
     return (uint64_t)LINK_RECENT_INTERVALS * link->interval_ms;
@@ -26,9 +28,16 @@ void shard_link_sent(struct shard_link *link, uint64_t number, size_t size, uint
     link->counted_size += size;
     if (link->counted_size < SHARD_LINK_BULK_SIZE)
         return;
+    if (link->counted_size >= LINK_MUCH_SIZE)
+        link->much_until_ms = now_ms + BASE_DELAY_MS_MAX;
     link->bulk = number;
     link->bulk_ms = now_ms;
     link->asks_until_ms = now_ms + recent_ms(link);
+}
+
+bool shard_link_has_sent_much(const struct shard_link *link, uint64_t now_ms)
+{
+    return now_ms < link->much_until_ms;
 }
 
 /* A peer that has restarted numbers its messages from 1 again. */

@@ -27,6 +27,7 @@ struct shard_link {       /* Starts as all zero, but for the interval. */
     uint64_t sent;                     /* The number of the last message. */
     uint64_t counted_size, counted_ms; /* The bytes that were sent since this time. */
     uint64_t bulk, bulk_ms;            /* The last message that was bulk, and its time. */
+    uint64_t much_until_ms;            /* See shard_link_has_sent_much. */
     uint64_t confirmed; /* The peer has got the messages up to this number, or missed them. */
     uint64_t asks_until_ms, ask_at_ms;
     bool owes_answer;
@@ -44,6 +45,8 @@ struct shard_link {       /* Starts as all zero, but for the interval. */
 
 /* Call these for each message on the first connection, in either direction. */
 void shard_link_sent(struct shard_link *link, uint64_t number, size_t size, uint64_t now_ms);
+/* Whether it has sent 128 KiB within one interval, and those bytes may still be queued. */
+bool shard_link_has_sent_much(const struct shard_link *link, uint64_t now_ms);
 void shard_link_taken(struct shard_link *link, uint32_t incarnation, uint64_t number);
 /* Whether a beacon has overtaken messages of the peer that have not arrived yet. */
 bool shard_link_is_behind(const struct shard_link *link);

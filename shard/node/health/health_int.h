@@ -26,6 +26,7 @@ struct node_pulse {
     struct shard_delays syncs;
     uint32_t disk_ms, link_ms;
     bool is_slow;
+    bool ignores_links; /* Its own bulk has filled them, so their round trips are not compared. */
 };
 
 struct node_peer_health {

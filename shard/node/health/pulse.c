@@ -97,6 +97,16 @@ static bool is_queued(const struct node_core *node)
            node->now_ms - node->turn.delay.at_ms < (uint64_t)SHARD_DELAYS_KEPT * interval_ms(node);
 }
 
+/* A link that is too narrow for small messages has a queue too. Its node must hand its shards over. */
+static bool is_behind_own_bulk(const struct node_core *node)
+{
+    for (size_t i = 0; i < node->peer_count && is_queued(node); i++) {
+        if (shard_link_has_sent_much(&node->peers[i].link, node->now_ms))
+            return true;
+    }
+    return false;
+}
+
 /* Few batches are stored during a large write, and the median would keep their times long after it. */
 static void sync_note(struct node_health *health, uint64_t ms)
 {
@@ -140,8 +150,9 @@ static void watch(struct node_health *health, const struct node_peer *peer)
         wake_groups(node, peer);
     }
     uint64_t own_ms =
-        (uint64_t)health->pulse.disk_ms + (is_queued(node) ? 0 : health->pulse.link_ms);
-    uint64_t peer_ms = (uint64_t)pulse->disk_ms + (is_queued(node) ? 0 : pulse->link_ms);
+        (uint64_t)health->pulse.disk_ms + (health->pulse.ignores_links ? 0 : health->pulse.link_ms);
+    uint64_t peer_ms =
+        (uint64_t)pulse->disk_ms + (health->pulse.ignores_links ? 0 : pulse->link_ms);
     bool compares = peer->shares_group && !pulse->is_silent && pulse->sent_ms != 0;
     pulse->is_faster =
         shard_slowness_compare(&pulse->slowness, own_ms, compares ? peer_ms : own_ms, node->now_ms);
@@ -173,6 +184,7 @@ uint64_t node_pulse_turn(struct node_health *health)
             pulse->to_all_at_ms = node_next_tick(node, STRANGER_INTERVAL_MS);
         measure(health);
         pulse->is_slow = false;
+        pulse->ignores_links = is_behind_own_bulk(node);
         for (size_t i = 0; i < node->peer_count; i++) {
             struct node_peer *peer = &node->peers[i];
             watch(health, peer);

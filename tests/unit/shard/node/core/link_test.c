@@ -94,3 +94,14 @@ Test(link, a_restart_forgets_what_was_announced)
     shard_link_taken(&receiver, 2, 1);
     cr_assert_not(shard_link_is_behind(&receiver));
 }
+
+/* Small messages fill a link that is too narrow, and that must not look like a large write. */
+Test(link, only_large_messages_count_as_much)
+{
+    struct shard_link link = {.interval_ms = 50};
+    shard_link_sent(&link, 1, 32 << 10, 1000);
+    cr_assert_not(shard_link_has_sent_much(&link, 1000));
+    shard_link_sent(&link, 2, 8 << 20, 2000);
+    cr_assert(shard_link_has_sent_much(&link, 5000));
+    cr_assert_not(shard_link_has_sent_much(&link, 20000));
+}

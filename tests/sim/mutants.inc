@@ -86,7 +86,7 @@
     {"DEPOSED_SAYS_NOT_LEADER", EFFECTS, 58}, {"NOTHING_DONE_EARLY", EFFECTS, 9},
     {"ORDER_IGNORED", "order", 15}, {"REQUEST_TWICE", "delivery " EFFECTS, 2},
     {"READ_UNKNOWN", "resp answers", 49}, {"LIBRARY_UNKNOWN_DENIED", EFFECTS, 34},
-    {"STALE_AGE_IGNORED", "own", RARE(985)}, {"CHECK_IGNORED", "own", 2},
+    {"STALE_AGE_IGNORED", "own", RARE(2508)}, {"CHECK_IGNORED", "own", 2},
     {"LAST_TIME_EARLY", "deadline", 6}, {"DEADLINE_EARLY", "deadline", 2},
     {"RESTAMPED", EFFECTS, RARE(464)}, {"SCAN_BOUND_OF_LAST", "scan", 57},
     {"STALLED_NOT_READ", "liveness", RARE(1163)}, {"RETRY_WITH_NEW_ID", EFFECTS, 2},
@@ -100,7 +100,8 @@
     {"TXN_ROOM_UNHEARD", "idle", RARE(358)},
 
     /* A leader that wakes too late, or without work. */
-    {"LOCKED_EXPIRY_DUE", "idle", RARE(87)},
+    /* Searches are 10 ms apart, so this one looks idle. tests/unit/shard/machine/txn_test.c notices it. */
+    {"LOCKED_EXPIRY_DUE", NULL, 0},
 
     /* Disks that are nearly full. */
     {"DELETES_REFUSED", "room", RARE(418)},
@@ -179,7 +180,7 @@
 {"CURSOR_AMID_HASH", "cursors", 170},
 {"COMMIT_MAKES_GARBAGE", "pages resp", 9},
 {"GUESS_COMMITTED", WHOLE, 28},
-{"NULL_WITHOUT_TRY", "bulk types", RARE(153)},
+{"NULL_WITHOUT_TRY", "bulk types", RARE(551)},
 {"HEAD_KEEPS_VERSION", "pages trees resp " WHOLE, 9},
 {"MISS_TAKES_TICK", "agreement", 12},
 {"CACHED_ROWS_FREE", "agreement", 37},
@@ -223,7 +224,7 @@
 {"SUCCESSOR_ON_OLD_ROWS", "snapshots agreement", 158},
 {"SNAPSHOT_WITHOUT_MEMBERS", "members recovery ballots chosen", 31},
 {"MEMBERS_UNSTORED", "members recovery ballots chosen", 1},
-{"MEMBERS_OF_OLD_MAP", "members recovery ballots chosen", RARE(1209)},
+{"MEMBERS_OF_OLD_MAP", "members recovery ballots chosen", RARE(1926)},
 {"MEMBERS_FROM_BIRTH", "members recovery ballots chosen", 57},
 {"INSTALL_KEEPS_MEMBERS", "members recovery ballots chosen", 155},
 {"LEARNER_COUNTED", "members ballots chosen durable", 24},

@@ -22,7 +22,7 @@
     {"PREPARE_BEFORE_DURABLE", "durable promises ballots", 2},
     {"BALLOT_REUSED", "durable promises ballots", 2},
     {"ACCEPT_KEEPS_PROMISE", "promises durable " VALUES, 2},
-    {"OLD_ACCEPT_TAKEN", "promises " VALUES, 13}, {"LOWEST_BALLOT", VALUES, RARE(2767)},
+    {"OLD_ACCEPT_TAKEN", "promises " VALUES, 13}, {"LOWEST_BALLOT", VALUES, RARE(73)},
     {"ADOPTS_NOTHING", VALUES, 2}, {"PROMISE_FORGETS_CHOSEN", "durable " VALUES, 8},
     {"ACK_CONTIGUOUS", "durable " VALUES, 2}, {"CHOSEN_BLIND", VALUES, 26},
     {"LEARNED_UNLOGGED", "durable recovery " VALUES, 2},
@@ -123,7 +123,7 @@
 #define ATOMIC "bank expiring hot model serial skew swaps watch"
 {"SWAP_NOT_MOVED", "swaps agreement", 181},
 {"SWAP_LOCKS_NOTHING", ATOMIC, 75},
-{"SWAP_BETWEEN_PARTS", ATOMIC, RARE(1428)},
+{"SWAP_BETWEEN_PARTS", ATOMIC, RARE(1804)},
 {"RESERVED_FOR_EVER", "progress liveness", 41},
 {"WALK_PASSES_PREPARED", ATOMIC, 25},
 {"READ_UNCONFIRMED", ATOMIC, 20},

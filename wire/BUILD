@@ -7,9 +7,12 @@ package(default_visibility = ["//visibility:private"])
 exports_files(
     [
         "body.c",
+        "changes.c",
+        "cover.c",
         "envelope.c",
         "op.c",
         "relay.c",
+        "skim.c",
     ],
     visibility = ["//tests:__subpackages__"],
 )

@@ -109,3 +109,70 @@ torc_planted_bugs_test(
     fuzz = "relay_fuzz",
     deps = ["//wire:relay"],
 )
+
+# op_fuzz reads covers too.
+torc_planted_bugs_test(
+    name = "cover_bugs_test",
+    bugs = {
+        "size": "s/bytes->size < wire_cover_size(count)/bytes->size < bits_size(count)/",
+    },
+    core = "//wire:cover.c",
+    corpus = ":op_corpus",
+    fuzz = "op_fuzz",
+    deps = ["//wire:op"],
+)
+
+filegroup(
+    name = "changes_corpus",
+    srcs = glob(["corpus/changes/*"]),
+)
+
+torc_fuzz_test(
+    name = "changes_fuzz",
+    corpus = [":changes_corpus"],
+    deps = ["//wire:op"],
+)
+
+torc_planted_bugs_test(
+    name = "changes_bugs_test",
+    bugs = {
+        "size": "s/body.size > bytes.size - HEAD_SIZE/body.size > bytes.size/",
+        "numbers": "s/body.size != NUMBERS_SIZE/body.size < NUMBERS_SIZE/",
+        "slots": "s/result.number > result.version/false/",
+        "results": "s/answer->result_count != 1/answer->result_count == 0/",
+    },
+    core = "//wire:changes.c",
+    corpus = ":changes_corpus",
+    fuzz = "changes_fuzz",
+    deps = ["//wire:op"],
+)
+
+filegroup(
+    name = "skim_corpus",
+    srcs = glob(["corpus/skim/*"]),
+)
+
+torc_fuzz_test(
+    name = "skim_fuzz",
+    corpus = [":skim_corpus"],
+    deps = [
+        "//wire:op",
+        "//wire:skim",
+    ],
+)
+
+torc_planted_bugs_test(
+    name = "skim_bugs_test",
+    bugs = {
+        "request": "s/ || size > skim->requests.size//",
+        "op": "s/if (size > skim->ops.size)/if (size > skim->ops.size + 8)/",
+        "skip": "s/\\*skip -= skim->op_count;//",
+    },
+    core = "//wire:skim.c",
+    corpus = ":skim_corpus",
+    fuzz = "skim_fuzz",
+    deps = [
+        "//wire:op",
+        "//wire:skim",
+    ],
+)

@@ -17,7 +17,8 @@ static const struct wire_limits limits = {1024, 16384, 65536};
 
 static bool lies_in(struct base_bytes part, struct base_bytes whole)
 {
-    return part.data >= whole.data && part.data + part.size <= whole.data + whole.size;
+    return part.size <= whole.size && part.data >= whole.data &&
+           part.data + part.size <= whole.data + whole.size;
 }
 
 static void op_verify(const struct wire_request *request, const struct wire_op *op)

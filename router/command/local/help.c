@@ -111,7 +111,7 @@ static const char *const function[] = {
     "DUMP",
     "    Return all libraries as a payload for FUNCTION RESTORE.",
     "FLUSH [ASYNC|SYNC]",
-    "    Delete all libraries.",
+    "    Remove every library from the cluster.",
     "KILL",
     "    Stop the functions that run for long on this router. They take no effect.",
     "LIST [LIBRARYNAME <pattern>] [WITHCODE]",
@@ -144,7 +144,7 @@ static const char *const latency[] = {
 
 static const char *const memory[] = {
     "DOCTOR",
-    "    Say that all is well. The data lies on the disks of the nodes.",
+    "    Name the commands that show the memory of routers and nodes.",
     "STATS",
     "    Show what this router holds for its clients.",
     "USAGE <key> [SAMPLES <count>]",
@@ -186,7 +186,7 @@ static const char *const xinfo[] = {
     "CONSUMERS <key> <group>",
     "    List the consumers of a group.",
     "GROUPS <key>",
-    "    List the groups of a stream.",
+    "    Show each group that reads the stream.",
     "STREAM <key> [FULL [COUNT <count>]]",
     "    Describe a stream. FULL lists its entries, groups and pending entries too.",
     NULL,

@@ -26,6 +26,6 @@ void router_local_memory_doctor(struct router_local *local)
 {
     router_reply_verbatim(
         local->out, local->connection->protocol,
-        base_bytes_text("Hi Sam, I can't find any memory issue in your instance. I can only "
-                        "account for what occurs on this base.\n"));
+        base_bytes_text("A router does not diagnose its memory. MEMORY STATS shows what this "
+                        "router holds, and `torc-admin status` shows the memory of the nodes.\n"));
 }

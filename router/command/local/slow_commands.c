@@ -115,9 +115,6 @@ void router_local_latency_doctor(struct router_local *local)
 {
     router_reply_verbatim(
         local->out, local->connection->protocol,
-        base_bytes_text("I'm sorry, Dave, I can't do that. Latency monitoring is disabled in "
-                        "this Redis instance. You may use \"CONFIG SET "
-                        "latency-monitor-threshold <milliseconds>.\" in order to enable it. If "
-                        "we weren't in a deep space mission I'd suggest to take a look at "
-                        "https://redis.io/topics/latency-monitor.\n"));
+        base_bytes_text("torc has no latency monitor. LATENCY HISTOGRAM shows how long commands "
+                        "take in this router, and SLOWLOG GET lists the slow ones.\n"));
 }

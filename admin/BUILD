@@ -24,6 +24,7 @@ cc_binary(
         "//admin/txn",
         "//admin/user",
         "//admin/verify",
+        "//base:commit",
         "//base:program",
         "//devcluster",
     ],
@@ -36,6 +37,7 @@ cc_binary(
     deps = [
         "//admin/cli",
         "//admin/setup",
+        "//base:commit",
         "//base:program",
     ],
 )

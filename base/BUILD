@@ -204,6 +204,29 @@ cc_library(
     deps = [":base"],
 )
 
+genrule(
+    name = "commit_generate",
+    outs = ["commit.c"],
+    cmd = "commit=$$(sed -n 's/^STABLE_TORC_COMMIT //p' bazel-out/stable-status.txt) && " +
+          "printf 'const char base_program_commit[] = \"%s\";\\n' \"$${commit:-unknown}\" >$@",
+    stamp = 1,
+)
+
+# The commit that --version shows (tools/commit.sh). Each commit relinks whatever depends on this library, so
+# only a cc_binary may name it, and never a library or a test.
+cc_library(
+    name = "commit",
+    srcs = ["commit.c"],
+    linkstatic = True,
+    visibility = [
+        "//admin:__pkg__",
+        "//demo:__pkg__",
+        "//router/driver:__pkg__",
+        "//shard/driver:__pkg__",
+    ],
+    alwayslink = True,
+)
+
 # Settings files and --set, from one table of settings. For drivers and tools only.
 cc_library(
     name = "settings",

@@ -6,6 +6,10 @@
 
 enum { PROGRAM_COLUMNS = 100 };
 
+/* Defined by //base:commit. The reference is weak so that tests can link this file without that library.
+ * Otherwise each commit would relink and repeat them. */
+extern const char base_program_commit[] __attribute__((weak));
+
 bool base_program_asks_help(const char *word)
 {
     return strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0;
@@ -18,7 +22,10 @@ bool base_program_asks_version(const char *word)
 
 int base_program_print_version(const char *program)
 {
-    printf("%s %s\n", program, TORC_VERSION);
+    printf("%s %s", program, TORC_VERSION);
+    if (base_program_commit != NULL)
+        printf(" (commit %s)", base_program_commit);
+    putchar('\n');
     return 0;
 }
 

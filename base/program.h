@@ -24,7 +24,8 @@ enum {
 bool base_program_asks_help(const char *word);
 /* True for --version and -V. */
 bool base_program_asks_version(const char *word);
-/* Prints "torc-shard 0.1.0", for example. Returns the exit status, 0. */
+/* Prints "torc-shard 0.14.0 (commit 1a2b3c4d)", for example. The commit is left out unless the program links
+ * //base:commit. Returns the exit status, 0. */
 int base_program_print_version(const char *program);
 
 /* Prints a text in lines of at most 100 columns, starting at `column` (0: the first). Later lines

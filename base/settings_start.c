@@ -85,7 +85,7 @@ static void usage_print(const struct base_settings *settings,
         "  --check-config     say whether a start would take these settings, print their\n"
         "                     effective values, and end\n"
         "  -h, --help         this text\n"
-        "  -V, --version      the version\n\n"
+        "  -V, --version      the version and the commit\n\n"
         "Exit status: 2 when the command line or a setting is wrong.\n\n"
         "Settings. Sizes have a unit (B, KiB, MiB, GiB, TiB), and so have durations (ms, s, m,\n"
         "h). In a file \"log.level: warn\" may also be written as \"log: {level: warn}\".\n\n",

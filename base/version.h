@@ -10,7 +10,8 @@
 #ifndef TORC_BASE_VERSION_H
 #define TORC_BASE_VERSION_H
 
-#define TORC_VERSION "0.1.0"
+/* 0.TORC_LEVEL_MAX.PATCH (docs/change/versions.md). Scripts read this line, so it stays one literal. */
+#define TORC_VERSION "0.14.0"
 
 enum {
     TORC_LEVEL_MIN = 1, /* The level of released versions that do not report one. */

@@ -14,6 +14,7 @@ cc_binary(
     visibility = ["//tests/lockstep:__pkg__"],
     deps = [
         "//base",
+        "//base:commit",
         "//base:program",
         "//tests/lockstep",
     ],

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
+#include "base/version.h"
 #include "cluster/map.h"
 #include "cluster/recovery.h"
 
@@ -374,6 +375,17 @@ const char *admin_status_flaw(const struct admin_status *status, uint32_t shard_
         return buffer;
     }
     return NULL;
+}
+
+const char *admin_status_version(const Torc__Wire__StatusReply *reply,
+                                 char buffer[ADMIN_VERSION_SIZE])
+{
+    if (reply->version[0] == '\0' || strcmp(reply->version, "0.1.0") == 0)
+        snprintf(buffer, ADMIN_VERSION_SIZE, "0.%u.0",
+                 reply->level_max == 0 ? TORC_LEVEL_MIN : reply->level_max);
+    else
+        snprintf(buffer, ADMIN_VERSION_SIZE, "%s", reply->version);
+    return buffer;
 }
 
 uint64_t admin_status_counter(const Torc__Wire__StatusReply *reply, const char *name)

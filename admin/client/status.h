@@ -14,7 +14,7 @@
 #include "admin/client/target.h"
 #include "wire/torc.pb-c.h"
 
-enum { ADMIN_STATUS_TIMEOUT_MS = 1000 };
+enum { ADMIN_STATUS_TIMEOUT_MS = 1000, ADMIN_VERSION_SIZE = 32 };
 
 struct admin_status_node {
     const char *address;            /* Borrowed from the target or map_addresses. */
@@ -68,6 +68,10 @@ const Torc__Wire__ReplicaStatus *admin_status_leader(const struct admin_status *
 const char *admin_status_flaw(const struct admin_status *status, uint32_t shard_count, char *buffer,
                               size_t buffer_size);
 
+/* Writes the node's version to `buffer`, and returns it. Releases before 0.14.0 all report 0.1.0 or nothing, so
+ * their version is 0.LEVEL.0 with the highest feature level that they run. */
+const char *admin_status_version(const Torc__Wire__StatusReply *reply,
+                                 char buffer[ADMIN_VERSION_SIZE]);
 /* Returns 0 if the node has no such counter, as a node of an earlier version may. */
 uint64_t admin_status_counter(const Torc__Wire__StatusReply *reply, const char *name);
 /* Returns the replica that tells the size of a group: of those that know it, the one that has applied the

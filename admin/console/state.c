@@ -54,13 +54,14 @@ static json_t *counter_json(const Torc__Wire__StatusReply *reply, const char *na
 static void reply_add(json_t *json, const Torc__Wire__StatusReply *reply)
 {
     static const char *const counters[] = {"requests", "memory_resident", "memory_budget"};
+    char version[ADMIN_VERSION_SIZE];
     json_t *commits = json_array();
     for (size_t i = 0; i < reply->n_commit_counts; i++)
         json_array_append_new(commits, json_integer((json_int_t)reply->commit_counts[i]));
     json_object_set_new(json, "commit_counts", commits);
     for (size_t i = 0; i < sizeof(counters) / sizeof(counters[0]); i++)
         json_object_set_new(json, counters[i], counter_json(reply, counters[i]));
-    json_object_set_new(json, "version", admin_console_text(reply->version));
+    json_object_set_new(json, "version", admin_console_text(admin_status_version(reply, version)));
     number_set(json, "commit_us", reply->commit_us);
     number_set(json, "incarnation", reply->incarnation);
     number_set(json, "uptime_ms", reply->uptime_ms);

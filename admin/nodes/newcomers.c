@@ -4,6 +4,7 @@
 
 #include "admin/cli/report.h"
 #include "admin/client/numbers.h"
+#include "admin/client/status.h"
 #include "admin/client/target.h"
 
 enum { PATIENCE_MS = 3000 }; /* The operator may have started the node a moment ago. */
@@ -78,10 +79,11 @@ static int check_newcomer(const struct cluster_map *map, const struct admin_foun
                           found->reached, cluster);
     if (reply->trouble[0] != '\0')
         return admin_fail("the node at %s: %s", found->reached, reply->trouble);
+    char version[ADMIN_VERSION_SIZE];
     if (reply->level_max < map->feature_level)
         return admin_fail("the node at %s runs torc %s, which is too old for feature level %u; "
                           "install the version of the other nodes",
-                          found->reached, reply->version, map->feature_level);
+                          found->reached, admin_status_version(reply, version), map->feature_level);
     return 0;
 }
 

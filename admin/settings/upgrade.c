@@ -87,12 +87,14 @@ static uint32_t node_judge(const struct admin_status *status, const Torc__Wire__
         return from;
     }
     struct admin_upgrade_levels levels = admin_upgrade_levels_of(node->reply);
+    char version[ADMIN_VERSION_SIZE];
     if (levels.max < highest)
         admin_text_add(
             text, text_size,
             "%snode %u at %s runs torc %s, which knows feature levels up to %u, and others "
             "run level %u: stop it, install the newer torc there, and start it again",
-            line, named->id, named->address, node->reply->version, levels.max, highest);
+            line, named->id, named->address, admin_status_version(node->reply, version), levels.max,
+            highest);
     return levels.max;
 }
 
@@ -278,11 +280,11 @@ static void nodes_print(const struct upgrade *upgrade)
             continue;
         }
         struct admin_upgrade_levels levels = admin_upgrade_levels_of(node->reply);
-        char range[24];
+        char range[24], version[ADMIN_VERSION_SIZE];
         snprintf(range, sizeof(range), levels.min == levels.max ? "%u" : "%u-%u", levels.min,
                  levels.max);
         printf("%5u  %-24s %-10s %6s  %6u\n", node->reply->node, node->address,
-               node->reply->version, range, levels.stored);
+               admin_status_version(node->reply, version), range, levels.stored);
     }
     printf("\nthe cluster has feature level %u\n", upgrade->plan.from);
 }
@@ -293,15 +295,17 @@ static json_t *nodes_json(const struct admin_status *status)
     for (size_t i = 0; i < status->count; i++) {
         const struct admin_status_node *node = &status->nodes[i];
         struct admin_upgrade_levels levels = {0};
+        char version[ADMIN_VERSION_SIZE];
         if (node->reply != NULL)
             levels = admin_upgrade_levels_of(node->reply);
         json_t *json = json_pack("{s:I, s:s, s:b}", "node", (json_int_t)admin_status_node_id(node),
                                  "address", node->address, "answers", node->reply != NULL);
         if (node->reply != NULL)
-            json_object_update_new(
-                json, json_pack("{s:s, s:I, s:I, s:I}", "version", node->reply->version,
-                                "level_min", (json_int_t)levels.min, "level_max",
-                                (json_int_t)levels.max, "level", (json_int_t)levels.stored));
+            json_object_update_new(json, json_pack("{s:s, s:I, s:I, s:I}", "version",
+                                                   admin_status_version(node->reply, version),
+                                                   "level_min", (json_int_t)levels.min, "level_max",
+                                                   (json_int_t)levels.max, "level",
+                                                   (json_int_t)levels.stored));
         json_array_append_new(list, json);
     }
     return list;

@@ -193,6 +193,44 @@ static void protocols_print(const Torc__Wire__Map *map, FILE *out)
     fprintf(out, "; commit: %s\n", admin_commit_name(map->commit));
 }
 
+static bool runs_version(const struct admin_status_node *node, const char *version)
+{
+    char own[ADMIN_VERSION_SIZE];
+    return node->reply != NULL && node->reply->node != 0 &&
+           strcmp(admin_status_version(node->reply, own), version) == 0;
+}
+
+/* Prints one line for each version that the nodes run. The lines name their nodes unless all nodes that answer
+ * run the same version. */
+static void versions_print(const struct admin_status *status, FILE *out)
+{
+    size_t answering = 0;
+    for (size_t i = 0; i < status->count; i++)
+        answering += status->nodes[i].reply != NULL && status->nodes[i].reply->node != 0;
+    for (size_t i = 0; i < status->count; i++) {
+        if (status->nodes[i].reply == NULL)
+            continue;
+        char version[ADMIN_VERSION_SIZE];
+        admin_status_version(status->nodes[i].reply, version);
+        size_t first = status->count, count = 0;
+        for (size_t j = 0; j < status->count; j++) {
+            if (runs_version(&status->nodes[j], version) && count++ == 0)
+                first = j;
+        }
+        if (first != i)
+            continue;
+        fprintf(out, "version: %s", version);
+        if (count < answering) {
+            fprintf(out, " on node%s", count == 1 ? "" : "s");
+            for (size_t j = first; j < status->count; j++) {
+                if (runs_version(&status->nodes[j], version))
+                    fprintf(out, "%s %u", j == first ? "" : ",", status->nodes[j].reply->node);
+            }
+        }
+        fputc('\n', out);
+    }
+}
+
 static void moves_print(const Torc__Wire__Map *map, FILE *out)
 {
     char text[ADMIN_NUMBER_SIZE];
@@ -234,6 +272,7 @@ void admin_status_print(const struct admin_status *status, FILE *out)
         memory_print(status->nodes[i].reply, out);
     for (size_t i = 0; i < status->count; i++)
         scrub_print(status->nodes[i].reply, out);
+    versions_print(status, out);
     admin_places_print(places, out);
     fprintf(out, "\nshard  node  %-9s  %-*s  %*s  %*s  %8s\n", "role", 10 + wider, "ballot",
             10 + wider, "chosen", 10 + wider, "applied", "lag");
@@ -325,7 +364,7 @@ static void node_counters_add(json_t *json, const Torc__Wire__StatusReply *from)
 
 static json_t *node_json(const struct admin_status_node *node)
 {
-    char storage[33];
+    char storage[33], version[ADMIN_VERSION_SIZE];
     const Torc__Wire__StatusReply *reply = node->reply;
     if (reply == NULL)
         return json_pack("{s:s, s:b, s:s, s:o}", "address", node->address, "answers", 0, "reason",
@@ -336,8 +375,8 @@ static json_t *node_json(const struct admin_status_node *node)
         node->address, "answers", 1, "node", (json_int_t)reply->node, "storage",
         admin_id_text(reply->storage.data, reply->storage.len, storage), "incarnation",
         (json_int_t)reply->incarnation, "epoch", (json_int_t)reply->map_version, "map_version",
-        (json_int_t)reply->map_version, "version", reply->version, "initialised",
-        (int)reply->initialised, "disk_full", (int)reply->disk_full, "trouble",
+        (json_int_t)reply->map_version, "version", admin_status_version(reply, version),
+        "initialised", (int)reply->initialised, "disk_full", (int)reply->disk_full, "trouble",
         text_json(reply->trouble), "scrub_interval_ms", (json_int_t)reply->scrub_interval_ms,
         "scrubbed_ms", (json_int_t)reply->scrubbed_ms, "slow", (int)reply->slow);
     if (reply->node == 0)

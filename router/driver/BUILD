@@ -136,6 +136,7 @@ cc_binary(
     deps = [
         ":config",
         ":host",
+        "//base:commit",
         "//base:descriptors",
         "//base:heap",
         "//base:log",

@@ -278,6 +278,7 @@ cc_binary(
         ":host",
         ":identity",
         ":rebuild",
+        "//base:commit",
         "//base:heap",
         "//base:log",
         "//base:program",

@@ -10,6 +10,7 @@ fail() {
 }
 root=$PWD
 version=$(sed -n 's/^#define TORC_VERSION "\(.*\)"$/\1/p' base/version.h)
+commit='\(commit ([0-9a-f]{8}(\+changes)?|unknown)\)'
 cd "$(mktemp -d -p "${TEST_TMPDIR:-/tmp}")" || exit 1
 
 # answers STATUS PATTERN COMMAND... -- expects this exit status, and a line that matches the pattern: on
@@ -37,8 +38,8 @@ for program in "$@"; do
     name=$(basename "$program")
     help_of "$root/$program"
     answers 0 '^Usage: ' "$root/$program" help
-    answers 0 "^$name $version\$" "$root/$program" --version
-    answers 0 "^$name $version\$" "$root/$program" -V
+    answers 0 "^$name $version $commit\$" "$root/$program" --version
+    answers 0 "^$name $version $commit\$" "$root/$program" -V
     answers 2 '' "$root/$program"
     answers 2 'nonsense' "$root/$program" nonsense
 done

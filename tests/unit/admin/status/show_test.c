@@ -301,3 +301,29 @@ Test(show, sizes_and_the_level_are_shown, .init = set_up)
     expect_number(json_array_get(json_object_get(json, "nodes"), 1), "memory_resident", 80 << 20);
     json_decref(json);
 }
+
+/* Releases before 0.14.0 report 0.1.0 or nothing, and the first one reports no level either. */
+Test(show, versions_of_older_nodes_follow_from_their_levels, .init = set_up)
+{
+    static char old[] = "0.1.0", none[] = "", patched[] = "0.14.2";
+    for (size_t i = 0; i < 3; i++) {
+        replies[i].version = patched;
+        replies[i].level_max = 14;
+    }
+    expect_printed("\nversion: 0.14.2\n", true);
+    replies[1].version = old;
+    replies[1].level_max = 13;
+    expect_printed("\nversion: 0.14.2 on nodes 1, 3\nversion: 0.13.0 on node 2\n\n", true);
+    replies[2].version = none;
+    replies[2].level_max = 0;
+    json_t *json = printed_json();
+    static const char *const wanted[] = {"0.14.2", "0.13.0", "0.1.0"};
+    for (size_t i = 0; i < 3; i++) {
+        json_t *node = json_array_get(json_object_get(json, "nodes"), i);
+        cr_assert_str_eq(json_string_value(json_object_get(node, "version")), wanted[i]);
+    }
+    json_decref(json);
+    status.nodes[0].reply = status.nodes[2].reply = NULL;
+    status.nodes[0].reason = status.nodes[2].reason = "does not answer";
+    expect_printed("\nversion: 0.13.0\n", true);
+}

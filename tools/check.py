@@ -18,6 +18,7 @@ import awaited
 import cycles
 import events
 import planted
+import versions
 
 Tree = dict[str, str]  # Path: text.
 
@@ -316,6 +317,11 @@ def rule_named_tests(tree: Tree) -> Iterator[str]:
             for suite, test, rule in named.findall(line):
                 if f"{suite or 'paxos'}, {test or rule}" not in names:
                     yield f"{path}:{number}: there is no test {test or rule}"
+
+
+def rule_versions(tree: Tree) -> Iterator[str]:
+    """Documents name versions by number, not by commit, and the changelog has a section for each version."""
+    return versions.findings(tree)
 
 
 def rule_tables(tree: Tree) -> Iterator[str]:

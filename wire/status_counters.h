@@ -54,7 +54,7 @@
     X(clock_ahead_ms, NULL, GAUGE, "ms",                                                           \
       "How far the shard's clock is ahead of the nodes' common time. 0: at most 2 seconds.")       \
     X(clock_behind_ms, NULL, GAUGE, "ms",                                                          \
-      "How far the leader's stamps are behind that time. Only versions up to 882a5f2 report it.")
+      "How far the leader's stamps are behind that time. Only versions up to 0.8.1 report it.")
 
 /* clang-format on */
 

@@ -167,7 +167,7 @@ def ratio_table(listed: list[Row]) -> str:
 
 
 def bar_table(listed: list[Row]) -> str:
-    lines = ["| bar | wanted | through the router | through libtorc | |", "|---|---|---|---|---|"]
+    lines = ["| figure | wanted | through the router | through libtorc | |", "|---|---|---|---|---|"]
     for one in listed:
         met = "not measured" if one["met"] is None else "met" if one["met"] else "MISSED"
         lines.append(

@@ -87,7 +87,7 @@ def judged(listed: Sequence[tuple[str, Optional[str], Optional[float], Optional[
 
 
 def bar_table(listed: list[Found]) -> str:
-    lines = ["| bar | wanted | measured | |", "|---|---|---|---|"]
+    lines = ["| figure | wanted | measured | |", "|---|---|---|---|"]
     for one in listed:
         wanted = "" if one["bound"] is None else f"{one['relation']} {one['bound']}"
         met = {True: "met", False: "MISSED"}.get(one["met"], "" if one["bound"] is None else "not measured")

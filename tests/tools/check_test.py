@@ -34,6 +34,12 @@ def awaits(path, row, test, exception=""):
     return {path: row, "tests/cluster/x.py": test, "tests/cluster/events/uncaused.txt": exception}
 
 
+def released(pages, version="0.2.0", sections="## 0.2.0 (not released yet)\n## 0.1.0\n"):
+    table = "| 0.1.0 | `1234567` | 1 |\n| 0.2.0 | `89abcde` | 2 |\n"
+    header = f'#define TORC_VERSION "{version}"\n'
+    return {"docs/run/upgrading.md": table, "base/version.h": header, "CHANGELOG.md": sections, **pages}
+
+
 EVENT = ("base/events.def", 'EVENT(up, INFO, NODE, "")')
 PROBLEM = ("admin/status/problems.def", "PROBLEM(SLOW, slow,")
 ALERT = ("monitor/alerts.yml", "  - alert: TorcSlow")
@@ -43,6 +49,21 @@ SAMPLES = {
     "packages": (
         [{"a/x.c": "#include <zmq.h>\n#include <stdbool.h>\n", "build/packages.txt": "libzmq3-dev # Messages.\n"}],
         [{"a/x.c": "#include <zmq.h>\n", "build/packages.txt": "gcc # Not libzmq3-dev.\n"}],
+    ),
+    "versions": (
+        [
+            released({"a.md": "In 0.2.0, `1000000` keys are effaced. `STAGE 533fe271/1`\n```\nPlan 383013ac\n```\n"}),
+            released({"benchmarks/README.md": "The figures are from commit `0ec33244`.\n"}),
+        ],
+        [
+            released({"a.md": "Routers from before `57f6818` work.\n"}),
+            released({"a.md": "| up to 882a5f2 |\n"}),
+            released({"a.md": "Versions before `1234567` fail.\n"}),
+            released({"a.md": "The figures are from commit `0ec33244`.\n"}),
+            released({"benchmarks/README.md": "Nodes before `0ec33244` are slow.\n"}),
+            released({}, version="0.2.1"),
+            released({}, sections="## 0.2.0\n"),
+        ],
     ),
     "guards": (
         [{"ring/ring.h": f"/* ring */\n{GUARD}int x;\n#endif /* TORC_RING_RING_H */\n"}],

@@ -8,10 +8,10 @@
  *                              row says which words it takes
  *     KEY(function)            the same, but a function reads the words        key/plan.h
  *     CALL(name)               on a collection; small ones as one operation    key/call.h
- *     COLLECTION(name)         on collections, always in a transaction         transaction/collections.h
- *     ATOMIC(function)         reads and writes in a transaction               transaction/copy.c
- *     SCRIPT(how)              a script by its text or SHA-1, or a function    transaction/eval.c
- *     CODE(function)           reads or changes stored scripts or functions    transaction/catalog.h
+ *     COLLECTION(name)         on collections, always in a transaction         transaction/run/collections.h
+ *     ATOMIC(function)         reads and writes in a transaction               transaction/run/copy.c
+ *     SCRIPT(how)              a script by its text or SHA-1, or a function    transaction/code/eval.c
+ *     CODE(function)           reads or changes stored scripts or functions    transaction/code/catalog.h
  *     OWN(function)            a call of its own kind                          transaction/multi.c
  *     COMPUTED(struct)         the router computes something of whole values   computation.h
  *     ALL_KEYS(struct)         a walk over the keys of all groups              all_keys/walk.h

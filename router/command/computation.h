@@ -2,7 +2,7 @@
  * router/command/computation -- the interface of commands for which the router reads whole
  * values, and computes a reply or a new value.
  *
- * transaction/execute.c gives them the values, and writes the result. The commands only compute: bitfield.c, bitop.c, lcs.c.
+ * transaction/run/execute.c gives them the values, and writes the result. The commands only compute: bitfield.c, bitop.c, lcs.c.
  */
 #ifndef TORC_ROUTER_COMMAND_COMPUTATION_H
 #define TORC_ROUTER_COMMAND_COMPUTATION_H

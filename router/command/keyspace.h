@@ -1,7 +1,7 @@
 /*
  * router/command/keyspace -- the classes of keyspace notifications, and their channels (docs/use/notifications.md).
  *
- * The cluster map has the classes that are on. router/transaction/events makes the events of commands.
+ * The cluster map has the classes that are on. router/transaction/state/events makes the events of commands.
  */
 #ifndef TORC_ROUTER_COMMAND_KEYSPACE_H
 #define TORC_ROUTER_COMMAND_KEYSPACE_H

@@ -46,7 +46,7 @@ enum router_wait {
     ROUTER_WAIT_LOGIN,   /* A login has just failed, or the router does not know the users yet. */
 };
 
-/* A connection in a blocking command (router/transaction/waiters.h). */
+/* A connection in a blocking command (router/transaction/blocking/waiters.h). */
 enum router_blocking {
     ROUTER_UNBLOCKED,
     ROUTER_TRIES, /* The command's first try is under way. */

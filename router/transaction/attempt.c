@@ -7,13 +7,13 @@
 
 #include "base/assert.h"
 #include "base/mutant.h"
-#include "router/transaction/catalog.h"
-#include "router/transaction/eval.h"
-#include "router/transaction/pool.h"
-#include "router/transaction/slices.h"
-#include "router/transaction/staging.h"
-#include "router/transaction/waiters.h"
-#include "router/transaction/withdrawal.h"
+#include "router/transaction/code/catalog.h"
+#include "router/transaction/code/eval.h"
+#include "router/transaction/run/pool.h"
+#include "router/transaction/run/slices.h"
+#include "router/transaction/commit/staging.h"
+#include "router/transaction/blocking/waiters.h"
+#include "router/transaction/commit/withdrawal.h"
 
 void router_attempt_free(struct router_batch *batch)
 {

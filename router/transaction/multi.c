@@ -5,7 +5,7 @@
 #include "router/command/users/users.h"
 #include "router/resp/reply.h"
 #include "router/transaction/scheduler.h"
-#include "router/transaction/transaction.h"
+#include "router/transaction/state/transaction.h"
 
 enum router_begun router_multi_queue(struct router *router, struct router_connection *connection,
                                      const struct router_command *command)

@@ -4,14 +4,14 @@
 #include "base/hash.h"
 #include "base/mutant.h"
 #include "router/command/key/call.h"
-#include "router/transaction/catalog.h"
-#include "router/transaction/pool.h"
-#include "router/transaction/slices.h"
-#include "router/transaction/staging.h"
-#include "router/transaction/events.h"
+#include "router/transaction/code/catalog.h"
+#include "router/transaction/run/pool.h"
+#include "router/transaction/run/slices.h"
+#include "router/transaction/commit/staging.h"
+#include "router/transaction/state/events.h"
 #include "router/transaction/transaction_int.h"
-#include "router/transaction/waiters.h"
-#include "router/transaction/withdrawal.h"
+#include "router/transaction/blocking/waiters.h"
+#include "router/transaction/commit/withdrawal.h"
 
 enum {
     CLAIM_US = 100000,

@@ -5,7 +5,7 @@
 #ifndef TORC_ROUTER_TRANSACTION_TRANSACTION_INT_H
 #define TORC_ROUTER_TRANSACTION_TRANSACTION_INT_H
 
-#include "router/transaction/batch.h"
+#include "router/transaction/state/batch.h"
 
 /* ---- listing.c ---- */
 

@@ -2,7 +2,7 @@
 
 #include "collection/elements.h"
 #include "router/connection/connection.h"
-#include "router/transaction/statements.h"
+#include "router/transaction/state/statements.h"
 #include "tests/planted/wrap.h"
 
 enum cost_bug cost_bug;

@@ -2,7 +2,7 @@
  * does. */
 #include "base/mutant.h"
 #include "router/transaction/transaction_int.h"
-#include "router/transaction/waiters.h"
+#include "router/transaction/blocking/waiters.h"
 #include "tests/planted/wrap.h"
 
 WRAP(router_statements_take);

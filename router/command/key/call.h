@@ -1,6 +1,6 @@
 /*
  * router/command/key/call -- commands on collections (collection/commands/command.h). One that is small goes to its
- * key's shard as one operation, a CALL. All others run on the router (router/transaction/collections.h).
+ * key's shard as one operation, a CALL. All others run on the router (router/transaction/run/collections.h).
  */
 #ifndef TORC_ROUTER_COMMAND_KEY_CALL_H
 #define TORC_ROUTER_COMMAND_KEY_CALL_H

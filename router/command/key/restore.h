@@ -1,6 +1,6 @@
 /*
  * router/command/key/restore -- DUMP and RESTORE of strings, as one operation each, and what they share
- * with those of collections (router/transaction/restore.c). dump.h has the format of the payload.
+ * with those of collections (router/transaction/run/restore.c). dump.h has the format of the payload.
  */
 #ifndef TORC_ROUTER_COMMAND_KEY_RESTORE_H
 #define TORC_ROUTER_COMMAND_KEY_RESTORE_H

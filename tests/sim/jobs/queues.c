@@ -7,7 +7,7 @@
  * producer describes an item in a hash before it pushes the item, the worker finds the description.
  *
  * `wakes`: at rest, no client waits for two seconds on a key with elements.
- * router/transaction/waiters.c keeps this rule.
+ * router/transaction/blocking/waiters.c keeps this rule.
  */
 #include <stdlib.h>
 

@@ -1,4 +1,4 @@
-/* Tests stages.c and staging.c. The tests of router/transaction/staging.c have collections in parts. */
+/* Tests stages.c and staging.c. The tests of router/transaction/commit/staging.c have collections in parts. */
 #include "shard/machine/stages.h"
 
 #include <stdio.h>

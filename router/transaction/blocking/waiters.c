@@ -1,0 +1,527 @@
+#include "router/transaction/blocking/waiters.h"
+
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/deadline.h"
+#include "base/mutant.h"
+#include "ring/token.h"
+#include "router/resp/reply.h"
+#include "router/transaction/state/batch.h"
+#include "router/transaction/blocking/timers.h"
+
+enum {
+    RENEWAL_US = 1000000,
+    LISTENS_MAX = 1024, /* Under way at once. */
+    /* So many waiters of a line try at once, or so many for each that the last wave has served. If the
+     * key has more elements, the next LISTEN wakes the next wave. */
+    WAVE_MIN = 4,
+    WAVE_MAX = 64,
+    SLOW_TRY_US = 100000,
+    SLOW_LISTEN_US = 500000,
+    /* However short its timeout is, a command gets an element that is there. So its first try has this time. */
+    FIRST_TRY_MS_MIN = 1000,
+};
+
+struct awaited;
+
+/* The waiters of one key that have the same demand, the oldest first. What one try finds holds for them all. */
+struct line {
+    struct awaited *key;
+    uint64_t demand;
+    uint64_t version;    /* The key has nothing for them at this version. */
+    size_t served_count; /* Waiters that have ended by a try since the last wave. */
+    struct interest *first, *last;
+    struct line *previous, *next;
+};
+
+/* One key of a waiter. */
+struct interest {
+    struct router_waiter *waiter;
+    struct line *line;
+    struct interest *previous, *next;
+};
+
+struct router_waiter {
+    struct router_timer
+        timer; /* First, so that it leads to the rest. Set only while it is parked. */
+    struct router_transaction *transaction;
+    struct collection_wait wait;
+    bool is_parked;
+    /* The last try got no answer, and so may all tries while one of its shards is down. Younger waiters
+     * for its other keys must not starve. So it tries alone, and does not count in a wave. */
+    bool has_failed;
+    uint64_t began_us;
+    struct interest **interests;
+    size_t count, capacity;
+};
+
+/* A key for which clients wait. It is in the queue unless its LISTEN is under way. */
+struct awaited {
+    struct router_call call; /* Only takes the outcome of the LISTEN. */
+    struct base_bytes key;
+    uint64_t token;
+    struct line *first;
+    bool is_heard; /* As far as the router knows, the leader will tell it of the next write. */
+    uint64_t listen_at_us;
+    uint64_t
+        unanswered_since_us; /* No LISTEN from then on has got an answer. 0: the last one has. */
+    struct awaited *previous, *next;
+};
+
+struct router_waiters {
+    const struct base_allocator *allocator;
+    size_t count;
+    struct router_timers timers;
+    struct base_hash_table lines;             /* By line_hash. */
+    struct base_hash_table keys;              /* By token. */
+    struct awaited *queue_first, *queue_last; /* In the order of listen_at_us. */
+    size_t listen_count;
+};
+
+static struct router_waiters *waiters_of(const struct router *router)
+{
+    return router_transactions_of(router)->waiters;
+}
+
+static struct router_connection *connection_of(const struct router_waiter *waiter)
+{
+    return waiter->transaction->call->connection;
+}
+
+/* ---- Keys ---- */
+
+static void queue_remove(struct router_waiters *all, struct awaited *key)
+{
+    *(key->previous != NULL ? &key->previous->next : &all->queue_first) = key->next;
+    *(key->next != NULL ? &key->next->previous : &all->queue_last) = key->previous;
+}
+
+/* `at_us` is 0, or later than all others. */
+static void queue_add(struct router_waiters *all, struct awaited *key, uint64_t at_us)
+{
+    key->listen_at_us = at_us;
+    key->previous = at_us == 0 ? NULL : all->queue_last;
+    key->next = at_us == 0 ? all->queue_first : NULL;
+    *(key->previous != NULL ? &key->previous->next : &all->queue_first) = key;
+    *(key->next != NULL ? &key->next->previous : &all->queue_last) = key;
+}
+
+static void key_free(struct router_waiters *all, struct awaited *key)
+{
+    bool is_removed = base_hash_table_remove(&all->keys, key->token, base_hash_pointer(key));
+    TORC_ASSERT(is_removed);
+    base_free(all->allocator, key, sizeof(*key) + key->key.size);
+}
+
+static void key_listen_soon(struct router_waiters *all, struct awaited *key)
+{
+    if (key->is_heard || key->call.pending > 0)
+        return;
+    queue_remove(all, key);
+    queue_add(all, key, 0 /* at once */);
+}
+
+/* A router takes a leader that hangs for alive. But the LISTENs of its keys show that a try would hang too. */
+static bool is_hindered(const struct router *router, const struct router_waiter *waiter)
+{
+    for (size_t i = 0; i < waiter->count && !waiter->has_failed; i++) {
+        uint64_t since_us = waiter->interests[i]->line->key->unanswered_since_us;
+        if (since_us != 0 && router->now_us - since_us >= SLOW_LISTEN_US)
+            return true;
+    }
+    return waiter->has_failed;
+}
+
+static void waiter_wake(struct router *router, struct router_waiter *waiter)
+{
+    waiter->is_parked = false;
+    router_timers_set(&waiters_of(router)->timers, &waiter->timer, BASE_NEVER);
+    router_transaction_resume(router, waiter->transaction);
+    waiter->transaction->is_slow = is_hindered(router, waiter);
+}
+
+/* A try that hangs on another key must not hold up the younger waiters. Its place goes to two of them, so that
+ * a few waves get past many such tries. Returns how many places are left behind this waiter. */
+static size_t wave_take(const struct router *router, const struct router_waiter *waiter,
+                        size_t left)
+{
+    if (is_hindered(router, waiter) || router_transaction_lacks_leader(router, waiter->transaction))
+        return left;
+    return router->now_us - waiter->transaction->call->started_us < SLOW_TRY_US ? left - 1
+                                                                                : left + 1;
+}
+
+static void line_wake(struct router *router, struct line *line)
+{
+    size_t served = line->served_count;
+    size_t left = served > 0 && line->first->waiter->wait.is_shared
+                      ? waiters_of(router)->count
+                      : base_earlier(WAVE_MIN * (served > 0 ? served : 1), WAVE_MAX);
+    for (const struct interest *at = line->first; at != NULL && left > 0; at = at->next) {
+        if (at->waiter->is_parked) {
+            waiter_wake(router, at->waiter);
+            line->served_count = 0;
+        }
+        left = wave_take(router, at->waiter, left);
+    }
+}
+
+/* Wakes the lines that have seen another version. The last waiter to park or to end listens again. */
+static void key_wake(struct router *router, struct awaited *key, uint64_t version)
+{
+    for (struct line *line = key->first; line != NULL; line = line->next) {
+        if (line->version == version && version != ROUTER_VERSION_UNKNOWN)
+            continue;
+        key->is_heard = false;
+        line_wake(router, line);
+    }
+}
+
+static void listen_done(struct router *router, struct router_call *call, uint32_t part,
+                        const struct router_outcome *outcome)
+{
+    struct router_waiters *all = waiters_of(router);
+    struct awaited *key = call->work;
+    struct wire_result result;
+    bool was_woken = !key->is_heard;
+    (void)part;
+    all->listen_count--;
+    if (key->first == NULL) {
+        key_free(all, key);
+        return;
+    }
+    if (outcome->type == ROUTER_ANSWERED)
+        key->unanswered_since_us = 0;
+    queue_add(all, key, was_woken ? 0 : router->now_us + RENEWAL_US);
+    if (outcome->type == ROUTER_ANSWERED &&
+        wire_result_next(outcome->answer, &(size_t){0}, &result) &&
+        !TORC_MUTANT(LISTEN_IGNORES_VERSION))
+        key_wake(router, key, result.kind == WIRE_RESULT_NIL ? 0 : result.version);
+}
+
+static void key_listen(struct router *router, struct awaited *key)
+{
+    struct base_builder ops = base_builder_empty(router->allocator);
+    router_ops_append(&ops, &(struct wire_op){.type = WIRE_OP_LISTEN, .key = key->key});
+    queue_remove(waiters_of(router), key);
+    waiters_of(router)->listen_count++;
+    key->call.pending = 1;
+    key->is_heard = true;
+    if (key->unanswered_since_us == 0)
+        key->unanswered_since_us = router->now_us;
+    router_courier_add_request(
+        router->courier, &(struct router_courier_request){.ops = base_builder_bytes(&ops),
+                                                          .op_count = 1,
+                                                          .deadline_us = router_deadline_us(router),
+                                                          .call = &key->call});
+    base_builder_fini(&ops);
+}
+
+static struct awaited *key_of(struct router *router, struct base_bytes name)
+{
+    static const struct router_call_type type = {.done = listen_done};
+    struct router_waiters *all = waiters_of(router);
+    const struct router_map *map = router_courier_map(router->courier);
+    uint64_t token = ring_token(name, map != NULL ? map->ring->vnode_bits : 0);
+    struct base_hash_search search = base_hash_table_search(&all->keys, token);
+    while (base_hash_search_next(&search)) {
+        struct awaited *key = search.item.pointer;
+        if (base_bytes_equal(key->key, name))
+            return key;
+    }
+    struct awaited *key = base_alloc(all->allocator, sizeof(*key) + name.size);
+    *key = (struct awaited){.call = {.type = &type, .work = key},
+                            .key = base_bytes_of(memcpy(key + 1, name.data, name.size), name.size),
+                            .token = token};
+    base_hash_table_add(&all->keys, token, base_hash_pointer(key));
+    queue_add(all, key, router->now_us + RENEWAL_US);
+    return key;
+}
+
+void router_waiters_wake(struct router *router, uint64_t token)
+{
+    struct base_hash_search search = base_hash_table_search(&waiters_of(router)->keys, token);
+    while (base_hash_search_next(&search))
+        key_wake(router, search.item.pointer, ROUTER_VERSION_UNKNOWN);
+}
+
+/* ---- Lines ---- */
+
+static uint64_t line_hash(const struct awaited *key, uint64_t demand)
+{
+    return key->token ^ demand;
+}
+
+static struct line *line_of(struct router_waiters *all, struct awaited *key, uint64_t demand)
+{
+    struct base_hash_search search = base_hash_table_search(&all->lines, line_hash(key, demand));
+    while (base_hash_search_next(&search)) {
+        struct line *line = search.item.pointer;
+        if (line->key == key && line->demand == demand)
+            return line;
+    }
+    struct line *line = base_alloc(all->allocator, sizeof(*line));
+    *line = (struct line){.key = key, .demand = demand, .next = key->first};
+    if (key->first != NULL)
+        key->first->previous = line;
+    base_hash_table_add(&all->lines, line_hash(key, demand), base_hash_pointer(line));
+    return key->first = line;
+}
+
+static void line_free(struct router_waiters *all, struct line *line)
+{
+    struct awaited *key = line->key;
+    bool is_removed =
+        base_hash_table_remove(&all->lines, line_hash(key, line->demand), base_hash_pointer(line));
+    TORC_ASSERT(is_removed);
+    *(line->previous != NULL ? &line->previous->next : &key->first) = line->next;
+    if (line->next != NULL)
+        line->next->previous = line->previous;
+    base_free(all->allocator, line, sizeof(*line));
+}
+
+static struct interest *interest_new(struct router *router, struct router_waiter *waiter,
+                                     struct base_bytes key)
+{
+    struct line *line = line_of(waiters_of(router), key_of(router, key), waiter->wait.demand);
+    struct interest *interest = base_alloc(router->allocator, sizeof(*interest));
+    *interest = (struct interest){.waiter = waiter, .line = line, .previous = line->last};
+    *(line->last != NULL ? &line->last->next : &line->first) = interest;
+    return line->last = interest;
+}
+
+static void interest_free(struct router_waiters *all, struct interest *interest)
+{
+    struct line *line = interest->line;
+    struct awaited *key = line->key;
+    *(interest->previous != NULL ? &interest->previous->next : &line->first) = interest->next;
+    *(interest->next != NULL ? &interest->next->previous : &line->last) = interest->previous;
+    line->served_count += !interest->waiter->wait.blocks;
+    base_free(all->allocator, interest, sizeof(*interest));
+    if (line->first == NULL)
+        line_free(all, line);
+    if (key->first != NULL) {
+        key_listen_soon(all, key);
+    } else if (key->call.pending == 0) {
+        queue_remove(all, key);
+        key_free(all, key);
+    }
+}
+
+/* ---- Life ---- */
+
+struct router_waiters *router_waiters_new(const struct base_allocator *allocator)
+{
+    struct router_waiters *all = base_alloc(allocator, sizeof(*all));
+    *all = (struct router_waiters){.allocator = allocator,
+                                   .timers.allocator = allocator,
+                                   .lines = base_hash_table_empty(allocator),
+                                   .keys = base_hash_table_empty(allocator)};
+    return all;
+}
+
+void router_waiters_free(struct router_waiters *all)
+{
+    union base_hash_item item;
+    TORC_ASSERT(all->count == 0);
+    for (size_t at = 0; base_hash_table_next(&all->keys, &at, &item);) {
+        struct awaited *key = item.pointer; /* Its LISTEN was under way. */
+        base_free(all->allocator, key, sizeof(*key) + key->key.size);
+    }
+    base_hash_table_fini(&all->keys);
+    base_hash_table_fini(&all->lines);
+    router_timers_fini(&all->timers);
+    base_free(all->allocator, all, sizeof(*all));
+}
+
+void router_waiter_begin(struct router *router, struct router_transaction *transaction)
+{
+    struct router_waiters *all = waiters_of(router);
+    struct router_waiter *waiter = base_alloc(all->allocator, sizeof(*waiter));
+    *waiter = (struct router_waiter){.transaction = transaction,
+                                     .wait.ids = base_builder_empty(all->allocator),
+                                     .began_us = router->now_us};
+    all->count++;
+    transaction->waiter = waiter;
+    connection_of(waiter)->blocking = ROUTER_TRIES;
+    router_call_run_alone(transaction->call);
+}
+
+void router_waiter_end(struct router *router, struct router_transaction *transaction)
+{
+    struct router_waiters *all = waiters_of(router);
+    struct router_waiter *waiter = transaction->waiter;
+    if (waiter == NULL)
+        return;
+    if (waiter->is_parked)
+        waiter_wake(router, waiter);
+    for (size_t i = 0; i < waiter->count; i++)
+        interest_free(all, waiter->interests[i]);
+    all->count--;
+    connection_of(waiter)->blocking = ROUTER_UNBLOCKED;
+    base_array_free(all->allocator, waiter->interests, &waiter->capacity,
+                    sizeof(struct interest *));
+    base_builder_fini(&waiter->wait.ids);
+    base_free(all->allocator, waiter, sizeof(*waiter));
+    transaction->waiter = NULL;
+}
+
+/* ---- Tries ---- */
+
+static bool is_released(const struct router_waiter *waiter)
+{
+    const struct router_connection *connection = connection_of(waiter);
+    return connection->blocking > ROUTER_BLOCKED || router_has_left(connection);
+}
+
+static uint64_t timeout_ms_of(const struct router_waiter *waiter)
+{
+    uint64_t ms = waiter->wait.timeout_ms;
+    return ms == 0 || waiter->wait.has_waited || ms > FIRST_TRY_MS_MIN ? ms : FIRST_TRY_MS_MIN;
+}
+
+static uint64_t until_us_of(const struct router_waiter *waiter)
+{
+    uint64_t ms = timeout_ms_of(waiter);
+    return ms != 0 && ms < (BASE_NEVER - waiter->began_us) / 1000 ? waiter->began_us + ms * 1000
+                                                                  : BASE_NEVER;
+}
+
+bool router_waiter_is_over(const struct router *router, const struct router_waiter *waiter)
+{
+    return until_us_of(waiter) <= router->now_us ||
+           (waiter->wait.has_waited && is_released(waiter));
+}
+
+/* A client that has left must not have its later commands run as if this one had timed out. */
+static void reply_write(const struct router_waiter *waiter, struct base_builder *out)
+{
+    struct router_connection *connection = connection_of(waiter);
+    if (router_has_left(connection)) {
+        waiter->transaction->call->drops_reply = true;
+        if (connection->state == ROUTER_CONNECTION_OPEN)
+            connection->state = ROUTER_CONNECTION_CLOSING;
+    }
+    if (connection->blocking == ROUTER_RELEASED_WITH_ERROR)
+        router_reply_error(out, "UNBLOCKED client unblocked via CLIENT UNBLOCK");
+    else
+        router_reply_null_array(out, waiter->transaction->call->protocol);
+}
+
+/* The transaction must be in no batch. */
+static void wait_end(struct router *router, struct router_transaction *transaction)
+{
+    transaction->reply.size = 0;
+    reply_write(transaction->waiter, &transaction->reply);
+    router_waiter_end(router, transaction);
+    router_transaction_succeed(router, transaction);
+}
+
+/* Null would say that the keys had nothing, which no try has seen. So a first try ends with an error. */
+bool router_waiter_gives_up(struct router *router, struct router_transaction *transaction,
+                            struct router_outcome *failure)
+{
+    const struct router_waiter *waiter = transaction->waiter;
+    if (waiter->wait.has_waited) {
+        wait_end(router, transaction);
+        return true;
+    }
+    if (!router_call_is_abandoned(router, transaction->call))
+        *failure = (struct router_outcome){
+            .type = ROUTER_NOTHING_DONE,
+            .reason = "the command's timeout has passed, since its keys could not be used",
+            .timeout_ms = (uint32_t)timeout_ms_of(waiter)};
+    return false;
+}
+
+bool router_waiter_skips(struct router_waiter *waiter, struct base_builder *out)
+{
+    waiter->wait.blocks = false;
+    if (!waiter->wait.has_waited ||
+        !router_waiter_is_over(waiter->transaction->batch->router, waiter))
+        return false;
+    reply_write(waiter, out);
+    return true;
+}
+
+struct collection_wait *router_waiter_wait(struct router_waiter *waiter)
+{
+    return &waiter->wait;
+}
+
+void router_waiter_saw(struct router_waiter *waiter, size_t index, struct base_bytes key,
+                       uint64_t version)
+{
+    struct router *router = waiter->transaction->batch->router;
+    if (index == waiter->count) {
+        waiter->interests =
+            base_array_reserve(router->allocator, waiter->interests, &waiter->capacity, index + 1,
+                               sizeof(struct interest *));
+        waiter->interests[waiter->count++] = interest_new(router, waiter, key);
+    } else if (waiter->interests[index]->line->demand != waiter->wait.demand) {
+        /* The first try has run again, and `$` stands for another id now. */
+        struct interest *old = waiter->interests[index];
+        waiter->interests[index] = interest_new(router, waiter, key);
+        interest_free(waiters_of(router), old);
+    }
+    waiter->interests[index]->line->version = version;
+}
+
+bool router_waiter_parks(struct router *router, struct router_transaction *transaction,
+                         const struct router_outcome *failure)
+{
+    struct router_waiters *all = waiters_of(router);
+    struct router_waiter *waiter = transaction->waiter;
+    if (waiter == NULL)
+        return false;
+    /* A client that waits anyway also waits for a shard that has no leader. */
+    if (failure == NULL ? !waiter->wait.blocks
+                        : failure->type != ROUTER_NOTHING_DONE || !waiter->wait.has_waited)
+        return false;
+    if (!waiter->wait.has_waited)
+        connection_of(waiter)->blocking = ROUTER_BLOCKED;
+    waiter->wait.has_waited = true;
+    waiter->has_failed = failure != NULL;
+    waiter->is_parked = true;
+    router_transaction_park(router, transaction);
+    for (size_t i = 0; i < waiter->count; i++) {
+        if (failure != NULL)
+            waiter->interests[i]->line->version = ROUTER_VERSION_UNKNOWN;
+        key_listen_soon(all, waiter->interests[i]->line->key);
+    }
+    router_timers_set(&all->timers, &waiter->timer,
+                      is_released(waiter) || router->draining ? 0 : until_us_of(waiter));
+    return true;
+}
+
+/* ---- The turn ---- */
+
+/* A try that is under way may still bring an element. If it does not, router_waiter_parks sets the timer. */
+void router_waiter_release(struct router *router, const struct router_call *call)
+{
+    struct router_waiter *waiter = ((struct router_transaction *)call->work)->waiter;
+    if (waiter->is_parked)
+        router_timers_set(&waiters_of(router)->timers, &waiter->timer, 0 /* at once */);
+}
+
+void router_waiters_turn(struct router *router)
+{
+    struct router_waiters *all = waiters_of(router);
+    for (struct router_timer *timer;
+         (timer = router_timers_first(&all->timers)) != NULL && timer->at_us <= router->now_us;)
+        wait_end(router, ((struct router_waiter *)timer)->transaction);
+    while (all->queue_first != NULL && all->listen_count < LISTENS_MAX &&
+           all->queue_first->listen_at_us <= router->now_us)
+        key_listen(router, all->queue_first);
+}
+
+uint64_t router_waiters_wake_at_us(const struct router *router)
+{
+    const struct router_waiters *all = waiters_of(router);
+    const struct router_timer *timer = router_timers_first(&all->timers);
+    uint64_t at_us = timer != NULL ? timer->at_us : BASE_NEVER;
+    if (all->queue_first != NULL && all->listen_count < LISTENS_MAX)
+        at_us = base_earlier(at_us, all->queue_first->listen_at_us);
+    return at_us > router->now_us ? at_us : router->now_us;
+}

@@ -1,0 +1,130 @@
+#include "router/transaction/commit/commit.h"
+
+#include "base/hlc.h"
+#include "base/mutant.h"
+#include "router/courier/courier.h"
+
+void router_commit_add(struct router_commit *commit, const struct wire_op *op)
+{
+    router_ops_append(commit->ops, op);
+    commit->op_count++;
+}
+
+void router_commit_check(struct router_commit *commit, const struct router_row *row)
+{
+    /* The version of an absent key also changes with deletions of other keys. */
+    struct wire_op check = {.type = WIRE_OP_CHECK,
+                            .condition = row->was_live ? WIRE_IF_VERSION : WIRE_IF_ABSENT,
+                            .a = row->was_live ? row->version : 0,
+                            .key = row->key};
+    if (!row->observed || (TORC_MUTANT(COMMIT_CHECKS_WRITTEN_ONLY) && !row->written) ||
+        (TORC_MUTANT(COMMIT_SKIPS_ABSENT) && !row->was_live && row->watch.size == 0))
+        return;
+    if (row->watch.size > 0)
+        (void)wire_op_next(&(struct wire_request){.ops = row->watch}, &(size_t){0}, &check);
+    router_commit_add(commit, &check);
+}
+
+/* Writes only the expiry of a row. The commit checks its version, so the stored value is the one that
+ * commands have seen. If an expiry came and went here, WATCH must still notice. A PERSIST would then
+ * do nothing, but an APPEND of no bytes gives a string a new version. A collection takes no APPEND, so it
+ * gets a distant expiry before the PERSIST. */
+static void expiry_add(struct router_commit *commit, const struct router_row *row)
+{
+    struct wire_op expire = {.type = WIRE_OP_EXPIRE,
+                             .expiry_mode = WIRE_EXPIRY_ABSOLUTE,
+                             .b = row->now.expiry_ms,
+                             .key = row->key};
+    const struct wire_op persist = {.type = WIRE_OP_PERSIST, .key = row->key};
+    if (row->now.expiry_ms != 0 && !TORC_MUTANT(COMMIT_LOSES_EXPIRY)) {
+        router_commit_add(commit, &expire);
+    } else if (row->stored_expiry_ms != 0) {
+        router_commit_add(commit, &persist);
+    } else if (row->now.summary == 0) {
+        router_commit_add(commit, &(struct wire_op){.type = WIRE_OP_APPEND, .key = row->key});
+    } else {
+        expire.b = BASE_HLC_NEVER_MS;
+        router_commit_add(commit, &expire);
+        router_commit_add(commit, &persist);
+    }
+}
+
+/* Returns the operation for a collection, without its value. A patch names the version that it was made
+ * for, which the commit checks too. */
+static struct wire_op store_op(const struct router_commit *commit, const struct router_row *row)
+{
+    bool adds = row->pages->adds;
+    if (router_commit_is_in_row(commit))
+        return (struct wire_op){.type = WIRE_OP_STORE_MORE,
+                                .flags = adds ? commit->adding_flags : WIRE_OP_DRAINS,
+                                .key = row->key};
+    struct wire_op op = {.type = adds ? WIRE_OP_STORE_ADD : WIRE_OP_STORE,
+                         .flags = adds ? commit->adding_flags : 0,
+                         .key = row->key};
+    if (!row->pages->replaces) {
+        op.condition = WIRE_IF_VERSION;
+        op.a = row->version;
+    }
+    if (!row->pages->replaces && row->now.expiry_ms == row->stored_expiry_ms) {
+        op.expiry_mode = WIRE_EXPIRY_KEEP;
+    } else if (row->now.expiry_ms != 0) {
+        op.expiry_mode = WIRE_EXPIRY_ABSOLUTE;
+        op.b = row->now.expiry_ms;
+    }
+    return op;
+}
+
+static void collection_add(struct router_commit *commit, const struct router_row *row)
+{
+    struct base_builder value = base_builder_empty(commit->ops->allocator);
+    struct wire_op op = store_op(commit, row);
+    if (router_pages_write(row->pages, row->now.value, commit->pages_size_max, &commit->cursor,
+                           &value))
+        commit->cursor = (struct router_pages_cursor){0, 0};
+    op.value = base_builder_bytes(&value);
+    router_commit_add(commit, &op);
+    base_builder_fini(&value);
+}
+
+/* Writes a string, or deletes a key of any type. */
+static void string_add(struct router_commit *commit, const struct router_row *row)
+{
+    struct wire_op op = {.type = WIRE_OP_PUT,
+                         .flags = commit->adding_flags,
+                         .key = row->key,
+                         .value = row->now.value};
+    if (!row->now.live && (!row->was_put || (row->observed && row->was_live))) {
+        op.type = WIRE_OP_DELETE;
+        op.flags = 0;
+    } else if (!row->now.live) {
+        /* The key may have been created and deleted here, which WATCH must notice. A DELETE of an
+         * absent key would leave no trace, but a PUT that has expired does. */
+        op.expiry_mode = WIRE_EXPIRY_ABSOLUTE;
+    } else if (row->now.expiry_ms != 0 && !TORC_MUTANT(COMMIT_LOSES_EXPIRY)) {
+        op.expiry_mode = WIRE_EXPIRY_ABSOLUTE;
+        op.b = row->now.expiry_ms;
+    }
+    router_commit_add(commit, &op);
+}
+
+void router_commit_write(struct router_commit *commit, const struct router_row *row)
+{
+    if (!row->written || (TORC_MUTANT(COMMIT_SKIPS_DELETES) && !row->now.live))
+        return;
+    if (row->keeps_value)
+        expiry_add(commit, row);
+    else if (row->now.summary != 0)
+        collection_add(commit, row);
+    else
+        string_add(commit, row);
+}
+
+bool router_commit_has_error(const struct wire_answer *answer)
+{
+    struct wire_result result;
+    for (size_t cursor = 0; wire_result_next(answer, &cursor, &result);) {
+        if (result.kind == WIRE_RESULT_ERROR)
+            return true;
+    }
+    return false;
+}

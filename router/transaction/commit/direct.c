@@ -1,0 +1,141 @@
+/*
+ * router/transaction/commit/direct -- runs a batch whose operations are all known beforehand. They are
+ * one request: first the checks, then the operations of each command in their order.
+ */
+#include "router/transaction/transaction_int.h"
+
+#include "base/assert.h"
+#include "base/mutant.h"
+#include "router/resp/reply.h"
+
+/* A short operation at a high offset writes a large value. Past so many such bytes the router runs
+ * the transaction itself, where the limits count what is really written. From feature level 7 on,
+ * nodes count that. */
+enum { OFFSETS_MAX = 32 << 20 };
+
+static bool offsets_overflow(const struct router_batch *batch)
+{
+    const struct router_map *map = router_courier_map(batch->router->courier);
+    return batch->offsets > OFFSETS_MAX &&
+           (map == NULL || map->feature_level < CLUSTER_LEVEL_GUARDS);
+}
+
+/* Returns the number of operations. */
+static size_t statement_append(struct router_batch *batch, const struct router_statement *statement,
+                               struct base_builder *ops)
+{
+    struct router_plan plan;
+    size_t count = 0;
+    if (statement->command->plan == NULL ||
+        !router_statement_plan(batch->router, statement, &batch->limits, &plan))
+        return 0;
+    struct router_steps steps = {batch->router, &plan, statement->args, statement->database, 0};
+    for (struct router_step step; router_steps_next(&steps, &step);) {
+        const struct wire_op *op = &step.op;
+        if (step.known != NULL)
+            continue;
+        batch->offsets += op->type == WIRE_OP_SET_RANGE ? op->a
+                          : op->type == WIRE_OP_SET_BIT ? op->a / 8
+                                                        : 0;
+        router_ops_append(ops, op);
+        count++;
+    }
+    return count;
+}
+
+static size_t watch_count(const struct router_transaction *transaction)
+{
+    struct wire_op op;
+    size_t count = 0;
+    for (size_t cursor = 0;
+         router_ops_next(&transaction->watches, &cursor, &op) && !TORC_MUTANT(WATCH_UNCHECKED);)
+        count++;
+    return count;
+}
+
+void router_direct_send(struct router_batch *batch)
+{
+    struct base_builder *ops = &router_transactions_of(batch->router)->ops;
+    size_t count = watch_count(batch->first); /* A watching transaction is alone. */
+    batch->phase = ROUTER_PHASE_DIRECT;
+    if (count > 0)
+        base_builder_append(ops, base_builder_bytes(&batch->first->watches));
+    for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
+        /* RESTORE unpacks its value, so the operations may be far larger than the commands. */
+        for (size_t i = 0; i < at->statements.count && !batch->overflows; i++) {
+            count += statement_append(batch, &at->statements.list[i], ops);
+            batch->overflows =
+                offsets_overflow(batch) || ops->size > batch->router->config.transaction_size_max;
+        }
+    }
+    if (count > 0)
+        router_batch_send(batch, count, 0 /* part */);
+    else
+        router_direct_answered(batch, &(struct wire_answer){.status = WIRE_DONE});
+}
+
+/* ---- The answer ---- */
+
+struct reader {
+    const struct wire_answer *answer;
+    size_t cursor;
+};
+
+static struct wire_result result_next(struct reader *reader)
+{
+    struct wire_result result;
+    bool more = wire_result_next(reader->answer, &reader->cursor, &result);
+    TORC_ASSERT(more); /* The courier checks that there is a result for each operation. */
+    return result;
+}
+
+static void results_skip(struct reader *reader, size_t count)
+{
+    for (; count > 0; count--)
+        (void)result_next(reader);
+}
+
+static void statement_reply(struct router_batch *batch, struct router_transaction *transaction,
+                            const struct router_statement *statement, struct reader *reader)
+{
+    struct router_plan plan;
+    if (!router_statement_plan(batch->router, statement, &batch->limits, &plan)) {
+        router_reply_error_bytes(&transaction->reply, base_builder_bytes(&batch->router->scratch));
+        return;
+    }
+    struct router_steps steps = {batch->router, &plan, statement->args, statement->database, 0};
+    struct router_results results;
+    router_results_init(&results, statement->command, &plan, statement->protocol);
+    for (struct router_step step; router_steps_next(&steps, &step);) {
+        struct wire_result result = step.known != NULL ? *step.known : result_next(reader);
+        /* The operation has passed a limit of the shard. If the request has changed nothing, it can be
+         * repeated in another way. */
+        batch->overflows |= result.error == WIRE_ERROR_TOO_LARGE &&
+                            ((batch->traits & ROUTER_WRITES) == 0 ||
+                             (reader->answer->result_count == 1 && step.known == NULL &&
+                              statement->command->collection != COLLECTION_NO_COMMAND));
+        router_results_add(&results, &result, reader->answer->clock, &transaction->reply);
+    }
+}
+
+void router_direct_answered(struct router_batch *batch, const struct wire_answer *answer)
+{
+    struct reader reader = {answer, 0};
+    if (answer->status == WIRE_CHECK_FAILED && (batch->traits & ROUTER_IS_CONDITIONAL) == 0) {
+        batch->failure = (struct router_outcome){.type = ROUTER_REFUSED, .status = TORC_MALFORMED};
+        return;
+    }
+    if (answer->status == WIRE_CHECK_FAILED) {
+        router_transaction_decline(batch->first);
+        return;
+    }
+    results_skip(&reader, watch_count(batch->first));
+    for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
+        for (size_t i = 0; i < at->statements.count; i++) {
+            struct router_statement *statement = &at->statements.list[i];
+            if (statement->command->plan != NULL)
+                statement_reply(batch, at, statement, &reader);
+            statement->reply_end = at->reply.size;
+        }
+    }
+}

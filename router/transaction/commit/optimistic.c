@@ -1,0 +1,474 @@
+/*
+ * router/transaction/commit/optimistic -- runs a batch on the router, and commits it on condition that
+ * what it has read is unchanged (Kung and Robinson, On Optimistic Methods for Concurrency Control, 1981).
+ *
+ *     (reserve) ──▶ read ──▶ run commands ──▶ CHECKs and writes ──▶ replies
+ *         ▲          ▲──── a key is missing ┘        │
+ *         └────────────── a check has failed ────────┘
+ *
+ * The reads are of different instants, so a run may see a state that never was. But nothing of a run
+ * leaves the router before the checks have held, not even its error.
+ *
+ * A long transaction locks instead of reserving, and sends its CHECKs and writes in parts (staging.h).
+ */
+#include "base/hash.h"
+#include "router/transaction/run/collections.h"
+#include "router/transaction/commit/commit.h"
+#include "router/transaction/transaction_int.h"
+
+#include "base/hlc.h"
+#include "base/mutant.h"
+#include "router/transaction/code/eval.h"
+#include "router/transaction/run/execute.h"
+#include "router/transaction/run/pages_ahead.h"
+#include "router/transaction/run/pool.h"
+#include "router/transaction/commit/staging.h"
+
+enum {
+    READS_MAX = 1024, /* Under way at once. */
+    RESERVE_MS_MAX = 1000,
+    RESERVE_MS_MIN = 50,
+    LONG_FROM_STOPS = 64,   /* See router_optimistic_remember. */
+    WAITING_MIN = 8,        /* See makes_room. */
+    CONTENDED_US = 1000000, /* How long the router remembers that a collection had a conflict. */
+};
+
+/* Only a value from before the limits were lowered can be so large. */
+static const struct router_outcome value_too_large = {
+    .type = ROUTER_REFUSED,
+    .status = TORC_TOO_LARGE,
+    .reason = "a stored value is larger than the limit value_size_max, and nothing was done; "
+              "`torc-admin limits` raises the limit",
+};
+
+static struct base_builder *ops_of(const struct router_batch *batch)
+{
+    return &router_transactions_of(batch->router)->ops;
+}
+
+static struct wire_op read_op(const struct router_row *row)
+{
+    return (struct wire_op){.type = row->wanted >= ROUTER_DEPTH_VALUE ? WIRE_OP_GET : WIRE_OP_STAT,
+                            .key = row->key};
+}
+
+static uint64_t *contended_us_of(const struct router_batch *batch, const struct router_row *row)
+{
+    return &router_transactions_of(batch->router)
+                ->contended_us[base_hash(row->key) % ROUTER_CONTENDED_COUNT];
+}
+
+/* Several routers work on one queue all the time. Each batch would fail twice before it reserves. */
+static void conflict_note(const struct router_batch *batch, const struct router_row *row)
+{
+    if (row->pages != NULL)
+        *contended_us_of(batch, row) = batch->router->now_us + CONTENDED_US;
+}
+
+/* ---- Before the run ---- */
+
+static void want_all(struct router_batch *batch, const struct base_builder *ops)
+{
+    struct wire_op op;
+    for (size_t cursor = 0; router_ops_next(ops, &cursor, &op);)
+        router_workspace_want(&batch->space, router_workspace_row(&batch->space, op.key),
+                              op.type == WIRE_OP_GET ? ROUTER_DEPTH_VALUE : ROUTER_DEPTH_STAT);
+}
+
+static void stops_recall(struct router_batch *batch)
+{
+    struct base_builder copy = base_builder_empty(batch->router->allocator);
+    if (batch->first->stops.size == 0 || (batch->traits & ROUTER_FETCHES_ON_DEMAND) != 0)
+        return;
+    base_builder_append(&copy, base_builder_bytes(&batch->first->stops));
+    batch->foreseen = router_statements_take(router_table(batch->router), &copy);
+}
+
+void router_optimistic_begin(struct router_batch *batch)
+{
+    stops_recall(batch);
+    batch->current = batch->first;
+    for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
+        want_all(batch, &at->watches);
+        want_all(batch, &at->last_keys);
+        for (size_t i = 0; i < at->statements.count && !router_batch_overflows(batch); i++)
+            router_execute_want(batch, &at->statements.list[i]);
+        uint32_t ms = RESERVE_MS_MIN + (uint32_t)(2 * at->last_us / 1000);
+        if (at->conflicts >= ROUTER_RESERVE_FROM_CONFLICTS && ms > batch->reserve_ms)
+            batch->reserve_ms = ms < RESERVE_MS_MAX ? ms : RESERVE_MS_MAX;
+    }
+    for (const struct router_row *row = batch->space.wanted;
+         row != NULL && batch->reserve_ms == 0 && (batch->traits & ROUTER_WRITES) != 0;
+         row = row->next_wanted) {
+        if (*contended_us_of(batch, row) > batch->router->now_us)
+            batch->reserve_ms = RESERVE_MS_MIN;
+    }
+    if (router_batch_is_long(batch) && batch->first->conflicts > 0)
+        router_staging_begin(batch, ROUTER_PHASE_LOCKING);
+    else
+        batch->phase = batch->reserve_ms > 0 && !router_batch_is_long(batch)
+                           ? ROUTER_PHASE_RESERVING
+                           : ROUTER_PHASE_RUNNING;
+}
+
+/* Reserves the wanted keys of the next group. All routers go by ascending groups, so they do not wait
+ * for each other in a circle. False: there is no further group. */
+static bool reserve_next(struct router_batch *batch)
+{
+    const struct router_courier *courier = batch->router->courier;
+    const struct router_map *map = router_courier_map(courier);
+    uint32_t next = UINT32_MAX;
+    size_t count = 0;
+    if (map == NULL || map->feature_level < CLUSTER_LEVEL_DATABASES)
+        return false;
+    for (struct router_row *row = batch->space.wanted; row != NULL; row = row->next_wanted) {
+        uint32_t group = router_courier_key_group(courier, row->key);
+        if (group <= batch->reserved_group || group > next)
+            continue;
+        if (group < next)
+            ops_of(batch)->size = count = 0;
+        next = group;
+        row->observed = true; /* Its check ends the reservation. */
+        router_ops_append(
+            ops_of(batch),
+            &(struct wire_op){.type = WIRE_OP_RESERVE, .b = batch->reserve_ms, .key = row->key});
+        count++;
+    }
+    if (count == 0)
+        return false;
+    batch->reserved_group = next;
+    batch->router->stats.reservations++;
+    router_batch_send(batch, count, 0 /* part */);
+    return true;
+}
+
+/* From feature level 11 on a FETCH takes the place of a GET, since the key may be a collection. */
+static void read_append(struct router_batch *batch, struct router_row *row)
+{
+    const struct router_map *map = router_courier_map(batch->router->courier);
+    struct base_builder value = base_builder_empty(batch->router->allocator);
+    struct wire_op op = read_op(row);
+    if (op.type == WIRE_OP_GET &&
+        (row->wanted == ROUTER_DEPTH_PAGES ||
+         (map != NULL && map->feature_level >= CLUSTER_LEVEL_COLLECTIONS))) {
+        if (row->pages != NULL)
+            router_pages_ask(row->pages, &value);
+        op.type = WIRE_OP_FETCH;
+        op.a = row->wanted == ROUTER_DEPTH_PAGES ? row->version : 0;
+        op.value = base_builder_bytes(&value);
+    }
+    router_ops_append(ops_of(batch), &op);
+    base_builder_fini(&value);
+}
+
+static void read_wanted(struct router_batch *batch)
+{
+    router_staging_note_reads(batch, batch->space.wanted != NULL);
+    for (int i = 0; i++ < READS_MAX && batch->space.wanted != NULL;
+         batch->space.wanted = batch->space.wanted->next_wanted) {
+        read_append(batch, batch->space.wanted);
+        /* Pages come only with the version of their head, so they are of the same instant. */
+        batch->read_count += batch->space.wanted->wanted != ROUTER_DEPTH_PAGES;
+        router_batch_send(batch, 1 /* operation */, batch->space.wanted->index);
+    }
+}
+
+static bool wants_group_without_leader(const struct router_batch *batch)
+{
+    const struct router_courier *courier = batch->router->courier;
+    const struct router_row *row = router_courier_map(courier) == NULL ? NULL : batch->space.wanted;
+    while (row != NULL &&
+           !router_courier_seeks_leader(courier, router_courier_key_group(courier, row->key)))
+        row = row->next_wanted;
+    return row != NULL;
+}
+
+/* ---- The run ---- */
+
+/* Gets the next encoded CHECK of a transaction's watches. False: there is none. */
+static bool watch_next(const struct router_transaction *transaction, size_t *cursor,
+                       struct base_bytes *ret_watch)
+{
+    size_t at = *cursor;
+    if (!router_ops_next(&transaction->watches, cursor, &(struct wire_op){0}))
+        return false;
+    *ret_watch = base_bytes_of(transaction->watches.data + at, *cursor - at);
+    return true;
+}
+
+static bool watches_hold(struct router_batch *batch)
+{
+    struct base_bytes watch;
+    if (batch->current->watch_failed)
+        return false;
+    for (size_t cursor = 0; watch_next(batch->current, &cursor, &watch);) {
+        if (!router_workspace_is_as_watched(&batch->space, watch))
+            return false;
+    }
+    for (size_t cursor = 0;
+         watch_next(batch->current, &cursor, &watch) && !TORC_MUTANT(WATCH_NOT_COMMITTED);) {
+        router_workspace_watch(&batch->space, watch);
+        batch->read_count++; /* WATCH has read the key, too. */
+    }
+    return true;
+}
+
+static enum router_progress statement_run(struct router_batch *batch,
+                                          const struct router_statement *statement)
+{
+    struct router_transaction *transaction = batch->current;
+    const struct router_command *command = statement->command;
+    const struct router_execution execution = {batch, statement, statement->protocol,
+                                               &transaction->reply};
+    if (command->script != ROUTER_NO_SCRIPT)
+        return router_eval_run(&execution);
+    if ((command->flags & ROUTER_FLAG_AFTER_COMMIT) != 0) /* In order with those of scripts. */
+        router_execute_later(&execution);
+    if (command->code != NULL) {
+        command->code(&execution);
+        return batch->space.wanted != NULL ? ROUTER_WAITS : ROUTER_DONE;
+    }
+    return router_command_is_local(command) ? ROUTER_DONE : router_execute(&execution);
+}
+
+static enum router_progress transaction_run(struct router_batch *batch)
+{
+    struct router_transaction *transaction = batch->current;
+    if (batch->statement == 0 && batch->eval.script == NULL && batch->walk == NULL &&
+        batch->slices == NULL && !watches_hold(batch))
+        router_transaction_decline(transaction);
+    for (; !transaction->is_void && batch->statement < transaction->statements.count;
+         batch->statement++) {
+        struct router_statement *statement = &transaction->statements.list[batch->statement];
+        if (router_batch_overflows(batch))
+            return ROUTER_WAITS;
+        enum router_progress progress =
+            router_batch_is_spent(batch) ? ROUTER_YIELDS : statement_run(batch, statement);
+        if (progress != ROUTER_DONE)
+            return progress;
+        statement->reply_end = transaction->reply.size;
+        batch->work++;
+    }
+    return ROUTER_DONE;
+}
+
+/* ---- The commit ---- */
+
+static void checks_add(const struct router_batch *batch, struct router_commit *commit)
+{
+    const struct router_row *used = NULL;
+    for (size_t i = 0; i < batch->space.count; i++) {
+        const struct router_row *row = batch->space.rows[i];
+        router_commit_check(commit, row);
+        used = used == NULL && (row->observed || row->written) ? row : used;
+    }
+    if (used != NULL)
+        commit->op_count += router_batch_walks_check(batch, used->key, commit->ops);
+}
+
+/* Checks alone need neither locks nor the log, as long as one request has room for them. */
+static bool commits_in_parts(const struct router_batch *batch)
+{
+    size_t count = 0, size = 0;
+    if (!router_batch_is_long(batch))
+        return false;
+    for (size_t i = 0; i < batch->space.count; i++) {
+        const struct router_row *row = batch->space.rows[i];
+        if (row->written && !batch->first->is_void)
+            return true;
+        count += row->observed;
+        size += row->observed ? WIRE_OP_HEADER_SIZE + row->key.size : 0;
+    }
+    return batch->read_count > 1 &&
+           (count >= ROUTER_TRANSACTION_KEYS_MAX || size > batch->limits.request_size_max / 2 ||
+            batch->staging != NULL);
+}
+
+static bool writes_too_large_value(const struct router_batch *batch)
+{
+    if (batch->limits.request_size_max == 0 || (batch->count == 1 && batch->first->is_void))
+        return false;
+    for (size_t i = 0; i < batch->space.count; i++) {
+        const struct router_row *row = batch->space.rows[i];
+        if (router_row_is_replaced(row) && row->now.summary == 0 &&
+            row->now.value.size > batch->limits.value_size_max)
+            return true;
+    }
+    return false;
+}
+
+static void commit_send(struct router_batch *batch)
+{
+    struct router_commit commit = {.ops = ops_of(batch),
+                                   .adding_flags = router_batch_adding_flags(batch),
+                                   .pages_size_max = SIZE_MAX};
+    checks_add(batch, &commit);
+    size_t checks = commit.op_count;
+    batch->phase = ROUTER_PHASE_COMMITTING;
+    for (size_t i = 0; i < batch->space.count && (batch->count > 1 || !batch->first->is_void); i++)
+        router_commit_write(&commit, batch->space.rows[i]);
+    if (commit.op_count == checks &&
+        batch->reserved_group != 0) { /* Only a write ends reservations. */
+        struct wire_op op = wire_op_empty_write(batch->space.rows[0]->key);
+        router_commit_add(&commit, &op);
+    }
+    /* A single read is of one instant by itself. */
+    if (!router_batch_lacks_time(batch, commit.ops) &&
+        (commit.op_count > checks ||
+         (checks > 0 && batch->read_count > 1 && !TORC_MUTANT(READ_ONLY_UNCHECKED))))
+        router_batch_send(batch, commit.op_count, 0 /* part */);
+    base_builder_clear(commit.ops);
+}
+
+/* Clients that share a batch get their replies together. The quickest of them then begin a batch, and
+ * the others would wait for its commit. That wait is longer than a second read of its keys. So a batch for
+ * which many transactions wait breaks up before its run, and forms anew with them. Each transaction does that only once. */
+static bool makes_room(struct router_batch *batch)
+{
+    struct router_transaction *first = batch->first;
+    bool pays = batch->waiting_count >= WAITING_MIN && batch->waiting_count >= batch->count &&
+                2 * batch->count <= batch->count_max && 2 * batch->size <= ROUTER_BATCH_SIZE_MAX;
+    bool has_run = batch->current != first || batch->statement != 0 || batch->eval.script != NULL ||
+                   batch->walk != NULL || batch->slices != NULL;
+    if (!pays || has_run || first->has_made_room || first->is_slow || batch->reserve_ms != 0)
+        return false;
+    for (struct router_transaction *at = first; at != NULL; at = at->next_in_batch)
+        at->has_made_room = true;
+    return true;
+}
+
+enum router_progress router_optimistic_advance(struct router_batch *batch)
+{
+    router_staging_note_reads(batch, false /* are_under_way */);
+    if (batch->phase == ROUTER_PHASE_LOCKING || batch->phase == ROUTER_PHASE_STAGING) {
+        enum router_progress staged = router_staging_advance(batch);
+        if (staged == ROUTER_DONE && batch->phase == ROUTER_PHASE_STAGING)
+            batch->phase = ROUTER_PHASE_COMMITTING;
+        if (staged != ROUTER_DONE || batch->phase != ROUTER_PHASE_LOCKING)
+            return staged;
+    }
+    if (batch->phase == ROUTER_PHASE_RESERVING && reserve_next(batch))
+        return ROUTER_WAITS;
+    if (makes_room(batch))
+        return ROUTER_LEAVES;
+    enum router_progress progress =
+        batch->space.wanted == NULL || batch->slices != NULL ? ROUTER_DONE : ROUTER_WAITS;
+    batch->phase = ROUTER_PHASE_RUNNING;
+    batch->work = batch->space.copied = 0;
+    if (progress == ROUTER_DONE)
+        progress = router_collections_foresee(batch);
+    bool has_run = progress == ROUTER_DONE;
+    while (progress == ROUTER_DONE && batch->current != NULL &&
+           (progress = transaction_run(batch)) == ROUTER_DONE) {
+        batch->space.size += batch->count > 1 ? batch->current->reply.size : 0;
+        batch->current = batch->current->next_in_batch;
+        batch->statement = 0;
+    }
+    if (router_scout_ends(batch, progress))
+        return ROUTER_LEAVES;
+    if (progress == ROUTER_WAITS && has_run && !batch->overflows) {
+        router_pages_ahead_want(batch);
+        router_collections_scout(batch);
+    }
+    if (progress == ROUTER_WAITS && batch->count > 1 && wants_group_without_leader(batch) &&
+        !router_batch_go_alone(batch))
+        return ROUTER_LEAVES;
+    if (progress != ROUTER_LEAVES && !router_pool_holds(batch))
+        return ROUTER_WAITS;
+    router_batch_go_long_if_large(batch);
+    if (progress == ROUTER_DONE && writes_too_large_value(batch))
+        batch->failure = value_too_large;
+    else if (progress == ROUTER_DONE && commits_in_parts(batch))
+        router_staging_begin(batch, ROUTER_PHASE_STAGING);
+    else if (progress == ROUTER_DONE)
+        commit_send(batch);
+    else if (progress == ROUTER_WAITS && !router_batch_overflows(batch))
+        read_wanted(batch);
+    return progress;
+}
+
+/* Has all transactions claim the key whose check has failed. They may not have declared it. If that was
+ * the check of a WATCH, the next run of its transaction must decline: the row may look unchanged. */
+void router_optimistic_conflict(struct router_batch *batch, const struct router_row *row)
+{
+    struct base_bytes watch;
+    conflict_note(batch, row);
+    for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
+        router_transaction_claim(batch->router, at, row->key);
+        for (size_t cursor = 0; watch_next(at, &cursor, &watch);)
+            at->watch_failed |= base_bytes_equal(watch, row->watch);
+    }
+}
+
+static void commit_answered(struct router_batch *batch, const struct wire_answer *answer)
+{
+    uint64_t check = answer->detail;
+    batch->conflicts = answer->status == WIRE_CHECK_FAILED;
+    for (size_t i = 0; i < batch->space.count && batch->conflicts; i++) {
+        if (batch->space.rows[i]->observed && check-- == 0)
+            router_optimistic_conflict(batch, batch->space.rows[i]);
+    }
+    /* The limits may have been lowered since the run. The other writes have taken effect. */
+    if (router_commit_has_error(answer))
+        batch->failure = (struct router_outcome){
+            .type = ROUTER_UNKNOWN,
+            .reason = "a shard has refused one of the transaction's writes"};
+}
+
+/* Commands and the commit give expiries in Unix time. So the times of a group whose clock is ahead
+ * become Unix time before a command sees them. Returns what router_workspace_fill does. */
+static bool row_fill(struct router_batch *batch, struct router_row *row, struct wire_result result,
+                     uint64_t clock)
+{
+    uint64_t ahead_ms = router_courier_clock_ahead_ms(batch->router->courier, row->key);
+    uint64_t ahead = base_hlc_from_ms(ahead_ms);
+    router_read_ahead_filled(batch, row, result.bytes.size);
+    result.number = base_hlc_expiry_to_unix(result.number, ahead_ms);
+    if (router_workspace_fill(&batch->space, row, &result, ahead < clock ? clock - ahead : clock))
+        return true;
+    if (router_batch_is_long(batch)) /* Its next run locks the key. */
+        router_transaction_claim(batch->router, batch->first, row->key);
+    return false;
+}
+
+void router_optimistic_answered(struct router_batch *batch, uint32_t part,
+                                const struct wire_answer *answer)
+{
+    struct wire_result result;
+    if (batch->phase == ROUTER_PHASE_COMMITTING)
+        commit_answered(batch, answer);
+    if (batch->phase != ROUTER_PHASE_RUNNING || router_batch_overflows(batch))
+        return;
+    bool has_result = wire_result_next(answer, &(size_t){0}, &result);
+    if (has_result && result.kind != WIRE_RESULT_ERROR)
+        batch->conflicts |= !row_fill(batch, batch->space.rows[part], result, answer->clock);
+    else if (has_result && result.error == WIRE_ERROR_WRONG_TYPE)
+        batch->conflicts = true; /* It was asked before the router knew the feature level. */
+    else if (has_result && result.error == WIRE_ERROR_TOO_LARGE)
+        batch->failure = value_too_large;
+    else
+        batch->failure = (struct router_outcome){.type = ROUTER_REFUSED, .status = TORC_MALFORMED};
+    (void)router_pool_holds(batch);
+}
+
+void router_optimistic_remember(struct router_batch *batch)
+{
+    batch->router->stats.conflicts++;
+    /* A run with so many rounds may outlast every reservation. A long transaction locks its keys instead. */
+    if (batch->page_stop_count >= LONG_FROM_STOPS && (batch->traits & ROUTER_WRITES) != 0)
+        (void)router_batch_go_long(batch);
+    for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
+        at->takes_turns = true;
+        at->conflicts++;
+        at->long_conflicts += router_batch_is_long(batch);
+        at->last_us = batch->router->now_us - batch->began_us;
+        at->last_keys.size = 0;
+    }
+    for (size_t i = 0; i < batch->space.count; i++) {
+        const struct router_row *row = batch->space.rows[i];
+        struct wire_op op = read_op(row);
+        if (row->observed || (router_batch_is_long(batch) && row->wanted != ROUTER_DEPTH_NONE) ||
+            (row->written && batch->first->conflicts >= ROUTER_RESERVE_FROM_CONFLICTS))
+            router_ops_append(&batch->first->last_keys, &op);
+    }
+}

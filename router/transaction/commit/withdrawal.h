@@ -1,0 +1,26 @@
+/*
+ * router/transaction/commit/withdrawal -- keeps a transaction from removing data for a client that would not get it.
+ *
+ * A transaction whose only writes are *takes* (router_command_takes) is withdrawn if its client has departed,
+ * or if it is a blocking command whose timeout has passed. The courier asks right before it sends a commit.
+ * The batch then breaks up, and its other transactions run again. A transaction with any other write commits,
+ * since a closed connection skips no such write.
+ */
+#ifndef TORC_ROUTER_TRANSACTION_COMMIT_WITHDRAWAL_H
+#define TORC_ROUTER_TRANSACTION_COMMIT_WITHDRAWAL_H
+
+#include <stdbool.h>
+
+#include "router/transaction/state/batch.h"
+
+/* For the type of a transaction's call. */
+bool router_withdrawal_is_due(const struct router *router, const struct router_call *call,
+                              bool may_have_run);
+
+/* True: the courier has withdrawn the batch's commit, and the caller must free the batch. */
+bool router_withdrawal_breaks_up(struct router_batch *batch);
+
+/* Ends the withdrawn transactions that are in no batch. */
+void router_withdrawals_end(struct router *router);
+
+#endif /* TORC_ROUTER_TRANSACTION_COMMIT_WITHDRAWAL_H */

@@ -1,0 +1,511 @@
+#include "router/transaction/run/collections.h"
+
+#include "base/assert.h"
+#include "base/hlc.h"
+#include "base/word.h"
+#include "base/number.h"
+#include "collection/commands/call.h"
+#include "router/command/key/call.h"
+#include "router/command/key/plan.h"
+#include "router/command/users/users.h"
+#include "router/resp/reply.h"
+#include "router/transaction/state/pages.h"
+#include "router/transaction/run/slices.h"
+#include "router/transaction/blocking/waiters.h"
+
+enum {
+    TRIAL_WORDS_SIZE_MAX = 16 << 10,
+    SCOUTED_MAX = 512, /* Later commands that one stop tries. */
+    /* A batch tries so many commands for each that it has run, and as many for SCOUTED_MAX further ones. */
+    SCOUTINGS_MAX = 8,
+    MANY_STOPS = 3,
+    POPS_AHEAD_MAX = 4096,
+    LEVELS_MAX = 16,
+    SCOUTING_WORK_MAX = 8 * ROUTER_SLICE_WORK,
+    OPENING_WORK = 1000,
+};
+
+struct router_opened {
+    struct collection collection;
+    struct router_workspace *space;
+    struct router_row *row; /* NULL: the key is too long. */
+    enum collection_change change;
+    uint64_t missing_size; /* Bytes of the pages that the command has lacked. */
+    struct router_opened *next;
+};
+
+/* ---- Opening ---- */
+
+static enum torc_status page_get(void *context, uint64_t number, uint64_t size,
+                                 struct base_bytes *ret_page)
+{
+    struct router_opened *opened = context;
+    enum torc_status status =
+        router_workspace_page(opened->space, opened->row, number, size, ret_page);
+    opened->missing_size += status == TORC_IO ? size : 0;
+    return status;
+}
+
+struct router_opening router_opening_begin(struct router_batch *batch)
+{
+    return (struct router_opening){.batch = batch,
+                                   .pace = router_slices_pace(batch),
+                                   .allocator = router_slices_allocator(batch)};
+}
+
+static bool is_at_hand(const struct router_row *row)
+{
+    return router_row_is_replaced(row) || row->read >= ROUTER_DEPTH_VALUE;
+}
+
+static struct router_opened *opened_new(struct router_opening *opening, struct router_row *row)
+{
+    struct router_batch *batch = opening->batch;
+    const struct router *router = batch->router;
+    struct router_opened *opened = base_alloc(opening->allocator, sizeof(*opened));
+    const struct collection_config config = {
+        .allocator = opening->allocator,
+        .pace = opening->pace,
+        .keeps_pages = true,
+        .get = page_get,
+        .context = opened,
+        .read_size_max = router->config.transaction_size_max,
+        .value_size_max = batch->limits.value_size_max,
+        .page_size =
+            router->config.page_size != 0 ? router->config.page_size : COLLECTION_PAGE_SIZE,
+        .now_ms =
+            row != NULL && row->clock != 0 ? base_hlc_to_ms(row->clock) : router->unix_us / 1000,
+    };
+    *opened = (struct router_opened){.space = &batch->space, .row = row};
+    collection_init(&opened->collection, &config);
+    *(opening->first != NULL ? &opening->last->next : &opening->first) = opened;
+    return opening->last = opened;
+}
+
+struct collection *router_opening_open(struct router_opening *opening, uint8_t database,
+                                       struct base_bytes name)
+{
+    struct router_batch *batch = opening->batch;
+    /* The limit on keys also ends a command that would open ever more of them. */
+    struct router_row *row =
+        !collection_pace_spend(opening->pace, OPENING_WORK) || router_batch_overflows(batch)
+            ? NULL
+            : router_batch_row(batch, database, name, ROUTER_DEPTH_VALUE);
+    struct router_opened **known = row != NULL ? &row->opened : &opening->too_long;
+    if (*known != NULL)
+        return &(*known)->collection;
+    struct collection *collection = &(*known = opened_new(opening, row))->collection;
+    if (row == NULL)
+        return collection;
+    if (!is_at_hand(row))
+        collection_trouble(collection, TORC_IO);
+    else if (row->now.live && row->now.summary != 0)
+        collection_load(collection, row->now.value);
+    else if (row->now.live)
+        collection_load_string(collection, row->now.value);
+    collection_spend(collection, collection->roots[0].page.bytes.size);
+    return collection;
+}
+
+/* ---- Ending ---- */
+
+static void pages_forget(const struct router_opening *opening, struct router_row *row)
+{
+    if (row->pages == NULL)
+        return;
+    while (router_pages_free_one(row->pages))
+        (void)collection_pace_spend(opening->pace, COLLECTION_WORK_PAGE);
+    opening->batch->space.size -= row->pages->size;
+    router_pages_free(row->pages);
+    row->pages = NULL;
+}
+
+/* A large result takes the place of its sources, so that each may have transaction_size_max. A later
+ * command fetches their pages again, and gets them only if the version is still the same. */
+static void sources_forget(const struct router_opening *opening)
+{
+    const struct router_batch *batch = opening->batch;
+    uint64_t size = 0;
+    for (const struct router_opened *at = opening->first; at != NULL; at = at->next)
+        size += at->change == COLLECTION_REPLACED ? collection_size(&at->collection) : 0;
+    if (size < COLLECTION_PIECE_SIZE ||
+        batch->space.size + size <= batch->router->config.transaction_size_max / 2)
+        return;
+    for (const struct router_opened *at = opening->first; at != NULL; at = at->next) {
+        if (at->change == COLLECTION_UNCHANGED && at->row != NULL &&
+            !router_row_is_replaced(at->row))
+            pages_forget(opening, at->row);
+    }
+}
+
+static void opened_keep(const struct router_opening *opening, struct router_opened *opened,
+                        bool adds)
+{
+    struct base_builder changes = base_builder_empty(opening->allocator);
+    bool replaces = opened->change == COLLECTION_REPLACED;
+    bool has_more = replaces || opened->change == COLLECTION_PATCHED;
+    if (opened->change == COLLECTION_DELETED && opened->row->now.live)
+        router_workspace_erase(opened->row);
+    if (replaces)
+        pages_forget(opening, opened->row);
+    for (size_t cursor = 0; has_more && collection_pace_spend(opening->pace, changes.size);
+         replaces = false) {
+        changes.size = 0;
+        has_more = collection_changes_take(&opened->collection, &cursor, &changes);
+        router_workspace_change(opened->space, opened->row, base_builder_bytes(&changes), replaces,
+                                adds);
+    }
+    base_builder_fini(&changes);
+}
+
+static void opening_free(struct router_opening *opening)
+{
+    for (struct router_opened *at = opening->first, *next; at != NULL; at = next) {
+        next = at->next;
+        if (at->row != NULL)
+            at->row->opened = NULL;
+        opening->batch->space.copied += at->collection.read_size;
+        collection_fini(&at->collection);
+        base_free(opening->allocator, at, sizeof(*at));
+        (void)collection_pace_spend(opening->pace, COLLECTION_WORK_PAGE);
+    }
+    opening->first = opening->last = opening->too_long = NULL;
+}
+
+/* Returns the error of a command that has had all its pages. NULL: there is none. */
+static const char *changes_check(struct router_opening *opening, enum router_keeping keeping)
+{
+    const char *error = NULL;
+    for (struct router_opened *at = opening->first; at != NULL; at = at->next) {
+        if (keeping != ROUTER_KEEPS_NOTHING)
+            at->change = collection_end(&at->collection);
+        if (at->row == NULL && at->change == COLLECTION_DELETED)
+            at->change = COLLECTION_UNCHANGED;
+        if (at->collection.trouble == TORC_TOO_LARGE)
+            error = "ERR an element is larger than the limit value_size_max, or the key would have "
+                    "more than 4294967295 elements";
+        else if (at->collection.trouble != TORC_OK)
+            error = ROUTER_COLLECTION_DAMAGED;
+        else if (at->row == NULL && at->change != COLLECTION_UNCHANGED)
+            error = "ERR key is too large: it is longer than the limit key_size_max";
+    }
+    return error;
+}
+
+/* References tell the sizes of missing pages, so a batch need not fetch them to find that they do not fit. */
+static void size_check(const struct router_opening *opening)
+{
+    struct router_batch *batch = opening->batch;
+    uint64_t size = batch->space.size;
+    for (const struct router_opened *at = opening->first; at != NULL; at = at->next) {
+        batch->has_too_many_bytes |= at->collection.trouble == TORC_TOO_LARGE;
+        size += at->missing_size;
+    }
+    batch->has_too_many_bytes |= size > batch->router->config.transaction_size_max;
+    batch->overflows |= batch->has_too_many_bytes;
+}
+
+bool router_opening_end(struct router_opening *opening, enum router_keeping keeping,
+                        struct base_builder *out)
+{
+    struct router_batch *batch = opening->batch;
+    if (!opening->pace->is_stopped)
+        size_check(opening);
+    bool waits = batch->space.wanted != NULL || batch->overflows || opening->pace->is_stopped;
+    const char *error = waits ? NULL : changes_check(opening, keeping);
+    if (!waits && error == NULL)
+        sources_forget(opening);
+    for (struct router_opened *at = opening->first; at != NULL && !waits; at = at->next) {
+        if (at->row != NULL)
+            at->row->observed |= !at->row->written;
+        if (error == NULL)
+            opened_keep(opening, at, keeping == ROUTER_KEEPS_ADDITIONS);
+    }
+    if (error != NULL)
+        router_reply_error(out, error);
+    opening_free(opening);
+    return !waits && error == NULL && !opening->pace->is_stopped;
+}
+
+/* ---- Commands ---- */
+
+/* A command that runs again must draw the same elements, or it would miss other pages each time. */
+static uint64_t seed_of(struct router_batch *batch)
+{
+    if (batch->seed == 0)
+        batch->seed = base_prng_next(&batch->router->command_state->prng);
+    return batch->seed;
+}
+
+/* Has the shard try the command, so that one round brings the pages of all levels. */
+static void trial_add(struct router_batch *batch, const struct router_statement *statement)
+{
+    size_t size = 0;
+    if (!router_command_has(statement->command, COLLECTION_ONE_KEY))
+        return;
+    struct router_row *row =
+        router_batch_row(batch, statement->database, statement->args[1], ROUTER_DEPTH_NONE);
+    for (size_t i = 2; i < statement->arg_count; i++)
+        size += sizeof(uint32_t) + statement->args[i].size;
+    if (row == NULL || row->wanted == row->read || size > TRIAL_WORDS_SIZE_MAX)
+        return;
+    struct router_pages *pages = router_workspace_pages(&batch->space, row);
+    if (pages->trial_id != 0)
+        return;
+    pages->trial_id = statement->command->collection;
+    pages->trial_seed = seed_of(batch);
+    collection_call_words_write(statement->args, statement->arg_count, &pages->trial_words);
+}
+
+void router_collections_want(struct router_batch *batch, const struct router_statement *statement)
+{
+    struct router_key_words keys =
+        router_command_keys(statement->command, statement->args, statement->arg_count);
+    for (size_t i = 0; i < keys.count && !router_batch_overflows(batch); i++)
+        (void)router_batch_row(batch, statement->database,
+                               statement->args[router_key_word(keys, i)], ROUTER_DEPTH_VALUE);
+    trial_add(batch, statement);
+}
+
+/* The context of a run. */
+struct running {
+    struct router_opening opening;
+    uint8_t database;
+};
+
+static struct collection *key_open(void *context, struct base_bytes name)
+{
+    struct running *running = context;
+    return router_opening_open(&running->opening, running->database, name);
+}
+
+static struct collection_run run_of(struct running *running,
+                                    const struct router_statement *statement,
+                                    struct base_builder *reply)
+{
+    struct router_batch *batch = running->opening.batch;
+    return (struct collection_run){.allocator = running->opening.allocator,
+                                   .pace = running->opening.pace,
+                                   .args = statement->args,
+                                   .arg_count = statement->arg_count,
+                                   .open = key_open,
+                                   .context = running,
+                                   .seed = seed_of(batch),
+                                   .reply = reply,
+                                   .reply_size_max = batch->router->config.transaction_size_max};
+}
+
+/* False: the error was written. */
+static bool words_fit(const struct router_execution *execution)
+{
+    const struct router_statement *statement = execution->statement;
+    uint32_t size_max = execution->batch->limits.value_size_max;
+    for (size_t i = 2; i < statement->arg_count; i++) {
+        if (statement->args[i].size <= size_max)
+            continue;
+        base_builder_format(
+            execution->out,
+            "-ERR value is too large: %zu bytes, the limit value_size_max is %u\r\n",
+            statement->args[i].size, (unsigned)size_max);
+        return false;
+    }
+    return true;
+}
+
+/* Tells the waiter how its keys were when the command found nothing. */
+static void keys_await(struct router_waiter *waiter, const struct router_opening *opening)
+{
+    size_t index = 0;
+    for (const struct router_opened *at = opening->first; at != NULL; at = at->next) {
+        const struct router_row *row = at->row;
+        if (row == NULL)
+            continue;
+        bool is_written = row->written || at->collection.change != COLLECTION_UNCHANGED;
+        router_waiter_saw(waiter, index++, row->key,
+                          !row->now.live ? 0
+                          : is_written   ? ROUTER_VERSION_UNKNOWN
+                                         : row->version);
+    }
+}
+
+void router_collections_run(const struct router_execution *execution)
+{
+    const struct router_statement *statement = execution->statement;
+    const struct collection_command *command = collection_command(statement->command->collection);
+    struct router_batch *batch = execution->batch;
+    struct router_waiter *waiter = batch->current->waiter;
+    struct running running = {router_opening_begin(batch), statement->database};
+    struct base_builder reply = base_builder_empty(running.opening.allocator);
+    struct collection_run run = run_of(&running, statement, &reply);
+    if ((waiter != NULL && router_waiter_skips(waiter, execution->out)) || !words_fit(execution))
+        return;
+    run.wait = waiter == NULL ? NULL : router_waiter_wait(waiter);
+    run.is_in_script = batch->eval.script != NULL;
+    run.hides_keys = router_guard_hides_keys(
+        batch->router, batch->current->user,
+        &(struct router_words){statement->command, statement->args, statement->arg_count});
+    collection_command_run(command, &run);
+    if (run.pace->is_stopped) {
+        opening_free(&running.opening);
+        base_builder_fini(&reply);
+        return;
+    }
+
+    batch->has_trimmed = run.has_trimmed;
+    batch->has_made_consumer = run.has_made_consumer;
+    batch->has_too_many_bytes |= run.is_too_large;
+    batch->overflows |= run.is_too_large;
+    if (batch->space.wanted != NULL)
+        trial_add(batch, statement);
+    else if (run.wait != NULL && run.wait->blocks && !batch->overflows)
+        keys_await(waiter, &running.opening);
+    bool has_run = router_opening_end(&running.opening,
+                                      run.has_failed                       ? ROUTER_KEEPS_NOTHING
+                                      : command->effect == COLLECTION_ADDS ? ROUTER_KEEPS_ADDITIONS
+                                                                           : ROUTER_KEEPS_CHANGES,
+                                      execution->out);
+    if (has_run)
+        router_collection_reply_paced(run.pace, base_builder_bytes(&reply), execution->protocol,
+                                      execution->out);
+    else if (run.wait != NULL)
+        run.wait->blocks = false;
+    batch->space.copied += reply.size;
+    base_builder_fini(&reply);
+    if (batch->space.wanted == NULL && !batch->overflows)
+        batch->seed = batch->seed * UINT64_C(0x9e3779b97f4a7c15) + 1;
+}
+
+/* ---- Scouting ---- */
+
+/* Scouting only saves rounds, so it ends where a command would pause. */
+static void scouting_stop(struct collection_pace *pace)
+{
+    pace->is_stopped = true;
+}
+
+/* Wants the pages of a ONE_KEY command, and changes nothing. */
+static void statement_try(struct router_batch *batch, enum collection_command_id id,
+                          const struct router_statement *statement, struct collection_pace *pace)
+{
+    if (!collection_pace_spend(pace, statement->arg_count * COLLECTION_WORK_ITEM))
+        return;
+    const struct router_row *row =
+        router_batch_row(batch, statement->database, statement->args[1], ROUTER_DEPTH_NONE);
+    if (row == NULL || !is_at_hand(row) || row->now.summary == 0)
+        return;
+    struct running running = {{.batch = batch, .pace = pace, .allocator = batch->router->allocator},
+                              statement->database};
+    struct base_builder reply = base_builder_empty(batch->router->allocator);
+    struct collection_run run = run_of(&running, statement, &reply);
+    run.is_trial = true;
+    collection_command_run(collection_command(id), &run);
+    opening_free(&running.opening);
+    base_builder_fini(&reply);
+}
+
+/* A command that is not BOUNDED may ask for many pages in vain, so only many stops justify trying it. */
+static void statement_scout(struct router_batch *batch, const struct router_statement *statement,
+                            struct collection_pace *pace)
+{
+    const struct router_command *command = statement->command;
+    bool is_bounded = router_command_has(command, COLLECTION_BOUNDED);
+    if (!router_command_has(command, COLLECTION_ONE_KEY) && command->collection != COLLECTION_SMOVE)
+        return;
+    const struct router_row *row =
+        router_batch_row(batch, statement->database, statement->args[1], ROUTER_DEPTH_NONE);
+    if (row == NULL || row->pages == NULL || row->pages->count == 0 ||
+        (!is_bounded &&
+         (batch->page_stop_count < MANY_STOPS || (batch->traits & ROUTER_FETCHES_ON_DEMAND) != 0)))
+        return;
+    batch->has_fetched_ahead |= !is_bounded;
+    statement_try(batch, command->collection, statement, pace);
+}
+
+/* Returns the pop that takes from the same end of a sorted set as the command. NO_COMMAND: there is none. */
+static enum collection_command_id pop_like(const struct router_batch *batch,
+                                           const struct router_statement *statement)
+{
+    const struct base_bytes *args = statement->args;
+    size_t count = statement->arg_count;
+    switch (statement->command->collection) {
+    case COLLECTION_ZPOPMIN:
+    case COLLECTION_BZPOPMIN:
+        return COLLECTION_ZPOPMIN;
+    case COLLECTION_ZPOPMAX:
+    case COLLECTION_BZPOPMAX:
+        return COLLECTION_ZPOPMAX;
+    case COLLECTION_ZMPOP:
+    case COLLECTION_BZMPOP: /* COUNT and a number may follow the end. */
+        return base_word_is(args[count - 1], "MAX") || base_word_is(args[count - 3], "MAX")
+                   ? COLLECTION_ZPOPMAX
+                   : COLLECTION_ZPOPMIN;
+    case COLLECTION_ZREMRANGEBYRANK:
+    case COLLECTION_ZREMRANGEBYSCORE:
+        if (base_word_is(args[2], "0") || base_word_is(args[2], "-INF"))
+            return COLLECTION_ZPOPMIN;
+        return base_word_is(args[3], "-1") || base_word_is(args[3], "+INF") ? COLLECTION_ZPOPMAX
+                                                                            : COLLECTION_NO_COMMAND;
+    case COLLECTION_ZREM:
+        return batch->eval.implied_pop;
+    default:
+        return COLLECTION_NO_COMMAND;
+    }
+}
+
+void router_collections_scout_pops(struct router_batch *batch,
+                                   const struct router_statement *statement)
+{
+    struct collection_pace pace = {.work_max = SCOUTING_WORK_MAX, .pause = scouting_stop};
+    const struct router_row *row = batch->space.wanted;
+    enum collection_command_id id = pop_like(batch, statement);
+    char count[sizeof("-9223372036854775808")];
+    if (id == COLLECTION_NO_COMMAND || row == NULL || row->wanted != ROUTER_DEPTH_PAGES ||
+        row->pages->stop_count < MANY_STOPS || (batch->traits & ROUTER_FETCHES_ON_DEMAND) != 0)
+        return;
+    /* Each element that has gone has needed about one page. */
+    uint64_t ahead = base_earlier(2 * row->pages->count, POPS_AHEAD_MAX);
+    const struct base_bytes args[] = {
+        statement->args[0], base_key_read(row->key).name,
+        base_bytes_of(count, base_number_write((int64_t)ahead, count))};
+    batch->has_fetched_ahead = true;
+    statement_try(
+        batch, id,
+        &(struct router_statement){.args = args, .arg_count = 3, .database = statement->database},
+        &pace);
+}
+
+void router_collections_scout(struct router_batch *batch)
+{
+    size_t first = batch->statement + 1, count = 0;
+    struct collection_pace pace = {.work_max = SCOUTING_WORK_MAX, .pause = scouting_stop};
+    if (batch->current != NULL && batch->statement < batch->current->statements.count)
+        router_collections_scout_pops(batch, &batch->current->statements.list[batch->statement]);
+    if (batch->seed == 0 ||
+        batch->scouted_count >= SCOUTINGS_MAX * (batch->command_count + SCOUTED_MAX))
+        return;
+    for (const struct router_transaction *at = batch->current; at != NULL; at = at->next_in_batch) {
+        for (size_t i = first; i < at->statements.count && count < SCOUTED_MAX && !pace.is_stopped;
+             i++, count++)
+            statement_scout(batch, &at->statements.list[i], &pace);
+        first = 0;
+    }
+    batch->scouted_count += pace.is_stopped ? SCOUTED_MAX : count;
+}
+
+enum router_progress router_collections_foresee(struct router_batch *batch)
+{
+    struct collection_pace pace = {.work_max = SCOUTING_WORK_MAX, .pause = scouting_stop};
+    size_t end = batch->foreseen_at;
+    if (end == batch->foreseen.count)
+        return ROUTER_DONE;
+    batch->has_fetched_ahead = true;
+    for (; end < batch->foreseen.count && !pace.is_stopped; end++)
+        statement_try(batch, batch->foreseen.list[end].command->collection,
+                      &batch->foreseen.list[end], &pace);
+    /* The same commands come again for the next level of their trees. */
+    if (batch->space.wanted == NULL || ++batch->foreseen_tries == LEVELS_MAX) {
+        batch->foreseen_at = end;
+        batch->foreseen_tries = 0;
+    }
+    return batch->space.wanted != NULL ? ROUTER_WAITS : ROUTER_YIELDS;
+}

@@ -1,0 +1,168 @@
+/*
+ * router/transaction/run/listing -- commands over all keys inside a transaction.
+ *
+ * They walk as they always do, and see the transaction's own writes too. The commit does not check what
+ * they have found, so they are not isolated from keys that other clients add or delete meanwhile. But a
+ * SWAPDB has the transaction run again. FLUSHDB and FLUSHALL list the keys and delete them in the
+ * workspace, so that they take effect with the rest.
+ */
+#include "base/type.h"
+#include "router/transaction/transaction_int.h"
+
+#include "base/key.h"
+#include "ring/token.h"
+#include "router/command/all_keys/walk.h"
+#include "router/command/handlers.h"
+#include "router/resp/reply.h"
+
+/* Each step takes a round trip and a pass over the workspace, and the COUNT of SCAN is only a hint. */
+enum { LONG_STEP_COUNT = 1000 };
+
+/* Whether the transaction has written the row, and the walk is about it. */
+static bool concerns(const struct router_walk *walk, const struct router_row *row)
+{
+    return row->written &&
+           (walk->sweep.all_databases || base_key_read(row->key).database == walk->sweep.database);
+}
+
+static struct base_bytes whole_key(struct router *router, const struct router_walk *walk,
+                                   struct base_bytes listed)
+{
+    return walk->sweep.all_databases ? listed : router_key_in(router, walk->sweep.database, listed);
+}
+
+static void row_append(struct base_builder *rows, uint64_t token, struct base_bytes key)
+{
+    size_t size = WIRE_KEY_HEADER_SIZE + key.size;
+    wire_key_write(base_builder_grow(rows, size), size, token, key);
+}
+
+/* Makes the keys of a step what they will be after the commit. */
+static void correct_rows(struct router *router, struct router_walk *walk)
+{
+    struct router_batch *batch = walk->host_context;
+    const struct router_workspace *space = &batch->space;
+    unsigned vnode_bits = router_courier_map(router->courier)->ring->vnode_bits;
+    struct base_builder rows = base_builder_empty(router->allocator);
+    struct base_bytes key;
+    uint64_t token;
+    for (size_t at = 0;
+         wire_key_next(base_builder_bytes(&walk->rows), &at, &token, &key) == TORC_OK;) {
+        const struct router_row *row = router_workspace_find(space, whole_key(router, walk, key));
+        batch->listed_count++;
+        if (row == NULL || !row->written)
+            row_append(&rows, token, key);
+    }
+    for (size_t i = 0; i < space->count; i++) {
+        const struct router_row *row = space->rows[i];
+        if (concerns(walk, row) && row->now.live &&
+            (!walk->sweep.has_type ||
+             walk->sweep.value_type == base_summary_type(row->now.summary)) &&
+            (token = ring_token(row->key, vnode_bits)) >= walk->sweep.first)
+            row_append(&rows, token,
+                       walk->sweep.all_databases ? row->key : base_key_read(row->key).name);
+    }
+    base_builder_fini(&walk->rows);
+    walk->rows = rows;
+    router_batch_go_long_if_large(batch);
+}
+
+/* Steps before and after a swap would list keys of two databases. */
+static void answered(struct router_walk *walk, uint64_t swaps)
+{
+    struct router_batch *batch = walk->host_context;
+    batch->conflicts |= batch->has_walked && swaps != batch->walked_swaps;
+    batch->read_count += !batch->has_walked;
+    batch->has_walked = true;
+    batch->walked_swaps = swaps;
+}
+
+static void ended(struct router_call *call, const struct router_outcome *failure)
+{
+    router_batch_settle(((struct router_walk *)call->work)->host_context, failure);
+}
+
+static bool flush_step_end(struct router *router, struct router_call *call)
+{
+    struct router_walk *walk = call->work;
+    struct router_batch *batch = walk->host_context;
+    struct base_bytes key;
+    uint64_t token;
+    for (size_t at = 0;
+         wire_key_next(base_builder_bytes(&walk->rows), &at, &token, &key) == TORC_OK;)
+        router_workspace_erase(router_workspace_row(&batch->space, whole_key(router, walk, key)));
+    if (!walk->bounded || router_batch_overflows(batch))
+        return true;
+    router_walk_step(router, call, walk->bound);
+    return false;
+}
+
+/* A count begins with what the transaction adds to it, so it must know which keys have existed. */
+static void count_own_writes(struct router_workspace *space, struct router_walk *walk)
+{
+    for (size_t i = 0; i < space->count; i++) {
+        struct router_row *row = space->rows[i];
+        if (!concerns(walk, row))
+            continue;
+        router_workspace_want(space, row, ROUTER_DEPTH_STAT);
+        row->observed = true;
+        walk->key_count += (uint64_t)row->now.live - (uint64_t)row->was_live;
+    }
+}
+
+enum router_progress router_listing_run(const struct router_execution *execution)
+{
+    static const struct router_walk_host host = {correct_rows, answered, ended};
+    static const struct router_walk_type flush = {.step_end = flush_step_end,
+                                                  .reply = router_flush_reply};
+    const struct router_statement *statement = execution->statement;
+    struct router_batch *batch = execution->batch;
+    struct router *router = batch->router;
+    if (batch->walk != NULL) {
+        base_builder_append(execution->out, base_builder_bytes(&batch->walk->out));
+        router_call_free(router, batch->walk);
+        batch->walk = NULL;
+        return ROUTER_DONE;
+    }
+    if (!router_batch_go_alone(batch))
+        return ROUTER_LEAVES;
+    /* Each walk has a deadline of its own, so nothing else would end a loop of them. */
+    if (router->now_us >= batch->deadline_us) {
+        batch->failure = (struct router_outcome){
+            .type = ROUTER_NOTHING_DONE, .reason = "its commands over all keys did not end"};
+        return ROUTER_WAITS;
+    }
+    struct router_walk *walk = router_walk_new(router, statement->command, statement->args,
+                                               statement->arg_count, statement->database);
+    if (walk == NULL) {
+        router_reply_error_bytes(execution->out, base_builder_bytes(&router->scratch));
+        return ROUTER_DONE;
+    }
+    if (walk->op == WIRE_OP_COUNT)
+        count_own_writes(&batch->space, walk);
+    if (batch->space.wanted != NULL) {
+        router_walk_call.work_free(router, walk);
+        return ROUTER_WAITS;
+    }
+    if (walk->op == WIRE_OP_CLEAR) {
+        walk->op = WIRE_OP_SCAN;
+        walk->type = &flush;
+    }
+    if (router_batch_is_long(batch) && walk->count < LONG_STEP_COUNT &&
+        walk->type != &router_randomkey)
+        walk->count = LONG_STEP_COUNT;
+    walk->host = &host;
+    walk->host_context = batch;
+    /* This call is in no queue, so its reply stays in its own buffer. */
+    batch->walk = base_alloc(router->allocator, sizeof(*batch->walk));
+    *batch->walk = (struct router_call){.connection = batch->first->call->connection,
+                                        .command = statement->command,
+                                        .type = &router_walk_call,
+                                        .protocol = execution->protocol,
+                                        .out = base_builder_empty(router->allocator),
+                                        .words = base_builder_empty(router->allocator),
+                                        .work = walk};
+    batch->pending++;
+    router_walk_start(router, batch->walk);
+    return ROUTER_WAITS;
+}

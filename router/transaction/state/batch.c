@@ -1,0 +1,211 @@
+#include "router/transaction/state/batch.h"
+
+#include "base/assert.h"
+
+enum {
+    /* A batch yields after so many commands, or bytes of values. */
+    WORK_MAX = 512,
+    COPIED_MAX = 1 << 20,
+    LONG_KEY_COUNT = 4097,
+};
+
+BASE_COUNTER(router_stats, long_transactions, "long_transactions", TOTAL, "transactions",
+             "Transactions with so many keys or bytes that they became long.");
+
+void router_batch_list_append(struct router_batch_list *list, struct router_batch *batch)
+{
+    batch->next = NULL;
+    *(list->first != NULL ? &list->last->next : &list->first) = batch;
+    list->last = batch;
+}
+
+/* ---- Limits ---- */
+
+void router_batch_count_size(struct router_batch *batch, size_t size)
+{
+    struct router_connection *connection = batch->first->call->connection;
+    connection->transactions_size = connection->transactions_size - batch->counted_size + size;
+    batch->counted_size = size;
+}
+
+static bool nodes_stage(const struct router *router)
+{
+    const struct router_map *map = router_courier_map(router->courier);
+    return map != NULL && map->feature_level >= CLUSTER_LEVEL_STAGES;
+}
+
+bool router_batch_may_be_long(const struct router_batch *batch)
+{
+    return batch->router->config.long_timeout_ms != 0 && nodes_stage(batch->router);
+}
+
+bool router_batch_go_long(struct router_batch *batch)
+{
+    struct router *router = batch->router;
+    if (router_batch_is_long(batch))
+        return true;
+    if (batch->count > 1 || !router_batch_may_be_long(batch))
+        return false;
+    batch->first->long_since_us = router->now_us + 1; /* The clock may begin at 0. */
+    batch->first->long_since_unix_us = router->unix_us;
+    batch->first->is_slow = router_transactions_of(router)->changed = true;
+    router->stats.long_transactions++;
+    return true;
+}
+
+void router_batch_go_long_if_large(struct router_batch *batch)
+{
+    uint32_t key_count = batch->router->config.long_key_count;
+    if ((batch->space.count + batch->listed_count >=
+             (key_count != 0 ? key_count : LONG_KEY_COUNT) ||
+         batch->space.size > batch->limits.request_size_max) &&
+        batch->limits.request_size_max > 0)
+        (void)router_batch_go_long(batch);
+}
+
+bool router_batch_overflows(struct router_batch *batch)
+{
+    struct router_connection *connection = batch->first->call->connection;
+    size_t size = batch->space.size;
+    if (size > batch->counted_size + BASE_BUILDER_KEEP_MAX) {
+        router_batch_count_size(batch, size);
+        router_connection_touch(batch->router, connection);
+    }
+    size_t replies =
+        batch->current == NULL
+            ? 0
+            : batch->current->reply.size + batch->current->deferred.size + batch->eval.reply.size;
+    size_t most = batch->router->config.transaction_size_max;
+    batch->has_too_many_bytes |= size > most;
+    /* The memory of a closed connection is not counted, so its reads end early. Its writes go on, because later
+     * commands of its pipeline may rely on them. The pool limits their workspaces, and so their replies. */
+    if (router_is_closed(connection))
+        most = base_earlier(most, batch->limits.value_size_max +
+                                      ((batch->traits & ROUTER_WRITES) != 0 ? 2 * size : 0));
+    router_batch_go_long_if_large(batch);
+    batch->overflows |=
+        size > most || replies > most ||
+        (batch->space.count > ROUTER_TRANSACTION_KEYS_MAX && !router_batch_is_long(batch));
+    return batch->overflows;
+}
+
+bool router_batch_is_spent(const struct router_batch *batch)
+{
+    return batch->work >= WORK_MAX || batch->space.copied >= COPIED_MAX;
+}
+
+bool router_batch_go_alone(struct router_batch *batch)
+{
+    /* A wrong guess may have made the script slow. So the batch first runs again without guesses (scout.c). */
+    if (batch->guess_count > 0 && batch->count > 1) {
+        for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch)
+            at->guesses_only_alone = true;
+        return false;
+    }
+    router_transactions_of(batch->router)->changed |= !batch->current->is_slow;
+    batch->current->is_slow = true;
+    return batch->count == 1;
+}
+
+/* ---- Requests ---- */
+
+void router_batch_note_write(struct router_batch *batch, bool adds)
+{
+    batch->fills |= adds && !batch->eval.has_removed;
+    batch->eval.has_removed |= !adds && batch->eval.script != NULL;
+}
+
+uint8_t router_batch_adding_flags(const struct router_batch *batch)
+{
+    return !batch->fills && nodes_stage(batch->router) ? WIRE_OP_DRAINS : 0;
+}
+
+/* A walk leaves no versions to check, so the commit checks that no databases were swapped since. */
+size_t router_batch_walks_check(const struct router_batch *batch, struct base_bytes key,
+                                struct base_builder *ops)
+{
+    if (!batch->has_walked || !router_nodes_watch(batch->router))
+        return 0;
+    router_ops_append(ops, &(struct wire_op){.type = WIRE_OP_CHECK,
+                                             .flags = WIRE_OP_WATCH,
+                                             .b = batch->walked_swaps,
+                                             .key = key});
+    return 1;
+}
+
+/* The leader may know the time by now. But an expiry from its earlier clock would come early. */
+bool router_batch_lacks_time(struct router_batch *batch, const struct base_builder *ops)
+{
+    if (batch->no_time == NULL ||
+        !wire_request_sets_expiry(&(struct wire_request){.ops = base_builder_bytes(ops)}))
+        return false;
+    batch->failure = (struct router_outcome){
+        .type = ROUTER_REFUSED, .status = TORC_BUSY, .reason = batch->no_time};
+    return true;
+}
+
+void router_batch_send(struct router_batch *batch, size_t op_count, uint32_t part)
+{
+    struct base_builder *ops = &router_transactions_of(batch->router)->ops;
+    const struct router_map *map = router_courier_map(batch->router->courier);
+    bool bounded = batch->phase == ROUTER_PHASE_DIRECT && map != NULL &&
+                   map->feature_level >= CLUSTER_LEVEL_DATABASES &&
+                   !wire_request_writes(&(struct wire_request){.ops = base_builder_bytes(ops)});
+    const struct router_courier_request request = {
+        .ops = base_builder_bytes(ops),
+        .op_count = (uint16_t)op_count,
+        .flags = bounded ? WIRE_REQUEST_BOUNDED : 0,
+        .deadline_us = batch->deadline_us,
+        .call = batch->first->call,
+        .part = part,
+    };
+    batch->overflows |= op_count > WIRE_OPS_MAX ||
+                        (batch->limits.request_size_max > 0 &&
+                         WIRE_REQUEST_HEADER_SIZE + ops->size > batch->limits.request_size_max);
+    if (!batch->overflows) {
+        batch->pending++;
+        batch->first->call->pending++;
+        router_courier_add_request(batch->router->courier, &request);
+    }
+    base_builder_clear(ops);
+}
+
+void router_batch_settle(struct router_batch *batch, const struct router_outcome *failure)
+{
+    if (failure != NULL && router_is_too_large(failure))
+        batch->overflows = true;
+    else if (failure != NULL && batch->failure.type == 0)
+        batch->failure = *failure;
+    if (batch->failure.type == ROUTER_UNKNOWN && batch->phase == ROUTER_PHASE_RESERVING)
+        batch->failure.type = ROUTER_NOTHING_DONE;
+    if (--batch->pending == 0)
+        router_batch_list_append(&router_transactions_of(batch->router)->ready, batch);
+}
+
+/* ---- Rows ---- */
+
+struct router_row *router_batch_row(struct router_batch *batch, uint8_t database,
+                                    struct base_bytes name, enum router_depth depth)
+{
+    if (name.size > router_key_size_max(&batch->limits))
+        return NULL;
+    struct router_row *row =
+        router_workspace_row(&batch->space, router_key_in(batch->router, database, name));
+    router_workspace_want(
+        &batch->space, row,
+        router_row_is_replaced(row) && depth == ROUTER_DEPTH_VALUE ? ROUTER_DEPTH_NONE : depth);
+    return row;
+}
+
+const struct wire_result *router_batch_run(struct router_batch *batch, const struct router_row *row,
+                                           struct wire_op op)
+{
+    static const struct wire_result absent = {.kind = WIRE_RESULT_NIL};
+    if (row == NULL)
+        return &absent;
+    op.key = row->key;
+    const struct wire_result *result =
+        router_workspace_run(&batch->space, &op, batch->limits.value_size_max);
+    TORC_ASSERT(result != NULL);
+    return result;
+}

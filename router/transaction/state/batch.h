@@ -1,0 +1,193 @@
+/*
+ * router/transaction/state/batch -- a batch, and what all ways of running it share: its requests, its limits
+ * and the rows of its workspace. attempt.c decides how it runs.
+ */
+#ifndef TORC_ROUTER_TRANSACTION_STATE_BATCH_H
+#define TORC_ROUTER_TRANSACTION_STATE_BATCH_H
+
+#include "router/command/key/executor.h"
+#include "router/script/script.h"
+#include "router/transaction/state/transaction.h"
+#include "router/transaction/state/workspace.h"
+
+enum router_phase {
+    ROUTER_PHASE_FORMING, /* Transactions may still join. */
+    ROUTER_PHASE_DIRECT,  /* Nodes run its operations. The later phases are for other batches. */
+    ROUTER_PHASE_RESERVING,
+    ROUTER_PHASE_LOCKING, /* A long transaction does this instead of reserving, */
+    ROUTER_PHASE_RUNNING,
+    ROUTER_PHASE_COMMITTING,
+    ROUTER_PHASE_STAGING, /* and this instead of committing by one request. */
+};
+
+enum { ROUTER_SAMPLES_MAX = 4 };
+
+/* The script that a batch runs now. */
+struct router_eval {
+    struct router_script *script; /* NULL: none. */
+    const struct router_statement *statement;
+    struct router_script_run *run;
+    struct router_script_step step; /* CALLS: that command has no reply yet. */
+    struct base_builder reply;
+    uint8_t database;
+    bool read_only, killed;
+    bool has_removed; /* It has called a command that writes and adds nothing. */
+    bool has_tracked; /* Its declared keys are tracked. */
+    bool has_stopped; /* The command in `step` has stopped for pages. */
+    /* A ZREM behind a range of a sorted set probably removes what this pop would. 0: there was no range. */
+    enum collection_command_id implied_pop;
+    /* For scout.c: the first kinds of command that have stopped for pages, and a reply of each. */
+    struct router_sample {
+        const struct router_command *command;
+        struct base_builder reply;
+    } samples[ROUTER_SAMPLES_MAX];
+    uint32_t slices;
+    uint64_t began_us, resumed_us, computed_us;
+};
+
+/* Transactions that run one after the other, and take effect by one request. */
+struct router_batch {
+    struct router *router;
+    struct router_transaction *first, *last;
+    size_t count, count_max, size;
+    struct router_batch *merged_into; /* While it is FORMING. */
+    size_t waiting_count;             /* Transactions that wait for its keys or its connections. */
+    enum router_phase phase;
+    unsigned traits;
+    struct wire_limits limits; /* As they were when it began. */
+    uint64_t began_us, deadline_us;
+    uint64_t yielded_us; /* Since when it lets others run. 0: it does not. */
+
+    size_t pending;                /* Requests and walks without an outcome. */
+    struct router_outcome failure; /* Type 0: none. */
+    bool conflicts;                /* Keys that it has read have changed. */
+    bool overflows;                /* It has too many keys or bytes. */
+    bool has_too_many_bytes;       /* Its workspace has passed transaction_size_max. */
+    size_t
+        lacked_room; /* Not 0: it overflows only because the pool had no room for so many bytes. */
+    bool is_displaced; /* Its script has lost its place, so it must run again. */
+    uint64_t offsets;  /* DIRECT: the sum of the offsets at which it writes into values. */
+    struct router_results results; /* KEY_BY_KEY. */
+
+    struct router_workspace space;
+    size_t counted_size; /* Its part of transactions_size of the first transaction's connection. */
+    size_t pooled_size;  /* Its part of the pool. */
+    size_t read_count;
+    /* For read_ahead.c: the row for which a script has last stopped, and that script's transaction. */
+    const struct router_row *stopped_at;
+    const struct router_transaction *stopped_in;
+    bool has_fetched_ahead; /* It has asked for values that its scripts may not need. */
+    uint32_t reserve_ms, reserved_group; /* Groups up to that one were asked. */
+    struct router_staging *staging;      /* NULL: it has no stages. */
+    /* A command has added data, and no removal of the same script came before it. If not, the commit
+     * has WIRE_OP_DRAINS. */
+    bool fills;
+    bool has_trimmed,
+        has_made_consumer; /* Effects of the last command on a stream, for events.c. */
+    struct router_transaction *current;
+    size_t statement; /* The next one of `current`. */
+    size_t work;      /* Commands that it has run since it last stopped. */
+    struct router_eval eval;
+    struct router_slices *slices; /* Not NULL: a command is in the middle of its run (slices.h). */
+    uint64_t seed;                /* For the next command on collections. 0: none has run. */
+    size_t command_count;         /* Commands on keys that have ended. */
+    size_t page_stop_count;       /* How often a command has stopped for pages. */
+    size_t scouted_count;         /* Later statements that were tried (collections.h). */
+    /* first->stops as it was when the batch began, the first of these commands that may lack pages, and how
+     * often that one was tried. */
+    struct router_statements foreseen;
+    size_t foreseen_at;
+    uint32_t foreseen_tries;
+    /* For scout.c. A batch with guesses never commits. */
+    uint32_t script_stops, guess_count, guessing_yields;
+    struct router_call *walk;
+    const char *no_time; /* Not NULL: a read had this in its outcome. */
+    bool has_walked;
+    size_t listed_count;   /* Keys that its walks have seen. */
+    uint64_t walked_swaps; /* How often databases were swapped before its walks. */
+
+    /* For catalog.c. After the commit, the replies wait for these. */
+    bool changes_code; /* All routers must notice that. */
+    uint64_t held_until_us;
+    uint64_t last_store; /* The scripts up to this number must be stored. */
+
+    struct router_batch *next; /* In the list of ready, of yielded or of held batches. */
+};
+
+enum router_progress {
+    ROUTER_DONE,
+    ROUTER_WAITS,  /* For rows or a walk. Nothing has changed, and the same call comes again. */
+    ROUTER_YIELDS, /* Other clients come first, then the same call comes again. */
+    ROUTER_LEAVES, /* The batch breaks up: the present transaction must run alone, or has guessed. */
+};
+
+/* One command that runs on the workspace of a batch. */
+struct router_execution {
+    struct router_batch *batch;
+    const struct router_statement *statement;
+    unsigned protocol;
+    struct base_builder *out;
+};
+
+void router_batch_list_append(struct router_batch_list *list, struct router_batch *batch);
+
+/* ---- Limits ---- */
+
+/* Counts so many bytes for the batch in the memory of its first transaction's connection. */
+void router_batch_count_size(struct router_batch *batch, size_t size);
+/* Sets `overflows` if the workspace or the replies have passed a limit, and returns it. */
+bool router_batch_overflows(struct router_batch *batch);
+/* Whether the batch has run for so long that it must yield. */
+bool router_batch_is_spent(const struct router_batch *batch);
+/* Marks the present transaction as slow, unless a guess may be the cause. False: its batch must break up. */
+bool router_batch_go_alone(struct router_batch *batch);
+
+/* A transaction with many keys or bytes becomes *long*. It then runs alone, has long_timeout_ms for all its
+ * runs, and commits in parts (staging.h). Returns false if the batch cannot be long. */
+bool router_batch_go_long(struct router_batch *batch);
+void router_batch_go_long_if_large(struct router_batch *batch);
+/* Whether the settings and the feature level allow that, once a transaction is alone. */
+bool router_batch_may_be_long(const struct router_batch *batch);
+
+static inline bool router_batch_is_long(const struct router_batch *batch)
+{
+    return batch->first->long_since_us != 0;
+}
+
+/* Many scripts are under way at any time. Only those that have been slow for a while are shown or killed. */
+static inline bool router_transaction_runs_for_long(const struct router_transaction *transaction)
+{
+    enum { AGE_MIN_US = 1000000 };
+    const struct router_batch *batch = transaction->batch;
+    return transaction->is_slow && batch != NULL && batch->eval.script != NULL &&
+           batch->router->now_us - batch->eval.began_us >= AGE_MIN_US;
+}
+
+/* ---- Requests ---- */
+
+/* Notes that a command writes, for `fills`. */
+void router_batch_note_write(struct router_batch *batch, bool adds);
+/* The flags for operations of the commit that add data. */
+uint8_t router_batch_adding_flags(const struct router_batch *batch);
+/* Appends the CHECK that a commit needs after a walk, on a key that the commit has anyway. Returns the
+ * number of operations, which may be 0. */
+size_t router_batch_walks_check(const struct router_batch *batch, struct base_bytes key,
+                                struct base_builder *ops);
+/* Sets `failure` if the commit's operations have an expiry that was computed from a wrong clock. */
+bool router_batch_lacks_time(struct router_batch *batch, const struct base_builder *ops);
+
+/* Sends transactions->ops as one request, and empties it. Sets `overflows` if it is too large. */
+void router_batch_send(struct router_batch *batch, size_t op_count, uint32_t part);
+/* Counts a request or walk as ended. The last one makes the batch ready. `failure` may be NULL. */
+void router_batch_settle(struct router_batch *batch, const struct router_outcome *failure);
+
+/* ---- Rows ---- */
+
+/* Returns the wanted row of a client's key. NULL: the key is too long to exist. */
+struct router_row *router_batch_row(struct router_batch *batch, uint8_t database,
+                                    struct base_bytes name, enum router_depth depth);
+/* Runs an operation on such a row, of which enough must have been read. */
+const struct wire_result *router_batch_run(struct router_batch *batch, const struct router_row *row,
+                                           struct wire_op op);
+
+#endif /* TORC_ROUTER_TRANSACTION_STATE_BATCH_H */

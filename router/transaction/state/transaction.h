@@ -1,0 +1,190 @@
+/*
+ * router/transaction/state/transaction -- a transaction from its command to its reply: what it needs, and how it ends.
+ * It does not know how batches run.
+ */
+#ifndef TORC_ROUTER_TRANSACTION_STATE_TRANSACTION_H
+#define TORC_ROUTER_TRANSACTION_STATE_TRANSACTION_H
+
+#include "base/hash_table.h"
+#include "router/command/command_int.h"
+#include "router/command/key/plan.h"
+#include "router/transaction/state/statements.h"
+#include "router/transaction/state/read_ahead.h"
+
+enum {
+    ROUTER_CLAIMS_MAX = 16, /* Claims only avoid conflicts, so further keys need none. */
+    ROUTER_BATCH_COUNT_MAX = 256,
+    /* The scripts of a queue each read the keys of their own job, and the next batch waits for this one. So a
+     * batch of so many transactions spends reads and runs to save rounds (scout.c, read_ahead.h). */
+    ROUTER_CROWDED_COUNT = 8,
+    ROUTER_RESERVE_FROM_CONFLICTS = 2,
+    ROUTER_USED_BITS = 8192,
+    ROUTER_CONTENDED_COUNT = 256,
+    ROUTER_BATCH_SIZE_MAX = 256 << 10, /* Bytes of commands. A larger transaction runs alone. */
+    ROUTER_TRANSACTION_KEYS_MAX = WIRE_OPS_MAX - 1,
+};
+
+/* A batch has the traits of all its transactions. */
+enum router_traits {
+    ROUTER_WRITES = 1,
+    ROUTER_RETURNS_VALUES = 2,
+    ROUTER_IS_CONDITIONAL = 4, /* It watches keys, or is an MSETNX. */
+    ROUTER_COMPUTES = 8,       /* Nodes cannot run it by themselves. */
+    ROUTER_KEY_BY_KEY = 16,    /* It costs too much for one request, and need not be one. */
+    /* The values of its scripts' KEYS are too large to be fetched ahead, so only their sizes are. Pages
+     * are not fetched ahead either. */
+    ROUTER_FETCHES_ON_DEMAND = 32,
+};
+
+/* A router must know these before a transaction with scripts or functions begins. */
+enum router_code_needs {
+    ROUTER_NEEDS_LEVEL = 1,
+    ROUTER_NEEDS_GENERATION = 2,
+    ROUTER_NEEDS_FUNCTIONS = 4,
+};
+
+struct router_claim {
+    uint64_t hash;
+    uint32_t group; /* 0: not known. */
+};
+
+/* An EXEC, a script, or a command on several keys. It is the work of a call. */
+struct router_transaction {
+    struct router_call *call;
+    struct router_statements statements;
+    struct base_builder watches; /* Encoded CHECKs. */
+    bool watch_failed;           /* One of them has failed in the commit of an earlier run. */
+    bool is_exec;
+    /* For withdrawal.h: its words show that it has takes, and no other writes. Its commit was kept back. */
+    bool only_takes, is_withdrawn;
+    bool may_only_take; /* Its words show no other write, but its scripts may have one. */
+    /* The client's user when the transaction began. It holds a reference, so all its runs have the same
+     * rights, whoever else is in the batch. NULL: no users were stored. */
+    struct acl_user *user;
+    unsigned traits;
+    uint64_t deadline_us;
+    size_t counted_size; /* Its part of connection->transactions_size. */
+
+    struct router_claim claims[ROUTER_CLAIMS_MAX];
+    size_t claim_count;
+    bool takes_turns; /* If not, the claims only tell which groups it needs. */
+    size_t batch_count_max;
+    bool is_slow; /* It runs alone, and others do not wait for it. */
+    size_t
+        room; /* The bytes of the pool that its next run waits for (pool.c). 0: it does not wait. */
+    bool was_displaced;      /* Its script has lost its place once (eval.c). */
+    bool guesses_only_alone; /* A run with guesses has broken up its batch (batch.c). */
+    bool has_made_room; /* It has left a batch once, so that others could join it (optimistic.c). */
+    uint32_t conflicts;
+    /* The keys that its last batch had, as encoded reads, and how long that batch took. */
+    struct base_builder last_keys;
+    uint64_t last_us;
+    struct base_builder stops; /* Statements of its scripts that have lacked pages in any run. */
+    uint32_t guessed_runs;     /* scout.c */
+    bool has_guessed_keys;     /* last_keys has come from such a run. */
+    /* When it has become long (batch.h), by both clocks of the router. 0: it is not long. */
+    uint64_t long_since_us, long_since_unix_us;
+    uint32_t long_conflicts; /* Its conflicts since then. */
+
+    /* The results of the present run. */
+    struct base_builder reply;    /* It lacks the statements that run after the commit. */
+    struct base_builder deferred; /* Statements of scripts that run after the commit. */
+    bool is_void;                 /* Nothing takes effect, and `reply` is all of the reply. */
+    bool has_taken, has_written;  /* A take has changed a key. Another command has. */
+
+    /* For catalog.c. */
+    unsigned code_needs;    /* enum router_code_needs. 0: it has all that it needs. */
+    uint64_t code_asked_us; /* When it came. */
+
+    struct router_waiter *waiter; /* Not NULL: it is a blocking command (waiters.h). */
+    struct router_batch *batch;   /* NULL: it waits. */
+    struct router_transaction *previous, *next, *next_in_batch;
+};
+
+struct router_batch_list {
+    struct router_batch *first, *last;
+};
+
+struct router_transactions {
+    struct router_transaction *first, *last; /* All, in the order of their arrival. */
+    bool changed;                            /* A waiting one may be able to begin. */
+    uint64_t lapse_at_us;                    /* When claims lapse for which one waits. */
+    struct router_batch_list ready, yielded;
+    struct router_claimed *claimed; /* scheduler.c */
+    size_t claimed_capacity;
+    struct base_hash_table claimed_by_hash;
+    size_t run_count;        /* Scripts that have begun and not ended. */
+    uint64_t displace_at_us; /* When eval.c may look again for scripts that wait long. */
+    size_t pool_size;        /* Bytes of all workspaces but that of `outside_pool`. */
+    struct router_batch *outside_pool;
+    /* For slices.c: an idle fiber, the command that may pass the shared memory, and the bytes of all. */
+    struct router_slices *spare_slices, *largest_slices;
+    size_t slices_size;
+    struct router_catalog *catalog;
+    struct router_waiters *waiters;
+    struct router_staging *stagings; /* A list, for their timers. */
+    /* A bit for the hash of each key that the router itself computes on. A plain write of a collection
+     * joins those batches, whose commits it would make fail. */
+    uint8_t used[ROUTER_USED_BITS / 8];
+    /* By the hash of a collection's key: until when batches reserve it at once, since it had a conflict. */
+    uint64_t contended_us[ROUTER_CONTENDED_COUNT];
+    struct router_suffixes suffixes[ROUTER_SUFFIXED_SCRIPTS]; /* By the hash of a script. */
+    struct base_builder ops; /* For the request that is being made. */
+};
+
+static inline struct router_transactions *router_transactions_of(const struct router *router)
+{
+    return router->command_state->transactions;
+}
+
+static inline bool router_key_is_used(const struct router_transactions *all, uint64_t hash)
+{
+    return (all->used[hash % ROUTER_USED_BITS / 8] >> hash % 8 & 1) != 0;
+}
+
+static inline bool router_ops_next(const struct base_builder *ops, size_t *cursor,
+                                   struct wire_op *ret_op)
+{
+    return wire_op_next(&(struct wire_request){.ops = base_builder_bytes(ops)}, cursor, ret_op);
+}
+
+/* Whether nodes know WIRE_OP_WATCH. */
+static inline bool router_nodes_watch(const struct router *router)
+{
+    const struct router_map *map = router_courier_map(router->courier);
+    return map != NULL && map->feature_level >= CLUSTER_LEVEL_GUARDS;
+}
+
+/* Makes a waiting transaction of connection->queued, as the work of a new call of this type. For an
+ * EXEC it takes connection->watches too. */
+void router_transaction_new(struct router *router, struct router_connection *connection,
+                            const struct router_command *command, bool is_exec,
+                            const struct router_call_type *type);
+/* The transaction must be in no batch. */
+void router_transaction_free(struct router *router, struct router_transaction *transaction);
+/* A parked transaction is in no list, so that idle waiters cost the scheduler nothing. Resuming gives it a
+ * new deadline. It must be resumed before it ends. */
+void router_transaction_park(struct router *router, struct router_transaction *transaction);
+void router_transaction_resume(struct router *router, struct router_transaction *transaction);
+
+void router_transaction_claim(struct router *router, struct router_transaction *transaction,
+                              struct base_bytes key);
+bool router_transaction_has_claimed(const struct router_transaction *transaction,
+                                    uint64_t key_hash);
+/* Whether it needs a group without a leader. Transactions on healthy groups must not share its fate. */
+bool router_transaction_lacks_leader(const struct router *router,
+                                     const struct router_transaction *transaction);
+/* Both end a transaction that is in no batch, and free it. */
+void router_transaction_succeed(struct router *router, struct router_transaction *transaction);
+void router_transaction_fail(struct router *router, struct router_transaction *transaction,
+                             const struct router_outcome *outcome);
+/* Makes the reply of a transaction whose condition does not hold. */
+void router_transaction_decline(struct router_transaction *transaction);
+/* Makes the plan of an OPERATION, KEY or COMPUTED statement. False: the error is in router->scratch. */
+bool router_statement_plan(struct router *router, const struct router_statement *statement,
+                           const struct wire_limits *limits, struct router_plan *ret_plan);
+/* Runs a LOCAL or REFUSED statement. */
+void router_statement_run_local(struct router *router, struct router_connection *connection,
+                                const struct router_statement *statement, struct base_builder *out);
+
+#endif /* TORC_ROUTER_TRANSACTION_STATE_TRANSACTION_H */

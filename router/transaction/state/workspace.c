@@ -1,0 +1,428 @@
+#include "router/transaction/state/workspace.h"
+
+#include "base/assert.h"
+#include "base/hash.h"
+#include "base/mutant.h"
+#include "base/type.h"
+#include "collection/head.h"
+#include "router/transaction/state/pages.h"
+
+struct router_workspace router_workspace_empty(const struct base_allocator *allocator)
+{
+    return (struct router_workspace){.allocator = allocator,
+                                     .by_key = base_hash_table_empty(allocator),
+                                     .spare = base_builder_empty(allocator)};
+}
+
+static void pages_drop(struct router_workspace *space, struct router_row *row)
+{
+    space->size -= row->pages != NULL ? row->pages->size : 0;
+    router_pages_free(row->pages);
+    row->pages = NULL;
+}
+
+void router_workspace_free_values(struct router_workspace *space)
+{
+    for (size_t i = 0; i < space->count; i++) {
+        space->size -= space->rows[i]->value.capacity;
+        base_builder_fini(&space->rows[i]->value);
+        pages_drop(space, space->rows[i]);
+    }
+    base_builder_fini(&space->spare);
+}
+
+void router_workspace_fini(struct router_workspace *space)
+{
+    router_workspace_free_values(space);
+    for (size_t i = 0; i < space->count; i++) {
+        struct router_row *row = space->rows[i];
+        base_free(space->allocator, row, sizeof(*row) + row->key.size);
+    }
+    base_array_free(space->allocator, space->rows, &space->capacity, sizeof(struct router_row *));
+    base_hash_table_fini(&space->by_key);
+}
+
+/* ---- Rows ---- */
+
+struct router_row *router_workspace_find(const struct router_workspace *space,
+                                         struct base_bytes key)
+{
+    struct base_hash_search search = base_hash_table_search(&space->by_key, base_hash(key));
+    while (base_hash_search_next(&search)) {
+        struct router_row *row = search.item.pointer;
+        if (base_bytes_equal(row->key, key))
+            return row;
+    }
+    return NULL;
+}
+
+struct router_row *router_workspace_row(struct router_workspace *space, struct base_bytes key)
+{
+    struct router_row *row = router_workspace_find(space, key);
+    if (row != NULL)
+        return row;
+    row = base_alloc(space->allocator, sizeof(*row) + key.size);
+    *row = (struct router_row){.index = (uint32_t)space->count,
+                               .value = base_builder_empty(space->allocator),
+                               .key = base_bytes_of(row + 1, key.size),
+                               .space = space};
+    memcpy(row + 1, key.data, key.size);
+    base_hash_table_add(&space->by_key, base_hash(key), base_hash_pointer(row));
+    space->rows = base_array_reserve(space->allocator, space->rows, &space->capacity,
+                                     space->count + 1, sizeof(struct router_row *));
+    space->rows[space->count++] = row;
+    space->size += sizeof(*row) + key.size;
+    return row;
+}
+
+/* Call it before the row is written. */
+static void write_note(struct router_row *row)
+{
+    struct router_workspace *space = row->space;
+    if (row->is_noted)
+        return;
+    row->is_noted = true;
+    row->lived = row->now.live;
+    row->next_noted = NULL;
+    *(space->noted != NULL ? &space->noted_last->next_noted : &space->noted) = row;
+    space->noted_last = row;
+}
+
+void router_workspace_forget_writes(struct router_workspace *space)
+{
+    for (; space->noted != NULL; space->noted = space->noted->next_noted)
+        space->noted->is_noted = false;
+}
+
+/* ---- Collections ---- */
+
+struct router_pages *router_workspace_pages(struct router_workspace *space, struct router_row *row)
+{
+    if (row->pages == NULL) {
+        row->pages = router_pages_new(space->allocator);
+        space->size += row->pages->size;
+    }
+    return row->pages;
+}
+
+enum torc_status router_workspace_page(struct router_workspace *space, struct router_row *row,
+                                       uint64_t number, uint64_t size, struct base_bytes *ret_page)
+{
+    struct router_pages *pages = router_workspace_pages(space, row);
+    space->size -= pages->size;
+    enum torc_status status = router_pages_get(pages, number, size, ret_page);
+    space->size += pages->size;
+    if (status == TORC_IO)
+        router_workspace_want(space, row, ROUTER_DEPTH_PAGES);
+    return status;
+}
+
+static void head_set(struct router_workspace *space, struct router_row *row, struct base_bytes head)
+{
+    space->size -= row->value.capacity;
+    row->value.size = 0;
+    base_builder_append(&row->value, head);
+    space->size += row->value.capacity;
+    row->now.value = base_builder_bytes(&row->value);
+    row->now.summary = collection_head_summary(head);
+}
+
+void router_workspace_change(struct router_workspace *space, struct router_row *row,
+                             struct base_bytes changes, bool replaces, bool adds)
+{
+    struct collection_bundle bundle;
+    bool is_read = collection_bundle_read(changes, &bundle);
+    TORC_ASSERT(is_read);
+    write_note(row);
+    if (replaces) {
+        pages_drop(space, row);
+        row->now = (struct value_row){.live = true};
+    }
+    struct router_pages *pages = router_workspace_pages(space, row);
+    pages->replaces |= replaces;
+    pages->adds |= adds;
+    space->size -= pages->size;
+    router_pages_change(pages, &bundle);
+    space->size += pages->size;
+    space->copied += changes.size;
+    head_set(space, row, bundle.head);
+    row->written = row->was_put = true;
+    row->keeps_value = false;
+}
+
+/* Takes a FETCH's answer. If pages are still wanted, no command runs before they have come too. */
+static bool collection_fill(struct router_workspace *space, struct router_row *row,
+                            struct base_bytes bytes, bool has_head)
+{
+    struct collection_bundle bundle;
+    if (!collection_bundle_read(bytes, &bundle))
+        return false;
+    if (!has_head)
+        head_set(space, row, bundle.head);
+    if (bundle.pages.size == 0 && !has_head)
+        return true;
+    struct router_pages *pages = router_workspace_pages(space, row);
+    space->size -= pages->size;
+    router_pages_fill(pages, &bundle);
+    space->size += pages->size;
+    if (pages->wanted_count > 0)
+        router_workspace_want(space, row, ROUTER_DEPTH_PAGES);
+    return true;
+}
+
+/* ---- Reading ---- */
+
+void router_workspace_want(struct router_workspace *space, struct router_row *row,
+                           enum router_depth depth)
+{
+    if (depth <= row->wanted)
+        return;
+    if (row->wanted == row->read) {
+        row->next_wanted = NULL;
+        *(space->wanted != NULL ? &space->wanted_last->next_wanted : &space->wanted) = row;
+        space->wanted_last = row;
+    }
+    row->wanted = depth;
+}
+
+static enum router_depth depth_for(const struct wire_op *op)
+{
+    bool sets_expiry = op->type == WIRE_OP_EXPIRE || op->type == WIRE_OP_PERSIST;
+    return value_op_use(op) == VALUE_USE_HEAD || (sets_expiry && !wire_op_answers_value(op))
+               ? ROUTER_DEPTH_STAT
+               : ROUTER_DEPTH_VALUE;
+}
+
+void router_workspace_want_for(struct router_workspace *space, const struct wire_op *op)
+{
+    struct router_row *row = router_workspace_row(space, op->key);
+    /* Only a read brings the clock of the key's group. */
+    if (row->clock == 0 && op->expiry_mode >= WIRE_EXPIRY_RELATIVE)
+        router_workspace_want(space, row, ROUTER_DEPTH_STAT);
+    if (!router_row_is_replaced(row) && !value_op_is_blind(&space->run, op))
+        router_workspace_want(space, row, depth_for(op));
+}
+
+bool router_workspace_fill(struct router_workspace *space, struct router_row *row,
+                           const struct wire_result *result, uint64_t clock)
+{
+    bool live = result->kind != WIRE_RESULT_NIL;
+    /* The commit checks only the first version, and a SWAPDB may bring that one back. */
+    if (row->read != ROUTER_DEPTH_NONE && (!live || result->version != row->version) &&
+        !TORC_MUTANT(SECOND_READ_TRUSTED) &&
+        !(TORC_MUTANT(FETCH_MIXES_VERSIONS) && row->wanted == ROUTER_DEPTH_PAGES))
+        return false;
+    if (row->wanted == ROUTER_DEPTH_PAGES) {
+        row->wanted = row->read;
+        return result->kind == WIRE_RESULT_COLLECTION &&
+               collection_fill(space, row, result->bytes, true /* has_head */);
+    }
+    if (row->read == ROUTER_DEPTH_NONE) {
+        row->was_live = live;
+        row->stored_expiry_ms = live ? result->number : 0;
+        row->version = result->version;
+        row->clock = row->written && row->clock != 0 ? row->clock : clock;
+    }
+    row->wanted = row->read = live ? row->wanted : ROUTER_DEPTH_VALUE;
+    if (router_row_is_replaced(row))
+        return true;
+    row->now = (struct value_row){
+        .live = live, .expiry_ms = row->keeps_value ? row->now.expiry_ms : result->number};
+    if (result->kind == WIRE_RESULT_COLLECTION)
+        return collection_fill(space, row, result->bytes, false /* has_head */);
+    if (result->kind == WIRE_RESULT_STAT && row->read == ROUTER_DEPTH_STAT) {
+        uint64_t summary = base_get_le64(result->bytes.data);
+        if (base_summary_type(summary) == BASE_TYPE_STRING)
+            row->now.value.size = (size_t)summary;
+        else
+            row->now.summary = summary;
+        return true;
+    }
+    base_builder_append(&row->value, result->bytes);
+    row->now.value = base_builder_bytes(&row->value);
+    space->size += row->value.capacity;
+    return true;
+}
+
+/* ---- WATCH ---- */
+
+static struct wire_op check_of(struct base_bytes watch)
+{
+    struct wire_op check;
+    bool more = wire_op_next(&(struct wire_request){.ops = watch}, &(size_t){0}, &check);
+    TORC_ASSERT(more);
+    return check;
+}
+
+bool router_workspace_is_as_watched(const struct router_workspace *space, struct base_bytes watch)
+{
+    struct wire_op check = check_of(watch);
+    const struct router_row *row = router_workspace_find(space, check.key);
+    if (row->written && !TORC_MUTANT(WATCH_IGNORES_BATCH))
+        return false;
+    return check.condition == WIRE_IF_ABSENT ? !row->was_live : row->version == check.a;
+}
+
+/* Returns true if `a` cannot hold unless `b` does. The row must be as both want it. */
+static bool implies(struct wire_op a, struct wire_op b)
+{
+    if (a.flags != b.flags) /* The one without the flag is from before an upgrade. */
+        return a.flags == WIRE_OP_WATCH;
+    return a.b != b.b ? a.b < b.b : a.a <= b.a;
+}
+
+void router_workspace_watch(struct router_workspace *space, struct base_bytes watch)
+{
+    struct router_row *row = router_workspace_find(space, check_of(watch).key);
+    row->observed = true;
+    if (row->watch.size == 0 || implies(check_of(watch), check_of(row->watch)))
+        row->watch = watch;
+}
+
+/* ---- Writing ---- */
+
+void router_workspace_erase(struct router_row *row)
+{
+    write_note(row);
+    row->written = true;
+    row->keeps_value = false;
+    row->now = (struct value_row){.live = false};
+}
+
+struct base_builder router_workspace_lend(struct router_workspace *space, struct router_row *row)
+{
+    struct base_builder value = row->value;
+    TORC_ASSERT(router_row_is_replaced(row) || row->read == ROUTER_DEPTH_VALUE);
+    row->observed |= !row->written;
+    space->size -= value.capacity;
+    value.size = row->now.value.size; /* A deleted key keeps its buffer. */
+    return value;
+}
+
+void router_workspace_take_back(struct router_workspace *space, struct router_row *row,
+                                struct base_builder value, bool changed)
+{
+    space->size += value.capacity;
+    if (!changed)
+        return;
+    write_note(row);
+    space->copied += value.size - row->now.value.size;
+    row->value = value;
+    row->written = row->was_put = true;
+    row->keeps_value = false;
+    row->now = (struct value_row){.live = true,
+                                  .expiry_ms = row->now.live ? row->now.expiry_ms : 0,
+                                  .value = base_builder_bytes(&value)};
+}
+
+void router_workspace_move(struct router_row *from, struct router_row *to)
+{
+    struct base_builder value = from->value;
+    TORC_ASSERT(to->written);
+    if (to->now.live) { /* If not, its expiry has passed. */
+        from->value = to->value;
+        to->value = value;
+        to->now.value = from->now.value;
+    }
+    router_workspace_erase(from);
+}
+
+/* ---- The row interface ---- */
+
+/* The context of one operation. */
+struct row_run {
+    struct router_workspace *space;
+    const struct wire_op *op;
+    struct router_row *row;
+    size_t old_size;
+};
+
+static enum value_status row_get(void *context, struct base_bytes key, enum value_use use,
+                                 struct value_row *ret_row)
+{
+    struct row_run *at = context;
+    struct router_row *row = at->row;
+    (void)key;
+    (void)use; /* A change of the expiry needs less here than in a shard. */
+    if (!router_row_is_replaced(row))
+        router_workspace_want(at->space, row, depth_for(at->op));
+    if (row->wanted != row->read)
+        return VALUE_MISSING;
+    row->observed |= !row->written;
+    *ret_row = row->now;
+    at->old_size = ret_row->value.size;
+    return VALUE_OK;
+}
+
+static uint8_t *row_room(void *context, size_t size)
+{
+    struct router_workspace *space = ((struct row_run *)context)->space;
+    base_builder_clear(&space->spare);
+    return base_builder_grow(&space->spare, size + 1);
+}
+
+/* The result may point to the old value, so only a change of a range may move that. */
+static void row_put(void *context, struct base_bytes key, const struct value_change *change)
+{
+    const struct row_run *at = context;
+    struct router_workspace *space = at->space;
+    struct router_row *row = at->row;
+    struct base_builder before = row->value;
+    (void)key;
+    write_note(row);
+    row->keeps_value = change->kind == VALUE_CHANGE_EXPIRY && !router_row_is_replaced(row);
+    if (row->keeps_value) {
+        row->written = true;
+        row->now.expiry_ms = change->expiry_ms;
+        return;
+    }
+    if (change->kind == VALUE_CHANGE_RANGE) {
+        row->value.size = at->old_size;
+        (void)base_builder_grow(&row->value, change->size - at->old_size + 1);
+        value_patch(change, row->value.data, at->old_size);
+    } else if (change->kind == VALUE_CHANGE_WHOLE) {
+        row->value = space->spare;
+        space->spare = before;
+    }
+    row->value.size = change->size;
+    space->size = space->size - before.capacity + row->value.capacity;
+    row->written = row->was_put = true;
+    row->now =
+        (struct value_row){.live = true,
+                           .expiry_ms = change->expiry_ms,
+                           .value = base_builder_bytes(&row->value),
+                           .summary = change->kind == VALUE_CHANGE_EXPIRY ? row->now.summary : 0};
+}
+
+static void row_delete(void *context, struct base_bytes key)
+{
+    (void)key;
+    router_workspace_erase(((struct row_run *)context)->row);
+}
+
+const struct wire_result *router_workspace_run(struct router_workspace *space,
+                                               const struct wire_op *op, uint32_t value_size_max)
+{
+    static const struct value_rows rows = {row_get, row_room, row_put, row_delete};
+    struct row_run at = {.space = space, .op = op, .row = router_workspace_row(space, op->key)};
+    struct value_run *run = &space->run;
+    *run = (struct value_run){.rows = &rows,
+                              .context = &at,
+                              .clock = at.row->clock,
+                              .value_size_max = value_size_max,
+                              .values_left = SIZE_MAX};
+    enum value_status status = value_op_run(run, op);
+    run->context = NULL;
+    if (status == VALUE_MISSING)
+        return NULL;
+    space->copied += run->work;
+    return &run->result;
+}
+
+bool router_workspace_holds(struct router_workspace *space, const struct wire_op *check)
+{
+    struct router_row *row = router_workspace_find(space, check->key);
+    TORC_ASSERT(row->written || row->read != ROUTER_DEPTH_NONE);
+    row->observed |= !row->written;
+    return value_op_holds(check, &row->now);
+}

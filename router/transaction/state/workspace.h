@@ -1,0 +1,134 @@
+/*
+ * router/transaction/state/workspace -- the keys that transactions have read, and what they have
+ * written to them so far. Nodes know nothing of these writes until the commit.
+ *
+ * Keys are as nodes know them (base/key.h), and are copied. A row stays where it is until the end.
+ */
+#ifndef TORC_ROUTER_TRANSACTION_STATE_WORKSPACE_H
+#define TORC_ROUTER_TRANSACTION_STATE_WORKSPACE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/builder.h"
+#include "base/hash_table.h"
+#include "base/status.h"
+#include "value/op.h"
+
+/* How much of a key is read. Each value includes the earlier ones. */
+enum router_depth {
+    ROUTER_DEPTH_NONE,
+    ROUTER_DEPTH_STAT,
+    ROUTER_DEPTH_VALUE, /* The string, or the head of the collection. */
+    ROUTER_DEPTH_PAGES, /* Only wanted, and never read: a collection lacks some pages. */
+};
+
+struct router_row {
+    uint32_t index;
+    enum router_depth wanted, read;
+    /* So much was wanted when scout.c guessed that the key is absent. */
+    enum router_depth guessed;
+    bool was_live; /* These three are from the first read. */
+    uint64_t version, clock;
+    bool observed; /* A command depends on what was read, so the commit checks it. */
+    bool written;
+    /* Only its expiry was written. The value is still the stored one, and may not have been read. */
+    bool keeps_value;
+    uint64_t stored_expiry_ms; /* By the first read. */
+    bool was_put;              /* It got a value here, whether it still has one or not. */
+    struct value_row now;      /* If only STAT was read, the value has a size and no bytes. */
+    struct base_builder value;
+    struct router_pages *pages;   /* NULL: none. They count only while `now` is a collection. */
+    struct router_opened *opened; /* For collections.c. */
+    struct router_suffixes *predicted_for; /* Not NULL: read_ahead.c has named the row first. */
+    /* The encoded CHECK of a WATCH, borrowed. If there is one, it is the row's check. */
+    struct base_bytes watch;
+    struct base_bytes key;
+    struct router_row *next_wanted, *next_staged;
+    struct router_workspace *space;
+    /* For the list `noted`: whether the row is in it, and whether its key existed before. */
+    bool is_noted, lived;
+    struct router_row *next_noted;
+};
+
+struct router_workspace {
+    const struct base_allocator *allocator;
+    struct router_row **rows;
+    size_t count, capacity;
+    struct base_hash_table by_key;
+    struct router_row *wanted, *wanted_last; /* The rows that must be read before commands go on. */
+    /* The rows that were written since router_workspace_forget_writes, in that order. */
+    struct router_row *noted, *noted_last;
+    size_t size;               /* Bytes of all rows. */
+    size_t copied;             /* Bytes that operations have touched. The caller may reset it. */
+    struct base_builder spare; /* Takes the new value of a write, and then keeps the old one. */
+    struct value_run run;
+};
+
+struct router_workspace router_workspace_empty(const struct base_allocator *allocator);
+void router_workspace_fini(struct router_workspace *space);
+/* Frees most of the memory. Afterwards only router_workspace_fini may use the rows. */
+void router_workspace_free_values(struct router_workspace *space);
+
+/* Returns true if commands see a value that was written here, or no key, whatever is stored. */
+static inline bool router_row_is_replaced(const struct router_row *row)
+{
+    return row->written && !row->keeps_value;
+}
+
+/* NULL: no command has named the key. */
+struct router_row *router_workspace_find(const struct router_workspace *space,
+                                         struct base_bytes key);
+/* Adds the row if there is none. */
+struct router_row *router_workspace_row(struct router_workspace *space, struct base_bytes key);
+
+/* Adds the row to space->wanted, unless so much of it was read. */
+void router_workspace_want(struct router_workspace *space, struct router_row *row,
+                           enum router_depth depth);
+/* The same for as much as an operation needs, which may be nothing. */
+void router_workspace_want_for(struct router_workspace *space, const struct wire_op *op);
+/* Takes the result of the GET, FETCH or STAT that row->wanted asks for, and the clock of its answer. False:
+ * an earlier read found another version, so the workspace must not be used any more. */
+bool router_workspace_fill(struct router_workspace *space, struct router_row *row,
+                           const struct wire_result *result, uint64_t clock);
+/* Returns true if the row is as the encoded CHECK of a WATCH wants it. Only the commit can tell whether
+ * it always was. */
+bool router_workspace_is_as_watched(const struct router_workspace *space, struct base_bytes watch);
+/* Has the commit check that CHECK, unless it has one for the key that goes further back. */
+void router_workspace_watch(struct router_workspace *space, struct base_bytes watch);
+
+/* Runs an operation through the row interface (value/rows.h), at the time at which its row was read.
+ * The result is valid until the next operation. NULL: too little of the row was read. Then nothing has
+ * changed, and the row is in space->wanted. An expiry needs router_workspace_want_for before, since
+ * only a read brings the time. */
+const struct wire_result *router_workspace_run(struct router_workspace *space,
+                                               const struct wire_op *op, uint32_t value_size_max);
+/* Whether the condition of a CHECK holds now. Its row must have been read or written. */
+bool router_workspace_holds(struct router_workspace *space, const struct wire_op *check);
+/* Lends the value of a row that was read, so that a command can change it in place. */
+struct base_builder router_workspace_lend(struct router_workspace *space, struct router_row *row);
+/* Takes the lent value back. If it has changed, the key is written, and keeps its expiry. */
+void router_workspace_take_back(struct router_workspace *space, struct router_row *row,
+                                struct base_builder value, bool changed);
+/* Deletes `from`, and gives its value to `to` without a copy. `to` must just have been written. */
+void router_workspace_move(struct router_row *from, struct router_row *to);
+/* Returns the row's pages, which may be none yet. */
+struct router_pages *router_workspace_pages(struct router_workspace *space, struct router_row *row);
+
+/* Gets a page of the row's collection, as router_pages_get does, and wants the row if it is missing. */
+enum torc_status router_workspace_page(struct router_workspace *space, struct router_row *row,
+                                       uint64_t number, uint64_t size,
+                                       struct base_bytes *ret_page) TORC_MUST_CHECK;
+
+/* Takes the changes of a command on a collection, as a bundle. */
+void router_workspace_change(struct router_workspace *space, struct router_row *row,
+                             struct base_bytes changes, bool replaces, bool adds);
+
+/* Empties the list `noted`. */
+void router_workspace_forget_writes(struct router_workspace *space);
+
+/* Deletes a key, whatever it has. */
+void router_workspace_erase(struct router_row *row);
+
+#endif /* TORC_ROUTER_TRANSACTION_STATE_WORKSPACE_H */

@@ -1,0 +1,147 @@
+#include "router/transaction/blocking/waiters.h"
+
+#include "tests/lib/test_body.h"
+#include "tests/unit/router/with_shard.h"
+
+#define TEST(name) TEST_BODY(waiters, name, with_shard_begin, with_shard_end)
+
+TEST(the_oldest_waiter_is_served_first)
+{
+    with_shard_expect(1, "BLPOP other k 0|PING|", "");
+    with_shard_expect(2, "BLPOP k 0|", "");
+    with_shard_expect(3, "BLPOP k k 0|", "");
+    with_shard_expect(0, "RPUSH k a b|", ":2|");
+    with_shard_expect(1, "", "*2|$1|k|$1|a|+PONG|");
+    with_shard_expect(2, "", "*2|$1|k|$1|b|");
+    with_shard_expect(3, "", "");
+    with_shard_expect(0, "RPUSH k c|", ":1|");
+    with_shard_expect(3, "", "*2|$1|k|$1|c|");
+}
+
+/* The wait is longer than the timeout of a request, and costs one read a second. */
+TEST(a_wait_ends_at_its_time)
+{
+    with_shard_expect(1, "BLPOP k 5|", "");
+    with_shard_expect(1, "", "");
+    for (int i = 0; i < 49; i++)
+        with_shard_wait(100);
+    cr_assert(with_shard.reads == 4 && with_shard.writes == 0);
+    with_shard_expect(1, "", "");
+    with_shard_wait(100);
+    with_shard_expect(1, "", "*-1|");
+}
+
+TEST(a_lost_wake_costs_a_second)
+{
+    with_shard.loses_wakes = true;
+    with_shard_expect(1, "BZPOPMIN k 0|", "");
+    with_shard_expect(0, "ZADD k 1 m|", ":1|");
+    with_shard_expect(1, "", "");
+    with_shard_wait(1000);
+    with_shard_expect(1, "", "*3|$1|k|$1|m|$1|1|");
+}
+
+TEST(a_client_that_has_left_takes_nothing)
+{
+    with_shard_expect(1, "BLPOP k 0|SET after 1|", "");
+    router_connection_ended(with_shard.router, 1);
+    with_shard_expect(2, "BLPOP k 0|", "");
+    router_connection_closed(with_shard.router, 2);
+    with_shard_expect(0, "RPUSH k a|", ":1|");
+    with_shard_expect(0, "LLEN k|EXISTS after|", ":1|:0|");
+}
+
+TEST(a_waiter_may_serve_the_next)
+{
+    with_shard_expect(1, "BLPOP b 0|", "");
+    with_shard_expect(2, "BLMOVE a b LEFT LEFT 0|", "");
+    with_shard_expect(0, "SET a string|DEL a|RPUSH a x|", "+OK|:1|:1|");
+    with_shard_expect(2, "", "$1|x|");
+    with_shard_expect(1, "", "*2|$1|b|$1|x|");
+}
+
+TEST(all_readers_of_a_stream_get_its_next_entry)
+{
+    static const char entry[] = "*1|*2|$1|k|*1|*2|$3|2-0|*2|$1|f|$1|v|";
+    with_shard_expect(0, "XADD k 1 f v|XGROUP CREATE k g $|", "$3|1-0|+OK|");
+    with_shard_expect(1, "XREAD BLOCK 0 STREAMS k $|", "");
+    with_shard_expect(2, "XREADGROUP GROUP g c BLOCK 0 STREAMS k >|", "");
+    with_shard_expect(3, "XREADGROUP GROUP g d BLOCK 0 STREAMS k >|", "");
+    with_shard_expect(0, "XADD k 2 f v|", "$3|2-0|");
+    with_shard_expect(1, "", entry);
+    with_shard_expect(2, "", entry);
+    with_shard_expect(0, "DEL k|", ":1|");
+    with_shard_expect(3, "", "-UNBLOCKED the stream key no longer exists|");
+}
+
+TEST(a_router_that_stops_ends_all_waits)
+{
+    with_shard_expect(1, "BLPOP k 0|", "");
+    router_drain(with_shard.router);
+    with_shard_expect(1, "", "*-1|");
+    cr_assert(router_drained(with_shard.router));
+}
+
+TEST(a_router_is_freed_with_its_waiters)
+{
+    with_shard_expect(1, "BLPOP k 0|", "");
+    with_shard_expect(0, "MULTI|BLPOP k 0|EXEC|", "+OK|+QUEUED|*1|*-1|");
+}
+
+static void clients_add(int count, const char *lines)
+{
+    for (int i = 0; i < count; i++)
+        with_shard_add_silent_client(lines);
+}
+
+/* Each try allocates, so the calls of the allocator measure the tries. */
+static uint64_t work_of(const char *lines)
+{
+    uint64_t before = with_shard.fixture.counting.call_count;
+    with_shard_expect(0, lines, "...");
+    return with_shard.fixture.counting.call_count - before;
+}
+
+static void expect_no_cost_of_idle_clients(const char *wait, const char *job)
+{
+    clients_add(10, wait);
+    uint64_t few = work_of(job);
+    clients_add(200, wait);
+    cr_assert_lt(work_of(job), 2 * few, "%s", wait);
+}
+
+TEST(idle_clients_add_nothing_to_the_cost_of_a_write)
+{
+    with_shard_expect(0, "XGROUP CREATE x g $ MKSTREAM|XADD y 1 f v|", "+OK|$3|1-0|");
+    expect_no_cost_of_idle_clients("XREADGROUP GROUP g c BLOCK 0 STREAMS x >|", "XADD x * f v|");
+    with_shard_expect(0, "XPENDING x g|", "*4|:2|...");
+    expect_no_cost_of_idle_clients("BRPOP l 0|", "LPUSH l a|");
+    expect_no_cost_of_idle_clients("XREAD BLOCK 0 STREAMS y $|", "XSETID y 1|");
+    expect_no_cost_of_idle_clients("BZPOPMIN other 0|", "LPUSH other a|");
+}
+
+TEST(one_write_serves_many_waves)
+{
+    with_shard_expect(0, "XGROUP CREATE x g $ MKSTREAM|XGROUP CREATE x h $|", "+OK|+OK|");
+    clients_add(100, "XREAD BLOCK 0 STREAMS x $|INCR read|");
+    clients_add(100, "XREADGROUP GROUP g c COUNT 1 BLOCK 0 STREAMS x >|INCR g|");
+    clients_add(1, "XREADGROUP GROUP h c COUNT 1 BLOCK 0 STREAMS x >|INCR h|");
+    with_shard_expect(0, "EVAL \"for i = 1, 90 do redis.call('XADD', 'x', i, 'f', 'v') end\" 0|",
+                      "$-1|");
+    with_shard_expect(0, "MGET read g h|", "*3|$3|100|$2|90|$1|1|");
+    clients_add(100, "XREADGROUP GROUP g c BLOCK 0 STREAMS x >|INCR g|");
+    with_shard_expect(0, "XGROUP DESTROY x g|", ":1|");
+    with_shard_expect(0, "GET g|", "$3|200|");
+}
+
+TEST(waiters_for_another_type_or_id_hold_up_nobody)
+{
+    clients_add(100, "BZPOPMIN k 0|");
+    with_shard_expect(1, "BLPOP k 0|", "");
+    with_shard_expect(0, "RPUSH k a|", ":1|");
+    with_shard_expect(1, "", "*2|$1|k|$1|a|");
+    clients_add(100, "XREAD BLOCK 0 STREAMS x 9|");
+    with_shard_expect(1, "XREAD BLOCK 0 STREAMS x $|", "");
+    with_shard_expect(0, "XADD x 1 f v|", "$3|1-0|");
+    with_shard_expect(1, "", "*1|...");
+}

@@ -1,0 +1,139 @@
+#include "router/transaction/run/collections.h"
+
+#include <string.h>
+
+#include "router/command/key/call.h"
+#include "tests/lib/test_body.h"
+#include "tests/unit/collection/stored.h"
+#include "tests/unit/router/with_shard.h"
+
+static void set_up(void)
+{
+    with_shard_begin();
+    on_machine_call(&with_shard.fixture, "RPUSH l 1..1000:#");
+    on_machine_call(&with_shard.fixture, "ZADD z 1..500:#,#");
+}
+
+#define TEST(name) TEST_BODY(collections, name, set_up, with_shard_end)
+
+/* The shard tries the command, so its first answer has the pages of all levels. */
+TEST(a_command_on_one_key_reads_once)
+{
+    with_shard_expect(0, "LRANGE l 499 500|", "*2|$3|500|$3|501|");
+    cr_assert(with_shard.reads == 1 && with_shard.writes == 0);
+    with_shard_expect(0, "ZREMRANGEBYSCORE z 100 399|", ":300|");
+    cr_assert(with_shard.reads == 1 && with_shard.writes == 1);
+    with_shard_expect(0, "ZRANGE z 98 99|", "*2|$2|99|$3|400|");
+}
+
+TEST(later_commands_see_the_pages_of_earlier_ones)
+{
+    with_shard_expect(
+        0, "MULTI|LSET l 500 x|LTRIM l 400 600|LPOS l x|LTRIM l 0 1|LRANGE l 0 -1|EXEC|",
+        "+OK|+QUEUED|+QUEUED|+QUEUED|+QUEUED|+QUEUED|*5|+OK|+OK|:100|+OK|*2|$3|401|$3|402|");
+    cr_assert_eq(with_shard.writes, 1);
+    with_shard_expect(0, "LRANGE l 0 -1|", "*2|$3|401|$3|402|");
+}
+
+/* with_shard_end finds the pages that any of these leaves behind. */
+TEST(a_value_may_be_replaced_after_it_was_changed)
+{
+    with_shard_expect(0,
+                      "MULTI|LREM l 1 500|SORT z STORE l|LTRIM l 200 -1|ZREM z 7|DEL z|SORT l "
+                      "STORE z|SET l v|EXEC|",
+                      "+OK|+QUEUED|+QUEUED|+QUEUED|+QUEUED|+QUEUED|+QUEUED|+QUEUED|*7|:1|:500|+OK|:"
+                      "1|:1|:300|+OK|");
+    with_shard_expect(0, "GET l|LINDEX z 150|", "$1|v|$3|351|");
+    with_shard_expect(0, "COPY z c|RENAME z l|LINDEX l 150|LINDEX c -1|", ":1|+OK|$3|351|$3|500|");
+}
+
+TEST(an_expiry_stays_with_a_change_and_goes_with_the_value)
+{
+    with_shard_expect(0, "MULTI|EXPIRE l 100|LREM l 1 500|LREM z 1 1|EXPIRE z 50|EXEC|",
+                      "+OK|+QUEUED|+QUEUED|+QUEUED|+QUEUED|*4|:1|:1|"
+                      "-WRONGTYPE Operation against a key holding the wrong kind of value|:1|");
+    with_shard_expect(0, "LREM l 1 7|TTL l|TTL z|ZCARD z|", ":1|:100|:50|:500|");
+    with_shard_expect(0, "ZRANGESTORE z z 0 99|TTL z|", ":100|:-1|");
+    with_shard_expect(0, "MULTI|LREM l 1 8|PERSIST l|EXEC|TTL l|LLEN l|",
+                      "+OK|+QUEUED|+QUEUED|*2|:1|:1|:-1|:997|");
+}
+
+TEST(watch_notices_an_expiry_that_came_and_went)
+{
+    with_shard_expect(1, "WATCH l|", "+OK|");
+    with_shard_expect(
+        0, "EVAL \"redis.call('EXPIRE', 'l', 9) return redis.call('PERSIST', 'l')\" 0|", ":1|");
+    with_shard_expect(1, "MULTI|LLEN l|EXEC|TTL l|", "+OK|+QUEUED|*-1|:-1|");
+}
+
+TEST(a_script_runs_on_pages)
+{
+    with_shard_expect(
+        0, "EVAL \"for i = 1, 600 do redis.call('ZADD', 'z', i, redis.call('RPOP', 'l')) end\" 0|",
+        "$-1|");
+    with_shard_expect(0, "LLEN l|ZCARD z|ZSCORE z 401|", ":400|:1000|$3|600|");
+}
+
+TEST(a_failed_command_changes_nothing)
+{
+    with_shard_expect(0, "LMOVE l z LEFT LEFT|",
+                      "-WRONGTYPE Operation against a key holding the wrong kind of value|");
+    cr_assert_eq(with_shard.writes, 0);
+    with_shard_expect(0, "LLEN l|", ":1000|");
+}
+
+/* Runs a command on the model. Appends its words to `lines`, and its reply to `replies`. */
+static void model_run(struct stored *model, const char *text, struct base_builder *lines,
+                      struct base_builder *replies)
+{
+    struct line line = line_read(text);
+    for (size_t i = 0; i < line.count; i++) {
+        base_builder_append(lines, line.args[i]);
+        base_builder_text(lines, i + 1 < line.count ? " " : "|");
+    }
+    size_t size = replies->size;
+    stored_run(model, text);
+    router_collection_reply(base_builder_bytes(&model->reply), 2 /* protocol */, replies);
+    for (size_t at = size; at < replies->size; at++) {
+        if (replies->data[at] != '\r')
+            replies->data[size++] = replies->data[at] == '\n' ? '|' : replies->data[at];
+    }
+    replies->size = size;
+}
+
+/* Random transactions reply as their commands do one after another on pages in memory. Commands that draw
+ * elements are left out, and so are patterns, for which the model has too few keys. */
+TEST_BODY(collections, transactions_equal_their_commands, with_shard_begin, with_shard_end)
+{
+    enum { SIZE = 80, ROUNDS = 300 };
+    struct base_builder lines = base_builder_empty(with_shard.fixture.allocator), replies = lines;
+    struct base_prng prng = base_prng_seeded(1);
+    struct stored model;
+    stored_init(&model, 128);
+    model.config.now_ms = FIXTURE_START_MS;
+    for (size_t round = 0, filled = 0; round < ROUNDS; round++) {
+        filled = round % 30 == 0 ? 0 : filled;
+        size_t count = filled == 0 ? 8 + SIZE + SIZE / 8 : 1 + round % 7;
+        lines.size = replies.size = 0;
+        base_builder_text(&lines, "MULTI|");
+        base_builder_text(&replies, "+OK|");
+        for (size_t i = 0; i < count; i++)
+            base_builder_text(&replies, "+QUEUED|");
+        base_builder_format(&replies, "*%zu|", count);
+        while (count > 0) {
+            const char *text = line_filling(filled++, SIZE);
+            text = text != NULL ? text : line_random(&prng, "hlszx"[round % 5], SIZE);
+            if (strstr(text, "RAND") != NULL || strstr(text, "SPOP") != NULL ||
+                strstr(text, "->") != NULL)
+                continue;
+            model_run(&model, text, &lines, &replies);
+            count--;
+        }
+        base_builder_append(&lines, base_bytes_of("EXEC|", 6));
+        *base_builder_grow(&replies, 1) = 0;
+        with_shard_expect(0, (char *)lines.data, (char *)replies.data);
+    }
+    base_builder_fini(&lines);
+    base_builder_fini(&replies);
+    stored_fini(&model);
+}

@@ -32,7 +32,8 @@ failures=() # "TIER: name". Printed at the end.
 skips=()    # "name: reason".
 
 unit_tags=(unit golden property)
-bazel_flags=(--noshow_progress --jobs="$(nproc)")
+# Builds get the same commit as `bazel test` (.bazelrc). Otherwise each tier would link the programs twice.
+bazel_flags=(--noshow_progress --jobs="$(nproc)" --workspace_status_command='tools/commit.sh --for-tests')
 long_flags=()
 if ((long)); then
     long_flags=(--test_timeout=3600 --test_env=TORC_FUZZ_INPUTS=100000000 --test_env=TORC_FUZZ_MS=60000

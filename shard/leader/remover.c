@@ -2,6 +2,7 @@
 
 #include "base/deadline.h"
 #include "base/hlc.h"
+#include "shard/machine/machine.h"
 
 enum {
     SHARE_SIZE = 64 << 10, /* Bytes of an entry for each share, ... */

@@ -1,21 +1,12 @@
 #include "base/mutant.h"
-#include "shard/machine/stages_int.h"
-#include "wire/cover.h"
+#include "shard/machine/expiry_int.h"
+#include "shard/machine/machine_int.h"
+#include "shard/machine/txn_int.h"
+#include "shard/machine/vnodes_int.h"
 
 /*
- * Applies entries and answers reads. A request that writes is checked in this order, for the
- * reasons in docs/understand/requests.md:
- *
- *  1. The group owns the vnode of the first written key. The request's record is stored with it.
- *  2. The request has no record. If it has one, the recorded answer is given again.
- *  3. The request's last time has not passed.
- *  4. The loading mark allows the request, and the group owns the vnodes of all other keys.
- *  5. No transaction has locked a key.
- *  6. From feature level 7 on: the entry has room for the request's work, the request records for its
- *     answer, and the request is within its own limits (work.c).
- *
- * Then it runs, and its answer becomes its record. The sizes of elements are not known before the run. So
- * from level 14 on, a request that a limit might stop halfway runs tentatively, and is refused if one does.
+ * Applies entries, answers reads, and admits requests before they are proposed. shard/machine/request.c
+ * checks and runs each request of a client.
  */
 
 /* Each entry deletes up to this many expired blocks of request records. An entry adds at most one
@@ -105,326 +96,23 @@ static enum torc_status entry_check(struct shard_needs *needs, struct base_bytes
     return TORC_OK;
 }
 
-/* ---- Running one request ---- */
-
-/* The places on the ring that a request touches. */
-struct request_plan {
-    /* For each operation: the token of its key; the first token of a walk with WIRE_OP_COVER; or
-     * 0. */
-    const uint64_t *tokens;
-    uint32_t record_vnode; /* The vnode of the first written key. SHARD_RECORD_VNODE_NONE: none. */
-    bool writes;
-};
-
-static struct request_plan request_plan(struct shard_machine *machine,
-                                        const struct wire_request *request)
-{
-    size_t size = request->op_count * sizeof(uint64_t);
-    uint64_t *tokens = (uint64_t *)(void *)base_builder_resize(&machine->tokens, size);
-    struct request_plan plan = {.tokens = tokens, .record_vnode = SHARD_RECORD_VNODE_NONE};
-    struct wire_op op;
-    size_t cursor = 0;
-    for (uint16_t i = 0; wire_op_next(request, &cursor, &op); i++) {
-        unsigned vnode_bits = machine->config.vnode_bits;
-        tokens[i] = op.key.size > 0                   ? ring_token(op.key, vnode_bits)
-                    : (op.flags & WIRE_OP_COVER) != 0 ? op.a
-                                                      : 0;
-        if (!wire_op_writes(op.type))
-            continue;
-        if (!plan.writes && op.key.size > 0)
-            plan.record_vnode = ring_vnode(tokens[i], vnode_bits);
-        plan.writes = true;
-    }
-    return plan;
-}
-
-/* Finds the first vnode that the request needs and the group does not own. Returns false if the
- * group owns all of them. */
-static bool find_moved_vnode(const struct shard_machine *machine,
-                             const struct wire_request *request, const struct request_plan *plan,
-                             uint32_t *ret_vnode)
-{
-    struct wire_op op;
-    size_t cursor = 0;
-    for (uint16_t i = 0; wire_op_next(request, &cursor, &op); i++) {
-        uint32_t vnode = ring_vnode(plan->tokens[i], machine->config.vnode_bits);
-        bool names_vnode = op.key.size > 0 || (op.flags & WIRE_OP_COVER) != 0;
-        if (names_vnode && !shard_vnode_owned(machine, vnode)) {
-            *ret_vnode = vnode;
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Adds an answer without results. */
-static struct base_bytes answer_refusal(struct shard_run *run, struct wire_client_id client,
-                                        uint64_t number, enum wire_answer_status status,
-                                        uint64_t detail)
-{
-    uint64_t clock = run->clock > run->stamp ? run->clock : run->stamp;
-    shard_answer_begin(run, status, number, clock, detail);
-    return shard_answer_end(run, client, number);
-}
-
-struct base_bytes shard_answer_moved(struct shard_run *run, struct wire_client_id client,
-                                     uint64_t number, uint32_t vnode)
-{
-    /* `to` is the group that got the vnode from this one. 0: this group never owned it. */
-    uint32_t group = shard_vnode_state(run->machine, vnode)->move.to;
-    return answer_refusal(run, client, number, WIRE_MOVED, (uint64_t)vnode << 32 | group);
-}
-
-static struct base_bytes answer_moved(struct shard_run *run, const struct wire_request *request,
-                                      uint32_t vnode)
-{
-    return shard_answer_moved(run, request->client, request->number, vnode);
-}
-
-static struct base_bytes answer_costly(struct shard_run *run, const struct wire_request *request)
-{
-    return answer_refusal(run, request->client, request->number, WIRE_REFUSED, WIRE_REFUSED_COSTLY);
-}
-
-/* Answers a request that must not run in this group: the loading mark keeps it out, or one of its
- * vnodes is elsewhere. Returns false if the request may run. */
-static bool answer_if_kept_out(struct shard_run *run, const struct wire_request *request,
-                               const struct request_plan *plan, struct base_bytes *ret_answer)
-{
-    uint32_t moved;
-    if (shard_settings_refuse(&run->machine->settings, request->client, plan->writes)) {
-        *ret_answer =
-            answer_refusal(run, request->client, request->number, WIRE_REFUSED, TORC_LOADING);
-        return true;
-    }
-    if (!find_moved_vnode(run->machine, request, plan, &moved))
-        return false;
-    *ret_answer = answer_moved(run, request, moved);
-    return true;
-}
-
-/* The clock at which operation `index` of a request runs. Each takes one tick, but in a read-only
- * request none does. */
-static uint64_t op_tick(const struct shard_run *run, uint64_t before, uint16_t index)
-{
-    return run->batch != NULL ? before + 1 + index : before;
-}
-
-/* Evaluates all CHECKs before any operation runs, so that a failed one leaves nothing to undo.
- * *ret_failed is the index of the first CHECK that failed, or op_count. TORC_TOO_LARGE: those of a read
- * outside the log have passed the limit of a request. */
-static enum torc_status request_checks(struct shard_run *run, const struct wire_request *request,
-                                       const struct request_plan *plan, uint64_t before,
-                                       uint16_t *ret_failed)
-{
-    struct wire_op op;
-    size_t cursor = 0;
-    uint16_t i = 0;
-    for (; wire_op_next(request, &cursor, &op); i++) {
-        if (op.type == WIRE_OP_STAGE_COMMIT && !shard_stage_is_whole(run->machine, &op) &&
-            !TORC_MUTANT(STAGE_COMMIT_UNCHECKED))
-            break;
-        if (op.type != WIRE_OP_CHECK)
-            continue;
-        run->clock = op_tick(run, before, i);
-        struct shard_row row;
-        if (run->batch == NULL && run->machine->work - run->request_work > WIRE_REQUEST_TOUCHED_MAX)
-            return TORC_TOO_LARGE;
-        enum torc_status status =
-            shard_row_read_for(run, plan->tokens[i], op.key, value_op_use(&op), &row);
-        if (status != TORC_OK)
-            return status;
-        status = shard_check_run(run, &op, plan->tokens[i], &row);
-        shard_row_release(&row);
-        if (status != TORC_OK && status != TORC_CONDITION)
-            return status;
-        bool holds = status == TORC_OK;
-        if (!holds && !TORC_MUTANT(CHECK_IGNORED))
-            break;
-    }
-    *ret_failed = i;
-    return TORC_OK;
-}
-
-/* Runs a request and adds its answer, which *ret_answer borrows from the outcomes. If the request
- * writes, the group's clock moves on by one tick for each operation.
- * TORC_DAMAGED, TORC_STALE, TORC_IO, TORC_TOO_LARGE: there is no answer. */
-static enum torc_status request_run(struct shard_run *run, const struct wire_request *request,
-                                    const struct request_plan *plan, struct base_bytes *ret_answer)
-{
-    struct shard_machine *machine = run->machine;
-    uint64_t before = shard_request_clock(run, request->op_count);
-    uint16_t failed;
-    enum torc_status status = request_checks(run, request, plan, before, &failed);
-    if (status != TORC_OK)
-        return status;
-    uint64_t after = op_tick(run, before, (uint16_t)(request->op_count - 1));
-    machine->state.clock = after;
-    if (failed < request->op_count) {
-        run->clock = after;
-        *ret_answer =
-            answer_refusal(run, request->client, request->number, WIRE_CHECK_FAILED, failed);
-        return TORC_OK;
-    }
-    shard_answer_begin(run, WIRE_DONE, request->number, after > run->stamp ? after : run->stamp,
-                       machine->databases.swaps);
-    run->values_left = machine->settings.limits.request_size_max;
-    run->is_cut_short = false;
-    struct wire_op op;
-    size_t cursor = 0;
-    for (uint16_t i = 0; wire_op_next(request, &cursor, &op); i++) {
-        if (i == 0 || !TORC_MUTANT(VERSION_SHARED))
-            run->clock = op_tick(run, before, i);
-        status = shard_op_run(run, &op, plan->tokens[i]);
-        if (status != TORC_OK) {
-            shard_answer_drop(run);
-            return status;
-        }
-        if (run->is_cut_short && shard_runs_whole(run)) {
-            shard_answer_drop(run);
-            *ret_answer = answer_costly(run, request);
-            return TORC_OK;
-        }
-    }
-    *ret_answer = shard_answer_end(run, request->client, request->number);
-    return TORC_OK;
-}
-
-/* As request_run, but makes the changes only after the last operation. */
-static enum torc_status request_try(struct shard_run *run, const struct wire_request *request,
-                                    const struct request_plan *plan, struct base_bytes *ret_answer)
-{
-    struct shard_outcome outcome = {
-        .kind = SHARD_ANSWERED, .client = request->client, .number = request->number};
-    shard_rows_settle(run); /* The drafts of earlier requests must not go with this one. */
-    struct shard_run tentative = shard_tentative_begin(run);
-    tentative.has_drafts = true;
-    tentative.kept_size = 0;
-    tentative.request_work = run->machine->work;
-    enum torc_status status = request_run(&tentative, request, plan, &outcome.answer);
-    shard_rows_settle(&tentative);
-    run->clock = tentative.clock;
-    if (status == TORC_OK && wire_answer_status_of(outcome.answer) == WIRE_DONE)
-        status = shard_tentative_keep(run);
-    shard_tentative_end(run->machine);
-    if (status != TORC_OK)
-        return status;
-    shard_outcomes_add(run->outcomes, &outcome);
-    *ret_answer = outcome.answer;
-    return TORC_OK;
-}
-
 /* ---- Applying ---- */
-
-/* Answers a retry with the recorded answer. */
-static struct base_bytes answer_again(struct shard_run *run, const struct wire_request *request,
-                                      struct base_bytes answer)
-{
-    struct shard_outcome outcome = {.kind = SHARD_ANSWERED,
-                                    .client = request->client,
-                                    .number = request->number,
-                                    .answer = answer};
-    run->machine->counters.from_records++;
-    shard_outcomes_add(run->outcomes, &outcome);
-    return answer;
-}
-
-/* Makes the checks 1 to 3 above. Returns true if one of them has answered the request, so that it
- * must not run. */
-static bool answer_without_running(struct shard_run *run, const struct wire_request *request,
-                                   const struct request_plan *plan, struct base_bytes *ret_answer)
-{
-    struct shard_machine *machine = run->machine;
-    if (plan->record_vnode != SHARD_RECORD_VNODE_NONE &&
-        !shard_vnode_owned(machine, plan->record_vnode)) {
-        *ret_answer = answer_moved(run, request, plan->record_vnode);
-        return true;
-    }
-    struct shard_record record;
-    if (plan->writes && !TORC_MUTANT(RECORD_NOT_ASKED) &&
-        shard_records_find(&machine->records, request->client, request->number, run->entry_clock,
-                           &record)) {
-        *ret_answer = answer_again(run, request, record.answer);
-        return true;
-    }
-    if (plan->writes && request->last_time < run->entry_clock &&
-        !TORC_MUTANT(LAST_TIME_UNCHECKED)) {
-        machine->counters.too_late++;
-        *ret_answer = answer_refusal(run, request->client, request->number, WIRE_TOO_LATE, 0);
-        return true;
-    }
-    return false;
-}
-
-/* Makes the checks 4 to 6, then runs the request. Does not record it. */
-static enum torc_status request_check_and_run(struct shard_run *run,
-                                              const struct wire_request *request,
-                                              const struct request_plan *plan, bool is_recorded,
-                                              enum shard_request_fate *ret_fate,
-                                              struct base_bytes *ret_answer)
-{
-    if (answer_if_kept_out(run, request, plan, ret_answer)) {
-        *ret_fate = SHARD_REQUEST_REFUSED;
-        return TORC_OK;
-    }
-    if (shard_txn_has_locked(run->machine, request) && !TORC_MUTANT(TXN_LOCKS_UNSEEN)) {
-        *ret_fate = SHARD_REQUEST_BLOCKED;
-        return TORC_OK;
-    }
-    enum shard_verdict verdict = SHARD_VERDICT_RUNS;
-    run->has_drafts = shard_is_guarded(run->machine);
-    run->kept_size = 0;
-    run->request_work = run->machine->work;
-    enum torc_status status =
-        run->has_drafts ? shard_request_judge(run, request, plan->tokens, is_recorded, &verdict)
-                        : TORC_OK;
-    if (status != TORC_OK)
-        return status;
-    *ret_fate = verdict == SHARD_VERDICT_DEFERRED ? SHARD_REQUEST_DEFERRED
-                : verdict == SHARD_VERDICT_BUSY   ? SHARD_REQUEST_REFUSED
-                                                  : SHARD_REQUEST_RAN;
-    if (verdict == SHARD_VERDICT_BUSY)
-        *ret_answer = answer_refusal(run, request->client, request->number, WIRE_BUSY, 0);
-    if (verdict == SHARD_VERDICT_TOO_LARGE)
-        *ret_answer = answer_costly(run, request);
-    if (verdict == SHARD_VERDICT_TRIED)
-        return request_try(run, request, plan, ret_answer);
-    return verdict == SHARD_VERDICT_RUNS ? request_run(run, request, plan, ret_answer) : TORC_OK;
-}
-
-enum torc_status shard_request_evaluate(struct shard_run *run, const struct wire_request *request,
-                                        bool with_record, enum shard_request_fate *ret_fate,
-                                        struct base_bytes *ret_answer)
-{
-    struct request_plan plan = request_plan(run->machine, request);
-    run->clock = run->machine->state.clock;
-    if (with_record && answer_without_running(run, request, &plan, ret_answer)) {
-        *ret_fate = SHARD_REQUEST_REFUSED;
-        return TORC_OK;
-    }
-    enum torc_status status =
-        request_check_and_run(run, request, &plan, with_record, ret_fate, ret_answer);
-    shard_rows_settle(run);
-    if (status == TORC_OK && *ret_fate == SHARD_REQUEST_DEFERRED)
-        *ret_fate = SHARD_REQUEST_BLOCKED;
-    return status;
-}
 
 /* Applies a client's request. If it ran and writes, records its answer for retries. */
 static enum torc_status client_request_apply(struct shard_run *run,
                                              const struct wire_request *request)
 {
     struct shard_machine *machine = run->machine;
-    struct request_plan plan = request_plan(machine, request);
+    struct shard_request_plan plan = shard_request_plan(machine, request);
     struct base_bytes answer;
     enum shard_request_fate fate;
     run->clock = machine->state.clock;
-    if (answer_without_running(run, request, &plan, &answer))
+    if (shard_answer_without_running(run, request, &plan, &answer))
         return TORC_OK;
     enum torc_status status =
         wire_request_is_staged(request)
             ? shard_part_run(run, request, &fate, &answer)
-            : request_check_and_run(run, request, &plan, plan.writes, &fate, &answer);
+            : shard_request_check_and_run(run, request, &plan, plan.writes, &fate, &answer);
     run->has_drafts = false; /* They stay for the next request. */
     if (status == TORC_OK && (fate == SHARD_REQUEST_BLOCKED || fate == SHARD_REQUEST_DEFERRED)) {
         struct shard_outcome outcome = {.kind = fate == SHARD_REQUEST_BLOCKED ? SHARD_LOCKED
@@ -455,7 +143,7 @@ static enum torc_status internal_request_apply(struct shard_run *run,
     shard_rows_settle(run);
     for (size_t cursor = 0; wire_op_next(request, &cursor, &op);) {
         run->clock = ++run->machine->state.clock;
-        enum torc_status status = shard_op_run(run, &op, 0 /* token */);
+        enum torc_status status = shard_leader_op_run(run, &op);
         if (status != TORC_OK)
             return status;
     }
@@ -593,34 +281,12 @@ enum torc_status shard_machine_read(struct shard_machine *machine,
     TORC_ASSERT(!machine->unwritten);
     TORC_ASSERT(!wire_request_writes(request));
     struct wire_request stored = shard_request_stored(machine, request);
-    request = &stored;
-    struct request_plan plan = request_plan(machine, request);
-    struct shard_run run = {
-        .machine = machine,
-        .hold = hold,
-        .outcomes = outcomes,
-        .clock = machine->state.clock,
-        .stamp = stamp,
-        .request_work = machine->work,
-        .has_drafts = request->op_count > 1,
-        .is_bounded = request->flags == WIRE_REQUEST_BOUNDED,
-    };
-    struct base_bytes answer;
-    if (answer_if_kept_out(&run, request, &plan, &answer))
-        return TORC_OK;
-    if (shard_txn_has_locked(machine, request) && !TORC_MUTANT(TXN_READS_UNLOCKED))
-        return TORC_BUSY;
-    enum torc_status status = request_run(&run, request, &plan, &answer);
-    shard_rows_settle(&run);
-    if (status == TORC_TOO_LARGE) {
-        (void)answer_refusal(&run, request->client, request->number, WIRE_REFUSED, TORC_TOO_LARGE);
-        return TORC_OK;
-    }
+    enum torc_status status = shard_request_read(machine, &stored, stamp, hold, outcomes);
     /* The run has stopped at its first missing row. The others should come together with that one. */
     if (status == TORC_IO && request->op_count > 1)
-        shard_needs_request(&(struct shard_needs){.machine = machine, .hold = hold}, request);
-    TORC_ASSERT(status == TORC_OK || status == TORC_STALE || status == TORC_IO ||
-                status == TORC_DAMAGED);
+        shard_needs_request(&(struct shard_needs){.machine = machine, .hold = hold}, &stored);
+    TORC_ASSERT(status == TORC_OK || status == TORC_STALE || status == TORC_BUSY ||
+                status == TORC_IO || status == TORC_DAMAGED);
     return status;
 }
 
@@ -635,7 +301,7 @@ enum torc_status shard_machine_admit(struct shard_machine *machine,
     uint64_t clock = machine->state.clock;
     if (shard_records_find(&machine->records, request->client, request->number, clock, &record)) {
         struct shard_run run = {.machine = machine, .outcomes = outcomes};
-        (void)answer_again(&run, request, record.answer);
+        (void)shard_answer_again(&run, request, record.answer);
         return TORC_EXISTS;
     }
     uint64_t now = clock > stamp ? clock : stamp;

@@ -1,7 +1,7 @@
 #include "shard/machine/changes.h"
 
 #include "base/mutant.h"
-#include "shard/machine/machine_int.h"
+#include "shard/machine/rows_int.h"
 
 void shard_machine_note_changes(struct shard_machine *machine, struct shard_changes *changes)
 {
@@ -88,4 +88,11 @@ void shard_changes_commit(const struct shard_machine *machine, bool begins)
 {
     if (machine->changes != NULL)
         machine->changes->is_commit = begins;
+}
+
+void shard_vnode_written(const struct shard_machine *machine, uint64_t token, struct base_bytes key)
+{
+    uint32_t vnode = ring_vnode(token, machine->config.vnode_bits);
+    if (machine->watch.vnodes[vnode])
+        machine->watch.watcher.written(machine->watch.watcher.context, vnode, key);
 }

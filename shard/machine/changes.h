@@ -8,7 +8,7 @@
 #ifndef TORC_SHARD_MACHINE_CHANGES_H
 #define TORC_SHARD_MACHINE_CHANGES_H
 
-#include "shard/machine/machine.h"
+#include "shard/machine/state.h"
 #include "wire/changes.h"
 
 /* Past so many bytes, one WIRE_CHANGE_ALL stands for further written keys. Expired ones get as much again. */

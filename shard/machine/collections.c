@@ -15,6 +15,7 @@
 #include "collection/words.h"
 #include "ring/token.h"
 #include "shard/machine/pages.h"
+#include "shard/machine/requests_int.h"
 
 /* Shares of an entry's work: pages of 2 KiB; a FETCH answers 4 MiB, and its trial reads 1 MiB. */
 enum { PAGE_SHARE = 16 << 10, FETCH_SHARE = 8, TRIAL_SHARE = 32, PAGE_SIZE_TESTS_MIN = 128 };
@@ -369,7 +370,8 @@ enum torc_status shard_collection_run(struct shard_run *run, const struct wire_o
                     (run->batch == NULL && run->is_cut_short) ||
                     (op->type == WIRE_OP_FETCH && run->values_left == 0);
     if (op->type == WIRE_OP_FETCH && (!row.live || row.head.size == 0))
-        status = shard_op_run(run, &(struct wire_op){.type = WIRE_OP_GET, .key = op->key}, token);
+        status =
+            shard_key_op_run(run, &(struct wire_op){.type = WIRE_OP_GET, .key = op->key}, token);
     else if (is_store)
         store_run(run, op, token, &row);
     else if (op->type == WIRE_OP_STORE_MORE)

@@ -1,4 +1,5 @@
 #include "base/mutant.h"
+#include "shard/machine/requests_int.h"
 #include "shard/machine/stages_int.h"
 
 /*
@@ -57,21 +58,11 @@ enum torc_status shard_swap_run(struct shard_run *run, const struct wire_op *op)
     return TORC_OK;
 }
 
-static bool is_swap(const struct wire_request *request)
-{
-    return request->ops.data[0] == WIRE_OP_SWAP;
-}
-
-bool shard_swap_holds_back(const struct shard_machine *machine, const struct wire_request *request)
-{
-    return machine->swaps_prepared > 0 && !is_swap(request) && !TORC_MUTANT(SWAP_LOCKS_NOTHING);
-}
-
 bool shard_request_keys_fit(const struct shard_machine *machine, const struct wire_request *request)
 {
     struct wire_op op, first = {0};
     size_t cursor = 0;
-    bool swap = is_swap(request);
+    bool swap = shard_request_is_swap(request);
     if (wire_op_info(request->ops.data[0])->kind == WIRE_KIND_STAGE)
         return shard_stage_request_fits(request);
     if (swap && request->op_count != 1U << machine->config.vnode_bits)

@@ -1,5 +1,5 @@
 #include "base/mutant.h"
-#include "shard/machine/machine_int.h"
+#include "shard/machine/txn_int.h"
 #include "shard/machine/prepared.h"
 
 /*

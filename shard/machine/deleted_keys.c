@@ -1,7 +1,7 @@
 #include "base/hash.h"
 #include "base/hash_table.h"
 #include "base/mutant.h"
-#include "shard/machine/machine_int.h"
+#include "shard/machine/rows_int.h"
 
 /*
  * Remembers which keys the group has deleted lately. A deleted key has no row, so only this list

@@ -1,98 +1,16 @@
 #include "base/key.h"
 #include "base/mutant.h"
-#include "shard/machine/machine_int.h"
+#include "shard/machine/expiry_int.h"
+#include "shard/machine/requests_int.h"
 #include "shard/machine/pages.h"
 
 /*
- * Keeps the expiry index, and removes expired keys. The index has a row for each key with an expiry, in the
- * order of the expiries. The row holds the version of the key's row.
+ * Removes expired keys.
  *
- * Below feature level 14, a blind write replaces a row without reading it. So it cannot delete the index row
- * of the old expiry. That outdated row stays until its time comes, or until the sweep meets it (sweep.c).
- *
- * The leader searches the index (removal.c) and proposes REMOVE_EXPIRED, whose value lists the index rows
- * that it found: u64 version, u64 expiry, u16 key size, key for each. Every replica checks them again
+ * The leader searches the expiry index (removal.c) and proposes REMOVE_EXPIRED, whose value lists the index
+ * rows that it found: u64 version, u64 expiry, u16 key size, key for each. Every replica checks them again
  * when it applies the entry, because the keys may have been written in between.
  */
-
-/* ---- When keys expire ---- */
-
-uint64_t shard_expiry_clock(const struct shard_run *run, struct base_bytes key, uint64_t clock)
-{
-    const struct txn_locks *locks = txn_participant_locks(run->machine->participant);
-    uint64_t since;
-    return txn_locks_since(locks, key, &since) && since < clock ? since : clock;
-}
-
-_Static_assert(WIRE_OPS_MAX <= 1 << BASE_HLC_COUNTER_BITS, "a request fits into a millisecond");
-
-uint64_t shard_request_clock(const struct shard_run *run, uint16_t op_count)
-{
-    uint64_t clock = run->machine->state.clock, last_ms = base_hlc_to_ms(clock + op_count);
-    if (run->batch == NULL || !shard_is_guarded(run->machine) ||
-        base_hlc_to_ms(clock + 1) == last_ms)
-        return clock;
-    return base_hlc_from_ms(last_ms) - 1;
-}
-
-/* ---- The index ---- */
-
-static struct base_bytes index_key(struct shard_machine *machine, uint64_t expiry_ms,
-                                   uint64_t token, struct base_bytes key)
-{
-    size_t size = SHARD_KEY_INDEX_SIZE + key.size;
-    uint8_t *at = base_builder_resize(&machine->key, size);
-    shard_key_index_write(at, machine->config.group, expiry_ms, token, key);
-    return base_bytes_of(at, size);
-}
-
-void shard_index_put(struct shard_run *run, uint64_t expiry_ms, uint64_t token,
-                     struct base_bytes key)
-{
-    TORC_ASSERT(expiry_ms > 0);
-    struct shard_machine *machine = run->machine;
-    uint8_t version[SHARD_INDEX_SIZE];
-    base_put_le64(version, run->clock);
-    shard_run_put(run, index_key(machine, expiry_ms, token, key),
-                  base_bytes_of(version, sizeof(version)));
-    shard_removal_note(machine, expiry_ms, token, key);
-}
-
-void shard_index_delete(struct shard_run *run, uint64_t expiry_ms, uint64_t token,
-                        struct base_bytes key)
-{
-    run->machine->index_deleted_count++;
-    shard_run_delete(run, index_key(run->machine, expiry_ms, token, key));
-}
-
-/* ---- Applying REMOVE_EXPIRED ---- */
-
-void shard_removal_item_write(uint8_t *at, const struct shard_index_row *row)
-{
-    base_put_le64(at, row->version);
-    base_put_le64(at + 8, row->expiry_ms);
-    base_put_le16(at + 16, (uint16_t)row->key.size);
-    memcpy(at + SHARD_REMOVAL_HEAD_SIZE, row->key.data, row->key.size);
-}
-
-bool shard_removal_item_next(struct base_bytes value, size_t *cursor,
-                             struct shard_index_row *ret_item)
-{
-    size_t rest = value.size - *cursor;
-    if (rest < SHARD_REMOVAL_HEAD_SIZE)
-        return false;
-    const uint8_t *at = value.data + *cursor;
-    size_t key_size = base_get_le16(at + 16);
-    if (key_size > rest - SHARD_REMOVAL_HEAD_SIZE)
-        return false;
-    *ret_item = (struct shard_index_row){
-        .version = base_get_le64(at),
-        .expiry_ms = base_get_le64(at + 8),
-        .key = base_bytes_of(at + SHARD_REMOVAL_HEAD_SIZE, key_size),
-    };
-    *cursor += SHARD_REMOVAL_HEAD_SIZE + key_size;
-    return true;
-}
 
 bool shard_removal_fits(const struct shard_machine *machine, const struct wire_op *op)
 {

@@ -1,6 +1,6 @@
 #include "shard/machine/first_count.h"
 
-#include "shard/machine/machine_int.h"
+#include "shard/machine/state_int.h"
 #include "shard/machine/merge.h"
 
 /* The most that one entry counts. All replicas must use the same limits, so these never change. */

@@ -13,7 +13,7 @@
 #ifndef TORC_SHARD_MACHINE_FIRST_COUNT_H
 #define TORC_SHARD_MACHINE_FIRST_COUNT_H
 
-#include "shard/machine/machine.h"
+#include "shard/machine/state.h"
 #include "shard/machine/sums.h"
 
 /* The sums of the applied state. Borrowed for the machine's life. */

@@ -2,7 +2,7 @@
  * Decides where the iterations of an entry get their rows: those of CLEAR, of a move's DELETE and of the
  * first count. See shard/machine/lookahead.h.
  */
-#include "shard/machine/machine_int.h"
+#include "shard/machine/state_int.h"
 
 /* FLUSHALL reaches all groups of a node at once, and each may read megabytes. So they take turns. */
 enum { LOOKAHEADS_MAX = 4 };

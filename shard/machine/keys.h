@@ -13,7 +13,6 @@
 #include "base/generation.h"
 #include "base/status.h"
 #include "move/vnode.h"
-#include "shard/machine/settings.h"
 #include "txn/attempt.h"
 #include "wire/op.h"
 
@@ -142,6 +141,11 @@ void shard_state_write(uint8_t at[SHARD_STATE_SIZE], const struct shard_state *s
 enum torc_status shard_state_read(struct base_bytes bytes,
                                   struct shard_state *ret_state) TORC_MUST_CHECK;
 
+struct shard_settings {
+    uint64_t version; /* As in the map. 0: the group has the limits that it was born with. */
+    struct wire_limits limits;
+    bool is_loading; /* Only a loader may read and write (wire_client_is_loader). */
+};
 void shard_settings_write(uint8_t at[SHARD_SETTINGS_SIZE], const struct shard_settings *settings);
 enum torc_status shard_settings_read(struct base_bytes bytes,
                                      struct shard_settings *ret_settings) TORC_MUST_CHECK;

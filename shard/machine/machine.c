@@ -1,11 +1,10 @@
 #include "shard/machine/machine.h"
 
-#include "base/hash.h"
 #include "shard/machine/flushed.h"
-#include "shard/machine/stages_int.h"
+#include "shard/machine/expiry_int.h"
+#include "shard/machine/txn_int.h"
+#include "shard/machine/vnodes_int.h"
 #include "shard/machine/sums.h"
-
-/* ---- Memory ---- */
 
 /* ---- Opening ---- */
 
@@ -177,31 +176,7 @@ void shard_machine_close(struct shard_machine *machine)
     base_free(allocator, machine, sizeof(*machine));
 }
 
-/* ---- State ---- */
-
-void shard_state_put(struct shard_run *run)
-{
-    struct shard_machine *machine = run->machine;
-    uint8_t key[SHARD_KEY_STATE_SIZE], value[SHARD_STATE_SIZE];
-    shard_key_state_write(key, machine->config.group);
-    /* The new hash covers this row, which still has the old one. */
-    shard_state_write(value, &machine->state);
-    machine->state.hash = base_hash(base_bytes_of(value, sizeof(value)));
-    shard_state_write(value, &machine->state);
-    store_batch_put(run->batch, base_bytes_of(key, sizeof(key)),
-                    base_bytes_of(value, sizeof(value)));
-}
-
 /* ---- Internal requests of the leader ---- */
-
-size_t shard_internal_write(const struct wire_op *op, uint8_t *at, size_t capacity)
-{
-    size_t used = wire_request_begin(at, capacity, (struct wire_client_id){0, 0}, 0 /* number */,
-                                     0 /* last time */, WIRE_REQUEST_INTERNAL);
-    used += wire_op_write(at + used, capacity - used, op);
-    wire_request_end(at, used, 1 /* operations */);
-    return used;
-}
 
 size_t shard_tick_write(uint8_t *at, size_t capacity)
 {

@@ -6,6 +6,9 @@
  * replicated state only. So replicas that have applied the same slot have the same bytes. The
  * machine knows nothing of consensus, messages or time: shard/group/group.h calls it.
  *
+ * This header declares what the top layer does. It includes the interfaces of the layers below, which
+ * shard/machine/README.md lists.
+ *
  * Keys of the state (first byte, then big-endian numbers, so that byte order is their order):
  *
  *     'b' group32 token64 ...            a piece of a split value: see shard/machine/pieces.h
@@ -39,89 +42,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/alloc.h"
-#include "base/bytes.h"
-#include "base/counters.h"
 #include "base/generation.h"
-#include "base/status.h"
-#include "shard/machine/settings.h"
-#include "shard/settings/list.h"
-#include "store/state/kv.h"
-#include "txn/entry.h"
-#include "txn/participant.h"
-#include "txn/voter.h"
-#include "wire/op.h"
-
-struct shard_machine; /* Opaque. */
-
-struct shard_machine_config {
-    uint32_t group;
-    uint32_t vnode_bits;       /* Q = 2^vnode_bits. */
-    struct wire_limits limits; /* In force until a SETTINGS entry replaces them. */
-    /* request_time_max_ms says how far ahead of the clock a request's last time may be. When the
-     * request records reach records_bytes_max, writes are answered BUSY until old records expire.
-     * Replicas go by the leader's limit, which its entries name. */
-    SHARD_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_SKIP, BASE_SETTING_FIELD, BASE_SETTING_SKIP)
-    /* Gives the limit if records_bytes_max is 0. Borrowed. Otherwise it may be NULL. */
-    struct shard_records_budget *records_budget;
-    /* The work after which an entry is full. It must be the same on all replicas, so only tests set
-     * it. 0: SHARD_WORK_MAX. */
-    uint64_t work_max;
-    /* Counts the lookaheads of all machines of the node, which limits their memory. NULL: no limit. */
-    uint32_t *lookahead_count;
-};
-
-/* Work is counted in bytes of values that are read, written, searched or answered. */
-enum { SHARD_WORK_MAX = 32 << 20 };
-static inline uint64_t shard_work_max(uint64_t configured)
-{
-    return configured != 0 ? configured : SHARD_WORK_MAX;
-}
-
-/* Tells the leader what an applied request or operation did. */
-enum shard_outcome_kind {
-    SHARD_ANSWERED = 1, /* `answer` goes to the client. */
-    SHARD_LOCKED,       /* A transaction has locked a key, so the request did nothing. `answer` is
-                           the request: propose it again when the lock is released. */
-    SHARD_DEFERRED,     /* The entry was full, so the request did nothing. `answer` is the request:
-                           propose it again. */
-    SHARD_TXN_PREPARE,  /* `result` says whether the attempt is prepared. If it is REFUSED,
-                           `answer` says why. */
-    SHARD_TXN_END,      /* The attempt has ended in this group. */
-    SHARD_TXN_COMMIT,   /* This group has decided to commit the attempt. That also ended it here. */
-    SHARD_TXN_REFUSE,   /* A client's transaction is refused. `result` DONE: another outcome has
-                           the answer. BLOCKED: an attempt still has locks and may commit, so the
-                           entry did nothing. */
-    SHARD_TXN_FORGET,   /* All participants have applied the commit of the attempt. */
-    SHARD_TXN_UNDECIDED, /* A DECIDE of the attempt did nothing. */
-    SHARD_TXN_PRECOMMIT, /* The attempt is pre-committed, unless it had ended. */
-    SHARD_VNODE_MOVES,   /* An entry about the moving vnode `number` was applied. It did nothing if
-                           the vnode was not in the state that the entry needs. */
-    SHARD_RECOVERY,      /* An entry RECOVER of the run `number` was applied. */
-    SHARD_COLLECTION_WRITTEN, /* The key with the token `number` is or was a collection. */
-    SHARD_PART_FINISHED,      /* A part of a long transaction has released its locks. */
-};
-struct shard_outcome {
-    enum shard_outcome_kind kind;
-    struct wire_client_id client; /* ANSWERED, LOCKED, DEFERRED, REFUSE: who sent the request. */
-    uint64_t number;              /* The request's number, or the vnode. */
-    struct txn_attempt attempt;   /* PREPARE, END, COMMIT, FORGET. */
-    enum txn_prepare_result result;
-    struct base_bytes answer; /* Encoded (wire/op.h). Borrowed from the outcomes. */
-};
-
-/* The outcomes of all entries applied since the last clear, in their order. Clearing keeps the
- * memory for the next ones. */
-struct shard_outcomes;
-struct shard_outcomes *shard_outcomes_new(const struct base_allocator *allocator);
-void shard_outcomes_free(struct shard_outcomes *outcomes);
-void shard_outcomes_clear(struct shard_outcomes *outcomes);
-/* Frees the memory of an empty list if it is more than keep_max bytes. */
-void shard_outcomes_trim(struct shard_outcomes *outcomes, size_t keep_max);
-/* Gets the outcome at *cursor, which starts as 0. Returns false at the end. The leader's own
- * operations have outcomes only if they are about transactions, moving vnodes or a recovery. */
-bool shard_outcomes_next(const struct shard_outcomes *outcomes, size_t *cursor,
-                         struct shard_outcome *ret_outcome);
+#include "shard/machine/locks.h"
+#include "shard/machine/requests.h"
+#include "shard/machine/state.h"
+#include "shard/machine/txn.h"
+#include "shard/machine/vnodes.h"
 
 /* Reads the group's state. A group without stored state starts empty and owns no vnodes.
  * TORC_DAMAGED: the stored state does not decode. TORC_NEWER: a later version of torc wrote it. */
@@ -189,17 +115,6 @@ enum torc_status shard_machine_read(struct shard_machine *machine,
 /* Says that the request will be read in a moment. See store_kv_expect. */
 void shard_machine_expect(struct shard_machine *machine, const struct wire_request *request);
 
-/* Returns the work of all entries and reads since the last call. */
-uint64_t shard_machine_take_work(struct shard_machine *machine);
-/* After shard_machine_apply has returned TORC_IO: whether the entry still waits for rows that it iterates
- * over. Its hold tells about the other rows. */
-bool shard_machine_looks_ahead(const struct shard_machine *machine);
-/* Frees the rows that were read for that entry. Call it if the entry will never be applied: other
- * groups may wait for the memory. */
-void shard_machine_drop_lookahead(struct shard_machine *machine);
-/* The rows that SCAN, COUNT and CLEAR have read since the start. */
-uint64_t shard_machine_rows_walked(const struct shard_machine *machine);
-
 /*
  * Decides whether the leader may propose a client's request that writes. `stamp` is the clock that
  * the leader would give to an entry now. It is needed because the clock of an idle group stands
@@ -216,95 +131,21 @@ enum torc_status shard_machine_admit(struct shard_machine *machine,
 /* Frees each idle buffer that has more than keep_max bytes. Call it between entries. */
 void shard_machine_trim(struct shard_machine *machine, size_t keep_max);
 
-/* The limit of the request records that a leader names in its next entry. */
-uint64_t shard_machine_records_max(const struct shard_machine *machine);
-/* Returns true if the request records have room for an answer of this size now. */
-bool shard_machine_takes_record(const struct shard_machine *machine, size_t answer_size);
-
 /* ---- Entries that the leader itself makes ---- */
 
 /* Each *_write function below writes one internal request to `at`, and returns its size. */
 
-/* GENESIS gives a new group its first vnodes, with their epochs. It does nothing if the group has
- * applied a GENESIS before. */
-struct shard_vnode {
-    uint32_t vnode;
-    uint64_t epoch;
-};
-size_t shard_genesis_size(uint32_t vnode_count);
-size_t shard_genesis_write(const struct shard_vnode *vnodes, uint32_t vnode_count, uint8_t *at,
-                           size_t capacity);
 /* TICK only moves the group's clock to the entry's stamp. */
 size_t shard_tick_write(uint8_t *at, size_t capacity);
 /* CLOSE ends the group: it never owns a vnode again. It does nothing if the group is still used
  * when the entry is applied (shard_machine_is_unused). */
 size_t shard_close_write(uint8_t *at, size_t capacity);
 
-/* ---- Transactions over several groups: queries of the leader ---- */
+/* ---- Status ---- */
 
-/* The applied state of all attempts: prepared ones with their locks, and how others ended. Borrowed
- * for the machine's life. */
-const struct txn_participant *shard_machine_participant(const struct shard_machine *machine);
-/* Gets attempt number `i`, from 0, that this group has committed by its own decision, and that
- * some participants may not have applied yet. Returns false if there are no more. *ret_groups are
- * the participants, u32 each, borrowed until the next apply. */
-bool shard_machine_unfinished(const struct shard_machine *machine, size_t i,
-                              struct txn_attempt *ret_attempt, struct base_bytes *ret_groups);
-/* Gets the answer of a prepared attempt. The caller releases it. TORC_NOT_FOUND: the attempt is not
- * prepared. TORC_DAMAGED. */
-enum torc_status shard_machine_prepared_answer(struct shard_machine *machine,
-                                               const struct txn_attempt *attempt,
-                                               struct store_value *ret_value) TORC_MUST_CHECK;
-/* Returns the request with its keys as they are stored and locked, which differ after a swap of
- * databases. `encoded` stays as it is. Valid until the next call that changes the machine. */
-struct wire_request shard_request_stored(struct shard_machine *machine,
-                                         const struct wire_request *request);
-/* Returns true if all keys of a request are those of clients, if it is one swap of all vnodes, or if
- * it is a valid request about stages. */
-bool shard_request_keys_fit(const struct shard_machine *machine,
-                            const struct wire_request *request);
-/* Returns true if the request must wait because a swap of databases is prepared. */
-bool shard_swap_holds_back(const struct shard_machine *machine, const struct wire_request *request);
-/* Returns true if a transaction has a lock that conflicts with the stored request. Applied now, a write
- * would be LOCKED; a read would return TORC_BUSY. */
-bool shard_txn_has_locked(const struct shard_machine *machine, const struct wire_request *request);
 /* Returns true if the group owns the vnode in the applied state. */
 bool shard_machine_owns(const struct shard_machine *machine, uint32_t vnode);
 unsigned shard_machine_vnode_bits(const struct shard_machine *machine);
-/* Lists the locks that a part of a transaction needs: one for each operation. `wants` must have
- * room for op_count locks. Their keys are borrowed from the request. Returns their number. */
-size_t shard_txn_wants(const struct wire_request *request, struct txn_lock_want *wants);
-/* In the answer of a DECIDE, a result with this version stands for the next one of the group's own part. */
-#define SHARD_TXN_OWN_RESULT UINT64_MAX
-/* Returns true for the operations TXN_*. */
-bool shard_op_is_txn(enum wire_op_type type);
-/* Writes the internal request with one operation TXN_*. The caller has already written the
- * operation's value (txn/entry.h) at `at` + SHARD_TXN_VALUE_AT. Returns the request's size. */
-enum { SHARD_TXN_VALUE_AT = WIRE_REQUEST_HEADER_SIZE + WIRE_OP_HEADER_SIZE };
-size_t shard_txn_op_write(enum wire_op_type type, size_t value_size, uint8_t *at, size_t capacity);
-
-/* Returns true if the group has begun, has no rows of any vnode, has nothing prepared, and has
- * committed nothing that other groups still have to apply. Only then does CLOSE act. */
-bool shard_machine_is_unused(const struct shard_machine *machine);
-
-/* ---- Status ---- */
-
-/* Count from shard_machine_open on. They never influence behaviour. */
-/* clang-format off */
-#define SHARD_MACHINE_COUNTERS(X)                                                                  \
-    X(from_records, NULL, TOTAL, "requests",                                                       \
-      "Retries that were answered from the record of the first execution.")                        \
-    X(too_late, NULL, TOTAL, "requests",                                                           \
-      "Requests that were refused because their last time had passed.")                            \
-    X(deferred, NULL, TOTAL, "requests", "Requests that a full entry has left for a later one.")   \
-    X(entry_work_most, NULL, GAUGE, "bytes",                                                       \
-      "For the simulator: the most work that an entry had done before a request that it still "    \
-      "ran.")
-/* clang-format on */
-
-struct shard_machine_counters {
-    SHARD_MACHINE_COUNTERS(BASE_COUNTER_FIELD)
-};
 
 struct shard_machine_info {
     uint64_t applied;

@@ -1,7 +1,10 @@
 #include "base/key.h"
 #include "shard/machine/pages.h"
 #include "shard/machine/split_rows.h"
-#include "shard/machine/stages_int.h"
+#include "shard/machine/expiry_int.h"
+#include "shard/machine/machine_int.h"
+#include "shard/machine/txn_int.h"
+#include "shard/machine/vnodes_int.h"
 #include "shard/machine/sums.h"
 
 /*
@@ -16,67 +19,7 @@
  * until nothing is missing.
  */
 
-bool shard_needs_find(struct shard_needs *needs, struct base_bytes key, struct store_value *ret_row)
-{
-    *ret_row = (struct store_value){0};
-    enum torc_status status =
-        needs->batch == NULL ? TORC_STALE : store_batch_find(needs->batch, key, &ret_row->bytes);
-    if (status == TORC_STALE &&
-        shard_lookahead_find(needs->machine->lookahead, key, &ret_row->bytes))
-        return true;
-    if (status == TORC_STALE)
-        status = store_kv_try_get(needs->machine->kv, needs->hold, key, ret_row);
-    needs->is_missing |= status == TORC_IO;
-    return status == TORC_OK;
-}
-
-static void row_release(struct store_value *row)
-{
-    if (row->handle != NULL)
-        store_value_release(row);
-}
-
-void shard_needs_row(struct shard_needs *needs, struct base_bytes state_key)
-{
-    struct store_value row;
-    if (shard_needs_find(needs, state_key, &row))
-        row_release(&row);
-}
-
-/* Each round names a request from its beginning. So a round may ask for as many bytes as it has found: the
- * rounds of a large request then double in size, and all of them cost a few times as much as the last.
- * The requests behind a full entry are deferred, so their pages are not needed yet. */
-bool shard_needs_have_room(const struct shard_needs *needs)
-{
-    enum { FIRST_ROUND_SHARE = 4 };
-    uint64_t work_max = shard_work_max(needs->machine->config.work_max);
-    uint64_t own_size = needs->found_size + needs->missing_size - needs->earlier_size;
-    return needs->earlier_size < work_max && own_size <= WIRE_REQUEST_TOUCHED_MAX &&
-           needs->missing_size < needs->found_size + work_max / FIRST_ROUND_SHARE;
-}
-
-/* ---- Keys ---- */
-
-struct named_key {
-    struct base_bytes key;
-    uint64_t token;
-    /* The key in the state. Valid until another row of a key is named. */
-    struct base_bytes state_key;
-    struct shard_data stored; /* Without the bytes. All zero if the row is missing or absent. */
-};
-
-static struct named_key key_locate(struct shard_machine *machine, struct base_bytes key)
-{
-    struct named_key named = {.key = key, .token = ring_token(key, machine->config.vnode_bits)};
-    /* The run reads the vnode's state, which is seldom in the processor's cache. So it is loaded beside
-     * the row. */
-    __builtin_prefetch(
-        shard_vnode_state(machine, ring_vnode(named.token, machine->config.vnode_bits)));
-    uint8_t *at = base_builder_resize(&machine->key, SHARD_KEY_DATA_SIZE + key.size);
-    shard_key_data_write(at, machine->config.group, named.token, key);
-    named.state_key = base_bytes_of(at, SHARD_KEY_DATA_SIZE + key.size);
-    return named;
-}
+/* ---- Clients' operations ---- */
 
 void shard_machine_expect(struct shard_machine *machine, const struct wire_request *request)
 {
@@ -84,62 +27,23 @@ void shard_machine_expect(struct shard_machine *machine, const struct wire_reque
     struct wire_op op;
     for (size_t cursor = 0; wire_op_next(&stored, &cursor, &op);) {
         if (op.key.size > 0)
-            store_kv_expect(machine->kv, key_locate(machine, op.key).state_key);
+            store_kv_expect(machine->kv, shard_key_locate(machine, op.key).state_key);
     }
 }
 
-/* `op` is the operation on the key, or NULL. */
-static struct named_key key_name_for(struct shard_needs *needs, struct base_bytes key,
-                                     const struct wire_op *op)
+/* Names the row of the operation's key, and the pages that the operation will read. */
+static struct shard_named_key op_key_name(struct shard_needs *needs, const struct wire_op *op)
 {
-    struct named_key named = key_locate(needs->machine, key);
+    struct shard_named_key named = shard_key_locate(needs->machine, op->key);
     struct store_value row;
-    if (!shard_needs_find(needs, named.state_key, &row))
+    if (!shard_needs_key_find(needs, &named, &row))
         return named;
-    if (shard_data_read(row.bytes, &named.stored) != TORC_OK) /* The run will report it. */
-        named.stored = (struct shard_data){0};
-    if (named.stored.is_head && op != NULL && wire_op_info(op->type)->kind == WIRE_KIND_PAGES)
+    if (named.stored.is_head && wire_op_info(op->type)->kind == WIRE_KIND_PAGES)
         shard_collection_name(needs, op, named.token, &named.stored);
     named.stored.value.data = NULL;
-    row_release(&row);
+    shard_needs_release(&row);
     return named;
 }
-
-static struct named_key key_name(struct shard_needs *needs, struct base_bytes key)
-{
-    return key_name_for(needs, key, NULL);
-}
-
-/* Names the key's row in the expiry index, unless `expiry_ms` is 0. */
-static void index_name(struct shard_needs *needs, const struct named_key *named, uint64_t expiry_ms)
-{
-    struct shard_machine *machine = needs->machine;
-    size_t size = SHARD_KEY_INDEX_SIZE + named->key.size;
-    if (expiry_ms == 0)
-        return;
-    uint8_t *at = base_builder_resize(&machine->key, size);
-    shard_key_index_write(at, machine->config.group, expiry_ms, named->token, named->key);
-    shard_needs_row(needs, base_bytes_of(at, size));
-}
-
-/* A deletion writes the row of the key's vnode, and the list of deleted keys. */
-static void deletion_rows_name(struct shard_needs *needs, const struct named_key *named)
-{
-    const struct shard_machine_config *config = &needs->machine->config;
-    uint8_t key[SHARD_KEY_VNODE_SIZE];
-    shard_key_vnode_write(key, config->group, ring_vnode(named->token, config->vnode_bits));
-    shard_needs_row(needs, base_bytes_of(key, sizeof(key)));
-    shard_deleted_keys_name(needs);
-}
-
-void shard_needs_deletion(struct shard_needs *needs, struct base_bytes key)
-{
-    struct named_key named = key_name(needs, key);
-    index_name(needs, &named, named.stored.expiry_ms);
-    deletion_rows_name(needs, &named);
-}
-
-/* ---- Clients' operations ---- */
 
 /* Returns the expiry that the operation will probably set, or 0. */
 static uint64_t new_expiry_ms(const struct shard_needs *needs, const struct wire_op *op)
@@ -151,7 +55,7 @@ static uint64_t new_expiry_ms(const struct shard_needs *needs, const struct wire
 
 static void key_op_name(struct shard_needs *needs, const struct wire_op *op)
 {
-    struct named_key named = key_name_for(needs, op->key, op);
+    struct shard_named_key named = op_key_name(needs, op);
     enum wire_op_kind kind = wire_op_info(op->type)->kind;
     if (kind != WIRE_KIND_KEY && kind != WIRE_KIND_PAGES)
         return;
@@ -162,10 +66,10 @@ static void key_op_name(struct shard_needs *needs, const struct wire_op *op)
         return;
     shard_sums_expect(needs->machine->sums,
                       ring_vnode(named.token, needs->machine->config.vnode_bits));
-    index_name(needs, &named, named.stored.expiry_ms);
-    index_name(needs, &named, new_expiry_ms(needs, op));
+    shard_needs_index(needs, &named, named.stored.expiry_ms);
+    shard_needs_index(needs, &named, new_expiry_ms(needs, op));
     if (op->type == WIRE_OP_DELETE && named.stored.version != 0)
-        deletion_rows_name(needs, &named);
+        shard_needs_deletion_rows(needs, &named);
 }
 
 static void stage_name(struct shard_needs *needs, const uint8_t *stage_key)
@@ -222,7 +126,7 @@ static void prepare_name(struct shard_needs *needs, struct base_bytes value)
 
 static void change_name(struct shard_needs *needs, const struct shard_change *change)
 {
-    struct named_key named = key_name(needs, change->key);
+    struct shard_named_key named = shard_needs_key(needs, change->key);
     if (change->data.piece_size != 0) {
         struct shard_piece_keys keys =
             shard_piece_keys_new(needs->machine->allocator, named.state_key);
@@ -233,11 +137,11 @@ static void change_name(struct shard_needs *needs, const struct shard_change *ch
             shard_needs_row(needs, shard_piece_key(&keys, index));
         shard_piece_keys_free(&keys);
     }
-    index_name(needs, &named, named.stored.expiry_ms);
+    shard_needs_index(needs, &named, named.stored.expiry_ms);
     if (change->deleted)
-        deletion_rows_name(needs, &named);
+        shard_needs_deletion_rows(needs, &named);
     else
-        index_name(needs, &named, change->data.expiry_ms);
+        shard_needs_index(needs, &named, change->data.expiry_ms);
 }
 
 static void prepared_name(struct shard_needs *needs, struct base_bytes state_key, bool commits)
@@ -251,7 +155,7 @@ static void prepared_name(struct shard_needs *needs, struct base_bytes state_key
         for (size_t at = 0; shard_prepared_change_next(prepared.changes, &at, &change);)
             change_name(needs, &change);
     }
-    row_release(&row);
+    shard_needs_release(&row);
 }
 
 /* Names what the end of an attempt reads. If the same entry prepares the attempt, its row is not there
@@ -319,12 +223,12 @@ static void removal_name(struct shard_needs *needs, const struct wire_op *op)
         if (item.expiry_ms >= SHARD_GARBAGE_MS &&
             shard_freed_is_spent(needs->machine, &needs->freed))
             return;
-        struct named_key named = key_name(needs, item.key);
-        index_name(needs, &named, item.expiry_ms);
+        struct shard_named_key named = shard_needs_key(needs, item.key);
+        shard_needs_index(needs, &named, item.expiry_ms);
         if (op->b == 0 && base_key_is_page(item.key))
             shard_garbage_name(needs, item.key);
         else if (op->b == 0)
-            deletion_rows_name(needs, &named);
+            shard_needs_deletion_rows(needs, &named);
     }
 }
 
@@ -341,7 +245,8 @@ static void ownership_name(struct shard_needs *needs, const struct move_entry *e
     else if (entry->kind == MOVE_ENTRY_ACTIVATE || entry->kind == MOVE_ENTRY_REFUSED)
         may_be_first = machine->databases_epoch == 0 || vnode < machine->databases_vnode;
     if (may_be_first)
-        (void)key_name(needs, base_key_table_write(key, shard_vnode_first_token(machine, vnode)));
+        (void)shard_needs_key(needs,
+                              base_key_table_write(key, shard_vnode_first_token(machine, vnode)));
     if (entry->kind == MOVE_ENTRY_ACTIVATE && machine->deleted_keys != NULL)
         shard_deleted_keys_name(needs);
 }
@@ -369,12 +274,12 @@ static void move_name(struct shard_needs *needs, struct base_bytes value)
     if (entry.kind == MOVE_ENTRY_CHUNK)
         arrival = shard_arrivals_peek(&needs->machine->arrivals, entry.vnode, &entry.copy);
     for (size_t cursor = 0; move_row_next(entry.rows, &cursor, &row);) {
-        struct named_key named = {.key = row.key,
-                                  .token = ring_token(row.key, needs->machine->config.vnode_bits)};
+        struct shard_named_key named = {
+            .key = row.key, .token = ring_token(row.key, needs->machine->config.vnode_bits)};
         if (!shard_arrival_is_new(&arrival, named.token))
-            named = key_name(needs, row.key);
-        index_name(needs, &named, named.stored.expiry_ms);
-        index_name(needs, &named, row.expiry_ms);
+            named = shard_needs_key(needs, row.key);
+        shard_needs_index(needs, &named, named.stored.expiry_ms);
+        shard_needs_index(needs, &named, row.expiry_ms);
     }
 }
 

@@ -1,11 +1,11 @@
 #include "collection/head.h"
 #include "shard/machine/pages.h"
-#include "shard/machine/stages_int.h"
+#include "shard/machine/requests_int.h"
 #include "value/op.h"
 
 /*
- * Runs operations by their rows in wire/ops.def. Those on a key are in value/, and reach the group's
- * rows through the row interface that this file implements.
+ * Runs the operations on a key that holds a string. They are in value/, and reach the group's rows through the
+ * row interface that this file implements.
  */
 
 enum { READ_SIZE_MAX = 64 << 20 }; /* For WIRE_REQUEST_BOUNDED. */
@@ -108,7 +108,7 @@ static bool must_read_old_row(const struct shard_run *run, uint64_t token)
            shard_pages_may_exist(run, token);
 }
 
-static enum torc_status key_op_run(struct shard_run *run, const struct wire_op *op, uint64_t token)
+enum torc_status shard_key_op_run(struct shard_run *run, const struct wire_op *op, uint64_t token)
 {
     if (read_has_passed_limit(run) && op->type != WIRE_OP_CHECK) {
         shard_answer_result(
@@ -133,66 +133,4 @@ static enum torc_status key_op_run(struct shard_run *run, const struct wire_op *
     run->machine->work += value.work;
     shard_row_release(&at.row);
     return TORC_OK;
-}
-
-/* ---- All other operations ---- */
-
-static bool always_fits(const struct shard_machine *machine, const struct wire_op *op)
-{
-    (void)machine;
-    (void)op;
-    return true;
-}
-
-static bool move_fits(const struct shard_machine *machine, const struct wire_op *op)
-{
-    return shard_move_fits(machine, op->value);
-}
-
-/* The entry's stamp has already moved the clock. */
-static enum torc_status tick_run(struct shard_run *run, const struct wire_op *op)
-{
-    (void)run;
-    (void)op;
-    return TORC_OK;
-}
-
-/* A leader answers a SUBSCRIBE by itself (shard/leader/feed.h). Only a STALE one gets here, and subscribes nobody. */
-static enum torc_status subscribe_run(struct shard_run *run, const struct wire_op *op)
-{
-    (void)op;
-    shard_answer_result(run, &(struct wire_result){.kind = WIRE_RESULT_NIL});
-    return TORC_OK;
-}
-
-struct functions {
-    shard_fits_function *fits; /* NULL: wire_request_read has checked all. */
-    shard_run_function *run;   /* NULL: the operation is on a key. */
-};
-
-#define FUNCTIONS_OF_ON_KEY(use, cost, run)     NULL, NULL
-#define FUNCTIONS_OF_ON_PAGES()                 NULL, NULL
-#define FUNCTIONS_OF_ON_GROUP(kind, run)        NULL, run
-#define FUNCTIONS_OF_BY_LEADER(kind, fits, run) fits, run
-
-static const struct functions functions[] = {
-#define OP(name, number, level, effect, answers, shape, how) [name] = {FUNCTIONS_OF_##how},
-#include "wire/ops.def"
-#undef OP
-};
-
-bool shard_op_fits(const struct shard_machine *machine, const struct wire_op *op)
-{
-    return functions[op->type].fits == NULL || functions[op->type].fits(machine, op);
-}
-
-enum torc_status shard_op_run(struct shard_run *run, const struct wire_op *op, uint64_t token)
-{
-    if (wire_op_info(op->type)->kind == WIRE_KIND_PAGES)
-        return shard_collection_run(run, op, token);
-    if (functions[op->type].run == NULL)
-        return key_op_run(run, op, token);
-    if (wire_op_info(op->type)->kind == WIRE_KIND_WALK)
-        shard_rows_settle(run);
-    return functions[op->type].run(run, op);
 }

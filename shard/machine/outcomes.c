@@ -1,4 +1,4 @@
-#include "shard/machine/machine_int.h"
+#include "shard/machine/state_int.h"
 
 struct outcome {
     struct shard_outcome outcome; /* Its `answer` is not set, because `bytes` may move. */
@@ -119,4 +119,39 @@ void shard_answer_drop(struct shard_run *run)
 {
     TORC_ASSERT(run->outcomes->size >= run->answer_at);
     run->outcomes->size = run->answer_at;
+}
+
+struct base_bytes shard_answer_refusal(struct shard_run *run, struct wire_client_id client,
+                                       uint64_t number, enum wire_answer_status status,
+                                       uint64_t detail)
+{
+    uint64_t clock = run->clock > run->stamp ? run->clock : run->stamp;
+    shard_answer_begin(run, status, number, clock, detail);
+    return shard_answer_end(run, client, number);
+}
+
+struct base_bytes shard_answer_moved(struct shard_run *run, struct wire_client_id client,
+                                     uint64_t number, uint32_t vnode)
+{
+    /* `to` is the group that got the vnode from this one. 0: this group never owned it. */
+    uint32_t group = shard_vnode_state(run->machine, vnode)->move.to;
+    return shard_answer_refusal(run, client, number, WIRE_MOVED, (uint64_t)vnode << 32 | group);
+}
+
+struct base_bytes shard_answer_again(struct shard_run *run, const struct wire_request *request,
+                                     struct base_bytes answer)
+{
+    struct shard_outcome outcome = {.kind = SHARD_ANSWERED,
+                                    .client = request->client,
+                                    .number = request->number,
+                                    .answer = answer};
+    run->machine->counters.from_records++;
+    shard_outcomes_add(run->outcomes, &outcome);
+    return answer;
+}
+
+bool shard_answer_fits(struct base_bytes bytes)
+{
+    struct wire_answer answer;
+    return wire_answer_read(bytes, &answer) == TORC_OK && answer.encoded.size == bytes.size;
 }

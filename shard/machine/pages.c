@@ -8,6 +8,7 @@
 #include "collection/head.h"
 #include "collection/page.h"
 #include "ring/token.h"
+#include "shard/machine/prepared.h"
 #include "shard/machine/sums.h"
 
 /* Each deletion reads its row, for the sums. So an operation deletes few pages, and leaves the others to

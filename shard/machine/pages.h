@@ -19,7 +19,7 @@
 #define TORC_SHARD_MACHINE_PAGES_H
 
 #include "collection/bundle.h"
-#include "shard/machine/machine_int.h"
+#include "shard/machine/rows_int.h"
 
 /* Gets a page. Release *ret_held if it has a handle. TORC_NOT_FOUND, TORC_DAMAGED, TORC_IO. */
 enum torc_status shard_page_get(struct shard_run *run, struct shard_pages pages, uint64_t number,

@@ -1,6 +1,6 @@
 #include "shard/machine/prepared.h"
 
-#include "shard/machine/machine_int.h"
+#include "base/assert.h"
 #include "shard/machine/pieces.h"
 
 bool shard_prepared_lock_next(struct base_bytes locks, size_t *cursor,
@@ -103,4 +103,14 @@ enum torc_status shard_prepared_read(struct base_bytes bytes, struct shard_prepa
     prepared.answer = base_bytes_of(rest.data + at, rest.size - at);
     *ret_prepared = prepared;
     return TORC_OK;
+}
+
+const struct txn_lock_want *shard_prepared_wants(struct base_builder *room,
+                                                 const struct shard_prepared *prepared)
+{
+    size_t size = ((size_t)prepared->lock_count + 1) * sizeof(struct txn_lock_want), count = 0;
+    struct txn_lock_want *wants = (struct txn_lock_want *)(void *)base_builder_resize(room, size);
+    for (size_t at = 0; shard_prepared_lock_next(prepared->locks, &at, &wants[count]);)
+        count++;
+    return wants;
 }

@@ -12,6 +12,7 @@
 #ifndef TORC_SHARD_MACHINE_PREPARED_H
 #define TORC_SHARD_MACHINE_PREPARED_H
 
+#include "base/builder.h"
 #include "shard/machine/keys.h"
 #include "txn/entry.h"
 #include "txn/locks.h"
@@ -21,6 +22,10 @@ enum {
     SHARD_PREPARED_LOCK_SIZE = 4,
     SHARD_PREPARED_CHANGE_SIZE = 8,
 };
+
+/* In a tentative batch, a row with this expiry means that the key is deleted. Its version is that
+ * of the deletion. */
+#define SHARD_ROW_DELETED_MS ((uint64_t)INT64_MAX + 1)
 
 struct shard_prepared {
     struct txn_age age;
@@ -47,5 +52,8 @@ bool shard_prepared_lock_next(struct base_bytes locks, size_t *cursor,
                               struct txn_lock_want *ret_lock);
 bool shard_prepared_change_next(struct base_bytes changes, size_t *cursor,
                                 struct shard_change *ret_change);
+/* Lists the locks of a prepared row in `room`. The list is valid until `room` changes. */
+const struct txn_lock_want *shard_prepared_wants(struct base_builder *room,
+                                                 const struct shard_prepared *prepared);
 
 #endif /* TORC_SHARD_MACHINE_PREPARED_H */

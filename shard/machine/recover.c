@@ -1,15 +1,11 @@
 #include "shard/machine/recover.h"
 
 #include "base/mutant.h"
-#include "shard/machine/machine_int.h"
+#include "shard/machine/rows_int.h"
+#include "shard/machine/vnodes_int.h"
 #include "shard/machine/sums.h"
 
 enum { ROW_HEAD_SIZE = 16, FLAG_WAITS = 1, FLAG_FORCED = 2, CLOCK_SIZE = 8 };
-
-static uint32_t vnode_count(const struct shard_machine *machine)
-{
-    return UINT32_C(1) << machine->config.vnode_bits;
-}
 
 /* ---- The row ---- */
 
@@ -37,7 +33,7 @@ static enum torc_status row_read(struct shard_machine *machine, struct base_byte
         return TORC_NEWER;
     if (row.size < ROW_HEAD_SIZE || row.size % 4 != 0 || row.data[0] != SHARD_STATE_VERSION ||
         row.data[1] > (FLAG_WAITS | FLAG_FORCED) || base_get_le16(row.data + 2) != 0 ||
-        (row.size - ROW_HEAD_SIZE) / 4 > vnode_count(machine))
+        (row.size - ROW_HEAD_SIZE) / 4 > shard_vnode_count(machine))
         return TORC_DAMAGED;
     loss->waits = (row.data[1] & FLAG_WAITS) != 0;
     loss->was_forced = (row.data[1] & FLAG_FORCED) != 0;
@@ -46,7 +42,7 @@ static enum torc_status row_read(struct shard_machine *machine, struct base_byte
     listed_resize(machine, (uint32_t)((row.size - ROW_HEAD_SIZE) / 4));
     for (uint32_t i = 0; i < loss->listed_count; i++) {
         uint32_t vnode = base_get_le32(row.data + ROW_HEAD_SIZE + 4 * (size_t)i);
-        if (vnode >= vnode_count(machine) || (i > 0 && vnode <= loss->listed[i - 1]))
+        if (vnode >= shard_vnode_count(machine) || (i > 0 && vnode <= loss->listed[i - 1]))
             return TORC_DAMAGED;
         loss->listed[i] = vnode;
     }
@@ -155,7 +151,7 @@ void shard_recover_write(const struct shard_settlement *settlement, struct base_
 static enum torc_status table_read(const struct shard_machine *machine, struct base_bytes value,
                                    struct shard_database_table *ret_table)
 {
-    size_t at = CLOCK_SIZE + vnode_count(machine);
+    size_t at = CLOCK_SIZE + shard_vnode_count(machine);
     *ret_table = (struct shard_database_table){0};
     return value.size == at ? TORC_OK
                             : shard_database_table_read(
@@ -165,9 +161,9 @@ static enum torc_status table_read(const struct shard_machine *machine, struct b
 bool shard_recover_fits(const struct shard_machine *machine, const struct wire_op *op)
 {
     struct shard_database_table table;
-    if (op->value.size < CLOCK_SIZE + vnode_count(machine))
+    if (op->value.size < CLOCK_SIZE + shard_vnode_count(machine))
         return op->value.size == 0;
-    for (uint32_t vnode = 0; vnode < vnode_count(machine); vnode++) {
+    for (uint32_t vnode = 0; vnode < shard_vnode_count(machine); vnode++) {
         if (op->value.data[CLOCK_SIZE + vnode] > SHARD_WINS_LISTED)
             return false;
     }
@@ -181,7 +177,7 @@ static void clock_raise(struct shard_run *run, uint64_t clock, const uint8_t *sh
 {
     struct shard_machine *machine = run->machine;
     bool gets_rows = false;
-    for (uint32_t vnode = 0; vnode < vnode_count(machine); vnode++)
+    for (uint32_t vnode = 0; vnode < shard_vnode_count(machine); vnode++)
         gets_rows |= shares[vnode] != SHARD_LOSES && !shard_vnode_owned(machine, vnode);
     if (clock > SHARD_CLOCK_STAMP_MAX)
         clock = SHARD_CLOCK_STAMP_MAX;
@@ -235,7 +231,7 @@ static enum torc_status table_put(struct shard_run *run, uint32_t vnode,
 static void listed_take(struct shard_machine *machine, const uint8_t *shares)
 {
     uint32_t count = 0;
-    for (uint32_t vnode = 0; vnode < vnode_count(machine); vnode++)
+    for (uint32_t vnode = 0; vnode < shard_vnode_count(machine); vnode++)
         count += shares[vnode] == SHARD_WINS_LISTED;
     listed_resize(machine, count);
     for (uint32_t vnode = 0, i = 0; i < count; vnode++) {
@@ -255,7 +251,7 @@ static enum torc_status settle(struct shard_run *run, const struct wire_op *op)
     if (machine->databases.swaps > table.swaps || TORC_MUTANT(RECOVER_TABLES_DIFFER))
         table = machine->databases;
     clock_raise(run, base_get_le64(op->value.data), shares);
-    for (uint32_t vnode = 0; vnode < vnode_count(machine) && status == TORC_OK; vnode++) {
+    for (uint32_t vnode = 0; vnode < shard_vnode_count(machine) && status == TORC_OK; vnode++) {
         bool wins = shares[vnode] != SHARD_LOSES && !machine->state.closed;
         /* While the shard keeps its own vnodes and knows of no swap, no row of a table is stored. */
         bool has_no_table = table.swaps == 0 && shard_vnode_owned(machine, vnode);

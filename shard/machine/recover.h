@@ -13,18 +13,7 @@
 
 #include "base/builder.h"
 #include "shard/machine/database_table.h"
-#include "shard/machine/machine.h"
-
-/* The row. All zero: no recovery has touched the shard. The loss that it describes is part of the map's
- * report once a recovery with at least this number has ended. Until then later runs keep it. */
-struct shard_loss {
-    uint32_t number; /* The last run that has forced or settled the shard. */
-    bool waits;      /* The shard was forced, and serves nobody until it has applied RECOVER. */
-    bool was_forced;
-    uint64_t time_ms; /* With was_forced: later writes may be lost. 0: any write may be. */
-    uint32_t listed_count;
-    uint32_t *listed; /* Its vnodes that may lack keys of any age, ascending. */
-};
+#include "shard/machine/state.h"
 
 /* Both are borrowed until the next apply. */
 const struct shard_loss *shard_machine_loss(const struct shard_machine *machine);

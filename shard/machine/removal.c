@@ -1,8 +1,7 @@
 #include "shard/machine/removal.h"
 
 #include "base/mutant.h"
-#include "shard/machine/pages.h"
-#include "shard/machine/sums.h"
+#include "shard/machine/expiry_int.h"
 
 /*
  * The store keeps deleted rows for a while, and a search has to step over them. Two rules keep that cheap.
@@ -18,7 +17,6 @@ enum {
     HORIZON_STEPS = 11,
     HORIZON_DELETED_MIN = 4096, /* An index with fewer deleted rows needs no horizon. */
     REQUEST_HEAD_SIZE = WIRE_REQUEST_HEADER_SIZE + WIRE_OP_HEADER_SIZE,
-    POSITION_SIZE = SHARD_KEY_SPACE_SIZE + sizeof(uint64_t),
 };
 
 struct shard_removal_search {
@@ -29,86 +27,8 @@ struct shard_removal_search {
     uint64_t end_ms;           /* The search ends before this expiry. */
     uint64_t first_ms;         /* Expiry of the first row that is not blocked. 0: none yet. */
     uint64_t last_ms;          /* Expiry of the last row. */
-    /* The earliest expiry that was added or unblocked since the beginning. 0: none. */
-    uint64_t unseen_ms;
-    bool has_ended; /* It has met a row that is not due. */
+    bool has_ended;            /* It has met a row that is not due. */
 };
-
-/* ---- Where a search begins ---- */
-
-static uint64_t earlier(uint64_t a_ms, uint64_t b_ms)
-{
-    return a_ms == 0 || (b_ms != 0 && b_ms < a_ms) ? b_ms : a_ms;
-}
-
-static struct base_bytes position_write(uint8_t at[POSITION_SIZE],
-                                        const struct shard_machine *machine, uint64_t expiry_ms)
-{
-    shard_key_space_write(at, 'e', machine->config.group);
-    base_put_be64(at + SHARD_KEY_SPACE_SIZE, expiry_ms);
-    return base_bytes_of(at, POSITION_SIZE);
-}
-
-static void queue_seek(const struct shard_machine *machine, struct shard_removal_queue *queue,
-                       uint64_t expiry_ms)
-{
-    (void)position_write(base_builder_resize(&queue->from, POSITION_SIZE), machine, expiry_ms);
-}
-
-static uint64_t queue_position_ms(const struct shard_removal_queue *queue)
-{
-    return base_get_be64(queue->from.data + SHARD_KEY_SPACE_SIZE);
-}
-
-void shard_removal_seek_row(struct shard_machine *machine, enum shard_removal_kind kind,
-                            const struct shard_index_row *row, bool is_after)
-{
-    size_t size = SHARD_KEY_INDEX_SIZE + row->key.size;
-    uint8_t *at = base_builder_resize(&machine->queues[kind].from, size + is_after);
-    shard_key_index_write(at, machine->config.group, row->expiry_ms,
-                          ring_token(row->key, machine->config.vnode_bits), row->key);
-    if (is_after) /* Nothing sorts between a key and the same key with a zero byte appended. */
-        at[size] = 0;
-}
-
-/* Moves the start of the next search back to this expiry, unless it is earlier already. */
-static void queue_rewind(const struct shard_machine *machine, struct shard_removal_queue *queue,
-                         uint64_t expiry_ms)
-{
-    if (queue->next_ms == 0 || expiry_ms < queue->next_ms) {
-        queue->next_ms = expiry_ms;
-        queue->horizon_step = 0;
-    }
-    if (queue->running != NULL)
-        queue->running->unseen_ms = earlier(queue->running->unseen_ms, expiry_ms);
-    if (expiry_ms <= queue_position_ms(queue))
-        queue_seek(machine, queue, expiry_ms);
-}
-
-void shard_removal_note(struct shard_machine *machine, uint64_t expiry_ms, uint64_t token,
-                        struct base_bytes key)
-{
-    bool is_far = expiry_ms >= SHARD_GARBAGE_MS;
-    if (is_far && !base_key_is_page(key)) /* No clock ever reaches that expiry. */
-        return;
-    struct shard_removal_queue *queue =
-        &machine->queues[is_far ? SHARD_REMOVAL_GARBAGE : SHARD_REMOVAL_KEYS];
-    uint64_t *blocked_ms = &queue->blocked_ms[SHARD_BLOCKER_MOVE];
-    if (shard_vnode_is_in_transit(machine, ring_vnode(token, machine->config.vnode_bits)))
-        *blocked_ms = earlier(*blocked_ms, expiry_ms);
-    else
-        queue_rewind(machine, queue, expiry_ms);
-}
-
-void shard_index_unblock(struct shard_machine *machine, enum shard_blocker blocker)
-{
-    for (int kind = 0; kind < SHARD_REMOVAL_KIND_COUNT; kind++) {
-        struct shard_removal_queue *queue = &machine->queues[kind];
-        if (queue->blocked_ms[blocker] != 0)
-            queue_rewind(machine, queue, queue->blocked_ms[blocker]);
-        queue->blocked_ms[blocker] = 0;
-    }
-}
 
 /* ---- Reading the index ---- */
 
@@ -123,9 +43,9 @@ static uint64_t kind_end_ms(enum shard_removal_kind kind)
 static struct store_iterator *index_iterate(struct shard_machine *machine,
                                             enum shard_removal_kind kind, uint64_t end_ms)
 {
-    uint8_t end[POSITION_SIZE];
+    uint8_t end[SHARD_INDEX_POSITION_SIZE];
     return store_kv_iterate(machine->kv, NULL, base_builder_bytes(&machine->queues[kind].from),
-                            position_write(end, machine, end_ms));
+                            shard_index_position_write(end, machine, end_ms));
 }
 
 /* Reads the next row. TORC_OK, TORC_NOT_FOUND, TORC_DAMAGED. */
@@ -141,20 +61,14 @@ static enum torc_status index_next(struct store_iterator *iterator, uint64_t *re
     return status;
 }
 
-bool shard_index_may_have_rows(const struct shard_machine *machine)
-{
-    return !shard_sums_first_count(machine->sums)->is_done ||
-           shard_sums_of_part(machine->sums, SHARD_PART_INDEX).rows != 0;
-}
-
 /* ---- Lifecycle ---- */
 
 void shard_removal_init(struct shard_machine *machine)
 {
     for (int kind = 0; kind < SHARD_REMOVAL_KIND_COUNT; kind++) {
         machine->queues[kind].from = base_builder_empty(machine->allocator);
-        queue_seek(machine, &machine->queues[kind],
-                   kind == SHARD_REMOVAL_GARBAGE ? SHARD_GARBAGE_MS : 0);
+        shard_queue_seek(machine, &machine->queues[kind],
+                         kind == SHARD_REMOVAL_GARBAGE ? SHARD_GARBAGE_MS : 0);
     }
 }
 
@@ -221,7 +135,8 @@ struct shard_removal_info shard_removal_info(const struct shard_machine *machine
 static uint64_t search_end_ms(const struct shard_machine *machine, enum shard_removal_kind kind)
 {
     const struct shard_removal_queue *queue = &machine->queues[kind];
-    uint64_t now_ms = base_hlc_to_ms(machine->state.clock), from_ms = queue_position_ms(queue);
+    uint64_t now_ms = base_hlc_to_ms(machine->state.clock),
+             from_ms = shard_queue_position_ms(queue);
     if (kind != SHARD_REMOVAL_KEYS || machine->index_deleted_count < HORIZON_DELETED_MIN ||
         queue->horizon_step >= HORIZON_STEPS || from_ms > BASE_HLC_MS_MAX)
         return kind_end_ms(kind);
@@ -238,6 +153,7 @@ static struct shard_removal_search *search_of(struct shard_machine *machine,
         return NULL;
     if (queue->running == NULL) {
         uint64_t end_ms = search_end_ms(machine, kind);
+        queue->unseen_ms = 0;
         queue->running = base_alloc(machine->allocator, sizeof(*queue->running));
         *queue->running =
             (struct shard_removal_search){.iterator = index_iterate(machine, kind, end_ms),
@@ -282,7 +198,7 @@ static bool row_is_skipped(struct shard_machine *machine, enum shard_removal_kin
         return true; /* A client has chosen an expiry in the range of the garbage. */
     if (!shard_removal_is_blocked(machine, token, row->key, &blocker))
         return false;
-    blocked_ms[blocker] = earlier(blocked_ms[blocker], row->expiry_ms);
+    blocked_ms[blocker] = shard_earlier_ms(blocked_ms[blocker], row->expiry_ms);
     return true;
 }
 
@@ -293,7 +209,8 @@ static bool row_is_skipped(struct shard_machine *machine, enum shard_removal_kin
 static enum torc_status due_collect(struct shard_machine *machine, enum shard_removal_kind kind,
                                     uint32_t count_max, size_t capacity)
 {
-    struct shard_removal_search *search = machine->queues[kind].running;
+    const struct shard_removal_queue *queue = &machine->queues[kind];
+    struct shard_removal_search *search = queue->running;
     for (; search->count < count_max && search->rows < ROWS_MAX; search->rows++) {
         struct shard_index_row row;
         uint64_t token;
@@ -306,7 +223,7 @@ static enum torc_status due_collect(struct shard_machine *machine, enum shard_re
         /* By a later clock, a slow search would go on for as long as keys keep expiring. */
         bool is_due = kind == SHARD_REMOVAL_GARBAGE || shard_expired(row.expiry_ms, search->clock);
         bool is_skipped = is_due && row_is_skipped(machine, kind, token, &row);
-        if (search->first_ms == 0 && (search->unseen_ms == 0 || search->unseen_ms > row.expiry_ms))
+        if (search->first_ms == 0 && (queue->unseen_ms == 0 || queue->unseen_ms > row.expiry_ms))
             shard_removal_seek_row(machine, kind, &row,
                                    is_skipped && !TORC_MUTANT(LOCKED_EXPIRY_DUE));
         if (search->first_ms == 0 && (!is_skipped || TORC_MUTANT(LOCKED_EXPIRY_DUE)))
@@ -335,7 +252,7 @@ static void queue_advance(struct shard_machine *machine, enum shard_removal_kind
     uint64_t next_ms =
         search->first_ms == 0 && status == TORC_OK ? search->last_ms : search->first_ms;
     if (next_ms == 0) {
-        queue_seek(machine, queue, earlier(search->end_ms, search->unseen_ms));
+        shard_queue_seek(machine, queue, shard_earlier_ms(search->end_ms, queue->unseen_ms));
         if (search->end_ms != kind_end_ms(kind) && shard_index_may_have_rows(machine)) {
             next_ms = search->end_ms;
             queue->horizon_step++;
@@ -343,7 +260,7 @@ static void queue_advance(struct shard_machine *machine, enum shard_removal_kind
     } else if (search->count > 0) {
         queue->horizon_step = 0;
     }
-    queue->next_ms = earlier(next_ms, search->unseen_ms);
+    queue->next_ms = shard_earlier_ms(next_ms, queue->unseen_ms);
 }
 
 static enum torc_status due_write(struct shard_machine *machine, enum shard_removal_kind kind,

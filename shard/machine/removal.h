@@ -8,14 +8,7 @@
 #ifndef TORC_SHARD_MACHINE_REMOVAL_H
 #define TORC_SHARD_MACHINE_REMOVAL_H
 
-#include "shard/machine/machine.h"
-
-enum shard_removal_kind {
-    SHARD_REMOVAL_KEYS,    /* Expired keys, and garbage that was made below feature level 14. */
-    SHARD_REMOVAL_GARBAGE, /* Pages that no collection owns any more (pages.h). */
-    SHARD_REMOVAL_SWEEP,   /* Outdated index rows from below feature level 14 (sweep.c). */
-    SHARD_REMOVAL_KIND_COUNT,
-};
+#include "shard/machine/state.h"
 
 enum {
     /* The load that one share of an entry removes. A key with an expiry or a page is one unit of load, and

@@ -1,7 +1,7 @@
 /* Reads and writes the state while an entry is applied, and keeps the running hash and the sums. */
 #include "base/hash.h"
 #include "base/mutant.h"
-#include "shard/machine/machine_int.h"
+#include "shard/machine/state_int.h"
 #include "shard/machine/pieces.h"
 #include "shard/machine/sums.h"
 
@@ -152,4 +152,17 @@ enum torc_status shard_run_get(struct shard_run *run, struct base_bytes key,
     if (status == TORC_OK)
         run->machine->work += ret_value->bytes.size;
     return status;
+}
+
+void shard_state_put(struct shard_run *run)
+{
+    struct shard_machine *machine = run->machine;
+    uint8_t key[SHARD_KEY_STATE_SIZE], value[SHARD_STATE_SIZE];
+    shard_key_state_write(key, machine->config.group);
+    /* The new hash covers this row, which still has the old one. */
+    shard_state_write(value, &machine->state);
+    machine->state.hash = base_hash(base_bytes_of(value, sizeof(value)));
+    shard_state_write(value, &machine->state);
+    store_batch_put(run->batch, base_bytes_of(key, sizeof(key)),
+                    base_bytes_of(value, sizeof(value)));
 }

@@ -1,6 +1,6 @@
 #include "shard/machine/settings.h"
 
-#include "shard/machine/machine_int.h"
+#include "shard/machine/state_int.h"
 
 enum torc_status shard_settings_open(struct shard_machine *machine)
 {

@@ -12,13 +12,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "shard/machine/keys.h"
 #include "wire/op.h"
-
-struct shard_settings {
-    uint64_t version; /* As in the map. 0: the group has the limits that it was born with. */
-    struct wire_limits limits;
-    bool is_loading; /* Only a loader may read and write (wire_client_is_loader). */
-};
 
 enum {
     SHARD_SETTINGS_REQUEST_SIZE = WIRE_REQUEST_HEADER_SIZE + WIRE_OP_HEADER_SIZE + WIRE_LIMITS_SIZE

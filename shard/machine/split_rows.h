@@ -8,7 +8,7 @@
 #ifndef TORC_SHARD_MACHINE_SPLIT_ROWS_H
 #define TORC_SHARD_MACHINE_SPLIT_ROWS_H
 
-#include "shard/machine/machine_int.h"
+#include "shard/machine/rows_int.h"
 #include "shard/machine/pieces.h"
 #include "shard/machine/prepared.h"
 

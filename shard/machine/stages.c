@@ -1,5 +1,5 @@
 /*
- * Keeps stages in memory and in rows, and reads them when the machine opens.
+ * Keeps stages in memory and in rows, renews and ends them, and reads them when the machine opens.
  *
  * The row of a stage: u8 version, u8 state, u32 finished parts, u32 parts, then u64 each: opened, used, swaps,
  * the token and the id of the tree. The row of a part is a prepared row without an answer (prepared.h).
@@ -136,7 +136,7 @@ enum torc_status shard_stage_lock(struct shard_machine *machine, struct shard_st
 
                                        .size.rows = row.size};
     txn_participant_stage(machine->participant, &part->hold,
-                          shard_prepared_wants(machine, &prepared), prepared.lock_count);
+                          shard_prepared_wants(&machine->locks, &prepared), prepared.lock_count);
     struct txn_lock_want lock;
     for (const struct txn_lock *at = NULL; txn_hold_next(&part->hold, &at, &lock);) {
         stage->vnode_locks[vnode_of(machine, lock.key)]++;
@@ -162,6 +162,41 @@ void shard_stage_unlock(struct shard_machine *machine, struct shard_stage *stage
     base_free(machine->allocator, part, sizeof(*part));
 }
 
+/* ---- Ending a stage ---- */
+
+/* Renews or ends a stage, if it is open. `stage` may be NULL. */
+static void stage_enter(struct shard_run *run, struct shard_stage *stage,
+                        enum shard_stage_state state)
+{
+    if (stage == NULL || stage->state != SHARD_STAGE_OPEN)
+        return;
+    stage->state = state;
+    stage->used = run->machine->state.clock;
+    shard_stage_store(run, stage);
+}
+
+/* In a PREPARE the operation only gets the key of its stage locked, and shard_stages_commit does the rest. */
+enum torc_status shard_stage_op_run(struct shard_run *run, const struct wire_op *op)
+{
+    struct shard_stage *stage = shard_stage_find(run->machine, op->key);
+    uint32_t count = stage == NULL ? 0 : stage->part_count - stage->finished_count;
+    shard_answer_result(run, &(struct wire_result){.kind = WIRE_RESULT_INTEGER, .number = count});
+    if (run->tentative == NULL)
+        stage_enter(run, stage,
+                    op->type == WIRE_OP_STAGE_COMMIT  ? SHARD_STAGE_COMMITTED
+                    : op->type == WIRE_OP_STAGE_ABORT ? SHARD_STAGE_ABORTED
+                                                      : SHARD_STAGE_OPEN);
+    return TORC_OK;
+}
+
+void shard_stages_commit(struct shard_run *run, const struct shard_prepared *attempt)
+{
+    struct txn_lock_want lock;
+    for (size_t at = 0; shard_prepared_lock_next(attempt->locks, &at, &lock) &&
+                        base_key_read(lock.key).kind == BASE_KEY_STAGE;)
+        stage_enter(run, shard_stage_find(run->machine, lock.key), SHARD_STAGE_COMMITTED);
+}
+
 /* ---- Opening ---- */
 
 static enum torc_status part_load(struct shard_machine *machine, struct shard_stage *stage,
@@ -182,7 +217,7 @@ static enum torc_status stage_load(struct shard_machine *machine, struct base_by
 {
     struct base_bytes key =
         base_bytes_of(state_key.data + SHARD_KEY_STATE_SIZE, state_key.size - SHARD_KEY_STATE_SIZE);
-    enum torc_status status = shard_txn_version_check(row, STAGE_ROW_SIZE);
+    enum torc_status status = shard_state_version_check(row, STAGE_ROW_SIZE);
     if (status != TORC_OK)
         return status;
     if (base_key_read(key).kind != BASE_KEY_STAGE || row.data[1] < SHARD_STAGE_OPEN ||
@@ -204,7 +239,7 @@ static enum torc_status stage_load(struct shard_machine *machine, struct base_by
 
 enum torc_status shard_stages_open(struct shard_machine *machine)
 {
-    return shard_txn_rows_load(machine, STAGE_LETTER, stage_load);
+    return shard_state_rows_load(machine, STAGE_LETTER, stage_load);
 }
 
 void shard_stages_close(struct shard_machine *machine)

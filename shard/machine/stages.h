@@ -15,7 +15,7 @@
 #define TORC_SHARD_MACHINE_STAGES_H
 
 #include "base/key.h"
-#include "shard/machine/machine.h"
+#include "shard/machine/state.h"
 
 /* Stored, so the numbers never change. */
 enum shard_stage_state { SHARD_STAGE_OPEN = 1, SHARD_STAGE_COMMITTED, SHARD_STAGE_ABORTED };

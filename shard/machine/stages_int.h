@@ -1,12 +1,13 @@
 /*
  * shard/machine/stages_int -- what the files about long transactions share. stages.c keeps stages in memory
- * and in rows, and staging.c applies the operations on them.
+ * and in rows, and parts.c checks the requests that add to them.
  */
 #ifndef TORC_SHARD_MACHINE_STAGES_INT_H
 #define TORC_SHARD_MACHINE_STAGES_INT_H
 
 #include "shard/machine/stages.h"
-#include "shard/machine/txn_int.h"
+#include "shard/machine/locks_int.h"
+#include "shard/machine/prepared.h"
 
 /* ---- stages.c ---- */
 
@@ -40,7 +41,15 @@ void shard_stage_unlock(struct shard_machine *machine, struct shard_stage *stage
 enum torc_status shard_stages_open(struct shard_machine *machine) TORC_MUST_CHECK;
 void shard_stages_close(struct shard_machine *machine);
 
-/* ---- staging.c ---- */
+/* Commits the stages whose keys a committed attempt has locked. */
+void shard_stages_commit(struct shard_run *run, const struct shard_prepared *attempt);
+/* Renews, commits or aborts a stage. */
+shard_run_function shard_stage_op_run;
+
+/* ---- parts.c ---- */
+
+/* Returns the first operation, and sets *ret_rest to the request with the others. */
+struct wire_op shard_first_op(const struct wire_request *request, struct wire_request *ret_rest);
 
 /* shard_request_keys_fit for a request that begins with an operation on a stage. */
 bool shard_stage_request_fits(const struct wire_request *request);
@@ -49,17 +58,7 @@ bool shard_stage_request_fits(const struct wire_request *request);
 enum txn_lock_verdict shard_part_verdict(const struct shard_machine *machine,
                                          const struct wire_request *stored);
 
-/* Prepares a part, and adds its answer. Fates and statuses are those of shard_request_evaluate, but a full
- * entry gives DEFERRED. */
-enum torc_status shard_part_run(struct shard_run *run, const struct wire_request *stored,
-                                enum shard_request_fate *ret_fate,
-                                struct base_bytes *ret_answer) TORC_MUST_CHECK;
-
 /* Evaluates the condition of a STAGE_COMMIT. */
 bool shard_stage_is_whole(const struct shard_machine *machine, const struct wire_op *op);
-/* Commits the stages whose keys a committed attempt has locked. */
-void shard_stages_commit(struct shard_run *run, const struct shard_prepared *attempt);
-
-shard_run_function shard_stage_op_run, shard_stage_step_run;
 
 #endif /* TORC_SHARD_MACHINE_STAGES_INT_H */

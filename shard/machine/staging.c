@@ -1,80 +1,15 @@
 /*
- * Applies the operations of long transactions (stages.h): prepares parts, ends stages, and finishes their
- * parts one by one.
+ * Applies the parts of long transactions (shard/machine/stages.h): prepares them, and finishes them one by one.
  */
 #include "base/mutant.h"
-#include "shard/machine/stages_int.h"
+#include "shard/machine/txn_int.h"
 
 /* Limits for all stages of a group together. Replicas apply entries by them, so other ones need a new
  * feature level. The last part may pass a size. */
 enum { STAGES_MAX = 64, LOCKS_SIZE_MAX = 128 << 20 };
 #define ROWS_SIZE_MAX (UINT64_C(4) << 30)
 
-/* Returns the first operation, and sets *ret_rest to the request with the others. */
-static struct wire_op first_op(const struct wire_request *request, struct wire_request *ret_rest)
-{
-    struct wire_op op;
-    size_t size = 0;
-    bool has_op = wire_op_next(request, &size, &op);
-    TORC_ASSERT(has_op);
-    *ret_rest = (struct wire_request){
-        .op_count = (uint16_t)(request->op_count - 1),
-        .ops = base_bytes_of(request->ops.data + size, request->ops.size - size)};
-    return op;
-}
-
-bool shard_stage_request_fits(const struct wire_request *request)
-{
-    struct wire_request rest;
-    struct wire_op first = first_op(request, &rest), op;
-    for (size_t cursor = 0; wire_op_next(&rest, &cursor, &op);) {
-        if (first.type == WIRE_OP_STAGE
-                ? !shard_key_takes_operations(op.key)
-                : first.type != WIRE_OP_STAGE_COMMIT || op.type != first.type)
-            return false;
-    }
-    return first.type != WIRE_OP_STAGE || rest.op_count > 0;
-}
-
 /* ---- Whether a part may be prepared ---- */
-
-/* A transaction may have two stages in a group, with locks on one key. The order of these locks differs
- * between replicas, so no result may depend on which of them was found. */
-static bool has_open_stage(const struct shard_machine *machine, const struct txn_age *age)
-{
-    for (const struct shard_stage *stage = machine->stages; stage != NULL; stage = stage->next) {
-        if (stage->state == SHARD_STAGE_OPEN && txn_age_compare(&stage->first->hold.age, age) == 0)
-            return true;
-    }
-    return false;
-}
-
-/* A part shares no lock that another transaction has. Otherwise two long transactions could both read a
- * key, and then wait for each other to write it. */
-enum txn_lock_verdict shard_part_verdict(const struct shard_machine *machine,
-                                         const struct wire_request *stored)
-{
-    const struct txn_locks *locks = txn_participant_locks(machine->participant);
-    struct txn_age age = shard_stage_age(first_op(stored, &(struct wire_request){0}).key);
-    struct wire_op op;
-    for (size_t cursor = 0; wire_op_next(stored, &cursor, &op);) {
-        const struct txn_hold *hold = txn_locks_other_holder(locks, op.key, &age);
-        if (hold == NULL)
-            continue;
-        bool gives_way = hold->is_staged && txn_age_compare(&hold->age, &age) < 0 &&
-                         has_open_stage(machine, &hold->age);
-        return gives_way ? TXN_LOCK_YIELD : TXN_LOCK_WAIT;
-    }
-    return TXN_LOCK_FREE;
-}
-
-/* Locks are on stored keys. After a swap of databases those are no longer the keys that the router meant. */
-bool shard_stage_is_whole(const struct shard_machine *machine, const struct wire_op *op)
-{
-    const struct shard_stage *stage = shard_stage_find(machine, op->key);
-    return stage != NULL && stage->state == SHARD_STAGE_OPEN && stage->part_count == op->a &&
-           (stage->swaps == machine->databases.swaps || TORC_MUTANT(STAGE_IGNORES_SWAPS));
-}
 
 static bool is_full(struct shard_staged_size size)
 {
@@ -125,7 +60,7 @@ static struct refusal part_refusal(const struct shard_machine *machine,
                                    const struct wire_request *stored)
 {
     struct wire_request rest;
-    struct wire_op op = first_op(stored, &rest);
+    struct wire_op op = shard_first_op(stored, &rest);
     const struct shard_stage *stage = shard_stage_find(machine, op.key);
     bool opens = stage == NULL && op.a == 0;
     if (stage != NULL && is_full(stage->size))
@@ -145,7 +80,7 @@ static enum torc_status part_keep(struct shard_run *run, const struct wire_reque
     struct shard_machine *machine = run->machine;
     struct shard_stage_key room;
     struct wire_request rest;
-    struct base_bytes key = first_op(stored, &rest).key;
+    struct base_bytes key = shard_first_op(stored, &rest).key;
     struct txn_age age = shard_stage_age(key);
     struct shard_stage *stage = shard_stage_find(machine, key);
     if (stage == NULL)
@@ -167,7 +102,7 @@ static enum torc_status part_prepare(struct shard_run *run, const struct wire_re
                                      struct base_bytes *ret_answer)
 {
     const struct shard_stage *stage =
-        shard_stage_find(run->machine, first_op(stored, &(struct wire_request){0}).key);
+        shard_stage_find(run->machine, shard_first_op(stored, &(struct wire_request){0}).key);
     shard_rows_settle(run);
     struct shard_run tentative = shard_tentative_begin(run);
     if (stage != NULL)
@@ -208,40 +143,7 @@ enum torc_status shard_part_run(struct shard_run *run, const struct wire_request
     return TORC_OK;
 }
 
-/* ---- Ending a stage ---- */
-
-/* Renews or ends a stage, if it is open. `stage` may be NULL. */
-static void stage_enter(struct shard_run *run, struct shard_stage *stage,
-                        enum shard_stage_state state)
-{
-    if (stage == NULL || stage->state != SHARD_STAGE_OPEN)
-        return;
-    stage->state = state;
-    stage->used = run->machine->state.clock;
-    shard_stage_store(run, stage);
-}
-
-/* In a PREPARE the operation only gets the key of its stage locked, and shard_stages_commit does the rest. */
-enum torc_status shard_stage_op_run(struct shard_run *run, const struct wire_op *op)
-{
-    struct shard_stage *stage = shard_stage_find(run->machine, op->key);
-    uint32_t count = stage == NULL ? 0 : stage->part_count - stage->finished_count;
-    shard_answer_result(run, &(struct wire_result){.kind = WIRE_RESULT_INTEGER, .number = count});
-    if (run->tentative == NULL)
-        stage_enter(run, stage,
-                    op->type == WIRE_OP_STAGE_COMMIT  ? SHARD_STAGE_COMMITTED
-                    : op->type == WIRE_OP_STAGE_ABORT ? SHARD_STAGE_ABORTED
-                                                      : SHARD_STAGE_OPEN);
-    return TORC_OK;
-}
-
-void shard_stages_commit(struct shard_run *run, const struct shard_prepared *attempt)
-{
-    struct txn_lock_want lock;
-    for (size_t at = 0; shard_prepared_lock_next(attempt->locks, &at, &lock) &&
-                        base_key_read(lock.key).kind == BASE_KEY_STAGE;)
-        stage_enter(run, shard_stage_find(run->machine, lock.key), SHARD_STAGE_COMMITTED);
-}
+/* ---- Finishing a part ---- */
 
 /* Parts are finished in their order. Each part of a collection has a lock on its key, so the key is free
  * only when all pages are written. */

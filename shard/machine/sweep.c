@@ -8,7 +8,8 @@
  *
  *     u8 format, 7 zero, u64 the clock at the beginning, then the index key at which the sweep goes on
  */
-#include "shard/machine/machine_int.h"
+#include "shard/machine/expiry_int.h"
+#include "shard/machine/requests_int.h"
 
 enum { SWEEP_LETTER = 'y', SWEEP_HEAD_SIZE = 16 };
 

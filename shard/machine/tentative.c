@@ -5,7 +5,8 @@
  */
 #include "base/mutant.h"
 #include "shard/machine/split_rows.h"
-#include "shard/machine/txn_int.h"
+#include "shard/machine/locks_int.h"
+#include "shard/machine/requests_int.h"
 
 struct shard_run shard_tentative_begin(const struct shard_run *run)
 {
@@ -87,17 +88,6 @@ struct base_bytes shard_prepared_make(struct shard_machine *machine, const struc
     size = changes_write(machine, size);
     memcpy(prepared_grow(machine, &size, answer.size), answer.data, answer.size);
     return base_bytes_of(machine->prepared.data, size);
-}
-
-const struct txn_lock_want *shard_prepared_wants(struct shard_machine *machine,
-                                                 const struct shard_prepared *prepared)
-{
-    size_t size = ((size_t)prepared->lock_count + 1) * sizeof(struct txn_lock_want), count = 0;
-    struct txn_lock_want *wants =
-        (struct txn_lock_want *)(void *)base_builder_resize(&machine->locks, size);
-    for (size_t at = 0; shard_prepared_lock_next(prepared->locks, &at, &wants[count]);)
-        count++;
-    return wants;
 }
 
 /* ---- Making the changes ---- */

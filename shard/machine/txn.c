@@ -1,5 +1,7 @@
+#include "shard/machine/txn.h"
+
 #include "base/mutant.h"
-#include "shard/machine/stages_int.h"
+#include "shard/machine/txn_int.h"
 
 /*
  * Applies the entries of two-phase commit (docs/understand/two-phase-commit.md) to this group's
@@ -24,57 +26,6 @@ static bool request_read(struct base_bytes bytes, struct wire_request *ret_reque
            ret_request->encoded.size == bytes.size;
 }
 
-/* ---- Locks ---- */
-
-bool shard_txn_is_of_swap(const struct txn_lock_want *first_lock)
-{
-    return base_key_read(first_lock->key).kind == BASE_KEY_TABLE;
-}
-
-bool shard_txn_has_locked(const struct shard_machine *machine, const struct wire_request *request)
-{
-    const struct txn_locks *locks = txn_participant_locks(machine->participant);
-    struct wire_op op;
-    if (txn_locks_count(locks) == 0)
-        return false;
-    if (shard_swap_holds_back(machine, request))
-        return true;
-    if (wire_request_is_staged(request))
-        return shard_part_verdict(machine, request) == TXN_LOCK_WAIT;
-    for (size_t cursor = 0; wire_op_next(request, &cursor, &op);) {
-        /* CLEAR has no key, and may meet any lock. SCAN and COUNT may pass over locked keys. */
-        if (op.key.size > 0 ? txn_locks_conflict(locks, op.key, shard_lock_mode(&op))
-                            : wire_op_writes(op.type))
-            return true;
-    }
-    return false;
-}
-
-size_t shard_txn_wants(const struct wire_request *request, struct txn_lock_want *wants)
-{
-    struct wire_op op;
-    size_t count = 0;
-    for (size_t cursor = 0; wire_op_next(request, &cursor, &op);)
-        wants[count++] = (struct txn_lock_want){op.key, shard_lock_mode(&op)};
-    return count;
-}
-
-bool shard_txn_locks_vnode(const struct shard_machine *machine, uint32_t vnode)
-{
-    unsigned vnode_bits = machine->config.vnode_bits;
-    const struct txn_prepared *prepared;
-    for (size_t i = 0; (prepared = txn_participant_prepared(machine->participant, i)) != NULL;
-         i++) {
-        const struct txn_lock *cursor = NULL;
-        struct txn_lock_want lock;
-        while (txn_hold_next(&prepared->hold, &cursor, &lock)) {
-            if (ring_vnode(ring_token(lock.key, vnode_bits), vnode_bits) == vnode)
-                return true;
-        }
-    }
-    return shard_stage_in_vnode(machine, vnode) != NULL && !TORC_MUTANT(STAGE_VNODE_SEALED);
-}
-
 /* ---- Checking an entry before anything changes ---- */
 
 /* Returns true if the request can be a part of a transaction: it has only clients' operations, and
@@ -90,12 +41,6 @@ static bool request_fits(struct base_bytes bytes)
             return false;
     }
     return true;
-}
-
-bool shard_answer_fits(struct base_bytes bytes)
-{
-    struct wire_answer answer;
-    return wire_answer_read(bytes, &answer) == TORC_OK && answer.encoded.size == bytes.size;
 }
 
 bool shard_txn_record_fits(const struct shard_machine *machine, uint32_t vnode,

@@ -1,14 +1,15 @@
 /*
  * shard/machine/txn_int -- declarations that the files about transactions share: txn.c applies
- * their entries, and precommit.c those of three-phase commit. tentative.c makes and finishes prepared
- * rows, and txn_load.c reads the rows at a start.
+ * their entries, precommit.c those of three-phase commit, and staging.c the parts of long transactions.
+ * txn_load.c reads the rows at a start.
  */
 #ifndef TORC_SHARD_MACHINE_TXN_INT_H
 #define TORC_SHARD_MACHINE_TXN_INT_H
 
-#include "base/mutant.h"
-#include "shard/machine/machine_int.h"
 #include "shard/machine/prepared.h"
+#include "shard/machine/requests_int.h"
+#include "shard/machine/stages_int.h"
+#include "shard/machine/txn.h"
 
 enum {
     ENDED_SIZE = 2,                   /* u8 version, u8 committed */
@@ -31,15 +32,13 @@ static inline struct base_bytes attempt_key(const struct shard_machine *machine,
 
 /* ---- txn.c ---- */
 
-static inline enum txn_lock_mode shard_lock_mode(const struct wire_op *op)
-{
-    if (wire_op_writes(op->type) &&
-        !(TORC_MUTANT(STAGE_RELEASES_EARLY) && op->type == WIRE_OP_STORE_MORE))
-        return TXN_LOCK_EXCLUSIVE;
-    return TXN_LOCK_SHARED;
-}
+shard_fits_function shard_txn_prepare_fits, shard_txn_end_fits, shard_txn_commit_fits,
+    shard_txn_refuse_fits, shard_txn_attempt_fits;
+/* TORC_DAMAGED: also if the operation contradicts the state, for example commits an attempt that is
+ * not prepared. */
+shard_run_function shard_txn_prepare_run, shard_txn_end_run, shard_txn_commit_run,
+    shard_txn_refuse_run, shard_txn_forget_run;
 
-bool shard_txn_is_of_swap(const struct txn_lock_want *first_lock);
 void shard_txn_unfinished_add(struct shard_machine *machine, const struct txn_attempt *attempt,
                               struct base_bytes groups);
 /* Returns true if the group could record this answer with the vnode. */
@@ -50,36 +49,27 @@ bool shard_txn_record_fits(const struct shard_machine *machine, uint32_t vnode,
 enum torc_status shard_txn_commit(struct shard_run *run,
                                   const struct txn_entry_commit *entry) TORC_MUST_CHECK;
 
-/* ---- tentative.c ---- */
+/* ---- decision.c ---- */
 
-/* Returns a run whose changes stay in machine->tentative, and whose answer no client gets. */
-struct shard_run shard_tentative_begin(const struct shard_run *run);
-void shard_tentative_end(struct shard_machine *machine);
-/* Makes those changes at once. TORC_OK, TORC_DAMAGED. */
-enum torc_status shard_tentative_keep(struct shard_run *run) TORC_MUST_CHECK;
-/* Returns the prepared row with those changes, and with the locks of `request`. The row is valid until the
- * next one is made or finished. */
-struct base_bytes shard_prepared_make(struct shard_machine *machine, const struct txn_age *age,
-                                      uint64_t since, const struct wire_request *request,
-                                      struct base_bytes answer);
-/* Lists the locks of a prepared row. The list is valid until the next call. */
-const struct txn_lock_want *shard_prepared_wants(struct shard_machine *machine,
-                                                 const struct shard_prepared *prepared);
-/* Deletes a prepared row, and makes its changes if it is committed. *ret_prepared is valid as long as a row
- * of shard_prepared_make. TORC_OK, TORC_DAMAGED. */
-enum torc_status shard_prepared_finish(struct shard_run *run, struct base_bytes state_key,
-                                       bool commits,
-                                       struct shard_prepared *ret_prepared) TORC_MUST_CHECK;
+/* Makes a COMMIT of a DECIDE. Its answer is then valid until the next PREPARE. TORC_CONDITION: the
+ * entry must do nothing. TORC_DAMAGED. */
+enum torc_status shard_decision_complete(struct shard_run *run,
+                                         struct txn_entry_commit *entry) TORC_MUST_CHECK;
+
+/* ---- staging.c ---- */
+
+/* Prepares a part, and adds its answer. Fates and statuses are those of shard_request_evaluate, but a full
+ * entry gives DEFERRED. */
+enum torc_status shard_part_run(struct shard_run *run, const struct wire_request *stored,
+                                enum shard_request_fate *ret_fate,
+                                struct base_bytes *ret_answer) TORC_MUST_CHECK;
+shard_run_function shard_stage_step_run;
 
 /* ---- txn_load.c ---- */
 
-/* Checks the size and the first byte of a row. TORC_OK, TORC_DAMAGED, TORC_NEWER. */
-enum torc_status shard_txn_version_check(struct base_bytes value, size_t size_min) TORC_MUST_CHECK;
-/* Calls `load` for each of the group's own rows with this letter, until it fails. */
-enum torc_status
-shard_txn_rows_load(struct shard_machine *machine, char letter,
-                    enum torc_status (*load)(struct shard_machine *machine, struct base_bytes key,
-                                             struct base_bytes value)) TORC_MUST_CHECK;
+/* TORC_OK, TORC_DAMAGED, TORC_NEWER. */
+enum torc_status shard_txn_open(struct shard_machine *machine) TORC_MUST_CHECK;
+void shard_txn_close(struct shard_machine *machine);
 
 /* ---- precommit.c ---- */
 

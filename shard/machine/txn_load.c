@@ -5,20 +5,11 @@
  * Reads the rows about transactions when the machine opens: after a restart, or after a snapshot.
  */
 
-enum torc_status shard_txn_version_check(struct base_bytes value, size_t size_min)
-{
-    if (value.size < size_min)
-        return TORC_DAMAGED;
-    if (value.data[0] == SHARD_STATE_VERSION)
-        return TORC_OK;
-    return value.data[0] > SHARD_STATE_VERSION ? TORC_NEWER : TORC_DAMAGED;
-}
-
 static enum torc_status mark_load(struct shard_machine *machine, struct base_bytes key,
                                   struct base_bytes value)
 {
     struct txn_attempt mark;
-    enum torc_status status = shard_txn_version_check(value, MARK_SIZE);
+    enum torc_status status = shard_state_version_check(value, MARK_SIZE);
     if (status != TORC_OK)
         return status;
     if (key.size != SHARD_KEY_MARK_SIZE || value.size != MARK_SIZE ||
@@ -33,7 +24,7 @@ static enum torc_status ended_load(struct shard_machine *machine, struct base_by
                                    struct base_bytes value)
 {
     struct txn_attempt attempt;
-    enum torc_status status = shard_txn_version_check(value, ENDED_SIZE);
+    enum torc_status status = shard_state_version_check(value, ENDED_SIZE);
     if (status == TORC_OK)
         status = shard_key_attempt_read(key, &attempt);
     if (status != TORC_OK)
@@ -56,7 +47,7 @@ static enum torc_status prepared_load(struct shard_machine *machine, struct base
         status = shard_prepared_read(value, &prepared);
     if (status != TORC_OK)
         return status;
-    const struct txn_lock_want *wants = shard_prepared_wants(machine, &prepared);
+    const struct txn_lock_want *wants = shard_prepared_wants(&machine->locks, &prepared);
     size_t count = prepared.lock_count;
     enum txn_state state = txn_participant_state(machine->participant, &attempt);
     if ((state != TXN_UNSEEN && state != TXN_FORGOTTEN) || prepared.since > machine->state.clock ||
@@ -74,7 +65,7 @@ static enum torc_status precommitted_load(struct shard_machine *machine, struct 
 {
     struct txn_attempt attempt;
     struct txn_entry_commit entry;
-    enum torc_status status = shard_txn_version_check(value, 1);
+    enum torc_status status = shard_state_version_check(value, 1);
     if (status == TORC_OK)
         status = shard_key_attempt_read(key, &attempt);
     if (status != TORC_OK)
@@ -90,7 +81,7 @@ static enum torc_status unfinished_load(struct shard_machine *machine, struct ba
                                         struct base_bytes value)
 {
     struct txn_attempt attempt;
-    enum torc_status status = shard_txn_version_check(value, UNFINISHED_HEAD_SIZE + 4);
+    enum torc_status status = shard_state_version_check(value, UNFINISHED_HEAD_SIZE + 4);
     if (status == TORC_OK)
         status = shard_key_attempt_read(key, &attempt);
     if (status != TORC_OK)
@@ -103,38 +94,18 @@ static enum torc_status unfinished_load(struct shard_machine *machine, struct ba
     return TORC_OK;
 }
 
-enum torc_status shard_txn_rows_load(struct shard_machine *machine, char letter,
-                                     enum torc_status (*load)(struct shard_machine *machine,
-                                                              struct base_bytes key,
-                                                              struct base_bytes value))
-{
-    uint8_t first[SHARD_KEY_STATE_SIZE], end[SHARD_KEY_STATE_SIZE];
-    shard_key_letter_write(first, end, machine->config.group, letter);
-    struct store_iterator *iterator = store_kv_iterate(
-        machine->kv, NULL, base_bytes_of(first, sizeof(first)), base_bytes_of(end, sizeof(end)));
-    struct base_bytes key, value;
-    enum torc_status status;
-    while ((status = store_iterator_next(iterator, &key, &value)) == TORC_OK) {
-        status = load(machine, key, value);
-        if (status != TORC_OK)
-            break;
-    }
-    store_iterator_free(iterator);
-    return status == TORC_NOT_FOUND ? TORC_OK : status;
-}
-
 /* Marks come first: they decide which ends the participant accepts. */
 enum torc_status shard_txn_open(struct shard_machine *machine)
 {
-    enum torc_status status = shard_txn_rows_load(machine, 'm', mark_load);
+    enum torc_status status = shard_state_rows_load(machine, 'm', mark_load);
     if (status == TORC_OK)
-        status = shard_txn_rows_load(machine, SHARD_ATTEMPT_ENDED, ended_load);
+        status = shard_state_rows_load(machine, SHARD_ATTEMPT_ENDED, ended_load);
     if (status == TORC_OK)
-        status = shard_txn_rows_load(machine, SHARD_ATTEMPT_PREPARED, prepared_load);
+        status = shard_state_rows_load(machine, SHARD_ATTEMPT_PREPARED, prepared_load);
     if (status == TORC_OK)
-        status = shard_txn_rows_load(machine, SHARD_ATTEMPT_PRECOMMITTED, precommitted_load);
+        status = shard_state_rows_load(machine, SHARD_ATTEMPT_PRECOMMITTED, precommitted_load);
     if (status == TORC_OK)
-        status = shard_txn_rows_load(machine, SHARD_ATTEMPT_COMMITTED, unfinished_load);
+        status = shard_state_rows_load(machine, SHARD_ATTEMPT_COMMITTED, unfinished_load);
     return status;
 }
 

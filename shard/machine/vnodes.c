@@ -2,7 +2,8 @@
 
 #include "base/key.h"
 #include "base/mutant.h"
-#include "shard/machine/machine_int.h"
+#include "shard/machine/locks_int.h"
+#include "shard/machine/vnodes_int.h"
 #include "shard/machine/pieces.h"
 #include "shard/machine/sums.h"
 
@@ -376,11 +377,4 @@ void shard_vnode_watch(struct shard_machine *machine, uint32_t vnode, bool watch
     watch->count += watched;
     watch->count -= watch->vnodes[vnode];
     watch->vnodes[vnode] = watched;
-}
-
-void shard_vnode_written(const struct shard_machine *machine, uint64_t token, struct base_bytes key)
-{
-    uint32_t vnode = ring_vnode(token, machine->config.vnode_bits);
-    if (machine->watch.vnodes[vnode])
-        machine->watch.watcher.written(machine->watch.watcher.context, vnode, key);
 }

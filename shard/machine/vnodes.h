@@ -13,7 +13,7 @@
 
 #include "move/entry.h"
 #include "move/vnode.h"
-#include "shard/machine/machine.h"
+#include "shard/machine/state.h"
 
 /* The applied state of a vnode. Borrowed until the next apply. */
 const struct move_vnode *shard_vnode_at(const struct shard_machine *machine, uint32_t vnode);
@@ -33,6 +33,23 @@ bool shard_move_fits(const struct shard_machine *machine, struct base_bytes entr
  * `at` + SHARD_MOVE_VALUE_AT. Returns the request's size. */
 enum { SHARD_MOVE_VALUE_AT = WIRE_REQUEST_HEADER_SIZE + WIRE_OP_HEADER_SIZE };
 size_t shard_move_op_write(size_t entry_size, uint8_t *at, size_t capacity);
+
+/* ---- The beginning and the end of a group ---- */
+
+/* GENESIS gives a new group its first vnodes, with their epochs. It does nothing if the group has
+ * applied a GENESIS before. */
+struct shard_vnode {
+    uint32_t vnode;
+    uint64_t epoch;
+};
+size_t shard_genesis_size(uint32_t vnode_count);
+/* Writes the internal request to `at`, and returns its size. */
+size_t shard_genesis_write(const struct shard_vnode *vnodes, uint32_t vnode_count, uint8_t *at,
+                           size_t capacity);
+
+/* Returns true if the group has begun, has no rows of any vnode, has nothing prepared, and has
+ * committed nothing that other groups still have to apply. Only then does CLOSE act. */
+bool shard_machine_is_unused(const struct shard_machine *machine);
 
 /* ---- Rows ---- */
 
@@ -88,12 +105,6 @@ bool shard_vnode_record(const struct shard_machine *machine, uint32_t vnode, siz
 
 /* ---- Writes ---- */
 
-/* `written` is called for each row of a watched vnode that an applied entry writes or deletes,
- * before the batch is written. It borrows the key, and must not call the machine. */
-struct shard_vnode_watcher {
-    void (*written)(void *context, uint32_t vnode, struct base_bytes key);
-    void *context;
-};
 /* Copies `watcher`, and stops watching all vnodes. NULL: there is no watcher any more. */
 void shard_vnodes_set_watcher(struct shard_machine *machine,
                               const struct shard_vnode_watcher *watcher);

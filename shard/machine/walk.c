@@ -1,7 +1,8 @@
 #include "shard/machine/walk.h"
 
 #include "collection/head.h"
-#include "shard/machine/machine_int.h"
+#include "shard/machine/locks.h"
+#include "shard/machine/requests_int.h"
 #include "shard/machine/merge.h"
 #include "shard/machine/pages.h"
 #include "shard/machine/pieces.h"

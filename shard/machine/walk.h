@@ -7,7 +7,7 @@
 #ifndef TORC_SHARD_MACHINE_WALK_H
 #define TORC_SHARD_MACHINE_WALK_H
 
-#include "shard/machine/machine.h"
+#include "shard/machine/state.h"
 
 struct shard_walk; /* Opaque. Free it before the machine is closed. */
 

@@ -1,5 +1,5 @@
 #include "base/mutant.h"
-#include "shard/machine/machine_int.h"
+#include "shard/machine/requests_int.h"
 
 /*
  * Evaluates CHECKs. A plain CHECK looks at the key as it is now. One with WIRE_OP_WATCH must also have

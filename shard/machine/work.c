@@ -1,5 +1,6 @@
 #include "base/mutant.h"
 #include "collection/head.h"
+#include "shard/machine/requests_int.h"
 #include "shard/machine/split_rows.h"
 #include "wire/cover.h"
 

@@ -3,7 +3,7 @@
  * one group, entries of deposed leaders have no effect, and each counter is exactly the sum of the
  * executed additions.
  *
- * A client that retries would otherwise add twice. shard/machine/apply.c and
+ * A client that retries would otherwise add twice. shard/machine/request.c and
  * shard/machine/records.c keep this rule. The checker reads the records of requests that each
  * applied slot left in the state.
  */

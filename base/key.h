@@ -3,9 +3,9 @@
  *
  *     name                            a key of database 0
  *     mark 'k' u8 database, name      a key of another database, or a name that begins with the mark
- *     mark 't' 0, u16 top of a token  a vnode's table of databases (shard/machine/databases.c)
- *     mark 'p' 0, the same, be64 id, be64 number    a page of a collection (shard/machine/pages.h)
- *     mark 's' 0, the same, be64 time, be64 number  a stage of a long transaction (shard/machine/stages.h)
+ *     mark 't' 0, u16 top of a token  a vnode's table of databases (shard/machine/requests/databases.c)
+ *     mark 'p' 0, the same, be64 id, be64 number    a page of a collection (shard/machine/rows/pages.h)
+ *     mark 's' 0, the same, be64 time, be64 number  a stage of a long transaction (shard/machine/locks/stages.h)
  *     mark 'c' 0, name                code: a script, or the functions (router/transaction/code/catalog.h)
  *
  * The mark has 12 bytes, 7 of them drawn at random, so no key from before databases begins with it.

@@ -45,7 +45,7 @@ enum {
     /* From this one on, entries name their level, and the state machine follows the rules that
      * shard_is_guarded stands for. */
     CLUSTER_LEVEL_GUARDS = 7,
-    /* From this one on, large values are stored in pieces (shard/machine/pieces.h). */
+    /* From this one on, large values are stored in pieces (shard/machine/format/pieces.h). */
     CLUSTER_LEVEL_PIECES = 8,
     /* From this one on, the placement group has an access record (access/record.h). */
     CLUSTER_LEVEL_ACCESS = 9,
@@ -54,7 +54,7 @@ enum {
     CLUSTER_LEVEL_PLACES = 10,
     /* From this one on, keys may be hashes, lists, sets, sorted sets and streams (collection/). */
     CLUSTER_LEVEL_COLLECTIONS = 11,
-    /* From this one on, long transactions commit in parts (shard/machine/stages.h). */
+    /* From this one on, long transactions commit in parts (shard/machine/locks/stages.h). */
     CLUSTER_LEVEL_STAGES = 12,
     /* From this one on, leaders tell routers which keys have changed (wire/changes.h), the map has the classes of
      * keyspace notifications, and shards store scripts and functions. */

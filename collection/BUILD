@@ -19,7 +19,7 @@ cc_library(
         "//benchmarks:__subpackages__",
         "//rdb:__pkg__",
         "//router:__subpackages__",
-        "//shard/machine:__pkg__",
+        "//shard/machine:__subpackages__",
         "//tests:__subpackages__",
     ],
     deps = ["//base"],

@@ -10,7 +10,7 @@ SLOW = [
     "tests/unit/history:check_test",
     "tests/unit/move:mover_speed_test",
     "tests/unit/shard:machine/machine_random_test",
-    "tests/unit/shard:machine/work_test",
+    "tests/unit/shard:machine/requests/work_test",
     "tests/unit/shard:node/backup/verify_test",
     "tests/unit/shard:node/groups/three_phase_test",
     "tests/unit/shard:node/health/balance_test",

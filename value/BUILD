@@ -9,7 +9,7 @@ cc_library(
     copts = TORC_CORE_COPTS,
     visibility = [
         "//router:__subpackages__",
-        "//shard/machine:__pkg__",
+        "//shard/machine:__subpackages__",
         "//tests:__subpackages__",
     ],
     deps = [

@@ -1,7 +1,7 @@
 /*
  * value/rows -- the row interface: all that an operation knows of the place where keys are kept.
  *
- * The state machine implements it on a group's state (shard/machine/ops.c), and a router on the
+ * The state machine implements it on a group's state (shard/machine/requests/ops.c), and a router on the
  * workspace of its transactions. value_op_run runs an operation on either.
  */
 #ifndef TORC_VALUE_ROWS_H
@@ -29,7 +29,7 @@ struct value_row {
      * until the row is put or deleted. */
     struct base_bytes value;
     /* value.data points to this byte of the value. For an operation on a range or a bit, a shard may
-     * give only a part of a large value, which covers them (shard/machine/split_rows.c). */
+     * give only a part of a large value, which covers them (shard/machine/rows/split_rows.c). */
     size_t value_at;
     /* Not 0: the key is a collection, and `value` is its head. See base/type.h. */
     uint64_t summary;

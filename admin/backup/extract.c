@@ -7,11 +7,11 @@
 #include "base/hlc.h"
 #include "base/log.h"
 #include "ring/token.h"
-#include "shard/machine/database_table.h"
-#include "shard/machine/keys.h"
-#include "shard/machine/pieces.h"
-#include "shard/machine/prepared.h"
-#include "shard/machine/sums.h"
+#include "shard/machine/format/database_table.h"
+#include "shard/machine/format/keys.h"
+#include "shard/machine/format/pieces.h"
+#include "shard/machine/format/prepared.h"
+#include "shard/machine/format/sums.h"
 #include "store/state/kv.h"
 
 struct owner {

@@ -4,7 +4,7 @@
 #include <time.h>
 
 #include "base/hash.h"
-#include "shard/machine/keys.h"
+#include "shard/machine/format/keys.h"
 #include "store/driver/rocks.h"
 #include "store/state/cache.h"
 #include "store/state/gather.h"

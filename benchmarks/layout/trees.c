@@ -1,4 +1,4 @@
-/* Runs the commands of collection/, and stores their pages as shard/machine/collections.c does. */
+/* Runs the commands of collection/, and stores their pages as shard/machine/requests/collections.c does. */
 #include <inttypes.h>
 #include <stdio.h>
 

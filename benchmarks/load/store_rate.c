@@ -21,7 +21,7 @@
 #include "base/assert.h"
 #include "benchmarks/load/data.h"
 #include "ring/token.h"
-#include "shard/machine/keys.h"
+#include "shard/machine/format/keys.h"
 #include "store/state/cache.h"
 #include "store/driver/rocks.h"
 #include "store/state/gather.h"

@@ -16,7 +16,7 @@
 #include "base/thread.h"
 #include "shard/driver/rebuild.h"
 #include "shard/driver/refusal.h"
-#include "shard/machine/keys.h"
+#include "shard/machine/format/keys.h"
 #include "store/state/cache.h"
 #include "store/driver/rocks.h"
 #include "store/state/fetcher.h"

@@ -5,7 +5,7 @@
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "cluster/map.h"
-#include "shard/machine/keys.h"
+#include "shard/machine/format/keys.h"
 
 enum {
     GROUP_STALL_RETRY_MS = 5,

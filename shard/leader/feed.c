@@ -1,7 +1,7 @@
 #include "shard/leader/feed.h"
 
 #include "base/hash.h"
-#include "shard/machine/changes.h"
+#include "shard/machine/rows/changes.h"
 
 struct subscriber {
     uint64_t route;

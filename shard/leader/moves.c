@@ -4,9 +4,9 @@
 
 #include "base/assert.h"
 #include "ring/token.h"
-#include "shard/machine/first_count.h"
-#include "shard/machine/stages.h"
-#include "shard/machine/vnodes.h"
+#include "shard/machine/locks/stages.h"
+#include "shard/machine/state/first_count.h"
+#include "shard/machine/vnodes/vnodes.h"
 
 /* A scan of the mover, or a hold if `rows` is NULL. */
 struct moves_scan {

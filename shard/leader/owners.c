@@ -1,7 +1,7 @@
 #include "shard/leader/owners.h"
 
 #include "ring/token.h"
-#include "shard/machine/vnodes.h"
+#include "shard/machine/vnodes/vnodes.h"
 
 struct owner {
     uint64_t epoch; /* 0: the owner is not known. */

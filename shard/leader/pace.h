@@ -12,7 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "shard/machine/removal.h"
+#include "shard/machine/expiry/removal.h"
 
 enum {
     SHARD_PACE_ENTRY_LOAD = SHARD_SHARES_MAX * SHARD_SHARE_LOAD, /* The most for one entry. */

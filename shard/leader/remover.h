@@ -1,6 +1,6 @@
 /*
  * shard/leader/remover -- the part of upkeep that decides when the leader removes expired keys, frees garbage
- * and sweeps the expiry index, and how much at a time (shard/machine/removal.h). The kinds take turns, so a
+ * and sweeps the expiry index, and how much at a time (shard/machine/expiry/removal.h). The kinds take turns, so a
  * backlog of one delays another by at most one entry.
  */
 #ifndef TORC_SHARD_LEADER_REMOVER_H

@@ -9,7 +9,7 @@
 #include "cluster/codec.h"
 #include "ring/token.h"
 #include "shard/leader/service_int.h"
-#include "shard/machine/vnodes.h"
+#include "shard/machine/vnodes/vnodes.h"
 
 /* ---- Lifecycle ---- */
 

@@ -22,7 +22,7 @@
 #include "shard/leader/clock.h"
 #include "shard/group/group.h"
 #include "shard/machine/machine.h"
-#include "shard/machine/recover.h"
+#include "shard/machine/vnodes/recover.h"
 #include "cluster/map.h"
 #include "shard/group/turn.h"
 #include "shard/leader/transactions.h"

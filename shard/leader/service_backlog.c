@@ -4,7 +4,7 @@
  */
 #include "base/hlc.h"
 #include "shard/leader/service_int.h"
-#include "shard/machine/first_count.h"
+#include "shard/machine/state/first_count.h"
 
 /* Writes wait at most so long, even if removal stands still. Routers would give them up. */
 enum { SLOWED_MS_MAX = 1000 };

@@ -15,7 +15,7 @@
 #include "shard/leader/service.h"
 #include "shard/leader/upkeep.h"
 #include "shard/leader/waiting.h"
-#include "shard/machine/walk.h"
+#include "shard/machine/requests/walk.h"
 
 enum {
     SERVICE_READ_NONE = UINT32_MAX,

@@ -11,7 +11,7 @@
 #include "base/mutant.h"
 #include "shard/leader/service_int.h"
 #include "shard/leader/stuck_locks.h"
-#include "shard/machine/stages.h"
+#include "shard/machine/locks/stages.h"
 
 /* A request on several keys may find one of them locked whenever it looks. So while one waits, new
  * transactions give way for a part of each period, and the locks drain. They must not give way all

@@ -4,7 +4,7 @@
 #include "base/mutant.h"
 #include "ring/token.h"
 #include "shard/leader/service_int.h"
-#include "shard/machine/stages.h"
+#include "shard/machine/locks/stages.h"
 
 enum {
     PARKED_SHARE = 2, /* Parked reads may have half of the slots, so that cached ones find room. */

@@ -10,7 +10,7 @@
  */
 #include "base/mutant.h"
 #include "shard/leader/service_int.h"
-#include "shard/machine/stages.h"
+#include "shard/machine/locks/stages.h"
 
 uint32_t service_hold(const struct shard_service *service)
 {

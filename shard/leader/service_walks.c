@@ -1,6 +1,6 @@
 /*
  * shard/leader/service_walks -- runs the SCANs and COUNTs that may be answered, over as many turns as the
- * disk needs. A walk answers from the state at its beginning (shard/machine/walk.h). So it goes on even if
+ * disk needs. A walk answers from the state at its beginning (shard/machine/requests/walk.h). So it goes on even if
  * the replica stops leading, or the store refuses writes.
  */
 #include "base/assert.h"

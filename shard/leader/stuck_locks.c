@@ -1,7 +1,7 @@
 #include "shard/leader/stuck_locks.h"
 
 #include "base/hlc.h"
-#include "shard/machine/stages.h"
+#include "shard/machine/locks/stages.h"
 #include "txn/participant.h"
 
 static bool is_stuck(const struct txn_hold *hold, const struct txn_age *age, uint64_t stamp)

@@ -6,7 +6,7 @@
 #include "base/mutant.h"
 #include "shard/leader/stuck_locks.h"
 #include "shard/leader/transactions_int.h"
-#include "shard/machine/vnodes.h"
+#include "shard/machine/vnodes/vnodes.h"
 
 enum {
     TXNS_MAX = 1024,           /* Transactions that the group coordinates, or takes part in. */

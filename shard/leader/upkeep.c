@@ -2,8 +2,8 @@
 
 #include "base/assert.h"
 #include "base/hlc.h"
-#include "shard/machine/first_count.h"
-#include "shard/machine/stages.h"
+#include "shard/machine/locks/stages.h"
+#include "shard/machine/state/first_count.h"
 
 enum {
     COUNT_INTERVAL_MS = 20, /* Leaves most of the time to clients' writes. */

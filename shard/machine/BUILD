@@ -1,20 +1,11 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 load("//:torc.bzl", "TORC_CORE_COPTS")
 
-# For the test that plants bugs in it.
-exports_files(
-    [
-        "ops.c",
-        "pages.c",
-    ],
-    visibility = ["//tests:__subpackages__"],
-)
-
-# The state machine of a group: applies the entries of its log to its keys. Pure.
+# The state machine of a group: applies the entries of its log (README.md has its layers). Pure.
 cc_library(
     name = "machine",
-    srcs = glob(["*.c"]),
-    hdrs = glob(["*.h"]),
+    srcs = glob(["*.c"]) + ["machine_int.h"],
+    hdrs = ["machine.h"],
     copts = TORC_CORE_COPTS,
     visibility = [
         "//admin/backup:__pkg__",
@@ -24,13 +15,15 @@ cc_library(
     ],
     deps = [
         "//base",
-        "//collection",
-        "//move",
-        "//ring",
-        "//shard/settings",
-        "//store/state:kv",
-        "//txn",
-        "//value",
+        "//shard/machine/expiry",
+        "//shard/machine/format",
+        "//shard/machine/locks",
+        "//shard/machine/memory",
+        "//shard/machine/requests",
+        "//shard/machine/rows",
+        "//shard/machine/state",
+        "//shard/machine/txn",
+        "//shard/machine/vnodes",
         "//wire:op",
     ],
 )

@@ -1,11 +1,11 @@
 #include "base/mutant.h"
-#include "shard/machine/expiry_int.h"
+#include "shard/machine/expiry/expiry_int.h"
 #include "shard/machine/machine_int.h"
-#include "shard/machine/txn_int.h"
-#include "shard/machine/vnodes_int.h"
+#include "shard/machine/txn/txn_int.h"
+#include "shard/machine/vnodes/vnodes_int.h"
 
 /*
- * Applies entries, answers reads, and admits requests before they are proposed. shard/machine/request.c
+ * Applies entries, answers reads, and admits requests before they are proposed. shard/machine/requests/request.c
  * checks and runs each request of a client.
  */
 

@@ -1,8 +1,8 @@
 /* Hands each of the leader's own operations to the function that its row in wire/ops.def names. */
-#include "shard/machine/expiry_int.h"
+#include "shard/machine/expiry/expiry_int.h"
 #include "shard/machine/machine_int.h"
-#include "shard/machine/txn_int.h"
-#include "shard/machine/vnodes_int.h"
+#include "shard/machine/txn/txn_int.h"
+#include "shard/machine/vnodes/vnodes_int.h"
 
 static bool always_fits(const struct shard_machine *machine, const struct wire_op *op)
 {

@@ -1,10 +1,10 @@
 #include "shard/machine/machine.h"
 
-#include "shard/machine/flushed.h"
-#include "shard/machine/expiry_int.h"
-#include "shard/machine/txn_int.h"
-#include "shard/machine/vnodes_int.h"
-#include "shard/machine/sums.h"
+#include "shard/machine/expiry/expiry_int.h"
+#include "shard/machine/format/flushed.h"
+#include "shard/machine/format/sums.h"
+#include "shard/machine/txn/txn_int.h"
+#include "shard/machine/vnodes/vnodes_int.h"
 
 /* ---- Opening ---- */
 

@@ -11,8 +11,8 @@
  *
  * Keys of the state (first byte, then big-endian numbers, so that byte order is their order):
  *
- *     'b' group32 token64 ...            a piece of a split value: see shard/machine/pieces.h
- *     'c' group32 token64 page           as 'd': a page of a collection; see shard/machine/pages.h
+ *     'b' group32 token64 ...            a piece of a split value: see shard/machine/format/pieces.h
+ *     'c' group32 token64 page           as 'd': a page of a collection; see shard/machine/rows/pages.h
  *     'd' group32 token64 key            u64 version, u64 expiry ms (0 none), value; or a head
  *     'e' group32 expiry64 token64 key   u64 version                          the expiry index
  *     'g' group32 'a'                    applied slot, barrier, clock, state hash (one value)
@@ -26,11 +26,11 @@
  *     'g' group32 'f' attempt            finished attempt: committed or aborted
  *     'g' group32 'm' group32            mark: all earlier attempts of that coordinator are over
  *     'g' group32 'c' attempt            attempt that this group committed: the participants
- *     'g' group32 't' stage              a stage of a long transaction: see shard/machine/stages.h
+ *     'g' group32 't' stage              a stage of a long transaction: see shard/machine/locks/stages.h
  *     'g' group32 'u' stage index32      one of its parts: locks and changes
- *     'g' group32 'x'                    the last recovery: see shard/machine/recover.h
+ *     'g' group32 'x'                    the last recovery: see shard/machine/vnodes/recover.h
  *     'g' group32 'y'                    how far the sweep of the index has come: see sweep.c
- *     'g' group32 's' ...                the sums of the other rows: see shard/machine/sums.h
+ *     'g' group32 's' ...                the sums of the other rows: see shard/machine/format/sums.h
  *     'g' group32 'n', 'g' group32 'i'   not the machine's: see shard/snapshot/start.h
  *
  * Ownership: the configuration is copied; kv and allocator are borrowed for the machine's life.
@@ -43,11 +43,11 @@
 #include <stdint.h>
 
 #include "base/generation.h"
-#include "shard/machine/locks.h"
-#include "shard/machine/requests.h"
-#include "shard/machine/state.h"
-#include "shard/machine/txn.h"
-#include "shard/machine/vnodes.h"
+#include "shard/machine/locks/locks.h"
+#include "shard/machine/requests/requests.h"
+#include "shard/machine/state/state.h"
+#include "shard/machine/txn/txn.h"
+#include "shard/machine/vnodes/vnodes.h"
 
 /* Reads the group's state. A group without stored state starts empty and owns no vnodes.
  * TORC_DAMAGED: the stored state does not decode. TORC_NEWER: a later version of torc wrote it. */

@@ -6,7 +6,7 @@
 #define TORC_SHARD_MACHINE_MACHINE_INT_H
 
 #include "shard/machine/machine.h"
-#include "shard/machine/state_int.h"
+#include "shard/machine/state/state_int.h"
 
 /* ---- needs.c ---- */
 

@@ -1,11 +1,11 @@
 #include "base/key.h"
-#include "shard/machine/pages.h"
-#include "shard/machine/split_rows.h"
-#include "shard/machine/expiry_int.h"
+#include "shard/machine/expiry/expiry_int.h"
+#include "shard/machine/format/sums.h"
 #include "shard/machine/machine_int.h"
-#include "shard/machine/txn_int.h"
-#include "shard/machine/vnodes_int.h"
-#include "shard/machine/sums.h"
+#include "shard/machine/rows/pages.h"
+#include "shard/machine/rows/split_rows.h"
+#include "shard/machine/txn/txn_int.h"
+#include "shard/machine/vnodes/vnodes_int.h"
 
 /*
  * Names the rows that a request or an entry will read, so that those that are not in memory come from

@@ -4,8 +4,8 @@
 #include "base/assert.h"
 #include "base/search.h"
 #include "ring/token.h"
-#include "shard/machine/keys.h"
-#include "shard/machine/vnodes.h"
+#include "shard/machine/format/keys.h"
+#include "shard/machine/vnodes/vnodes.h"
 #include "shard/node/node_int.h"
 
 bool shard_node_disk_is_full(const struct shard_node *node)

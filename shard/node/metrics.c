@@ -6,7 +6,7 @@
 #include "monitor/page.h"
 #include "shard/leader/moves.h"
 #include "shard/leader/transactions.h"
-#include "shard/machine/first_count.h"
+#include "shard/machine/state/first_count.h"
 #include "shard/node/node_int.h"
 #include "txn/view.h"
 

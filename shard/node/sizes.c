@@ -2,7 +2,7 @@
 
 #include "base/key.h"
 #include "base/search.h"
-#include "shard/machine/pieces.h"
+#include "shard/machine/format/pieces.h"
 #include "shard/node/node_int.h"
 
 enum {

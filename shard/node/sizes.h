@@ -2,7 +2,7 @@
  * shard/node/sizes -- takes from the driver what the status needs to tell the size of the process and of each
  * replica. Nothing else depends on these facts, and the simulator tells none.
  *
- * A replica knows how many rows it has (shard/machine/sums.h), but not how large they are. So the driver
+ * A replica knows how many rows it has (shard/machine/format/sums.h), but not how large they are. So the driver
  * measures the first rows of a group's keys, and of its pieces of split values, beside the loop. Rows are in the
  * order of their tokens, which are hashes, so the first ones are a random sample.
  *
@@ -20,8 +20,8 @@ struct shard_node;
 struct shard_row_sample {
     /* The node fills in these. */
     uint32_t group;
-    char space;                   /* The first byte of the rows' keys (shard/machine/keys.h). */
-    uint64_t token;               /* The sample begins there. */
+    char space;     /* The first byte of the rows' keys (shard/machine/format/keys.h). */
+    uint64_t token; /* The sample begins there. */
     uint64_t counted, state_hash; /* Rows in that space, and the state's hash, at that time. */
     /* The driver fills in these: sums over the rows that it has read. */
     uint64_t rows, key_bytes, value_bytes;

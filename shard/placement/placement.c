@@ -5,15 +5,15 @@
 #include "access/codec.h"
 #include "base/assert.h"
 #include "base/hash.h"
-#include "shard/machine/flushed.h"
-#include "shard/machine/keys.h"
+#include "shard/machine/format/flushed.h"
+#include "shard/machine/format/keys.h"
 #include "cluster/change.h"
 #include "cluster/codec.h"
 #include "cluster/recovery.h"
 
 /*
  * The group has up to three rows: its applied slot and barrier, stored as in data groups
- * (shard/machine/keys.h), and
+ * (shard/machine/format/keys.h), and
  *     'g' group32 'k'    the encoded access record, once the map names a version of it
  *     'g' group32 'm'    the encoded map
  * An entry is

@@ -1,6 +1,6 @@
 #include "shard/snapshot/audit.h"
 
-#include "shard/machine/sums.h"
+#include "shard/machine/format/sums.h"
 #include "shard/snapshot/rows.h"
 
 /* The node does nothing else during a step. */

@@ -1,6 +1,6 @@
 /*
  * shard/snapshot/audit -- reads all rows that a view has of one group, in bounded steps, and adds them up part
- * by part (shard/machine/sums.h). `torc-admin verify` compares the results of the group's replicas. An audit
+ * by part (shard/machine/format/sums.h). `torc-admin verify` compares the results of the group's replicas. An audit
  * needs no stored sums, so it works at every feature level.
  *
  * The result has u64 rows and u64 hash, little-endian: first for the expiry index and the group's own rows

@@ -4,8 +4,8 @@
 
 #include "base/assert.h"
 #include "base/mutant.h"
-#include "shard/machine/flushed.h"
-#include "shard/machine/pieces.h"
+#include "shard/machine/format/flushed.h"
+#include "shard/machine/format/pieces.h"
 #include "shard/snapshot/rows.h"
 
 enum {

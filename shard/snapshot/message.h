@@ -16,7 +16,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
-#include "shard/machine/sums.h"
+#include "shard/machine/format/sums.h"
 
 enum { SNAPSHOT_ROW_HEAD_SIZE = 8 };
 

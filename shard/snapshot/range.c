@@ -1,7 +1,7 @@
 #include "shard/snapshot/range.h"
 
-#include "shard/machine/pieces.h"
-#include "shard/machine/sums.h"
+#include "shard/machine/format/pieces.h"
+#include "shard/machine/format/sums.h"
 #include "shard/snapshot/old_tables.h"
 #include "shard/snapshot/rows.h"
 

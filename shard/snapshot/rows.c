@@ -4,7 +4,7 @@
 
 #include "base/assert.h"
 #include "base/mutant.h"
-#include "shard/machine/keys.h"
+#include "shard/machine/format/keys.h"
 
 /* One batch deletes at most this much, so that the turn stays short. */
 enum { DELETE_ROWS_MAX = 256, DELETE_BYTES_MAX = 1 << 20 };

@@ -9,7 +9,7 @@
 #define TORC_SHARD_SNAPSHOT_START_H
 
 #include "paxos/consensus.h"
-#include "shard/machine/keys.h"
+#include "shard/machine/format/keys.h"
 #include "store/state/kv.h"
 
 struct snapshot_start { /* A field is zero if its row is absent. */

@@ -3,9 +3,9 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/hlc.h"
-#include "shard/machine/first_count.h"
-#include "shard/machine/keys.h"
-#include "shard/machine/vnodes.h"
+#include "shard/machine/format/keys.h"
+#include "shard/machine/state/first_count.h"
+#include "shard/machine/vnodes/vnodes.h"
 #include "store/state/fetcher.h"
 
 enum { REQUEST_SIZE_MAX = 1 << 20, LAST_TIME_MS = 60 * 1000 };

@@ -9,7 +9,7 @@
 
 #include "move/entry.h"
 #include "shard/machine/machine.h"
-#include "shard/machine/removal.h"
+#include "shard/machine/expiry/removal.h"
 #include "tests/sim/store/sim_kv.h"
 #include "tests/lib/counting.h"
 

@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "base/assert.h"
-#include "shard/machine/keys.h"
+#include "shard/machine/format/keys.h"
 
 struct trio *trio_txn_new(enum cluster_commit commit, enum trio_txn_layout layout)
 {

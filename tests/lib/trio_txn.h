@@ -30,7 +30,7 @@ struct wire_op trio_txn_add(const char *key, int64_t delta);
  * does. Fails the test if it never is. */
 void trio_txn_ask(struct trio *trio, uint64_t number, const struct wire_op *ops, uint16_t count,
                   const char *first);
-/* Counts the group's rows with this letter (shard/machine/keys.h) on a node. */
+/* Counts the group's rows with this letter (shard/machine/format/keys.h) on a node. */
 size_t trio_txn_rows(struct trio *trio, uint32_t node, uint32_t group, char letter);
 
 struct trio_txn_cost {

@@ -6,7 +6,7 @@
 #include "base/assert.h"
 #include "base/version.h"
 #include "ring/token.h"
-#include "shard/machine/keys.h"
+#include "shard/machine/format/keys.h"
 #include "tests/sim/store/sim_kv.h"
 #include "tests/lib/simple_map.h"
 #include "tests/lockstep/lockstep_int.h"

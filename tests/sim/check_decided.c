@@ -5,7 +5,7 @@
  * A replica that applies an undecided value may differ from the others for ever. Consensus keeps
  * this rule.
  */
-#include "shard/machine/keys.h"
+#include "shard/machine/format/keys.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/ledger.h"
 #include "tests/sim/sim.h"

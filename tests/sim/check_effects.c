@@ -3,8 +3,8 @@
  * one group, entries of deposed leaders have no effect, and each counter is exactly the sum of the
  * executed additions.
  *
- * A client that retries would otherwise add twice. shard/machine/request.c and
- * shard/machine/records.c keep this rule. The checker reads the records of requests that each
+ * A client that retries would otherwise add twice. shard/machine/requests/request.c and
+ * shard/machine/memory/records.c keep this rule. The checker reads the records of requests that each
  * applied slot left in the state.
  */
 #include <stdlib.h>
@@ -13,12 +13,12 @@
 #include "base/assert.h"
 #include "move/entry.h"
 #include "ring/token.h"
-#include "shard/machine/keys.h"
+#include "shard/machine/format/keys.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/ledger.h"
 #include "tests/sim/sim.h"
 
-/* shard/machine/records.h has the layout of these rows. */
+/* shard/machine/memory/records.h has the layout of these rows. */
 enum { BLOCK_HEAD_SIZE = 8, RECORD_HEAD_SIZE = 40 };
 
 static const struct wire_limits no_limits = {UINT32_MAX, UINT32_MAX, UINT32_MAX};

@@ -1,7 +1,7 @@
 /*
  * Checks that a key with a time to live exists until it expires, and never comes back. Leaders
- * change, and their clocks differ, so an expired key could be visible again. shard/machine/rows.c
- * and shard/machine/index.c keep this rule.
+ * change, and their clocks differ, so an expired key could be visible again. shard/machine/rows/rows.c
+ * and shard/machine/rows/index.c keep this rule.
  *
  * Keys of this kind are only written with a time to live, and read. Each write has a value of its
  * own, so a read shows which write it saw.

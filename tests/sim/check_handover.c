@@ -12,8 +12,8 @@
 
 #include "ring/token.h"
 #include "shard/group/codec.h"
-#include "shard/machine/keys.h"
-#include "shard/machine/records.h"
+#include "shard/machine/format/keys.h"
+#include "shard/machine/memory/records.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/sim.h"
 
@@ -199,7 +199,7 @@ void check_handover(struct sim *sim, const struct sim_host *destination, uint32_
 /* ---- A group gives a vnode away ---- */
 
 /* No vnode with a locked key may be given away: the transaction that has the lock is still to
- * commit or abort, and only the owner can do that. shard/machine/prepared.h has the layout of prepared
+ * commit or abort, and only the owner can do that. shard/machine/format/prepared.h has the layout of prepared
  * transactions. */
 enum { PREPARED_HEAD_SIZE = 56, PREPARED_LOCK_SIZE = 4 };
 

@@ -3,7 +3,7 @@
  * releases shows here. Deadlines are kept by router/courier/deadlines.c. */
 #include <string.h>
 
-#include "shard/machine/keys.h"
+#include "shard/machine/format/keys.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/ledger.h"
 #include "tests/sim/operator.h"

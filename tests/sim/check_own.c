@@ -1,7 +1,7 @@
 /*
  * Checks every answer about keys that one client at a time owns: the exact result, and that
  * versions rise with each write. It is the only checker that sees wrong results of single
- * operations, such as a bit count or a condition. shard/machine/ops.c keeps this rule.
+ * operations, such as a bit count or a condition. shard/machine/requests/ops.c keeps this rule.
  *
  * Stale reads may return an older value, but none that is older than the client allows.
  */

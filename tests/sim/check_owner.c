@@ -1,12 +1,12 @@
 /*
  * Checks that a vnode has one owner at each of its epochs, and exactly one at rest (S15). With two
- * owners, clients write to one group and read from the other. shard/machine/ownership.c keeps this
+ * owners, clients write to one group and read from the other. shard/machine/state/ownership.c keeps this
  * rule.
  *
  * The replicas' states decide, not the cluster map, which may lag behind. (check_moves.c follows
  * every change of vnodes that move; this checker also covers runs without moves.)
  */
-#include "shard/machine/keys.h"
+#include "shard/machine/format/keys.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/sim.h"
 

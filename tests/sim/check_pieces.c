@@ -1,8 +1,8 @@
 /*
  * Checks that each head of a split value has all its pieces, and that each piece belongs to a head.
- * Otherwise a value is lost, or its disk space is. shard/machine/run.c and split_rows.c keep this rule.
+ * Otherwise a value is lost, or its disk space is. shard/machine/state/run.c and split_rows.c keep this rule.
  */
-#include "shard/machine/pieces.h"
+#include "shard/machine/format/pieces.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/sim.h"
 

@@ -7,7 +7,7 @@
  * groups get their replicas back.
  */
 #include "base/key.h"
-#include "shard/machine/keys.h"
+#include "shard/machine/format/keys.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/ledger.h"

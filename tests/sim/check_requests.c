@@ -1,6 +1,6 @@
 /*
  * Checks that all copies of a request that writes get the same answer (S17), to the byte of its
- * results. Otherwise the client cannot tell what its request did. shard/machine/records.c keeps the
+ * results. Otherwise the client cannot tell what its request did. shard/machine/memory/records.c keeps the
  * first answer.
  *
  * Also checks that answers go to the router that asked.

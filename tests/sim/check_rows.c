@@ -3,7 +3,7 @@
  * differently after the next election; a key without an index row would never be removed.
  * shard/machine/ keeps this rule. */
 #include "base/hlc.h"
-#include "shard/machine/keys.h"
+#include "shard/machine/format/keys.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/sim.h"
 

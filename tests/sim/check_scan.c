@@ -1,7 +1,7 @@
 /*
  * Checks at rest that SCAN returns every key once, and that DBSIZE counts them. A walk that goes
  * from group to group can easily skip or repeat a vnode. router/command/all_keys/walk.c and
- * shard/machine/walk.c keep this rule.
+ * shard/machine/requests/walk.c keep this rule.
  *
  * Keys with an expiry, owned keys and keys of jobs may be there or not.
  */

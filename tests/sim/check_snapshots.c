@@ -3,7 +3,7 @@
  * after a crash; and that a replica relies on a snapshot only when it is flushed. The running hash
  * cannot show this, since a snapshot copies it. shard/snapshot/ keeps these rules.
  */
-#include "shard/machine/flushed.h"
+#include "shard/machine/format/flushed.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/protocol.h"
 

@@ -2,7 +2,7 @@
  * `stages`: at rest no stage of a long transaction is left, and no row of a part. Otherwise keys stay locked,
  * or disk space is lost. shard/leader/upkeep.c keeps this rule.
  * A shard also keeps each stage open that it has voted for, and owns all keys that its stages have locked.
- * Otherwise it loses its share of a commit. shard/machine/stages.c and staging.c keep these rules.
+ * Otherwise it loses its share of a commit. shard/machine/locks/stages.c and staging.c keep these rules.
  *
  * `backup`: a node refuses a hold while it leads a shard with a stage that is committed or voted for. The
  * backup would have only some of the transaction's writes. shard/node/backup/backups.c keeps this rule.
@@ -10,8 +10,8 @@
  * `progress`: without faults, no part waits until its deadline, and no commit until a move gives up. Such waits
  * are circles that only a timeout breaks.
  */
-#include "shard/machine/keys.h"
-#include "shard/machine/stages.h"
+#include "shard/machine/format/keys.h"
+#include "shard/machine/locks/stages.h"
 #include "tests/sim/sim.h"
 
 /* ---- Rows ---- */

@@ -5,7 +5,7 @@
  *
  * The state machine's own running hash is compared, as it is stored in the state.
  */
-#include "shard/machine/keys.h"
+#include "shard/machine/format/keys.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/ledger.h"
 #include "tests/sim/sim.h"

@@ -1,10 +1,10 @@
 /*
  * Checks that the sums of each replica describe its rows, and that no replica takes itself for damaged. The
  * simulated stores lose no rows. So a replica that finds a mismatch has either kept them wrongly, or has read
- * its rows wrongly for a snapshot or a move. shard/machine/run.c keeps the sums.
+ * its rows wrongly for a snapshot or a move. shard/machine/state/run.c keeps the sums.
  */
-#include "shard/machine/keys.h"
-#include "shard/machine/sums.h"
+#include "shard/machine/format/keys.h"
+#include "shard/machine/format/sums.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/sim.h"
 

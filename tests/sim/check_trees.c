@@ -5,14 +5,14 @@
  * subtree, and the two trees of a sorted set or stream agree. collection/ keeps these rules.
  *
  * `pages`: each page has exactly one owner, a head or a garbage row. Otherwise elements are lost, or disk
- * space is. shard/machine/pages.c keeps this rule.
+ * space is. shard/machine/rows/pages.c keeps this rule.
  */
 #include <stdlib.h>
 
 #include "base/key.h"
 #include "collection/head.h"
 #include "collection/page.h"
-#include "shard/machine/keys.h"
+#include "shard/machine/format/keys.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/sim.h"
 

@@ -1,6 +1,6 @@
 /*
  * Checks that the work and the memory of a turn are bounded. Otherwise one client's requests hold up
- * all groups of a node, or end it, and again at each replay. shard/machine/work.c keeps this rule for
+ * all groups of a node, or end it, and again at each replay. shard/machine/requests/work.c keeps this rule for
  * entries, and shard/group/group.c and shard/leader/service_reads.c for turns.
  *
  * Only the step that fills a turn or an entry may pass the limit. tests/fuzz/shard/cost_fuzz.c checks

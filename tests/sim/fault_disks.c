@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "shard/machine/keys.h"
+#include "shard/machine/format/keys.h"
 #include "store/log/block.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/sim.h"

@@ -3,7 +3,7 @@
  * or no coordinator for so long that it takes the stage for abandoned. Partitions seldom do that, since they
  * also depose the leader.
  */
-#include "shard/machine/stages.h"
+#include "shard/machine/locks/stages.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/operator.h"

@@ -100,7 +100,7 @@
     {"TXN_ROOM_UNHEARD", "idle", RARE(358)},
 
     /* A leader that wakes too late, or without work. */
-    /* Searches are 10 ms apart, so this one looks idle. tests/unit/shard/machine/txn_test.c notices it. */
+    /* Searches are 10 ms apart, so this one looks idle. tests/unit/shard/machine/txn/txn_test.c notices it. */
     {"LOCKED_EXPIRY_DUE", NULL, 0},
 
     /* Disks that are nearly full. */

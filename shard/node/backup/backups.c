@@ -4,8 +4,8 @@
 #include "shard/node/backup/backups.h"
 
 #include "base/mutant.h"
-#include "shard/machine/keys.h"
-#include "shard/machine/stages.h"
+#include "shard/machine/format/keys.h"
+#include "shard/machine/locks/stages.h"
 #include "shard/node/backup/backups_int.h"
 
 enum {

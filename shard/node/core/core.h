@@ -14,7 +14,7 @@
 #include "cluster/map.h"
 #include "shard/group/turn.h"
 #include "shard/leader/clock.h"
-#include "shard/machine/records.h"
+#include "shard/machine/memory/records.h"
 #include "shard/node/core/counters.h"
 #include "shard/node/core/link.h"
 #include "shard/node/core/replica.h"

@@ -3,7 +3,7 @@
  * group owns the vnode.
  */
 #include "base/assert.h"
-#include "shard/machine/vnodes.h"
+#include "shard/machine/vnodes/vnodes.h"
 #include "shard/node/core/core.h"
 
 enum { NODE_MOVED_MAX = 64 }; /* Vnodes whose owner one message to a requester names. */

@@ -6,7 +6,7 @@
 #include "base/mutant.h"
 #include "base/troubles.h"
 #include "cluster/recovery.h"
-#include "shard/machine/first_count.h"
+#include "shard/machine/state/first_count.h"
 #include "shard/node/groups/groups_int.h"
 
 enum { NODE_ROUNDS_MAX = 4 }; /* A group with more work than this in one turn waits for the next. */

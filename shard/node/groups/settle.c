@@ -3,8 +3,8 @@
  * shard has of each vnode, and SETTLE, which brings the tool's verdict (docs/adr/0039, steps 4 and 5).
  */
 #include "base/mutant.h"
-#include "shard/machine/first_count.h"
-#include "shard/machine/vnodes.h"
+#include "shard/machine/state/first_count.h"
+#include "shard/machine/vnodes/vnodes.h"
 #include "shard/node/groups/groups_int.h"
 
 static uint32_t vnode_count(const struct shard_machine *machine)

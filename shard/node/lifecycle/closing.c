@@ -11,7 +11,7 @@
  * where the last one stopped. After CLOSE the group takes no vnode, even from a leader with an
  * older map.
  */
-#include "shard/machine/vnodes.h"
+#include "shard/machine/vnodes/vnodes.h"
 #include "shard/node/lifecycle/lifecycle_int.h"
 
 enum { CLOSING_INTERVAL_MS = 300 };

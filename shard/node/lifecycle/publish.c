@@ -5,7 +5,7 @@
  */
 #include "shard/leader/moves.h"
 #include "shard/node/lifecycle/lifecycle_int.h"
-#include "shard/machine/vnodes.h"
+#include "shard/machine/vnodes/vnodes.h"
 
 enum {
     NODE_PUBLISH_INTERVAL_MS = 300,

@@ -5,7 +5,7 @@
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "base/search.h"
-#include "shard/machine/flushed.h"
+#include "shard/machine/format/flushed.h"
 
 struct shard_recovery {
     const struct base_allocator *allocator;

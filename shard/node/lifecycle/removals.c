@@ -15,7 +15,7 @@
 
 #include "base/assert.h"
 #include "base/mutant.h"
-#include "shard/machine/keys.h"
+#include "shard/machine/format/keys.h"
 #include "shard/node/lifecycle/lifecycle_int.h"
 
 /* The persist_seq of the DROP record of a removed group. When that is durable, the log has dropped

@@ -1,6 +1,6 @@
 #include "shard/node/lifecycle/untouched.h"
 
-#include "shard/machine/keys.h"
+#include "shard/machine/format/keys.h"
 #include "wire/op.h"
 
 /* Limits apply to requests that clients send, not to stored ones. */

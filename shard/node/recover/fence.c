@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "cluster/recovery.h"
-#include "shard/machine/flushed.h"
+#include "shard/machine/format/flushed.h"
 #include "shard/node/recover/recover_int.h"
 
 /* ---- A new run ---- */

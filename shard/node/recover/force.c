@@ -14,8 +14,8 @@
 #include "access/codec.h"
 #include "base/mutant.h"
 #include "cluster/recovery.h"
-#include "shard/machine/flushed.h"
-#include "shard/machine/recover.h"
+#include "shard/machine/format/flushed.h"
+#include "shard/machine/vnodes/recover.h"
 #include "shard/node/recover/recover_int.h"
 
 static struct node_outcome busy(const char *text)

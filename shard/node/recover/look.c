@@ -3,8 +3,8 @@
  */
 #include "base/assert.h"
 #include "base/hlc.h"
-#include "shard/machine/stages.h"
-#include "shard/machine/vnodes.h"
+#include "shard/machine/locks/stages.h"
+#include "shard/machine/vnodes/vnodes.h"
 #include "shard/node/recover/recover_int.h"
 #include "shard/node/repair/repair.h"
 

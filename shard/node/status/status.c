@@ -6,7 +6,7 @@
 #include "base/troubles.h"
 #include "base/version.h"
 #include "shard/leader/moves.h"
-#include "shard/machine/vnodes.h"
+#include "shard/machine/vnodes/vnodes.h"
 #include "shard/node/status/status_int.h"
 #include "wire/status_counters.h"
 

@@ -4,8 +4,8 @@
 #include "base/key.h"
 #include "base/troubles.h"
 #include "ring/token.h"
-#include "shard/machine/first_count.h"
-#include "shard/machine/pieces.h"
+#include "shard/machine/format/pieces.h"
+#include "shard/machine/state/first_count.h"
 #include "shard/node/status/status_int.h"
 
 /* Rows arrive in the order of their tokens, and vnodes are about equal in size. If there are pieces of

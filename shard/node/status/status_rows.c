@@ -3,7 +3,7 @@
 
 #include "base/hash.h"
 #include "ring/token.h"
-#include "shard/machine/vnodes.h"
+#include "shard/machine/vnodes/vnodes.h"
 #include "shard/node/status/status_int.h"
 
 enum {

@@ -2,7 +2,7 @@
  * The part of a replica's status that tells how much data it has. It reads only memory: the sums have the number
  * of rows, and samples have their mean size (shard/node/sizes.h).
  */
-#include "shard/machine/first_count.h"
+#include "shard/machine/state/first_count.h"
 #include "shard/node/status/status_int.h"
 
 bool node_count_rows(const struct node_replica *replica, struct node_row_counts *ret_counts)

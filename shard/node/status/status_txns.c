@@ -5,7 +5,7 @@
 #include "base/hash.h"
 #include "base/hlc.h"
 #include "shard/leader/transactions.h"
-#include "shard/machine/stages.h"
+#include "shard/machine/locks/stages.h"
 #include "shard/node/status/status_int.h"
 #include "txn/entry.h"
 #include "txn/view.h"

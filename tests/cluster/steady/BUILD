@@ -15,8 +15,8 @@ load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
                "test $$(diff $(location {0}) $@ | grep -c '^>') -eq 1").format(source),
     )
     for name, source in [
-        ("ops", "//shard/machine:ops.c"),
-        ("pages", "//shard/machine:pages.c"),
+        ("ops", "//shard/machine/requests:ops.c"),
+        ("pages", "//shard/machine/rows:pages.c"),
         ("pace", "//shard/leader:pace.c"),
     ]
 ]

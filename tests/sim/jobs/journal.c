@@ -10,7 +10,7 @@
 #include "tests/sim/jobs/jobs_int.h"
 
 #include "ring/token.h"
-#include "shard/machine/keys.h"
+#include "shard/machine/format/keys.h"
 
 #define JOURNAL_KEY "t:j%u"
 

@@ -1,7 +1,7 @@
 /* Faults of three nodes show in their metrics, and the ends of the faults clear them. */
 #include <criterion/criterion.h>
 
-#include "shard/machine/keys.h"
+#include "shard/machine/format/keys.h"
 #include "tests/lib/trio_map.h"
 #include "tests/lib/trio_txn.h"
 

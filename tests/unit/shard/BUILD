@@ -263,12 +263,12 @@ torc_unit_test(
 )
 
 torc_unit_test(
-    name = "machine/arrivals_test",
+    name = "machine/memory/arrivals_test",
     deps = ["//shard/machine"],
 )
 
 torc_unit_test(
-    name = "machine/flushed_test",
+    name = "machine/format/flushed_test",
     deps = [
         "//shard/machine",
         "//tests/sim/store:sim_kv",
@@ -329,10 +329,25 @@ torc_unit_test(
     for room in [
         "group",
         "leader",
-        "machine",
         "placement",
     ]
 ]
+
+torc_purity_test(
+    name = "machine/purity_test",
+    core = "//shard/machine",
+    parts = [
+        "//shard/machine/expiry",
+        "//shard/machine/format",
+        "//shard/machine/locks",
+        "//shard/machine/memory",
+        "//shard/machine/requests",
+        "//shard/machine/rows",
+        "//shard/machine/state",
+        "//shard/machine/txn",
+        "//shard/machine/vnodes",
+    ],
+)
 
 torc_purity_test(
     name = "node/purity_test",
@@ -365,36 +380,36 @@ torc_purity_test(
         ],
     )
     for name in [
-        "machine/changes_test",
-        "machine/chunks_test",
-        "machine/drafts_test",
-        "machine/expiry_test",
-        "machine/keys_test",
-        "machine/settings_test",
+        "machine/rows/changes_test",
+        "machine/memory/chunks_test",
+        "machine/memory/drafts_test",
+        "machine/expiry/expiry_test",
+        "machine/format/keys_test",
+        "machine/state/settings_test",
         "machine/apply_test",
-        "machine/move_random_test",
-        "machine/move_test",
-        "machine/ops_test",
+        "machine/vnodes/move_random_test",
+        "machine/vnodes/move_test",
+        "machine/requests/ops_test",
         "machine/machine_random_test",
         "machine/machine_test",
-        "machine/txn_test",
-        "machine/merge_test",
-        "machine/first_count_test",
-        "machine/pieces_test",
-        "machine/records_test",
-        "machine/recover_test",
-        "machine/split_rows_test",
-        "machine/sums_test",
-        "machine/vnodes_test",
-        "machine/lookahead_test",
-        "machine/walk_test",
-        "machine/watched_test",
-        "machine/work_test",
+        "machine/txn/txn_test",
+        "machine/memory/merge_test",
+        "machine/state/first_count_test",
+        "machine/format/pieces_test",
+        "machine/memory/records_test",
+        "machine/vnodes/recover_test",
+        "machine/rows/split_rows_test",
+        "machine/format/sums_test",
+        "machine/vnodes/vnodes_test",
+        "machine/memory/lookahead_test",
+        "machine/requests/walk_test",
+        "machine/requests/watched_test",
+        "machine/requests/work_test",
     ]
 ]
 
 torc_unit_test(
-    name = "machine/database_table_test",
+    name = "machine/format/database_table_test",
     deps = ["//shard/machine"],
 )
 
@@ -420,7 +435,7 @@ torc_unit_test(
 )
 
 torc_unit_test(
-    name = "machine/stages_test",
+    name = "machine/locks/stages_test",
     deps = [
         "//shard/machine",
         "//tests/unit/collection:on_machine",
@@ -428,7 +443,7 @@ torc_unit_test(
 )
 
 torc_unit_test(
-    name = "machine/collections_test",
+    name = "machine/requests/collections_test",
     deps = [
         "//shard/machine",
         "//store/state:kv",
@@ -437,7 +452,7 @@ torc_unit_test(
 )
 
 torc_unit_test(
-    name = "machine/pages_test",
+    name = "machine/rows/pages_test",
     deps = [
         "//shard/machine",
         "//store/state:kv",
@@ -457,6 +472,6 @@ torc_unit_test(
     for name in [
         "leader/pace_test",
         "leader/remover_test",
-        "machine/removal_test",
+        "machine/expiry/removal_test",
     ]
 ]

@@ -6,7 +6,7 @@
 #include "collection/bundle.h"
 #include "collection/tree.h"
 #include "ring/token.h"
-#include "shard/machine/keys.h"
+#include "shard/machine/format/keys.h"
 #include "tests/lib/scratch.h"
 #include "tests/lib/trio_map.h"
 #include "tests/lib/trio_txn.h"

@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "ring/token.h"
-#include "shard/machine/vnodes.h"
+#include "shard/machine/vnodes/vnodes.h"
 #include "tests/lib/machine_fixture.h"
 
 /* Group A owns all vnodes, and group B none. Everything that a turn proposes is applied at once, as

@@ -6,8 +6,8 @@
 
 #include "base/deadline.h"
 #include "collection/head.h"
-#include "shard/machine/first_count.h"
-#include "shard/machine/keys.h"
+#include "shard/machine/format/keys.h"
+#include "shard/machine/state/first_count.h"
 #include "tests/lib/test_body.h"
 #include "tests/unit/collection/on_machine.h"
 

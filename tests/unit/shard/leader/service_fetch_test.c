@@ -1,5 +1,5 @@
 /* Tests reads and entries whose rows are not in memory. */
-#include "shard/machine/pieces.h"
+#include "shard/machine/format/pieces.h"
 #include "tests/unit/shard/leader/service_bench.h"
 
 enum { ALWAYS_PPM = 1000000 };

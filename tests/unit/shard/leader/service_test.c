@@ -10,7 +10,7 @@
 #include "move/entry.h"
 #include "move/message.h"
 #include "ring/token.h"
-#include "shard/machine/keys.h"
+#include "shard/machine/format/keys.h"
 #include "tests/unit/shard/leader/service_bench.h"
 
 /* Every request of a message gets exactly one answer, also if reads and writes are mixed. */

@@ -4,7 +4,7 @@
 #include "base/key.h"
 #include "ring/token.h"
 #include "shard/leader/stuck_locks.h"
-#include "shard/machine/keys.h"
+#include "shard/machine/format/keys.h"
 #include "tests/lib/trio_map.h"
 #include "tests/lib/trio_txn.h"
 

@@ -2,7 +2,7 @@
 
 #include "base/hlc.h"
 #include "ring/token.h"
-#include "shard/machine/keys.h"
+#include "shard/machine/format/keys.h"
 #include "tests/lib/machine_fixture.h"
 
 static const uint64_t minute = UINT64_C(60000) << BASE_HLC_COUNTER_BITS;

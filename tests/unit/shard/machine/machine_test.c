@@ -3,7 +3,7 @@
 #include "base/hlc.h"
 #include "base/prng.h"
 #include "ring/token.h"
-#include "shard/machine/keys.h"
+#include "shard/machine/format/keys.h"
 #include "tests/lib/machine_fixture.h"
 
 static void apply_internal(struct fixture *fixture, const struct wire_op *op)

@@ -6,7 +6,7 @@
 
 #include "base/prng.h"
 #include "base/hlc.h"
-#include "shard/machine/keys.h"
+#include "shard/machine/format/keys.h"
 #include "tests/lib/trio.h"
 
 static struct wire_op put(const char *key, const char *value)

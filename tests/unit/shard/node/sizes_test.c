@@ -3,7 +3,7 @@
 #include <criterion/criterion.h>
 #include <stdio.h>
 
-#include "shard/machine/keys.h"
+#include "shard/machine/format/keys.h"
 #include "tests/lib/trio_map.h"
 
 enum { GROUPS = 2, DUE_MAX = 4, KEY_SIZE = 7 };

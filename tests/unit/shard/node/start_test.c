@@ -4,7 +4,7 @@
 
 #include "cluster/codec.h"
 #include "ring/token.h"
-#include "shard/machine/keys.h"
+#include "shard/machine/format/keys.h"
 #include "shard/node/node.h"
 #include "tests/lib/trio.h"
 

@@ -7,7 +7,7 @@
 #include <criterion/criterion.h>
 
 #include "base/hash.h"
-#include "shard/machine/sums.h"
+#include "shard/machine/format/sums.h"
 #include "shard/snapshot/rows.h"
 #include "shard/snapshot/start.h"
 #include "tests/sim/store/sim_kv.h"

@@ -1,7 +1,7 @@
 #include "shard/snapshot/old_tables.h"
 
-#include "shard/machine/database_table.h"
-#include "shard/machine/prepared.h"
+#include "shard/machine/format/database_table.h"
+#include "shard/machine/format/prepared.h"
 #include "shard/snapshot/range.h"
 #include "tests/unit/shard/snapshot/fixture.h"
 

@@ -1,7 +1,7 @@
 /* Tests transactions and pipelines that pass a limit of their shard, whose answers have 1 MiB. */
 #include <stdio.h>
 
-#include "shard/machine/keys.h"
+#include "shard/machine/format/keys.h"
 #include "tests/lib/test_body.h"
 #include "tests/unit/router/with_shard.h"
 

@@ -1,6 +1,6 @@
 #include "router/transaction/commit/staging.h"
 
-#include "shard/machine/stages.h"
+#include "shard/machine/locks/stages.h"
 #include "tests/lib/test_body.h"
 #include "tests/unit/router/with_shard.h"
 

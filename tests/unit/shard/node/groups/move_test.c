@@ -5,7 +5,7 @@
 #include "base/prng.h"
 #include "move/pace.h"
 #include "ring/token.h"
-#include "shard/machine/keys.h"
+#include "shard/machine/format/keys.h"
 #include "shard/node/node.h"
 #include "tests/lib/trio.h"
 

@@ -6,7 +6,7 @@
 
 #include "base/key.h"
 #include "ring/token.h"
-#include "shard/machine/keys.h"
+#include "shard/machine/format/keys.h"
 #include "shard/node/node_int.h"
 #include "shard/node/status/status_int.h"
 #include "tests/lib/trio_map.h"

@@ -3,7 +3,7 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "shard/machine/keys.h"
+#include "shard/machine/format/keys.h"
 #include "tests/sim/store/sim_kv.h"
 #include "tests/lib/counting.h"
 

@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "shard/machine/keys.h"
+#include "shard/machine/format/keys.h"
 #include "shard/node/node.h"
 #include "tests/lib/trio_map.h"
 

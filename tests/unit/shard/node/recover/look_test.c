@@ -1,7 +1,7 @@
 /* The entries that a forced replica would keep, and the time after which writes may be lost. */
 #include <criterion/criterion.h>
 
-#include "shard/machine/keys.h"
+#include "shard/machine/format/keys.h"
 #include "tests/lib/trio_recover.h"
 #include "tests/lib/trio_txn.h"
 

@@ -1,0 +1,20 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+load("//:torc.bzl", "TORC_CORE_COPTS")
+
+# Finds and removes expired keys, garbage and outdated index rows. Pure.
+cc_library(
+    name = "expiry",
+    srcs = glob(["*.c"]),
+    hdrs = glob(["*.h"]),
+    copts = TORC_CORE_COPTS,
+    visibility = [
+        "//shard/machine:__pkg__",
+        "//tests/unit/shard:__pkg__",
+    ],
+    deps = [
+        "//base",
+        "//shard/machine/requests",
+        "//shard/machine/rows",
+        "//shard/machine/state",
+    ],
+)

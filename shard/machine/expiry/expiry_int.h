@@ -1,0 +1,38 @@
+/*
+ * shard/machine/expiry/expiry_int -- applies REMOVE_EXPIRED, and opens and closes the searches for its rows.
+ */
+#ifndef TORC_SHARD_MACHINE_EXPIRY_EXPIRY_INT_H
+#define TORC_SHARD_MACHINE_EXPIRY_EXPIRY_INT_H
+
+#include "shard/machine/expiry/removal.h"
+#include "shard/machine/rows/rows_int.h"
+
+/* ---- expiry.c ---- */
+
+/* Returns true if a row that is due must not be removed now. */
+bool shard_removal_is_blocked(const struct shard_machine *machine, uint64_t token,
+                              struct base_bytes key, enum shard_blocker *ret_blocker);
+
+/* REMOVE_EXPIRED. */
+shard_fits_function shard_removal_fits;
+shard_run_function shard_removal_run;
+
+/* ---- removal.c ---- */
+
+void shard_removal_init(struct shard_machine *machine);
+/* Finds the first row of each kind. TORC_OK, TORC_DAMAGED, TORC_NEWER. */
+enum torc_status shard_removal_open(struct shard_machine *machine) TORC_MUST_CHECK;
+void shard_removal_close(struct shard_machine *machine);
+
+/* ---- sweep.c ---- */
+
+enum { SHARD_SWEEP_STEP = 1, SHARD_SWEEP_END = 2 }; /* `b` of a REMOVE_EXPIRED. */
+/* TORC_OK, TORC_DAMAGED, TORC_NEWER. */
+enum torc_status shard_sweep_open(struct shard_machine *machine) TORC_MUST_CHECK;
+/* Call it when the level of a group that has begun rises to 14. */
+void shard_sweep_begin(struct shard_run *run);
+/* Names the row that the beginning and each step write. */
+void shard_sweep_name(struct shard_needs *needs);
+shard_run_function shard_sweep_run;
+
+#endif /* TORC_SHARD_MACHINE_EXPIRY_EXPIRY_INT_H */

@@ -1,0 +1,18 @@
+/*
+ * shard/machine/locks/locks -- what a leader asks about the locks of transactions. machine.h includes it.
+ */
+#ifndef TORC_SHARD_MACHINE_LOCKS_LOCKS_H
+#define TORC_SHARD_MACHINE_LOCKS_LOCKS_H
+
+#include "shard/machine/state/state.h"
+
+/* Returns true if the request must wait because a swap of databases is prepared. */
+bool shard_swap_holds_back(const struct shard_machine *machine, const struct wire_request *request);
+/* Returns true if a transaction has a lock that conflicts with the stored request. Applied now, a write
+ * would be LOCKED; a read would return TORC_BUSY. */
+bool shard_txn_has_locked(const struct shard_machine *machine, const struct wire_request *request);
+/* Lists the locks that a part of a transaction needs: one for each operation. `wants` must have
+ * room for op_count locks. Their keys are borrowed from the request. Returns their number. */
+size_t shard_txn_wants(const struct wire_request *request, struct txn_lock_want *wants);
+
+#endif /* TORC_SHARD_MACHINE_LOCKS_LOCKS_H */

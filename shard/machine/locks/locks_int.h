@@ -1,0 +1,31 @@
+/*
+ * shard/machine/locks/locks_int -- the locks that operations need, and those that are in their way.
+ */
+#ifndef TORC_SHARD_MACHINE_LOCKS_LOCKS_INT_H
+#define TORC_SHARD_MACHINE_LOCKS_LOCKS_INT_H
+
+#include "base/mutant.h"
+#include "shard/machine/locks/locks.h"
+#include "shard/machine/state/state_int.h"
+
+static inline enum txn_lock_mode shard_lock_mode(const struct wire_op *op)
+{
+    if (wire_op_writes(op->type) &&
+        !(TORC_MUTANT(STAGE_RELEASES_EARLY) && op->type == WIRE_OP_STORE_MORE))
+        return TXN_LOCK_EXCLUSIVE;
+    return TXN_LOCK_SHARED;
+}
+
+static inline bool shard_request_is_swap(const struct wire_request *request)
+{
+    return request->ops.data[0] == WIRE_OP_SWAP;
+}
+
+/* ---- conflicts.c ---- */
+
+bool shard_txn_is_of_swap(const struct txn_lock_want *first_lock);
+/* Returns true if a transaction has locked a key of the vnode. The cost is linear in the number of
+ * locks. */
+bool shard_txn_locks_vnode(const struct shard_machine *machine, uint32_t vnode);
+
+#endif /* TORC_SHARD_MACHINE_LOCKS_LOCKS_INT_H */

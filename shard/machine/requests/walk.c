@@ -1,0 +1,512 @@
+#include "shard/machine/requests/walk.h"
+
+#include "collection/head.h"
+#include "shard/machine/format/pieces.h"
+#include "shard/machine/format/sums.h"
+#include "shard/machine/locks/locks.h"
+#include "shard/machine/locks/stages.h"
+#include "shard/machine/memory/merge.h"
+#include "shard/machine/requests/requests_int.h"
+#include "shard/machine/rows/pages.h"
+#include "wire/cover.h"
+
+/*
+ * SCAN, COUNT and CLEAR walk over the group's rows in the order of their tokens. One operation
+ * covers only a part of the rows, so that it does not hold up the node, and its result says at
+ * which token the next one begins. That token is always even, because routers of the first release
+ * lose the last bit. So a walk never ends between two tokens that differ only in the last bit.
+ */
+enum {
+    WALK_ROWS_MAX = 65536,        /* Rows that one operation reads, including expired ones. */
+    WALK_BYTES_MAX = 1024 * 1024, /* Size of the keys that it collects. */
+    /* Size of the values that it reads. RocksDB reads values together with their keys, so without
+     * this limit, counting large values would take long. CLEAR has it only from feature level 7 on:
+     * it is replicated, and replicas of a version without this limit must delete the same keys. */
+    WALK_VALUES_MAX = 8 * 1024 * 1024,
+    /* Deleted rows that RocksDB still has to step over. Their number is estimated from the recent
+     * deletions, as if these were spread evenly over the ring. Not for CLEAR: replicas differ in it. */
+    WALK_DELETED_MAX = 2048,
+    WALK_DELETED_IN_STEPS_MAX = 32768, /* A thread steps over these, so the loop does not wait. */
+    /* A walk passes so many keys of other databases, or as many as it is asked for. */
+    WALK_OTHERS_MIN = 2048,
+    WALK_ROW_SIZE = 1024,
+};
+
+struct walk_found {
+    uint64_t count;            /* Number of keys found. */
+    struct base_builder keys;  /* These keys, encoded as in the answer to a SCAN. Not for COUNT. */
+    uint64_t next;             /* Token at which the next operation begins. 0: all is done. */
+    uint64_t expiring, ttl_ms; /* Number of keys with an expiry, and the sum of their TTLs. */
+    /* For COUNT and CLEAR with WIRE_OP_COVER: the number of keys found in each vnode. */
+    uint32_t *counts;
+    uint64_t others;                           /* Number of keys of other databases. */
+    uint8_t databases[WIRE_DATABASE_SET_SIZE]; /* The databases of all keys that were passed. */
+};
+
+_Static_assert(WALK_ROWS_MAX < 1 << WIRE_EXPIRING_BITS, "wire_expiring has room for all rows");
+
+struct shard_walk {
+    struct shard_machine *machine;
+    struct wire_op op; /* Without its value, which `database` has. */
+    uint8_t database;
+    int type; /* Only keys of this type are listed. -1: of any. */
+    struct shard_merge merge;
+    uint64_t stop; /* The walk ends before this token. 0: at the end of the ring. */
+    uint8_t end[SHARD_KEY_DATA_SIZE];
+    uint32_t first_vnode,
+        vnodes; /* `owned` and `counts` are for these, up to the end of the ring. */
+
+    /* The group as it was when the walk began. */
+    uint64_t slot, clock;
+    uint64_t locked_since; /* The clock at which the oldest lock was taken, or else `clock`. */
+    uint8_t *owned;        /* A bit for each vnode. */
+    struct shard_database_table databases;
+
+    uint32_t rows;
+    uint64_t last_token;
+    size_t values_size;
+    bool hurries;
+    struct walk_found found;
+
+    /* For the answer of a walk in steps. */
+    struct wire_client_id client;
+    uint64_t number, stamp;
+};
+
+/* The tokens that a walk reads, and the one at which the next walk begins. For the last two, 0 is the end of
+ * the ring. No row lies between the walk's origin and `first`, nor between `end` and `stop`. */
+struct walk_range {
+    uint64_t first, end, stop;
+};
+
+/* Returns the first vnode from `vnode` on that may have rows, or the number of vnodes. */
+static uint32_t next_filled_vnode(const struct shard_machine *machine, uint32_t vnode)
+{
+    uint32_t vnodes = UINT32_C(1) << machine->config.vnode_bits;
+    if (!shard_sums_first_count(machine->sums)->is_done)
+        return vnode;
+    uint32_t part = shard_sums_next_part(machine->sums, SHARD_PART_VNODES + vnode);
+    return part - SHARD_PART_VNODES < vnodes ? part - SHARD_PART_VNODES : vnodes;
+}
+
+/* After many deletions, a walk reads only a few vnodes, and at least one. It leaves out those at both ends
+ * that have nothing but deleted rows. */
+static struct walk_range range_of(const struct shard_machine *machine, const struct wire_op *op,
+                                  bool is_in_steps)
+{
+    uint32_t vnodes = UINT32_C(1) << machine->config.vnode_bits;
+    uint64_t deleted = shard_rows_deleted_lately(machine);
+    if (deleted <= WALK_DELETED_MAX || op->type == WIRE_OP_CLEAR)
+        return (struct walk_range){.first = op->a};
+    uint64_t most =
+        (uint64_t)vnodes * (is_in_steps ? WALK_DELETED_IN_STEPS_MAX : WALK_DELETED_MAX) / deleted;
+    uint32_t origin = ring_vnode(op->a, machine->config.vnode_bits);
+    uint32_t first = next_filled_vnode(machine, origin), end = first, stop = first;
+    if (first == vnodes)
+        return (struct walk_range){.first = UINT64_MAX, .end = UINT64_MAX};
+    do {
+        end = stop + 1;
+        stop = next_filled_vnode(machine, end);
+    } while (stop < vnodes && stop - first < most);
+    return (struct walk_range){.first = first == origin ? op->a
+                                                        : shard_vnode_first_token(machine, first),
+                               .end = shard_vnode_first_token(machine, end),
+                               .stop = shard_vnode_first_token(machine, stop)};
+}
+
+static size_t owned_size(const struct shard_walk *walk)
+{
+    return walk->vnodes / 8 + 1;
+}
+
+static void group_remember(struct shard_walk *walk)
+{
+    const struct shard_machine *machine = walk->machine;
+    const struct txn_prepared *prepared;
+    walk->slot = machine->state.slot;
+    walk->databases = machine->databases;
+    walk->locked_since = shard_stages_since(machine, walk->clock);
+    for (size_t i = 0; (prepared = txn_participant_prepared(machine->participant, i)) != NULL;
+         i++) {
+        if (prepared->hold.since < walk->locked_since)
+            walk->locked_since = prepared->hold.since;
+    }
+    walk->owned = base_alloc_zero(machine->allocator, owned_size(walk));
+    uint32_t vnode;
+    for (uint32_t i = 0;
+         i < walk->vnodes && shard_vnode_next_owned(machine, walk->first_vnode + i, &vnode); i++) {
+        i = vnode - walk->first_vnode;
+        walk->owned[i / 8] |= (uint8_t)(1 << i % 8);
+    }
+}
+
+/* `index` counts from first_vnode on. */
+static bool was_owned(const struct shard_walk *walk, uint32_t index)
+{
+    return (walk->owned[index / 8] >> index % 8 & 1) != 0;
+}
+
+static bool group_has_changed(const struct shard_walk *walk)
+{
+    return walk->machine->state.slot != walk->slot;
+}
+
+/* Goes to the first row at or after `token`. */
+static void walk_seek(struct shard_walk *walk, uint64_t token)
+{
+    uint8_t first[SHARD_KEY_DATA_SIZE];
+    shard_key_space_write(first, 'd', walk->machine->config.group);
+    base_put_be64(first + SHARD_KEY_SPACE_SIZE, token);
+    shard_merge_seek(&walk->merge, base_bytes_of(first, sizeof(first)));
+}
+
+/* `merge` says where the rows come from. The walk must not be moved afterwards. */
+static void walk_open(struct shard_walk *walk, struct shard_machine *machine,
+                      const struct wire_op *op, uint64_t clock, struct shard_merge merge)
+{
+    uint32_t first_vnode = ring_vnode(op->a, machine->config.vnode_bits);
+    struct walk_range range = range_of(machine, op, merge.never_waits);
+    *walk = (struct shard_walk){
+        .machine = machine,
+        .op = {.type = op->type, .flags = op->flags, .a = op->a, .b = op->b},
+        .database = op->value.size > 0 ? op->value.data[0] : 0,
+        .type = op->value.size > 1 ? op->value.data[1] : -1,
+        .merge = merge,
+        .stop = range.stop,
+        .first_vnode = first_vnode,
+        .vnodes = (UINT32_C(1) << machine->config.vnode_bits) - first_vnode,
+        .clock = clock,
+        .found.keys = base_builder_empty(machine->allocator),
+    };
+    group_remember(walk);
+    if ((op->flags & WIRE_OP_COVER) != 0 && op->type != WIRE_OP_SCAN)
+        walk->found.counts = base_alloc_zero(machine->allocator, walk->vnodes * sizeof(uint32_t));
+    if (range.end == 0) {
+        shard_key_space_end_write(walk->end, 'd', machine->config.group);
+    } else {
+        shard_key_space_write(walk->end, 'd', machine->config.group);
+        base_put_be64(walk->end + SHARD_KEY_SPACE_SIZE, range.end);
+    }
+    walk->merge.end =
+        base_bytes_of(walk->end, range.end == 0 ? SHARD_KEY_SPACE_SIZE : SHARD_KEY_DATA_SIZE);
+    walk_seek(walk, range.first);
+}
+
+static void walk_close(struct shard_walk *walk)
+{
+    const struct base_allocator *allocator = walk->machine->allocator;
+    shard_merge_close(&walk->merge);
+    base_builder_fini(&walk->found.keys);
+    if (walk->found.counts != NULL)
+        base_free(allocator, walk->found.counts, walk->vnodes * sizeof(uint32_t));
+    base_free(allocator, walk->owned, owned_size(walk));
+}
+
+/* ---- Collecting keys ---- */
+
+/* CLEAR needs a key as it is stored, and the answer to a SCAN has it as the client knows it. */
+static void key_append(struct shard_walk *walk, uint64_t token, struct base_bytes key)
+{
+    const struct wire_op *op = &walk->op;
+    struct base_builder *keys = &walk->found.keys;
+    struct base_key read = base_key_read(key);
+    size_t used = keys->size, size = WIRE_KEY_HEADER_SIZE + BASE_KEY_HEAD_SIZE + key.size;
+    uint8_t *at = base_builder_grow(keys, size);
+    if (op->type == WIRE_OP_SCAN && (op->flags & WIRE_OP_ALL_DATABASES) == 0)
+        key = read.name;
+    else if (op->type == WIRE_OP_SCAN && read.name.size <= UINT16_MAX - BASE_KEY_HEAD_SIZE)
+        key = base_key_write(at + WIRE_KEY_HEADER_SIZE,
+                             shard_database_given(&walk->databases, read.database), read.name);
+    keys->size = used + wire_key_write(at, size, token, key);
+}
+
+/* Takes a key that exists. False: the operation is not about its database. */
+static bool found_add(struct shard_walk *walk, uint64_t token, struct base_bytes key,
+                      const struct shard_data *data)
+{
+    struct walk_found *found = &walk->found;
+    struct base_key read = base_key_read(key);
+    if (read.kind == BASE_KEY_TABLE || read.kind == BASE_KEY_CODE)
+        return false;
+    uint8_t database = shard_database_given(&walk->databases, read.database);
+    found->databases[database / 8] |= (uint8_t)(1 << database % 8);
+    if ((walk->op.flags & WIRE_OP_ALL_DATABASES) == 0 && database != walk->database) {
+        found->others++;
+        return false;
+    }
+    found->count++;
+    if (found->counts != NULL)
+        found->counts[ring_vnode(token, walk->machine->config.vnode_bits) - walk->first_vnode]++;
+    uint64_t summary = walk->type >= 0 && data->is_head ? collection_head_summary(data->value) : 0;
+    if (walk->op.type != WIRE_OP_COUNT &&
+        (walk->type < 0 || walk->type == (int)base_summary_type(summary)))
+        key_append(walk, token, key);
+    return true;
+}
+
+/* The clock that decides whether a key has expired. A lock keeps its key from expiring. Once the group has
+ * changed, the walk no longer knows which keys were locked, and takes all of them for locked. That shows
+ * no key too long: the leader begins a walk only when all locks are younger than its request. */
+static uint64_t expiry_clock(const struct shard_walk *walk, struct base_bytes key)
+{
+    const struct shard_run run = {.machine = walk->machine};
+    return group_has_changed(walk) ? walk->locked_since
+                                   : shard_expiry_clock(&run, key, walk->clock);
+}
+
+/* TORC_OK, TORC_DAMAGED. */
+static enum torc_status row_take(struct shard_walk *walk, uint64_t token, struct base_bytes key,
+                                 struct base_bytes state_value)
+{
+    walk->rows++;
+    /* A large value takes as long to read as several rows. */
+    walk->machine->rows_walked += 1 + state_value.size / WALK_ROW_SIZE;
+    walk->machine->work += state_value.size;
+    walk->values_size += state_value.size;
+    walk->last_token = token;
+
+    struct shard_data data;
+    enum torc_status status = shard_data_read(state_value, &data);
+    if (status != TORC_OK)
+        return status;
+    if (walk->op.type == WIRE_OP_CLEAR)
+        walk->values_size += shard_pieces_deletion_work(&data, SHARD_KEY_DATA_SIZE + key.size);
+    uint64_t clock = walk->clock;
+    if (shard_expired(data.expiry_ms, clock))
+        clock = expiry_clock(walk, key);
+    if (!shard_expired(data.expiry_ms, clock) && found_add(walk, token, key, &data) &&
+        data.expiry_ms != 0) {
+        uint64_t ttl_ms = data.expiry_ms - base_hlc_to_ms(clock);
+        walk->found.expiring++;
+        walk->found.ttl_ms += ttl_ms < BASE_HLC_MS_MAX ? ttl_ms : BASE_HLC_MS_MAX;
+    }
+    return TORC_OK;
+}
+
+static bool is_full(const struct shard_walk *walk, struct base_bytes next_key)
+{
+    const struct walk_found *found = &walk->found;
+    return walk->hurries || found->count >= walk->op.b || walk->rows >= WALK_ROWS_MAX ||
+           (found->others >= walk->op.b && found->others >= WALK_OTHERS_MIN) ||
+           found->keys.size + WIRE_KEY_HEADER_SIZE + next_key.size > WALK_BYTES_MAX ||
+           (walk->values_size >= WALK_VALUES_MAX &&
+            (walk->op.type != WIRE_OP_CLEAR || shard_is_guarded(walk->machine)));
+}
+
+/* Goes on with the first vnode after `index` that the group owned. False: the walk ends instead. */
+static bool skip_vnodes(struct shard_walk *walk, uint32_t index)
+{
+    while (index < walk->vnodes && !was_owned(walk, index))
+        index++;
+    if (index == walk->vnodes)
+        return false;
+    uint64_t token = shard_vnode_first_token(walk->machine, walk->first_vnode + index);
+    /* A new iterator would see the changes. */
+    if (group_has_changed(walk) || walk->hurries) {
+        walk->found.next = walk->stop != 0 && walk->stop < token ? walk->stop : token;
+        return false;
+    }
+    walk_seek(walk, token);
+    return true;
+}
+
+/* TORC_OK: the walk has ended. TORC_IO: call it again later. TORC_DAMAGED. */
+static enum torc_status walk_collect(struct shard_walk *walk)
+{
+    for (;;) {
+        struct base_bytes state_key, state_value, key;
+        uint64_t token;
+        enum torc_status status = shard_merge_next(&walk->merge, &state_key, &state_value);
+        if (status == TORC_NOT_FOUND) {
+            walk->found.next = walk->stop;
+            return TORC_OK;
+        }
+        if (status == TORC_OK)
+            status = shard_key_data_read(state_key, &token, &key);
+        if (status != TORC_OK)
+            return status;
+
+        uint32_t index = ring_vnode(token, walk->machine->config.vnode_bits) - walk->first_vnode;
+        if (!was_owned(walk, index)) {
+            if (!skip_vnodes(walk, index))
+                return TORC_OK;
+            continue;
+        }
+        if (walk->rows > 0 && is_full(walk, key) && token >> 1 != walk->last_token >> 1) {
+            walk->found.next = token & ~UINT64_C(1);
+            return TORC_OK;
+        }
+        status = row_take(walk, token, key, state_value);
+        if (status != TORC_OK)
+            return status;
+    }
+}
+
+/* ---- The result ---- */
+
+/* Writes the result of an operation with WIRE_OP_COVER (wire/cover.h): the keys or the counts, then
+ * the group's vnodes that the walk has covered. The keys of a SCAN are already in the buffer. */
+static struct base_bytes cover_write(struct shard_walk *walk)
+{
+    struct walk_found *found = &walk->found;
+    unsigned bits = walk->machine->config.vnode_bits;
+    uint32_t count =
+        found->next == 0 ? walk->vnodes : ring_vnode(found->next - 1, bits) + 1 - walk->first_vnode;
+    size_t size = found->counts == NULL ? found->keys.size : 0;
+    uint8_t *at =
+        base_builder_resize(&found->keys, size + sizeof(found->databases) +
+                                              count * sizeof(uint32_t) + wire_cover_size(count));
+    if ((walk->op.flags & WIRE_OP_LIST_DATABASES) != 0) {
+        memcpy(at, found->databases, sizeof(found->databases));
+        size = sizeof(found->databases);
+    }
+    for (uint32_t i = 0; i < count && found->counts != NULL; i++) {
+        if (!was_owned(walk, i))
+            continue;
+        base_put_le32(at + size, found->counts[i]);
+        size += sizeof(uint32_t);
+    }
+    wire_cover_write(at + size, walk->op.a, count);
+    for (uint32_t i = 0; i < count; i++) {
+        if (was_owned(walk, i))
+            wire_cover_add(at + size, i);
+    }
+    return base_bytes_of(at, size + wire_cover_size(count));
+}
+
+static void result_add(struct shard_run *run, struct shard_walk *walk)
+{
+    const struct walk_found *found = &walk->found;
+    uint8_t count[8];
+    base_put_le64(count, found->count);
+    struct base_bytes bytes = base_bytes_of(count, sizeof(count));
+    if ((walk->op.flags & WIRE_OP_COVER) != 0)
+        bytes = cover_write(walk);
+    else if (walk->op.type == WIRE_OP_SCAN)
+        bytes = base_builder_bytes(&found->keys);
+    struct wire_result result = {
+        .kind = WIRE_RESULT_KEYS,
+        .number = found->next,
+        .version = walk->op.type == WIRE_OP_COUNT && found->expiring > 0
+                       ? wire_expiring(found->expiring, found->ttl_ms / found->expiring)
+                       : 0,
+        .bytes = bytes,
+    };
+    shard_answer_result(run, &result);
+}
+
+/* ---- Walks that run at once ---- */
+
+/* Deletes the keys that the walk has collected. */
+static enum torc_status walk_clear(struct shard_run *run, struct base_bytes keys)
+{
+    uint64_t token;
+    struct base_bytes key;
+    enum torc_status status;
+    shard_changes_all(run->machine);
+    for (size_t cursor = 0; (status = wire_key_next(keys, &cursor, &token, &key)) == TORC_OK;) {
+        struct shard_row row;
+        status = shard_row_read(run, token, key, &row);
+        if (status != TORC_OK)
+            return status;
+        TORC_ASSERT(row.live);
+        struct shard_discard discard = shard_discard_note(run, token, &row);
+        shard_row_delete(run, token, key, &row);
+        shard_discard_end(run, &discard, true /* is_replaced */);
+        shard_row_release(&row);
+    }
+    TORC_ASSERT(status == TORC_NOT_FOUND);
+    return TORC_OK;
+}
+
+enum torc_status shard_walk_run(struct shard_run *run, const struct wire_op *op)
+{
+    struct shard_walk walk;
+    walk_open(&walk, run->machine, op, run->clock, shard_run_merge(run));
+    enum torc_status status = walk_collect(&walk);
+    if (status == TORC_OK && op->type == WIRE_OP_CLEAR)
+        status = walk_clear(run, base_builder_bytes(&walk.found.keys));
+    if (status == TORC_OK)
+        result_add(run, &walk);
+    walk_close(&walk);
+    return status;
+}
+
+void shard_walk_name(struct shard_needs *needs, const struct wire_op *op)
+{
+    struct shard_machine *machine = needs->machine;
+    struct shard_merge merge;
+    struct shard_walk walk;
+    if (!shard_needs_merge(needs, &merge))
+        return;
+    uint64_t work = machine->work, rows_walked = machine->rows_walked, token;
+    walk_open(&walk, machine, op, needs->clock, merge);
+    bool is_missing = walk_collect(&walk) == TORC_IO;
+    needs->is_missing |= is_missing;
+    machine->work = work;
+    machine->rows_walked = rows_walked;
+    struct base_bytes keys = base_builder_bytes(&walk.found.keys), key;
+    for (size_t cursor = 0; !is_missing && wire_key_next(keys, &cursor, &token, &key) == TORC_OK;)
+        shard_needs_deletion(needs, key);
+    walk_close(&walk);
+}
+
+/* ---- Walks in steps ---- */
+
+struct shard_walk *shard_walk_new(struct shard_machine *machine, const struct wire_request *request,
+                                  uint64_t stamp)
+{
+    struct wire_op op;
+    size_t cursor = 0;
+    bool has_op = wire_op_next(request, &cursor, &op);
+    TORC_ASSERT(has_op && (op.type == WIRE_OP_SCAN || op.type == WIRE_OP_COUNT));
+    TORC_ASSERT(!machine->unwritten);
+    if (shard_settings_refuse(&machine->settings, request->client, false /* writes */) ||
+        ((op.flags & WIRE_OP_COVER) != 0 &&
+         !shard_vnode_owned(machine, ring_vnode(op.a, machine->config.vnode_bits))) ||
+        shard_txn_has_locked(machine, request))
+        return NULL;
+    struct shard_walk *walk = base_alloc(machine->allocator, sizeof(*walk));
+    walk_open(walk, machine, &op, machine->state.clock,
+              (struct shard_merge){
+                  .allocator = machine->allocator, .kv = machine->kv, .never_waits = true});
+    walk->client = request->client;
+    walk->number = request->number;
+    walk->stamp = stamp;
+    return walk;
+}
+
+void shard_walk_free(struct shard_walk *walk)
+{
+    walk_close(walk);
+    base_free(walk->machine->allocator, walk, sizeof(*walk));
+}
+
+enum torc_status shard_walk_step(struct shard_walk *walk, struct shard_outcomes *outcomes)
+{
+    enum torc_status status = walk_collect(walk);
+    if (status != TORC_OK)
+        return status;
+    struct shard_run run = {.machine = walk->machine, .outcomes = outcomes};
+    shard_answer_begin(&run, WIRE_DONE, walk->number,
+                       walk->clock > walk->stamp ? walk->clock : walk->stamp,
+                       walk->databases.swaps);
+    result_add(&run, walk);
+    (void)shard_answer_end(&run, walk->client, walk->number);
+    return TORC_OK;
+}
+
+bool shard_walk_is_ready(const struct shard_walk *walk)
+{
+    return store_iterator_is_ready(walk->merge.iterator);
+}
+
+void shard_walk_hurry(struct shard_walk *walk)
+{
+    walk->hurries = true;
+}
+
+uint64_t shard_machine_rows_walked(const struct shard_machine *machine)
+{
+    return machine->rows_walked;
+}

@@ -1,0 +1,461 @@
+#include "shard/machine/rows/split_rows.h"
+
+#include "base/mutant.h"
+#include "shard/machine/format/sums.h"
+#include "value/range.h"
+
+/* All replicas must split alike, so these numbers never change. They are shares of an entry's work,
+ * which the simulator lowers so far that its small values are split too. */
+enum {
+
+    SPLIT_SHARE = 2048, /* A value is split from 16 KiB on. */
+    SPLIT_SIZE_MIN = 4,
+    PIECE_SHARE = 512, /* A piece has 64 KiB. */
+    PIECE_SIZE_MIN = 24,
+};
+
+static uint64_t smaller(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+static uint64_t larger(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
+}
+
+/* ---- Writing ---- */
+
+/* Only a write that the sums cover reads the row that it replaces, and so finds its pieces. Hence no
+ * value is split before the first count has ended. Tables of databases and pages are read only as a
+ * whole, and so are the heads of collections. */
+static bool must_split(const struct shard_machine *machine, struct base_bytes state_key,
+                       size_t value_size)
+{
+    uint64_t size_min = shard_work_max(machine->config.work_max) / SPLIT_SHARE;
+    if (value_size < larger(size_min, SPLIT_SIZE_MIN) || machine->state.level < SHARD_LEVEL_PIECES)
+        return false;
+    struct base_bytes key =
+        base_bytes_of(state_key.data + SHARD_KEY_DATA_SIZE, state_key.size - SHARD_KEY_DATA_SIZE);
+    return shard_sums_first_count(machine->sums)->is_done &&
+           base_key_read(key).kind != BASE_KEY_TABLE && !base_key_is_page(key);
+}
+
+static void head_put(struct shard_run *run, struct base_bytes state_key,
+                     const struct shard_data *head)
+{
+    uint8_t row[SHARD_SPLIT_HEAD_SIZE];
+    shard_split_head_write(row, head);
+    (void)shard_run_put_split(run, state_key, base_bytes_of(row, sizeof(row)), false /* is new */);
+}
+
+void shard_split_put(struct shard_run *run, struct base_bytes state_key, struct base_bytes row)
+{
+    struct shard_machine *machine = run->machine;
+    struct shard_data head;
+    if (!must_split(machine, state_key, row.size - SHARD_DATA_HEAD_SIZE) ||
+        (shard_data_read(row, &head) == TORC_OK && head.is_head)) {
+        shard_run_put(run, state_key, row);
+        return;
+    }
+    enum torc_status status = shard_data_read(row, &head);
+    TORC_ASSERT(status == TORC_OK && head.piece_size == 0);
+    head.piece_size =
+        (uint32_t)larger(shard_work_max(machine->config.work_max) / PIECE_SHARE, PIECE_SIZE_MIN);
+    shard_run_delete(run, state_key); /* With the old pieces. */
+    struct shard_piece_keys keys = shard_piece_keys_new(machine->allocator, state_key);
+    for (uint32_t i = 0; i < shard_piece_count(&head); i++) {
+        struct base_bytes piece = base_bytes_of(head.value.data + (size_t)i * head.piece_size,
+                                                shard_piece_size(&head, i));
+        head.pieces_hash +=
+            shard_run_put_split(run, shard_piece_key(&keys, i), piece, true /* is new */);
+    }
+    shard_piece_keys_free(&keys);
+    head_put(run, state_key, &head);
+}
+
+/* The tentative head keeps the hash of the stored pieces, to which the changed ones belong. */
+static void tentative_put(struct shard_run *run, struct base_bytes state_key,
+                          const struct shard_draft *draft)
+{
+    struct shard_machine *machine = run->machine;
+    size_t size = SHARD_SPLIT_HEAD_SIZE;
+    shard_split_head_write(base_builder_resize(&machine->value, size), &draft->data);
+    for (uint32_t i = 0; i < draft->piece_count; i++) {
+        if (!draft->pieces[i].is_changed)
+            continue;
+        size_t piece_size = shard_piece_size(&draft->data, i), at = size;
+        size += SHARD_PIECE_INDEX_SIZE + piece_size;
+        uint8_t *row = base_builder_resize(&machine->value, size);
+        base_put_le32(row + at, i);
+        memcpy(row + at + SHARD_PIECE_INDEX_SIZE, draft->pieces[i].bytes, piece_size);
+    }
+    store_batch_put(run->tentative, state_key, base_bytes_of(machine->value.data, size));
+}
+
+void shard_split_settle(struct shard_run *run, struct base_bytes state_key,
+                        const struct shard_draft *draft)
+{
+    if (run->tentative != NULL) {
+        tentative_put(run, state_key, draft);
+        return;
+    }
+    struct shard_data head = draft->data;
+    struct shard_piece_keys keys = shard_piece_keys_new(run->machine->allocator, state_key);
+    for (uint32_t i = 0; i < draft->piece_count; i++) {
+        if (!draft->pieces[i].is_changed)
+            continue;
+        struct base_bytes piece = base_bytes_of(draft->pieces[i].bytes, shard_piece_size(&head, i));
+        head.pieces_hash +=
+            shard_run_put_split(run, shard_piece_key(&keys, i), piece, false /* is new */);
+    }
+    shard_piece_keys_free(&keys);
+    head_put(run, state_key, &head);
+}
+
+void shard_split_commit(struct shard_run *run, struct base_bytes state_key, struct shard_data head,
+                        struct base_bytes changed)
+{
+    struct shard_piece_keys keys = shard_piece_keys_new(run->machine->allocator, state_key);
+    struct base_bytes piece;
+    uint32_t index;
+    for (size_t at = 0; shard_changed_piece_next(&head, changed, &at, &index, &piece);) {
+        if (!TORC_MUTANT(PIECE_NOT_COMMITTED) || at < changed.size)
+            head.pieces_hash +=
+                shard_run_put_split(run, shard_piece_key(&keys, index), piece, false /* is new */);
+    }
+    shard_piece_keys_free(&keys);
+    head_put(run, state_key, &head);
+}
+
+/* ---- The bytes that an operation needs ---- */
+
+static bool has_range(const struct wire_op *op)
+{
+    return op->type == WIRE_OP_GET_RANGE || op->type == WIRE_OP_BIT_COUNT ||
+           op->type == WIRE_OP_BIT_POSITION;
+}
+
+/* Covers the range of the operation, whichever way that treats a range in the wrong order. */
+static struct value_range range_bytes(const struct wire_op *op, uint64_t size)
+{
+    uint64_t unit = (op->flags & WIRE_OP_BITS) != 0 ? 8 : 1;
+    int64_t last = (op->flags & WIRE_OP_NO_END) != 0 ? -1 : (int64_t)op->b;
+    struct value_range range =
+        value_range_clip((int64_t)op->a, last, size * unit, false /* in order */);
+    if (range.count == 0)
+        return range;
+    uint64_t first = range.first / unit;
+    return (struct value_range){first, (range.first + range.count - 1) / unit + 1 - first};
+}
+
+/* Returns true if the operation reads old bytes only to answer with them. */
+static bool only_answers(const struct wire_op *op)
+{
+    return op->type == WIRE_OP_GET || op->type == WIRE_OP_GET_RANGE ||
+           (op->flags & WIRE_OP_RETURN_OLD) != 0;
+}
+
+/* The bytes that the operation reads. An answer that does not fit into `values_left` needs none. */
+static struct value_range read_bytes(const struct wire_op *op, uint64_t size, uint64_t values_left)
+{
+    const struct value_range none = {0, 0}, all = {0, size};
+    struct value_range range = has_range(op) ? range_bytes(op, size) : all;
+    if (only_answers(op))
+        return range.count <= values_left ? range : none;
+    if (op->condition == WIRE_IF_VALUE) /* Values of different sizes are not compared. */
+        return size == (op->type == WIRE_OP_PUT ? op->a : op->value.size) ? all : none;
+    if (op->type == WIRE_OP_SET_BIT)
+        return op->a / 8 < size ? (struct value_range){op->a / 8, 1} : none;
+    if (op->type == WIRE_OP_APPEND || op->type == WIRE_OP_SET_RANGE || op->type == WIRE_OP_EXPIRE ||
+        op->type == WIRE_OP_PERSIST)
+        return none;
+    return value_op_use(op) == VALUE_USE_HEAD ? none : range;
+}
+
+/* Stored bytes whose pieces the operation may change. If it makes the value longer, it changes the
+ * last piece too, unless that is full. */
+static struct value_range changed_bytes(const struct wire_op *op, const struct shard_data *head)
+{
+    uint64_t size = head->value.size, first = size, count = 0;
+    if (op->type == WIRE_OP_SET_BIT) {
+        first = op->a / 8;
+        count = 1;
+    } else if (op->type == WIRE_OP_SET_RANGE || op->type == WIRE_OP_APPEND) {
+        first = op->type == WIRE_OP_APPEND ? size : op->a;
+        count = op->value.size;
+    } else if (op->type != WIRE_OP_EXPIRE && op->type != WIRE_OP_PERSIST &&
+               value_op_use(op) == VALUE_USE_PATCH) {
+        return (struct value_range){0, size}; /* An operation that is not known here. */
+    }
+    if (first >= size && count > 0 && size % head->piece_size != 0)
+        return (struct value_range){size - 1, 1};
+    return (struct value_range){first, first < size ? smaller(count, size - first) : 0};
+}
+
+struct span { /* Pieces from `first` on, and before `end`. */
+    uint32_t first, end;
+};
+
+static struct span span_of(const struct shard_data *head, struct value_range bytes)
+{
+    if (bytes.count == 0)
+        return (struct span){0, 0};
+    return (struct span){(uint32_t)(bytes.first / head->piece_size),
+                         (uint32_t)((bytes.first + bytes.count - 1) / head->piece_size + 1)};
+}
+
+static size_t span_size(const struct shard_data *head, struct span span)
+{
+    return smaller((uint64_t)span.end * head->piece_size, head->value.size) -
+           (size_t)span.first * head->piece_size;
+}
+
+/* The pieces of a narrow read stay in the draft, as the same ones may be read again and again. */
+static bool is_narrow(const struct shard_data *head, struct value_range bytes)
+{
+    return bytes.count <= head->piece_size;
+}
+
+/* A read of most of a value puts all of it into the draft. */
+static bool is_most(const struct shard_data *head, struct value_range bytes)
+{
+    return bytes.count >= head->value.size / 2;
+}
+
+static void span_name(struct shard_needs *needs, struct base_bytes state_key,
+                      const struct shard_data *head, struct span span)
+{
+    if (span.first == span.end)
+        return;
+    struct shard_piece_keys keys = shard_piece_keys_new(needs->machine->allocator, state_key);
+    for (uint32_t i = span.first; i < span.end; i++) {
+        struct store_value piece;
+        bool is_found = shard_needs_find(needs, shard_piece_key(&keys, i), &piece);
+        *(is_found ? &needs->found_size : &needs->missing_size) += shard_piece_size(head, i);
+        if (piece.handle != NULL)
+            store_value_release(&piece);
+    }
+    shard_piece_keys_free(&keys);
+}
+
+void shard_split_name(struct shard_needs *needs, struct base_bytes state_key,
+                      const struct shard_data *head, const struct wire_op *op, uint64_t values_left)
+{
+    struct value_range bytes = read_bytes(op, head->value.size, values_left);
+    if (!is_narrow(head, bytes) && is_most(head, bytes))
+        bytes = (struct value_range){0, head->value.size};
+    span_name(needs, state_key, head, span_of(head, bytes));
+    span_name(needs, state_key, head, span_of(head, changed_bytes(op, head)));
+}
+
+/* ---- Reading ---- */
+
+struct reader {
+    struct shard_run *run;
+    struct base_bytes state_key;
+    struct shard_data head;
+    struct shard_draft *draft; /* NULL: the run keeps no drafts. */
+};
+
+/* Gets a piece from the draft, or else from the state. Release it if it has a handle. */
+static enum torc_status piece_get(const struct reader *reader, uint32_t index,
+                                  struct store_value *ret_piece)
+{
+    const struct shard_draft *draft = reader->draft;
+    struct shard_machine *machine = reader->run->machine;
+    size_t size = shard_piece_size(&reader->head, index);
+    if (draft != NULL && index < draft->piece_count && draft->pieces[index].bytes != NULL) {
+        *ret_piece = (struct store_value){.bytes = base_bytes_of(draft->pieces[index].bytes, size)};
+        return TORC_OK;
+    }
+    struct store_value piece = {0};
+    struct shard_piece_keys keys = shard_piece_keys_new(machine->allocator, reader->state_key);
+    /* The pieces were named before. One that has left the cache since must not look like damage. */
+    struct shard_run waiting = {.machine = machine, .batch = reader->run->batch};
+    enum torc_status status = shard_run_get(&waiting, shard_piece_key(&keys, index), &piece);
+    shard_piece_keys_free(&keys);
+    if (status == TORC_OK && piece.bytes.size == size) {
+        *ret_piece = piece;
+        return TORC_OK;
+    }
+    if (piece.handle != NULL)
+        store_value_release(&piece);
+    shard_sums_note_mismatch(machine->sums);
+    return TORC_DAMAGED;
+}
+
+static enum torc_status pieces_copy(const struct reader *reader, struct span span, uint8_t *at)
+{
+    for (uint32_t i = span.first; i < span.end; i++) {
+        struct store_value piece;
+        if (piece_get(reader, i, &piece) != TORC_OK)
+            return TORC_DAMAGED;
+        memcpy(at, piece.bytes.data, piece.bytes.size);
+        at += piece.bytes.size;
+        if (piece.handle != NULL)
+            store_value_release(&piece);
+    }
+    return TORC_OK;
+}
+
+/* Reads the pieces into the draft, unless it has them. */
+static enum torc_status pieces_keep(const struct reader *reader, struct span span)
+{
+    struct shard_drafts *drafts = &reader->run->machine->drafts;
+    for (uint32_t i = span.first; i < span.end; i++) {
+        struct store_value piece;
+        if (i < reader->draft->piece_count && reader->draft->pieces[i].bytes != NULL)
+            continue;
+        if (piece_get(reader, i, &piece) != TORC_OK)
+            return TORC_DAMAGED;
+        memcpy(shard_draft_piece(drafts, reader->draft, i, piece.bytes.size)->bytes,
+               piece.bytes.data, piece.bytes.size);
+        reader->run->kept_size += piece.bytes.size;
+        if (piece.handle != NULL)
+            store_value_release(&piece);
+    }
+    return TORC_OK;
+}
+
+/* Puts into the draft what later operations may read again: the pieces of a narrow read, or the whole
+ * value if the operation reads most of it. A request of an entry was judged by its narrow reads being
+ * kept, so for these only a read outside the log has a limit. */
+static enum torc_status read_keep(const struct reader *reader, struct value_range bytes)
+{
+    struct shard_run *run = reader->run;
+    const struct shard_data *head = &reader->head;
+    if (reader->draft == NULL || reader->draft->row != NULL)
+        return TORC_OK;
+    bool has_room = run->kept_size < SHARD_DRAFTS_KEPT_SIZE_MAX;
+    if (is_narrow(head, bytes))
+        return has_room || run->batch != NULL ? pieces_keep(reader, span_of(head, bytes)) : TORC_OK;
+    if (!has_room || !is_most(head, bytes))
+        return TORC_OK;
+    run->kept_size += head->value.size;
+    return pieces_copy(reader, (struct span){0, shard_piece_count(head)},
+                       shard_draft_resize(&run->machine->drafts, reader->draft, head->value.size));
+}
+
+/* Returns true if a read outside the log has to wait for pieces. */
+static bool lacks_pieces(const struct reader *reader, const struct wire_op *op)
+{
+    const struct shard_run *run = reader->run;
+    struct shard_needs needs = {.machine = run->machine, .hold = run->hold};
+    if (run->hold != NULL && (reader->draft == NULL || reader->draft->row == NULL))
+        shard_split_name(&needs, reader->state_key, &reader->head, op, run->values_left);
+    return needs.is_missing;
+}
+
+enum torc_status shard_split_load(struct shard_run *run, struct base_bytes state_key,
+                                  const struct wire_op *op, struct shard_row *row)
+{
+    TORC_ASSERT(shard_row_is_split(row));
+    const struct reader reader = {
+        .run = run,
+        .state_key = state_key,
+        .head = row->split,
+        .draft = run->has_drafts ? shard_drafts_find(&run->machine->drafts, state_key) : NULL,
+    };
+    const struct shard_data *head = &reader.head;
+    struct value_range bytes = read_bytes(op, row->value.size, run->values_left);
+    struct span span = span_of(head, bytes), changed = span_of(head, changed_bytes(op, head));
+    TORC_ASSERT(reader.draft != NULL || value_op_use(op) != VALUE_USE_PATCH);
+    if (lacks_pieces(&reader, op))
+        return TORC_IO;
+    if (pieces_keep(&reader, changed) != TORC_OK || read_keep(&reader, bytes) != TORC_OK)
+        return TORC_DAMAGED;
+    if (bytes.count == 0)
+        return TORC_OK;
+    if (reader.draft != NULL && reader.draft->row != NULL) {
+        row->value.data = reader.draft->row + SHARD_DATA_HEAD_SIZE;
+        return TORC_OK;
+    }
+    struct store_value window = {0};
+    enum torc_status status = span.end - span.first == 1
+                                  ? piece_get(&reader, span.first, &window)
+                                  : pieces_copy(&reader, span,
+                                                shard_pieces_room(run->machine->allocator,
+                                                                  span_size(head, span), &window));
+    if (row->held.handle != NULL)
+        store_value_release(&row->held);
+    row->held = window;
+    row->value.data = window.bytes.data;
+    row->value_at = (size_t)span.first * head->piece_size;
+    return status;
+}
+
+/* ---- Changing ---- */
+
+/* Makes the part of the change that falls into one piece. `old_size` is that of the whole value. */
+static void piece_patch(struct shard_machine *machine, struct shard_draft *draft, uint32_t index,
+                        const struct value_change *change, size_t old_size)
+{
+    size_t begins = (size_t)index * draft->data.piece_size;
+    size_t size = shard_piece_size(&draft->data, index);
+    size_t old = old_size > begins ? smaller(old_size - begins, size) : 0;
+    size_t from = smaller(larger(change->patch_at, begins), begins + size);
+    size_t to = smaller(change->patch_at + change->patch.size, begins + size);
+    struct value_change part = {.kind = change->kind, .size = size, .patch_at = from - begins};
+    if (from < to)
+        part.patch = base_bytes_of(change->patch.data + (from - change->patch_at), to - from);
+    TORC_ASSERT(old == 0 || (index < draft->piece_count && draft->pieces[index].bytes != NULL));
+    struct shard_draft_piece *piece = shard_draft_piece(&machine->drafts, draft, index, size);
+    /* Counts the write that is to come, so that the entry is full before its drafts are too many. */
+    machine->work += size - (piece->is_changed ? old : 0);
+    piece->is_changed = true;
+    value_patch(&part, piece->bytes, old);
+}
+
+void shard_split_patch(struct shard_run *run, struct base_bytes state_key,
+                       const struct value_change *change)
+{
+    struct shard_machine *machine = run->machine;
+    struct shard_draft *draft = shard_drafts_find(&machine->drafts, state_key);
+    TORC_ASSERT(draft != NULL && draft->data.piece_size != 0);
+    size_t old_size = draft->data.value.size, first = smaller(change->patch_at, old_size);
+    if (draft->row != NULL)
+        value_patch(change, shard_draft_resize(&machine->drafts, draft, change->size), old_size);
+    draft->state = SHARD_DRAFT_CHANGED;
+    draft->data.version = run->clock;
+    draft->data.expiry_ms = change->expiry_ms;
+    draft->data.value.size = change->size;
+    struct span span = span_of(
+        &draft->data, (struct value_range){first, change->patch_at + change->patch.size - first});
+    for (uint32_t i = span.first; i < span.end; i++)
+        piece_patch(machine, draft, i, change, old_size);
+}
+
+/* ---- Costs ---- */
+
+enum torc_status shard_split_cost(struct shard_run *run, struct base_bytes state_key,
+                                  const struct wire_op *op, struct shard_split_cost *ret_cost)
+{
+    struct shard_machine *machine = run->machine;
+    struct shard_draft *draft = shard_drafts_find(&machine->drafts, state_key);
+    TORC_ASSERT(draft != NULL && draft->data.piece_size != 0);
+    const struct reader reader = {run, state_key, draft->data, draft};
+    const struct shard_data *head = &reader.head;
+    struct value_range bytes = read_bytes(op, head->value.size, UINT64_MAX);
+    struct span span = span_of(head, bytes), changed = span_of(head, changed_bytes(op, head));
+    struct shard_split_cost cost = {.depends_on_size = has_range(op) &&
+                                                       ((int64_t)op->a < 0 || (int64_t)op->b < 0)};
+    uint64_t work = machine->work;
+    if (pieces_keep(&reader, changed) != TORC_OK ||
+        (is_narrow(head, bytes) && read_keep(&reader, bytes) != TORC_OK))
+        return TORC_DAMAGED;
+    cost.kept = machine->work - work;
+    /* The limit of an answer bounds the reads for it. */
+    if (!is_narrow(head, bytes) && !only_answers(op))
+        cost.streamed = span_size(head, span);
+    for (uint32_t i = changed.first; i < changed.end; i++) {
+        struct shard_draft_piece *piece = &draft->pieces[i];
+        if (piece->judged == machine->drafts.judged)
+            continue;
+        piece->judged = machine->drafts.judged;
+        cost.written += shard_piece_size(head, i);
+        cost.added += piece->is_changed ? 0 : shard_piece_size(head, i);
+    }
+    *ret_cost = cost;
+    return TORC_OK;
+}

@@ -1,0 +1,168 @@
+/* Reads and writes the state while an entry is applied, and keeps the running hash and the sums. */
+#include "base/hash.h"
+#include "base/mutant.h"
+#include "shard/machine/format/pieces.h"
+#include "shard/machine/format/sums.h"
+#include "shard/machine/state/state_int.h"
+
+static void batch_put(struct shard_run *run, struct base_bytes key, struct base_bytes value)
+{
+    TORC_ASSERT(run->batch != NULL);
+    uint64_t *hash = &run->machine->state.hash;
+    *hash = base_hash_seeded(value, base_hash_seeded(key, *hash + 1));
+    run->machine->work += value.size;
+    if (!TORC_MUTANT(INDEX_ROW_MISSING) || key.data[0] != 'e')
+        store_batch_put(run->batch, key, value);
+}
+
+static void batch_delete(struct shard_run *run, struct base_bytes key)
+{
+    TORC_ASSERT(run->batch != NULL);
+    uint64_t *hash = &run->machine->state.hash;
+    *hash = base_hash_seeded(key, *hash);
+    store_batch_delete(run->batch, key);
+}
+
+/* Counts a row that is written, or with `sign` -1 one that goes, in the load of its removal (removal.h). A
+ * share of a removal takes 256 rows, or keys of 64 KiB, or pages of 1 MiB. */
+static void load_count(struct shard_machine *machine, struct base_bytes key, size_t value_size,
+                       int64_t sign)
+{
+    enum { KEY_BYTES_PER_UNIT = 256, PAGE_BYTES_PER_UNIT = 4096 };
+    if (key.data[0] == SHARD_PAGE_SPACE)
+        machine->queues[SHARD_REMOVAL_GARBAGE].load +=
+            (uint64_t)sign * (1 + value_size / PAGE_BYTES_PER_UNIT);
+    else if (key.data[0] == 'e' &&
+             base_get_be64(key.data + SHARD_KEY_SPACE_SIZE) < SHARD_GARBAGE_MS)
+        machine->queues[SHARD_REMOVAL_KEYS].load +=
+            (uint64_t)sign * (1 + key.size / KEY_BYTES_PER_UNIT);
+}
+
+/* Returns the sum of the row that a write is about to replace or delete. If that row is the head of a
+ * split value, also sets *ret_head. */
+static struct shard_sum replaced_sum(struct shard_run *run, struct base_bytes key, bool deletes,
+                                     struct shard_data *ret_head)
+{
+    struct store_value old;
+    /* A row of request records is written once and deleted once. So the store need not be asked. */
+    if (shard_sum_ignores_value(key))
+        return deletes ? shard_sum_of_row(key, base_bytes_of(NULL, 0)) : (struct shard_sum){0};
+    if (run->key_is_new && key.data[0] == 'd')
+        return (struct shard_sum){0};
+    if ((TORC_MUTANT(SUM_KEEPS_OLD_ROW) && !deletes) || shard_run_get(run, key, &old) != TORC_OK)
+        return (struct shard_sum){0};
+    struct shard_sum sum = shard_sum_of_row(key, old.bytes);
+    load_count(run->machine, key, old.bytes.size, -1);
+    if (key.data[0] == 'd' && shard_data_is_split(old.bytes) &&
+        shard_data_read(old.bytes, ret_head) != TORC_OK)
+        shard_sums_note_mismatch(run->machine->sums);
+    if (old.handle != NULL)
+        store_value_release(&old);
+    return sum;
+}
+
+/* Call it before the batch gets the write. `value` NULL: the row is deleted. Returns the change of the
+ * sums' hash. */
+static uint64_t sums_update(struct shard_run *run, struct base_bytes key,
+                            const struct base_bytes *value, struct shard_data *ret_head)
+{
+    if (!shard_sums_cover(run->machine->sums, key))
+        return 0;
+    struct shard_sum change = value == NULL ? (struct shard_sum){0} : shard_sum_of_row(key, *value);
+    if (value != NULL)
+        load_count(run->machine, key, value->size, 1);
+    shard_sum_subtract(&change, replaced_sum(run, key, value == NULL, ret_head));
+    shard_sums_change(run->machine->sums, run->batch, key, change);
+    return change.hash;
+}
+
+/* Deletes the pieces without reading them: their head has their sum. */
+static void pieces_delete(struct shard_run *run, struct base_bytes head_key,
+                          const struct shard_data *head)
+{
+    struct shard_machine *machine = run->machine;
+    struct shard_piece_keys keys = shard_piece_keys_new(machine->allocator, head_key);
+    struct shard_sum change = {0};
+    for (uint32_t i = 0; i < shard_piece_count(head); i++)
+        batch_delete(run, shard_piece_key(&keys, i));
+    shard_sum_subtract(&change, (struct shard_sum){shard_piece_count(head), head->pieces_hash});
+    shard_sums_change(machine->sums, run->batch, shard_piece_key(&keys, 0), change);
+    shard_piece_keys_free(&keys);
+    machine->work += shard_pieces_deletion_work(head, head_key.size);
+}
+
+void shard_run_put(struct shard_run *run, struct base_bytes key, struct base_bytes value)
+{
+    struct shard_data replaced = {0};
+    (void)sums_update(run, key, &value, &replaced);
+    batch_put(run, key, value);
+    if (replaced.piece_size != 0 && !TORC_MUTANT(PIECES_OUTLIVE_HEAD))
+        pieces_delete(run, key, &replaced);
+}
+
+void shard_run_delete(struct shard_run *run, struct base_bytes key)
+{
+    struct shard_data replaced = {0};
+    (void)sums_update(run, key, NULL, &replaced);
+    batch_delete(run, key);
+    if (replaced.piece_size != 0)
+        pieces_delete(run, key, &replaced);
+}
+
+uint64_t shard_run_put_split(struct shard_run *run, struct base_bytes key, struct base_bytes value,
+                             bool is_new)
+{
+    struct shard_data replaced;
+    struct shard_sum change = {0};
+    TORC_ASSERT(shard_sums_cover(run->machine->sums, key));
+    if (is_new) {
+        change = shard_sum_of_row(key, value);
+        shard_sums_change(run->machine->sums, run->batch, key, change);
+    } else {
+        change.hash = sums_update(run, key, &value, &replaced);
+    }
+    batch_put(run, key, value);
+    return change.hash;
+}
+
+static enum torc_status state_get(struct shard_run *run, struct base_bytes key,
+                                  struct store_value *ret_value)
+{
+    if (run->batch != NULL) {
+        struct base_bytes bytes;
+        enum torc_status status = store_batch_find(run->batch, key, &bytes);
+        if (status == TORC_OK)
+            *ret_value = (struct store_value){.bytes = bytes};
+        if (status != TORC_STALE &&
+            !(TORC_MUTANT(DELETE_IN_BATCH_UNSEEN) && status == TORC_NOT_FOUND))
+            return status;
+    }
+    struct base_bytes read;
+    if (shard_lookahead_find(run->machine->lookahead, key, &read)) {
+        *ret_value = (struct store_value){.bytes = read};
+        return TORC_OK;
+    }
+    return store_kv_try_get(run->machine->kv, run->hold, key, ret_value);
+}
+
+enum torc_status shard_run_get(struct shard_run *run, struct base_bytes key,
+                               struct store_value *ret_value)
+{
+    enum torc_status status = state_get(run, key, ret_value);
+    if (status == TORC_OK)
+        run->machine->work += ret_value->bytes.size;
+    return status;
+}
+
+void shard_state_put(struct shard_run *run)
+{
+    struct shard_machine *machine = run->machine;
+    uint8_t key[SHARD_KEY_STATE_SIZE], value[SHARD_STATE_SIZE];
+    shard_key_state_write(key, machine->config.group);
+    /* The new hash covers this row, which still has the old one. */
+    shard_state_write(value, &machine->state);
+    machine->state.hash = base_hash(base_bytes_of(value, sizeof(value)));
+    shard_state_write(value, &machine->state);
+    store_batch_put(run->batch, base_bytes_of(key, sizeof(key)),
+                    base_bytes_of(value, sizeof(value)));
+}

@@ -1,0 +1,35 @@
+/*
+ * shard/machine/state/settings -- the part of the cluster map that decides what a group's entries do: the
+ * limits of sizes, and the loading mark.
+ *
+ * Replicas get a new map at different times, so the machine never looks at one. The leader copies
+ * the settings from its map into a SETTINGS entry, and they hold from that slot on.
+ */
+#ifndef TORC_SHARD_MACHINE_STATE_SETTINGS_H
+#define TORC_SHARD_MACHINE_STATE_SETTINGS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "shard/machine/format/keys.h"
+#include "wire/op.h"
+
+enum {
+    SHARD_SETTINGS_REQUEST_SIZE = WIRE_REQUEST_HEADER_SIZE + WIRE_OP_HEADER_SIZE + WIRE_LIMITS_SIZE
+};
+
+/* Writes the leader's request SETTINGS. The request does nothing unless its version is higher than
+ * the group's, so a leader with an old map undoes nothing. */
+void shard_settings_request_write(uint8_t at[SHARD_SETTINGS_REQUEST_SIZE],
+                                  const struct shard_settings *settings);
+
+/* Returns true if the loading mark keeps the request out. Without the mark, a loader's writes are
+ * kept out: a late copy of one could replace what a client has written since. */
+static inline bool shard_settings_refuse(const struct shard_settings *settings,
+                                         struct wire_client_id client, bool writes)
+{
+    return wire_client_is_loader(client) ? writes && !settings->is_loading : settings->is_loading;
+}
+
+#endif /* TORC_SHARD_MACHINE_STATE_SETTINGS_H */

@@ -1,0 +1,416 @@
+#include "base/key.h"
+#include "base/mutant.h"
+#include "shard/machine/format/pieces.h"
+#include "shard/machine/format/sums.h"
+#include "shard/machine/locks/locks_int.h"
+#include "shard/machine/memory/merge.h"
+#include "shard/machine/rows/rows_int.h"
+#include "shard/machine/vnodes/vnodes_int.h"
+
+/*
+ * Applies the entries about vnodes that move between groups (move/entry.h). move/vnode.c decides
+ * whether an entry changes the state of its vnode. The functions here then write rows, request records
+ * and clocks.
+ */
+enum {
+    /* The most that one DELETE removes, so that no entry delays the group. Values count, because
+     * they are read. */
+    DELETE_ROWS_MAX = 256,
+    DELETE_BYTES_MAX = 1024 * 1024,
+    GONE_HEAD_SIZE = 18, /* For each row to be deleted: u64 token, u64 expiry, u16 key size. */
+};
+
+/* ---- Before anything changes ---- */
+
+static bool rows_fit(const struct shard_machine *machine, const struct move_entry *entry)
+{
+    unsigned vnode_bits = machine->config.vnode_bits;
+    struct move_row row;
+    for (size_t cursor = 0; move_row_next(entry->rows, &cursor, &row);) {
+        if (ring_vnode(ring_token(row.key, vnode_bits), vnode_bits) != entry->vnode ||
+            shard_expired(row.expiry_ms, row.version) || (row.is_head && row.value.size == 0))
+            return false;
+    }
+    return true;
+}
+
+bool shard_move_fits(const struct shard_machine *machine, struct base_bytes value)
+{
+    struct move_entry entry;
+    if (move_entry_read(value, &entry) != TORC_OK ||
+        entry.vnode >> machine->config.vnode_bits != 0 || entry.to == machine->config.group ||
+        !rows_fit(machine, &entry))
+        return false;
+    struct move_record record;
+    for (size_t cursor = 0; move_record_next(entry.records, &cursor, &record);) {
+        if (!shard_answer_fits(record.answer))
+            return false;
+    }
+    return true;
+}
+
+static struct move_entry entry_read(struct base_bytes value)
+{
+    struct move_entry entry;
+    enum torc_status status = move_entry_read(value, &entry);
+    TORC_ASSERT(status == TORC_OK);
+    return entry;
+}
+
+uint32_t shard_move_records(struct base_bytes value)
+{
+    struct move_entry entry = entry_read(value);
+    struct move_record record;
+    uint32_t count = 0;
+    for (size_t cursor = 0; move_record_next(entry.records, &cursor, &record);)
+        count++;
+    return count;
+}
+
+/* ---- What comes from the source ---- */
+
+/* Writes a row of the source as it is there, with its version and expiry. `arrival`: what is known of
+ * the rows that came before, or NULL. */
+static enum torc_status row_take(struct shard_run *run, struct shard_arrival *arrival,
+                                 const struct move_row *row)
+{
+    uint64_t token = ring_token(row->key, run->machine->config.vnode_bits);
+    struct shard_row old = {0};
+    bool is_new = arrival != NULL && shard_arrival_is_new(arrival, token);
+    enum torc_status status = is_new ? TORC_OK : shard_row_read(run, token, row->key, &old);
+    if (status != TORC_OK)
+        return status;
+    if (row->present) {
+        uint8_t *value = shard_row_value(run, row->value.size);
+        if (row->value.size > 0)
+            memcpy(value, row->value.data, row->value.size);
+        run->clock = row->version;
+        run->key_is_new = is_new;
+        (row->is_head ? shard_row_put_head : shard_row_put)(run, token, row->key, &old,
+                                                            row->expiry_ms, row->value.size);
+        run->key_is_new = false;
+    } else if (old.stored) {
+        shard_row_drop(run, token, row->key, &old);
+    }
+    shard_row_release(&old);
+    return TORC_OK;
+}
+
+static enum torc_status rows_take(struct shard_run *run, struct shard_arrival *arrival,
+                                  struct base_bytes rows)
+{
+    uint64_t clock = run->clock;
+    struct move_row row;
+    enum torc_status status = TORC_OK;
+    for (size_t cursor = 0; status == TORC_OK && move_row_next(rows, &cursor, &row);)
+        status = row_take(run, arrival, &row);
+    run->clock = clock;
+    return status;
+}
+
+/* Returns what is known of the rows before a chunk, or NULL. A version before the sums may have left
+ * rows of an earlier stay behind. So only the sums can prove that a copy begins with an empty vnode. */
+static struct shard_arrival *arrival_of(struct shard_machine *machine,
+                                        const struct move_entry *chunk)
+{
+    if (chunk->number == 0 &&
+        (!shard_sums_first_count(machine->sums)->is_done ||
+         shard_sums_of_part(machine->sums, SHARD_PART_VNODES + chunk->vnode).rows != 0)) {
+        shard_arrivals_end(&machine->arrivals, chunk->vnode);
+        return NULL;
+    }
+    return shard_arrivals_chunk(&machine->arrivals, chunk->vnode, &chunk->copy, chunk->number);
+}
+
+/* Keeps the records of requests that wrote to the vnode. A record can exist already, from an earlier
+ * stay of the vnode or from a leader of the source that was lost. */
+static void records_take(struct shard_run *run, const struct move_entry *entry)
+{
+    struct shard_records *records = &run->machine->records;
+    struct move_record taken;
+    for (size_t cursor = 0; move_record_next(entry->records, &cursor, &taken);) {
+        struct shard_record found, record = {
+                                       .client = {taken.client_high, taken.client_low},
+                                       .number = taken.number,
+                                       .last_time = taken.last_time,
+                                       .vnode = entry->vnode,
+                                       .answer = taken.answer,
+                                   };
+        if (record.last_time >= run->entry_clock &&
+            !shard_records_find(records, record.client, record.number, run->entry_clock, &found))
+            shard_records_add(records, &record);
+    }
+}
+
+/* Raises the clock to that of the source. Otherwise versions could fall, keys that have expired could
+ * come back, and a request whose record the source has deleted could run again. */
+static void clocks_take(struct shard_run *run, const struct move_entry *entry)
+{
+    struct shard_machine *machine = run->machine;
+    struct shard_vnode_state *vnode = shard_vnode_to_change(machine, entry->vnode);
+    uint64_t clock = entry->clock < SHARD_CLOCK_STAMP_MAX ? entry->clock : SHARD_CLOCK_STAMP_MAX;
+    if (clock > machine->state.clock)
+        machine->state.clock = clock;
+    if (clock > run->entry_clock)
+        run->entry_clock = clock;
+    uint64_t deleted =
+        entry->deleted < machine->state.clock ? entry->deleted : machine->state.clock;
+    if (deleted > vnode->deleted)
+        vnode->deleted = deleted;
+    shard_deleted_keys_add_vnode(run, entry->vnode);
+}
+
+/* ---- The keys that a seal leaves open ---- */
+
+static void open_put(struct shard_run *run, const struct move_entry *entry)
+{
+    struct shard_machine *machine = run->machine;
+    uint8_t key[SHARD_KEY_VNODE_SIZE];
+    size_t size = SHARD_OPEN_HEAD_SIZE + entry->rows.size;
+    uint8_t *value = base_builder_resize(&machine->value, size);
+    shard_key_open_write(key, machine->config.group, entry->vnode);
+    shard_open_head_write(value);
+    if (entry->rows.size > 0)
+        memcpy(value + SHARD_OPEN_HEAD_SIZE, entry->rows.data, entry->rows.size);
+    shard_run_put(run, base_bytes_of(key, sizeof(key)), base_bytes_of(value, size));
+}
+
+void shard_move_open_delete(struct shard_run *run, uint32_t vnode)
+{
+    uint8_t key[SHARD_KEY_VNODE_SIZE];
+    shard_key_open_write(key, run->machine->config.group, vnode);
+    shard_run_delete(run, base_bytes_of(key, sizeof(key)));
+}
+
+/* ---- DELETE ---- */
+
+/* Lists the next rows to delete in the machine's value memory. TORC_OK: there may be more rows.
+ * TORC_NOT_FOUND: these are the last. TORC_IO, TORC_DAMAGED. */
+static enum torc_status gone_collect(struct shard_machine *machine, struct shard_merge *merge,
+                                     size_t *ret_size)
+{
+    size_t size = 0, bytes = 0;
+    for (int rows = 0; rows < DELETE_ROWS_MAX && bytes < DELETE_BYTES_MAX; rows++) {
+        struct base_bytes state_key, state_value, key;
+        struct shard_data data;
+        uint64_t token;
+        enum torc_status status = shard_merge_next(merge, &state_key, &state_value);
+        if (status == TORC_OK)
+            status = shard_key_data_read(state_key, &token, &key);
+        if (status == TORC_OK)
+            status = shard_data_read(state_value, &data);
+        if (status != TORC_OK) {
+            *ret_size = size;
+            return status;
+        }
+        uint8_t *at = base_builder_resize(&machine->value, size + GONE_HEAD_SIZE + key.size) + size;
+        base_put_le64(at, token);
+        base_put_le64(at + 8, data.expiry_ms);
+        base_put_le16(at + 16, (uint16_t)key.size);
+        memcpy(at + GONE_HEAD_SIZE, key.data, key.size);
+        size += GONE_HEAD_SIZE + key.size;
+        bytes +=
+            state_key.size + state_value.size + shard_pieces_deletion_work(&data, state_key.size);
+    }
+    *ret_size = size;
+    return TORC_OK;
+}
+
+static uint64_t page_count(const struct shard_machine *machine, uint32_t vnode)
+{
+    return shard_sums_of_part(machine->sums, shard_part_of_pages(vnode, machine->config.vnode_bits))
+        .rows;
+}
+
+/* Lists the next pages to delete. They all have one token, so the search goes on at the last one's key. */
+static enum torc_status gone_pages_find(struct shard_machine *machine, uint32_t vnode,
+                                        struct shard_merge merge, size_t *ret_size)
+{
+    const struct shard_deletion *deletion = &machine->deletion;
+    struct shard_vnode_range range;
+    shard_vnode_page_range(machine, vnode, &range);
+    merge.end = base_bytes_of(range.end, range.end_size);
+    shard_merge_seek(&merge, deletion->vnode == vnode && deletion->page[0] != 0
+                                 ? base_bytes_of(deletion->page, sizeof(deletion->page))
+                                 : base_bytes_of(range.first, sizeof(range.first)));
+    enum torc_status status = gone_collect(machine, &merge, ret_size);
+    shard_merge_close(&merge);
+    return status;
+}
+
+/* Does that for a vnode: first for its pages, then for its keys. `merge` says where the rows come from. */
+static enum torc_status gone_find(struct shard_machine *machine, uint32_t vnode,
+                                  struct shard_merge merge, size_t *ret_size)
+{
+    struct shard_vnode_range range;
+    if (page_count(machine, vnode) > 0 || (machine->state.level >= SHARD_LEVEL_COLLECTIONS &&
+                                           !shard_sums_first_count(machine->sums)->is_done)) {
+        enum torc_status status = gone_pages_find(machine, vnode, merge, ret_size);
+        if (status != TORC_NOT_FOUND || *ret_size > 0)
+            return status == TORC_NOT_FOUND ? TORC_OK : status;
+    }
+    shard_vnode_range(machine, vnode,
+                      machine->deletion.vnode == vnode ? machine->deletion.token : 0, &range);
+    merge.end = base_bytes_of(range.end, range.end_size);
+    shard_merge_seek(&merge, base_bytes_of(range.first, sizeof(range.first)));
+    enum torc_status status = gone_collect(machine, &merge, ret_size);
+    shard_merge_close(&merge);
+    return status;
+}
+
+void shard_move_deletion_name(struct shard_needs *needs, uint32_t vnode)
+{
+    struct shard_machine *machine = needs->machine;
+    struct shard_merge merge;
+    size_t size;
+    if (shard_vnode_state(machine, vnode)->move.state != MOVE_LEAVING ||
+        !shard_needs_merge(needs, &merge))
+        return;
+    if (gone_find(machine, vnode, merge, &size) == TORC_IO) {
+        needs->is_missing = true;
+        return;
+    }
+    for (size_t cursor = 0; cursor < size;) {
+        const uint8_t *at = machine->value.data + cursor;
+        size_t key_size = base_get_le16(at + 16);
+        if (base_get_le64(at + 8) != 0) /* Only a key with an expiry has a further row. */
+            shard_needs_deletion(needs, base_bytes_of(at + GONE_HEAD_SIZE, key_size));
+        cursor += GONE_HEAD_SIZE + key_size;
+    }
+}
+
+static void gone_drop(struct shard_run *run, size_t size)
+{
+    struct shard_machine *machine = run->machine;
+    for (size_t cursor = 0; cursor < size;) {
+        const uint8_t *at = machine->value.data + cursor;
+        uint64_t token = base_get_le64(at);
+        struct shard_row old = {.stored = true, .expiry_ms = base_get_le64(at + 8)};
+        size_t key_size = base_get_le16(at + 16);
+        struct base_bytes key = base_bytes_of(at + GONE_HEAD_SIZE, key_size);
+        shard_row_drop(run, token, key, &old);
+        if (base_key_is_page(key))
+            shard_key_data_write(machine->deletion.page, machine->config.group, token, key);
+        machine->deletion.token = token;
+        cursor += GONE_HEAD_SIZE + key_size;
+    }
+}
+
+static enum torc_status delete_run(struct shard_run *run, uint32_t vnode)
+{
+    struct shard_machine *machine = run->machine;
+    if (shard_vnode_state(machine, vnode)->move.state != MOVE_LEAVING)
+        return TORC_OK;
+    if (machine->deletion.vnode != vnode)
+        machine->deletion = (struct shard_deletion){.vnode = vnode};
+    size_t size;
+    enum torc_status status = gone_find(machine, vnode, shard_run_merge(run), &size);
+    if (status != TORC_OK && status != TORC_NOT_FOUND)
+        return status;
+    gone_drop(run, size);
+    if (status == TORC_OK)
+        return TORC_OK;
+    /* Rows that the iteration has missed would come back to life when the vnode returns. */
+    if (!shard_sum_equal(shard_sums_of_part(machine->sums, SHARD_PART_VNODES + vnode),
+                         (struct shard_sum){0}) ||
+        page_count(machine, vnode) > 0) {
+        shard_sums_note_mismatch(machine->sums);
+        return TORC_DAMAGED;
+    }
+    if (move_vnode_deleted(&shard_vnode_to_change(machine, vnode)->move))
+        shard_vnode_changed(run, vnode, MOVE_LEAVING);
+    return TORC_OK;
+}
+
+/* ---- The entries ---- */
+
+/* Changes the state of the vnode. Returns false if the vnode is not in the state that the entry needs:
+ * then the entry has no effect. */
+static bool vnode_step(struct shard_run *run, const struct move_entry *entry)
+{
+    struct move_vnode *vnode = &shard_vnode_to_change(run->machine, entry->vnode)->move;
+    switch (entry->kind) {
+    case MOVE_ENTRY_CHUNK:
+        return move_vnode_chunk(vnode, &entry->copy, entry->number);
+    case MOVE_ENTRY_FINAL:
+        return move_vnode_final(vnode, &entry->copy, entry->sender, entry->number);
+    case MOVE_ENTRY_ACTIVATE:
+        if (!move_vnode_activate(vnode, &entry->copy, entry->sender, entry->number))
+            return false;
+        if (!TORC_MUTANT(MOVE_CLOCK_LEFT))
+            clocks_take(run, entry);
+        return true;
+    case MOVE_ENTRY_GIVE_UP:
+        return move_vnode_give_up(vnode, &entry->copy);
+    case MOVE_ENTRY_SEAL:
+        /* A prepared transaction may still commit, and another group would own its keys by then. */
+        return (!shard_txn_locks_vnode(run->machine, entry->vnode) ||
+                TORC_MUTANT(MOVE_LOCK_SEALED)) &&
+               move_vnode_seal(vnode, &entry->copy, entry->to);
+    case MOVE_ENTRY_ACTIVATED:
+        return move_vnode_activated(vnode, &entry->copy);
+    case MOVE_ENTRY_REFUSED:
+        return move_vnode_refused(vnode, &entry->copy);
+    case MOVE_ENTRY_DELETE:
+        break;
+    }
+    return false;
+}
+
+/* Writes the rows, records and open keys that belong to the step. */
+static enum torc_status step_finish(struct shard_run *run, const struct move_entry *entry)
+{
+    switch (entry->kind) {
+    case MOVE_ENTRY_FINAL:
+        shard_arrivals_end(&run->machine->arrivals, entry->vnode);
+        if (!TORC_MUTANT(MOVE_RECORDS_LEFT))
+            records_take(run, entry);
+        return rows_take(run, NULL, entry->rows);
+    case MOVE_ENTRY_CHUNK:
+        return rows_take(run, arrival_of(run->machine, entry), entry->rows);
+    case MOVE_ENTRY_SEAL:
+        open_put(run, entry);
+        return TORC_OK;
+    case MOVE_ENTRY_ACTIVATED:
+    case MOVE_ENTRY_REFUSED:
+        shard_move_open_delete(run, entry->vnode);
+        return TORC_OK;
+    case MOVE_ENTRY_GIVE_UP:
+        shard_arrivals_end(&run->machine->arrivals, entry->vnode);
+        return TORC_OK;
+    case MOVE_ENTRY_ACTIVATE:
+    case MOVE_ENTRY_DELETE:
+        break;
+    }
+    return TORC_OK;
+}
+
+static enum torc_status entry_run(struct shard_run *run, const struct move_entry *entry)
+{
+    if (entry->kind == MOVE_ENTRY_DELETE)
+        return delete_run(run, entry->vnode);
+    enum move_state before = shard_vnode_state(run->machine, entry->vnode)->move.state;
+    bool steps = vnode_step(run, entry);
+    /* Chunk 0 of a newer copy may end an older one without being taken itself. */
+    if (steps || shard_vnode_state(run->machine, entry->vnode)->move.state != before)
+        shard_vnode_changed(run, entry->vnode, before);
+    return steps ? step_finish(run, entry) : TORC_OK;
+}
+
+enum torc_status shard_move_run(struct shard_run *run, const struct wire_op *op)
+{
+    struct move_entry entry = entry_read(op->value);
+    struct shard_outcome outcome = {.kind = SHARD_VNODE_MOVES, .number = entry.vnode};
+    struct shard_removal_queue *queues = run->machine->queues;
+    uint64_t keys_load = queues[SHARD_REMOVAL_KEYS].load;
+    uint64_t garbage_load = queues[SHARD_REMOVAL_GARBAGE].load;
+    enum torc_status status = TORC_OK;
+    /* A group takes no vnodes before GENESIS has given it its first ones, and none after CLOSE. */
+    if (run->machine->state.genesis && !run->machine->state.closed)
+        status = entry_run(run, &entry);
+    /* Writers slow down only for the load that clients add. */
+    queues[SHARD_REMOVAL_KEYS].load = keys_load;
+    queues[SHARD_REMOVAL_GARBAGE].load = garbage_load;
+    shard_outcomes_add(run->outcomes, &outcome);
+    return status;
+}

@@ -1,0 +1,87 @@
+#include "shard/machine/state/settings.h"
+
+#include <criterion/criterion.h>
+
+#include "base/hlc.h"
+#include "tests/lib/machine_fixture.h"
+
+static struct fixture fixture;
+
+static void set_loading(uint64_t version, bool is_loading)
+{
+    uint8_t request[SHARD_SETTINGS_REQUEST_SIZE];
+    const struct shard_settings settings = {version, fixture.config.limits, is_loading};
+    shard_settings_request_write(request, &settings);
+    fixture_request_encoded(&fixture, base_bytes_of(request, sizeof(request)));
+    fixture_apply(&fixture);
+    fixture_write(&fixture);
+}
+
+static struct wire_answer as_loader(struct wire_op op)
+{
+    uint8_t at[256];
+    uint64_t number = ++fixture.number;
+    size_t size = wire_request_begin(at, sizeof(at), (struct wire_client_id){WIRE_LOADER_HIGH, 1},
+                                     number, fixture.stamp + base_hlc_from_ms(1000), 0);
+    size += wire_op_write(at + size, sizeof(at) - size, &op);
+    wire_request_end(at, size, 1);
+    fixture_request_encoded(&fixture, base_bytes_of(at, size));
+    fixture_apply(&fixture);
+    fixture_write(&fixture);
+    return fixture_answer(&fixture, number);
+}
+
+static bool is_kept_out(struct wire_answer answer)
+{
+    return answer.status == WIRE_REFUSED && answer.detail == TORC_LOADING;
+}
+
+/* With the mark only a loader reads and writes, also after a restart, and after the entry of a
+ * leader with an older map. */
+Test(settings, loading_mark_keeps_clients_out)
+{
+    const struct wire_op get = op_get("k"), put = op_put("k", "client");
+    struct wire_answer answer;
+    fixture_init(&fixture);
+    set_loading(2, true);
+    set_loading(1, false);
+    fixture_reopen(&fixture);
+    cr_assert_eq(as_loader(op_put("k", "loader")).status, WIRE_DONE);
+    cr_assert(is_kept_out(fixture_do(&fixture, &put, 1)));
+    cr_assert_eq(fixture_read(&fixture, &get, 1, &answer), TORC_OK);
+    cr_assert(is_kept_out(answer));
+    set_loading(3, false);
+    cr_assert(bytes_are(fixture_do_op(&fixture, get).bytes, "loader"));
+    fixture_fini(&fixture);
+}
+
+/* A loader's write that comes after the end of the mark does not replace a client's value. */
+Test(settings, late_write_of_a_loader_does_nothing)
+{
+    fixture_init(&fixture);
+    set_loading(2, false);
+    fixture_do_op(&fixture, op_put("k", "client"));
+    cr_assert(is_kept_out(as_loader(op_put("k", "loader"))));
+    struct wire_answer answer = as_loader(op_get("k"));
+    cr_assert(bytes_are(fixture_result(&answer, 0).bytes, "client"));
+    fixture_fini(&fixture);
+}
+
+/* The retry of a write that ran before the mark gets its recorded answer. A refusal would tell the
+ * client that nothing was done. */
+Test(settings, retry_is_answered_from_its_record)
+{
+    const struct wire_op add = op_add("k", 1);
+    fixture_init(&fixture);
+    uint64_t last_time = fixture.stamp + base_hlc_from_ms(1000);
+    for (int i = 0; i < 2; i++) {
+        fixture_request_as(&fixture, 99, last_time, &add, 1);
+        fixture_apply(&fixture);
+        fixture_write(&fixture);
+        struct wire_answer answer = fixture_answer(&fixture, 99);
+        cr_assert_eq(answer.status, WIRE_DONE);
+        cr_assert_eq(fixture_result(&answer, 0).number, 1);
+        set_loading(1, true);
+    }
+    fixture_fini(&fixture);
+}

@@ -227,6 +227,15 @@ cc_library(
     alwayslink = True,
 )
 
+# Writes a file that a crash leaves whole. For drivers and tools only.
+cc_library(
+    name = "whole_file",
+    srcs = ["whole_file.c"],
+    hdrs = ["whole_file.h"],
+    visibility = [":shells"],
+    deps = [":base"],
+)
+
 # Settings files and --set, from one table of settings. For drivers and tools only.
 cc_library(
     name = "settings",

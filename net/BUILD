@@ -71,6 +71,7 @@ cc_library(
         ":address",
         "//base",
         "//base:text",
+        "//base:whole_file",
         "//base:zmq",
     ],
 )

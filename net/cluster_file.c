@@ -86,8 +86,8 @@ enum torc_status net_cluster_file_read(const char *path, char error[NET_KEY_ERRO
     return TORC_INVALID;
 }
 
-enum torc_status net_cluster_file_write(const char *path, const struct net_cluster_file *file,
-                                        char error[NET_KEY_ERROR_SIZE])
+static enum torc_status file_write(const char *path, const struct net_cluster_file *file,
+                                   bool replaces, char error[NET_KEY_ERROR_SIZE])
 {
     char hex[NET_KEY_TEXT_SIZE];
     struct base_builder text = base_builder_empty(base_allocator_system());
@@ -101,8 +101,23 @@ enum torc_status net_cluster_file_write(const char *path, const struct net_clust
     base_builder_text(&text, "cluster_keys:\n");
     for (size_t i = 0; i < file->key_count; i++)
         base_builder_format(&text, "  - %s\n", net_key_text(&file->keys[i], hex));
-    enum torc_status status = net_small_file_make(path, base_builder_bytes(&text),
-                                                  S_IRUSR | S_IWUSR | S_IRGRP | S_IROTH, error);
+    const mode_t mode = S_IRUSR | S_IWUSR | S_IRGRP | S_IROTH;
+    struct base_bytes content = base_builder_bytes(&text);
+    enum torc_status status =
+        replaces ? net_small_file_replace(path, content, mode, NULL /* owner */, error)
+                 : net_small_file_make(path, content, mode, error);
     base_builder_fini(&text);
     return status;
+}
+
+enum torc_status net_cluster_file_write(const char *path, const struct net_cluster_file *file,
+                                        char error[NET_KEY_ERROR_SIZE])
+{
+    return file_write(path, file, false /* replaces */, error);
+}
+
+enum torc_status net_cluster_file_replace(const char *path, const struct net_cluster_file *file,
+                                          char error[NET_KEY_ERROR_SIZE])
+{
+    return file_write(path, file, true /* replaces */, error);
 }

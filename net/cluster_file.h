@@ -38,5 +38,8 @@ enum torc_status net_cluster_file_read(const char *path, char error[NET_KEY_ERRO
                                        struct net_cluster_file *ret_file) TORC_MUST_CHECK;
 enum torc_status net_cluster_file_write(const char *path, const struct net_cluster_file *file,
                                         char error[NET_KEY_ERROR_SIZE]) TORC_MUST_CHECK;
+/* As net_cluster_file_write, but replaces a file that exists. */
+enum torc_status net_cluster_file_replace(const char *path, const struct net_cluster_file *file,
+                                          char error[NET_KEY_ERROR_SIZE]) TORC_MUST_CHECK;
 
 #endif /* TORC_NET_CLUSTER_FILE_H */

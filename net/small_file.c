@@ -2,15 +2,13 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
-#include <limits.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/text.h"
+#include "base/whole_file.h"
 
 static enum torc_status fail(const char *verb, const char *path, char error[NET_KEY_ERROR_SIZE])
 {
@@ -71,49 +69,34 @@ enum torc_status net_small_file_read_text(const char *path, char error[NET_KEY_E
     return flaw == NULL ? TORC_OK : TORC_INVALID;
 }
 
-/* Changes `path`. */
-static bool sync_directory_of(char *path)
-{
-    int fd = open(dirname(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0)
-        return false;
-    bool synced = fsync(fd) == 0;
-    close(fd);
-    return synced;
-}
-
-/* `publish` gives the finished file its name: rename, or link, which fails if the name is taken. */
-static enum torc_status write_whole(const char *path, struct base_bytes content, mode_t mode,
-                                    const struct net_file_owner *owner,
-                                    int (*publish)(const char *from, const char *to),
+static enum torc_status write_whole(const struct base_whole_file *file, struct base_bytes content,
                                     char error[NET_KEY_ERROR_SIZE])
 {
-    char temporary[PATH_MAX + sizeof(".XXXXXX")];
-    snprintf(temporary, sizeof(temporary), "%s.XXXXXX", path);
-    int fd = mkostemp(temporary, O_CLOEXEC);
-    if (fd < 0) {
-        (void)fail("make", path, error);
-        return TORC_IO;
-    }
-    errno = ENOSPC; /* A short write sets none. */
-    bool made = write(fd, content.data, content.size) == (ssize_t)content.size &&
-                (owner == NULL || fchown(fd, owner->user, owner->group) == 0) &&
-                fchmod(fd, mode) == 0 && fsync(fd) == 0 && publish(temporary, path) == 0;
-    enum torc_status status = made ? TORC_OK : fail("make", path, error);
-    close(fd);
-    unlink(temporary);
-    return status == TORC_OK && !sync_directory_of(temporary) ? fail("sync", path, error) : status;
+    enum base_whole_file_result result = base_whole_file_write(file, &content, 1);
+    if (result == BASE_WHOLE_FILE_WRITTEN)
+        return TORC_OK;
+    enum torc_status status =
+        fail(result == BASE_WHOLE_FILE_FAILED ? "make" : "sync", file->path, error);
+    return status == TORC_EXISTS ? status : TORC_IO;
 }
 
 enum torc_status net_small_file_make(const char *path, struct base_bytes content, mode_t mode,
                                      char error[NET_KEY_ERROR_SIZE])
 {
-    return write_whole(path, content, mode, NULL /* owner */, link, error);
+    const struct base_whole_file file = {
+        .path = path, .mode = mode, .ignores_umask = true, .must_be_new = true};
+    return write_whole(&file, content, error);
 }
 
 enum torc_status net_small_file_replace(const char *path, struct base_bytes content, mode_t mode,
                                         const struct net_file_owner *owner,
                                         char error[NET_KEY_ERROR_SIZE])
 {
-    return write_whole(path, content, mode, owner, rename, error);
+    struct base_whole_file file = {.path = path, .mode = mode, .ignores_umask = true};
+    if (owner != NULL) {
+        file.has_owner = true;
+        file.user = owner->user;
+        file.group = owner->group;
+    }
+    return write_whole(&file, content, error);
 }

@@ -65,6 +65,7 @@ cc_library(
         ":openssl",
         ":pem",
         "//base",
+        "//base:whole_file",
     ],
 )
 

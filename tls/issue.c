@@ -1,7 +1,6 @@
 #include "tls/issue.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
@@ -10,10 +9,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "base/assert.h"
+#include "base/whole_file.h"
 #include "tls/pem.h"
 
 enum {
@@ -87,22 +85,14 @@ static bool sign(X509 *certificate, struct identity issuer)
 
 static bool write_file(const char *path, mode_t mode, BIO *content, char text[TLS_TEXT_SIZE])
 {
-    char temporary[PATH_MAX + sizeof(".XXXXXX")], *bytes;
-    long size = BIO_get_mem_data(content, &bytes);
-    (void)snprintf(temporary, sizeof(temporary), "%s.XXXXXX", path);
-    int fd = mkostemp(temporary, O_CLOEXEC);
-    if (fd >= 0)
-        errno = ENOSPC; /* The reason of a short write. */
-    bool written = fd >= 0 && write(fd, bytes, (size_t)size) == size && fchmod(fd, mode) == 0 &&
-                   fsync(fd) == 0 && rename(temporary, path) == 0;
-    if (!written)
-        (void)snprintf(text, TLS_TEXT_SIZE, "%s cannot be written: %s", path,
-                       strerrordesc_np(errno));
-    if (!written && fd >= 0)
-        (void)unlink(temporary);
-    if (fd >= 0)
-        close(fd);
-    return written;
+    char *data;
+    long size = BIO_get_mem_data(content, &data);
+    const struct base_bytes bytes = base_bytes_of(data, (size_t)size);
+    const struct base_whole_file file = {.path = path, .mode = mode, .ignores_umask = true};
+    if (base_whole_file_write(&file, &bytes, 1) == BASE_WHOLE_FILE_WRITTEN)
+        return true;
+    (void)snprintf(text, TLS_TEXT_SIZE, "%s cannot be written: %s", path, strerrordesc_np(errno));
+    return false;
 }
 
 static enum torc_status write_identity(const struct tls_issue_files *files,

@@ -14,6 +14,7 @@ cc_library(
         "//admin/cli",
         "//base",
         "//base:jansson",
+        "//base:whole_file",
         "//collection",
     ],
 )

@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -14,8 +15,10 @@
 #include "admin/cli/progress.h"
 #include "admin/cli/report.h"
 #include "base/alloc.h"
+#include "base/assert.h"
 #include "base/hash.h"
 #include "base/key.h"
+#include "base/whole_file.h"
 #include "collection/bundle.h"
 
 enum {
@@ -35,7 +38,8 @@ enum { IS_COLLECTION = 1, CONTINUES = 2, HAS_MORE = 4, FLAGS_ALL = 7 };
 #define KEYS         "keys.torc"
 #define USERS        "users.torc"
 #define MANIFEST     "backup.json"
-#define NEW_MANIFEST "backup.json.new"
+#define DRAFT_ENDING ".new"
+#define NEW_MANIFEST MANIFEST DRAFT_ENDING
 
 /* Computes the checksum of a block, with that of the block before in the place of its own. */
 static uint64_t chain(uint8_t *block, size_t size, uint64_t before)
@@ -180,21 +184,23 @@ bool admin_archive_add(struct admin_archive *archive, const struct admin_record 
 
 static bool write_manifest(const struct admin_archive *archive)
 {
+    char path[PATH_MAX];
+    errno = ENAMETOOLONG;
+    if (snprintf(path, sizeof(path), "%s/" MANIFEST, archive->dir) >= PATH_MAX)
+        return fail_write(archive);
     json_t *json = admin_manifest_json(&archive->manifest);
-    int fd = openat(archive->dir_fd, NEW_MANIFEST, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    char *text = json_dumps(json, JSON_INDENT(2));
+    TORC_ASSERT(text != NULL);
+    const struct base_whole_file file = {.path = path, .mode = 0600, .draft_ending = DRAFT_ENDING};
+    const struct base_bytes parts[] = {base_bytes_text(text), base_bytes_text("\n")};
+    bool good =
+        base_whole_file_write(&file, parts, 2) == BASE_WHOLE_FILE_WRITTEN || fail_write(archive);
     int parent_fd = openat(archive->dir_fd, "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    bool good = fd >= 0 && json_dumpfd(json, fd, JSON_INDENT(2)) == 0 && write(fd, "\n", 1) == 1 &&
-                fsync(fd) == 0 &&
-                renameat(archive->dir_fd, NEW_MANIFEST, archive->dir_fd, MANIFEST) == 0 &&
-                fsync(archive->dir_fd) == 0;
-    if (!good)
-        fail_write(archive);
-    if (fd >= 0)
-        close(fd);
     if (parent_fd >= 0) {
         (void)fsync(parent_fd); /* Above a mount point this may fail, and is not needed. */
         close(parent_fd);
     }
+    free(text);
     json_decref(json);
     return good;
 }

@@ -31,6 +31,7 @@ cc_library(
         "//admin/cli",
         "//base",
         "//base:jansson",
+        "//base:whole_file",
         "//cluster",
         "//cluster:map",
         "//net:address",

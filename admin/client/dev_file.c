@@ -2,13 +2,13 @@
 
 #include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "admin/cli/report.h"
 #include "base/assert.h"
+#include "base/whole_file.h"
 #include "cluster/map.h"
 
 enum { DEV_FILE_VERSION = 1 };
@@ -96,25 +96,18 @@ uint32_t admin_dev_replica_count(const struct admin_dev *dev)
 
 int admin_dev_store_json(const struct admin_dev *dev, const char *name, json_t *json, bool synced)
 {
-    char path[PATH_MAX], fresh[PATH_MAX];
+    char path[PATH_MAX], *text = json_dumps(json, JSON_INDENT(2));
     admin_dev_file_path(dev, name, path);
-    admin_dev_file_path(dev, "fresh.json", fresh);
-    int fd = open(fresh, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-    int error = 0;
-    if (fd < 0 || json_dumpfd(json, fd, JSON_INDENT(2)) != 0 || (synced && fsync(fd) != 0))
-        error = errno;
-    if (fd >= 0 && close(fd) != 0 && error == 0)
-        error = errno;
-    if (error == 0 && rename(fresh, path) != 0)
-        error = errno;
-    if (error == 0 && synced) {
-        int dir_fd = open(dev->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-        if (dir_fd < 0 || fsync(dir_fd) != 0)
-            error = errno;
-        if (dir_fd >= 0)
-            close(dir_fd);
-    }
-    return error == 0 ? 0 : admin_fail("%s cannot be written: %s", path, strerror(error));
+    if (text == NULL)
+        return admin_fail("%s cannot be written: a text in it is not UTF-8", path);
+    const struct base_whole_file file = {
+        .path = path, .mode = 0644, .draft_ending = ".new", .is_volatile = !synced};
+    const struct base_bytes bytes = base_bytes_text(text);
+    int code = base_whole_file_write(&file, &bytes, 1) == BASE_WHOLE_FILE_WRITTEN
+                   ? 0
+                   : admin_fail("%s cannot be written: %s", path, strerror(errno));
+    free(text);
+    return code;
 }
 
 int admin_dev_store(const struct admin_dev *dev)

@@ -147,12 +147,10 @@ static int write_names(const struct profile *profile)
 
 static int replace_cluster_file(const struct profile *profile)
 {
-    char path[PATH_MAX], next[PATH_MAX], error[NET_KEY_ERROR_SIZE];
-    unlink(path_of(profile, "cluster.yaml.next", next));
-    if (net_cluster_file_write(next, &profile->cluster, error) != TORC_OK)
+    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
+    if (net_cluster_file_replace(path_of(profile, "cluster.yaml", path), &profile->cluster,
+                                 error) != TORC_OK)
         return admin_fail("%s", error);
-    if (rename(next, path_of(profile, "cluster.yaml", path)) != 0)
-        return admin_fail("cannot replace %s: %s", path, strerror(errno));
     return 0;
 }
 

@@ -17,6 +17,7 @@ cc_library(
         "//admin/settings",
         "//base",
         "//base:jansson",
+        "//base:whole_file",
         "//cluster:map",
         "//collection",
         "//rdb",

@@ -16,6 +16,7 @@
 #include "admin/cli/report.h"
 #include "admin/redis/commands.h"
 #include "admin/redis/dump.h"
+#include "base/whole_file.h"
 #include "rdb/file.h"
 
 enum { DATABASES_DEFAULT = 16 };
@@ -66,15 +67,13 @@ static FILE *unfinished_open(const char *path)
     return file;
 }
 
+/* A directory may be writable without being readable, so a failed sync of it is no error. */
 static int publish(const struct exporting *export, FILE *file)
 {
-    if (fsync(fileno(file)) != 0 || rename(export->unfinished, export->path) != 0)
+    const struct base_whole_file whole = {.path = export->path};
+    if (fsync(fileno(file)) != 0 ||
+        base_whole_file_publish(&whole, export->unfinished) == BASE_WHOLE_FILE_FAILED)
         return write_fail(export->path);
-    int dir_fd = open(export->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (dir_fd >= 0) { /* A directory may be writable without being readable. */
-        (void)fsync(dir_fd);
-        close(dir_fd);
-    }
     return 0;
 }
 

@@ -20,7 +20,8 @@ cc_library(
         "//base",
         "//base:log",
         "//base:text",
-        "//router:torc_h",
+        "//base:whole_file",
         "//router/libtorc/driver:torc",
+        "//router:torc_h",
     ],
 )

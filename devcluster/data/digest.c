@@ -10,7 +10,9 @@
 
 #include "admin/cli/report.h"
 #include "base/alloc.h"
+#include "base/builder.h"
 #include "base/hash.h"
+#include "base/whole_file.h"
 
 enum { HASH_DIGITS = 16, DIGEST_SIZE_MAX = 1 << 30 };
 
@@ -112,23 +114,23 @@ void admin_digest_free(struct admin_digest *digest)
 int admin_digest_write(const char *path, enum admin_digest_state state,
                        const struct admin_dataset *dataset)
 {
-    char fresh[4096];
-    snprintf(fresh, sizeof(fresh), "%s.fresh", path);
-    FILE *out = fopen(fresh, "we");
-    if (out == NULL)
-        return admin_fail("%s: %s", fresh, strerror(errno));
-    fprintf(out, "torc-load 1 %s %zu %s\n", state == ADMIN_DIGEST_LOADED ? "loaded" : "loading",
-            dataset->count, dataset->source);
+    struct base_builder text = base_builder_empty(base_allocator_system());
+    base_builder_format(&text, "torc-load 1 %s %zu ",
+                        state == ADMIN_DIGEST_LOADED ? "loaded" : "loading", dataset->count);
+    base_builder_text(&text, dataset->source); /* It may be longer than a formatted text. */
+    base_builder_text(&text, "\n");
     for (size_t i = 0; i < dataset->count; i++) {
-        fprintf(out, "%016" PRIx64 "\t", base_hash(dataset->pairs[i].value));
-        fwrite(dataset->pairs[i].key.data, 1, dataset->pairs[i].key.size, out);
-        fputc('\n', out);
+        base_builder_format(&text, "%016" PRIx64 "\t", base_hash(dataset->pairs[i].value));
+        base_builder_append(&text, dataset->pairs[i].key);
+        base_builder_text(&text, "\n");
     }
-    bool good = fflush(out) == 0 && !ferror(out) && fsync(fileno(out)) == 0;
-    good = fclose(out) == 0 && good;
-    if (!good || rename(fresh, path) != 0)
-        return admin_fail("%s: %s", path, strerror(errno));
-    return 0;
+    const struct base_whole_file file = {.path = path, .mode = 0666, .draft_ending = ".fresh"};
+    const struct base_bytes bytes = base_builder_bytes(&text);
+    int code = base_whole_file_write(&file, &bytes, 1) == BASE_WHOLE_FILE_WRITTEN
+                   ? 0
+                   : admin_fail("%s: %s", path, strerror(errno));
+    base_builder_fini(&text);
+    return code;
 }
 
 bool admin_digest_matches(const struct admin_digest *digest, const struct admin_dataset *dataset)

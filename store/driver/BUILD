@@ -52,6 +52,7 @@ cc_library(
     visibility = [":users"],
     deps = [
         "//base",
+        "//base:whole_file",
     ],
 )
 
@@ -61,7 +62,7 @@ cc_library(
     srcs = ["damage.c"],
     hdrs = ["damage.h"],
     visibility = [":users"],
-    deps = [":note"],
+    deps = ["//base:whole_file"],
 )
 
 # The file that records that a node gave up its first map, and the reset of its log and state.
@@ -74,8 +75,9 @@ cc_library(
         ":directory",
         ":note",
         "//base",
-        "//store/log:device",
+        "//base:whole_file",
         "//store/log",
+        "//store/log:device",
         "//store/log:superblock",
     ],
 )

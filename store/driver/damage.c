@@ -8,7 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "store/driver/note.h"
+#include "base/whole_file.h"
 
 enum { FILE_MODE = 0600 };
 
@@ -39,7 +39,7 @@ bool store_damage_note(const char *directory, const char *text)
     bool written = write(fd, line, size + 1) == (ssize_t)size + 1 && fsync(fd) == 0;
     int error = errno;
     close(fd);
-    if (!store_note_sync_directory(directory))
+    if (!base_directory_sync(directory))
         return false;
     errno = error;
     return written || access(path, F_OK) == 0;

@@ -11,58 +11,30 @@
 
 #include "base/assert.h"
 #include "base/hash.h"
+#include "base/whole_file.h"
 
 /* Layout of the file, little-endian: u64 magic, u64 checksum of the contents, the contents. */
 enum { FILE_MODE = 0600, HEAD_SIZE = 16, CHECKSUM_AT = 8, FILE_SIZE_MAX = 64 << 20 };
 
-static bool path_join(char path[PATH_MAX], const char *directory, const char *name,
-                      const char *ending)
+static bool path_join(char path[PATH_MAX], const char *directory, const char *name)
 {
-    int size = snprintf(path, PATH_MAX, "%s/%s%s", directory, name, ending);
+    int size = snprintf(path, PATH_MAX, "%s/%s", directory, name);
     errno = ENAMETOOLONG;
     return size > 0 && size < PATH_MAX;
-}
-
-static bool close_keeping_errno(int fd, bool result)
-{
-    int error = errno;
-    if (fd >= 0)
-        close(fd);
-    errno = error;
-    return result;
-}
-
-bool store_note_sync_directory(const char *directory)
-{
-    int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    return close_keeping_errno(fd, fd >= 0 && fsync(fd) == 0);
-}
-
-static bool write_all(int fd, struct base_bytes bytes)
-{
-    size_t written = 0;
-    ssize_t part;
-    while (written < bytes.size &&
-           (part = write(fd, bytes.data + written, bytes.size - written)) > 0)
-        written += (size_t)part;
-    return written == bytes.size;
 }
 
 bool store_note_write(const char *directory, const struct store_note *note,
                       struct base_bytes contents)
 {
-    char final[PATH_MAX], draft[PATH_MAX];
+    char path[PATH_MAX];
     uint8_t head[HEAD_SIZE];
-    if (!path_join(final, directory, note->name, "") ||
-        !path_join(draft, directory, note->name, ".new"))
+    if (!path_join(path, directory, note->name))
         return false;
     base_put_le64(head, note->magic);
     base_put_le64(head + CHECKSUM_AT, base_hash(contents));
-    int fd = open(draft, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, FILE_MODE);
-    bool written = fd >= 0 && write_all(fd, base_bytes_of(head, sizeof(head))) &&
-                   write_all(fd, contents) && fsync(fd) == 0;
-    return close_keeping_errno(fd, written) && rename(draft, final) == 0 &&
-           store_note_sync_directory(directory);
+    const struct base_whole_file file = {.path = path, .mode = FILE_MODE, .draft_ending = ".new"};
+    const struct base_bytes parts[] = {base_bytes_of(head, sizeof(head)), contents};
+    return base_whole_file_write(&file, parts, 2) == BASE_WHOLE_FILE_WRITTEN;
 }
 
 static enum torc_status read_open_file(int fd, uint64_t magic, struct base_bytes *ret_contents)
@@ -94,7 +66,7 @@ enum torc_status store_note_read(const char *directory, const struct store_note 
                                  struct base_bytes *ret_contents)
 {
     char path[PATH_MAX];
-    if (!path_join(path, directory, note->name, ""))
+    if (!path_join(path, directory, note->name))
         return TORC_IO;
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
@@ -112,6 +84,6 @@ void store_note_free(struct base_bytes contents)
 bool store_note_remove(const char *directory, const char *name)
 {
     char path[PATH_MAX];
-    return path_join(path, directory, name, "") && (unlink(path) == 0 || errno == ENOENT) &&
-           store_note_sync_directory(directory);
+    return path_join(path, directory, name) && (unlink(path) == 0 || errno == ENOENT) &&
+           base_directory_sync(directory);
 }

@@ -16,7 +16,7 @@ struct store_note {
     uint64_t magic; /* Names the kind and the version of the contents. */
 };
 
-/* Durable if it returns true. Otherwise the old file still exists, and errno has the reason. */
+/* Durable if it returns true. Otherwise errno has the reason, and a crash may leave either file. */
 bool store_note_write(const char *directory, const struct store_note *note,
                       struct base_bytes contents);
 /* Free *ret_contents with store_note_free. TORC_NOT_FOUND: there is no file. TORC_DAMAGED. TORC_IO. */
@@ -26,8 +26,5 @@ void store_note_free(struct base_bytes contents);
 /* Removes any file of the directory. Durable if it returns true, also if there was no file.
  * Otherwise errno has the reason. */
 bool store_note_remove(const char *directory, const char *name);
-
-/* Makes new, replaced and removed names in the directory durable. False: errno has the reason. */
-bool store_note_sync_directory(const char *directory);
 
 #endif /* TORC_STORE_DRIVER_NOTE_H */

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/whole_file.h"
 #include "store/driver/note.h"
 #include "store/log/log.h"
 
@@ -102,7 +103,7 @@ static enum torc_status state_empty(const char *path)
     if (list != NULL)
         closedir(list);
     errno = error;
-    return good && store_note_sync_directory(path) ? TORC_OK : TORC_IO;
+    return good && base_directory_sync(path) ? TORC_OK : TORC_IO;
 }
 
 static enum torc_status

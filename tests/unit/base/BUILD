@@ -164,3 +164,11 @@ torc_unit_test(
     name = "text_test",
     deps = ["//base:text"],
 )
+
+torc_unit_test(
+    name = "whole_file_test",
+    deps = [
+        "//base:whole_file",
+        "//tests/lib:scratch",
+    ],
+)

@@ -1,32 +1,12 @@
 load("@rules_cc//cc:defs.bzl", "cc_binary")
 
+# This rule only links the program, so that it lies beside torc-setup.
 cc_binary(
     name = "torc-admin",
-    srcs = ["main.c"],
     visibility = ["//visibility:public"],
     deps = [
-        "//admin/access",
-        "//admin/backup",
-        "//admin/cli",
-        "//admin/client",
-        "//admin/cluster",
-        "//admin/console",
-        "//admin/hot",
-        "//admin/init",
-        "//admin/nodes",
-        "//admin/rebalance",
-        "//admin/recover",
-        "//admin/redis",
-        "//admin/rehearse",
-        "//admin/settings",
-        "//admin/shards",
-        "//admin/status",
-        "//admin/txn",
-        "//admin/user",
-        "//admin/verify",
+        "//admin_main",
         "//base:commit",
-        "//base:program",
-        "//devcluster",
     ],
 )
 

@@ -83,6 +83,7 @@ package_group(
     name = "shells",
     packages = [
         "//admin/...",
+        "//admin_main",
         "//benchmarks/...",
         "//demo",
         "//devcluster/...",

@@ -1,28 +1,15 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 
-# torc-setup uses it too.
-cc_library(
-    name = "process",
-    srcs = ["process.c"],
-    hdrs = ["process.h"],
-    visibility = ["//admin/setup:__pkg__"],
-    deps = ["//base"],
-)
-
 # The commands `torc-admin dev ...`, and the supervisor of their processes.
 cc_library(
     name = "devcluster",
-    srcs = glob(
-        ["*.c"],
-        exclude = ["process.c"],
-    ),
+    srcs = glob(["*.c"]),
     hdrs = glob(["*.h"]),
     visibility = [
-        "//admin:__pkg__",
+        "//admin_main:__pkg__",
         "//tests:__subpackages__",
     ],
     deps = [
-        ":process",
         "//access",
         "//acl",
         "//admin/access:admission",
@@ -32,6 +19,7 @@ cc_library(
         "//admin/cluster",
         "//admin/init",
         "//admin/nodes",
+        "//admin/process",
         "//admin/settings",
         "//base",
         "//base:cgroup",

@@ -6,7 +6,7 @@
 #define TORC_DEVCLUSTER_RUN_FILE_H
 
 #include "admin/client/dev_file.h"
-#include "devcluster/process.h"
+#include "admin/process/process.h"
 
 /* The content of run.json. Index i < node_count is node i + 1, index node_count is the router. */
 struct admin_run {

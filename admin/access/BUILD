@@ -46,7 +46,7 @@ cc_library(
         "list.c",
     ],
     hdrs = ["commands.h"],
-    visibility = ["//admin:__pkg__"],
+    visibility = ["//admin_main:__pkg__"],
     deps = [
         ":record",
         "//access",

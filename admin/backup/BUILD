@@ -31,8 +31,8 @@ cc_library(
         exclude = ["archive.h"],
     ),
     visibility = [
-        "//admin:__pkg__",
         "//admin/redis:__pkg__",
+        "//admin_main:__pkg__",
         "//tests:__subpackages__",
     ],
     deps = [

@@ -26,6 +26,7 @@ cc_library(
         "//admin/txn:__pkg__",
         "//admin/user:__pkg__",
         "//admin/verify:__pkg__",
+        "//admin_main:__pkg__",
         "//devcluster:__pkg__",
         "//devcluster/data:__pkg__",
         "//tests:__subpackages__",

@@ -6,7 +6,6 @@ cc_library(
     srcs = glob(["*.c"]),
     hdrs = glob(["*.h"]),
     visibility = [
-        "//admin:__pkg__",
         "//admin/access:__pkg__",
         "//admin/backup:__pkg__",
         "//admin/cluster:__pkg__",
@@ -24,6 +23,7 @@ cc_library(
         "//admin/txn:__pkg__",
         "//admin/user:__pkg__",
         "//admin/verify:__pkg__",
+        "//admin_main:__pkg__",
         "//devcluster:__pkg__",
         "//tests:__subpackages__",
     ],

@@ -12,7 +12,7 @@ cc_library(
     srcs = glob(["*.c"]) + [":files"],
     hdrs = glob(["*.h"]),
     visibility = [
-        "//admin:__pkg__",
+        "//admin_main:__pkg__",
         "//tests:__subpackages__",
     ],
     deps = [

@@ -6,8 +6,8 @@ cc_library(
     srcs = glob(["*.c"]),
     hdrs = glob(["*.h"]),
     visibility = [
-        "//admin:__pkg__",
         "//admin/console:__pkg__",
+        "//admin_main:__pkg__",
         "//tests:__subpackages__",
     ],
     deps = [

@@ -43,7 +43,7 @@ cc_library(
         "print.h",
     ],
     visibility = [
-        "//admin:__pkg__",
+        "//admin_main:__pkg__",
         "//tests:__subpackages__",
     ],
     deps = [

@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "admin/cli/report.h"
-#include "devcluster/process.h"
+#include "admin/process/process.h"
 
 enum { POLL_MS = 20, PATIENCE_MS = 5000, STOP_TIMEOUT_MS = 90000, TAIL_LINES = 5 };
 

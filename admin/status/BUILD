@@ -7,10 +7,10 @@ cc_library(
     hdrs = glob(["*.h"]),
     textual_hdrs = ["problems.def"],
     visibility = [
-        "//admin:__pkg__",
         "//admin/console:__pkg__",
         "//admin/nodes:__pkg__",
         "//admin/verify:__pkg__",
+        "//admin_main:__pkg__",
         "//tests:__subpackages__",
     ],
     deps = [

@@ -15,7 +15,6 @@ torc_unit_test(
     )
     for name in [
         "http_port_test",
-        "process_test",
         "run_file_test",
         "secure_test",
         "start_test",

@@ -1,4 +1,4 @@
-#include "devcluster/process.h"
+#include "admin/process/process.h"
 
 #include <criterion/criterion.h>
 #include <fcntl.h>

@@ -1,4 +1,4 @@
-#include "devcluster/process.h"
+#include "admin/process/process.h"
 
 #include <errno.h>
 #include <fcntl.h>

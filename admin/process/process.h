@@ -1,9 +1,9 @@
 /*
- * devcluster/process -- starts processes of a dev cluster with their logs, and tells whether a pid that
- * was noted earlier still belongs to the same process.
+ * admin/process/process -- starts processes with their logs, for torc-setup and a dev cluster, and tells
+ * whether a pid that was noted earlier still belongs to the same process.
  */
-#ifndef TORC_DEVCLUSTER_PROCESS_H
-#define TORC_DEVCLUSTER_PROCESS_H
+#ifndef TORC_ADMIN_PROCESS_PROCESS_H
+#define TORC_ADMIN_PROCESS_PROCESS_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -41,4 +41,4 @@ void admin_process_print_tail(const char *log, size_t line_count, const char *in
 /* Describes a wait status: "was killed by signal 9 (Killed)", "ended with exit status 1". */
 const char *admin_process_describe(int wait_status, char *buffer, size_t buffer_size);
 
-#endif /* TORC_DEVCLUSTER_PROCESS_H */
+#endif /* TORC_ADMIN_PROCESS_PROCESS_H */

@@ -1,0 +1,32 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+
+# The main function of torc-admin. Its table joins the commands of admin/ with those of devcluster/, which
+# uses admin/. So it stands above both.
+cc_library(
+    name = "admin_main",
+    srcs = ["main.c"],
+    visibility = ["//admin:__pkg__"],
+    deps = [
+        "//admin/access",
+        "//admin/backup",
+        "//admin/cli",
+        "//admin/client",
+        "//admin/cluster",
+        "//admin/console",
+        "//admin/hot",
+        "//admin/init",
+        "//admin/nodes",
+        "//admin/rebalance",
+        "//admin/recover",
+        "//admin/redis",
+        "//admin/rehearse",
+        "//admin/settings",
+        "//admin/shards",
+        "//admin/status",
+        "//admin/txn",
+        "//admin/user",
+        "//admin/verify",
+        "//base:program",
+        "//devcluster",
+    ],
+)

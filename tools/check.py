@@ -174,9 +174,9 @@ def rule_dead_files(tree: Tree) -> Iterator[str]:
 
 
 def rule_cycles(tree: Tree) -> Iterator[str]:
-    """Folders of the product form no cycle, and neither do the files of the node or of the router's transactions."""
+    """The modules, folders and files of the product form no cycle, except for the files in tools/cycles.txt."""
     sources = {path: text for path, text in tree.items() if is_c(path) and not path.startswith("tests/")}
-    return cycles.findings(sources, code_only)
+    return cycles.findings(sources, tree.get(cycles.LIST, ""), code_only)
 
 
 def rule_events(tree: Tree) -> Iterator[str]:

@@ -4,6 +4,9 @@ A file depends on the headers that it includes, and on the files that define the
 names. Bazel refuses a cycle between libraries. But it sees neither folders inside one library, nor a
 call of a function whose declaration is in a lower header. So this module reads the sources.
 It leaves out the tables in .def files: each layer expands only the columns that it may use.
+
+Modules, folders and files must each form no cycle. tools/cycles.txt lists the cycles of files that are
+older than this rule. The list must be exact, so a file that has left a cycle cannot come back unnoticed.
 """
 
 import os
@@ -12,8 +15,7 @@ from collections.abc import Callable, Iterator
 
 Graph = dict[str, dict[str, str]]  # For each user: all that it uses, each with one example.
 
-# In these folders the single C files must form no cycle either.
-LAYERED = ("router/transaction/", "shard/node/")
+LIST = "tools/cycles.txt"
 
 # Shared functions have the prefix of their module, so their names have an underscore.
 DEFINITION = re.compile(r"^(static\s)?(?:\w[\w \*]*?[\s\*])?([a-z]\w*_\w+)\([^;{}]*\)\n\{", flags=re.M)
@@ -58,18 +60,69 @@ def shortest_cycle(graph: Graph, start: str) -> list[str]:
     return []
 
 
-def cycles_of(graph: Graph) -> Iterator[str]:
-    """Names every member of a cycle in at least one finding."""
-    named: set[str] = set()
+def reached(graph: Graph, start: str, among: set[str]) -> set[str]:
+    """Returns `start`, and all members of `among` that it uses, directly or through other members."""
+    found, todo = {start}, [start]
+    while todo:
+        new = (graph.get(todo.pop(), {}).keys() & among) - found
+        found |= new
+        todo += new
+    return found
+
+
+def cycles_of(graph: Graph) -> Iterator[set[str]]:
+    """Yields each largest set whose members all reach each other: the strongly connected components."""
+    users: Graph = {}
+    for user, uses in graph.items():
+        for used, example in uses.items():
+            users.setdefault(used, {})[user] = example
+    left = set(graph)
     for start in sorted(graph):
-        cycle = [] if start in named else shortest_cycle(graph, start)
-        named.update(cycle)
-        if cycle:
-            steps = [graph[user][used] for user, used in zip(cycle, cycle[1:] + [start])]
-            yield f"{start}:1: a cycle: {'; '.join(steps)}"
+        if start in left:
+            members = reached(users, start, reached(graph, start, left))
+            left -= members
+            if len(members) > 1:
+                yield members
 
 
-def findings(sources: dict[str, str], code_only: Callable[[str], str]) -> Iterator[str]:
+def steps_of(graph: Graph, start: str) -> str:
+    cycle = shortest_cycle(graph, start)
+    return "; ".join(graph[user][used] for user, used in zip(cycle, cycle[1:] + [start]))
+
+
+def read_exceptions(text: str) -> dict[int, list[str]]:
+    """Returns the files of each listed cycle, by the number of its first line. An empty line ends a cycle."""
+    exceptions: dict[int, list[str]] = {}
+    first = 0
+    for number, line in enumerate(text.splitlines(), start=1):
+        if not line.strip():
+            first = 0
+        elif not line.startswith("#"):
+            first = first or number
+            exceptions.setdefault(first, []).append(line.strip())
+    return exceptions
+
+
+def file_findings(graph: Graph, exceptions: dict[int, list[str]]) -> Iterator[str]:
+    cycles = list(cycles_of(graph))
+    for members in cycles:
+        listed: set[str] = max(map(members.intersection, exceptions.values()), key=len, default=set())
+        for path in sorted(members - listed) if listed else [min(members)]:
+            what = f"joins the cycle of {min(listed)}" if listed else "a cycle"
+            yield f"{path}:1: {what}: {steps_of(graph, path)}"
+    seen: set[str] = set()
+    for number, files in exceptions.items():
+        parts = [members for members in cycles if len(members.intersection(files)) > 1]
+        for path in files:
+            if path in seen or not any(path in members for members in parts):
+                yield f"{LIST}:{number}: {path} needs no exception here any more: delete its line"
+            seen.add(path)
+        for members in parts[1:]:
+            yield f"{LIST}:{number}: {' '.join(sorted(members))} are a cycle of their own now: list them apart"
+
+
+def findings(sources: dict[str, str], exceptions: str, code_only: Callable[[str], str]) -> Iterator[str]:
+    """`exceptions` is the text of the list. Cycles of modules and of folders have no exceptions."""
     graph = file_graph(sources, code_only)
     parents = {os.path.dirname(os.path.dirname(path)) for path in sources}
 
@@ -78,5 +131,7 @@ def findings(sources: dict[str, str], code_only: Callable[[str], str]) -> Iterat
         folder = os.path.dirname(path)
         return f"{folder}/*.h" if folder in parents and path.endswith(".h") else folder
 
-    yield from cycles_of(merged(graph, folder_of))
-    yield from cycles_of(merged(graph, lambda path: path if path.startswith(LAYERED) and path.endswith(".c") else ""))
+    for joined in merged(graph, lambda path: path.partition("/")[0] + "/"), merged(graph, folder_of):
+        for members in cycles_of(joined):
+            yield f"{min(members)}:1: a cycle: {steps_of(joined, min(members))}"
+    yield from file_findings(merged(graph, lambda path: path), read_exceptions(exceptions))

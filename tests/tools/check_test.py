@@ -132,14 +132,14 @@ SAMPLES = {
         [
             {"a/x.c": function("a_x", "b_y()"), "b/y.c": function("b_y", "struct a_x z; /* a_x() */")},
             {"a/x.c": function("a_x", "b_y()"), "b/y.c": "static " + function("a_x") + function("b_y", "a_x()")},
-            {"a/x.c": function("a_x", "a_y()"), "a/y.c": function("a_y", "a_x()")},
+            {"a/x.c": function("f_x", "f_y()"), "a/y.c": function("f_y", "f_x()"), "tools/cycles.txt": "a/x.c\na/y.c"},
             {"a/a.h": "", "a/a.c": '#include "a/b/b.h"\n', "a/b/b.h": '#include "a/a.h"\n'},
         ],
         [
             {"a/x.h": '#include "b/y.h"\n', "b/y.h": "", "b/z.c": '#include "a/x.h"\n'},
             {"a/x.c": function("a_x", "b_y()"), "b/y.c": function("b_y", "c_z()"), "c/z.c": function("c_z", "f(a_x)")},
             {"a/a.c": function("a_a", "a_b()"), "a/b/b.c": function("a_b", "a_a()")},
-            {"shard/node/x.c": function("node_x", "node_y()"), "shard/node/y.c": function("node_y", "node_x()")},
+            {"a/x.c": function("a_x", "a_y()"), "a/y.c": function("a_y", "a_x()")},
         ],
     ),
     "planted-bugs": (

@@ -584,3 +584,51 @@ size_t router_cache_size(const struct router_cache *cache)
 {
     return cache->size;
 }
+
+/* Returns the item's part of cache->size. */
+static size_t item_check(const struct router *router, const struct item *item)
+{
+    const struct router_cache *cache = router->cache;
+    struct base_bytes key = op_of(op_bytes(item)).key;
+    const struct item *of_key = find_by_key(cache, key), *at = item;
+    TORC_ASSERT(find_by_op(cache, op_bytes(item)) == item);
+    /* A change of the key must find the item. */
+    do {
+        TORC_ASSERT(at->next_of_key->previous_of_key == at);
+        at = at->next_of_key;
+    } while (at != of_key && at != item);
+    TORC_ASSERT(at == of_key);
+    TORC_ASSERT(item->right_at_us <= item->asked_us && item->asked_us <= router->now_us);
+    TORC_ASSERT(item->credits <= CREDITS_MAX);
+    return sizeof(*item) + item->op_size + OVERHEAD_SIZE + item->result.bytes.size;
+}
+
+void router_cache_check(const struct router *router)
+{
+    const struct router_cache *cache = router->cache;
+    size_t item_count = 0, size = 0, fill_count = 0, waiting_count = 0, miss_count = 0;
+    for (const struct item *item = cache->first; item != NULL; item = item->next, item_count++) {
+        TORC_ASSERT(item->fill == NULL && item->result.kind != WIRE_RESULT_ERROR);
+        TORC_ASSERT(item == (item->next != NULL ? item->next->previous : cache->last));
+        size += item_check(router, item);
+    }
+    for (const struct fill *fill = cache->fills; fill != NULL; fill = fill->next, fill_count++) {
+        TORC_ASSERT(fill->call.pending == 1);
+        TORC_ASSERT(fill->item == NULL || fill->item->fill == fill);
+        item_count += fill->item != NULL;
+        size += fill->item != NULL ? item_check(router, fill->item) : 0;
+        for (const struct router_call *at = fill->first_waiting; at != NULL;
+             at = at->next_waiting) {
+            TORC_ASSERT(at->pending > 0 && at->connection->miss_count > 0);
+            waiting_count++;
+        }
+    }
+    for (const struct router_connection *at = router->connections; at != NULL; at = at->next)
+        miss_count += at->miss_count;
+    TORC_ASSERT(miss_count == waiting_count);
+    TORC_ASSERT(cache->by_op.count == item_count && cache->by_key.count <= item_count);
+    TORC_ASSERT(cache->size == size);
+    TORC_ASSERT(cache->fill_count == fill_count);
+    /* An unused cache gets no reports, so its items could be outdated. */
+    TORC_ASSERT(cache->used_until_us != 0 || item_count == 0);
+}

@@ -38,4 +38,7 @@ bool router_cache_is_used(const struct router_cache *cache);
 size_t router_cache_count(const struct router_cache *cache);
 size_t router_cache_size(const struct router_cache *cache); /* Bytes. */
 
+/* Asserts the cache's invariants. It looks at every item. */
+void router_cache_check(const struct router *router);
+
 #endif /* TORC_ROUTER_CACHE_CACHE_H */

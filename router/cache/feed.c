@@ -1,5 +1,6 @@
 #include "router/cache/feed.h"
 
+#include "base/assert.h"
 #include "base/mutant.h"
 #include "base/search.h"
 #include "router/cache/tracking.h"
@@ -285,4 +286,19 @@ void router_feed_hurry(struct router *router, uint32_t group, uint64_t before_us
     struct chain *chain = chain_of(router->feed, group);
     if (chain != NULL && !chain->is_asking && chain->asked_us < before_us)
         renew_now(router->feed, chain);
+}
+
+void router_feed_check(const struct router *router)
+{
+    const struct router_feed *feed = router->feed;
+    size_t asking_count = 0;
+    for (const struct chain *at = feed->chains; at < feed->chains + feed->count; at++) {
+        TORC_ASSERT(at == feed->chains || at[-1].group < at->group);
+        TORC_ASSERT(at->began_tick <= feed->tick);
+        /* The feed vouches for no time after the sending of a SUBSCRIBE. */
+        TORC_ASSERT(at->heard_until_us <= at->asked_us && at->asked_us <= router->now_us);
+        asking_count += at->is_asking;
+    }
+    /* The SUBSCRIBE of a group that has gone may still be under way. */
+    TORC_ASSERT(asking_count <= feed->call.pending);
 }

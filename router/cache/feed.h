@@ -45,4 +45,7 @@ void router_feed_raise(struct router *router, uint32_t group, uint64_t clock);
 /* Renews the group's subscription in this turn, if the last SUBSCRIBE was sent before `before_us`. */
 void router_feed_hurry(struct router *router, uint32_t group, uint64_t before_us);
 
+/* Asserts the invariants of the chains. */
+void router_feed_check(const struct router *router);
+
 #endif /* TORC_ROUTER_CACHE_FEED_H */

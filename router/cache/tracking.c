@@ -347,3 +347,24 @@ void router_tracking_trim(struct router *router)
         router_subscriptions_remove(tracked, subscriber, ROUTER_CHANNEL, key->name);
     }
 }
+
+void router_tracking_check(const struct router *router)
+{
+    uint32_t count = 0;
+    for (const struct router_connection *at = router->connections; at != NULL; at = at->next) {
+        const struct router_tracker *tracker = &at->tracker;
+        const struct router_call *call = at->first_call;
+        count += tracker->is_on;
+        TORC_ASSERT(tracker->is_on || router_subscriber_count(&tracker->keys) == 0);
+        TORC_ASSERT(
+            tracker->keys.topics[tracker->is_broadcast ? ROUTER_CHANNEL : ROUTER_PATTERN].count ==
+            0);
+        /* An invalidation behind any other call would never reach the client. */
+        while (call != NULL && call != at->tracked_call)
+            call = call->next;
+        TORC_ASSERT(call == at->tracked_call);
+    }
+    TORC_ASSERT(count == router->tracker_count);
+    TORC_ASSERT(count > 0 || router->tracked.topics[ROUTER_CHANNEL].count == 0);
+    TORC_ASSERT(router->tracking->name_count == 0);
+}

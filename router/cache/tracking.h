@@ -41,4 +41,7 @@ void router_tracking_forget(struct router *router);
 /* Invalidates the oldest keys while too many are tracked. */
 void router_tracking_trim(struct router *router);
 
+/* Asserts the invariants of the tracking connections. */
+void router_tracking_check(const struct router *router);
+
 #endif /* TORC_ROUTER_CACHE_TRACKING_H */

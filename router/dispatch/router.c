@@ -15,6 +15,7 @@
 #include "router/connection/connection.h"
 #include "router/dispatch/dispatch.h"
 #include "router/dispatch/dispatch_int.h"
+#include "router/transaction/check.h"
 #include "router/transaction/scheduler.h"
 
 struct router *router_new(const struct base_allocator *allocator,
@@ -185,4 +186,8 @@ void router_check(const struct router *router)
 {
     router_connections_check(router);
     router_courier_check(router->courier);
+    router_transactions_check(router);
+    router_cache_check(router);
+    router_feed_check(router);
+    router_tracking_check(router);
 }

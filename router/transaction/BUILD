@@ -10,6 +10,7 @@ cc_library(
         "*/*.h",
     ]) + ["transaction_int.h"],
     hdrs = [
+        "check.h",
         "multi.h",
         "scheduler.h",
     ],

@@ -49,6 +49,7 @@ bool wrapped_router_scout_ends(struct router_batch *batch, enum router_progress 
         return real_router_scout_ends(batch, progress);
     for (size_t i = 0; i < batch->space.count; i++)
         batch->space.rows[i]->observed &= batch->space.rows[i]->guessed == ROUTER_DEPTH_NONE;
+    batch->guess_count = 0; /* Otherwise an assertion would notice the bug before the checkers. */
     return false;
 }
 

@@ -45,3 +45,11 @@ void router_timers_set(struct router_timers *timers, struct router_timer *timer,
                                       timers->count + 1, sizeof(struct router_timer *));
     settle(timers, timer, timers->count++);
 }
+
+void router_timers_check(const struct router_timers *timers)
+{
+    for (size_t i = 0; i < timers->count; i++) {
+        TORC_ASSERT(timers->heap[i]->place == i + 1);
+        TORC_ASSERT(i == 0 || timers->heap[(i - 1) / 2]->at_us <= timers->heap[i]->at_us);
+    }
+}

@@ -34,4 +34,7 @@ static inline struct router_timer *router_timers_first(const struct router_timer
     return timers->count > 0 ? timers->heap[0] : NULL;
 }
 
+/* Asserts the order of the heap. */
+void router_timers_check(const struct router_timers *timers);
+
 #endif /* TORC_ROUTER_TRANSACTION_BLOCKING_TIMERS_H */

@@ -525,3 +525,75 @@ uint64_t router_waiters_wake_at_us(const struct router *router)
         at_us = base_earlier(at_us, all->queue_first->listen_at_us);
     return at_us > router->now_us ? at_us : router->now_us;
 }
+
+/* ---- Invariants ---- */
+
+bool router_waiter_is_parked(const struct router_waiter *waiter)
+{
+    return waiter->is_parked;
+}
+
+void router_waiter_check(const struct router *router, const struct router_transaction *transaction)
+{
+    const struct router_waiter *waiter = transaction->waiter;
+    const struct router_timers *timers = &waiters_of(router)->timers;
+    size_t place = waiter->timer.place;
+    TORC_ASSERT(waiter->transaction == transaction && !transaction->is_exec);
+    TORC_ASSERT(transaction->call == connection_of(waiter)->first_call && transaction->call->alone);
+    TORC_ASSERT(waiter->wait.has_waited == (connection_of(waiter)->blocking >= ROUTER_BLOCKED));
+    TORC_ASSERT(waiter->wait.has_waited || !waiter->is_parked);
+    TORC_ASSERT(place == 0 || (waiter->is_parked && place <= timers->count &&
+                               timers->heap[place - 1] == &waiter->timer));
+    /* The timer ends a wait in time. */
+    TORC_ASSERT(!waiter->is_parked ||
+                (place != 0 ? waiter->timer.at_us : BASE_NEVER) <= until_us_of(waiter));
+    for (size_t i = 0; i < waiter->count; i++) {
+        const struct interest *interest = waiter->interests[i];
+        TORC_ASSERT(interest->waiter == waiter);
+        TORC_ASSERT(interest == (interest->previous != NULL ? interest->previous->next
+                                                            : interest->line->first));
+    }
+}
+
+/* Returns the number of the key's lines. */
+static size_t lines_check(const struct awaited *key)
+{
+    size_t count = 0;
+    for (const struct line *line = key->first; line != NULL; line = line->next, count++) {
+        TORC_ASSERT(line->key == key && line->first != NULL);
+        TORC_ASSERT(line == (line->previous != NULL ? line->previous->next : key->first));
+        for (const struct interest *at = line->first; at != NULL; at = at->next) {
+            TORC_ASSERT(at->line == line && at->waiter->transaction->waiter == at->waiter);
+            TORC_ASSERT((at->next == NULL) == (at == line->last));
+        }
+    }
+    return count;
+}
+
+void router_waiters_check(const struct router *router, size_t count)
+{
+    const struct router_waiters *all = waiters_of(router);
+    const struct awaited *previous = NULL;
+    size_t line_count = 0, listen_count = 0, queued_count = 0;
+    union base_hash_item item;
+    TORC_ASSERT(all->count == count && all->timers.count <= count);
+    router_timers_check(&all->timers);
+    for (size_t at = 0; base_hash_table_next(&all->keys, &at, &item);) {
+        const struct awaited *key = item.pointer;
+        TORC_ASSERT(key->call.pending == 1 || (key->call.pending == 0 && key->first != NULL));
+        listen_count += key->call.pending;
+        line_count += lines_check(key);
+    }
+    for (const struct awaited *key = all->queue_first; key != NULL; key = key->next) {
+        TORC_ASSERT(key->previous == previous && key->call.pending == 0);
+        TORC_ASSERT(previous == NULL || previous->listen_at_us <= key->listen_at_us);
+        TORC_ASSERT(key->listen_at_us <= router->now_us + RENEWAL_US);
+        previous = key;
+        queued_count++;
+    }
+    TORC_ASSERT(all->queue_last == previous);
+    TORC_ASSERT(all->lines.count == line_count);
+    TORC_ASSERT(all->listen_count == listen_count && listen_count <= LISTENS_MAX);
+    /* A key without a LISTEN to come would never wake its waiters. */
+    TORC_ASSERT(queued_count + listen_count == all->keys.count);
+}

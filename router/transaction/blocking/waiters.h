@@ -68,4 +68,12 @@ void router_waiter_release(struct router *router, const struct router_call *call
 void router_waiters_turn(struct router *router);
 uint64_t router_waiters_wake_at_us(const struct router *router);
 
+/* ---- Invariants ---- */
+
+bool router_waiter_is_parked(const struct router_waiter *waiter);
+/* Asserts those of a transaction's waiter. */
+void router_waiter_check(const struct router *router, const struct router_transaction *transaction);
+/* Asserts those of the keys, lines and timers. `count` transactions have a waiter. */
+void router_waiters_check(const struct router *router, size_t count);
+
 #endif /* TORC_ROUTER_TRANSACTION_BLOCKING_WAITERS_H */

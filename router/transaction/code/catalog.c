@@ -1,5 +1,7 @@
 #include "router/transaction/code/catalog.h"
 
+#include "base/assert.h"
+
 enum {
     LEASE_US = 100000,
     HOLD_US = LEASE_US + LEASE_US / 4, /* The clocks of routers may run at different rates. */
@@ -54,8 +56,7 @@ struct router_catalog {
     struct store *stores;
     size_t store_count;
     uint64_t store_last;
-    uint64_t budget_full_us; /* From then on the budget is BUDGET_MAX. */
-    struct router_batch_list held;
+    uint64_t budget_full_us;                    /* From then on the budget is BUDGET_MAX. */
     uint64_t awaited_version, awaited_until_us; /* For router_catalog_await. */
 };
 
@@ -485,7 +486,7 @@ bool router_catalog_holds(struct router_batch *batch)
     batch->changes_code = false;
     if (held_until_us(batch) <= router->now_us)
         return false;
-    router_batch_list_append(&catalog_of(router)->held, batch);
+    router_batch_list_append(&router_transactions_of(router)->held, batch);
     return true;
 }
 
@@ -495,12 +496,12 @@ void router_catalog_release(struct router *router)
 {
     struct router_transactions *all = router_transactions_of(router);
     struct router_catalog *catalog = all->catalog;
-    struct router_batch *next = catalog->held.first;
-    catalog->held.first = NULL;
+    struct router_batch *next = all->held.first;
+    all->held.first = NULL;
     for (struct router_batch *batch; (batch = next) != NULL;) {
         next = batch->next;
-        router_batch_list_append(
-            held_until_us(batch) <= router->now_us ? &all->ready : &catalog->held, batch);
+        router_batch_list_append(held_until_us(batch) <= router->now_us ? &all->ready : &all->held,
+                                 batch);
     }
     if (router->now_us >= catalog->ask_at_us ||
         (catalog->awaits_map && router_courier_map(router->courier) != NULL)) {
@@ -514,8 +515,27 @@ uint64_t router_catalog_turn(struct router *router)
 {
     const struct router_catalog *catalog = catalog_of(router);
     uint64_t at_us = check_send_if_due(router);
-    for (const struct router_batch *batch = catalog->held.first; batch != NULL; batch = batch->next)
+    for (const struct router_batch *batch = router_transactions_of(router)->held.first;
+         batch != NULL; batch = batch->next)
         at_us = base_earlier(at_us, held_until_us(batch));
     at_us = base_earlier(at_us, catalog->ask_at_us);
     return at_us > router->now_us ? at_us : router->now_us;
+}
+
+void router_catalog_check(const struct router *router)
+{
+    const struct router_catalog *catalog = catalog_of(router);
+    uint64_t above = catalog->store_last + 1;
+    size_t count = 0;
+    for (const struct store *store = catalog->stores; store != NULL; store = store->next) {
+        TORC_ASSERT(store->call.pending == 1);
+        TORC_ASSERT(store->number < above);
+        above = store->number;
+        count++;
+    }
+    TORC_ASSERT(count == catalog->store_count && count <= STORES_MAX);
+    TORC_ASSERT(catalog->check.pending <= 1);
+    /* A lease counts from the sending of a check. A longer one would outlast the hold of a change. */
+    TORC_ASSERT(catalog->generation_until_us <= catalog->sent_us + LEASE_US);
+    TORC_ASSERT(catalog->libraries_until_us <= catalog->generation_until_us);
 }

@@ -81,4 +81,7 @@ void router_catalog_release(struct router *router);
 /* Sends a check if one is due. Returns when the next turn is due. */
 uint64_t router_catalog_turn(struct router *router);
 
+/* Asserts the invariants of the copy and of the scripts that are being stored. */
+void router_catalog_check(const struct router *router);
+
 #endif /* TORC_ROUTER_TRANSACTION_CODE_CATALOG_H */

@@ -478,3 +478,25 @@ uint64_t router_stagings_turn(struct router *router)
     }
     return at_us > router->now_us ? at_us : router->now_us;
 }
+
+void router_stagings_check(const struct router *router, size_t count)
+{
+    for (const struct router_staging *at = router_transactions_of(router)->stagings; at != NULL;
+         at = at->next, count--) {
+        const struct router_batch *batch = at->batch;
+        bool pauses =
+            batch->phase != ROUTER_PHASE_RUNNING && batch->pending == batch->first->call->pending;
+        TORC_ASSERT(count > 0 && batch->staging == at);
+        TORC_ASSERT(pauses == (at->resume_at_us != BASE_NEVER));
+        TORC_ASSERT(at->next_row <= batch->space.count);
+        /* Only a run may give up its locks. Later the stages have its writes. */
+        TORC_ASSERT(at->unlock_at_us == BASE_NEVER || batch->phase == ROUTER_PHASE_RUNNING);
+        for (size_t i = 0; i < at->stage_count; i++) {
+            const struct stage *stage = &at->stages[i];
+            TORC_ASSERT(stage->may_exist || stage->part_count == 0 || at->step == IS_COMMITTED);
+            TORC_ASSERT(stage->queue.count == 0 ||
+                        (at->step != COMMITS && at->step != IS_COMMITTED));
+        }
+    }
+    TORC_ASSERT(count == 0);
+}

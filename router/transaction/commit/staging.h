@@ -37,4 +37,7 @@ void router_staging_end(struct router_batch *batch);
 /* Renews stages, and ends pauses. Returns when it is due again. */
 uint64_t router_stagings_turn(struct router *router);
 
+/* Asserts the invariants of all stages. `count` batches have some. */
+void router_stagings_check(const struct router *router, size_t count);
+
 #endif /* TORC_ROUTER_TRANSACTION_COMMIT_STAGING_H */

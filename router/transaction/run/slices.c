@@ -77,6 +77,11 @@ const struct base_allocator *router_slices_allocator(const struct router_batch *
     return &batch->slices->allocator;
 }
 
+size_t router_slices_size(const struct router_batch *batch)
+{
+    return batch->slices != NULL ? batch->slices->size : 0;
+}
+
 /* ---- Fibers ---- */
 
 static void command_run(struct router_slices *slices)

@@ -26,6 +26,9 @@ void router_slices_stop(struct router_batch *batch);
 struct collection_pace *router_slices_pace(const struct router_batch *batch);
 const struct base_allocator *router_slices_allocator(const struct router_batch *batch);
 
+/* Returns the bytes that the batch's paused command has from that allocator. 0: there is none. */
+size_t router_slices_size(const struct router_batch *batch);
+
 /* Frees the spare fiber of a router. NULL is a no-op. */
 void router_slices_free(struct router_slices *slices);
 

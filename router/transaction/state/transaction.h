@@ -109,7 +109,8 @@ struct router_transactions {
     struct router_transaction *first, *last; /* All, in the order of their arrival. */
     bool changed;                            /* A waiting one may be able to begin. */
     uint64_t lapse_at_us;                    /* When claims lapse for which one waits. */
-    struct router_batch_list ready, yielded;
+    /* The batches that wait for no outcome. Held ones have committed, and their replies wait (catalog.h). */
+    struct router_batch_list ready, yielded, held;
     struct router_claimed *claimed; /* scheduler.c */
     size_t claimed_capacity;
     struct base_hash_table claimed_by_hash;

@@ -426,3 +426,25 @@ bool router_workspace_holds(struct router_workspace *space, const struct wire_op
     row->observed |= !row->written;
     return value_op_holds(check, &row->now);
 }
+
+void router_workspace_check(const struct router_workspace *space, bool has_all_answers)
+{
+    size_t unread_count = 0, wanted_count = 0;
+    TORC_ASSERT(space->by_key.count == space->count);
+    for (size_t i = 0; i < space->count; i++) {
+        const struct router_row *row = space->rows[i];
+        TORC_ASSERT(row->index == i && row->space == space);
+        TORC_ASSERT(row->read <= row->wanted && row->read != ROUTER_DEPTH_PAGES);
+        TORC_ASSERT(row->written || (!row->keeps_value && !row->was_put));
+        TORC_ASSERT(row->observed || row->watch.size == 0);
+        unread_count += row->wanted != row->read;
+    }
+    for (const struct router_row *row = space->wanted; row != NULL; row = row->next_wanted) {
+        wanted_count++;
+        TORC_ASSERT(wanted_count <= unread_count);
+        TORC_ASSERT(row->wanted != row->read);
+        TORC_ASSERT((row->next_wanted == NULL) == (row == space->wanted_last));
+    }
+    /* A row that is neither in the list nor being read would never come. */
+    TORC_ASSERT(wanted_count == unread_count || !has_all_answers);
+}

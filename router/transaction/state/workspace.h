@@ -131,4 +131,7 @@ void router_workspace_forget_writes(struct router_workspace *space);
 /* Deletes a key, whatever it has. */
 void router_workspace_erase(struct router_row *row);
 
+/* Asserts the invariants of the rows. `has_all_answers`: router_workspace_fill has taken the answer to each read. */
+void router_workspace_check(const struct router_workspace *space, bool has_all_answers);
+
 #endif /* TORC_ROUTER_TRANSACTION_STATE_WORKSPACE_H */

@@ -266,6 +266,7 @@ cc_library(
         "command/keyspace_test",
         "courier/withdraw_test",
         "dispatch/order_test",
+        "transaction/check_test",
         "transaction/code/catalog_test",
         "transaction/run/collections_test",
         "transaction/commit/direct_test",

@@ -1,19 +1,25 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 load("//:torc.bzl", "TORC_CORE_COPTS")
 
+INTERFACE = [
+    "check.h",
+    "multi.h",
+    "scheduler.h",
+]
+
 # EXEC, scripts, and commands on several keys. Pure.
 cc_library(
     name = "transaction",
-    srcs = glob([
-        "*.c",
-        "*/*.c",
-        "*/*.h",
-    ]) + ["transaction_int.h"],
-    hdrs = [
-        "check.h",
-        "multi.h",
-        "scheduler.h",
-    ],
+    srcs = glob(
+        [
+            "*.c",
+            "*.h",
+            "*/*.c",
+            "*/*.h",
+        ],
+        exclude = INTERFACE,
+    ),
+    hdrs = INTERFACE,
     copts = TORC_CORE_COPTS,
     textual_hdrs = ["state/events.def"],
     visibility = [

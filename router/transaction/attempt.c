@@ -1,15 +1,14 @@
-/*
- * router/transaction/attempt -- one attempt of a batch: chooses how it runs, goes on with it, and decides
- * what becomes of its transactions. Outcomes only make a batch ready. It goes on at the end of the
- * turn, so no transaction begins or ends inside the courier.
- */
-#include "router/transaction/transaction_int.h"
+#include "router/transaction/attempt.h"
 
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "router/transaction/code/catalog.h"
 #include "router/transaction/code/eval.h"
+#include "router/transaction/commit/key_by_key.h"
+#include "router/transaction/commit/optimistic.h"
+#include "router/transaction/phase.h"
 #include "router/transaction/run/pool.h"
+#include "router/transaction/run/scout.h"
 #include "router/transaction/run/slices.h"
 #include "router/transaction/commit/staging.h"
 #include "router/transaction/blocking/waiters.h"
@@ -39,26 +38,8 @@ void router_attempt_free(struct router_batch *batch)
 void router_attempt_done(struct router *router, struct router_call *call, uint32_t part,
                          const struct router_outcome *outcome)
 {
-    struct router_batch *batch = ((struct router_transaction *)call->work)->batch;
-    bool answered = outcome->type == ROUTER_ANSWERED;
     (void)router;
-    if ((batch->traits & ROUTER_KEY_BY_KEY) != 0) {
-        router_key_by_key_done(batch, outcome);
-        return;
-    }
-    if (batch->phase == ROUTER_PHASE_LOCKING || batch->phase == ROUTER_PHASE_STAGING) {
-        const struct router_row *changed = router_staging_done(batch, part, outcome);
-        if (changed != NULL)
-            router_optimistic_conflict(batch, changed);
-        return;
-    }
-    if (answered && outcome->no_time != NULL)
-        batch->no_time = outcome->no_time;
-    if (answered && batch->phase == ROUTER_PHASE_DIRECT)
-        router_direct_answered(batch, outcome->answer);
-    else if (answered)
-        router_optimistic_answered(batch, part, outcome->answer);
-    router_batch_settle(batch, answered ? NULL : outcome);
+    router_phase_take(((struct router_transaction *)call->work)->batch, part, outcome);
 }
 
 /* ---- The end ---- */
@@ -201,17 +182,6 @@ static void fail(struct router_batch *batch)
 
 /* ---- Going on ---- */
 
-/* Whether the operations of all transactions can simply go into one request. A failed CHECK would stop
- * all of them. And below feature level 14, a request that writes cannot be repeated if its answer lacks
- * room for a value. */
-static bool is_direct(const struct router_batch *batch)
-{
-    const unsigned both = ROUTER_WRITES | ROUTER_RETURNS_VALUES;
-    return (batch->traits & ROUTER_COMPUTES) == 0 &&
-           (batch->count == 1 ||
-            ((batch->traits & ROUTER_IS_CONDITIONAL) == 0 && (batch->traits & both) != both));
-}
-
 /* The time for which a transaction has waited in its own pipeline does not count, while that gets on. */
 static void deadline_renew(const struct router *router, struct router_transaction *transaction)
 {
@@ -241,15 +211,11 @@ static void begin(struct router_batch *batch)
             at->deadline_us < batch->deadline_us ? at->deadline_us : batch->deadline_us;
     }
     if (batch->first->code_needs != 0)
-        batch->failure = router_catalog_failure(batch->router);
+        router_batch_fail(batch, router_catalog_failure(batch->router));
     else if (batch->first->room > 0 && batch->began_us >= batch->deadline_us)
-        batch->failure = (struct router_outcome){.type = ROUTER_NOTHING_DONE};
-    else if ((batch->traits & ROUTER_KEY_BY_KEY) != 0)
-        router_key_by_key_send(batch);
-    else if (is_direct(batch))
-        router_direct_send(batch);
+        router_batch_time_out(batch, NULL);
     else
-        router_optimistic_begin(batch);
+        router_phase_begin(batch);
 }
 
 /* The time in which a script computes does not count towards its deadline, but only in its first run. */
@@ -270,11 +236,12 @@ static void long_deadline_renew(struct router_batch *batch)
         batch->first->long_since_us + (uint64_t)router->config.long_timeout_ms * 1000)
         batch->deadline_us = batch->first->deadline_us = router_deadline_us(router);
     else if (router_staging_is_committed(batch))
-        batch->phase = ROUTER_PHASE_COMMITTING;
-    else if (batch->phase != ROUTER_PHASE_COMMITTING && batch->phase != ROUTER_PHASE_DIRECT)
-        batch->failure = (struct router_outcome){.type = ROUTER_NOTHING_DONE,
-                                                 .reason = long_too_slow,
-                                                 .timeout_ms = router->config.long_timeout_ms};
+        router_phase_stop_waiting(batch);
+    else if (!router_batch_is_in_last_phase(batch))
+        router_batch_fail(batch,
+                          (struct router_outcome){.type = ROUTER_NOTHING_DONE,
+                                                  .reason = long_too_slow,
+                                                  .timeout_ms = router->config.long_timeout_ms});
     batch->yielded_us = 0;
 }
 
@@ -320,8 +287,7 @@ void router_attempt_advance(struct router_batch *batch)
         return;
     }
     if (computes_past_deadline(batch))
-        batch->failure = (struct router_outcome){
-            .type = ROUTER_NOTHING_DONE, .reason = "the router did not finish computing it"};
+        router_batch_time_out(batch, "the router did not finish computing it");
     if (batch->first != NULL && router_batch_is_long(batch) && batch->failure.type == 0)
         long_deadline_renew(batch);
     if (router_withdrawal_breaks_up(batch)) {
@@ -338,7 +304,7 @@ void router_attempt_advance(struct router_batch *batch)
         router_attempt_free(batch);
         return;
     }
-    if (batch->phase == ROUTER_PHASE_DIRECT || batch->phase == ROUTER_PHASE_COMMITTING) {
+    if (router_batch_is_in_last_phase(batch)) {
         if (!router_catalog_holds(batch))
             end(batch, NULL);
         return;
@@ -347,8 +313,8 @@ void router_attempt_advance(struct router_batch *batch)
     if (batch->phase == ROUTER_PHASE_FORMING)
         begin(batch);
     resume(batch);
-    bool only_settles = batch->phase == ROUTER_PHASE_DIRECT || batch->phase == ROUTER_PHASE_FORMING;
-    enum router_progress progress = only_settles ? ROUTER_DONE : router_optimistic_advance(batch);
+    enum router_progress progress = /* It is still FORMING if it has failed at once. */
+        batch->phase == ROUTER_PHASE_FORMING ? ROUTER_WAITS : router_phase_advance(batch);
     if (progress == ROUTER_LEAVES) {
         router_attempt_free(batch);
     } else if (progress == ROUTER_YIELDS) {

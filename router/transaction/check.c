@@ -2,11 +2,11 @@
 
 #include "base/assert.h"
 #include "base/mutant.h"
+#include "router/transaction/attempt.h"
 #include "router/transaction/blocking/waiters.h"
 #include "router/transaction/code/catalog.h"
 #include "router/transaction/commit/staging.h"
 #include "router/transaction/run/slices.h"
-#include "router/transaction/transaction_int.h"
 
 /* The sums over all transactions and batches, for which the router keeps totals or lists. */
 struct census {
@@ -84,6 +84,7 @@ static void phase_check(const struct router_batch *batch)
     TORC_ASSERT(batch->phase != ROUTER_PHASE_FORMING && batch->merged_into == NULL);
     switch (batch->phase) {
     case ROUTER_PHASE_FORMING:
+    case ROUTER_PHASE_COUNT:
         break;
     case ROUTER_PHASE_DIRECT:
         TORC_ASSERT((batch->traits & (ROUTER_COMPUTES | ROUTER_KEY_BY_KEY)) != ROUTER_COMPUTES);
@@ -111,6 +112,10 @@ static void phase_check(const struct router_batch *batch)
         break;
     case ROUTER_PHASE_STAGING:
         TORC_ASSERT(batch->staging != NULL);
+        run_through_check(batch);
+        break;
+    case ROUTER_PHASE_STAGED:
+        TORC_ASSERT(router_staging_is_committed(batch) && batch->pending == 0);
         run_through_check(batch);
         break;
     }
@@ -217,7 +222,7 @@ static void lists_check(const struct router_transactions *all, size_t idle_count
             TORC_ASSERT(at->first->batch == at && at->pending == 0);
             TORC_ASSERT((at->next == NULL) == (at == lists[i]->last));
             TORC_ASSERT(lists[i] != &all->yielded || at->yielded_us != 0);
-            TORC_ASSERT(lists[i] != &all->held || at->phase == ROUTER_PHASE_COMMITTING);
+            TORC_ASSERT(lists[i] != &all->held || router_batch_is_in_last_phase(at));
         }
     }
     TORC_ASSERT(count == idle_count);

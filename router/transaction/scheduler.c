@@ -4,12 +4,12 @@
 #include "base/hash.h"
 #include "base/mutant.h"
 #include "router/command/key/call.h"
+#include "router/transaction/attempt.h"
 #include "router/transaction/code/catalog.h"
 #include "router/transaction/run/pool.h"
 #include "router/transaction/run/slices.h"
 #include "router/transaction/commit/staging.h"
 #include "router/transaction/state/events.h"
-#include "router/transaction/transaction_int.h"
 #include "router/transaction/blocking/waiters.h"
 #include "router/transaction/commit/withdrawal.h"
 

@@ -1,8 +1,9 @@
 /* The planted bugs of router/transaction that need code of their own. base/mutant.h says what each
  * does. */
 #include "base/mutant.h"
-#include "router/transaction/transaction_int.h"
+#include "router/transaction/attempt.h"
 #include "router/transaction/blocking/waiters.h"
+#include "router/transaction/run/scout.h"
 #include "tests/planted/wrap.h"
 
 WRAP(router_statements_take);

@@ -9,8 +9,8 @@
 #include "router/transaction/run/execute.h"
 #include "router/transaction/code/functions.h"
 #include "router/transaction/code/scripts.h"
+#include "router/transaction/run/scout.h"
 #include "router/transaction/run/slices.h"
-#include "router/transaction/transaction_int.h"
 
 enum {
     /* A script that stops more often, for a slice or for keys, leaves its batch. */

@@ -1,8 +1,4 @@
-/*
- * router/transaction/commit/direct -- runs a batch whose operations are all known beforehand. They are
- * one request: first the checks, then the operations of each command in their order.
- */
-#include "router/transaction/transaction_int.h"
+#include "router/transaction/commit/direct.h"
 
 #include "base/assert.h"
 #include "base/mutant.h"
@@ -53,11 +49,22 @@ static size_t watch_count(const struct router_transaction *transaction)
     return count;
 }
 
+/* A failed CHECK would stop all transactions. And below feature level 14, a request that writes cannot be
+ * repeated if its answer lacks room for a value. */
+bool router_direct_takes(const struct router_batch *batch)
+{
+    const unsigned both = ROUTER_WRITES | ROUTER_RETURNS_VALUES;
+    return (batch->traits & ROUTER_COMPUTES) == 0 &&
+           (batch->count == 1 ||
+            ((batch->traits & ROUTER_IS_CONDITIONAL) == 0 && (batch->traits & both) != both));
+}
+
 void router_direct_send(struct router_batch *batch)
 {
     struct base_builder *ops = &router_transactions_of(batch->router)->ops;
     size_t count = watch_count(batch->first); /* A watching transaction is alone. */
-    batch->phase = ROUTER_PHASE_DIRECT;
+    TORC_ASSERT(batch->phase == ROUTER_PHASE_DIRECT);
+    TORC_ASSERT(count == 0 || batch->count == 1);
     if (count > 0)
         base_builder_append(ops, base_builder_bytes(&batch->first->watches));
     for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
@@ -122,7 +129,7 @@ void router_direct_answered(struct router_batch *batch, const struct wire_answer
 {
     struct reader reader = {answer, 0};
     if (answer->status == WIRE_CHECK_FAILED && (batch->traits & ROUTER_IS_CONDITIONAL) == 0) {
-        batch->failure = (struct router_outcome){.type = ROUTER_REFUSED, .status = TORC_MALFORMED};
+        router_batch_fail_malformed(batch);
         return;
     }
     if (answer->status == WIRE_CHECK_FAILED) {

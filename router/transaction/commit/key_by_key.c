@@ -1,9 +1,4 @@
-/*
- * router/transaction/commit/key_by_key -- runs a DEL, UNLINK, EXISTS, TOUCH or MSET whose keys have too
- * large values for one request. Only nodes know these sizes, so the command has begun as a transaction.
- * It stays one for the scheduler, so that later commands of its connection wait for it.
- */
-#include "router/transaction/transaction_int.h"
+#include "router/transaction/commit/key_by_key.h"
 
 #include "base/assert.h"
 #include "router/resp/reply.h"
@@ -29,7 +24,8 @@ void router_key_by_key_send(struct router_batch *batch)
     const struct router_statement *statement = &batch->first->statements.list[0];
     struct router_call *call = batch->first->call;
     struct router_plan plan;
-    batch->phase = ROUTER_PHASE_DIRECT;
+    TORC_ASSERT(batch->phase == ROUTER_PHASE_DIRECT);
+    TORC_ASSERT(batch->count == 1);
     if (!plan_of(batch, &plan)) { /* The limits have changed since its first try. */
         router_reply_error_bytes(&batch->first->reply, base_builder_bytes(&batch->router->scratch));
         return;
@@ -54,11 +50,14 @@ void router_key_by_key_done(struct router_batch *batch, const struct router_outc
     if (outcome->type == ROUTER_ANSWERED)
         router_results_add(&batch->results, outcome->result, outcome->clock, &batch->first->reply);
     else if ((batch->traits & ROUTER_WRITES) == 0)
-        batch->failure = *outcome;
+        router_batch_fail(batch, *outcome);
     else
-        batch->failure = (struct router_outcome){
-            .type = ROUTER_UNKNOWN,
-            .reason = "the values are so large that it went key by key, and not all keys were done",
-            .group = outcome->group};
+        router_batch_fail(
+            batch,
+            (struct router_outcome){
+                .type = ROUTER_UNKNOWN,
+                .reason =
+                    "the values are so large that it went key by key, and not all keys were done",
+                .group = outcome->group});
     router_batch_settle(batch, NULL);
 }

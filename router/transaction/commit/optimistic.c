@@ -1,35 +1,24 @@
-/*
- * router/transaction/commit/optimistic -- runs a batch on the router, and commits it on condition that
- * what it has read is unchanged (Kung and Robinson, On Optimistic Methods for Concurrency Control, 1981).
- *
- *     (reserve) ──▶ read ──▶ run commands ──▶ CHECKs and writes ──▶ replies
- *         ▲          ▲──── a key is missing ┘        │
- *         └────────────── a check has failed ────────┘
- *
- * The reads are of different instants, so a run may see a state that never was. But nothing of a run
- * leaves the router before the checks have held, not even its error.
- *
- * A long transaction locks instead of reserving, and sends its CHECKs and writes in parts (staging.h).
- */
-#include "base/hash.h"
-#include "router/transaction/run/collections.h"
-#include "router/transaction/commit/commit.h"
-#include "router/transaction/transaction_int.h"
+#include "router/transaction/commit/optimistic.h"
 
+#include "base/assert.h"
+#include "base/hash.h"
 #include "base/hlc.h"
 #include "base/mutant.h"
+#include "router/transaction/run/collections.h"
+#include "router/transaction/commit/commit.h"
 #include "router/transaction/code/eval.h"
 #include "router/transaction/run/execute.h"
 #include "router/transaction/run/pages_ahead.h"
 #include "router/transaction/run/pool.h"
 #include "router/transaction/commit/staging.h"
+#include "router/transaction/run/scout.h"
 
 enum {
     READS_MAX = 1024, /* Under way at once. */
     RESERVE_MS_MAX = 1000,
     RESERVE_MS_MIN = 50,
     LONG_FROM_STOPS = 64,   /* See router_optimistic_remember. */
-    WAITING_MIN = 8,        /* See makes_room. */
+    WAITING_MIN = 8,        /* See router_optimistic_makes_room. */
     CONTENDED_US = 1000000, /* How long the router remembers that a collection had a conflict. */
 };
 
@@ -103,17 +92,10 @@ void router_optimistic_begin(struct router_batch *batch)
         if (*contended_us_of(batch, row) > batch->router->now_us)
             batch->reserve_ms = RESERVE_MS_MIN;
     }
-    if (router_batch_is_long(batch) && batch->first->conflicts > 0)
-        router_staging_begin(batch, ROUTER_PHASE_LOCKING);
-    else
-        batch->phase = batch->reserve_ms > 0 && !router_batch_is_long(batch)
-                           ? ROUTER_PHASE_RESERVING
-                           : ROUTER_PHASE_RUNNING;
 }
 
-/* Reserves the wanted keys of the next group. All routers go by ascending groups, so they do not wait
- * for each other in a circle. False: there is no further group. */
-static bool reserve_next(struct router_batch *batch)
+/* All routers go by ascending groups, so they do not wait for each other in a circle. */
+bool router_optimistic_reserve_next(struct router_batch *batch)
 {
     const struct router_courier *courier = batch->router->courier;
     const struct router_map *map = router_courier_map(courier);
@@ -181,6 +163,23 @@ static bool wants_group_without_leader(const struct router_batch *batch)
            !router_courier_seeks_leader(courier, router_courier_key_group(courier, row->key)))
         row = row->next_wanted;
     return row != NULL;
+}
+
+/* Clients that share a batch get their replies together. The quickest of them then begin a batch, and
+ * the others would wait for its commit. That wait is longer than a second read of its keys. So a batch for
+ * which many transactions wait breaks up before its run, and forms anew with them. Each transaction does that only once. */
+bool router_optimistic_makes_room(struct router_batch *batch)
+{
+    struct router_transaction *first = batch->first;
+    bool pays = batch->waiting_count >= WAITING_MIN && batch->waiting_count >= batch->count &&
+                2 * batch->count <= batch->count_max && 2 * batch->size <= ROUTER_BATCH_SIZE_MAX;
+    bool has_run = batch->current != first || batch->statement != 0 || batch->eval.script != NULL ||
+                   batch->walk != NULL || batch->slices != NULL;
+    if (!pays || has_run || first->has_made_room || first->is_slow || batch->reserve_ms != 0)
+        return false;
+    for (struct router_transaction *at = first; at != NULL; at = at->next_in_batch)
+        at->has_made_room = true;
+    return true;
 }
 
 /* ---- The run ---- */
@@ -252,38 +251,6 @@ static enum router_progress transaction_run(struct router_batch *batch)
     return ROUTER_DONE;
 }
 
-/* ---- The commit ---- */
-
-static void checks_add(const struct router_batch *batch, struct router_commit *commit)
-{
-    const struct router_row *used = NULL;
-    for (size_t i = 0; i < batch->space.count; i++) {
-        const struct router_row *row = batch->space.rows[i];
-        router_commit_check(commit, row);
-        used = used == NULL && (row->observed || row->written) ? row : used;
-    }
-    if (used != NULL)
-        commit->op_count += router_batch_walks_check(batch, used->key, commit->ops);
-}
-
-/* Checks alone need neither locks nor the log, as long as one request has room for them. */
-static bool commits_in_parts(const struct router_batch *batch)
-{
-    size_t count = 0, size = 0;
-    if (!router_batch_is_long(batch))
-        return false;
-    for (size_t i = 0; i < batch->space.count; i++) {
-        const struct router_row *row = batch->space.rows[i];
-        if (row->written && !batch->first->is_void)
-            return true;
-        count += row->observed;
-        size += row->observed ? WIRE_OP_HEADER_SIZE + row->key.size : 0;
-    }
-    return batch->read_count > 1 &&
-           (count >= ROUTER_TRANSACTION_KEYS_MAX || size > batch->limits.request_size_max / 2 ||
-            batch->staging != NULL);
-}
-
 static bool writes_too_large_value(const struct router_batch *batch)
 {
     if (batch->limits.request_size_max == 0 || (batch->count == 1 && batch->first->is_void))
@@ -297,63 +264,11 @@ static bool writes_too_large_value(const struct router_batch *batch)
     return false;
 }
 
-static void commit_send(struct router_batch *batch)
+enum router_progress router_optimistic_run(struct router_batch *batch)
 {
-    struct router_commit commit = {.ops = ops_of(batch),
-                                   .adding_flags = router_batch_adding_flags(batch),
-                                   .pages_size_max = SIZE_MAX};
-    checks_add(batch, &commit);
-    size_t checks = commit.op_count;
-    batch->phase = ROUTER_PHASE_COMMITTING;
-    for (size_t i = 0; i < batch->space.count && (batch->count > 1 || !batch->first->is_void); i++)
-        router_commit_write(&commit, batch->space.rows[i]);
-    if (commit.op_count == checks &&
-        batch->reserved_group != 0) { /* Only a write ends reservations. */
-        struct wire_op op = wire_op_empty_write(batch->space.rows[0]->key);
-        router_commit_add(&commit, &op);
-    }
-    /* A single read is of one instant by itself. */
-    if (!router_batch_lacks_time(batch, commit.ops) &&
-        (commit.op_count > checks ||
-         (checks > 0 && batch->read_count > 1 && !TORC_MUTANT(READ_ONLY_UNCHECKED))))
-        router_batch_send(batch, commit.op_count, 0 /* part */);
-    base_builder_clear(commit.ops);
-}
-
-/* Clients that share a batch get their replies together. The quickest of them then begin a batch, and
- * the others would wait for its commit. That wait is longer than a second read of its keys. So a batch for
- * which many transactions wait breaks up before its run, and forms anew with them. Each transaction does that only once. */
-static bool makes_room(struct router_batch *batch)
-{
-    struct router_transaction *first = batch->first;
-    bool pays = batch->waiting_count >= WAITING_MIN && batch->waiting_count >= batch->count &&
-                2 * batch->count <= batch->count_max && 2 * batch->size <= ROUTER_BATCH_SIZE_MAX;
-    bool has_run = batch->current != first || batch->statement != 0 || batch->eval.script != NULL ||
-                   batch->walk != NULL || batch->slices != NULL;
-    if (!pays || has_run || first->has_made_room || first->is_slow || batch->reserve_ms != 0)
-        return false;
-    for (struct router_transaction *at = first; at != NULL; at = at->next_in_batch)
-        at->has_made_room = true;
-    return true;
-}
-
-enum router_progress router_optimistic_advance(struct router_batch *batch)
-{
-    router_staging_note_reads(batch, false /* are_under_way */);
-    if (batch->phase == ROUTER_PHASE_LOCKING || batch->phase == ROUTER_PHASE_STAGING) {
-        enum router_progress staged = router_staging_advance(batch);
-        if (staged == ROUTER_DONE && batch->phase == ROUTER_PHASE_STAGING)
-            batch->phase = ROUTER_PHASE_COMMITTING;
-        if (staged != ROUTER_DONE || batch->phase != ROUTER_PHASE_LOCKING)
-            return staged;
-    }
-    if (batch->phase == ROUTER_PHASE_RESERVING && reserve_next(batch))
-        return ROUTER_WAITS;
-    if (makes_room(batch))
-        return ROUTER_LEAVES;
     enum router_progress progress =
         batch->space.wanted == NULL || batch->slices != NULL ? ROUTER_DONE : ROUTER_WAITS;
-    batch->phase = ROUTER_PHASE_RUNNING;
+    TORC_ASSERT(batch->phase == ROUTER_PHASE_RUNNING);
     batch->work = batch->space.copied = 0;
     if (progress == ROUTER_DONE)
         progress = router_collections_foresee(batch);
@@ -376,43 +291,13 @@ enum router_progress router_optimistic_advance(struct router_batch *batch)
     if (progress != ROUTER_LEAVES && !router_pool_holds(batch))
         return ROUTER_WAITS;
     router_batch_go_long_if_large(batch);
-    if (progress == ROUTER_DONE && writes_too_large_value(batch))
-        batch->failure = value_too_large;
-    else if (progress == ROUTER_DONE && commits_in_parts(batch))
-        router_staging_begin(batch, ROUTER_PHASE_STAGING);
-    else if (progress == ROUTER_DONE)
-        commit_send(batch);
-    else if (progress == ROUTER_WAITS && !router_batch_overflows(batch))
+    if (progress == ROUTER_DONE && writes_too_large_value(batch)) {
+        router_batch_fail(batch, value_too_large);
+        return ROUTER_WAITS;
+    }
+    if (progress == ROUTER_WAITS && !router_batch_overflows(batch))
         read_wanted(batch);
     return progress;
-}
-
-/* Has all transactions claim the key whose check has failed. They may not have declared it. If that was
- * the check of a WATCH, the next run of its transaction must decline: the row may look unchanged. */
-void router_optimistic_conflict(struct router_batch *batch, const struct router_row *row)
-{
-    struct base_bytes watch;
-    conflict_note(batch, row);
-    for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
-        router_transaction_claim(batch->router, at, row->key);
-        for (size_t cursor = 0; watch_next(at, &cursor, &watch);)
-            at->watch_failed |= base_bytes_equal(watch, row->watch);
-    }
-}
-
-static void commit_answered(struct router_batch *batch, const struct wire_answer *answer)
-{
-    uint64_t check = answer->detail;
-    batch->conflicts = answer->status == WIRE_CHECK_FAILED;
-    for (size_t i = 0; i < batch->space.count && batch->conflicts; i++) {
-        if (batch->space.rows[i]->observed && check-- == 0)
-            router_optimistic_conflict(batch, batch->space.rows[i]);
-    }
-    /* The limits may have been lowered since the run. The other writes have taken effect. */
-    if (router_commit_has_error(answer))
-        batch->failure = (struct router_outcome){
-            .type = ROUTER_UNKNOWN,
-            .reason = "a shard has refused one of the transaction's writes"};
 }
 
 /* Commands and the commit give expiries in Unix time. So the times of a group whose clock is ahead
@@ -431,24 +316,107 @@ static bool row_fill(struct router_batch *batch, struct router_row *row, struct 
     return false;
 }
 
-void router_optimistic_answered(struct router_batch *batch, uint32_t part,
-                                const struct wire_answer *answer)
+void router_optimistic_read_answered(struct router_batch *batch, uint32_t index,
+                                     const struct wire_answer *answer)
 {
     struct wire_result result;
-    if (batch->phase == ROUTER_PHASE_COMMITTING)
-        commit_answered(batch, answer);
-    if (batch->phase != ROUTER_PHASE_RUNNING || router_batch_overflows(batch))
+    TORC_ASSERT(index < batch->space.count);
+    if (router_batch_overflows(batch))
         return;
     bool has_result = wire_result_next(answer, &(size_t){0}, &result);
     if (has_result && result.kind != WIRE_RESULT_ERROR)
-        batch->conflicts |= !row_fill(batch, batch->space.rows[part], result, answer->clock);
+        batch->conflicts |= !row_fill(batch, batch->space.rows[index], result, answer->clock);
     else if (has_result && result.error == WIRE_ERROR_WRONG_TYPE)
         batch->conflicts = true; /* It was asked before the router knew the feature level. */
     else if (has_result && result.error == WIRE_ERROR_TOO_LARGE)
-        batch->failure = value_too_large;
+        router_batch_fail(batch, value_too_large);
     else
-        batch->failure = (struct router_outcome){.type = ROUTER_REFUSED, .status = TORC_MALFORMED};
+        router_batch_fail_malformed(batch);
     (void)router_pool_holds(batch);
+}
+
+/* ---- The commit ---- */
+
+static void checks_add(const struct router_batch *batch, struct router_commit *commit)
+{
+    const struct router_row *used = NULL;
+    for (size_t i = 0; i < batch->space.count; i++) {
+        const struct router_row *row = batch->space.rows[i];
+        router_commit_check(commit, row);
+        used = used == NULL && (row->observed || row->written) ? row : used;
+    }
+    if (used != NULL)
+        commit->op_count += router_batch_walks_check(batch, used->key, commit->ops);
+}
+
+/* Checks alone need neither locks nor the log, as long as one request has room for them. */
+bool router_optimistic_commits_in_parts(const struct router_batch *batch)
+{
+    size_t count = 0, size = 0;
+    if (!router_batch_is_long(batch))
+        return false;
+    for (size_t i = 0; i < batch->space.count; i++) {
+        const struct router_row *row = batch->space.rows[i];
+        if (row->written && !batch->first->is_void)
+            return true;
+        count += row->observed;
+        size += row->observed ? WIRE_OP_HEADER_SIZE + row->key.size : 0;
+    }
+    return batch->read_count > 1 &&
+           (count >= ROUTER_TRANSACTION_KEYS_MAX || size > batch->limits.request_size_max / 2 ||
+            batch->staging != NULL);
+}
+
+void router_optimistic_commit(struct router_batch *batch)
+{
+    struct router_commit commit = {.ops = ops_of(batch),
+                                   .adding_flags = router_batch_adding_flags(batch),
+                                   .pages_size_max = SIZE_MAX};
+    TORC_ASSERT(batch->phase == ROUTER_PHASE_COMMITTING);
+    checks_add(batch, &commit);
+    size_t checks = commit.op_count;
+    for (size_t i = 0; i < batch->space.count && (batch->count > 1 || !batch->first->is_void); i++)
+        router_commit_write(&commit, batch->space.rows[i]);
+    if (commit.op_count == checks &&
+        batch->reserved_group != 0) { /* Only a write ends reservations. */
+        struct wire_op op = wire_op_empty_write(batch->space.rows[0]->key);
+        router_commit_add(&commit, &op);
+    }
+    /* A single read is of one instant by itself. */
+    if (!router_batch_lacks_time(batch, commit.ops) &&
+        (commit.op_count > checks ||
+         (checks > 0 && batch->read_count > 1 && !TORC_MUTANT(READ_ONLY_UNCHECKED))))
+        router_batch_send(batch, commit.op_count, 0 /* part */);
+    base_builder_clear(commit.ops);
+}
+
+/* Has all transactions claim the key whose check has failed. They may not have declared it. If that was
+ * the check of a WATCH, the next run of its transaction must decline: the row may look unchanged. */
+void router_optimistic_conflict(struct router_batch *batch, const struct router_row *row)
+{
+    struct base_bytes watch;
+    conflict_note(batch, row);
+    for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
+        router_transaction_claim(batch->router, at, row->key);
+        for (size_t cursor = 0; watch_next(at, &cursor, &watch);)
+            at->watch_failed |= base_bytes_equal(watch, row->watch);
+    }
+}
+
+void router_optimistic_commit_answered(struct router_batch *batch, const struct wire_answer *answer)
+{
+    uint64_t check = answer->detail;
+    batch->conflicts = answer->status == WIRE_CHECK_FAILED;
+    for (size_t i = 0; i < batch->space.count && batch->conflicts; i++) {
+        if (batch->space.rows[i]->observed && check-- == 0)
+            router_optimistic_conflict(batch, batch->space.rows[i]);
+    }
+    /* The limits may have been lowered since the run. The other writes have taken effect. */
+    if (router_commit_has_error(answer))
+        router_batch_fail(batch,
+                          (struct router_outcome){
+                              .type = ROUTER_UNKNOWN,
+                              .reason = "a shard has refused one of the transaction's writes"});
 }
 
 void router_optimistic_remember(struct router_batch *batch)

@@ -136,6 +136,7 @@ static void stages_drop(struct router_staging *staging)
 /* A pause counts as a request, which the timer settles. */
 static void pause_for(struct router_staging *staging, uint64_t pause_us)
 {
+    TORC_ASSERT(staging->resume_at_us == BASE_NEVER);
     staging->batch->pending++;
     staging->resume_at_us = staging->batch->router->now_us + pause_us;
 }
@@ -151,6 +152,7 @@ static void id_draw(struct router_staging *staging)
 
 static void begin_again(struct router_staging *staging)
 {
+    TORC_ASSERT(staging->step != IS_COMMITTED);
     stages_drop(staging);
     id_draw(staging);
     staging->next_row = 0;
@@ -299,8 +301,7 @@ static const struct router_row *part_answered(struct router_staging *staging, st
     const struct wire_answer *answer = outcome->answer;
     if (answer->status == WIRE_DONE) {
         if (router_commit_has_error(answer))
-            batch->failure =
-                (struct router_outcome){.type = ROUTER_REFUSED, .status = TORC_MALFORMED};
+            router_batch_fail_malformed(batch);
         stage->group = outcome->group; /* Part 0 may have followed its vnode. */
         stage->part_count++;
         stage->cursor = stage->sent_cursor;
@@ -331,6 +332,7 @@ static const struct router_row *part_answered(struct router_staging *staging, st
 static void commit_send(struct router_staging *staging)
 {
     struct router_commit commit = {.ops = ops_of(staging)};
+    TORC_ASSERT(staging->step == SENDS_PARTS && staging->moved.count == 0);
     for (size_t i = 0; i < staging->stage_count; i++) {
         const struct stage *stage = &staging->stages[i];
         struct wire_op op = op_on(WIRE_OP_STAGE_COMMIT, stage->key, stage->part_count);
@@ -362,9 +364,10 @@ static enum router_progress finish_await(struct router_staging *staging)
 
 /* ---- The interface ---- */
 
-void router_staging_begin(struct router_batch *batch, enum router_phase phase)
+void router_staging_begin(struct router_batch *batch)
 {
     struct router_transactions *all = router_transactions_of(batch->router);
+    TORC_ASSERT(batch->phase == ROUTER_PHASE_LOCKING || batch->phase == ROUTER_PHASE_STAGING);
     TORC_ASSERT(batch->count == 1 && router_batch_is_long(batch));
     if (batch->staging == NULL) {
         batch->staging = base_alloc(batch->router->allocator, sizeof(*batch->staging));
@@ -378,7 +381,6 @@ void router_staging_begin(struct router_batch *batch, enum router_phase phase)
         id_draw(batch->staging);
     }
     batch->staging->next_row = 0;
-    batch->phase = phase;
 }
 
 enum router_progress router_staging_advance(struct router_batch *batch)

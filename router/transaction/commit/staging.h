@@ -13,8 +13,8 @@
 
 #include "router/transaction/state/batch.h"
 
-/* Enters one of the two phases. */
-void router_staging_begin(struct router_batch *batch, enum router_phase phase);
+/* Call it when the batch has entered one of the two phases. */
+void router_staging_begin(struct router_batch *batch);
 
 /* Sends the next round. DONE: the keys are locked, or the transaction has taken effect. */
 enum router_progress router_staging_advance(struct router_batch *batch);

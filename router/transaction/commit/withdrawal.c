@@ -25,7 +25,7 @@ bool router_withdrawal_is_due(const struct router *router, const struct router_c
 {
     const struct router_batch *batch = ((const struct router_transaction *)call->work)->batch;
     size_t count = 0;
-    if ((batch->phase != ROUTER_PHASE_DIRECT && batch->phase < ROUTER_PHASE_COMMITTING) ||
+    if ((batch->phase != ROUTER_PHASE_DIRECT && !router_batch_has_run(batch)) ||
         router_staging_is_committed(batch))
         return false;
     for (const struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch)

@@ -8,9 +8,9 @@
 #include "router/command/local/pubsub.h"
 #include "router/resp/reply.h"
 #include "router/transaction/run/collections.h"
+#include "router/transaction/run/listing.h"
 #include "router/transaction/state/events.h"
 #include "router/transaction/run/slices.h"
-#include "router/transaction/transaction_int.h"
 
 /* ---- Commands with an operation for each key ---- */
 

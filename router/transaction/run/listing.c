@@ -1,15 +1,7 @@
-/*
- * router/transaction/run/listing -- commands over all keys inside a transaction.
- *
- * They walk as they always do, and see the transaction's own writes too. The commit does not check what
- * they have found, so they are not isolated from keys that other clients add or delete meanwhile. But a
- * SWAPDB has the transaction run again. FLUSHDB and FLUSHALL list the keys and delete them in the
- * workspace, so that they take effect with the rest.
- */
-#include "base/type.h"
-#include "router/transaction/transaction_int.h"
+#include "router/transaction/run/listing.h"
 
 #include "base/key.h"
+#include "base/type.h"
 #include "ring/token.h"
 #include "router/command/all_keys/walk.h"
 #include "router/command/handlers.h"
@@ -128,8 +120,7 @@ enum router_progress router_listing_run(const struct router_execution *execution
         return ROUTER_LEAVES;
     /* Each walk has a deadline of its own, so nothing else would end a loop of them. */
     if (router->now_us >= batch->deadline_us) {
-        batch->failure = (struct router_outcome){
-            .type = ROUTER_NOTHING_DONE, .reason = "its commands over all keys did not end"};
+        router_batch_time_out(batch, "its commands over all keys did not end");
         return ROUTER_WAITS;
     }
     struct router_walk *walk = router_walk_new(router, statement->command, statement->args,

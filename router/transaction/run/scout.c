@@ -1,17 +1,4 @@
-/*
- * router/transaction/run/scout -- learns which keys the scripts of a batch will read, without waiting for each.
- *
- * A script stops for a round trip at each key that it has not declared, so a script that visits a thousand
- * keys would pass its deadline. A batch that has stopped often therefore *guesses* that all further keys
- * are absent, and runs on. That run never commits, and no client sees its replies. The transactions run
- * again, and read all keys of that run together at the start. They may guess again, since the values may
- * name further keys.
- *
- * A script that jumps around in a large collection stops for pages in the same way. There the guess is that a
- * command replies as an earlier one of its kind did. The transaction keeps the commands that have lacked pages,
- * and each later run fetches their pages together at its start (router_collections_foresee).
- */
-#include "router/transaction/transaction_int.h"
+#include "router/transaction/run/scout.h"
 
 #include <string.h>
 
@@ -199,7 +186,7 @@ bool router_scout_gives_up(struct router_batch *batch)
 {
     struct router_transaction *transaction = batch->first;
     /* A commit has only the keys that the run has used, unless the batch has reserved all. */
-    bool is_own_size = batch->phase >= ROUTER_PHASE_COMMITTING && batch->reserved_group == 0;
+    bool is_own_size = router_batch_has_run(batch) && batch->reserved_group == 0;
     if (batch->guess_count == 0 && (!transaction->has_guessed_keys || is_own_size))
         return false;
     transaction->guessed_runs = RUNS_MAX;

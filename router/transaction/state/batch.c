@@ -14,9 +14,35 @@ BASE_COUNTER(router_stats, long_transactions, "long_transactions", TOTAL, "trans
 
 void router_batch_list_append(struct router_batch_list *list, struct router_batch *batch)
 {
+    TORC_ASSERT(batch->pending == 0);
     batch->next = NULL;
     *(list->first != NULL ? &list->last->next : &list->first) = batch;
     list->last = batch;
+}
+
+/* ---- States ---- */
+
+void router_batch_fail(struct router_batch *batch, struct router_outcome failure)
+{
+    bool may_have_written = batch->failure.type == ROUTER_UNKNOWN &&
+                            (batch->traits & ROUTER_WRITES) != 0 &&
+                            batch->phase != ROUTER_PHASE_RUNNING;
+    TORC_ASSERT(failure.type != 0 && failure.type != ROUTER_ANSWERED);
+    /* Any other type promises that nothing was done, and would let the transactions run twice. */
+    TORC_ASSERT(failure.type == ROUTER_UNKNOWN || !may_have_written);
+    batch->failure = failure;
+}
+
+void router_batch_time_out(struct router_batch *batch, const char *reason)
+{
+    router_batch_fail(batch,
+                      (struct router_outcome){.type = ROUTER_NOTHING_DONE, .reason = reason});
+}
+
+void router_batch_fail_malformed(struct router_batch *batch)
+{
+    router_batch_fail(batch,
+                      (struct router_outcome){.type = ROUTER_REFUSED, .status = TORC_MALFORMED});
 }
 
 /* ---- Limits ---- */
@@ -139,8 +165,9 @@ bool router_batch_lacks_time(struct router_batch *batch, const struct base_build
     if (batch->no_time == NULL ||
         !wire_request_sets_expiry(&(struct wire_request){.ops = base_builder_bytes(ops)}))
         return false;
-    batch->failure = (struct router_outcome){
-        .type = ROUTER_REFUSED, .status = TORC_BUSY, .reason = batch->no_time};
+    router_batch_fail(batch, (struct router_outcome){.type = ROUTER_REFUSED,
+                                                     .status = TORC_BUSY,
+                                                     .reason = batch->no_time});
     return true;
 }
 
@@ -172,6 +199,7 @@ void router_batch_send(struct router_batch *batch, size_t op_count, uint32_t par
 
 void router_batch_settle(struct router_batch *batch, const struct router_outcome *failure)
 {
+    TORC_ASSERT(batch->pending > 0);
     if (failure != NULL && router_is_too_large(failure))
         batch->overflows = true;
     else if (failure != NULL && batch->failure.type == 0)

@@ -1,6 +1,6 @@
 /*
  * router/transaction/state/batch -- a batch, and what all ways of running it share: its requests, its limits
- * and the rows of its workspace. attempt.c decides how it runs.
+ * and the rows of its workspace. phase.c decides how it runs.
  */
 #ifndef TORC_ROUTER_TRANSACTION_STATE_BATCH_H
 #define TORC_ROUTER_TRANSACTION_STATE_BATCH_H
@@ -10,6 +10,7 @@
 #include "router/transaction/state/transaction.h"
 #include "router/transaction/state/workspace.h"
 
+/* Only phase.c changes the phase of a batch. It has the table of transitions, and README.md draws them. */
 enum router_phase {
     ROUTER_PHASE_FORMING, /* Transactions may still join. */
     ROUTER_PHASE_DIRECT,  /* Nodes run its operations. The later phases are for other batches. */
@@ -18,6 +19,8 @@ enum router_phase {
     ROUTER_PHASE_RUNNING,
     ROUTER_PHASE_COMMITTING,
     ROUTER_PHASE_STAGING, /* and this instead of committing by one request. */
+    ROUTER_PHASE_STAGED,  /* Its stages are committed, and it waits for the shards no longer. */
+    ROUTER_PHASE_COUNT,
 };
 
 enum { ROUTER_SAMPLES_MAX = 4 };
@@ -59,7 +62,7 @@ struct router_batch {
     uint64_t yielded_us; /* Since when it lets others run. 0: it does not. */
 
     size_t pending;                /* Requests and walks without an outcome. */
-    struct router_outcome failure; /* Type 0: none. */
+    struct router_outcome failure; /* Type 0: none. Only batch.c sets it. */
     bool conflicts;                /* Keys that it has read have changed. */
     bool overflows;                /* It has too many keys or bytes. */
     bool has_too_many_bytes;       /* Its workspace has passed transaction_size_max. */
@@ -130,6 +133,29 @@ struct router_execution {
 };
 
 void router_batch_list_append(struct router_batch_list *list, struct router_batch *batch);
+
+/* ---- States ---- */
+
+/* Whether the router has run all statements of the batch. */
+static inline bool router_batch_has_run(const struct router_batch *batch)
+{
+    return batch->phase == ROUTER_PHASE_COMMITTING || batch->phase == ROUTER_PHASE_STAGING ||
+           batch->phase == ROUTER_PHASE_STAGED;
+}
+
+/* Whether no phase follows. Such a batch has taken effect once it has all its outcomes and no setback. */
+static inline bool router_batch_is_in_last_phase(const struct router_batch *batch)
+{
+    return batch->phase == ROUTER_PHASE_DIRECT || batch->phase == ROUTER_PHASE_COMMITTING ||
+           batch->phase == ROUTER_PHASE_STAGED;
+}
+
+/* Has the attempt fail as soon as its requests have ended. This replaces an earlier failure. */
+void router_batch_fail(struct router_batch *batch, struct router_outcome failure);
+/* The same with the type NOTHING_DONE. `reason` may be NULL. */
+void router_batch_time_out(struct router_batch *batch, const char *reason);
+/* The same for an answer that does not fit its request. */
+void router_batch_fail_malformed(struct router_batch *batch);
 
 /* ---- Limits ---- */
 

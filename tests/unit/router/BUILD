@@ -285,6 +285,21 @@ cc_library(
 ]
 
 torc_unit_test(
+    name = "transaction/attempt_test",
+    srcs = [
+        "transaction/attempt_test.c",
+        "transaction/commit/key_by_key_test.c",
+        "transaction/commit/optimistic_test.c",
+        "transaction/phase_test.c",
+        "transaction/run/listing_test.c",
+    ],
+    deps = [
+        ":with_shard",
+        "//router/transaction",
+    ],
+)
+
+torc_unit_test(
     name = "transaction/commit/staging_test",
     srcs = [
         "transaction/commit/commit_test.c",

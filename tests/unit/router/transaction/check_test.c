@@ -65,7 +65,7 @@ static struct router_batch *scripts_begin(void)
 TEST(notices_a_phase_that_does_not_fit_the_batch)
 {
     struct router_batch *batch = scripts_begin();
-    for (enum router_phase phase = 0; phase <= ROUTER_PHASE_STAGING; phase++) {
+    for (enum router_phase phase = 0; phase < ROUTER_PHASE_COUNT; phase++) {
         if (phase != ROUTER_PHASE_RUNNING)
             NOTICES(batch->phase, phase);
     }

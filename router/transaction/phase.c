@@ -1,0 +1,139 @@
+#include "router/transaction/phase.h"
+
+#include "base/assert.h"
+#include "router/transaction/commit/direct.h"
+#include "router/transaction/commit/key_by_key.h"
+#include "router/transaction/commit/optimistic.h"
+#include "router/transaction/commit/staging.h"
+
+#define TO(phase) (1U << ROUTER_PHASE_##phase)
+
+/* The phases that may follow each phase. */
+static const unsigned transitions[ROUTER_PHASE_COUNT] = {
+    [ROUTER_PHASE_FORMING] = TO(DIRECT) | TO(RESERVING) | TO(LOCKING) | TO(RUNNING),
+    [ROUTER_PHASE_DIRECT] = 0,
+    [ROUTER_PHASE_RESERVING] = TO(RUNNING),
+    [ROUTER_PHASE_LOCKING] = TO(RUNNING),
+    [ROUTER_PHASE_RUNNING] = TO(COMMITTING) | TO(STAGING),
+    [ROUTER_PHASE_COMMITTING] = 0,
+    [ROUTER_PHASE_STAGING] = TO(STAGED),
+    [ROUTER_PHASE_STAGED] = 0,
+};
+
+bool router_phase_may_follow(enum router_phase from, enum router_phase to)
+{
+    return (transitions[from] >> to & 1) != 0;
+}
+
+static void enter(struct router_batch *batch, enum router_phase phase)
+{
+    TORC_ASSERT(router_phase_may_follow(batch->phase, phase));
+    /* The phase says what an outcome means, so no request may be under way. */
+    TORC_ASSERT(batch->first->call->pending == 1);
+    batch->phase = phase;
+}
+
+void router_phase_begin(struct router_batch *batch)
+{
+    if ((batch->traits & ROUTER_KEY_BY_KEY) != 0) {
+        enter(batch, ROUTER_PHASE_DIRECT);
+        router_key_by_key_send(batch);
+        return;
+    }
+    if (router_direct_takes(batch)) {
+        enter(batch, ROUTER_PHASE_DIRECT);
+        router_direct_send(batch);
+        return;
+    }
+    router_optimistic_begin(batch);
+    if (router_batch_is_long(batch) && batch->first->conflicts > 0) {
+        enter(batch, ROUTER_PHASE_LOCKING);
+        router_staging_begin(batch);
+    } else if (batch->reserve_ms > 0 && !router_batch_is_long(batch)) {
+        enter(batch, ROUTER_PHASE_RESERVING);
+    } else {
+        enter(batch, ROUTER_PHASE_RUNNING);
+    }
+}
+
+static enum router_progress running_advance(struct router_batch *batch)
+{
+    router_staging_note_reads(batch, false /* are_under_way */);
+    if (router_optimistic_makes_room(batch))
+        return ROUTER_LEAVES;
+    enum router_progress progress = router_optimistic_run(batch);
+    if (progress != ROUTER_DONE)
+        return progress;
+    TORC_ASSERT(batch->current == NULL);
+    TORC_ASSERT(batch->guess_count == 0);
+    if (router_optimistic_commits_in_parts(batch)) {
+        enter(batch, ROUTER_PHASE_STAGING);
+        router_staging_begin(batch);
+        return ROUTER_WAITS;
+    }
+    enter(batch, ROUTER_PHASE_COMMITTING);
+    router_optimistic_commit(batch);
+    return ROUTER_DONE;
+}
+
+enum router_progress router_phase_advance(struct router_batch *batch)
+{
+    enum router_progress progress = ROUTER_DONE;
+    switch (batch->phase) {
+    case ROUTER_PHASE_RESERVING:
+        if (router_optimistic_reserve_next(batch))
+            return ROUTER_WAITS;
+        enter(batch, ROUTER_PHASE_RUNNING);
+        return running_advance(batch);
+    case ROUTER_PHASE_LOCKING:
+        if ((progress = router_staging_advance(batch)) != ROUTER_DONE)
+            return progress;
+        enter(batch, ROUTER_PHASE_RUNNING);
+        return running_advance(batch);
+    case ROUTER_PHASE_RUNNING:
+        return running_advance(batch);
+    case ROUTER_PHASE_STAGING:
+        if ((progress = router_staging_advance(batch)) == ROUTER_DONE)
+            router_phase_stop_waiting(batch);
+        return progress;
+    default:
+        TORC_ASSERT(router_batch_is_in_last_phase(batch));
+        return ROUTER_DONE;
+    }
+}
+
+void router_phase_stop_waiting(struct router_batch *batch)
+{
+    TORC_ASSERT(router_staging_is_committed(batch));
+    if (batch->phase != ROUTER_PHASE_STAGED)
+        enter(batch, ROUTER_PHASE_STAGED);
+}
+
+void router_phase_take(struct router_batch *batch, uint32_t part,
+                       const struct router_outcome *outcome)
+{
+    TORC_ASSERT(batch->phase != ROUTER_PHASE_FORMING && batch->phase != ROUTER_PHASE_STAGED);
+    if ((batch->traits & ROUTER_KEY_BY_KEY) != 0) {
+        router_key_by_key_done(batch, outcome);
+        return;
+    }
+    if (batch->phase == ROUTER_PHASE_LOCKING || batch->phase == ROUTER_PHASE_STAGING) {
+        const struct router_row *changed = router_staging_done(batch, part, outcome);
+        if (changed != NULL)
+            router_optimistic_conflict(batch, changed);
+        return;
+    }
+    if (outcome->type != ROUTER_ANSWERED) {
+        router_batch_settle(batch, outcome);
+        return;
+    }
+    if (outcome->no_time != NULL)
+        batch->no_time = outcome->no_time;
+    if (batch->phase == ROUTER_PHASE_DIRECT)
+        router_direct_answered(batch, outcome->answer);
+    else if (batch->phase == ROUTER_PHASE_RUNNING)
+        router_optimistic_read_answered(batch, part, outcome->answer);
+    else if (batch->phase == ROUTER_PHASE_COMMITTING)
+        router_optimistic_commit_answered(batch, outcome->answer);
+    router_batch_settle(batch, NULL);
+}

@@ -1,11 +1,12 @@
 /*
  * router/dispatch/metrics -- the metrics of a router's core (monitor/metrics.def). Every label comes from
- * this file or from the table of commands, so no byte of a client reaches one.
+ * this file or from a table of the router, so no byte of a client reaches one.
  */
 #include "monitor/page.h"
 #include "router/cache/cache.h"
 #include "router/command/command_int.h"
 #include "router/script/script.h"
+#include "router/transaction/scheduler.h"
 
 static void write_commands(const struct router_command_state *state, struct monitor_page *page)
 {
@@ -50,6 +51,14 @@ static void write_courier(const struct router_courier *courier, struct monitor_p
                         router_courier_inflight_size(courier));
 }
 
+static void write_transactions(const struct router *router, struct monitor_page *page)
+{
+    const char *reason;
+    uint64_t count;
+    for (size_t i = 0; (reason = router_transactions_retries(router, i, &count)) != NULL; i++)
+        monitor_page_add_by(page, MONITOR_transaction_retries_total, reason, count);
+}
+
 static void write_caches(const struct router *router, struct monitor_page *page)
 {
     const struct router_stats *stats = &router->stats;
@@ -68,6 +77,7 @@ void router_metrics(const struct router *router, struct monitor_page *page)
     write_commands(router->command_state, page);
     write_errors(&router->stats, page);
     write_courier(router->courier, page);
+    write_transactions(router, page);
     write_caches(router, page);
     monitor_page_add(page, MONITOR_clients, router->connection_count);
     monitor_page_add(page, MONITOR_clients_max, router->config.clients_max);

@@ -4,15 +4,12 @@
 #include "base/mutant.h"
 #include "router/transaction/code/catalog.h"
 #include "router/transaction/code/eval.h"
-#include "router/transaction/commit/key_by_key.h"
-#include "router/transaction/commit/optimistic.h"
 #include "router/transaction/phase.h"
+#include "router/transaction/retry.h"
 #include "router/transaction/run/pool.h"
-#include "router/transaction/run/scout.h"
 #include "router/transaction/run/slices.h"
 #include "router/transaction/commit/staging.h"
 #include "router/transaction/blocking/waiters.h"
-#include "router/transaction/commit/withdrawal.h"
 
 void router_attempt_free(struct router_batch *batch)
 {
@@ -61,27 +58,12 @@ static void end(struct router_batch *batch, const struct router_outcome *failure
 {
     struct router *router = batch->router;
     struct router_transaction *next = batch->first;
+    /* A client must not get an error for a transaction that has taken effect. */
+    TORC_ASSERT(failure == NULL || !router_staging_is_committed(batch));
     router_attempt_free(batch);
     for (struct router_transaction *at; (at = next) != NULL;) {
         next = at->next_in_batch;
         conclude(router, at, failure);
-    }
-}
-
-/* Nothing was done, and one transaction may be the cause. So they run again in smaller batches, as far
- * as they have time left. */
-static void break_up(struct router_batch *batch, struct router_outcome failure)
-{
-    struct router *router = batch->router;
-    struct router_transaction *next = batch->first;
-    size_t count_max = batch->count / 2;
-    router_attempt_free(batch);
-    for (struct router_transaction *at; (at = next) != NULL;) {
-        next = at->next_in_batch;
-        at->batch_count_max = count_max;
-        base_builder_fini(&at->last_keys);
-        if (failure.type == ROUTER_NOTHING_DONE && at->deadline_us <= router->now_us)
-            conclude(router, at, &failure);
     }
 }
 
@@ -118,66 +100,58 @@ static void end_too_large(struct router_batch *batch)
 static const char long_too_slow[] =
     "a long transaction has long_timeout_ms, and this one did not end";
 
-/* A round of a long transaction may time out behind the locks of another one. Both may even wait for each
- * other, since a read does not give way. So the transaction releases its locks, and runs again. */
-static bool has_waited_for_locks(const struct router_batch *batch)
-{
-    return router_batch_is_long(batch) && batch->failure.type == ROUTER_NOTHING_DONE &&
-           batch->failure.group != 0 &&
-           !router_courier_seeks_leader(batch->router->courier, batch->failure.group) &&
-           batch->phase != ROUTER_PHASE_DIRECT && !batch->eval.killed;
-}
-
-static void fail(struct router_batch *batch)
+/* Returns the batch's failure for its clients. The courier knows only which request has timed out, and the
+ * batch may know a better reason. */
+static struct router_outcome failure_of(const struct router_batch *batch)
 {
     struct router_outcome failure = batch->failure;
     uint64_t timeout_us = (uint64_t)batch->router->config.courier.request_timeout_ms * 1000;
-    if (failure.reason == long_too_slow || batch->first->code_needs != 0) {
-        end(batch, &failure);
-        return;
-    }
-    if (failure.type == ROUTER_NOTHING_DONE && batch->first->room > 0 &&
-        batch->began_us + timeout_us / 2 >= batch->deadline_us)
+    if (failure.type != ROUTER_NOTHING_DONE || failure.reason == long_too_slow ||
+        batch->first->code_needs != 0)
+        return failure;
+    if (batch->first->room > 0 && batch->began_us + timeout_us / 2 >= batch->deadline_us)
         failure.reason = "it waited for memory, of which all transactions together have twice "
                          "transaction_size_max, and did not end";
-    else if (failure.type == ROUTER_NOTHING_DONE && failure.group == 0 &&
-             batch->first->conflicts > 0)
+    else if (failure.group == 0 && batch->first->conflicts > 0)
         failure.reason = "other clients kept changing its keys";
-    else if (failure.type == ROUTER_NOTHING_DONE && batch->began_us >= batch->deadline_us)
+    else if (batch->began_us >= batch->deadline_us)
         failure.reason = "earlier transactions of this connection or on its keys did not end";
-    else if (failure.type == ROUTER_NOTHING_DONE && router_eval_keeps_going(batch))
+    else if (router_eval_keeps_going(batch))
         failure = (struct router_outcome){.type = ROUTER_NOTHING_DONE,
                                           .reason = "the script had too many reads to end"};
-    if (failure.type != ROUTER_UNKNOWN && batch->count > 1) {
-        break_up(batch, failure);
-    } else if (has_waited_for_locks(batch)) {
-        router_attempt_free(batch);
-    } else if (failure.type != 0) {
-        end(batch, &failure);
-    } else if (batch->lacked_room > 0) {
-        router_pool_wait(batch);
-        router_attempt_free(batch);
-    } else if (router_scout_gives_up(batch)) {
-        router_attempt_free(batch);
-    } else if (batch->limits.request_size_max != router_limits(batch->router)->request_size_max) {
-        router_attempt_free(batch); /* It began before the router knew the limits. */
-    } else if (router_key_by_key_takes(batch)) {
-        batch->first->traits |= ROUTER_KEY_BY_KEY;
-        batch->first->batch_count_max = 1;
-        router_attempt_free(batch);
-    } else if (batch->phase == ROUTER_PHASE_DIRECT) {
-        /* The router reads values one by one, and writes each key once. That may fit. */
-        batch->first->traits |= ROUTER_COMPUTES;
-        router_attempt_free(batch);
-    } else if (batch->has_fetched_ahead && batch->has_too_many_bytes) {
-        batch->first->traits |= ROUTER_FETCHES_ON_DEMAND;
-        router_attempt_free(batch);
-    } else if (batch->phase == ROUTER_PHASE_COMMITTING && !router_batch_is_long(batch) &&
-               router_batch_go_long(batch)) {
-        router_attempt_free(batch); /* Its commit may fit into parts. */
-    } else {
-        end_too_large(batch);
+    return failure;
+}
+
+/* Frees the batch, so that its transactions wait for the scheduler again. If they have timed out together,
+ * only those with time left do. */
+static void repeat(struct router_batch *batch, enum router_retry reason)
+{
+    struct router *router = batch->router;
+    const struct router_outcome failure = failure_of(batch);
+    bool has_timed_out =
+        reason == ROUTER_RETRY_SHARED_FAILURE && failure.type == ROUTER_NOTHING_DONE;
+    struct router_transaction *next = has_timed_out ? batch->first : NULL;
+    router_retry_prepare(batch, reason);
+    router_attempt_free(batch);
+    for (struct router_transaction *at; (at = next) != NULL;) {
+        next = at->next_in_batch;
+        if (at->deadline_us <= router->now_us)
+            conclude(router, at, &failure);
     }
+}
+
+static void repeat_or_end(struct router_batch *batch)
+{
+    enum router_retry reason = router_retry_reason(batch);
+    const struct router_outcome failure = failure_of(batch);
+    /* Transactions share an error only if their outcome is unknown. */
+    TORC_ASSERT(reason != ROUTER_RETRY_NONE || batch->count == 1 || failure.type == ROUTER_UNKNOWN);
+    if (reason != ROUTER_RETRY_NONE)
+        repeat(batch, reason);
+    else if (failure.type != 0)
+        end(batch, &failure);
+    else
+        end_too_large(batch);
 }
 
 /* ---- Going on ---- */
@@ -201,6 +175,7 @@ static void begin(struct router_batch *batch)
     for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
         batch->first->call->is_shared |= at->call->connection != batch->first->call->connection;
         deadline_renew(batch->router, at);
+        TORC_ASSERT(at->batch == NULL && !at->is_withdrawn);
         at->batch = batch;
         at->is_void = at->has_taken = at->has_written = false;
         if (!TORC_MUTANT(RERUN_KEEPS_REPLY))
@@ -277,51 +252,52 @@ static bool computes_past_deadline(const struct router_batch *batch)
            current->statements.list[batch->statement].command->script == ROUTER_NO_SCRIPT;
 }
 
-void router_attempt_advance(struct router_batch *batch)
+/* Does the work of a batch that has no setback, until it waits, yields or breaks up. */
+static void go_on(struct router_batch *batch)
 {
-    static const struct router_outcome unwanted = {
-        .type = ROUTER_REFUSED, .status = TORC_BUSY, .reason = "its client has left"};
-    TORC_ASSERT(batch->pending == 0);
-    if (computes_for_nobody(batch)) {
-        end(batch, &unwanted);
-        return;
-    }
-    if (computes_past_deadline(batch))
-        router_batch_time_out(batch, "the router did not finish computing it");
-    if (batch->first != NULL && router_batch_is_long(batch) && batch->failure.type == 0)
-        long_deadline_renew(batch);
-    if (router_withdrawal_breaks_up(batch)) {
-        router_attempt_free(batch);
-        return;
-    }
-    if (batch->failure.type != 0 || batch->overflows) {
-        fail(batch);
-        return;
-    }
-    if (batch->conflicts)
-        router_optimistic_remember(batch);
-    if (batch->conflicts || batch->is_displaced || batch->merged_into != NULL) {
-        router_attempt_free(batch);
-        return;
-    }
-    if (router_batch_is_in_last_phase(batch)) {
-        if (!router_catalog_holds(batch))
-            end(batch, NULL);
-        return;
-    }
     batch->pending = 1; /* An outcome may come at once, and must not make the batch ready yet. */
     if (batch->phase == ROUTER_PHASE_FORMING)
         begin(batch);
     resume(batch);
     enum router_progress progress = /* It is still FORMING if it has failed at once. */
         batch->phase == ROUTER_PHASE_FORMING ? ROUTER_WAITS : router_phase_advance(batch);
+    TORC_ASSERT((progress == ROUTER_LEAVES) == (batch->leaves_for != ROUTER_RETRY_NONE));
+    if (progress == ROUTER_DONE || progress == ROUTER_WAITS) {
+        router_batch_settle(batch, NULL);
+        return;
+    }
+    TORC_ASSERT(batch->pending == 1);
+    batch->pending = 0;
     if (progress == ROUTER_LEAVES) {
-        router_attempt_free(batch);
-    } else if (progress == ROUTER_YIELDS) {
-        batch->pending = 0;
+        repeat(batch, batch->leaves_for);
+    } else {
         batch->yielded_us = batch->router->now_us;
         router_batch_list_append(&router_transactions_of(batch->router)->yielded, batch);
-    } else {
-        router_batch_settle(batch, NULL);
     }
+}
+
+void router_attempt_advance(struct router_batch *batch)
+{
+    static const struct router_outcome unwanted = {
+        .type = ROUTER_REFUSED, .status = TORC_BUSY, .reason = "its client has left"};
+    TORC_ASSERT(batch->pending == 0);
+    TORC_ASSERT((batch->first == NULL) == (batch->merged_into != NULL));
+    if (batch->merged_into != NULL) {
+        router_attempt_free(batch);
+        return;
+    }
+    if (computes_for_nobody(batch)) {
+        end(batch, &unwanted);
+        return;
+    }
+    if (computes_past_deadline(batch))
+        router_batch_time_out(batch, "the router did not finish computing it");
+    if (router_batch_is_long(batch) && batch->failure.type == 0)
+        long_deadline_renew(batch);
+    if (router_batch_setback(batch) != ROUTER_SETBACK_NONE)
+        repeat_or_end(batch);
+    else if (!router_batch_is_in_last_phase(batch))
+        go_on(batch);
+    else if (!router_catalog_holds(batch))
+        end(batch, NULL);
 }

@@ -1,7 +1,7 @@
 /*
- * router/transaction/attempt -- one attempt of a batch: begins it, keeps its deadline, and decides
- * what becomes of its transactions. Outcomes only make a batch ready. It goes on at the end of the
- * turn, so no transaction begins or ends inside the courier.
+ * router/transaction/attempt -- one attempt of a batch: begins it, keeps its deadline, and ends its transactions
+ * or has them run again (retry.h). Outcomes only make a batch ready. It goes on at the end of the turn, so no
+ * transaction begins or ends inside the courier.
  */
 #ifndef TORC_ROUTER_TRANSACTION_ATTEMPT_H
 #define TORC_ROUTER_TRANSACTION_ATTEMPT_H

@@ -124,11 +124,12 @@ static void phase_check(const struct router_batch *batch)
 static void batch_check(const struct router_batch *batch, struct census *census)
 {
     const struct router_transactions *all = router_transactions_of(batch->router);
-    bool is_sound = batch->failure.type == 0 && !batch->overflows && !batch->conflicts;
+    bool is_sound = router_batch_setback(batch) == ROUTER_SETBACK_NONE;
     members_check(batch);
     pending_check(batch);
     phase_check(batch);
     router_workspace_check(&batch->space, is_sound && batch->pending == 0);
+    TORC_ASSERT(batch->leaves_for == ROUTER_RETRY_NONE);
     TORC_ASSERT(batch->overflows || batch->lacked_room == 0);
     TORC_ASSERT(batch != all->outside_pool || batch->pooled_size == 0);
     /* A client must not get an error for a transaction that has taken effect. */

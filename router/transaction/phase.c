@@ -60,7 +60,7 @@ static enum router_progress running_advance(struct router_batch *batch)
 {
     router_staging_note_reads(batch, false /* are_under_way */);
     if (router_optimistic_makes_room(batch))
-        return ROUTER_LEAVES;
+        return router_batch_leave(batch, ROUTER_RETRY_OTHERS_WAIT);
     enum router_progress progress = router_optimistic_run(batch);
     if (progress != ROUTER_DONE)
         return progress;

@@ -6,6 +6,7 @@
 #include "router/command/key/call.h"
 #include "router/transaction/attempt.h"
 #include "router/transaction/code/catalog.h"
+#include "router/transaction/retry.h"
 #include "router/transaction/run/pool.h"
 #include "router/transaction/run/slices.h"
 #include "router/transaction/commit/staging.h"
@@ -126,6 +127,16 @@ void router_transactions_wake(void *router, uint64_t token)
     router_waiters_wake(router, token);
 }
 
+const char *router_transactions_retries(const struct router *router, size_t index,
+                                        uint64_t *ret_count)
+{
+    size_t reason = ROUTER_RETRY_NONE + 1 + index;
+    if (reason >= ROUTER_RETRY_COUNT)
+        return NULL;
+    *ret_count = router_transactions_of(router)->retries[reason];
+    return router_retry_name((enum router_retry)reason);
+}
+
 /* ---- Claims ---- */
 
 /* Claims with equal hashes share a place. A pass has reserved all its places, so none moves. */
@@ -183,6 +194,8 @@ static bool claims_keys(const struct router *router, const struct router_transac
 /* Moves the transactions of `from` behind those of `to`. */
 static void merge(struct router_batch *to, struct router_batch *from)
 {
+    TORC_ASSERT(to->phase == ROUTER_PHASE_FORMING && from->phase == ROUTER_PHASE_FORMING);
+    TORC_ASSERT(to->merged_into == NULL && from->merged_into == NULL);
     to->last->next_in_batch = from->first;
     to->last = from->last;
     to->count += from->count;
@@ -280,6 +293,7 @@ static bool join(struct router *router, struct router_transaction *transaction)
         router_pool_enter(batch, transaction);
         router_batch_list_append(&all->ready, batch);
     }
+    TORC_ASSERT(batch->phase == ROUTER_PHASE_FORMING && batch->count < count_max);
     if (company != NULL)
         company->batch = batch;
     *(batch->first != NULL ? &batch->last->next_in_batch : &batch->first) = transaction;

@@ -32,6 +32,11 @@ bool router_transactions_notify(const struct router *router, const struct router
 /* For the courier's sink. */
 void router_transactions_wake(void *router, uint64_t token);
 
+/* Returns the name of the reason with this index (retry.c), and how often it has made a batch run again. NULL:
+ * there is no such reason. */
+const char *router_transactions_retries(const struct router *router, size_t index,
+                                        uint64_t *ret_count);
+
 /* Goes on with the transactions that have their answers, and with long scripts. Once in a turn. */
 void router_transactions_resume(struct router *router);
 /* Begins the transactions that need not wait any more. Returns when the next turn is due. */

@@ -168,18 +168,14 @@ static bool wants_group_without_leader(const struct router_batch *batch)
 /* Clients that share a batch get their replies together. The quickest of them then begin a batch, and
  * the others would wait for its commit. That wait is longer than a second read of its keys. So a batch for
  * which many transactions wait breaks up before its run, and forms anew with them. Each transaction does that only once. */
-bool router_optimistic_makes_room(struct router_batch *batch)
+bool router_optimistic_makes_room(const struct router_batch *batch)
 {
-    struct router_transaction *first = batch->first;
+    const struct router_transaction *first = batch->first;
     bool pays = batch->waiting_count >= WAITING_MIN && batch->waiting_count >= batch->count &&
                 2 * batch->count <= batch->count_max && 2 * batch->size <= ROUTER_BATCH_SIZE_MAX;
     bool has_run = batch->current != first || batch->statement != 0 || batch->eval.script != NULL ||
                    batch->walk != NULL || batch->slices != NULL;
-    if (!pays || has_run || first->has_made_room || first->is_slow || batch->reserve_ms != 0)
-        return false;
-    for (struct router_transaction *at = first; at != NULL; at = at->next_in_batch)
-        at->has_made_room = true;
-    return true;
+    return pays && !has_run && !first->has_made_room && !first->is_slow && batch->reserve_ms == 0;
 }
 
 /* ---- The run ---- */
@@ -280,7 +276,7 @@ enum router_progress router_optimistic_run(struct router_batch *batch)
         batch->statement = 0;
     }
     if (router_scout_ends(batch, progress))
-        return ROUTER_LEAVES;
+        return router_batch_leave(batch, ROUTER_RETRY_GUESSED);
     if (progress == ROUTER_WAITS && has_run && !batch->overflows) {
         router_pages_ahead_want(batch);
         router_collections_scout(batch);

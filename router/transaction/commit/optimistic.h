@@ -23,7 +23,7 @@ void router_optimistic_begin(struct router_batch *batch);
 /* Reserves the wanted keys of the next group. False: there is no further group. */
 bool router_optimistic_reserve_next(struct router_batch *batch);
 /* Whether the batch should break up before its run, so that the transactions that wait for it can join. */
-bool router_optimistic_makes_room(struct router_batch *batch);
+bool router_optimistic_makes_room(const struct router_batch *batch);
 
 /* ---- The run ---- */
 

@@ -33,12 +33,15 @@ bool router_withdrawal_is_due(const struct router *router, const struct router_c
     return may_have_run ? count == batch->count : count > 0;
 }
 
-bool router_withdrawal_breaks_up(struct router_batch *batch)
+bool router_withdrawal_has_happened(const struct router_batch *batch)
+{
+    return batch->failure.reason == router_outcome_withdrawn().reason;
+}
+
+void router_withdrawal_mark(struct router_batch *batch)
 {
     struct router_transaction *at;
     size_t count = batch->count;
-    if (batch->failure.reason != router_outcome_withdrawn().reason)
-        return false;
     for (at = batch->first; at != NULL; at = at->next_in_batch) {
         at->is_withdrawn = is_unwanted(batch->router, at, false /* may_have_run */);
         count -= at->is_withdrawn;
@@ -46,7 +49,6 @@ bool router_withdrawal_breaks_up(struct router_batch *batch)
     /* Further scripts of the departed client must not join the others, and break up their batch again. */
     for (at = batch->first; at != NULL; at = at->next_in_batch)
         at->batch_count_max = base_earlier(at->batch_count_max, count > 0 ? count : 1);
-    return true;
 }
 
 static void transaction_end(struct router *router, struct router_transaction *transaction)

@@ -17,8 +17,10 @@
 bool router_withdrawal_is_due(const struct router *router, const struct router_call *call,
                               bool may_have_run);
 
-/* True: the courier has withdrawn the batch's commit, and the caller must free the batch. */
-bool router_withdrawal_breaks_up(struct router_batch *batch);
+/* Whether the courier has withdrawn the batch's commit. */
+bool router_withdrawal_has_happened(const struct router_batch *batch);
+/* Marks the transactions of such a batch that must not run again. */
+void router_withdrawal_mark(struct router_batch *batch);
 
 /* Ends the withdrawn transactions that are in no batch. */
 void router_withdrawals_end(struct router *router);

@@ -1,5 +1,6 @@
 #include "router/transaction/run/pool.h"
 
+#include "base/assert.h"
 #include "router/transaction/run/slices.h"
 
 /* A workspace of this size never waits. It is bounded as part of its client's memory. */
@@ -13,6 +14,7 @@ static bool has_room(const struct router *router, size_t size)
 static void count(struct router_batch *batch, size_t size)
 {
     struct router_transactions *all = router_transactions_of(batch->router);
+    TORC_ASSERT(all->pool_size >= batch->pooled_size);
     all->pool_size = all->pool_size - batch->pooled_size + size;
     batch->pooled_size = size;
 }
@@ -25,6 +27,7 @@ bool router_pool_admits(const struct router *router, const struct router_transac
 
 void router_pool_enter(struct router_batch *batch, const struct router_transaction *transaction)
 {
+    TORC_ASSERT(router_pool_admits(batch->router, transaction));
     if (transaction->room == 0 || has_room(batch->router, transaction->room))
         count(batch, transaction->room);
     else
@@ -42,6 +45,7 @@ void router_pool_leave(struct router_batch *batch)
 bool router_pool_holds(struct router_batch *batch)
 {
     size_t size = batch->space.size + batch->space.spare.capacity;
+    TORC_ASSERT(batch->phase == ROUTER_PHASE_RUNNING); /* A commit needs the values. */
     if (size <= batch->pooled_size || size <= SMALL_SIZE_MAX ||
         router_transactions_of(batch->router)->outside_pool == batch)
         return true;
@@ -63,6 +67,7 @@ bool router_pool_holds(struct router_batch *batch)
 void router_pool_wait(struct router_batch *batch)
 {
     struct router_transaction *transaction = batch->first;
+    TORC_ASSERT(batch->count == 1 && batch->lacked_room > 0);
     transaction->room = transaction->room == 0 ? 2 * batch->lacked_room
                                                : batch->router->config.transaction_size_max + 1;
 }

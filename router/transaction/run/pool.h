@@ -18,7 +18,7 @@ void router_pool_leave(struct router_batch *batch);
 /* Counts the workspace of a batch that has not sent its commit. False: the batch overflows, and its
  * values are freed. A paused command is stopped before, and no other may be in the middle of its run. */
 bool router_pool_holds(struct router_batch *batch);
-/* Has the one transaction of a batch that lacks room wait for memory. The caller frees the batch. */
+/* Has the one transaction of a batch that lacks room wait for memory. */
 void router_pool_wait(struct router_batch *batch);
 
 #endif /* TORC_ROUTER_TRANSACTION_RUN_POOL_H */

@@ -169,8 +169,12 @@ bool router_scout_ends(struct router_batch *batch, enum router_progress progress
         progress == ROUTER_YIELDS && (++batch->guessing_yields > YIELDS_MAX ||
                                       (batch->guess_count > GUESSES_MAX &&
                                        batch->guess_count > GUESSES_FOR_A_KEY * batch->read_count));
-    if (progress != ROUTER_DONE && !is_endless)
-        return false;
+    return progress == ROUTER_DONE || is_endless;
+}
+
+void router_scout_keep_keys(struct router_batch *batch)
+{
+    TORC_ASSERT(batch->guess_count > 0);
     bool is_last = batch->guess_count < GUESSES_MIN && batch->count < ROUTER_CROWDED_COUNT;
     uint32_t runs = is_last ? RUNS_MAX : batch->first->guessed_runs + 1;
     for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
@@ -179,19 +183,21 @@ bool router_scout_ends(struct router_batch *batch, enum router_progress progress
     }
     keys_remember(&batch->space, &batch->first->last_keys);
     batch->first->has_guessed_keys = true;
-    return true;
 }
 
-bool router_scout_gives_up(struct router_batch *batch)
+bool router_scout_may_have_added_keys(const struct router_batch *batch)
 {
-    struct router_transaction *transaction = batch->first;
     /* A commit has only the keys that the run has used, unless the batch has reserved all. */
     bool is_own_size = router_batch_has_run(batch) && batch->reserved_group == 0;
-    if (batch->guess_count == 0 && (!transaction->has_guessed_keys || is_own_size))
-        return false;
+    return batch->guess_count > 0 || (batch->first->has_guessed_keys && !is_own_size);
+}
+
+void router_scout_give_up(struct router_batch *batch)
+{
+    struct router_transaction *transaction = batch->first;
+    TORC_ASSERT(batch->count == 1);
     transaction->guessed_runs = RUNS_MAX;
     transaction->has_guessed_keys = false;
     base_builder_fini(&transaction->last_keys);
     base_builder_fini(&transaction->stops);
-    return true;
 }

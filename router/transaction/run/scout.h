@@ -21,11 +21,13 @@ bool router_scout_guess(struct router_batch *batch);
 /* Takes the progress of a script's command. Turns a stop for pages into DONE if it guesses the reply. */
 enum router_progress router_scout_after_call(const struct router_execution *execution,
                                              enum router_progress progress);
-/* Call it whenever a batch has stopped running. True: a run with guesses has ended, and the caller must
- * free the batch, so that its transactions run again. */
+/* Call it whenever a batch has stopped running. True: a run with guesses has ended, and the batch must break up. */
 bool router_scout_ends(struct router_batch *batch, enum router_progress progress);
-/* The batch of one transaction has overflown. True: wrongly guessed keys may be the cause, and the caller
- * must free the batch, so that the transaction runs again without them. */
-bool router_scout_gives_up(struct router_batch *batch);
+/* Has the next run read all keys of such a run at its start. */
+void router_scout_keep_keys(struct router_batch *batch);
+/* Whether wrong guesses may be the reason why a batch has overflown. */
+bool router_scout_may_have_added_keys(const struct router_batch *batch);
+/* Has the only transaction of the batch forget its guesses, and make no more. */
+void router_scout_give_up(struct router_batch *batch);
 
 #endif /* TORC_ROUTER_TRANSACTION_RUN_SCOUT_H */

@@ -22,6 +22,14 @@ void router_batch_list_append(struct router_batch_list *list, struct router_batc
 
 /* ---- States ---- */
 
+enum router_progress router_batch_leave(struct router_batch *batch, enum router_retry reason)
+{
+    TORC_ASSERT(batch->phase == ROUTER_PHASE_RUNNING);
+    TORC_ASSERT(batch->leaves_for == ROUTER_RETRY_NONE);
+    batch->leaves_for = reason;
+    return ROUTER_LEAVES;
+}
+
 void router_batch_fail(struct router_batch *batch, struct router_outcome failure)
 {
     bool may_have_written = batch->failure.type == ROUTER_UNKNOWN &&
@@ -122,15 +130,14 @@ bool router_batch_is_spent(const struct router_batch *batch)
 
 bool router_batch_go_alone(struct router_batch *batch)
 {
-    /* A wrong guess may have made the script slow. So the batch first runs again without guesses (scout.c). */
-    if (batch->guess_count > 0 && batch->count > 1) {
-        for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch)
-            at->guesses_only_alone = true;
+    if (batch->count > 1) {
+        (void)router_batch_leave(batch, batch->guess_count > 0 ? ROUTER_RETRY_SLOW_GUESS
+                                                               : ROUTER_RETRY_SLOW);
         return false;
     }
     router_transactions_of(batch->router)->changed |= !batch->current->is_slow;
     batch->current->is_slow = true;
-    return batch->count == 1;
+    return true;
 }
 
 /* ---- Requests ---- */

@@ -68,8 +68,9 @@ struct router_batch {
     bool has_too_many_bytes;       /* Its workspace has passed transaction_size_max. */
     size_t
         lacked_room; /* Not 0: it overflows only because the pool had no room for so many bytes. */
-    bool is_displaced; /* Its script has lost its place, so it must run again. */
-    uint64_t offsets;  /* DIRECT: the sum of the offsets at which it writes into values. */
+    bool is_displaced;            /* Its script has lost its place, so it must run again. */
+    enum router_retry leaves_for; /* The reason behind ROUTER_LEAVES. */
+    uint64_t offsets; /* DIRECT: the sum of the offsets at which it writes into values. */
     struct router_results results; /* KEY_BY_KEY. */
 
     struct router_workspace space;
@@ -121,7 +122,7 @@ enum router_progress {
     ROUTER_DONE,
     ROUTER_WAITS,  /* For rows or a walk. Nothing has changed, and the same call comes again. */
     ROUTER_YIELDS, /* Other clients come first, then the same call comes again. */
-    ROUTER_LEAVES, /* The batch breaks up: the present transaction must run alone, or has guessed. */
+    ROUTER_LEAVES, /* The batch breaks up, and its transactions run again (router_batch_leave). */
 };
 
 /* One command that runs on the workspace of a batch. */
@@ -150,6 +151,26 @@ static inline bool router_batch_is_in_last_phase(const struct router_batch *batc
            batch->phase == ROUTER_PHASE_STAGED;
 }
 
+/* What keeps an attempt from going on. If it has several, the first one counts. */
+enum router_setback {
+    ROUTER_SETBACK_NONE = 0,
+    ROUTER_SETBACK_FAILURE = 1,
+    ROUTER_SETBACK_OVERFLOW = 2,
+    ROUTER_SETBACK_CONFLICT = 4,
+    ROUTER_SETBACK_DISPLACEMENT = 8,
+};
+
+static inline enum router_setback router_batch_setback(const struct router_batch *batch)
+{
+    return batch->failure.type != 0 ? ROUTER_SETBACK_FAILURE
+           : batch->overflows       ? ROUTER_SETBACK_OVERFLOW
+           : batch->conflicts       ? ROUTER_SETBACK_CONFLICT
+           : batch->is_displaced    ? ROUTER_SETBACK_DISPLACEMENT
+                                    : ROUTER_SETBACK_NONE;
+}
+
+/* Notes why a running batch must break up, and returns LEAVES. The caller must pass that on to attempt.c. */
+enum router_progress router_batch_leave(struct router_batch *batch, enum router_retry reason);
 /* Has the attempt fail as soon as its requests have ended. This replaces an earlier failure. */
 void router_batch_fail(struct router_batch *batch, struct router_outcome failure);
 /* The same with the type NOTHING_DONE. `reason` may be NULL. */
@@ -165,7 +186,7 @@ void router_batch_count_size(struct router_batch *batch, size_t size);
 bool router_batch_overflows(struct router_batch *batch);
 /* Whether the batch has run for so long that it must yield. */
 bool router_batch_is_spent(const struct router_batch *batch);
-/* Marks the present transaction as slow, unless a guess may be the cause. False: its batch must break up. */
+/* Marks the present transaction as slow. False: it is not alone, and the caller must return LEAVES. */
 bool router_batch_go_alone(struct router_batch *batch);
 
 /* A transaction with many keys or bytes becomes *long*. It then runs alone, has long_timeout_ms for all its

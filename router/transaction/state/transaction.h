@@ -43,6 +43,29 @@ enum router_code_needs {
     ROUTER_NEEDS_FUNCTIONS = 4,
 };
 
+/* Why the transactions of a batch run again. The table in retry.c says what each reason means, and what follows.
+ * If several apply, the first one counts. */
+enum router_retry {
+    ROUTER_RETRY_NONE,
+    ROUTER_RETRY_WITHDRAWN,
+    ROUTER_RETRY_SHARED_FAILURE,
+    ROUTER_RETRY_LOCK_WAIT,
+    ROUTER_RETRY_POOL_FULL,
+    ROUTER_RETRY_GUESS_TOO_LARGE,
+    ROUTER_RETRY_LIMITS_CHANGED,
+    ROUTER_RETRY_COMMAND_TOO_LARGE,
+    ROUTER_RETRY_REQUEST_TOO_LARGE,
+    ROUTER_RETRY_PREFETCH_TOO_LARGE,
+    ROUTER_RETRY_COMMIT_TOO_LARGE,
+    ROUTER_RETRY_CONFLICT,
+    ROUTER_RETRY_DISPLACED,
+    ROUTER_RETRY_OTHERS_WAIT,
+    ROUTER_RETRY_GUESSED,
+    ROUTER_RETRY_SLOW_GUESS,
+    ROUTER_RETRY_SLOW,
+    ROUTER_RETRY_COUNT,
+};
+
 struct router_claim {
     uint64_t hash;
     uint32_t group; /* 0: not known. */
@@ -73,8 +96,8 @@ struct router_transaction {
     size_t
         room; /* The bytes of the pool that its next run waits for (pool.c). 0: it does not wait. */
     bool was_displaced;      /* Its script has lost its place once (eval.c). */
-    bool guesses_only_alone; /* A run with guesses has broken up its batch (batch.c). */
-    bool has_made_room; /* It has left a batch once, so that others could join it (optimistic.c). */
+    bool guesses_only_alone; /* A run with guesses has broken up its batch (retry.c). */
+    bool has_made_room;      /* It has left a batch once, so that others could join it (retry.c). */
     uint32_t conflicts;
     /* The keys that its last batch had, as encoded reads, and how long that batch took. */
     struct base_builder last_keys;
@@ -130,7 +153,8 @@ struct router_transactions {
     /* By the hash of a collection's key: until when batches reserve it at once, since it had a conflict. */
     uint64_t contended_us[ROUTER_CONTENDED_COUNT];
     struct router_suffixes suffixes[ROUTER_SUFFIXED_SCRIPTS]; /* By the hash of a script. */
-    struct base_builder ops; /* For the request that is being made. */
+    uint64_t retries[ROUTER_RETRY_COUNT]; /* For the metric transaction_retries_total. */
+    struct base_builder ops;              /* For the request that is being made. */
 };
 
 static inline struct router_transactions *router_transactions_of(const struct router *router)

@@ -291,10 +291,12 @@ torc_unit_test(
         "transaction/commit/key_by_key_test.c",
         "transaction/commit/optimistic_test.c",
         "transaction/phase_test.c",
+        "transaction/retry_test.c",
         "transaction/run/listing_test.c",
     ],
     deps = [
         ":with_shard",
+        "//monitor",
         "//router/transaction",
     ],
 )

@@ -27,7 +27,7 @@ void router_attempt_free(struct router_batch *batch)
     router_staging_end(batch);
     router_pool_leave(batch);
     base_builder_fini(&batch->eval.reply);
-    router_statements_fini(&batch->foreseen);
+    router_statements_fini(&batch->prediction.foreseen);
     router_workspace_fini(&batch->space);
     base_free(router->allocator, batch, sizeof(*batch));
 }

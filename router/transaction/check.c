@@ -69,7 +69,7 @@ static void run_through_check(const struct router_batch *batch)
 {
     TORC_ASSERT(batch->current == NULL && is_between_commands(batch));
     TORC_ASSERT(batch->walk == NULL || batch->first->is_void);
-    TORC_ASSERT(batch->guess_count == 0);
+    TORC_ASSERT(batch->prediction.guess_count == 0);
     TORC_ASSERT(!batch->is_displaced);
 }
 

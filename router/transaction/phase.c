@@ -65,7 +65,7 @@ static enum router_progress running_advance(struct router_batch *batch)
     if (progress != ROUTER_DONE)
         return progress;
     TORC_ASSERT(batch->current == NULL);
-    TORC_ASSERT(batch->guess_count == 0);
+    TORC_ASSERT(batch->prediction.guess_count == 0);
     if (router_optimistic_commits_in_parts(batch)) {
         enter(batch, ROUTER_PHASE_STAGING);
         router_staging_begin(batch);

@@ -6,7 +6,7 @@
 #include "router/transaction/commit/staging.h"
 #include "router/transaction/commit/withdrawal.h"
 #include "router/transaction/run/pool.h"
-#include "router/transaction/run/scout.h"
+#include "router/transaction/run/predictor.h"
 
 /* ---- When a reason applies ---- */
 
@@ -133,7 +133,7 @@ static const struct reason {
         {"pool_full", OVERFLOW, has_lacked_room, router_pool_wait},
     /* After a wrong guess, a script may name far more keys than it really needs. */
     [ROUTER_RETRY_GUESS_TOO_LARGE] =
-        {"guess_too_large", OVERFLOW, router_scout_may_have_added_keys, router_scout_give_up},
+        {"guess_too_large", OVERFLOW, router_predictor_may_have_added_keys, router_predictor_give_up},
     /* The batch began before the router knew the present limits. */
     [ROUTER_RETRY_LIMITS_CHANGED] =
         {"limits_changed", OVERFLOW, has_old_limits, NULL},
@@ -162,7 +162,7 @@ static const struct reason {
         {"others_wait", IN_THE_RUN, NULL, make_room_only_once},
     /* A run with guesses never commits. It has shown which keys to read. */
     [ROUTER_RETRY_GUESSED] =
-        {"guessed", IN_THE_RUN, NULL, router_scout_keep_keys},
+        {"guessed", IN_THE_RUN, NULL, router_predictor_keep_keys},
     /* A script holds up its batch, but a wrong guess may have made it slow. */
     [ROUTER_RETRY_SLOW_GUESS] =
         {"slow_guess", IN_THE_RUN, NULL, guess_only_alone},

@@ -8,6 +8,7 @@
 #include "router/transaction/code/catalog.h"
 #include "router/transaction/retry.h"
 #include "router/transaction/run/pool.h"
+#include "router/transaction/run/predictor.h"
 #include "router/transaction/run/slices.h"
 #include "router/transaction/commit/staging.h"
 #include "router/transaction/state/events.h"
@@ -40,6 +41,7 @@ struct router_transactions *router_transactions_new(const struct base_allocator 
     all->ops = base_builder_empty(allocator);
     all->catalog = router_catalog_new(allocator);
     all->waiters = router_waiters_new(allocator);
+    all->predictor = router_predictor_new(allocator);
     all->claimed_by_hash = base_hash_table_empty(allocator);
     return all;
 }
@@ -49,6 +51,7 @@ void router_transactions_free(const struct base_allocator *allocator,
 {
     router_catalog_free(all->catalog);
     router_waiters_free(all->waiters);
+    router_predictor_free(allocator, all->predictor);
     router_slices_free(all->spare_slices);
     base_builder_fini(&all->ops);
     base_hash_table_fini(&all->claimed_by_hash);

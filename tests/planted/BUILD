@@ -28,7 +28,7 @@ WRAPPED_ELSEWHERE = [
     "router_group_welcome",
     "router_request_list_append",
     "router_request_list_remove",
-    "router_scout_ends",
+    "router_predictor_ends_run",
     "router_statements_take",
     "router_sweep_open",
     "router_waiter_parks",

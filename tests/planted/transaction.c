@@ -3,7 +3,7 @@
 #include "base/mutant.h"
 #include "router/transaction/attempt.h"
 #include "router/transaction/blocking/waiters.h"
-#include "router/transaction/run/scout.h"
+#include "router/transaction/run/predictor.h"
 #include "tests/planted/wrap.h"
 
 WRAP(router_statements_take);
@@ -43,14 +43,15 @@ const struct wire_result *wrapped_router_workspace_run(struct router_workspace *
     return result;
 }
 
-WRAP(router_scout_ends);
-bool wrapped_router_scout_ends(struct router_batch *batch, enum router_progress progress)
+WRAP(router_predictor_ends_run);
+bool wrapped_router_predictor_ends_run(struct router_batch *batch, enum router_progress progress)
 {
     if (!TORC_MUTANT(GUESS_COMMITTED) || progress != ROUTER_DONE)
-        return real_router_scout_ends(batch, progress);
+        return real_router_predictor_ends_run(batch, progress);
     for (size_t i = 0; i < batch->space.count; i++)
         batch->space.rows[i]->observed &= batch->space.rows[i]->guessed == ROUTER_DEPTH_NONE;
-    batch->guess_count = 0; /* Otherwise an assertion would notice the bug before the checkers. */
+    batch->prediction.guess_count =
+        0; /* Otherwise an assertion would notice the bug before the checkers. */
     return false;
 }
 

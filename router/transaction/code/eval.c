@@ -9,7 +9,7 @@
 #include "router/transaction/run/execute.h"
 #include "router/transaction/code/functions.h"
 #include "router/transaction/code/scripts.h"
-#include "router/transaction/run/scout.h"
+#include "router/transaction/run/predictor.h"
 #include "router/transaction/run/slices.h"
 
 enum {
@@ -212,7 +212,7 @@ static enum router_progress call(struct router_batch *batch)
     } else {
         const struct router_execution execution = {batch, &statement, eval->step.protocol,
                                                    &eval->reply};
-        return router_scout_after_call(&execution, router_execute(&execution));
+        return router_predictor_after_call(&execution, router_execute(&execution));
     }
     return ROUTER_DONE;
 }
@@ -229,7 +229,7 @@ static enum router_progress abandon(struct router_batch *batch, struct base_byte
     batch->current->reply.size = 0;
     base_builder_append(&batch->current->reply, reply);
     if (batch->eval.killed) /* It must not run again, whatever has become of its keys. */
-        batch->read_count = batch->reserved_group = batch->guess_count = 0;
+        batch->read_count = batch->reserved_group = batch->prediction.guess_count = 0;
     router_eval_end(batch);
     return ROUTER_DONE;
 }
@@ -241,7 +241,7 @@ static enum router_progress steps_run(const struct router_execution *execution)
     do {
         enum router_progress progress =
             eval->step.state == ROUTER_SCRIPT_CALLS ? call(batch) : ROUTER_DONE;
-        while (progress == ROUTER_WAITS && router_scout_guess(batch))
+        while (progress == ROUTER_WAITS && router_predictor_at_script_stop(batch))
             progress = call(batch);
         if (progress != ROUTER_DONE)
             return progress;

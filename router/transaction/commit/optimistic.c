@@ -4,14 +4,12 @@
 #include "base/hash.h"
 #include "base/hlc.h"
 #include "base/mutant.h"
-#include "router/transaction/run/collections.h"
 #include "router/transaction/commit/commit.h"
 #include "router/transaction/code/eval.h"
 #include "router/transaction/run/execute.h"
-#include "router/transaction/run/pages_ahead.h"
 #include "router/transaction/run/pool.h"
 #include "router/transaction/commit/staging.h"
-#include "router/transaction/run/scout.h"
+#include "router/transaction/run/predictor.h"
 
 enum {
     READS_MAX = 1024, /* Under way at once. */
@@ -64,18 +62,9 @@ static void want_all(struct router_batch *batch, const struct base_builder *ops)
                               op.type == WIRE_OP_GET ? ROUTER_DEPTH_VALUE : ROUTER_DEPTH_STAT);
 }
 
-static void stops_recall(struct router_batch *batch)
-{
-    struct base_builder copy = base_builder_empty(batch->router->allocator);
-    if (batch->first->stops.size == 0 || (batch->traits & ROUTER_FETCHES_ON_DEMAND) != 0)
-        return;
-    base_builder_append(&copy, base_builder_bytes(&batch->first->stops));
-    batch->foreseen = router_statements_take(router_table(batch->router), &copy);
-}
-
 void router_optimistic_begin(struct router_batch *batch)
 {
-    stops_recall(batch);
+    router_predictor_begin(batch);
     batch->current = batch->first;
     for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
         want_all(batch, &at->watches);
@@ -267,7 +256,7 @@ enum router_progress router_optimistic_run(struct router_batch *batch)
     TORC_ASSERT(batch->phase == ROUTER_PHASE_RUNNING);
     batch->work = batch->space.copied = 0;
     if (progress == ROUTER_DONE)
-        progress = router_collections_foresee(batch);
+        progress = router_predictor_before_run(batch);
     bool has_run = progress == ROUTER_DONE;
     while (progress == ROUTER_DONE && batch->current != NULL &&
            (progress = transaction_run(batch)) == ROUTER_DONE) {
@@ -275,12 +264,10 @@ enum router_progress router_optimistic_run(struct router_batch *batch)
         batch->current = batch->current->next_in_batch;
         batch->statement = 0;
     }
-    if (router_scout_ends(batch, progress))
+    if (router_predictor_ends_run(batch, progress))
         return router_batch_leave(batch, ROUTER_RETRY_GUESSED);
-    if (progress == ROUTER_WAITS && has_run && !batch->overflows) {
-        router_pages_ahead_want(batch);
-        router_collections_scout(batch);
-    }
+    if (progress == ROUTER_WAITS && has_run && !batch->overflows)
+        router_predictor_before_reads(batch);
     if (progress == ROUTER_WAITS && batch->count > 1 && wants_group_without_leader(batch) &&
         !router_batch_go_alone(batch))
         return ROUTER_LEAVES;
@@ -303,7 +290,7 @@ static bool row_fill(struct router_batch *batch, struct router_row *row, struct 
 {
     uint64_t ahead_ms = router_courier_clock_ahead_ms(batch->router->courier, row->key);
     uint64_t ahead = base_hlc_from_ms(ahead_ms);
-    router_read_ahead_filled(batch, row, result.bytes.size);
+    router_predictor_after_read(batch, row, result.bytes.size);
     result.number = base_hlc_expiry_to_unix(result.number, ahead_ms);
     if (router_workspace_fill(&batch->space, row, &result, ahead < clock ? clock - ahead : clock))
         return true;

@@ -20,7 +20,6 @@ enum {
     SCOUTINGS_MAX = 8,
     MANY_STOPS = 3,
     POPS_AHEAD_MAX = 4096,
-    LEVELS_MAX = 16,
     SCOUTING_WORK_MAX = 8 * ROUTER_SLICE_WORK,
     OPENING_WORK = 1000,
 };
@@ -492,20 +491,13 @@ void router_collections_scout(struct router_batch *batch)
     batch->scouted_count += pace.is_stopped ? SCOUTED_MAX : count;
 }
 
-enum router_progress router_collections_foresee(struct router_batch *batch)
+size_t router_collections_scout_list(struct router_batch *batch,
+                                     const struct router_statements *statements, size_t first)
 {
     struct collection_pace pace = {.work_max = SCOUTING_WORK_MAX, .pause = scouting_stop};
-    size_t end = batch->foreseen_at;
-    if (end == batch->foreseen.count)
-        return ROUTER_DONE;
-    batch->has_fetched_ahead = true;
-    for (; end < batch->foreseen.count && !pace.is_stopped; end++)
-        statement_try(batch, batch->foreseen.list[end].command->collection,
-                      &batch->foreseen.list[end], &pace);
-    /* The same commands come again for the next level of their trees. */
-    if (batch->space.wanted == NULL || ++batch->foreseen_tries == LEVELS_MAX) {
-        batch->foreseen_at = end;
-        batch->foreseen_tries = 0;
-    }
-    return batch->space.wanted != NULL ? ROUTER_WAITS : ROUTER_YIELDS;
+    size_t end = first;
+    for (; end < statements->count && !pace.is_stopped; end++)
+        statement_try(batch, statements->list[end].command->collection, &statements->list[end],
+                      &pace);
+    return end;
 }

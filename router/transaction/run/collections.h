@@ -43,6 +43,8 @@ void router_collections_want(struct router_batch *batch, const struct router_sta
 /* A command for router_slices_begin. */
 void router_collections_run(const struct router_execution *execution);
 
+/* ---- For the predictor. These want pages, and change nothing. ---- */
+
 /* While the batch waits for one command, tries the later ones, so that one round fetches pages for all. */
 void router_collections_scout(struct router_batch *batch);
 
@@ -51,7 +53,8 @@ void router_collections_scout(struct router_batch *batch);
 void router_collections_scout_pops(struct router_batch *batch,
                                    const struct router_statement *statement);
 
-/* Before a run, fetches the pages of the commands that have lacked some in earlier runs (scout.c). */
-enum router_progress router_collections_foresee(struct router_batch *batch);
+/* Tries ONE_KEY commands from `first` on, as far as one turn may. Returns the index behind the last one. */
+size_t router_collections_scout_list(struct router_batch *batch,
+                                     const struct router_statements *statements, size_t first);
 
 #endif /* TORC_ROUTER_TRANSACTION_RUN_COLLECTIONS_H */

@@ -9,6 +9,7 @@
 #include "router/resp/reply.h"
 #include "router/transaction/run/collections.h"
 #include "router/transaction/run/listing.h"
+#include "router/transaction/run/predictor.h"
 #include "router/transaction/state/events.h"
 #include "router/transaction/run/slices.h"
 
@@ -196,7 +197,7 @@ void router_execute_want(struct router_batch *batch, const struct router_stateme
             (void)router_batch_row(batch, statement->database, statement->args[keys.first + i],
                                    ahead ? ROUTER_DEPTH_VALUE : ROUTER_DEPTH_STAT);
         if (ahead && keys.count > 0)
-            router_read_ahead_begin(batch, statement);
+            router_predictor_want(batch, statement);
     } else if (statement->command->collection != COLLECTION_NO_COMMAND ||
                (statement->command->plan != NULL &&
                 router_command_is_atomic(batch->router, statement->command, statement->args))) {

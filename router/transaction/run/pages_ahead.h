@@ -7,7 +7,7 @@
  *     also fetches the next pages, twice as many as it has met so far.
  *   - Once the stops have cost about as much as the whole collection would, the batch fetches all of it.
  *
- * scout.c serves commands that jump around in a larger collection. A page that no command uses changes no result.
+ * predictor.c serves commands that jump around in a larger collection. A page that no command uses changes no result.
  */
 #ifndef TORC_ROUTER_TRANSACTION_RUN_PAGES_AHEAD_H
 #define TORC_ROUTER_TRANSACTION_RUN_PAGES_AHEAD_H

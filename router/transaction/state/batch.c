@@ -131,8 +131,8 @@ bool router_batch_is_spent(const struct router_batch *batch)
 bool router_batch_go_alone(struct router_batch *batch)
 {
     if (batch->count > 1) {
-        (void)router_batch_leave(batch, batch->guess_count > 0 ? ROUTER_RETRY_SLOW_GUESS
-                                                               : ROUTER_RETRY_SLOW);
+        (void)router_batch_leave(batch, batch->prediction.guess_count > 0 ? ROUTER_RETRY_SLOW_GUESS
+                                                                          : ROUTER_RETRY_SLOW);
         return false;
     }
     router_transactions_of(batch->router)->changed |= !batch->current->is_slow;

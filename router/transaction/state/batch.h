@@ -39,13 +39,27 @@ struct router_eval {
     bool has_stopped; /* The command in `step` has stopped for pages. */
     /* A ZREM behind a range of a sorted set probably removes what this pop would. 0: there was no range. */
     enum collection_command_id implied_pop;
-    /* For scout.c: the first kinds of command that have stopped for pages, and a reply of each. */
+    /* For predictor.c: the first kinds of command that have stopped for pages, and a reply of each. */
     struct router_sample {
         const struct router_command *command;
         struct base_builder reply;
     } samples[ROUTER_SAMPLES_MAX];
     uint32_t slices;
     uint64_t began_us, resumed_us, computed_us;
+};
+
+/* The part of a batch that belongs to predictor.c. */
+struct router_prediction {
+    /* The row for which a script has last stopped, and that script's transaction. */
+    const struct router_row *stopped_at;
+    const struct router_transaction *stopped_in;
+    /* first->stops as it was when the batch began, the first of these commands that may lack pages, and how
+     * often that one was tried. */
+    struct router_statements foreseen;
+    size_t foreseen_at;
+    uint32_t foreseen_tries;
+    uint32_t script_stops, guessing_yields;
+    uint32_t guess_count; /* A batch with guesses never commits. */
 };
 
 /* Transactions that run one after the other, and take effect by one request. */
@@ -77,9 +91,6 @@ struct router_batch {
     size_t counted_size; /* Its part of transactions_size of the first transaction's connection. */
     size_t pooled_size;  /* Its part of the pool. */
     size_t read_count;
-    /* For read_ahead.c: the row for which a script has last stopped, and that script's transaction. */
-    const struct router_row *stopped_at;
-    const struct router_transaction *stopped_in;
     bool has_fetched_ahead; /* It has asked for values that its scripts may not need. */
     uint32_t reserve_ms, reserved_group; /* Groups up to that one were asked. */
     struct router_staging *staging;      /* NULL: it has no stages. */
@@ -97,13 +108,7 @@ struct router_batch {
     size_t command_count;         /* Commands on keys that have ended. */
     size_t page_stop_count;       /* How often a command has stopped for pages. */
     size_t scouted_count;         /* Later statements that were tried (collections.h). */
-    /* first->stops as it was when the batch began, the first of these commands that may lack pages, and how
-     * often that one was tried. */
-    struct router_statements foreseen;
-    size_t foreseen_at;
-    uint32_t foreseen_tries;
-    /* For scout.c. A batch with guesses never commits. */
-    uint32_t script_stops, guess_count, guessing_yields;
+    struct router_prediction prediction;
     struct router_call *walk;
     const char *no_time; /* Not NULL: a read had this in its outcome. */
     bool has_walked;
@@ -151,7 +156,7 @@ static inline bool router_batch_is_in_last_phase(const struct router_batch *batc
            batch->phase == ROUTER_PHASE_STAGED;
 }
 
-/* What keeps an attempt from going on. If it has several, the first one counts. */
+/* A setback keeps an attempt from going on. If it has several, the first one counts. */
 enum router_setback {
     ROUTER_SETBACK_NONE = 0,
     ROUTER_SETBACK_FAILURE = 1,

@@ -9,13 +9,12 @@
 #include "router/command/command_int.h"
 #include "router/command/key/plan.h"
 #include "router/transaction/state/statements.h"
-#include "router/transaction/state/read_ahead.h"
 
 enum {
     ROUTER_CLAIMS_MAX = 16, /* Claims only avoid conflicts, so further keys need none. */
     ROUTER_BATCH_COUNT_MAX = 256,
     /* The scripts of a queue each read the keys of their own job, and the next batch waits for this one. So a
-     * batch of so many transactions spends reads and runs to save rounds (scout.c, read_ahead.h). */
+     * batch of so many transactions spends reads and runs to save rounds (predictor.h). */
     ROUTER_CROWDED_COUNT = 8,
     ROUTER_RESERVE_FROM_CONFLICTS = 2,
     ROUTER_USED_BITS = 8192,
@@ -103,7 +102,7 @@ struct router_transaction {
     struct base_builder last_keys;
     uint64_t last_us;
     struct base_builder stops; /* Statements of its scripts that have lacked pages in any run. */
-    uint32_t guessed_runs;     /* scout.c */
+    uint32_t guessed_runs;     /* predictor.c */
     bool has_guessed_keys;     /* last_keys has come from such a run. */
     /* When it has become long (batch.h), by both clocks of the router. 0: it is not long. */
     uint64_t long_since_us, long_since_unix_us;
@@ -152,7 +151,7 @@ struct router_transactions {
     uint8_t used[ROUTER_USED_BITS / 8];
     /* By the hash of a collection's key: until when batches reserve it at once, since it had a conflict. */
     uint64_t contended_us[ROUTER_CONTENDED_COUNT];
-    struct router_suffixes suffixes[ROUTER_SUFFIXED_SCRIPTS]; /* By the hash of a script. */
+    struct router_predictor *predictor;
     uint64_t retries[ROUTER_RETRY_COUNT]; /* For the metric transaction_retries_total. */
     struct base_builder ops;              /* For the request that is being made. */
 };

@@ -27,7 +27,7 @@ enum router_depth {
 struct router_row {
     uint32_t index;
     enum router_depth wanted, read;
-    /* So much was wanted when scout.c guessed that the key is absent. */
+    /* So much was wanted when predictor.c guessed that the key is absent. */
     enum router_depth guessed;
     bool was_live; /* These three are from the first read. */
     uint64_t version, clock;
@@ -41,7 +41,8 @@ struct router_row {
     struct base_builder value;
     struct router_pages *pages;   /* NULL: none. They count only while `now` is a collection. */
     struct router_opened *opened; /* For collections.c. */
-    struct router_suffixes *predicted_for; /* Not NULL: read_ahead.c has named the row first. */
+    struct router_suffixes
+        *predicted_for; /* Not NULL: a pattern of predictor.c has named the row first. */
     /* The encoded CHECK of a WATCH, borrowed. If there is one, it is the row's check. */
     struct base_bytes watch;
     struct base_bytes key;

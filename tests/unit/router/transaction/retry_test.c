@@ -151,7 +151,7 @@ TEST(a_failure_comes_before_an_overflow_and_that_before_a_conflict)
     cr_assert_eq(SHORT(.failure = late, .overflows = true, .lacked_room = 1), ROUTER_RETRY_NONE);
     cr_assert_eq(LONG(.failure = late), ROUTER_RETRY_LOCK_WAIT);
     cr_assert_eq(LONG(.failure = late, .eval.killed = true), ROUTER_RETRY_NONE);
-    cr_assert_eq(SHORT(.overflows = true, .lacked_room = 1, .guess_count = 1),
+    cr_assert_eq(SHORT(.overflows = true, .lacked_room = 1, .prediction.guess_count = 1),
                  ROUTER_RETRY_POOL_FULL);
     cr_assert_eq(SHORT(.overflows = true, .limits.request_size_max = 1),
                  ROUTER_RETRY_LIMITS_CHANGED);

@@ -1,5 +1,4 @@
 /* Keeps the states of vnodes in memory and in rows, and so which of them the group owns. */
-#include "base/mutant.h"
 #include "shard/machine/state/state_int.h"
 
 static size_t page_count(const struct shard_machine *machine)
@@ -28,13 +27,6 @@ struct shard_vnode_state *shard_vnode_to_change(struct shard_machine *machine, u
     if (*page == NULL)
         *page = base_alloc_zero(machine->allocator, SHARD_PAGE_VNODES * sizeof(**page));
     return &(*page)[vnode % SHARD_PAGE_VNODES];
-}
-
-bool shard_vnode_owned(const struct shard_machine *machine, uint32_t vnode)
-{
-    TORC_ASSERT(vnode < shard_vnode_count(machine));
-    enum move_state state = shard_vnode_state(machine, vnode)->move.state;
-    return state == MOVE_OWNED || (state == MOVE_SEALED && TORC_MUTANT(MOVE_SEALED_SERVES));
 }
 
 bool shard_vnode_next_owned(const struct shard_machine *machine, uint32_t vnode,

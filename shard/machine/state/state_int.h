@@ -9,6 +9,7 @@
 #include "base/builder.h"
 #include "base/hlc.h"
 #include "base/key.h"
+#include "base/mutant.h"
 #include "ring/token.h"
 #include "shard/machine/format/database_table.h"
 #include "shard/machine/format/keys.h"
@@ -272,7 +273,13 @@ static inline const struct shard_vnode_state *shard_vnode_state(const struct sha
     return page == NULL ? &never_here : &page[vnode % SHARD_PAGE_VNODES];
 }
 
-bool shard_vnode_owned(const struct shard_machine *machine, uint32_t vnode);
+static inline bool shard_vnode_owned(const struct shard_machine *machine, uint32_t vnode)
+{
+    TORC_ASSERT(vnode < shard_vnode_count(machine));
+    enum move_state state = shard_vnode_state(machine, vnode)->move.state;
+    return state == MOVE_OWNED || (state == MOVE_SEALED && TORC_MUTANT(MOVE_SEALED_SERVES));
+}
+
 /* Finds the first owned vnode, starting with `vnode`. Returns false if there is none. */
 bool shard_vnode_next_owned(const struct shard_machine *machine, uint32_t vnode,
                             uint32_t *ret_vnode);

@@ -163,8 +163,11 @@ static void places_find(struct router_transactions *all,
     places->count = 0;
     if (!TORC_MUTANT(CONNECTION_UNCLAIMED))
         places->at[places->count++] = place_of(all, id * UINT64_C(0x9e3779b97f4a7c15));
+    /* Long transactions take turns only with each other. A short one must reach the shard, whose leader then
+     * leaves a gap for it. Here it would wait for all long ones that came before. */
+    uint64_t is_long = transaction->long_since_us != 0;
     for (size_t i = 0; with_keys && i < transaction->claim_count; i++)
-        places->at[places->count++] = place_of(all, transaction->claims[i].hash);
+        places->at[places->count++] = place_of(all, transaction->claims[i].hash + is_long);
 }
 
 static void places_block(const struct places *places)

@@ -22,6 +22,7 @@ cc_library(
     hdrs = [
         "clock.h",
         "feed.h",
+        "gap.h",
         "leader.h",
         "linger.h",
         "listeners.h",

@@ -236,7 +236,7 @@ static enum torc_status begin_transaction(struct shard_service *service,
     uint64_t left_ms = last_ms > stamp_ms ? last_ms - stamp_ms : 0;
     if (service->config.map->feature_level >= CLUSTER_LEVEL_DATABASES)
         shard_transactions_allow_decide(service->txns);
-    service_keep_place(service, request, now_ms);
+    shard_gap_note(shard_transactions_gap(service->txns), service->machine, request);
     return shard_transactions_begin(service->txns, request, service->groups, now_ms + left_ms);
 }
 
@@ -253,7 +253,7 @@ void service_start_write(struct shard_service *service, const struct wire_reques
     enum torc_status status = has_room ? TORC_OK : TORC_BUSY;
     if (status == TORC_OK && service_stage_gives_way(service, request, turn->now_ms)) {
         service_answer_status(service, turn, route, WIRE_CHECK_FAILED, request->number,
-                              (uint64_t)WIRE_PART_AGAIN << 32);
+                              SERVICE_PART_AGAIN);
         return;
     }
     bool spans = request->op_count > 1 && !wire_request_is_staged(request) &&

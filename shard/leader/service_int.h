@@ -115,8 +115,6 @@ struct shard_service {
     uint64_t blocked_since_ms; /* Since when the first of `blocked` is the first. */
     struct service_all_waiters waiters;
     struct service_stages_off stages_off;
-    struct service_stages_off
-        stages_behind; /* The same while short requests wait for long transactions. */
     /* Bytes of `waiting` that only finish transactions, and until when they wait for a write. */
     size_t finishing_size;
     uint64_t finish_at_ms;
@@ -221,12 +219,10 @@ bool service_queue_again(struct shard_service *service, const struct wire_reques
 /* Queues a write until it need not wait any more. */
 bool service_block(struct shard_service *service, const struct wire_request *request,
                    uint64_t now_ms, uint64_t *ret_detail);
-/* If the request must wait for a long transaction, keeps later long transactions behind it. */
-void service_keep_place(struct shard_service *service, const struct wire_request *request,
-                        uint64_t now_ms);
-/* Whether the request would open a stage for such a later transaction. */
-bool service_stage_gives_way(const struct shard_service *service,
-                             const struct wire_request *request, uint64_t now_ms);
+/* Calls shard_gap_refuses. True: the request gets WIRE_CHECK_FAILED with SERVICE_PART_AGAIN. */
+bool service_stage_gives_way(struct shard_service *service, const struct wire_request *request,
+                             uint64_t now_ms);
+#define SERVICE_PART_AGAIN ((uint64_t)WIRE_PART_AGAIN << 32)
 /* Counts a read of this slot that has to wait. Until the first one, `locked` must be false. */
 bool service_read_may_wait(struct shard_service *service, const struct service_reads *reads,
                            const struct wire_request *request, uint64_t now_ms,

@@ -25,31 +25,14 @@ enum {
     STUCK_WAITERS_MAX = 16,
     PASS_INTERVAL_MS = 250, /* Deadlines pass and locks become stuck without any event. */
     STAGES_OFF_MS = 1000,   /* Longer than a backup or a router waits before it tries again. */
-    BEHIND_MS = 400, /* Longer than a coordinator or a router pauses after it has met a lock. */
-    /* A long transaction gives way to short ones only while it is so young, since its keys may be other ones. */
-    BEHIND_AGE_MAX_US = 5000000,
 };
-
-static void stages_keep_off(const struct shard_service *service, struct service_stages_off *off,
-                            uint64_t now_ms, uint64_t for_ms)
-{
-    if (now_ms >= off->until_ms)
-        off->from_unix_us = base_hlc_to_ms(service->stamp.last) * 1000;
-    off->until_ms = now_ms + for_ms;
-}
-
-/* A request on several keys holds no lock while it waits, and a refused one has no place in any queue. Long
- * transactions that follow each other would never leave it a moment with all its keys free. */
-void service_keep_place(struct shard_service *service, const struct wire_request *request,
-                        uint64_t now_ms)
-{
-    if (shard_meets_staged_lock(service->machine, request))
-        stages_keep_off(service, &service->stages_behind, now_ms, BEHIND_MS);
-}
 
 void shard_service_drain_stages(struct shard_service *service, uint64_t now_ms)
 {
-    stages_keep_off(service, &service->stages_off, now_ms, STAGES_OFF_MS);
+    struct service_stages_off *off = &service->stages_off;
+    if (now_ms >= off->until_ms)
+        off->from_unix_us = base_hlc_to_ms(service->stamp.last) * 1000;
+    off->until_ms = now_ms + STAGES_OFF_MS;
 }
 
 void shard_service_admit_stages(struct shard_service *service)
@@ -79,8 +62,9 @@ static bool count_waiter(struct shard_service *service, struct service_waiters *
      * cannot tell its client that nothing was done. So such a write waits in its router. */
     if (is_stuck && has_stages && wire_request_writes(request) && !wire_request_is_staged(request))
         is_allowed = false;
-    if (request->op_count > 1 || !is_allowed)
-        service_keep_place(service, request, now_ms);
+    /* A read of one key that waits here runs as soon as the lock goes. */
+    if (request->op_count > 1 || wire_request_writes(request) || !is_allowed)
+        shard_gap_note(shard_transactions_gap(service->txns), service->machine, request);
     /* A CLEAR needs a moment without any lock. */
     if (has_stages && request->ops.data[0] == WIRE_OP_CLEAR)
         shard_service_drain_stages(service, now_ms);
@@ -113,12 +97,18 @@ bool service_read_may_wait(struct shard_service *service, const struct service_r
     return true;
 }
 
-void service_refuse_waiter(struct shard_service *service, const struct wire_request *request,
-                           uint64_t detail, struct shard_turn *turn)
+static void waiter_answer(struct shard_service *service, const struct wire_request *request,
+                          enum wire_answer_status status, uint64_t detail, struct shard_turn *turn)
 {
     uint64_t route;
     if (shard_pending_take(service->pending, request->client, request->number, &route))
-        service_answer_status(service, turn, route, WIRE_BUSY, request->number, detail);
+        service_answer_status(service, turn, route, status, request->number, detail);
+}
+
+void service_refuse_waiter(struct shard_service *service, const struct wire_request *request,
+                           uint64_t detail, struct shard_turn *turn)
+{
+    waiter_answer(service, request, WIRE_BUSY, detail, turn);
 }
 
 /* A recovery waits until all stages have gone, so none may open or stay open meanwhile. And a vnode that is
@@ -137,17 +127,11 @@ static bool stage_must_wait(const struct shard_service *service, const struct wi
             base_key_stage_id(op.key).time > service->stages_off.from_unix_us);
 }
 
-/* The transaction must not wait here. It may have locks in other shards, for which an older one waits. */
-bool service_stage_gives_way(const struct shard_service *service,
-                             const struct wire_request *request, uint64_t now_ms)
+bool service_stage_gives_way(struct shard_service *service, const struct wire_request *request,
+                             uint64_t now_ms)
 {
-    struct wire_op op;
-    if (now_ms >= service->stages_behind.until_ms || !wire_request_is_staged(request) ||
-        !wire_op_next(request, &(size_t){0}, &op) || op.a != 0)
-        return false;
-    uint64_t began_us = base_key_stage_id(op.key).time;
-    return began_us > service->stages_behind.from_unix_us &&
-           began_us + BEHIND_AGE_MAX_US > base_hlc_to_ms(service->stamp.last) * 1000;
+    return shard_gap_refuses(shard_transactions_gap(service->txns), service->machine, request,
+                             service->stamp.last, now_ms);
 }
 
 static bool must_wait(struct shard_service *service, const struct wire_request *request)
@@ -222,8 +206,7 @@ void service_unblock(struct shard_service *service, struct shard_turn *turn)
     service->unlocked |= shard_reservations_expire(service->reservations, turn->now_ms);
     if (turn->now_ms >= service->stages_off.until_ms)
         shard_service_admit_stages(service);
-    if (shard_transactions_take_met_stage(service->txns))
-        stages_keep_off(service, &service->stages_behind, turn->now_ms, BEHIND_MS);
+    shard_gap_turn(shard_transactions_gap(service->txns), service->machine, turn->now_ms);
     uint64_t detail, pass_at_ms = service->waiters.pass_at_ms;
     if (!service->unlocked && turn->now_ms < pass_at_ms)
         return;
@@ -235,9 +218,11 @@ void service_unblock(struct shard_service *service, struct shard_turn *turn)
     while (rest.size > 0) {
         struct wire_request request = service_read_queued(rest);
         bool waits = must_wait(service, &request);
-        if (waits &&
-            !count_waiter(service, &service->waiters.writes, &request,
-                          may_stay(service, &request, turn->now_ms), turn->now_ms, &detail)) {
+        if (service_stage_gives_way(service, &request, turn->now_ms)) {
+            waiter_answer(service, &request, WIRE_CHECK_FAILED, SERVICE_PART_AGAIN, turn);
+        } else if (waits && !count_waiter(service, &service->waiters.writes, &request,
+                                          may_stay(service, &request, turn->now_ms), turn->now_ms,
+                                          &detail)) {
             service_refuse_waiter(service, &request, detail, turn);
         } else if (waits || !queue(service, &request, turn->now_ms)) {
             bool added = shard_waiting_add(&kept, request.encoded);

@@ -280,7 +280,7 @@ static bool receive_prepare(struct shard_transactions *txns, const struct txn_me
         refuse_part(txns, message, WIRE_TOO_EARLY, WIRE_NO_TIME);
         return true;
     }
-    txns->met_stage |= shard_meets_staged_lock(txns->machine, &request);
+    shard_gap_note(&txns->gap, txns->machine, &request);
     /* The transaction would keep a place of its coordinator until its deadline. */
     if (shard_meets_stuck_lock(txns->machine, &request, &message->age, txns->leadership->stamp)) {
         refuse_part(txns, message, WIRE_BUSY, WIRE_BUSY_STUCK);
@@ -649,11 +649,9 @@ bool shard_transactions_met_lock(const struct shard_transactions *txns)
     return txns->met_lock;
 }
 
-bool shard_transactions_take_met_stage(struct shard_transactions *txns)
+struct shard_gap *shard_transactions_gap(struct shard_transactions *txns)
 {
-    bool has_met = txns->met_stage;
-    txns->met_stage = false;
-    return has_met;
+    return &txns->gap;
 }
 
 void shard_transactions_check(const struct shard_transactions *txns)

@@ -17,6 +17,7 @@
 #include <stdint.h>
 
 #include "base/alloc.h"
+#include "shard/leader/gap.h"
 #include "shard/leader/leader.h"
 #include "shard/leader/moves.h"
 #include "shard/leader/owners.h"
@@ -118,8 +119,8 @@ struct shard_transactions_ends shard_transactions_ends(const struct shard_transa
 
 /* Whether an attempt waited for a lock, or gave way, in the last turn. */
 bool shard_transactions_met_lock(const struct shard_transactions *txns);
-/* Whether a part has come since the last call that must wait for the lock of a long transaction. */
-bool shard_transactions_take_met_stage(struct shard_transactions *txns);
+/* The parts that come are noted there. It lives as long as `txns`. */
+struct shard_gap *shard_transactions_gap(struct shard_transactions *txns);
 /* Aborts if an invariant is broken. Linear cost. */
 void shard_transactions_check(const struct shard_transactions *txns);
 

@@ -30,7 +30,8 @@ struct shard_transactions {
     uint64_t wake_at_ms;
     bool wants_room; /* The log had no room for a request in the last turn. */
     bool may_decide; /* All replicas know TXN_DECIDE. */
-    bool met_lock, met_stage;
+    bool met_lock;
+    struct shard_gap gap;
     bool is_held, drains;
     enum wire_growth growth_max; /* It is lower while the disk of a replica is nearly full. */
 };

@@ -87,6 +87,7 @@ counted_binary(
     )
     for name, args in [
         ("cost_test", []),
+        ("fairness_test", ["--fairness"]),
         ("planted_test", ["--planted"]),
     ]
 ]

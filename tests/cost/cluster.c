@@ -46,7 +46,7 @@ static struct {
     struct router *router;
     uint64_t message_number, router_due_us;
     struct base_builder to_node, to_router; /* Lists of words, each a whole message. */
-    struct base_builder replies;
+    struct base_builder replies[COST_CLIENTS_MAX];
     bool is_closed;
 } cluster = {.now_ms = 1000};
 
@@ -252,7 +252,7 @@ static void router_start(const struct base_allocator *allocator)
     cluster.router = router_new(allocator, &config, cluster.now_ms * 1000);
 }
 
-static uint32_t client_open(void)
+uint32_t cost_cluster_connect(void)
 {
     static const struct router_peer peer = {"127.0.0.1:40000", "127.0.0.1:7379"};
     uint32_t client;
@@ -290,8 +290,8 @@ static void turn_end(void)
         cluster.is_closed |= action->type == ROUTER_CLOSE && action->connection == CLIENT;
         if (action->type != ROUTER_WRITE)
             continue;
-        if (action->connection == CLIENT)
-            base_builder_append(&cluster.replies, action->bytes);
+        if (action->connection < COST_CLIENTS_MAX)
+            base_builder_append(&cluster.replies[action->connection], action->bytes);
         if (router_connection_written(cluster.router, action->connection))
             cluster.router_due_us = 0;
     }
@@ -342,36 +342,51 @@ void cost_cluster_wait(uint64_t ms)
         clock_advance(until_ms);
 }
 
-static bool has_all_replies(void)
+void cost_cluster_step(uint64_t ms)
 {
-    const struct base_builder *replies = &cluster.replies;
+    node_run();
+    cluster.now_ms += ms;
+    router_run();
+}
+
+struct base_bytes cost_cluster_replies(uint32_t client)
+{
+    TORC_ASSERT(client < COST_CLIENTS_MAX);
+    const struct base_builder *replies = &cluster.replies[client];
     size_t size = strlen(LAST_REPLY);
-    return cluster.is_closed ||
-           (replies->size >= size &&
-            memcmp(replies->data + replies->size - size, LAST_REPLY, size) == 0);
+    bool has_all = replies->size >= size &&
+                   memcmp(replies->data + replies->size - size, LAST_REPLY, size) == 0;
+    return base_bytes_of(replies->data, has_all ? replies->size : 0);
+}
+
+void cost_cluster_send(uint32_t client, struct base_bytes commands)
+{
+    TORC_ASSERT(client < COST_CLIENTS_MAX);
+    cluster.replies[client].size = 0;
+    turn_begin();
+    for (size_t at = 0; at < commands.size; at += READ_SIZE)
+        router_connection_bytes(
+            cluster.router, client,
+            base_bytes_of(commands.data + at, base_earlier(commands.size - at, READ_SIZE)));
+    router_connection_bytes(cluster.router, client, base_bytes_text(LAST_COMMAND));
+    turn_end();
 }
 
 struct base_bytes cost_cluster_ask(struct base_bytes commands)
 {
     uint64_t until_ms = cluster.now_ms + PATIENCE_MS;
-    cluster.replies.size = 0;
-    turn_begin();
-    for (size_t at = 0; at < commands.size; at += READ_SIZE)
-        router_connection_bytes(
-            cluster.router, CLIENT,
-            base_bytes_of(commands.data + at, base_earlier(commands.size - at, READ_SIZE)));
-    router_connection_bytes(cluster.router, CLIENT, base_bytes_text(LAST_COMMAND));
-    turn_end();
-    for (settle(); !has_all_replies(); clock_advance(until_ms))
+    cost_cluster_send(CLIENT, commands);
+    for (settle(); !cluster.is_closed && cost_cluster_replies(CLIENT).size == 0;
+         clock_advance(until_ms))
         TORC_ASSERT(cluster.now_ms < until_ms);
-    cost_counts.client_bytes += commands.size + cluster.replies.size;
-    return base_builder_bytes(&cluster.replies);
+    cost_counts.client_bytes += commands.size + cluster.replies[CLIENT].size;
+    return base_builder_bytes(&cluster.replies[CLIENT]);
 }
 
 void cost_cluster_add_bystander(struct base_bytes commands)
 {
     turn_begin();
-    router_connection_bytes(cluster.router, client_open(), commands);
+    router_connection_bytes(cluster.router, cost_cluster_connect(), commands);
     turn_end();
     settle();
 }
@@ -380,13 +395,15 @@ void cost_cluster_start(void)
 {
     enum { ELECTION_MS = 5000, GREETING_MS = 100 };
     const struct base_allocator *allocator = base_allocator_system();
-    cluster.to_node = cluster.to_router = cluster.replies = base_builder_empty(allocator);
+    cluster.to_node = cluster.to_router = base_builder_empty(allocator);
+    for (size_t i = 0; i < COST_CLIENTS_MAX; i++)
+        cluster.replies[i] = base_builder_empty(allocator);
     node_start(allocator);
     first_map_post(allocator);
     cost_cluster_wait(ELECTION_MS);
     router_start(allocator);
     cost_cluster_wait(GREETING_MS);
-    uint32_t client = client_open();
+    uint32_t client = cost_cluster_connect();
     TORC_ASSERT(client == CLIENT);
 }
 

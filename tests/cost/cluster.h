@@ -29,4 +29,19 @@ void cost_cluster_wait(uint64_t ms);
 /* Empties the node's cache of rows. */
 void cost_cluster_evict(void);
 
+/* ---- Several clients at once ---- */
+
+enum { COST_CLIENTS_MAX = 8 }; /* The replies of later connections are dropped. */
+
+uint32_t cost_cluster_connect(void);
+
+/* The client must have all replies to its earlier commands. */
+void cost_cluster_send(uint32_t client, struct base_bytes commands);
+
+/* Empty until the client has all replies. */
+struct base_bytes cost_cluster_replies(uint32_t client);
+
+/* Runs the node until it must wait, and then one turn of the router. Such a round takes `ms`. */
+void cost_cluster_step(uint64_t ms);
+
 #endif /* TORC_TESTS_COST_CLUSTER_H */

@@ -3,6 +3,7 @@
  *
  *     cost [--verbose] [PATTERN]    the cases whose names match, or all
  *     cost --planted                shows that each planted bug is found
+ *     cost --fairness               counts the long transactions that pass a short one
  *
  * A case has a name such as "HGET h m# / elements / script / cold".
  */
@@ -12,6 +13,7 @@
 #include "base/assert.h"
 #include "base/glob.h"
 #include "tests/cost/bounds.h"
+#include "tests/cost/fairness.h"
 #include "tests/cost/runs.h"
 
 enum { NAME_SIZE = 256, CASES_PER_ROW = COST_AXIS_COUNT * COST_MODE_COUNT * 2 };
@@ -182,5 +184,7 @@ int main(int argc, char **argv)
     bool is_verbose = argc > 1 && strcmp(argv[1], "--verbose") == 0;
     if (argc == 2 && strcmp(argv[1], "--planted") == 0)
         return planted_check() > 0;
+    if (argc == 2 && strcmp(argv[1], "--fairness") == 0)
+        return cost_fairness_check() > 0;
     return rows_check(argv[1 + is_verbose], is_verbose) > 0;
 }

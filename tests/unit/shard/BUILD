@@ -76,6 +76,7 @@ torc_unit_test(
         "node/core/stretch_test",
         "node/sizes_test",
         "node/start_test",
+        "leader/gap_test",
         "leader/stuck_locks_test",
         "node/status/status_test",
         "node/groups/three_phase_test",

@@ -1,8 +1,6 @@
 /* Group 1 coordinates a transaction and dies. So one key of group 2 stays locked. */
 #include <criterion/criterion.h>
 
-#include "base/key.h"
-#include "ring/token.h"
 #include "shard/leader/stuck_locks.h"
 #include "shard/machine/format/keys.h"
 #include "tests/lib/trio_map.h"
@@ -121,39 +119,5 @@ Test(stuck_locks, transactions_do_not_wait_for_a_stuck_lock)
     ops[1] = trio_txn_add(cold.names[1], 1);
     cr_assert(trio_request_ops(trio, 3, ++number, ops, 2, 700, &answer));
     cr_assert_eq(answer.status, WIRE_DONE);
-    trio_free(trio);
-}
-
-/* Opens a stage that locks `key`, for a long transaction that is younger than any request. */
-static bool opens_stage(const char *key, uint64_t wait_ms)
-{
-    uint8_t stage[BASE_KEY_STAGE_SIZE];
-    enum { VNODE_BITS = 6 }; /* As in every trio. */
-    uint64_t token = ring_token(base_bytes_text(key), VNODE_BITS);
-    const struct base_stage_id id = {UINT64_MAX / 2, ++number};
-    const struct wire_op ops[] = {
-        {.type = WIRE_OP_STAGE,
-         .key = base_key_stage_write(stage, token & ~(UINT64_MAX >> VNODE_BITS), id)},
-        {.type = WIRE_OP_PUT, .key = base_bytes_text(key)}};
-    return trio_request_ops(trio, 1, number, ops, 2, wait_ms, &answer) &&
-           answer.status == WIRE_DONE;
-}
-
-/* Otherwise each next long transaction would take the lock before the short one tries again. */
-Test(stuck_locks, later_long_transactions_stay_behind_a_short_one_that_waits)
-{
-    trio = trio_txn_new(CLUSTER_COMMIT_TWO_PHASE, TRIO_TXN_APART);
-    trio_raise_level(trio, CLUSTER_LEVEL_STAGES);
-    hot = trio_txn_keys(trio, "h");
-    cold = trio_txn_keys(trio, "c");
-    cr_assert(opens_stage(hot.names[0], 100));
-    trio_run(trio, SHARD_STAGED_LOCK_STUCK_MS + 50);
-    const struct wire_op ops[] = {trio_txn_add(hot.names[1], 1), trio_txn_add(hot.names[0], 1)};
-    cr_assert(trio_request_ops(trio, 2, ++number, ops, 2, 100, &answer) &&
-              answer.status == WIRE_BUSY);
-    cr_assert_not(opens_stage(cold.names[0], 100));
-    cr_assert(answer.status == WIRE_CHECK_FAILED && answer.detail >> 32 == WIRE_PART_AGAIN);
-    trio_run(trio, 500);
-    cr_assert(opens_stage(cold.names[0], 100));
     trio_free(trio);
 }

@@ -1,0 +1,64 @@
+#include "shard/leader/gap.h"
+
+#include "base/hlc.h"
+#include "base/key.h"
+#include "shard/leader/stuck_locks.h"
+#include "shard/machine/locks/stages.h"
+
+/* Behind a stage that is open for so long, short requests time out anyway. Other long transactions may have
+ * other keys, and need not wait for it. */
+enum { OPEN_AGE_MAX_MS = 5000 };
+
+/* The shards of a long transaction do not finish at the same time. So a waiter that finds its keys free here
+ * may still fail in another shard, and the gap must last until its next try. */
+void shard_gap_note(struct shard_gap *gap, struct shard_machine *machine,
+                    const struct wire_request *request)
+{
+    uint64_t *known = &gap->last_times[request->last_time % SHARD_GAP_WAITERS];
+    if (shard_meets_staged_lock(machine, request)) {
+        *known = request->last_time;
+        gap->has_waiter = true;
+    } else if (*known != 0 && *known == request->last_time && !wire_request_is_staged(request)) {
+        gap->has_waiter = true;
+    }
+}
+
+void shard_gap_turn(struct shard_gap *gap, const struct shard_machine *machine, uint64_t now_ms)
+{
+    gap->has_begun &= now_ms < gap->until_ms;
+    if (gap->has_waiter)
+        gap->until_ms = now_ms + SHARD_GAP_MS;
+    gap->has_waiter = false;
+    if (now_ms < gap->until_ms)
+        gap->has_begun |= shard_stages_are_committing(machine);
+}
+
+static bool has_old_open_stage(const struct shard_machine *machine, uint64_t stamp)
+{
+    const struct shard_stage *stage = shard_stages_first(machine);
+    while (stage != NULL &&
+           (stage->state != SHARD_STAGE_OPEN ||
+            base_hlc_to_ms(stage->opened) + OPEN_AGE_MAX_MS > base_hlc_to_ms(stamp)))
+        stage = stage->next;
+    return stage != NULL;
+}
+
+/* Only a commit begins a gap, so gaps cannot stop all long transactions. But an old one pauses longer than a
+ * new one, and would lose each race after a gap. So it comes first as long as it keeps trying. */
+bool shard_gap_refuses(struct shard_gap *gap, const struct shard_machine *machine,
+                       const struct wire_request *request, uint64_t stamp, uint64_t now_ms)
+{
+    bool is_in_gap = gap->has_begun && now_ms < gap->until_ms;
+    bool has_next = now_ms < gap->next_until_ms;
+    struct wire_op op;
+    if ((!is_in_gap && !has_next) || !wire_request_is_staged(request) ||
+        !wire_op_next(request, &(size_t){0}, &op) || op.a != 0 ||
+        has_old_open_stage(machine, stamp))
+        return false;
+    uint64_t began_us = base_key_stage_id(op.key).time;
+    if (has_next && began_us > gap->next_unix_us)
+        return true;
+    gap->next_unix_us = began_us;
+    gap->next_until_ms = now_ms + SHARD_GAP_NEXT_MS;
+    return is_in_gap;
+}

@@ -1,0 +1,42 @@
+/*
+ * shard/leader/gap -- leaves a gap between two long transactions, in which the short requests that have waited
+ * get their keys (docs/understand/long-transactions.md).
+ *
+ * A request on several keys holds no lock while it waits, and a refused one has no place in any queue. Long
+ * transactions that follow each other would never leave it a moment with all its keys free. So once a stage commits
+ * while short requests wait, the leader opens no stage until those requests have stopped coming.
+ */
+#ifndef TORC_SHARD_LEADER_GAP_H
+#define TORC_SHARD_LEADER_GAP_H
+
+#include "shard/machine/machine.h"
+
+enum {
+    SHARD_GAP_MS = 400, /* Longer than a coordinator or a router pauses after it has met a lock. */
+    SHARD_GAP_NEXT_MS = 800, /* Longer than a long transaction pauses after it has given way. */
+    SHARD_GAP_WAITERS = 13,
+};
+
+/* All zero: no request waits. */
+struct shard_gap {
+    bool has_waiter; /* One has come since the last turn. */
+    bool has_begun;
+    uint64_t until_ms;
+    uint64_t last_times[SHARD_GAP_WAITERS]; /* A waiter keeps its last time in all its tries. */
+    /* When the oldest long transaction began that has given way, and until when it comes first. */
+    uint64_t next_unix_us, next_until_ms;
+};
+
+/* Call it for each try of a request, or of its part, that may have to wait for a lock here or in another shard. */
+void shard_gap_note(struct shard_gap *gap, struct shard_machine *machine,
+                    const struct wire_request *request);
+
+void shard_gap_turn(struct shard_gap *gap, const struct shard_machine *machine, uint64_t now_ms);
+
+/* Whether the request would open a stage in a gap, or before an older transaction that has given way. Its transaction
+ * must then begin again. It must not wait, since an older one may wait for its locks in other shards.
+ * `stamp`: the clock that an entry would get now. */
+bool shard_gap_refuses(struct shard_gap *gap, const struct shard_machine *machine,
+                       const struct wire_request *request, uint64_t stamp, uint64_t now_ms);
+
+#endif /* TORC_SHARD_LEADER_GAP_H */

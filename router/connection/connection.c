@@ -4,6 +4,7 @@
 
 #include "acl/user.h"
 #include "base/assert.h"
+#include "base/hash.h"
 #include "router/connection/call.h"
 #include "router/resp/reply.h"
 
@@ -22,7 +23,32 @@ void router_connection_touch(struct router *router, struct router_connection *co
     router->touched_last = connection;
 }
 
+void router_blocking_set(struct router *router, struct router_connection *connection,
+                         enum router_blocking blocking)
+{
+    if (!router_is_closed(connection))
+        router->blocked_count = router->blocked_count - (connection->blocking >= ROUTER_BLOCKED) +
+                                (blocking >= ROUTER_BLOCKED);
+    connection->blocking = blocking;
+}
+
 /* ---- Opening and closing ---- */
+
+static uint64_t id_hash(uint64_t id)
+{
+    return base_hash(base_bytes_of(&id, sizeof(id)));
+}
+
+struct router_connection *router_connection_find(const struct router *router, uint64_t id)
+{
+    struct base_hash_search search = base_hash_table_search(&router->by_id, id_hash(id));
+    while (base_hash_search_next(&search)) {
+        struct router_connection *connection = search.item.pointer;
+        if (connection->id == id)
+            return connection;
+    }
+    return NULL;
+}
 
 struct base_bytes router_refusal(void)
 {
@@ -81,6 +107,7 @@ enum torc_status router_connection_opened(struct router *router, const struct ro
     router->connections = connection;
     router->slots[connection->slot] = connection;
     router->connection_count++;
+    base_hash_table_add(&router->by_id, id_hash(connection->id), base_hash_pointer(connection));
     router->stats.connections++;
     *ret_connection = connection->slot;
     return TORC_OK;
@@ -128,6 +155,14 @@ static void connection_close(struct router *router, struct router_connection *co
     router->slots[connection->slot] = NULL;
     router->slots_free[router->slots_free_count++] = connection->slot;
     router->connection_count--;
+    router->blocked_count -= connection->blocking >= ROUTER_BLOCKED;
+    bool was_known = base_hash_table_remove(&router->by_id, id_hash(connection->id),
+                                            base_hash_pointer(connection));
+    TORC_ASSERT(was_known);
+    if (connection->wait == ROUTER_WAIT_PAUSE) {
+        router_list_remove(&router->paused, &connection->in_paused);
+        connection->wait = ROUTER_WAIT_NOTHING;
+    }
     router_subscriptions_end(&router->subscriptions, &connection->subscriber);
     router_tracker_end(router, connection);
     base_builder_fini(&connection->input);
@@ -335,11 +370,13 @@ static void check_connection(const struct router *router,
 void router_connections_check(const struct router *router)
 {
     size_t calls = 0, size = 0;
-    uint32_t open = 0;
+    uint32_t open = 0, blocked = 0, paused = 0;
     for (const struct router_connection *at = router->connections; at != NULL; at = at->next) {
         check_connection(router, at);
         calls += at->call_count;
         open += !router_is_closed(at);
+        blocked += !router_is_closed(at) && at->blocking >= ROUTER_BLOCKED;
+        paused += at->wait == ROUTER_WAIT_PAUSE;
         size += at->counted_size;
     }
     TORC_ASSERT(size == router->clients_size);
@@ -347,5 +384,8 @@ void router_connections_check(const struct router *router)
     router_unread_check(router);
     TORC_ASSERT(calls == router->call_count);
     TORC_ASSERT(open == router->connection_count);
+    TORC_ASSERT(open == router->by_id.count);
+    TORC_ASSERT(blocked == router->blocked_count);
+    TORC_ASSERT(paused == router->paused.count);
     TORC_ASSERT(open + router->slots_free_count == router->config.clients_max);
 }

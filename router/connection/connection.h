@@ -143,7 +143,7 @@ struct router_connection {
     size_t transactions_size; /* Bytes that its transactions hold. 0: none is under way. */
     struct router_key_set key_sets[2]; /* 0: single operations. 1: transactions. */
 
-    enum router_blocking blocking;
+    enum router_blocking blocking; /* Only router_blocking_set changes it. */
     /* router/dispatch/order.c: the hash of the one key that its calls write, and whether its writes go as
      * transactions to keep their order. */
     uint64_t written_hash;
@@ -179,6 +179,7 @@ struct router_connection {
     struct router_connection *previous, *next;
     bool touched, resumes;
     struct router_connection *touched_next, *room_next, *resumes_next;
+    struct router_link in_paused; /* While it has ROUTER_WAIT_PAUSE. */
 };
 
 /* The commands that CLIENT PAUSE holds back. Each value includes the earlier ones. */
@@ -203,7 +204,8 @@ struct router {
     uint64_t unix_us; /* The wall clock of this turn; 0 before the first. */
     bool draining;    /* No further command is run. */
     enum router_pause pause;
-    uint64_t pause_until_us; /* BASE_NEVER: until CLIENT UNPAUSE. */
+    uint64_t pause_until_us;   /* BASE_NEVER: until CLIENT UNPAUSE. */
+    struct router_list paused; /* Items: the connections that it holds back. */
 
     /* Users: router/command/users/users.h. */
     bool is_guarded;               /* Users are stored, or may be. So commands are checked. */
@@ -216,6 +218,8 @@ struct router {
     uint32_t slots_free_count;
     struct router_connection *connections; /* CLOSED ones too, until they are freed. */
     uint32_t connection_count;             /* Without CLOSED ones. */
+    uint32_t blocked_count;       /* Open connections that are ROUTER_BLOCKED or released. */
+    struct base_hash_table by_id; /* The same connections as connection_count counts. */
     uint64_t connection_last_id;
     size_t clients_size; /* Bytes that all connections held when each was counted last. */
     /* To be looked at before the turn ends. */
@@ -273,6 +277,10 @@ static inline bool router_has_left(const struct router_connection *connection)
 
 /* Returns the connection with this number. There must be one. */
 struct router_connection *router_connection_at(const struct router *router, uint32_t slot);
+/* NULL: no connection has this id, or it is closed. */
+struct router_connection *router_connection_find(const struct router *router, uint64_t id);
+void router_blocking_set(struct router *router, struct router_connection *connection,
+                         enum router_blocking blocking);
 /* Has router_connections_settle look at the connection before the turn ends. */
 void router_connection_touch(struct router *router, struct router_connection *connection);
 /* Runs waiting commands of the touched connections, and then makes the driver's actions for
@@ -375,7 +383,7 @@ void router_memory_count(struct router *router, struct router_connection *connec
 /* While the connections hold more than clients_size_max together, closes the one that holds
  * most. */
 void router_memory_evict(struct router *router);
-/* Bytes of all connections with their buffers and calls. O(connections and calls). */
+/* Bytes of all connections with their buffers and calls, as they were counted last. O(1). */
 size_t router_memory_clients(const struct router *router);
 
 /* ---- unread_replies.c ---- */

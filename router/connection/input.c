@@ -76,6 +76,8 @@ static size_t commands_run(struct router *router, struct router_connection *conn
             break;
         }
         if (connection->resp.arg_count > 0 && !router->dispatcher->run(router, connection)) {
+            if (connection->wait == ROUTER_WAIT_PAUSE)
+                router_list_append(&router->paused, &connection->in_paused, connection);
             if (connection->waiting_us == 0)
                 connection->waiting_us = router->now_us;
             break;

@@ -66,21 +66,8 @@ void router_memory_evict(struct router *router)
     }
 }
 
-static size_t connection_size(const struct router_connection *connection)
-{
-    size_t size = sizeof(*connection) + connection->input.capacity + connection->backlog.size +
-                  connection->output.capacity + connection->writing.capacity +
-                  connection->name.capacity;
-    for (const struct router_call *call = connection->first_call; call != NULL; call = call->next)
-        size += sizeof(*call) + call->out.capacity + call->words.capacity + call->state.capacity;
-    return size + connection->subscriber.size + connection->tracker.keys.size +
-           connection->driver_size;
-}
-
 size_t router_memory_clients(const struct router *router)
 {
-    size_t size = 0;
-    for (const struct router_connection *at = router->connections; at != NULL; at = at->next)
-        size += connection_size(at);
-    return size;
+    return router->clients_size + router->connection_count * sizeof(struct router_connection) +
+           router->call_count * sizeof(struct router_call);
 }

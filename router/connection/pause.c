@@ -17,10 +17,10 @@ void router_pause_end(struct router *router)
 {
     router->pause = ROUTER_PAUSE_NOTHING;
     router->pause_until_us = 0;
-    for (struct router_connection *at = router->connections; at != NULL; at = at->next) {
-        if (at->wait != ROUTER_WAIT_PAUSE)
-            continue;
-        at->wait = ROUTER_WAIT_NOTHING;
-        router_connection_touch(router, at);
+    while (router->paused.first != NULL) {
+        struct router_connection *connection = router->paused.first->item;
+        router_list_remove(&router->paused, &connection->in_paused);
+        connection->wait = ROUTER_WAIT_NOTHING;
+        router_connection_touch(router, connection);
     }
 }

@@ -26,7 +26,7 @@ struct subscription {
 
 /* ---- Lists ---- */
 
-static void list_append(struct router_list *list, struct router_link *link, void *item)
+void router_list_append(struct router_list *list, struct router_link *link, void *item)
 {
     *link = (struct router_link){.previous = list->last, .item = item};
     *(list->last != NULL ? &list->last->next : &list->first) = link;
@@ -34,7 +34,7 @@ static void list_append(struct router_list *list, struct router_link *link, void
     list->count++;
 }
 
-static void list_remove(struct router_list *list, const struct router_link *link)
+void router_list_remove(struct router_list *list, const struct router_link *link)
 {
     TORC_ASSERT(list->count > 0);
     *(link->previous != NULL ? &link->previous->next : &list->first) = link->next;
@@ -100,7 +100,7 @@ static struct topic_entry *topic_of(struct router_subscriptions *all, enum route
     if (name.size > 0)
         memcpy(topic->name, name.data, name.size);
     table_add(all, &topic->entry, NO_SUBSCRIBER, topic);
-    list_append(&all->topics[kind], &topic->in_all, &topic->shown);
+    router_list_append(&all->topics[kind], &topic->in_all, &topic->shown);
     return topic;
 }
 
@@ -120,10 +120,11 @@ void router_subscriptions_add(struct router_subscriptions *all,
     struct topic_entry *topic = topic_of(all, kind, name);
     struct subscription *subscription = base_alloc(all->allocator, sizeof(*subscription));
     table_add(all, &subscription->entry, subscriber->id, topic);
-    list_append(&topic->shown.subscribers, &subscription->in_topic, subscriber);
-    list_append(&subscriber->topics[kind], &subscription->in_subscriber, &topic->shown);
+    router_list_append(&topic->shown.subscribers, &subscription->in_topic, subscriber);
+    router_list_append(&subscriber->topics[kind], &subscription->in_subscriber, &topic->shown);
     subscriber->size += subscription_size(name);
     all->size += subscription_size(name);
+    all->counts[kind]++;
 }
 
 void router_subscriptions_remove(struct router_subscriptions *all,
@@ -138,13 +139,14 @@ void router_subscriptions_remove(struct router_subscriptions *all,
     struct topic_entry *topic = subscription->entry.topic;
     subscriber->size -= subscription_size(name);
     all->size -= subscription_size(name);
-    list_remove(&subscriber->topics[kind], &subscription->in_subscriber);
-    list_remove(&topic->shown.subscribers, &subscription->in_topic);
+    all->counts[kind]--;
+    router_list_remove(&subscriber->topics[kind], &subscription->in_subscriber);
+    router_list_remove(&topic->shown.subscribers, &subscription->in_topic);
     table_remove(all, &subscription->entry);
     base_free(all->allocator, subscription, sizeof(*subscription));
     if (topic->shown.subscribers.count > 0)
         return;
-    list_remove(&all->topics[kind], &topic->in_all);
+    router_list_remove(&all->topics[kind], &topic->in_all);
     table_remove(all, &topic->entry);
     base_free(all->allocator, topic, sizeof(*topic) + name.size);
 }

@@ -26,6 +26,9 @@ struct router_list {
     size_t count;
 };
 
+void router_list_append(struct router_list *list, struct router_link *link, void *item);
+void router_list_remove(struct router_list *list, const struct router_link *link);
+
 /* The part of a connection. With all but `connection` and `id` zero, it has no subscriptions. */
 struct router_subscriber {
     struct router_connection *connection;
@@ -45,7 +48,8 @@ struct router_subscriptions {
     uint64_t seed; /* Seeds the hash, so that clients cannot choose names that collide. */
     struct router_list topics[ROUTER_TOPIC_KINDS]; /* Items: struct router_topic. */
     struct base_hash_table entries;
-    size_t size; /* The sum of the subscribers' sizes. */
+    size_t size;                       /* The sum of the subscribers' sizes. */
+    size_t counts[ROUTER_TOPIC_KINDS]; /* The number of subscriptions of each kind. */
 };
 
 static inline struct router_subscriptions

@@ -36,6 +36,7 @@ struct router *router_new(const struct base_allocator *allocator,
     router->command_state = router_command_state_new(allocator, &router->config);
     router->scratch = base_builder_empty(allocator);
     router->discarded = base_builder_empty(allocator);
+    router->by_id = base_hash_table_empty(allocator);
     router->slots = base_alloc_zero(allocator, config->clients_max * sizeof(*router->slots));
     router->slots_free = base_alloc(allocator, config->clients_max * sizeof(*router->slots_free));
     for (uint32_t i = config->clients_max; i > 0; i--)
@@ -74,6 +75,7 @@ void router_free(struct router *router)
         router->spare_calls = call->next;
         router_call_free(router, call);
     }
+    base_hash_table_fini(&router->by_id);
     base_free(allocator, router->slots, router->config.clients_max * sizeof(*router->slots));
     base_free(allocator, router->slots_free,
               router->config.clients_max * sizeof(*router->slots_free));

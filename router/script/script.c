@@ -46,6 +46,11 @@ static void drop_oldest(struct router_scripts *scripts)
     router_script_release(script);
 }
 
+void router_script_sha_write(struct base_bytes text, char at[ROUTER_SCRIPT_SHA_SIZE + 1])
+{
+    SHA1Data(text.size > 0 ? text.data : (const uint8_t *)"", text.size, at);
+}
+
 struct router_script *router_scripts_load(struct router_scripts *scripts, struct base_bytes text,
                                           struct base_builder *error)
 {
@@ -53,7 +58,7 @@ struct router_script *router_scripts_load(struct router_scripts *scripts, struct
                                  .bytecode = base_builder_empty(scripts->allocator)};
     if (text.size == 0)
         text = base_bytes_text("");
-    SHA1Data(text.data, text.size, made.sha);
+    router_script_sha_write(text, made.sha);
     struct router_script *script = router_scripts_find(scripts, router_script_sha(&made));
     if (script != NULL)
         return script;

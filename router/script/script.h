@@ -50,6 +50,8 @@ void router_scripts_free(struct router_scripts *scripts);
  * compile, and Redis's error was appended to `error`, without line end ("ERR ..."). */
 struct router_script *router_scripts_load(struct router_scripts *scripts, struct base_bytes text,
                                           struct base_builder *error);
+/* Writes the SHA-1 of a script in lower case, and a zero. */
+void router_script_sha_write(struct base_bytes text, char at[ROUTER_SCRIPT_SHA_SIZE + 1]);
 /* Finds a script by its SHA-1, in any case. The caller releases it. NULL: it is not cached. */
 struct router_script *router_scripts_find(struct router_scripts *scripts, struct base_bytes sha);
 /* Empties the cache. Scripts that are not released yet can still run. */

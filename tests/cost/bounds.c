@@ -13,18 +13,23 @@ enum { PIECE_SIZE = 64 << 10 };
 static const struct meaning {
     const char *pattern;
     enum cost_growth elements, element_size, keys, waiters;
+    bool piles_up; /* The command adds to the things that it has to look at. */
 } meanings[] = {
     {"O(1)*", .elements = CONSTANT},
     {"O(log N*", .elements = LOGARITHMIC, .element_size = LINEAR},
     {"O(M log N) for*", .elements = LOGARITHMIC, .element_size = LINEAR},
     {"O(N)", .elements = LINEAR, .element_size = LINEAR},
     {"O(N) for the N elements*", .elements = LINEAR, .element_size = LINEAR},
+    {"O(N log N) for N prefixes*", .elements = CONSTANT},
     {"O(N log N) for*", .elements = N_LOG_N, .element_size = LINEAR},
     {"O(N) where N is the size of *value*", .elements = LINEAR, .element_size = LINEAR},
     {"O(N\\*M) where N and M are the sizes*", .element_size = QUADRATIC},
     {"O(N) * number of keys", .keys = LINEAR},
-    {"O(N) for N stored keys", .keys = LINEAR},
-    {"O(N) for N open connections", .waiters = LINEAR},
+    {"O(N) for N stored keys*", .keys = LINEAR},
+    {"O(N+M) for N stored keys and M open connections", .keys = LINEAR, .waiters = LINEAR},
+    {"O(N+M) for N stored users and M open connections", .waiters = LINEAR},
+    {"O(N+M) for * M loaded scripts*", .piles_up = true},
+    {"O(N) for N open connections*", .waiters = LINEAR},
     {"O(N) * number of *connections", .waiters = LINEAR},
     {"O(N) * number of active channels", .waiters = LINEAR},
     /* These count arguments, or things of which all worlds have equally many. */
@@ -32,7 +37,7 @@ static const struct meaning {
     {"O(N+M) where N is the number of receivers*", .elements = CONSTANT},
     {"O(N) for N given *", .elements = CONSTANT},
     {"O(N) for N * commands", .elements = CONSTANT},
-    {"O(N) for N stored users", .elements = CONSTANT},
+    {"O(N) for N paused clients", .elements = CONSTANT},
     {"That of the subcommand", .elements = CONSTANT},
     {"The sum over the queued commands", .elements = CONSTANT},
     {"Depends on *", .elements = CONSTANT},
@@ -53,12 +58,19 @@ static const struct meaning *meaning_of(const struct router_command *command)
 static enum cost_growth growth_of(const struct cost_case *of)
 {
     const struct meaning *meaning = meaning_of(of->command);
-    const enum cost_growth growths[] = {
-        meaning->elements, meaning->element_size, meaning->keys, meaning->waiters, LINEAR, LINEAR};
+    const enum cost_growth growths[] = {meaning->elements,
+                                        meaning->element_size,
+                                        meaning->keys,
+                                        meaning->waiters,
+                                        LINEAR,
+                                        meaning->piles_up ? QUADRATIC : LINEAR};
     enum cost_growth growth = growths[of->axis] == AS_DOCUMENTED ? CONSTANT : growths[of->axis];
-    if (of->axis == COST_ELEMENTS && of->row->elements != AS_DOCUMENTED) {
-        TORC_ASSERT(of->row->elements < growth);
-        return of->row->elements;
+    enum cost_growth promised = of->axis == COST_ELEMENTS  ? of->row->elements
+                                : of->axis == COST_WAITERS ? of->row->waiters
+                                                           : AS_DOCUMENTED;
+    if (promised != AS_DOCUMENTED) {
+        TORC_ASSERT(promised < growth);
+        return promised;
     }
     /* docs/use/transactions.md: the values of a script travel whole. */
     if (of->axis == COST_ELEMENT_SIZE && growth < LINEAR &&

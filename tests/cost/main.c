@@ -18,16 +18,6 @@
 
 enum { NAME_SIZE = 256, CASES_PER_ROW = COST_AXIS_COUNT * COST_MODE_COUNT * 2 };
 
-static struct excess {
-    const char *pattern, *reason;
-    bool is_seen;
-} excesses[] = {
-#define EXCESS(text, why) {.pattern = (text), .reason = (why)},
-#include "tests/cost/excesses.def"
-#undef EXCESS
-    {.pattern = NULL},
-};
-
 static const char *name_of(const struct cost_case *of, char name[NAME_SIZE])
 {
     snprintf(name, NAME_SIZE, "%s / %s / %s / %s", of->row->line, cost_axis_names[of->axis],
@@ -96,32 +86,17 @@ static size_t runs_list(const char *pattern, struct cost_run *runs)
     return count;
 }
 
-/* Tells the entries of excesses.def about a meter. Returns true if one of them covers it. */
-static bool is_known(const struct cost_run *run, enum cost_meter meter)
-{
-    char name[NAME_SIZE], full_name[2 * NAME_SIZE];
-    bool is_covered = false;
-    snprintf(full_name, sizeof(full_name), "%s / %s", name_of(&run->of, name),
-             cost_meter_names[meter]);
-    for (struct excess *excess = excesses; excess->pattern != NULL; excess++) {
-        bool covers = matches(excess->pattern, full_name);
-        excess->is_seen |= covers;
-        is_covered |= covers;
-    }
-    return is_covered;
-}
-
 static size_t run_judge(const struct cost_run *run, bool is_verbose)
 {
     size_t failures = 0;
     if (!is_sound(run))
         return 1;
     for (enum cost_meter meter = 0; meter < COST_METER_COUNT; meter++) {
-        bool fails = exceeds(run, meter) && !is_known(run, meter);
+        bool fails = exceeds(run, meter);
         failures += fails;
         if (!fails && !is_verbose)
             continue;
-        printf("%s ", fails ? "FAILED" : exceeds(run, meter) ? "known" : "ok");
+        printf("%s ", fails ? "FAILED" : "ok");
         meter_print(run, meter);
     }
     return failures;
@@ -134,13 +109,6 @@ static size_t rows_check(const char *pattern, bool is_verbose)
     cost_runs_measure(runs, count);
     for (size_t i = 0; i < count; i++)
         failures += run_judge(&runs[i], is_verbose);
-    for (const struct excess *excess = excesses; excess->pattern != NULL && pattern == NULL;
-         excess++) {
-        failures += !excess->is_seen;
-        printf(excess->is_seen ? "known excess %s: %s\n"
-                               : "FAILED %s exceeds no more, so remove it from excesses.def: %s\n",
-               excess->pattern, excess->reason);
-    }
     printf("%zu cases, %zu failures\n", count, failures);
     return failures;
 }

@@ -68,8 +68,9 @@ void wrapped_router_statement_append(const struct router_command_table *table,
 WRAP(router_ready);
 void wrapped_router_ready(struct router *router, struct router_ready *ret_ready)
 {
-    if (cost_bug == COST_TURN_VISITS_CLIENTS)
-        (void)router_memory_clients(router);
+    for (struct router_connection *at = router->connections;
+         cost_bug == COST_TURN_VISITS_CLIENTS && at != NULL; at = at->next)
+        router_memory_count(router, at);
     real_router_ready(router, ret_ready);
 }
 

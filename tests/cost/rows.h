@@ -31,8 +31,9 @@ struct cost_row {
     const char *line; /* As in lines.h. Its first command is the subject of the row. */
     /* A line that runs before the count begins. If its first reply is a bulk string, "=" stands for it. */
     const char *before;
-    enum cost_growth elements; /* A bound for this line that is tighter than the documented one. */
-    uint32_t n;                /* N for arguments and repetitions. 0: 30. */
+    enum cost_growth elements,
+        waiters; /* Bounds for this line that are tighter than the documented ones. */
+    uint32_t n;  /* N for arguments and repetitions. 0: 30. */
     /* Only its repetitions are measured. Each has a page of its own, and the disk is slow. */
     bool is_scattered;
     bool fails;     /* Its reply is an error. */

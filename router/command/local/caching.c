@@ -2,6 +2,8 @@
  * router/command/local/caching -- the commands with which a connection asks for invalidations, or for replies from
  * the router's cache (docs/use/caches.md).
  */
+#include <stdlib.h>
+
 #include "base/number.h"
 #include "base/word.h"
 #include "router/cache/tracking.h"
@@ -10,7 +12,7 @@
 #include "router/resp/reply.h"
 
 enum {
-    PREFIXES_MAX = 1024, /* For one connection. Each new one is compared with all others. */
+    PREFIXES_MAX = 1024, /* For one connection. */
     STALENESS_MS_MAX = 24 * 3600 * 1000,
 };
 
@@ -59,14 +61,12 @@ static bool fail(struct router_local *local, const char *text)
 static bool redirect_read(struct router_local *local, struct base_bytes word,
                           struct router_tracker *wanted)
 {
-    const struct router_connection *at = local->router->connections;
     int64_t id;
     if (wanted->redirect_id != 0)
         return fail(local, "ERR A client can only redirect to a single other client");
     if (!base_number_read(word, &id))
         return fail(local, "ERR value is not an integer or out of range");
-    while (at != NULL && (router_is_closed(at) || at->id != (uint64_t)id))
-        at = at->next;
+    const struct router_connection *at = router_connection_find(local->router, (uint64_t)id);
     if (at == NULL)
         return fail(local, "ERR The client ID you want redirect to does not exist");
     wanted->redirect_id = at->id;
@@ -117,12 +117,53 @@ static bool prefix_next(const struct router_local *local, size_t *word,
     return false;
 }
 
+static bool overlap(struct base_bytes prefix, struct base_bytes other)
+{
+    size_t size = prefix.size < other.size ? prefix.size : other.size;
+    return base_bytes_equal(base_bytes_of(prefix.data, size), base_bytes_of(other.data, size));
+}
+
+struct placed_prefix {
+    struct base_bytes bytes;
+    size_t word; /* The one behind it in the command. SIZE_MAX: the client has it already. */
+};
+
+static int prefix_compare(const void *a, const void *b)
+{
+    return base_bytes_compare(((const struct placed_prefix *)a)->bytes,
+                              ((const struct placed_prefix *)b)->bytes);
+}
+
+/* Returns the word behind the first of `count` given prefixes that overlaps with any other, or SIZE_MAX. In sorted order,
+ * all that begin with a prefix follow it directly. */
+static size_t first_overlap(const struct router_local *local, const struct router_list *known,
+                            size_t count)
+{
+    size_t all = known->count + count, i = 0, first = SIZE_MAX;
+    struct placed_prefix *list = base_alloc(local->router->allocator, all * sizeof(*list));
+    struct base_bytes prefix;
+    for (const struct router_link *at = known->first; at != NULL; at = at->next)
+        list[i++] = (struct placed_prefix){((const struct router_topic *)at->item)->name, SIZE_MAX};
+    for (size_t word = 3; prefix_next(local, &word, &prefix);)
+        list[i++] = (struct placed_prefix){prefix, word};
+    qsort(list, all, sizeof(*list), prefix_compare);
+    for (const struct placed_prefix *root = list, *at = list + 1; at < list + all; at++) {
+        if (!overlap(root->bytes, at->bytes)) {
+            root = at;
+            continue;
+        }
+        first = root->word < first ? root->word : first;
+        first = at->word < first ? at->word : first;
+    }
+    base_free(local->router->allocator, list, all * sizeof(*list));
+    return first;
+}
+
 /* Whether neither prefix begins with the other. Else the error was replied. */
 static bool are_apart(struct router_local *local, struct base_bytes prefix, struct base_bytes other,
                       const char *which)
 {
-    size_t size = prefix.size < other.size ? prefix.size : other.size;
-    if (!base_bytes_equal(base_bytes_of(prefix.data, size), base_bytes_of(other.data, size)))
+    if (!overlap(prefix, other))
         return true;
     struct base_builder *text = &local->router->scratch;
     text->size = 0;
@@ -142,9 +183,12 @@ static bool prefixes_fit(struct router_local *local, size_t count)
     struct base_bytes prefix, other;
     if (known->count + count > PREFIXES_MAX)
         return fail(local, "ERR a client can track at most 1024 prefixes");
+    size_t overlapping = count > 0 ? first_overlap(local, known, count) : SIZE_MAX;
     for (size_t word = 3; prefix_next(local, &word, &prefix);) {
         if (prefix.size > ROUTER_PREFIX_SIZE_MAX)
             return fail(local, "ERR a prefix has at most 1024 bytes");
+        if (word != overlapping)
+            continue;
         for (const struct router_link *at = known->first; at != NULL; at = at->next) {
             if (!are_apart(local, prefix, ((const struct router_topic *)at->item)->name,
                            "an existing"))

@@ -4,7 +4,6 @@
  */
 #include "base/assert.h"
 #include "base/number.h"
-#include "base/search.h"
 #include "base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
@@ -99,14 +98,6 @@ static struct router_connection **connections_sorted(const struct router *router
     return list;
 }
 
-/* NULL: no connection has the id. */
-static struct router_connection *find_id(struct router_connection *const *list, uint32_t count,
-                                         int64_t id)
-{
-    size_t at = BASE_LOWER_BOUND(i, count, (int64_t)list[i]->id < id);
-    return at < count && (int64_t)list[at]->id == id ? list[at] : NULL;
-}
-
 /* Whether the reply is already so long that the client will be closed instead of getting it. */
 static bool is_too_long(const struct router *router, const struct base_builder *text)
 {
@@ -114,8 +105,7 @@ static bool is_too_long(const struct router *router, const struct base_builder *
 }
 
 /* Describes the clients with the ids from args[3] on. False: the error was replied. */
-static bool list_ids(struct router_local *local, struct router_connection *const *list,
-                     struct base_builder *text)
+static bool list_ids(struct router_local *local, struct base_builder *text)
 {
     for (size_t i = 3; i < local->arg_count && !is_too_long(local->router, text); i++) {
         int64_t id;
@@ -124,7 +114,7 @@ static bool list_ids(struct router_local *local, struct router_connection *const
             return false;
         }
         const struct router_connection *connection =
-            find_id(list, local->router->connection_count, id);
+            router_connection_find(local->router, (uint64_t)id);
         if (connection != NULL)
             router_client_describe(local->router, connection, text);
     }
@@ -132,13 +122,12 @@ static bool list_ids(struct router_local *local, struct router_connection *const
 }
 
 /* Describes the clients that the words ask for. False: the error was replied. */
-static bool list_text(struct router_local *local, struct router_connection *const *list,
-                      struct base_builder *text)
+static bool list_text(struct router_local *local, struct base_builder *text)
 {
     const struct router *router = local->router;
     enum client_type type = TYPE_ANY;
     if (local->arg_count > 3 && base_word_is(local->args[2], "id"))
-        return list_ids(local, list, text);
+        return list_ids(local, text);
     if (local->arg_count == 4 && base_word_is(local->args[2], "type")) {
         if (!read_type(local, local->args[3], &type))
             return false;
@@ -146,24 +135,24 @@ static bool list_text(struct router_local *local, struct router_connection *cons
         router_local_fail(local, "ERR syntax error");
         return false;
     }
+    struct router_connection **list = connections_sorted(router);
     for (uint32_t i = 0; i < router->connection_count; i++) {
         if (is_too_long(router, text))
             break;
         if (has_type(list[i], type))
             router_client_describe(router, list[i], text);
     }
+    base_free(router->allocator, list, router->connection_count * sizeof(*list));
     return true;
 }
 
 void router_local_client_list(struct router_local *local)
 {
     struct router *router = local->router;
-    struct router_connection **list = connections_sorted(router);
     router->scratch.size = 0;
-    if (list_text(local, list, &router->scratch))
+    if (list_text(local, &router->scratch))
         router_reply_verbatim(local->out, local->connection->protocol,
                               base_builder_bytes(&router->scratch));
-    base_free(router->allocator, list, router->connection_count * sizeof(*list));
     base_builder_clear(&router->scratch);
 }
 
@@ -236,7 +225,6 @@ static bool filter_fits(const struct kill_filter *filter,
                         const struct router_connection *connection)
 {
     return connection->state < ROUTER_CONNECTION_KILLED && has_type(connection, filter->type) &&
-           (filter->id == 0 || (int64_t)connection->id == filter->id) &&
            (filter->user == NULL ||
             base_bytes_equal(*filter->user, router_user_name(connection))) &&
            (filter->address == NULL ||
@@ -249,9 +237,11 @@ static bool filter_fits(const struct kill_filter *filter,
  * closes after its reply. */
 static uint32_t kill_matching(struct router_local *local, const struct kill_filter *filter)
 {
-    struct router_connection *at = local->router->connections;
+    struct router_connection *at = filter->id != 0
+                                       ? router_connection_find(local->router, (uint64_t)filter->id)
+                                       : local->router->connections;
     uint32_t count = 0;
-    for (; at != NULL; at = at->next) {
+    for (; at != NULL; at = filter->id != 0 ? NULL : at->next) {
         bool self = at == local->connection;
         if (!filter_fits(filter, at) || (self && filter->skips_self))
             continue;
@@ -350,12 +340,10 @@ void router_local_client_no_evict(struct router_local *local)
 /* Returns true if the client was blocked. Its reply follows in this turn, or when its try has ended. */
 static bool release(struct router *router, int64_t id, bool with_error)
 {
-    struct router_connection *at = router->connections;
-    while (at != NULL && at->id != (uint64_t)id)
-        at = at->next;
+    struct router_connection *at = router_connection_find(router, (uint64_t)id);
     if (at == NULL || at->blocking != ROUTER_BLOCKED || router_has_left(at))
         return false;
-    at->blocking = with_error ? ROUTER_RELEASED_WITH_ERROR : ROUTER_RELEASED;
+    router_blocking_set(router, at, with_error ? ROUTER_RELEASED_WITH_ERROR : ROUTER_RELEASED);
     router_connection_touch(router, at);
     return true;
 }

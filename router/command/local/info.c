@@ -152,12 +152,10 @@ static void info_clients(const struct router *router, struct base_builder *text)
 {
     struct gauges gauges = {.clients = router->connection_count,
                             .clients_max = router->config.clients_max,
+                            .paused = router->paused.count + router->blocked_count,
                             .trackers = router->tracker_count,
                             .clients_size = router->clients_size,
                             .clients_size_max = router->config.clients_size_max};
-    for (const struct router_connection *at = router->connections; at != NULL; at = at->next)
-        gauges.paused += !router_is_closed(at) &&
-                         (at->wait == ROUTER_WAIT_PAUSE || at->blocking >= ROUTER_BLOCKED);
     write_counters(router, "Clients", &gauges, text);
 }
 
@@ -169,10 +167,9 @@ static void info_stats(const struct router *router, struct base_builder *text)
         .patterns = router->subscriptions.topics[ROUTER_PATTERN].count,
         .call_us_average = stats->calls == 0 ? 0 : stats->call_us_total / stats->calls,
         .tracked_keys = router->tracked.topics[ROUTER_CHANNEL].count,
+        .tracked_items = router->tracked.counts[ROUTER_CHANNEL],
         .prefixes = router->tracked.topics[ROUTER_PATTERN].count,
     };
-    for (const struct router_connection *at = router->connections; at != NULL; at = at->next)
-        gauges.tracked_items += at->tracker.keys.topics[ROUTER_CHANNEL].count;
     write_counters(router, "Stats", &gauges, text);
 }
 

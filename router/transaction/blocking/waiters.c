@@ -344,7 +344,7 @@ void router_waiter_begin(struct router *router, struct router_transaction *trans
                                      .began_us = router->now_us};
     all->count++;
     transaction->waiter = waiter;
-    connection_of(waiter)->blocking = ROUTER_TRIES;
+    router_blocking_set(router, connection_of(waiter), ROUTER_TRIES);
     router_call_run_alone(transaction->call);
 }
 
@@ -359,7 +359,7 @@ void router_waiter_end(struct router *router, struct router_transaction *transac
     for (size_t i = 0; i < waiter->count; i++)
         interest_free(all, waiter->interests[i]);
     all->count--;
-    connection_of(waiter)->blocking = ROUTER_UNBLOCKED;
+    router_blocking_set(router, connection_of(waiter), ROUTER_UNBLOCKED);
     base_array_free(all->allocator, waiter->interests, &waiter->capacity,
                     sizeof(struct interest *));
     base_builder_fini(&waiter->wait.ids);
@@ -480,7 +480,7 @@ bool router_waiter_parks(struct router *router, struct router_transaction *trans
                         : failure->type != ROUTER_NOTHING_DONE || !waiter->wait.has_waited)
         return false;
     if (!waiter->wait.has_waited)
-        connection_of(waiter)->blocking = ROUTER_BLOCKED;
+        router_blocking_set(router, connection_of(waiter), ROUTER_BLOCKED);
     waiter->wait.has_waited = true;
     waiter->has_failed = failure != NULL;
     waiter->is_parked = true;

@@ -121,6 +121,25 @@ static bool exists(struct router_batch *batch, struct base_bytes sha)
     return batch->space.wanted == NULL && has_script(batch, row);
 }
 
+/* A MULTI would take a round for each of its commands. So the first one that lacks a row asks for those of the later ones. */
+static void later_rows_want(struct router_batch *batch)
+{
+    const struct router_statements *statements = &batch->current->statements;
+    char sha[ROUTER_SCRIPT_SHA_SIZE + 1];
+    for (size_t i = batch->statement + 1; i < statements->count && !router_batch_overflows(batch);
+         i++) {
+        const struct router_statement *later = &statements->list[i];
+        if (later->command->code == router_script_load) {
+            router_script_sha_write(later->args[2], sha);
+            (void)script_row(batch, base_bytes_of(sha, ROUTER_SCRIPT_SHA_SIZE));
+        }
+        for (size_t k = 2; later->command->code == router_script_exists && k < later->arg_count &&
+                           !router_batch_overflows(batch);
+             k++)
+            (void)exists(batch, later->args[k]);
+    }
+}
+
 void router_script_exists(const struct router_execution *execution)
 {
     const struct router_statement *statement = execution->statement;
@@ -131,8 +150,10 @@ void router_script_exists(const struct router_execution *execution)
     router_reply_array(execution->out, statement->arg_count - 2);
     for (size_t i = 2; i < statement->arg_count && !router_batch_overflows(batch); i++)
         router_reply_integer(execution->out, exists(batch, statement->args[i]));
-    if (batch->space.wanted != NULL)
-        execution->out->size = begin;
+    if (batch->space.wanted == NULL)
+        return;
+    execution->out->size = begin;
+    later_rows_want(batch);
 }
 
 /* ---- SCRIPT LOAD ---- */
@@ -167,8 +188,15 @@ static bool loaded_append(struct router_batch *batch, struct base_bytes sha)
          dropped += sha.size)
         (void)router_code_row(batch, base_bytes_of(kept.data + dropped, sha.size),
                               ROUTER_DEPTH_STAT);
-    if (batch->space.wanted != NULL)
+    if (batch->space.wanted != NULL) {
+        /* Each later command of a MULTI may push out one more. */
+        for (size_t i = batch->statement + 1;
+             i < batch->current->statements.count && dropped + sha.size <= kept.size;
+             i++, dropped += sha.size)
+            (void)router_code_row(batch, base_bytes_of(kept.data + dropped, sha.size),
+                                  ROUTER_DEPTH_STAT);
         return false;
+    }
     for (size_t at = 0; at < dropped; at += sha.size) {
         const struct router_row *oldest =
             router_code_row(batch, base_bytes_of(kept.data + at, sha.size), ROUTER_DEPTH_STAT);
@@ -224,6 +252,8 @@ void router_script_load(const struct router_execution *execution)
         router_reply_error_bytes(execution->out, base_builder_bytes(error));
     else if (batch->space.wanted == NULL)
         router_reply_bulk(execution->out, router_script_sha(script));
+    else
+        later_rows_want(batch);
     router_script_release(script);
 }
 

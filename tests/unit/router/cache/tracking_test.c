@@ -21,6 +21,23 @@ TEST(a_read_earns_one_invalidation)
     with_shard_expect(1, "", INVALID("k"));
 }
 
+#define OVERLAPS(prefix, which, other)                                                             \
+    "-ERR Prefix '" prefix "' overlaps with " which " prefix '" other "'. ..."
+
+TEST(the_error_names_the_first_given_prefix_that_overlaps)
+{
+    with_shard_expect(1, "CLIENT TRACKING ON BCAST PREFIX mn PREFIX b PREFIX mo|", "+OK|");
+    with_shard_expect(1, "CLIENT TRACKING ON BCAST PREFIX x PREFIX mop PREFIX a PREFIX ab|",
+                      OVERLAPS("mop", "an existing", "mo"));
+    with_shard_expect(1, "CLIENT TRACKING ON BCAST PREFIX x PREFIX m|",
+                      OVERLAPS("m", "an existing", "mn"));
+    with_shard_expect(1, "CLIENT TRACKING ON BCAST PREFIX x PREFIX ac PREFIX ab PREFIX a|",
+                      OVERLAPS("ac", "another provided", "a"));
+    with_shard_expect(1, "CLIENT TRACKING ON BCAST PREFIX x PREFIX x|",
+                      OVERLAPS("x", "another provided", "x"));
+    with_shard_expect(1, "CLIENT TRACKING ON BCAST PREFIX mp PREFIX a|", "+OK|");
+}
+
 TEST(noloop_hides_only_own_writes)
 {
     with_shard_expect(1, "CLIENT TRACKING ON BCAST PREFIX k NOLOOP|SET k 1|", "+OK|+OK|");

@@ -67,6 +67,7 @@ Test(memory, memory_stats_counts_incomplete_commands)
         sizes[i] = strtoll((const char *)reply.data + sizeof(head) - 1, NULL, 10);
         (void)router_connection_written(router, asking);
         small_send(router, other, "SET a 12345678901234567890123456789012345678901234567890");
+        router_ready(router, &ready);
     }
     cr_assert_geq(sizes[1], sizes[0] + 50);
     router_free(router);

@@ -1,6 +1,7 @@
 #include <criterion/criterion.h>
 #include <stdio.h>
 
+#include "router/connection/connection.h"
 #include "tests/unit/router/with_shard.h"
 
 #define SHA_OF_7 "59b6ab2fbe0ee4b25733de0f62e6cda4899ef8e9"
@@ -36,5 +37,25 @@ Test(scripts, the_oldest_of_too_many_loaded_scripts_gets_an_expiry)
     with_shard_expect(0, "SCRIPT EXISTS " SHA_OF_7 "|", "*1|:1|");
     with_shard_wait_days(8);
     with_shard_expect(0, "SCRIPT EXISTS " SHA_OF_7 "|", "*1|:0|");
+    with_shard_end();
+}
+
+/* Each of these loads needs its own row, and that of the script which it pushes out of the full list. */
+Test(scripts, loads_in_a_multi_share_their_rounds)
+{
+    char line[64];
+    with_shard_begin_code();
+    for (int i = 0; i < 1024; i++) {
+        (void)snprintf(line, sizeof(line), "SCRIPT LOAD 'return %d'|", i);
+        with_shard_expect(0, line, "$40|...");
+    }
+    with_shard.router->config.long_key_count = 0;
+    with_shard_expect(0, "MULTI|", "+OK|");
+    for (int i = 0; i < 20; i++) {
+        (void)snprintf(line, sizeof(line), "SCRIPT LOAD 'return -%d'|", i);
+        with_shard_expect(0, line, "+QUEUED|");
+    }
+    with_shard_expect(0, "EXEC|", "*20|$40|...");
+    cr_assert_leq(with_shard.rounds, 5);
     with_shard_end();
 }

@@ -112,6 +112,9 @@ struct router_connection {
      * ended or stopped waiting. */
     bool has_departed;
     uint64_t advanced_us;
+    /* When a look found the socket read and open, and when a later one found the client held up too. Both
+     * count only if they are after heard_us. */
+    uint64_t listened_us, seen_waiting_us;
     struct router_resp resp;
     struct base_builder input;     /* Begins with the next command. */
     struct router_backlog backlog; /* Later input, while commands wait. */
@@ -308,6 +311,8 @@ void router_input_resume(struct router *router);
 bool router_is_held_up(const struct router *router, const struct router_connection *connection);
 /* Whether a reply would probably reach nobody. Once true, it stays true. */
 bool router_has_departed(const struct router *router, const struct router_connection *connection);
+/* Whether the client has departed only after it had waited for a reply. A client that wants no replies closes at once. */
+bool router_has_given_up(const struct router *router, const struct router_connection *connection);
 /* Call it before the connection's oldest call ends, and before a command stops waiting to begin. */
 void router_departure_note_progress(const struct router *router,
                                     struct router_connection *connection);

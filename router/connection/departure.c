@@ -4,6 +4,9 @@
  * TCP shows a client that has closed its socket like one that has closed only its sending side, and still
  * reads. Only a reply tells them apart, since a closed socket answers it with a reset. So such a client
  * counts as present while its replies keep coming, and as departed once it has been *held up*.
+ *
+ * A client has *given up* if it was still connected while it was held up. The time at which the router sees the
+ * end does not show that, since the end may have waited in the socket. So two looks must find the socket open.
  */
 #include "router/connection/connection.h"
 
@@ -34,6 +37,12 @@ bool router_has_departed(const struct router *router, const struct router_connec
            (connection->input_ended && router_is_held_up(router, connection));
 }
 
+bool router_has_given_up(const struct router *router, const struct router_connection *connection)
+{
+    return connection->seen_waiting_us > connection->heard_us &&
+           router_has_departed(router, connection);
+}
+
 void router_departure_note_progress(const struct router *router,
                                     struct router_connection *connection)
 {
@@ -41,12 +50,33 @@ void router_departure_note_progress(const struct router *router,
     connection->advanced_us = router->now_us;
 }
 
+/* Only transactions ask whether their client has given up, and one may be among the commands that wait. */
+static bool may_give_up(const struct router_connection *connection)
+{
+    return connection->reading && !router_has_left(connection) &&
+           connection->seen_waiting_us <= connection->heard_us &&
+           (connection->transactions_size > 0 || connection->input.size > 0) &&
+           waits_since_us(connection) != BASE_NEVER;
+}
+
 void router_departure_watch(struct router *router, const struct router_connection *connection)
 {
-    if (!connection->reading && !connection->input_ended && connection->backlog.size == 0 &&
-        waits_since_us(connection) != BASE_NEVER && !router_is_held_up(router, connection))
+    if (may_give_up(connection) ||
+        (!connection->reading && !connection->input_ended && connection->backlog.size == 0 &&
+         waits_since_us(connection) != BASE_NEVER && !router_is_held_up(router, connection)))
         router->departures_at_us =
             base_earlier(router->departures_at_us, router->now_us + LOOK_INTERVAL_US);
+}
+
+static void connection_look(struct router *router, struct router_connection *connection)
+{
+    if (!connection->reading && router_is_held_up(router, connection))
+        router_connection_touch(router, connection);
+    else if (may_give_up(connection) && connection->listened_us <= connection->heard_us)
+        connection->listened_us = router->now_us;
+    else if (may_give_up(connection) && router_is_held_up(router, connection))
+        connection->seen_waiting_us = router->now_us;
+    router_departure_watch(router, connection);
 }
 
 void router_departures_look(struct router *router)
@@ -55,10 +85,7 @@ void router_departures_look(struct router *router)
         return;
     router->departures_at_us = BASE_NEVER;
     for (struct router_connection *at = router->connections; at != NULL; at = at->next) {
-        if (at->reading || at->input_ended || router_is_closed(at))
-            continue;
-        if (router_is_held_up(router, at))
-            router_connection_touch(router, at);
-        router_departure_watch(router, at);
+        if (!at->input_ended && !router_is_closed(at))
+            connection_look(router, at);
     }
 }

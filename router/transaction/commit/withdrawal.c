@@ -1,5 +1,6 @@
 #include "router/transaction/commit/withdrawal.h"
 
+#include "router/command/handlers.h"
 #include "router/transaction/commit/staging.h"
 #include "router/transaction/blocking/waiters.h"
 
@@ -15,6 +16,10 @@ static bool only_takes(const struct router_transaction *transaction)
 static bool is_unwanted(const struct router *router, const struct router_transaction *transaction,
                         bool may_have_run)
 {
+    const struct router_call *call = transaction->call;
+    if ((transaction->takes || transaction->has_taken) && call->wants_reply &&
+        router_has_given_up(router, call->connection))
+        return true;
     return only_takes(transaction) && (router_call_is_abandoned(router, transaction->call) ||
                                        (!may_have_run && transaction->waiter != NULL &&
                                         router_waiter_is_over(router, transaction->waiter)));
@@ -51,12 +56,25 @@ void router_withdrawal_mark(struct router_batch *batch)
         at->batch_count_max = base_earlier(at->batch_count_max, count > 0 ? count : 1);
 }
 
+/* Later writes of the pipeline still run, and must not go to another database. */
+static void selects_run(struct router *router, const struct router_transaction *transaction)
+{
+    for (size_t i = 0; i < transaction->statements.count; i++) {
+        const struct router_statement *statement = &transaction->statements.list[i];
+        base_builder_clear(&router->discarded);
+        if (statement->command->local == router_local_select)
+            router_statement_run_local(router, transaction->call->connection, statement,
+                                       &router->discarded);
+    }
+}
+
 static void transaction_end(struct router *router, struct router_transaction *transaction)
 {
     struct router_outcome failure = router_outcome_withdrawn();
     if (transaction->waiter != NULL && router_waiter_gives_up(router, transaction, &failure))
         return;
     router_waiter_end(router, transaction);
+    selects_run(router, transaction);
     router_transaction_fail(router, transaction, &failure);
 }
 

@@ -3,8 +3,8 @@
  *
  * A transaction whose only writes are *takes* (router_command_takes) is withdrawn if its client has departed,
  * or if it is a blocking command whose timeout has passed. The courier asks right before it sends a commit.
- * The batch then breaks up, and its other transactions run again. A transaction with any other write commits,
- * since a closed connection skips no such write.
+ * The batch then breaks up, and its other transactions run again. A transaction with takes and other writes is
+ * withdrawn only if its client has given up waiting, since a client that closes at once relies on those writes.
  */
 #ifndef TORC_ROUTER_TRANSACTION_COMMIT_WITHDRAWAL_H
 #define TORC_ROUTER_TRANSACTION_COMMIT_WITHDRAWAL_H

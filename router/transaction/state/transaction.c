@@ -176,24 +176,26 @@ static bool changes_nothing(const struct router_command *command)
     if (!router_command_is_local(command))
         return (command->flags & ROUTER_FLAG_READONLY) != 0;
     return command->local == router_local_ping || command->local == router_local_echo ||
-           command->local == router_local_time || command->local == router_local_unwatch;
+           command->local == router_local_time || command->local == router_local_unwatch ||
+           command->local == router_local_select; /* It holds even after a withdrawal. */
 }
 
 /* A blocking command that finds nothing must begin to wait, so its words show nothing. Nor do a script's. */
 static void takes_note(struct router_transaction *transaction)
 {
-    bool takes = false, has_script = false;
+    bool has_script = false;
+    transaction->may_only_take = true;
     for (size_t i = 0; i < transaction->statements.count; i++) {
         const struct router_command *command = transaction->statements.list[i].command;
         if (router_command_takes(command))
-            takes = transaction->is_exec || !router_command_has(command, COLLECTION_BLOCKS);
+            transaction->takes =
+                transaction->is_exec || !router_command_has(command, COLLECTION_BLOCKS);
         else if (command->script != ROUTER_NO_SCRIPT)
             has_script = true;
         else if (!changes_nothing(command))
-            return;
+            transaction->may_only_take = false;
     }
-    transaction->may_only_take = true;
-    transaction->only_takes = takes && !has_script;
+    transaction->only_takes = transaction->takes && transaction->may_only_take && !has_script;
 }
 
 static void analyse(struct router *router, struct router_transaction *transaction)

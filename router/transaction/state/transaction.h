@@ -79,6 +79,7 @@ struct router_transaction {
     bool is_exec;
     /* For withdrawal.h: its words show that it has takes, and no other writes. Its commit was kept back. */
     bool only_takes, is_withdrawn;
+    bool takes;         /* Its words show takes, whatever else it does. */
     bool may_only_take; /* Its words show no other write, but its scripts may have one. */
     /* The client's user when the transaction began. It holds a reference, so all its runs have the same
      * rights, whoever else is in the batch. NULL: no users were stored. */

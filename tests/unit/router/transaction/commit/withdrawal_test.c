@@ -34,6 +34,7 @@ static const char *const takes[] = {
     "XREADGROUP GROUP g c BLOCK 0 STREAMS x >|",
     "MULTI|LPOP l|SPOP s|LLEN l|EXEC|",
     "MULTI|BLPOP l 0|EXEC|",
+    "MULTI|SELECT 0|LPOP l|EXEC|",
     "MULTI|PING|TIME|LPOP l|EXEC|",
     "MULTI|EVAL \"return redis.call('LPOP', 'l')\" 0|SPOP s|EXEC|",
     "EVAL \"return redis.call('LPOP', 'l')\" 0|",
@@ -114,6 +115,81 @@ TEST(a_take_runs_with_another_write_and_without_a_reply)
         router_connection_gone(with_shard.router, client);
     leader_find();
     with_shard_expect(0, "EXISTS l s z|EXISTS a b|", ":0|:2|");
+}
+
+static const char *const takes_with_writes[] = {
+    "MULTI|LPOP l|HSET h f v|EXEC|",
+    "MULTI|SET h 1|GETDEL k|EXEC|",
+    "MULTI|SELECT 0|SPOP s|SET h 1|EXEC|",
+    "MULTI|ZPOPMIN z|PUBLISH c m|SET h 1|EXEC|",
+    "EVAL \"redis.call('SET', 'h', redis.call('LPOP', 'l'))\" 0|",
+};
+
+static void stall(void)
+{
+    for (int i = 0; i < 5; i++)
+        with_shard_wait(100);
+}
+
+TEST(a_take_with_other_writes_does_nothing_for_a_client_that_has_given_up)
+{
+    void (*const ways[])(struct router *, uint32_t) = {
+        router_connection_ended, router_connection_gone, router_connection_closed};
+    with_shard.router->config.courier.request_timeout_ms = 5000;
+    fill();
+    for (size_t way = 0; way < sizeof(ways) / sizeof(*ways); way++) {
+        for (size_t i = 0; i < sizeof(takes_with_writes) / sizeof(*takes_with_writes); i++) {
+            leader_lose();
+            with_shard_expect(1, takes_with_writes[i], "...");
+            stall();
+            ways[way](with_shard.router, 1);
+            leader_find();
+            with_shard_expect(0, UNTOUCHED);
+            with_shard_expect(0, "EXISTS h|", ":0|");
+            reopen(1);
+        }
+    }
+}
+
+/* The router sees the end only when it reads the socket again, which may be long after the client has closed it. */
+TEST(a_take_with_other_writes_runs_after_a_stall_for_a_client_that_closed_at_once)
+{
+    const struct router_connection *connection = router_connection_at(with_shard.router, 1);
+    with_shard.router->config.courier.request_timeout_ms = 5000;
+    fill();
+    leader_lose();
+    with_shard_expect(1, "MULTI|SELECT 0|LPOP l|SET a 1|EXEC|", "...");
+    with_shard_expect(2, "MULTI|SPOP s|SET b 1|EXEC|", "...");
+    router_connection_ended(with_shard.router, 2);
+    cr_assert(!connection->reading);
+    while (!connection->reading)
+        with_shard_wait(100);
+    fixture_sleep(&with_shard.fixture, 500);
+    router_connection_ended(with_shard.router, 1);
+    stall();
+    leader_find();
+    with_shard_expect(0, "EXISTS l s|EXISTS a b|", ":0|:2|");
+}
+
+TEST(writes_without_a_take_run_for_a_client_that_has_given_up)
+{
+    with_shard.router->config.courier.request_timeout_ms = 5000;
+    leader_lose();
+    with_shard_expect(1, "MULTI|SET a 1|SET b 1|EXEC|", "...");
+    stall();
+    router_connection_gone(with_shard.router, 1);
+    leader_find();
+    with_shard_expect(0, "EXISTS a b|", ":2|");
+}
+
+TEST(the_select_of_a_withdrawn_transaction_holds_for_later_writes)
+{
+    with_shard_expect(0, "SELECT 1|RPUSH l a|", "+OK|:1|");
+    leader_lose();
+    with_shard_expect(1, "MULTI|SELECT 1|LPOP l|EXEC|SET a 1|", "...");
+    router_connection_gone(with_shard.router, 1);
+    leader_find();
+    with_shard_expect(0, "EXISTS l a|", ":2|");
 }
 
 /* As `printf ... | nc -N` does. */

@@ -44,6 +44,14 @@ static bool rank_add(struct ranks *ranks, uint64_t rank)
     return true;
 }
 
+/* A seed gives about the same place in the set, however many members have gone meanwhile. So a router can fetch
+ * the pages of a script's next pops. A shard must keep drawing as its other replicas do, and runs no scripts. */
+static uint64_t rank_by_share(struct collection_run *run, uint64_t count)
+{
+    __extension__ unsigned __int128 product = base_prng_next(&run->prng);
+    return (uint64_t)(product * count >> 64);
+}
+
 /* Floyd's algorithm draws once for each element, however many of all are wanted. */
 void collection_reply_sample(struct collection_run *run, struct collection *collection,
                              uint64_t count, unsigned shown, bool removes)
@@ -58,7 +66,8 @@ void collection_reply_sample(struct collection_run *run, struct collection *coll
          last < total && !run->is_too_large &&
          (collection->trouble == TORC_OK || collection->trouble == TORC_IO);
          last++) {
-        uint64_t rank = base_prng_range(&run->prng, 0, last);
+        uint64_t rank = removes && run->is_in_script ? rank_by_share(run, last + 1)
+                                                     : base_prng_range(&run->prng, 0, last);
         if (!rank_add(&ranks, rank))
             (void)rank_add(&ranks, rank = last);
         if (!collection_element_at(collection, rank, &element))

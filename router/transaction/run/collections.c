@@ -20,6 +20,7 @@ enum {
     SCOUTINGS_MAX = 8,
     MANY_STOPS = 3,
     POPS_AHEAD_MAX = 4096,
+    DRAWS_AHEAD_MAX = 128,
     SCOUTING_WORK_MAX = 8 * ROUTER_SLICE_WORK,
     OPENING_WORK = 1000,
 };
@@ -236,6 +237,11 @@ static uint64_t seed_of(struct router_batch *batch)
     return batch->seed;
 }
 
+static uint64_t seed_after(uint64_t seed)
+{
+    return seed * UINT64_C(0x9e3779b97f4a7c15) + 1;
+}
+
 /* Has the shard try the command, so that one round brings the pages of all levels. */
 static void trial_add(struct router_batch *batch, const struct router_statement *statement)
 {
@@ -371,7 +377,7 @@ void router_collections_run(const struct router_execution *execution)
     batch->space.copied += reply.size;
     base_builder_fini(&reply);
     if (batch->space.wanted == NULL && !batch->overflows)
-        batch->seed = batch->seed * UINT64_C(0x9e3779b97f4a7c15) + 1;
+        batch->seed = seed_after(batch->seed);
 }
 
 /* ---- Scouting ---- */
@@ -397,6 +403,7 @@ static void statement_try(struct router_batch *batch, enum collection_command_id
     struct base_builder reply = base_builder_empty(batch->router->allocator);
     struct collection_run run = run_of(&running, statement, &reply);
     run.is_trial = true;
+    run.is_in_script = batch->eval.script != NULL;
     collection_command_run(collection_command(id), &run);
     opening_free(&running.opening);
     base_builder_fini(&reply);
@@ -471,6 +478,28 @@ void router_collections_scout_pops(struct router_batch *batch,
         batch, id,
         &(struct router_statement){.args = args, .arg_count = 3, .database = statement->database},
         &pace);
+}
+
+bool router_collections_scout_draws(struct router_batch *batch,
+                                    const struct router_statement *statement)
+{
+    struct collection_pace pace = {.work_max = SCOUTING_WORK_MAX, .pause = scouting_stop};
+    const struct router_row *row = batch->space.wanted;
+    enum collection_command_id id = statement->command->collection;
+    if (id != COLLECTION_SPOP && id != COLLECTION_SRANDMEMBER && id != COLLECTION_HRANDFIELD &&
+        id != COLLECTION_ZRANDMEMBER)
+        return false;
+    if (row->pages->stop_count < MANY_STOPS)
+        return true;
+    uint64_t seed = seed_of(batch);
+    uint64_t ahead = base_earlier(UINT64_C(4) * row->pages->stop_count, DRAWS_AHEAD_MAX);
+    batch->has_fetched_ahead = true;
+    for (uint64_t i = 0; i < ahead && !pace.is_stopped; i++) {
+        batch->seed = seed_after(batch->seed);
+        statement_try(batch, id, statement, &pace);
+    }
+    batch->seed = seed;
+    return true;
 }
 
 void router_collections_scout(struct router_batch *batch)

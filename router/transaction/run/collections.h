@@ -53,6 +53,11 @@ void router_collections_scout(struct router_batch *batch);
 void router_collections_scout_pops(struct router_batch *batch,
                                    const struct router_statement *statement);
 
+/* A script's command has stopped for pages of one row. If it draws elements at random, this tries it with the
+ * seeds of the next commands, since the script probably repeats it. False: it draws none. */
+bool router_collections_scout_draws(struct router_batch *batch,
+                                    const struct router_statement *statement);
+
 /* Tries ONE_KEY commands from `first` on, as far as one turn may. Returns the index behind the last one. */
 size_t router_collections_scout_list(struct router_batch *batch,
                                      const struct router_statements *statements, size_t first);

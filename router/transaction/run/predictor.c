@@ -353,7 +353,7 @@ enum router_progress router_predictor_after_call(const struct router_execution *
         (batch->traits & ROUTER_FETCHES_ON_DEMAND) != 0)
         return progress;
     router_collections_scout_pops(batch, execution->statement);
-    if (!names_its_pages(command) ||
+    if (router_collections_scout_draws(batch, execution->statement) || !names_its_pages(command) ||
         batch->current->stops.size >= batch->router->config.transaction_size_max / STOPS_SHARE)
         return ROUTER_WAITS;
     stop_keep(batch, execution->statement);

@@ -59,6 +59,22 @@ TEST(a_script_uses_a_set_in_few_rounds)
     expect_few_rounds("c('SREM', 'k', p .. j) == 1");
 }
 
+/* The set does not fit into the share of memory for pages that are fetched ahead as a whole. */
+TEST(random_draws_from_a_large_set_take_few_rounds)
+{
+    static const char *const commands[] = {"SRANDMEMBER", "SPOP"};
+    char lines[100];
+    fill("SADD", PADDING "#");
+    with_shard.router->config.transaction_size_max = 1 << 20;
+    for (size_t i = 0; i < sizeof(commands) / sizeof(*commands); i++) {
+        snprintf(lines, sizeof(lines), "EVAL \"for i = 1, 300 do redis.call('%s', 'k') end\" 0|",
+                 commands[i]);
+        with_shard_expect(0, lines, "$-1|");
+        cr_expect_lt(with_shard.rounds, 100, "%u rounds: %s", with_shard.rounds, commands[i]);
+    }
+    with_shard_expect(0, "SCARD k|", ":7700|");
+}
+
 TEST(a_script_uses_a_sorted_set_in_few_rounds)
 {
     fill("ZADD", "#,#" PADDING);

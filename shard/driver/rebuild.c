@@ -4,7 +4,6 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/assert.h"
 #include "base/builder.h"
@@ -27,8 +26,6 @@ enum {
     PAUSE_MS = 300,
     REFUSED_PAUSE_MS = 10000, /* Each order is an entry in the log of the placement group. */
     PATIENT_ROUNDS = 2, /* Each peer is asked so often before a log line says that none leads. */
-    FLUSH_MS = 60000,
-    FLUSH_POLL_US = 1000,
     TEXT_SIZE = 256,
 };
 
@@ -289,26 +286,6 @@ static void *run(void *context)
 
 /* ---- The new directory ---- */
 
-static enum torc_status write_flushed(struct store_kv *kv, const struct store_batch *batch)
-{
-    struct base_bytes key, value;
-    struct store_value flushed;
-    size_t cursor = 0;
-    bool has_row = store_batch_next(batch, &cursor, &key, &value);
-    TORC_ASSERT(has_row);
-    enum torc_status status = store_kv_write(kv, batch);
-    if (status != TORC_OK)
-        return status;
-    store_kv_flush(kv);
-    for (uint64_t until_ms = store_background_now_ms() + FLUSH_MS;
-         store_kv_get_flushed(kv, key, &flushed) != TORC_OK; usleep(FLUSH_POLL_US)) {
-        if (store_background_now_ms() > until_ms)
-            return TORC_TIMEOUT;
-    }
-    store_value_release(&flushed);
-    return TORC_OK;
-}
-
 /* The new state has nothing but the map. Peers bring none to a node of the first map. */
 static enum torc_status make_state(void *context, const char *state_path)
 {
@@ -323,7 +300,7 @@ static enum torc_status make_state(void *context, const char *state_path)
         return status;
     struct store_batch *batch = store_batch_new(base_allocator_system());
     shard_node_map_put(batch, &rebuild->map);
-    status = write_flushed(kv, batch);
+    status = store_rocks_write_flushed(kv, batch);
     store_batch_free(batch);
     store_kv_close(kv);
     return status;

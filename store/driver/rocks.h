@@ -65,6 +65,12 @@ struct store_rocks_config store_rocks_config_default(const char *path);
 enum torc_status store_rocks_open(const struct store_rocks_config *config, char *error,
                                   size_t error_size, struct store_kv **ret_kv) TORC_MUST_CHECK;
 
+/* Writes the batch, and waits until it is flushed. It also waits while the store is busy, so a
+ * node's loop must not call it. The batch must change its first row, because that row shows when
+ * the flush has ended. TORC_OK, TORC_FULL, or TORC_TIMEOUT after a minute. */
+enum torc_status store_rocks_write_flushed(struct store_kv *kv,
+                                           const struct store_batch *batch) TORC_MUST_CHECK;
+
 /* Bytes that the store will soon write to the disk: the data in memory, and the output of the next
  * compaction. */
 uint64_t store_rocks_upcoming_size(struct store_kv *kv);

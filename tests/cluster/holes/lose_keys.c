@@ -4,12 +4,9 @@
  */
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 
 #include "base/assert.h"
 #include "store/driver/rocks.h"
-
-enum { FLUSH_MS_MAX = 30000 };
 
 int main(int argc, char **argv)
 {
@@ -34,17 +31,8 @@ int main(int argc, char **argv)
         store_batch_delete(batch, key);
     }
     store_iterator_free(rows);
-    enum torc_status status = store_kv_write(kv, batch);
+    enum torc_status status = store_rocks_write_flushed(kv, batch);
     TORC_ASSERT(status == TORC_OK);
-    store_kv_flush(kv);
-    size_t cursor = 0;
-    TORC_ASSERT(store_batch_next(batch, &cursor, &key, &value));
-    struct store_value old;
-    for (unsigned ms = 0; store_kv_get_flushed(kv, key, &old) == TORC_OK; ms++) {
-        store_value_release(&old);
-        TORC_ASSERT(ms < FLUSH_MS_MAX);
-        nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
-    }
     store_batch_free(batch);
     store_kv_close(kv);
     return 0;

@@ -16,10 +16,10 @@ static off_t make_store(void)
     struct stat file;
     struct store_kv *kv = rig_open(NULL);
     struct store_batch *batch = store_batch_new(base_allocator_system());
-    store_batch_put(batch, base_bytes_of(key, sizeof(key)), base_bytes_text("value"));
-    for (int i = 0; i < 3; i++) {
-        cr_assert_eq(store_kv_write(kv, batch), TORC_OK);
-        rig_flush(kv);
+    for (uint8_t value = 0; value < 3; value++) {
+        store_batch_put(batch, base_bytes_of(key, sizeof(key)), base_bytes_of(&value, 1));
+        cr_assert_eq(store_rocks_write_flushed(kv, batch), TORC_OK);
+        store_batch_clear(batch);
     }
     store_batch_free(batch);
     store_kv_close(kv);

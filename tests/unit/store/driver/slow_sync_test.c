@@ -131,6 +131,32 @@ Test(store_slow_sync, the_loop_goes_on_while_options_are_saved)
         turn(store_background_now_ms(), "the sync has ended");
 }
 
+static void *end_sync_later(void *unused)
+{
+    nanosleep(&(struct timespec){.tv_nsec = 100000000}, NULL);
+    is_watched = false;
+    return unused;
+}
+
+/* Code outside the loop writes while the options are being saved. Its write waits, and succeeds. */
+Test(store_slow_sync, a_flushed_write_waits_while_options_are_saved)
+{
+    struct store_value value;
+    pthread_t later;
+    store_rocks_expect_bulk(kv, true);
+    for (uint64_t began_ms = store_background_now_ms(); matching_syncs == 0;)
+        rig_pause(began_ms, "the sync of the options begins");
+    struct store_batch *batch = store_batch_new(base_allocator_system());
+    store_batch_put(batch, rig_key(1), base_bytes_text("value"));
+    cr_assert_eq(store_kv_write(kv, batch), TORC_BUSY);
+    cr_assert_eq(pthread_create(&later, NULL, end_sync_later, NULL), 0);
+    cr_assert_eq(store_rocks_write_flushed(kv, batch), TORC_OK);
+    pthread_join(later, NULL);
+    store_batch_free(batch);
+    cr_assert_eq(store_kv_get_flushed(kv, rig_key(1), &value), TORC_OK);
+    store_value_release(&value);
+}
+
 /* A load has a flush made, and has a file ingested above the flushed one. */
 Test(store_slow_sync, the_loop_goes_on_during_flush_and_ingestion)
 {

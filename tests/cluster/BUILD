@@ -3,7 +3,6 @@ load("//tests/cluster:defs.bzl", "torc_cluster_test")
 
 torc_cluster_test(
     name = "dev_test",
-    alone = False,
     deps = [
         "//base:jansson",
         "//tests/lib:scratch",
@@ -38,7 +37,6 @@ torc_cluster_test(
 
 torc_cluster_test(
     name = "differential_test",
-    alone = False,
     deps = [
         "//router/command",
         "//router/dispatch",
@@ -50,7 +48,6 @@ torc_cluster_test(
 
 torc_cluster_test(
     name = "retention_test",
-    alone = False,
     deps = ["//base:jansson"],
 )
 
@@ -63,6 +60,7 @@ torc_cluster_test(
 
 torc_cluster_test(
     name = "large_test",
+    alone = True,  # Bounds the latency of PING.
     deps = ["//base:jansson"],
 )
 
@@ -70,18 +68,17 @@ torc_cluster_test(name = "descriptors_test")
 
 torc_cluster_test(
     name = "whole_pipeline_test",
-    alone = False,
 )
 
 torc_cluster_test(
     name = "large_pipeline_test",
-    alone = False,
     deps = ["//base:jansson"],
 )
 
 # Tests with faults: kills, outages, pauses, lost directories, garbage.
 torc_cluster_test(
     name = "failover_test",
+    alone = True,  # Bounds the time without a leader.
     deps = [
         "//base:jansson",
         "//tests/cluster/lib:probe",
@@ -177,7 +174,6 @@ cc_binary(
 
 torc_cluster_test(
     name = "follower_reads_test",
-    alone = False,
     args = ["$(location :torc-shard-follower-reads)"],
     data = [":torc-shard-follower-reads"],
     deps = ["//tests/cluster/lib:workload"],
@@ -185,13 +181,11 @@ torc_cluster_test(
 
 torc_cluster_test(
     name = "directory_test",
-    alone = False,
     deps = ["//tests/cluster/lib:workload"],
 )
 
 torc_cluster_test(
     name = "garbage_test",
-    alone = False,
     deps = [
         "//base:jansson",
         "//tests/cluster/lib:workload",
@@ -214,7 +208,6 @@ LIBTORC_EXAMPLES = [
 
 torc_cluster_test(
     name = "libtorc_test",
-    alone = False,
     args = ["$(location %s)" % example for example in LIBTORC_EXAMPLES],
     data = LIBTORC_EXAMPLES,
     deps = [

@@ -8,10 +8,10 @@ CLUSTER_BINARIES = [
     "//shard/driver:torc-shard",
 ]
 
-def torc_cluster_test(name, srcs = None, deps = [], data = [], size = "medium", tags = [], args = [], alone = True):
+def torc_cluster_test(name, srcs = None, deps = [], data = [], size = "medium", tags = [], args = [], alone = False):
     """A program that starts clusters through //tests/cluster/lib.
 
-    It runs alone, unless it mostly waits and measures no time.
+    It runs beside other tests. Set `alone` only if it fails when something takes too long: see tests/README.md.
     """
     torc_program_test(
         name = name,

@@ -6,7 +6,6 @@ ARCHIVES = glob(["*.tar.xz"])
 torc_cluster_test(
     name = "released_test",
     size = "enormous",
-    alone = False,
     args = ["$(location %s)" % file for file in ["released.py"] + ARCHIVES],
     data = [
         "released.py",

@@ -31,8 +31,5 @@ sh_test(
         ":caller",
         ":forge",
     ],
-    tags = [
-        "exclusive",
-        "process",
-    ],
+    tags = ["process"],
 )

@@ -16,31 +16,26 @@ cc_library(
 
 torc_cluster_test(
     name = "init_test",
-    alone = False,
     deps = [":operator"],
 )
 
 torc_cluster_test(
     name = "limits_test",
-    alone = False,
     deps = [":operator"],
 )
 
 torc_cluster_test(
     name = "lost_node_test",
-    alone = False,
     deps = [":operator"],
 )
 
 torc_cluster_test(
     name = "protocols_test",
-    alone = False,
     deps = [":operator"],
 )
 
 torc_cluster_test(
     name = "renew_test",
-    alone = False,
     deps = [
         ":operator",
         "//admin/client",
@@ -51,7 +46,6 @@ torc_cluster_test(
 
 torc_cluster_test(
     name = "two_clusters_test",
-    alone = False,
     deps = [":operator"],
 )
 

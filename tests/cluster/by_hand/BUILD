@@ -29,7 +29,7 @@ cc_binary(
         tags = ["process"] + tags,
     )
     for name, script, cases, tags in [
-        ("logs_test", "logs.py", [], ["exclusive"]),
+        ("logs_test", "logs.py", [], []),
         ("addresses_test", "addresses.py", ["all_nodes_move"], []),
         ("names_test", "addresses.py", ["names_are_exchanged"], ["long"]),
         ("addresses_long_test", "addresses.py", ["numbers_are_exchanged", "shard_serves_without_group_0"], ["long"]),

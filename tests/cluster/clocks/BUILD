@@ -12,7 +12,6 @@ cc_binary(
 
 torc_cluster_test(
     name = "clocks_test",
-    alone = False,
     args = ["$(location :libwrong_clock.so)"],
     data = [":libwrong_clock.so"],
 )

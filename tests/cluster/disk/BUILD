@@ -20,7 +20,6 @@ cc_library(
 
 torc_cluster_test(
     name = "full_disk_test",
-    alone = False,
     args = ["$(location :libsmall_disk.so)"],
     data = [":libsmall_disk.so"],
     deps = [":disks"],
@@ -28,7 +27,6 @@ torc_cluster_test(
 
 torc_cluster_test(
     name = "full_moves_test",
-    alone = False,
     args = ["$(location :libsmall_disk.so)"],
     data = [":libsmall_disk.so"],
     deps = [

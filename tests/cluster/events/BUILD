@@ -23,10 +23,7 @@ cc_binary(
             "//tests/cluster/clocks:libwrong_clock.so",
             "//tests/cluster/disk:libsmall_disk.so",
         ],
-        tags = [
-            "exclusive",  # Each runs several clusters at once.
-            "process",
-        ],
+        tags = ["process"],
     )
     for name in [
         "disks",

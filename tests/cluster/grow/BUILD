@@ -43,6 +43,5 @@ cc_library(
 
 torc_cluster_test(
     name = "reports_test",
-    alone = False,
     deps = ["//tests/cluster/repair:support"],
 )

@@ -4,13 +4,11 @@ load("//tests/cluster:defs.bzl", "torc_cluster_test")
 # Tests of the reports that an operator gets while something is wrong.
 torc_cluster_test(
     name = "status_test",
-    alone = False,
     deps = ["//base:jansson"],
 )
 
 torc_cluster_test(
     name = "state_damage_test",
-    alone = False,
     deps = ["//base:jansson"],
 )
 
@@ -24,6 +22,7 @@ cc_binary(
 
 torc_cluster_test(
     name = "clock_stop_test",
+    alone = True,  # Measures how long a lease lasts.
     args = ["$(location :libstop_clocks.so)"],
     data = [":libstop_clocks.so"],
     deps = [
@@ -35,6 +34,5 @@ torc_cluster_test(
 
 torc_cluster_test(
     name = "balance_test",
-    alone = False,
     deps = ["//tests/cluster/lib:workload"],
 )

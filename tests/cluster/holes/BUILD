@@ -17,7 +17,6 @@ cc_binary(
 torc_cluster_test(
     name = "holes_test",
     srcs = ["//tests/cluster/transactions:main.c"],
-    alone = False,
     args = [
         "$(location holes.py)",
         "$(location :lose_keys)",

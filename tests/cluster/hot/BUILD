@@ -3,7 +3,6 @@ load("//tests/cluster:defs.bzl", "torc_cluster_test")
 torc_cluster_test(
     name = "hot_test",
     srcs = ["//tests/cluster/transactions:main.c"],
-    alone = False,
     args = ["$(location hot.py)"],
     data = [
         "hot.py",

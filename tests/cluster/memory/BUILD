@@ -2,5 +2,4 @@ load("//tests/cluster:defs.bzl", "torc_cluster_test")
 
 torc_cluster_test(
     name = "memory_test",
-    alone = False,
 )

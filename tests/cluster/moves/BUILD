@@ -2,7 +2,6 @@ load("//tests/cluster:defs.bzl", "torc_cluster_test")
 
 torc_cluster_test(
     name = "moves_test",
-    alone = False,
     deps = [
         "//admin/client",
         "//router/libtorc/driver:torc",
@@ -13,7 +12,6 @@ torc_cluster_test(
 torc_cluster_test(
     name = "large_test",
     srcs = ["//tests/cluster/transactions:main.c"],
-    alone = False,
     args = [
         "$(location large.py)",
         "long_timeouts",  # A new leader would begin the copy again, with the written keys in its snapshot.

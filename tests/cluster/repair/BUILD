@@ -40,6 +40,7 @@ torc_cluster_test(
 
 torc_cluster_test(
     name = "slow_test",
+    alone = True,  # Bounds the time until a slow leader hands over.
     args = ["$(location :libslow_disk.so)"],
     data = [":libslow_disk.so"],
     deps = [
@@ -50,7 +51,6 @@ torc_cluster_test(
 
 torc_cluster_test(
     name = "txn_test",
-    alone = False,
     deps = [
         ":support",
         "//tests/cluster/lib:redis",
@@ -59,14 +59,12 @@ torc_cluster_test(
 
 torc_cluster_test(
     name = "commands_test",
-    alone = False,
     deps = [":support"],
 )
 
 torc_cluster_test(
     name = "commands_raft_test",
     srcs = ["commands_test.c"],
-    alone = False,
     args = ["raft"],
     tags = ["long"],
     deps = [":support"],
@@ -83,7 +81,6 @@ torc_cluster_test(
 
 torc_cluster_test(
     name = "backup_test",
-    alone = False,
     deps = [
         ":support",
         "//tests/cluster/lib:seeds",
@@ -103,6 +100,5 @@ sh_test(
 
 torc_cluster_test(
     name = "incident_test",
-    alone = False,
     deps = [":support"],
 )

@@ -2,7 +2,6 @@ load("//tests/cluster:defs.bzl", "torc_cluster_test")
 
 torc_cluster_test(
     name = "requesters_test",
-    alone = False,
     deps = [
         "//admin/client",
         "//base:descriptors",

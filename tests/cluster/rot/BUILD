@@ -3,13 +3,11 @@ load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES", "torc_cluster_test")
 # Files of running nodes are damaged or taken away.
 torc_cluster_test(
     name = "rebuild_test",
-    alone = False,
     deps = ["//base:jansson"],
 )
 
 torc_cluster_test(
     name = "gone_test",
-    alone = False,
     deps = ["//base:jansson"],
 )
 

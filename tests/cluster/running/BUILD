@@ -16,7 +16,6 @@ sh_test(
         "//shard/driver:torc-shard",
     ],
     tags = [
-        "exclusive",
         "process",
         "quick",
     ],

@@ -22,16 +22,17 @@ end_all() {
 }
 trap end_all EXIT
 
-# The page uses ports 7401 to 7409. The test replaces their first three digits.
+# The page uses ports 7401 to 7409. The test replaces their first three digits. Its ports lie above those of
+# tests/cluster/lib, and below those of outgoing connections.
 free() {
     local last
     for last in 1 2 3 9; do
         ! (: <"/dev/tcp/127.0.0.1/$1$last") 2>/dev/null || return 1
     done
 }
-digits=$((2000 + $$ % 1000))
+digits=$((3001 + $$ % 200))
 until free "$digits"; do
-    digits=$((2000 + (digits + 1) % 1000))
+    digits=$((3001 + digits % 200))
 done
 
 # commands N -- prints the commands in the page's Nth block.

@@ -4,7 +4,6 @@ load("//tests/cluster:defs.bzl", "torc_cluster_test")
     torc_cluster_test(
         name = name + "_test",
         srcs = ["//tests/cluster/transactions:main.c"],
-        alone = False,
         args = ["$(location %s.py)" % name] + (["long_timeouts"] if name == "limits" else []),
         data = [
             name + ".py",

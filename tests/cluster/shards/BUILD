@@ -11,7 +11,6 @@ torc_unit_test(
 
 torc_cluster_test(
     name = "shard_test",
-    alone = False,
     deps = [
         "//admin/client",
         "//base:jansson",
@@ -22,7 +21,6 @@ torc_cluster_test(
 
 torc_cluster_test(
     name = "removal_test",
-    alone = False,
     deps = [
         "//base:jansson",
         "//tests/cluster/lib:workload",

@@ -15,7 +15,6 @@ cc_binary(
 
 torc_cluster_test(
     name = "cold_walks_test",
-    alone = False,
     args = ["$(location :libslow_reads.so)"],
     data = [":libslow_reads.so"],
     deps = [
@@ -26,7 +25,6 @@ torc_cluster_test(
 
 torc_cluster_test(
     name = "cold_rows_test",
-    alone = False,
     args = ["$(location :libslow_reads.so)"],
     data = [":libslow_reads.so"],
     deps = ["//base:jansson"],

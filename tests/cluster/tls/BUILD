@@ -26,10 +26,7 @@ sh_test(
         srcs = ["dev_secure.py"],
         args = args,
         data = CLUSTER_BINARIES + ["//tests/cluster/by_hand:processes.py"],
-        tags = [
-            "exclusive",
-            "process",
-        ] + tags,
+        tags = ["process"] + tags,
     )
     for name, args, tags in [
         ("dev_secure_test", [], []),

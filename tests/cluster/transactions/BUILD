@@ -4,6 +4,7 @@ load("//tests/cluster:defs.bzl", "torc_cluster_test")
     torc_cluster_test(
         name = name,
         size = size,
+        # bank.py bounds the time for which locks outlive a restart. commands.py races the time limit of scripts.
         alone = name.startswith("bank") or name == "commands_test",
         srcs = ["main.c"],
         args = ["$(location %s)" % script] + args,
@@ -15,7 +16,7 @@ load("//tests/cluster:defs.bzl", "torc_cluster_test")
         ("watches_test", "watches.py", [], "medium", []),
         ("tools_test", "tools.py", [], "medium", []),
         ("bank_test", "bank.py", ["8"], "medium", []),
-        ("bank_mixed_test", "bank.py", ["4", "mixed"], "medium", []),
+        ("bank_mixed_test", "bank.py", ["4", "mixed"], "medium", ["long"]),
         ("bank_three_phase_test", "bank.py", ["2", "3pc"], "medium", []),
         ("bank_long_test", "bank.py", ["100"], "large", ["long"]),
     ]

@@ -2,6 +2,7 @@ load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES", "torc_cluster_test")
 
 torc_cluster_test(
     name = "cut_test",
+    alone = True,  # Bounds the time without a leader.
     tags = ["long"],
     deps = [
         "//tests/cluster/lib:probe",
@@ -12,7 +13,6 @@ torc_cluster_test(
 
 torc_cluster_test(
     name = "dev_test",
-    alone = False,
     deps = ["//tests/cluster/repair:support"],
 )
 

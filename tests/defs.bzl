@@ -32,7 +32,7 @@ def torc_unit_test(name, srcs = None, deps = [], size = "small", tags = [], data
         data = data,
         size = size,
         tags = ["unit"] + tags + (["slow"] if native.package_name() + ":" + name in SLOW else []),
-        deps = deps + ["//base", "//base:criterion", "//tests/lib:test_body"],
+        deps = deps + ["//base", "//base:criterion", "//tests/lib:no_certificates", "//tests/lib:test_body"],
     )
 
 def torc_program_test(name, srcs = None, deps = [], size = "medium", tags = [], data = [], args = []):

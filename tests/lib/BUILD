@@ -202,3 +202,13 @@ cc_library(
         "//base:log",
     ],
 )
+
+# Linked statically, so that the linker keeps it although no test refers to it.
+cc_library(
+    name = "no_certificates",
+    testonly = True,
+    srcs = ["no_certificates.c"],
+    linkopts = ["-Wl,--export-dynamic-symbol=mbedtls_x509_crt_parse_file"],
+    linkstatic = True,
+    alwayslink = True,
+)

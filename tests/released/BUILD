@@ -3,16 +3,26 @@ load("//tests/cluster:defs.bzl", "torc_cluster_test")
 # Each format version has one archive.
 ARCHIVES = glob(["*.tar.xz"])
 
-torc_cluster_test(
-    name = "released_test",
-    size = "enormous",
-    args = ["$(location %s)" % file for file in ["released.py"] + ARCHIVES],
-    data = [
-        "released.py",
-        ":backups",
-    ] + ARCHIVES,
-    deps = ["//store/driver:directory"],
-)
+# Several parts, so that the other tests do not end minutes before this one.
+PARTS = 5
+
+[
+    torc_cluster_test(
+        name = "released_%d_test" % (part + 1),
+        size = "enormous",
+        srcs = ["released_test.c"],
+        args = ["$(location %s)" % file for file in ["released.py"] + ARCHIVES[part::PARTS]],
+        data = [
+            "released.py",
+            ":backups",
+        ] + ARCHIVES[part::PARTS],
+        deps = [
+            "//store/driver:directory",
+            "//tests/cluster/repair:support",
+        ],
+    )
+    for part in range(PARTS)
+]
 
 filegroup(
     name = "backups",

@@ -4,19 +4,24 @@
  *
  * Arguments: released.py and archives. The script unpacks an archive, and compares the router's
  * replies with the archive's manifest. The cluster uses the port in the archive, because the stored
- * map contains the nodes' addresses. All archives have the same port, so they take turns.
+ * map contains the nodes' addresses. All archives have the same port. So each run of this test makes a
+ * network namespace, and where it cannot, the runs take turns.
  */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <sys/un.h>
 
 #include "base/version.h"
 #include "store/driver/directory.h"
 #include "tests/cluster/lib/cluster.h"
+#include "tests/cluster/repair/hosts.h"
 
 enum {
     OUTPUT_SIZE = 65536,
     WAIT_MS = 60000,
+    TURN_MS = 3000000,
     LEVEL_MOVES = 2,
     LEVEL_CLOSES = 3,
     LEVEL_PROTOCOLS = 6,
@@ -255,9 +260,21 @@ static void open_archive(const char *script_path, const char *archive)
     raise_by_start(&released);
 }
 
+/* The lock is the name of an abstract socket, which the kernel frees when the process exits. */
+static bool turn_take(void *fd)
+{
+    const struct sockaddr_un name = {.sun_family = AF_UNIX, .sun_path = "\0torc-released-test"};
+    return bind(*(int *)fd, (const struct sockaddr *)&name, sizeof(name)) == 0;
+}
+
 int main(int argc, char **argv)
 {
     CLUSTER_CHECK(argc >= 3);
+    if (!hosts_isolate()) {
+        int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+        CLUSTER_CHECK(fd >= 0);
+        cluster_wait(turn_take, &fd, TURN_MS, "the other runs of this test have ended");
+    }
     for (int i = 2; i < argc; i++)
         open_archive(argv[1], argv[i]);
     return 0;

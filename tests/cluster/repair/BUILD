@@ -14,7 +14,7 @@ cc_library(
         "hosts.h",
         "shell.h",
     ],
-    visibility = ["//tests/cluster:__subpackages__"],
+    visibility = ["//tests:__subpackages__"],
     deps = [
         "//tests/cluster/lib:beside",
         "//tests/cluster/lib:cluster",

@@ -38,14 +38,22 @@ static bool enter_namespaces(void)
            write_text("/proc/sys/net/ipv4/ip_forward", "1");
 }
 
+bool hosts_isolate(void)
+{
+    if (!enter_namespaces())
+        return false;
+    CLUSTER_CHECK(setenv("PATH", "/usr/sbin:/usr/bin:/sbin:/bin", 1) == 0);
+    shell(0, "ip link set lo up");
+    return true;
+}
+
 static void make_network(void)
 {
-    if (!enter_namespaces()) {
+    if (!hosts_isolate()) {
         printf("SKIPPED: this system does not let the test make network namespaces\n");
         exit(0);
     }
-    CLUSTER_CHECK(setenv("PATH", "/usr/sbin:/usr/bin:/sbin:/bin", 1) == 0);
-    shell(0, "ip link set lo up; nft 'add table ip test; add chain ip test drops { type filter "
+    shell(0, "nft 'add table ip test; add chain ip test drops { type filter "
              "hook forward priority 0; }'");
     shell(0,
           "for n in $(seq %d); do ip netns add host$n;"

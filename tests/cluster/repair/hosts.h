@@ -11,6 +11,10 @@
 enum { HOSTS_COUNT = 5, HOSTS_ANY, HOSTS_ZONES = 3, HOSTS_RESP_PORT = 7379 };
 #define HOSTS_ADDRESS(host) "tcp://10.77." #host ".2:7380"
 
+/* Only gives the test a loopback device of its own, on which all ports are free. Returns false if the
+ * system allows no namespaces. The functions below do this themselves. */
+bool hosts_isolate(void);
+
 /* Starts nodes 1 to 3 on hosts 1 to 3, with three shards and a router. `settings` are lines of YAML for all
  * nodes. If the system allows no namespaces, the test ends as skipped. */
 void hosts_begin(const char *settings);

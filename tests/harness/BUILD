@@ -77,7 +77,7 @@ PROTOCOLS = [
     "raft",
 ]
 
-# For each protocol: three thousand seeds, and up to sixty thousand for --long.
+# For each protocol: a thousand seeds, and up to sixty thousand for --long.
 [torc_program_test(
     name = "%s_seeds_%s_test" % (protocol, part),
     size = "large" if part == "long" else "medium",
@@ -91,8 +91,8 @@ PROTOCOLS = [
     tags = ["harness"] + (["long"] if part == "long" else []),
     deps = [":world"],
 ) for protocol in PROTOCOLS for part, seeds in [
-    ("low", "1..3000"),
-    ("long", "3001..60000"),
+    ("low", "1..1000"),
+    ("long", "1001..60000"),
 ]]
 
 # Seeds that once found a bug.
@@ -110,24 +110,32 @@ torc_program_test(
 
 # The same seed must give the same run.
 [torc_program_test(
-    name = "%s_twice_test" % protocol,
+    name = "%s_twice%s_test" % (protocol, part),
     srcs = ["main.c"],
     args = [
         "--consensus",
         protocol,
         "--seeds",
-        "1..300",
+        seeds,
         "--twice",
     ],
-    tags = ["harness"],
+    tags = ["harness"] + tags,
     deps = [":world"],
-) for protocol in PROTOCOLS]
+) for protocol in PROTOCOLS for part, seeds, tags in [
+    ("", "1..60", []),
+    ("_long", "61..300", ["long"]),
+]]
 
-torc_program_test(
-    name = "shapes_test",
-    tags = ["harness"],
+[torc_program_test(
+    name = name,
+    srcs = ["shapes_test.c"],
+    args = [seeds],
+    tags = ["harness"] + tags,
     deps = [":world"],
-)
+) for name, seeds, tags in [
+    ("shapes_test", "1 8", []),
+    ("shapes_long_test", "9 50", ["long"]),
+]]
 
 [torc_program_test(
     name = "%s_mutants_test" % protocol,

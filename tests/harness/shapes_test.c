@@ -1,11 +1,12 @@
 /*
- * shapes_test -- elections under partial connectivity. In every broken network tested here at least
- * one replica is linked to a majority. A leader must then serve within a bound and stay in office:
- * the other replicas canvass again and again, and do not depose it.
+ * shapes_test FIRST_SEED LAST_SEED -- elections under partial connectivity. In every broken network
+ * tested here at least one replica is linked to a majority. A leader must then serve within a bound
+ * and stay in office: the other replicas canvass again and again, and do not depose it.
  */
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/assert.h"
 #include "tests/harness/harness.h"
 
 enum {
@@ -122,10 +123,13 @@ static void run(enum consensus_protocol protocol, const struct shape *shape, uin
     harness_fini(&harness);
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
+    TORC_ASSERT(argc == 3);
+    uint64_t first = strtoull(argv[1], NULL, 10), last = strtoull(argv[2], NULL, 10);
+    TORC_ASSERT(first > 0 && first <= last);
     for (size_t i = 0; i < sizeof(shapes) / sizeof(*shapes); i++) {
-        for (uint64_t seed = 1; seed <= 50; seed++) {
+        for (uint64_t seed = first; seed <= last; seed++) {
             run(CONSENSUS_PAXOS, &shapes[i], seed);
             run(CONSENSUS_RAFT, &shapes[i], seed);
         }

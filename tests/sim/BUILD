@@ -1,5 +1,4 @@
 load("@rules_cc//cc:defs.bzl", "cc_binary", "cc_library")
-load("//tests:defs.bzl", "torc_program_test")
 load("//tests:mutants.bzl", "mutants_binary")
 
 package(default_visibility = ["//visibility:private"])
@@ -263,9 +262,10 @@ sh_test(
 )
 
 # 200 seeds. Also fails if a path that must be taken was never taken.
-torc_program_test(
+sh_test(
     name = "smoke_test",
-    srcs = ["main.c"],
+    size = "medium",
+    srcs = [":sim"],
     args = [
         "--seeds",
         "1..200",
@@ -274,17 +274,14 @@ torc_program_test(
         "harness",
         "quick",
     ],
-    deps = [
-        ":command",
-        "//paxos",
-    ],
 )
 
 # The same with Raft, and with groups of both protocols.
 [
-    torc_program_test(
+    sh_test(
         name = "%s_test" % consensus,
-        srcs = ["main.c"],
+        size = "medium",
+        srcs = [":sim"],
         args = [
             "--consensus",
             consensus,
@@ -292,10 +289,6 @@ torc_program_test(
             seeds,
         ],
         tags = ["harness"],
-        deps = [
-            ":command",
-            "//paxos",
-        ],
     )
     for consensus, seeds in [
         ("raft", "1..200"),
@@ -318,9 +311,10 @@ torc_program_test(
 ]
 
 # Groups with one replica: a leader needs no other vote.
-torc_program_test(
+sh_test(
     name = "one_replica_test",
-    srcs = ["main.c"],
+    size = "medium",
+    srcs = [":sim"],
     args = [
         "--replicas",
         "1",
@@ -328,26 +322,19 @@ torc_program_test(
         "1..100",
     ],
     tags = ["harness"],
-    deps = [
-        ":command",
-        "//paxos",
-    ],
 )
 
 # Nodes on hosts and in zones that fail together.
-torc_program_test(
+sh_test(
     name = "zones_test",
-    srcs = ["main.c"],
+    size = "medium",
+    srcs = [":sim"],
     args = [
         "--zones",
         "--seeds",
         "1..30",
     ],
     tags = ["harness"],
-    deps = [
-        ":command",
-        "//paxos",
-    ],
 )
 
 # A majority is lost for good, and the operator recovers the cluster.
@@ -426,36 +413,32 @@ sh_test(
 ]
 
 # Seeds that once found a bug.
-torc_program_test(
+sh_test(
     name = "replay_test",
-    srcs = ["main.c"],
+    size = "medium",
+    srcs = [":sim"],
     args = [
         "--replay",
         "$(location seeds.txt)",
     ],
     data = ["seeds.txt"],
     tags = ["harness"],
-    deps = [
-        ":command",
-        "//paxos",
-    ],
 )
 
 # The same seed gives the same run.
-torc_program_test(
-    name = "twice_test",
-    srcs = ["main.c"],
-    args = [
-        "--seeds",
-        "1..60",
-        "--twice",
-    ],
-    tags = ["harness"],
-    deps = [
-        ":command",
-        "//paxos",
-    ],
-)
+[
+    sh_test(
+        name = name,
+        size = "medium",
+        srcs = [":sim"],
+        args = ["--twice --seeds " + seeds],
+        tags = ["harness"] + tags,
+    )
+    for name, seeds, tags in [
+        ("twice_test", "1..20", []),
+        ("twice_long_test", "21..60", ["long"]),
+    ]
+]
 
 # Runs planted bugs, and says which checker notices each: ./dev sim --mutants. Only its test build has the bugs.
 cc_binary(

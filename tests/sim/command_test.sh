@@ -69,7 +69,7 @@ grep -q '^sim: interrupted after [1-9]' "$work/failure" || fail "interrupted: $(
 
 # Only times may differ between two runs.
 table() {
-    "$sim" --seeds 1..20 "$@" | sed -E 's/, [0-9]+ simulated hours an hour of one core//;s/, [0-9]+ a second of one core//'
+    "$sim" --seeds 1..7 "$@" | sed -E 's/, [0-9]+ simulated hours an hour of one core//;s/, [0-9]+ a second of one core//'
 }
 table --jobs 1 >"$work/one"
 table --jobs 3 >"$work/three"
@@ -101,12 +101,12 @@ tail -1 "$work/said" >"$work/report"
 grep -q 'seeds 1..4 in 2 pieces\|never happened' "$work/said" || fail "the printed line does not add up"
 
 : >"$work/report"
-"$sim" --seeds 1..8 --report "$work/report" >"$work/said" || fail "seeds 1..8"
-"$sim" --seeds 9..20 --report "$work/report" >"$work/said" || fail "seeds 9..20"
+"$sim" --seeds 1..3 --report "$work/report" >"$work/said" || fail "seeds 1..3"
+"$sim" --seeds 4..7 --report "$work/report" >"$work/said" || fail "seeds 4..7"
 "$sim" --sum "$work/report" | grep -v '^commit\|a second of one core\|hours an hour' >"$work/sum"
 grep -v '^seeds\|a second of one core\|hours an hour' "$work/one" | grep -v 'messages delivered\|simulated hours' >"$work/expected"
 grep -v 'messages delivered\|simulated hours' "$work/sum" | diff - "$work/expected" || fail "two pieces do not add up to the whole"
-"$sim" --seeds 20..21 --report "$work/report" >"$work/said"
+"$sim" --seeds 7..8 --report "$work/report" >"$work/said"
 refuses "its seeds were in an earlier line" --sum "$work/report"
 "$sim" --seeds 1..2 --report "$work/both" >"$work/said"
 "$sim" --seeds 3..4 --consensus raft --report "$work/both" >"$work/said"

@@ -22,6 +22,8 @@
 enum {
     OUTPUT_SIZE = 1 << 20,
     POLL_MS = 10,
+    COSTLY_MS = 3,
+    COSTLY_POLL_MS = 50,
     DOWN_MS_MAX = 30000,
     PORT_FIRST = 24000, /* Above the ports of the archives in tests/released. */
     PORT_LAST = 30000,
@@ -144,10 +146,12 @@ void cluster_wait(bool (*condition)(void *context), void *context, uint64_t time
                   const char *what)
 {
     uint64_t deadline_ms = cluster_now_ms() + timeout_ms;
-    while (!condition(context)) {
+    for (uint64_t asked_ms = cluster_now_ms(); !condition(context); asked_ms = cluster_now_ms()) {
         if (cluster_now_ms() >= deadline_ms)
             cluster_fail("waited %llu ms in vain until %s", (unsigned long long)timeout_ms, what);
-        struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
+        /* Many conditions run torc-admin. Without a longer pause, they would keep a processor busy. */
+        bool is_costly = cluster_now_ms() - asked_ms >= COSTLY_MS;
+        struct timespec pause = {.tv_nsec = (is_costly ? COSTLY_POLL_MS : POLL_MS) * 1000000L};
         nanosleep(&pause, NULL);
     }
 }

@@ -37,7 +37,7 @@ def wait_until(condition, what, seconds=30):
     deadline = time.monotonic() + seconds
     while not condition():
         assert time.monotonic() < deadline, f"not within {seconds} s: {what}"
-        time.sleep(0.01)
+        time.sleep(0.05)
 
 
 def wait_problem(code, node=None, group=None):

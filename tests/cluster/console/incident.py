@@ -133,7 +133,8 @@ def nodes_die(cluster, page, address, token):
     story = [  # The newest first.
         "The cluster is healthy again",
         "The console has lost the cluster",
-        r"No majority, and so no leader, for shards 0, 1, .*: only 1 of 3 replicas answers",
+        # The console may see the shards lose their leaders in two looks, and then writes two lines.
+        r"No majority, and so no leader, for shards? [^:]*: only 1 of 3 replicas answers",
         r"Node \d was elected to lead shard",
         "The rebalance has ended",
         "A rebalance has begun",

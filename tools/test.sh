@@ -30,13 +30,13 @@ passed=0
 failed=0
 failures=() # "TIER: name". Printed at the end.
 skips=()    # "name: reason".
+: >"$work/times" # Seconds, tier and label of each target that has run.
 
 unit_tags=(unit golden property)
 # Builds get the same commit as `bazel test` (.bazelrc). Otherwise each tier would link the programs twice.
 bazel_flags=(--noshow_progress --jobs="$(nproc)" --workspace_status_command='tools/commit.sh --for-tests')
-long_flags=()
 if ((long)); then
-    long_flags=(--test_timeout=3600 --test_env=TORC_FUZZ_INPUTS=100000000 --test_env=TORC_FUZZ_MS=60000
+    bazel_flags+=(--test_timeout=3600 --test_env=TORC_FUZZ_INPUTS=100000000 --test_env=TORC_FUZZ_MS=60000
         --test_env=TORC_DIFFER_COMMANDS=2000000)
 fi
 output_base=$(bazel info output_base 2>/dev/null) || fail "bazel does not start: $(bazel info 2>&1 | tail -5)"
@@ -138,10 +138,12 @@ run_tier() {
         cat "$work/said"
     fi
     local built=$((SECONDS - started))
-    in_base "$base" test "${bazel_flags[@]}" "${long_flags[@]}" --keep_going \
+    in_base "$base" test "${bazel_flags[@]}" --keep_going \
         --jobs="$jobs" --local_test_jobs="$jobs" --target_pattern_file="$work/labels" >"$work/said" 2>&1 </dev/null || status=$?
     # Print the output of failed tests, without Bazel's own messages.
     sed -n '/^=* Test output for/,/^=\{80\}$/p' "$work/said"
+
+    sed -nE "s/^(\/\/[^ ]+) +[A-Z][A-Z ]* in ([0-9.]+)s$/\2 $tier \1/p" "$work/said" >>"$work/times"
 
     local logs label state counted=0 wanted
     wanted=$(wc -l <"$work/labels")
@@ -159,29 +161,41 @@ run_tier() {
         "$(minutes $((SECONDS - started)))" "$(minutes "$built")"
 }
 
-# Checks the house rules. With --all it also runs the tests of the tools.
-run_checks() {
-    local started=$SECONDS passed_before=$passed failed_before=$failed word rule
-    tools/check.py >"$work/said" 2>&1 || true
-    grep -v '^PASSED' "$work/said" || true
+# Starts the checks of the house rules, and with --all also the tests of the tools. They use one
+# processor, and Bazel begins with one too, so they run beside the build. Each leaves its output in a file.
+start_checks() {
+    mkdir "$work/checks"
+    {
+        tools/check.py >"$work/checks/rules" 2>&1 || true
+        for script in tests/tools/*_test.py; do
+            ((all)) || break
+            "$script" >"$work/checks/${script##*/}" 2>&1 || touch "$work/checks/${script##*/}.failed"
+        done
+    } </dev/null &
+}
+
+count_checks() {
+    local started=$SECONDS passed_before=$passed failed_before=$failed word rule script said
+    wait
+    grep -v '^PASSED' "$work/checks/rules" || true
     while read -r word rule; do
         case $word in
         PASSED) passed=$((passed + 1)) ;;
         FAILED) fail_one checks "$rule" ;;
         esac
-    done <"$work/said"
+    done <"$work/checks/rules"
     ((passed > passed_before)) || fail_one checks "tools/check.py did not run"
-    local script
     for script in tests/tools/*_test.py; do
         ((all)) || break
-        if "$script" >"$work/said" 2>&1; then
-            passed=$((passed + $(sed -n 's/^Ran \([0-9]*\) tests.*/\1/p' "$work/said")))
-        else
-            cat "$work/said"
+        said=$work/checks/${script##*/}
+        if [[ -e $said.failed ]]; then
+            cat "$said"
             fail_one checks "$script"
+        else
+            passed=$((passed + $(sed -n 's/^Ran \([0-9]*\) tests.*/\1/p' "$said")))
         fi
     done
-    printf '%-10s %5d passed %5d failed %5d skipped   %s\n' checks $((passed - passed_before)) \
+    printf '%-10s %5d passed %5d failed %5d skipped   %s after the build\n' checks $((passed - passed_before)) \
         $((failed - failed_before)) "${#skips[@]}" "$(minutes $((SECONDS - started)))"
 }
 
@@ -216,25 +230,34 @@ run_tidy() {
     printf 'clang-tidy                                           %s\n' "$(minutes $((SECONDS - started)))"
 }
 
+# Results that Bazel took from its cache are left out, because they cost no time.
+print_slowest() {
+    [[ -s $work/times ]] || return 0
+    printf '\nThe slowest targets:\n'
+    LC_ALL=C sort -rn "$work/times" | LC_ALL=C awk 'NR <= 10 { printf "%6.0f s  %-10s %s\n", $1, $2, $3 }'
+}
+
 both=$(nproc)
-((whole_tree == 0)) || run_checks
+((whole_tree == 0)) || start_checks
 run_build
+((whole_tree == 0)) || count_checks
 # Many unit tests wait for a mock or a clock, so run more of them at once than there are processors.
-run_tier unit plain $((2 * both)) "${unit_tags[@]}" purity
+run_tier unit plain $((3 * both)) "${unit_tags[@]}" purity
 run_tier quick plain "$both" quick
 if ((all)); then
     ((whole_tree == 0)) || run_tidy
-    run_tier unit-asan asan $((2 * both)) "${unit_tags[@]}"
+    run_tier unit-asan asan $((3 * both)) "${unit_tags[@]}"
     run_tier fuzz asan "$both" fuzz_replay
     run_tier harness plain "$both" harness
     ((long == 0)) || run_tier threads tsan "$both" tsan
     in_base asan shutdown >/dev/null 2>&1 || true # The next tests need its memory.
     ((long == 0)) || in_base tsan shutdown >/dev/null 2>&1 || true
-    run_tier process plain 4 process # They mostly wait. Those with the tag `exclusive` run alone.
+    run_tier process plain 6 process # They mostly wait. Those with the tag `exclusive` run alone.
 else
     echo "These were the quick tests. ./dev test --all adds sanitizers, clang-tidy, more seeds and more processes."
 fi
 
+print_slowest
 if ((${#failures[@]} > 0)); then
     echo
     printf 'FAILED   %s\n' "${failures[@]}"

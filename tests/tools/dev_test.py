@@ -51,7 +51,7 @@ elif command == "test":
         os.makedirs(folder, exist_ok=True)
         with open(os.path.join(folder, "test.log"), "w") as stream:
             stream.write(test.get("log", ""))
-        print(f"{label}     {test.get('state', 'PASSED')} in 0.1s")
+        print(f"{label}     {test.get('state', 'PASSED')} in {test.get('seconds', 0.1)}s")
     good = all(tests[l].get("state", "PASSED").endswith("PASSED") for l in labels)
     sys.exit(scenario.get("status", 0) if good else 3)
 """
@@ -161,6 +161,15 @@ class DevTest(unittest.TestCase):
     def test_failing_and_crashing_cases_are_counted(self):
         tests = {"//a:x": {"tags": ["purity"], "state": "FAILED", "log": synthesis(5, 2, crashing=1)}}
         self.assertEqual(self.last_line(tests, 1), "2 passed, 3 failed")
+
+    def test_the_ten_slowest_targets_that_ran_are_printed(self):
+        tests = {f"//a:t{i}": {"tags": ["process"], "seconds": 10.0 * i} for i in range(1, 13)}
+        tests["//a:cached"] = {"tags": ["process"], "state": "(cached) PASSED", "seconds": 500.0}
+        tests["//a:failed"] = {"tags": ["harness"], "state": "FAILED", "seconds": 115.2}
+        printed = self.run_in(["dev", "test", "//a:all"], {"tests": tests}).stdout
+        rows = [line.split() for line in printed.split("The slowest targets:\n")[1].split("\n\n")[0].splitlines()]
+        self.assertEqual(rows[:2], [["120", "s", "process", "//a:t12"], ["115", "s", "harness", "//a:failed"]])
+        self.assertEqual([row[3] for row in rows[2:]], [f"//a:t{i}" for i in range(11, 3, -1)])
 
     def test_a_suite_that_dies_after_its_cases_fails(self):
         tests = {"//a:x": {"tags": ["purity"], "state": "TIMEOUT", "log": synthesis(2, 2)}}

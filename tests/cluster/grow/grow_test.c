@@ -107,21 +107,24 @@ static void wait_left(unsigned count)
     cluster_wait(is_below, &threshold, WAIT_MS, "enough vnodes have moved");
 }
 
-/* Kills and restarts the victims at even distances during the moves. Returns when all vnodes have
- * moved. */
+/* Kills and restarts the victims at even distances during the first half of the moves. The last third
+ * may end in one step, because vnodes move in batches. Returns when all vnodes have moved. */
 static void kill_while_moving(const char *const *victims)
 {
     unsigned total = vnodes_left(), count = 0;
     while (victims[count] != NULL)
         count++;
     for (unsigned i = 0; i < count; i++) {
-        wait_left(total * (count - i) / (count + 1));
+        wait_left(total - total * (i + 1) / (2 * count));
         unsigned now = vnodes_left();
         printf("killing %s; %u of %u vnodes still have to move\n", victims[i], now, total);
         CLUSTER_CHECK(now > 0);
         cluster_signal(&cluster, victims[i], SIGKILL);
+        /* On a busy machine, all other vnodes would move while the victim starts. */
+        run_command("rebalance", NULL, (const char *[]){"--pause", NULL});
         cluster_restart(&cluster, victims[i]);
         cluster_wait_served(&cluster, WAIT_MS);
+        run_command("rebalance", NULL, (const char *[]){"--resume", "--detach", NULL});
     }
     wait_left(0);
 }

@@ -104,7 +104,7 @@ enum torc_status paxos_on_promise(struct replica *replica, uint32_t from,
     if (!end && !PAXOS_MUTANT(PROMISE_PART_COUNTS)) {
         /* A long report takes many messages. The candidate gives up only when none arrives for a
          * while. */
-        replica->election_at_ms = replica->now_ms + replica->silence_max_ms;
+        replica->election_at_ms = replica_vote_deadline(replica);
         replica->asked_ms = replica->now_ms;
         paxos_prepare_send(replica, from);
         return TORC_OK;

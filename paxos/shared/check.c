@@ -42,6 +42,7 @@ static void check_role(const struct replica *replica)
     if (replica->role != CONSENSUS_FOLLOWER)
         TORC_ASSERT(replica_stands(replica));
     if (replica->role != CONSENSUS_LEADER) {
+        TORC_ASSERT(!replica->is_muted);
         TORC_ASSERT(replica->read_count == 0);
         TORC_ASSERT(replica->transfer_to == 0);
         TORC_ASSERT(replica->kept_change == NULL);

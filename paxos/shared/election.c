@@ -12,6 +12,21 @@
  */
 #include "paxos/shared/replica_int.h"
 
+/* Votes with large entries can fill a queue that delays the election itself beyond its timeout, and each new try
+ * sends them again. So tries get longer after the first ones. */
+static uint64_t backoff_ms(const struct replica *replica)
+{
+    enum { QUICK_TRIES = 2, BACKOFF_MS_MAX = 1000 };
+    uint64_t count =
+        replica->leaderless_count - base_earlier(replica->leaderless_count, QUICK_TRIES);
+    return base_earlier(count * replica->config.election_timeout_ms, BACKOFF_MS_MAX);
+}
+
+uint64_t replica_vote_deadline(const struct replica *replica)
+{
+    return replica->now_ms + replica->silence_max_ms + backoff_ms(replica);
+}
+
 void replica_generation_raise(struct replica *replica, struct base_generation generation)
 {
     TORC_ASSERT(base_generation_compare(generation, replica->highest) > 0);
@@ -28,7 +43,7 @@ void replica_generation_raise(struct replica *replica, struct base_generation ge
     /* The old leader's decided slot says nothing about the entries of the new generation. */
     replica->leader_decided = 0;
     replica_catch_up_cancel(replica);
-    replica->leader = 0;
+    replica->leader = replica->missed = 0;
     replica->candidate = 0;
     replica->resting = false;
     replica->fresh.round = 0;
@@ -37,6 +52,8 @@ void replica_generation_raise(struct replica *replica, struct base_generation ge
     /* Clients wait while a dead leader is missed, so the first try has only a third of the usual spread. */
     replica->silence_max_ms =
         timeout_ms + (replica->election_at_ms - replica->now_ms - timeout_ms) / 3;
+    replica->leaderless_count++;
+    replica->election_at_ms += backoff_ms(replica);
 }
 
 void replica_refuse(struct replica *replica, uint32_t member,
@@ -67,6 +84,7 @@ void replica_step_down(struct replica *replica)
         replica_reads_fail(replica);
         replica->load.peer = 0;
         replica->transfer_to = 0;
+        replica->is_muted = false;
         replica_change_drop(replica);
         replica->fresh.round = 0;
     }
@@ -90,7 +108,8 @@ void replica_follow(struct replica *replica, uint32_t from, struct base_generati
     if (replica->protocol->compare(generation, replica->highest) == 0)
         replica->followed = generation;
     replica->leader = replica->peers[from].replica;
-    replica->candidate = 0;
+    replica->candidate = replica->missed = 0;
+    replica->leaderless_count = 0;
     replica->resting = false;
     replica->heard_ms = replica->now_ms;
     replica->election_at_ms = replica->now_ms + replica->silence_max_ms;
@@ -101,8 +120,9 @@ void replica_await_candidate(struct replica *replica, uint64_t id)
     if (replica->role != CONSENSUS_FOLLOWER || replica->leader != 0)
         return;
     replica->candidate = id;
+    replica->missed = 0;
     replica->heard_ms = replica->now_ms;
-    replica->election_at_ms = replica->now_ms + replica->silence_max_ms;
+    replica->election_at_ms = replica_vote_deadline(replica);
 }
 
 /* The time from which the silence of the leader or candidate counts. */
@@ -121,8 +141,9 @@ static uint64_t silent_since_ms(const struct replica *replica)
  * not count: it no longer leads if it asks for votes. */
 static bool hears_other_leader(const struct replica *replica, uint64_t id)
 {
-    bool leads = replica->role == CONSENSUS_LEADER;
-    if (leads || (replica->role == CONSENSUS_CANDIDATE && replica->stage != REPLICA_CANVASSING))
+    if (replica->role == CONSENSUS_LEADER)
+        return !replica->is_muted;
+    if (replica->role == CONSENSUS_CANDIDATE && replica->stage != REPLICA_CANVASSING)
         return true;
     bool other = (replica->leader != 0 && replica->leader != id) ||
                  (replica->candidate != 0 && replica->candidate != id);
@@ -237,6 +258,8 @@ static void canvass_begin(struct replica *replica)
     replica->role = CONSENSUS_CANDIDATE;
     replica->stage = REPLICA_CANVASSING;
     replica->asked_ms = replica->now_ms;
+    if (replica->leader != 0)
+        replica->missed = replica->leader;
     replica->leader = 0;
     replica->generation = generation_above_all(replica);
     replica->resting = false;
@@ -271,6 +294,19 @@ static void election_postpone(struct replica *replica, uint64_t wait_start_ms)
         replica->election_at_ms = at_ms;
 }
 
+/* The first news of a queue may come after the election timeout, while the heartbeats still wait behind a large
+ * entry. If the queue explains the leader's silence, the canvass ends. Otherwise two followers would elect one of them. */
+static void canvass_take_back(struct replica *replica, const struct replica_peer *leader)
+{
+    uint64_t since_ms = base_delay_start(leader->delay, replica->heard_ms, BASE_DELAY_ONE_WAY);
+    if (replica->now_ms - since_ms >= replica->config.election_timeout_ms)
+        return;
+    replica_step_down(replica);
+    replica->leader = replica->missed;
+    replica->missed = 0;
+    replica->election_at_ms = since_ms + replica->silence_max_ms;
+}
+
 void replica_delayed(struct replica *replica, uint32_t node, uint32_t delay_ms)
 {
     for (uint32_t i = 0; i < replica->peer_count; i++) {
@@ -278,6 +314,8 @@ void replica_delayed(struct replica *replica, uint32_t node, uint32_t delay_ms)
         if (peer->node != node || i == replica->self)
             continue;
         base_delay_note(&peer->delay, replica->now_ms, delay_ms);
+        if (peer->replica == replica->missed)
+            canvass_take_back(replica, peer);
         bool is_awaited = peer->replica == replica->leader || peer->replica == replica->candidate;
         if (replica->role == CONSENSUS_FOLLOWER && is_awaited)
             election_postpone(replica, silent_since_ms(replica));
@@ -309,6 +347,10 @@ enum torc_status replica_on_canvass(struct replica *replica, uint32_t from,
         return TORC_STALE;
     if (replica->role == CONSENSUS_LEADER || replica->leader == message->from)
         replica_rest_wake(replica, replica->now_ms);
+    if (replica->missed == message->from)
+        replica->missed = 0; /* It leads no more. */
+    if (replica->role == CONSENSUS_LEADER)
+        replica_leader_canvassed(replica, from);
     bool heard = hears_other_leader(replica, message->from);
     bool behind = replica->protocol->is_behind(replica, message);
     bool granted =

@@ -1,5 +1,16 @@
-/* A leader's life: it begins, takes proposals, and ends when no majority answers. */
+/*
+ * A leader's life: it begins, takes proposals, and ends when no majority answers.
+ *
+ * A queue that fills at once looks like a partition until the first message comes out of it. So a leader that
+ * hears no majority for an election timeout is at first only *muted*: it sends nothing and takes no proposals.
+ * Followers that can still hear it then elect another leader as soon as if it had stepped down. If the majority is
+ * heard again within the grace period, the leader continues without an election. Safety does not depend on any of
+ * this: entries, reads and leases need real answers.
+ */
 #include "paxos/shared/replica_int.h"
+
+/* The grace period is so many election timeouts, up to a limit: longer timeouts bring no longer queues. */
+enum { GRACE_TIMEOUTS = 3, GRACE_MS_MAX = 1000 };
 
 bool replica_serving(const struct replica *replica)
 {
@@ -12,6 +23,7 @@ void replica_lead(struct replica *replica)
     replica->role = CONSENSUS_LEADER;
     replica->leader = replica->config.replica;
     replica->counters.elections_won++;
+    replica->leaderless_count = 0;
     replica->round = replica->confirmed = 0;
     replica->widen_at_ms = BASE_NEVER;
     replica->lease_until_ms = 0;
@@ -51,7 +63,7 @@ enum torc_status replica_propose(struct replica *replica, struct base_buffer *va
     bool too_many = slot > replica_slot_max(replica);
     bool too_large = replica->undecided_bytes > 0 &&
                      replica->undecided_bytes + value->size > replica->config.window_bytes_max;
-    if (too_many || too_large || replica->kept_change != NULL)
+    if (too_many || too_large || replica->kept_change != NULL || replica->is_muted)
         return TORC_FULL;
     replica_propose_entry(
         replica, (struct consensus_entry){.slot = slot, .kind = CONSENSUS_VALUE, .value = value});
@@ -66,22 +78,48 @@ void replica_leader_persisted(struct replica *replica)
     }
 }
 
-void replica_leader_tick(struct replica *replica)
+/* For how long no majority has answered, without the time in queues. */
+static uint64_t majority_silence_ms(const struct replica *replica, bool counts_canvasses)
 {
     uint64_t heard[REPLICA_PEERS_MAX] = {0};
     for (uint32_t i = 0; i < replica->peer_count; i++) {
-        uint64_t heard_ms = replica->peers[i].heard_ms;
-        if (heard_ms < replica->woken_ms)
-            heard_ms = replica->woken_ms;
+        const struct replica_peer *peer = &replica->peers[i];
+        uint64_t heard_ms = peer->heard_ms > replica->woken_ms ? peer->heard_ms : replica->woken_ms;
         heard[i] = i == replica->self ? replica->now_ms : replica_wait_start(replica, i, heard_ms);
+        if (counts_canvasses && peer->canvassed_ms > heard[i])
+            heard[i] = peer->canvassed_ms;
     }
-    uint64_t quorum_ms = replica_quorum_value(heard, replica->voters);
-    if (replica->now_ms - quorum_ms >= replica_patience_ms(replica)) {
+    return replica->now_ms - replica_quorum_value(heard, replica->voters);
+}
+
+/* Canvasses cannot keep a leader in office, since they do not show that its messages arrive. */
+static void muting_update(struct replica *replica)
+{
+    replica->is_muted =
+        majority_silence_ms(replica, true /* counts_canvasses */) >= replica_patience_ms(replica);
+}
+
+void replica_leader_canvassed(struct replica *replica, uint32_t member)
+{
+    TORC_ASSERT(replica->role == CONSENSUS_LEADER);
+    replica->peers[member].canvassed_ms = replica->now_ms;
+    muting_update(replica);
+}
+
+void replica_leader_tick(struct replica *replica)
+{
+    uint64_t grace_ms =
+        base_earlier(GRACE_TIMEOUTS * (uint64_t)replica->config.election_timeout_ms, GRACE_MS_MAX);
+    if (majority_silence_ms(replica, false /* counts_canvasses */) >=
+        replica_patience_ms(replica) + grace_ms) {
         replica_step_down(replica);
         return;
     }
     if (replica->transfer_to != 0 && replica->now_ms >= replica->transfer_until_ms)
         replica->transfer_to = 0; /* The transfer failed. The leader goes on, without a lease. */
+    muting_update(replica);
+    if (replica->is_muted)
+        return;
     if (replica->now_ms >= replica->heartbeat_at_ms) {
         replica_round_send(replica);
         if (replica->transfer_to != 0) {

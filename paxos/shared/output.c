@@ -181,6 +181,8 @@ void replica_output_free(struct replica *replica)
 
 static uint64_t wake_at(const struct replica *replica)
 {
+    if (replica->is_muted)
+        return replica_next_heartbeat(replica);
     uint64_t at = replica->protocol->wake_at(replica);
     if (replica->role == CONSENSUS_LEADER) {
         at = base_earlier(at, replica->heartbeat_at_ms);
@@ -220,9 +222,10 @@ void replica_ready(struct consensus *machine, struct consensus_ready *ret_ready)
     struct replica_output *out = &replica->output;
     if (out->borrowed)
         replica_output_clear(replica);
-    if (replica->role == CONSENSUS_LEADER)
+    if (replica->role == CONSENSUS_LEADER && !replica->is_muted)
         replica_reads_start_round(replica);
-    replica->protocol->flush(replica);
+    if (!replica->is_muted)
+        replica->protocol->flush(replica);
     replica_apply_ready(replica);
     replica_reads_answer(replica);
     struct consensus_ready ready = {.wake_at_ms = wake_at(replica)};

@@ -63,8 +63,16 @@ uint64_t replica_wait_start(const struct replica *replica, uint32_t member, uint
 uint64_t replica_repeat_at(const struct replica *replica, uint32_t member, uint64_t sent_ms,
                            size_t size)
 {
-    return replica_wait_start(replica, member, sent_ms) + replica->config.retransmit_timeout_ms +
-           base_delay_of_size(size);
+    enum { LARGE_SIZE = 16 << 10 };
+    uint64_t timeout_ms = replica->config.retransmit_timeout_ms + base_delay_of_size(size);
+    uint64_t at_ms = replica_wait_start(replica, member, sent_ms) + timeout_ms;
+    /* News of a queue may wait in that queue. So large entries count as lost only when the peer has answered a
+     * heartbeat that left after their timeout. */
+    bool may_be_queued =
+        size >= LARGE_SIZE && replica->peers[member].echo_ms < sent_ms + timeout_ms;
+    if (may_be_queued && at_ms <= replica->now_ms)
+        return replica->now_ms + replica->config.heartbeat_interval_ms;
+    return at_ms;
 }
 
 void replica_peer_progress(struct replica_peer *peer, const struct consensus_message *answer)

@@ -130,7 +130,8 @@ static void tick(struct replica *replica)
         replica_leader_tick(replica);
     else
         replica_election_tick(replica);
-    replica->protocol->tick(replica);
+    if (!replica->is_muted)
+        replica->protocol->tick(replica);
 }
 
 enum torc_status replica_step(struct consensus *machine, const struct consensus_event *event)

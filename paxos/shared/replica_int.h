@@ -38,13 +38,15 @@ struct replica_peer {
     struct base_delay delay; /* The delay on the link to its node. */
     /* Used by a leader, which starts with all of these at 0: */
     uint64_t heard_ms;
-    uint64_t round; /* The highest round that the member answered. */
+    uint64_t canvassed_ms; /* When its last canvass came. */
+    uint64_t round;        /* The highest round that the member answered. */
     /* The member's own clock when it sent its newest answer. The next heartbeat returns it. */
     uint64_t answer_ms;
     uint64_t decided; /* As the member last reported. */
     uint64_t durable; /* As the member last reported. */
     bool installing;  /* As the member last reported. */
     uint64_t trip_ms; /* How long its answer to `round` took. */
+    uint64_t echo_ms; /* When `round` was sent. If that is forgotten, when the answer came. */
 };
 
 /* A reply that vouches for records. It is sent when log batch `seq` is durable. */
@@ -170,11 +172,13 @@ struct replica {
     uint64_t leader; /* The leader of generation `followed`. 0: none heard yet. */
     /* The replica whose election for generation `followed` is under way. 0: none known. */
     uint64_t candidate;
+    uint64_t missed;   /* The leader for whose silence this replica canvasses. 0: none. */
     uint64_t heard_ms; /* When the leader or the candidate was last heard. */
     /* How long this replica waits for a silent leader before it starts an election. Random, drawn
      * for each generation. */
     uint64_t silence_max_ms;
-    uint64_t election_at_ms; /* A follower starts a canvass then. A candidate gives up then. */
+    uint64_t leaderless_count; /* Generations since this replica last knew a leader. */
+    uint64_t election_at_ms;   /* A follower starts a canvass then. A candidate gives up then. */
     /* This replica's own generation, as a candidate or leader. */
     struct base_generation generation;
     uint64_t canvass; /* Number of the current canvass. Answers repeat it. */
@@ -188,6 +192,7 @@ struct replica {
     struct base_generation handover;
 
     /* Leader. */
+    bool is_muted; /* It hears no majority, and sends nothing until it does (leader.c). */
     uint64_t barrier_slot;
     uint64_t heartbeat_at_ms;
     uint64_t round, confirmed;
@@ -375,6 +380,8 @@ void replica_catch_up_cancel(struct replica *replica);
 void replica_step_down(struct replica *replica);
 /* Follows the leader that sent a valid message whose generation is not outdated. */
 void replica_follow(struct replica *replica, uint32_t from, struct base_generation generation);
+/* When this replica gives up an election that has made progress just now. */
+uint64_t replica_vote_deadline(const struct replica *replica);
 /* This replica has voted for replica `id`, and gives it time to win. */
 void replica_await_candidate(struct replica *replica, uint64_t id);
 /* Starts an election at the next tick, unless this replica hears another leader or candidate. */
@@ -398,6 +405,8 @@ enum torc_status replica_on_refused(struct replica *replica, uint32_t from,
 /* ---- leader.c ---- */
 /* Makes this candidate the leader. The protocol then proposes the barrier. */
 void replica_lead(struct replica *replica);
+/* A member has asked this leader for its vote. So the member can be reached, but misses the heartbeats. */
+void replica_leader_canvassed(struct replica *replica, uint32_t member);
 /* Whether this replica leads and is a member. Raft can elect a voter whose removal is not decided
  * yet. Such a leader takes no requests. */
 static inline bool replica_leads(const struct replica *replica)

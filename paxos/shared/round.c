@@ -241,8 +241,11 @@ enum torc_status replica_on_heartbeat_reply(struct replica *replica, uint32_t fr
     if (message->echo > peer->round) {
         peer->round = message->echo;
         peer->installing = (message->flags & REPLICA_INSTALLING) != 0;
-        if (replica->round - peer->round < REPLICA_ROUNDS_KEPT)
-            peer->trip_ms = replica->now_ms - replica->round_ms[peer->round % REPLICA_ROUNDS_KEPT];
+        peer->echo_ms = replica->now_ms;
+        if (replica->round - peer->round < REPLICA_ROUNDS_KEPT) {
+            peer->echo_ms = replica->round_ms[peer->round % REPLICA_ROUNDS_KEPT];
+            peer->trip_ms = replica->now_ms - peer->echo_ms;
+        }
         if (peer->trip_ms > replica->config.election_timeout_ms)
             peer->trip_ms = replica->config.election_timeout_ms;
     }

@@ -249,7 +249,7 @@ void rig_depose(struct rig *rig)
 {
     struct consensus_info info = {.role = CONSENSUS_LEADER};
     rig->cut = true;
-    for (uint32_t ms = 0; ms < 3 * RIG_ELECTION_MS && info.role == CONSENSUS_LEADER; ms++) {
+    for (uint32_t ms = 0; ms < 6 * RIG_ELECTION_MS && info.role == CONSENSUS_LEADER; ms++) {
         rig_turn(rig);
         shard_group_info(rig->group, &info);
     }

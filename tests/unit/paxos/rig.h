@@ -17,6 +17,8 @@ enum {
     RIG_ITEMS_MAX = 256,
     RIG_HEARTBEAT_MS = 20,
     RIG_ELECTION_MS = 100,
+    RIG_GRACE_MS = 3 * RIG_ELECTION_MS, /* For so long a leader without a majority is only muted. */
+    RIG_GRACE_MS_MAX = 1000,            /* The same with longer timeouts. */
 };
 
 struct rig {

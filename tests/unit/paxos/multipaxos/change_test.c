@@ -121,6 +121,7 @@ Test(paxos_change, a_replica_answers_strangers)
         rig_sync(&rig);
         cr_assert_eq(rig_sent(&rig, PAXOS_PROMISE, from)->node, prepare.node);
     }
+    rig_receive(&rig, 2, rig_heartbeat(rig_generation(60, 2), 1, 0));
     rig_serve(&rig);
     rig_fini(&rig);
 }

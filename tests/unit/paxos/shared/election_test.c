@@ -23,7 +23,7 @@ RULE(a_follower_waits_longer)
     return waited && rig_info(rig).role == CONSENSUS_CANDIDATE;
 }
 
-/* A leader that hears no follower neither steps down nor sends its entry again before the longer timeout. */
+/* A leader that hears no follower neither falls silent nor sends its entry again before the longer timeout. */
 RULE(a_leader_waits_longer)
 {
     rig_start(rig, NULL);
@@ -33,9 +33,9 @@ RULE(a_leader_waits_longer)
     rig_sync(rig);
     rig_forget_messages(rig);
     rig_tick(rig, STRETCH_MS);
-    bool waited = rig_info(rig).role == CONSENSUS_LEADER &&
+    bool waited = rig_sent(rig, REPLICA_HEARTBEAT, 2) != NULL &&
                   consensus_counters(rig->machine)->retransmitted == 0;
-    rig_tick(rig, RIG_ELECTION_MS);
+    rig_tick(rig, RIG_ELECTION_MS + RIG_GRACE_MS_MAX);
     return waited && rig_info(rig).role == CONSENSUS_FOLLOWER;
 }
 

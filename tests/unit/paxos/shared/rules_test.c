@@ -84,14 +84,14 @@ RULE(rule_6_canvass_is_refused_while_a_leader_is_heard, NONE)
     return true;
 }
 
-/* A leader steps down when no majority has answered it for an election timeout. */
+/* A leader steps down when no majority has answered it for an election timeout and the grace period. */
 RULE(rule_6_leader_without_a_quorum_steps_down, NONE)
 {
     rig_start(rig, NULL);
     struct base_generation generation = rig_serve(rig);
     rig_tick(rig, RIG_ELECTION_MS - 1);
     rig_confirm(rig, 3, generation, 1);
-    rig_tick(rig, RIG_ELECTION_MS - 1);
+    rig_tick(rig, RIG_ELECTION_MS + RIG_GRACE_MS - 1);
     cr_assert_eq(rig_info(rig).role, CONSENSUS_LEADER);
     rig_tick(rig, 1);
     cr_assert_eq(rig_info(rig).role, CONSENSUS_FOLLOWER);

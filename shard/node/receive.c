@@ -46,8 +46,10 @@ static void receive_consensus(struct shard_node *node, struct node_peer *peer,
     if (node->core.greeting)
         return; /* The node takes part in nothing yet. */
     node_room_heard(node->health, peer, body);
-    if (body->pulse != NULL)
+    if (body->pulse != NULL) {
         node_pulse_heard(node->health, peer, body->pulse);
+        node_time_pulse(&node->core, peer, body->pulse->sent_ms);
+    }
     size_t payload_at = 0;
     for (size_t i = 0; i < body->n_messages; i++) {
         struct consensus_message message;

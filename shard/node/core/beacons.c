@@ -1,6 +1,8 @@
 /*
- * Sends and takes beacons (link.h), and tells the replicas how long their messages are queued.
+ * Sends and takes beacons (link.h), and tells the replicas how long their messages are queued, as beacons and
+ * late pulses show it.
  */
+#include "base/hash.h"
 #include "shard/node/core/core.h"
 
 BASE_COUNTER(shard_node_counters, link_delays, "link_delays", TOTAL, "messages",
@@ -29,14 +31,43 @@ void node_handle_beacon(struct node_core *node, struct node_peer *peer,
     uint32_t delay_ms = shard_link_heard(&peer->link, peer->incarnation, beacon, node->now_ms);
     if (beacon->worst_ms > 0)
         base_delay_note(&node->turn.delay, node->now_ms, beacon->worst_ms);
+    /* The beacon may have been queued itself. The overdue message has waited since the last one came, at most. */
+    uint64_t stuck_ms = shard_link_is_behind(&peer->link) ? node->now_ms - peer->reached_ms : 0;
     if (delay_ms > 0)
-        tell_replicas(node, peer->id, delay_ms);
+        tell_replicas(node, peer->id,
+                      stuck_ms > delay_ms ? (uint32_t)base_earlier(stuck_ms, BASE_DELAY_MS_MAX)
+                                          : delay_ms);
     /* A beacon overtakes a large message on a fast link too, but not by half an interval. */
     if (delay_ms < peer->link.interval_ms + peer->link.interval_ms / 2)
         return;
     node->counters.link_delays++;
     base_delay_note(&node->own_delay, node->now_ms, delay_ms);
     base_delay_note(&node->turn.delay, node->now_ms, delay_ms);
+}
+
+void node_time_pulse(struct node_core *node, struct node_peer *peer, uint64_t sent_ms)
+{
+    uint32_t late_ms = shard_link_pulse_heard(&peer->link, sent_ms, node->now_ms);
+    if (late_ms < peer->link.interval_ms)
+        return;
+    tell_replicas(node, peer->id, late_ms);
+    base_delay_note(&node->turn.delay, node->now_ms, late_ms);
+}
+
+void node_send_repeatable(struct node_core *node, uint32_t to, uint64_t topic, enum wire_type type,
+                          const ProtobufCMessage *body, struct base_bytes payload)
+{
+    struct node_peer *peer = node_find_peer(node, to);
+    if (peer == NULL || payload.size < SHARD_LINK_BULK_SIZE ||
+        node->map.feature_level < CLUSTER_LEVEL_STEADY) {
+        node_send(node, to, 0, type, body, payload);
+        return;
+    }
+    uint64_t hash = base_hash_seeded(payload, topic);
+    if (shard_link_carries(&peer->link, hash, node->now_ms))
+        return;
+    node_send(node, to, 0, type, body, payload);
+    shard_link_loaded(&peer->link, hash, node->now_ms);
 }
 
 uint32_t node_present_delay_ms(const struct node_core *node, struct base_delay delay)

@@ -12,6 +12,10 @@ enum { LINK_RECENT_INTERVALS = 3 };
 
 enum { LINK_MUCH_SIZE = 128 << 10 };
 
+/* The lateness of pulses fades by this part of the time that passes. So neither clocks of different speeds nor
+ * a route that has become longer look like a queue for ever. */
+enum { LINK_LATE_FADES_DIVISOR = 8 };
+
 static uint64_t recent_ms(const struct shard_link *link)
 {
     return (uint64_t)LINK_RECENT_INTERVALS * link->interval_ms;
@@ -40,14 +44,32 @@ bool shard_link_has_sent_much(const struct shard_link *link, uint64_t now_ms)
     return now_ms < link->much_until_ms;
 }
 
+void shard_link_loaded(struct shard_link *link, uint64_t hash, uint64_t now_ms)
+{
+    TORC_ASSERT(link->bulk == link->sent); /* Otherwise no beacon would confirm it. */
+    link->loads[link->load_next] =
+        (struct shard_link_load){hash, link->sent, now_ms + BASE_DELAY_MS_MAX};
+    link->load_next = (link->load_next + 1) % SHARD_LINK_LOADS_MAX;
+}
+
+bool shard_link_carries(const struct shard_link *link, uint64_t hash, uint64_t now_ms)
+{
+    for (uint32_t i = 0; i < SHARD_LINK_LOADS_MAX; i++) {
+        const struct shard_link_load *load = &link->loads[i];
+        if (load->hash == hash && load->number > link->confirmed && now_ms < load->until_ms)
+            return true;
+    }
+    return false;
+}
+
 /* A peer that has restarted numbers its messages from 1 again. */
 static void follow_incarnation(struct shard_link *link, uint32_t incarnation)
 {
     if (incarnation == link->incarnation)
         return;
     link->incarnation = incarnation;
-    link->taken = 0;
-    link->mark_count = link->delay_ms = 0;
+    link->taken = link->pulse_sent_ms = 0;
+    link->mark_count = link->delay_ms = link->late_ms = 0;
 }
 
 void shard_link_taken(struct shard_link *link, uint32_t incarnation, uint64_t number)
@@ -99,6 +121,20 @@ uint32_t shard_link_heard(struct shard_link *link, uint32_t incarnation,
      * on a network whose switches have long queues, the second one may come too late. */
     return is_under_way ? (uint32_t)base_earlier(both_ms + link->interval_ms, BASE_DELAY_MS_MAX)
                         : 0;
+}
+
+uint32_t shard_link_pulse_heard(struct shard_link *link, uint64_t sent_ms, uint64_t now_ms)
+{
+    if (sent_ms <= link->pulse_sent_ms)
+        return 0;
+    uint64_t waited_ms = now_ms - link->pulse_ms, paused_ms = sent_ms - link->pulse_sent_ms;
+    uint64_t ms = link->late_ms + waited_ms;
+    ms -= base_earlier(ms, paused_ms);
+    ms -= base_earlier(ms, paused_ms / LINK_LATE_FADES_DIVISOR);
+    link->late_ms = link->pulse_sent_ms == 0 ? 0 : (uint32_t)base_earlier(ms, BASE_DELAY_MS_MAX);
+    link->pulse_sent_ms = sent_ms;
+    link->pulse_ms = now_ms;
+    return link->late_ms;
 }
 
 static bool asks(const struct shard_link *link, uint64_t at_ms)

@@ -18,6 +18,7 @@
 enum {
     SHARD_LINK_BULK_SIZE = 16 << 10, /* So many bytes within one interval are bulk. */
     SHARD_LINK_MARKS_MAX = 8,
+    SHARD_LINK_LOADS_MAX = 8,
 };
 
 struct shard_link {       /* Starts as all zero, but for the interval. */
@@ -31,6 +32,10 @@ struct shard_link {       /* Starts as all zero, but for the interval. */
     uint64_t confirmed; /* The peer has got the messages up to this number, or missed them. */
     uint64_t asks_until_ms, ask_at_ms;
     bool owes_answer;
+    struct shard_link_load {
+        uint64_t hash, number, until_ms;
+    } loads[SHARD_LINK_LOADS_MAX]; /* A ring of the newest large payloads. */
+    uint32_t load_next;
 
     /* From the peer. */
     uint32_t incarnation;
@@ -39,20 +44,29 @@ struct shard_link {       /* Starts as all zero, but for the interval. */
         uint64_t number, announced_ms;
     } marks[SHARD_LINK_MARKS_MAX]; /* Overdue messages, the oldest first. */
     uint32_t mark_count;
-    uint32_t delay_ms;  /* As of the peer's last beacon, */
-    uint64_t beacon_ms; /* which came at this time. */
+    uint64_t pulse_sent_ms, pulse_ms; /* Its last pulse, by its clock and by this node's. */
+    uint32_t late_ms;                 /* See shard_link_pulse_heard. */
+    uint32_t delay_ms;                /* As of the peer's last beacon, */
+    uint64_t beacon_ms;               /* which came at this time. */
 };
 
 /* Call these for each message on the first connection, in either direction. */
 void shard_link_sent(struct shard_link *link, uint64_t number, size_t size, uint64_t now_ms);
 /* Whether it has sent 128 KiB within one interval, and those bytes may still be queued. */
 bool shard_link_has_sent_much(const struct shard_link *link, uint64_t now_ms);
+/* Notes the hash of the payload of the last message, which was bulk. */
+void shard_link_loaded(struct shard_link *link, uint64_t hash, uint64_t now_ms);
+/* Whether such a payload may still be on its way, so that a repeat would only wait behind it. */
+bool shard_link_carries(const struct shard_link *link, uint64_t hash, uint64_t now_ms);
 void shard_link_taken(struct shard_link *link, uint32_t incarnation, uint64_t number);
 /* Whether a beacon has overtaken messages of the peer that have not arrived yet. */
 bool shard_link_is_behind(const struct shard_link *link);
 /* Takes a beacon. Returns how long a message and its answer may be queued now. 0: nothing is overdue. */
 uint32_t shard_link_heard(struct shard_link *link, uint32_t incarnation,
                           const Torc__Wire__Beacon *beacon, uint64_t now_ms);
+/* Takes a pulse that the peer has sent at `sent_ms` of its own clock. Returns how much longer it has travelled than
+ * earlier pulses. That shows a queue that beacons cannot see, because it delays them too. */
+uint32_t shard_link_pulse_heard(struct shard_link *link, uint64_t sent_ms, uint64_t now_ms);
 /* When the next beacon is due, or BASE_NEVER. */
 uint64_t shard_link_beacon_at(const struct shard_link *link, uint64_t now_ms);
 /* Makes the beacon that is due, without `worst_ms`. */

@@ -127,18 +127,23 @@ void node_removed_answers_turn(struct node_groups *groups)
 
 /* Sends a message to the node that leads the group. If that is unknown (0), all nodes with a
  * replica get it, and those that do not lead ignore it. */
-static void send_to_leader(struct node_groups *groups, uint32_t group_id, uint32_t leader,
-                           enum wire_type type, const ProtobufCMessage *body,
-                           struct base_bytes payload)
+static void send_to_leader(struct node_groups *groups, const struct shard_leader_message *message,
+                           uint32_t leader, const ProtobufCMessage *body)
 {
     struct node_core *node = groups->node;
+    bool is_move = message->move != NULL;
+    enum wire_type type = is_move ? WIRE_TYPE_MOVE : WIRE_TYPE_TRANSACTION;
+    struct base_bytes payload = is_move ? message->move->entry : message->transaction->payload;
+    /* Other groups, and other attempts, may get the same payload. */
+    uint64_t topic = (is_move ? 0 : message->transaction->attempt.counter << 32) | message->to;
+    uint32_t group_id = message->to;
     const struct cluster_map_group *group = cluster_map_find_group(&node->map, group_id);
     if (leader == 0 && payload.size > LEADERS_LARGE_SIZE)
         leader = guess_leader(groups, group_id);
     for (uint32_t i = 0; group != NULL && i < group->replica_count; i++) {
         uint32_t to = group->replicas[i].node;
         if (to != node->config.id && (leader == 0 || to == leader))
-            node_send(node, to, 0, type, body, payload);
+            node_send_repeatable(node, to, topic, type, body, payload);
     }
 }
 
@@ -157,14 +162,12 @@ void node_leader_says(struct node_groups *groups, const struct shard_leader_mess
         struct shard_codec_move encoded;
         shard_codec_move_init(&encoded, message->move);
         encoded.body.recovery = recovery;
-        send_to_leader(groups, message->to, leader, WIRE_TYPE_MOVE, &encoded.body.base,
-                       message->move->entry);
+        send_to_leader(groups, message, leader, &encoded.body.base);
     } else {
         struct shard_codec_transaction encoded;
         shard_codec_transaction_init(&encoded, message->transaction);
         encoded.body.recovery = recovery;
-        send_to_leader(groups, message->to, replica == NULL ? 0 : leader, WIRE_TYPE_TRANSACTION,
-                       &encoded.body.base, message->transaction->payload);
+        send_to_leader(groups, message, replica == NULL ? 0 : leader, &encoded.body.base);
     }
 }
 

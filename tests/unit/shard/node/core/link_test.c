@@ -105,3 +105,52 @@ Test(link, only_large_messages_count_as_much)
     cr_assert(shard_link_has_sent_much(&link, 5000));
     cr_assert_not(shard_link_has_sent_much(&link, 20000));
 }
+
+/* The peer's clock has its own origin. Its pulses leave every 80 ms. */
+static uint32_t pulse(uint64_t index, uint64_t travel_ms)
+{
+    return shard_link_pulse_heard(&receiver, 777000 + 80 * index,
+                                  START_MS + 80 * index + travel_ms);
+}
+
+Test(link, late_pulses_show_a_queue_that_comes_and_goes)
+{
+    cr_assert_eq(pulse(0, 40) + pulse(1, 40), 0);
+    cr_assert_eq(pulse(2, 440), 390);
+    cr_assert_eq(pulse(3, 440), 380);
+    cr_assert_eq(pulse(4, 360), 290);
+    cr_assert_eq(pulse(9, 40), 0);
+}
+
+/* Otherwise a follower would wait longer for its leader from then on. */
+Test(link, a_longer_route_is_soon_no_queue)
+{
+    pulse(0, 1);
+    for (uint64_t i = 1; i < 20; i++)
+        cr_assert_gt(pulse(i, 201), 0);
+    cr_assert_eq(pulse(20, 201), 0);
+}
+
+/* The clock of a new life may begin anywhere. */
+Test(link, pulses_of_two_lives_are_not_compared)
+{
+    pulse(0, 1);
+    shard_link_taken(&receiver, 2, 1);
+    cr_assert_eq(pulse(1, 5000), 0);
+}
+
+/* A repeat is of use again when the payload has arrived or is lost, or when beacons tell neither. */
+Test(link, a_payload_is_carried_until_the_peer_confirms_it)
+{
+    enum { HASH = 77 };
+    shard_link_sent(&sender, 1, LARGE_SIZE, START_MS);
+    shard_link_loaded(&sender, HASH, START_MS);
+    run(START_MS, START_MS + 500);
+    cr_assert(shard_link_carries(&sender, HASH, START_MS + 500));
+    cr_assert_not(shard_link_carries(&sender, HASH + 1, START_MS + 500));
+    cr_assert_not(shard_link_carries(&sender, HASH, START_MS + BASE_DELAY_MS_MAX));
+    shard_link_taken(&receiver, 1, 2);
+    shard_link_sent(&sender, 2, 100, START_MS + 500);
+    run(START_MS + 501, START_MS + 600);
+    cr_assert_not(shard_link_carries(&sender, HASH, START_MS + 600));
+}

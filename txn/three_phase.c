@@ -18,6 +18,7 @@ struct item {
     bool proposed;   /* The entry that ends this stage was proposed. */
     uint32_t sender; /* The group whose PRECOMMIT is not answered yet. 0: none. */
     uint64_t due_ms, send_at_ms;
+    uint64_t queued_ms;       /* Queues have moved `due_ms` by so much. */
     struct base_bytes groups; /* Owns its memory. In UNCERTAIN it is empty until PRECOMMIT comes. */
     bool *settled;            /* For each group: it has answered in this stage, or need not. */
 };
@@ -33,8 +34,9 @@ struct txn_three_phase {
     const struct txn_participant *participant;
     struct txn_voter *voter;
     struct txn_three_phase_config config;
-    uint64_t clock_ms; /* The times of items are on this clock: see clock_advance. */
-    uint64_t turn_ms;  /* The caller's time in the last turn. */
+    uint64_t clock_ms;   /* The times of items are on this clock: see clock_advance. */
+    uint64_t turn_ms;    /* The caller's time in the last turn. */
+    uint64_t delayed_ms; /* The caller's time when the last delay was measured. */
     struct item *items;
     size_t item_count, item_capacity;
     struct actions actions, answers; /* The answers become the first actions of the next turn. */
@@ -126,7 +128,7 @@ static void stage_begin(const struct txn_three_phase *phases, struct item *item,
     item->stage = stage;
     item->proposed = false;
     item->due_ms = phases->clock_ms + phases->config.timeout_ms;
-    item->send_at_ms = 0;
+    item->send_at_ms = item->queued_ms = 0;
     memset(item->settled, false, group_count(item) * sizeof(bool));
     settle(item, phases->config.group);
     /* The coordinating group pre-commits before any other, so nobody needs to wait for it. */
@@ -149,7 +151,8 @@ struct txn_three_phase *txn_three_phase_new(const struct base_allocator *allocat
                                        .participant = participant,
                                        .voter = voter,
                                        .config = *config,
-                                       .turn_ms = now_ms};
+                                       .turn_ms = now_ms,
+                                       .delayed_ms = now_ms};
     return phases;
 }
 
@@ -307,6 +310,22 @@ static void clock_advance(struct txn_three_phase *phases, uint64_t now_ms)
     uint64_t passed_ms = now_ms - phases->turn_ms, most_ms = 2 * (uint64_t)phases->config.resend_ms;
     phases->clock_ms += passed_ms < most_ms ? passed_ms : most_ms;
     phases->turn_ms = now_ms;
+}
+
+/* A group behind a queue is not dead, and a timeout that took it for dead could split the attempt. */
+void txn_three_phase_delayed(struct txn_three_phase *phases, struct base_delay delay)
+{
+    if (delay.at_ms <= phases->delayed_ms)
+        return;
+    phases->delayed_ms = delay.at_ms;
+    uint64_t queued_ms = (uint64_t)delay.ms * BASE_DELAY_ROUND_TRIP;
+    for (size_t i = 0; i < phases->item_count; i++) {
+        struct item *item = &phases->items[i];
+        if (item->due_ms <= phases->clock_ms || item->queued_ms >= queued_ms)
+            continue;
+        item->due_ms += queued_ms - item->queued_ms;
+        item->queued_ms = queued_ms;
+    }
 }
 
 static void send(struct txn_three_phase *phases, const struct item *item,

@@ -27,6 +27,7 @@
 
 #include "base/alloc.h"
 #include "base/deadline.h"
+#include "base/delay.h"
 #include "txn/message.h"
 #include "txn/participant.h"
 #include "txn/voter.h"
@@ -69,6 +70,8 @@ bool txn_three_phase_receive(struct txn_three_phase *phases, const struct txn_me
 void txn_three_phase_acknowledge(struct txn_three_phase *phases, const struct txn_message *commit);
 /* The requested entry was proposed, so it is not requested again. */
 void txn_three_phase_proposed(struct txn_three_phase *phases, const struct txn_attempt *attempt);
+/* Tells the newest delay on the network. The timeouts do not count the time for which messages are queued. */
+void txn_three_phase_delayed(struct txn_three_phase *phases, struct base_delay delay);
 /* A DO_COMMIT entry has committed the attempt. Call it before the next turn. */
 void txn_three_phase_committed(struct txn_three_phase *phases, const struct txn_attempt *attempt);
 

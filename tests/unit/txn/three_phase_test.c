@@ -228,6 +228,20 @@ Test(three_phase, an_uncertain_participant_aborts_by_itself)
     EXPECT("ABORTED>1");
 }
 
+/* The coordinator may wait for a large part of another group. The longest delay counts, and only once. */
+Test(three_phase, a_queue_postpones_the_abort)
+{
+    enum { DELAY_MS = 700 };
+    start(2);
+    EXPECT("");
+    for (int i = 0; i < 3; i++) {
+        pass(RESEND_MS, "");
+        txn_three_phase_delayed(phases, (struct base_delay){now_ms, DELAY_MS});
+    }
+    pass(2 * TIMEOUT_MS + BASE_DELAY_ROUND_TRIP * DELAY_MS - 3 * RESEND_MS, "");
+    EXPECT("[END abort]");
+}
+
 /* Otherwise the next one would take the lock, and hold it for its own timeouts. */
 Test(three_phase, waiting_attempts_of_a_silent_coordinator_are_dropped)
 {

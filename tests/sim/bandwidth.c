@@ -76,6 +76,14 @@ void bandwidth_done(void *context, void *call, uint32_t part, const struct route
                                            sim->now_us + sim_draw(sim, 0, BANDWIDTH_PAUSE_US_MAX)};
 }
 
+/* Each step of an election passes the switch's queue. */
+static void allow_elections(struct sim *sim)
+{
+    enum { STEPS = 8 };
+    sim->bandwidth.elections_until_us =
+        sim->now_us + BANDWIDTH_ELECTION_US + STEPS * sim->options.switch_us;
+}
+
 /* In the second quarter of the run one node is down. */
 static void absence_step(struct sim *sim)
 {
@@ -85,12 +93,12 @@ static void absence_step(struct sim *sim)
         bandwidth->returns_us = sim->now_us + sim->options.chaos_us / 2;
     } else if (sim->now_us >= bandwidth->leaves_us) {
         bandwidth->leaves_us = BASE_NEVER;
-        bandwidth->elections_until_us = sim->now_us + BANDWIDTH_ELECTION_US;
+        allow_elections(sim);
         bandwidth->absent = fault_any_host(sim);
         host_crash(sim, bandwidth->absent, false /* power */);
     } else if (bandwidth->absent != NULL && sim->now_us >= bandwidth->returns_us) {
         /* A replica that starts behind a queue has not heard of its leader. The others refuse it. */
-        bandwidth->elections_until_us = sim->now_us + BANDWIDTH_ELECTION_US;
+        allow_elections(sim);
         host_start(sim, bandwidth->absent);
         bandwidth->absent = NULL;
     }

@@ -26,6 +26,7 @@ struct sim_bandwidth {
     uint64_t value_number, answered;
     struct sim_host *absent; /* The node that is away. NULL: none is. */
     uint64_t leaves_us, returns_us;
+    uint64_t switch_until_us; /* When the last large message has passed the switch. */
 
     /* For the checker. */
     uint64_t elections[SIM_NODES_MAX][SIM_GROUPS_MAX]; /* As last seen. */

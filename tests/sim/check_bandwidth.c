@@ -12,6 +12,9 @@ enum {
     /* Bytes that may come again, in percent of the committed ones. */
     ENTRIES_PERCENT = 15,
     OTHERS_PERCENT = 5,
+    /* A shared queue also delays the news of itself. In production a margin for the size of a message covers that
+     * time, but the values here are too small to get one. */
+    SHARED_QUEUE_PERCENT = 50,
     /* A new leader, or a new owner of a vnode, needs the requests under way again. */
     SPARE_SIZE = SIM_BANDWIDTH_CALLS * SIM_BANDWIDTH_VALUE_SIZE_MAX,
 };
@@ -38,6 +41,12 @@ void check_bandwidth_arrived(struct sim *sim, const struct sim_head *head,
     bandwidth->payloads[bandwidth->payload_count++] = hash;
 }
 
+/* A shared queue that fills at once looks like a dead leader, so a follower may canvass. It must not win. */
+static uint64_t election_count(const struct sim *sim, const struct consensus_counters *counters)
+{
+    return sim->options.switch_us == 0 ? counters->elections_started : counters->elections_won;
+}
+
 /* A group that is added needs an election, and the last replica of a removed one may try one. */
 void check_bandwidth_elections(struct sim *sim)
 {
@@ -48,11 +57,11 @@ void check_bandwidth_elections(struct sim *sim)
         for (uint32_t g = 0; g <= sim->options.groups && sim->hosts[i].node != NULL; g++) {
             const struct consensus_counters *counters =
                 shard_node_replica_counters(sim->hosts[i].node, g);
-            uint64_t count = counters == NULL ? 0 : counters->elections_started;
+            uint64_t count = counters == NULL ? 0 : election_count(sim, counters);
             if (count > bandwidth->elections[i][g] && !has_reason &&
                 cluster_map_find_group(moves_map(sim), g) != NULL)
                 sim_fail(sim, "bandwidth",
-                         "group %u: node %u starts an election, although all leaders live", g,
+                         "group %u: node %u holds an election, although all leaders live", g,
                          i + 1);
             bandwidth->elections[i][g] = count;
         }
@@ -63,16 +72,17 @@ void check_bandwidth(struct sim *sim)
 {
     const struct sim_bandwidth *bandwidth = &sim->bandwidth;
     uint64_t committed = sim->ledger->decided_size, followers = sim->options.replicas - 1;
+    uint64_t more = sim->options.switch_us == 0 ? 0 : SHARED_QUEUE_PERCENT;
     if (bandwidth->answered == 0)
         sim_fail(sim, "bandwidth", "no large request was answered");
     if (bandwidth->entries_size >
-        followers * (committed * (100 + ENTRIES_PERCENT) / 100 + SPARE_SIZE))
+        followers * (committed * (100 + ENTRIES_PERCENT + more) / 100 + SPARE_SIZE))
         sim_fail(sim, "bandwidth",
                  "%llu followers have got %llu bytes of entries for %llu committed ones",
                  (unsigned long long)followers, (unsigned long long)bandwidth->entries_size,
                  (unsigned long long)committed);
     for (enum wire_type type = WIRE_TYPE_REQUEST; type < WIRE_TYPE_BEACON; type++) {
-        if (bandwidth->repeated_size[type] > committed * OTHERS_PERCENT / 100 + SPARE_SIZE)
+        if (bandwidth->repeated_size[type] > committed * (OTHERS_PERCENT + more) / 100 + SPARE_SIZE)
             sim_fail(sim, "bandwidth",
                      "%llu bytes of %s messages came again, for %llu committed ones",
                      (unsigned long long)bandwidth->repeated_size[type], wire_type_name(type),

@@ -14,6 +14,7 @@ enum {
     NETWORK_MAPS_FACTOR = 8,
     NETWORK_LATE_US_MAX = 8000000,
     NETWORK_QUEUE_US_MAX = 8000000, /* A link with a longer queue drops messages. */
+    NETWORK_BURST_SIZE = 16 << 10,
 };
 
 uint64_t sim_route(uint32_t place, uint32_t life)
@@ -95,17 +96,30 @@ static uint64_t arrival_us(struct sim *sim, const struct sim_packet *packet, uin
     return at_us;
 }
 
+/* When a packet that is sent now has passed the queue that all links share. TCP fills that queue at once with
+ * a window of a large message, and keeps it full until the message ends. */
+static uint64_t switch_passed_us(const struct sim *sim)
+{
+    uint64_t at_us =
+        base_earlier(sim->bandwidth.switch_until_us, sim->now_us + sim->options.switch_us);
+    return at_us > sim->now_us ? at_us : sim->now_us;
+}
+
 /* Puts the message into the queue of its link. False: the queue is full. */
 static bool enqueue(struct sim *sim, struct sim_packet *packet, uint8_t type)
 {
     uint64_t *until_us = &sim->queued_until_us[packet->head.from][packet->head.to];
-    packet->left_us = sim->now_us;
+    packet->left_us = switch_passed_us(sim);
     if (sim->options.link_rate == 0 || type == WIRE_TYPE_BEACON)
         return true;
     if (*until_us > sim->now_us + NETWORK_QUEUE_US_MAX)
         return false;
-    packet->left_us = *until_us = (*until_us > sim->now_us ? *until_us : sim->now_us) +
-                                  packet->size * 1000000 / sim->options.link_rate;
+    *until_us = (*until_us > sim->now_us ? *until_us : sim->now_us) +
+                packet->size * 1000000 / sim->options.link_rate;
+    if (*until_us > packet->left_us)
+        packet->left_us = *until_us;
+    if (packet->size >= NETWORK_BURST_SIZE && *until_us > sim->bandwidth.switch_until_us)
+        sim->bandwidth.switch_until_us = *until_us;
     return true;
 }
 

@@ -3,7 +3,8 @@
  * router, or the operator's tool.
  *
  * A link keeps the order of its messages, except where a fault reorders them. Beacons have a
- * connection of their own. With --bandwidth, a message leaves only when those before it have. Messages are the
+ * connection of their own. With --bandwidth, a message leaves only when those before it have. In some such
+ * runs, large messages also fill a switch whose queue delays all links and the beacons. Messages are the
  * bytes that the product would send over ZeroMQ. (Connections of Redis clients are in stream.h;
  * link faults do not affect them.)
  */

@@ -262,6 +262,8 @@ void sim_options_draw_bandwidth(struct sim_options *options)
     options->groups = (uint32_t)draw(&drawn, 2, SIM_BORN_GROUPS_MAX);
     options->vnode_bits = 3;
     options->chaos_us = draw(&drawn, 25000000, 35000000);
+    options->switch_us = options->seed / 4 % 2 == 0 ? 0 : draw(&drawn, 100000, 600000);
+    node->greeting_timeout_ms += (uint32_t)(2 * options->switch_us / 1000);
     options->think_us_mean *= 8; /* The other clients only have to be there. */
     options->request_timeout_ms = 20000;
     options->silence_ms = 150;
@@ -394,7 +396,8 @@ void sim_options_print(const struct sim_options *o, FILE *out)
     sim_faults_print(o->faults, out);
     print_weights(o, out);
     if (o->link_rate != 0)
-        fprintf(out, " link_rate=%llu", (unsigned long long)o->link_rate);
+        fprintf(out, " link_rate=%llu switch_us=%llu", (unsigned long long)o->link_rate,
+                (unsigned long long)o->switch_us);
     if (o->narrowing.long_transactions)
         fprintf(out, " long_ms=%u long_keys=%u/%u part=%u stall=%d", o->long_timeout_ms,
                 o->long_key_counts[0], o->long_key_counts[1], o->part_size, (int)o->stall);

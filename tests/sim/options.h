@@ -62,6 +62,7 @@ struct sim_options {
 
     uint64_t delay_us_min, delay_us_max; /* How long a message travels. */
     uint64_t link_rate;                  /* Bytes per second on each link. 0: no limit. */
+    uint64_t switch_us;                  /* The longest queue that all links share. 0: none. */
     uint64_t sync_us_min, sync_us_max;   /* How long a job of the storage thread takes. */
     uint64_t turn_us_max;                /* The longest delay until a node reacts to an event. */
     uint32_t rate_min, rate_max; /* Speed of the nodes' clocks, in thousandths of the true one. */

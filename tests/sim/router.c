@@ -43,7 +43,8 @@ static struct router_courier_config courier_config(const struct sim *sim,
         .probe_max_ms = 1000,
         .resend_ms = 500,
         .inflight_max = router->is_whole ? sim->options.inflight_max : ROUTER_COURIER_INFLIGHT_MAX,
-        .inflight_size_max = 1 << 20,
+        /* As in production, the share for locked keys holds more than the largest requests. */
+        .inflight_size_max = sim->options.narrowing.bandwidth ? 4 << 20 : 1 << 20,
         .message_size_max = sim->options.router_message_max,
     };
 }

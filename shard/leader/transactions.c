@@ -580,8 +580,11 @@ static void voter_act(struct shard_transactions *txns, const struct txn_voter_ac
 
 void shard_transactions_delayed(struct shard_transactions *txns, struct base_delay delay)
 {
-    if (acts(txns))
-        txn_coordinator_delayed(txns->coordinator, delay);
+    if (!acts(txns))
+        return;
+    txn_coordinator_delayed(txns->coordinator, delay);
+    if (txns->three_phase != NULL)
+        txn_three_phase_delayed(txns->three_phase, delay);
 }
 
 void shard_transactions_turn(struct shard_transactions *txns, uint64_t now_ms,

@@ -187,7 +187,7 @@ void router_peer_lost(struct router *router, uint32_t peer);
 const struct router_courier *router_courier(const struct router *router);
 /* Adds the core's metrics. Takes time for each group, but not for each connection. */
 void router_metrics(const struct router *router, struct monitor_page *page);
-/* Aborts on the first broken invariant. Takes time for each connection and command. */
+/* Aborts on the first broken invariant. Takes time for each connection, command, row and cached result. */
 void router_check(const struct router *router);
 
 #endif /* TORC_ROUTER_ROUTER_H */

@@ -109,6 +109,7 @@ static void queue_add(struct router_waiters *all, struct awaited *key, uint64_t 
 
 static void key_free(struct router_waiters *all, struct awaited *key)
 {
+    TORC_ASSERT(key->first == NULL && key->call.pending == 0);
     bool is_removed = base_hash_table_remove(&all->keys, key->token, base_hash_pointer(key));
     TORC_ASSERT(is_removed);
     base_free(all->allocator, key, sizeof(*key) + key->key.size);
@@ -135,6 +136,7 @@ static bool is_hindered(const struct router *router, const struct router_waiter 
 
 static void waiter_wake(struct router *router, struct router_waiter *waiter)
 {
+    TORC_ASSERT(waiter->is_parked);
     waiter->is_parked = false;
     router_timers_set(&waiters_of(router)->timers, &waiter->timer, BASE_NEVER);
     router_transaction_resume(router, waiter->transaction);
@@ -203,6 +205,7 @@ static void listen_done(struct router *router, struct router_call *call, uint32_
 static void key_listen(struct router *router, struct awaited *key)
 {
     struct base_builder ops = base_builder_empty(router->allocator);
+    TORC_ASSERT(key->call.pending == 0 && key->first != NULL);
     router_ops_append(&ops, &(struct wire_op){.type = WIRE_OP_LISTEN, .key = key->key});
     queue_remove(waiters_of(router), key);
     waiters_of(router)->listen_count++;
@@ -339,6 +342,7 @@ void router_waiter_begin(struct router *router, struct router_transaction *trans
 {
     struct router_waiters *all = waiters_of(router);
     struct router_waiter *waiter = base_alloc(all->allocator, sizeof(*waiter));
+    TORC_ASSERT(transaction->waiter == NULL && !transaction->is_exec);
     *waiter = (struct router_waiter){.transaction = transaction,
                                      .wait.ids = base_builder_empty(all->allocator),
                                      .began_us = router->now_us};
@@ -454,6 +458,7 @@ void router_waiter_saw(struct router_waiter *waiter, size_t index, struct base_b
                        uint64_t version)
 {
     struct router *router = waiter->transaction->batch->router;
+    TORC_ASSERT(index <= waiter->count);
     if (index == waiter->count) {
         waiter->interests =
             base_array_reserve(router->allocator, waiter->interests, &waiter->capacity, index + 1,
@@ -475,6 +480,7 @@ bool router_waiter_parks(struct router *router, struct router_transaction *trans
     struct router_waiter *waiter = transaction->waiter;
     if (waiter == NULL)
         return false;
+    TORC_ASSERT(!waiter->is_parked);
     /* A client that waits anyway also waits for a shard that has no leader. */
     if (failure == NULL ? !waiter->wait.blocks
                         : failure->type != ROUTER_NOTHING_DONE || !waiter->wait.has_waited)

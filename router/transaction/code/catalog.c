@@ -481,6 +481,8 @@ void router_catalog_await(struct router_batch *batch, const struct router_row *r
 bool router_catalog_holds(struct router_batch *batch)
 {
     struct router *router = batch->router;
+    TORC_ASSERT(router_batch_is_in_last_phase(batch));
+    TORC_ASSERT(router_batch_setback(batch) == ROUTER_SETBACK_NONE);
     if (batch->changes_code)
         batch->held_until_us = router->now_us + HOLD_US;
     batch->changes_code = false;

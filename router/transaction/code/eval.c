@@ -1,5 +1,6 @@
 #include "router/transaction/code/eval.h"
 
+#include "base/assert.h"
 #include "base/number.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
@@ -102,6 +103,7 @@ static bool begin(const struct router_execution *execution)
     struct router_eval *eval = &execution->batch->eval;
     const struct router_function *function = NULL;
     int64_t key_count;
+    TORC_ASSERT(eval->run == NULL && execution->batch->slices == NULL);
     router->scratch.size = 0;
     if (statement->command->script == ROUTER_SCRIPT_BY_FUNCTION) {
         function = router_function_find(execution->batch, statement->args[1], &router->scratch);
@@ -132,6 +134,7 @@ static bool begin(const struct router_execution *execution)
                           .allows = allows,
                           .context = execution->batch,
                           .seed = (uint32_t)base_prng_next(&router->command_state->prng)});
+    TORC_ASSERT(router_transactions_of(router)->run_count < RUNS_MAX);
     router_transactions_of(router)->run_count++;
     return true;
 }

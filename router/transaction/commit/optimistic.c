@@ -404,6 +404,7 @@ void router_optimistic_commit_answered(struct router_batch *batch, const struct 
 
 void router_optimistic_remember(struct router_batch *batch)
 {
+    TORC_ASSERT(batch->conflicts);
     batch->router->stats.conflicts++;
     /* A run with so many rounds may outlast every reservation. A long transaction locks its keys instead. */
     if (batch->page_stop_count >= LONG_FROM_STOPS && (batch->traits & ROUTER_WRITES) != 0)

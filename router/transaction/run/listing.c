@@ -1,5 +1,6 @@
 #include "router/transaction/run/listing.h"
 
+#include "base/assert.h"
 #include "base/key.h"
 #include "base/type.h"
 #include "ring/token.h"
@@ -153,6 +154,7 @@ enum router_progress router_listing_run(const struct router_execution *execution
                                         .out = base_builder_empty(router->allocator),
                                         .words = base_builder_empty(router->allocator),
                                         .work = walk};
+    TORC_ASSERT(batch->count == 1); /* The walk has the connection of the first transaction. */
     batch->pending++;
     router_walk_start(router, batch->walk);
     return ROUTER_WAITS;

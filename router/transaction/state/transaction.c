@@ -268,6 +268,7 @@ static void enlist(struct router_transactions *all, struct router_transaction *t
 
 void router_transaction_resume(struct router *router, struct router_transaction *transaction)
 {
+    TORC_ASSERT(transaction->batch == NULL && transaction->waiter != NULL);
     enlist(router_transactions_of(router), transaction);
     transaction->call->started_us = router->now_us; /* Waiting does not make a command slow. */
     transaction->deadline_us = router_deadline_us(router);
@@ -281,6 +282,7 @@ void router_transaction_free(struct router *router, struct router_transaction *t
 {
     TORC_ASSERT(transaction->waiter == NULL);
     router_transaction_park(router, transaction);
+    TORC_ASSERT(transaction->call->connection->transactions_size >= transaction->counted_size);
     transaction->call->connection->transactions_size -= transaction->counted_size;
     transaction->call->work = NULL;
     acl_user_release(transaction->user);
@@ -330,6 +332,7 @@ void router_transaction_new(struct router *router, struct router_connection *con
 
 void router_transaction_decline(struct router_transaction *transaction)
 {
+    TORC_ASSERT((transaction->traits & ROUTER_IS_CONDITIONAL) != 0);
     transaction->is_void = true;
     if (transaction->is_exec)
         router_reply_null_array(&transaction->reply, transaction->call->protocol);
@@ -340,6 +343,7 @@ void router_transaction_decline(struct router_transaction *transaction)
 static void finish(struct router *router, struct router_transaction *transaction)
 {
     struct router_call *call = transaction->call;
+    TORC_ASSERT(call->pending == 1); /* The courier must not have a request of the call. */
     router_transaction_free(router, transaction);
     call->pending = 0;
     router_call_finish(router, call);
@@ -436,6 +440,7 @@ void router_transaction_fail(struct router *router, struct router_transaction *t
                              const struct router_outcome *outcome)
 {
     struct router_outcome own = *outcome;
+    TORC_ASSERT(own.type != 0 && own.type != ROUTER_ANSWERED);
     if (own.type == ROUTER_UNKNOWN && (transaction->traits & ROUTER_WRITES) == 0)
         own.type = ROUTER_NOTHING_DONE;
     if (router_transaction_lacks_leader(router, transaction))

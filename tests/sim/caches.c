@@ -245,7 +245,9 @@ static void invalidation_take(struct sim *sim, struct probe *probe, struct base_
         probe->kept[i] = NOT_KEPT;
     sim->coverage->caches_forgotten += keys.nil;
     for (rest = keys.bytes; !keys.nil && element_next(&rest, &key);) {
-        if (resp_begins(key.bytes, JOBS_KEY_PREFIX "c"))
+        /* With --collections, jobs have keys such as t:c1.2, which the prefix of a probe matches too. */
+        if (resp_begins(key.bytes, JOBS_KEY_PREFIX "c") &&
+            memchr(key.bytes.data, '.', key.bytes.size) == NULL)
             probe->kept[number_in(key.bytes, strlen(JOBS_KEY_PREFIX "c"))] = NOT_KEPT;
         sim->coverage->keys_invalidated++;
     }

@@ -212,6 +212,19 @@ def rule_node_core(tree: Tree) -> Iterator[str]:
                     yield f"{path}:{number}: changes the core's `{match.group(1)}`: use a function of core.h"
 
 
+def rule_batch_states(tree: Tree) -> Iterator[str]:
+    """Of the router's transactions, only one file sets the phase of a batch, and one its failure."""
+    folder = "router/transaction/"
+    owners = {"phase": folder + "phase.c", "failure": folder + "state/batch.c"}
+    assignment = re.compile(r"->(phase|failure)(?:\.\w+)?\s*(?:[-+|&]?=(?!=)|\+\+|--)")
+    for path, text in tree.items():
+        if is_c(path) and path.startswith(folder):
+            for number, line in lines_of(code_only(text).replace("catalog->failure", "")):
+                for field in assignment.findall(line):
+                    if path != owners[field]:
+                        yield f"{path}:{number}: sets the `{field}` of a batch: leave that to {owners[field]}"
+
+
 def rule_machine_paths(tree: Tree) -> Iterator[str]:
     """No text contains a path of one machine. Tests write their files under TEST_TMPDIR."""
     anywhere = re.compile(r"(?<![\w.$}/])/(work|root|home)/\w")

@@ -183,6 +183,17 @@ SAMPLES = {
             for statement in ("node->now_ms = 1;", "node->core.wall_ms += 1;", "core->peers[i + 1].count++;")
         ],
     ),
+    "batch-states": (
+        [
+            {"router/transaction/phase.c": "batch->phase = phase;"},
+            {"router/transaction/state/batch.c": "batch->failure.type = 0;"},
+            {"router/transaction/run/x.c": "x = batch->phase == y; catalog->failure = z;", "a/x.c": "a->phase = 1;"},
+        ],
+        [
+            {"router/transaction/run/x.c": "at->batch->phase = y;"},
+            {"router/transaction/phase.c": "batch->failure.type = 0;"},
+        ],
+    ),
     "markers": (
         [{"a/x.c": "mkdtemp(name.XXXXXX)\n"}],
         [{"README.md": f"{MARK}: later\n"}, {"a/x.c": "/* TO" + "DO(me) */\n"}],

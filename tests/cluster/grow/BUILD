@@ -25,6 +25,7 @@ cc_library(
 [
     torc_cluster_test(
         name = name,
+        alone = True,  # Has three seconds to kill two processes while vnodes move.
         srcs = ["grow_test.c"],
         args = args,
         size = size,

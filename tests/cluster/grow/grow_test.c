@@ -120,11 +120,8 @@ static void kill_while_moving(const char *const *victims)
         printf("killing %s; %u of %u vnodes still have to move\n", victims[i], now, total);
         CLUSTER_CHECK(now > 0);
         cluster_signal(&cluster, victims[i], SIGKILL);
-        /* On a busy machine, all other vnodes would move while the victim starts. */
-        run_command("rebalance", NULL, (const char *[]){"--pause", NULL});
         cluster_restart(&cluster, victims[i]);
         cluster_wait_served(&cluster, WAIT_MS);
-        run_command("rebalance", NULL, (const char *[]){"--resume", "--detach", NULL});
     }
     wait_left(0);
 }

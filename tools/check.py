@@ -213,7 +213,7 @@ def rule_node_core(tree: Tree) -> Iterator[str]:
 
 
 def rule_batch_states(tree: Tree) -> Iterator[str]:
-    """Of the router's transactions, only one file sets the phase of a batch, and one its failure."""
+    """In router/transaction, only one file sets the phase of a batch, and only one sets its failure."""
     folder = "router/transaction/"
     owners = {"phase": folder + "phase.c", "failure": folder + "state/batch.c"}
     assignment = re.compile(r"->(phase|failure)(?:\.\w+)?\s*(?:[-+|&]?=(?!=)|\+\+|--)")

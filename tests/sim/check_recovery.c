@@ -141,9 +141,12 @@ static void check_replica(struct sim *sim, const struct sim_host *host,
         check_whole(sim, host, recovered);
         check_unseen_slots(sim, host, recovered);
     }
+    /* A damaged replica stores decided entries again, and truncates nothing by that. Once it is whole, its log
+     * rightly ends with the entries that it had acknowledged before the damage. */
+    bool was_damaged = replica->damaged;
     replica->damaged = recovered->damaged;
     check_snapshot_recovered(sim, host, group);
-    if (recovered->damaged || replica->tail_in_doubt ||
+    if (was_damaged || recovered->damaged || replica->tail_in_doubt ||
         replica->tail_logged != replica->tail_synced)
         ledger_forget_tail(replica);
     replica->birth_synced = replica->birth_logged = true;

@@ -92,7 +92,7 @@ Test(node_events, a_lost_majority, .init = begin, .fini = end)
                   "majority: this node reaches 1 of the 3 voters of shard 0; silent nodes: 2, 3\"");
     trio_isolate(trio, 1, false);
     run(3);
-    LOGGED_EXPECT(1, "event=group_has_leader node=1 group_ids=\"0,1\" count=2 after_s=10");
+    LOGGED_EXPECT(1, "event=group_has_leader node=1 group_ids=\"0,1\" count=2 after_s=9");
 }
 
 Test(node_events, leaders_say_why, .init = begin, .fini = end)

@@ -83,16 +83,19 @@ static bool sign(X509 *certificate, struct identity issuer)
 
 /* ---- Files ---- */
 
-static bool write_file(const char *path, mode_t mode, BIO *content, char text[TLS_TEXT_SIZE])
+static enum base_whole_file_result write_file(const char *path, mode_t mode, BIO *content,
+                                              char text[TLS_TEXT_SIZE])
 {
     char *data;
     long size = BIO_get_mem_data(content, &data);
     const struct base_bytes bytes = base_bytes_of(data, (size_t)size);
     const struct base_whole_file file = {.path = path, .mode = mode, .ignores_umask = true};
-    if (base_whole_file_write(&file, &bytes, 1) == BASE_WHOLE_FILE_WRITTEN)
-        return true;
-    (void)snprintf(text, TLS_TEXT_SIZE, "%s cannot be written: %s", path, strerrordesc_np(errno));
-    return false;
+    enum base_whole_file_result result = base_whole_file_write(&file, &bytes, 1);
+    if (result != BASE_WHOLE_FILE_WRITTEN)
+        (void)snprintf(text, TLS_TEXT_SIZE, "%s cannot be %s: %s", path,
+                       result == BASE_WHOLE_FILE_FAILED ? "written" : "synced",
+                       strerrordesc_np(errno));
+    return result;
 }
 
 static enum torc_status write_identity(const struct tls_issue_files *files,
@@ -102,8 +105,12 @@ static enum torc_status write_identity(const struct tls_issue_files *files,
     TORC_ASSERT(key != NULL && certificate != NULL);
     must(PEM_write_bio_PrivateKey(key, identity.key, NULL, NULL, 0, NULL, NULL));
     must(PEM_write_bio_X509(certificate, identity.certificate));
-    bool written = write_file(files->key_file, 0600, key, text) &&
-                   write_file(files->cert_file, 0644, certificate, text);
+    /* A key that is only not synced has replaced the old one, so its certificate must follow. */
+    enum base_whole_file_result of_key = write_file(files->key_file, 0600, key, text);
+    bool written =
+        of_key != BASE_WHOLE_FILE_FAILED &&
+        write_file(files->cert_file, 0644, certificate, text) == BASE_WHOLE_FILE_WRITTEN &&
+        of_key == BASE_WHOLE_FILE_WRITTEN;
     BIO_free(key);
     BIO_free(certificate);
     return written ? TORC_OK : TORC_IO;

@@ -1,11 +1,25 @@
 #include "tls/issue.h"
 
 #include <criterion/criterion.h>
+#include <errno.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 #include "tests/unit/tls/rig.h"
 
 static struct rig_files files;
+static bool directories_fail;
+
+/* Replaces the C library's function. */
+int fsync(int fd)
+{
+    struct stat file;
+    if (!directories_fail || fstat(fd, &file) != 0 || !S_ISDIR(file.st_mode))
+        return (int)syscall(SYS_fsync, fd);
+    errno = EIO;
+    return -1;
+}
 
 static void begin(void)
 {
@@ -60,4 +74,15 @@ Test(tls_issue, wrong_input_leaves_the_old_files)
     cr_assert_eq(tls_issue_server(&nowhere, &files.authority, good, 1, text), TORC_IO);
     cr_assert_eq(tls_issue_authority(&files.authority, "", 1, text), TORC_INVALID);
     cr_assert(is_trusted_as("localhost"));
+}
+
+/* The new key has its name by then, so the certificate must follow it. */
+Test(tls_issue, key_and_certificate_fit_after_a_failed_sync_of_their_directory)
+{
+    static const char *const hosts[] = {"a", NULL};
+    char text[TLS_TEXT_SIZE];
+    directories_fail = true;
+    cr_assert_eq(tls_issue_server(&files.server, &files.authority, hosts, 1, text), TORC_IO);
+    cr_assert(is_trusted_as("a"));
+    cr_assert_not_null(strstr(text, "cannot be synced"), "%s", text);
 }

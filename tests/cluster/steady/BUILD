@@ -66,7 +66,7 @@ cc_binary(
             "large",
             ["--planted=$(location :torc-shard-planted)", "sessions", "rate_limiter", "capped_log"],
             [":torc-shard-planted"],
-            [],
+            ["long"],
         ),
         ("steady_long_test", "enormous", ["--times=10", "--nodes=3"], [], ["exclusive", "long"]),
     ]

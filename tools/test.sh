@@ -24,7 +24,8 @@ if ((${#targets[@]} == 0)); then
 fi
 
 work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
+tidy_pid=
+trap '[[ -z $tidy_pid ]] || kill -- "-$tidy_pid" 2>/dev/null || true; rm -rf "$work"' EXIT
 
 passed=0
 failed=0
@@ -218,16 +219,24 @@ run_build() {
         "$(minutes $((SECONDS - started)))"
 }
 
-# Runs the quick checks of clang-tidy on new C.
-run_tidy() {
+# Starts the quick checks of clang-tidy on new C. They have no deadline, so they get only the time that the
+# tiers leave idle. Linux may share the processors among sessions first, so the session needs a low priority too.
+start_tidy() {
+    setsid bash -c '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; exec nice -n 19 tools/tidy.py' \
+        >"$work/tidy" 2>&1 </dev/null &
+    tidy_pid=$!
+}
+
+count_tidy() {
     local started=$SECONDS
-    if tools/tidy.py >"$work/said" 2>&1; then
+    if wait "$tidy_pid"; then
         passed=$((passed + 1))
     else
-        cat "$work/said"
+        cat "$work/tidy"
         fail_one checks clang-tidy
     fi
-    printf 'clang-tidy                                           %s\n' "$(minutes $((SECONDS - started)))"
+    tidy_pid=
+    printf 'clang-tidy                                           %s after the tests\n' "$(minutes $((SECONDS - started)))"
 }
 
 # Results that Bazel took from its cache are left out, because they cost no time.
@@ -245,7 +254,7 @@ run_build
 run_tier unit plain $((3 * both)) "${unit_tags[@]}" purity
 run_tier quick plain "$both" quick
 if ((all)); then
-    ((whole_tree == 0)) || run_tidy
+    ((whole_tree == 0)) || start_tidy
     run_tier unit-asan asan $((3 * both)) "${unit_tags[@]}"
     run_tier fuzz asan "$both" fuzz_replay
     run_tier harness plain "$both" harness
@@ -253,6 +262,7 @@ if ((all)); then
     in_base asan shutdown >/dev/null 2>&1 || true # The next tests need its memory.
     ((long == 0)) || in_base tsan shutdown >/dev/null 2>&1 || true
     run_tier process plain 6 process # They mostly wait. Those with the tag `exclusive` run alone.
+    ((whole_tree == 0)) || count_tidy
 else
     echo "These were the quick tests. ./dev test --all adds sanitizers, clang-tidy, more seeds and more processes."
 fi

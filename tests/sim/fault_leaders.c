@@ -94,8 +94,9 @@ static void plan_candidate_death(struct sim *sim, struct sim_host *host, uint32_
     sim->succession.group = group;
     sim->succession.host = host->index;
     sim->succession.lives = lives;
-    sim->succession.until_us =
-        sim->now_us + LEADERS_SUCCESSION_TIMEOUTS * timeout_us(sim) + 1000000;
+    /* Large entries of other groups may keep a shared queue full, and each message then waits in it. */
+    uint64_t try_us = timeout_us(sim) + sim->options.switch_us;
+    sim->succession.until_us = sim->now_us + LEADERS_SUCCESSION_TIMEOUTS * try_us + 1000000;
     sim_trace(sim, "candidate falls", host->index, group, 0, 0);
     sim_push(sim, (struct sim_event){.at_us = sim->now_us + 2 * sim->options.delay_us_max,
                                      .type = SIM_CANDIDATE_DIES});

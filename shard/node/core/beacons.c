@@ -45,9 +45,9 @@ void node_handle_beacon(struct node_core *node, struct node_peer *peer,
     base_delay_note(&node->turn.delay, node->now_ms, delay_ms);
 }
 
-void node_time_pulse(struct node_core *node, struct node_peer *peer, uint64_t sent_ms)
+void node_time_pulse(struct node_core *node, struct node_peer *peer, const Torc__Wire__Pulse *pulse)
 {
-    uint32_t late_ms = shard_link_pulse_heard(&peer->link, sent_ms, node->now_ms);
+    uint32_t late_ms = shard_link_pulse_heard(&peer->link, pulse, node->now_ms);
     if (late_ms < peer->link.interval_ms)
         return;
     tell_replicas(node, peer->id, late_ms);

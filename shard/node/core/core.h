@@ -338,8 +338,9 @@ void node_handle_beacon(struct node_core *node, struct node_peer *peer,
  * last copy has not arrived yet. Copies have the same payload and the same `topic`. */
 void node_send_repeatable(struct node_core *node, uint32_t to, uint64_t topic, enum wire_type type,
                           const ProtobufCMessage *body, struct base_bytes payload);
-/* Call it for each pulse. `sent_ms` is by the peer's clock. */
-void node_time_pulse(struct node_core *node, struct node_peer *peer, uint64_t sent_ms);
+/* Call it for each pulse. */
+void node_time_pulse(struct node_core *node, struct node_peer *peer,
+                     const Torc__Wire__Pulse *pulse);
 /* Returns the delay if it was measured just now, else 0. */
 uint32_t node_present_delay_ms(const struct node_core *node, struct base_delay delay);
 /* Call it after the other messages of a turn. Returns when it is due again. */

@@ -123,14 +123,19 @@ uint32_t shard_link_heard(struct shard_link *link, uint32_t incarnation,
                         : 0;
 }
 
-uint32_t shard_link_pulse_heard(struct shard_link *link, uint64_t sent_ms, uint64_t now_ms)
+uint32_t shard_link_pulse_heard(struct shard_link *link, const Torc__Wire__Pulse *pulse,
+                                uint64_t now_ms)
 {
+    uint64_t sent_ms = pulse->sent_ms;
     if (sent_ms <= link->pulse_sent_ms)
         return 0;
     uint64_t waited_ms = now_ms - link->pulse_ms, paused_ms = sent_ms - link->pulse_sent_ms;
     uint64_t ms = link->late_ms + waited_ms;
     ms -= base_earlier(ms, paused_ms);
     ms -= base_earlier(ms, paused_ms / LINK_LATE_FADES_DIVISOR);
+    /* One way takes no longer than the round trip. Any further lateness comes from the clocks. */
+    if (pulse->echo_ms != 0)
+        ms = base_earlier(ms, now_ms - base_earlier(now_ms, pulse->echo_ms));
     link->late_ms = link->pulse_sent_ms == 0 ? 0 : (uint32_t)base_earlier(ms, BASE_DELAY_MS_MAX);
     link->pulse_sent_ms = sent_ms;
     link->pulse_ms = now_ms;

@@ -64,9 +64,10 @@ bool shard_link_is_behind(const struct shard_link *link);
 /* Takes a beacon. Returns how long a message and its answer may be queued now. 0: nothing is overdue. */
 uint32_t shard_link_heard(struct shard_link *link, uint32_t incarnation,
                           const Torc__Wire__Beacon *beacon, uint64_t now_ms);
-/* Takes a pulse that the peer has sent at `sent_ms` of its own clock. Returns how much longer it has travelled than
- * earlier pulses. That shows a queue that beacons cannot see, because it delays them too. */
-uint32_t shard_link_pulse_heard(struct shard_link *link, uint64_t sent_ms, uint64_t now_ms);
+/* Takes a pulse. Returns how much longer it has travelled than earlier pulses.
+ * That shows a queue that beacons cannot see, because it delays them too. */
+uint32_t shard_link_pulse_heard(struct shard_link *link, const Torc__Wire__Pulse *pulse,
+                                uint64_t now_ms);
 /* When the next beacon is due, or BASE_NEVER. */
 uint64_t shard_link_beacon_at(const struct shard_link *link, uint64_t now_ms);
 /* Makes the beacon that is due, without `worst_ms`. */

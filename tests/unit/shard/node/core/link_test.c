@@ -109,8 +109,10 @@ Test(link, only_large_messages_count_as_much)
 /* The peer's clock has its own origin. Its pulses leave every 80 ms. */
 static uint32_t pulse(uint64_t index, uint64_t travel_ms)
 {
-    return shard_link_pulse_heard(&receiver, 777000 + 80 * index,
-                                  START_MS + 80 * index + travel_ms);
+    Torc__Wire__Pulse sent = TORC__WIRE__PULSE__INIT;
+    sent.sent_ms = 777000 + 80 * index;
+    sent.echo_ms = START_MS + 80 * index; /* The other direction takes no time. */
+    return shard_link_pulse_heard(&receiver, &sent, START_MS + 80 * index + travel_ms);
 }
 
 Test(link, late_pulses_show_a_queue_that_comes_and_goes)
@@ -129,6 +131,17 @@ Test(link, a_longer_route_is_soon_no_queue)
     for (uint64_t i = 1; i < 20; i++)
         cr_assert_gt(pulse(i, 201), 0);
     cr_assert_eq(pulse(20, 201), 0);
+}
+
+/* The peer's machine was frozen for five seconds, and its clock with it. An election would otherwise wait
+ * for the peer's answers three times as long. */
+Test(link, a_clock_that_has_stood_still_is_no_queue)
+{
+    pulse(0, 1);
+    Torc__Wire__Pulse sent = TORC__WIRE__PULSE__INIT;
+    sent.sent_ms = 777000 + 80;
+    sent.echo_ms = START_MS + 5080;
+    cr_assert_leq(shard_link_pulse_heard(&receiver, &sent, START_MS + 5082), 2);
 }
 
 /* The clock of a new life may begin anywhere. */

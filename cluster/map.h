@@ -62,6 +62,9 @@ enum {
     /* From this one on, no limit stops a request on collections halfway, and shards remove expired keys and
      * garbage as fast as writes make them. */
     CLUSTER_LEVEL_STEADY = 14,
+    /* From this one on, a router sends one message to a node for all its shards, and may confirm reads itself.
+     * Values of a few KiB are stored in pieces. */
+    CLUSTER_LEVEL_SPEED = 15,
     CLUSTER_FORMER_NODES_MAX = 65536,
     /* The highest number of a recovery. With higher group ids, the owners of all vnodes might not
      * fit into one change. */

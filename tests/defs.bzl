@@ -6,10 +6,16 @@ load("@rules_cc//cc:defs.bzl", "cc_binary", "cc_test")
 SLOW = [
     "tests/lockstep:faults_test",
     "tests/traffic:traffic_test",
+    "tests/unit/admin/rebalance:rebalance_test",
+    "tests/unit/admin/rebalance:watch_test",
     "tests/unit/benchmarks:allocations_test",
     "tests/unit/history:check_test",
     "tests/unit/move:mover_speed_test",
+    "tests/unit/router:transaction/run/pages_ahead_test",
+    "tests/unit/router:transaction/run/slices_test",
+    "tests/unit/shard:leader/remover_test",
     "tests/unit/shard:machine/machine_random_test",
+    "tests/unit/shard:machine/requests/collections_test",
     "tests/unit/shard:machine/requests/work_test",
     "tests/unit/shard:node/backup/verify_test",
     "tests/unit/shard:node/groups/three_phase_test",
@@ -18,18 +24,26 @@ SLOW = [
     "tests/unit/shard:node/lifecycle/renewal_random_test",
     "tests/unit/shard:node/repair/repair_test",
     "tests/unit/shard:node/sizes_test",
+    "tests/unit/shard:node/walks_test",
     "tests/unit/shard:renewal_planted_test",
+    "tests/unit/store/driver:dead_rows_test",
     "tests/unit/store/driver:rot_test",
     "tests/unit/txn:protocol_test",
 ]
 
+# The sanitizer's search for leaks takes longer than most tests. The cores take all memory from an allocator, and that
+# of their tests finds leaks itself (tests/lib/counting.h). So only suites with these words in their names get the search.
+USERS_OF_MALLOC = ["admin", "base", "devcluster", "driver", "http", "libtorc", "net", "tls"]
+
 def torc_unit_test(name, srcs = None, deps = [], size = "small", tags = [], data = [], args = []):
     """A Criterion suite: tests/unit/MODULE/X_test.c tests MODULE/X.c."""
+    uses_malloc = any([word in USERS_OF_MALLOC for word in (native.package_name() + "/" + name).split("/")])
     cc_test(
         name = name,
         srcs = srcs or [name + ".c"],
         args = ["-j1", "--short-filename"] + args,
         data = data,
+        env = {} if uses_malloc else {"ASAN_OPTIONS": "detect_leaks=0"},
         size = size,
         tags = ["unit"] + tags + (["slow"] if native.package_name() + ":" + name in SLOW else []),
         deps = deps + ["//base", "//base:criterion", "//tests/lib:no_certificates", "//tests/lib:test_body"],

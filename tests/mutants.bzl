@@ -2,7 +2,9 @@
 with TORC_MUTANTS defined."""
 
 def _with_mutants(settings, _attr):
-    return {"//command_line_option:copt": settings["//command_line_option:copt"] + ["-DTORC_MUTANTS"]}
+    # -O1 saves more time in the compiler than it costs in the runs. It has false warnings that -O2 does not have.
+    flags = ["-DTORC_MUTANTS", "-O1", "-Wno-maybe-uninitialized", "-Wno-format-truncation", "-Wno-format-overflow"]
+    return {"//command_line_option:copt": settings["//command_line_option:copt"] + flags}
 
 _transition = transition(
     implementation = _with_mutants,

@@ -25,7 +25,13 @@ fi
 
 work=$(mktemp -d)
 tidy_pid=
-trap '[[ -z $tidy_pid ]] || kill -- "-$tidy_pid" 2>/dev/null || true; rm -rf "$work"' EXIT
+asan_pid=
+clean_up() {
+    [[ -z $tidy_pid ]] || kill -- "-$tidy_pid" 2>/dev/null || true
+    [[ -z $asan_pid ]] || kill "$asan_pid" 2>/dev/null || true
+    rm -rf "$work"
+}
+trap clean_up EXIT
 
 passed=0
 failed=0
@@ -38,7 +44,7 @@ unit_tags=(unit golden property)
 bazel_flags=(--noshow_progress --jobs="$(nproc)" --workspace_status_command='tools/commit.sh --for-tests')
 if ((long)); then
     bazel_flags+=(--test_timeout=3600 --test_env=TORC_FUZZ_INPUTS=100000000 --test_env=TORC_FUZZ_MS=60000
-        --test_env=TORC_DIFFER_COMMANDS=2000000)
+        --test_env=TORC_DIFFER_COMMANDS=2000000 --test_env=TORC_TEST_LONG=1)
 fi
 output_base=$(bazel info output_base 2>/dev/null) || fail "bazel does not start: $(bazel info 2>&1 | tail -5)"
 
@@ -101,6 +107,10 @@ count_target() {
     if [[ $state == PASSED ]] && reason=$(grep -m1 '^SKIPPED: ' "$log"); then
         skips+=("$label: ${reason#SKIPPED: }")
         return
+    fi
+    # Criterion has counted a test as passed before the sanitizer looks for leaks.
+    if [[ $state == PASSED ]] && grep -A12 'ERROR: LeakSanitizer' "$log"; then
+        fail_one "$tier" "$label leaks memory"
     fi
     cases=$(sed -n 's/.*Synthesis: Tested: \([0-9]*\) | Passing: \([0-9]*\) .*/\1 \2/p' "$log" | tail -1)
     if [[ -n $cases ]]; then
@@ -219,12 +229,28 @@ run_build() {
         "$(minutes $((SECONDS - started)))"
 }
 
-# Starts the quick checks of clang-tidy on new C. They have no deadline, so they get only the time that the
-# tiers leave idle. Linux may share the processors among sessions first, so the session needs a low priority too.
+# Starts the quick checks of clang-tidy. They have no deadline, so they get only the time that the tiers leave idle.
 start_tidy() {
-    setsid bash -c '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; exec nice -n 19 tools/tidy.py' \
-        >"$work/tidy" 2>&1 </dev/null &
+    local options=(--recent)
+    ((long == 0)) || options=()
+    setsid tools/idle.sh tools/tidy.py "${options[@]}" >"$work/tidy" 2>&1 </dev/null &
     tidy_pid=$!
+}
+
+# Starts the build with sanitizers, whose compiler also gets only idle time (.bazelrc). Tests that run alone leave much of that.
+# run_tier reports the errors of this build, because it builds again what has failed.
+start_asan_build() {
+    labels_of asan "${unit_tags[@]}" fuzz_replay >"$work/asan_labels"
+    bazel --output_base="$output_base-asan" build --config=asan --symlink_prefix=/ "${bazel_flags[@]}" --keep_going \
+        --target_pattern_file="$work/asan_labels" >/dev/null 2>&1 </dev/null &
+    asan_pid=$!
+}
+
+finish_asan_build() {
+    local started=$SECONDS
+    wait "$asan_pid" || true
+    asan_pid=
+    printf 'build-asan                                           %s after the tests\n' "$(minutes $((SECONDS - started)))"
 }
 
 count_tidy() {
@@ -254,15 +280,17 @@ run_build
 run_tier unit plain $((3 * both)) "${unit_tags[@]}" purity
 run_tier quick plain "$both" quick
 if ((all)); then
-    ((whole_tree == 0)) || start_tidy
-    run_tier unit-asan asan $((3 * both)) "${unit_tags[@]}"
-    run_tier fuzz asan "$both" fuzz_replay
     run_tier harness plain "$both" harness
-    ((long == 0)) || run_tier threads tsan "$both" tsan
-    in_base asan shutdown >/dev/null 2>&1 || true # The next tests need its memory.
-    ((long == 0)) || in_base tsan shutdown >/dev/null 2>&1 || true
+    ((whole_tree == 0)) || start_tidy
+    ((whole_tree == 0)) || start_asan_build
     run_tier process plain 6 process # They mostly wait. Those with the tag `exclusive` run alone.
     ((whole_tree == 0)) || count_tidy
+    ((whole_tree == 0)) || finish_asan_build
+    run_tier unit-asan asan $((3 * both)) "${unit_tags[@]}"
+    run_tier fuzz asan "$both" fuzz_replay
+    in_base asan shutdown >/dev/null 2>&1 || true
+    ((long == 0)) || run_tier threads tsan "$both" tsan
+    ((long == 0)) || in_base tsan shutdown >/dev/null 2>&1 || true
 else
     echo "These were the quick tests. ./dev test --all adds sanitizers, clang-tidy, more seeds and more processes."
 fi

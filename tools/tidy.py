@@ -1,9 +1,10 @@
 #!/usr/bin/python3
 """Runs clang-tidy on the C that is newer than the check: on new files, and on the changed lines of older ones.
 
-    tools/tidy.py [--deep] [FILE...]
+    tools/tidy.py [--deep] [--recent] [FILE...]
 
---deep adds the static analyzer, which takes ten times as long. FILE limits the check to these files.
+--deep adds the static analyzer, which takes ten times as long. FILE limits the check to these files,
+and --recent to those that have changed since a commit that has passed it.
 The generated headers must be built: `./dev check` and `./dev test --all` do that first.
 """
 
@@ -18,6 +19,8 @@ from collections.abc import Iterable
 
 # Lines that this commit has are older than the check, also if their file has moved since.
 LAST_UNCHECKED_COMMIT = "c060c60"
+# This commit has passed the quick checks. Move it forward now and then, to a commit that has passed CI.
+PASSED_COMMIT = "083e204"
 WHOLE_FILE = [[1, 1 << 30]]
 # A changed line of this form has no code in it.
 WITHOUT_CODE = re.compile(r"\s*(/\*.*|\*( .*|/)?|#(include|ifndef|endif)\b.*|#define \w+_H)?")
@@ -100,7 +103,7 @@ def check(source: str, flags: list[str], lines: Lines, config: str) -> str:
 
 def main(arguments: list[str]) -> int:
     os.chdir(os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
-    files = [word for word in arguments if word != "--deep"]
+    files = [word for word in arguments if word not in ("--deep", "--recent")]
     if any(word.startswith("-") for word in files):
         print(__doc__)
         return 0 if {"-h", "--help"} & set(files) else 2
@@ -108,6 +111,9 @@ def main(arguments: list[str]) -> int:
         sys.exit("tools/tidy.py: clang-tidy is not installed; ./dev deps installs it")
     config = "tools/clang-tidy-deep.yaml" if "--deep" in arguments else "tools/clang-tidy.yaml"
     lines = {path: ranges for path, ranges in new_lines(LAST_UNCHECKED_COMMIT).items() if not files or path in files}
+    if "--recent" in arguments:
+        recent = new_lines(PASSED_COMMIT)
+        lines = {path: ranges for path, ranges in lines.items() if path in recent}
     flags = flags_by_file()
     sources = sources_for(lines, flags)
     failed = 0

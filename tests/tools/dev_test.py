@@ -76,7 +76,7 @@ class DevTest(unittest.TestCase):
     def setUp(self):
         self.folder = tempfile.mkdtemp()
         self.addCleanup(shutil.rmtree, self.folder)
-        tools = ("tools/coverage.sh", "tools/lib.sh", "tools/test.sh")
+        tools = ("tools/coverage.sh", "tools/idle.sh", "tools/lib.sh", "tools/test.sh")
         for path in ("dev", "base/version.h", ".ci/run", *tools, "build/packages.txt"):
             os.makedirs(os.path.dirname(self.at(path)), exist_ok=True)
             shutil.copy(os.path.join(ROOT, path), self.at(path))
@@ -153,6 +153,10 @@ class DevTest(unittest.TestCase):
     def test_a_finding_of_clang_tidy_fails(self):
         self.script("tools/tidy.py", "#!/bin/bash\nexit 1\n")
         self.assertEqual(self.last_line({}, 1, ("--all",)), "3 passed, 1 failed")
+
+    def test_a_leak_fails_although_criterion_has_passed_the_test(self):
+        tests = {"//a:x": {"tags": ["purity"], "log": "==7==ERROR: LeakSanitizer: detected leaks\n" + synthesis(2, 2)}}
+        self.assertEqual(self.last_line(tests, 1), "2 passed, 1 failed")
 
     def test_a_cached_pass_is_a_pass(self):
         tests = {"//a:x": {"tags": ["process"], "state": "(cached) PASSED"}}

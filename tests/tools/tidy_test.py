@@ -30,10 +30,14 @@ class TidyTest(unittest.TestCase):
         self.write("old.h", "int declared(void);\n")
         self.write("old.c", '#include "old.h"\n' + mistake("old") + SOUND)
         self.git("init")
+        self.commit("LAST_UNCHECKED_COMMIT")
+
+    def commit(self, constant):
+        """Makes the commit that this constant of tools/tidy.py names."""
         self.git("add", ".")
-        self.git("-c", "user.name=test", "-c", "user.email=test@localhost", "commit", "-m", "old")
+        self.git("-c", "user.name=test", "-c", "user.email=test@localhost", "commit", "-m", constant)
         with open(os.path.join(ROOT, "tools/tidy.py"), encoding="utf-8") as stream:
-            self.git("tag", re.search(r'LAST_UNCHECKED_COMMIT = "(.*)"', stream.read())[1])
+            self.git("tag", re.search(constant + r' = "(.*)"', stream.read())[1])
 
     def write(self, path, text):
         with open(os.path.join(self.folder, path), "a", encoding="utf-8") as stream:
@@ -42,12 +46,13 @@ class TidyTest(unittest.TestCase):
     def git(self, *words):
         return subprocess.run(["git", *words], cwd=self.folder, capture_output=True, text=True, check=True).stdout
 
-    def run_tidy(self, path="/usr/bin"):
+    def run_tidy(self, *options, path="/usr/bin"):
         tools = os.path.join(self.folder, "tools")
-        return subprocess.run([f"{tools}/tidy.py"], env={"PATH": f"{tools}:{path}"}, capture_output=True, text=True)
+        command = [f"{tools}/tidy.py", *options]
+        return subprocess.run(command, env={"PATH": f"{tools}:{path}"}, capture_output=True, text=True)
 
-    def findings(self):
-        done = self.run_tidy()
+    def findings(self, *options):
+        done = self.run_tidy(*options)
         places = re.findall(r"(\w+\.[ch]:\d+):\d+: error", done.stdout)
         self.assertEqual(done.returncode, 1 if places else 0, done.stdout + done.stderr)
         return places
@@ -61,6 +66,15 @@ class TidyTest(unittest.TestCase):
         self.write("old.c", mistake("added"))
         self.write("new.c", mistake("new"))
         self.assertEqual(self.findings(), ["new.c:1", "old.c:13"])
+
+    def test_recent_checks_only_files_that_changed_after_the_passed_commit(self):
+        self.write("same.c", mistake("same"))
+        self.write("changed.c", mistake("changed"))
+        self.commit("PASSED_COMMIT")
+        self.write("changed.c", "int added;\n")
+        self.write("new.c", mistake("new"))
+        self.assertEqual(self.findings("--recent"), ["changed.c:1", "new.c:1"])
+        self.assertEqual(self.findings(), ["changed.c:1", "new.c:1", "same.c:1"])
 
     def test_a_changed_header_is_checked(self):
         self.write("old.h", "static inline " + mistake("added"))

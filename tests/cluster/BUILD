@@ -98,6 +98,7 @@ PRELOAD = [
         srcs = ["outage_test.c"],
         args = args,
         data = PRELOAD,
+        tags = ["long"] if name == "outage_test" else [],  # A power cut is the harder case.
         deps = [
             "//base:jansson",
             "//tests/cluster/lib:workload",
@@ -123,6 +124,7 @@ PRELOAD = [
         name = name,
         srcs = ["pause_test.c"],
         args = args,
+        tags = ["long"] if args else [],
         deps = ["//tests/cluster/lib:workload"],
     )
     for name, args in [

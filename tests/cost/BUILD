@@ -60,6 +60,7 @@ cc_binary(
         "//store/state:cache",
         "//store/state:kv",
         "//store/state:kv_int",
+        "//tests/lib:long",
         "//tests/planted:wrap",
         "//tests/sim/store:sim_kv",
     ],

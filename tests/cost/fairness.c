@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "tests/cost/cluster.h"
 #include "tests/cost/world.h"
+#include "tests/lib/long.h"
 
 enum {
     LONG_CLIENTS = 3,
@@ -20,6 +21,7 @@ enum {
 #define SPREAD_MULTI "MULTI\r\nINCR a1\r\nINCR b2\r\nINCR c3\r\nINCR a4000\r\nEXEC\r\n"
 #define SHARED_EVAL  "EVAL \"for i=1,4 do redis.call('INCR',KEYS[i]) end\" 4 a1 a2 a3 a4000\r\n"
 
+/* Every third scene runs without --long too. */
 static const struct scene {
     const char *name;
     const char *prefixes; /* A letter for each long client, with which its keys begin. */
@@ -120,7 +122,7 @@ static bool is_fair(const struct scene *scene)
 size_t cost_fairness_check(void)
 {
     size_t failures = 0;
-    for (size_t i = 0; i < sizeof(scenes) / sizeof(scenes[0]); i++) {
+    for (size_t i = 0; i < sizeof(scenes) / sizeof(scenes[0]); i += test_is_long() ? 1 : 3) {
         int status;
         pid_t child = fork(); /* A process has one cluster. */
         TORC_ASSERT(child >= 0);

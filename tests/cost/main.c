@@ -15,6 +15,7 @@
 #include "tests/cost/bounds.h"
 #include "tests/cost/fairness.h"
 #include "tests/cost/runs.h"
+#include "tests/lib/long.h"
 
 enum { NAME_SIZE = 256, CASES_PER_ROW = COST_AXIS_COUNT * COST_MODE_COUNT * 2 };
 
@@ -71,6 +72,15 @@ static bool is_sound(const struct cost_run *run)
 
 /* ---- All rows ---- */
 
+/* Without --long, each mode runs with either a warm or a cold store. */
+static bool is_variant(const struct cost_case *of)
+{
+    struct cost_case other = *of;
+    other.is_cold = !of->is_cold;
+    return of->is_cold != (of->mode == COST_ALONE || of->mode == COST_IN_SCRIPT) &&
+           cost_case_exists(&other);
+}
+
 static size_t runs_list(const char *pattern, struct cost_run *runs)
 {
     char name[NAME_SIZE];
@@ -79,7 +89,9 @@ static size_t runs_list(const char *pattern, struct cost_run *runs)
         for (unsigned i = 0; i < CASES_PER_ROW; i++) {
             const struct cost_case of = {row, cost_row_command(row), i / 2 / COST_MODE_COUNT,
                                          i / 2 % COST_MODE_COUNT, .is_cold = i % 2};
-            if (cost_case_exists(&of) && matches(pattern, name_of(&of, name)))
+            bool is_wanted = pattern != NULL ? matches(pattern, name_of(&of, name))
+                                             : test_is_long() || !is_variant(&of);
+            if (is_wanted && cost_case_exists(&of))
                 runs[count++].of = of;
         }
     }
@@ -105,7 +117,7 @@ static size_t run_judge(const struct cost_run *run, bool is_verbose)
 static size_t rows_check(const char *pattern, bool is_verbose)
 {
     struct cost_run *runs = cost_runs_new(cost_row_count * CASES_PER_ROW);
-    size_t count = runs_list(pattern != NULL ? pattern : "*", runs), failures = count == 0;
+    size_t count = runs_list(pattern, runs), failures = count == 0;
     cost_runs_measure(runs, count);
     for (size_t i = 0; i < count; i++)
         failures += run_judge(&runs[i], is_verbose);

@@ -193,6 +193,12 @@ cc_library(
 )
 
 cc_library(
+    name = "long",
+    testonly = True,
+    hdrs = ["long.h"],
+)
+
+cc_library(
     name = "logged",
     testonly = True,
     srcs = ["logged.c"],

@@ -19,6 +19,7 @@ PARTS = 5
         deps = [
             "//store/driver:directory",
             "//tests/cluster/repair:support",
+            "//tests/lib:long",
         ],
     )
     for part in range(PARTS)

@@ -17,6 +17,7 @@
 #include "store/driver/directory.h"
 #include "tests/cluster/lib/cluster.h"
 #include "tests/cluster/repair/hosts.h"
+#include "tests/lib/long.h"
 
 enum {
     OUTPUT_SIZE = 65536,
@@ -120,7 +121,7 @@ static void run(const struct released *released, const char *command, const char
 static void end_moves(struct released *released)
 {
     const char *none[] = {NULL}, *watch[] = {"--watch", "--throttle", "off", NULL};
-    for (int starts = 0; starts < 2; starts++) {
+    for (int starts = 0; starts < (test_is_long() ? 2 : 1); starts++) {
         check(released);
         run(released, "verify", none);
         restart(released);
@@ -257,7 +258,8 @@ static void open_archive(const char *script_path, const char *archive)
         return;
     }
     raise_by_command(&released, level);
-    raise_by_start(&released);
+    if (test_is_long() || level == TORC_LEVEL_MIN || level == TORC_LEVEL_MAX - 1)
+        raise_by_start(&released);
 }
 
 /* The lock is the name of an abstract socket, which the kernel frees when the process exits. */

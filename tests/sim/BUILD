@@ -276,23 +276,20 @@ sh_test(
     ],
 )
 
-# The same with Raft, and with groups of both protocols.
+# The same with Raft, and with groups of both protocols. Only a batch of 200 seeds checks that all paths were taken.
 [
     sh_test(
-        name = "%s_test" % consensus,
+        name = name,
         size = "medium",
         srcs = [":sim"],
-        args = [
-            "--consensus",
-            consensus,
-            "--seeds",
-            seeds,
-        ],
-        tags = ["harness"],
+        args = ["--consensus %s --seeds %s" % (consensus, seeds)],
+        tags = ["harness"] + tags,
     )
-    for consensus, seeds in [
-        ("raft", "1..200"),
-        ("mixed", "201..260"),
+    for name, consensus, seeds, tags in [
+        ("raft_test", "raft", "1..80", []),
+        ("raft_long_test", "raft", "81..280", ["long"]),
+        ("mixed_test", "mixed", "201..230", []),
+        ("mixed_long_test", "mixed", "231..430", ["long"]),
     ]
 ]
 
@@ -311,18 +308,19 @@ sh_test(
 ]
 
 # Groups with one replica: a leader needs no other vote.
-sh_test(
-    name = "one_replica_test",
-    size = "medium",
-    srcs = [":sim"],
-    args = [
-        "--replicas",
-        "1",
-        "--seeds",
-        "1..100",
-    ],
-    tags = ["harness"],
-)
+[
+    sh_test(
+        name = name,
+        size = "medium",
+        srcs = [":sim"],
+        args = ["--replicas 1 --seeds " + seeds],
+        tags = ["harness"] + tags,
+    )
+    for name, seeds, tags in [
+        ("one_replica_test", "1..40", []),
+        ("one_replica_long_test", "41..140", ["long"]),
+    ]
+]
 
 # Nodes on hosts and in zones that fail together.
 sh_test(

@@ -2,4 +2,5 @@ load("//tests/cluster:defs.bzl", "torc_cluster_test")
 
 torc_cluster_test(
     name = "costs_test",
+    tags = ["long"],  # tests/cost and the unit tests count the same work with smaller values.
 )

@@ -16,7 +16,7 @@ load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
     )
     for name, cases, env, tags in [
         ("paxos_test", ["paxos_writes"], {}, []),
-        ("raft_test", ["raft_writes"], {}, []),
+        ("raft_test", ["raft_writes"], {}, ["long"]),
         ("defaults_test", [], {"TORC_TEST_DEFAULTS": "1"}, ["exclusive", "long"]),
     ]
 ]

@@ -84,6 +84,7 @@ torc_cluster_test(
     deps = [
         ":support",
         "//tests/cluster/lib:seeds",
+        "//tests/lib:long",
     ],
 )
 

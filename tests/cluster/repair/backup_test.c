@@ -10,8 +10,16 @@
 
 #include "tests/cluster/lib/seeds.h"
 #include "tests/cluster/repair/shell.h"
+#include "tests/lib/long.h"
 
-enum { BACKUPS = 12, ACCOUNTS = 200, PAYERS = 8, LINKS = 16, NAME_SIZE = 32, LARGE_SIZE = 1 << 20 };
+enum {
+    BACKUPS_MAX = 12,
+    ACCOUNTS = 200,
+    PAYERS = 8,
+    LINKS = 16,
+    NAME_SIZE = 32,
+    LARGE_SIZE = 1 << 20
+};
 
 static struct torc *source;
 static atomic_bool is_over;
@@ -95,7 +103,12 @@ static bool all_keys_exist(void *context)
     return payments > 2 * ACCOUNTS && links_written > LINKS;
 }
 
-static void take_backups(struct cluster *cluster, long acknowledged[BACKUPS])
+static int backup_count(void)
+{
+    return test_is_long() ? BACKUPS_MAX : 4;
+}
+
+static void take_backups(struct cluster *cluster, long acknowledged[BACKUPS_MAX])
 {
     pthread_t threads[PAYERS + 1];
     source = start(cluster, 3, 3);
@@ -118,8 +131,8 @@ static void take_backups(struct cluster *cluster, long acknowledged[BACKUPS])
     shell_admin(0, "shard add --yes");
     cluster_wait(all_keys_exist, NULL, 30000, "the clients have written all keys");
     shell_admin(0, "rebalance --yes --detach --throttle off --weight 4=4");
-    for (int i = 0; i < BACKUPS; i++) {
-        if (i == BACKUPS - 1)
+    for (int i = 0; i < backup_count(); i++) {
+        if (i == backup_count() - 1)
             cluster_signal(cluster, "s1", SIGKILL);
         acknowledged[i] = links_written;
         SHELL_SAYS(shell_admin(0, "backup '%s/%d'", cluster->scratch, i), "verified: 2,299 keys");
@@ -134,14 +147,14 @@ static void take_backups(struct cluster *cluster, long acknowledged[BACKUPS])
 int main(void)
 {
     static struct cluster first, second;
-    long acknowledged[BACKUPS];
+    long acknowledged[BACKUPS_MAX];
     take_backups(&first, acknowledged);
     const char *dir = first.scratch;
     struct torc *restored = start(&second, 4, 7);
     shell(0, "cd '%s'; cp -r 0 cut; truncate -s -1 cut/keys.torc", dir);
     SHELL_SAYS(shell_admin(2, "restore '%s/cut' --yes", dir), "ends too early");
     SHELL_SAYS(shell_admin(2, "backup '%s/0'", dir), "is not empty");
-    for (int i = 0; i < BACKUPS; i++) {
+    for (int i = 0; i < backup_count(); i++) {
         SHELL_SAYS(shell_admin(0, "restore '%s/%d' --yes%s", dir, i, i == 0 ? "" : " --overwrite"),
                    "has 2,299 keys");
         expect_one_instant(restored, acknowledged[i]);

@@ -43,7 +43,7 @@ cc_binary(
     ],
 )
 
-# Five workloads on a constant amount of live data: short, against the planted bugs, and for minutes on three nodes.
+# Workloads on a constant amount of live data: two short ones, three against the planted bugs, and all for minutes on three nodes.
 [
     sh_test(
         name = name,
@@ -60,7 +60,7 @@ cc_binary(
         tags = ["process"] + tags,
     )
     for name, size, args, data, tags in [
-        ("steady_test", "large", [], [], []),
+        ("steady_test", "large", ["sessions", "capped_log"], [], []),
         (
             "planted_test",
             "large",

@@ -17,7 +17,7 @@ load("//tests/cluster:defs.bzl", "torc_cluster_test")
         ("tools_test", "tools.py", [], "medium", []),
         ("bank_test", "bank.py", ["8"], "medium", []),
         ("bank_mixed_test", "bank.py", ["4", "mixed"], "medium", ["long"]),
-        ("bank_three_phase_test", "bank.py", ["2", "3pc"], "medium", []),
+        ("bank_three_phase_test", "bank.py", ["2", "3pc"], "medium", ["long"]),
         ("bank_long_test", "bank.py", ["100"], "large", ["long"]),
     ]
 ]

@@ -4,6 +4,7 @@ exports_files(
     [
         "README.md",
         "check.sh",
+        "confirm.pml",
         "install.pml",
         "lease.pml",
         "log.pml",

@@ -10,6 +10,7 @@
     data = [
         "//docs/models:README.md",
         "//docs/models:check.sh",
+        "//docs/models:confirm.pml",
         "//docs/models:install.pml",
         "//docs/models:lease.pml",
         "//docs/models:log.pml",
@@ -35,4 +36,5 @@
     ("models_test", "replication"),
     ("recovery_test", "recovery"),
     ("stages_test", "stages"),
+    ("confirm_test", "confirm"),
 ]]

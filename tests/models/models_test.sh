@@ -1,6 +1,6 @@
 #!/bin/bash
-# models_test.sh CHECK replication|recovery|stages -- searches these models of docs/models completely, and expects
-# no error. With each planted bug, the search must find an error. Also checks that the functions exist which
+# models_test.sh CHECK replication|recovery|stages|confirm -- searches these models of docs/models completely, and
+# expects no error. With each planted bug, the search must find an error. Also checks that the functions exist which
 # the README and the models name.
 set -uo pipefail
 
@@ -98,7 +98,20 @@ search_stages() {
     done
 }
 
+search_confirm() {
+    export PAN_FLAGS="-O1 -DMEMLIM=1000"
+    local protocol bug
+    for protocol in "" -DRAFT; do
+        holds confirm.pml "$protocol -DLOST_LOG"
+        for bug in BY_NODE OLD_VOTERS NO_BARRIER EARLY_QUESTION UNAPPLIED UNNAMED_LEADER; do
+            finds confirm.pml "$protocol -DBUG_$bug"
+        done
+        finds confirm.pml "$protocol -DLOST_LOG -DBUG_AMNESIAC_CONFIRMS"
+    done
+}
+
 case $2 in
+confirm) search_confirm ;;
 stages) search_stages ;;
 replication) search_replication ;;
 recovery) search_recovery ;;

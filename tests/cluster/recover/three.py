@@ -133,7 +133,10 @@ def an_interrupted_run_is_repeated(cluster):
         cluster.stop(1)
         cluster.start(1, 1)
         cluster.wait_problem("recovery_unfinished")
-        assert cluster.plan([2, 3]) == {**plan, "unfinished": True}
+        # A shard's time may be earlier now, because a crash loses the newest mark of what is decided.
+        again = cluster.plan([2, 3])
+        assert {**again, "groups": None} == {**plan, "groups": None, "unfinished": True}, (plan, again)
+        assert [shard["group"] for shard in again["groups"]] == [shard["group"] for shard in plan["groups"]]
         report = cluster.apply(plan)
         assert report["recovery"] == 2 and cluster.json(*cluster.apply_words(plan)) == report
         cluster.wait_problem_ends("recovery_unfinished")

@@ -6,9 +6,6 @@ load("@rules_cc//cc:defs.bzl", "cc_binary", "cc_test")
 SLOW = [
     "tests/lockstep:faults_test",
     "tests/traffic:traffic_test",
-    "tests/unit/admin/rebalance:rebalance_test",
-    "tests/unit/admin/rebalance:watch_test",
-    "tests/unit/benchmarks:allocations_test",
     "tests/unit/history:check_test",
     "tests/unit/move:mover_speed_test",
     "tests/unit/router:transaction/run/pages_ahead_test",
@@ -31,13 +28,18 @@ SLOW = [
     "tests/unit/txn:protocol_test",
 ]
 
+# The tests of tools get that tag too. Their readers of files have fuzz targets, which always run with the sanitizers.
+TOOLS = ["admin", "benchmarks", "devcluster"]
+
 # The sanitizer's search for leaks takes longer than most tests. The cores take all memory from an allocator, and that
 # of their tests finds leaks itself (tests/lib/counting.h). So only suites with these words in their names get the search.
 USERS_OF_MALLOC = ["admin", "base", "devcluster", "driver", "http", "libtorc", "net", "tls"]
 
 def torc_unit_test(name, srcs = None, deps = [], size = "small", tags = [], data = [], args = []):
     """A Criterion suite: tests/unit/MODULE/X_test.c tests MODULE/X.c."""
-    uses_malloc = any([word in USERS_OF_MALLOC for word in (native.package_name() + "/" + name).split("/")])
+    words = (native.package_name() + "/" + name).split("/")
+    uses_malloc = any([word in USERS_OF_MALLOC for word in words])
+    is_slow = native.package_name() + ":" + name in SLOW or words[2] in TOOLS
     cc_test(
         name = name,
         srcs = srcs or [name + ".c"],
@@ -45,7 +47,7 @@ def torc_unit_test(name, srcs = None, deps = [], size = "small", tags = [], data
         data = data,
         env = {} if uses_malloc else {"ASAN_OPTIONS": "detect_leaks=0"},
         size = size,
-        tags = ["unit"] + tags + (["slow"] if native.package_name() + ":" + name in SLOW else []),
+        tags = ["unit"] + tags + (["slow"] if is_slow else []),
         deps = deps + ["//base", "//base:criterion", "//tests/lib:no_certificates", "//tests/lib:test_body"],
     )
 

@@ -46,6 +46,8 @@ if ((long)); then
     bazel_flags+=(--test_timeout=3600 --test_env=TORC_FUZZ_INPUTS=100000000 --test_env=TORC_FUZZ_MS=60000
         --test_env=TORC_DIFFER_COMMANDS=2000000 --test_env=TORC_TEST_LONG=1)
 fi
+# Builds with sanitizers may run beside tests, so they get only idle time. Bazel gives each compiler a session of its own.
+sanitizer_flags=(--symlink_prefix=/ --{copt,linkopt}={-wrapper,"$PWD/tools/idle.sh"})
 output_base=$(bazel info output_base 2>/dev/null) || fail "bazel does not start: $(bazel info 2>&1 | tail -5)"
 
 # in_base NAME COMMAND... -- runs Bazel with an output base for this configuration. `plain` is the
@@ -58,7 +60,7 @@ in_base() {
     elif [[ $command == shutdown ]]; then
         bazel --output_base="$output_base-$base" shutdown
     else
-        bazel --output_base="$output_base-$base" "$command" --config="$base" --symlink_prefix=/ "$@"
+        bazel --output_base="$output_base-$base" "$command" --config="$base" "${sanitizer_flags[@]}" "$@"
     fi
 }
 
@@ -237,12 +239,12 @@ start_tidy() {
     tidy_pid=$!
 }
 
-# Starts the build with sanitizers, whose compiler also gets only idle time (.bazelrc). Tests that run alone leave much of that.
+# Starts the build with sanitizers, which also gets only idle time. Tests that run alone leave much of that.
 # run_tier reports the errors of this build, because it builds again what has failed.
 start_asan_build() {
     labels_of asan "${unit_tags[@]}" fuzz_replay >"$work/asan_labels"
-    bazel --output_base="$output_base-asan" build --config=asan --symlink_prefix=/ "${bazel_flags[@]}" --keep_going \
-        --target_pattern_file="$work/asan_labels" >/dev/null 2>&1 </dev/null &
+    bazel --output_base="$output_base-asan" build --config=asan "${sanitizer_flags[@]}" "${bazel_flags[@]}" \
+        --keep_going --target_pattern_file="$work/asan_labels" >/dev/null 2>&1 </dev/null &
     asan_pid=$!
 }
 
@@ -276,13 +278,15 @@ both=$(nproc)
 ((whole_tree == 0)) || start_checks
 run_build
 ((whole_tree == 0)) || count_checks
+if ((all && whole_tree)); then
+    start_tidy
+    start_asan_build
+fi
 # Many unit tests wait for a mock or a clock, so run more of them at once than there are processors.
 run_tier unit plain $((3 * both)) "${unit_tags[@]}" purity
 run_tier quick plain "$both" quick
 if ((all)); then
     run_tier harness plain "$both" harness
-    ((whole_tree == 0)) || start_tidy
-    ((whole_tree == 0)) || start_asan_build
     run_tier process plain 6 process # They mostly wait. Those with the tag `exclusive` run alone.
     ((whole_tree == 0)) || count_tidy
     ((whole_tree == 0)) || finish_asan_build

@@ -68,6 +68,7 @@ torc_cluster_test(name = "descriptors_test")
 
 torc_cluster_test(
     name = "whole_pipeline_test",
+    tags = ["long"],
 )
 
 torc_cluster_test(

@@ -9,6 +9,7 @@ torc_cluster_test(
 
 torc_cluster_test(
     name = "state_damage_test",
+    tags = ["long"],  # tests/cluster/rot damages the same files while the node runs.
     deps = ["//base:jansson"],
 )
 

@@ -13,6 +13,7 @@ torc_cluster_test(
 
 torc_cluster_test(
     name = "dev_test",
+    tags = ["long"],
     deps = ["//tests/cluster/repair:support"],
 )
 

@@ -57,8 +57,12 @@ cc_library(
     srcs = [
         "cache.c",
         "kv_int.h",
+        "piece_cache.c",
     ],
-    hdrs = ["cache.h"],
+    hdrs = [
+        "cache.h",
+        "piece_cache.h",
+    ],
     copts = TORC_CORE_COPTS,
     visibility = ["//store:users"],
     deps = [

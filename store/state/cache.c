@@ -7,12 +7,20 @@
 #include "base/hash_table.h"
 #include "base/prefetch.h"
 #include "store/state/kv_int.h"
+#include "store/state/piece_cache.h"
 
 enum {
     ROW_ALIGNMENT = 16,
-    ROW_SHARE = 8, /* The ring's size divided by this is the largest row that is cached. */
+    ROW_SHARE =
+        8, /* The cache's size divided by this is the largest row or piece that is cached. */
     /* Larger rows are not cached either: making room for one would block the loop thread. */
     ROW_SIZE_MAX = 64 << 10,
+    /* Pieces may push out other rows until they have this share of the cache. Beyond that they only use
+     * memory that the ring leaves free. */
+    PIECES_SHARE = 4,
+    /* A segment of the ring has about this share of the cache, but room for the largest row. */
+    SEGMENT_SHARE = 64,
+    SEGMENT_SIZE_MAX = 256 << 10,
     /* The table has room for rows of twice this size on average, so it need not grow. */
     ROW_SIZE_USUAL = 128,
     COUNT_MAX_MIN = 32,
@@ -23,7 +31,7 @@ enum {
     EXPECTED_SIZE = 384, /* The processor loads so many bytes of an expected row. */
 };
 
-/* A row in the ring. key_size 0: unused space up to the ring's end. */
+/* A row in the ring. key_size 0: unused space up to the end of its segment. */
 struct row {
     uint64_t hash;
     uint32_t key_size, value_size;
@@ -31,25 +39,30 @@ struct row {
 };
 
 /*
- * Positions count all bytes ever written to the ring. A row is at its position modulo the ring's
- * size, in one piece. Invariant: tail <= positions of rows < head <= tail + ring_size. The row at
+ * Positions count all bytes ever written to the ring. The ring has memory only for the segments between
+ * tail and head, so that the pieces can have the rest. No row crosses the end of a segment.
+ *
+ * Invariants: tail <= positions of rows < head, and head - tail + pieces.size <= size_max. The row at
  * each position in the table exists and has the hash under which it is there.
  */
 struct cache {
     struct store_kv kv; /* First. */
     const struct base_allocator *allocator;
     struct store_kv *below;
-    uint8_t *ring;
-    size_t ring_size;
+    size_t size_max, row_size_max;
+    uint8_t **segments; /* By their number modulo segment_count. NULL: not in use. */
+    size_t segment_count, segment_size; /* Powers of two. */
+    unsigned segment_bits;
     uint64_t head, tail;
-    /* Bytes of the rows in the table, and of the cached rows that were deleted since `head` was 0. */
+    struct store_piece_cache pieces; /* Their clock is `head`. */
+    /* Bytes of the rows in the table, and of the cached rows that were deleted since the ring was emptied. */
     uint64_t live_size, deleted_size;
     struct base_hash_table table; /* The position of the newest row of each cached key. */
     size_t count_max;
     /* The rows in the table, by the prefix of their keys. The table is far larger than the processor's
      * cache, and a write need not search it if no cached key has its prefix. */
     uint32_t prefix_counts[1 << PREFIX_BITS];
-    /* Values that callers still hold. While there are any, no byte of the ring may change. */
+    /* Values in the ring that callers still hold. While there are any, no byte of the ring may change. */
     size_t values_out;
     /* NULL: written rows are not cached. */
     bool (*should_keep)(void *context, struct base_bytes key);
@@ -68,9 +81,31 @@ static struct cache *cache_of(struct store_kv *kv)
 
 /* ---- The ring ---- */
 
+static uint8_t **segment_at(const struct cache *cache, uint64_t position)
+{
+    return &cache->segments[position >> cache->segment_bits & (cache->segment_count - 1)];
+}
+
+static size_t offset_of(const struct cache *cache, uint64_t position)
+{
+    return (size_t)position & (cache->segment_size - 1);
+}
+
 static struct row *row_at(const struct cache *cache, uint64_t position)
 {
-    return (struct row *)(void *)(cache->ring + position % cache->ring_size);
+    return (struct row *)(void *)(*segment_at(cache, position) + offset_of(cache, position));
+}
+
+static void segment_free(struct cache *cache, uint8_t **segment)
+{
+    base_free(cache->allocator, *segment, cache->segment_size);
+    *segment = NULL;
+}
+
+static void segments_free(struct cache *cache)
+{
+    for (size_t i = 0; i < cache->segment_count; i++)
+        segment_free(cache, &cache->segments[i]);
 }
 
 static size_t row_size(size_t key_size, size_t value_size)
@@ -126,23 +161,48 @@ static void table_remove(struct cache *cache, uint64_t position)
 /* Evicts the oldest row. The table may lack its key already, or have a newer row of it. */
 static void row_pop(struct cache *cache)
 {
+    TORC_ASSERT(cache->tail < cache->head && cache->values_out == 0);
+    uint8_t **segment = segment_at(cache, cache->tail);
     const struct row *row = row_at(cache, cache->tail);
     if (row->key_size > 0)
         table_remove(cache, cache->tail);
     cache->tail += row_size(row->key_size, row->value_size);
+    if (offset_of(cache, cache->tail) == 0)
+        segment_free(cache, segment);
+}
+
+static bool has_room(const struct cache *cache, size_t size)
+{
+    return cache->head - cache->tail + cache->pieces.size + size <= cache->size_max;
+}
+
+/* The ring takes back what pieces have beyond their share. It also takes the memory of pieces that were
+ * last used before its oldest row came, or one burst of large values would keep that share for ever. */
+static void ring_make_room(struct cache *cache, size_t size)
+{
+    while (!has_room(cache, size)) {
+        if (cache->pieces.size > cache->size_max / PIECES_SHARE ||
+            store_piece_cache_oldest_use(&cache->pieces) <= cache->tail)
+            store_piece_cache_evict(&cache->pieces);
+        else
+            row_pop(cache);
+    }
 }
 
 /* Makes room for a new row at the head, and returns it. */
 static struct row *row_push(struct cache *cache, size_t size)
 {
-    size_t left = cache->ring_size - (size_t)(cache->head % cache->ring_size);
+    size_t left = cache->segment_size - offset_of(cache, cache->head);
     size_t skipped = left < size ? left : 0;
-    while (cache->head + skipped + size > cache->tail + cache->ring_size)
-        row_pop(cache);
+    ring_make_room(cache, skipped + size);
     if (skipped > 0) {
         *row_at(cache, cache->head) =
             (struct row){.value_size = (uint32_t)(skipped - sizeof(struct row))};
         cache->head += skipped;
+    }
+    if (offset_of(cache, cache->head) == 0) {
+        TORC_ASSERT(*segment_at(cache, cache->head) == NULL);
+        *segment_at(cache, cache->head) = base_alloc(cache->allocator, cache->segment_size);
     }
     struct row *row = row_at(cache, cache->head);
     cache->head += size;
@@ -153,7 +213,7 @@ static void row_keep(struct cache *cache, uint64_t hash, struct base_bytes key,
                      struct base_bytes value)
 {
     size_t size = row_size(key.size, value.size);
-    if (cache->values_out > 0 || size > cache->ring_size / ROW_SHARE || size > ROW_SIZE_MAX)
+    if (cache->values_out > 0 || size > cache->row_size_max)
         return;
     while (cache->table.count >= cache->count_max)
         row_pop(cache);
@@ -166,6 +226,43 @@ static void row_keep(struct cache *cache, uint64_t hash, struct base_bytes key,
     base_hash_table_add(&cache->table, hash, base_hash_number(cache->head - size));
     ++*prefix_count(cache, key);
     cache->live_size += size;
+}
+
+/* ---- Pieces ---- */
+
+static bool is_piece(struct base_bytes key)
+{
+    return key.size > 0 && key.data[0] == STORE_CACHE_PIECE_SPACE;
+}
+
+static void piece_keep(struct cache *cache, struct base_bytes key, struct base_bytes value)
+{
+    size_t size = store_piece_size(key, value);
+    if (size > cache->size_max / ROW_SHARE)
+        return;
+    while (!has_room(cache, size)) {
+        if (cache->pieces.size + size > cache->size_max / PIECES_SHARE)
+            store_piece_cache_evict(&cache->pieces);
+        else if (cache->values_out == 0)
+            row_pop(cache);
+        else
+            return;
+    }
+    store_piece_cache_add(&cache->pieces, key, value, cache->head);
+}
+
+static enum torc_status piece_try_get(struct cache *cache, struct store_hold *hold,
+                                      struct base_bytes key, struct store_value *ret_value)
+{
+    if (store_piece_cache_get(&cache->pieces, key, cache->head, ret_value)) {
+        cache->hits++;
+        return TORC_OK;
+    }
+    cache->misses++;
+    enum torc_status status = store_kv_try_get(cache->below, hold, key, ret_value);
+    if (status == TORC_OK)
+        piece_keep(cache, key, ret_value->bytes);
+    return status;
 }
 
 /* ---- The store ---- */
@@ -194,9 +291,9 @@ static void expected_load(struct cache *cache)
         struct base_hash_search search = base_hash_table_search(&cache->table, cache->expected[i]);
         if (!base_hash_search_next(&search))
             continue;
-        size_t first = search.item.number % cache->ring_size;
-        size_t rest = cache->ring_size - first;
-        base_prefetch(cache->ring + first, rest < EXPECTED_SIZE ? rest : EXPECTED_SIZE);
+        size_t rest = cache->segment_size - offset_of(cache, search.item.number);
+        base_prefetch(row_at(cache, search.item.number),
+                      rest < EXPECTED_SIZE ? rest : EXPECTED_SIZE);
     }
     cache->expected_count = 0;
 }
@@ -207,6 +304,8 @@ static enum torc_status cache_try_get(struct store_kv *kv, struct store_hold *ho
     struct cache *cache = cache_of(kv);
     if (hold != NULL && hold->reads_later) /* Only the fetcher keeps a row for certain. */
         return store_kv_try_get(cache->below, hold, key, ret_value);
+    if (is_piece(key))
+        return piece_try_get(cache, hold, key, ret_value);
     uint64_t hash = base_hash_seeded(key, cache->seed);
     uint64_t position;
     expected_load(cache);
@@ -243,6 +342,11 @@ static enum torc_status cache_get_flushed(struct store_kv *kv, struct base_bytes
 static void row_update(struct cache *cache, struct base_bytes key, struct base_bytes value)
 {
     uint64_t position;
+    if (is_piece(key)) {
+        if (store_piece_cache_write(&cache->pieces, key, value))
+            piece_keep(cache, key, value);
+        return;
+    }
     if (*prefix_count(cache, key) > 0 &&
         table_find(cache, base_hash_seeded(key, cache->seed), key, &position)) {
         struct row *row = row_at(cache, position);
@@ -262,7 +366,7 @@ static enum torc_status cache_write(struct store_kv *kv, const struct store_batc
 {
     struct cache *cache = cache_of(kv);
     enum torc_status status = store_kv_write(cache->below, batch);
-    if (status != TORC_OK || (cache->table.count == 0 && cache->should_keep == NULL))
+    if (status != TORC_OK)
         return status;
     struct base_bytes key, value;
     /* Loaded together, the rows arrive from memory in about the time of a few. */
@@ -318,7 +422,9 @@ static void cache_close(struct store_kv *kv)
     struct cache *cache = cache_of(kv);
     TORC_ASSERT(cache->values_out == 0);
     base_hash_table_fini(&cache->table);
-    base_free(cache->allocator, cache->ring, cache->ring_size);
+    store_piece_cache_fini(&cache->pieces);
+    segments_free(cache);
+    base_free(cache->allocator, cache->segments, cache->segment_count * sizeof(*cache->segments));
     base_free(cache->allocator, cache, sizeof(*cache));
 }
 
@@ -337,6 +443,24 @@ static const struct store_kv_table cache_table = {
     .close = cache_close,
 };
 
+static void ring_init(struct cache *cache)
+{
+    size_t share = cache->size_max / ROW_SHARE;
+    cache->row_size_max = share < ROW_SIZE_MAX ? share : ROW_SIZE_MAX;
+    cache->segment_size = cache->segment_count = 1;
+    while (cache->segment_size < cache->row_size_max ||
+           (cache->segment_size < SEGMENT_SIZE_MAX &&
+            cache->segment_size < cache->size_max / SEGMENT_SHARE)) {
+        cache->segment_size *= 2;
+        cache->segment_bits++;
+    }
+    /* The first and the last segment are used only in part. */
+    while (cache->segment_count < cache->size_max / cache->segment_size + 2)
+        cache->segment_count *= 2;
+    cache->segments =
+        base_alloc_zero(cache->allocator, cache->segment_count * sizeof(*cache->segments));
+}
+
 struct store_kv *store_cache_new(const struct base_allocator *allocator, struct store_kv *below,
                                  size_t size_max, uint64_t seed)
 {
@@ -346,10 +470,11 @@ struct store_kv *store_cache_new(const struct base_allocator *allocator, struct 
     cache->allocator = allocator;
     cache->below = below;
     cache->seed = seed;
-    cache->ring_size = size_max / ROW_ALIGNMENT * ROW_ALIGNMENT;
-    cache->ring = base_alloc(allocator, cache->ring_size);
+    cache->size_max = size_max;
+    ring_init(cache);
+    cache->pieces = store_piece_cache_empty(allocator, seed);
     cache->count_max = COUNT_MAX_MIN;
-    while (2 * cache->count_max < cache->ring_size / ROW_SIZE_USUAL)
+    while (2 * cache->count_max < size_max / ROW_SIZE_USUAL)
         cache->count_max *= 2;
     cache->table = base_hash_table_empty(allocator);
     base_hash_table_reserve(&cache->table, cache->count_max);
@@ -360,16 +485,16 @@ void store_cache_shrink(struct store_kv *kv)
 {
     struct cache *cache = cache_of(kv);
     TORC_ASSERT(kv->table == &cache_table);
-    uint64_t used_size = cache->head < cache->ring_size ? cache->head : cache->ring_size;
+    uint64_t used_size = cache->head - cache->tail;
     if (cache->values_out > 0 || cache->deleted_size < SHRINK_SIZE_MIN ||
         cache->deleted_size < used_size / 2 || cache->live_size > used_size / 4)
         return;
     /* To move the remaining rows together would block the loop thread. */
-    base_free(cache->allocator, cache->ring, cache->ring_size);
-    cache->ring = base_alloc(cache->allocator, cache->ring_size);
+    segments_free(cache);
     base_hash_table_fini(&cache->table); /* It grows again with the rows. */
     memset(cache->prefix_counts, 0, sizeof(cache->prefix_counts));
-    cache->head = cache->tail = cache->live_size = cache->deleted_size = 0;
+    cache->head = cache->tail = (cache->head | (cache->segment_size - 1)) + 1;
+    cache->live_size = cache->deleted_size = 0;
 }
 
 void store_cache_keep_written(struct store_kv *kv,
@@ -386,5 +511,6 @@ void store_cache_stats(const struct store_kv *kv, struct store_cache_stats *ret_
 {
     const struct cache *cache = (const struct cache *)kv;
     TORC_ASSERT(kv->table == &cache_table);
-    *ret_stats = (struct store_cache_stats){cache->hits, cache->misses, cache->table.count};
+    *ret_stats = (struct store_cache_stats){cache->hits, cache->misses,
+                                            cache->table.count + cache->pieces.table.count};
 }

@@ -13,6 +13,10 @@
  *
  * The cache evicts rows in the order in which they were added. They are in a ring buffer, with a
  * hash table as index (Lim et al., MICA, NSDI 2014, section 4.3: circular log).
+ *
+ * The pieces of split values are kept apart (piece_cache.h), because a few large values would turn the
+ * ring over. They may take a quarter of the memory from the ring, and use whatever the ring leaves free.
+ * Only a read adds a piece. A write needs no old piece, so it only keeps the cached ones up to date.
  */
 #ifndef TORC_STORE_STATE_CACHE_H
 #define TORC_STORE_STATE_CACHE_H
@@ -23,12 +27,13 @@
 /* Makes a cache in front of `below`. Close the cache before `below`, and write to `below` only
  * through the cache.
  *
- * `seed` is the seed of the hash table, so that clients cannot choose keys that collide. Rows take
- * at most size_max bytes, which must be at least STORE_CACHE_SIZE_MIN, and the table up to a
- * quarter of that in addition.
+ * `seed` is the seed of the hash table, so that clients cannot choose keys that collide. Rows and pieces take
+ * at most size_max bytes, which must be at least STORE_CACHE_SIZE_MIN. The table takes up to a
+ * quarter of that in addition, and the unused ends of the ring up to 512 KiB.
  *
- * Rows larger than 64 KiB or an eighth of size_max are not cached. RocksDB's block cache serves
- * them, and evicting enough rows for one of them would block the loop thread. */
+ * Nothing larger than an eighth of size_max is cached, and only pieces may be larger than 64 KiB.
+ * RocksDB's block cache serves such rows, and evicting enough rows for one of them would block the
+ * loop thread. */
 struct store_kv *store_cache_new(const struct base_allocator *allocator, struct store_kv *below,
                                  size_t size_max, uint64_t seed);
 
@@ -37,6 +42,7 @@ enum {
     /* A write costs less if no cached key begins with the same bytes. In a node's keys they name the
      * group, so this spares followers the search. */
     STORE_CACHE_PREFIX_SIZE = 5,
+    STORE_CACHE_PIECE_SPACE = 'b', /* The first byte of a piece's key. */
 };
 
 /* Empties the cache and gives its memory back to the allocator, if most of its rows were deleted. Call
@@ -44,7 +50,7 @@ enum {
 void store_cache_shrink(struct store_kv *kv);
 
 /* From now on, also caches rows when they are written, if `should_keep` returns true for the key.
- * Before this call, only reads add rows. The function is called at most once per put, during the
+ * Before this call, only reads add rows. The function is never asked about a piece. It is called at most once per put, during the
  * write, and must not call the store. Borrows `context` until the last write. */
 void store_cache_keep_written(struct store_kv *kv,
                               bool (*should_keep)(void *context, struct base_bytes key),

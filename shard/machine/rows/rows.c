@@ -169,6 +169,8 @@ enum torc_status shard_row_load(struct shard_run *run, uint64_t token, const str
 {
     if (!shard_row_is_split(row))
         return TORC_OK;
+    /* row->split has all of the head. While the head is held, the row cache can make no room for pieces. */
+    shard_row_release(row);
     enum torc_status status =
         shard_split_load(run, data_key(run->machine, token, op->key), op, row);
     if (status != TORC_OK)

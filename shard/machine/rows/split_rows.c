@@ -350,7 +350,7 @@ static bool lacks_pieces(const struct reader *reader, const struct wire_op *op)
 enum torc_status shard_split_load(struct shard_run *run, struct base_bytes state_key,
                                   const struct wire_op *op, struct shard_row *row)
 {
-    TORC_ASSERT(shard_row_is_split(row));
+    TORC_ASSERT(shard_row_is_split(row) && row->held.handle == NULL);
     const struct reader reader = {
         .run = run,
         .state_key = state_key,
@@ -377,8 +377,6 @@ enum torc_status shard_split_load(struct shard_run *run, struct base_bytes state
                                   : pieces_copy(&reader, span,
                                                 shard_pieces_room(run->machine->allocator,
                                                                   span_size(head, span), &window));
-    if (row->held.handle != NULL)
-        store_value_release(&row->held);
     row->held = window;
     row->value.data = window.bytes.data;
     row->value_at = (size_t)span.first * head->piece_size;

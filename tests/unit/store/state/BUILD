@@ -21,6 +21,14 @@ torc_unit_test(
     ],
 )
 
+torc_unit_test(
+    name = "piece_cache_test",
+    deps = [
+        "//store/state:cache",
+        "//tests/lib:counting",
+    ],
+)
+
 torc_purity_test(
     name = "cache_purity_test",
     core = "//store/state:cache",

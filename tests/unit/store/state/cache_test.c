@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/prng.h"
 #include "tests/sim/store/sim_kv.h"
 #include "tests/lib/counting.h"
 #include "tests/lib/kv_trace.h"
@@ -227,6 +228,140 @@ Test(store, cache_shrinks_after_deletes)
     cr_assert(stats.rows > 0 && stats.rows < ROWS / 20, "only rows since it was emptied");
     store_kv_close(kv);
     store_kv_close(below);
+}
+
+/* ---- Pieces ---- */
+
+enum { MIXED_SIZE = 1 << 20, PIECE = 8 << 10 };
+
+struct mixed {
+    struct counting counting;
+    struct store_kv *below, *kv;
+};
+
+static void mixed_begin(struct mixed *mixed)
+{
+    mixed->below = store_sim_kv_new(base_allocator_system(), 1);
+    mixed->kv = store_cache_new(counting_init(&mixed->counting), mixed->below, MIXED_SIZE, 7);
+}
+
+static void mixed_end(struct mixed *mixed)
+{
+    cr_assert_leq(mixed->counting.bytes_peak, MIXED_SIZE + MIXED_SIZE / 2);
+    store_kv_close(mixed->kv);
+    store_kv_close(mixed->below);
+    counting_fini(&mixed->counting);
+}
+
+/* Reads rows whose keys begin with `space`, and writes those that do not exist. Returns the misses. */
+static int misses(struct mixed *mixed, char space, int first, int count, size_t size)
+{
+    static char value[PIECE + 1];
+    char key[16];
+    int missed = 0;
+    for (int i = first; i < first + count; i++) {
+        struct store_value old;
+        snprintf(key, sizeof(key), "%c%d", space, i);
+        memset(value, 'a' + i % 26, size);
+        value[size] = '\0';
+        if (store_kv_get(mixed->below, NULL, base_bytes_text(key), &old) == TORC_OK)
+            store_value_release(&old);
+        else
+            put(mixed->kv, key, value);
+        missed += !hit(mixed->kv, key, value);
+    }
+    return missed;
+}
+
+/* Small rows that fill two thirds of the cache stay while twenty times its size of pieces is read. */
+Test(store, cache_keeps_small_rows_beside_a_stream_of_pieces)
+{
+    enum { ROWS = 2700, SIZE = 220 };
+    struct mixed mixed;
+    mixed_begin(&mixed);
+    cr_assert_eq(misses(&mixed, 'd', 0, ROWS, SIZE), ROWS);
+    (void)misses(&mixed, STORE_CACHE_PIECE_SPACE, 0, 20 * MIXED_SIZE / PIECE, PIECE);
+    cr_assert_eq(misses(&mixed, 'd', 0, ROWS, SIZE), 0);
+    mixed_end(&mixed);
+}
+
+/* Pieces use what the ring leaves free, and keep their share of a full cache only while they are read. */
+Test(store, cache_moves_memory_between_rows_and_pieces)
+{
+    enum { MANY = 90, FEW = 20, SIZE = 990, ALL_ROWS = 1000 };
+    struct mixed mixed;
+    mixed_begin(&mixed);
+    cr_assert_eq(misses(&mixed, STORE_CACHE_PIECE_SPACE, 0, MANY, PIECE), MANY);
+    cr_assert_eq(misses(&mixed, STORE_CACHE_PIECE_SPACE, 0, MANY, PIECE), 0);
+    for (int i = 0; i < 30; i++) {
+        cr_assert_eq(misses(&mixed, STORE_CACHE_PIECE_SPACE, 0, FEW, PIECE), 0);
+        (void)misses(&mixed, 'd', 100 * i, 100, SIZE);
+    }
+    (void)misses(&mixed, 'd', 3000, 2 * ALL_ROWS, SIZE);
+    cr_assert_eq(misses(&mixed, 'd', 3000 + ALL_ROWS, ALL_ROWS, SIZE), 0);
+    cr_assert_eq(misses(&mixed, STORE_CACHE_PIECE_SPACE, 0, FEW, PIECE), FEW);
+    cr_assert_eq(misses(&mixed, STORE_CACHE_PIECE_SPACE, 0, FEW, PIECE), 0);
+    mixed_end(&mixed);
+}
+
+/* A write adds no piece, but a cached piece follows every write. A held piece does not change. */
+Test(store, cache_keeps_pieces_up_to_date)
+{
+    struct mixed mixed;
+    struct store_value held, gone;
+    mixed_begin(&mixed);
+    store_cache_keep_written(mixed.kv, is_even, NULL);
+    put(mixed.kv, "b0", "one");
+    cr_assert_not(hit(mixed.kv, "b0", "one"));
+    put(mixed.kv, "b0", "two");
+    cr_assert(hit(mixed.kv, "b0", "two"));
+    put(mixed.kv, "b0", "three");
+    cr_assert(hit(mixed.kv, "b0", "three"));
+    cr_assert_eq(store_kv_get(mixed.kv, NULL, base_bytes_text("b0"), &held), TORC_OK);
+    put(mixed.kv, "b0", "seven");
+    cr_assert(hit(mixed.kv, "b0", "seven"));
+    put(mixed.kv, "b0", NULL);
+    cr_assert_eq(store_kv_get(mixed.kv, NULL, base_bytes_text("b0"), &gone), TORC_NOT_FOUND);
+    cr_assert(base_bytes_equal(held.bytes, base_bytes_text("three")));
+    store_value_release(&held);
+    mixed_end(&mixed);
+}
+
+/* Rows and pieces of random sizes compete for the smallest cache, also while a value is held. */
+Test(store, cache_of_rows_and_pieces_agrees_with_the_store_below)
+{
+    struct counting counting;
+    struct base_prng prng = base_prng_seeded(3);
+    struct store_value held = {0};
+    struct store_kv *below = store_sim_kv_new(base_allocator_system(), 1);
+    struct store_kv *kv = store_cache_new(counting_init(&counting), below, STORE_CACHE_SIZE_MIN, 7);
+    store_cache_keep_written(kv, is_even, NULL);
+    for (int i = 0; i < 30000; i++) {
+        char key[16], text[600] = {0};
+        struct store_value cached, stored;
+        snprintf(key, sizeof(key), "%c%d", base_prng_chance(&prng, 1, 2) ? 'b' : 'd',
+                 (int)base_prng_range(&prng, 0, 30));
+        memset(text, 'a' + i % 26, 1 + 70 * base_prng_range(&prng, 0, 8));
+        if (base_prng_chance(&prng, 1, 4))
+            put(kv, key, base_prng_chance(&prng, 1, 8) ? NULL : text);
+        enum torc_status status = store_kv_get(below, NULL, base_bytes_text(key), &stored);
+        cr_assert_eq(store_kv_get(kv, NULL, base_bytes_text(key), &cached), status);
+        if (status != TORC_OK)
+            continue;
+        cr_assert(base_bytes_equal(cached.bytes, stored.bytes));
+        store_value_release(&stored);
+        if (i % 5 == 0 && held.handle != NULL)
+            store_value_release(&held);
+        if (i % 20 == 0)
+            held = cached;
+        else
+            store_value_release(&cached);
+    }
+    if (held.handle != NULL)
+        store_value_release(&held);
+    store_kv_close(kv);
+    store_kv_close(below);
+    counting_fini(&counting);
 }
 
 /* More keys are expected than the cache remembers, and rows change or go before they are read. */

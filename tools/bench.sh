@@ -1,5 +1,5 @@
 #!/bin/bash
-# bench.sh all|redis|torc|capacity|micro|layout DIR -- installs and builds the programs that ./dev bench measures.
+# bench.sh all|redis|torc|capacity|micro|layout|instructions DIR -- installs and builds the programs that ./dev bench measures.
 set -euo pipefail
 
 # shellcheck source=tools/lib.sh
@@ -18,6 +18,10 @@ install_needed
 case $what in
 micro | layout)
     bazel_build "//benchmarks/$what"
+    exit
+    ;;
+instructions)
+    bazel_build "//tests/instructions"
     exit
     ;;
 torc) ;; # No other peer.

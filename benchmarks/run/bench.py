@@ -50,6 +50,7 @@ class Mode(NamedTuple):
 
 # If several modes are given, the error speaks of the first in this order.
 MODES = {
+    "instructions": Mode("instructions", "rounds renew"),
     "capacity": Mode("capacity", "quick rounds value"),
     "bulk": Mode("torc", "quick keys"),
     "cache": Mode("redis", "quick keys rounds seconds value"),
@@ -173,6 +174,10 @@ def make_parser() -> Parser:
     parser.add_argument("--elements", action="store_true", help=elements)
     layout = "only compare the trees of collections with a row for each element, without servers"
     parser.add_argument("--layout", action="store_true", help=layout)
+    instructions = "only count the instructions, messages, syncs and RocksDB calls of operations, without servers"
+    parser.add_argument("--instructions", nargs="?", const="all", metavar="WORKLOAD,...", help=instructions)
+    renew = "--instructions: write the figures into tests/instructions/figures.txt, with this reason"
+    parser.add_argument("--renew", metavar="WHY", help=renew)
     size = "data for --move (512), --repair (2048) and --sizes (1430), or for each flush of --layout (16)"
     parser.add_argument("--size", type=positive, metavar="MIB", help=size)
     return parser
@@ -187,6 +192,8 @@ def read_options(arguments: list[str]) -> argparse.Namespace:
     options.mode = next((name for name in MODES if getattr(options, name)), None)
     mode = MODES.get(options.mode, COMPARISON)
     limited = {*MODES, *COMPARISON.takes.split(), "size", "big_size"} - {options.mode, *mode.takes.split()}
+    if options.renew is not None and options.mode != "instructions":
+        parser.error("--renew goes with --instructions")
     if options.micro and options.json:
         parser.error("--micro writes no file: leave --json away")
     for option in (f"--{name.replace('_', '-')}" for name in sorted(limited) if getattr(options, name)):
@@ -200,6 +207,8 @@ def read_options(arguments: list[str]) -> argparse.Namespace:
         options.size = options.size or (mode.size // 2 if options.quick else mode.size)
         options.rounds = options.rounds or (1 if options.quick else 2)
         options.seconds = options.seconds or (3 if options.quick else 8)
+    if options.instructions:
+        options.rounds = options.rounds or 2
     options.size = options.size or mode.size
     options.value = options.value or mode.value
     if not 24 <= options.value <= 8192:
@@ -474,14 +483,15 @@ def check_ports(first: int) -> None:
 
 
 def prepare(options: argparse.Namespace) -> None:
-    if not options.micro:
+    has_servers = not (options.micro or options.instructions)
+    if has_servers:
         check_ports(options.port)
     what = MODES.get(options.mode, COMPARISON).builds
     if subprocess.run(["tools/bench.sh", what, options.dir], check=False).returncode != 0:
         raise Failure("the programs could not be built; the reason is above")
     options.go_client = os.path.join(options.dir, "etcd-load")
     at, kind, _ = file_system_of(options.dir)
-    if kind in MEMORY_ONLY and not options.micro:
+    if kind in MEMORY_ONLY and has_servers:
         where = f"{options.dir} is on {kind} ({at})"
         raise Failure(f"{where}, where a sync costs nothing: choose a folder on a disk with --dir")
 

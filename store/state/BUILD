@@ -29,6 +29,7 @@ cc_library(
     visibility = [
         "//store/driver:__pkg__",
         "//tests/cost:__pkg__",
+        "//tests/instructions:__pkg__",
         "//tests/sim/store:__pkg__",
         "//tests/unit/store/state:__pkg__",
     ],

@@ -2,19 +2,15 @@
 
 #include <string.h>
 
-#include "admin/init/map.h"
 #include "base/assert.h"
 #include "base/builder.h"
 #include "base/deadline.h"
 #include "base/version.h"
 #include "collection/words.h"
-#include "router/driver/config.h"
-#include "router/router.h"
-#include "shard/driver/config.h"
-#include "shard/node/node.h"
 #include "store/state/cache.h"
 #include "tests/cost/disk.h"
 #include "tests/cost/meters.h"
+#include "tests/presets/presets.h"
 
 enum {
     NODE = 1,
@@ -82,54 +78,13 @@ static bool keeps_row(void *context, struct base_bytes state_key)
     return shard_node_keeps_row(context, state_key);
 }
 
-static void memory_set(struct base_settings *settings)
-{
-    struct base_settings_error error;
-    enum torc_status status = base_settings_set(settings, MEMORY, &error);
-    TORC_ASSERT(status == TORC_OK);
-}
-
-static void timing_copy(const struct shard_driver_config *from, struct shard_timing *to)
-{
-    SHARD_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_SKIP, BASE_SETTING_SKIP, BASE_SETTING_COPY)
-}
-
-static struct shard_node_config node_config(void)
-{
-    struct shard_driver_config presets = {0}, *from = &presets;
-    struct base_settings *settings = shard_driver_settings(&presets);
-    memory_set(settings);
-    struct shard_node_config config = {.cluster = cluster_id,
-                                       .storage = storage_id,
-                                       .id = NODE,
-                                       .incarnation = 1,
-                                       .level = TORC_LEVEL_MAX,
-                                       .seed = 1,
-                                       .memory = presets.split,
-                                       .leader_pool = &cluster.leader_pool,
-                                       .timing = {.window_entries_max = 1024,
-                                                  .window_bytes_max = 16 << 20,
-                                                  .cache_bytes_max = 2 << 20,
-                                                  .message_bytes_max = 1 << 20,
-                                                  .reads_max = 4096},
-                                       .apply_bytes_max = 256 << 10,
-                                       .credit = 4096,
-                                       .pending_max = 16384,
-                                       .read_batches_max = 2048,
-                                       .entries_max = 1,
-                                       .entry_bytes_max = SHARD_LOG_BATCH_SIZE_MAX,
-                                       .restless_groups_max = 32},
-                             *to = &config;
-    SHARD_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_COPY, BASE_SETTING_COPY, BASE_SETTING_SKIP)
-    timing_copy(from, &config.timing);
-    base_settings_free(settings);
-    return config;
-}
-
 static void node_start(const struct base_allocator *allocator)
 {
-    const struct shard_node_config config = node_config();
+    struct shard_node_config config = presets_node(MEMORY, NODE);
     const char *text = "";
+    config.cluster = cluster_id;
+    config.storage = storage_id;
+    config.leader_pool = &cluster.leader_pool;
     base_pool_init(&cluster.pool, allocator, config.memory.memory_entries / 2);
     base_pool_init(&cluster.leader_pool, allocator, config.memory.memory_entries / 2);
     cluster.disk = cost_disk_new(allocator);
@@ -155,18 +110,13 @@ static void first_map_post(const struct base_allocator *allocator)
                                          .vnode_count = 16,
                                          .feature_level = TORC_LEVEL_MAX,
                                          .made_ms = WALL_OFFSET_MS};
-    Torc__Wire__Init init = TORC__WIRE__INIT__INIT;
     struct base_builder body = base_builder_empty(allocator);
     spec.cluster = cluster_id;
     spec.nodes[0].storage = storage_id;
-    const char *flaw = admin_map_make(&spec, &init.map);
-    TORC_ASSERT(flaw == NULL);
-    protobuf_c_message_pack(
-        &init.base, base_builder_grow(&body, protobuf_c_message_get_packed_size(&init.base)));
+    presets_init_append(&spec, &body);
     post((struct wire_envelope){
         .type = WIRE_TYPE_INIT, .number = 1, .body = base_builder_bytes(&body)});
     base_builder_fini(&body);
-    admin_map_free(init.map);
 }
 
 /* Returns true if another turn is due. A sync takes no time. */
@@ -215,40 +165,12 @@ static void node_run(void)
 
 /* ---- The router ---- */
 
-static void entropy(void *at, size_t size)
-{
-    memset(at, 1, size);
-}
-
-static void courier_settings_copy(const struct router_driver_config *from,
-                                  struct router_courier_config *to)
-{
-    ROUTER_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_SKIP, BASE_SETTING_COPY)
-}
-
 static void router_start(const struct base_allocator *allocator)
 {
     static const char *const seeds[] = {ADDRESS};
-    struct router_driver_config presets = {0}, *from = &presets;
-    struct base_settings *settings = router_driver_settings(&presets);
-    struct router_config config = {.courier = {.cluster = cluster_id,
-                                               .client = {1, 1},
-                                               .seeds = seeds,
-                                               .seed_count = 1,
-                                               .fetches_users = true,
-                                               .probe_ms = 50,
-                                               .probe_max_ms = 1000,
-                                               .resend_ms = 500,
-                                               .message_size_max = 1 << 20},
-                                   .entropy = entropy,
-                                   .version = TORC_VERSION,
-                                   .run_id = "",
-                                   .resp_address = ""},
-                         *to = &config;
-    memory_set(settings);
-    ROUTER_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_COPY, BASE_SETTING_SKIP)
-    courier_settings_copy(from, &config.courier);
-    base_settings_free(settings);
+    struct router_config config = presets_router(MEMORY, seeds);
+    config.courier.cluster = cluster_id;
+    config.courier.client.high = config.courier.client.low = 1;
     cluster.router = router_new(allocator, &config, cluster.now_ms * 1000);
 }
 

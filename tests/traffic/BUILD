@@ -2,24 +2,33 @@ load("@rules_cc//cc:defs.bzl", "cc_binary", "cc_library")
 load("//tests:defs.bzl", "torc_unit_test")
 
 cc_library(
+    name = "cluster",
+    testonly = True,
+    srcs = ["cluster.c"],
+    hdrs = ["cluster.h"],
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        "//base",
+        "//cluster",
+        "//ring",
+        "//router",
+        "//store/state:cache",
+        "//store/state:gather",
+        "//store/state:kv",
+        "//tests/presets",
+        "//tests/sim/store:sim_kv",
+    ],
+)
+
+cc_library(
     name = "measure",
     testonly = True,
-    srcs = [
-        "cluster.c",
-        "traffic.c",
-    ],
-    hdrs = [
-        "cluster.h",
-        "traffic.h",
-    ],
+    srcs = ["traffic.c"],
+    hdrs = ["traffic.h"],
     deps = [
-        "//admin/init",
+        ":cluster",
         "//base",
         "//cluster:map",
-        "//router",
-        "//shard/driver:config",
-        "//shard/node",
-        "//tests/sim/store:sim_kv",
     ],
 )
 

@@ -4,24 +4,32 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "admin/init/map.h"
 #include "base/assert.h"
 #include "base/version.h"
-#include "shard/driver/config.h"
-#include "shard/node/node.h"
+#include "cluster/leaders.h"
+#include "ring/token.h"
+#include "store/state/cache.h"
+#include "store/state/gather.h"
+#include "tests/presets/presets.h"
 #include "tests/sim/store/sim_kv.h"
 
-enum { WALL_OFFSET_MS = 1000000, START_MS_MAX = 30000, AMPLE_SIZE = 256 << 20 };
+enum {
+    WALL_OFFSET_MS = 1000000,
+    START_MS_MAX = 30000,
+    GATHERED_MAX = 512 << 10, /* As in torc-shard. */
+};
 
+#define MEMORY         "memory=512MiB"
 #define ADDRESS_PREFIX "tcp://127.0.0.1:" /* The port is the node's id. */
 
 static const struct wire_id cluster_id = {{7}};
 
 struct node_host {
     struct shard_node *node;
-    struct base_pool pool;
-    struct store_kv *kv;
-    struct shard_log_batch *syncing; /* Durable in the next step. The log keeps nothing. */
+    struct base_pool pool, leader_pool;
+    struct store_kv *kv;                     /* The node's store. */
+    struct store_kv *cache, *fetcher, *disk; /* The stores below it, or NULL. */
+    struct shard_log_batch *syncing;         /* Durable in the next step. The log keeps nothing. */
     uint64_t batches, wake_at_ms;
 };
 
@@ -46,14 +54,20 @@ struct queue {
 
 struct traffic_cluster {
     const struct base_allocator *allocator;
-    struct traffic_sink sink;
+    struct traffic_setup setup;
     struct node_host nodes[CLUSTER_MAP_NODES_MAX];
     struct router_host routers[CLUSTER_MAP_NODES_MAX / TRAFFIC_NODES_PER_ROUTER];
     uint32_t node_count, router_count;
-    uint64_t now_ms;
+    uint64_t now_ms, tool_message_number;
     struct queue sent, arriving;
     struct traffic_counts counts;
 };
+
+static void party_runs(const struct traffic_cluster *cluster, enum traffic_party party)
+{
+    if (cluster->setup.party_runs != NULL)
+        cluster->setup.party_runs(party);
+}
 
 /* ---- The network ---- */
 
@@ -76,6 +90,7 @@ static uint8_t *post(struct traffic_cluster *cluster, struct message message)
     cluster->counts.messages++;
     cluster->counts.bytes += message.size;
     cluster->counts.peer_messages += is_node(cluster, message.from) && is_node(cluster, message.to);
+    cluster->counts.router_messages += message.from > cluster->node_count;
     return queue->bytes + message.offset;
 }
 
@@ -85,7 +100,10 @@ static void post_envelope(struct traffic_cluster *cluster, uint32_t from, uint32
     envelope.cluster = cluster_id;
     envelope.incarnation = 1;
     struct message message = {.from = from, .to = to, .size = wire_envelope_size(&envelope)};
-    wire_envelope_write(&envelope, post(cluster, message));
+    uint8_t *at = post(cluster, message);
+    party_runs(cluster, from == 0 ? TRAFFIC_HARNESS : TRAFFIC_ROUTERS);
+    wire_envelope_write(&envelope, at);
+    party_runs(cluster, TRAFFIC_HARNESS);
 }
 
 static void deliver(struct traffic_cluster *cluster, const struct message *message)
@@ -93,6 +111,9 @@ static void deliver(struct traffic_cluster *cluster, const struct message *messa
     struct wire_envelope envelope;
     struct base_bytes bytes =
         base_bytes_of(cluster->arriving.bytes + message->offset, message->size);
+    if (message->to == 0)
+        return;
+    party_runs(cluster, is_node(cluster, message->to) ? TRAFFIC_NODES : TRAFFIC_ROUTERS);
     enum torc_status status = wire_envelope_read(bytes, &envelope);
     TORC_ASSERT(status == TORC_OK);
     if (is_node(cluster, message->to)) {
@@ -100,9 +121,10 @@ static void deliver(struct traffic_cluster *cluster, const struct message *messa
         (void)shard_node_receive(host->node, NULL, message->from + 1, message->is_answer, &envelope,
                                  cluster->now_ms);
         host->wake_at_ms = 0;
-    } else if (message->to != 0) {
+    } else {
         router_receive(cluster->routers[message->to - cluster->node_count - 1].router, &envelope);
     }
+    party_runs(cluster, TRAFFIC_HARNESS);
 }
 
 static void queue_fini(struct queue *queue, const struct base_allocator *allocator)
@@ -118,45 +140,37 @@ static struct wire_id storage_of(uint32_t id)
     return (struct wire_id){{1, (uint8_t)id, (uint8_t)(id >> 8)}};
 }
 
-/* Idle traffic depends on the timing, so the timing has the presets of torc-shard. */
-static void take_preset_timing(struct shard_timing *to)
+static bool keeps_row(void *context, struct base_bytes state_key)
 {
-    struct shard_driver_config presets = {0}, *from = &presets;
-    struct base_settings *settings = shard_driver_settings(&presets);
-    SHARD_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_SKIP, BASE_SETTING_SKIP, BASE_SETTING_COPY)
-    base_settings_free(settings);
+    return shard_node_keeps_row(context, state_key);
+}
+
+static void stores_open(const struct traffic_cluster *cluster, struct node_host *host,
+                        const struct shard_node_config *config)
+{
+    const struct base_allocator *allocator = cluster->allocator;
+    if (cluster->setup.disk_new == NULL) {
+        host->kv = store_sim_kv_new(allocator, config->seed);
+        return;
+    }
+    host->disk = cluster->setup.disk_new(allocator, config->seed);
+    host->fetcher =
+        store_fetcher_new(allocator, host->disk, config->memory.memory_readers, config->seed);
+    host->cache =
+        store_cache_new(allocator, host->fetcher, config->memory.row_cache_size, config->seed);
+    host->kv = store_gather_new(allocator, host->cache, GATHERED_MAX);
 }
 
 static void node_start(struct traffic_cluster *cluster, uint32_t id)
 {
     struct node_host *host = &cluster->nodes[id - 1];
-    /* As in torc-shard, a shard has one entry in flight, and a node with few groups lets none rest.
-     * The load stays below all other limits. */
-    struct shard_node_config config = {.cluster = cluster_id,
-                                       .storage = storage_of(id),
-                                       .id = id,
-                                       .incarnation = 1,
-                                       .level = TORC_LEVEL_MAX,
-                                       .seed = id,
-                                       .entries_max = 1,
-                                       .restless_groups_max = 32,
-                                       .timing = {.window_entries_max = 1024,
-                                                  .window_bytes_max = 16 << 20,
-                                                  .cache_bytes_max = 2 << 20,
-                                                  .message_bytes_max = 1 << 20,
-                                                  .reads_max = 4096},
-                                       .apply_bytes_max = 256 << 10,
-                                       .credit = 4096,
-                                       .pending_max = 16384,
-                                       .read_batches_max = 2048,
-                                       .entry_bytes_max = SHARD_LOG_BATCH_SIZE_MAX,
-                                       .request_time_max_ms = 60000,
-                                       .records_bytes_max = AMPLE_SIZE,
-                                       .log_size_max = AMPLE_SIZE,
-                                       .flush_bytes = 1 << 20};
-    take_preset_timing(&config.timing);
-    base_pool_init(&host->pool, cluster->allocator, AMPLE_SIZE);
-    host->kv = store_sim_kv_new(cluster->allocator, id);
+    struct shard_node_config config = presets_node(MEMORY, id);
+    config.cluster = cluster_id;
+    config.storage = storage_of(id);
+    config.leader_pool = &host->leader_pool;
+    base_pool_init(&host->pool, cluster->allocator, config.memory.memory_entries / 2);
+    base_pool_init(&host->leader_pool, cluster->allocator, config.memory.memory_entries / 2);
+    stores_open(cluster, host, &config);
     struct shard_recovery *recovery = shard_recovery_new(host->kv, &host->pool, cluster->allocator);
     const char *text = "";
     enum torc_status status =
@@ -164,13 +178,17 @@ static void node_start(struct traffic_cluster *cluster, uint32_t id)
                        cluster->now_ms, cluster->now_ms + WALL_OFFSET_MS, &text, &host->node);
     TORC_ASSERT(status == TORC_OK);
     shard_recovery_free(recovery);
+    if (host->cache != NULL)
+        store_cache_keep_written(host->cache, keeps_row, host->node);
 }
 
 static void node_end_sync(struct traffic_cluster *cluster, struct node_host *host)
 {
     if (host->syncing == NULL)
         return;
+    party_runs(cluster, TRAFFIC_NODES);
     shard_node_stored(host->node, host->syncing, ++host->batches, cluster->now_ms);
+    party_runs(cluster, TRAFFIC_HARNESS);
     host->syncing = NULL;
     host->wake_at_ms = 0;
 }
@@ -182,7 +200,9 @@ static void node_turn(struct traffic_cluster *cluster, uint32_t id)
     node_end_sync(cluster, host);
     if (host->wake_at_ms > cluster->now_ms)
         return;
+    party_runs(cluster, TRAFFIC_NODES);
     shard_node_turn(host->node, cluster->now_ms, cluster->now_ms + WALL_OFFSET_MS, &ready);
+    party_runs(cluster, TRAFFIC_HARNESS);
     TORC_ASSERT(ready.fatal == NULL && ready.level == 0);
     TORC_ASSERT(ready.load_count == 0); /* Without faults no replica lags so far. */
     for (size_t i = 0; i < ready.send_count; i++) {
@@ -193,47 +213,85 @@ static void node_turn(struct traffic_cluster *cluster, uint32_t id)
                                   .size = send->message.size};
         memcpy(post(cluster, message), send->message.data, message.size);
     }
+    cluster->counts.syncs += ready.log != NULL;
     host->syncing = ready.log;
     host->wake_at_ms = ready.wake_at_ms;
+}
+
+/* ---- The first map and the leaders ---- */
+
+static void tool_post(struct traffic_cluster *cluster, uint32_t to, enum wire_type type,
+                      struct base_bytes body)
+{
+    post_envelope(cluster, 0 /* from */, to,
+                  (struct wire_envelope){
+                      .type = type, .number = ++cluster->tool_message_number, .body = body});
 }
 
 static void send_first_map(struct traffic_cluster *cluster)
 {
     struct admin_map_spec spec = {.cluster = cluster_id,
                                   .node_count = cluster->node_count,
-                                  .shard_count = cluster->node_count,
+                                  .shard_count = cluster->setup.shard_count,
                                   .replica_count = 3,
                                   .vnode_count = 4096,
-                                  .feature_level = TORC_LEVEL_MAX};
+                                  .feature_level = TORC_LEVEL_MAX,
+                                  .made_ms = WALL_OFFSET_MS};
     for (uint32_t id = 1; id <= spec.node_count; id++) {
         spec.nodes[id - 1] = (struct cluster_map_node){.id = id, .storage = storage_of(id)};
         snprintf(spec.nodes[id - 1].address, CLUSTER_ADDRESS_SIZE, ADDRESS_PREFIX "%u", id);
     }
-    Torc__Wire__Init init = TORC__WIRE__INIT__INIT;
-    const char *flaw = admin_map_make(&spec, &init.map);
-    TORC_ASSERT(flaw == NULL);
-    size_t size = protobuf_c_message_get_packed_size(&init.base);
-    uint8_t *body = base_alloc(cluster->allocator, size);
-    protobuf_c_message_pack(&init.base, body);
-    struct wire_envelope envelope = {
-        .type = WIRE_TYPE_INIT, .number = 1, .body = base_bytes_of(body, size)};
+    struct base_builder body = base_builder_empty(cluster->allocator);
+    presets_init_append(&spec, &body);
     for (uint32_t id = 1; id <= spec.node_count; id++)
-        post_envelope(cluster, 0 /* from */, id, envelope);
-    base_free(cluster->allocator, body, size);
-    admin_map_free(init.map);
+        tool_post(cluster, id, WIRE_TYPE_INIT, base_builder_bytes(&body));
+    base_builder_fini(&body);
 }
 
-static bool all_shards_are_led(const struct traffic_cluster *cluster)
+static bool leads(const struct traffic_cluster *cluster, uint32_t id, uint32_t shard)
 {
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < cluster->node_count; i++) {
-        for (uint32_t shard = 1; shard <= cluster->node_count; shard++) {
-            struct consensus_info info;
-            count += shard_node_replica_info(cluster->nodes[i].node, shard, &info) &&
-                     info.role == CONSENSUS_LEADER;
+    struct consensus_info info;
+    return shard_node_replica_info(cluster->nodes[id - 1].node, shard, &info) &&
+           info.role == CONSENSUS_LEADER;
+}
+
+static void ask_for_transfer(struct traffic_cluster *cluster, uint32_t from, uint32_t shard,
+                             uint32_t to)
+{
+    Torc__Wire__TransferLeaders transfer = TORC__WIRE__TRANSFER_LEADERS__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    uint8_t body[64];
+    transfer.n_groups = transfer.n_nodes = 1;
+    transfer.groups = &shard;
+    transfer.nodes = &to;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_TRANSFER_LEADERS;
+    place.transfer_leaders = &transfer;
+    TORC_ASSERT(protobuf_c_message_get_packed_size(&place.base) <= sizeof(body));
+    tool_post(cluster, from, WIRE_TYPE_PLACE,
+              base_bytes_of(body, protobuf_c_message_pack(&place.base, body)));
+}
+
+/* Returns true if each shard has the leader that the setup wants, and asks for transfers otherwise. Shards with
+ * one leader share their messages and syncs, so without spreading the counts depend on the first elections. */
+static bool settle_leaders(struct traffic_cluster *cluster)
+{
+    const struct cluster_map *map = shard_node_map(cluster->nodes[0].node);
+    uint32_t preferred[CLUSTER_GROUPS_MAX], count = 0;
+    if (map->version == 0)
+        return false;
+    cluster_leaders_prefer(cluster->allocator, map, preferred);
+    for (uint32_t g = 1; g < map->group_count; g++) {
+        for (uint32_t i = 0; i < map->groups[g].replica_count; i++) {
+            uint32_t id = map->groups[g].replicas[i].node;
+            if (!leads(cluster, id, map->groups[g].id))
+                continue;
+            if (id == preferred[g] || !cluster->setup.spreads_leaders)
+                count++;
+            else
+                ask_for_transfer(cluster, id, map->groups[g].id, preferred[g]);
         }
     }
-    return count == cluster->node_count;
+    return count == cluster->setup.shard_count;
 }
 
 /* ---- Routers ---- */
@@ -241,37 +299,14 @@ static bool all_shards_are_led(const struct traffic_cluster *cluster)
 static void router_start(struct traffic_cluster *cluster, uint32_t index)
 {
     static const char *const seeds[] = {ADDRESS_PREFIX "1"};
-    const struct router_config config = {.courier = {.cluster = cluster_id,
-                                                     .client = {.high = 1, .low = index},
-                                                     .seed = index,
-                                                     .seeds = seeds,
-                                                     .seed_count = 1,
-                                                     .request_timeout_ms = 5000,
-                                                     .silence_ms = 150,
-                                                     .probe_ms = 50,
-                                                     .probe_max_ms = 1000,
-                                                     .resend_ms = 500,
-                                                     .inflight_max = 4096,
-                                                     .inflight_size_max = AMPLE_SIZE,
-                                                     .message_size_max = 1 << 20},
-                                         .clients_max = TRAFFIC_CLIENTS_PER_ROUTER,
-                                         .client_inflight_max = 1024,
-                                         .client_output_pause = 1 << 20,
-                                         .client_output_max = AMPLE_SIZE,
-                                         .client_input_max = AMPLE_SIZE,
-                                         .clients_size_max = AMPLE_SIZE,
-                                         .atomic_keys_max = WIRE_OPS_MAX - 1,
-                                         .transaction_size_max = AMPLE_SIZE,
-                                         .script_memory_max = AMPLE_SIZE,
-                                         .databases = 1,
-                                         .script_time_max_ms = 5000,
-                                         .slowlog_slower_than_us = -1,
-                                         .version = TORC_VERSION,
-                                         .run_id = "",
-                                         .resp_address = ""};
+    struct router_config config = presets_router(MEMORY, seeds);
+    config.courier.cluster = cluster_id;
+    config.courier.client.high = 1;
+    config.courier.client.low = config.courier.seed = index;
+    config.clients_max = cluster->setup.clients_per_router;
     struct router *router = router_new(cluster->allocator, &config, cluster->now_ms * 1000);
     cluster->routers[index].router = router;
-    for (uint32_t i = 0; i < TRAFFIC_CLIENTS_PER_ROUTER; i++) {
+    for (uint32_t i = 0; i < cluster->setup.clients_per_router; i++) {
         const struct router_peer peer = {.address = "127.0.0.1:40000", .local = "127.0.0.1:7379"};
         uint32_t connection;
         enum torc_status status = router_connection_opened(router, &peer, &connection);
@@ -296,8 +331,10 @@ static void router_post(struct traffic_cluster *cluster, uint32_t index,
 
 static void router_begin_turn(const struct traffic_cluster *cluster, uint32_t index)
 {
+    party_runs(cluster, TRAFFIC_ROUTERS);
     router_turn(cluster->routers[index].router, cluster->now_ms * 1000,
                 (cluster->now_ms + WALL_OFFSET_MS) * 1000);
+    party_runs(cluster, TRAFFIC_HARNESS);
 }
 
 /* Returns true if the router has more to do. Clients ignore ROUTER_PAUSE, since they send little. */
@@ -306,7 +343,9 @@ static bool router_end_turn(struct traffic_cluster *cluster, uint32_t index)
     struct router *router = cluster->routers[index].router;
     struct router_ready ready;
     bool again = false;
+    party_runs(cluster, TRAFFIC_ROUTERS);
     router_ready(router, &ready);
+    party_runs(cluster, TRAFFIC_HARNESS);
     for (size_t i = 0; i < ready.message_count; i++)
         router_post(cluster, index, &ready.messages[i]);
     for (size_t i = 0; i < ready.action_count; i++) {
@@ -314,9 +353,12 @@ static bool router_end_turn(struct traffic_cluster *cluster, uint32_t index)
         TORC_ASSERT(action->type != ROUTER_CLOSE);
         if (action->type != ROUTER_WRITE)
             continue;
-        cluster->sink.write(cluster->sink.context,
-                            index * TRAFFIC_CLIENTS_PER_ROUTER + action->connection, action->bytes);
+        cluster->setup.sink.write(cluster->setup.sink.context,
+                                  index * cluster->setup.clients_per_router + action->connection,
+                                  action->bytes);
+        party_runs(cluster, TRAFFIC_ROUTERS);
         again |= router_connection_written(router, action->connection);
+        party_runs(cluster, TRAFFIC_HARNESS);
     }
     return again;
 }
@@ -342,12 +384,13 @@ void traffic_cluster_step(struct traffic_cluster *cluster)
     }
 }
 
-struct traffic_cluster *traffic_cluster_new(uint32_t node_count, struct traffic_sink sink)
+struct traffic_cluster *traffic_cluster_new(const struct traffic_setup *setup)
 {
+    uint32_t node_count = setup->node_count;
     TORC_ASSERT(node_count >= TRAFFIC_NODES_MIN && node_count <= CLUSTER_MAP_NODES_MAX);
     struct traffic_cluster *cluster = base_alloc_zero(base_allocator_system(), sizeof(*cluster));
     cluster->allocator = base_allocator_system();
-    cluster->sink = sink;
+    cluster->setup = *setup;
     cluster->node_count = node_count;
     cluster->now_ms = 1000;
     for (uint32_t id = 1; id <= node_count; id++)
@@ -357,7 +400,7 @@ struct traffic_cluster *traffic_cluster_new(uint32_t node_count, struct traffic_
         TORC_ASSERT(cluster->now_ms < START_MS_MAX);
         for (int i = 0; i < 100; i++)
             traffic_cluster_step(cluster);
-    } while (!all_shards_are_led(cluster));
+    } while (!settle_leaders(cluster));
     cluster->router_count = node_count / TRAFFIC_NODES_PER_ROUTER;
     for (uint32_t i = 0; i < cluster->router_count; i++)
         router_start(cluster, i);
@@ -373,6 +416,10 @@ void traffic_cluster_free(struct traffic_cluster *cluster)
         node_end_sync(cluster, host);
         shard_node_free(host->node);
         store_kv_close(host->kv);
+        store_kv_close(host->cache);
+        store_kv_close(host->fetcher);
+        store_kv_close(host->disk);
+        base_pool_fini(&host->leader_pool);
         base_pool_fini(&host->pool);
     }
     queue_fini(&cluster->sent, cluster->allocator);
@@ -382,14 +429,39 @@ void traffic_cluster_free(struct traffic_cluster *cluster)
 
 uint32_t traffic_cluster_client_count(const struct traffic_cluster *cluster)
 {
-    return cluster->router_count * TRAFFIC_CLIENTS_PER_ROUTER;
+    return cluster->router_count * cluster->setup.clients_per_router;
+}
+
+uint32_t traffic_cluster_shard_of(const struct traffic_cluster *cluster, struct base_bytes key)
+{
+    const struct cluster_map *map = shard_node_map(cluster->nodes[0].node);
+    return map->owners[ring_vnode(ring_token(key, map->vnode_bits), map->vnode_bits)];
+}
+
+uint64_t traffic_cluster_now_ms(const struct traffic_cluster *cluster)
+{
+    return cluster->now_ms;
 }
 
 void traffic_cluster_send(struct traffic_cluster *cluster, uint32_t client, struct base_bytes bytes)
 {
     TORC_ASSERT(client < traffic_cluster_client_count(cluster));
-    router_connection_bytes(cluster->routers[client / TRAFFIC_CLIENTS_PER_ROUTER].router,
-                            client % TRAFFIC_CLIENTS_PER_ROUTER, bytes);
+    struct router *router = cluster->routers[client / cluster->setup.clients_per_router].router;
+    uint32_t connection = client % cluster->setup.clients_per_router;
+    party_runs(cluster, TRAFFIC_ROUTERS);
+    router_connection_bytes(router, connection, bytes);
+    party_runs(cluster, TRAFFIC_HARNESS);
+}
+
+void traffic_cluster_drain(struct traffic_cluster *cluster)
+{
+    TORC_ASSERT(cluster->setup.disk_new != NULL);
+    party_runs(cluster, TRAFFIC_NODES);
+    for (uint32_t i = 0; i < cluster->node_count; i++) {
+        enum torc_status status = store_gather_drain(cluster->nodes[i].kv);
+        TORC_ASSERT(status == TORC_OK);
+    }
+    party_runs(cluster, TRAFFIC_HARNESS);
 }
 
 struct traffic_counts traffic_cluster_take_counts(struct traffic_cluster *cluster)

@@ -7,6 +7,7 @@
 #include "tests/traffic/cluster.h"
 
 enum {
+    CLIENTS_PER_ROUTER = 48,
     PIPELINE = 16,
     ROUNDS = 4,
     /* Clients begin within about the time of one round. Otherwise they would stay in step, and
@@ -15,7 +16,7 @@ enum {
     LOAD_MS_MAX = 5000,
     SETTLE_MS = 2000,
     IDLE_SECONDS = 2,
-    CLIENTS_MAX = CLUSTER_MAP_NODES_MAX / TRAFFIC_NODES_PER_ROUTER * TRAFFIC_CLIENTS_PER_ROUTER,
+    CLIENTS_MAX = CLUSTER_MAP_NODES_MAX / TRAFFIC_NODES_PER_ROUTER * CLIENTS_PER_ROUTER,
 };
 
 enum op { OP_SET, OP_GET };
@@ -95,8 +96,11 @@ struct traffic traffic_measure(uint32_t node_count)
 {
     struct clients clients = {0};
     struct traffic traffic;
-    clients.cluster = traffic_cluster_new(
-        node_count, (struct traffic_sink){.write = take_replies, .context = &clients});
+    const struct traffic_setup setup = {.node_count = node_count,
+                                        .shard_count = node_count,
+                                        .clients_per_router = CLIENTS_PER_ROUTER,
+                                        .sink = {.write = take_replies, .context = &clients}};
+    clients.cluster = traffic_cluster_new(&setup);
     (void)run_load(&clients, OP_SET); /* Meanwhile the routers find the leaders. */
     traffic.set = run_load(&clients, OP_SET);
     traffic.get = run_load(&clients, OP_GET);

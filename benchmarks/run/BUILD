@@ -1,0 +1,10 @@
+# For tests/instructions.
+filegroup(
+    name = "meter",
+    srcs = [
+        "meter.py",
+        "meter_record.py",
+        "processes.py",
+    ],
+    visibility = ["//tests/instructions:__pkg__"],
+)

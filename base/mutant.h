@@ -186,6 +186,8 @@
     X(DELETED_KEY_FORGOTTEN, "a group does not remember which key it has deleted")                 \
     X(SECOND_READ_TRUSTED, "a script takes a value of another version than it has checked")        \
     X(OVERDUE_KEY_SHARED, "a transaction locks a key that only another lock keeps from expiring")  \
+    X(FILTER_MISSES_INDEX, "the rows of the expiry index do not enter the filter of new keys")     \
+    X(FILTER_KEEPS_COVER, "the filter of new keys forgets its keys, but not their ranges")         \
     X(FETCH_MISSES_WRITE, "a row that comes from the disk replaces one that was written since")    \
     X(CONNECTION_UNCLAIMED, "transactions of one connection run side by side")                     \
     X(SEVERAL_KEYS_ONE_BY_ONE, "MSET, MGET and DEL take effect key by key")                        \

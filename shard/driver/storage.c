@@ -17,9 +17,11 @@
 #include "shard/driver/rebuild.h"
 #include "shard/driver/refusal.h"
 #include "shard/machine/format/keys.h"
+#include "shard/node/state_facts.h"
 #include "store/state/cache.h"
 #include "store/driver/rocks.h"
 #include "store/state/fetcher.h"
+#include "store/state/filter.h"
 #include "store/state/gather.h"
 #include "store/log/log.h"
 
@@ -189,7 +191,10 @@ static bool open_state(struct host_storage *storage, const struct shard_driver_c
     size_t fetch_size = config->split.memory_readers / 4 * 3;
     storage->fetcher =
         store_fetcher_new(base_allocator_system(), storage->rocks, fetch_size, random_seed());
-    storage->cache = store_cache_new(base_allocator_system(), storage->fetcher,
+    const struct store_filter_config filter =
+        store_filter_config_for(config->split.memory_filter, random_seed());
+    storage->filter = store_filter_new(base_allocator_system(), storage->fetcher, &filter);
+    storage->cache = store_cache_new(base_allocator_system(), storage->filter,
                                      config->state_row_cache_bytes, random_seed());
     storage->kv = store_gather_new(base_allocator_system(), storage->cache, STORAGE_GATHERED_MAX);
     return true;
@@ -419,6 +424,8 @@ void host_storage_watch(struct host_storage *storage, struct shard_node *node)
     (void)status;
     sample_rows(storage, node); /* Samples too see only the rows that have reached RocksDB. */
     shard_node_memory_facts(node, resident_bytes());
+    shard_node_state_facts(node, store_rocks_get_count(storage->rocks),
+                           store_filter_stats(storage->filter));
     peers_follow(storage, shard_node_map(node));
 }
 
@@ -444,6 +451,7 @@ void host_storage_close(struct host_storage *storage)
     store_log_close(storage->log);
     store_kv_close(storage->kv);
     store_kv_close(storage->cache);
+    store_kv_close(storage->filter);
     store_kv_close(storage->fetcher);
     store_kv_close(storage->rocks);
     store_directory_close(storage->directory);

@@ -37,8 +37,8 @@ struct host_storage {
     struct store_directory *directory;
     struct store_superblock *superblock; /* The thread writes it: read only, once that runs. */
     /* The state: kv gathers batches for cache, which keeps rows that fetcher has read from rocks, which
-     * is on disk. */
-    struct store_kv *rocks, *fetcher, *cache, *kv;
+     * is on disk. Gets of new keys end at filter. */
+    struct store_kv *rocks, *fetcher, *filter, *cache, *kv;
     struct shard_recovery *recovery;
     struct store_log *log;
     struct store_thread *thread;

@@ -1,6 +1,7 @@
 #include "base/mutant.h"
 #include "shard/machine/expiry/expiry_int.h"
 #include "shard/machine/machine_int.h"
+#include "shard/machine/state/empty_ranges.h"
 #include "shard/machine/txn/txn_int.h"
 #include "shard/machine/vnodes/vnodes_int.h"
 
@@ -264,6 +265,7 @@ bool shard_machine_prefetch(struct shard_machine *machine, struct base_bytes ent
 void shard_machine_applied(struct shard_machine *machine)
 {
     machine->unwritten = false;
+    shard_empty_ranges_note(machine);
     base_builder_trim(&machine->key, SHARD_MEMORY_KEPT_MAX);
     base_builder_trim(&machine->value, SHARD_MEMORY_KEPT_MAX);
     base_builder_trim(&machine->tokens, SHARD_MEMORY_KEPT_MAX);

@@ -3,6 +3,7 @@
 #include "shard/machine/expiry/expiry_int.h"
 #include "shard/machine/format/flushed.h"
 #include "shard/machine/format/sums.h"
+#include "shard/machine/state/empty_ranges.h"
 #include "shard/machine/txn/txn_int.h"
 #include "shard/machine/vnodes/vnodes_int.h"
 
@@ -132,6 +133,7 @@ enum torc_status shard_machine_open(const struct shard_machine_config *config, s
         TORC_ASSERT(status == TORC_DAMAGED || status == TORC_NEWER);
         return status;
     }
+    shard_empty_ranges_note(machine);
     *ret_machine = machine;
     return TORC_OK;
 }
@@ -157,6 +159,7 @@ void shard_machine_close(struct shard_machine *machine)
     if (machine == NULL)
         return;
     const struct base_allocator *allocator = machine->allocator;
+    shard_empty_ranges_forget(machine);
     shard_records_fini(&machine->records);
     shard_drafts_fini(&machine->drafts);
     store_batch_free(machine->costs);

@@ -10,6 +10,7 @@ cc_library(
         "node.h",
         "relay.h",
         "sizes.h",
+        "state_facts.h",
     ],
     copts = TORC_CORE_COPTS,
     visibility = [

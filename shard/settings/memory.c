@@ -15,6 +15,8 @@ enum {
     WRITE_BUFFER_SIZE_MAX = 64 * MIB,
     FLUSH_SIZE_MAX = 128 * MIB, /* More would make a start slower. */
     READERS_SIZE_MAX = 256 * MIB,
+    FILTER_SHARE = 64, /* The budget divided by this is for the filter of new keys. */
+    FILTER_SIZE_MAX = 512 * MIB,
 };
 
 static uint64_t at_most(uint64_t size, uint64_t size_max)
@@ -32,6 +34,7 @@ struct shard_memory shard_memory_split(uint64_t budget)
     struct shard_memory split = {
         .memory_budget = budget,
         .memory_rows = rows + rows / SHARD_MEMORY_ROW_INDEX_SHARE,
+        .memory_filter = at_most(budget / FILTER_SHARE, FILTER_SIZE_MAX),
         .memory_unflushed = SHARD_MEMORY_WRITE_BUFFERS * write_buffer,
         .memory_entries = entries > ENTRIES_SIZE_MIN ? entries : ENTRIES_SIZE_MIN,
         .memory_records = 3 * unit,
@@ -42,9 +45,9 @@ struct shard_memory shard_memory_split(uint64_t budget)
         .write_buffer_size = write_buffer,
         .flush_size = at_most(2 * unit, FLUSH_SIZE_MAX),
     };
-    uint64_t taken = split.memory_rows + split.memory_unflushed + split.memory_entries +
-                     split.memory_records + split.memory_readers + split.memory_files +
-                     split.memory_other;
+    uint64_t taken = split.memory_rows + split.memory_filter + split.memory_unflushed +
+                     split.memory_entries + split.memory_records + split.memory_readers +
+                     split.memory_files + split.memory_other;
     TORC_ASSERT(taken + unit <= budget);
     split.memory_blocks = budget - taken;
     return split;

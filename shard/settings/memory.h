@@ -17,6 +17,7 @@
     X(memory_blocks, "memory_blocks", GAUGE, "bytes",                                              \
       "For blocks of rows, indexes and filters from the state's files.")                           \
     X(memory_rows, "memory_rows", GAUGE, "bytes", "For the row cache with its index.")             \
+    X(memory_filter, "memory_filter", GAUGE, "bytes", "For the filter of new keys.")               \
     X(memory_unflushed, "memory_unflushed", GAUGE, "bytes",                                        \
       "For changes of the state that are not in its files yet.")                                   \
     X(memory_entries, "memory_entries", GAUGE, "bytes", "For entries that are under way.")         \

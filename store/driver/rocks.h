@@ -82,6 +82,9 @@ struct store_rocks_usage {
 /* Asks RocksDB, which reads no file for it. */
 struct store_rocks_usage store_rocks_usage(struct store_kv *kv);
 
+/* Gets of single rows that RocksDB was asked for, by the loop or for it, since the store was opened. */
+uint64_t store_rocks_get_count(struct store_kv *kv);
+
 /* Takes what the scrubber and RocksDB's compactions have found. Damage has the same effect as in a
  * failed read. Call it about once a second. */
 struct store_scrub_progress store_rocks_check(struct store_kv *kv);

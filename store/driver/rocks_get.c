@@ -40,7 +40,8 @@ static enum torc_status value_of(const struct rocks_kv *kv, struct got got,
 enum torc_status rocks_get(struct store_kv *store, const struct store_snapshot *snapshot,
                            struct base_bytes key, struct store_value *ret_value)
 {
-    const struct rocks_kv *kv = rocks_of(store);
+    struct rocks_kv *kv = rocks_of(store);
+    kv->get_count++;
     return value_of(kv, get_with(kv, snapshot == NULL ? kv->read : snapshot->options, key),
                     ret_value);
 }
@@ -48,7 +49,8 @@ enum torc_status rocks_get(struct store_kv *store, const struct store_snapshot *
 enum torc_status rocks_get_flushed(struct store_kv *store, struct base_bytes key,
                                    struct store_value *ret_value)
 {
-    const struct rocks_kv *kv = rocks_of(store);
+    struct rocks_kv *kv = rocks_of(store);
+    kv->get_count++;
     return value_of(kv, get_with(kv, kv->read_flushed, key), ret_value);
 }
 
@@ -68,9 +70,10 @@ static bool is_miss(const char *error)
 enum torc_status rocks_get_cached(struct store_kv *store, struct base_bytes key,
                                   struct store_value *ret_value)
 {
-    const struct rocks_kv *kv = rocks_of(store);
+    struct rocks_kv *kv = rocks_of(store);
     if (store_absent_keys_have(kv->absent, key))
         return TORC_NOT_FOUND;
+    kv->get_count++;
     struct got got = get_with(kv, kv->read_cached, key);
     if (is_miss(got.error)) {
         rocksdb_free(got.error);
@@ -87,6 +90,11 @@ enum torc_status rocks_get_cached(struct store_kv *store, struct base_bytes key,
     else if (kv->loads_out == 0)
         store_absent_keys_add(kv->absent, key);
     return status;
+}
+
+uint64_t store_rocks_get_count(struct store_kv *store)
+{
+    return rocks_of(store)->get_count;
 }
 
 /* ---- Fetches ---- */
@@ -124,6 +132,7 @@ void rocks_fetch(struct store_kv *store, struct store_fetch *fetch)
         .job = {.run = fetch_run, .done = fetch_done, .is_early = fetch->is_early},
         .kv = kv,
         .fetch = fetch};
+    kv->get_count++;
     store_readers_submit(kv->readers, fetch->is_patient ? STORE_READ_PATIENT_GET : STORE_READ_GET,
                          &job->job);
 }

@@ -63,6 +63,7 @@ struct rocks_kv {
     void *damaged_context;
     /* It is empty while a load exists, because the rows of a load appear without a write. */
     struct store_absent_keys *absent;
+    uint64_t get_count;
 };
 
 static inline struct rocks_kv *rocks_of(struct store_kv *kv)

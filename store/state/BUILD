@@ -3,18 +3,22 @@ load("//:torc.bzl", "TORC_CORE_COPTS")
 
 package(default_visibility = ["//visibility:private"])
 
-# The ordered map that holds the state: its interface, its batches, and the fetcher that serves its
-# holds. Pure.
+# The ordered map that holds the state: its interface, its batches, the fetcher that serves its
+# holds, and the filter of new keys. Pure.
 cc_library(
     name = "kv",
     srcs = [
         "batch.c",
+        "bloom.c",
         "fetcher.c",
+        "filter.c",
         "kv.c",
         "kv_int.h",
     ],
     hdrs = [
+        "bloom.h",
         "fetcher.h",
+        "filter.h",
         "kv.h",
     ],
     copts = TORC_CORE_COPTS,
@@ -30,6 +34,7 @@ cc_library(
         "//store/driver:__pkg__",
         "//tests/cost:__pkg__",
         "//tests/instructions:__pkg__",
+        "//tests/sim:__pkg__",
         "//tests/sim/store:__pkg__",
         "//tests/unit/store/state:__pkg__",
     ],

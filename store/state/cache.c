@@ -467,6 +467,7 @@ struct store_kv *store_cache_new(const struct base_allocator *allocator, struct 
     TORC_ASSERT(size_max >= STORE_CACHE_SIZE_MIN);
     struct cache *cache = base_alloc_zero(allocator, sizeof(*cache));
     cache->kv.table = &cache_table;
+    cache->kv.filter = below->filter;
     cache->allocator = allocator;
     cache->below = below;
     cache->seed = seed;

@@ -393,6 +393,7 @@ struct store_kv *store_gather_new(const struct base_allocator *allocator, struct
 {
     struct gather *gather = base_alloc_zero(allocator, sizeof(*gather));
     gather->kv.table = &gather_table;
+    gather->kv.filter = below->filter;
     gather->allocator = allocator;
     gather->below = below;
     gather->part = part_new(gather);

@@ -57,6 +57,8 @@ struct store_kv_table {
 /* The first member of every implementation's store, iterator and load. */
 struct store_kv {
     const struct store_kv_table *table;
+    /* The filter of new keys (store/state/filter.h) that this store is, or is in front of. NULL: none. */
+    struct store_kv *filter;
 };
 
 struct store_iterator {

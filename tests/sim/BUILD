@@ -10,6 +10,7 @@ cc_library(
     srcs = [
         "bandwidth.c",
         "caches.c",
+        "check_absent.c",
         "check_bandwidth.c",
         "check_clock.c",
         "check_codec.c",
@@ -167,6 +168,7 @@ cc_library(
         "//shard/placement",
         "//store/state:cache",
         "//store/state:gather",
+        "//store/state:kv_int",
         "//store/log",
         "//tests/sim/store:sim_device",
         "//tests/sim/store:sim_kv",

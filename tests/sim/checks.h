@@ -206,6 +206,12 @@ void check_row_read(const struct sim *sim, const struct sim_host *host, struct b
                     struct base_bytes row, struct shard_data *ret_data,
                     struct store_value *ret_value);
 
+/* check_absent.c */
+/* Returns a store in front of the host's filter of new keys that checks the filter's answers. Closing the store
+ * closes the filter too. */
+struct store_kv *check_absent_new(struct sim *sim, const struct sim_host *host,
+                                  struct store_kv *filter);
+
 /* check_sums.c */
 /* Compares the sums of a group on the host with its rows. */
 void check_sums(struct sim *sim, const struct sim_host *host, uint32_t group);

@@ -87,6 +87,8 @@ enum sim_need {
     X(lost_tails_unknown, false)   /* ... no peer could know: the node stays away. */              \
     X(state_batches_lost, true)    /* Unflushed batches of the state that a crash dropped. */      \
     X(stalls, true)                /* Decided entries had to wait for a busy state. */             \
+    X(filtered_gets, true)         /* The filter of new keys answered a get. */                    \
+    X(filter_overflows, true)                                                                      \
     X(old_copies_refused, true)                                                                    \
     X(second_inits_refused, true) /* A wiped node refused to become a second cluster. */           \
     X(levels_raised, SIM_SMOKE | SIM_OF_PAXOS)                                                     \

@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/mutant.h"
+#include "store/state/filter.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/operator.h"
@@ -65,8 +66,9 @@ static void close_state(struct sim_host *host)
 {
     store_kv_close(host->gather);
     store_kv_close(host->cache);
+    store_kv_close(host->filter);
     store_kv_close(host->fetcher);
-    host->gather = host->cache = host->fetcher = NULL;
+    host->gather = host->cache = host->filter = host->fetcher = NULL;
     host->reads_end_us = 0;
 }
 
@@ -263,6 +265,21 @@ static size_t fetch_size(const struct sim *sim)
     return sim->options.seed % 7 == 0 ? 2048 : STORE_FETCH_SIZE_MAX;
 }
 
+/* The replicas of a group have different filters of new keys: one that covers nothing, one that is full after
+ * a hundred keys, one that lacks room for some groups, and one that never fills. Their states must agree. */
+static struct store_kv *filter_new(struct sim *sim, const struct sim_host *host)
+{
+    static const struct store_filter_config configs[] = {
+        {.bloom_size = 64, .prefixes_max = 0},
+        {.bloom_size = 64, .prefixes_max = 1000},
+        {.bloom_size = 1024, .prefixes_max = 8},
+        {.bloom_size = 65536, .prefixes_max = 1000}};
+    struct store_filter_config config =
+        configs[(sim->options.seed / 5 + host->id) % (sizeof(configs) / sizeof(configs[0]))];
+    config.seed = sim->options.seed + host->id;
+    return check_absent_new(sim, host, store_filter_new(sim->allocator, host->fetcher, &config));
+}
+
 static bool keeps_row(void *context, struct base_bytes state_key)
 {
     return shard_node_keeps_row(context, state_key);
@@ -280,8 +297,8 @@ void host_start(struct sim *sim, struct sim_host *host)
     struct store_sim_kv_counters before = store_sim_kv_counters(host->kv);
     const char *text = "";
     host->fetcher = store_fetcher_new(sim->allocator, host->kv, fetch_size(sim), sim->options.seed);
-    host->cache =
-        store_cache_new(sim->allocator, host->fetcher, cache_size(sim), sim->options.seed);
+    host->filter = filter_new(sim, host);
+    host->cache = store_cache_new(sim->allocator, host->filter, cache_size(sim), sim->options.seed);
     host->gather = store_gather_new(sim->allocator, host->cache, gather_size(sim));
     enum torc_status status = shard_node_new(&config, host->recovery, host->gather, &host->pool,
                                              check_work_allocator(sim), host_now_ms(sim, host),

@@ -84,8 +84,8 @@ struct sim_host {
     struct sim_note note;
     struct store_log *log; /* NULL: down. */
     struct store_kv *kv;
-    /* In front of kv: fetcher reads kv, cache reads fetcher, gather reads cache. NULL: down. */
-    struct store_kv *fetcher, *cache, *gather;
+    /* In front of kv: each of these reads the one before it. NULL: down. */
+    struct store_kv *fetcher, *filter, *cache, *gather;
     struct shard_recovery *recovery; /* Only while it starts. */
     struct sim_job next_job, current_job;
     bool storing;                 /* The storage thread works on current_job. */

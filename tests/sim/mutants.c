@@ -70,7 +70,8 @@ static const struct known_bug known_in_raft[] = {
 
 /* All checkers but `setup`, which reports mistakes of the simulator itself. */
 static const char all_checkers[] =
-    "agreement amnesiac answers assertion ballots bandwidth birth bounds chosen clock codec copies "
+    "absent agreement amnesiac answers assertion ballots bandwidth birth bounds chosen clock codec "
+    "copies "
     "counters "
     "coverage credit deadline delivery durable effects expiry handover idle lease library "
     "linearizability liveness log map members order own ownership promises reads recovery resp "

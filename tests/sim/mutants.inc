@@ -148,6 +148,10 @@
 {"SEVERAL_KEYS_ONE_BY_ONE", ATOMIC, 34},
 {"DATABASE_IGNORED", ATOMIC, 2},
 
+/* The filter of new keys. */
+{"FILTER_MISSES_INDEX", "absent", 1},
+{"FILTER_KEEPS_COVER", "absent", 1},
+
 /* Collections. The seeds are those of runs with --collections. A damaged collection answers an error, which
  * `resp` notices. */
 {"FETCH_MISSES_WRITE", "agreement sums reads own expiry " EFFECTS, 44},

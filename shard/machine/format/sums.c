@@ -50,6 +50,12 @@ struct shard_sums {
     size_t segment_used;
     struct shard_sum loaded; /* The rows that shard_sums_load has read. */
     bool has_mismatch;
+    /* The rows of the index before those of garbage. Only known if the index has been empty since the load. */
+    bool knows_expiries;
+    uint64_t expiry_count;
+    bool lists_emptied; /* `emptied` has all parts for the next shard_sums_take_emptied. */
+    uint32_t *emptied;
+    size_t emptied_count, emptied_capacity;
 };
 
 /* ---- Rows and parts ---- */
@@ -271,6 +277,7 @@ void shard_sums_free(struct shard_sums *sums)
         base_free(sums->allocator, sums->pages[page], sizeof(struct page));
     base_free(sums->allocator, sums->pages, sums->page_count * sizeof(struct page *));
     base_free(sums->allocator, sums->head, sums->head_size);
+    base_array_free(sums->allocator, sums->emptied, &sums->emptied_capacity, sizeof(uint32_t));
     base_free(sums->allocator, sums, sizeof(*sums));
 }
 
@@ -364,12 +371,57 @@ void shard_sums_expect(const struct shard_sums *sums, uint32_t vnode)
     __builtin_prefetch(&page->is_changed);
 }
 
+static void emptied_add(struct shard_sums *sums, uint32_t part)
+{
+    /* With so long a list, a look at all parts costs no more. */
+    sums->lists_emptied &= sums->emptied_count < shard_part_count(sums->vnode_bits);
+    if (!sums->lists_emptied)
+        return;
+    sums->emptied = base_array_reserve(sums->allocator, sums->emptied, &sums->emptied_capacity,
+                                       sums->emptied_count + 1, sizeof(uint32_t));
+    sums->emptied[sums->emptied_count++] = part;
+}
+
+bool shard_sums_show_no_expiries(const struct shard_sums *sums)
+{
+    return sums->knows_expiries && sums->expiry_count == 0;
+}
+
+/* Call it before the change is added. Returns true if the last row of an expiry goes. */
+static bool expiries_change(struct shard_sums *sums, struct base_bytes key, struct shard_sum change)
+{
+    if (shard_sums_of_part(sums, SHARD_PART_INDEX).rows == 0) {
+        sums->knows_expiries = true;
+        sums->expiry_count = 0;
+    }
+    if (key.size >= SHARD_KEY_INDEX_SIZE &&
+        base_get_be64(key.data + SHARD_KEY_SPACE_SIZE) >= SHARD_GARBAGE_MS)
+        return false;
+    sums->expiry_count += change.rows;
+    return shard_sums_show_no_expiries(sums);
+}
+
+struct shard_emptied_parts shard_sums_take_emptied(struct shard_sums *sums)
+{
+    struct shard_emptied_parts emptied = {.may_be_any = true};
+    if (sums->lists_emptied)
+        emptied =
+            (struct shard_emptied_parts){.parts = sums->emptied, .count = sums->emptied_count};
+    sums->lists_emptied = true;
+    sums->emptied_count = 0;
+    return emptied;
+}
+
 void shard_sums_change(struct shard_sums *sums, struct store_batch *batch, struct base_bytes key,
                        struct shard_sum change)
 {
     uint8_t segment_key[PAGE_KEY_SIZE];
     uint32_t part = shard_part_of(key, sums->vnode_bits);
+    if (part == SHARD_PART_INDEX && expiries_change(sums, key, change))
+        emptied_add(sums, part);
     part_change(sums, part, change);
+    if (change.rows > INT64_MAX && shard_sums_of_part(sums, part).rows == 0) /* Fewer rows. */
+        emptied_add(sums, part);
     /* A segment always has its full size: a batch would need new memory for a value that grows. */
     if (sums->segment_used == 0)
         memset(sums->segment, 0xFF, SEGMENT_SIZE);

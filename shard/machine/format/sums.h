@@ -103,6 +103,18 @@ void shard_sums_expect(const struct shard_sums *sums, uint32_t vnode);
 void shard_sums_change(struct shard_sums *sums, struct store_batch *batch, struct base_bytes key,
                        struct shard_sum change);
 
+struct shard_emptied_parts {
+    const uint32_t
+        *parts; /* Valid until the next change. A part may be listed twice, or have rows again. */
+    size_t count;
+    bool may_be_any; /* Nothing is listed: this is the first call, or there were too many. */
+};
+/* Returns the parts that have lost their last row since the last call. The index is also listed when only
+ * rows of garbage are left in it. */
+struct shard_emptied_parts shard_sums_take_emptied(struct shard_sums *sums);
+/* Returns true if the index is known to have no row before SHARD_GARBAGE_MS. */
+bool shard_sums_show_no_expiries(const struct shard_sums *sums);
+
 /* Notes that stored rows differ from these sums. The note is only in memory. */
 void shard_sums_note_mismatch(struct shard_sums *sums);
 bool shard_sums_have_mismatch(const struct shard_sums *sums);

@@ -44,5 +44,8 @@ sh_test(
 
 exports_files(
     ["servers.py"],
-    visibility = ["//tests/cluster/functions:__pkg__"],
+    visibility = [
+        "//tests/cluster/functions:__pkg__",
+        "//tests/cluster/new_keys:__pkg__",
+    ],
 )

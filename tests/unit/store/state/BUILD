@@ -11,6 +11,14 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "bloom_test",
+    deps = [
+        "//store/state:kv",
+        "//tests/lib:counting",
+    ],
+)
+
+torc_unit_test(
     name = "cache_test",
     deps = [
         "//store/state:cache",
@@ -37,6 +45,18 @@ torc_purity_test(
 torc_unit_test(
     name = "fetcher_test",
     deps = [
+        "//store/state:kv",
+        "//tests/lib:counting",
+        "//tests/lib:kv_trace",
+        "//tests/sim/store:sim_kv",
+    ],
+)
+
+torc_unit_test(
+    name = "filter_test",
+    deps = [
+        "//store/state:cache",
+        "//store/state:gather",
         "//store/state:kv",
         "//tests/lib:counting",
         "//tests/lib:kv_trace",

@@ -1,0 +1,18 @@
+/*
+ * shard/node/state_facts -- takes from the driver how often the state's store has asked RocksDB, and how
+ * often its filter of new keys has spared that. Only the status and the metrics use these facts.
+ */
+#ifndef TORC_SHARD_NODE_STATE_FACTS_H
+#define TORC_SHARD_NODE_STATE_FACTS_H
+
+#include <stdint.h>
+
+#include "store/state/filter.h"
+
+struct shard_node;
+
+/* The driver tells this about once a second. `gets`: those of RocksDB, since the process started. */
+void shard_node_state_facts(struct shard_node *node, uint64_t gets,
+                            struct store_filter_stats filter);
+
+#endif /* TORC_SHARD_NODE_STATE_FACTS_H */

@@ -1,6 +1,8 @@
 """./dev bench --bulk: one connection loads many keys, as `redis-cli --pipe` does.
 
 The client sends without waiting for replies. torc-load cannot do that, since its clients wait after each round.
+The first load fills an empty cluster. The second adds further new keys after a restart, when the nodes' filters of
+new keys no longer cover the vnodes.
 """
 
 import argparse
@@ -14,28 +16,30 @@ from collections.abc import Iterator
 
 import outputs
 from filled import KEY_SIZE, Found, bar_table, judged, say
-from processes import Failure, cpu_seconds
-from servers import Torc
+from processes import Failure, cpu_seconds, run
+from servers import ADMIN, Torc
 
 VALUE_SIZE, KEYS_PER_WRITE = 1000, 256
 POOL_SIZE = 16 << 20  # Values are parts of so many random bytes, so they do not compress.
 SILENCE_SECONDS_MAX = 60
-AIM_MB_S = 50
+AIM_MB_S, GETS_MAX = 50, 0.1
+COUNTERS_SECONDS = 2  # Followers catch up, and nodes renew their counters once per second.
 OK = b"+OK\r\n"
 
 
-def commands(count: int) -> Iterator[bytes]:
-    """Yields the SETs of `count` keys, many at a time."""
+def commands(count: int, start: int = 0) -> Iterator[bytes]:
+    """Yields the SETs of `count` keys from the number `start` on, many at a time."""
     pool = random.Random(1).randbytes(POOL_SIZE + VALUE_SIZE)
     form = b"*3\r\n$3\r\nSET\r\n$%d\r\nkey%%0%dd\r\n$%d\r\n%%b\r\n" % (KEY_SIZE, KEY_SIZE - 3, VALUE_SIZE)
-    for first in range(0, count, KEYS_PER_WRITE):
-        places = ((key, key * VALUE_SIZE % POOL_SIZE) for key in range(first, min(first + KEYS_PER_WRITE, count)))
+    end = start + count
+    for first in range(start, end, KEYS_PER_WRITE):
+        places = ((key, key * VALUE_SIZE % POOL_SIZE) for key in range(first, min(first + KEYS_PER_WRITE, end)))
         yield b"".join([form % (key, pool[at : at + VALUE_SIZE]) for key, at in places])
 
 
-def send(connection: socket.socket, count: int) -> None:
+def send(connection: socket.socket, count: int, start: int) -> None:
     with contextlib.suppress(OSError):  # The reader reports a connection that fails.
-        for part in commands(count):
+        for part in commands(count, start):
             connection.sendall(part)
 
 
@@ -49,16 +53,31 @@ def read_replies(connection: socket.socket, count: int) -> None:
                 raise Failure(f"the load failed after about {first:,} keys: {why}")
 
 
-def load(port: int, count: int) -> float:
+def load(port: int, count: int, start: int = 0) -> float:
     """Returns the seconds until the last of `count` SETs was acknowledged."""
     try:
         with socket.create_connection(("127.0.0.1", port), SILENCE_SECONDS_MAX) as connection:
             began = time.monotonic()
-            threading.Thread(target=send, args=(connection, count), daemon=True).start()
+            threading.Thread(target=send, args=(connection, count, start), daemon=True).start()
             read_replies(connection, count)
             return time.monotonic() - began
     except OSError as error:
         raise Failure(f"the connection to port {port} failed: {error}") from None
+
+
+def state_gets(torc: Torc) -> int:
+    time.sleep(COUNTERS_SECONDS)
+    nodes = json.loads(run([ADMIN, "status", "--json", "--dir", torc.folder]))["nodes"]
+    return sum(node["state_gets"] for node in nodes)
+
+
+def measured(torc: Torc, count: int, start: int) -> Found:
+    pids, gets = torc.pids(), state_gets(torc)
+    cpu = cpu_seconds(pids)
+    seconds = load(torc.port, count, start)
+    cpu = cpu_seconds(pids) - cpu
+    return {"mb_s": count * (KEY_SIZE + VALUE_SIZE) / 1e6 / seconds, "cpu_us": cpu / count * 1e6,
+            "processors": cpu / seconds, "gets": (state_gets(torc) - gets) / count}
 
 
 def run_bulk(options: argparse.Namespace, folder: str, machine: Found) -> bool:
@@ -67,16 +86,23 @@ def run_bulk(options: argparse.Namespace, folder: str, machine: Found) -> bool:
     try:
         torc.start()
         say(f"one connection loads {options.keys:,} keys of {KEY_SIZE} + {VALUE_SIZE} bytes")
-        pids = torc.pids()
-        cpu = cpu_seconds(pids)
-        seconds = load(torc.port, options.keys)
-        cpu = cpu_seconds(pids) - cpu
+        first = measured(torc, options.keys, 0)
+        torc.settle()
+        torc.stop()
+        torc.start()
+        torc.settle()
+        say("after a restart of all nodes, it loads as many new keys again")
+        later = measured(torc, options.keys, options.keys)
     finally:
         torc.stop()
     bars = judged([
-        ("MB of keys and values a second", ">=", AIM_MB_S, options.keys * (KEY_SIZE + VALUE_SIZE) / 1e6 / seconds),
-        ("server CPU for a key, µs", None, None, cpu / options.keys * 1e6),
-        ("processors that the servers kept busy", None, None, cpu / seconds),
+        ("MB of keys and values a second", ">=", AIM_MB_S, first["mb_s"]),
+        ("server CPU for a key, µs", None, None, first["cpu_us"]),
+        ("processors that the servers kept busy", None, None, first["processors"]),
+        ("gets of RocksDB for a key", "<=", GETS_MAX, first["gets"]),
+        ("after a restart: MB of keys and values a second", None, None, later["mb_s"]),
+        ("after a restart: server CPU for a key, µs", None, None, later["cpu_us"]),
+        ("after a restart: gets of RocksDB for a key", None, None, later["gets"]),
     ])
     say(bar_table(bars))
     report = {"machine": machine, "settings": {"keys": options.keys, "value": VALUE_SIZE}, "bars": bars}

@@ -47,7 +47,7 @@ if ((long)); then
         --test_env=TORC_DIFFER_COMMANDS=2000000 --test_env=TORC_TEST_LONG=1)
 fi
 # Builds with sanitizers may run beside tests, so they get only idle time. Bazel gives each compiler a session of its own.
-sanitizer_flags=(--symlink_prefix=/ --{copt,linkopt}={-wrapper,"$PWD/tools/idle.sh"})
+sanitizer_flags=(--symlink_prefix=/ --copt=-wrapper --copt="$PWD/tools/idle.sh" --linkopt=-wrapper --linkopt="$PWD/tools/idle.sh")
 output_base=$(bazel info output_base 2>/dev/null) || fail "bazel does not start: $(bazel info 2>&1 | tail -5)"
 
 # in_base NAME COMMAND... -- runs Bazel with an output base for this configuration. `plain` is the

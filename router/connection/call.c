@@ -177,6 +177,7 @@ void router_call_finish(struct router *router, struct router_call *call)
     if (timed_out && connection->is_gone && connection->state == ROUTER_CONNECTION_OPEN)
         connection->state = ROUTER_CONNECTION_CLOSING;
     call->finished = true;
+    connection->commands_size -= call->command_size;
     if (call->drops_reply)
         base_builder_clear(&call->out);
     router_call_held(call);

@@ -344,7 +344,7 @@ static void check_connection(const struct router *router,
                              const struct router_connection *connection)
 {
     uint32_t count = 0;
-    size_t held_size = 0;
+    size_t held_size = 0, commands_size = 0;
     const struct router_call *last = NULL;
     for (const struct router_call *call = connection->first_call; call != NULL; call = call->next) {
         TORC_ASSERT(call->connection == connection);
@@ -353,10 +353,12 @@ static void check_connection(const struct router *router,
         last = call;
         count++;
         held_size += call->held_size;
+        commands_size += call->finished ? 0 : call->command_size;
     }
     TORC_ASSERT(connection->last_call == last);
     TORC_ASSERT(connection->call_count == count);
     TORC_ASSERT(connection->held_size == held_size);
+    TORC_ASSERT(connection->commands_size == commands_size);
     /* One more for the reply to a protocol error. */
     TORC_ASSERT(count <= router->config.client_inflight_max + 1);
     TORC_ASSERT(connection->first_call == NULL || !connection->first_call->finished);

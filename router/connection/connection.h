@@ -154,8 +154,9 @@ struct router_connection {
 
     struct router_call *first_call, *last_call; /* In the order of their commands. */
     uint32_t call_count;
-    size_t counted_size; /* Its part of router->clients_size. */
-    size_t driver_size;  /* router_connection_holds. */
+    size_t commands_size; /* The sum of command_size over its calls that have not finished. */
+    size_t counted_size;  /* Its part of router->clients_size. */
+    size_t driver_size;   /* router_connection_holds. */
 
     /* The idle timeout: idle.c. */
     uint64_t served_us; /* When the client last read replies, or was seen waiting for some. */

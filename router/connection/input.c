@@ -12,6 +12,13 @@
 enum {
     /* Bytes of a command that must have arrived before memory for the rest is allocated. */
     ROOM_FROM = 16 * 1024,
+    /* Bytes of one client's commands and expected replies that may be under way. A leader queues no more
+     * writes than that. Further bytes would only wait in the router, in memory that is new to the process
+     * and has left the processor's caches when it is used. */
+    UNDER_WAY_SIZE_MAX = 4 << 20,
+    /* So many calls may pass that size: large values should keep several shards busy, and nothing is known
+     * of a new client's replies. */
+    CALLS_MIN = 16,
 };
 
 /* Whether the calls under way will probably have so large replies that the next command should
@@ -26,13 +33,21 @@ static bool expects_large_replies(const struct router *router,
            (connection->call_count + 1) * connection->reply_size_mean > size_max;
 }
 
+/* Only nodes end this wait. So a client that reads no replies while it writes is not stuck by it. */
+static bool has_enough_under_way(const struct router_connection *connection)
+{
+    return connection->call_count >= CALLS_MIN &&
+           connection->commands_size + connection->call_count * connection->reply_size_mean >=
+               UNDER_WAY_SIZE_MAX;
+}
+
 bool router_input_may_run(const struct router *router, const struct router_connection *connection)
 {
     return connection->state == ROUTER_CONNECTION_OPEN && connection->wait == ROUTER_WAIT_NOTHING &&
            !router_runs_alone(connection) && !router->draining &&
            !(connection->is_gone && connection->resumes) &&
            connection->call_count < router->config.client_inflight_max &&
-           !expects_large_replies(router, connection) &&
+           !expects_large_replies(router, connection) && !has_enough_under_way(connection) &&
            (router_unread_size(connection) <= router->config.client_output_pause ||
             router_unread_has_room(router, connection));
 }
@@ -52,6 +67,16 @@ static void protocol_error(struct router *router, struct router_connection *conn
                              base_builder_bytes(&router->scratch));
     router->stats.errors++;
     connection->state = ROUTER_CONNECTION_CLOSING;
+}
+
+/* Counts a command that has just begun, if it has made a call that is still under way. */
+static void command_count(struct router_connection *connection, size_t size)
+{
+    struct router_call *call = connection->last_call;
+    if (call == NULL || call->finished || call->command_size != 0)
+        return;
+    call->command_size = size;
+    connection->commands_size += size;
 }
 
 /* Runs commands from the beginning of `input` until one has to wait. Returns how many bytes they
@@ -85,6 +110,7 @@ static size_t commands_run(struct router *router, struct router_connection *conn
         if (connection->waiting_us != 0 && connection->first_call == NULL)
             router_departure_note_progress(router, connection);
         connection->waiting_us = 0;
+        command_count(connection, used);
         at += used;
     }
     return at;

@@ -28,6 +28,56 @@ Test(input, expected_replies_are_bounded)
     cr_assert_eq(first_calls(8 << 20), 4);
 }
 
+/* A router without nodes, whose client has had replies of this size. */
+static struct router *roomy_router(struct counting *counting, size_t reply_size, uint32_t *client)
+{
+    struct router_config config = small_config();
+    config.client_inflight_max = config.courier.inflight_max = 4096;
+    config.courier.inflight_size_max = config.clients_size_max = 256 << 20;
+    config.client_output_max = config.client_output_pause = 1 << 20;
+    struct router *router = router_new(counting_init(counting), &config, 1);
+    *client = small_open(router);
+    router_connection_at(router, *client)->reply_size_mean = reply_size;
+    return router;
+}
+
+Test(input, a_pipeline_has_4_mib_of_replies_under_way)
+{
+    struct counting counting;
+    uint32_t client;
+    struct router *router = roomy_router(&counting, 32 << 10, &client);
+    for (int i = 0; i < 1000; i++)
+        small_send(router, client, "GET a\r\n");
+    cr_assert_eq(router_courier_inflight(router_courier(router)), 128);
+    router_free(router);
+    counting_fini(&counting);
+}
+
+/* The client reads nothing, and the calls end at their deadlines. Each time the next 4 MiB begin. */
+Test(input, a_pipeline_has_4_mib_of_commands_under_way)
+{
+    enum { SIZE = 32 << 10, COUNT = 300 };
+    static char command[SIZE + 64] = "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$32768\r\n";
+    static const size_t begun[] = {128, 256, COUNT};
+    struct counting counting;
+    struct router_ready ready;
+    uint32_t client;
+    struct router *router = roomy_router(&counting, 0 /* bytes of a reply */, &client);
+    memcpy((char *)memset(command + strlen(command), 'v', SIZE) + SIZE, "\r\n", 3);
+    for (int i = 0; i < COUNT; i++)
+        small_send(router, client, command);
+    for (uint64_t round = 0; round < 3; round++) {
+        for (int turn = 0; turn < COUNT; turn++) {
+            router_turn(router, 1 + round * 2000000, 1);
+            router_ready(router, &ready);
+        }
+        router_check(router);
+        cr_assert_eq(router->stats.commands, begun[round]);
+    }
+    router_free(router);
+    counting_fini(&counting);
+}
+
 /* Without a map no command can end. */
 Test(input, a_client_is_paused_when_its_commands_wait)
 {

@@ -34,6 +34,7 @@ static struct right right_of(enum wire_type type, const ProtobufCMessage *body)
         return (struct right){CLIENT | READER | ROUTER | VIEWER | ADMIN, "read the cluster map"};
     case WIRE_TYPE_HELLO:
     case WIRE_TYPE_REQUEST:
+    case WIRE_TYPE_REQUESTS:
         return (struct right){CLIENT | READER | ROUTER | ADMIN, "read or write data"};
     case WIRE_TYPE_RELAY:
         return (struct right){ROUTER | ADMIN, "publish or subscribe"};

@@ -7,6 +7,7 @@ package(default_visibility = ["//visibility:private"])
 exports_files(
     [
         "body.c",
+        "bundle.c",
         "changes.c",
         "cover.c",
         "envelope.c",
@@ -88,11 +89,17 @@ cc_library(
     deps = ["//base"],
 )
 
-# The bodies, unpacked into an arena. Pure.
+# The bodies, unpacked into an arena, and bundles of them. Pure.
 cc_library(
     name = "body",
-    srcs = ["body.c"],
-    hdrs = ["body.h"],
+    srcs = [
+        "body.c",
+        "bundle.c",
+    ],
+    hdrs = [
+        "body.h",
+        "bundle.h",
+    ],
     copts = TORC_CORE_COPTS,
     visibility = [":users"],
     deps = [

@@ -156,6 +156,10 @@ const ProtobufCMessageDescriptor *wire_body_descriptor(enum wire_type type)
         return &torc__wire__recover_reply__descriptor;
     case WIRE_TYPE_BEACON:
         return &torc__wire__beacon__descriptor;
+    case WIRE_TYPE_REQUESTS:
+        return &torc__wire__requests__descriptor;
+    case WIRE_TYPE_REPLIES:
+        return &torc__wire__replies__descriptor;
     }
     TORC_ASSERT(!"a message type without a body");
     return NULL;

@@ -173,6 +173,10 @@ const char *wire_type_name(enum wire_type type)
         return "recover_reply";
     case WIRE_TYPE_BEACON:
         return "beacon";
+    case WIRE_TYPE_REQUESTS:
+        return "requests";
+    case WIRE_TYPE_REPLIES:
+        return "replies";
     }
     return "unknown";
 }

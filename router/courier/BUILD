@@ -12,6 +12,7 @@ cc_library(
     name = "courier",
     srcs = glob(["*.c"]) + [
         "courier_int.h",
+        "outbox.h",
         "withdraw.h",
     ],
     hdrs = [

@@ -6,6 +6,8 @@
 #include "router/courier/withdraw.h"
 #include "base/search.h"
 #include "router/courier/courier_int.h"
+#include "router/courier/outbox.h"
+#include "wire/bundle.h"
 
 enum {
     ARENA_SIZE_MAX = 64 << 20, /* For one decoded message. A map of 65,536 vnodes fits. */
@@ -73,6 +75,7 @@ void router_courier_free(struct router_courier *courier)
     base_array_free(allocator, courier->peers, &courier->peer_capacity, sizeof(*courier->peers));
     base_array_free(allocator, courier->messages, &courier->message_capacity,
                     sizeof(*courier->messages));
+    base_array_free(allocator, courier->parts, &courier->part_capacity, sizeof(*courier->parts));
     base_hash_table_fini(&courier->by_number);
     base_hash_table_fini(&courier->by_key);
     base_builder_fini(&courier->bodies);
@@ -83,12 +86,6 @@ void router_courier_free(struct router_courier *courier)
     router_map_free(courier->first_map);
     router_map_free(courier->map);
     base_free(allocator, courier, sizeof(*courier));
-}
-
-void router_courier_wake(struct router_courier *courier, uint64_t at_us)
-{
-    if (at_us < courier->wake_at_us)
-        courier->wake_at_us = at_us;
 }
 
 const char *router_courier_warning(struct router_courier *courier)
@@ -120,12 +117,6 @@ void router_courier_turn(struct router_courier *courier, uint64_t now_us)
                                           courier->choice.stopped || courier->users.holds_map))
         router_request_fail(courier, courier->deadlines[0]);
     router_courier_adopt_first_map(courier);
-}
-
-bool router_courier_knows_access(const struct router_courier *courier)
-{
-    return courier->users.heard_version > 0 ||
-           (courier->map != NULL && courier->map->access_version > 0);
 }
 
 uint64_t router_courier_now_us(const struct router_courier *courier)
@@ -172,6 +163,7 @@ uint32_t router_courier_peer(struct router_courier *courier, const char *address
     TORC_ASSERT(size <= ROUTER_ADDRESS_SIZE_MAX);
     courier->peers = base_array_reserve(courier->allocator, courier->peers, &courier->peer_capacity,
                                         courier->peer_count + 1, sizeof(*courier->peers));
+    courier->peers[courier->peer_count] = (struct router_peer){0};
     memcpy(courier->peers[courier->peer_count].address, address, size);
     return (uint32_t)courier->peer_count++;
 }
@@ -426,6 +418,37 @@ void router_courier_large(struct router_courier *courier, size_t size)
         courier->turn_large += size;
 }
 
+static void welcome_take(struct router_courier *courier, const struct wire_envelope *envelope,
+                         const Torc__Wire__Welcome *welcome)
+{
+    router_courier_map_version(courier, envelope->node, welcome->map_version);
+    struct router_group *group = router_courier_group(courier, welcome->group);
+    if (group != NULL)
+        router_group_welcome(courier, group, envelope, welcome);
+    else
+        courier->counters.messages_rejected++;
+}
+
+static void replies_take(struct router_courier *courier, const struct wire_envelope *envelope,
+                         const ProtobufCMessage *body)
+{
+    struct wire_bundle bundle;
+    if (wire_bundle_read(envelope, body, &bundle) != TORC_OK) {
+        courier->counters.messages_rejected++;
+        return;
+    }
+    struct wire_envelope part = *envelope;
+    const Torc__Wire__Reply *reply;
+    while ((reply = wire_bundle_next_reply(&bundle, &part.payload)) != NULL) {
+        router_courier_map_version(courier, envelope->node, reply->map_version);
+        struct router_group *group = router_courier_group(courier, reply->group);
+        if (group != NULL)
+            router_group_reply(courier, group, &part, reply);
+        else
+            courier->counters.messages_rejected++;
+    }
+}
+
 void router_courier_receive(struct router_courier *courier, const struct wire_envelope *envelope)
 {
     const ProtobufCMessage *body;
@@ -443,25 +466,16 @@ void router_courier_receive(struct router_courier *courier, const struct wire_en
     }
     if (router_users_receive(courier, envelope, body))
         return;
-    struct router_group *group = NULL;
     if (envelope->type == WIRE_TYPE_MAP) {
         map_reply_take(courier, (const Torc__Wire__MapReply *)body, known);
         router_courier_adopt_first_map(courier);
     } else if (envelope->type == WIRE_TYPE_WELCOME) {
-        const Torc__Wire__Welcome *welcome = (const Torc__Wire__Welcome *)body;
-        router_courier_map_version(courier, envelope->node, welcome->map_version);
-        group = router_courier_group(courier, welcome->group);
-        if (group != NULL)
-            router_group_welcome(courier, group, envelope, welcome);
-    } else if (envelope->type == WIRE_TYPE_REPLY) {
-        const Torc__Wire__Reply *reply = (const Torc__Wire__Reply *)body;
-        router_courier_map_version(courier, envelope->node, reply->map_version);
-        group = router_courier_group(courier, reply->group);
-        if (group != NULL)
-            router_group_reply(courier, group, envelope, reply);
-    }
-    if (group == NULL && envelope->type != WIRE_TYPE_MAP)
+        welcome_take(courier, envelope, (const Torc__Wire__Welcome *)body);
+    } else if (wire_type_has_replies(envelope->type)) {
+        replies_take(courier, envelope, body);
+    } else {
         courier->counters.messages_rejected++;
+    }
 }
 
 void router_courier_peer_lost(struct router_courier *courier, uint32_t peer)
@@ -471,23 +485,6 @@ void router_courier_peer_lost(struct router_courier *courier, uint32_t peer)
 }
 
 /* ---- Sending ---- */
-
-struct router_message *router_courier_send(struct router_courier *courier, uint32_t peer,
-                                           uint32_t node, enum wire_type type,
-                                           const ProtobufCMessage *body)
-{
-    TORC_ASSERT(peer < courier->peer_count);
-    size_t size = protobuf_c_message_get_packed_size(body);
-    size_t packed = protobuf_c_message_pack(body, base_builder_grow(&courier->bodies, size));
-    TORC_ASSERT(packed == size);
-    courier->messages =
-        base_array_reserve(courier->allocator, courier->messages, &courier->message_capacity,
-                           courier->message_count + 1, sizeof(*courier->messages));
-    struct router_message *message = &courier->messages[courier->message_count++];
-    *message = (struct router_message){.peer = peer, .node = node, .type = type};
-    message->body.size = size;
-    return message;
-}
 
 static void map_request_send(struct router_courier *courier, uint32_t peer, uint32_t node)
 {
@@ -553,24 +550,6 @@ static void map_turn(struct router_courier *courier)
     router_courier_wake(courier, courier->map_at_us);
 }
 
-/* Sets the pointers of the messages, now that the buffers do not grow any more. Bodies and payloads
- * are in the order of the messages. */
-static void messages_set_pointers(struct router_courier *courier)
-{
-    size_t body = 0, payload = 0;
-    for (size_t i = 0; i < courier->message_count; i++) {
-        struct router_message *message = &courier->messages[i];
-        message->body.data = courier->bodies.data + body;
-        body += message->body.size;
-        if (message->payload.size == 0 || message->payload.data != NULL)
-            continue; /* No payload, or the bytes of a large request. */
-        message->payload.data = courier->payloads.data + payload;
-        payload += message->payload.size;
-    }
-    TORC_ASSERT(body == courier->bodies.size);
-    TORC_ASSERT(payload == courier->payloads.size);
-}
-
 size_t router_courier_messages(struct router_courier *courier,
                                const struct router_message **ret_messages)
 {
@@ -596,7 +575,7 @@ size_t router_courier_messages(struct router_courier *courier,
                           courier->groups[(courier->group_first + i) % courier->group_count]);
     /* In the next turn, another group may be the first to send a large request. */
     courier->group_first += courier->turn_large > 0;
-    messages_set_pointers(courier);
+    router_outbox_finish(courier);
     *ret_messages = courier->messages;
     return courier->message_count;
 }

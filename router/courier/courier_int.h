@@ -1,6 +1,6 @@
 /*
  * router/courier/courier_int -- the state of a courier, shared by its files: requests (request.c,
- * deadlines.c), groups and their leaders (group.c), and the whole with its map (courier.c).
+ * deadlines.c), groups and their leaders (group.c), messages (outbox.c), and the whole with its map (courier.c).
  */
 #ifndef TORC_ROUTER_COURIER_COURIER_INT_H
 #define TORC_ROUTER_COURIER_COURIER_INT_H
@@ -89,6 +89,12 @@ struct router_request {
     struct router_request *held;
 };
 
+/* A large request has a message of its own, and its payload is not copied. */
+static inline bool router_request_is_large(const struct router_request *request)
+{
+    return request->bytes.size > ROUTER_LARGE_MIN;
+}
+
 struct router_request_list {
     struct router_request *first, *last;
     size_t count;
@@ -161,8 +167,26 @@ struct router_group {
 
 /* ---- The whole ---- */
 
+/* Requests that go to the leader of their group in this turn. They follow each other in group->sent. */
+struct router_part {
+    struct router_group *group;
+    const struct router_request *first;
+    uint64_t sequence; /* That of the first request. */
+    uint32_t count;
+    size_t size; /* Bytes of the requests. */
+    size_t next; /* The index of the next part in its outbox. */
+};
+
+/* The next message with requests to a peer. All zero outside of router_courier_messages. */
+struct router_outbox {
+    size_t first, last, part_count; /* The first two are indexes of courier->parts. */
+    size_t size;                    /* Bytes of the requests. */
+    uint32_t node, incarnation;
+};
+
 struct router_peer {
     char address[ROUTER_ADDRESS_SIZE_MAX];
+    struct router_outbox outbox;
 };
 
 /* The users, and the change under way: users.c. */
@@ -241,6 +265,8 @@ struct router_courier {
     size_t turn_large;
     bool large_delayed;
     size_t group_first; /* Modulo group_count: the group that sends first in this turn. */
+    struct router_part *parts;
+    size_t part_count, part_capacity;
     struct router_message *messages;
     size_t message_count, message_capacity;
     struct router_courier_counters counters;
@@ -358,13 +384,7 @@ void router_group_peer_lost(struct router_courier *courier, struct router_group 
 /* Sends all that can be sent now, and lowers courier->wake_at_us to the time when more can be. */
 void router_group_turn(struct router_courier *courier, struct router_group *group);
 
-/* courier.c */
-struct router_group *router_courier_group(const struct router_courier *courier, uint32_t id);
-/* Returns the number of the peer with this address. Adds the peer if it is new. */
-uint32_t router_courier_peer(struct router_courier *courier, const char *address);
-/* Does the same for the address at which a node of the map is reached. */
-uint32_t router_courier_node_peer(struct router_courier *courier,
-                                  const struct cluster_map_node *node);
+/* outbox.c */
 /* The next turn has to come at this time or earlier. */
 void router_courier_wake(struct router_courier *courier, uint64_t at_us);
 /* Adds a message with this body. The caller sets the size of its payload, which is the end of
@@ -372,6 +392,14 @@ void router_courier_wake(struct router_courier *courier, uint64_t at_us);
 struct router_message *router_courier_send(struct router_courier *courier, uint32_t peer,
                                            uint32_t node, enum wire_type type,
                                            const ProtobufCMessage *body);
+
+/* courier.c */
+struct router_group *router_courier_group(const struct router_courier *courier, uint32_t id);
+/* Returns the number of the peer with this address. Adds the peer if it is new. */
+uint32_t router_courier_peer(struct router_courier *courier, const char *address);
+/* Does the same for the address at which a node of the map is reached. */
+uint32_t router_courier_node_peer(struct router_courier *courier,
+                                  const struct cluster_map_node *node);
 /* Counts bytes that are copied in this turn. If they are many, large requests wait for the next. */
 void router_courier_large(struct router_courier *courier, size_t size);
 /* Moves waiting requests whose keys the group no longer owns to the new owners. */

@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/hlc.h"
 #include "base/mutant.h"
+#include "router/courier/outbox.h"
 
 enum {
     PROBE_ROUNDS_PER_STEP = 8, /* After so many rounds the pause between them grows by probe_ms. */
@@ -625,6 +626,8 @@ static void hello_send(struct router_courier *courier, struct router_group *grou
     replica->hello_wanted = false;
     replica->hello_at_us = courier->now_us;
     courier->counters.probes++;
+    /* The node takes requests for lost that a HELLO has overtaken. */
+    router_outbox_flush(courier, replica->peer);
     router_courier_send(courier, replica->peer, replica->node, WIRE_TYPE_HELLO, &hello.base);
 }
 
@@ -667,12 +670,6 @@ static uint64_t last_time(const struct router_courier *courier, const struct rou
     return base_hlc_from_ms((now_ms > 0 ? (uint64_t)now_ms : 0) + left_ms);
 }
 
-/* A large request has a message of its own, and its payload is not copied. */
-static bool is_large(const struct router_request *request)
-{
-    return request->bytes.size > ROUTER_LARGE_MIN;
-}
-
 static void request_send(struct router_courier *courier, struct router_group *group,
                          struct router_request *request)
 {
@@ -692,41 +689,30 @@ static void request_send(struct router_courier *courier, struct router_group *gr
     if (group->sent.count == 0)
         group->silent_since_us = courier->now_us;
     router_request_list_append(&group->sent, request);
-    if (!is_large(request))
-        base_builder_append(&courier->payloads, base_builder_bytes(&request->bytes));
     leader->sequence++;
     courier->counters.copies++;
 }
 
-/* Sends as many waiting requests in one message as the credit and the message's size allow. */
-static void message_send(struct router_courier *courier, struct router_group *group)
+/* Sends as many waiting requests together as the credit and the size of a message allow. */
+static void part_send(struct router_courier *courier, struct router_group *group)
 {
-    struct router_replica *leader = &group->replicas[group->leader];
-    Torc__Wire__Request head = TORC__WIRE__REQUEST__INIT;
-    size_t start = courier->payloads.size;
-    head.group = group->id;
-    head.knows_access = router_courier_knows_access(courier);
-    head.sequence = leader->sequence + 1;
-    struct base_bytes large = {NULL, 0};
-    while (large.data == NULL && group->waiting.first != NULL &&
+    const struct router_replica *leader = &group->replicas[group->leader];
+    struct router_part part = {
+        .group = group, .first = group->waiting.first, .sequence = leader->sequence + 1};
+    bool is_large = router_request_is_large(part.first);
+    while (group->waiting.first != NULL &&
            (leader->sequence < leader->credit || TORC_MUTANT(CREDIT_IGNORED))) {
-        size_t size = courier->payloads.size - start + group->waiting.first->bytes.size;
-        if (head.request_count > 0 &&
-            (size > courier->config.message_size_max || is_large(group->waiting.first)))
+        struct router_request *request = group->waiting.first;
+        if (part.count > 0 && (is_large || router_request_is_large(request) ||
+                               part.size + request->bytes.size > courier->config.message_size_max))
             break;
-        if (is_large(group->waiting.first))
-            large = base_builder_bytes(&group->waiting.first->bytes);
-        request_send(courier, group, group->waiting.first);
-        head.request_count++;
+        request_send(courier, group, request);
+        part.count++;
+        part.size += request->bytes.size;
     }
-    struct router_message *message =
-        router_courier_send(courier, leader->peer, leader->node, WIRE_TYPE_REQUEST, &head.base);
-    message->incarnation = leader->incarnation;
-    message->payload = large;
-    if (large.data == NULL)
-        message->payload.size = courier->payloads.size - start;
-    courier->turn_large += large.size;
-    courier->large_delayed &= large.data == NULL;
+    router_outbox_add(courier, part);
+    courier->turn_large += is_large ? part.size : 0;
+    courier->large_delayed &= !is_large;
 }
 
 static uint64_t overdue_at_us(const struct router_group *group,
@@ -774,12 +760,12 @@ static void leader_turn(struct router_courier *courier, struct router_group *gro
     if (paused && group->waiting.first != NULL)
         router_courier_wake(courier, group->pause_until_us);
     while (!paused && group->waiting.first != NULL && leader->sequence < leader->credit) {
-        if (courier->turn_large > 0 && is_large(group->waiting.first)) {
+        if (courier->turn_large > 0 && router_request_is_large(group->waiting.first)) {
             courier->large_delayed = true;
             router_courier_wake(courier, courier->now_us);
             break;
         }
-        message_send(courier, group);
+        part_send(courier, group);
     }
     if (group->sent.count > 0) {
         uint64_t silent_at_us =
@@ -869,11 +855,8 @@ static void stale_turn(struct router_courier *courier, struct router_group *grou
     struct router_replica *replica = stale_replica(group);
     if (replica == NULL)
         return;
-    Torc__Wire__Request head = TORC__WIRE__REQUEST__INIT;
+    Torc__Wire__Request head = router_outbox_head(courier, group->id, replica->sequence + 1);
     size_t start = courier->payloads.size;
-    head.group = group->id;
-    head.knows_access = router_courier_knows_access(courier);
-    head.sequence = replica->sequence + 1;
     head.request_count = stale_copy(courier, group, group->waiting.first, replica, start);
     head.request_count += stale_copy(courier, group, group->sent.first, replica, start);
     if (head.request_count == 0)

@@ -8,6 +8,7 @@
 
 #include "access/roles.h"
 #include "net/net.h"
+#include "wire/bundle.h"
 
 _Static_assert((int)ACCESS_KEY_SIZE == (int)NET_KEY_SIZE, "both are public halves of CURVE");
 
@@ -25,7 +26,7 @@ static inline struct access_caller shard_caller_of(const struct net *net,
         memcpy(caller.key, sender->key.bytes, NET_KEY_SIZE);
     }
     if (sender->kind == NET_SENDER_ACCESS ||
-        (envelope->node == 0 && envelope->type != WIRE_TYPE_REQUEST))
+        (envelope->node == 0 && !wire_type_has_requests(envelope->type)))
         caller.address = net_sender_address(net);
     return caller;
 }

@@ -27,7 +27,7 @@
 #include "store/driver/directory.h"
 #include "store/driver/renewal.h"
 #include "store/driver/rocks.h"
-#include "wire/body.h"
+#include "wire/bundle.h"
 #include "wire/dedup.h"
 
 enum {
@@ -108,12 +108,19 @@ static void answer_status(struct refusal *refusal, uint64_t route,
     answer(refusal, route, WIRE_TYPE_STATUS, &reply.base);
 }
 
-static void answer_request(struct refusal *refusal, uint64_t route,
-                           const Torc__Wire__Request *request)
+static void answer_requests(struct refusal *refusal, uint64_t route,
+                            const struct wire_envelope *envelope, const ProtobufCMessage *body)
 {
-    Torc__Wire__Reply reply = TORC__WIRE__REPLY__INIT;
-    reply.group = request->group;
-    answer(refusal, route, WIRE_TYPE_REPLY, &reply.base);
+    struct wire_bundle bundle;
+    struct base_bytes requests;
+    const Torc__Wire__Request *part;
+    if (wire_bundle_read(envelope, body, &bundle) != TORC_OK)
+        return;
+    while ((part = wire_bundle_next_request(&bundle, &requests)) != NULL) {
+        Torc__Wire__Reply reply = TORC__WIRE__REPLY__INIT;
+        reply.group = part->group;
+        answer(refusal, route, WIRE_TYPE_REPLY, &reply.base);
+    }
 }
 
 static void answer_map_request(struct refusal *refusal, uint64_t route)
@@ -286,8 +293,8 @@ static void on_request(void *context, uint64_t route, struct base_bytes message)
         return;
     if (envelope.type == WIRE_TYPE_STATUS_REQUEST)
         answer_status(refusal, route, (const Torc__Wire__StatusRequest *)body);
-    else if (envelope.type == WIRE_TYPE_REQUEST)
-        answer_request(refusal, route, (const Torc__Wire__Request *)body);
+    else if (wire_type_has_requests(envelope.type))
+        answer_requests(refusal, route, &envelope, body);
     else if (envelope.type == WIRE_TYPE_MAP_REQUEST)
         answer_map_request(refusal, route);
     else if (envelope.type == WIRE_TYPE_PLACE)

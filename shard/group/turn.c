@@ -110,7 +110,7 @@ void shard_replies_clear(struct shard_replies *replies, const struct base_alloca
     for (size_t i = 0; i < replies->count; i++) {
         struct shard_reply *reply = &replies->list[i];
         reply->answer_count = 0;
-        reply->has_moved = false;
+        reply->has_moved = reply->is_sent = false;
         reply->answers_size = 0;
         if (reply->answers_capacity <= SHARD_REPLY_KEPT_MAX)
             continue;

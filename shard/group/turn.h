@@ -59,11 +59,12 @@ enum {
     SHARD_REPLY_KEPT_MAX = 64 << 10,    /* Memory that a message keeps for the next turn. */
 };
 
-struct shard_reply { /* One message: answers of one group to one requester. */
+struct shard_reply { /* Answers of one group to one requester: a message, or a part of one. */
     uint64_t route;
     uint32_t group;
     uint32_t answer_count;
     bool has_moved; /* An answer is WIRE_MOVED, so the message must name the vnode's owner. */
+    bool is_sent;   /* It has left in the bundle of an earlier reply. */
     uint8_t *answers;
     size_t answers_size, answers_capacity;
 };

@@ -8,6 +8,7 @@
 #include "base/mutant.h"
 #include "shard/node/node_int.h"
 #include "shard/node/recover/recover.h"
+#include "wire/bundle.h"
 
 /* ---- Consensus ---- */
 
@@ -132,7 +133,7 @@ static void receive_hello(struct node_core *core, const struct node_sender *send
 
 /* ---- Requests ---- */
 
-/* One reply without answers and without a leader refuses all requests of a message: the requester
+/* One reply without answers and without a leader refuses all requests of a part: the requester
  * then greets the replicas, and learns more. */
 static void refuse_request(struct node_core *core, uint64_t route, uint32_t group)
 {
@@ -156,40 +157,60 @@ BASE_COUNTER(shard_node_counters, request_messages, "request_messages", TOTAL, "
 BASE_COUNTER(shard_node_counters, requests, "requests", TOTAL, "requests",
              "The requests in those messages, with retries.");
 
-/* TORC_STALE: the message has arrived before. */
-static enum torc_status receive_request(struct shard_node *node, const struct node_sender *sender,
-                                        const struct wire_envelope *envelope,
-                                        const Torc__Wire__Request *body)
+/* Hands the requests for one group to its replica. False: they were refused. */
+static bool receive_part(struct shard_node *node, const struct node_sender *sender, bool has_place,
+                         const Torc__Wire__Request *part, struct base_bytes requests)
 {
     struct node_core *core = &node->core;
-    uint64_t route = sender->route;
-    struct node_requester *requester = node_requester_heard(core, route);
-    if (requester != NULL && !TORC_MUTANT(REQUEST_TWICE) &&
-        !wire_window_take(&requester->window, envelope->incarnation, envelope->number)) {
-        core->counters.refused_repeated++;
-        return TORC_STALE;
-    }
-    struct node_replica *replica = node_find_replica(core, body->group);
-    if (requester == NULL || replica == NULL || replica->service == NULL ||
-        replica->consensus == NULL || replica->is_damaged || replica->is_stopped ||
-        core->greeting || node_refuses_old_router(core, sender, body->knows_access)) {
-        refuse_request(core, route, body->group);
-        return TORC_OK;
+    struct node_replica *replica = node_find_replica(core, part->group);
+    if (!has_place || replica == NULL || replica->service == NULL || replica->consensus == NULL ||
+        replica->is_damaged || replica->is_stopped || core->greeting ||
+        node_refuses_old_router(core, sender, part->knows_access)) {
+        refuse_request(core, sender->route, part->group);
+        return false;
     }
     node_note_request(core);
-    core->counters.request_messages++;
-    core->counters.requests += body->request_count;
-    struct shard_request_batch batch = {.route = route,
-                                        .sequence = body->sequence,
-                                        .request_count = body->request_count,
-                                        .requests = envelope->payload,
+    core->counters.requests += part->request_count;
+    struct shard_request_batch batch = {.route = sender->route,
+                                        .sequence = part->sequence,
+                                        .request_count = part->request_count,
+                                        .requests = requests,
                                         .denies_writes = !access_role_writes(sender->role),
                                         .denies_loads = !access_role_loads(sender->role)};
     if (shard_service_request(replica->service, &batch, &core->clocks, &core->turn) > 0)
         node_audit_denial(core, sender->caller, batch.denies_writes ? "write" : "restore a backup");
     if (shard_service_leads(replica->service))
-        node_hot_sample(node->hot, body->group, envelope->payload, core->now_ms);
+        node_hot_sample(node->hot, part->group, requests, core->now_ms);
     node_wake_replica(replica);
+    return true;
+}
+
+/* Takes a REQUEST or a REQUESTS. TORC_STALE: the message has arrived before. */
+static enum torc_status receive_requests(struct shard_node *node, const struct node_sender *sender,
+                                         const struct wire_envelope *envelope,
+                                         const ProtobufCMessage *body)
+{
+    struct node_core *core = &node->core;
+    struct wire_bundle bundle;
+    if (wire_bundle_read(envelope, body, &bundle) != TORC_OK) {
+        core->counters.refused_malformed++;
+        return TORC_MALFORMED;
+    }
+    struct node_requester *requester = node_requester_heard(core, sender->route);
+    bool has_place = requester != NULL, is_taken = false;
+    if (has_place && !TORC_MUTANT(REQUEST_TWICE) &&
+        !wire_window_take(&requester->window, envelope->incarnation, envelope->number)) {
+        core->counters.refused_repeated++;
+        return TORC_STALE;
+    }
+    if (has_place)
+        requester->takes_bundles = envelope->type == WIRE_TYPE_REQUESTS ||
+                                   ((const Torc__Wire__Request *)body)->takes_bundles;
+    struct base_bytes requests;
+    const Torc__Wire__Request *part;
+    while ((part = wire_bundle_next_request(&bundle, &requests)) != NULL)
+        is_taken |= receive_part(node, sender, has_place, part, requests);
+    core->counters.request_messages += is_taken;
     return TORC_OK;
 }
 
@@ -297,7 +318,8 @@ static enum torc_status dispatch(struct shard_node *node, struct node_peer *peer
     node_audit_message(&node->core, sender, envelope, body);
     switch (envelope->type) {
     case WIRE_TYPE_REQUEST:
-        return receive_request(node, sender, envelope, (const Torc__Wire__Request *)body);
+    case WIRE_TYPE_REQUESTS:
+        return receive_requests(node, sender, envelope, body);
     case WIRE_TYPE_HELLO:
         receive_hello(&node->core, sender, envelope, (const Torc__Wire__Hello *)body);
         return TORC_OK;

@@ -11,6 +11,7 @@
 #include "tests/cost/disk.h"
 #include "tests/cost/meters.h"
 #include "tests/presets/presets.h"
+#include "wire/bundle.h"
 
 enum {
     NODE = 1,
@@ -198,7 +199,7 @@ static void turn_end(void)
     cluster.router_due_us = ready.wake_at_us;
     for (const struct router_message *message = ready.messages;
          message < ready.messages + ready.message_count; message++) {
-        has_requests |= message->type == WIRE_TYPE_REQUEST;
+        has_requests |= wire_type_has_requests(message->type);
         post((struct wire_envelope){.type = message->type,
                                     .to_node = message->node,
                                     .to_incarnation = message->incarnation,

@@ -6,6 +6,7 @@
 #include "tests/sim/ledger.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/sim.h"
+#include "wire/bundle.h"
 
 enum {
     LARGE_SIZE = 16 << 10,
@@ -23,15 +24,18 @@ void check_bandwidth_arrived(struct sim *sim, const struct sim_head *head,
                              const struct wire_envelope *envelope)
 {
     struct sim_bandwidth *bandwidth = &sim->bandwidth;
-    if (envelope->type == WIRE_TYPE_CONSENSUS)
+    enum wire_type type = wire_type_has_requests(envelope->type)  ? WIRE_TYPE_REQUEST
+                          : wire_type_has_replies(envelope->type) ? WIRE_TYPE_REPLY
+                                                                  : envelope->type;
+    if (type == WIRE_TYPE_CONSENSUS)
         bandwidth->entries_size += envelope->payload.size;
-    if (envelope->type == WIRE_TYPE_CONSENSUS || envelope->type >= WIRE_TYPE_BEACON ||
+    if (type == WIRE_TYPE_CONSENSUS || type >= WIRE_TYPE_BEACON ||
         envelope->payload.size < LARGE_SIZE)
         return;
     uint64_t hash = base_hash_seeded(envelope->payload, (uint64_t)head->from << 32 | head->to);
     for (size_t i = 0; i < bandwidth->payload_count; i++) {
         if (bandwidth->payloads[i] == hash) {
-            bandwidth->repeated_size[envelope->type] += envelope->payload.size;
+            bandwidth->repeated_size[type] += envelope->payload.size;
             return;
         }
     }

@@ -10,6 +10,7 @@
 #include "tests/sim/checks.h"
 #include "tests/sim/ledger.h"
 #include "tests/sim/sim.h"
+#include "wire/bundle.h"
 
 enum { CODEC_EVERY = 16, CODEC_POOL_SIZE = 4 << 20 };
 
@@ -119,7 +120,7 @@ static void check_payload(struct sim *sim, const struct wire_envelope *envelope)
     while (rest.size > 0) {
         struct wire_request request;
         struct wire_answer answer;
-        bool asks = envelope->type == WIRE_TYPE_REQUEST;
+        bool asks = wire_type_has_requests(envelope->type);
         enum torc_status status = asks ? wire_request_read(rest, &sim->map.limits, &request)
                                        : wire_answer_read(rest, &answer);
         if (status != TORC_OK)
@@ -159,11 +160,22 @@ void check_codec(struct sim *sim, struct base_bytes bytes)
         check_map(sim, &envelope, ((const Torc__Wire__MapReply *)body)->map);
     else if (envelope.type == WIRE_TYPE_INIT)
         check_map(sim, &envelope, ((const Torc__Wire__Init *)body)->map);
-    else if (envelope.type == WIRE_TYPE_REQUEST || envelope.type == WIRE_TYPE_REPLY)
+    else if (wire_type_has_requests(envelope.type) || wire_type_has_replies(envelope.type))
         check_payload(sim, &envelope);
     uint8_t *again = scratch(sim, bytes.size);
     wire_envelope_write(&envelope, again);
     check_same(sim, &envelope, "envelope", bytes, base_bytes_of(again, bytes.size));
+}
+
+struct wire_bundle check_codec_bundle(struct sim *sim, const struct wire_envelope *envelope)
+{
+    const ProtobufCMessage *body;
+    struct wire_bundle bundle;
+    if (wire_body_read(sim->arena, envelope, &body) != TORC_OK ||
+        wire_bundle_read(envelope, body, &bundle) != TORC_OK)
+        sim_fail(sim, "codec", "a message of type %s does not decode",
+                 wire_type_name(envelope->type));
+    return bundle;
 }
 
 void check_codec_fini(struct sim *sim)

@@ -13,6 +13,7 @@
 #include "tests/sim/ledger.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/sim.h"
+#include "wire/bundle.h"
 
 enum { RETIRE_US = 100000 };
 
@@ -123,7 +124,7 @@ void check_left_out_sent(struct sim *sim, const struct sim_host *host,
     /* After the faults, its greeting reaches the survivors in time. */
     if (envelope->type == WIRE_TYPE_CONSENSUS && sim->healed && knows_survivor(sim, host))
         sim_fail(sim, "recover", "node %u was left out, reaches a survivor, and votes", host->id);
-    while (envelope->type == WIRE_TYPE_REPLY && wire_answer_read(rest, &answer) == TORC_OK) {
+    while (wire_type_has_replies(envelope->type) && wire_answer_read(rest, &answer) == TORC_OK) {
         if (answer.status == WIRE_DONE)
             sim_fail(sim, "recover", "node %u was left out, and serves a router with the new map",
                      host->id);

@@ -9,6 +9,7 @@
 #include "tests/sim/checks.h"
 #include "tests/sim/jobs/jobs.h"
 #include "tests/sim/sim.h"
+#include "wire/bundle.h"
 
 static struct sim_request *request_of(struct sim *sim, struct sim_router *router, uint64_t number)
 {
@@ -102,6 +103,18 @@ static void check_answer(struct sim *sim, const struct sim_host *host, struct si
                  (unsigned long long)answer->number, router->index + 1);
 }
 
+static void check_reply(struct sim *sim, const struct sim_host *host, struct sim_router *router,
+                        const Torc__Wire__Reply *reply, struct base_bytes rest)
+{
+    while (rest.size > 0) {
+        struct wire_answer answer;
+        if (wire_answer_read(rest, &answer) != TORC_OK)
+            sim_fail(sim, "codec", "node %u sends an answer that does not decode", host->id);
+        check_answer(sim, host, router, reply->group, &answer);
+        rest = base_bytes_of(rest.data + answer.encoded.size, rest.size - answer.encoded.size);
+    }
+}
+
 void check_reply_sent(struct sim *sim, const struct sim_host *host, const struct sim_head *head,
                       const struct wire_envelope *envelope)
 {
@@ -110,16 +123,9 @@ void check_reply_sent(struct sim *sim, const struct sim_host *host, const struct
     struct sim_router *router = &sim->routers[head->to - SIM_NODES_MAX];
     if (head->to_route != sim_route(head->to, router->life))
         return;
-    const ProtobufCMessage *body;
-    if (wire_body_read(sim->arena, envelope, &body) != TORC_OK)
-        sim_fail(sim, "codec", "node %u sends a reply that does not decode", envelope->node);
-    uint32_t group = ((const Torc__Wire__Reply *)body)->group;
-    struct base_bytes rest = envelope->payload;
-    while (rest.size > 0) {
-        struct wire_answer answer;
-        if (wire_answer_read(rest, &answer) != TORC_OK)
-            sim_fail(sim, "codec", "node %u sends an answer that does not decode", envelope->node);
-        check_answer(sim, host, router, group, &answer);
-        rest = base_bytes_of(rest.data + answer.encoded.size, rest.size - answer.encoded.size);
-    }
+    struct wire_bundle bundle = check_codec_bundle(sim, envelope);
+    struct base_bytes answers;
+    const Torc__Wire__Reply *reply;
+    while ((reply = wire_bundle_next_reply(&bundle, &answers)) != NULL)
+        check_reply(sim, host, router, reply, answers);
 }

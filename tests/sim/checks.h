@@ -10,6 +10,7 @@
 #define TORC_TESTS_SIM_CHECKS_H
 
 #include "tests/sim/sim.h"
+#include "wire/bundle.h"
 
 struct ledger_proposal;
 struct shard_data;
@@ -160,6 +161,8 @@ void check_live_report(struct sim *sim);
 
 /* check_codec.c: any message, as it is sent. */
 void check_codec(struct sim *sim, struct base_bytes bytes);
+/* Returns the parts of a message with requests or replies. They are valid until the next body is read. */
+struct wire_bundle check_codec_bundle(struct sim *sim, const struct wire_envelope *envelope);
 void check_codec_fini(struct sim *sim);
 
 /* check_delivery.c: a receiver has accepted a message. */

@@ -8,6 +8,7 @@
 #include "tests/sim/faults.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/sim.h"
+#include "wire/bundle.h"
 
 enum { HOLD_PER_MILLE = 2, STALL_PER_MILLE = 500, STALL_US = 6500000 };
 
@@ -50,7 +51,7 @@ static void stall_sometimes(struct sim *sim, uint32_t host, enum wire_type type)
 bool faults_stall(const struct sim *sim, const struct sim_host *host, enum wire_type type)
 {
     return sim->now_us < sim->stages.stall.until_us && host->index == sim->stages.stall.host &&
-           type == sim->stages.stall.type;
+           (wire_type_has_requests(type) ? WIRE_TYPE_REQUEST : type) == sim->stages.stall.type;
 }
 
 void faults_meet_commit(struct sim *sim, struct base_bytes stage_key)

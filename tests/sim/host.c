@@ -12,6 +12,7 @@
 #include "tests/sim/protocol.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/witness.h"
+#include "wire/bundle.h"
 
 enum {
     HOST_POOL_SIZE = 64 << 20,
@@ -379,7 +380,7 @@ static void check_sent(struct sim *sim, const struct sim_host *host, const struc
     }
     check_vote(sim, host, envelope);
     witness_sent(sim, host, envelope);
-    if (envelope->type == WIRE_TYPE_REPLY)
+    if (wire_type_has_replies(envelope->type))
         check_reply_sent(sim, host, head, envelope);
     if (envelope->type == WIRE_TYPE_BACKUP_REPLY)
         check_hold_answered(sim, host, envelope);

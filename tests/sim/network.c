@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/sim.h"
+#include "wire/bundle.h"
 
 enum {
     /* Per mille of messages between leaders about vnodes, while a fault slows them down. */
@@ -188,8 +189,8 @@ static void count_delivered(struct sim *sim, const struct sim_head *head,
 {
     if (bandwidth_is_calm(&sim->options))
         check_bandwidth_arrived(sim, head, envelope);
-    bool carries = envelope->type == WIRE_TYPE_REQUEST || envelope->type == WIRE_TYPE_REPLY ||
-                   envelope->type == WIRE_TYPE_CONSENSUS;
+    bool carries = wire_type_has_requests(envelope->type) ||
+                   wire_type_has_replies(envelope->type) || envelope->type == WIRE_TYPE_CONSENSUS;
     sim->coverage->messages_delivered++;
     sim->coverage->messages_with_operations += carries && envelope->payload.size > 0;
 }

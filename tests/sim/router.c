@@ -11,6 +11,7 @@
 #include "tests/sim/jobs/jobs.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/stream.h"
+#include "wire/bundle.h"
 
 /* The wall clock of all routers shows this at simulated time 0. */
 static const uint64_t unix_us = UINT64_C(1000000000000000);
@@ -248,12 +249,12 @@ static void send_message(struct sim *sim, struct sim_router *router,
     sim->message =
         base_array_reserve(sim->allocator, sim->message, &sim->message_capacity, size, 1);
     wire_envelope_write(&envelope, sim->message);
-    if (message->type == WIRE_TYPE_REQUEST) {
+    if (wire_type_has_requests(message->type)) {
         check_request_sent(sim, router, message);
         check_credit_used(sim, router, &envelope);
     }
     uint32_t place = SIM_NODES_MAX + router->index;
-    if (message->type == WIRE_TYPE_REQUEST && !router->is_whole)
+    if (wire_type_has_requests(message->type) && !router->is_whole)
         keep_sometimes(sim, router, node_at(sim, router, message->peer), size);
     network_send(sim,
                  (struct sim_head){.from = place,

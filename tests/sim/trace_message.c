@@ -5,6 +5,7 @@
 #include "paxos/shared/messages.h"
 #include "tests/sim/protocol.h"
 #include "tests/sim/sim.h"
+#include "wire/bundle.h"
 
 static const struct wire_limits no_limits = {UINT32_MAX, UINT32_MAX, UINT32_MAX};
 
@@ -158,6 +159,23 @@ static void print_reply(const struct sim *sim, const struct sim_head *head,
     putchar('\n');
 }
 
+static void print_parts(const struct sim *sim, const struct sim_head *head,
+                        const struct wire_envelope *envelope, const ProtobufCMessage *body)
+{
+    struct wire_bundle bundle;
+    struct base_bytes payload;
+    if (wire_bundle_read(envelope, body, &bundle) != TORC_OK)
+        return;
+    while (bundle.next < bundle.count && wire_type_has_requests(envelope->type)) {
+        const Torc__Wire__Request *request = wire_bundle_next_request(&bundle, &payload);
+        print_request(sim, head, request, payload);
+    }
+    while (bundle.next < bundle.count) {
+        const Torc__Wire__Reply *reply = wire_bundle_next_reply(&bundle, &payload);
+        print_reply(sim, head, reply, payload);
+    }
+}
+
 static void print_recover_reply(const struct sim *sim, const struct sim_head *head,
                                 const Torc__Wire__RecoverReply *body)
 {
@@ -176,10 +194,8 @@ void sim_trace_message(struct sim *sim, const struct sim_head *head, struct base
         return;
     if (envelope.type == WIRE_TYPE_CONSENSUS)
         print_consensus(sim, head, (const Torc__Wire__Consensus *)body, envelope.payload);
-    if (envelope.type == WIRE_TYPE_REQUEST)
-        print_request(sim, head, (const Torc__Wire__Request *)body, envelope.payload);
+    if (wire_type_has_requests(envelope.type) || wire_type_has_replies(envelope.type))
+        print_parts(sim, head, &envelope, body);
     if (envelope.type == WIRE_TYPE_RECOVER_REPLY)
         print_recover_reply(sim, head, (const Torc__Wire__RecoverReply *)body);
-    if (envelope.type == WIRE_TYPE_REPLY)
-        print_reply(sim, head, (const Torc__Wire__Reply *)body, envelope.payload);
 }

@@ -47,3 +47,8 @@ torc_unit_test(
     name = "traffic_test",
     deps = [":measure"],
 )
+
+torc_unit_test(
+    name = "reads_test",
+    deps = [":cluster"],
+)

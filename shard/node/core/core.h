@@ -57,6 +57,7 @@ struct node_requester {
     uint64_t route;
     uint64_t heard_ms;
     bool subscribes;
+    bool takes_bundles;   /* By its last message with requests. */
     uint64_t map_version; /* The newest map that a subscriber was sent. */
     struct wire_window window;
     /* From its last HELLO or subscription, for `torc-admin access list`: */
@@ -149,6 +150,7 @@ struct node_sends {
     size_t trailer_size;
     uint8_t *body; /* Scratch: a body with the trailer. */
     size_t body_capacity;
+    struct base_builder bundle_body, bundle_payload; /* Scratch: the replies to one requester. */
 };
 
 struct node_log {
@@ -308,6 +310,9 @@ void node_free_audits(struct node_core *node);
 /* Queues a message to the node `to`, or to the route if `to` is 0. */
 void node_send(struct node_core *node, uint32_t to, uint64_t route, enum wire_type type,
                const ProtobufCMessage *body, struct base_bytes payload);
+/* Queues a message along the route whose body is packed already. */
+void node_send_packed(struct node_core *node, uint64_t route, enum wire_type type,
+                      struct base_bytes body, struct base_bytes payload);
 /* Answers a step of a recovery. Sets `id` in the reply. */
 void node_send_recover_reply(struct node_core *node, uint64_t route,
                              const Torc__Wire__Recover *request, Torc__Wire__RecoverReply *reply);
@@ -345,12 +350,6 @@ void node_time_pulse(struct node_core *node, struct node_peer *peer,
 uint32_t node_present_delay_ms(const struct node_core *node, struct base_delay delay);
 /* Call it after the other messages of a turn. Returns when it is due again. */
 uint64_t node_send_beacons(struct node_core *node);
-
-/* replies.c */
-/* Queues the answers that were collected for requesters. */
-void node_send_replies(struct node_core *node);
-/* Queues what the groups collected for peers and requesters in this turn. */
-void node_send_collected(struct node_core *node);
 
 /* greeting.c */
 /* Keeps the node from taking part in anything until its peers have said how much of its log they
@@ -422,6 +421,8 @@ void node_send_map(struct node_core *node, uint64_t route, uint64_t known_versio
 /* Finds or adds the sender of a message. NULL: the node has no place for it. The result is valid until
  * the next call. */
 struct node_requester *node_requester_heard(struct node_core *node, uint64_t route);
+/* Whether the replies of several groups to this requester may share a message. */
+bool node_requester_takes_bundles(const struct node_core *node, uint64_t route);
 /* Gives up the place of a requester whose connection has ended. */
 void node_route_closed(struct node_core *node, uint64_t route);
 /* Has the requester get each map after the present one, if the node has a place for it. */
@@ -431,6 +432,12 @@ void node_note_request(struct node_core *node);
 /* Sends the map to some of the subscribers that lack it, and sets push_at_ms for the others. */
 void node_requesters_push_map(struct node_core *node);
 void node_requesters_free(struct node_core *node);
+
+/* replies.c */
+/* Queues the answers that were collected for requesters. */
+void node_send_replies(struct node_core *node);
+/* Queues what the groups collected for peers and requesters in this turn. */
+void node_send_collected(struct node_core *node);
 
 /* map.c */
 /* Replaces the map by a newer one: connects to its nodes, stores it as a hint for the next start,

@@ -1,10 +1,11 @@
 /*
- * Sends the answers of a turn to the requesters. A requester that asked the wrong group learns which
- * group owns the vnode.
+ * Sends the answers of a turn to the requesters, in bundles to those that take them. A requester that asked the
+ * wrong group learns which group owns the vnode.
  */
 #include "base/assert.h"
 #include "shard/machine/vnodes/vnodes.h"
 #include "shard/node/core/core.h"
+#include "wire/bundle.h"
 
 enum { NODE_MOVED_MAX = 64 }; /* Vnodes whose owner one message to a requester names. */
 
@@ -53,38 +54,96 @@ static size_t find_moved(const struct node_core *node, const struct shard_reply 
     return count;
 }
 
+struct reply_body { /* It points into itself. */
+    Torc__Wire__Reply body;
+    Torc__Wire__VnodeOwner owners[NODE_MOVED_MAX], *moved[NODE_MOVED_MAX];
+};
+
+static void describe(struct node_core *node, const struct shard_reply *reply,
+                     struct reply_body *ret_body)
+{
+    const struct node_replica *replica = node_find_replica(node, reply->group);
+    TORC_ASSERT(replica != NULL && replica->service != NULL);
+    Torc__Wire__Reply *body = &ret_body->body;
+    torc__wire__reply__init(body);
+    body->group = reply->group;
+    body->answer_count = reply->answer_count;
+    struct shard_machine_info info;
+    shard_machine_info(shard_service_machine(replica->service), &info);
+    body->clock = info.clock;
+    body->stamp = shard_service_stamp(replica->service, &node->clocks, node->now_ms);
+    body->clock_ahead_ms =
+        shard_service_clock_ahead_ms(replica->service, &node->clocks, node->now_ms);
+    body->no_time = node->no_time;
+    body->credit = shard_service_credit(replica->service, reply->route);
+    body->map_version = node->map.version;
+    body->leader_node = shard_service_leader_node(replica->service);
+    const struct shard_shortage *shortage = shard_service_shortage(replica->service);
+    body->disk_node = shortage->node;
+    body->disk_free_bytes = shortage->free_bytes;
+    body->disk_needed_bytes = shortage->needed_bytes;
+    body->moved = ret_body->moved;
+    body->n_moved = find_moved(node, reply, ret_body->owners);
+    for (size_t i = 0; i < body->n_moved; i++)
+        ret_body->moved[i] = &ret_body->owners[i];
+}
+
+static void send_alone(struct node_core *node, const struct shard_reply *reply)
+{
+    struct reply_body described;
+    describe(node, reply, &described);
+    node_send(node, 0, reply->route, WIRE_TYPE_REPLY, &described.body.base,
+              base_bytes_of(reply->answers, reply->answers_size));
+}
+
+static void send_bundle(struct node_core *node, struct shard_reply *const *replies, size_t count)
+{
+    struct base_builder *body = &node->sends.bundle_body, *payload = &node->sends.bundle_payload;
+    for (size_t i = 0; i < count; i++) {
+        struct reply_body described;
+        describe(node, replies[i], &described);
+        described.body.payload_size = (uint32_t)replies[i]->answers_size;
+        wire_bundle_add_part(body, &described.body.base);
+        base_builder_append(payload, base_bytes_of(replies[i]->answers, replies[i]->answers_size));
+    }
+    node_send_packed(node, replies[0]->route, WIRE_TYPE_REPLIES, base_builder_bytes(body),
+                     base_builder_bytes(payload));
+    body->size = payload->size = 0;
+}
+
+/* Takes the reply at `first`, and the next ones to its requester that may share its message. It stops at a reply
+ * that does not fit, so that a group's replies keep their order. Returns their number. */
+static size_t gather(const struct node_core *node, size_t first,
+                     struct shard_reply *ret_replies[WIRE_BUNDLE_PARTS_MAX])
+{
+    const struct shard_replies *all = &node->turn.replies;
+    ret_replies[0] = &all->list[first];
+    size_t count = 1, size = ret_replies[0]->answers_size;
+    if (!node_requester_takes_bundles(node, ret_replies[0]->route))
+        return count;
+    for (size_t i = first + 1; i < all->count && count < WIRE_BUNDLE_PARTS_MAX; i++) {
+        if (all->list[i].route != ret_replies[0]->route)
+            continue;
+        size += all->list[i].answers_size;
+        if (size > WIRE_BUNDLE_SIZE_MAX)
+            break;
+        all->list[i].is_sent = true;
+        ret_replies[count++] = &all->list[i];
+    }
+    return count;
+}
+
 void node_send_replies(struct node_core *node)
 {
-    Torc__Wire__VnodeOwner owners[NODE_MOVED_MAX];
-    Torc__Wire__VnodeOwner *moved[NODE_MOVED_MAX];
-    for (size_t i = 0; i < NODE_MOVED_MAX; i++)
-        moved[i] = &owners[i];
-
+    struct shard_reply *replies[WIRE_BUNDLE_PARTS_MAX];
     for (size_t i = 0; i < node->turn.replies.count; i++) {
-        const struct shard_reply *reply = &node->turn.replies.list[i];
-        const struct node_replica *replica = node_find_replica(node, reply->group);
-        TORC_ASSERT(replica != NULL && replica->service != NULL);
-        Torc__Wire__Reply body = TORC__WIRE__REPLY__INIT;
-        body.group = reply->group;
-        body.answer_count = reply->answer_count;
-        struct shard_machine_info info;
-        shard_machine_info(shard_service_machine(replica->service), &info);
-        body.clock = info.clock;
-        body.stamp = shard_service_stamp(replica->service, &node->clocks, node->now_ms);
-        body.clock_ahead_ms =
-            shard_service_clock_ahead_ms(replica->service, &node->clocks, node->now_ms);
-        body.no_time = node->no_time;
-        body.credit = shard_service_credit(replica->service, reply->route);
-        body.map_version = node->map.version;
-        body.leader_node = shard_service_leader_node(replica->service);
-        const struct shard_shortage *shortage = shard_service_shortage(replica->service);
-        body.disk_node = shortage->node;
-        body.disk_free_bytes = shortage->free_bytes;
-        body.disk_needed_bytes = shortage->needed_bytes;
-        body.moved = moved;
-        body.n_moved = find_moved(node, reply, owners);
-        node_send(node, 0, reply->route, WIRE_TYPE_REPLY, &body.base,
-                  base_bytes_of(reply->answers, reply->answers_size));
+        if (node->turn.replies.list[i].is_sent)
+            continue;
+        size_t count = gather(node, i, replies);
+        if (count == 1)
+            send_alone(node, replies[0]);
+        else
+            send_bundle(node, replies, count);
     }
     shard_replies_clear(&node->turn.replies, node->allocator);
 }

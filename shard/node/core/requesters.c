@@ -33,6 +33,12 @@ static bool is_at(const struct node_requesters *requesters, size_t at, uint64_t 
     return at < requesters->count && requesters->list[at].route == route;
 }
 
+bool node_requester_takes_bundles(const struct node_core *node, uint64_t route)
+{
+    size_t at = position_of(&node->requesters, route);
+    return is_at(&node->requesters, at, route) && node->requesters.list[at].takes_bundles;
+}
+
 void node_route_closed(struct node_core *node, uint64_t route)
 {
     struct node_requesters *requesters = &node->requesters;

@@ -81,6 +81,13 @@ void node_send(struct node_core *node, uint32_t to, uint64_t route, enum wire_ty
                 payload);
 }
 
+void node_send_packed(struct node_core *node, uint64_t route, enum wire_type type,
+                      struct base_bytes body, struct base_bytes payload)
+{
+    uint8_t *at = begin_message(node, 0, WIRE_ENVELOPE_SIZE + body.size + payload.size);
+    end_message(node, at, 0, route, type, body, payload);
+}
+
 /* ---- Messages of consensus ---- */
 
 void node_queue_pulse(struct node_peer *peer, const Torc__Wire__Pulse *pulse)
@@ -227,6 +234,8 @@ void node_free_sends(struct node_core *node)
     base_array_free(node->allocator, sends->list, &sends->capacity, sizeof(*sends->list));
     base_array_free(node->allocator, sends->bytes, &sends->bytes_capacity, 1);
     base_array_free(node->allocator, sends->body, &sends->body_capacity, 1);
+    base_builder_fini(&sends->bundle_body);
+    base_builder_fini(&sends->bundle_payload);
     base_array_free(node->allocator, sends->handed, &sends->handed_capacity,
                     sizeof(*sends->handed));
 }

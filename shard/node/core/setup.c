@@ -26,6 +26,7 @@ void node_core_init(struct node_core *node, const struct shard_node_config *conf
     node->turn = (struct shard_turn){
         .allocator = allocator, .pool = pool, .now_ms = now_ms, .work_max = config->work_max};
     node->turn.log = node_take_batch(node);
+    node->sends.bundle_body = node->sends.bundle_payload = base_builder_empty(allocator);
     cluster_map_init(&node->map, allocator);
     access_record_init(&node->access.record, allocator);
     node_level_init(node);

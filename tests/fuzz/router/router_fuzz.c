@@ -96,7 +96,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             size_t head = piece > 0 ? 1 : 0;
             size_t body = head > 0 && bytes.data[0] < piece ? bytes.data[0] : piece - head;
             struct wire_envelope envelope = {
-                .type = types[kind % 4 - 1],
+                .type = kind % 16 == 15 ? WIRE_TYPE_REPLIES : types[kind % 4 - 1],
                 .cluster = {{7}},
                 .storage = {.bytes = {(uint8_t)(1 + kind / 4 % 3)}},
                 .node = 1 + kind / 4 % 3,

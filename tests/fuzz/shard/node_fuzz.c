@@ -313,15 +313,27 @@ static void send_transaction(struct fuzz *fuzz)
 
 static void send_request(struct fuzz *fuzz)
 {
-    uint8_t payload[VALUE_SIZE_MAX], body[64];
+    uint8_t payload[VALUE_SIZE_MAX], body[128];
     Torc__Wire__Request request = TORC__WIRE__REQUEST__INIT;
     size_t size = take_value(fuzz, payload);
     size_t head = size > WIRE_ENTRY_HEADER_SIZE ? WIRE_ENTRY_HEADER_SIZE : 0;
     request.group = fuzz->group;
     request.request_count = (uint32_t)take_near(fuzz->input, 1);
     request.sequence = take_near(fuzz->input, fuzz->number);
-    deliver(fuzz, WIRE_TYPE_REQUEST, base_bytes_of(body, torc__wire__request__pack(&request, body)),
-            base_bytes_of(payload + head, size - head));
+    struct base_bytes requests = base_bytes_of(payload + head, size - head);
+    if (size % 2 == 0) {
+        deliver(fuzz, WIRE_TYPE_REQUEST,
+                base_bytes_of(body, torc__wire__request__pack(&request, body)), requests);
+        return;
+    }
+    /* The second part has the same numbers, but no bytes. */
+    Torc__Wire__Request hollow = request, *parts[] = {&request, &hollow};
+    Torc__Wire__Requests bundle = TORC__WIRE__REQUESTS__INIT;
+    request.payload_size = (uint32_t)requests.size;
+    bundle.parts = parts;
+    bundle.n_parts = 2;
+    deliver(fuzz, WIRE_TYPE_REQUESTS,
+            base_bytes_of(body, torc__wire__requests__pack(&bundle, body)), requests);
 }
 
 /* Changes one number of the map, and the id of a replica. */

@@ -176,3 +176,26 @@ torc_planted_bugs_test(
         "//wire:skim",
     ],
 )
+
+filegroup(
+    name = "bundle_corpus",
+    srcs = glob(["corpus/bundle/*"]),
+)
+
+torc_fuzz_test(
+    name = "bundle_fuzz",
+    corpus = [":bundle_corpus"],
+    deps = ["//wire:body"],
+)
+
+torc_planted_bugs_test(
+    name = "bundle_bugs_test",
+    bugs = {
+        "short": "s/size == envelope->payload.size/size >= envelope->payload.size/",
+        "long": "s/size == envelope->payload.size/size <= envelope->payload.size/",
+    },
+    core = "//wire:bundle.c",
+    corpus = ":bundle_corpus",
+    fuzz = "bundle_fuzz",
+    deps = ["//wire:body"],
+)

@@ -73,6 +73,25 @@ torc_unit_test(
     ],
 )
 
+cc_library(
+    name = "courier_rig",
+    testonly = True,
+    srcs = ["courier/courier_rig.c"],
+    hdrs = ["courier/courier_rig.h"],
+    deps = [
+        "//base:criterion",
+        "//router/courier",
+        "//tests/lib:counting",
+        "//tests/lib:simple_map",
+        "//wire:body",
+    ],
+)
+
+torc_unit_test(
+    name = "courier/outbox_test",
+    deps = [":courier_rig"],
+)
+
 torc_unit_test(
     name = "courier/relay_test",
     deps = [

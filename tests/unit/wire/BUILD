@@ -26,6 +26,11 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "bundle_test",
+    deps = ["//wire:body"],
+)
+
+torc_unit_test(
     name = "skim_test",
     deps = ["//wire:skim"],
 )

@@ -114,6 +114,7 @@ static const struct row {
     {WIRE_TYPE_MAP_REQUEST, BODY(""), "crova"},
     {WIRE_TYPE_HELLO, BODY(""), "croa"},
     {WIRE_TYPE_REQUEST, BODY(""), "croa"},
+    {WIRE_TYPE_REQUESTS, BODY(""), "croa"},
     {WIRE_TYPE_RELAY, BODY(""), "oa"},
     {WIRE_TYPE_ACCESS_REQUEST, BODY(""), "oa"},
     {WIRE_TYPE_ACCESS_REQUEST, BODY("\x10\x01"), "a"}, /* wants_keys */

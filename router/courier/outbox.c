@@ -1,0 +1,165 @@
+#include "router/courier/outbox.h"
+
+#include "base/assert.h"
+#include "wire/bundle.h"
+
+bool router_courier_knows_access(const struct router_courier *courier)
+{
+    return courier->users.heard_version > 0 ||
+           (courier->map != NULL && courier->map->access_version > 0);
+}
+
+void router_courier_wake(struct router_courier *courier, uint64_t at_us)
+{
+    if (at_us < courier->wake_at_us)
+        courier->wake_at_us = at_us;
+}
+
+/* ---- Messages ---- */
+
+BASE_COUNTER(router_courier_counters, messages_sent, "messages_sent", TOTAL, "messages",
+             "Messages to nodes.");
+
+/* Adds a message whose body is what `bodies` has got since it had `body_at` bytes. */
+static struct router_message *message_add(struct router_courier *courier, uint32_t peer,
+                                          uint32_t node, enum wire_type type, size_t body_at)
+{
+    TORC_ASSERT(peer < courier->peer_count);
+    courier->messages =
+        base_array_reserve(courier->allocator, courier->messages, &courier->message_capacity,
+                           courier->message_count + 1, sizeof(*courier->messages));
+    struct router_message *message = &courier->messages[courier->message_count++];
+    *message = (struct router_message){.peer = peer, .node = node, .type = type};
+    message->body.size = courier->bodies.size - body_at;
+    courier->counters.messages_sent++;
+    return message;
+}
+
+struct router_message *router_courier_send(struct router_courier *courier, uint32_t peer,
+                                           uint32_t node, enum wire_type type,
+                                           const ProtobufCMessage *body)
+{
+    size_t body_at = courier->bodies.size;
+    wire_bundle_append(&courier->bodies, body);
+    return message_add(courier, peer, node, type, body_at);
+}
+
+/* Sets the pointers of the messages, now that the buffers do not grow any more. Bodies and payloads
+ * are in the order of the messages. */
+static void messages_set_pointers(struct router_courier *courier)
+{
+    size_t body = 0, payload = 0;
+    for (size_t i = 0; i < courier->message_count; i++) {
+        struct router_message *message = &courier->messages[i];
+        message->body.data = courier->bodies.data + body;
+        body += message->body.size;
+        if (message->payload.size == 0 || message->payload.data != NULL)
+            continue; /* No payload, or the bytes of a large request. */
+        message->payload.data = courier->payloads.data + payload;
+        payload += message->payload.size;
+    }
+    TORC_ASSERT(body == courier->bodies.size);
+    TORC_ASSERT(payload == courier->payloads.size);
+}
+
+/* ---- Requests ---- */
+
+/* Below this level, a node may be of a version that drops a bundle. */
+static bool sends_bundles(const struct router_courier *courier)
+{
+    return courier->map->feature_level >= CLUSTER_LEVEL_SPEED;
+}
+
+Torc__Wire__Request router_outbox_head(const struct router_courier *courier, uint32_t group,
+                                       uint64_t sequence)
+{
+    Torc__Wire__Request head = TORC__WIRE__REQUEST__INIT;
+    head.group = group;
+    head.sequence = sequence;
+    head.knows_access = router_courier_knows_access(courier);
+    head.takes_bundles = sends_bundles(courier);
+    return head;
+}
+
+static void part_write(struct router_courier *courier, const struct router_part *part,
+                       bool is_bundled)
+{
+    Torc__Wire__Request head = router_outbox_head(courier, part->group->id, part->sequence);
+    head.request_count = part->count;
+    if (is_bundled) {
+        head.takes_bundles = false; /* The bundle shows it. */
+        head.payload_size = (uint32_t)part->size;
+        wire_bundle_add_part(&courier->bodies, &head.base);
+    } else {
+        wire_bundle_append(&courier->bodies, &head.base);
+    }
+    const struct router_request *request = part->first;
+    for (uint32_t i = 0; i < part->count && !router_request_is_large(request); i++) {
+        base_builder_append(&courier->payloads, base_builder_bytes(&request->bytes));
+        request = request->next;
+    }
+}
+
+void router_outbox_flush(struct router_courier *courier, uint32_t peer)
+{
+    struct router_outbox *outbox = &courier->peers[peer].outbox;
+    if (outbox->part_count == 0)
+        return;
+    bool is_bundle = outbox->part_count > 1;
+    size_t body_at = courier->bodies.size;
+    for (size_t i = 0, at = outbox->first; i < outbox->part_count; i++) {
+        part_write(courier, &courier->parts[at], is_bundle);
+        at = courier->parts[at].next;
+    }
+    struct router_message *message = message_add(
+        courier, peer, outbox->node, is_bundle ? WIRE_TYPE_REQUESTS : WIRE_TYPE_REQUEST, body_at);
+    message->incarnation = outbox->incarnation;
+    message->payload.size = outbox->size;
+    const struct router_request *first = courier->parts[outbox->first].first;
+    if (router_request_is_large(first))
+        message->payload = base_builder_bytes(&first->bytes);
+    *outbox = (struct router_outbox){0};
+}
+
+/* A message is for one start of one node. After a restart, the groups learn the new incarnation one by one. */
+static bool may_join(const struct router_courier *courier, const struct router_outbox *outbox,
+                     const struct router_replica *leader, size_t size)
+{
+    size_t all = outbox->size + size;
+    return outbox->node == leader->node && outbox->incarnation == leader->incarnation &&
+           outbox->part_count < WIRE_BUNDLE_PARTS_MAX && all <= WIRE_BUNDLE_SIZE_MAX &&
+           all <= courier->config.message_size_max;
+}
+
+void router_outbox_add(struct router_courier *courier, struct router_part part)
+{
+    _Static_assert((int)WIRE_BUNDLE_SIZE_MAX <= (int)ROUTER_LARGE_MIN, "a large request is alone");
+    const struct router_replica *leader = &part.group->replicas[part.group->leader];
+    struct router_outbox *outbox = &courier->peers[leader->peer].outbox;
+    if (!may_join(courier, outbox, leader, part.size))
+        router_outbox_flush(courier, leader->peer);
+    size_t at = courier->part_count++;
+    courier->parts = base_array_reserve(courier->allocator, courier->parts, &courier->part_capacity,
+                                        courier->part_count, sizeof(*courier->parts));
+    courier->parts[at] = part;
+    if (outbox->part_count++ == 0)
+        outbox->first = at;
+    else
+        courier->parts[outbox->last].next = at;
+    outbox->last = at;
+    outbox->size += part.size;
+    outbox->node = leader->node;
+    outbox->incarnation = leader->incarnation;
+    if (!sends_bundles(courier))
+        router_outbox_flush(courier, leader->peer);
+}
+
+void router_outbox_finish(struct router_courier *courier)
+{
+    for (size_t i = 0; i < courier->part_count; i++) {
+        const struct router_group *group = courier->parts[i].group;
+        router_outbox_flush(courier, group->replicas[group->leader].peer);
+    }
+    courier->part_count = 0;
+    messages_set_pointers(courier);
+}

@@ -1,0 +1,23 @@
+/*
+ * router/courier/outbox -- makes the messages of a turn.
+ *
+ * From feature level 15 on, the requests for all groups that a node leads share a message (wire/bundle.h). So
+ * requests wait in the outbox of their peer until the turn ends.
+ */
+#ifndef TORC_ROUTER_COURIER_OUTBOX_H
+#define TORC_ROUTER_COURIER_OUTBOX_H
+
+#include "router/courier/courier_int.h"
+
+/* Adds requests for the group's leader. `part` needs the fields up to `size`. */
+void router_outbox_add(struct router_courier *courier, struct router_part part);
+/* Sends what waits for the peer now, so that the next message to it comes behind that. */
+void router_outbox_flush(struct router_courier *courier, uint32_t peer);
+/* Sends what waits for any peer, and sets the pointers of all messages of the turn. */
+void router_outbox_finish(struct router_courier *courier);
+
+/* The body of a REQUEST. */
+Torc__Wire__Request router_outbox_head(const struct router_courier *courier, uint32_t group,
+                                       uint64_t sequence);
+
+#endif /* TORC_ROUTER_COURIER_OUTBOX_H */

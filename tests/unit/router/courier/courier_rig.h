@@ -1,0 +1,60 @@
+/*
+ * tests/unit/router/courier/courier_rig -- a courier whose test plays the nodes, message by message.
+ *
+ * Every shard has a voter on each of three nodes, and the nodes lead the shards in turn.
+ */
+#ifndef TORC_TESTS_UNIT_ROUTER_COURIER_COURIER_RIG_H
+#define TORC_TESTS_UNIT_ROUTER_COURIER_COURIER_RIG_H
+
+#include "router/courier/courier.h"
+#include "tests/lib/counting.h"
+#include "wire/bundle.h"
+
+enum { RIG_NODES = 3, RIG_CREDIT = 1000 };
+
+struct rig_setup {
+    uint32_t level, shard_count;
+};
+
+struct rig {
+    struct counting counting;
+    struct router_courier *courier;
+    struct wire_arena *arena;
+    uint64_t now_us;
+    uint64_t number;                      /* That of the last request. */
+    uint32_t incarnations[RIG_NODES + 1]; /* By node. */
+    const struct router_message *sent;    /* By the last rig_send. */
+    size_t sent_count;
+    uint32_t answered_count;
+};
+
+static inline uint32_t rig_leader(uint32_t shard)
+{
+    return 1 + (shard - 1) % RIG_NODES;
+}
+
+/* Returns with a courier that knows all leaders, and has nothing to send. */
+void rig_start(struct rig *rig, struct rig_setup setup);
+void rig_end(struct rig *rig);
+
+/* Adds an operation on a key of the shard, as a request of its own. Returns the request's number. */
+uint64_t rig_add(struct rig *rig, uint32_t shard, struct wire_op op);
+uint64_t rig_get(struct rig *rig, uint32_t shard);
+
+/* Begins a turn after so much time. */
+void rig_turn(struct rig *rig, uint64_t after_us);
+/* Ends the turn, and returns the number of its messages. Call rig_turn before the next rig_send. */
+size_t rig_send(struct rig *rig);
+/* Reads a message of the last rig_send. The parts are valid until the next call. */
+struct wire_bundle rig_parts(struct rig *rig, size_t index);
+
+void rig_receive(struct rig *rig, uint32_t node, enum wire_type type, const ProtobufCMessage *body,
+                 struct base_bytes payload);
+/* The shard's leader says that it leads. */
+void rig_welcome(struct rig *rig, uint32_t shard);
+/* A reply of the shard's leader with one answer. */
+Torc__Wire__Reply rig_reply(uint32_t shard);
+/* Appends an answer. If it is WIRE_DONE, it says that the key of a GET is absent. */
+void rig_answer(struct base_builder *payload, enum wire_answer_status status, uint64_t number);
+
+#endif /* TORC_TESTS_UNIT_ROUTER_COURIER_COURIER_RIG_H */

@@ -1,5 +1,6 @@
 #!/bin/bash
-# bench.sh all|redis|torc|capacity|micro|layout|instructions DIR -- installs and builds the programs that ./dev bench measures.
+# bench.sh all|redis|torc|capacity|micro|layout|instructions DIR [PART...] -- installs and builds the programs that
+# ./dev bench measures. The PARTs are those of `capacity`.
 set -euo pipefail
 
 # shellcheck source=tools/lib.sh
@@ -14,6 +15,15 @@ peers() {
     pgrep -x redis-server || true
 }
 
+# Debian's packages may start a server when they are installed.
+install_peers() {
+    local running
+    running=$(peers)
+    install_packages "$@"
+    [[ $(peers) == "$running" ]] ||
+        say "Debian's packages have started servers: stop them, because they distort the figures"
+}
+
 install_needed
 case $what in
 micro | layout)
@@ -25,15 +35,19 @@ instructions)
     exit
     ;;
 torc) ;; # No other peer.
-capacity) bazel_build "//tests/traffic" ;;
+capacity)
+    for part in "${@:3}"; do
+        case $part in
+        redis) install_peers redis-server ;;
+        etcd) install_peers etcd-server etcd-client ;;
+        traffic) bazel_build "//tests/traffic" ;;
+        esac
+    done
+    ;;
 redis) install_packages redis-server ;;
 *)
     mapfile -t names < <(package_names <benchmarks/packages.txt)
-    # Debian's packages may start a server when they are installed.
-    running=$(peers)
-    install_packages "${names[@]}"
-    [[ $(peers) == "$running" ]] ||
-        say "Debian's packages have started servers: stop them, because they distort the figures"
+    install_peers "${names[@]}"
     GO111MODULE=off GOFLAGS='' GOPATH=/usr/share/gocode \
         go build -o "$dir/etcd-load" benchmarks/etcd_load/main.go || fail "etcd-load was not built; the errors of the Go compiler are above"
     ;;

@@ -19,6 +19,8 @@ from typing import Any, NamedTuple, NoReturn, Optional
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
+import capacity  # noqa: E402
+import cgroups  # noqa: E402
 import figures  # noqa: E402
 import outputs  # noqa: E402
 import plot  # noqa: E402
@@ -32,10 +34,9 @@ OPS = ("set", "get", "mix")
 CLIENTS, PIPELINES, CHOICES = (1, 16, 64, 256), (1, 16), ("uniform", "zipf")
 LEASE_MS = 1000
 PROBE_SECONDS = 2
-# Offsets of the ports from --port on. Redis's cluster bus uses ports that are 10,000 higher. These must stay below
-# the range of outgoing connections.
-PORT_DEFAULT, PORT_MAX, PORTS = 21300, 22000, {"torc": 0, "torc-lease": 10, "etcd": 20, "redis": 30}
-PORT_COUNT, REDIS_BUS = 40, 10000
+# Offsets of the ports from --port on. All ports must stay below the range of outgoing connections.
+PORT_DEFAULT, PORT_MAX, PORTS = 21300, 32000, {"torc": 0, "torc-lease": 10, "etcd": 20, "redis": 28}
+PORT_COUNT = 40
 MEMORY_ONLY = ("tmpfs", "ramfs", "overlay")
 
 
@@ -51,7 +52,7 @@ class Mode(NamedTuple):
 # If several modes are given, the error speaks of the first in this order.
 MODES = {
     "instructions": Mode("instructions", "rounds renew"),
-    "capacity": Mode("capacity", "quick rounds value"),
+    "capacity": Mode("capacity", "quick only rounds seconds value quota"),
     "bulk": Mode("torc", "quick keys"),
     "cache": Mode("redis", "quick keys rounds seconds value"),
     "against": Mode("torc", "rounds value"),
@@ -133,7 +134,8 @@ def make_parser() -> Parser:
     )
     parser.add_argument("--quick", action="store_true", help="fewer keys and cases, one round: only a trial run")
     words = "run only these peers, operations, numbers of clients, xPIPELINE, choices of keys, or pinned cases"
-    parser.add_argument("--only", type=only, metavar="WORD,...", help=words)
+    words += f"; with --capacity: {', '.join(capacity.WORDS)}, or numbers of nodes"
+    parser.add_argument("--only", metavar="WORD,...", help=words)
     parser.add_argument("--json", metavar="FILE", help="results, with a picture beside the file (DIR/bench.json)")
     parser.add_argument("--keep", action="store_true", help="keep the servers' data and logs")
     parser.add_argument("--dir", default=".bench", help="folder for the data of all servers, on a real disk (.bench)")
@@ -160,8 +162,10 @@ def make_parser() -> Parser:
     parser.add_argument("--protocols", action="store_true", help=protocols)
     cold = "only measure keys that are in no cache, on a slow disk, with Kvrocks as a peer"
     parser.add_argument("--cold", action="store_true", help=cold)
-    capacity = "only measure how the capacity grows from 3 to 12 nodes, and the messages of up to 256 simulated nodes"
-    parser.add_argument("--capacity", action="store_true", help=capacity)
+    scaling = "only measure the rates of 3 to 12 nodes with a CPU quota each, and a rebalance; takes 126 ports"
+    parser.add_argument("--capacity", action="store_true", help=scaling)
+    quota = f"--capacity: the share of one CPU that each node gets ({capacity.QUOTA_PERCENT})"
+    parser.add_argument("--quota", type=positive, metavar="PERCENT", help=quota)
     bulk = "only measure how fast one connection loads keys of 1,000 bytes"
     parser.add_argument("--bulk", action="store_true", help=bulk)
     cache = "only measure what the router's cache saves the nodes, and its rate beside Redis"
@@ -183,12 +187,36 @@ def make_parser() -> Parser:
     return parser
 
 
-def read_options(arguments: list[str]) -> argparse.Namespace:
-    parser = make_parser()
-    options = parser.parse_args(arguments)
+def read_only(parser: Parser, options: argparse.Namespace) -> None:
+    try:
+        options.only = only(options.only)
+    except argparse.ArgumentTypeError as error:
+        parser.error(f"argument --only: {error}")
     if not cases(options):
         quick = " with --quick" if options.quick else ""
         parser.error(f"--only leaves nothing to run: its words have no case in common{quick}")
+
+
+def read_capacity_options(parser: Parser, options: argparse.Namespace) -> None:
+    try:
+        capacity.chosen(options.only)
+    except ValueError as error:
+        parser.error(str(error))
+    options.quota = options.quota or capacity.QUOTA_PERCENT
+    options.seconds = options.seconds or (1 if options.quick else capacity.SECONDS)
+    if not cgroups.PERCENT_MIN <= options.quota <= cgroups.PERCENT_MAX:
+        parser.error(f"--quota is {options.quota}; it must be from {cgroups.PERCENT_MIN} to {cgroups.PERCENT_MAX}")
+
+
+def read_options(arguments: list[str]) -> argparse.Namespace:
+    parser = make_parser()
+    options = parser.parse_args(arguments)
+    if options.capacity:
+        read_capacity_options(parser, options)
+    elif options.quota:
+        parser.error("--quota goes with --capacity")
+    elif options.only is not None:
+        read_only(parser, options)
     options.mode = next((name for name in MODES if getattr(options, name)), None)
     mode = MODES.get(options.mode, COMPARISON)
     limited = {*MODES, *COMPARISON.takes.split(), "size", "big_size"} - {options.mode, *mode.takes.split()}
@@ -469,8 +497,7 @@ def compare(options: argparse.Namespace, folder: str) -> bool:
 
 def check_ports(first: int) -> None:
     """Fails if a port is in use. Otherwise the run would take another program for its server, and write to it."""
-    bus = range(first + PORTS["redis"] + REDIS_BUS, first + PORTS["redis"] + REDIS_BUS + 6)
-    for number in [*range(first, first + PORT_COUNT), *bus]:
+    for number in range(first, first + PORT_COUNT):
         with socket.socket() as probe:
             probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
             try:
@@ -487,7 +514,8 @@ def prepare(options: argparse.Namespace) -> None:
     if has_servers:
         check_ports(options.port)
     what = MODES.get(options.mode, COMPARISON).builds
-    if subprocess.run(["tools/bench.sh", what, options.dir], check=False).returncode != 0:
+    parts = capacity.chosen(options.only)[0] if options.capacity else []
+    if subprocess.run(["tools/bench.sh", what, options.dir, *parts], check=False).returncode != 0:
         raise Failure("the programs could not be built; the reason is above")
     options.go_client = os.path.join(options.dir, "etcd-load")
     at, kind, _ = file_system_of(options.dir)
@@ -508,7 +536,7 @@ def check_outputs(options: argparse.Namespace) -> None:
     option = "--json" if options.json else "--dir"
     options.json = options.json or os.path.join(options.dir, f"{options.mode or 'bench'}.json")
     stem = options.json.removesuffix(".json")
-    endings = {None: ["svg", "md"], "soak": ["svg", "csv"]}.get(options.mode, [])
+    endings = {None: ["svg", "md"], "soak": ["svg", "csv"], "capacity": ["svg"]}.get(options.mode, [])
     outputs.check([options.json, *(f"{stem}.{ending}" for ending in endings)], option)
 
 
@@ -534,6 +562,7 @@ def interrupted(number: int, frame: Any) -> None:
     # Ignore further signals, so that the run can stop its servers.
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     signal.signal(signal.SIGTERM, signal.SIG_IGN)
+    signal.signal(signal.SIGHUP, signal.SIG_IGN)
     raise KeyboardInterrupt
 
 
@@ -542,6 +571,8 @@ def main(arguments: list[str]) -> int:
     os.chdir(ROOT)
     signal.signal(signal.SIGINT, interrupted)
     signal.signal(signal.SIGTERM, interrupted)
+    if signal.getsignal(signal.SIGHUP) != signal.SIG_IGN:  # Under nohup the run goes on.
+        signal.signal(signal.SIGHUP, interrupted)
     try:
         return 0 if work(options) else 1
     except Refusal as refusal:

@@ -1,126 +1,284 @@
-"""./dev bench --capacity: how the capacity of a cluster grows with its nodes.
+"""./dev bench --capacity: how the throughput of a cluster grows with its nodes.
 
-One machine cannot show the throughput of twelve. But a cluster is saturated when its busiest node is, so the inverse
-of that node's CPU time for an operation is the capacity that the cluster would have with a machine for each node.
+One machine cannot give twelve nodes a CPU each, but it can give each the same small share of one. Clients then saturate
+the nodes, and the rate is measured. Each row says whether the nodes were in fact the limit.
 tests/traffic counts the messages of larger clusters, which it simulates.
 """
 
 import argparse
-import collections
 import contextlib
+import itertools
 import json
+import socket
+import statistics
+import subprocess
+from typing import NamedTuple, Optional, Union
 
+import cgroups
+import growth
 import outputs
+import scaling_plot
 from filled import Found, bar_table, judged, say
-from processes import Failure, cpu_seconds, run
-from repair import admin
-from servers import BIN, LOAD, Torc
+from limited import CLIENTS_PER_NODE, KEYS_PER_NODE, OPS, PIPELINE, Limited, LimitedEtcd, LimitedRedis, LimitedTorc
+from processes import Failure, run
+from servers import BIN
 
+Store = Union[type[LimitedTorc], type[LimitedRedis], type[LimitedEtcd]]
+STORES: dict[str, Store] = {"torc": LimitedTorc, "redis": LimitedRedis, "etcd": LimitedEtcd}
+PARTS = (*STORES, "rebalance", "traffic")
+WORDS = (*PARTS, *OPS)  # For --only, beside the sizes.
 SIZES, SIMULATED_SIZES, QUICK_SIMULATED_SIZES = (3, 6, 12), (3, 48, 256), (3, 48)
-OPS = ("set", "get")
-CLIENTS_PER_NODE, PIPELINE, KEYS_PER_NODE = 16, 16, 10000
-AIM = 3.6  # The capacity of the largest cluster, in capacities of the smallest.
+QUOTA_PERCENT, SECONDS = 8, 2
+# A GET is so cheap that a small machine cannot feed twelve nodes with the usual quota. So GETs also run with this one.
+SMALL_QUOTA_PERCENT = cgroups.PERCENT_MIN
+SATURATED = 0.9  # A node, a process or the machine is a limit if it uses so much of the CPU time that it can have.
+AIM = 3.6  # The rate of the largest cluster, in rates of the smallest.
+NODES = "the nodes"
 TRAFFIC = f"{BIN}/tests/traffic/traffic"
 
 
-class Cluster:
-    """A running cluster, and the CPU time that its processes have spent on the measured operations."""
-
-    def __init__(self, torc: Torc, value: int) -> None:
-        self.torc = torc
-        self.data = ["--keys", str(KEYS_PER_NODE * torc.nodes), "--value", str(value)]
-        self.operations = dict.fromkeys(OPS, 0)
-        self.cpu: dict[str, dict[str, float]] = {op: collections.defaultdict(float) for op in OPS}
-        self.leaders_max = 0
-
-    def count_leaders(self) -> None:
-        shards = json.loads(admin(self.torc, "status", "--json"))["groups"][1:]
-        self.leaders_max = max(self.leaders_max, *collections.Counter(one["leader"] for one in shards).values())
-
-    def measure(self, op: str, seed: int) -> None:
-        """The machine does about as many operations a second for every size. So a turn lasts longer with more
-        nodes: then each node does the same work in all clusters, with the same flushes and compactions."""
-        pids = {one["id"]: one["pid"] for one in self.torc.processes()}
-        command = [LOAD, "--backend", "resp", "--ports", str(self.torc.port), "--op", op, "--seed", str(seed)]
-        command += ["--clients", str(CLIENTS_PER_NODE * self.torc.nodes), "--pipeline", str(PIPELINE)]
-        command += ["--seconds", str(self.torc.nodes // SIZES[0])] + self.data
-        before = {name: cpu_seconds([pid]) for name, pid in pids.items()}
-        result = json.loads(run(command))
-        for name, pid in pids.items():
-            self.cpu[op][name] += cpu_seconds([pid]) - before[name]
-        if result["errors"] > 0:
-            raise Failure(f"{result['errors']} operations failed on {self.torc.nodes} nodes; --keep keeps their logs")
-        self.operations[op] += result["operations"]
-        self.count_leaders()
-        say(f"  {self.torc.nodes:2} nodes: {result['ops_s']:8,.0f} {op.upper()}s a second")
-
-    def row(self, op: str) -> Found:
-        """Returns the microseconds of CPU time for an operation."""
-        us = {name: seconds / self.operations[op] * 1e6 for name, seconds in self.cpu[op].items()}
-        nodes = [one for name, one in us.items() if name.startswith("s")]
-        return {"op": op, "nodes": self.torc.nodes, "operations": self.operations[op], "leaders_max": self.leaders_max,
-                "busiest_us": max(nodes), "nodes_us": sum(nodes), "router_us": sum(us.values()) - sum(nodes),
-                "processes_us": us}
+def chosen(text: Optional[str]) -> tuple[list[str], list[str], list[int]]:
+    """Reads the value of --only. Returns the parts, operations and sizes. Raises ValueError with a message."""
+    words, sizes = text.split(",") if text else [], [str(size) for size in SIZES]
+    for word in words:
+        if word not in (*WORDS, *sizes):
+            raise ValueError(f"--only {word!r}: with --capacity there are {', '.join(WORDS)}, and numbers of"
+                             f" nodes ({', '.join(sizes)})")
+    ops = [op for op in OPS if op in words] or list(OPS)
+    parts = [part for part in PARTS if part in words] or list(STORES if words else PARTS)
+    parts = [part for part in parts if part not in STORES or set(ops) & set(STORES[part].ops)]
+    if not parts:
+        raise ValueError("--only leaves nothing to run: only torc has transactions over two shards")
+    return parts, ops, [int(size) for size in sizes if size in words] or list(SIZES)
 
 
-def with_capacities(rows: list[Found]) -> list[Found]:
-    """Adds the capacity to each row, as a multiple of that of the smallest cluster."""
-    smallest = {one["op"]: one["busiest_us"] for one in rows if one["nodes"] == SIZES[0]}
-    return [{**one, "capacity": smallest[one["op"]] / one["busiest_us"]} for one in rows]
+# ---- Figures ----
 
 
-def capacity_table(rows: list[Found]) -> str:
-    lines = ["| | nodes | most shards that one node led | busiest node, µs | all nodes, µs | router, µs | capacity |",
-             "|---" * 7 + "|"]
-    for one in rows:
-        lines.append(f"| {one['op'].upper()} | {one['nodes']} | {one['leaders_max']} | {one['busiest_us']:.2f}"
-                     f" | {one['nodes_us']:.2f} | {one['router_us']:.2f} | {one['capacity']:.2f} |")
-    return "\n".join(lines)
+def limit_of(row: Found) -> str:
+    """Names what has limited the rate. A cluster is saturated when its busiest node is."""
+    for name, share in (NODES, "busiest"), ("the router", "router"), ("the load generator", "load"), \
+                       ("the machine's CPUs", "machine"):
+        if row[share] >= SATURATED:
+            return name
+    return "waiting, not CPU"
+
+
+def summed(turns: list[Found]) -> Found:
+    """Returns the rate of some turns, and the shares that they used: of a quota, of one CPU, and of the machine."""
+    seconds, operations = sum(one["wall_s"] for one in turns), sum(one["operations"] for one in turns)
+    nodes = [sum(node) for node in zip(*(one["nodes_cpu_s"] for one in turns), strict=True)]
+    quota = seconds * turns[0]["quota_percent"] / 100
+    rates = [one["ops_s"] for one in turns]
+    row = {"ops_s": statistics.median(rates), "least": min(rates), "most": max(rates), "seconds": seconds,
+           "operations": operations, "errors": sum(one["errors"] for one in turns),
+           "node_us": sum(nodes) / max(1, operations) * 1e6,
+           # Each turn has its own busiest node: a leader may change between turns.
+           "busiest": sum(max(one["nodes_cpu_s"]) for one in turns) / quota, "mean": statistics.mean(nodes) / quota,
+           "router": sum(one["router_cpu_s"] for one in turns) / seconds,
+           "load": sum(one["load_cpu_s"] for one in turns) / seconds,
+           "machine": statistics.mean(one["machine_busy"] for one in turns)}
+    return {**row, "limit": limit_of(row)}
+
+
+def rows_of(turns: list[Found]) -> list[Found]:
+    """Makes a row for each store, case and size. `times` is its rate as a multiple of that of SIZES[0] nodes:
+    the median of the rounds' ratios, since the machine's speed changes less within a round."""
+    cases: dict[tuple[str, str, int], list[Found]] = {}
+    for one in turns:
+        cases.setdefault((one["store"], one["case"], one["nodes"]), []).append(one)
+    rows = []
+    for (store, case, nodes), ones in cases.items():
+        ratios = [one["ops_s"] / base["ops_s"] for one, base in zip(ones, cases.get((store, case, SIZES[0]), []))]
+        counts = {name: sum(one["counts"][name] for one in ones) for name in ones[0]["counts"]}
+        rows.append({"store": store, "case": case, "op": ones[0]["op"], "nodes": nodes, **summed(ones),
+                     "counts": counts, "times": statistics.median(ratios) if ratios else None})
+    return rows
+
+
+def phases_of(samples: list[Found]) -> list[Found]:
+    """The rate of a phase is its mean, so that seconds in which the clients stall count fully."""
+    rows = [{"phase": phase, **summed(list(ones))}
+            for phase, ones in itertools.groupby(samples, lambda one: one["phase"])]
+    return [{**row, "ops_s": row["operations"] / row["seconds"]} for row in rows]
+
+
+def bars(rows: list[Found]) -> list[Found]:
+    """A ratio counts only if the nodes were the limit of the smallest cluster. Otherwise it would be too high."""
+    torc = [one for one in rows if one["store"] == LimitedTorc.name and one["op"] != "multi"]
+    saturated = {one["case"] for one in torc if one["nodes"] == SIZES[0] and one["limit"] == NODES}
+    return judged([(f"{one['case']}: rate of {SIZES[-1]} nodes / of {SIZES[0]}", ">=", AIM,
+                    one["times"] if one["case"] in saturated else None) for one in torc if one["nodes"] == SIZES[-1]])
+
+
+# ---- Tables ----
+
+USE_HEAD = ["quota used: busiest node, mean", "router, load generator: share of a CPU", "machine busy", "the limit"]
+
+
+def table(head: list[str], rows: list[list[str]]) -> str:
+    lines = ["| " + " | ".join(cells) + " |" for cells in (head, *rows)]
+    return "\n".join([lines[0], "|---" * len(head) + "|", *lines[1:]]) if rows else ""
+
+
+def use_cells(row: Found) -> list[str]:
+    def percent(name: str) -> str:
+        return f"{100 * row[name]:.0f} %" if row[name] else "none"
+
+    limit = row["limit"] if row["limit"] == NODES else f"**{row['limit']}**"
+    return [f"{percent('busiest')}, {percent('mean')}", f"{percent('router')}, {percent('load')}", percent("machine"),
+            limit + (f"; **{row['errors']:,} errors**" if row["errors"] else "")]
+
+
+def rate_table(rows: list[Found]) -> str:
+    return table(["", "nodes", "per second", f"times {SIZES[0]} nodes", *USE_HEAD], [
+        [f"{one['store']}, {one['case']}", str(one["nodes"]),
+         f"{one['ops_s']:,.0f}" + (f" ({one['least']:,.0f}-{one['most']:,.0f})" if one["least"] < one["most"] else ""),
+         "" if one["times"] is None else f"{one['times']:.2f}", *use_cells(one)] for one in rows])
+
+
+def count_table(rows: list[Found]) -> str:
+    def batch(row: Found, name: str) -> str:
+        is_counted = name == "replies" or row["op"] != "get"
+        return f"{row['operations'] / max(1, row['counts'][name]):,.1f}" if is_counted else ""
+
+    head = ["torc", "nodes", "CPU of all nodes per operation, µs", "operations per message to the router",
+            "per log entry", "per sync of any node", "leader changes"]
+    return table(head, [
+        [one["case"], str(one["nodes"]), f"{one['node_us']:.1f}",
+         *(batch(one, name) for name in ("replies", "entries", "syncs")), str(one["counts"]["leader_changes"])]
+        for one in rows if one["counts"]])
+
+
+def phase_table(rows: list[Found]) -> str:
+    return table(["a rebalance", "seconds", "SETs per second", *USE_HEAD],
+                 [[one["phase"], f"{one['seconds']:.0f}", f"{one['ops_s']:,.0f}", *use_cells(one)] for one in rows])
 
 
 def traffic_table(rows: list[Found]) -> str:
-    kinds = {"set": "for a SET", "get": "for a GET", "idle": "of an idle node, a second"}
-    lines = ["| simulated nodes | " + " | ".join(f"messages {text} | bytes" for text in kinds.values()) + " |",
-             "|---" * (1 + 2 * len(kinds)) + "|"]
-    for one in rows:
-        cells = [f"{one[kind]['messages']:,.{0 if kind == 'idle' else 3}f} | {one[kind]['bytes']:,.0f}"
-                 for kind in kinds]
-        lines.append(f"| {one['nodes']} | " + " | ".join(cells) + " |")
-    return "\n".join(lines)
+    kinds = {"set": "per SET", "get": "per GET", "idle": "of an idle node per second"}
+    return table(["simulated nodes", *(f"messages, bytes {text}" for text in kinds.values())], [
+        [str(one["nodes"]), *(f"{one[kind]['messages']:,.{0 if kind == 'idle' else 3}f}, {one[kind]['bytes']:,.0f}"
+                              for kind in kinds)] for one in rows])
 
 
-def measure_real(options: argparse.Namespace, folder: str) -> list[Found]:
-    """The clusters take short turns, so that a machine whose speed drifts treats them alike."""
-    clusters, port = [], options.port
+def verdict(rows: list[Found]) -> str:
+    others = [f"  {one['store']}, {one['case']}, {one['nodes']} nodes: {one['limit']}"
+              for one in rows if one["limit"] != NODES]
+    if not others:
+        return f"The nodes were the limit in every row: the busiest used at least {SATURATED:.0%} of its quota."
+    return "\n".join(["In these rows the nodes were NOT the limit, so the rates understate them. Use a quieter or"
+                      " larger machine, or a smaller --quota.", *others])
+
+
+# ---- The run ----
+
+
+def check_ports(first: int, count: int) -> None:
+    """This mode needs more ports than the others."""
+    for port in range(first, first + count):
+        with socket.socket() as probe:
+            probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            try:
+                probe.bind(("127.0.0.1", port))
+            except OSError as error:
+                raise Failure(f"port {port} cannot be used: {error.strerror}; name the first of {count} free ports"
+                              " with --port") from None
+
+
+class Case(NamedTuple):
+    case: str
+    op: str
+    quota_percent: int
+
+
+def cases_of(store: Store, ops: list[str], quota_percent: int) -> list[Case]:
+    """GETs come first. After writes, nodes have work left that would count against the GETs."""
+    cases = [Case(OPS[op], op, quota_percent) for op in ("get", "set", "multi")]
+    if store is not LimitedEtcd and quota_percent > SMALL_QUOTA_PERCENT:
+        cases.insert(1, Case(f"GET at {SMALL_QUOTA_PERCENT} %", "get", SMALL_QUOTA_PERCENT))
+    return [case for case in cases if case.op in ops and case.op in store.ops]
+
+
+def measure(store: Store, ops: list[str], sizes: list[int], options: argparse.Namespace, folder: str,
+            quotas: cgroups.Quotas) -> list[Found]:
+    """The sizes take short turns, so that a machine whose speed drifts treats them alike."""
+    clusters: list[Limited] = []
+    turns, port = [], options.port
     with contextlib.ExitStack() as stack:
-        for nodes in SIZES:
-            say(f"{nodes} nodes with {nodes} shards get {KEYS_PER_NODE * nodes:,} keys")
-            torc = Torc(f"{folder}/{nodes}", port, nodes=nodes)
-            port += 1 + nodes
-            stack.callback(torc.stop)
-            torc.start()
-            clusters.append(Cluster(torc, options.value))
-            torc.fill(clusters[-1].data)
-            admin(torc, "leader", "balance")
-        for op in OPS:
-            for number in range(options.rounds):
-                for cluster in reversed(clusters) if number % 2 else clusters:
-                    cluster.measure(op, seed=2 + number)
-    return with_capacities([cluster.row(op) for op in OPS for cluster in clusters])
+        for size in sizes:
+            say(f"{store.name} with {size} nodes starts and gets its keys")
+            clusters.append(store(f"{folder}-{size}", port, size, options.value))
+            port += store.port_count(size)
+            stack.callback(clusters[-1].stop)
+            clusters[-1].start()
+        stack.callback(quotas.lift)
+        for pids in (pids for cluster in clusters for pids in cluster.nodes):
+            quotas.limit(pids)
+        for case, number in itertools.product(cases_of(store, ops, options.quota), range(options.rounds)):
+            quotas.change(case.quota_percent)
+            for cluster in reversed(clusters) if number % 2 else clusters:
+                turns.append({**cluster.turn(case.op, options.seconds, seed=2 + number), **case._asdict()})
+                row = summed(turns[-1:])
+                say(f"  {case.case}, {cluster.size:2} nodes: {row['ops_s']:8,.0f}/s, busiest node at"
+                    f" {row['busiest']:.0%} of its quota")
+    return sorted(turns, key=lambda one: list(OPS).index(one["op"]))
+
+
+def usable_place(percent: float) -> Optional[cgroups.Place]:
+    """Tries everything that the run does with cgroups, before any server starts. Says why it does not work."""
+    try:
+        place = cgroups.find_place()
+        with subprocess.Popen(["cat"], stdin=subprocess.PIPE) as idle, cgroups.quotas(place, percent) as quotas:
+            quotas.limit([idle.pid])
+        return place
+    except cgroups.Unavailable as why:
+        say(f"SKIPPED: the rates, because the nodes cannot get CPU quotas: {why}.\n"
+            "Run this benchmark as root, or in a cgroup that is delegated to you with the CPU controller.")
+        return None
+
+
+def measure_limited(options: argparse.Namespace, folder: str) -> tuple[list[Found], list[Found]]:
+    """Returns the turns of all stores, and the samples of the rebalance."""
+    parts, ops, sizes = chosen(options.only)
+    stores = {name: store for name, store in STORES.items() if name in parts}
+    place = usable_place(options.quota) if stores or "rebalance" in parts else None
+    turns: list[Found] = []
+    if place is None:
+        return turns, []
+    check_ports(options.port, max([growth.PORT_COUNT, *(sum(map(one.port_count, sizes)) for one in stores.values())]))
+    say(f"each node gets {options.quota} % of a CPU (cgroup v{place.version}, below {place.folder})")
+    for name, store in stores.items():
+        with cgroups.quotas(place, options.quota) as quotas:
+            turns += measure(store, ops, sizes, options, f"{folder}/{name}", quotas)
+    if "rebalance" not in parts:
+        return turns, []
+    with cgroups.quotas(place, options.quota) as quotas:
+        return turns, growth.measure(f"{folder}/growth", options.port, options.value, 4 * options.seconds, quotas)
 
 
 def run_capacity(options: argparse.Namespace, folder: str, machine: Found) -> bool:
-    """Returns True if the report was written."""
-    rows = measure_real(options, folder)
+    """Returns True if the report was written, and no request has failed."""
+    turns, samples = measure_limited(options, folder)
     traffic = []
-    for nodes in QUICK_SIMULATED_SIZES if options.quick else SIMULATED_SIZES:
-        say(f"{nodes} simulated nodes")
-        traffic.append(json.loads(run([TRAFFIC, str(nodes)])))
-    largest = [one for one in rows if one["nodes"] == SIZES[-1]]
-    bars = judged([(f"{one['op'].upper()}: capacity of {SIZES[-1]} nodes", ">=", AIM, one["capacity"])
-                   for one in largest])
-    say("\n\n".join([capacity_table(rows), traffic_table(traffic), bar_table(bars)]))
-    settings = {"value": options.value, "rounds": options.rounds, "clients_per_node": CLIENTS_PER_NODE,
+    if "traffic" in chosen(options.only)[0]:
+        for nodes in QUICK_SIMULATED_SIZES if options.quick else SIMULATED_SIZES:
+            say(f"{nodes} simulated nodes")
+            traffic.append(json.loads(run([TRAFFIC, str(nodes)])))
+    rows, phases = rows_of(turns), phases_of(samples)
+    listed = bars(rows)
+    say("\n\n".join(filter(None, [rate_table(rows), count_table(rows), phase_table(phases), traffic_table(traffic),
+                                  bar_table(listed) if listed else "", verdict(rows) if rows else ""])))
+    settings = {"value": options.value, "rounds": options.rounds, "seconds": options.seconds,
+                "quota_percent": options.quota, "quota_us": cgroups.QUOTA_US, "clients_per_node": CLIENTS_PER_NODE,
                 "pipeline": PIPELINE, "keys_per_node": KEYS_PER_NODE}
-    report = {"machine": machine, "settings": settings, "bars": bars, "rows": rows, "traffic": traffic}
-    return outputs.write({options.json: json.dumps(report, indent=1)})
+    report = {"machine": machine, "settings": settings, "bars": listed, "rows": rows, "turns": turns,
+              "phases": phases, "samples": samples, "traffic": traffic}
+    texts = {options.json: json.dumps(report, indent=1)}
+    if rows or samples:
+        points = [scaling_plot.Point(one["store"], one["case"], one["nodes"], one["ops_s"], one["times"],
+                                     one["limit"] == NODES) for one in rows]
+        seconds = [scaling_plot.Second(one["phase"], one["at_s"], one["ops_s"]) for one in samples]
+        title = f"Operations per second, with {options.quota} % of a CPU for each node"
+        texts[options.json.removesuffix(".json") + ".svg"] = scaling_plot.picture(title, points, seconds)
+    return outputs.write(texts) and not any(one["errors"] for one in rows + phases)

@@ -98,6 +98,15 @@ def cpu_seconds(pids: Iterable[int]) -> float:
     return total / TICKS_A_SECOND
 
 
+def machine_ticks() -> tuple[int, int]:
+    """Returns the busy time and the whole time of the CPUs on which this process may run."""
+    allowed = {f"cpu{number}" for number in os.sched_getaffinity(0)}
+    with open("/proc/stat", encoding="ascii") as stream:
+        cpus = [[int(word) for word in words[1:9]] for words in map(str.split, stream) if words[0] in allowed]
+    whole = sum(sum(ticks) for ticks in cpus)
+    return whole - sum(idle + disk_wait for _, _, _, idle, disk_wait, *_ in cpus), whole
+
+
 def stay_on(pids: Iterable[int], cpus: Iterable[int]) -> None:
     """Binds every thread of the processes to these CPUs."""
     for pid in pids:

@@ -131,18 +131,18 @@ class Torc:
 
 
 class Etcd:
-    """Three members with etcd's default settings, which sync every write."""
+    """Members with etcd's default settings, which sync every write."""
 
     name = "etcd"
 
-    def __init__(self, folder: str, port: int, go_client: str) -> None:
-        self.folder, self.port, self.go_client = folder, port, go_client
+    def __init__(self, folder: str, port: int, go_client: str = "", size: int = 3) -> None:
+        self.folder, self.port, self.go_client, self.size = folder, port, go_client, size
         self.members: list[Process] = []
 
     def start(self) -> None:
         os.makedirs(self.folder)
-        cluster = ",".join(f"m{i}=http://127.0.0.1:{self.port + 2 * i + 1}" for i in range(3))
-        for i in range(3):
+        cluster = ",".join(f"m{i}=http://127.0.0.1:{self.port + 2 * i + 1}" for i in range(self.size))
+        for i in range(self.size):
             client, peer = (f"http://127.0.0.1:{self.port + 2 * i + j}" for j in (0, 1))
             command = ["etcd", "--name", f"m{i}", "--data-dir", f"{self.folder}/m{i}", "--log-level", "error"]
             command += ["--logger", "zap", "--listen-client-urls", client, "--advertise-client-urls", client]
@@ -153,8 +153,8 @@ class Etcd:
             self.members.append(Process(command, f"{self.folder}/m{i}.log"))
         wait_until(lambda: self.leader() is not None, "etcd has a leader")
 
-    def control(self, *arguments: str, endpoints: tuple[int, ...] = (0, 1, 2), limit: float = 600) -> str:
-        addresses = ",".join(f"127.0.0.1:{self.port + 2 * i}" for i in endpoints)
+    def control(self, *arguments: str, endpoints: tuple[int, ...] = (), limit: float = 600) -> str:
+        addresses = ",".join(f"127.0.0.1:{self.port + 2 * i}" for i in endpoints or range(self.size))
         env = {"ETCDCTL_API": "3"}
         command = ["etcdctl", "--command-timeout", f"{limit}s", "--endpoints", addresses]
         return run(command + list(arguments), limit + 10, env)
@@ -176,7 +176,7 @@ class Etcd:
     def syncs(self) -> dict[str, int]:
         wanted = ("etcd_disk_wal_fsync_duration_seconds_count", "etcd_disk_backend_commit_duration_seconds_count")
         counts = {}
-        for i in range(3):
+        for i in range(self.size):
             url = f"http://127.0.0.1:{self.port + 2 * i}/metrics"
             with urllib.request.urlopen(url, timeout=10) as answer:
                 lines = answer.read().decode().splitlines()
@@ -200,7 +200,7 @@ class Etcd:
         answers = json.loads(self.control("endpoint", "status", "-w", "json"))
         revision = max(one["Status"]["header"]["revision"] for one in answers)
         self.control("compact", "--physical", str(revision), endpoints=(0,))
-        for i in range(3):
+        for i in range(self.size):
             self.control("defrag", endpoints=(i,))
         wait_until(lambda: self.leader() is not None, "etcd has a leader")
         # The members are never completely idle, because of their timers.
@@ -213,16 +213,17 @@ class Etcd:
 
 
 class Redis:
-    """A cluster of three masters and three replicas, which sync every write before they answer."""
+    """A cluster of masters with `replicas` replicas each, which all sync every write before they answer.
+    It takes two ports for each process: those for clients, and then those of the cluster bus."""
 
     name = "redis"
 
-    def __init__(self, folder: str, port: int) -> None:
-        self.folder, self.port = folder, port
+    def __init__(self, folder: str, port: int, masters: int = 3, replicas: int = 1) -> None:
+        self.folder, self.port, self.replicas, self.size = folder, port, replicas, masters * (1 + replicas)
         self.nodes: list[Process] = []
 
     def ports(self) -> list[int]:
-        return [self.port + i for i in range(6)]
+        return [self.port + i for i in range(self.size)]
 
     def start(self) -> None:
         for i, port in enumerate(self.ports()):
@@ -231,11 +232,12 @@ class Redis:
             command = ["redis-server", "--port", str(port), "--bind", "127.0.0.1", "--dir", folder]
             command += ["--appendonly", "yes", "--appendfsync", "always", "--save", ""]
             command += ["--cluster-enabled", "yes", "--cluster-config-file", "nodes.conf"]
+            command += ["--cluster-port", str(port + self.size), "--repl-diskless-sync-delay", "0"]
             self.nodes.append(Process(command, f"{folder}/log", counting(f"{self.folder}/syncs")))
-        for i in range(6):
+        for i in range(self.size):
             wait_until(functools.partial(self.answers, i), f"Redis node {i} answers")
         addresses = [f"127.0.0.1:{port}" for port in self.ports()]
-        run(["redis-cli", "--cluster", "create", *addresses, "--cluster-replicas", "1", "--cluster-yes"])
+        run(["redis-cli", "--cluster", "create", *addresses, "--cluster-replicas", str(self.replicas), "--cluster-yes"])
         wait_until(self.settled, "Redis Cluster is whole")
 
     def ask(self, index: int, *words: str) -> str:
@@ -248,14 +250,14 @@ class Redis:
             return False
 
     def settled(self) -> bool:
-        for i in range(6):
+        for i in range(self.size):
             if "cluster_state:ok" not in self.ask(i, "cluster", "info"):
                 return False
             replication = self.ask(i, "info", "replication")
             if "role:slave" in replication:
                 if "master_link_status:up" not in replication:
                     return False
-            elif "connected_slaves:1" not in replication:
+            elif f"connected_slaves:{self.replicas}" not in replication:
                 return False
         return True
 
@@ -275,14 +277,14 @@ class Redis:
         run(self.command() + FILL + data)
 
     def settle(self) -> None:
-        for i in range(6):
+        for i in range(self.size):
             self.ask(i, "bgrewriteaof")
         wait_until(self.rewritten, "Redis has rewritten its files", 300)
         wait_until(self.settled, "Redis Cluster is whole")
         wait_until_quiet(self.pids())
 
     def rewritten(self) -> bool:
-        infos = [self.ask(i, "info", "persistence") for i in range(6)]
+        infos = [self.ask(i, "info", "persistence") for i in range(self.size)]
         return all(
             "aof_rewrite_in_progress:0" in info and "aof_rewrite_scheduled:0" in info for info in infos
         )

@@ -56,7 +56,8 @@ def start_redis(folder: str, port: int) -> Process:
 
 def owners_of(torc: Torc) -> str:
     """Returns the value of torc-load's --owners."""
-    return "".join(map(str, json.loads(run([ADMIN, "ring", "show", "--json", "--dir", torc.folder]))["owners"]))
+    owners = json.loads(run([ADMIN, "ring", "show", "--json", "--dir", torc.folder]))["owners"]
+    return "".join(chr(ord("0") + shard) for shard in owners)  # One character, also from shard 10 on.
 
 
 def measure(case: Case, port: int, more: list[str]) -> Found:

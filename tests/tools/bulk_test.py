@@ -1,33 +1,16 @@
 #!/usr/bin/python3
-"""Tests the figures of ./dev bench --capacity, and the client of ./dev bench --bulk."""
+"""Tests the client of ./dev bench --bulk."""
 
 import os
 import socket
 import sys
 import threading
-import types
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../benchmarks/run"))
 
 import bulk  # noqa: E402
-import capacity  # noqa: E402
 from processes import Failure  # noqa: E402
-
-
-def row(seconds):
-    """Returns the row of a cluster whose nodes took so many seconds for a million SETs."""
-    cluster = capacity.Cluster(types.SimpleNamespace(nodes=len(seconds)), 256)
-    cluster.operations["set"] = 1000000
-    cluster.cpu["set"] = {"r1": 50, **{f"s{i + 1}": one for i, one in enumerate(seconds)}}
-    return cluster.row("set")
-
-
-class CapacityTest(unittest.TestCase):
-    def test_the_busiest_node_decides_and_the_router_is_no_node(self):
-        rows = capacity.with_capacities([row([9, 12, 9]), row([4, 4, 8, 4, 4, 4])])
-        self.assertEqual([one["capacity"] for one in rows], [1, 1.5])
-        self.assertIn("| 8.00 | 28.00 | 50.00 | 1.50 |", capacity.capacity_table(rows))
 
 
 class BulkTest(unittest.TestCase):

@@ -1,0 +1,124 @@
+"""A part of ./dev bench --capacity: a cluster grows from 3 to 6 nodes, while clients saturate it with SETs."""
+
+import contextlib
+import json
+import threading
+import time
+from collections.abc import Iterator
+
+from cgroups import Quotas
+from filled import Found, say, start
+from limited import NODE_SETTINGS, LimitedTorc
+from processes import Failure, Process, run, wait_until
+from servers import BIN, counting
+
+SHARD = f"{BIN}/shard/driver/torc-shard"
+BEFORE, AFTER = 3, 6
+PORT_COUNT = LimitedTorc.port_count(AFTER)
+# With fewer clients, six nodes would make small batches. More would lengthen the queues in which the moves wait too.
+CLIENTS = 96
+COMPACTION_SECONDS = 8  # A node compacts its files some seconds after the last delete.
+MOVE_SECONDS_MAX = 600
+FIRST, JOIN, MOVE, DELETE, LAST = f"{BEFORE} nodes", "nodes join", "vnodes move", "clean-up", f"{AFTER} nodes"
+
+
+class Samples:
+    """Runs the clients. Records each second's rate and use of CPUs, with the phase in which that second ended."""
+
+    def __init__(self, cluster: LimitedTorc) -> None:
+        self.cluster, self.phase = cluster, FIRST
+        self.found: list[Found] = []
+        self.load = start([*cluster.loads("set")[0], *cluster.data, "--seconds", "86400", "--report", "1"])
+        self.reader = threading.Thread(target=self.read, daemon=True)
+        self.reader.start()
+
+    def read(self) -> None:
+        assert self.load.stdout is not None
+        first = before = self.cluster.usage()
+        load_cpu_s = 0.0
+        for line in self.load.stdout:
+            said, now = json.loads(line), self.cluster.usage()
+            self.found.append({"phase": self.phase, "at_s": now.seconds - first.seconds, **now.since(before),
+                               "load_cpu_s": said["client_cpu_s"] - load_cpu_s,
+                               **{name: said[name] for name in ("operations", "errors", "ops_s")}})
+            before, load_cpu_s = now, said["client_cpu_s"]
+
+    def begin(self, phase: str) -> None:
+        if not self.reader.is_alive():
+            raise Failure("the clients or a node have exited during the rebalance; --keep keeps the servers' logs")
+        if phase != self.phase:
+            say(f"  {phase}")
+        self.phase = phase
+
+    def hold(self, phase: str, seconds: int) -> None:
+        """Stays in a phase for so many samples."""
+        self.begin(phase)
+        wanted = len(self.found) + seconds
+        wait_until(lambda: len(self.found) >= wanted, "the clients report their rate", 60 + 2 * seconds)
+
+    def stop(self) -> None:
+        self.load.terminate()
+        self.load.wait()
+        self.reader.join()
+
+
+@contextlib.contextmanager
+def empty_node(cluster: LimitedTorc, number: int) -> Iterator[str]:
+    """Starts a node that is not in the cluster map yet. Yields its address."""
+    torc = cluster.torc
+    folder, address = f"{torc.folder}-node{number}", f"tcp://127.0.0.1:{torc.port + number}"
+    run([SHARD, "format", "--dir", folder, "--cluster", torc.cluster])
+    settings = [f"cluster={torc.cluster}", f"dir={folder}", f"listen={address}", *NODE_SETTINGS]
+    node = Process([SHARD, *(word for one in settings for word in ("--set", one))], f"{folder}.log",
+                   counting(f"{torc.folder}-syncs"))
+
+    def has_started() -> bool:
+        with open(node.log, encoding="utf-8", errors="replace") as log:
+            return "event=started" in log.read()
+
+    try:
+        wait_until(has_started, f"node {number} starts")
+        cluster.nodes.append([node.pid])
+        yield address
+    finally:
+        node.end()
+
+
+def grow(cluster: LimitedTorc, addresses: list[str], samples: Samples) -> None:
+    """Takes the steps of docs/run/rebalancing.md. The new shards go to the new nodes, which have no replicas yet."""
+    samples.begin(JOIN)
+    for address in addresses:
+        cluster.admin("node", "add", address, "--empty", "--yes")
+    cluster.admin("shard", "add", f"--count={AFTER - BEFORE}", "--yes")
+    cluster.admin("leader", "balance")
+    samples.begin(MOVE)
+    cluster.admin("rebalance", "--yes", limit=MOVE_SECONDS_MAX)
+    samples.begin(DELETE)
+    deadline = time.monotonic() + MOVE_SECONDS_MAX
+    while json.loads(cluster.admin("move", "list", "--json"))["moves"]:
+        if time.monotonic() > deadline:
+            raise Failure(f"the old copies were not deleted within {MOVE_SECONDS_MAX} s")
+        time.sleep(1)  # The nodes pay for each question from their quotas.
+    samples.hold(DELETE, COMPACTION_SECONDS)
+    cluster.admin("leader", "balance")
+
+
+def measure(folder: str, port: int, value: int, seconds: int, quotas: Quotas) -> list[Found]:
+    """Returns the samples. The phases before and after the rebalance each last for `seconds`."""
+    cluster = LimitedTorc(folder, port, BEFORE, value)
+    say(f"torc grows from {BEFORE} to {AFTER} nodes beside SETs")
+    with contextlib.ExitStack() as stack:
+        stack.callback(cluster.stop)
+        cluster.start()
+        cluster.prepare()
+        addresses = [stack.enter_context(empty_node(cluster, number)) for number in range(BEFORE + 1, AFTER + 1)]
+        stack.callback(quotas.lift)
+        for pids in cluster.nodes:
+            quotas.limit(pids)
+        cluster.clients = CLIENTS
+        samples = Samples(cluster)
+        stack.callback(samples.stop)
+        samples.hold(FIRST, seconds)
+        grow(cluster, addresses, samples)
+        samples.hold(LAST, seconds)
+    return [{**one, "quota_percent": quotas.percent} for one in samples.found]

@@ -1,0 +1,221 @@
+"""Clusters of torc, Redis and etcd whose nodes each have a CPU quota, and a turn of load on one of them."""
+
+import abc
+import ctypes
+import json
+import time
+from collections.abc import Iterable
+from typing import NamedTuple
+
+from filled import Found, results, start
+from processes import Failure, machine_ticks, run, wait_until
+from servers import ADMIN, LOAD, Etcd, Redis, Torc
+from transactions import PAIR, owners_of
+
+CLIENTS_PER_NODE, PIPELINE, KEYS_PER_NODE, COPIES = 64, 16, 10000, 3
+# Under its quota etcd does so few operations that more requests under way would time out.
+ETCD_CLIENTS_PER_NODE, ETCD_KEYS = 2, 3000
+# Under its quota a node takes twelve times as long for everything. With the default timeouts its peers would mistake a
+# long turn for a failure, so the timeouts are ten times as long. The default `memory` depends on the number of nodes.
+NODE_SETTINGS = ["election_timeout_ms=3s", "retransmit_timeout_ms=2s", "memory=512MiB"]
+ROUTER_SETTINGS = ["silence_timeout_ms=1500ms"]
+OPS = {"set": "SET", "get": "GET", "multi": "two-shard MULTI"}
+
+
+def exact_cpu_seconds(pids: Iterable[int]) -> float:
+    """Reads the CPU clocks of the processes. /proc counts in steps of 10 ms, which is much of a quota."""
+    total, clock = 0.0, ctypes.c_int()
+    for pid in pids:
+        if ctypes.CDLL(None).clock_getcpuclockid(pid, ctypes.byref(clock)) != 0:
+            raise Failure(f"server process {pid} has exited; --keep keeps its log")
+        total += time.clock_gettime(clock.value)
+    return total
+
+
+class Usage(NamedTuple):
+    """Counters at one instant. `since` makes their differences."""
+
+    seconds: float
+    nodes: list[float]  # CPU seconds.
+    router: float
+    machine: tuple[int, int]  # Busy ticks, and all ticks.
+
+    def since(self, before: "Usage") -> Found:
+        busy, ticks = (now - then for now, then in zip(self.machine, before.machine, strict=True))
+        return {"wall_s": self.seconds - before.seconds, "router_cpu_s": self.router - before.router,
+                "nodes_cpu_s": [now - then for now, then in zip(self.nodes, before.nodes, strict=True)],
+                "machine_busy": busy / max(1, ticks)}
+
+
+class Limited(abc.ABC):
+    """A cluster with `size` nodes. A node is the processes that share one quota."""
+
+    name: str
+    ops: tuple[str, ...] = ("set", "get")
+
+    def __init__(self, size: int, keys: int, value: int) -> None:
+        self.size, self.data = size, ["--keys", str(keys), "--value", str(value)]
+        self.nodes: list[list[int]] = []
+        self.routers: list[int] = []
+
+    @staticmethod
+    @abc.abstractmethod
+    def port_count(size: int) -> int:
+        """Returns how many consecutive ports a cluster needs."""
+
+    @abc.abstractmethod
+    def start(self) -> None:
+        """Starts and fills the cluster, without quotas. Sets `nodes` and `routers`."""
+
+    @abc.abstractmethod
+    def stop(self) -> None:
+        """Also works after a start that has failed."""
+
+    @abc.abstractmethod
+    def loads(self, op: str) -> list[list[str]]:
+        """Returns the commands of the load generators, without their data and duration."""
+
+    def prepare(self) -> None:
+        """Runs before each turn."""
+
+    def counts(self) -> dict[str, int]:
+        """Returns totals that explain the cost of an operation."""
+        return {}
+
+    def usage(self) -> Usage:
+        return Usage(time.monotonic(), [exact_cpu_seconds(pids) for pids in self.nodes],
+                     exact_cpu_seconds(self.routers), machine_ticks())
+
+    def turn(self, op: str, seconds: int, seed: int) -> Found:
+        """The rate includes the time in which the last requests drain, so the CPU time is that of all operations."""
+        self.prepare()
+        commands = [[*load, *self.data, "--seconds", str(seconds), "--seed", str(100 * seed + i)]
+                    for i, load in enumerate(self.loads(op))]
+        counts, before = self.counts(), self.usage()
+        loads = results([start(command) for command in commands])
+        used = self.usage().since(before)
+        operations = sum(one["operations"] for one in loads)
+        if operations == 0:
+            raise Failure(f"{self.name} with {self.size} nodes did no {OPS[op]}; --keep keeps the servers' logs")
+        return {"store": self.name, "op": op, "nodes": self.size, "operations": operations,
+                "errors": sum(one["errors"] for one in loads),
+                "ops_s": operations / max(one["seconds"] for one in loads),
+                "load_cpu_s": max(one["client_cpu_s"] for one in loads), **used,
+                "counts": {name: count - counts[name] for name, count in self.counts().items()}}
+
+
+class LimitedTorc(Limited):
+    """As many shards as nodes, with three replicas each. The one router has no quota, since routers can be added."""
+
+    name, ops = "torc", tuple(OPS)
+
+    def __init__(self, folder: str, port: int, size: int, value: int) -> None:
+        super().__init__(size, KEYS_PER_NODE * size, value)
+        self.torc, self.clients = Torc(folder, port, nodes=size), CLIENTS_PER_NODE * size
+        self.torc.settings = [*NODE_SETTINGS, *ROUTER_SETTINGS]
+
+    @staticmethod
+    def port_count(size: int) -> int:
+        return 1 + size
+
+    def admin(self, *words: str, limit: float = 60) -> str:
+        return run([ADMIN, *words, "--dir", self.torc.folder], limit)
+
+    def start(self) -> None:
+        self.torc.start()
+        self.torc.fill(self.data)
+        processes = self.torc.processes()
+        self.nodes = [[one["pid"]] for one in processes if one["id"].startswith("s")]
+        self.routers = [one["pid"] for one in processes if one["id"].startswith("r")]
+
+    def stop(self) -> None:
+        self.torc.stop()
+
+    def prepare(self) -> None:
+        self.admin("leader", "balance")
+
+    def loads(self, op: str) -> list[list[str]]:
+        command = [LOAD, "--ports", str(self.torc.port), "--clients", str(self.clients)]
+        if op == "multi":
+            return [[*command, "--commands", PAIR, "--owners", owners_of(self.torc)]]
+        return [[*command, "--backend", "resp", "--op", op, "--pipeline", str(PIPELINE)]]
+
+    def counts(self) -> dict[str, int]:
+        shards = json.loads(self.admin("status", "--json"))["groups"][1:]
+        lines = run(["redis-cli", "-p", str(self.torc.port), "INFO", "torc"]).splitlines()
+        router = dict(line.split(":", 1) for line in lines if ":" in line)
+        return {"replies": int(router["messages_received"]), "leader_changes": int(router["leader_changes"]),
+                "entries": sum(max(one["chosen"] for one in shard["replicas"]) for shard in shards),
+                "syncs": sum(self.torc.syncs().values())}
+
+
+def redis_nodes(cluster_nodes: str) -> list[list[int]]:
+    """Reads the reply to CLUSTER NODES. Returns the ports of each node: a master, and a replica of each of the two
+    masters before it. torc places its replicas in the same way."""
+    lines = [line.split() for line in cluster_nodes.splitlines() if line.strip()]
+    ports = {words[0]: int(words[1].partition("@")[0].rpartition(":")[2]) for words in lines}
+    masters = sorted((words[0] for words in lines if "master" in words[2].split(",")), key=ports.__getitem__)
+    nodes = [[ports[master]] for master in masters]
+    for i, master in enumerate(masters):
+        for j, replica in enumerate((words[0] for words in lines if words[3] == master), start=1):
+            nodes[(i + j) % len(nodes)].append(ports[replica])
+    return nodes
+
+
+class LimitedRedis(Limited):
+    """As many masters as nodes, with two replicas each. All sync every write, and a client waits for one replica."""
+
+    name = "Redis Cluster"
+
+    def __init__(self, folder: str, port: int, size: int, value: int) -> None:
+        super().__init__(size, KEYS_PER_NODE * size, value)
+        self.redis = Redis(folder, port, masters=size, replicas=COPIES - 1)
+        self.command: list[str] = []
+
+    @staticmethod
+    def port_count(size: int) -> int:
+        return 2 * COPIES * size
+
+    def placed(self) -> list[list[int]]:
+        return redis_nodes(self.redis.ask(0, "cluster", "nodes"))
+
+    def start(self) -> None:
+        self.redis.start()
+        wait_until(lambda: [len(ports) for ports in self.placed()] == [COPIES] * self.size, "Redis knows its replicas")
+        placed, pids = self.placed(), dict(zip(self.redis.ports(), self.redis.pids(), strict=True))
+        self.nodes = [[pids[port] for port in ports] for ports in placed]
+        self.command = [LOAD, "--backend", "redis-cluster", "--ports", ",".join(str(ports[0]) for ports in placed),
+                        "--clients", str(CLIENTS_PER_NODE * self.size), "--pipeline", str(PIPELINE)]
+        run([*self.command, "--op", "fill", *self.data])
+
+    def stop(self) -> None:
+        self.redis.stop()
+
+    def loads(self, op: str) -> list[list[str]]:
+        return [[*self.command, "--op", op, *(["--wait"] if op == "set" else [])]]
+
+
+class LimitedEtcd(Limited):
+    """Every member has all keys. The clients are spread over the members, which all serve linearizable reads."""
+
+    name = "etcd"
+
+    def __init__(self, folder: str, port: int, size: int, value: int) -> None:
+        super().__init__(size, ETCD_KEYS, value)
+        self.etcd = Etcd(folder, port, size=size)
+
+    @staticmethod
+    def port_count(size: int) -> int:
+        return 2 * size
+
+    def start(self) -> None:
+        self.etcd.start()
+        self.etcd.fill(self.data)
+        self.nodes = [[pid] for pid in self.etcd.pids()]
+
+    def stop(self) -> None:
+        self.etcd.stop()
+
+    def loads(self, op: str) -> list[list[str]]:
+        return [[LOAD, "--backend", "etcd", "--ports", str(self.etcd.port + 2 * i), "--op", op, "--connections", "1",
+                 "--clients", str(ETCD_CLIENTS_PER_NODE), "--pipeline", str(PIPELINE)] for i in range(self.size)]

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 HEADER = "base/version.h"
 CHANGELOG = "CHANGELOG.md"
 TABLE = "docs/run/upgrading.md"
+MEASURED = ("benchmarks/", "README.md")  # These pages name the commits of their figures.
 NUMBER = r"0\.\d+\.\d+"
 ROW = re.compile(rf"^\| ({NUMBER}) \| (?:`(\w+)`)?", flags=re.M)
 # Longer runs of hexadecimal digits are ids of clusters and keys, unless they have the length of a whole hash.
@@ -32,7 +33,7 @@ def findings(tree: dict[str, str]) -> Iterator[str]:
             continue
         for number, line, word in hashes_in(text, known):
             is_row = path == TABLE and ROW.match(line)
-            is_measured = path.startswith("benchmarks/") and f"commit `{word}`" in line
+            is_measured = path.startswith(MEASURED) and f"commit `{word}`" in line
             if not is_row and not is_measured:
                 yield f"{path}:{number}: {word}: name the version by its number in {TABLE}"
 

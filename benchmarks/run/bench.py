@@ -462,7 +462,7 @@ def write_report(report: Row, path: str) -> bool:
         ", QUICK: no figures" if report["settings"]["quick"] else ""
     )
     parts = [figures.bar_table(report["bars"]), figures.ratio_table(report["ratios"]), figures.table(report["rows"])]
-    say(parts[0])
+    say(f"{figures.peer_table(report['rows'])}\n\n{parts[0]}")
     return outputs.write(
         {
             path: json.dumps(report, indent=1),

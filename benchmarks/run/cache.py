@@ -5,6 +5,7 @@ import contextlib
 import json
 import statistics
 
+import figures
 import outputs
 from filled import CLIENTS, Found, bar_table, judged, say
 from processes import Failure, cpu_seconds, run
@@ -65,6 +66,17 @@ class Turns:
         pairs = zip(self.found[f"{CACHED}, {mix}"], self.found[f"{other}, {mix}"], strict=True)
         return float(statistics.median(ours[figure] / theirs[figure] for ours, theirs in pairs))
 
+    def table(self) -> str:
+        def median(server: str, mix: str, figure: str) -> str:
+            return figures.number(statistics.median(one[figure] for one in self.found[f"{server}, {mix}"]))
+
+        lines = [f"| | {PLAIN} | {CACHED} | {REDIS} |", "|---|---|---|---|"]
+        for mix in OPS:
+            rates = " | ".join(median(server, mix, "ops_s") for server in (PLAIN, CACHED, REDIS))
+            costs = " | ".join(median(server, mix, "node_cpu_us") for server in (PLAIN, CACHED))
+            lines += [f"| {mix}: commands per second | {rates} |", f"| the nodes' CPU time per GET, µs | {costs} | |"]
+        return "\n".join(lines)
+
 
 def run_cache(options: argparse.Namespace, folder: str, machine: Found) -> bool:
     """Returns True if the report was written."""
@@ -92,7 +104,7 @@ def run_cache(options: argparse.Namespace, folder: str, machine: Found) -> bool:
         (f"rate with the cache / Redis's, {GETS}", ">=", GET_SHARE_LEAST, turns.ratio("ops_s", GETS, REDIS)),
         (f"the same, {MIX}", ">=", GET_SHARE_LEAST, turns.ratio("ops_s", MIX, REDIS)),
     ])
-    say(bar_table(bars))
+    say(f"{turns.table()}\n\n{bar_table(bars)}")
     settings = {"keys": options.keys, "value": options.value, "seconds": options.seconds, "staleness_ms": STALENESS_MS}
     report = {"machine": machine, "settings": settings, "figures": turns.found, "bars": bars}
     return outputs.write({options.json: json.dumps(report, indent=1)})

@@ -226,6 +226,7 @@ def bars(found: Found) -> list[Found]:
 
     slow = "torc: GET, slow disk"
     return judged([
+        *((f"{name}, per second", None, None, one["ops_s"]) for name, one in found.items() if ": GET, " in name),
         ("GETs a second, slow disk / fast disk", ">=", GET_SHARE_LEAST, ratio("ops_s", slow, "torc: GET, fast disk")),
         (f"GETs a second on the slow disk, torc / Kvrocks with {Kvrocks.WORKERS} workers", ">=", 1,
          ratio("ops_s", slow, "Kvrocks: GET, slow disk")),

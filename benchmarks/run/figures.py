@@ -93,9 +93,9 @@ def bars(rows: list[Row], probe_p50_us: Optional[float], cpu_max: float = 0.05) 
 
     wide = 64
     wanted: list[tuple[str, str, float, Callable[[str], Optional[float]]]] = [
-        ("SET, 64 clients, x etcd", ">=", 3, lambda us: ratio(found, case("set", wide, 1), us, "etcd")),
+        ("SET, 64 clients, x etcd", ">=", 3.5, lambda us: ratio(found, case("set", wide, 1), us, "etcd")),
         ("SET, 64 clients, x Redis + WAIT", ">=", 1, lambda us: ratio(found, case("set", wide, 1), us, "redis")),
-        ("GET, 64 clients, x etcd", ">=", 6, lambda us: ratio(found, case("get", wide, 1), us, "etcd")),
+        ("GET, 64 clients, x etcd", ">=", 7, lambda us: ratio(found, case("get", wide, 1), us, "etcd")),
         ("GET, 64 clients, x Redis Cluster", ">=", 0.35, lambda us: ratio(found, case("get", wide, 1), us, "redis")),
         (
             "server CPU seconds per 1,000 SETs, 64 clients",
@@ -156,6 +156,25 @@ def table(rows: list[Row]) -> str:
         cells = [case_text(row), row["peer"]] + [range_text(row[name]) for name in MEASURED]
         cells.append(" ".join(f"{node} {count:,.0f}" for node, count in row["syncs_s"].items()) or "none")
         lines.append("| " + " | ".join(cells + [str(row["errors"])]) + " |")
+    return "\n".join(lines)
+
+
+def peer_table(rows: list[Row]) -> str:
+    """Formats the main figures with a column for each peer. etcd has that of its faster client."""
+    found = index(rows)
+    titles = {"torc": "torc", "torc-libtorc": "libtorc", "torc-lease": "leases", "etcd": "etcd", "redis": "Redis"}
+    peers = [peer for peer in titles if any(peer == measured for _, measured in found)]
+    cells: dict[str, Callable[[Row], str]] = {
+        "{}, per second": lambda row: range_text(row["ops_s"]),
+        "p50, p99, ms": lambda row: ", ".join(number(row[name]["median"] / 1000) for name in ("p50_us", "p99_us")),
+        "server CPU per operation, µs": lambda row: number(row["server_cpu_s_per_kop"]["median"] * 1000),
+    }
+    lines = ["| clients x pipeline | " + " | ".join(titles[peer] for peer in peers) + " |"]
+    lines.append("|---" * (1 + len(peers)) + "|")
+    for case, text in {case_of(row): case_text(row) for row in rows}.items():
+        for title, cell in cells.items():
+            texts = [cell(found[case, peer]) if (case, peer) in found else "" for peer in peers]
+            lines.append("| " + " | ".join([title.format(text), *texts]) + " |")
     return "\n".join(lines)
 
 

@@ -1,0 +1,213 @@
+#!/usr/bin/python3
+"""Runs ./dev figures, which measures the tables of benchmarks/README.md and README.md again, and writes them there.
+
+The page itself lists the runs. Each stands between two comments:
+
+    <!-- figures NAME: OPTIONS of ./dev bench -->
+    <!-- end -->
+
+All between them is replaced: by a line with the command, the commit and the machine, and by every Markdown table that
+the run prints. So a new benchmark needs only such a pair. The pairs of README.md have no options, and get a summary.
+"""
+
+import argparse
+import json
+import os
+import re
+import shlex
+import signal
+import subprocess
+import sys
+import textwrap
+import time
+from collections.abc import Callable
+from pathlib import Path
+from typing import NamedTuple
+
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+
+import bench  # noqa: E402
+import capacity  # noqa: E402
+import figures  # noqa: E402
+import outputs  # noqa: E402
+from filled import Found, say  # noqa: E402
+from processes import Failure, Refusal, machine_ticks, run  # noqa: E402
+
+PAGE, FRONT_PAGE = "benchmarks/README.md", "README.md"
+PICTURE = os.path.join("docs/pictures", "scaling.svg")
+BLOCK = re.compile(r"^(<!-- figures (\w+)(?:: (.*?))? -->\n)((?:.*\n)*?)(?=<!-- end -->$)", re.M)
+LOOK_SECONDS, BUSY_SHARE = 2, 0.15  # A machine that is so busy before or after a run is not quiet.
+LINE_WIDTH = 150
+
+
+class Block(NamedTuple):
+    name: str
+    options: str
+    text: str
+
+
+def blocks_of(page: str) -> list[Block]:
+    return [Block(match[2], match[3] or "", match[4]) for match in BLOCK.finditer(page)]
+
+
+def with_block(page: str, name: str, text: str) -> str:
+    return BLOCK.sub(lambda match: f"{match[1]}{text}\n" if match[2] == name else match[0], page)
+
+
+def tables_in(printed: str) -> list[str]:
+    """Leaves out rows that say "not measured"."""
+    measured = "".join(line for line in printed.splitlines(keepends=True) if "| not measured |" not in line)
+    tables = re.findall(r"^\|.*\n\|[-| :]+\n(?:\|.*\n(?!\|[-| :]+\n))+", measured + "\n", re.M)
+    return [table.rstrip("\n") for table in tables]
+
+
+def origin(commit: str, machine: Found, was_busy: bool) -> str:
+    file_system = machine["file_system"].partition(" ")[0]
+    return (f"commit `{commit}`, on {machine['cpus']} CPUs ({machine['cpu']}), {machine['memory_mib'] / 1024:.0f} GiB"
+            f" of memory and {file_system}." + (" **Other programs loaded the machine.**" if was_busy else ""))
+
+
+def section(options: str, seconds: float, where: str, machine: Found, tables: list[str]) -> str:
+    peers = [f"{name} {version[0]}" for name in ("etcd", "Redis")
+             if any(name in table for table in tables) and (version := re.search(r"\d[\d.]+", machine[name.lower()]))]
+    beside = f" beside {' and '.join(peers)}" if peers else ""
+    return "\n\n".join([f"`./dev bench {options}` took {max(1, round(seconds / 60))} min{beside}, at {where}", *tables])
+
+
+# ---- The summaries of README.md ----
+
+
+def comparison_summary(report: Found) -> str:
+    found = figures.index(report["rows"])
+    peers = {"torc": "torc", "etcd": "etcd", "redis": "Redis Cluster"}
+    return capacity.table([f"per second: 64 clients, values of {report['settings']['value']} bytes", *peers.values()], [
+        [op.upper(), *(f"{found[(op, 64, 1, 'uniform', False), peer]['ops_s']['median']:,.0f}" for peer in peers)]
+        for op in ("set", "get")])
+
+
+def capacity_summary(report: Found) -> str:
+    smallest, largest = capacity.SIZES[0], capacity.SIZES[-1]
+    torc = [one for one in report["rows"] if one["store"] == "torc"]
+    times = [f"{one['times']:.1f} for {one['case']}" for one in torc if one["nodes"] == largest]
+    others = [f"{one['case']} on {one['nodes']} nodes" for one in torc if one["limit"] != capacity.NODES]
+    words = (f"With {report['settings']['quota_percent']} % of a CPU for each node, going from {smallest} to {largest}"
+             f" nodes multiplies the rate by {', '.join(times)}."
+             + (f" The nodes were not the limit for {', '.join(others)}." if others else ""))
+    return (f"{textwrap.fill(words, LINE_WIDTH)}\n\n"
+            f"![The rates of 3, 6 and 12 nodes beside Redis Cluster and etcd, and during a rebalance]({PICTURE})")
+
+
+SUMMARIES: dict[str, Callable[[Found], str]] = {"comparison": comparison_summary, "capacity": capacity_summary}
+
+
+# ---- The runs ----
+
+
+def clean_commit() -> str:
+    """Returns the commit. Only the files that this command writes may differ from it."""
+    changed = set(run(["git", "diff", "--name-only", "HEAD"]).splitlines()) - {PAGE, FRONT_PAGE, PICTURE}
+    if changed:
+        raise Refusal(f"{min(changed)} has changes, so the figures would belong to no commit; commit them first")
+    return run(["git", "rev-parse", "--short=8", "HEAD"]).strip()
+
+
+def is_busy() -> bool:
+    before = machine_ticks()
+    time.sleep(LOOK_SECONDS)
+    busy, ticks = (now - then for now, then in zip(machine_ticks(), before, strict=True))
+    return busy > BUSY_SHARE * ticks
+
+
+def printed_by(arguments: list[str]) -> str:
+    """Runs a benchmark, and shows its output meanwhile."""
+    lines = []
+    with subprocess.Popen([sys.executable, bench.__file__, *arguments], stdout=subprocess.PIPE, text=True) as program:
+        assert program.stdout is not None
+        try:
+            for line in program.stdout:
+                print(line, end="", flush=True)
+                lines.append(line)
+        except KeyboardInterrupt:
+            program.terminate()
+            program.communicate()  # It stops its servers.
+            raise
+    if program.returncode != 0:
+        raise Failure(f"exit status {program.returncode}")
+    if any(line.startswith("SKIPPED") for line in lines):
+        raise Failure("it was skipped on this machine")
+    return "".join(lines)
+
+
+def write_block(path: str, name: str, text: str) -> None:
+    outputs.replace(path, with_block(Path(path).read_text(encoding="utf-8"), name, text))
+
+
+def renew(block: Block, commit: str, options: argparse.Namespace) -> None:
+    say(f"\n==== {block.name}: ./dev bench {block.options}")
+    result = Path(options.dir, f"figures-{block.name}.json")
+    was_busy, began = is_busy(), time.monotonic()
+    tables = tables_in(printed_by([*shlex.split(block.options), "--json", str(result), "--dir", options.dir,
+                                   "--port", str(options.port)]))
+    seconds, machine = time.monotonic() - began, bench.machine(options)
+    where = origin(commit, machine, was_busy or is_busy())
+    if not tables:
+        raise Failure("it printed no table")
+    if clean_commit() != commit:
+        raise Refusal("the commit has changed during the run")
+    if block.name in SUMMARIES:
+        summary = SUMMARIES[block.name](json.loads(result.read_text(encoding="utf-8")))
+        write_block(FRONT_PAGE, block.name, f"{summary}\n\nMeasured at {where}")
+    if block.name == "capacity":
+        outputs.replace(PICTURE, result.with_suffix(".svg").read_text(encoding="utf-8"))
+    write_block(PAGE, block.name, section(block.options, seconds, where, machine, tables))
+
+
+def due(blocks: list[Block], names: list[str], commit: str) -> list[Block]:
+    for name in names:
+        if name not in (block.name for block in blocks):
+            raise Refusal(f"there are no figures '{name}'; there are {', '.join(block.name for block in blocks)}")
+    return [block for block in blocks if (block.name in names if names else f"commit `{commit}`" not in block.text)]
+
+
+def renew_all(options: argparse.Namespace) -> bool:
+    """A run that fails keeps its old tables, and does not hold up the others."""
+    commit, failures = clean_commit(), []
+    for block in due(blocks_of(Path(PAGE).read_text(encoding="utf-8")), options.names, commit):
+        try:
+            renew(block, commit, options)
+        except Refusal:
+            raise
+        except Failure as failure:
+            failures.append(f"figures: {block.name} keeps its old tables: {failure}")
+    for line in failures:
+        print(line, file=sys.stderr)
+    left = [block.name for block in due(blocks_of(Path(PAGE).read_text(encoding="utf-8")), [], commit)]
+    say(f"not from commit {commit}: {', '.join(left)}" if left else f"all tables are from commit {commit}")
+    return not failures
+
+
+def main(arguments: list[str]) -> int:
+    parser = argparse.ArgumentParser(
+        prog="./dev figures", allow_abbrev=False,
+        description=f"Runs the benchmarks behind the tables of {PAGE} and {FRONT_PAGE}, and writes the results there"
+        " with their commit and machine. All of them take about two hours, on a machine that should do nothing else."
+        " Tables that already are from this commit stay, so an interrupted run can be continued.")
+    parser.add_argument("names", nargs="*", metavar="NAME", help=f"run only these; the comments in {PAGE} name them")
+    parser.add_argument("--dir", default=".bench", help="as for ./dev bench")
+    parser.add_argument("--port", type=bench.port, default=bench.PORT_DEFAULT, help="as for ./dev bench")
+    options = parser.parse_args(arguments)
+    os.chdir(bench.ROOT)
+    for number in signal.SIGINT, signal.SIGTERM:
+        signal.signal(number, bench.interrupted)
+    try:
+        return 0 if renew_all(options) else 1
+    except Failure as failure:
+        print(f"figures: {failure}", file=sys.stderr)
+        return 2
+    except KeyboardInterrupt:
+        print("figures: interrupted; the same command continues with the tables that are left", file=sys.stderr)
+        return 130
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))

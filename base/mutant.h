@@ -243,7 +243,12 @@
     X(QUEUED_REQUEST_REPEATED, "a router repeats a request that is still queued")                  \
     X(QUEUED_PART_REPEATED, "a coordinator repeats a PREPARE that is still queued")                \
     X(QUEUED_CHUNK_REPEATED, "a mover repeats chunks that are still queued")                       \
-    X(DATABASE_IGNORED, "commands in a transaction use database 0")
+    X(DATABASE_IGNORED, "commands in a transaction use database 0")                                \
+    X(CONFIRM_BY_NODE, "a router counts each node that has promised no higher generation")         \
+    X(CONFIRM_MAP_VOTERS, "a claim names the voters of the map")                                   \
+    X(CONFIRM_BEFORE_BARRIER, "a new leader answers with a claim before its barrier is applied")   \
+    X(CONFIRM_EARLY_QUESTION, "the answer to a question from before a read confirms the read")     \
+    X(CONFIRM_AMNESIAC, "a replica that lost its log confirms reads")
 
 enum torc_mutant {
     TORC_MUTANT_NONE = 0,

@@ -9,6 +9,7 @@ exports_files(
         "body.c",
         "bundle.c",
         "changes.c",
+        "confirm.c",
         "cover.c",
         "envelope.c",
         "op.c",
@@ -39,11 +40,13 @@ cc_library(
     name = "op",
     srcs = [
         "changes.c",
+        "confirm.c",
         "cover.c",
         "op.c",
     ],
     hdrs = [
         "changes.h",
+        "confirm.h",
         "cover.h",
         "op.h",
     ],

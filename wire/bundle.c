@@ -26,7 +26,9 @@ enum torc_status wire_bundle_read(const struct wire_envelope *envelope,
         ret_bundle->count = ((const Torc__Wire__Replies *)body)->n_parts;
     else
         return TORC_OK;
-    if (ret_bundle->count > WIRE_BUNDLE_PARTS_MAX)
+    if (ret_bundle->count > WIRE_BUNDLE_PARTS_MAX ||
+        (envelope->type == WIRE_TYPE_REQUESTS &&
+         ((const Torc__Wire__Requests *)body)->n_asked_groups > WIRE_BUNDLE_PARTS_MAX))
         return TORC_MALFORMED;
     uint64_t size = 0;
     for (size_t i = 0; i < ret_bundle->count; i++)

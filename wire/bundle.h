@@ -15,7 +15,7 @@
 #include "wire/body.h"
 
 enum {
-    WIRE_BUNDLE_PARTS_MAX = 256, /* Receivers refuse a message with more parts. */
+    WIRE_BUNDLE_PARTS_MAX = 256, /* Receivers refuse more parts, or questions about more groups. */
     /* Senders join parts only up to a payload of this size. A message counts when its last byte has arrived, so on
      * a slow link a large part would hold up the small ones beside it. */
     WIRE_BUNDLE_SIZE_MAX = 64 << 10,
@@ -40,7 +40,7 @@ struct wire_bundle {
 };
 
 /* Begins to read a message with requests or replies. `body` is what wire_body_read has made of it.
- * TORC_MALFORMED: it has too many parts, or their sizes do not add up to the payload. */
+ * TORC_MALFORMED: it has too many parts or questions, or the parts' sizes do not add up to the payload. */
 enum torc_status wire_bundle_read(const struct wire_envelope *envelope,
                                   const ProtobufCMessage *body,
                                   struct wire_bundle *ret_bundle) TORC_MUST_CHECK;

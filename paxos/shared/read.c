@@ -5,6 +5,8 @@
  * until this replica has applied everything that was decided when the read came. All waiting reads
  * share the next round. Only one such round runs at a time: later reads wait until it is confirmed,
  * and then share the next one. If the round is lost, the next heartbeat takes its place.
+ *
+ * A read by lease or with a claim waits only for the applied slot.
  */
 #include "paxos/shared/replica_int.h"
 
@@ -49,6 +51,7 @@ enum torc_status replica_read(struct replica *replica, uint64_t id, enum consens
         read.slot = replica->barrier_slot;
     read.by_lease =
         mode == CONSENSUS_READ_LEASE && replica_lease_holds(&replica->base, replica->now_ms);
+    read.needs_round = !read.by_lease && mode != CONSENSUS_READ_CLAIM;
     replica->reads = base_array_reserve(replica->allocator, replica->reads, &replica->read_capacity,
                                         replica->read_count + 1, sizeof(*replica->reads));
     replica->reads[replica->read_count++] = read;
@@ -57,7 +60,7 @@ enum torc_status replica_read(struct replica *replica, uint64_t id, enum consens
 
 static bool confirmed(const struct replica *replica, const struct replica_read *read)
 {
-    return read->by_lease || (read->round != 0 && read->round <= replica->confirmed) ||
+    return !read->needs_round || (read->round != 0 && read->round <= replica->confirmed) ||
            PAXOS_MUTANT(READ_WITHOUT_ROUND);
 }
 
@@ -72,7 +75,7 @@ void replica_reads_join_round(struct replica *replica)
         struct replica_read *read = &replica->reads[i];
         if (read->round != 0)
             break; /* Reads are in order of arrival, so all earlier ones have a round too. */
-        if (!read->by_lease)
+        if (read->needs_round)
             read->round = replica->round;
     }
 }
@@ -82,7 +85,7 @@ void replica_reads_start_round(struct replica *replica)
     /* Find the newest read that needs a round. If it has one, all earlier reads have one as
      * well. */
     uint32_t i = replica->read_count;
-    while (i > 0 && replica->reads[i - 1].by_lease)
+    while (i > 0 && !replica->reads[i - 1].needs_round)
         i--;
     if (i > 0 && replica->reads[i - 1].round == 0 && replica->confirmed == replica->round)
         replica_round_for_reads(replica);

@@ -66,7 +66,7 @@ struct replica_read {
     /* Round that must be confirmed before the read runs. 0: no round was sent since the read
      * came. */
     uint64_t round;
-    bool by_lease;
+    bool by_lease, needs_round;
 };
 
 /* A measurement of how old the applied state is, for stale reads (docs/understand/consensus.md,

@@ -11,8 +11,10 @@ torc_counters_from_files(
 cc_library(
     name = "courier",
     srcs = glob(["*.c"]) + [
+        "claims.h",
         "courier_int.h",
         "outbox.h",
+        "voters.h",
         "withdraw.h",
     ],
     hdrs = [

@@ -6,7 +6,9 @@
 #include "router/courier/withdraw.h"
 #include "base/search.h"
 #include "router/courier/courier_int.h"
+#include "router/courier/claims.h"
 #include "router/courier/outbox.h"
+#include "router/courier/voters.h"
 #include "wire/bundle.h"
 
 enum {
@@ -64,8 +66,10 @@ void router_courier_free(struct router_courier *courier)
         courier->spare = request->next;
         router_request_destroy(courier, request);
     }
-    for (size_t i = 0; i < courier->group_count; i++)
+    for (size_t i = 0; i < courier->group_count; i++) {
+        router_claims_drop(courier, courier->groups[i]);
         base_free(allocator, courier->groups[i], sizeof(*courier->groups[i]));
+    }
     while (courier->removed != NULL) {
         struct router_group *group = courier->removed;
         courier->removed = group->removed_next;
@@ -76,6 +80,7 @@ void router_courier_free(struct router_courier *courier)
     base_array_free(allocator, courier->messages, &courier->message_capacity,
                     sizeof(*courier->messages));
     base_array_free(allocator, courier->parts, &courier->part_capacity, sizeof(*courier->parts));
+    base_array_free(allocator, courier->asked, &courier->asked_capacity, sizeof(*courier->asked));
     base_hash_table_fini(&courier->by_number);
     base_hash_table_fini(&courier->by_key);
     base_builder_fini(&courier->bodies);
@@ -429,6 +434,19 @@ static void welcome_take(struct router_courier *courier, const struct wire_envel
         courier->counters.messages_rejected++;
 }
 
+static void confirmations_take(struct router_courier *courier, uint32_t node,
+                               ProtobufCBinaryData confirmations)
+{
+    struct base_bytes rest = base_bytes_of(confirmations.data, confirmations.len);
+    struct wire_confirmation confirmation;
+    while (wire_confirmation_next(&rest, &confirmation)) {
+        struct router_group *group = router_courier_group(courier, confirmation.group);
+        if (group != NULL)
+            router_group_confirmation(courier, group, node, &confirmation);
+    }
+    courier->counters.messages_rejected += rest.size > 0;
+}
+
 static void replies_take(struct router_courier *courier, const struct wire_envelope *envelope,
                          const ProtobufCMessage *body)
 {
@@ -437,6 +455,9 @@ static void replies_take(struct router_courier *courier, const struct wire_envel
         courier->counters.messages_rejected++;
         return;
     }
+    if (envelope->type == WIRE_TYPE_REPLIES)
+        confirmations_take(courier, envelope->node,
+                           ((const Torc__Wire__Replies *)body)->confirmations);
     struct wire_envelope part = *envelope;
     const Torc__Wire__Reply *reply;
     while ((reply = wire_bundle_next_reply(&bundle, &part.payload)) != NULL) {
@@ -575,6 +596,7 @@ size_t router_courier_messages(struct router_courier *courier,
                           courier->groups[(courier->group_first + i) % courier->group_count]);
     /* In the next turn, another group may be the first to send a large request. */
     courier->group_first += courier->turn_large > 0;
+    router_voters_ask(courier);
     router_outbox_finish(courier);
     *ret_messages = courier->messages;
     return courier->message_count;

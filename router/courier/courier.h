@@ -35,6 +35,7 @@
 #include "router/courier/map.h"
 #include "router/courier/router_courier_counters.inc"
 #include "router/settings/list.h"
+#include "wire/confirm.h"
 #include "wire/envelope.h"
 #include "wire/op.h"
 
@@ -104,6 +105,17 @@ struct router_courier_sink {
 
 enum { ROUTER_PUBLIC_KEY_SIZE = 32 };
 
+/* The setting confirm_reads. */
+enum router_confirm { ROUTER_CONFIRM_NEVER = 0, ROUTER_CONFIRM_AUTO, ROUTER_CONFIRM_ALWAYS };
+
+/* Answers that a leader has given without a round, and what the courier takes for their proof. */
+struct router_confirmed {
+    uint32_t group, node;
+    struct wire_claim claim;
+    uint64_t question;
+    struct base_bytes answers;
+};
+
 struct router_courier_config {
     struct wire_id cluster;
     struct wire_client_id client; /* Random, for each start of a process. */
@@ -120,6 +132,10 @@ struct router_courier_config {
     size_t message_size_max; /* Payload of a REQUEST message. A larger request is sent alone. */
     bool has_key;            /* The process has an access key, with this public half: */
     uint8_t public_key[ROUTER_PUBLIC_KEY_SIZE];
+    /* For the simulator, else NULL. It is told of confirmed answers before they are used. */
+    void (*witness)(void *context, struct wire_client_id client,
+                    const struct router_confirmed *confirmed);
+    void *witness_context;
 };
 
 /* The key for HELLO and MAP_REQUEST. Empty if the process has none. */

@@ -49,11 +49,12 @@ struct router_share {
 
 struct router_request {
     enum router_request_state state;
-    bool keyed;   /* Goes to the group of a key or token. If false, it only waits for a map. */
-    bool ordered; /* Later requests of its owner on its key wait for it. */
-    bool whole;   /* All its operations have one recipient, and one outcome. */
-    bool is_part; /* Its outcome goes to a read over several groups (split_read.c). */
-    bool stale;   /* Any replica may answer it. */
+    bool keyed;       /* Goes to the group of a key or token. If false, it only waits for a map. */
+    bool ordered;     /* Later requests of its owner on its key wait for it. */
+    bool whole;       /* All its operations have one recipient, and one outcome. */
+    bool is_part;     /* Its outcome goes to a read over several groups (split_read.c). */
+    bool stale;       /* Any replica may answer it. */
+    bool needs_round; /* Voters have not confirmed an earlier answer. */
     /* is_question: the courier itself asks whether a disk of the group is full, and no client gets
      * the outcome. has_questions: the request waits for such questions (request.c). */
     bool is_question, has_questions;
@@ -118,6 +119,9 @@ struct router_replica {
     uint64_t echo_us;
     uint64_t copied_us; /* When it got copies of stale reads. 0: it has replied since. */
     bool hello_wanted;
+    uint64_t question;                     /* The last one about this replica. */
+    struct wire_confirmation confirmation; /* The answer to the latest question that has one. */
+    uint64_t doubt_until_us, doubt_us;     /* See router_voters_doubt. The second is the pause. */
 };
 
 enum { ROUTER_SHORTAGE_SIZE = 160, ROUTER_NO_TIME_SIZE = WIRE_NO_TIME_TEXT_SIZE + 64 };
@@ -161,6 +165,9 @@ struct router_group {
      * when it gets them. */
     uint32_t stale_next;
     uint64_t stale_at_us;
+    struct router_claimed *claimed; /* Answers that wait for confirmations, the oldest first. */
+    uint32_t claimed_voters;        /* How many voters the last claim has named. 0: unknown. */
+    uint64_t rounds_until_us;       /* Until then, no read goes without a round. */
     struct router_timeouts timeouts;
     struct router_group *removed_next;
 };
@@ -173,20 +180,38 @@ struct router_part {
     const struct router_request *first;
     uint64_t sequence; /* That of the first request. */
     uint32_t count;
-    size_t size; /* Bytes of the requests. */
-    size_t next; /* The index of the next part in its outbox. */
+    size_t size;       /* Bytes of the requests. */
+    bool takes_claim;  /* It has reads that may go without a round, and has not left yet. */
+    uint64_t question; /* Not 0: they do. */
+    size_t next;       /* The index of the next part in its outbox. */
+};
+
+/* A group about which a peer is asked in this turn. */
+struct router_asked {
+    uint32_t peer, group;
+    size_t earlier; /* The index of the one before it in its outbox. */
 };
 
 /* The next message with requests to a peer. All zero outside of router_courier_messages. */
 struct router_outbox {
     size_t first, last, part_count; /* The first two are indexes of courier->parts. */
     size_t size;                    /* Bytes of the requests. */
+    size_t last_asked, asked_count; /* The first is an index of courier->asked. */
     uint32_t node, incarnation;
+};
+
+/* How long a peer takes to answer questions (voters.c). */
+struct router_trips {
+    uint64_t asked_us;            /* When it got the last one. 0: never. */
+    uint64_t awaited, awaited_us; /* The one that is being timed, and since when. 0: none. */
+    /* The shortest round trips in the present window, and in the one before it. 0: none. */
+    uint64_t least_us, earlier_us, window_end_us;
 };
 
 struct router_peer {
     char address[ROUTER_ADDRESS_SIZE_MAX];
     struct router_outbox outbox;
+    struct router_trips trips;
 };
 
 /* The users, and the change under way: users.c. */
@@ -267,6 +292,10 @@ struct router_courier {
     size_t group_first; /* Modulo group_count: the group that sends first in this turn. */
     struct router_part *parts;
     size_t part_count, part_capacity;
+    struct router_asked *asked;
+    size_t asked_count, asked_capacity;
+    uint64_t question;   /* The number of the last one. */
+    size_t claimed_size; /* Bytes that all groups keep in `claimed`. */
     struct router_message *messages;
     size_t message_count, message_capacity;
     struct router_courier_counters counters;
@@ -377,6 +406,8 @@ void router_group_welcome(struct router_courier *courier, struct router_group *g
                           const struct wire_envelope *envelope, const Torc__Wire__Welcome *welcome);
 void router_group_reply(struct router_courier *courier, struct router_group *group,
                         const struct wire_envelope *envelope, const Torc__Wire__Reply *reply);
+void router_group_confirmation(struct router_courier *courier, struct router_group *group,
+                               uint32_t node, const struct wire_confirmation *confirmation);
 /* Called when the map no longer has the group. Its sent requests wait again. */
 void router_group_retire(struct router_courier *courier, struct router_group *group);
 void router_group_peer_lost(struct router_courier *courier, struct router_group *group,

@@ -6,7 +6,9 @@
 #include "base/assert.h"
 #include "base/hlc.h"
 #include "base/mutant.h"
+#include "router/courier/claims.h"
 #include "router/courier/outbox.h"
+#include "router/courier/voters.h"
 
 enum {
     PROBE_ROUNDS_PER_STEP = 8, /* After so many rounds the pause between them grows by probe_ms. */
@@ -21,6 +23,9 @@ enum {
     /* A node that has just started usually finds the time within this wait. */
     NO_TIME_WAIT_US = 1000 * 1000,
     NO_TIME_PAUSE_US = 50 * 1000,
+    /* After a large reply, reads take a round for so long. It is cheap beside their values, which would have to be
+     * copied to wait for a confirmation, and be sent again without one. */
+    LARGE_ROUNDS_US = 1000 * 1000,
 };
 
 #define NO_TIME_ERROR "no expiry can be set, and nothing was done: "
@@ -167,6 +172,7 @@ void router_group_update(struct router_courier *courier, struct router_group *gr
 {
     struct router_group old = *group;
     group->replica_count = row->voter_count;
+    group->claimed_voters = 0;
     group->leader = ROUTER_NO_LEADER;
     for (uint32_t i = 0; i < row->voter_count; i++) {
         uint32_t before = replica_find(&old, row->voters[i]);
@@ -249,6 +255,7 @@ void router_group_welcome(struct router_courier *courier, struct router_group *g
 
 void router_group_retire(struct router_courier *courier, struct router_group *group)
 {
+    router_claims_drop(courier, group);
     leader_set(courier, group, ROUTER_NO_LEADER);
 }
 
@@ -575,6 +582,73 @@ static void answers_take(struct router_courier *courier, struct router_group *gr
     }
 }
 
+/* ---- Answers with a claim ---- */
+
+BASE_COUNTER(router_courier_counters, reads_confirmed, "reads_confirmed", TOTAL, "requests",
+             "Reads that a leader has answered without a round, and that voters have confirmed.");
+BASE_COUNTER(router_courier_counters, reads_unconfirmed, "reads_unconfirmed", TOTAL, "requests",
+             "Such reads that voters have not confirmed in time, and that were sent again.");
+
+static void claimed_use(struct router_courier *courier, struct router_group *group,
+                        const struct router_claimed *claimed)
+{
+    const struct wire_envelope envelope = {.node = claimed->said.node,
+                                           .incarnation = claimed->incarnation,
+                                           .payload = claimed->said.answers};
+    bool lacks_time = group->lacks_time;
+    if (courier->config.witness != NULL)
+        courier->config.witness(courier->config.witness_context, courier->config.client,
+                                &claimed->said);
+    courier->counters.reads_confirmed += claimed->answer_count;
+    group->lacks_time |= claimed->lacks_time; /* The clocks in these answers are as old as they. */
+    answers_take(courier, group, &envelope, claimed->answer_count);
+    group->lacks_time = lacks_time;
+}
+
+static void claimed_refuse(struct router_courier *courier, const struct router_group *group,
+                           const struct router_claimed *claimed)
+{
+    struct base_bytes rest = claimed->said.answers;
+    for (struct wire_answer answer; wire_answer_read(rest, &answer) == TORC_OK;) {
+        rest = base_bytes_of(rest.data + answer.encoded.size, rest.size - answer.encoded.size);
+        struct router_request *request = router_request_by_number(courier, answer.number);
+        /* A read that has been sent again since gets another answer. */
+        if (request == NULL || request->writes || request->needs_round || request->group != group ||
+            request->state != ROUTER_REQUEST_SENT || request->sent_node != claimed->said.node)
+            continue;
+        courier->counters.reads_unconfirmed++;
+        request->needs_round = true;
+        copy_refused(courier, request, "the other replicas did not confirm the leader's answer");
+    }
+}
+
+static void claimed_end(struct router_courier *courier, struct router_group *group,
+                        const struct router_claimed *claimed, enum router_claim_verdict verdict)
+{
+    if (verdict == ROUTER_CLAIM_CONFIRMED)
+        claimed_use(courier, group, claimed);
+    else if (verdict == ROUTER_CLAIM_FAILED)
+        claimed_refuse(courier, group, claimed);
+}
+
+void router_group_confirmation(struct router_courier *courier, struct router_group *group,
+                               uint32_t node, const struct wire_confirmation *confirmation)
+{
+    uint32_t index = replica_find(group, node);
+    if (index == ROUTER_NO_LEADER ||
+        router_claims_confirm(courier, &group->replicas[index], confirmation) != TORC_OK) {
+        courier->counters.messages_rejected++;
+        return;
+    }
+    enum router_claim_verdict verdict;
+    for (struct router_claimed *at; (at = router_claims_take_settled(courier, group, &verdict));) {
+        claimed_end(courier, group, at, verdict);
+        router_claim_free(courier, at);
+    }
+}
+
+/* ---- Replies ---- */
+
 void router_group_reply(struct router_courier *courier, struct router_group *group,
                         const struct wire_envelope *envelope, const Torc__Wire__Reply *reply)
 {
@@ -595,7 +669,15 @@ void router_group_reply(struct router_courier *courier, struct router_group *gro
         shortage_take(group, reply);
     no_time_take(courier, group, reply);
     owners_take(courier, group, envelope->node, reply);
-    answers_take(courier, group, envelope, reply->answer_count);
+    if (envelope->payload.size > ROUTER_LARGE_MIN)
+        group->rounds_until_us = courier->now_us + LARGE_ROUNDS_US;
+    struct router_claimed claimed;
+    if (reply->claim.len == 0)
+        answers_take(courier, group, envelope, reply->answer_count);
+    else if (router_claim_read(courier, envelope, reply, &claimed) == TORC_OK)
+        claimed_end(courier, group, &claimed, router_claims_add(courier, group, &claimed));
+    else
+        courier->counters.messages_rejected++;
     if (group->leader != index)
         return;
     if (reply->leader_node != envelope->node) {
@@ -700,6 +782,7 @@ static void part_send(struct router_courier *courier, struct router_group *group
     struct router_part part = {
         .group = group, .first = group->waiting.first, .sequence = leader->sequence + 1};
     bool is_large = router_request_is_large(part.first);
+    bool may_claim = router_voters_may_confirm(courier), has_read = false;
     while (group->waiting.first != NULL &&
            (leader->sequence < leader->credit || TORC_MUTANT(CREDIT_IGNORED))) {
         struct router_request *request = group->waiting.first;
@@ -709,7 +792,11 @@ static void part_send(struct router_courier *courier, struct router_group *group
         request_send(courier, group, request);
         part.count++;
         part.size += request->bytes.size;
+        may_claim &= !request->needs_round; /* The other reads then share its round. */
+        has_read = has_read || (may_claim && !request->writes &&
+                                wire_request_takes_claim(base_builder_bytes(&request->bytes)));
     }
+    part.takes_claim = may_claim && has_read;
     router_outbox_add(courier, part);
     courier->turn_large += is_large ? part.size : 0;
     courier->large_delayed &= !is_large;
@@ -870,6 +957,10 @@ static void stale_turn(struct router_courier *courier, struct router_group *grou
 
 void router_group_turn(struct router_courier *courier, struct router_group *group)
 {
+    for (struct router_claimed *at; (at = router_claims_take_overdue(courier, group));) {
+        claimed_refuse(courier, group, at);
+        router_claim_free(courier, at);
+    }
     if (group->leader != ROUTER_NO_LEADER)
         leader_turn(courier, group);
     else

@@ -111,6 +111,7 @@ enum torc_status router_map_read(const struct base_allocator *allocator,
     struct router_map *map = make_tables(&valid);
     cluster_map_fini(&valid);
     map->recovery = message->recovery == NULL ? 0 : message->recovery->begun;
+    map->has_leases = message->lease_ms > 0;
     if (known != NULL && !TORC_MUTANT(MOVE_ANSWERS_FORGOTTEN))
         status = merge_ring(map, known->ring);
     if (status != TORC_OK) {

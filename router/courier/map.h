@@ -41,6 +41,7 @@ struct router_map {
     struct ring *ring;
     struct wire_limits limits;
     bool is_loading;          /* The map has the loading mark. */
+    bool has_leases;          /* Leaders answer reads without a round anyway. */
     uint32_t keyspace_events; /* enum router_keyspace_class. */
     uint32_t recovery; /* The number of the last recovery from a lost majority that has begun. */
 };

@@ -81,11 +81,12 @@ Torc__Wire__Request router_outbox_head(const struct router_courier *courier, uin
     return head;
 }
 
-static void part_write(struct router_courier *courier, const struct router_part *part,
-                       bool is_bundled)
+static void part_write(struct router_courier *courier, struct router_part *part, bool is_bundled)
 {
     Torc__Wire__Request head = router_outbox_head(courier, part->group->id, part->sequence);
     head.request_count = part->count;
+    head.question = part->question;
+    part->takes_claim = false;
     if (is_bundled) {
         head.takes_bundles = false; /* The bundle shows it. */
         head.payload_size = (uint32_t)part->size;
@@ -100,24 +101,39 @@ static void part_write(struct router_courier *courier, const struct router_part 
     }
 }
 
+static void questions_write(struct router_courier *courier, const struct router_outbox *outbox)
+{
+    uint32_t groups[WIRE_BUNDLE_PARTS_MAX];
+    for (size_t i = 0, at = outbox->last_asked; i < outbox->asked_count; i++) {
+        groups[i] = courier->asked[at].group;
+        at = courier->asked[at].earlier;
+    }
+    Torc__Wire__Requests questions = TORC__WIRE__REQUESTS__INIT;
+    questions.question = courier->question;
+    questions.asked_groups = groups;
+    questions.n_asked_groups = outbox->asked_count;
+    wire_bundle_append(&courier->bodies, &questions.base);
+}
+
 void router_outbox_flush(struct router_courier *courier, uint32_t peer)
 {
     struct router_outbox *outbox = &courier->peers[peer].outbox;
-    if (outbox->part_count == 0)
+    if (!router_outbox_is_open(courier, peer))
         return;
-    bool is_bundle = outbox->part_count > 1;
+    bool is_bundle = outbox->part_count > 1 || outbox->asked_count > 0;
     size_t body_at = courier->bodies.size;
     for (size_t i = 0, at = outbox->first; i < outbox->part_count; i++) {
         part_write(courier, &courier->parts[at], is_bundle);
         at = courier->parts[at].next;
     }
+    if (outbox->asked_count > 0)
+        questions_write(courier, outbox);
     struct router_message *message = message_add(
         courier, peer, outbox->node, is_bundle ? WIRE_TYPE_REQUESTS : WIRE_TYPE_REQUEST, body_at);
     message->incarnation = outbox->incarnation;
     message->payload.size = outbox->size;
-    const struct router_request *first = courier->parts[outbox->first].first;
-    if (router_request_is_large(first))
-        message->payload = base_builder_bytes(&first->bytes);
+    if (outbox->part_count > 0 && router_request_is_large(courier->parts[outbox->first].first))
+        message->payload = base_builder_bytes(&courier->parts[outbox->first].first->bytes);
     *outbox = (struct router_outbox){0};
 }
 
@@ -150,8 +166,34 @@ void router_outbox_add(struct router_courier *courier, struct router_part part)
     outbox->size += part.size;
     outbox->node = leader->node;
     outbox->incarnation = leader->incarnation;
-    if (!sends_bundles(courier))
+    /* No question waits behind a large request in its message. */
+    if (!sends_bundles(courier) || outbox->size > WIRE_BUNDLE_SIZE_MAX)
         router_outbox_flush(courier, leader->peer);
+}
+
+/* ---- Questions ---- */
+
+bool router_outbox_takes_question(const struct router_courier *courier,
+                                  const struct router_replica *replica)
+{
+    const struct router_outbox *outbox = &courier->peers[replica->peer].outbox;
+    return !router_outbox_is_open(courier, replica->peer) ||
+           (outbox->node == replica->node && outbox->asked_count < WIRE_BUNDLE_PARTS_MAX);
+}
+
+void router_outbox_ask(struct router_courier *courier, uint32_t group,
+                       const struct router_replica *replica)
+{
+    TORC_ASSERT(router_outbox_takes_question(courier, replica));
+    struct router_outbox *outbox = &courier->peers[replica->peer].outbox;
+    courier->asked =
+        base_array_reserve(courier->allocator, courier->asked, &courier->asked_capacity,
+                           courier->asked_count + 1, sizeof(*courier->asked));
+    courier->asked[courier->asked_count] =
+        (struct router_asked){.peer = replica->peer, .group = group, .earlier = outbox->last_asked};
+    outbox->last_asked = courier->asked_count++;
+    outbox->asked_count++;
+    outbox->node = replica->node;
 }
 
 void router_outbox_finish(struct router_courier *courier)
@@ -160,6 +202,8 @@ void router_outbox_finish(struct router_courier *courier)
         const struct router_group *group = courier->parts[i].group;
         router_outbox_flush(courier, group->replicas[group->leader].peer);
     }
-    courier->part_count = 0;
+    for (size_t i = 0; i < courier->asked_count; i++)
+        router_outbox_flush(courier, courier->asked[i].peer);
+    courier->part_count = courier->asked_count = 0;
     messages_set_pointers(courier);
 }

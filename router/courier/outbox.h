@@ -9,8 +9,20 @@
 
 #include "router/courier/courier_int.h"
 
-/* Adds requests for the group's leader. `part` needs the fields up to `size`. */
+/* Adds requests for the group's leader. `part` needs the fields up to `takes_claim`. */
 void router_outbox_add(struct router_courier *courier, struct router_part part);
+/* Whether the peer gets a message in this turn that has not left yet. */
+static inline bool router_outbox_is_open(const struct router_courier *courier, uint32_t peer)
+{
+    const struct router_outbox *outbox = &courier->peers[peer].outbox;
+    return outbox->part_count + outbox->asked_count > 0;
+}
+bool router_outbox_takes_question(const struct router_courier *courier,
+                                  const struct router_replica *replica);
+/* Adds courier->question about the group's replica, after all requests of the turn. The outbox must take it. */
+void router_outbox_ask(struct router_courier *courier, uint32_t group,
+                       const struct router_replica *replica);
+
 /* Sends what waits for the peer now, so that the next message to it comes behind that. */
 void router_outbox_flush(struct router_courier *courier, uint32_t peer);
 /* Sends what waits for any peer, and sets the pointers of all messages of the turn. */

@@ -16,6 +16,11 @@ static const char *const auth_clients[] = {[TLS_AUTH_CLIENTS_NO] = "no",
                                            [TLS_AUTH_CLIENTS_OPTIONAL] = "optional",
                                            NULL};
 
+static const char *const confirm_modes[] = {[ROUTER_CONFIRM_NEVER] = "never",
+                                            [ROUTER_CONFIRM_AUTO] = "auto",
+                                            [ROUTER_CONFIRM_ALWAYS] = "always",
+                                            NULL};
+
 static const char *check_seed(const char *text)
 {
     return strncmp(text, "tcp://", 6) == 0 && strrchr(text, ':') > text + 5 &&

@@ -88,6 +88,11 @@
     COURIER(uint32_t, silence_ms, "silence_timeout_ms", DURATION, 10, 60000, "150ms",              \
         "When a leader has not answered for so long, the router asks it and the other replicas "   \
         "which node leads now.")                                                                   \
+    COURIER(int, confirm_reads, "confirm_reads", ENUM, 0, 0, "auto",                               \
+        "Whether the router asks other voters to confirm a read while the leader answers it, "     \
+        "which saves the leader's round. auto: where that takes no further message, or the "       \
+        "leader is a millisecond or more away. Reads are linearizable with every value.",          \
+        .names = confirm_modes)                                                                    \
     DRIVER(uint64_t, drain_timeout_ms, "drain_timeout_ms", DURATION, 0, 600000, "5s",              \
         "How long the router waits for commands under way before it stops.")                       \
     ROUTER(uint32_t, clients_max, "clients_max", INTEGER, 1, 1000000, "10000",                     \

@@ -49,16 +49,24 @@ void shard_log_batch_free(struct shard_log_batch *batch, const struct base_alloc
     batch->parts = NULL;
 }
 
-/* Returns the message for this requester and group that has room for the answer. Starts one if
+static const struct shard_claim no_claim;
+
+static bool has_claim(const struct shard_reply *reply, const struct shard_claim *claim)
+{
+    return reply->claim.size == claim->size &&
+           (claim->size == 0 || memcmp(reply->claim.bytes, claim->bytes, claim->size) == 0);
+}
+
+/* Returns the reply for this requester, group and claim that has room for the answer. Starts one if
  * there is none. Searches from the end, because answers to one requester mostly follow each other.
  */
 static struct shard_reply *reply_of(struct shard_replies *replies,
                                     const struct base_allocator *allocator, uint64_t route,
-                                    uint32_t group, size_t size)
+                                    uint32_t group, const struct shard_claim *claim, size_t size)
 {
     for (size_t i = replies->count; i > 0; i--) {
         struct shard_reply *reply = &replies->list[i - 1];
-        if (reply->route != route || reply->group != group)
+        if (reply->route != route || reply->group != group || !has_claim(reply, claim))
             continue;
         if (reply->answers_size + size <= SHARD_REPLY_BYTES_MAX)
             return reply;
@@ -73,21 +81,48 @@ static struct shard_reply *reply_of(struct shard_replies *replies,
     }
     reply->route = route;
     reply->group = group;
+    reply->claim = *claim;
     return reply;
+}
+
+static uint8_t *reply_grow(struct shard_replies *replies, const struct base_allocator *allocator,
+                           struct shard_reply *reply, size_t size)
+{
+    reply->answers = base_array_reserve(allocator, reply->answers, &reply->answers_capacity,
+                                        reply->answers_size + size, 1);
+    reply->answers_size += size;
+    replies->bytes += size;
+    return reply->answers + reply->answers_size - size;
+}
+
+void shard_replies_add_claimed(struct shard_replies *replies,
+                               const struct base_allocator *allocator, uint64_t route,
+                               uint32_t group, const struct shard_claim *claim,
+                               struct base_bytes answer)
+{
+    TORC_ASSERT(answer.size >= WIRE_ANSWER_HEADER_SIZE && group != SHARD_CONFIRMATIONS);
+    struct shard_reply *reply = reply_of(replies, allocator, route, group, claim, answer.size);
+    memcpy(reply_grow(replies, allocator, reply, answer.size), answer.data, answer.size);
+    reply->answer_count++;
+    reply->has_moved |= wire_answer_status_of(answer) == WIRE_MOVED;
+    if (reply->claim.question < claim->question)
+        reply->claim.question = claim->question;
 }
 
 void shard_replies_add(struct shard_replies *replies, const struct base_allocator *allocator,
                        uint64_t route, uint32_t group, struct base_bytes answer)
 {
-    TORC_ASSERT(answer.size >= WIRE_ANSWER_HEADER_SIZE);
-    struct shard_reply *reply = reply_of(replies, allocator, route, group, answer.size);
-    reply->answers = base_array_reserve(allocator, reply->answers, &reply->answers_capacity,
-                                        reply->answers_size + answer.size, 1);
-    memcpy(reply->answers + reply->answers_size, answer.data, answer.size);
-    reply->answers_size += answer.size;
-    replies->bytes += answer.size;
-    reply->answer_count++;
-    reply->has_moved |= wire_answer_status_of(answer) == WIRE_MOVED;
+    shard_replies_add_claimed(replies, allocator, route, group, &no_claim, answer);
+}
+
+void shard_replies_add_confirmation(struct shard_replies *replies,
+                                    const struct base_allocator *allocator, uint64_t route,
+                                    const struct wire_confirmation *confirmation)
+{
+    struct shard_reply *reply =
+        reply_of(replies, allocator, route, SHARD_CONFIRMATIONS, &no_claim, WIRE_CONFIRMATION_SIZE);
+    wire_confirmation_write(confirmation,
+                            reply_grow(replies, allocator, reply, WIRE_CONFIRMATION_SIZE));
 }
 
 void shard_replies_add_status(struct shard_replies *replies, const struct base_allocator *allocator,

@@ -17,6 +17,7 @@
 #include "paxos/consensus.h"
 #include "shard/group/codec.h"
 #include "store/log/record.h"
+#include "wire/confirm.h"
 #include "wire/op.h"
 
 /* ---- The log batch ---- */
@@ -59,6 +60,16 @@ enum {
     SHARD_REPLY_KEPT_MAX = 64 << 10,    /* Memory that a message keeps for the next turn. */
 };
 
+/* Reads with a claim need confirmations that answer this question, or a later one (wire/confirm.h). */
+struct shard_claim {
+    uint64_t question;
+    size_t size; /* 0: there is no claim. */
+    uint8_t bytes[WIRE_CLAIM_SIZE_MAX];
+};
+
+/* No requester asks the placement group. So its id marks a reply whose `answers` are confirmations, of any groups. */
+enum { SHARD_CONFIRMATIONS = 0 };
+
 struct shard_reply { /* Answers of one group to one requester: a message, or a part of one. */
     uint64_t route;
     uint32_t group;
@@ -67,6 +78,7 @@ struct shard_reply { /* Answers of one group to one requester: a message, or a p
     bool is_sent;   /* It has left in the bundle of an earlier reply. */
     uint8_t *answers;
     size_t answers_size, answers_capacity;
+    struct shard_claim claim; /* It holds for all the answers. */
 };
 
 struct shard_replies {
@@ -79,6 +91,14 @@ struct shard_replies {
 /* Appends an encoded answer to the requester's message. */
 void shard_replies_add(struct shard_replies *replies, const struct base_allocator *allocator,
                        uint64_t route, uint32_t group, struct base_bytes answer);
+/* The same for the answer to a read that had no round. */
+void shard_replies_add_claimed(struct shard_replies *replies,
+                               const struct base_allocator *allocator, uint64_t route,
+                               uint32_t group, const struct shard_claim *claim,
+                               struct base_bytes answer);
+void shard_replies_add_confirmation(struct shard_replies *replies,
+                                    const struct base_allocator *allocator, uint64_t route,
+                                    const struct wire_confirmation *confirmation);
 /* Appends an answer without results, such as a refusal. */
 void shard_replies_add_status(struct shard_replies *replies, const struct base_allocator *allocator,
                               uint64_t route, uint32_t group, enum wire_answer_status status,

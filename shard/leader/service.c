@@ -88,6 +88,7 @@ void shard_service_free(struct shard_service *service)
     shard_moves_free(service->moves);
     list_free(service, &service->usual_reads);
     list_free(service, &service->quorum_reads);
+    list_free(service, &service->claimed_reads);
     list_free(service, &service->stale_reads);
     shard_outcomes_free(service->outcomes);
     shard_outcomes_free(service->answers);
@@ -385,6 +386,12 @@ static size_t refuse_unreadable(struct shard_service *service, struct base_bytes
     return why == TORC_TOO_LARGE && size <= rest.size ? size : 0;
 }
 
+/* A lease saves the round anyway. The leader counts as a voter, and no voter confirms during a recovery. */
+static bool may_claim(const struct shard_service *service)
+{
+    return service->config.read_mode == CONSENSUS_READ_QUORUM && service_hold(service) == 0;
+}
+
 static void sort_request(struct shard_service *service, const struct wire_request *request,
                          const struct shard_request_batch *batch, uint64_t stamp,
                          struct shard_turn *turn)
@@ -393,6 +400,9 @@ static void sort_request(struct shard_service *service, const struct wire_reques
         admit_write(service, request, batch->route, stamp, turn);
     } else if (request->flags == WIRE_REQUEST_QUORUM) {
         service_list_append(service, &service->quorum_reads, request->encoded);
+    } else if (batch->question != 0 && may_claim(service) &&
+               wire_request_takes_claim(request->encoded)) {
+        service_list_append(service, &service->claimed_reads, request->encoded);
     } else {
         service_list_append(service, &service->usual_reads, request->encoded);
     }
@@ -470,15 +480,13 @@ uint32_t shard_service_request(struct shard_service *service,
     shard_machine_info(service->machine, &machine);
     bool leads = service_follow_leadership(service, &info, turn) && machine.genesis;
     uint64_t stamp = leads ? service_next_stamp(service, clocks, turn->now_ms) : 0;
-    service->usual_reads.count = service->quorum_reads.count = service->stale_reads.count = 0;
+    service->usual_reads.count = service->quorum_reads.count = 0;
+    service->claimed_reads.count = service->stale_reads.count = 0;
     uint32_t denied = sort_requests(service, batch, leads, stamp, turn);
     service_reads_park_stale(service, batch->route, turn);
-    if (service->usual_reads.count > 0)
-        service_reads_take(service, &service->usual_reads, service->config.read_mode, batch->route,
-                           turn);
-    if (service->quorum_reads.count > 0)
-        service_reads_take(service, &service->quorum_reads, CONSENSUS_READ_QUORUM, batch->route,
-                           turn);
+    service_reads_take(service, &service->usual_reads, service->config.read_mode, batch, turn);
+    service_reads_take(service, &service->quorum_reads, CONSENSUS_READ_QUORUM, batch, turn);
+    service_reads_take(service, &service->claimed_reads, CONSENSUS_READ_CLAIM, batch, turn);
     return denied;
 }
 

@@ -7,7 +7,7 @@
  * to the machine. It then finds the route for the answer in the table of pending requests.
  *
  * The reads of one message share one consensus read. When it ends, the service evaluates them
- * together.
+ * together. If their sender has voters confirm them, that read needs no round.
  *
  * Neither a read nor an entry waits for the disk. If a row is not in memory, the store fetches it, and
  * the read or entry runs again in a later turn.
@@ -68,6 +68,7 @@ struct shard_request_batch { /* One REQUEST message. */
     struct base_bytes requests;
     /* The sender's role may not send requests that write, or those of a loader (WIRE_LOADER_HIGH). */
     bool denies_writes, denies_loads;
+    uint64_t question; /* Not 0: reads may be answered with a claim. See Request.question. */
 };
 
 /* Takes the requests of a message. Each gets exactly one answer, now or later: its outcome, a

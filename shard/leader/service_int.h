@@ -1,7 +1,7 @@
 /*
  * shard/leader/service_int -- shared by the files of the service: service.c (requests, leadership
  * and outcomes), service_turn.c (the leader's turn), service_clock.c, service_locks.c,
- * service_reads.c, service_fetch.c and service_recover.c.
+ * service_reads.c, service_claim.c, service_fetch.c and service_recover.c.
  */
 #ifndef TORC_SHARD_LEADER_SERVICE_INT_H
 #define TORC_SHARD_LEADER_SERVICE_INT_H
@@ -33,11 +33,12 @@ struct service_reads {
     uint32_t use_count; /* In the id of the consensus read. Differs for each use of the slot. */
     uint32_t next_free;
     enum consensus_read_mode mode;
-    bool again;    /* Needs a new consensus read. */
-    bool locked;   /* Goes on when a lock is released, or when an awaited vnode has come. */
-    bool deferred; /* Has a read that this turn had no time for. */
-    bool parked;   /* Has a read whose rows are on their way from the disk. */
-    bool is_stale; /* Its reads are STALE ones that were parked. They need no consensus read. */
+    uint64_t question; /* That of the message. */
+    bool again;        /* Needs a new consensus read. */
+    bool locked;       /* Goes on when a lock is released, or when an awaited vnode has come. */
+    bool deferred;     /* Has a read that this turn had no time for. */
+    bool parked;       /* Has a read whose rows are on their way from the disk. */
+    bool is_stale;     /* Its reads are STALE ones that were parked. They need no consensus read. */
     struct store_hold hold;
     uint64_t look_at_ms; /* While it is parked: when its deadlines are checked next. */
     uint64_t came_ms;
@@ -166,9 +167,9 @@ struct shard_service {
     bool pool_full;   /* The last turn got no buffer for an entry. */
     bool window_full; /* In the last turn, consensus refused an entry of upkeep or moves. */
 
-    /* Scratch memory for one REQUEST message: reads in the group's usual mode, quorum reads, and
+    /* Scratch memory for one REQUEST message: reads in the group's usual mode, quorum reads, reads with a claim, and
      * STALE reads whose rows `stale_hold` fetches. */
-    struct service_list usual_reads, quorum_reads, stale_reads;
+    struct service_list usual_reads, quorum_reads, claimed_reads, stale_reads;
     struct store_hold stale_hold;
 };
 
@@ -189,6 +190,10 @@ void service_answer_pending(struct shard_service *service, struct wire_client_id
  * requests. Returns whether this replica leads. */
 bool service_follow_leadership(struct shard_service *service, const struct consensus_info *info,
                                struct shard_turn *turn);
+
+/* service_claim.c */
+/* Sets the bytes of the claim. This replica must lead. */
+void service_claim_write(const struct shard_service *service, struct shard_claim *claim);
 
 /* service_clock.c */
 uint64_t service_machine_clock(const struct shard_service *service);
@@ -297,9 +302,10 @@ void service_walks_free(struct shard_service *service);
 /* service_reads.c */
 void service_list_append(const struct shard_service *service, struct service_list *list,
                          struct base_bytes item);
-/* Begins one consensus read for the reads of a message, or refuses them if there is no room. */
+/* Begins one consensus read for these reads of a message, if there are any, or refuses them if there is no room. */
 void service_reads_take(struct shard_service *service, const struct service_list *list,
-                        enum consensus_read_mode mode, uint64_t route, struct shard_turn *turn);
+                        enum consensus_read_mode mode, const struct shard_request_batch *batch,
+                        struct shard_turn *turn);
 /* Answers a STALE read from the current state, or adds it to `stale_reads` if its rows are missing.
  * False: this replica can do neither, for example because its state may be too old. */
 bool service_reads_stale(struct shard_service *service, const struct wire_request *request,

@@ -160,12 +160,15 @@ static uint32_t fill_slot(struct shard_service *service, const struct service_li
 }
 
 void service_reads_take(struct shard_service *service, const struct service_list *list,
-                        enum consensus_read_mode mode, uint64_t route, struct shard_turn *turn)
+                        enum consensus_read_mode mode, const struct shard_request_batch *batch,
+                        struct shard_turn *turn)
 {
-    uint32_t slot = fill_slot(service, list, route, turn);
+    uint32_t slot =
+        list->count == 0 ? SERVICE_READ_NONE : fill_slot(service, list, batch->route, turn);
     if (slot == SERVICE_READ_NONE)
         return;
     service->reads[slot].mode = mode;
+    service->reads[slot].question = batch->question;
     begin_reads(service, slot, turn);
 }
 
@@ -208,9 +211,21 @@ static bool still_waits(bool has_missing_rows, const struct wire_request *reques
     return has_missing_rows && request->op_count > 1;
 }
 
+/* Each answer from the state needs the claim: also a failed check, or a refusal. */
+static void show_read(struct shard_service *service, uint64_t route,
+                      const struct shard_claim *claim, struct shard_turn *turn)
+{
+    size_t cursor = 0;
+    struct shard_outcome outcome;
+    while (shard_outcomes_next(service->answers, &cursor, &outcome))
+        shard_replies_add_claimed(&turn->replies, turn->allocator, route,
+                                  shard_group_id(service->group), claim, outcome.answer);
+}
+
 /* Statuses of shard_machine_read, and TORC_FULL: the answers of this turn are full. */
 static enum torc_status evaluate_read(struct shard_service *service, struct service_reads *reads,
-                                      const struct wire_request *request, struct shard_turn *turn)
+                                      const struct wire_request *request,
+                                      const struct shard_claim *claim, struct shard_turn *turn)
 {
     if (shard_replies_are_full(&turn->replies))
         return TORC_FULL;
@@ -234,9 +249,8 @@ static enum torc_status evaluate_read(struct shard_service *service, struct serv
                             ring_token(op.key, service->config.machine.vnode_bits), reads->route,
                             turn->now_ms);
     if (status == TORC_OK)
-        service_show_answers(service, turn, reads->route);
-    else
-        shard_outcomes_clear(service->answers);
+        show_read(service, reads->route, claim, turn);
+    shard_outcomes_clear(service->answers);
     return status;
 }
 
@@ -265,6 +279,9 @@ static void evaluate_reads(struct shard_service *service, uint32_t slot, struct 
     enum torc_status status = TORC_OK;
     size_t kept = 0, expected_end = 0;
     bool deferred = false, has_missing_rows = reads->parked && !store_hold_is_ready(&reads->hold);
+    struct shard_claim claim = {.question = reads->question};
+    if (reads->mode == CONSENSUS_READ_CLAIM)
+        service_claim_write(service, &claim);
     reads->locked = false;
     unpark(service, reads);
     set_deferred(service, reads, false);
@@ -279,7 +296,7 @@ static void evaluate_reads(struct shard_service *service, uint32_t slot, struct 
         status = defers ? TORC_BUSY
                  : still_waits(has_missing_rows, &request)
                      ? TORC_IO
-                     : evaluate_read(service, reads, &request, turn);
+                     : evaluate_read(service, reads, &request, &claim, turn);
         if (status != TORC_OK && status != TORC_BUSY && status != TORC_IO)
             break;
         uint64_t detail = 0;

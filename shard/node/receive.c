@@ -176,13 +176,21 @@ static bool receive_part(struct shard_node *node, const struct node_sender *send
                                         .request_count = part->request_count,
                                         .requests = requests,
                                         .denies_writes = !access_role_writes(sender->role),
-                                        .denies_loads = !access_role_loads(sender->role)};
+                                        .denies_loads = !access_role_loads(sender->role),
+                                        .question = part->question};
     if (shard_service_request(replica->service, &batch, &core->clocks, &core->turn) > 0)
         node_audit_denial(core, sender->caller, batch.denies_writes ? "write" : "restore a backup");
     if (shard_service_leads(replica->service))
         node_hot_sample(node->hot, part->group, requests, core->now_ms);
     node_wake_replica(replica);
     return true;
+}
+
+static void receive_questions(struct node_core *core, uint64_t route,
+                              const Torc__Wire__Requests *requests)
+{
+    for (size_t i = 0; i < requests->n_asked_groups; i++)
+        node_confirm(core, route, requests->question, requests->asked_groups[i]);
 }
 
 /* Takes a REQUEST or a REQUESTS. TORC_STALE: the message has arrived before. */
@@ -206,6 +214,8 @@ static enum torc_status receive_requests(struct shard_node *node, const struct n
     if (has_place)
         requester->takes_bundles = envelope->type == WIRE_TYPE_REQUESTS ||
                                    ((const Torc__Wire__Request *)body)->takes_bundles;
+    if (has_place && envelope->type == WIRE_TYPE_REQUESTS)
+        receive_questions(core, sender->route, (const Torc__Wire__Requests *)body);
     struct base_bytes requests;
     const Torc__Wire__Request *part;
     while ((part = wire_bundle_next_request(&bundle, &requests)) != NULL)

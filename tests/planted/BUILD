@@ -33,9 +33,11 @@ WRAPPED_ELSEWHERE = [
     "router_sweep_open",
     "router_waiter_parks",
     "router_workspace_run",
+    "service_claim_write",
     "shard_clocks_heard",
     "shard_draft_resize",
     "shard_expiry_clock",
+    "shard_group_read",
     "shard_index_put",
     "shard_machine_apply",
     "shard_prepared_finish",
@@ -55,6 +57,7 @@ WRAPPED_ELSEWHERE = [
     "value_op_expiry",
     "value_patch",
     "value_put_run",
+    "wire_confirmation_supports",
 ]
 
 # For the simulator's test build (tests/mutants.bzl).
@@ -62,6 +65,7 @@ cc_library(
     name = "planted",
     testonly = True,
     srcs = [
+        "confirm.c",
         "courier.c",
         "links.c",
         "move.c",
@@ -87,6 +91,7 @@ cc_library(
         "//shard/machine",
         "//txn",
         "//value",
+        "//wire:op",
     ],
     alwayslink = True,
 )

@@ -14,6 +14,7 @@ cc_library(
         "check_bandwidth.c",
         "check_clock.c",
         "check_codec.c",
+        "check_confirm.c",
         "check_credit.c",
         "check_decided.c",
         "check_delivery.c",

@@ -33,6 +33,7 @@ static const char help[] =
     "  --collections         clients also use hashes, lists, sets, sorted sets and streams\n"
     "  --caches              clients also use the routers' caches, and CLIENT TRACKING\n"
     "  --long                routers commit tiny transactions in parts; goes with each of these\n"
+    "  --confirm             routers confirm all reads that they can; goes with each scenario\n"
     "  --bandwidth           large values on slow links; goes with no other scenario\n"
     "smaller runs\n"
     "  --faults LIST         only these kinds, with commas between them; or none, or all\n"
@@ -100,6 +101,7 @@ static const struct option flags[] = {{"--trace", AT(trace), 0, 0},
                                       {"--recover", AT(narrowing.recover), 0, 0},
                                       {"--collections", AT(narrowing.collections), 0, 0},
                                       {"--caches", AT(narrowing.caches), 0, 0},
+                                      {"--confirm", AT(narrowing.confirm), 0, 0},
                                       {"--bandwidth", AT(narrowing.bandwidth), 0, 0},
                                       {"--long", AT(narrowing.long_transactions), 0, 0},
                                       {"--twice", AT(twice), 0, 0},

@@ -5,6 +5,8 @@
  *
  * The checker of histories would notice only if the key itself had changed. This one notices a
  * deposed leader that answers reads of any key.
+ *
+ * A deposed leader may answer with a claim. Then no router may use the answer: see check_confirm.c.
  */
 #include "tests/sim/checks.h"
 #include "tests/sim/ledger.h"
@@ -51,40 +53,64 @@ static uint64_t answered_before(const struct ledger_group *group, uint64_t at_us
     return low == 0 ? 0 : group->answered[low - 1].slot;
 }
 
-/* Something was decided at a higher generation before the read was asked for: then a majority has
- * promised that generation, and this leader can have neither a confirmed round nor a lease. */
-static void check_leader(struct sim *sim, const struct sim_host *host, uint32_t group,
-                         uint64_t asked_us)
+/* Returns a higher generation at which something was decided before the read was asked for, or NULL. A majority has
+ * then promised that one, and the leader of `generation` can have no confirmed round, no lease and no confirmed claim. */
+static const struct ledger_reign *later_reign(const struct sim *sim, uint32_t group,
+                                              struct base_generation generation, uint64_t asked_us)
 {
     const struct ledger_group *in = &sim->ledger->groups[group];
-    struct consensus_info info;
-    if (!shard_node_replica_info(host->node, group, &info) || info.role != CONSENSUS_LEADER)
-        return; /* It stepped down in this turn. */
     for (size_t i = in->reign_count; i > 0; i--) {
         const struct ledger_reign *ruled = &in->reigns[i - 1];
-        if (base_generation_compare(ruled->generation, info.generation) <= 0)
-            return;
+        if (base_generation_compare(ruled->generation, generation) <= 0)
+            return NULL;
         if (ruled->at_us < asked_us)
-            sim_fail(sim, "reads",
-                     "group %u: node %u reads as leader of round %llu; round %llu of node %u had "
-                     "decided %llu us before it was asked",
-                     group, host->id, (unsigned long long)info.generation.round,
-                     (unsigned long long)ruled->generation.round, ruled->generation.node,
-                     (unsigned long long)(asked_us - ruled->at_us));
+            return ruled;
     }
+    return NULL;
 }
 
-void check_read(struct sim *sim, const struct sim_host *host, uint32_t group, uint64_t asked_us)
+void check_read_leader(struct sim *sim, uint32_t group, struct base_generation generation,
+                       uint64_t asked_us)
 {
-    if (group == CLUSTER_PLACEMENT_GROUP)
-        return;
+    const struct ledger_reign *ruled = later_reign(sim, group, generation, asked_us);
+    if (ruled != NULL)
+        sim_fail(sim, "reads",
+                 "group %u: node %u reads as leader of round %llu; round %llu of node %u had "
+                 "decided %llu us before it was asked",
+                 group, generation.node, (unsigned long long)generation.round,
+                 (unsigned long long)ruled->generation.round, ruled->generation.node,
+                 (unsigned long long)(asked_us - ruled->at_us));
+}
+
+static void check_applied_enough(struct sim *sim, const struct sim_host *host, uint32_t group,
+                                 uint64_t asked_us)
+{
     uint64_t least = answered_before(&sim->ledger->groups[group], asked_us);
     sim->coverage->reads_checked++;
-    check_leader(sim, host, group, asked_us);
     if (host->applied[group] < least)
         sim_fail(sim, "reads",
                  "group %u: node %u reads at slot %llu; slot %llu had been answered when the read "
                  "was asked for, %llu us ago",
                  group, host->id, (unsigned long long)host->applied[group],
                  (unsigned long long)least, (unsigned long long)(sim->now_us - asked_us));
+}
+
+void check_read(struct sim *sim, const struct sim_host *host, uint32_t group, uint64_t asked_us)
+{
+    struct consensus_info info;
+    if (group == CLUSTER_PLACEMENT_GROUP)
+        return;
+    /* Otherwise it stepped down in this turn. */
+    if (shard_node_replica_info(host->node, group, &info) && info.role == CONSENSUS_LEADER)
+        check_read_leader(sim, group, info.generation, asked_us);
+    check_applied_enough(sim, host, group, asked_us);
+}
+
+void check_read_claimed(struct sim *sim, const struct sim_host *host, uint32_t group,
+                        struct base_generation generation, uint64_t asked_us)
+{
+    if (later_reign(sim, group, generation, asked_us) == NULL)
+        check_applied_enough(sim, host, group, asked_us);
+    else
+        sim->coverage->claims_of_the_deposed++;
 }

@@ -40,6 +40,7 @@ void check_request_sent(struct sim *sim, struct sim_router *router,
             bool stale = (request.flags & WIRE_REQUEST_STALE) != 0;
             kept->group = stale ? 0 : check_reads_group(sim, &request);
             kept->asked_us = sim->now_us;
+            kept->question_before = check_confirm_question_before(sim, router);
             stages_note_sent(sim, &request, kept);
         }
         rest = base_bytes_of(rest.data + request.encoded.size, rest.size - request.encoded.size);
@@ -68,7 +69,8 @@ static struct wire_client_id client_of(const struct sim_router *router)
 }
 
 static void check_answer(struct sim *sim, const struct sim_host *host, struct sim_router *router,
-                         uint32_t group, const struct wire_answer *answer)
+                         uint32_t group, const struct wire_claim *claim,
+                         const struct wire_answer *answer)
 {
     sim->coverage->not_leader += answer->status == WIRE_NOT_LEADER;
     sim->coverage->busy_answers += answer->status == WIRE_BUSY;
@@ -81,11 +83,15 @@ static void check_answer(struct sim *sim, const struct sim_host *host, struct si
                  (unsigned long long)answer->number, router->index + 1);
     check_stage_waited(sim, request, answer->number);
     stages_note_answer(sim, request, answer);
+    if (claim != NULL && request->writes)
+        sim_fail(sim, "confirm", "node %u answers a write with a claim", host->id);
     if (answer->status != WIRE_DONE)
         return;
     if (!request->writes) {
         /* Its keys may belong to another group by now. */
-        if (request->group != CLUSTER_PLACEMENT_GROUP)
+        if (claim != NULL)
+            check_read_claimed(sim, host, group, claim->generation, request->asked_us);
+        else if (request->group != CLUSTER_PLACEMENT_GROUP)
             check_read(sim, host, group, request->asked_us);
         return;
     }
@@ -106,11 +112,13 @@ static void check_answer(struct sim *sim, const struct sim_host *host, struct si
 static void check_reply(struct sim *sim, const struct sim_host *host, struct sim_router *router,
                         const Torc__Wire__Reply *reply, struct base_bytes rest)
 {
+    struct wire_claim claim;
+    bool has_claim = check_confirm_claim(sim, host, reply, &claim);
     while (rest.size > 0) {
         struct wire_answer answer;
         if (wire_answer_read(rest, &answer) != TORC_OK)
             sim_fail(sim, "codec", "node %u sends an answer that does not decode", host->id);
-        check_answer(sim, host, router, reply->group, &answer);
+        check_answer(sim, host, router, reply->group, has_claim ? &claim : NULL, &answer);
         rest = base_bytes_of(rest.data + answer.encoded.size, rest.size - answer.encoded.size);
     }
 }
@@ -121,6 +129,7 @@ void check_reply_sent(struct sim *sim, const struct sim_host *host, const struct
     if (head->to < SIM_NODES_MAX || head->to == SIM_TOOL)
         sim_fail(sim, "routes", "a reply goes to place %u, which is no router", head->to);
     struct sim_router *router = &sim->routers[head->to - SIM_NODES_MAX];
+    check_confirm_sent(sim, host, envelope);
     if (head->to_route != sim_route(head->to, router->life))
         return;
     struct wire_bundle bundle = check_codec_bundle(sim, envelope);

@@ -11,6 +11,7 @@
 
 #include "tests/sim/sim.h"
 #include "wire/bundle.h"
+#include "wire/confirm.h"
 
 struct ledger_proposal;
 struct shard_data;
@@ -113,6 +114,31 @@ uint32_t check_reads_group(const struct sim *sim, const struct wire_request *req
 void check_reads_written(struct sim *sim, uint32_t group, uint64_t slot);
 /* A node answers a read that was first asked for at `asked_us`. */
 void check_read(struct sim *sim, const struct sim_host *host, uint32_t group, uint64_t asked_us);
+
+/* The same for an answer with a claim of this generation. */
+void check_read_claimed(struct sim *sim, const struct sim_host *host, uint32_t group,
+                        struct base_generation generation, uint64_t asked_us);
+/* An answer of that generation's leader counts for such a read. */
+void check_read_leader(struct sim *sim, uint32_t group, struct base_generation generation,
+                       uint64_t asked_us);
+
+/* check_confirm.c */
+/* A router sends a message with requests, and gets any message. */
+void check_confirm_asked(struct sim *sim, struct sim_router *router,
+                         const struct wire_envelope *envelope);
+void check_confirm_heard(struct sim *sim, struct sim_router *router,
+                         const struct wire_envelope *envelope);
+/* Returns the last question that the router has asked before this moment. */
+uint64_t check_confirm_question_before(const struct sim *sim, const struct sim_router *router);
+/* A node sends a message with replies. */
+void check_confirm_sent(struct sim *sim, const struct sim_host *host,
+                        const struct wire_envelope *envelope);
+/* A node sends this reply. Returns false if it has no claim. */
+bool check_confirm_claim(struct sim *sim, const struct sim_host *host,
+                         const Torc__Wire__Reply *reply, struct wire_claim *ret_claim);
+/* A router uses answers with a claim. The context is the run. */
+void check_confirm_used(void *context, struct wire_client_id client,
+                        const struct router_confirmed *confirmed);
 
 /* check_clock.c: a state of the group has this clock. */
 void check_clock(struct sim *sim, uint32_t group, uint64_t clock);

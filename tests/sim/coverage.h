@@ -291,6 +291,10 @@ enum sim_need {
     X(own_answers, true)                                                                           \
     X(expired_reads, true)                                                                         \
     X(reads_checked, true)                                                                         \
+    X(reads_confirmed, true)                                                                       \
+    X(reads_unconfirmed, true)                                                                     \
+    X(claims_of_the_deposed, SIM_BATCH) /* No router may use these answers. */                     \
+    X(claims_amid_a_change, SIM_BATCH)                                                             \
     X(states_compared, true)                                                                       \
     X(read_together, true)    /* MGET. */                                                          \
     X(written_together, true) /* MSET. */                                                          \

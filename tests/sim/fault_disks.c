@@ -172,11 +172,54 @@ static void flip_log(struct sim *sim, struct sim_host *host)
     sim_trace(sim, "rot", host->index, host->life, chosen, bit);
 }
 
+/* Returns the position of a bit in a recent block that has nothing but the payload of a shard's entry, or 0. That is the
+ * second block of a batch whose first entry is long enough. A read of the node's own device could meet a planned fault. */
+static uint64_t find_entry_bit(const struct sim *sim, const struct sim_host *host,
+                               struct store_position position)
+{
+    struct store_sim_device *copy = store_sim_device_clone(host->device);
+    store_sim_device_cancel_faults(copy);
+    const struct store_device device = store_sim_device_of(copy);
+    uint64_t bit = 0, block_size = sim->options.sector_size;
+    for (uint32_t block = position.block; block-- > 1 && bit == 0;) {
+        uint8_t header[STORE_RECORD_HEADER_SIZE];
+        uint64_t at = block * block_size + STORE_BLOCK_STAMP_SIZE, hash;
+        struct store_record record;
+        uint32_t size;
+        if (device.read(device.context, position.segment, at, header, sizeof(header)) == TORC_OK &&
+            store_record_decode(header, &record, &size, &hash) == TORC_OK &&
+            record.kind == STORE_RECORD_ENTRY && record.group != CLUSTER_PLACEMENT_GROUP &&
+            sizeof(header) + size >= 2 * (block_size - STORE_BLOCK_STAMP_SIZE))
+            bit = (at + block_size) * 8;
+    }
+    store_sim_device_free(copy);
+    return bit;
+}
+
+/* Most bits of a log hide a record's header, which ends the node. This one leaves a replica that runs on, and must
+ * not vote. */
+static void flip_entry(struct sim *sim, struct sim_host *host)
+{
+    struct store_log_stats stats;
+    store_log_stats(host->log, &stats);
+    uint64_t bit = host->damaged_groups == 0 ? find_entry_bit(sim, host, stats.position) : 0;
+    if (bit == 0 || store_sim_device_flip(host->device, stats.position.segment, bit) != TORC_OK)
+        return;
+    host->log_harmed = true;
+    sim_happened(sim, SIM_FAULT_rot);
+    sim_trace(sim, "rot", host->index, host->life, stats.position.segment, bit);
+    (void)fault_crash(sim, host, false /* power */);
+}
+
 void fault_rot(struct sim *sim)
 {
     struct sim_host *host = choose_victim(sim);
     if (host == NULL)
         return;
+    if (sim->options.narrowing.confirm) {
+        flip_entry(sim, host);
+        return;
+    }
     if (sim_chance(sim, 850)) {
         flip_log(sim, host);
         if (sim_chance(sim, 500)) /* Read it at once. */

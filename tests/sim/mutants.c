@@ -71,8 +71,7 @@ static const struct known_bug known_in_raft[] = {
 /* All checkers but `setup`, which reports mistakes of the simulator itself. */
 static const char all_checkers[] =
     "absent agreement amnesiac answers assertion ballots bandwidth birth bounds chosen clock codec "
-    "copies "
-    "counters "
+    "confirm copies counters "
     "coverage credit deadline delivery durable effects expiry handover idle lease library "
     "linearizability liveness log map members order own ownership promises reads recovery resp "
     "room routes scan snapshots pieces spread sums trimming words work "
@@ -205,6 +204,12 @@ static bool is_of_bandwidth(const struct mutant *mutant)
            mutant->other <= TORC_MUTANT_QUEUED_CHUNK_REPEATED;
 }
 
+static bool is_of_confirm(const struct mutant *mutant)
+{
+    return mutant->other >= TORC_MUTANT_CONFIRM_BY_NODE &&
+           mutant->other <= TORC_MUTANT_CONFIRM_AMNESIAC;
+}
+
 /* Returns true if a seed belongs to the first half of the search. For bugs of repairs and of moves these
  * are the runs that have them, and for bugs of transactions those with several groups.
  * For other bugs they are the runs with neither, which change less often. */
@@ -218,7 +223,7 @@ static bool is_tried_first(const struct mutant *mutant, uint64_t seed)
     if (is_of_bandwidth(mutant))
         return seed % 2 == 0; /* The calm runs. */
     if (is_of_zones(mutant) || is_of_recovery(mutant) || is_of_collections(mutant) ||
-        is_of_caches(mutant))
+        is_of_caches(mutant) || is_of_confirm(mutant))
         return true;
     if (mutant->other >= TORC_MUTANT_SWAP_NOT_MOVED &&
         mutant->other <= TORC_MUTANT_DATABASE_IGNORED)
@@ -256,6 +261,7 @@ static _Noreturn void run_seeds(const struct mutant *mutant, struct verdict *ver
                                             .narrowing.recover = is_of_recovery(mutant),
                                             .narrowing.collections = is_of_collections(mutant),
                                             .narrowing.caches = is_of_caches(mutant),
+                                            .narrowing.confirm = is_of_confirm(mutant),
                                             .narrowing.bandwidth = is_of_bandwidth(mutant),
                                             .narrowing.long_transactions = is_of_long(mutant)};
     dup2(fileno(errors), STDERR_FILENO);

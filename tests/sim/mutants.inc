@@ -271,3 +271,10 @@
 {"QUEUED_REQUEST_REPEATED", "bandwidth", 2},
 {"QUEUED_PART_REPEATED", "bandwidth", 8},
 {"QUEUED_CHUNK_REPEATED", "bandwidth", 8},
+
+/* Reads that routers confirm. The seeds are those of runs with --confirm. */
+{"CONFIRM_BY_NODE", "confirm " READS, 3},
+{"CONFIRM_MAP_VOTERS", "confirm " READS, 1},
+{"CONFIRM_BEFORE_BARRIER", "confirm " READS, 1},
+{"CONFIRM_EARLY_QUESTION", "confirm " READS, 1},
+{"CONFIRM_AMNESIAC", "confirm " READS, 3},

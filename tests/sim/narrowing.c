@@ -25,7 +25,7 @@ bool sim_narrowing_any(const struct sim_narrowing *n)
     return n->nodes != 0 || n->replicas != 0 || n->groups != 0 || n->routers != 0 ||
            n->clients != 0 || n->seconds != 0 || n->operations != 0 || n->faults_given ||
            n->three_phase || n->zones || n->recover || n->collections || n->long_transactions ||
-           n->caches || n->bandwidth;
+           n->caches || n->bandwidth || n->confirm;
 }
 
 static void set(uint32_t *value, uint32_t given)
@@ -49,6 +49,8 @@ void sim_narrowing_apply(const struct sim_narrowing *narrowing, struct sim_optio
         sim_options_draw_caches(options);
     if (narrowing->bandwidth)
         sim_options_draw_bandwidth(options);
+    if (narrowing->confirm)
+        sim_options_draw_confirm(options);
     set(&options->nodes, narrowing->nodes);
     set(&options->replicas, narrowing->replicas);
     set(&options->groups, narrowing->groups);
@@ -90,6 +92,8 @@ void sim_narrowing_print(const struct sim_narrowing *narrowing, FILE *out)
         fprintf(out, " --caches");
     if (narrowing->bandwidth)
         fprintf(out, " --bandwidth");
+    if (narrowing->confirm)
+        fprintf(out, " --confirm");
     print_count("nodes", narrowing->nodes, out);
     print_count("replicas", narrowing->replicas, out);
     print_count("groups", narrowing->groups, out);

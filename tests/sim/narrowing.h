@@ -20,6 +20,7 @@ struct sim_narrowing { /* 0: as drawn. */
     bool long_transactions; /* See stages.h. */
     bool caches;            /* See caches.h. */
     bool bandwidth;         /* See bandwidth.h. */
+    bool confirm;           /* See sim_options_draw_confirm. */
     uint32_t nodes, replicas, groups, routers, clients;
     uint32_t seconds;    /* How long faults happen. */
     uint64_t operations; /* Sent by all clients together before the faults end. */

@@ -1,6 +1,7 @@
 #include "tests/sim/options.h"
 
 #include "base/prng.h"
+#include "router/courier/courier.h"
 #include "tests/sim/bandwidth.h"
 
 enum {
@@ -124,6 +125,7 @@ static void draw_workload(struct sim_options *options)
     options->inflight_max = (uint32_t)draw(prng, 1, chance(prng, 500) ? 32 : 1024);
     options->output_pause = (uint32_t)draw(prng, 1, chance(prng, 500) ? 100 : 4096);
     options->router_message_max = (uint32_t)draw(prng, 400, chance(prng, 500) ? 1000 : 65536);
+    options->confirm_reads = (int)draw(prng, ROUTER_CONFIRM_NEVER, ROUTER_CONFIRM_ALWAYS);
 }
 
 /* Chooses the limits of the map and of request records. A value and a list of some words must fit.
@@ -247,6 +249,26 @@ void sim_options_draw_caches(struct sim_options *options)
         options->faults |= UINT64_C(1) << SIM_FAULT_moves;
     options->vnode_bits = (uint32_t)draw(&drawn, 3, 4);
     options->think_us_mean *= 4; /* The other clients only have to be there. */
+    while (options->chaos_us > COLLECTIONS_CHAOS_US_MAX)
+        options->chaos_us /= 2;
+}
+
+/* A confirmation can be wrong where a leader is deposed, voters change, or a log is damaged. */
+void sim_options_draw_confirm(struct sim_options *options)
+{
+    enum { OFTEN = 60 };
+    static const enum sim_fault kinds[] = {SIM_FAULT_singled, SIM_FAULT_deposed, SIM_FAULT_rot};
+    const struct sim_narrowing *n = &options->narrowing;
+    options->confirm_reads = ROUTER_CONFIRM_ALWAYS;
+    options->lease_ms = 0;
+    if (n->recover || n->bandwidth)
+        return; /* These choose their faults themselves. */
+    if (options->seed % 2 == 0)
+        sim_options_draw_repairs(options, true /* always */);
+    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
+        options->faults |= UINT64_C(1) << kinds[i];
+    options->weights[kinds[options->seed % 3]] = OFTEN;
+    options->sector_size = 128; /* Then most entries fill a block: see flip_entry. */
     while (options->chaos_us > COLLECTIONS_CHAOS_US_MAX)
         options->chaos_us /= 2;
 }
@@ -414,20 +436,21 @@ void sim_options_print(const struct sim_options *o, FILE *out)
             (unsigned long long)o->fault_us_mean, (unsigned long long)o->think_us_mean,
             (unsigned long long)o->chaos_us, o->rate_min, o->rate_max,
             (unsigned long long)o->wall_error_ms_max, o->wrong_clock_node, o->busy);
-    fprintf(
-        out,
-        " reads=%u kinds=%u/%u/%u/%u/%u hot=%u inflight=%u output_pause=%u router_message=%u"
-        " sector=%u segment=%llu batch=%u log_size_max=%llu flush_bytes=%llu keys=%u value=%u"
-        " timeout_ms=%u silence_ms=%u lease_ms=%u heartbeat=%u election=%u retransmit=%u "
-        "window=%u/%zu"
-        " cache=%zu message=%zu reads_max=%u apply=%zu credit=%u read_batches=%u greeting=%u"
-        " move_chunk=%zu work=%llu page=%u\n",
-        o->read_share, o->kinds[0], o->kinds[1], o->kinds[2], o->kinds[3], o->kinds[4],
-        o->hot_share, o->inflight_max, o->output_pause, o->router_message_max, o->sector_size,
-        (unsigned long long)o->segment_size, o->batch_size_max, (unsigned long long)n->log_size_max,
-        (unsigned long long)n->flush_bytes, o->keys, o->value_size_max, o->request_timeout_ms,
-        o->silence_ms, o->lease_ms, t->heartbeat_interval_ms, t->election_timeout_ms,
-        t->retransmit_timeout_ms, t->window_entries_max, t->window_bytes_max, t->cache_bytes_max,
-        t->message_bytes_max, t->reads_max, n->apply_bytes_max, n->credit, n->read_batches_max,
-        n->greeting_timeout_ms, n->move_chunk_bytes, (unsigned long long)n->work_max, o->page_size);
+    fprintf(out,
+            " reads=%u kinds=%u/%u/%u/%u/%u hot=%u inflight=%u output_pause=%u router_message=%u"
+            " sector=%u segment=%llu batch=%u log_size_max=%llu flush_bytes=%llu keys=%u value=%u"
+            " timeout_ms=%u silence_ms=%u lease_ms=%u heartbeat=%u election=%u retransmit=%u "
+            "window=%u/%zu"
+            " cache=%zu message=%zu reads_max=%u apply=%zu credit=%u read_batches=%u greeting=%u"
+            " move_chunk=%zu work=%llu page=%u confirm=%d\n",
+            o->read_share, o->kinds[0], o->kinds[1], o->kinds[2], o->kinds[3], o->kinds[4],
+            o->hot_share, o->inflight_max, o->output_pause, o->router_message_max, o->sector_size,
+            (unsigned long long)o->segment_size, o->batch_size_max,
+            (unsigned long long)n->log_size_max, (unsigned long long)n->flush_bytes, o->keys,
+            o->value_size_max, o->request_timeout_ms, o->silence_ms, o->lease_ms,
+            t->heartbeat_interval_ms, t->election_timeout_ms, t->retransmit_timeout_ms,
+            t->window_entries_max, t->window_bytes_max, t->cache_bytes_max, t->message_bytes_max,
+            t->reads_max, n->apply_bytes_max, n->credit, n->read_batches_max,
+            n->greeting_timeout_ms, n->move_chunk_bytes, (unsigned long long)n->work_max,
+            o->page_size, o->confirm_reads);
 }

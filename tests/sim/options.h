@@ -90,6 +90,7 @@ struct sim_options {
     uint32_t page_size;          /* The page size of new collections. 0: as in production. */
     uint32_t request_timeout_ms;
     uint32_t silence_ms; /* When a leader is silent for so long, routers ask who leads. */
+    int confirm_reads;   /* enum router_confirm. */
 
     /* For --long. router/router.h explains the first three. */
     uint32_t long_timeout_ms, long_key_counts[SIM_ROUTERS_MAX], part_size;
@@ -112,6 +113,8 @@ void sim_options_draw_caches(struct sim_options *options);
 void sim_options_draw_bandwidth(struct sim_options *options);
 /* The same for --long, after those of the other scenarios. */
 void sim_options_draw_long(struct sim_options *options);
+/* The same for --confirm, after all others. */
+void sim_options_draw_confirm(struct sim_options *options);
 void sim_options_print(const struct sim_options *options, FILE *out);
 
 #endif /* TORC_TESTS_SIM_OPTIONS_H */

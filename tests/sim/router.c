@@ -29,8 +29,7 @@ const struct router_courier *sim_router_courier(const struct sim_router *router)
 
 /* ---- Life ---- */
 
-static struct router_courier_config courier_config(const struct sim *sim,
-                                                   const struct sim_router *router)
+static struct router_courier_config courier_config(struct sim *sim, const struct sim_router *router)
 {
     return (struct router_courier_config){
         .cluster = sim->cluster,
@@ -47,6 +46,9 @@ static struct router_courier_config courier_config(const struct sim *sim,
         /* As in production, the share for locked keys holds more than the largest requests. */
         .inflight_size_max = sim->options.narrowing.bandwidth ? 4 << 20 : 1 << 20,
         .message_size_max = sim->options.router_message_max,
+        .confirm_reads = sim->options.confirm_reads,
+        .witness = check_confirm_used,
+        .witness_context = sim,
     };
 }
 
@@ -125,6 +127,7 @@ void sim_router_start(struct sim *sim, uint32_t index)
     memset(router->credits, 0, sizeof(router->credits));
     memset(router->owners, 0, sizeof(router->owners));
     router->map_version = 0;
+    router->questions = (struct sim_questions){0};
     router->is_whole = is_whole(sim, index);
     router->commands_max = 1 + (uint32_t)(sim->options.seed / 4 % SIM_TASKS_MAX);
     struct router_courier_config config = courier_config(sim, router);
@@ -250,11 +253,12 @@ static void send_message(struct sim *sim, struct sim_router *router,
         base_array_reserve(sim->allocator, sim->message, &sim->message_capacity, size, 1);
     wire_envelope_write(&envelope, sim->message);
     if (wire_type_has_requests(message->type)) {
+        check_confirm_asked(sim, router, &envelope);
         check_request_sent(sim, router, message);
         check_credit_used(sim, router, &envelope);
     }
     uint32_t place = SIM_NODES_MAX + router->index;
-    if (wire_type_has_requests(message->type) && !router->is_whole)
+    if (wire_type_has_requests(message->type) && message->payload.size > 0 && !router->is_whole)
         keep_sometimes(sim, router, node_at(sim, router, message->peer), size);
     network_send(sim,
                  (struct sim_head){.from = place,
@@ -383,6 +387,7 @@ void sim_router_add_request(struct sim *sim, struct sim_router *router, struct s
 static void receive(struct sim *sim, struct sim_router *router,
                     const struct wire_envelope *envelope)
 {
+    check_confirm_heard(sim, router, envelope);
     if (router->is_whole) {
         sim_router_on_event(sim, router);
         check_credit_heard(sim, router, envelope);

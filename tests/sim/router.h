@@ -19,8 +19,9 @@ enum { SIM_REQUESTS_MAX = 1 << 20 };
 /* A request of one life of a router, by its number. */
 struct sim_request {
     bool writes;
-    uint32_t group;    /* The group that executes it. 0: not known, or a stale read. */
-    uint64_t asked_us; /* When its first copy was sent. */
+    uint32_t group;           /* The group that executes it. 0: not known, or a stale read. */
+    uint64_t asked_us;        /* When its first copy was sent. */
+    uint64_t question_before; /* The last question that the router had asked by then. */
     uint32_t copies;
     uint32_t dones;             /* Answers that said "done". */
     uint64_t answer;            /* Hash of the first of them. */
@@ -32,6 +33,13 @@ struct sim_request {
 struct sim_credit {
     uint32_t incarnation; /* The node's. */
     uint64_t most;        /* The highest request that it takes. */
+};
+
+/* A router's questions to voters, and their confirmations. */
+struct sim_questions {
+    uint64_t last, last_us;
+    uint64_t earlier; /* The last one before last_us. */
+    struct wire_confirmation confirmations[SIM_NODES_MAX][SIM_GROUPS_MAX];
 };
 
 struct sim_router {
@@ -58,6 +66,7 @@ struct sim_router {
     struct sim_request *requests;
     size_t request_count, requests_capacity;
     struct sim_credit credits[SIM_NODES_MAX][SIM_GROUPS_MAX];
+    struct sim_questions questions;
     uint64_t map_version;
     struct ring_owner owners[SIM_VNODES_MAX];
 };

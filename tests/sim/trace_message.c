@@ -132,6 +132,8 @@ static void print_request(const struct sim *sim, const struct sim_head *head,
 {
     begin(sim, head, body->group);
     print_requests(payload, body->request_count, true);
+    if (body->question != 0)
+        printf(" with question %llu", (unsigned long long)body->question);
     putchar('\n');
 }
 
@@ -148,6 +150,11 @@ static void print_reply(const struct sim *sim, const struct sim_head *head,
     begin(sim, head, body->group);
     print_clock("clock", body->clock);
     printf(" leader n%u", body->leader_node);
+    struct wire_claim claim;
+    if (wire_claim_read(base_bytes_of(body->claim.data, body->claim.len), &claim) == TORC_OK)
+        printf(" claims generation %llu.%u with %u voters for question %llu",
+               (unsigned long long)claim.generation.round, claim.generation.node, claim.voter_count,
+               (unsigned long long)body->question);
     struct wire_answer answer;
     for (uint32_t i = 0; i < body->answer_count && wire_answer_read(payload, &answer) == TORC_OK;
          i++) {
@@ -157,6 +164,27 @@ static void print_reply(const struct sim *sim, const struct sim_head *head,
             base_bytes_of(payload.data + answer.encoded.size, payload.size - answer.encoded.size);
     }
     putchar('\n');
+}
+
+static void print_questions(const struct sim *sim, const struct sim_head *head,
+                            const Torc__Wire__Requests *body)
+{
+    for (size_t i = 0; i < body->n_asked_groups; i++) {
+        begin(sim, head, body->asked_groups[i]);
+        printf(" question %llu\n", (unsigned long long)body->question);
+    }
+}
+
+static void print_confirmations(const struct sim *sim, const struct sim_head *head,
+                                const Torc__Wire__Replies *body)
+{
+    struct base_bytes rest = base_bytes_of(body->confirmations.data, body->confirmations.len);
+    for (struct wire_confirmation said; wire_confirmation_next(&rest, &said);) {
+        begin(sim, head, said.group);
+        printf(" question %llu: replica %llu follows generation %llu.%u\n",
+               (unsigned long long)said.question, (unsigned long long)said.replica,
+               (unsigned long long)said.generation.round, said.generation.node);
+    }
 }
 
 static void print_parts(const struct sim *sim, const struct sim_head *head,
@@ -196,6 +224,10 @@ void sim_trace_message(struct sim *sim, const struct sim_head *head, struct base
         print_consensus(sim, head, (const Torc__Wire__Consensus *)body, envelope.payload);
     if (wire_type_has_requests(envelope.type) || wire_type_has_replies(envelope.type))
         print_parts(sim, head, &envelope, body);
+    if (envelope.type == WIRE_TYPE_REQUESTS)
+        print_questions(sim, head, (const Torc__Wire__Requests *)body);
+    if (envelope.type == WIRE_TYPE_REPLIES)
+        print_confirmations(sim, head, (const Torc__Wire__Replies *)body);
     if (envelope.type == WIRE_TYPE_RECOVER_REPLY)
         print_recover_reply(sim, head, (const Torc__Wire__RecoverReply *)body);
 }

@@ -4,7 +4,7 @@
 
 #include "tests/traffic/cluster.h"
 
-enum { CLIENTS = 64, GREETING_MS = 100 };
+enum { CLIENTS = 64, GREETING_MS = 100, ROUND_TRIP_MS = 2 };
 
 static struct traffic_cluster *cluster;
 static bool waits[CLIENTS];
@@ -57,4 +57,25 @@ Test(traffic_reads, many_shards_need_few_messages)
     }
     double messages = (double)traffic_cluster_take_counts(cluster).router_messages / sent_count;
     cr_assert_leq(messages, 0.25, "%.3f messages for a GET", messages);
+}
+
+/* Returns the milliseconds from the step in which the router sends the GET. */
+static uint32_t time_get(void)
+{
+    uint32_t ms = 0;
+    get(0, 0);
+    for (traffic_cluster_step(cluster); waits[0]; ms++) {
+        cr_assert_lt(ms, 1000);
+        traffic_cluster_step(cluster);
+    }
+    return ms;
+}
+
+/* The first GET takes the leader's round, since the router does not know the voters' distances yet. */
+Test(traffic_reads, a_lone_get_takes_one_round_trip)
+{
+    start(3);
+    cr_assert_eq(time_get(), 2 * ROUND_TRIP_MS);
+    for (int i = 0; i < 500; i++)
+        cr_assert_eq(time_get(), ROUND_TRIP_MS);
 }

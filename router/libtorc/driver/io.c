@@ -243,6 +243,7 @@ static void make_client(struct libtorc_io *io)
         .seed_count = io->config.seed_count,
         .request_timeout_ms = io->config.timeout_ms,
         .silence_ms = SILENCE_MS,
+        .confirm_reads = ROUTER_CONFIRM_AUTO,
         .probe_ms = PROBE_MS,
         .probe_max_ms = PROBE_MAX_MS,
         .resend_ms = RESEND_MS,

@@ -433,6 +433,10 @@ void node_note_request(struct node_core *node);
 void node_requesters_push_map(struct node_core *node);
 void node_requesters_free(struct node_core *node);
 
+/* confirm.c */
+/* Tells a requester in this turn which leader the group's replica follows, or that it confirms nothing. */
+void node_confirm(struct node_core *node, uint64_t route, uint64_t question, uint32_t group);
+
 /* replies.c */
 /* Queues the answers that were collected for requesters. */
 void node_send_replies(struct node_core *node);

@@ -7,6 +7,8 @@
 #include "shard/node/core/core.h"
 #include "wire/bundle.h"
 
+_Static_assert((int)SHARD_CONFIRMATIONS == (int)CLUSTER_PLACEMENT_GROUP, "it has no replies");
+
 enum { NODE_MOVED_MAX = 64 }; /* Vnodes whose owner one message to a requester names. */
 
 /* Finds the present owner of a vnode that the group gave away. The group's log and the map may both
@@ -59,8 +61,7 @@ struct reply_body { /* It points into itself. */
     Torc__Wire__VnodeOwner owners[NODE_MOVED_MAX], *moved[NODE_MOVED_MAX];
 };
 
-static void describe(struct node_core *node, const struct shard_reply *reply,
-                     struct reply_body *ret_body)
+static void describe(struct node_core *node, struct shard_reply *reply, struct reply_body *ret_body)
 {
     const struct node_replica *replica = node_find_replica(node, reply->group);
     TORC_ASSERT(replica != NULL && replica->service != NULL);
@@ -82,13 +83,17 @@ static void describe(struct node_core *node, const struct shard_reply *reply,
     body->disk_node = shortage->node;
     body->disk_free_bytes = shortage->free_bytes;
     body->disk_needed_bytes = shortage->needed_bytes;
+    if (reply->claim.size > 0) {
+        body->claim = (ProtobufCBinaryData){reply->claim.size, reply->claim.bytes};
+        body->question = reply->claim.question;
+    }
     body->moved = ret_body->moved;
     body->n_moved = find_moved(node, reply, ret_body->owners);
     for (size_t i = 0; i < body->n_moved; i++)
         ret_body->moved[i] = &ret_body->owners[i];
 }
 
-static void send_alone(struct node_core *node, const struct shard_reply *reply)
+static void send_alone(struct node_core *node, struct shard_reply *reply)
 {
     struct reply_body described;
     describe(node, reply, &described);
@@ -99,13 +104,23 @@ static void send_alone(struct node_core *node, const struct shard_reply *reply)
 static void send_bundle(struct node_core *node, struct shard_reply *const *replies, size_t count)
 {
     struct base_builder *body = &node->sends.bundle_body, *payload = &node->sends.bundle_payload;
+    Torc__Wire__Replies rest = TORC__WIRE__REPLIES__INIT;
     for (size_t i = 0; i < count; i++) {
+        if (replies[i]->group == SHARD_CONFIRMATIONS) {
+            /* Only a full reply has a successor, and no bundle has room for more beside it. */
+            TORC_ASSERT(rest.confirmations.len == 0);
+            rest.confirmations =
+                (ProtobufCBinaryData){replies[i]->answers_size, replies[i]->answers};
+            continue;
+        }
         struct reply_body described;
         describe(node, replies[i], &described);
         described.body.payload_size = (uint32_t)replies[i]->answers_size;
         wire_bundle_add_part(body, &described.body.base);
         base_builder_append(payload, base_bytes_of(replies[i]->answers, replies[i]->answers_size));
     }
+    if (rest.confirmations.len > 0)
+        wire_bundle_append(body, &rest.base);
     node_send_packed(node, replies[0]->route, WIRE_TYPE_REPLIES, base_builder_bytes(body),
                      base_builder_bytes(payload));
     body->size = payload->size = 0;
@@ -140,7 +155,7 @@ void node_send_replies(struct node_core *node)
         if (node->turn.replies.list[i].is_sent)
             continue;
         size_t count = gather(node, i, replies);
-        if (count == 1)
+        if (count == 1 && replies[0]->group != SHARD_CONFIRMATIONS)
             send_alone(node, replies[0]);
         else
             send_bundle(node, replies, count);

@@ -332,6 +332,9 @@ static void send_request(struct fuzz *fuzz)
     request.payload_size = (uint32_t)requests.size;
     bundle.parts = parts;
     bundle.n_parts = 2;
+    bundle.question = request.question = size / 2 % 2;
+    bundle.asked_groups = &request.group;
+    bundle.n_asked_groups = 1;
     deliver(fuzz, WIRE_TYPE_REQUESTS,
             base_bytes_of(body, torc__wire__requests__pack(&bundle, body)), requests);
 }

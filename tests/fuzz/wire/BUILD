@@ -199,3 +199,27 @@ torc_planted_bugs_test(
     fuzz = "bundle_fuzz",
     deps = ["//wire:body"],
 )
+
+filegroup(
+    name = "confirm_corpus",
+    srcs = glob(["corpus/confirm/*"]),
+)
+
+torc_fuzz_test(
+    name = "confirm_fuzz",
+    corpus = [":confirm_corpus"],
+    deps = ["//wire:op"],
+)
+
+torc_planted_bugs_test(
+    name = "confirm_bugs_test",
+    bugs = {
+        "rest": "s/ || bytes.size % ID_SIZE != 0//",
+        "order": "s/ret_claim->voters\\[i\\] <= before/before == UINT64_MAX/",
+        "size": "s/rest->size < WIRE_CONFIRMATION_SIZE/rest->size < AT_GROUP/",
+    },
+    core = "//wire:confirm.c",
+    corpus = ":confirm_corpus",
+    fuzz = "confirm_fuzz",
+    deps = ["//wire:op"],
+)

@@ -87,10 +87,17 @@ cc_library(
     ],
 )
 
-torc_unit_test(
-    name = "courier/outbox_test",
-    deps = [":courier_rig"],
-)
+[
+    torc_unit_test(
+        name = name,
+        deps = [":courier_rig"],
+    )
+    for name in [
+        "courier/claims_test",
+        "courier/outbox_test",
+        "courier/voters_test",
+    ]
+]
 
 torc_unit_test(
     name = "courier/relay_test",

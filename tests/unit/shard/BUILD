@@ -71,6 +71,7 @@ torc_unit_test(
         "node/health/balance_test",
         "node/health/peers_test",
         "node/health/slowness_test",
+        "node/core/confirm_test",
         "node/core/replies_test",
         "node/core/requesters_test",
         "node/core/link_test",

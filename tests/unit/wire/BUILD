@@ -31,6 +31,11 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "confirm_test",
+    deps = ["//wire:op"],
+)
+
+torc_unit_test(
     name = "skim_test",
     deps = ["//wire:skim"],
 )

@@ -103,6 +103,20 @@ Test(bundle, sizes_must_add_up)
     cr_assert_eq(read_as(WIRE_TYPE_REQUESTS, "a", &bundle), TORC_MALFORMED);
 }
 
+Test(bundle, questions_are_limited)
+{
+    static uint32_t groups[WIRE_BUNDLE_PARTS_MAX];
+    Torc__Wire__Requests questions = TORC__WIRE__REQUESTS__INIT;
+    struct wire_bundle bundle;
+    questions.asked_groups = groups;
+    questions.n_asked_groups = WIRE_BUNDLE_PARTS_MAX;
+    wire_bundle_append(&body, &questions.base);
+    cr_assert_eq(read_as(WIRE_TYPE_REQUESTS, "", &bundle), TORC_OK);
+    questions.n_asked_groups = 1;
+    wire_bundle_append(&body, &questions.base);
+    cr_assert_eq(read_as(WIRE_TYPE_REQUESTS, "", &bundle), TORC_MALFORMED);
+}
+
 Test(bundle, parts_are_limited)
 {
     struct wire_bundle bundle;

@@ -40,6 +40,8 @@ static void map_give(struct rig *rig, struct rig_setup setup)
     Torc__Wire__MapReply reply = TORC__WIRE__MAP_REPLY__INIT;
     simple_map_init(&map, RIG_NODES, setup.shard_count, VNODE_BITS);
     map.feature_level = setup.level;
+    map.read_mode = setup.has_leases ? CONSENSUS_READ_LEASE : CONSENSUS_READ_QUORUM;
+    map.lease_ms = setup.has_leases ? 200 : 0;
     map.limits.value_size_max = VALUE_SIZE_MAX;
     map.limits.request_size_max = 2 * VALUE_SIZE_MAX;
     reply.map = simple_map_message(&map);
@@ -69,6 +71,7 @@ void rig_start(struct rig *rig, struct rig_setup setup)
                                                  .seed_count = 1,
                                                  .request_timeout_ms = 5000,
                                                  .silence_ms = 150,
+                                                 .confirm_reads = (int)setup.confirm,
                                                  .probe_ms = 50,
                                                  .probe_max_ms = 1000,
                                                  .resend_ms = 500,
@@ -156,4 +159,74 @@ void rig_answer(struct base_builder *payload, enum wire_answer_status status, ui
         size += wire_result_write(bytes + size, sizeof(bytes) - size, &absent);
     wire_answer_end(bytes, size, status == WIRE_DONE);
     base_builder_append(payload, base_bytes_of(bytes, size));
+}
+
+/* ---- Confirmed reads ---- */
+
+uint64_t rig_part_question(struct rig *rig, uint32_t shard)
+{
+    for (size_t i = 0; i < rig->sent_count; i++) {
+        if (!wire_type_has_requests(rig->sent[i].type))
+            continue;
+        struct wire_bundle bundle = rig_parts(rig, i);
+        struct base_bytes payload;
+        for (const Torc__Wire__Request *part;
+             (part = wire_bundle_next_request(&bundle, &payload));) {
+            if (part->group == shard)
+                return part->question;
+        }
+    }
+    cr_assert_fail("no request has gone to shard %u", shard);
+    return 0;
+}
+
+uint64_t rig_asked(struct rig *rig, uint32_t node, uint32_t shard)
+{
+    for (size_t i = 0; i < rig->sent_count; i++) {
+        if (rig->sent[i].type != WIRE_TYPE_REQUESTS || rig->sent[i].node != node)
+            continue;
+        const Torc__Wire__Requests *body = (const Torc__Wire__Requests *)rig_parts(rig, i).body;
+        for (size_t k = 0; k < body->n_asked_groups; k++) {
+            if (body->asked_groups[k] == shard)
+                return body->question;
+        }
+    }
+    return 0;
+}
+
+struct wire_claim rig_claim(uint32_t shard)
+{
+    return (struct wire_claim){
+        .generation = {.round = 5, .node = rig_leader(shard), .incarnation = 1},
+        .leader = rig_replica(rig_leader(shard)),
+        .voter_count = RIG_NODES,
+        .voters = {rig_replica(1), rig_replica(2), rig_replica(3)}};
+}
+
+void rig_answer_claimed(struct rig *rig, uint32_t shard, const struct wire_claim *claim,
+                        uint64_t question, struct base_bytes answer)
+{
+    uint8_t bytes[WIRE_CLAIM_SIZE_MAX];
+    Torc__Wire__Reply reply = rig_reply(shard);
+    reply.claim = (ProtobufCBinaryData){wire_claim_write(claim, bytes), bytes};
+    reply.question = question;
+    rig_receive(rig, rig_leader(shard), WIRE_TYPE_REPLY, &reply.base, answer);
+}
+
+void rig_say(struct rig *rig, uint32_t node, struct wire_confirmation confirmation)
+{
+    uint8_t bytes[WIRE_CONFIRMATION_SIZE];
+    Torc__Wire__Replies replies = TORC__WIRE__REPLIES__INIT;
+    wire_confirmation_write(&confirmation, bytes);
+    replies.confirmations = (ProtobufCBinaryData){sizeof(bytes), bytes};
+    rig_receive(rig, node, WIRE_TYPE_REPLIES, &replies.base, base_bytes_of(NULL, 0));
+}
+
+void rig_confirm(struct rig *rig, uint32_t node, uint32_t shard, uint64_t question)
+{
+    rig_say(rig, node,
+            (struct wire_confirmation){.generation = rig_claim(shard).generation,
+                                       .replica = rig_replica(node),
+                                       .question = question,
+                                       .group = shard});
 }

@@ -14,6 +14,8 @@ enum { RIG_NODES = 3, RIG_CREDIT = 1000 };
 
 struct rig_setup {
     uint32_t level, shard_count;
+    enum router_confirm confirm;
+    bool has_leases;
 };
 
 struct rig {
@@ -56,5 +58,28 @@ void rig_welcome(struct rig *rig, uint32_t shard);
 Torc__Wire__Reply rig_reply(uint32_t shard);
 /* Appends an answer. If it is WIRE_DONE, it says that the key of a GET is absent. */
 void rig_answer(struct base_builder *payload, enum wire_answer_status status, uint64_t number);
+
+/* ---- Confirmed reads ---- */
+
+/* The replicas of all shards have this id on a node. */
+static inline uint64_t rig_replica(uint32_t node)
+{
+    return 10 + node;
+}
+
+/* Both return the number of a question in the last rig_send, or 0: the one with which the requests for the shard have
+ * gone, and the one that the node was asked about the shard. */
+uint64_t rig_part_question(struct rig *rig, uint32_t shard);
+uint64_t rig_asked(struct rig *rig, uint32_t node, uint32_t shard);
+
+/* The claim of the shard's leader, with a voter on each node. */
+struct wire_claim rig_claim(uint32_t shard);
+/* The shard's leader answers one request with a claim. */
+void rig_answer_claimed(struct rig *rig, uint32_t shard, const struct wire_claim *claim,
+                        uint64_t question, struct base_bytes answer);
+/* The node says this. */
+void rig_say(struct rig *rig, uint32_t node, struct wire_confirmation confirmation);
+/* The node says that its replica follows the shard's leader. */
+void rig_confirm(struct rig *rig, uint32_t node, uint32_t shard, uint64_t question);
 
 #endif /* TORC_TESTS_UNIT_ROUTER_COURIER_COURIER_RIG_H */

@@ -62,6 +62,9 @@ static void key_op_name(struct shard_needs *needs, const struct wire_op *op)
     if (kind == WIRE_KIND_KEY && named.stored.piece_size != 0 && shard_needs_have_room(needs))
         shard_split_name(needs, named.state_key, &named.stored, op,
                          needs->machine->settings.limits.request_size_max);
+    if (needs->is_missing && named.stored.version == 0 && kind == WIRE_KIND_KEY &&
+        value_op_use(op) == VALUE_USE_BYTES)
+        shard_split_guess(needs, named.state_key);
     if (!wire_op_writes(op->type))
         return;
     shard_sums_expect(needs->machine->sums,

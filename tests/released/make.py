@@ -142,7 +142,15 @@ def write_large_values(writer: Writer) -> None:
             assert writer.client.run([*changes, [b"PEXPIREAT", key, b"%d" % EXPIRY_MS]]) == [size, size + 4, 1]
             value = value[:16000] + b"changed" + value[16007:] + b"tail"
             writer.rows[key] = [hashlib.sha256(value).hexdigest(), EXPIRY_MS]
-    for size in (300000, 70000, 10):
+    for i, size in enumerate([2047, 2048, 4096, 16380] * 2):
+        key, value = b"small:%d" % i, (b"%d " % i * size)[:size]
+        writer.set(key, value)
+        if i >= 4:
+            changes = [[b"APPEND", key, b"tail"], [b"PEXPIREAT", key, b"%d" % EXPIRY_MS]]
+            assert writer.client.run(changes) == [size + 4, 1]
+            writer.rows[key] = [hashlib.sha256(value + b"tail").hexdigest(), EXPIRY_MS]
+    writer.set(b"long key " * 40, b"whole" * 1000)
+    for size in (300000, 70000, 3000, 10):
         writer.set(b"large:shrunk", b"s" * size)
     assert writer.client.run([[b"SET", b"large:gone", b"g" * 300000], [b"DEL", b"large:gone"]]) == [b"OK", 1]
 

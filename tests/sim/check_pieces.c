@@ -6,6 +6,9 @@
 #include "tests/sim/checks.h"
 #include "tests/sim/sim.h"
 
+/* Only feature level 15 splits values below this share of an entry's work, or below this size. */
+enum { LARGE_SHARE = 2048, LARGE_SIZE_MIN = 16 };
+
 void check_row_read(const struct sim *sim, const struct sim_host *host, struct base_bytes state_key,
                     struct base_bytes row, struct shard_data *ret_data,
                     struct store_value *ret_value)
@@ -28,6 +31,7 @@ void check_pieces(struct sim *sim, const struct sim_host *host, uint32_t group)
 {
     struct base_bytes key, row;
     uint64_t named = 0, stored = 0;
+    uint64_t large_size_min = shard_work_max(sim->options.node.work_max) / LARGE_SHARE;
     struct store_iterator *rows = check_rows_iterate(host, 'd', group);
     while (store_iterator_next(rows, &key, &row) == TORC_OK) {
         struct shard_data data;
@@ -36,6 +40,9 @@ void check_pieces(struct sim *sim, const struct sim_host *host, uint32_t group)
         store_value_release(&value);
         named += shard_piece_count(&data);
         sim->coverage->split_values_checked += data.piece_size != 0;
+        sim->coverage->small_split_values_checked +=
+            data.piece_size != 0 &&
+            (data.value.size < large_size_min || data.value.size < LARGE_SIZE_MIN);
     }
     store_iterator_free(rows);
     rows = check_rows_iterate(host, SHARD_PIECE_SPACE, group);

@@ -300,6 +300,7 @@ enum sim_need {
     X(written_together, true) /* MSET. */                                                          \
     X(clocks_judged, true)                                                                         \
     X(split_values_checked, true)                                                                  \
+    X(small_split_values_checked, false)                                                           \
     X(split_values_moved, false)                                                                   \
     X(rows_compared, true)                                                                         \
     X(scans, true)                                                                                 \

@@ -71,8 +71,9 @@ struct key_cost {
     uint64_t written; /* Size of the value if operations patch it, or 0. */
     uint64_t changed; /* Size of the draft that earlier requests of the entry have changed, or 0. */
     bool patched;
-    struct shard_data split; /* The stored head, if the value is split. It may have expired. */
-    bool is_split;           /* The value is split, and has not expired. */
+    struct shard_data
+        split;     /* The stored head, if the value is split and large. It may have expired. */
+    bool is_split; /* The value is such a one, and has not expired. */
     bool may_be_replaced;    /* An operation may have deleted or replaced the stored value. */
     struct value_cost fresh; /* If is_split: the cost of a value that has taken its place. */
     uint64_t pieces;         /* If is_split: size of the stored pieces that operations patch. */
@@ -105,14 +106,20 @@ static enum torc_status row_cost_add(struct shard_run *run, const struct wire_op
     /* If no draft has kept the bytes, the operation will read them again. */
     bool again = use != VALUE_USE_HEAD && row.draft < SHARD_DRAFT_KEPT && !shard_row_is_split(&row);
     cost->touched += (run->machine->work - work) * (again ? 2 : 1);
+    bool is_small = shard_split_is_small(run->machine, &row.split);
     if (is_first) {
         key->value.size_min = key->value.size_max = row.value.size;
         key->changed = row.draft == SHARD_DRAFT_CHANGED ? row.value.size : 0;
-        key->split = row.split;
-        key->is_split = shard_row_is_split(&row);
+        key->split = is_small ? (struct shard_data){0} : row.split;
+        key->is_split = !is_small && shard_row_is_split(&row);
     }
     shard_row_release(&row);
-    return TORC_OK;
+    /* A small split value adds the reads of its piece here. All else counts as for a whole row. */
+    struct shard_split_cost piece = {0};
+    if (is_small && row.live && use != VALUE_USE_HEAD)
+        status = shard_row_cost(run, token, op, &piece);
+    cost->touched += piece.kept + piece.streamed;
+    return status;
 }
 
 static uint64_t smaller(uint64_t a, uint64_t b)

@@ -2,12 +2,6 @@
 #include "base/mutant.h"
 #include "shard/machine/rows/split_rows.h"
 
-enum {
-    /* A value gets a draft if it has this share of an entry's work: 4 KiB. A smaller one costs little
-     * to read and write for each operation. */
-    DRAFT_SHARE = 8192,
-};
-
 static struct base_bytes data_key(struct shard_machine *machine, uint64_t token,
                                   struct base_bytes key)
 {
@@ -65,12 +59,6 @@ static bool row_read_tentative(struct shard_run *run, uint64_t token, struct bas
     return true;
 }
 
-static bool needs_draft(const struct shard_run *run, size_t value_size)
-{
-    return run->has_drafts &&
-           value_size >= shard_work_max(run->machine->config.work_max) / DRAFT_SHARE;
-}
-
 /* Puts as much of a stored row into a draft as later operations may need. Returns how much. */
 static enum shard_draft_state draft_make(struct shard_run *run, struct base_bytes state_key,
                                          const struct shard_data *data, enum value_use use)
@@ -109,10 +97,21 @@ static enum torc_status data_get(struct shard_run *run, struct base_bytes state_
     TORC_ASSERT(status == TORC_OK || status == TORC_NOT_FOUND || status == TORC_IO);
     if (status == TORC_OK)
         status = shard_data_read(row->held.bytes, ret_data);
-    if (status == TORC_OK && !ret_data->is_head &&
-        (ret_data->piece_size != 0 ? run->has_drafts : needs_draft(run, ret_data->value.size)))
+    if (status == TORC_IO && use == VALUE_USE_BYTES)
+        shard_split_guess(&(struct shard_needs){.machine = run->machine, .hold = run->hold},
+                          state_key);
+    if (status == TORC_NOT_FOUND)
+        *ret_data = (struct shard_data){0};
+    if (use == VALUE_USE_BYTES && run->hold != NULL &&
+        (status == TORC_OK || status == TORC_NOT_FOUND))
+        shard_split_note_read(run, ret_data);
+    if (status != TORC_OK || ret_data->is_head)
+        return status;
+    if (ret_data->piece_size != 0 && shard_split_is_small(run->machine, ret_data))
+        run->machine->work -= SHARD_SPLIT_HEAD_SIZE - SHARD_DATA_HEAD_SIZE;
+    if (ret_data->piece_size != 0 ? run->has_drafts : shard_needs_draft(run, ret_data->value.size))
         row->draft = draft_make(run, state_key, ret_data, use);
-    return status;
+    return TORC_OK;
 }
 
 enum torc_status shard_row_read(struct shard_run *run, uint64_t token, struct base_bytes key,
@@ -302,7 +301,7 @@ void shard_row_patch(struct shard_run *run, uint64_t token, struct base_bytes ke
     }
     if (old->split.piece_size != 0) /* The value has expired, and a new one begins. */
         draft_drop(run, data_key(machine, token, key));
-    if (!needs_draft(run, value->size) || shard_expired(value->expiry_ms, run->clock)) {
+    if (!shard_needs_draft(run, value->size) || shard_expired(value->expiry_ms, run->clock)) {
         uint8_t *at = shard_row_value(run, value->size);
         if (old_size > 0)
             memcpy(at, old->value.data, old_size);

@@ -7,10 +7,12 @@
 /* All replicas must split alike, so these numbers never change. They are shares of an entry's work,
  * which the simulator lowers so far that its small values are split too. */
 enum {
-
-    SPLIT_SHARE = 2048, /* A value is split from 16 KiB on. */
-    SPLIT_SIZE_MIN = 4,
-    PIECE_SHARE = 512, /* A piece has 64 KiB. */
+    LARGE_SHARE = 2048, /* A value is large from 16 KiB on. */
+    LARGE_SIZE_MIN = 16,
+    SMALL_SHARE = 16384, /* A smaller one is split from 2 KiB on, */
+    SMALL_SIZE_MIN = 4,
+    SMALL_KEY_SIZE_MAX = 256, /* unless its key is longer than this: the piece stores it again. */
+    PIECE_SHARE = 512,        /* A piece has 64 KiB. */
     PIECE_SIZE_MIN = 24,
 };
 
@@ -24,7 +26,24 @@ static uint64_t larger(uint64_t a, uint64_t b)
     return a > b ? a : b;
 }
 
+static uint64_t large_size_min(const struct shard_machine *machine)
+{
+    return larger(shard_work_max(machine->config.work_max) / LARGE_SHARE, LARGE_SIZE_MIN);
+}
+
+bool shard_split_is_small(const struct shard_machine *machine, const struct shard_data *head)
+{
+    return head->piece_size != 0 && head->value.size < large_size_min(machine);
+}
+
 /* ---- Writing ---- */
+
+static uint64_t split_size_min(const struct shard_machine *machine, size_t key_size)
+{
+    if (machine->state.level < SHARD_LEVEL_SMALL_PIECES || key_size > SMALL_KEY_SIZE_MAX)
+        return large_size_min(machine);
+    return larger(shard_work_max(machine->config.work_max) / SMALL_SHARE, SMALL_SIZE_MIN);
+}
 
 /* Only a write that the sums cover reads the row that it replaces, and so finds its pieces. Hence no
  * value is split before the first count has ended. Tables of databases and pages are read only as a
@@ -32,11 +51,10 @@ static uint64_t larger(uint64_t a, uint64_t b)
 static bool must_split(const struct shard_machine *machine, struct base_bytes state_key,
                        size_t value_size)
 {
-    uint64_t size_min = shard_work_max(machine->config.work_max) / SPLIT_SHARE;
-    if (value_size < larger(size_min, SPLIT_SIZE_MIN) || machine->state.level < SHARD_LEVEL_PIECES)
-        return false;
     struct base_bytes key =
         base_bytes_of(state_key.data + SHARD_KEY_DATA_SIZE, state_key.size - SHARD_KEY_DATA_SIZE);
+    if (value_size < split_size_min(machine, key.size) || machine->state.level < SHARD_LEVEL_PIECES)
+        return false;
     return shard_sums_first_count(machine->sums)->is_done &&
            base_key_read(key).kind != BASE_KEY_TABLE && !base_key_is_page(key);
 }
@@ -249,6 +267,31 @@ void shard_split_name(struct shard_needs *needs, struct base_bytes state_key,
     span_name(needs, state_key, head, span_of(head, changed_bytes(op, head)));
 }
 
+/* A wrong guess costs a get that RocksDB's filters usually answer. */
+enum { SCORE_MAX = 8, GUESSES_FROM = SCORE_MAX / 2 };
+
+void shard_split_guess(struct shard_needs *needs, struct base_bytes state_key)
+{
+    if (needs->machine->cold_split_score < GUESSES_FROM || needs->hold == NULL ||
+        needs->hold->was_refused || state_key.data[0] != 'd')
+        return;
+    struct shard_piece_keys keys = shard_piece_keys_new(needs->machine->allocator, state_key);
+    shard_needs_row(needs, shard_piece_key(&keys, 0));
+    shard_piece_keys_free(&keys);
+}
+
+/* Only reads that have had rows fetched count: cached keys may be of another kind than cold ones. */
+void shard_split_note_read(const struct shard_run *run, const struct shard_data *data)
+{
+    uint8_t *score = &run->machine->cold_split_score;
+    if (run->hold == NULL || run->hold->fetched_count == 0)
+        return;
+    if (data->piece_size != 0 && *score < SCORE_MAX)
+        ++*score;
+    else if (data->piece_size == 0 && *score > 0)
+        --*score;
+}
+
 /* ---- Reading ---- */
 
 struct reader {
@@ -258,6 +301,11 @@ struct reader {
     struct shard_draft *draft; /* NULL: the run keeps no drafts. */
 };
 
+static bool has_piece(const struct shard_draft *draft, uint32_t index)
+{
+    return draft != NULL && index < draft->piece_count && draft->pieces[index].bytes != NULL;
+}
+
 /* Gets a piece from the draft, or else from the state. Release it if it has a handle. */
 static enum torc_status piece_get(const struct reader *reader, uint32_t index,
                                   struct store_value *ret_piece)
@@ -265,7 +313,7 @@ static enum torc_status piece_get(const struct reader *reader, uint32_t index,
     const struct shard_draft *draft = reader->draft;
     struct shard_machine *machine = reader->run->machine;
     size_t size = shard_piece_size(&reader->head, index);
-    if (draft != NULL && index < draft->piece_count && draft->pieces[index].bytes != NULL) {
+    if (has_piece(draft, index)) {
         *ret_piece = (struct store_value){.bytes = base_bytes_of(draft->pieces[index].bytes, size)};
         return TORC_OK;
     }
@@ -305,7 +353,7 @@ static enum torc_status pieces_keep(const struct reader *reader, struct span spa
     struct shard_drafts *drafts = &reader->run->machine->drafts;
     for (uint32_t i = span.first; i < span.end; i++) {
         struct store_value piece;
-        if (i < reader->draft->piece_count && reader->draft->pieces[i].bytes != NULL)
+        if (has_piece(reader->draft, i))
             continue;
         if (piece_get(reader, i, &piece) != TORC_OK)
             return TORC_DAMAGED;
@@ -318,9 +366,20 @@ static enum torc_status pieces_keep(const struct reader *reader, struct span spa
     return TORC_OK;
 }
 
+/* Reads the pieces that an operation may change. A small value then takes none of the room for values that
+ * are only read, as a whole row would not. */
+static enum torc_status changed_keep(const struct reader *reader, struct span span)
+{
+    size_t kept_size = reader->run->kept_size;
+    enum torc_status status = pieces_keep(reader, span);
+    if (shard_split_is_small(reader->run->machine, &reader->head))
+        reader->run->kept_size = kept_size;
+    return status;
+}
+
 /* Puts into the draft what later operations may read again: the pieces of a narrow read, or the whole
  * value if the operation reads most of it. A request of an entry was judged by its narrow reads being
- * kept, so for these only a read outside the log has a limit. */
+ * kept, so for these only a read outside the log has a limit. A small value is kept like a whole row. */
 static enum torc_status read_keep(const struct reader *reader, struct value_range bytes)
 {
     struct shard_run *run = reader->run;
@@ -328,6 +387,9 @@ static enum torc_status read_keep(const struct reader *reader, struct value_rang
     if (reader->draft == NULL || reader->draft->row != NULL)
         return TORC_OK;
     bool has_room = run->kept_size < SHARD_DRAFTS_KEPT_SIZE_MAX;
+    if (shard_split_is_small(run->machine, head) &&
+        !(has_room && shard_needs_draft(run, head->value.size)))
+        return TORC_OK;
     if (is_narrow(head, bytes))
         return has_room || run->batch != NULL ? pieces_keep(reader, span_of(head, bytes)) : TORC_OK;
     if (!has_room || !is_most(head, bytes))
@@ -363,7 +425,7 @@ enum torc_status shard_split_load(struct shard_run *run, struct base_bytes state
     TORC_ASSERT(reader.draft != NULL || value_op_use(op) != VALUE_USE_PATCH);
     if (lacks_pieces(&reader, op))
         return TORC_IO;
-    if (pieces_keep(&reader, changed) != TORC_OK || read_keep(&reader, bytes) != TORC_OK)
+    if (changed_keep(&reader, changed) != TORC_OK || read_keep(&reader, bytes) != TORC_OK)
         return TORC_DAMAGED;
     if (bytes.count == 0)
         return TORC_OK;
@@ -397,7 +459,7 @@ static void piece_patch(struct shard_machine *machine, struct shard_draft *draft
     struct value_change part = {.kind = change->kind, .size = size, .patch_at = from - begins};
     if (from < to)
         part.patch = base_bytes_of(change->patch.data + (from - change->patch_at), to - from);
-    TORC_ASSERT(old == 0 || (index < draft->piece_count && draft->pieces[index].bytes != NULL));
+    TORC_ASSERT(old == 0 || has_piece(draft, index));
     struct shard_draft_piece *piece = shard_draft_piece(&machine->drafts, draft, index, size);
     /* Counts the write that is to come, so that the entry is full before its drafts are too many. */
     machine->work += size - (piece->is_changed ? old : 0);
@@ -439,12 +501,13 @@ enum torc_status shard_split_cost(struct shard_run *run, struct base_bytes state
     struct shard_split_cost cost = {.depends_on_size = has_range(op) &&
                                                        ((int64_t)op->a < 0 || (int64_t)op->b < 0)};
     uint64_t work = machine->work;
-    if (pieces_keep(&reader, changed) != TORC_OK ||
+    if (changed_keep(&reader, changed) != TORC_OK ||
         (is_narrow(head, bytes) && read_keep(&reader, bytes) != TORC_OK))
         return TORC_DAMAGED;
     cost.kept = machine->work - work;
     /* The limit of an answer bounds the reads for it. */
-    if (!is_narrow(head, bytes) && !only_answers(op))
+    if (shard_split_is_small(machine, head) ? !has_piece(draft, 0)
+                                            : !is_narrow(head, bytes) && !only_answers(op))
         cost.streamed = span_size(head, span);
     for (uint32_t i = changed.first; i < changed.end; i++) {
         struct shard_draft_piece *piece = &draft->pieces[i];

@@ -18,7 +18,22 @@ static inline bool shard_row_is_split(const struct shard_row *row)
     return row->live && row->split.piece_size != 0;
 }
 
-/* Writes a whole row: version, expiry and value. From feature level 8 on it splits a large value. */
+/* Whether the stored value is split although it has less than 16 KiB. Such a value is split only to spare
+ * its next write the read of its bytes. It must count no more work than as a whole row, or feature level 15
+ * would refuse requests that earlier levels run. */
+bool shard_split_is_small(const struct shard_machine *machine, const struct shard_data *head);
+
+/* A value gets a draft if it has 4 KiB, as a share of an entry's work. A smaller one costs little to read
+ * and write for each operation. */
+static inline bool shard_needs_draft(const struct shard_run *run, size_t value_size)
+{
+    enum { DRAFT_SHARE = 8192 };
+    return run->has_drafts &&
+           value_size >= shard_work_max(run->machine->config.work_max) / DRAFT_SHARE;
+}
+
+/* Writes a whole row: version, expiry and value. It splits a value of 16 KiB or more from feature level 8
+ * on, and one of 2 KiB or more from level 15 on. */
 void shard_split_put(struct shard_run *run, struct base_bytes state_key, struct base_bytes row);
 
 /* Gives a live, split row the bytes that the operation reads, and puts the pieces that it may change
@@ -29,6 +44,11 @@ enum torc_status shard_split_load(struct shard_run *run, struct base_bytes state
 void shard_split_name(struct shard_needs *needs, struct base_bytes state_key,
                       const struct shard_data *head, const struct wire_op *op,
                       uint64_t values_left);
+/* For a key whose row is missing, and whose bytes are wanted. Has the first piece fetched beside the row, if
+ * most cold reads have lately found split values. Otherwise such a read waits for the disk twice. */
+void shard_split_guess(struct shard_needs *needs, struct base_bytes state_key);
+/* Notes what a read has found for such a key. */
+void shard_split_note_read(const struct shard_run *run, const struct shard_data *data);
 /* Changes the value in its draft, after shard_split_load for the same operation. */
 void shard_split_patch(struct shard_run *run, struct base_bytes state_key,
                        const struct value_change *change);
@@ -41,10 +61,11 @@ void shard_split_commit(struct shard_run *run, struct base_bytes state_key, stru
 
 /* The cost of an operation on a split value, in bytes, if the value still has its stored size then. */
 struct shard_split_cost {
-    uint64_t kept;     /* Pieces that had to be read into the draft. */
-    uint64_t streamed; /* Pieces that the operation will read, and not keep or answer. */
-    uint64_t written;  /* Stored pieces that it may change, and no earlier one of the request. */
-    uint64_t added;    /* The part of `written` that the entry would not write anyway. */
+    uint64_t kept; /* Pieces that had to be read into the draft. */
+    uint64_t
+        streamed; /* Pieces that the operation will read, and not keep. A large value's answer is left out. */
+    uint64_t written; /* Stored pieces that it may change, and no earlier one of the request. */
+    uint64_t added;   /* The part of `written` that the entry would not write anyway. */
     /* The pieces that the operation needs are others if the value has grown before it. */
     bool depends_on_size;
 };

@@ -106,6 +106,9 @@ struct shard_machine {
     struct shard_lookahead *lookahead; /* For the next entry, or NULL. */
     bool wants_lookahead;              /* That entry has got none, because the node had too many. */
     struct shard_machine_counters counters;
+    /* Rises when a read that has waited for the disk finds a split value, and falls when it finds another.
+     * It is not part of the replicated state, and only chooses rows to fetch (split_rows.h). */
+    uint8_t cold_split_score;
 
     struct base_builder key, value; /* Buffers for the row that is being read or written. */
     struct base_builder tokens;     /* uint64_t for each operation of the current request. */

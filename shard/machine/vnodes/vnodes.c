@@ -56,9 +56,14 @@ struct shard_vnode_scan {
     struct shard_sum unread; /* The vnode's sum, minus the rows that were read. */
     struct move_row row;     /* The last row that was read. It borrows from `iterator`. */
     /* Groups give each other whole values, and each splits them by its own feature level. So a split
-     * value is joined here. `pieces` is NULL unless pieces of `row` are still to be read. */
+     * value is joined here. */
     struct shard_join join;
+    bool is_joining; /* Pieces of `row` are still to be read. */
+    struct shard_piece_keys piece_keys;
+    /* Goes on from one value to the next, since a new iterator costs far more than a small value. It is
+     * NULL before the first split value. */
     struct store_iterator *pieces;
+    bool has_sought; /* `pieces` was opened for the value of `row`. */
 };
 
 static void scan_seek(struct shard_vnode_scan *scan, struct base_bytes first)
@@ -135,33 +140,52 @@ static void join_release(struct shard_vnode_scan *scan)
 {
     if (scan->join.whole.handle != NULL)
         store_value_release(&scan->join.whole);
+    if (scan->piece_keys.at != NULL)
+        shard_piece_keys_free(&scan->piece_keys);
 }
 
-static void pieces_open(struct shard_vnode_scan *scan, struct base_bytes head_key,
-                        const struct shard_data *head)
+/* Opens an iterator from the next piece of `row` to the end of the vnode's pieces. */
+static void pieces_seek(struct shard_vnode_scan *scan)
 {
-    const struct base_allocator *allocator = scan->allocator;
-    struct shard_piece_keys first = shard_piece_keys_new(allocator, head_key);
-    struct shard_piece_keys end = shard_piece_keys_new(allocator, head_key);
-    scan->join = shard_join_begin(allocator, head);
-    scan->pieces = store_kv_iterate(scan->kv, scan->snapshot, shard_piece_key(&first, 0),
-                                    shard_piece_key(&end, shard_piece_count(head)));
-    shard_piece_keys_free(&first);
-    shard_piece_keys_free(&end);
+    struct shard_vnode_range range = scan->keys;
+    range.end[0] = (uint8_t)(range.end[0] - 'd' + SHARD_PIECE_SPACE);
+    store_iterator_free(scan->pieces);
+    scan->pieces = store_kv_iterate(scan->kv, scan->snapshot,
+                                    shard_piece_key(&scan->piece_keys, scan->join.count),
+                                    base_bytes_of(range.end, range.end_size));
+    scan->has_sought = true;
+}
+
+static void join_begin(struct shard_vnode_scan *scan, struct base_bytes head_key,
+                       const struct shard_data *head)
+{
+    scan->join = shard_join_begin(scan->allocator, head);
+    scan->piece_keys = shard_piece_keys_new(scan->allocator, head_key);
+    scan->is_joining = true;
+    scan->has_sought = false;
+    if (scan->pieces == NULL)
+        pieces_seek(scan);
 }
 
 /* Gives `row` its whole value. TORC_OK, TORC_IO, TORC_DAMAGED. */
 static enum torc_status pieces_read(struct shard_vnode_scan *scan, bool may_wait)
 {
-    struct base_bytes key, piece;
-    enum torc_status status;
-    do {
+    enum torc_status status = TORC_OK;
+    while (scan->join.count < shard_piece_count(&scan->join.head)) {
+        struct base_bytes key, piece;
         if (!may_wait && !store_iterator_is_ready(scan->pieces))
             return TORC_IO;
         status = store_iterator_next(scan->pieces, &key, &piece);
-    } while (status == TORC_OK && shard_join_add(&scan->join, key, piece));
-    store_iterator_free(scan->pieces);
-    scan->pieces = NULL;
+        if (status == TORC_OK &&
+            base_bytes_equal(key, shard_piece_key(&scan->piece_keys, scan->join.count)) &&
+            shard_join_add(&scan->join, key, piece))
+            continue;
+        if (status == TORC_DAMAGED || scan->has_sought)
+            break;
+        /* Among keys with one token, the pieces may have another order than the heads. */
+        pieces_seek(scan);
+    }
+    scan->is_joining = false;
     if (status == TORC_DAMAGED)
         return status;
     if (!shard_join_is_whole(&scan->join)) {
@@ -207,15 +231,15 @@ static enum torc_status row_read(struct shard_vnode_scan *scan, bool may_wait)
     if (status == TORC_OK)
         status = row_decode(state_key, value, &data, &scan->row);
     if (status == TORC_OK && data.piece_size != 0)
-        pieces_open(scan, state_key, &data);
+        join_begin(scan, state_key, &data);
     return status;
 }
 
 static enum torc_status scan_step(struct shard_vnode_scan *scan, bool may_wait,
                                   struct move_row *ret_row)
 {
-    enum torc_status status = scan->pieces == NULL ? row_read(scan, may_wait) : TORC_OK;
-    if (scan->pieces != NULL)
+    enum torc_status status = scan->is_joining ? TORC_OK : row_read(scan, may_wait);
+    if (scan->is_joining)
         status = pieces_read(scan, may_wait);
     if (status == TORC_OK)
         *ret_row = scan->row;
@@ -234,7 +258,7 @@ enum torc_status shard_vnode_scan_try(struct shard_vnode_scan *scan, struct move
 
 bool shard_vnode_scan_is_ready(const struct shard_vnode_scan *scan)
 {
-    return store_iterator_is_ready(scan->pieces != NULL ? scan->pieces : scan->iterator);
+    return store_iterator_is_ready(scan->is_joining ? scan->pieces : scan->iterator);
 }
 
 void shard_vnode_scan_free(struct shard_vnode_scan *scan)
@@ -268,15 +292,22 @@ size_t shard_vnode_row_ask(struct shard_machine *machine, struct base_bytes key,
                            struct store_hold *hold)
 {
     struct store_value held;
-    struct shard_data data;
+    struct shard_data data = {0};
     struct move_row row = {.key = key, .present = true};
-    enum torc_status status =
-        store_kv_try_get(machine->kv, hold, state_key_of(machine, key), &held);
+    struct base_bytes state_key = state_key_of(machine, key);
+    enum torc_status status = store_kv_try_get(machine->kv, hold, state_key, &held);
     if (status == TORC_OK) {
         if (shard_data_read(held.bytes, &data) ==
             TORC_OK) /* Otherwise shard_vnode_row reports it. */
             row.value.size = data.value.size;
         store_value_release(&held);
+    }
+    if (shard_piece_count(&data) == 1) {
+        struct shard_piece_keys keys = shard_piece_keys_new(machine->allocator, state_key);
+        status = store_kv_try_get(machine->kv, hold, shard_piece_key(&keys, 0), &held);
+        if (status == TORC_OK)
+            store_value_release(&held);
+        shard_piece_keys_free(&keys);
     }
     return status == TORC_IO ? 0 : move_row_size(&row);
 }

@@ -78,7 +78,7 @@ bool shard_vnode_scan_is_ready(const struct shard_vnode_scan *scan);
 /* The machine may be closed already. NULL is a no-op. */
 void shard_vnode_scan_free(struct shard_vnode_scan *scan);
 
-/* Has the current row of a key fetched for `hold`, without the pieces of a split value. Returns the size of
+/* Has the current row of a key fetched for `hold`, and a split value if it has only one piece. Returns the size of
  * the row in a chunk, or 0 if the row is on its way. */
 size_t shard_vnode_row_ask(struct shard_machine *machine, struct base_bytes key,
                            struct store_hold *hold);

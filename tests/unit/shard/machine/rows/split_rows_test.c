@@ -264,8 +264,8 @@ static void assert_no_stray_piece(const struct fixture *fixture)
         named, shard_sums_of_part(shard_machine_sums(fixture->machine), SHARD_PART_PIECES)));
 }
 
-/* A machine at level 7 and one at level 8 give the same answers, byte for byte. */
-Test(split_rows, pieces_change_no_answer, .timeout = 120)
+/* Two machines at these levels give the same answers, byte for byte. The second one splits more values. */
+static void assert_same_answers(uint32_t level, uint32_t later_level, uint64_t work_max)
 {
     static struct fixture fixtures[2];
     static uint8_t bytes[SMALL_SIZE_MAX + 2];
@@ -275,12 +275,13 @@ Test(split_rows, pieces_change_no_answer, .timeout = 120)
         bytes[i] = i / 300 % 2 == 0 ? 255 : (uint8_t)draw(&prng, 255);
     for (int i = 0; i < 2; i++) {
         fixture_init_large(&fixtures[i]);
-        fixtures[i].config.work_max = UINT64_C(512) * SMALL_PIECE;
+        fixtures[i].config.work_max = work_max;
+        fixtures[i].level = level;
         fixtures[i].config.limits = (struct wire_limits){64, SMALL_SIZE_MAX, 12 * SMALL_SIZE_MAX};
         fixture_reopen(&fixtures[i]);
         fixture_count_rows(&fixtures[i]);
     }
-    fixtures[1].level = SHARD_LEVEL_PIECES;
+    fixtures[1].level = later_level;
     for (int round = 0; round < 3000; round++) {
         uint64_t ms = draw(&prng, 3);
         bool shares_batch = draw(&prng, 3) == 0;
@@ -301,8 +302,12 @@ Test(split_rows, pieces_change_no_answer, .timeout = 120)
         enum torc_status statuses[2];
         for (int i = 0; i < 2; i++) {
             fixture_write(&fixtures[i]);
+            (void)shard_machine_take_work(fixtures[i].machine);
             statuses[i] = fixture_read(&fixtures[i], ops, count, &answers[i]);
         }
+        cr_assert(later_level < SHARD_LEVEL_SMALL_PIECES ||
+                  shard_machine_take_work(fixtures[1].machine) <=
+                      shard_machine_take_work(fixtures[0].machine));
         cr_assert_eq(statuses[0], statuses[1]);
         cr_assert(statuses[0] != TORC_OK ||
                   base_bytes_equal(answers[0].encoded, answers[1].encoded));
@@ -312,4 +317,15 @@ Test(split_rows, pieces_change_no_answer, .timeout = 120)
     cr_assert_gt(pieces, 3000);
     for (int i = 0; i < 2; i++)
         fixture_fini(&fixtures[i]);
+}
+
+Test(split_rows, pieces_change_no_answer, .timeout = 120)
+{
+    assert_same_answers(WIRE_ENTRY_LEVEL_MIN, SHARD_LEVEL_PIECES, UINT64_C(512) * SMALL_PIECE);
+}
+
+/* Values are small from 128 to 1,023 bytes here. No read counts more work for their pieces. */
+Test(split_rows, pieces_of_small_values_change_no_answer, .timeout = 120)
+{
+    assert_same_answers(SHARD_LEVEL_STEADY, SHARD_LEVEL_SMALL_PIECES, 2 * MIB);
 }

@@ -82,6 +82,8 @@ struct router_request {
     uint32_t pauses;           /* How often it has waited because no group owned its vnode. */
     uint64_t route_at_us;      /* UNROUTED with a map: when to ask the owner again. */
     struct router_share stuck; /* Its part of courier->stuck. */
+    size_t window_size;        /* SENT: its part of group->window. */
+    bool is_held_back;         /* WAITING: the window has seen it, and it needs room there. */
     struct base_builder bytes;
     struct router_recipient *recipients; /* One for each operation, or one for a whole request. */
     size_t recipient_count, recipient_capacity;
@@ -126,6 +128,12 @@ struct router_replica {
 
 enum { ROUTER_SHORTAGE_SIZE = 160, ROUTER_NO_TIME_SIZE = WIRE_NO_TIME_TEXT_SIZE + 64 };
 
+/* The large writes that were sent to a leader and have no answer: window.c. */
+struct router_window {
+    size_t size, count;
+    uint64_t until_us; /* Until then their size is limited. */
+};
+
 struct router_group {
     uint32_t id;
     struct router_replica replicas[CLUSTER_REPLICAS_MAX];
@@ -145,6 +153,7 @@ struct router_group {
     bool is_refused; /* Since a leader was last found, a node has had no place for this courier. */
     uint64_t pause_until_us; /* The leader was busy, and gets no request before this time. */
     uint32_t busy_rounds;
+    struct router_window window;
     uint64_t resend_us;      /* A request is sent again after so long without an answer. */
     struct base_delay delay; /* The sum for the links to the leader and from it to other nodes. */
     uint64_t answered_us;    /* When the leader last sent an answer; 0: never. */
@@ -378,6 +387,15 @@ void router_request_destroy(struct router_courier *courier, struct router_reques
 /* Like router_courier_add_request, but also takes a request whose deadline has passed. */
 void router_request_add_whole(struct router_courier *courier,
                               const struct router_courier_request *added, bool is_part);
+
+/* window.c */
+
+/* Call these when a request joins group->sent, when it leaves that list, and when the leader is too busy for it. */
+void router_window_enter(struct router_request *request);
+void router_window_leave(const struct router_request *request);
+void router_window_busy(const struct router_courier *courier, const struct router_request *request);
+/* Returns the part of the leader's credit that may be used now. May reorder the waiting requests. */
+uint64_t router_window_credit(struct router_courier *courier, struct router_group *group);
 
 /* locked_keys.c */
 

@@ -57,6 +57,7 @@ static void copies_give_up(struct router_group *group, uint64_t sent_until_us)
     struct router_request *last = NULL, *at = group->sent.first;
     size_t count = 0;
     for (; at != NULL && at->sent_at_us <= sent_until_us; at = at->next) {
+        router_window_leave(at);
         at->state = ROUTER_REQUEST_WAITING;
         at->in_doubt = true;
         at->reason = "the leader did not answer";
@@ -344,6 +345,7 @@ static void leader_busy(struct router_courier *courier, struct router_group *gro
                         struct router_request *request, const char *reason)
 {
     courier->counters.busy++;
+    router_window_busy(courier, request);
     copy_refused(courier, request, reason);
     if (group->pause_until_us > courier->now_us)
         return;
@@ -771,12 +773,13 @@ static void request_send(struct router_courier *courier, struct router_group *gr
     if (group->sent.count == 0)
         group->silent_since_us = courier->now_us;
     router_request_list_append(&group->sent, request);
+    router_window_enter(request);
     leader->sequence++;
     courier->counters.copies++;
 }
 
 /* Sends as many waiting requests together as the credit and the size of a message allow. */
-static void part_send(struct router_courier *courier, struct router_group *group)
+static void part_send(struct router_courier *courier, struct router_group *group, uint64_t credit)
 {
     const struct router_replica *leader = &group->replicas[group->leader];
     struct router_part part = {
@@ -784,7 +787,7 @@ static void part_send(struct router_courier *courier, struct router_group *group
     bool is_large = router_request_is_large(part.first);
     bool may_claim = router_voters_may_confirm(courier), has_read = false;
     while (group->waiting.first != NULL &&
-           (leader->sequence < leader->credit || TORC_MUTANT(CREDIT_IGNORED))) {
+           (leader->sequence < credit || TORC_MUTANT(CREDIT_IGNORED))) {
         struct router_request *request = group->waiting.first;
         if (part.count > 0 && (is_large || router_request_is_large(request) ||
                                part.size + request->bytes.size > courier->config.message_size_max))
@@ -846,13 +849,14 @@ static void leader_turn(struct router_courier *courier, struct router_group *gro
     bool paused = courier->now_us < group->pause_until_us;
     if (paused && group->waiting.first != NULL)
         router_courier_wake(courier, group->pause_until_us);
-    while (!paused && group->waiting.first != NULL && leader->sequence < leader->credit) {
+    uint64_t credit = paused ? 0 : router_window_credit(courier, group);
+    while (group->waiting.first != NULL && leader->sequence < credit) {
         if (courier->turn_large > 0 && router_request_is_large(group->waiting.first)) {
             courier->large_delayed = true;
             router_courier_wake(courier, courier->now_us);
             break;
         }
-        part_send(courier, group);
+        part_send(courier, group, credit);
     }
     if (group->sent.count > 0) {
         uint64_t silent_at_us =

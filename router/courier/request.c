@@ -28,6 +28,7 @@ _Static_assert((int)REQUEST_OPS_MAX <= (int)WIRE_OPS_BASIC_MAX, "a request can h
 void router_request_list_append(struct router_request_list *list, struct router_request *request)
 {
     TORC_ASSERT(request->next == NULL && request->previous == NULL);
+    request->is_held_back = false;
     request->previous = list->last;
     if (list->last != NULL)
         list->last->next = request;
@@ -622,6 +623,7 @@ void router_request_unlist(struct router_courier *courier, struct router_request
         router_request_list_remove(&request->group->waiting, request);
         break;
     case ROUTER_REQUEST_SENT:
+        router_window_leave(request);
         router_request_list_remove(&request->group->sent, request);
         break;
     }

@@ -13,3 +13,15 @@ torc_unit_test(
         "//wire:op",
     ],
 )
+
+torc_unit_test(
+    name = "window_test",
+    deps = [
+        "//router/courier",
+        "//tests/lib:counting",
+        "//tests/lib:simple_map",
+        "//wire:body",
+        "//wire:op",
+        "//wire:proto",
+    ],
+)

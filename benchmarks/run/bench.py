@@ -54,6 +54,7 @@ MODES = {
     "instructions": Mode("instructions", "rounds renew"),
     "capacity": Mode("capacity", "quick only rounds seconds value quota"),
     "bulk": Mode("torc", "quick keys"),
+    "values": Mode("torc", "quick size seconds value", value=4096, size=800),
     "cache": Mode("redis", "quick keys rounds seconds value"),
     "against": Mode("torc", "rounds value"),
     "security": Mode("torc", "rounds value"),
@@ -168,6 +169,9 @@ def make_parser() -> Parser:
     parser.add_argument("--quota", type=positive, metavar="PERCENT", help=quota)
     bulk = "only measure how fast one connection loads keys of 1,000 bytes"
     parser.add_argument("--bulk", action="store_true", help=bulk)
+    values = "only measure values of 2 to 100 KB: hot GETs, deep pipelines, and overwriting --size of them (800)"
+    parser.add_argument("--values", nargs="?", const="all", choices=["all", "hot", "pipelines", "overwrite"],
+                        help=values)
     cache = "only measure what the router's cache saves the nodes, and its rate beside Redis"
     parser.add_argument("--cache", action="store_true", help=cache)
     against = "only compare the CPU time for cached GETs and SETs with that of another built checkout"

@@ -14,7 +14,7 @@
 enum {
     TIMEOUT_MS = 120000,
     BUDGET_MIB = 256,
-    VALUE_SIZE = 15 << 10, /* Larger values are split, and bypass the row cache. */
+    VALUE_SIZE = 15 << 10, /* Reading them fills the row cache with pieces. */
     KEYS_AT_ONCE = 30,
     REPLAYED_COMMANDS = 110, /* More than the pool of the small budget holds. */
     COMMANDS = 700,          /* 300 MiB. */

@@ -47,5 +47,6 @@ exports_files(
     visibility = [
         "//tests/cluster/functions:__pkg__",
         "//tests/cluster/new_keys:__pkg__",
+        "//tests/cluster/values:__pkg__",
     ],
 )

@@ -204,20 +204,18 @@ static bool passes(struct wire_op op, size_t count, size_t keys)
     return fixture_do(&fixture, ops, count + 1).status == WIRE_DONE;
 }
 
-/* Each request is close to a limit of level 14. */
+/* Level 14 runs these requests. The first would be refused if its values counted as large ones do. */
 Test(values, level_15_refuses_no_request_that_level_14_runs, .timeout = 240)
 {
     enum { SIZE = 16 * KIB - 1, MOST = WIRE_OPS_MAX - 1 };
-    for (uint32_t level = SHARD_LEVEL_STEADY; level <= SHARD_LEVEL_SMALL_PIECES; level++) {
-        begin(level);
-        for (size_t i = 0; i < KEYS; i++)
-            set(key_of(i), 0, SIZE);
-        cr_assert(passes(op_get_range("", -1, -1), KEYS, KEYS));
-        cr_assert(passes(op_get_range("", -1, -1), MOST, 2000));
-        cr_assert(passes(op_set_range("", 1, "x"), 4096, 4096));
-        cr_assert(passes(op_delete(""), MOST, KEYS) || level == SHARD_LEVEL_STEADY);
-        end();
-    }
+    begin(SHARD_LEVEL_SMALL_PIECES);
+    for (size_t i = 0; i < KEYS; i++)
+        set(key_of(i), 0, SIZE);
+    cr_assert(passes(op_get_range("", -1, -1), KEYS, KEYS));
+    cr_assert(passes(op_get_range("", -1, -1), MOST, 2000));
+    cr_assert(passes(op_set_range("", 1, "x"), 4096, 4096));
+    cr_assert(passes(op_delete(""), MOST, KEYS));
+    end();
 }
 
 /* The pieces of a move come from one iterator. One name has the same token in all databases. */

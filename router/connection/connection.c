@@ -126,6 +126,7 @@ void router_connection_free(struct router *router, struct router_connection *con
         router->connections = connection->next;
     if (connection->next != NULL)
         connection->next->previous = connection->previous;
+    router->under_way_size -= connection->under_way_size;
     router_subscriptions_end(&router->subscriptions, &connection->subscriber);
     router_tracker_end(router, connection);
     acl_user_release(connection->user);
@@ -313,6 +314,7 @@ static void actions_make(struct router *router, struct router_connection *connec
 static void connection_settle(struct router *router, struct router_connection *connection)
 {
     connection->touched = false;
+    router_input_count(router, connection);
     if (!router_is_closed(connection)) {
         router_input_run(router, connection);
         actions_make(router, connection);
@@ -371,7 +373,7 @@ static void check_connection(const struct router *router,
 
 void router_connections_check(const struct router *router)
 {
-    size_t calls = 0, size = 0;
+    size_t calls = 0, size = 0, under_way_size = 0;
     uint32_t open = 0, blocked = 0, paused = 0;
     for (const struct router_connection *at = router->connections; at != NULL; at = at->next) {
         check_connection(router, at);
@@ -380,8 +382,10 @@ void router_connections_check(const struct router *router)
         blocked += !router_is_closed(at) && at->blocking >= ROUTER_BLOCKED;
         paused += at->wait == ROUTER_WAIT_PAUSE;
         size += at->counted_size;
+        under_way_size += at->under_way_size;
     }
     TORC_ASSERT(size == router->clients_size);
+    TORC_ASSERT(under_way_size == router->under_way_size);
     TORC_ASSERT(!router->room_missing || router->room_first != NULL);
     router_unread_check(router);
     TORC_ASSERT(calls == router->call_count);

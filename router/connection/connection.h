@@ -154,9 +154,10 @@ struct router_connection {
 
     struct router_call *first_call, *last_call; /* In the order of their commands. */
     uint32_t call_count;
-    size_t commands_size; /* The sum of command_size over its calls that have not finished. */
-    size_t counted_size;  /* Its part of router->clients_size. */
-    size_t driver_size;   /* router_connection_holds. */
+    size_t commands_size;  /* The sum of command_size over its calls that have not finished. */
+    size_t under_way_size; /* Its part of router->under_way_size. */
+    size_t counted_size;   /* Its part of router->clients_size. */
+    size_t driver_size;    /* router_connection_holds. */
 
     /* The idle timeout: idle.c. */
     uint64_t served_us; /* When the client last read replies, or was seen waiting for some. */
@@ -225,7 +226,8 @@ struct router {
     uint32_t blocked_count;       /* Open connections that are ROUTER_BLOCKED or released. */
     struct base_hash_table by_id; /* The same connections as connection_count counts. */
     uint64_t connection_last_id;
-    size_t clients_size; /* Bytes that all connections held when each was counted last. */
+    size_t clients_size;   /* Bytes that all connections held when each was counted last. */
+    size_t under_way_size; /* The same for their commands under way and the expected replies. */
     /* To be looked at before the turn ends. */
     struct router_connection *touched_first, *touched_last;
     struct router_connection *resumes_first; /* They have more input to run in the next turn. */
@@ -299,6 +301,8 @@ void router_connections_check(const struct router *router);
 
 /* Whether the next command of the connection may be run now. */
 bool router_input_may_run(const struct router *router, const struct router_connection *connection);
+/* Updates the connection's part of router->under_way_size. */
+void router_input_count(struct router *router, struct router_connection *connection);
 /* Runs the commands in the connection's input until one has to wait. */
 void router_input_run(struct router *router, struct router_connection *connection);
 /* Has the connection go on with its commands in the next turn. */

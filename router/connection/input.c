@@ -16,7 +16,10 @@ enum {
      * writes than that. Further bytes would only wait in the router, in memory that is new to the process
      * and has left the processor's caches when it is used. */
     UNDER_WAY_SIZE_MAX = 4 << 20,
-    /* So many calls may pass that size: large values should keep several shards busy, and nothing is known
+    /* While the other clients together have so much under way, a client gets only the smaller size. */
+    CROWD_SIZE = 2 * UNDER_WAY_SIZE_MAX,
+    IN_CROWD_SIZE_MAX = 256 << 10,
+    /* So many calls may pass these sizes: large values should keep several shards busy, and nothing is known
      * of a new client's replies. */
     CALLS_MIN = 16,
 };
@@ -33,12 +36,30 @@ static bool expects_large_replies(const struct router *router,
            (connection->call_count + 1) * connection->reply_size_mean > size_max;
 }
 
-/* Only nodes end this wait. So a client that reads no replies while it writes is not stuck by it. */
-static bool has_enough_under_way(const struct router_connection *connection)
+static size_t under_way_size(const struct router_connection *connection)
 {
-    return connection->call_count >= CALLS_MIN &&
-           connection->commands_size + connection->call_count * connection->reply_size_mean >=
-               UNDER_WAY_SIZE_MAX;
+    return connection->commands_size + connection->call_count * connection->reply_size_mean;
+}
+
+/* Shallow pipelines are left out: they never wait for this, and the replies that are expected for a new
+ * client would make a crowd of it. */
+void router_input_count(struct router *router, struct router_connection *connection)
+{
+    size_t size = connection->call_count >= CALLS_MIN ? under_way_size(connection) : 0;
+    size = size < UNDER_WAY_SIZE_MAX ? size : UNDER_WAY_SIZE_MAX;
+    router->under_way_size += size - connection->under_way_size;
+    connection->under_way_size = size;
+}
+
+/* The answers to the client's own calls end this wait. So it waits neither for other clients, nor until it
+ * reads its replies. */
+static bool has_enough_under_way(const struct router *router,
+                                 const struct router_connection *connection)
+{
+    if (connection->call_count < CALLS_MIN)
+        return false;
+    bool is_in_crowd = router->under_way_size - connection->under_way_size >= CROWD_SIZE;
+    return under_way_size(connection) >= (is_in_crowd ? IN_CROWD_SIZE_MAX : UNDER_WAY_SIZE_MAX);
 }
 
 bool router_input_may_run(const struct router *router, const struct router_connection *connection)
@@ -47,7 +68,8 @@ bool router_input_may_run(const struct router *router, const struct router_conne
            !router_runs_alone(connection) && !router->draining &&
            !(connection->is_gone && connection->resumes) &&
            connection->call_count < router->config.client_inflight_max &&
-           !expects_large_replies(router, connection) && !has_enough_under_way(connection) &&
+           !expects_large_replies(router, connection) &&
+           !has_enough_under_way(router, connection) &&
            (router_unread_size(connection) <= router->config.client_output_pause ||
             router_unread_has_room(router, connection));
 }
@@ -113,6 +135,7 @@ static size_t commands_run(struct router *router, struct router_connection *conn
         command_count(connection, used);
         at += used;
     }
+    router_input_count(router, connection);
     return at;
 }
 

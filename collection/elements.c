@@ -160,7 +160,7 @@ bool collection_element_find(struct collection *collection, struct base_bytes na
     if (is_unhashed(collection))
         return flat_find(collection, name, &rank) && element_at(tree, rank, ret_element);
     item.key = hashed_key(collection, name);
-    if (!collection_tree_find(tree, item.key, &rank, &item.value) ||
+    if (!collection_tree_find(tree, item.key, NULL /* rank */, &item.value) ||
         !element_read(tree, item, ret_element))
         return false;
     ret_element->name = name;

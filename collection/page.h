@@ -34,7 +34,7 @@ void collection_reference_write(uint8_t *at, struct collection_reference referen
 struct collection_page {
     struct base_builder bytes; /* Without capacity, they are borrowed. */
     uint32_t *offsets;         /* Where each item begins in `bytes`, and where the last one ends. */
-    size_t count, capacity;
+    size_t count, capacity;    /* Without capacity, the offsets are borrowed too. */
     uint64_t total_count, total_size; /* Sums over the items in all leaves from this page down. */
 };
 
@@ -60,6 +60,11 @@ static inline uint8_t collection_page_level(const struct collection_page *page)
 /* The item is borrowed until the page changes. */
 struct collection_item collection_page_item(const struct collection_page *page, size_t index);
 struct collection_reference collection_page_child(const struct collection_page *page, size_t index);
+
+/* Returns the number of items in all leaves before the item or child with this index. */
+uint64_t collection_page_rank(const struct collection_page *page, size_t index);
+/* Finds the child of an inner page that has this rank, and makes the rank count from that child's beginning. */
+size_t collection_page_child_by_rank(const struct collection_page *page, uint64_t *rank);
 
 /* Returns the index of the first item from `first` on whose key is not below `key`. */
 size_t collection_page_search(const struct collection_page *page, size_t first,

@@ -70,7 +70,8 @@ static bool record_find(struct collection *stream, struct base_bytes key, size_t
                         struct record *ret_record)
 {
     struct collection_item item = {.key = key};
-    return collection_tree_find(collection_second_tree(stream), key, &(uint64_t){0}, &item.value) &&
+    return collection_tree_find(collection_second_tree(stream), key, NULL /* rank */,
+                                &item.value) &&
            record_read(stream, item, count, ret_record);
 }
 
@@ -153,7 +154,7 @@ bool collection_entry_find(struct collection *stream, struct collection_id id,
 {
     uint8_t key[ID_SIZE];
     ret_entry->id = id;
-    return collection_tree_find(collection_first_tree(stream), id_write(key, id), &(uint64_t){0},
+    return collection_tree_find(collection_first_tree(stream), id_write(key, id), NULL /* rank */,
                                 &ret_entry->fields);
 }
 

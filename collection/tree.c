@@ -14,7 +14,6 @@ struct path {
         size_t index;
     } steps[COLLECTION_LEVEL_MAX + 1];
     size_t leaf; /* The step that has the leaf. */
-    uint64_t rank;
 };
 
 /* Lists and streams grow at their ends. A page is not split in half there, or it would stay half empty. */
@@ -43,21 +42,6 @@ static bool is_broken(const struct collection *collection)
 
 /* ---- Searching ---- */
 
-/* Finds the child with this rank, and makes the rank count from that child's beginning. */
-static size_t child_by_rank(const struct collection_page *page, uint64_t *rank)
-{
-    size_t index = 0;
-    if (*rank == page->total_count && page->count > 0) { /* Appending needs no search. */
-        *rank = collection_page_child(page, page->count - 1).count;
-        return page->count - 1;
-    }
-    for (uint64_t count;
-         index + 1 < page->count && *rank >= (count = collection_page_child(page, index).count);
-         index++)
-        *rank -= count;
-    return index;
-}
-
 /* Gets a child, which only this reference may lead to. Otherwise a few damaged pages could stand for
  * billions of items, and a walk over them would pass no limit. NULL: there is trouble. */
 static struct collection_node *child_reach(struct collection *collection,
@@ -82,9 +66,9 @@ static bool path_by_rank(struct collection_tree tree, uint64_t rank, struct path
 {
     collection_spend(tree.collection, COLLECTION_WORK_ITEM);
     struct collection_node *node = is_broken(tree.collection) ? NULL : root_of(tree);
-    path->rank = rank;
     for (path->leaf = 0; node != NULL; path->leaf++) {
-        size_t index = level_of(node) == 0 ? (size_t)rank : child_by_rank(&node->page, &rank);
+        size_t index =
+            level_of(node) == 0 ? (size_t)rank : collection_page_child_by_rank(&node->page, &rank);
         path->steps[path->leaf].node = node;
         path->steps[path->leaf].index = index;
         if (level_of(node) == 0)
@@ -99,27 +83,31 @@ static bool has_key_at(const struct collection_page *page, size_t index, struct 
     return index < page->count && base_bytes_equal(collection_page_item(page, index).key, key);
 }
 
-/* Goes to the place where the key is or belongs. False: there is trouble, and the rank is too low. */
+/* Goes to the place where the key is or belongs. False: there is trouble, and the path ends above `leaf`. */
 static bool path_by_key(struct collection_tree tree, struct base_bytes key, struct path *path)
 {
     collection_spend(tree.collection, COLLECTION_WORK_PAGE + key.size);
     struct collection_node *node = is_broken(tree.collection) ? NULL : root_of(tree);
-    path->rank = 0;
     for (path->leaf = 0; node != NULL; path->leaf++) {
         bool is_leaf = level_of(node) == 0;
         size_t index = collection_page_search(&node->page, is_leaf ? 0 : 1, key);
         index -= !is_leaf && !has_key_at(&node->page, index, key);
         path->steps[path->leaf].node = node;
         path->steps[path->leaf].index = index;
-        if (is_leaf) {
-            path->rank += index;
+        if (is_leaf)
             return true;
-        }
-        for (size_t i = 0; i < index; i++)
-            path->rank += collection_page_child(&node->page, i).count;
         node = collection_node_child(tree.collection, node, index);
     }
     return false;
+}
+
+/* Returns the rank to which the first `step_count` steps lead. Most searches by key do not need it. */
+static uint64_t path_rank(const struct path *path, size_t step_count)
+{
+    uint64_t rank = 0;
+    for (size_t i = 0; i < step_count; i++)
+        rank += collection_page_rank(&path->steps[i].node->page, path->steps[i].index);
+    return rank;
 }
 
 static bool path_has_key(const struct path *path, struct base_bytes key)
@@ -154,7 +142,8 @@ static bool node_want(struct collection *collection, const struct collection_nod
     bool is_there = true;
     if (level_of(node) == 0)
         return true;
-    for (size_t i = child_by_rank(&node->page, &rank); i < node->page.count && count > 0; i++) {
+    for (size_t i = collection_page_child_by_rank(&node->page, &rank);
+         i < node->page.count && count > 0; i++) {
         uint64_t rest = collection_page_child(&node->page, i).count - rank;
         uint64_t taken = rest < count ? rest : count;
         const struct collection_node *child = child_reach(collection, node, i);
@@ -191,8 +180,8 @@ bool collection_tree_want(struct collection_tree tree, uint64_t rank, uint64_t c
 uint64_t collection_tree_rank(struct collection_tree tree, struct base_bytes key)
 {
     struct path path;
-    (void)path_by_key(tree, key, &path);
-    return path.rank;
+    bool has_leaf = path_by_key(tree, key, &path);
+    return path_rank(&path, path.leaf + has_leaf);
 }
 
 bool collection_tree_find(struct collection_tree tree, struct base_bytes key, uint64_t *ret_rank,
@@ -201,7 +190,8 @@ bool collection_tree_find(struct collection_tree tree, struct base_bytes key, ui
     struct path path;
     if (!path_by_key(tree, key, &path) || !path_has_key(&path, key))
         return false;
-    *ret_rank = path.rank;
+    if (ret_rank != NULL)
+        *ret_rank = path_rank(&path, path.leaf + 1);
     *ret_value =
         collection_page_item(&path.steps[path.leaf].node->page, path.steps[path.leaf].index).value;
     return true;
@@ -335,7 +325,8 @@ static void path_insert(struct collection_tree tree, const struct path *path,
     struct collection_page *leaf = &path->steps[path->leaf].node->page;
     collection_spend(tree.collection, COLLECTION_WORK_PAGE + item.key.size + item.value.size);
     change_begin(tree);
-    if (path->rank == collection_tree_count(tree))
+    if (path->steps[path->leaf].index == leaf->count &&
+        path_rank(path, path->leaf + 1) == collection_tree_count(tree))
         end = END_LAST;
     if (end != END_NONE && path->leaf > 0 &&
         leaf->bytes.size + collection_item_size(item) > tree.collection->head.page_size) {
@@ -462,7 +453,7 @@ static uint64_t children_cut(struct collection *collection, struct collection_no
                              uint64_t rank, uint64_t count)
 {
     uint64_t before = node->page.total_count, skipped = rank;
-    size_t first = child_by_rank(&node->page, &skipped), end;
+    size_t first = collection_page_child_by_rank(&node->page, &skipped), end;
     if (skipped > 0) {
         uint64_t rest = collection_page_child(&node->page, first++).count - skipped;
         count -= rest < count ? rest : count;
@@ -494,7 +485,7 @@ static void node_remove(struct collection *collection, struct collection_node *n
         count -= children_cut(collection, node, rank, count);
     while (count > 0 && rank < node->page.total_count && !is_broken(collection)) {
         uint64_t inner = rank, before = node->page.total_count;
-        size_t index = child_by_rank(&node->page, &inner);
+        size_t index = collection_page_child_by_rank(&node->page, &inner);
         uint64_t rest = collection_page_child(&node->page, index).count - inner;
         uint64_t taken = rest < count ? rest : count;
         if (inner == 0 && taken == rest) {

@@ -53,7 +53,7 @@ bool collection_tree_want(struct collection_tree tree, uint64_t rank, uint64_t c
 /* Returns the number of items whose keys are below `key`. */
 uint64_t collection_tree_rank(struct collection_tree tree, struct base_bytes key);
 
-/* False: no item has the key. */
+/* False: no item has the key. ret_rank may be NULL, which saves adding up the counts. */
 bool collection_tree_find(struct collection_tree tree, struct base_bytes key, uint64_t *ret_rank,
                           struct base_bytes *ret_value);
 

@@ -45,6 +45,41 @@ TEST_BODY(page, an_inner_page_adds_up_its_references, set_up, tear_down)
     cr_assert(page.total_count == 11 && page.total_size == 22);
 }
 
+TEST_BODY(page, ranks_and_children_lead_to_each_other, set_up, tear_down)
+{
+    collection_page_fini(&page);
+    collection_page_init(&page, &counting.allocator, 1 /* level */);
+    for (size_t i = 0; i < 7; i++)
+        collection_page_insert_child(&page, i, BYTES("s"),
+                                     (struct collection_reference){1, i + 1, 0});
+    for (size_t i = 0; i < 7; i++) {
+        uint64_t rank = collection_page_rank(&page, i) + i;
+        cr_assert_eq(rank, i * (i + 1) / 2 + i);
+        cr_assert(collection_page_child_by_rank(&page, &rank) == i && rank == i);
+    }
+}
+
+/* The cut leaves a short or a long item without its end, or a lone byte behind the last whole one. */
+TEST_BODY(page, a_page_that_is_cut_within_an_item_is_refused, set_up, tear_down)
+{
+    static const uint8_t long_key[130];
+    for (uint8_t level = 0; level < 2; level++) {
+        struct collection_page whole;
+        collection_page_init(&whole, &counting.allocator, level);
+        for (size_t i = 0; i < 4; i++)
+            collection_page_insert_child(&whole, i, base_bytes_of(long_key, i % 2 ? 130 : 3),
+                                         (struct collection_reference){1, 2, 3});
+        for (size_t size = 2, count = 0; size <= whole.bytes.size; size++) {
+            bool ends_item = size == whole.offsets[count + 1];
+            count += ends_item;
+            cr_assert_eq(collection_page_read(&page, base_bytes_of(whole.bytes.data, size)),
+                         ends_item);
+            cr_assert_eq(page.total_count, ends_item ? count * (1U + level) : 0);
+        }
+        collection_page_fini(&whole);
+    }
+}
+
 TEST_BODY(page, other_bytes_are_refused, set_up, tear_down)
 {
     static uint8_t crowded[1 + 2 * 4097];

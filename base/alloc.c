@@ -14,7 +14,8 @@ static void *system_resize(void *context, void *old, size_t old_size, size_t siz
         free(old);
         return NULL;
     }
-    void *memory = realloc(old, size);
+    /* jemalloc has its fast path only in malloc. */
+    void *memory = old == NULL ? malloc(size) : realloc(old, size);
     TORC_ASSERT(memory != NULL);
     return memory;
 }

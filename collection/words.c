@@ -1,10 +1,12 @@
 #include "collection/words.h"
 
+#include <float.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/number.h"
 
 enum { SCORE_TEXT_MAX = 5 * 1024 };
 #define SIGN (UINT64_C(1) << 63)
@@ -50,11 +52,23 @@ static bool is_out_of_range(const char *text, double score)
     return false;
 }
 
+/* Most scores are times, counters or priorities. A double holds them exactly, and strtod takes ten times as long. */
+static bool small_integer_parse(struct base_bytes text, double *ret_score)
+{
+    uint64_t number;
+    if (!base_number_read_unsigned(text, &number) || number > UINT64_C(1) << DBL_MANT_DIG)
+        return false;
+    *ret_score = (double)number;
+    return true;
+}
+
 bool collection_score_parse(struct base_bytes text, bool is_strict, double *ret_score)
 {
     char copy[SCORE_TEXT_MAX], *end;
     if (text.size >= sizeof(copy))
         return false;
+    if (small_integer_parse(text, ret_score))
+        return true;
     if (text.size > 0)
         memcpy(copy, text.data, text.size);
     copy[text.size] = '\0';

@@ -3,6 +3,7 @@
 #include <criterion/criterion.h>
 #include <float.h>
 #include <math.h>
+#include <stdlib.h>
 #include <string.h>
 
 Test(words, a_walk_stops_before_what_is_no_word)
@@ -47,5 +48,25 @@ Test(words, scores_are_stricter_than_bounds)
     for (int uses = 0; uses < 3; uses++) {
         for (int i = 0; i < 6; i++)
             cr_assert_eq(uses_of(texts[uses][i]), uses, "%s", texts[uses][i]);
+    }
+}
+
+/* Plain digits take a shortcut. Beyond 2^53 they need the rounding of strtod. */
+Test(words, integers_have_the_scores_of_strtod)
+{
+    static const char *const texts[] = {"0",
+                                        "000",
+                                        "-0",
+                                        "007",
+                                        "1700000000000",
+                                        "9007199254740992",
+                                        "9007199254740993",
+                                        "9007199254740995",
+                                        "18446744073709551615",
+                                        "18446744073709551616"};
+    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+        double score, wanted = strtod(texts[i], NULL);
+        cr_assert(collection_score_parse(base_bytes_text(texts[i]), true /* is_strict */, &score));
+        cr_assert(score == wanted && signbit(score) == signbit(wanted), "%s", texts[i]);
     }
 }

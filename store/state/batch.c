@@ -1,6 +1,5 @@
 #include "store/state/kv.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
@@ -17,11 +16,10 @@ struct batch_write {
     bool deleted;
 };
 
-/* Used for sorting: a write with its key beside it. */
+/* Stands for a write while the batch is sorted. */
 struct batch_order {
     uint64_t first_words[2]; /* The key's first bytes as numbers. They decide most comparisons. */
-    struct base_bytes key;
-    struct batch_write write;
+    size_t index;            /* In `writes`. */
 };
 
 struct store_batch {
@@ -31,8 +29,9 @@ struct store_batch {
     struct batch_write *writes; /* One per key, in the order of first writes. */
     size_t write_count, write_capacity;
     struct base_hash_table table; /* For each key: the index of its write. */
+    /* The first sorted_count writes, in the order of their keys. The sort needs as much room behind them. */
     struct batch_order *order;
-    size_t order_capacity;
+    size_t sorted_count, order_capacity;
 };
 
 enum {
@@ -77,7 +76,7 @@ void store_batch_trim(struct store_batch *batch, size_t keep_max)
 void store_batch_clear(struct store_batch *batch)
 {
     base_hash_table_clear(&batch->table);
-    batch->write_count = 0;
+    batch->write_count = batch->sorted_count = 0;
     batch->bytes.size = batch->live_size = 0;
 }
 
@@ -220,38 +219,68 @@ void store_batch_expect(const struct store_batch *batch, struct base_bytes key)
         base_hash_table_prefetch(&batch->table, base_hash(key));
 }
 
-static int order_compare(const void *left, const void *right)
+/* ---- Sorting ---- */
+
+static struct base_bytes key_at(const struct store_batch *batch, size_t index)
 {
-    const struct batch_order *one = left, *other = right;
-    for (size_t i = 0; i < 2; i++) {
-        if (one->first_words[i] != other->first_words[i])
-            return one->first_words[i] < other->first_words[i] ? -1 : 1;
-    }
-    return base_bytes_compare(one->key, other->key);
+    const struct batch_write *write = &batch->writes[index];
+    return base_bytes_of(batch->bytes.data + write->key_at, write->key_size);
 }
 
-static struct batch_order order_of(const struct store_batch *batch, const struct batch_write *write)
+static struct batch_order order_of(const struct store_batch *batch, size_t index)
 {
-    struct base_bytes key = base_bytes_of(batch->bytes.data + write->key_at, write->key_size);
-    uint8_t first[16] = {0};
-    memcpy(first, key.data, key.size < sizeof(first) ? key.size : sizeof(first));
-    return (struct batch_order){{base_get_be64(first), base_get_be64(first + 8)}, key, *write};
+    struct base_bytes key = key_at(batch, index);
+    uint8_t padded[16] = {0};
+    const uint8_t *first =
+        key.size >= sizeof(padded) ? key.data : memcpy(padded, key.data, key.size);
+    return (struct batch_order){{base_get_be64(first), base_get_be64(first + 8)}, index};
 }
 
+static inline bool is_before(const struct store_batch *batch, const struct batch_order *one,
+                             const struct batch_order *other)
+{
+    if (one->first_words[0] != other->first_words[0])
+        return one->first_words[0] < other->first_words[0];
+    if (one->first_words[1] != other->first_words[1])
+        return one->first_words[1] < other->first_words[1];
+    return base_bytes_compare(key_at(batch, one->index), key_at(batch, other->index)) < 0;
+}
+
+/* Merges the ascending runs [left, middle) and [middle, end). */
+static void runs_merge(const struct store_batch *batch, const struct batch_order *left,
+                       const struct batch_order *middle, const struct batch_order *end,
+                       struct batch_order *to)
+{
+    const struct batch_order *right = middle;
+    while (left < middle && right < end)
+        *to++ = is_before(batch, right, left) ? *right++ : *left++;
+    while (left < middle)
+        *to++ = *left++;
+    while (right < end)
+        *to++ = *right++;
+}
+
+/* A merge sort. qsort would call a function for each comparison, and takes several times as long. */
 void store_batch_sort(struct store_batch *batch)
 {
-    size_t count = batch->write_count;
-    batch->order = base_array_reserve(batch->allocator, batch->order, &batch->order_capacity, count,
-                                      sizeof(*batch->order));
+    size_t count = batch->sorted_count = batch->write_count;
+    if (count == 0)
+        return;
+    batch->order = base_array_reserve(batch->allocator, batch->order, &batch->order_capacity,
+                                      2 * count, sizeof(*batch->order));
+    struct batch_order *from = batch->order, *to = from + count;
     for (size_t i = 0; i < count; i++)
-        batch->order[i] = order_of(batch, &batch->writes[i]);
-    if (count > 1)
-        qsort(batch->order, count, sizeof(*batch->order), order_compare);
-    base_hash_table_clear(&batch->table);
-    for (size_t i = 0; i < count; i++) {
-        batch->writes[i] = batch->order[i].write;
-        base_hash_table_add(&batch->table, batch->writes[i].hash, base_hash_number(i));
+        from[i] = order_of(batch, i);
+    for (size_t width = 1; width < count; width *= 2) {
+        for (size_t at = 0; at < count; at += 2 * width)
+            runs_merge(batch, from + at, from + (at + width < count ? at + width : count),
+                       from + (at + 2 * width < count ? at + 2 * width : count), to + at);
+        struct batch_order *merged = to;
+        to = from;
+        from = merged;
     }
+    if (from != batch->order)
+        memcpy(batch->order, from, count * sizeof(*from));
 }
 
 bool store_batch_next(const struct store_batch *batch, size_t *cursor, struct base_bytes *ret_key,
@@ -260,7 +289,9 @@ bool store_batch_next(const struct store_batch *batch, size_t *cursor, struct ba
     TORC_ASSERT(*cursor <= batch->write_count);
     if (*cursor == batch->write_count)
         return false;
-    const struct batch_write *write = &batch->writes[(*cursor)++];
+    size_t index = *cursor < batch->sorted_count ? batch->order[*cursor].index : *cursor;
+    const struct batch_write *write = &batch->writes[index];
+    ++*cursor;
     *ret_key = base_bytes_of(batch->bytes.data + write->key_at, write->key_size);
     *ret_value = write->deleted
                      ? base_bytes_of(NULL, 0)

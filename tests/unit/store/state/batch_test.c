@@ -187,6 +187,28 @@ Test(store, batch_is_walked_by_key_when_sorted)
     store_batch_free(batch);
 }
 
+/* Keys of all sizes, of which many differ only behind the bytes that the sort keeps beside it. */
+Test(store, batch_sorts_any_number_of_keys)
+{
+    struct store_batch *batch = store_batch_new(base_allocator_system());
+    for (uint32_t count = 0; count < 70; count++) {
+        store_batch_clear(batch);
+        for (uint32_t i = 0; i < count; i++) {
+            uint8_t bytes[24] = {0};
+            uint32_t scattered = i * 29 % 71, size = 1 + scattered % sizeof(bytes);
+            bytes[size - 1] = (uint8_t)(scattered / sizeof(bytes) * 100);
+            store_batch_put(batch, base_bytes_of(bytes, size), base_bytes_of(bytes, size));
+        }
+        store_batch_sort(batch);
+        struct base_bytes key, value, last = {NULL, 0};
+        size_t cursor = 0;
+        for (; store_batch_next(batch, &cursor, &key, &value); last = key)
+            cr_assert(base_bytes_compare(last, key) < 0 && base_bytes_equal(key, value));
+        cr_assert_eq(cursor, count);
+    }
+    store_batch_free(batch);
+}
+
 /* A value borrowed from the batch must not be put into it, because the put may move it. */
 Test(store, batch_refuses_its_own_memory, .signal = SIGABRT)
 {

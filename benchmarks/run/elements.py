@@ -24,6 +24,7 @@ CLIENTS, REQUESTS, FEW = 64, 30000, 1000
 NUMBER = "__rand_int__"  # redis-benchmark puts 12 digits here, below the case's `spread`.
 VALUE = "v" * 64
 BULLMQ, JOBS = ["tests/clients/node.sh", "queues/bullmq_jobs"], 5000
+QUEUES = {"jobs": 0, "jobs with priorities": 10}  # The number of different priorities.
 
 
 class Case(NamedTuple):
@@ -49,7 +50,7 @@ def cases(many: int) -> list[Case]:
         Case("RPOP, long list", ["RPOP", "list:many"], of_set=0.5),
         Case("XADD", ["XADD", "stream", "*", "field", VALUE], of_set=0.7),
         Case("HSET, large key", ["HSET", "hash:many", NUMBER, NUMBER], many, 0.3),
-        Case("ZADD, large key", ["ZADD", "zset:many", NUMBER, NUMBER], many, 0.2),
+        Case("ZADD, large key", ["ZADD", "zset:many", NUMBER, NUMBER], many, 0.3),
     ]
 
 
@@ -122,19 +123,22 @@ def queue_share(torc: Server, jobs: int) -> float:
     return statistics.median(rate("queue:old") / rate(f"queue:{i}") for i in range(3))
 
 
-def job_rates(servers: list[Server], folder: str, rounds: int) -> dict[str, list[dict[str, float]]]:
+def has_bullmq(folder: str) -> bool:
+    if why := run([*BULLMQ, "check"], env={"TEST_TMPDIR": folder}).strip():
+        say(f"BullMQ is skipped: {why.removeprefix('SKIPPED: ')}")
+    return not why
+
+
+def job_rates(servers: list[Server], folder: str, rounds: int, priorities: int) -> dict[str, list[dict[str, float]]]:
     """Returns for each server that can run BullMQ, and each round, how many jobs a second it adds, does, and both."""
     env = {"TEST_TMPDIR": folder}
-    if why := run([*BULLMQ, "check"], env=env).strip():
-        say(f"BullMQ is skipped: {why.removeprefix('SKIPPED: ')}")
-        return {}
     rates: dict[str, list[dict[str, float]]] = {server.name: [] for server in servers}
     for server in servers * rounds:
         if server.name not in rates:
             continue
         env["QUEUE_URL"] = f"redis://127.0.0.1:{server.port}"
         try:
-            printed = run([*BULLMQ, "rate", str(JOBS), str(CLIENTS)], 120, env)
+            printed = run([*BULLMQ, "rate", str(JOBS), str(CLIENTS), "rate", str(priorities)], 120, env)
         except Failure as failure:
             if server.name != "Kvrocks":
                 raise
@@ -146,13 +150,13 @@ def job_rates(servers: list[Server], folder: str, rounds: int) -> dict[str, list
     return rates
 
 
-def say_job_rates(rates: dict[str, list[dict[str, float]]]) -> float:
+def say_job_rates(kind: str, rates: dict[str, list[dict[str, float]]]) -> float:
     """Returns torc's share of Redis's rate."""
 
     def median(server: str, step: str = "added and done") -> float:
         return statistics.median(one[step] for one in rates[server])
 
-    say(f"\n| BullMQ's jobs a second | {' | '.join(rates)} |\n|---|{'---|' * len(rates)}")
+    say(f"\n| BullMQ's {kind}, a second | {' | '.join(rates)} |\n|---|{'---|' * len(rates)}")
     for step in rates["torc"][0]:
         say(f"| {step} | {' | '.join(f'{median(name, step):,.0f}' for name in rates)} |")
     return median("torc") / median("Redis")
@@ -164,7 +168,8 @@ def run_elements(options: argparse.Namespace, folder: str, machine: Found) -> bo
     measured: dict[str, dict[str, list[tuple[float, float]]]] = {}
     with contextlib.ExitStack() as stack:
         servers = start_servers(options, folder, stack)
-        jobs = job_rates(servers, folder, options.rounds)
+        queues = QUEUES if has_bullmq(folder) else {}
+        jobs = {kind: job_rates(servers, folder, options.rounds, priorities) for kind, priorities in queues.items()}
         for server in servers:
             say(f"{server.name} gets collections of {many:,} elements")
             fill(server, many)
@@ -188,7 +193,8 @@ def run_elements(options: argparse.Namespace, folder: str, machine: Found) -> bo
     for command in "ZRANK", "LINDEX":
         ratio = median(f"{command} many", column=1) / median(f"{command} few", column=1)
         listed.append((f"CPU of {command} in {many:,} / in {FEW:,} elements", "<=", 3, ratio))
-    bars = judged([*listed, ("BullMQ's jobs, torc / Redis", ">=", 0.2, say_job_rates(jobs) if jobs else None)])
+    shares = {kind: say_job_rates(kind, rates) for kind, rates in jobs.items()}
+    bars = judged([*listed, *((f"BullMQ's {kind}, torc / Redis", ">=", 0.4, shares.get(kind)) for kind in QUEUES)])
     say("\n" + bar_table(bars))
     report = {"machine": machine, "settings": {"elements": many}, "bars": bars, "measurements": measured, "jobs": jobs}
     return outputs.write({options.json: json.dumps(report, indent=1)})

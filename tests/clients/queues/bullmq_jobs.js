@@ -1,7 +1,8 @@
 // BullMQ's jobs for queues.py: plain ones, retries, delays, priorities and flows.
 //
-// `rate [JOBS [CONCURRENCY [QUEUE]]]` is for ./dev bench --elements: it prints how many jobs a second the server at
-// QUEUE_URL takes and hands out. A name like {rate} puts all keys of the queue into one shard.
+// `rate [JOBS [CONCURRENCY [QUEUE [PRIORITIES]]]]` is for ./dev bench --elements: it prints how many jobs a second the
+// server at QUEUE_URL takes and hands out. A name like {rate} puts all keys of the queue into one shard. With PRIORITIES,
+// each job gets one of so many at random.
 "use strict";
 
 const assert = require("assert/strict");
@@ -204,7 +205,7 @@ async function bulk(call, jobs, size) {
     }
 }
 
-async function rate(jobs = "5000", concurrency = "64", name = "rate") {
+async function rate(jobs = "5000", concurrency = "64", name = "rate", priorities = "0") {
     const queue = new Queue(`${name}-${process.pid}`, { connection, skipVersionCheck });
     async function timed(what, action) {
         const began = performance.now();
@@ -213,7 +214,10 @@ async function rate(jobs = "5000", concurrency = "64", name = "rate") {
     }
     let added = 0;
     async function addSome() {
-        while (added < jobs) await queue.add("plain", { number: added++ }, { removeOnComplete: true });
+        while (added < jobs) {
+            const priority = Math.ceil(Math.random() * priorities);
+            await queue.add("plain", { number: added++ }, { removeOnComplete: true, priority });
+        }
     }
     await queue.waitUntilReady();
     await timed("added", () => Promise.all(range(Number(concurrency)).map(addSome)));

@@ -45,12 +45,12 @@ void base_free(const struct base_allocator *allocator, void *memory, size_t size
         allocator->resize(allocator->context, memory, size, 0);
 }
 
-void *base_array_reserve(const struct base_allocator *allocator, void *items, size_t *capacity,
-                         size_t count, size_t item_size)
+/* Not inlined, so that base_array_reserve saves no registers when the array has room. */
+__attribute__((noinline)) static void *array_grow(const struct base_allocator *allocator,
+                                                  void *items, size_t *capacity, size_t count,
+                                                  size_t item_size)
 {
     TORC_ASSERT(item_size > 0);
-    if (count <= *capacity)
-        return items;
     size_t grown = *capacity == 0 ? 8 : *capacity;
     while (grown < count) {
         TORC_ASSERT(grown <= SIZE_MAX / 2 / item_size);
@@ -60,6 +60,12 @@ void *base_array_reserve(const struct base_allocator *allocator, void *items, si
     TORC_ASSERT(items != NULL);
     *capacity = grown;
     return items;
+}
+
+void *base_array_reserve(const struct base_allocator *allocator, void *items, size_t *capacity,
+                         size_t count, size_t item_size)
+{
+    return count <= *capacity ? items : array_grow(allocator, items, capacity, count, item_size);
 }
 
 void base_array_free(const struct base_allocator *allocator, void *items, size_t *capacity,

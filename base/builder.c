@@ -36,13 +36,23 @@ void base_builder_reserve(struct base_builder *buffer, size_t capacity)
     buffer->capacity = capacity;
 }
 
-uint8_t *base_builder_grow(struct base_builder *buffer, size_t size)
+/* Not inlined, so that base_builder_grow saves no registers when the buffer has room. */
+__attribute__((noinline)) static uint8_t *grow_beyond(struct base_builder *buffer, size_t size)
 {
     size_t at = buffer->size;
     TORC_ASSERT(size <= SIZE_MAX - at - SLACK);
     if (size > BASE_BUILDER_KEEP_MAX && size > buffer->capacity)
         base_builder_reserve(buffer, at + size + SLACK);
     return base_builder_resize(buffer, at + size) + at;
+}
+
+uint8_t *base_builder_grow(struct base_builder *buffer, size_t size)
+{
+    size_t at = buffer->size;
+    if (at > buffer->capacity || size > buffer->capacity - at)
+        return grow_beyond(buffer, size);
+    buffer->size = at + size;
+    return buffer->data + at;
 }
 
 void base_builder_append(struct base_builder *buffer, struct base_bytes bytes)

@@ -7,25 +7,28 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-enum { SHORT_SIZE_MAX = 240 }; /* XXH3 uses no vector registers for so few bytes. */
+enum {
+    KEY_SIZE_MAX = 64,    /* Most keys are no longer. */
+    SHORT_SIZE_MAX = 240, /* XXH3 uses no vector registers for so few bytes. */
+};
 
-static bool is_wide_faster(struct base_bytes bytes)
+/* Not inlined, so that the hash of a key saves few registers. */
+__attribute__((noinline)) static uint64_t hash_long(struct base_bytes bytes, uint64_t seed)
 {
 #ifdef __x86_64__
-    return bytes.size > SHORT_SIZE_MAX && __builtin_cpu_supports("avx2");
-#else
-    (void)bytes;
-    return false;
+    if (bytes.size > SHORT_SIZE_MAX && __builtin_cpu_supports("avx2"))
+        return base_hash_wide(bytes, seed);
 #endif
+    return XXH3_64bits_withSeed(bytes.data, bytes.size, seed);
 }
 
 uint64_t base_hash(struct base_bytes bytes)
 {
-    return is_wide_faster(bytes) ? base_hash_wide(bytes, 0) : XXH3_64bits(bytes.data, bytes.size);
+    return bytes.size > KEY_SIZE_MAX ? hash_long(bytes, 0) : XXH3_64bits(bytes.data, bytes.size);
 }
 
 uint64_t base_hash_seeded(struct base_bytes bytes, uint64_t seed)
 {
-    return is_wide_faster(bytes) ? base_hash_wide(bytes, seed)
-                                 : XXH3_64bits_withSeed(bytes.data, bytes.size, seed);
+    return bytes.size > KEY_SIZE_MAX ? hash_long(bytes, seed)
+                                     : XXH3_64bits_withSeed(bytes.data, bytes.size, seed);
 }

@@ -58,7 +58,8 @@ void base_hash_table_reserve(struct base_hash_table *table, size_t count)
 
 void base_hash_table_add(struct base_hash_table *table, uint64_t hash, union base_hash_item item)
 {
-    base_hash_table_reserve(table, table->count + 1);
+    if (table->count >= table->slot_count / 2)
+        base_hash_table_reserve(table, table->count + 1);
     slot_put(table, (struct base_hash_slot){.tag = base_hash_tag(hash), .item = item});
     table->count++;
 }

@@ -12,9 +12,7 @@ enum { OP_EXPIRY_AT = 20 }; /* Where `b` is in an encoded operation. */
 
 uint64_t service_machine_clock(const struct shard_service *service)
 {
-    struct shard_machine_info info;
-    shard_machine_info(service->machine, &info);
-    return info.clock;
+    return shard_machine_clock(service->machine);
 }
 
 static uint64_t advance(const struct shard_service *service, struct shard_stamp *stamp,

@@ -251,10 +251,8 @@ static bool sink_may_lock(void *context, const struct wire_request *part)
 static bool is_quiet(const struct shard_service *service)
 {
     struct consensus_info info; /* Read again, because this turn may have proposed entries. */
-    struct shard_machine_info machine;
     shard_group_info(service->group, &info);
-    shard_machine_info(service->machine, &machine);
-    return machine.applied == info.last;
+    return shard_machine_applied_slot(service->machine) == info.last;
 }
 
 static bool moves_are_due(const struct shard_service *service, uint64_t now_ms)
@@ -375,16 +373,21 @@ bool shard_service_has_work(const struct shard_service *service)
            may_act(service, &info);
 }
 
-uint64_t shard_service_wake_at(const struct shard_service *service,
-                               const struct shard_clocks *clocks, uint64_t now_ms)
+static bool may_act_now(const struct shard_service *service)
 {
     struct consensus_info info;
     shard_group_info(service->group, &info);
+    return may_act(service, &info);
+}
+
+uint64_t shard_service_wake_at(const struct shard_service *service,
+                               const struct shard_clocks *clocks, uint64_t now_ms)
+{
     if (service_walks_are_ready(service) ||
         (service->fetch.awaited != NULL && store_hold_is_ready(service->fetch.awaited) &&
          !shard_machine_looks_ahead(service->machine)))
         return now_ms;
-    bool acts = shard_service_leads(service) && may_act(service, &info);
+    bool acts = shard_service_leads(service) && may_act_now(service);
     uint64_t wake_at = service_reads_resume_at(service, acts);
     if (shard_service_leads(service) && service->pool_full)
         wake_at = base_earlier(wake_at, now_ms + SERVICE_POOL_RETRY_MS);

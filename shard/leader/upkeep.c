@@ -24,9 +24,7 @@ void shard_upkeep_reset(struct shard_upkeep *upkeep)
 
 bool shard_upkeep_is_waiting(const struct shard_upkeep *upkeep)
 {
-    struct shard_machine_info machine;
-    shard_machine_info(upkeep->machine, &machine);
-    return machine.applied < upkeep->slot;
+    return shard_machine_applied_slot(upkeep->machine) < upkeep->slot;
 }
 
 static bool propose(struct shard_upkeep *upkeep, const uint8_t *request, size_t size,
@@ -92,10 +90,12 @@ static bool propose_removal(struct shard_upkeep *upkeep, uint64_t stamp,
 /* The sweep of the index begins with the first entry that names its level, and an idle group has none. */
 static bool has_to_name_level(const struct shard_upkeep *upkeep)
 {
+    if (upkeep->map->feature_level < CLUSTER_LEVEL_STEADY ||
+        shard_machine_level(upkeep->machine) >= CLUSTER_LEVEL_STEADY)
+        return false;
     struct shard_machine_info machine;
     shard_machine_info(upkeep->machine, &machine);
-    return upkeep->map->feature_level >= CLUSTER_LEVEL_STEADY &&
-           machine.level < CLUSTER_LEVEL_STEADY && machine.next_expiry_ms != 0;
+    return machine.next_expiry_ms != 0;
 }
 
 static bool has_to_count(const struct shard_upkeep *upkeep)
@@ -121,10 +121,10 @@ uint64_t shard_upkeep_wake_at(const struct shard_upkeep *upkeep, uint64_t now_ms
 
 uint64_t shard_upkeep_records_at(const struct shard_upkeep *upkeep, uint64_t now_ms, uint64_t stamp)
 {
+    if (shard_machine_records_bytes(upkeep->machine) <= RECORDS_KEPT_SIZE)
+        return BASE_NEVER;
     struct shard_machine_info machine;
     shard_machine_info(upkeep->machine, &machine);
-    if (machine.records_bytes <= RECORDS_KEPT_SIZE)
-        return BASE_NEVER;
     uint64_t due_ms = base_hlc_to_ms(machine.records_first_time) + RECORDS_OVERDUE_MS;
     return due_ms > base_hlc_to_ms(stamp) ? now_ms + (due_ms - base_hlc_to_ms(stamp)) : now_ms;
 }
@@ -174,10 +174,10 @@ static void propose_at_leisure(struct shard_upkeep *upkeep,
 void shard_upkeep_turn(struct shard_upkeep *upkeep, uint64_t stamp,
                        const struct shard_leader_sink *sink)
 {
-    struct shard_machine_info machine;
-    shard_machine_info(upkeep->machine, &machine);
     if (shard_upkeep_is_waiting(upkeep))
         return;
+    struct shard_machine_info machine;
+    shard_machine_info(upkeep->machine, &machine);
     if (!machine.genesis) {
         propose_genesis(upkeep, sink);
         return;

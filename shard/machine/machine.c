@@ -228,6 +228,26 @@ void shard_machine_info(const struct shard_machine *machine, struct shard_machin
     };
 }
 
+uint64_t shard_machine_applied_slot(const struct shard_machine *machine)
+{
+    return machine->state.slot;
+}
+
+uint64_t shard_machine_clock(const struct shard_machine *machine)
+{
+    return machine->state.clock;
+}
+
+uint32_t shard_machine_level(const struct shard_machine *machine)
+{
+    return machine->state.level;
+}
+
+uint64_t shard_machine_records_bytes(const struct shard_machine *machine)
+{
+    return machine->records.bytes;
+}
+
 uint64_t shard_machine_flushed(struct shard_machine *machine)
 {
     uint64_t slot = shard_state_flushed_slot(machine->kv, machine->config.group);

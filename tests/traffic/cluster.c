@@ -9,6 +9,7 @@
 #include "cluster/leaders.h"
 #include "ring/token.h"
 #include "store/state/cache.h"
+#include "store/state/filter.h"
 #include "store/state/gather.h"
 #include "tests/presets/presets.h"
 #include "tests/sim/store/sim_kv.h"
@@ -27,9 +28,9 @@ static const struct wire_id cluster_id = {{7}};
 struct node_host {
     struct shard_node *node;
     struct base_pool pool, leader_pool;
-    struct store_kv *kv;                     /* The node's store. */
-    struct store_kv *cache, *fetcher, *disk; /* The stores below it, or NULL. */
-    struct shard_log_batch *syncing;         /* Durable in the next step. The log keeps nothing. */
+    struct store_kv *kv;                              /* The node's store. */
+    struct store_kv *cache, *filter, *fetcher, *disk; /* The stores below it, or NULL. */
+    struct shard_log_batch *syncing; /* Durable in the next step. The log keeps nothing. */
     uint64_t batches, wake_at_ms;
 };
 
@@ -156,8 +157,11 @@ static void stores_open(const struct traffic_cluster *cluster, struct node_host 
     host->disk = cluster->setup.disk_new(allocator, config->seed);
     host->fetcher =
         store_fetcher_new(allocator, host->disk, config->memory.memory_readers, config->seed);
+    const struct store_filter_config filter =
+        store_filter_config_for(config->memory.memory_filter, config->seed);
+    host->filter = store_filter_new(allocator, host->fetcher, &filter);
     host->cache =
-        store_cache_new(allocator, host->fetcher, config->memory.row_cache_size, config->seed);
+        store_cache_new(allocator, host->filter, config->memory.row_cache_size, config->seed);
     host->kv = store_gather_new(allocator, host->cache, GATHERED_MAX);
 }
 
@@ -417,6 +421,7 @@ void traffic_cluster_free(struct traffic_cluster *cluster)
         shard_node_free(host->node);
         store_kv_close(host->kv);
         store_kv_close(host->cache);
+        store_kv_close(host->filter);
         store_kv_close(host->fetcher);
         store_kv_close(host->disk);
         base_pool_fini(&host->leader_pool);

@@ -39,9 +39,8 @@ struct traffic_setup {
     uint32_t node_count, shard_count, clients_per_router;
     bool spreads_leaders; /* False: the first elections choose the leaders. */
     struct traffic_sink sink;
-    /* Makes a store that stands for a node's RocksDB. The node then has the fetcher, the row cache and the
-     * gathered writes of torc-shard in front of it. NULL: a node uses the simulator's store, and saves that
-     * memory. */
+    /* Makes a store that stands for a node's RocksDB. The node then has all layers of torc-shard in front of it,
+     * from the fetcher to the gathered writes. NULL: a node uses the simulator's store, and saves that memory. */
     struct store_kv *(*disk_new)(const struct base_allocator *allocator, uint64_t seed);
     /* Is told whose code runs from now on. May be NULL. */
     void (*party_runs)(enum traffic_party party);

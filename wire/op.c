@@ -232,6 +232,28 @@ static bool request_identity_fits(const struct wire_request *request)
            request->last_time == 0;
 }
 
+static inline struct wire_request request_fields(struct base_bytes bytes, uint32_t size)
+{
+    return (struct wire_request){
+        .client = {base_get_le64(bytes.data + 8), base_get_le64(bytes.data + 16)},
+        .number = base_get_le64(bytes.data + 24),
+        .last_time = base_get_le64(bytes.data + 32),
+        .flags = bytes.data[1],
+        .op_count = base_get_le16(bytes.data + 2),
+        .ops =
+            base_bytes_of(bytes.data + WIRE_REQUEST_HEADER_SIZE, size - WIRE_REQUEST_HEADER_SIZE),
+        .encoded = base_bytes_of(bytes.data, size),
+    };
+}
+
+struct wire_request wire_request_reread(struct base_bytes bytes)
+{
+    TORC_ASSERT(bytes.size >= WIRE_REQUEST_HEADER_SIZE);
+    uint32_t size = base_get_le32(bytes.data + 4);
+    TORC_ASSERT(size >= WIRE_REQUEST_HEADER_SIZE && size <= bytes.size);
+    return request_fields(bytes, size);
+}
+
 enum torc_status wire_request_read(struct base_bytes bytes, const struct wire_limits *limits,
                                    struct wire_request *ret_request)
 {
@@ -245,16 +267,7 @@ enum torc_status wire_request_read(struct base_bytes bytes, const struct wire_li
         return TORC_TOO_LARGE;
     if (size > bytes.size)
         return TORC_MALFORMED;
-    struct wire_request request = {
-        .client = {base_get_le64(bytes.data + 8), base_get_le64(bytes.data + 16)},
-        .number = base_get_le64(bytes.data + 24),
-        .last_time = base_get_le64(bytes.data + 32),
-        .flags = bytes.data[1],
-        .op_count = base_get_le16(bytes.data + 2),
-        .ops =
-            base_bytes_of(bytes.data + WIRE_REQUEST_HEADER_SIZE, size - WIRE_REQUEST_HEADER_SIZE),
-        .encoded = base_bytes_of(bytes.data, size),
-    };
+    struct wire_request request = request_fields(bytes, size);
     if (!request_identity_fits(&request))
         return TORC_MALFORMED;
     if (request.op_count == 0 || request.op_count > WIRE_OPS_MAX)

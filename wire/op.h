@@ -346,6 +346,8 @@ struct wire_limits {
  */
 enum torc_status wire_request_read(struct base_bytes bytes, const struct wire_limits *limits,
                                    struct wire_request *ret_request) TORC_MUST_CHECK;
+/* Returns the first request in `bytes` without checking it again. wire_request_read must have accepted it. */
+struct wire_request wire_request_reread(struct base_bytes bytes);
 /* Returns the size of the first request in `bytes`, which wire_request_read must have accepted. */
 static inline size_t wire_request_size(struct base_bytes bytes)
 {

@@ -20,11 +20,7 @@ enum {
 
 struct wire_request service_read_queued(struct base_bytes bytes)
 {
-    static const struct wire_limits none = {UINT32_MAX, UINT32_MAX, UINT32_MAX};
-    struct wire_request request;
-    enum torc_status status = wire_request_read(bytes, &none, &request);
-    TORC_ASSERT(status == TORC_OK);
-    return request;
+    return wire_request_reread(bytes);
 }
 
 /* Whether all these requests are steps of moves. If they were timed as clients' writes, moves would

@@ -198,11 +198,8 @@ static enum torc_status entry_apply(struct shard_run *run, const struct wire_ent
     enum torc_status status = TORC_OK;
     size_t at = 0;
     for (uint32_t i = 0; i < entry->request_count && status == TORC_OK; i++) {
-        struct wire_request request;
-        struct base_bytes rest =
-            base_bytes_of(entry->requests.data + at, entry->requests.size - at);
-        status = wire_request_read(rest, &no_limits, &request);
-        TORC_ASSERT(status == TORC_OK);
+        struct wire_request request = wire_request_reread(
+            base_bytes_of(entry->requests.data + at, entry->requests.size - at));
         bool internal = (request.flags & WIRE_REQUEST_INTERNAL) != 0;
         shard_changes_origin(machine, &request);
         if (!internal)

@@ -200,14 +200,26 @@ enum collection_change collection_end(struct collection *collection)
     return collection->change;
 }
 
-static void changes_begin(const struct collection *collection, struct base_builder *out)
+/* Also makes room for the changed pages among the nodes [first, end), up to size_max. A buffer that grows piece by
+ * piece would be moved several times for each command. */
+static void changes_begin(const struct collection *collection, size_t first, size_t end,
+                          size_t size_max, struct base_builder *out)
 {
+    enum { FIXED_SIZE_MAX = 64 }; /* The fields of a head or bundle, without pages and garbage. */
     struct collection_head head = collection->head;
     struct base_builder bytes = base_builder_empty(collection->config.allocator);
+    size_t pages_size = 0;
     head.size = collection_size(collection);
     for (int i = 0; i < COLLECTION_TREES; i++)
         head.roots[i] = base_builder_bytes(&collection->roots[i].page.bytes);
+    base_builder_reserve(&bytes, FIXED_SIZE_MAX + head.roots[0].size + head.roots[1].size);
     collection_head_write(&head, &bytes);
+    for (size_t i = first; i < end && pages_size < size_max; i++) {
+        if (collection->nodes[i]->state == COLLECTION_DIRTY)
+            pages_size += COLLECTION_BUNDLE_PAGE_HEAD_SIZE + collection->nodes[i]->page.bytes.size;
+    }
+    base_builder_reserve(out, out->size + FIXED_SIZE_MAX + bytes.size + collection->garbage.size +
+                                  pages_size);
     collection_bundle_begin(out, base_builder_bytes(&bytes),
                             base_builder_bytes(&collection->garbage));
     base_builder_fini(&bytes);
@@ -224,7 +236,7 @@ static void change_add(const struct collection *collection, const struct collect
 
 void collection_changes_write(const struct collection *collection, struct base_builder *out)
 {
-    changes_begin(collection, out);
+    changes_begin(collection, 0, collection->node_count, SIZE_MAX, out);
     for (size_t i = 0; i < collection->node_count; i++)
         change_add(collection, collection->nodes[i], out);
 }
@@ -233,11 +245,12 @@ bool collection_changes_take(struct collection *collection, size_t *cursor,
                              struct base_builder *out)
 {
     enum { COUNT_MAX = 2048 }; /* Deleted pages take few bytes, but they cause work too. */
-    changes_begin(collection, out);
+    size_t end =
+        collection->node_count - *cursor < COUNT_MAX ? collection->node_count : *cursor + COUNT_MAX;
+    changes_begin(collection, *cursor, end, COLLECTION_PIECE_SIZE, out);
     collection->garbage.size = 0;
     size_t size_max = out->size + COLLECTION_PIECE_SIZE;
-    for (size_t i = 0; i < COUNT_MAX && *cursor < collection->node_count && out->size < size_max;
-         i++) {
+    while (*cursor < end && out->size < size_max) {
         struct collection_node *node = collection->nodes[(*cursor)++];
         change_add(collection, node, out);
         collection_spend(collection, COLLECTION_WORK_PAGE + node->page.bytes.size);

@@ -36,6 +36,7 @@ static struct base_bytes key_make(struct collection_tree tree, struct base_bytes
 {
     struct base_builder *key = &tree.collection->keys[tree.index];
     key->size = 0;
+    base_builder_reserve(key, prefix.size + name.size);
     base_builder_append(key, prefix);
     base_builder_append(key, name);
     return base_builder_bytes(key);

@@ -4,6 +4,7 @@ enum {
     PACE_RECENT_MS = 1000, /* The load is that of about this time. */
     PACE_BUSY_PERCENT = 67,
     PACE_BURST_MS = 250, /* Unused budget is kept for at most this time. */
+    PACE_NEAR_MS = 8,    /* Replicas are near each other if a write has taken less. */
     /* The gentle throttle, in bytes a second. */
     GENTLE_PROCESSOR_RATE = 2 << 20,
     GENTLE_BUSY_PROCESSOR_RATE = 84 << 10,
@@ -47,13 +48,16 @@ uint64_t move_pace_cost(uint64_t vnodes, uint64_t keys, uint64_t bytes)
 
 struct move_pace move_pace_begin(uint64_t now_ms)
 {
-    return (struct move_pace){
-        .now_ms = now_ms, .waited_from_ms = now_ms, .network.spent_from_ms = now_ms};
+    return (struct move_pace){.now_ms = now_ms,
+                              .waited_from_ms = now_ms,
+                              .quickest_write_ms = BASE_NEVER,
+                              .network.spent_from_ms = now_ms};
 }
 
 void move_pace_wrote(struct move_pace *pace, uint64_t ms)
 {
     pace->waited_ms += ms;
+    pace->quickest_write_ms = least(pace->quickest_write_ms, ms);
 }
 
 /* The windows of the copies alone would let each pair of groups queue 2 MiB before clients' entries. So the
@@ -101,6 +105,8 @@ void move_pace_turn(struct move_pace *pace, uint64_t now_ms, uint64_t limit,
     pace->load.processors = processors;
     pace->load.has_clients = request_ms != 0 && now_ms < request_ms + PACE_RECENT_MS;
     pace->shares = limit == MOVE_PACE_AUTO && move_load_is_busy(pace->load);
+    pace->narrows =
+        pace->shares && pace->load.writing_percent > 0 && pace->quickest_write_ms < PACE_NEAR_MS;
     pace->rests = pace->shares && now_ms % MOVE_PACE_PERIOD_MS >= MOVE_PACE_WORK_MS;
     pace->rate = move_pace_rate(limit, pace->load);
     if (pace->network.rate != 0 && (pace->rate == 0 || pace->network.rate < pace->rate))

@@ -14,6 +14,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/deadline.h"
 #include "base/delay.h"
 
 /* A `limit` is the throttle in the cluster map: bytes a second for each leader, or one of these. */
@@ -27,7 +28,10 @@ enum {
     MOVE_PACE_PERIOD_MS = 400,
     /* Less than the share that moves get: chunks that are on their way when a rest begins are still
      * written, and RocksDB compacts their rows later. */
-    MOVE_PACE_WORK_MS = 170,
+    MOVE_PACE_WORK_MS = 140,
+    /* A leader that `narrows` divides its copies and its window of chunks by these. */
+    MOVE_PACE_COPIES_DIVISOR = 2,
+    MOVE_PACE_WINDOW_DIVISOR = 4,
     /* Bytes that a vnode takes from a budget beside its rows. However small it is, it costs entries
      * in two logs, and a moment in which no client can write to the group. */
     MOVE_PACE_VNODE_COST = 32 << 10,
@@ -61,7 +65,11 @@ struct move_pace {
     uint64_t waited_ms, waited_from_ms; /* The sum of the waits of writes since that time. */
     bool shares;                        /* Moves get only a share of the time, */
     bool rests;                         /* and not the present moment. */
-    uint64_t rate;                      /* The lower of move_pace_rate and network.rate. 0: none. */
+    /* Clients' writes wait behind the chunks in the nodes' logs and loops. Full windows hold about as much as
+     * one period sends, so they would also fill the beginning of each rest. But far replicas need them. */
+    bool narrows;
+    uint64_t quickest_write_ms; /* It tells how far the replicas are. BASE_NEVER: there was none. */
+    uint64_t rate;              /* The lower of move_pace_rate and network.rate. 0: none. */
     struct {
         uint64_t rate;                 /* 0: the network has had no queues lately. */
         uint64_t queued_ms;            /* When it last had one. */

@@ -118,7 +118,8 @@ static bool has_room(const struct move_mover *mover)
         active += !arrived && copy->stage != MOVER_FINISH &&
                   (copy->stage != MOVER_OFFER || copy->obstacle == NULL);
     }
-    return count < MOVE_OFFERS_MAX && active < mover->config.copies_max;
+    uint32_t divisor = mover->pace.narrows ? MOVE_PACE_COPIES_DIVISOR : 1;
+    return count < MOVE_OFFERS_MAX && active * divisor < mover->config.copies_max;
 }
 
 /* Returns true if the copy may send more rows of its snapshot. All copies to one group also share a
@@ -134,7 +135,8 @@ static bool snapshot_has_window(const struct move_mover *mover, const struct mov
         if (other->to == copy->to && other->stage == MOVER_COPY && other->rounds == 0)
             bytes += other->bytes;
     }
-    return bytes < mover->config.group_window_bytes;
+    size_t divisor = mover->pace.narrows ? MOVE_PACE_WINDOW_DIVISOR : 1;
+    return bytes * divisor < mover->config.group_window_bytes;
 }
 
 /* Returns true if a copy could send more rows than the pace has allowed. It gets the budget before a

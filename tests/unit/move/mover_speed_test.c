@@ -308,7 +308,7 @@ static void writes_apply(void)
 {
     uint8_t key[KEY_SIZE] = {0};
     if (world.writes_proposed > 0)
-        move_mover_wrote(world.from.mover, world.from.log_ms);
+        move_mover_wrote(world.from.mover, world.setup.trip_ms); /* Both groups are as far apart. */
     for (; world.writes_proposed > 0; world.writes_proposed--) {
         uint32_t keys = world.setup.keys;
         uint32_t index = (uint32_t)base_prng_range(&world.prng, 0, world.setup.vnodes * keys - 1);
@@ -626,6 +626,33 @@ Test(mover_speed, the_default_takes_all_of_an_idle_node_and_a_share_of_a_busy_on
     cr_expect_leq(time_of(MOVE_PACE_AUTO, 0), off_ms);
     cr_expect(busy_ms > 2 * off_ms && busy_ms < 6 * off_ms, "%llu ms, and %llu without a throttle",
               (unsigned long long)busy_ms, (unsigned long long)off_ms);
+}
+
+/* Returns the most bytes that wait in the destination's log beside clients that write. */
+static size_t queued_beside_writers(uint64_t limit, uint32_t trip_ms)
+{
+    size_t most = 0;
+    world_begin((struct setup){64, 500, 1000, trip_ms, .writes_per_ms = 1, .limit = 1});
+    cr_assert_not(run_until_all(&world.arrived, 2000));
+    world.setup.limit = limit;
+    move_mover_mapped(world.from.mover);
+    while (!run_until_all(&world.arrived, 1) && world.now_ms < 60000) {
+        size_t bytes = 0;
+        for (size_t i = world.to.applied; i < world.to.proposed; i++)
+            bytes += world.to.queue[i % QUEUE_MAX].size;
+        most = bytes > most ? bytes : most;
+    }
+    cr_assert_eq(world.arrived, 64);
+    world_end();
+    return most;
+}
+
+/* Writes wait behind chunks, so few are under way by default. Far replicas would make that too slow. */
+Test(mover_speed, few_chunks_are_under_way_beside_writers)
+{
+    cr_expect_lt(queued_beside_writers(MOVE_PACE_AUTO, 3 /* ms */), 1 << 20);
+    cr_expect_gt(queued_beside_writers(MOVE_PACE_AUTO, 20 /* ms */), 3 << 19);
+    cr_expect_gt(queued_beside_writers(MOVE_PACE_UNLIMITED, 3 /* ms */), 3 << 19);
 }
 
 /* A copy that chased clients for long leaves no debt that would stop all moves for minutes. */

@@ -40,9 +40,10 @@ def results(programs: list["subprocess.Popen[str]"], word: str = "") -> list[Fou
 
 
 class Filled:
-    def __init__(self, options: argparse.Namespace, folder: str) -> None:
+    def __init__(self, options: argparse.Namespace, folder: str, keys: int = 0) -> None:
+        """Without `keys`, the cluster gets as many as --size says."""
         self.options, self.folder = options, folder
-        self.keys = max(4, (options.size << 20) // (KEY_SIZE + options.value))
+        self.keys = max(4, keys or (options.size << 20) // (KEY_SIZE + options.value))
         self.data = ["--keys", str(self.keys), "--value", str(options.value)]
         self.torc = Torc(f"{folder}/torc", options.port)
         self.runs = 0

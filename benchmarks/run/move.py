@@ -5,19 +5,22 @@ import json
 import shutil
 import statistics
 import time
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
 import outputs
 import spent
 from filled import CLIENTS, KEY_SIZE, Filled, Found, bar_table, judged, results, say, start
-from processes import run, wait_until
-from servers import ADMIN, BIN
+from processes import Failure, run, wait_until
+from servers import ADMIN, BIN, LOAD
 
 REPLICAS, VNODES = 3, 4096
 STORE_RATE = f"{BIN}/benchmarks/load/store-rate"
 STEP_SECONDS = 2  # Beside a move the clients run again and again for this time.
 DELETED_SECONDS = 5  # A store compacts so long after the last delete.
 ALONE_VNODES = 2560  # The fourth shard gets so many more in all moves without clients together.
+WRITERS = 16  # The clients that only write. Their cluster has so many keys for each MiB of --size:
+WRITERS_KEYS_PER_MIB = 800000 / 512
 BUSY_MIB_LEAST, OPS_LEAST, IDLE_LEAST, STORE_LEAST = 8, 0.6, 0.7, 0.4
 
 
@@ -49,12 +52,8 @@ def ops_s(turn: Found) -> float:
     return float(turn["set"]["ops_s"] + turn["get"]["ops_s"])
 
 
-class Move(Filled):
-    """One cluster: its data moves to a fourth shard, first beside clients, then without them."""
-
-    def __init__(self, options: argparse.Namespace, folder: str) -> None:
-        super().__init__(options, folder)
-        self.found: Found = {"rest": [], "auto": [], "off": []}
+class Rebalanced(Filled):
+    """A filled cluster that gets a fourth shard."""
 
     def admin(self, *words: str) -> str:
         return run([ADMIN, *words, "--dir", self.torc.folder])
@@ -67,6 +66,59 @@ class Move(Filled):
     def listed(self) -> Found:
         said: Found = json.loads(self.admin("move", "list", "--json"))
         return said
+
+    def rebalance_beside(self, clients: Callable[[int], Found]) -> tuple[Found, list[Found]]:
+        """Returns what a default rebalance says, and the figures of the clients' runs meanwhile."""
+        runs = []
+        with ThreadPoolExecutor() as pool:
+            running = pool.submit(self.rebalance)
+            # The deletion of the old copies is a part of what the moves cost.
+            while not running.done() or (running.exception() is None and self.listed()["moves"]):
+                runs.append(clients(STEP_SECONDS))
+        return running.result(), runs
+
+
+class Writers(Rebalanced):
+    """A few clients that only write. Each waits for its last write, so they feel every delay of the logs."""
+
+    def __init__(self, options: argparse.Namespace, folder: str) -> None:
+        super().__init__(options, f"{folder}/writers", round(options.size * WRITERS_KEYS_PER_MIB))
+
+    def write(self, seconds: int) -> Found:
+        self.runs += 1
+        command = [LOAD, "--backend", "resp", "--ports", str(self.torc.port), "--clients", str(WRITERS), "--op", "set"]
+        [found] = results([start(command + ["--seconds", str(seconds), "--seed", str(self.runs)] + self.data)])
+        if found["errors"] > 0:
+            raise Failure(f"{found['errors']} writes failed")
+        return found
+
+    def run(self) -> Found:
+        try:
+            self.torc.start()
+            self.fill()
+            self.admin("shard", "add", "--yes")
+            say(f"3 to 4 shards, beside {WRITERS} clients that only write")
+            self.write(self.options.seconds)  # Caches fill, and compactions begin.
+            rests = [self.write(self.options.seconds)]
+            said, runs = self.rebalance_beside(self.write)
+            rests.append(self.write(self.options.seconds))
+        finally:
+            self.torc.stop()
+        shutil.rmtree(self.folder)
+        found = dict(said, rest_ops_s=[one["ops_s"] for one in rests],
+                     ops_s=statistics.fmean(one["ops_s"] for one in runs))
+        say(f"  {rests[0]['ops_s']:7,.0f} ops/s before, {found['ops_s']:,.0f} beside the moves,"
+            f" {rests[1]['ops_s']:,.0f} after them")
+        say(moved_text(found))
+        return found
+
+
+class Move(Rebalanced):
+    """One cluster: its data moves to a fourth shard, first beside clients, then without them."""
+
+    def __init__(self, options: argparse.Namespace, folder: str) -> None:
+        super().__init__(options, folder)
+        self.found: Found = {"rest": [], "auto": [], "off": []}
 
     def rest(self) -> None:
         self.found["rest"].append(self.clients(self.options.seconds))
@@ -91,13 +143,9 @@ class Move(Filled):
         self.rest()
         self.gentle()
         self.clients(STEP_SECONDS)
-        with ThreadPoolExecutor() as pool:
-            running = pool.submit(self.rebalance)
-            runs = []
-            # The deletion of the old copies is a part of what the moves cost.
-            while not running.done() or (running.exception() is None and self.listed()["moves"]):
-                runs.append((STEP_SECONDS, self.clients(STEP_SECONDS)))
-        self.found["busy"] = dict(running.result(), clients=joined(runs))
+        said, steps = self.rebalance_beside(self.clients)
+        runs = [(STEP_SECONDS, step) for step in steps]
+        self.found["busy"] = dict(said, clients=joined(runs))
         say(f"  {ops_s(joined(runs)):7,.0f} ops/s with the default throttle, for {STEP_SECONDS * len(runs)} s")
         say(moved_text(self.found["busy"]))
         self.rest()
@@ -158,7 +206,7 @@ class Move(Filled):
 def bars(found: Found) -> list[Found]:
     # The moves' compactions may slow the clients down afterwards, so the better of the two rests counts.
     rest = max(found["rest"], key=ops_s)
-    busy, clients = found["busy"], found["busy"]["clients"]
+    busy, clients, writers = found["busy"], found["busy"]["clients"], found["writers"]
     auto, off = (statistics.harmonic_mean([mib_s(one) for one in found[name]]) for name in ("auto", "off"))
 
     def of_forecast(runs: list[Found]) -> float:
@@ -171,6 +219,9 @@ def bars(found: Found) -> list[Found]:
         ("no clients: rate of the default / of --throttle off", ">=", IDLE_LEAST, auto / off),
         ("no clients: rate of --throttle off / of RocksDB alone", ">=", STORE_LEAST,
          off / found["store_mib_s"] if "store_mib_s" in found else None),
+        ("beside writers: MiB moved in a second", ">=", BUSY_MIB_LEAST, mib_s(writers)),
+        ("beside writers: their operations a second / without moves; none failed", ">=", OPS_LEAST,
+         writers["ops_s"] / max(writers["rest_ops_s"])),
         ("no clients: MiB moved in a second", None, None, auto),
         ("beside clients: p99 of SETs / without moves", None, None, clients["set"]["p99_us"] / rest["set"]["p99_us"]),
         ("beside clients: p99 of GETs / without moves", None, None, clients["get"]["p99_us"] / rest["get"]["p99_us"]),
@@ -186,6 +237,7 @@ def bars(found: Found) -> list[Found]:
 def run_move(options: argparse.Namespace, folder: str, machine: Found) -> bool:
     """Whether all was measured, and told."""
     found = Move(options, folder).run()
+    found["writers"] = Writers(options, folder).run()
     found["bars"] = bars(found)
     say(bar_table(found["bars"]))
     settings = {"size_mib": options.size, "value": options.value, "clients": CLIENTS}

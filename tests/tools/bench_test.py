@@ -120,10 +120,11 @@ class BenchTest(unittest.TestCase):
             "auto": [moved(60, 1000), moved(60, 2000)],
             "off": [moved(50, 1000), moved(50, 1000)],
             "store_mib_s": 100,
+            "writers": dict(moved(90, 10000), rest_ops_s=[900, 1000], ops_s=620),
         }
         bars = move.bars(found)
-        self.assertEqual([bar["met"] for bar in bars], [True] * 4 + [None] * 8)
-        for bar, value in zip(bars, [10, 0.65, 0.8, 0.5, 40, 3, 3, 7, 0.4, 0.95, 2, 0.625]):
+        self.assertEqual([bar["met"] for bar in bars], [True] * 6 + [None] * 8)
+        for bar, value in zip(bars, [10, 0.65, 0.8, 0.5, 9, 0.62, 40, 3, 3, 7, 0.4, 0.95, 2, 0.625]):
             self.assertAlmostEqual(bar["value"], value)
 
         found["busy"] = dict(moved(30, 4000), clients=clients(590, 30000))

@@ -150,7 +150,7 @@
 
 /* The filter of new keys. */
 {"FILTER_MISSES_INDEX", "absent", 1},
-{"FILTER_KEEPS_COVER", "absent", 1},
+{"FILTER_KEEPS_COVER", "absent", 4},
 
 /* Collections. The seeds are those of runs with --collections. A damaged collection answers an error, which
  * `resp` notices. */

@@ -201,7 +201,7 @@
 {"SECOND_READ_TRUSTED", SAME, 236},
 {"OVERDUE_KEY_SHARED", SAME, RARE(204)},
 {"FILTER_MISSES_INDEX", SAME, 1},
-{"FILTER_KEEPS_COVER", SAME, 1},
+{"FILTER_KEEPS_COVER", SAME, 4},
 
 /* Collections. The seeds are those of runs with --collections. */
 {"FETCH_MISSES_WRITE", SAME, 12},

@@ -11,7 +11,9 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 
-enum { EVENTS_MAX = 256, SILENCE_MS_MAX = 30000 };
+enum { EVENTS_MAX = 256, SILENCE_S_MAX = 30 };
+
+#define NS_PER_S UINT64_C(1000000000)
 
 void load_fail(const char *format, ...)
 {
@@ -102,6 +104,47 @@ static bool begin_round(struct load *load, struct load_client *client)
     return true;
 }
 
+/* ---- A fixed rate ---- */
+
+static uint64_t next_due_ns(const struct load *load)
+{
+    uint64_t rate = load->options.rate;
+    return load->first_due_ns + load->rounds / rate * NS_PER_S +
+           load->rounds % rate * NS_PER_S / rate;
+}
+
+static bool has_rounds_left(const struct load *load)
+{
+    return load->options.rate > 0 && next_due_ns(load) < load->end_ns;
+}
+
+static void add_idle(struct load *load, struct load_client *client)
+{
+    client->next_idle = NULL;
+    *(load->first_idle != NULL ? &load->last_idle->next_idle : &load->first_idle) = client;
+    load->last_idle = client;
+}
+
+/* Returns the nanoseconds until an idle client has to begin the next round. 0: none has to. */
+static uint64_t begin_due_rounds(struct load *load)
+{
+    while (load->first_idle != NULL && has_rounds_left(load)) {
+        uint64_t due_ns = next_due_ns(load), now_ns = load_now_ns();
+        if (due_ns > now_ns)
+            return due_ns - now_ns;
+        if (now_ns - due_ns > SILENCE_S_MAX * NS_PER_S)
+            load_fail("the server is %d s behind the rate", SILENCE_S_MAX);
+        struct load_client *client = load->first_idle;
+        load->first_idle = client->next_idle;
+        load->live += begin_round(load, client);
+        load->rounds++;
+        client->began_ns = due_ns;
+    }
+    return 0;
+}
+
+/* ---- The loop ---- */
+
 static void end_round(struct load *load, struct load_client *client)
 {
     uint64_t now_ns = load_now_ns();
@@ -116,7 +159,9 @@ static void end_round(struct load *load, struct load_client *client)
         summary_add(&load->summary, now_ns - client->began_ns);
     load->ended_ns = now_ns;
     bool over = load->options.mode != LOAD_MODE_FILL && now_ns >= load->end_ns;
-    if (over || !begin_round(load, client))
+    if (load->options.rate > 0)
+        add_idle(load, client);
+    if (load->options.rate > 0 || over || !begin_round(load, client))
         load->live--;
 }
 
@@ -144,11 +189,14 @@ static void watch_all(struct load *load, int epoll_fd)
 static void turn(struct load *load, int epoll_fd)
 {
     struct epoll_event events[EVENTS_MAX];
-    int count = epoll_wait(epoll_fd, events, EVENTS_MAX, SILENCE_MS_MAX);
+    uint64_t wait_ns = begin_due_rounds(load);
+    const struct timespec wait = {(time_t)(wait_ns / NS_PER_S), (long)(wait_ns % NS_PER_S)};
+    int count = wait_ns > 0 ? epoll_pwait2(epoll_fd, events, EVENTS_MAX, &wait, NULL)
+                            : epoll_wait(epoll_fd, events, EVENTS_MAX, SILENCE_S_MAX * 1000);
     if (count < 0 && errno != EINTR)
         load_fail("epoll_wait: %s", strerror(errno));
-    if (count == 0)
-        load_fail("no reply for %d s", SILENCE_MS_MAX / 1000);
+    if (count == 0 && wait_ns == 0)
+        load_fail("no reply for %d s", SILENCE_S_MAX);
     for (int i = 0; i < count; i++)
         load->options.backend->receive(load, events[i].data.ptr);
 }
@@ -156,7 +204,8 @@ static void turn(struct load *load, int epoll_fd)
 static void report_when_due(struct load *load)
 {
     uint64_t due_ns = load->begin_ns + load->options.report_seconds * UINT64_C(1000000000);
-    if (load->options.report_seconds == 0 || load->ended_ns < due_ns || load->live == 0)
+    if (load->options.report_seconds == 0 || load->ended_ns < due_ns ||
+        (load->live == 0 && !has_rounds_left(load)))
         return;
     load->options.report(load);
     load->begin_ns = load->ended_ns;
@@ -181,15 +230,18 @@ void load_run(struct load *load)
     if (epoll_fd < 0)
         load_fail("epoll_create1: %s", strerror(errno));
     watch_all(load, epoll_fd);
-    load->begin_ns = load->ended_ns = load_now_ns();
+    load->begin_ns = load->ended_ns = load->first_due_ns = load_now_ns();
     load->end_ns = load->begin_ns + options->seconds * UINT64_C(1000000000);
     for (unsigned i = 0; i < options->clients; i++) {
         struct load_client *client = &load->clients[i];
         client->connection = &load->connections[i % options->connections];
         client->connection->client = client;
-        load->live += begin_round(load, client);
+        if (options->rate > 0)
+            add_idle(load, client);
+        else
+            load->live += begin_round(load, client);
     }
-    while (load->live > 0) {
+    while (load->live > 0 || has_rounds_left(load)) {
         turn(load, epoll_fd);
         report_when_due(load);
     }

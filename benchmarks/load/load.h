@@ -4,6 +4,9 @@
  * A client sends `pipeline` requests and waits for all replies before it sends the next ones. The
  * summary records the time of each such round. A back end encodes the requests, writes them to
  * sockets that the loop watches, and calls load_answered for each reply.
+ *
+ * With a fixed rate, rounds are due at even intervals, and any idle client takes the next one. The time of a
+ * round counts from when it was due. So a pause of the server also shows in the rounds that it has put off.
  */
 #ifndef TORC_BENCHMARKS_LOAD_LOAD_H
 #define TORC_BENCHMARKS_LOAD_LOAD_H
@@ -41,6 +44,7 @@ struct load_options {
     /* Send WAIT 1 after the SETs of a round. They count as errors unless it returns 1 or more. */
     bool wait;
     unsigned clients, pipeline, connections, seconds;
+    unsigned rate; /* Rounds per second, of all clients together. 0: as many as they can. */
     size_t value_size;
     uint64_t key_count, seed;
     bool zipf;
@@ -61,6 +65,7 @@ struct load_client {
     unsigned request_count, answered, bad;
     bool wait_bad; /* WAIT returned less than 1. */
     uint64_t began_ns;
+    struct load_client *next_idle;
     struct load_request requests[LOAD_PIPELINE_MAX + 1];
 };
 
@@ -87,7 +92,10 @@ struct load {
     uint64_t begin_ns; /* Start of the current measurement. */
     uint64_t end_ns, ended_ns;
     uint64_t done, errors;
-    unsigned live;
+    unsigned live; /* Clients that wait for replies. */
+    /* With a fixed rate: when the first round was due, the rounds so far, and a queue of the idle clients. */
+    uint64_t first_due_ns, rounds;
+    struct load_client *first_idle, *last_idle;
     struct summary summary;
 };
 

@@ -24,6 +24,9 @@ static const char help[] =
     "  --pipeline N       requests that a client sends together, at most 64 (1)\n"
     "  --connections N    etcd: connections that the clients share (as many as clients, at most "
     "16, or 64 when pipelined)\n"
+    "  --rate N           begin so many rounds per second, and count their time from when they "
+    "were "
+    "due\n"
     "  --seconds N        length of the load (5)\n"
     "  --value BYTES      size of the values (256)\n"
     "  --keys N           number of keys (1000000)\n"
@@ -99,6 +102,8 @@ static bool read_numeric(const char *name, const char *text, struct load_options
         options->pipeline = (unsigned)number;
     else if (strcmp(name, "--connections") == 0 && read_number(text, 1, LOAD_CLIENTS_MAX, &number))
         options->connections = (unsigned)number;
+    else if (strcmp(name, "--rate") == 0 && read_number(text, 1, 10000000, &number))
+        options->rate = (unsigned)number;
     else if (strcmp(name, "--seconds") == 0 && read_number(text, 1, 86400, &number))
         options->seconds = (unsigned)number;
     else if (strcmp(name, "--value") == 0 &&
@@ -161,6 +166,8 @@ static const char *check_combination(struct load_options *options, bool op_given
     bool resp = options->backend == &load_resp || options->backend == &load_resp_cluster;
     if (options->wait && !resp)
         return "--wait works only with --backend resp or redis-cluster";
+    if (options->rate > 0 && options->mode == LOAD_MODE_FILL)
+        return "--rate does not work with --op fill";
     if (options->first != NULL && options->backend != &load_resp)
         return "--first works only with --backend resp";
     if ((options->backend == &load_torc) != (options->cluster != NULL))

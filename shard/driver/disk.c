@@ -205,6 +205,7 @@ void shard_disk_submit(struct shard_disk *disk, const struct shard_node_ready *r
         struct disk_request *request = new_request(disk, STORE_REQUEST_TRIM);
         request->request.u.trim.group = ready->trims[i].group;
         request->request.u.trim.slot = ready->trims[i].slot;
+        request->request.u.trim.has_next = i + 1 < ready->trim_count;
         submit(disk, request);
     }
     if (ready->level != 0) {

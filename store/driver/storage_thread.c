@@ -150,6 +150,16 @@ static enum torc_status check(struct store_thread *thread, struct store_request 
     return store_log_verify(thread->log, &request->u.check.cursor, request->u.check.size_max);
 }
 
+static enum torc_status trim(struct store_thread *thread, const struct store_request *request)
+{
+    if (request->u.trim.has_next) {
+        store_log_drop(thread->log, request->u.trim.group, request->u.trim.slot);
+        return TORC_OK;
+    }
+    thread->prepared = false;
+    return store_log_trim(thread->log, request->u.trim.group, request->u.trim.slot);
+}
+
 static void do_request(struct store_thread *thread, struct store_request *request)
 {
     switch (request->kind) {
@@ -159,8 +169,7 @@ static void do_request(struct store_thread *thread, struct store_request *reques
         request->status = read_range(thread->log, request);
         return;
     case STORE_REQUEST_TRIM:
-        request->status = store_log_trim(thread->log, request->u.trim.group, request->u.trim.slot);
-        thread->prepared = false;
+        request->status = trim(thread, request);
         return;
     case STORE_REQUEST_SUPERBLOCK:
         request->status = raise_superblock(thread, request);

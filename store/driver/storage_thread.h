@@ -58,6 +58,7 @@ struct store_request {
         struct {
             uint32_t group;
             uint64_t slot;
+            bool has_next; /* Another trim follows at once, and frees the segments. */
         } trim;
         /* Raises each field to at least this value. 0: no change. Durable in both copies when the
          * request is finished. */

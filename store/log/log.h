@@ -182,6 +182,10 @@ uint64_t store_log_unbroken_from(const struct store_log *log, uint32_t group, ui
  * for the copies, but the entries were dropped. TORC_IO.
  */
 enum torc_status store_log_trim(struct store_log *log, uint32_t group, uint64_t slot);
+/* Only drops the entries, and leaves their segments to the next store_log_trim. When several groups are
+ * trimmed together, use it for all but the last. Otherwise the log would copy the entries of the last
+ * groups, just before they are dropped too. */
+void store_log_drop(struct store_log *log, uint32_t group, uint64_t slot);
 
 /* Saves the log's position in the superblock if it has changed. The storage thread calls this after
  * 10 ms without a write. TORC_IO. */

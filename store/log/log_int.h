@@ -15,8 +15,9 @@
 enum { STORE_LOG_SPARE_SLACK = 2 };
 
 /* Copying the needed records out of a segment always pays if they are at most this fraction of
- * it. */
-enum { STORE_LOG_COPY_CHEAP = 8 };
+ * it, and at most so many bytes. Appends wait while the log reads them from the disk one by one. More
+ * are mostly entries that the next flush lets go anyway. */
+enum { STORE_LOG_COPY_CHEAP = 8, STORE_LOG_COPY_CHEAP_SIZE = 256 << 10 };
 
 struct store_log_geometry {
     /* Seed of block checksums, derived from the storage id. So blocks of another node are corrupt

@@ -139,8 +139,8 @@ static enum torc_status copy_segment(struct store_log *log, const struct store_l
  */
 static bool copying_pays(const struct store_log *log, size_t freed)
 {
-    uint64_t size = log->geometry.segment_size;
-    return log->index.segments[freed].needed_bytes <= size / STORE_LOG_COPY_CHEAP ||
+    uint64_t size = log->geometry.segment_size, needed = log->index.segments[freed].needed_bytes;
+    return (needed <= size / STORE_LOG_COPY_CHEAP && needed <= STORE_LOG_COPY_CHEAP_SIZE) ||
            (log->index.segment_count - freed) * size >
                2 * log->index.needed_bytes + log->config.slack_segments * size;
 }
@@ -162,6 +162,11 @@ static enum torc_status free_segments(struct store_log *log, size_t count)
         log->spare_count--;
     }
     return TORC_OK;
+}
+
+void store_log_drop(struct store_log *log, uint32_t group, uint64_t slot)
+{
+    store_log_index_trim(&log->index, group, slot);
 }
 
 enum torc_status store_log_trim(struct store_log *log, uint32_t group, uint64_t slot)

@@ -422,6 +422,43 @@ Test(shard_driver_disk, a_stuck_group_does_not_fill_the_disk, .init = set_up)
     tear_down();
 }
 
+static _Atomic size_t read_size;
+
+static enum torc_status counting_read(void *context, uint64_t segment, uint64_t offset,
+                                      void *buffer, size_t size)
+{
+    read_size += size;
+    return store_sim_device_of(host.sim).read(context, segment, offset, buffer, size);
+}
+
+/* Appends wait while the log copies. So it copies no entries that the same turn drops, as those of group 2
+ * in the first seven segments. Nor does it copy the last entries of the eighth. */
+Test(shard_driver_disk, a_healthy_log_copies_no_entries, .init = set_up)
+{
+    enum { PER_SEGMENT = 8, SMALL_SIZE = 100 << 10 };
+    for (uint64_t slot = 1; slot <= 8 * PER_SEGMENT + 2; slot++) {
+        struct shard_log_batch *batch = new_batch();
+        for (uint32_t group = 1; group <= 2; group++) {
+            if (slot == 1)
+                add_replica(batch, group);
+            add_entry(batch, group, slot, CONSENSUS_VALUE,
+                      group == 1 ? 9 * SMALL_SIZE : SMALL_SIZE);
+        }
+        submit_log(batch);
+        collect_stored(slot);
+    }
+    host.device.read = counting_read;
+    const struct shard_trim trims[] = {{.group = 1, .slot = 8 * PER_SEGMENT - 1},
+                                       {.group = 2, .slot = 8 * PER_SEGMENT - 1}};
+    shard_disk_submit(host.disk, &(struct shard_node_ready){.trims = trims, .trim_count = 2});
+    shard_disk_ask_facts(host.disk);
+    while (host.facts == 0)
+        collect();
+    cr_assert_lt(read_size, SMALL_SIZE);
+    cr_assert_leq(host.log_bytes, 5 * SEGMENT_SIZE);
+    tear_down();
+}
+
 /* A load gives fewer entries when the pool has no room for all. */
 Test(shard_driver_disk, a_small_pool_gives_fewer)
 {

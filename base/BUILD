@@ -61,6 +61,7 @@ cc_library(
         "hash_table.h",
         "hlc.h",
         "key.h",
+        "long_turns.h",
         "mutant.h",
         "number.h",
         "prefetch.h",

@@ -132,6 +132,8 @@ void router_free(struct router *router); /* NULL is a no-op. */
  * since 1970. */
 void router_turn(struct router *router, uint64_t now_us, uint64_t unix_us);
 void router_ready(struct router *router, struct router_ready *ret_ready);
+/* Tells that the loop has not waited for events during this time. It only serves to explain slow commands. */
+void router_was_busy(struct router *router, uint64_t from_us, uint64_t until_us);
 
 /* ---- Clients ---- */
 

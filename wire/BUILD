@@ -15,6 +15,7 @@ exports_files(
         "op.c",
         "relay.c",
         "skim.c",
+        "waits.c",
     ],
     visibility = ["//tests:__subpackages__"],
 )
@@ -43,12 +44,14 @@ cc_library(
         "confirm.c",
         "cover.c",
         "op.c",
+        "waits.c",
     ],
     hdrs = [
         "changes.h",
         "confirm.h",
         "cover.h",
         "op.h",
+        "waits.h",
     ],
     copts = TORC_CORE_COPTS,
     textual_hdrs = ["ops.def"],

@@ -9,6 +9,7 @@
 #include "base/mutant.h"
 #include "ring/token.h"
 #include "router/cache/feed.h"
+#include "router/connection/waits.h"
 
 enum {
     UNUSED_US = 60000000, /* Then the cache gives up its items, and needs no reports any more. */
@@ -325,6 +326,14 @@ static void fill_done(struct router *router, struct router_call *call, uint32_t 
     fill_free(cache, fill);
 }
 
+static void fill_waited(struct router *router, struct router_call *call, uint64_t began_us,
+                        const struct wire_waits *waits)
+{
+    const struct fill *fill = call->work;
+    for (struct router_call *at = fill->first_waiting; at != NULL; at = at->next_waiting)
+        router_call_add_waits(router, at, began_us, waits);
+}
+
 static void fill_join(struct fill *fill, struct router_call *call)
 {
     *(fill->first_waiting != NULL ? &fill->last_waiting->next_waiting : &fill->first_waiting) =
@@ -338,7 +347,7 @@ static void fill_join(struct fill *fill, struct router_call *call)
 static void fill_begin(struct router *router, uint8_t credits, uint64_t oldest_us,
                        struct router_call *waiting)
 {
-    static const struct router_call_type type = {.done = fill_done};
+    static const struct router_call_type type = {.done = fill_done, .waited = fill_waited};
     struct router_cache *cache = router->cache;
     unsigned vnode_bits = router_courier_map(router->courier)->ring->vnode_bits;
     struct item *item = item_new(cache, base_builder_bytes(&cache->ops));

@@ -64,8 +64,10 @@ enum router_begun router_fail_text(struct router *router, struct router_connecti
 struct router_call *router_command_call(struct router *router, struct router_connection *connection,
                                         const struct router_command *command,
                                         const struct router_call_type *type);
+/* Has the courier explain the requests that matter for SLOWLOG. Call it when a setting of SLOWLOG has changed. */
+void router_timing_follow_slowlog(struct router *router);
 /* Both record for SLOWLOG and LATENCY how long a command took. */
-void router_call_ended(struct router *router, const struct router_call *call, uint64_t took_us);
+void router_call_ended(struct router *router, struct router_call *call, uint64_t took_us);
 void router_replied_at_once(struct router *router, struct router_connection *connection,
                             const struct router_command *command);
 /* Appends Redis's text for an operation's error to `out`: "ERR ..." without line end. */

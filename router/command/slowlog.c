@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/assert.h"
 #include "base/number.h"
 #include "router/resp/reply.h"
 
@@ -85,7 +86,7 @@ void router_slowlog_words(const struct base_bytes *args, size_t arg_count, struc
 void router_slowlog_add(struct router_slowlog *slowlog,
                         const struct router_slowlog_command *command)
 {
-    if (!router_slowlog_on(slowlog) || command->took_us < (uint64_t)slowlog->slower_than_us)
+    if (!router_slowlog_keeps(slowlog, command->took_us))
         return;
     if (command->words.size == 0)
         return; /* SLOWLOG was off when the command began. */
@@ -98,6 +99,7 @@ void router_slowlog_add(struct router_slowlog *slowlog,
     entry->id = slowlog->next_id++;
     entry->unix_s = command->unix_s;
     entry->took_us = command->took_us;
+    entry->waits = command->waits != NULL ? *command->waits : (struct wire_waits){0};
     base_builder_clear(&entry->text);
     base_builder_append(&entry->text, command->words);
     router_reply_bulk(&entry->text, command->address);
@@ -111,7 +113,33 @@ void router_slowlog_clear(struct router_slowlog *slowlog)
     slowlog->count = 0;
 }
 
-void router_slowlog_reply(const struct router_slowlog *slowlog, size_t count,
+void router_slowlog_check(const struct router_slowlog *slowlog)
+{
+    for (size_t i = 0; i < slowlog->count; i++) {
+        const struct router_slowlog_entry *entry =
+            &slowlog->entries[(slowlog->first + i) % slowlog->entries_max];
+        TORC_ASSERT(wire_waits_total_us(&entry->waits) == entry->took_us);
+    }
+}
+
+static void reply_causes(struct wire_waits waits, unsigned protocol, struct base_builder *out)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < WIRE_CAUSE_COUNT; i++)
+        count += waits.us[i] > 0;
+    router_reply_integer(out, waits.group);
+    router_reply_integer(out, waits.node);
+    router_reply_map(out, protocol, count);
+    for (; count > 0; count--) {
+        enum wire_cause cause = wire_waits_longest(&waits);
+        router_reply_bulk_text(out, wire_cause_name(cause));
+        router_reply_integer(out, (int64_t)waits.us[cause]);
+        waits.us[cause] = 0;
+    }
+}
+
+/* `protocol` 0: without the causes. */
+static void reply_entries(const struct router_slowlog *slowlog, size_t count, unsigned protocol,
                           struct base_builder *out)
 {
     if (count > slowlog->count)
@@ -120,10 +148,24 @@ void router_slowlog_reply(const struct router_slowlog *slowlog, size_t count,
     for (size_t i = 1; i <= count; i++) {
         size_t at = (slowlog->first + slowlog->count - i) % slowlog->entries_max;
         const struct router_slowlog_entry *entry = &slowlog->entries[at];
-        router_reply_array(out, 6);
+        router_reply_array(out, protocol == 0 ? 6 : 9);
         router_reply_integer(out, (int64_t)entry->id);
         router_reply_integer(out, (int64_t)entry->unix_s);
         router_reply_integer(out, (int64_t)entry->took_us);
         base_builder_append(out, base_builder_bytes(&entry->text));
+        if (protocol != 0)
+            reply_causes(entry->waits, protocol, out);
     }
+}
+
+void router_slowlog_reply(const struct router_slowlog *slowlog, size_t count,
+                          struct base_builder *out)
+{
+    reply_entries(slowlog, count, 0 /* protocol */, out);
+}
+
+void router_slowlog_reply_causes(const struct router_slowlog *slowlog, size_t count,
+                                 unsigned protocol, struct base_builder *out)
+{
+    reply_entries(slowlog, count, protocol, out);
 }

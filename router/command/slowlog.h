@@ -13,10 +13,12 @@
 #include "base/alloc.h"
 #include "base/bytes.h"
 #include "base/builder.h"
+#include "wire/waits.h"
 
 struct router_slowlog_entry {
     uint64_t id, unix_s, took_us;
     struct base_builder text; /* Words, address and name, as SLOWLOG GET replies them. */
+    struct wire_waits waits;
 };
 
 /* Open, so that it can be embedded. */
@@ -36,6 +38,11 @@ void router_slowlog_resize(struct router_slowlog *slowlog, size_t entries_max);
 void router_slowlog_fini(struct router_slowlog *slowlog);
 /* Whether SLOWLOG is on. Only then the words of commands are needed. */
 bool router_slowlog_on(const struct router_slowlog *slowlog);
+/* Whether a command that took so long is slow enough. */
+static inline bool router_slowlog_keeps(const struct router_slowlog *slowlog, uint64_t took_us)
+{
+    return took_us >= (uint64_t)slowlog->slower_than_us && slowlog->entries_max > 0;
+}
 /* Appends the words of a command, cut if necessary, in the form for router_slowlog_add. */
 void router_slowlog_words(const struct base_bytes *args, size_t arg_count,
                           struct base_builder *out);
@@ -45,6 +52,7 @@ struct router_slowlog_command {
     struct base_bytes words;   /* From router_slowlog_words. Empty: the command is not recorded. */
     struct base_bytes address; /* The address of the client, and its CLIENT SETNAME. */
     struct base_bytes name;
+    const struct wire_waits *waits; /* NULL: it has not waited. */
 };
 /* Records the command if it was slow enough. Replaces the oldest entry if there is no room. */
 void router_slowlog_add(struct router_slowlog *slowlog,
@@ -54,5 +62,11 @@ void router_slowlog_clear(struct router_slowlog *slowlog);
 /* Replies the newest `count` entries, the newest first. */
 void router_slowlog_reply(const struct router_slowlog *slowlog, size_t count,
                           struct base_builder *out);
+/* The same, with three more fields in each entry: its shard, its node, and a map from its causes to their
+ * microseconds, the longest first. */
+void router_slowlog_reply_causes(const struct router_slowlog *slowlog, size_t count,
+                                 unsigned protocol, struct base_builder *out);
+/* Aborts unless the causes of each entry add up to its time. */
+void router_slowlog_check(const struct router_slowlog *slowlog);
 
 #endif /* TORC_ROUTER_COMMAND_SLOWLOG_H */

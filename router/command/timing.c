@@ -5,6 +5,16 @@
  */
 #include "router/command/command_int.h"
 
+#include "router/connection/waits.h"
+
+void router_timing_follow_slowlog(struct router *router)
+{
+    const struct router_slowlog *slowlog = &router->command_state->slowlog;
+    router_courier_explain(router->courier, router_slowlog_on(slowlog)
+                                                ? (uint64_t)slowlog->slower_than_us
+                                                : BASE_NEVER);
+}
+
 struct router_call *router_command_call(struct router *router, struct router_connection *connection,
                                         const struct router_command *command,
                                         const struct router_call_type *type)
@@ -15,9 +25,9 @@ struct router_call *router_command_call(struct router *router, struct router_con
     return call;
 }
 
-static void command_ended(struct router *router, const struct router_connection *connection,
-                          const struct router_command *command, uint64_t took_us,
-                          const struct base_builder *words)
+static void add_to_slowlog(struct router *router, const struct router_connection *connection,
+                           uint64_t took_us, const struct base_builder *words,
+                           const struct wire_waits *waits)
 {
     struct router_slowlog_command ended = {
         .unix_s = router->unix_us / 1000000,
@@ -25,8 +35,8 @@ static void command_ended(struct router *router, const struct router_connection 
         .words = base_builder_bytes(words),
         .address = base_bytes_text(connection->address),
         .name = base_builder_bytes(&connection->name),
+        .waits = waits,
     };
-    router_latency_add(&router->command_state->latency, command, took_us);
     router_slowlog_add(&router->command_state->slowlog, &ended);
 }
 
@@ -39,10 +49,13 @@ static enum router_class class_of(const struct router_command *command)
     return (command->flags & ROUTER_FLAG_READONLY) != 0 ? ROUTER_CLASS_READ : ROUTER_CLASS_OTHER;
 }
 
-void router_call_ended(struct router *router, const struct router_call *call, uint64_t took_us)
+void router_call_ended(struct router *router, struct router_call *call, uint64_t took_us)
 {
     monitor_histogram_add(&router->command_state->call_times[class_of(call->command)], took_us);
-    command_ended(router, call->connection, call->command, took_us, &call->words);
+    router_latency_add(&router->command_state->latency, call->command, took_us);
+    if (router_slowlog_keeps(&router->command_state->slowlog, took_us))
+        add_to_slowlog(router, call->connection, took_us, &call->words,
+                       router_call_waits(router, call));
 }
 
 void router_replied_at_once(struct router *router, struct router_connection *connection,
@@ -51,11 +64,12 @@ void router_replied_at_once(struct router *router, struct router_connection *con
     const struct router_slowlog *slowlog = &router->command_state->slowlog;
     struct router_resp *resp = &connection->resp;
     struct base_builder *words = &router->scratch;
+    router_latency_add(&router->command_state->latency, command, 0);
+    if (!router_slowlog_keeps(slowlog, 0))
+        return;
+    if (command->hide_passwords != NULL)
+        command->hide_passwords(resp->args, resp->arg_count); /* They are not read again. */
     words->size = 0;
-    if (router_slowlog_on(slowlog) && slowlog->slower_than_us == 0) {
-        if (command->hide_passwords != NULL)
-            command->hide_passwords(resp->args, resp->arg_count); /* They are not read again. */
-        router_slowlog_words(resp->args, resp->arg_count, words);
-    }
-    command_ended(router, connection, command, 0, words);
+    router_slowlog_words(resp->args, resp->arg_count, words);
+    add_to_slowlog(router, connection, 0, words, NULL);
 }

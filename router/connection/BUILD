@@ -23,6 +23,7 @@ cc_library(
         "connection.h",
         "counters.h",
         "subscriptions.h",
+        "waits.h",
     ],
     copts = TORC_CORE_COPTS,
     textual_hdrs = ["router_stats.inc"],

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/prefetch.h"
+#include "router/connection/waits.h"
 
 enum {
     SPARE_MAX = 4096,       /* Ended calls that are kept, so that new ones allocate nothing. */
@@ -23,6 +24,7 @@ void router_call_free(struct router *router, struct router_call *call)
     base_builder_fini(&call->pushes);
     base_builder_fini(&call->words);
     base_builder_fini(&call->state);
+    base_free(router->allocator, call->waits, sizeof(*call->waits));
     base_free(router->allocator, call, sizeof(*call));
 }
 
@@ -50,7 +52,8 @@ static struct router_call *call_take(struct router *router)
         base_prefetch(call->next->next, sizeof(*call));
     }
     struct base_builder out = call->out, words = call->words, state = call->state;
-    *call = (struct router_call){.out = out, .words = words, .state = state};
+    struct router_call_waits *waits = call->waits;
+    *call = (struct router_call){.out = out, .words = words, .state = state, .waits = waits};
     return call;
 }
 

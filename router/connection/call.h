@@ -39,6 +39,9 @@ struct router_call_type {
                         bool may_have_run);
     /* Ends the wait of a blocking command: its client has left or was released, or the router stops. */
     void (*release)(struct router *router, const struct router_call *call);
+    /* Hands the waits of a request to all calls that it has served (waits.h). NULL: only to this one. */
+    void (*waited)(struct router *router, struct router_call *call, uint64_t began_us,
+                   const struct wire_waits *waits);
 };
 
 struct router_call {
@@ -70,6 +73,12 @@ struct router_call {
      * waits for this reply, which saves a write. */
     size_t delayed_size;
     uint8_t swapped[2]; /* For SWAPDB. */
+
+    /* waits.h. A spare call keeps the memory of `waits`. With has_waits it has the time up to explained_us. */
+    bool has_waits;
+    uint8_t idle_cause; /* enum wire_cause: what the call waits for until its next request. */
+    struct router_call_waits *waits;
+    uint64_t explained_us;
 };
 
 /* Adds a call behind all others of the connection. */

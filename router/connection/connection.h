@@ -196,7 +196,7 @@ struct router_dispatcher {
      * reads its words again later. */
     bool (*run)(struct router *router, struct router_connection *connection);
     /* Called when a call has ended, with the time that it took. */
-    void (*ended)(struct router *router, const struct router_call *call, uint64_t took_us);
+    void (*ended)(struct router *router, struct router_call *call, uint64_t took_us);
 };
 
 struct router {

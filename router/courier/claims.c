@@ -61,13 +61,16 @@ enum torc_status router_claim_read(const struct router_courier *courier,
                                    const Torc__Wire__Reply *reply,
                                    struct router_claimed *ret_claimed)
 {
-    *ret_claimed = (struct router_claimed){.said = {.group = reply->group,
-                                                    .node = envelope->node,
-                                                    .question = reply->question,
-                                                    .answers = envelope->payload},
-                                           .incarnation = envelope->incarnation,
-                                           .answer_count = reply->answer_count,
-                                           .lacks_time = reply->no_time[0] != '\0'};
+    *ret_claimed =
+        (struct router_claimed){.said = {.group = reply->group,
+                                         .node = envelope->node,
+                                         .question = reply->question,
+                                         .answers = envelope->payload},
+                                .incarnation = envelope->incarnation,
+                                .answer_count = reply->answer_count,
+                                .lacks_time = reply->no_time[0] != '\0',
+                                .waits = base_bytes_of(reply->waits.data, reply->waits.len),
+                                .came_us = courier->now_us};
     if (reply->question == 0 || reply->question > courier->question)
         return TORC_MALFORMED;
     return wire_claim_read(base_bytes_of(reply->claim.data, reply->claim.len),
@@ -90,7 +93,7 @@ enum torc_status router_claims_confirm(struct router_courier *courier,
 
 static size_t size_of(const struct router_claimed *claimed)
 {
-    return sizeof(*claimed) + claimed->said.answers.size;
+    return sizeof(*claimed) + claimed->said.answers.size + claimed->waits.size;
 }
 
 /* A second try would bring the values again, so large answers wait longer. */
@@ -117,6 +120,9 @@ static void keep(struct router_courier *courier, struct router_group *group,
     if (answers.size > 0)
         memcpy(kept + 1, answers.data, answers.size);
     kept->said.answers.data = (const uint8_t *)(kept + 1);
+    if (claimed->waits.size > 0)
+        kept->waits.data =
+            memcpy((uint8_t *)(kept + 1) + answers.size, claimed->waits.data, claimed->waits.size);
     kept->until_us = courier->now_us + wait_us(courier, group, &kept->said);
     courier->claimed_size += size_of(kept);
     struct router_claimed **end = &group->claimed;

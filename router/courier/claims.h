@@ -12,8 +12,9 @@
 struct router_claimed {
     struct router_confirmed said;
     uint32_t incarnation, answer_count;
-    bool lacks_time; /* As the reply said. */
-    uint64_t until_us;
+    bool lacks_time;         /* As the reply said. */
+    struct base_bytes waits; /* Reply.waits. */
+    uint64_t came_us, until_us;
     struct router_claimed *next;
 };
 

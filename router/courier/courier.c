@@ -10,6 +10,7 @@
 #include "router/courier/outbox.h"
 #include "router/courier/voters.h"
 #include "wire/bundle.h"
+#include "router/courier/waits.h"
 
 enum {
     ARENA_SIZE_MAX = 64 << 20, /* For one decoded message. A map of 65,536 vnodes fits. */
@@ -35,6 +36,7 @@ struct router_courier *router_courier_new(const struct base_allocator *allocator
     courier->config = *config;
     courier->addresses.allocator = allocator;
     courier->sink = sink;
+    courier->waits.slow_us = BASE_NEVER;
     access_record_init(&courier->users.record, allocator);
     courier->prng = base_prng_seeded(config->seed);
     router_cluster_choice_init(&courier->choice, &config->cluster);
@@ -85,6 +87,7 @@ void router_courier_free(struct router_courier *courier)
     base_hash_table_fini(&courier->by_key);
     base_builder_fini(&courier->bodies);
     base_builder_fini(&courier->payloads);
+    router_waits_fini(courier);
     wire_arena_free(courier->arena);
     access_record_fini(&courier->users.record);
     cluster_addresses_fini(&courier->addresses);

@@ -40,6 +40,8 @@
 #include "wire/op.h"
 
 struct router_courier; /* Opaque. */
+struct base_long_turns;
+struct wire_waits;
 
 /* The longest timeout of a request. Nodes refuse a request whose last time is further ahead than
  * their request_time_max_ms (60 s by preset). The courier keeps an eighth of that for the
@@ -101,6 +103,9 @@ struct router_courier_sink {
      * router_outcome_withdrawn, unless an earlier copy `may_have_run`. Such a write waits for its deadline, and
      * is sent all the same if a wanted write shares its request or waits behind it. May be NULL. */
     bool (*is_unwanted)(void *context, const void *call, bool may_have_run);
+    /* See router_courier_explain. A request of the call that was made at `began_us` has ended, and `done`
+     * follows. `waits` adds up to the time since then; NULL: the request was fast. */
+    void (*waited)(void *context, void *call, uint64_t began_us, const struct wire_waits *waits);
 };
 
 enum { ROUTER_PUBLIC_KEY_SIZE = 32 };
@@ -266,6 +271,15 @@ const char *router_courier_trouble(const struct router_courier *courier);
 /* A warning for the operator that there is a second cluster with this id. Each warning is returned
  * once. NULL: there is no new one. Valid as long as the courier. */
 const char *router_courier_warning(struct router_courier *courier);
+
+/* ---- Slow requests ---- */
+
+/* From now on sink.waited gets each request that ends `slow_us` or more after its arrival, and all that were
+ * added as a whole or as a walk. BASE_NEVER: it gets none, as at first. */
+void router_courier_explain(struct router_courier *courier, uint64_t slow_us);
+/* Tells that the loop has not waited for events during this time. */
+void router_courier_note_busy(struct router_courier *courier, uint64_t from_us, uint64_t until_us);
+const struct base_long_turns *router_courier_long_turns(const struct router_courier *courier);
 
 /* ---- The cluster ---- */
 

@@ -11,6 +11,7 @@
 
 #include "base/delay.h"
 #include "base/hash_table.h"
+#include "base/long_turns.h"
 #include "base/prng.h"
 #include "cluster/addresses.h"
 #include "base/builder.h"
@@ -20,6 +21,7 @@
 #include "router/courier/seed_answers.h"
 #include "router/courier/users.h"
 #include "wire/body.h"
+#include "wire/waits.h"
 
 enum {
     ROUTER_LAST_TIME_AT = 32, /* Where the last time is in an encoded request. */
@@ -90,6 +92,8 @@ struct router_request {
     struct router_request *previous, *next; /* In the list of its state. */
     /* The next request of its owner on its key. It waits until this one has ended. */
     struct router_request *held;
+    uint64_t slow_at_us;        /* If it is ordered, its command is slow from then on. */
+    struct router_trace *trace; /* waits.h. Mostly NULL. */
 };
 
 /* A large request has a message of its own, and its payload is not copied. */
@@ -124,6 +128,7 @@ struct router_replica {
     uint64_t question;                     /* The last one about this replica. */
     struct wire_confirmation confirmation; /* The answer to the latest question that has one. */
     uint64_t doubt_until_us, doubt_us;     /* See router_voters_doubt. The second is the pause. */
+    bool explains; /* By its last WELCOME, the node explains slow requests. */
 };
 
 enum { ROUTER_SHORTAGE_SIZE = 160, ROUTER_NO_TIME_SIZE = WIRE_NO_TIME_TEXT_SIZE + 64 };
@@ -139,6 +144,7 @@ struct router_group {
     struct router_replica replicas[CLUSTER_REPLICAS_MAX];
     uint32_t replica_count;
     uint32_t leader; /* The index of the replica that claims to lead, or ROUTER_NO_LEADER. */
+    uint64_t led_us; /* When `leader` was last set. */
     uint64_t clock;  /* The highest clock in any message; 0: none. */
     uint64_t stamp;  /* The clock with which the leader would stamp an entry, at stamp_at_us. */
     uint64_t stamp_at_us;
@@ -251,6 +257,21 @@ struct router_users_copy {
     size_t voter_count;   /* Chooses the node otherwise. */
 };
 
+/* Explains slow requests: waits.c. */
+struct router_explainer {
+    uint64_t slow_us;
+    uint32_t explain_ms; /* For HELLOs. */
+    struct base_long_turns long_turns;
+    struct router_trace *spare;
+    /* While a reply is taken: its answers, when it came, its unread runs, and the last run that was read. */
+    const uint8_t *answers;
+    uint64_t came_us;
+    struct base_bytes runs;
+    size_t run_first, run_end;
+    struct wire_waits run;
+    uint64_t run_us, unread_us;
+};
+
 struct router_courier {
     const struct base_allocator *allocator;
     struct router_courier_config config;
@@ -308,6 +329,7 @@ struct router_courier {
     struct router_message *messages;
     size_t message_count, message_capacity;
     struct router_courier_counters counters;
+    struct router_explainer waits;
 };
 
 /* courier.c: begins to use the first map, if it is time. */
@@ -413,6 +435,8 @@ void router_split_read_begin(struct router_courier *courier,
 /* Takes the outcome of a part. NULL: its keys are no longer in one group. */
 void router_split_read_done(struct router_courier *courier, struct router_split_read *read,
                             uint32_t part, const struct router_outcome *outcome);
+/* The call that gets the outcome of the whole read. */
+void *router_split_read_call(const struct router_split_read *read);
 void router_split_read_free(struct router_courier *courier, struct router_split_read *read);
 
 /* group.c */

@@ -9,6 +9,7 @@
 #include "router/courier/claims.h"
 #include "router/courier/outbox.h"
 #include "router/courier/voters.h"
+#include "router/courier/waits.h"
 
 enum {
     PROBE_ROUNDS_PER_STEP = 8, /* After so many rounds the pause between them grows by probe_ms. */
@@ -96,6 +97,7 @@ static void leader_set(struct router_courier *courier, struct router_group *grou
     if (leader != ROUTER_NO_LEADER)
         courier->counters.leader_changes++;
     group->leader = leader;
+    group->led_us = courier->now_us;
     group->probe_rounds = 0;
     group->probe_at_us = group->probed_us == 0 ? 0 : group->probed_us + HINT_PAUSE_US;
     group->pause_until_us = 0;
@@ -230,6 +232,7 @@ void router_group_welcome(struct router_courier *courier, struct router_group *g
     if (welcome->credit > replica->credit)
         replica->credit = welcome->credit;
     echo_take(courier, group, index, welcome);
+    router_waits_welcome(courier, group, replica, welcome->waits);
     group->is_refused |= welcome->status == TORC_FULL;
     if (welcome->status == TORC_DENIED)
         deny_waiting(courier, group);
@@ -473,6 +476,7 @@ static void request_answered(struct router_courier *courier, struct router_group
         .no_time = group->lacks_time ? group->no_time : NULL,
     };
     courier->counters.answered++;
+    router_waits_answered(courier, request, answer);
     group->busy_rounds = 0;
     size_t fitting = router_request_fitting(request, answer);
     if (fitting > 0 && fitting < request->recipient_count)
@@ -524,6 +528,7 @@ static void answer_take(struct router_courier *courier, struct router_group *gro
     if (request->state != ROUTER_REQUEST_SENT || request->sent_node != envelope->node ||
         request->sent_incarnation != envelope->incarnation)
         return; /* This answers an earlier copy. The newer one gets its own answer. */
+    router_trace_failure(courier, request, router_waits_cause_of_refusal(answer));
     switch (answer->status) {
     case WIRE_NOT_LEADER:
         courier->counters.not_leader++;
@@ -603,6 +608,7 @@ static void claimed_use(struct router_courier *courier, struct router_group *gro
                                 &claimed->said);
     courier->counters.reads_confirmed += claimed->answer_count;
     group->lacks_time |= claimed->lacks_time; /* The clocks in these answers are as old as they. */
+    router_waits_reply(courier, claimed->waits, envelope.payload.data, claimed->came_us);
     answers_take(courier, group, &envelope, claimed->answer_count);
     group->lacks_time = lacks_time;
 }
@@ -620,6 +626,7 @@ static void claimed_refuse(struct router_courier *courier, const struct router_g
             continue;
         courier->counters.reads_unconfirmed++;
         request->needs_round = true;
+        router_trace_failure(courier, request, WIRE_CAUSE_FOLLOWERS);
         copy_refused(courier, request, "the other replicas did not confirm the leader's answer");
     }
 }
@@ -673,6 +680,8 @@ void router_group_reply(struct router_courier *courier, struct router_group *gro
     owners_take(courier, group, envelope->node, reply);
     if (envelope->payload.size > ROUTER_LARGE_MIN)
         group->rounds_until_us = courier->now_us + LARGE_ROUNDS_US;
+    router_waits_reply(courier, base_bytes_of(reply->waits.data, reply->waits.len),
+                       envelope->payload.data, courier->now_us);
     struct router_claimed claimed;
     if (reply->claim.len == 0)
         answers_take(courier, group, envelope, reply->answer_count);
@@ -705,6 +714,7 @@ static void hello_send(struct router_courier *courier, struct router_group *grou
     hello.map_version = courier->map->version;
     hello.sequence = replica->sequence;
     hello.sent_us = courier->now_us;
+    hello.explain_ms = courier->waits.explain_ms;
     hello.key = router_courier_public_key(&courier->config);
     hello.knows_access = router_courier_knows_access(courier);
     replica->hello_wanted = false;
@@ -758,6 +768,7 @@ static void request_send(struct router_courier *courier, struct router_group *gr
                          struct router_request *request)
 {
     struct router_replica *leader = &group->replicas[group->leader];
+    router_waits_sending(courier, request, leader);
     if (!request->stamped || TORC_MUTANT(RESTAMPED)) {
         request->clock_lead_ms = clock_lead_ms(courier, group);
         if (!request->stale)

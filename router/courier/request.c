@@ -7,6 +7,7 @@
 #include "base/hlc.h"
 #include "base/mutant.h"
 #include "base/prefetch.h"
+#include "router/courier/waits.h"
 
 enum {
     /* Ended requests that are kept, so that new ones allocate nothing. */
@@ -199,6 +200,7 @@ static struct router_request *request_new(struct router_courier *courier, uint64
     expect_next_request(courier);
     request->cost = cost_begin(courier);
     request->created_us = courier->now_us;
+    request->slow_at_us = router_waits_slow_at_us(courier);
     request->deadline_us = deadline_us;
     request->serial = ++courier->serial_last;
     insert_by_number(courier, request);
@@ -212,6 +214,7 @@ static struct router_request *request_new(struct router_courier *courier, uint64
 
 void router_request_destroy(struct router_courier *courier, struct router_request *request)
 {
+    router_waits_forget(courier, request);
     base_builder_fini(&request->bytes);
     base_array_free(courier->allocator, request->recipients, &request->recipient_capacity,
                     sizeof(*request->recipients));
@@ -225,6 +228,7 @@ static void request_recycle(struct router_courier *courier, struct router_reques
         router_request_destroy(courier, request);
         return;
     }
+    router_waits_forget(courier, request);
     request->bytes.size = 0;
     request->next = courier->spare;
     courier->spare = request;
@@ -666,6 +670,7 @@ static void recipients_tell(struct router_courier *courier, struct router_reques
     size_t cursor = 0;
     if (request->is_question)
         return;
+    router_waits_ended(courier, request, count);
     if (request->is_part) {
         router_split_read_done(courier, request->recipients[0].call, request->recipients[0].part,
                                outcome);

@@ -69,6 +69,11 @@ void router_split_read_free(struct router_courier *courier, struct router_split_
     base_free(courier->allocator, read, sizeof(*read));
 }
 
+void *router_split_read_call(const struct router_split_read *read)
+{
+    return read->request.call;
+}
+
 /* ---- Rounds ---- */
 
 static bool op_next(const struct base_builder *ops, size_t *cursor, struct wire_op *ret_op)

@@ -13,6 +13,7 @@
 #include "router/command/users/users.h"
 #include "router/connection/call.h"
 #include "router/connection/connection.h"
+#include "router/connection/waits.h"
 #include "router/dispatch/dispatch.h"
 #include "router/dispatch/dispatch_int.h"
 #include "router/transaction/check.h"
@@ -47,9 +48,11 @@ struct router *router_new(const struct base_allocator *allocator,
                                        .report = router_report_take,
                                        .wrote = router_cache_wrote,
                                        .expect = router_call_expect,
-                                       .is_unwanted = router_call_is_unwanted};
+                                       .is_unwanted = router_call_is_unwanted,
+                                       .waited = router_call_waited};
     router->courier = router_courier_new(allocator, &config->courier, sink);
     router_courier_turn(router->courier, now_us);
+    router_timing_follow_slowlog(router);
     router->relay = router_relay_new(router->courier);
     router->subscriptions = router_subscriptions_empty(allocator, config->courier.seed);
     router->tracked = router->subscriptions;
@@ -145,6 +148,11 @@ void router_ready(struct router *router, struct router_ready *ret_ready)
         ret_ready->wake_at_us = router->pause_until_us;
 }
 
+void router_was_busy(struct router *router, uint64_t from_us, uint64_t until_us)
+{
+    router_courier_note_busy(router->courier, from_us, until_us);
+}
+
 void router_drain(struct router *router)
 {
     router_tracking_forget(router); /* No invalidation goes out from now on. */
@@ -192,4 +200,5 @@ void router_check(const struct router *router)
     router_cache_check(router);
     router_feed_check(router);
     router_tracking_check(router);
+    router_slowlog_check(&router->command_state->slowlog);
 }

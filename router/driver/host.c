@@ -235,6 +235,7 @@ static void take_turn(struct host *host)
     log_map(host);
     uint64_t now = now_us();
     monitor_histogram_add(&host->turn_times, now - host->turn_began_us);
+    router_was_busy(host->router, host->turn_began_us, now);
     uint64_t wait_us = ready.wake_at_us > now ? ready.wake_at_us - now : 0;
     uv_update_time(&host->loop);
     uv_timer_start(&host->wake, on_wake, (wait_us + 999) / 1000, 0);

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/mutant.h"
+#include "router/connection/waits.h"
 #include "router/transaction/code/catalog.h"
 #include "router/transaction/code/eval.h"
 #include "router/transaction/phase.h"
@@ -37,6 +38,17 @@ void router_attempt_done(struct router *router, struct router_call *call, uint32
 {
     (void)router;
     router_phase_take(((struct router_transaction *)call->work)->batch, part, outcome);
+}
+
+void router_attempt_waited(struct router *router, struct router_call *call, uint64_t began_us,
+                           const struct wire_waits *waits)
+{
+    const struct router_batch *batch = ((struct router_transaction *)call->work)->batch;
+    for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
+        if (at->conflicts > 0 && at->call->idle_cause == WIRE_CAUSE_ROUTER_QUEUE)
+            at->call->idle_cause = WIRE_CAUSE_RETRIES;
+        router_call_add_waits(router, at->call, began_us, waits);
+    }
 }
 
 /* ---- The end ---- */

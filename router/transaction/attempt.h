@@ -13,6 +13,9 @@ void router_attempt_advance(struct router_batch *batch);
 /* Takes the outcome of a batch's request. The courier calls it, through the type of the call. */
 void router_attempt_done(struct router *router, struct router_call *call, uint32_t part,
                          const struct router_outcome *outcome);
+/* Takes the waits of a batch's request, for all its transactions. */
+void router_attempt_waited(struct router *router, struct router_call *call, uint64_t began_us,
+                           const struct wire_waits *waits);
 /* Frees the batch. Its transactions wait again. */
 void router_attempt_free(struct router_batch *batch);
 

@@ -90,7 +90,8 @@ void router_transaction_begin(struct router *router, struct router_connection *c
                                                  .work_free = transaction_free,
                                                  .work_size = transaction_size,
                                                  .is_unwanted = router_withdrawal_is_due,
-                                                 .release = router_waiter_release};
+                                                 .release = router_waiter_release,
+                                                 .waited = router_attempt_waited};
     router_transaction_new(router, connection, command, is_exec, &type);
 }
 

@@ -62,6 +62,8 @@ struct host {
     uv_poll_t disk_poll, readers_poll;
     uv_timer_t wake, facts, drain;
     uv_prepare_t prepare;
+    uv_check_t check;
+    uint64_t woke_ms; /* When the loop last stopped waiting, by libuv's clock. */
     uv_signal_t terminate, interrupt;
     /* The connections are those of these versions of the map and of the announced addresses. */
     uint64_t map_version, addresses_version;
@@ -303,6 +305,21 @@ static void measure_disk(struct host *host)
     host->turn_wanted |= full; /* The node may want to hand leadership over. */
 }
 
+/* libuv has read its clock when the wait ended, and not since. */
+static void on_check(uv_check_t *check)
+{
+    struct host *host = check->data;
+    host->woke_ms = uv_now(&host->loop);
+}
+
+/* Needs libuv's clock to be up to date. */
+static void tell_busy(struct host *host)
+{
+    uint64_t busy_ms = uv_now(&host->loop) - host->woke_ms;
+    if (busy_ms > 0)
+        shard_node_was_busy(host->node, busy_ms, now_ms());
+}
+
 static void take_turn(struct host *host)
 {
     struct shard_node_ready ready;
@@ -310,7 +327,10 @@ static void take_turn(struct host *host)
     if (host->unmeasured_bytes >= HOST_LOOK_SIZE)
         measure_disk(host);
     watch_clocks(host, (uint32_t)host->config->node, wall, now);
-    shard_node_turn(host->node, now, wall, &ready);
+    shard_node_work(host->node, now, wall);
+    uv_update_time(&host->loop);
+    tell_busy(host);
+    shard_node_finish_turn(host->node, &ready);
     if (ready.note.size > 0 && !shard_recovery_file_write(host->config, ready.note)) {
         stop(host, HOST_EXIT_REFUSED);
         return;
@@ -357,6 +377,7 @@ static void on_prepare(uv_prepare_t *prepare)
         monitor_histogram_add(&host->turn_times, (uv_hrtime() - began_ns) / 1000);
     }
     store_readers_start(store_rocks_readers(host->storage.rocks));
+    tell_busy(host);
 }
 
 /* ---- Events ---- */
@@ -465,6 +486,7 @@ static void on_facts(uv_timer_t *timer)
     shard_events_look(host->events, now_ms());
     flush_last_deletes(host);
     (void)shard_node_why_not_ready(host->node); /* The node remembers once that it has caught up. */
+    uv_update_time(&host->loop);                /* For tell_busy. */
 }
 
 static void on_drain_timeout(uv_timer_t *timer)
@@ -659,16 +681,20 @@ static void open_handles(struct host *host)
     uv_timer_init(loop, &host->facts);
     uv_timer_init(loop, &host->drain);
     uv_prepare_init(loop, &host->prepare);
+    uv_check_init(loop, &host->check);
     uv_signal_init(loop, &host->terminate);
     uv_signal_init(loop, &host->interrupt);
     host->disk_poll.data = host->readers_poll.data = host->wake.data = host->facts.data = host;
-    host->drain.data = host->prepare.data = host;
+    host->drain.data = host->prepare.data = host->check.data = host;
     host->terminate.data = host->interrupt.data = host;
     uv_poll_start(&host->disk_poll, UV_READABLE, on_disk);
     uv_poll_start(&host->readers_poll, UV_READABLE, on_readers);
     /* libuv runs the prepare handle that was started last first. So net's own one runs after the
      * turn, and sends what the turn has queued. */
     uv_prepare_start(&host->prepare, on_prepare);
+    uv_check_start(&host->check, on_check);
+    uv_update_time(loop);
+    host->woke_ms = uv_now(loop);
     uv_timer_start(&host->wake, on_wake, 0, 0);
     uv_timer_start(&host->facts, on_facts, 0, BASE_LOOK_INTERVAL_MS);
     uv_signal_start(&host->terminate, on_signal, SIGTERM);

@@ -15,6 +15,7 @@ cc_library(
         "codec.h",
         "group.h",
         "turn.h",
+        "waits.h",
     ],
     copts = TORC_CORE_COPTS,
     visibility = [

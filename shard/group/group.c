@@ -38,14 +38,16 @@ struct shard_group {
     enum stage stage; /* STAGE_CONSENSUS between turns. */
     /* The caller has reads in the memory of consensus. A step would invalidate them. */
     bool reads_lent;
-    bool entry_lent; /* The caller is applying the first entry of the queue. */
-    bool lacks_rows; /* That entry cannot be applied in this turn. */
-    uint64_t marked; /* Last decided mark that was given to the log. */
+    bool entry_lent;  /* The caller is applying the first entry of the queue. */
+    bool lacks_rows;  /* That entry cannot be applied in this turn. */
+    bool lacked_rows; /* The last turn ended with lacks_rows. */
+    uint64_t marked;  /* Last decided mark that was given to the log. */
     uint64_t logged_seq,
         stored_seq; /* The last persist_seq given to the log, and the last durable one. */
     uint64_t pause_slot, resume_at_ms; /* See shard_group_pause_after. BASE_NEVER: no pause. */
     uint64_t wake_at;
     enum torc_status trouble; /* Why the group has stopped. TORC_OK: it has not. */
+    struct shard_history history;
 };
 
 enum consensus_protocol shard_group_protocol(uint32_t consensus)
@@ -410,6 +412,7 @@ enum shard_group_event shard_group_turn(struct shard_group *group, struct shard_
         }
     }
     group->stage = STAGE_CONSENSUS;
+    group->lacked_rows = group->lacks_rows;
     group->lacks_rows = false;
     uint64_t retry_at = turn->now_ms + GROUP_STALL_RETRY_MS;
     if (shard_group_is_stalled(group) && group->wake_at > retry_at)
@@ -518,6 +521,34 @@ bool shard_group_is_idle(const struct shard_group *group)
 {
     return group->stored_seq == group->logged_seq && group->queue_count == 0 &&
            group->batch_slot == 0;
+}
+
+static enum shard_holdup holdup_of(const struct shard_group *group,
+                                   const struct consensus_info *info)
+{
+    bool syncs = group->stored_seq != group->logged_seq;
+    if (shard_group_is_stalled(group))
+        return SHARD_HOLDUP_STALL;
+    if (!info->serving || info->transferring)
+        return SHARD_HOLDUP_LEADERSHIP;
+    if (group->queue_count > 0)
+        return group->lacked_rows ? SHARD_HOLDUP_ROWS : SHARD_HOLDUP_TURN;
+    if (info->decided > info->applied)
+        return SHARD_HOLDUP_SYNC; /* Consensus hands out an entry once its own record is durable. */
+    if (info->inflight > 0)
+        return syncs ? SHARD_HOLDUP_SYNC_UNDECIDED : SHARD_HOLDUP_FOLLOWERS;
+    return SHARD_HOLDUP_NONE;
+}
+
+void shard_group_note_holdup(struct shard_group *group, const struct consensus_info *info,
+                             uint64_t now_ms)
+{
+    shard_history_note(&group->history, holdup_of(group, info), now_ms);
+}
+
+const struct shard_history *shard_group_history(const struct shard_group *group)
+{
+    return &group->history;
 }
 
 void shard_group_check(const struct shard_group *group)

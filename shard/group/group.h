@@ -140,6 +140,10 @@ enum torc_status shard_group_stall(const struct shard_group *group);
 /* Whether the group has finished the work of its last turn: all its records are durable, and all its decided
  * entries are applied and written. */
 bool shard_group_is_idle(const struct shard_group *group);
+/* Notes in the history what holds the group up. Call it after the group's turns, with its present `info`. */
+void shard_group_note_holdup(struct shard_group *group, const struct consensus_info *info,
+                             uint64_t now_ms);
+const struct shard_history *shard_group_history(const struct shard_group *group);
 /* Aborts if an invariant is broken. Linear cost. */
 void shard_group_check(const struct shard_group *group);
 

@@ -104,6 +104,7 @@ void shard_replies_add_claimed(struct shard_replies *replies,
     struct shard_reply *reply = reply_of(replies, allocator, route, group, claim, answer.size);
     memcpy(reply_grow(replies, allocator, reply, answer.size), answer.data, answer.size);
     reply->answer_count++;
+    shard_runs_add(&reply->runs, allocator, &replies->wait, reply->answers_size);
     reply->has_moved |= wire_answer_status_of(answer) == WIRE_MOVED;
     if (reply->claim.question < claim->question)
         reply->claim.question = claim->question;
@@ -146,11 +147,12 @@ void shard_replies_clear(struct shard_replies *replies, const struct base_alloca
         struct shard_reply *reply = &replies->list[i];
         reply->answer_count = 0;
         reply->has_moved = reply->is_sent = false;
-        reply->answers_size = 0;
+        reply->answers_size = reply->runs.count = 0;
         if (reply->answers_capacity <= SHARD_REPLY_KEPT_MAX)
             continue;
         base_array_free(allocator, reply->answers, &reply->answers_capacity, 1);
         reply->answers = NULL;
+        shard_runs_free(&reply->runs, allocator);
     }
     replies->count = 0;
     replies->bytes = 0;
@@ -158,8 +160,10 @@ void shard_replies_clear(struct shard_replies *replies, const struct base_alloca
 
 void shard_replies_free(struct shard_replies *replies, const struct base_allocator *allocator)
 {
-    for (size_t i = 0; i < replies->used_capacity; i++)
+    for (size_t i = 0; i < replies->used_capacity; i++) {
         base_array_free(allocator, replies->list[i].answers, &replies->list[i].answers_capacity, 1);
+        shard_runs_free(&replies->list[i].runs, allocator);
+    }
     base_array_free(allocator, replies->list, &replies->capacity, sizeof(*replies->list));
     *replies = (struct shard_replies){0};
 }

@@ -16,6 +16,7 @@
 #include "move/pace.h"
 #include "paxos/consensus.h"
 #include "shard/group/codec.h"
+#include "shard/group/waits.h"
 #include "store/log/record.h"
 #include "wire/confirm.h"
 #include "wire/op.h"
@@ -79,6 +80,7 @@ struct shard_reply { /* Answers of one group to one requester: a message, or a p
     uint8_t *answers;
     size_t answers_size, answers_capacity;
     struct shard_claim claim; /* It holds for all the answers. */
+    struct shard_runs runs;   /* How the requests of these answers have waited. */
 };
 
 struct shard_replies {
@@ -86,6 +88,8 @@ struct shard_replies {
     size_t count, capacity;
     size_t used_capacity; /* Items of the list that were used before and have memory to reuse. */
     size_t bytes;         /* Size of all answers. */
+    struct shard_wait
+        wait; /* The wait of the answers that are added now. All zero between two callers. */
 };
 
 /* Appends an encoded answer to the requester's message. */

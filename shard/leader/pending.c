@@ -12,6 +12,7 @@ struct pending_slot {
     struct wire_client_id client;
     uint64_t number;
     uint64_t route;
+    struct shard_wait wait;
     uint32_t before, after; /* Neighbours in the list. PENDING_NONE: there is none. */
 };
 
@@ -102,8 +103,8 @@ static void grow(struct shard_pending *pending)
     base_hash_table_reserve(&pending->index, pending->slot_count);
 }
 
-void shard_pending_add(struct shard_pending *pending, struct wire_client_id client, uint64_t number,
-                       uint64_t route)
+struct shard_wait *shard_pending_add(struct shard_pending *pending, struct wire_client_id client,
+                                     uint64_t number, uint64_t route)
 {
     TORC_ASSERT(!shard_pending_is_full(pending));
     if (pending->free == PENDING_NONE)
@@ -125,6 +126,26 @@ void shard_pending_add(struct shard_pending *pending, struct wire_client_id clie
     pending->last = taken;
     base_hash_table_add(&pending->index, hash, base_hash_number(taken));
     pending->used++;
+    return &slot->wait;
+}
+
+struct shard_wait *shard_pending_wait(struct shard_pending *pending, struct wire_client_id client,
+                                      uint64_t number)
+{
+    uint32_t at = find(pending, id_hash(client, number), client, number);
+    return at == PENDING_NONE ? NULL : &pending->slots[at].wait;
+}
+
+bool shard_pending_next(const struct shard_pending *pending, uint32_t *cursor,
+                        struct shard_pending_item *ret_item)
+{
+    uint32_t at = *cursor == 0 ? pending->first : pending->slots[*cursor - 1].after;
+    if (at == PENDING_NONE)
+        return false;
+    const struct pending_slot *slot = &pending->slots[at];
+    *ret_item = (struct shard_pending_item){slot->number, slot->route, slot->wait};
+    *cursor = at + 1;
+    return true;
 }
 
 bool shard_pending_has(const struct shard_pending *pending, struct wire_client_id client,
@@ -160,17 +181,25 @@ static void slot_remove(struct shard_pending *pending, uint32_t taken)
     pending->used--;
 }
 
-bool shard_pending_take(struct shard_pending *pending, struct wire_client_id client,
-                        uint64_t number, uint64_t *ret_route)
+bool shard_pending_take_with_wait(struct shard_pending *pending, struct wire_client_id client,
+                                  uint64_t number, uint64_t *ret_route, struct shard_wait *ret_wait)
 {
     uint64_t hash = id_hash(client, number);
     uint32_t taken = find(pending, hash, client, number);
     if (taken == PENDING_NONE)
         return false;
     *ret_route = pending->slots[taken].route;
+    *ret_wait = pending->slots[taken].wait;
     base_hash_table_remove(&pending->index, hash, base_hash_number(taken));
     slot_remove(pending, taken);
     return true;
+}
+
+bool shard_pending_take(struct shard_pending *pending, struct wire_client_id client,
+                        uint64_t number, uint64_t *ret_route)
+{
+    struct shard_wait wait;
+    return shard_pending_take_with_wait(pending, client, number, ret_route, &wait);
 }
 
 bool shard_pending_take_oldest(struct shard_pending *pending, uint64_t *ret_number,

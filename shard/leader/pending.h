@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "base/alloc.h"
+#include "shard/group/waits.h"
 #include "wire/op.h"
 
 struct shard_pending; /* Opaque. */
@@ -24,20 +25,36 @@ void shard_pending_trim(struct shard_pending *pending, size_t keep_max);
 size_t shard_pending_count(const struct shard_pending *pending);
 bool shard_pending_is_full(const struct shard_pending *pending);
 
-/* Adds a request. It must not be in the table, and the table must not be full. */
-void shard_pending_add(struct shard_pending *pending, struct wire_client_id client, uint64_t number,
-                       uint64_t route);
+/* Adds a request. It must not be in the table, and the table must not be full. Returns its wait,
+ * which is all zero, and valid until the table changes. */
+struct shard_wait *shard_pending_add(struct shard_pending *pending, struct wire_client_id client,
+                                     uint64_t number, uint64_t route);
 /* For retries: if the request is in the table, sends its answer to `route` instead of the earlier
  * one. False: it is not in the table. */
 bool shard_pending_redirect(struct shard_pending *pending, struct wire_client_id client,
                             uint64_t number, uint64_t route);
 bool shard_pending_has(const struct shard_pending *pending, struct wire_client_id client,
                        uint64_t number);
+/* The wait of a request, valid until the table changes. NULL: it is not in the table. */
+struct shard_wait *shard_pending_wait(struct shard_pending *pending, struct wire_client_id client,
+                                      uint64_t number);
 /* Removes a request. False: it is not in the table. */
 bool shard_pending_take(struct shard_pending *pending, struct wire_client_id client,
                         uint64_t number, uint64_t *ret_route);
+/* The same, and also gives its wait. */
+bool shard_pending_take_with_wait(struct shard_pending *pending, struct wire_client_id client,
+                                  uint64_t number, uint64_t *ret_route,
+                                  struct shard_wait *ret_wait);
 /* Removes the oldest request. False: the table is empty. */
 bool shard_pending_take_oldest(struct shard_pending *pending, uint64_t *ret_number,
                                uint64_t *ret_route);
+
+struct shard_pending_item {
+    uint64_t number, route;
+    struct shard_wait wait;
+};
+/* Lists the requests, the oldest first. *cursor is 0 at first. False: there are no more. */
+bool shard_pending_next(const struct shard_pending *pending, uint32_t *cursor,
+                        struct shard_pending_item *ret_item);
 
 #endif /* TORC_SHARD_LEADER_PENDING_H */

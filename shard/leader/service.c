@@ -270,6 +270,7 @@ void service_start_write(struct shard_service *service, const struct wire_reques
         (shard_pending_is_full(service->pending) || !fits_level(service, request)))
         status = TORC_BUSY;
     uint64_t detail = 0;
+    size_t blocked_size = shard_waiting_bytes(&service->blocked).size;
     if (status == TORC_OK && spans) {
         status = begin_transaction(service, request, service->leadership.stamp, turn->now_ms);
     } else if (status == TORC_OK) {
@@ -281,7 +282,11 @@ void service_start_write(struct shard_service *service, const struct wire_reques
                               request->number, large ? TORC_TOO_LARGE : detail);
         return;
     }
-    shard_pending_add(service->pending, request->client, request->number, route);
+    unsigned stage = spans ? SHARD_WAITS_AS_TRANSACTION : SHARD_WAITS_AS_WRITE;
+    if (shard_waiting_bytes(&service->blocked).size > blocked_size)
+        stage = service_block_cause(service, request);
+    *shard_pending_add(service->pending, request->client, request->number, route) =
+        shard_wait_begin(stage, turn->now_ms);
 }
 
 /* Takes one request that writes. Queues it, starts a transaction for it, or answers it. */
@@ -317,7 +322,8 @@ static void admit_write(struct shard_service *service, const struct wire_request
     if (status == TORC_OK && !shard_pending_is_full(service->pending) &&
         service_must_slow(service, request)) {
         if (service_slow(service, request, turn->now_ms))
-            shard_pending_add(service->pending, request->client, request->number, route);
+            *shard_pending_add(service->pending, request->client, request->number, route) =
+                shard_wait_begin(WIRE_CAUSE_BACKLOG, turn->now_ms);
         else
             service_answer_status(service, turn, route, WIRE_BUSY, request->number, 0);
         return;
@@ -496,10 +502,12 @@ void service_answer_pending(struct shard_service *service, struct wire_client_id
                             uint64_t number, struct base_bytes answer, struct shard_turn *turn)
 {
     uint64_t route;
-    if (!shard_pending_take(service->pending, client, number, &route))
+    if (!shard_pending_take_with_wait(service->pending, client, number, &route,
+                                      &turn->replies.wait))
         return;
     shard_replies_add(&turn->replies, turn->allocator, route, shard_group_id(service->group),
                       answer);
+    turn->replies.wait = (struct shard_wait){0};
 }
 
 /* A request found a locked key when it was applied, and did nothing. Queues it until the lock is

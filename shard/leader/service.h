@@ -160,6 +160,10 @@ uint64_t shard_service_peek_stamp(const struct shard_service *service,
 uint64_t shard_service_clock_ahead_ms(const struct shard_service *service,
                                       const struct shard_clocks *clocks, uint64_t now_ms);
 
+/* Says what the unanswered requests of a requester wait for. */
+void shard_service_present_waits(const struct shard_service *service, uint64_t route,
+                                 struct wire_present *ret_present);
+
 /* The background work of some replicas, and their stored rows by kind. For the metrics. */
 struct shard_backlog {
     uint64_t expiry_ms, garbage_ms; /* For how long the oldest has been due, on any leader. */

@@ -37,6 +37,24 @@ uint64_t service_slowed_wake_at(const struct shard_service *service)
     return shard_remover_slows_writers(&service->upkeep.remover) ? service->slowed_until_ms : 0;
 }
 
+/* The write is pending anew, and keeps the time that it has waited here. */
+static void start_slowed(struct shard_service *service, const struct wire_request *request,
+                         struct shard_turn *turn)
+{
+    uint64_t route;
+    struct shard_wait slowed;
+    if (!shard_pending_take_with_wait(service->pending, request->client, request->number, &route,
+                                      &slowed))
+        return;
+    service_start_write(service, request, true /* has_room */, route, turn);
+    struct shard_wait *wait =
+        shard_pending_wait(service->pending, request->client, request->number);
+    if (wait == NULL)
+        return;
+    shard_wait_enter(&slowed, wait->present, turn->now_ms);
+    *wait = slowed;
+}
+
 void service_slowed_turn(struct shard_service *service, struct shard_turn *turn)
 {
     shard_remover_update(&service->upkeep.remover);
@@ -44,9 +62,7 @@ void service_slowed_turn(struct shard_service *service, struct shard_turn *turn)
         return;
     for (struct base_bytes rest; (rest = shard_waiting_bytes(&service->slowed)).size > 0;) {
         struct wire_request request = service_read_queued(rest);
-        uint64_t route;
-        if (shard_pending_take(service->pending, request.client, request.number, &route))
-            service_start_write(service, &request, true /* has_room */, route, turn);
+        start_slowed(service, &request, turn);
         shard_waiting_drop(&service->slowed, request.encoded.size);
     }
 }

@@ -42,6 +42,7 @@ struct service_reads {
     struct store_hold hold;
     uint64_t look_at_ms; /* While it is parked: when its deadlines are checked next. */
     uint64_t came_ms;
+    struct shard_wait wait;
     uint64_t
         confirmed_clock; /* The group's clock after the first consensus read. 0: none has ended. */
 };
@@ -224,6 +225,9 @@ bool service_queue_again(struct shard_service *service, const struct wire_reques
 /* Queues a write until it need not wait any more. */
 bool service_block(struct shard_service *service, const struct wire_request *request,
                    uint64_t now_ms, uint64_t *ret_detail);
+/* Tells whether a request that is held back waits for a lock or for a vnode. */
+enum wire_cause service_block_cause(const struct shard_service *service,
+                                    const struct wire_request *request);
 /* Calls shard_gap_refuses. True: the request gets WIRE_CHECK_FAILED with SERVICE_PART_AGAIN. */
 bool service_stage_gives_way(struct shard_service *service, const struct wire_request *request,
                              uint64_t now_ms);

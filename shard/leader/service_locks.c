@@ -142,6 +142,22 @@ static bool must_wait(struct shard_service *service, const struct wire_request *
            shard_reservations_hold_back(service->reservations, request);
 }
 
+enum wire_cause service_block_cause(const struct shard_service *service,
+                                    const struct wire_request *request)
+{
+    return shard_moves_await(service->moves, request) ? WIRE_CAUSE_MOVE : WIRE_CAUSE_LOCK;
+}
+
+/* A write that has just come is not pending yet. */
+static void enter_stage(struct shard_service *service, const struct wire_request *request,
+                        unsigned stage, uint64_t now_ms)
+{
+    struct shard_wait *wait =
+        shard_pending_wait(service->pending, request->client, request->number);
+    if (wait != NULL)
+        shard_wait_enter(wait, stage, now_ms);
+}
+
 static bool queue(struct shard_service *service, const struct wire_request *request,
                   uint64_t now_ms)
 {
@@ -156,6 +172,7 @@ bool service_block(struct shard_service *service, const struct wire_request *req
 {
     if (service->blocked.end == 0)
         service->blocked_since_ms = now_ms;
+    enter_stage(service, request, service_block_cause(service, request), now_ms);
     bool fits = shard_waiting_has_room(&service->blocked, request->encoded.size);
     return count_waiter(service, &service->waiters.writes, request, fits, now_ms, ret_detail) &&
            shard_waiting_add(&service->blocked, request->encoded);
@@ -228,8 +245,10 @@ void service_unblock(struct shard_service *service, struct shard_turn *turn)
             bool added = shard_waiting_add(&kept, request.encoded);
             TORC_ASSERT(added);
             service->unlocked |= !waits; /* The queue was full, so the next turn tries again. */
-        } else if (kept.end == 0) {
-            service->blocked_since_ms = turn->now_ms;
+        } else {
+            enter_stage(service, &request, SHARD_WAITS_AS_WRITE, turn->now_ms);
+            if (kept.end == 0)
+                service->blocked_since_ms = turn->now_ms;
         }
         rest = base_bytes_of(rest.data + request.encoded.size, rest.size - request.encoded.size);
     }

@@ -153,6 +153,7 @@ static uint32_t fill_slot(struct shard_service *service, const struct service_li
     service->reads[slot].first = 0;
     service->reads[slot].end = size;
     service->reads[slot].came_ms = turn->now_ms;
+    service->reads[slot].wait = shard_wait_begin(SHARD_WAITS_AS_READ, turn->now_ms);
     service->reads[slot].route = route;
     service->reads[slot].is_stale = false;
     service->reads[slot].hold.is_optional = true;
@@ -272,7 +273,7 @@ static size_t expect_reads(struct shard_service *service, const struct service_r
  * whose rows are missing and those that the turn has no time for, and goes on with the others. Stops if
  * the turn's answers are full, or if a key has expired but the group's clock is behind:
  * then the rest needs a new consensus read. */
-static void evaluate_reads(struct shard_service *service, uint32_t slot, struct shard_turn *turn)
+static void answer_reads(struct shard_service *service, uint32_t slot, struct shard_turn *turn)
 {
     struct service_reads *reads = &service->reads[slot];
     uint8_t *bytes = reads->requests->data;
@@ -376,8 +377,8 @@ bool service_reads_stale(struct shard_service *service, const struct wire_reques
 
 /* Runs the STALE reads of a slot. A read that this replica can no longer answer is treated as on its
  * arrival: a follower names the leader. The leader has the requester send it again. */
-static void evaluate_stale_reads(struct shard_service *service, uint32_t slot,
-                                 struct shard_turn *turn)
+static void answer_stale_reads(struct shard_service *service, uint32_t slot,
+                               struct shard_turn *turn)
 {
     struct service_reads *reads = &service->reads[slot];
     struct base_bytes rest = unanswered(reads);
@@ -406,6 +407,33 @@ static void evaluate_stale_reads(struct shard_service *service, uint32_t slot,
         free_reads(service, slot);
 }
 
+/* Notes what the reads that stay in the slot wait for. */
+static void note_wait(const struct shard_service *service, struct service_reads *reads,
+                      uint64_t now_ms)
+{
+    unsigned stage = reads->parked     ? WIRE_CAUSE_COLD_READ
+                     : reads->deferred ? WIRE_CAUSE_QUEUE
+                                       : SHARD_WAITS_AS_READ;
+    if (reads->locked) {
+        struct wire_request first = service_read_queued(unanswered(reads));
+        stage = service_block_cause(service, &first);
+    }
+    shard_wait_enter(&reads->wait, stage, now_ms);
+}
+
+static void evaluate_reads(struct shard_service *service, uint32_t slot, struct shard_turn *turn)
+{
+    struct service_reads *reads = &service->reads[slot];
+    turn->replies.wait = reads->wait;
+    if (reads->is_stale)
+        answer_stale_reads(service, slot, turn);
+    else
+        answer_reads(service, slot, turn);
+    turn->replies.wait = (struct shard_wait){0};
+    if (reads->requests != NULL)
+        note_wait(service, reads, turn->now_ms);
+}
+
 void service_reads_park_stale(struct shard_service *service, uint64_t route,
                               struct shard_turn *turn)
 {
@@ -419,7 +447,7 @@ void service_reads_park_stale(struct shard_service *service, uint64_t route,
     service->reads[slot].is_stale = true;
     service->reads[slot].hold = service->stale_hold;
     service->stale_hold = (struct store_hold){0};
-    evaluate_stale_reads(service, slot, turn);
+    evaluate_reads(service, slot, turn);
 }
 
 static uint64_t resume_at(const struct service_reads *reads, bool acts)
@@ -434,11 +462,7 @@ static uint64_t resume_at(const struct service_reads *reads, bool acts)
 void service_reads_resume(struct shard_service *service, bool acts, struct shard_turn *turn)
 {
     for (uint32_t i = 0; i < service->reads_count && service->reads_parked > 0; i++) {
-        if (resume_at(&service->reads[i], acts) > turn->now_ms)
-            continue;
-        if (service->reads[i].is_stale)
-            evaluate_stale_reads(service, i, turn);
-        else
+        if (resume_at(&service->reads[i], acts) <= turn->now_ms)
             evaluate_reads(service, i, turn);
     }
 }

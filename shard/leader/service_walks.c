@@ -65,8 +65,10 @@ void service_walks_turn(struct shard_service *service, struct shard_turn *turn)
         struct service_walk *running = &service->walks.running[i];
         if (shard_turn_is_full(turn) || shard_replies_are_full(&turn->replies))
             return;
+        turn->replies.wait = shard_wait_begin(WIRE_CAUSE_COLD_READ, running->began_ms);
         if (shard_walk_is_ready(running->walk) && !step(service, running, turn))
             *running = service->walks.running[--service->walks.count];
+        turn->replies.wait = (struct shard_wait){0};
     }
 }
 

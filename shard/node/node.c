@@ -362,28 +362,46 @@ static bool ends(struct node_core *core, struct shard_node_ready *ret_ready)
     return true;
 }
 
-void shard_node_turn(struct shard_node *node, uint64_t now_ms, uint64_t wall_ms,
-                     struct shard_node_ready *ret_ready)
+void shard_node_work(struct shard_node *node, uint64_t now_ms, uint64_t wall_ms)
 {
     struct node_core *core = &node->core;
     node_begin_turn(core, now_ms, wall_ms);
-    if (ends(core, ret_ready))
+    node->given_up = core->fatal == NULL ? node_renewal_turn(node->lifecycle) : NULL;
+    if (core->fatal != NULL || node->given_up != NULL)
         return;
-    const struct shard_renewal *given_up = node_renewal_turn(node->lifecycle);
-    if (given_up != NULL) {
-        *ret_ready = (struct shard_node_ready){.renewal = given_up, .wake_at_ms = now_ms};
-        return;
-    }
     if (core->greeting)
         node_greeting_turn(core);
-    uint64_t wake_at_ms = core->greeting ? BASE_NEVER : turn_parts(node);
+    node->wake_at_ms = core->greeting ? BASE_NEVER : turn_parts(node);
     if (core->greeting) /* A new map may have begun the greeting within this turn. */
-        wake_at_ms = node_greeting_wake_at(core);
+        node->wake_at_ms = node_greeting_wake_at(core);
+}
+
+void shard_node_was_busy(struct shard_node *node, uint64_t busy_ms, uint64_t now_ms)
+{
+    node_note_busy(&node->core, busy_ms, now_ms);
+}
+
+void shard_node_finish_turn(struct shard_node *node, struct shard_node_ready *ret_ready)
+{
+    struct node_core *core = &node->core;
+    if (node->given_up != NULL) {
+        *ret_ready =
+            (struct shard_node_ready){.renewal = node->given_up, .wake_at_ms = core->now_ms};
+        return;
+    }
+    if (ends(core, ret_ready)) /* A replica of the placement group may have brought a fatal map. */
+        return;
     node_send_collected(core);
-    wake_at_ms = base_earlier(wake_at_ms, node_send_beacons(core));
+    uint64_t wake_at_ms = base_earlier(node->wake_at_ms, node_send_beacons(core));
     node_sweep_replicas(node);
-    if (!ends(core, ret_ready)) /* A replica of the placement group may have brought a fatal map. */
-        finish_ready(node, wake_at_ms, ret_ready);
+    finish_ready(node, wake_at_ms, ret_ready);
+}
+
+void shard_node_turn(struct shard_node *node, uint64_t now_ms, uint64_t wall_ms,
+                     struct shard_node_ready *ret_ready)
+{
+    shard_node_work(node, now_ms, wall_ms);
+    shard_node_finish_turn(node, ret_ready);
 }
 
 void *shard_node_take_message(struct shard_node *node, size_t index)

@@ -117,6 +117,13 @@ void *shard_node_take_message(struct shard_node *node, size_t index);
 /* Does everything that is due. `wall_ms` is Unix time. */
 void shard_node_turn(struct shard_node *node, uint64_t now_ms, uint64_t wall_ms,
                      struct shard_node_ready *ret_ready);
+/* The same in two halves, for a driver that calls shard_node_was_busy between them, and nothing else. The
+ * second half makes the replies, which can then say that their own turn was long. */
+void shard_node_work(struct shard_node *node, uint64_t now_ms, uint64_t wall_ms);
+void shard_node_finish_turn(struct shard_node *node, struct shard_node_ready *ret_ready);
+/* Tells that the loop has not waited for events during the last `busy_ms`. It only serves to explain slow
+ * requests, and does not move the node's clock. */
+void shard_node_was_busy(struct shard_node *node, uint64_t busy_ms, uint64_t now_ms);
 
 /* Tells that a message could not be sent along the route, because its connection has ended. The
  * messages of the last turn stay valid. */

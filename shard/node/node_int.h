@@ -36,6 +36,10 @@ struct shard_node {
     struct shard_relay relay;
     struct node_watch watch;
 
+    /* From shard_node_work, for shard_node_finish_turn. */
+    const struct shard_renewal *given_up;
+    uint64_t wake_at_ms;
+
     size_t replica_first;            /* The index at which a turn begins to run the replicas. */
     struct wire_arena *arena;        /* Holds the body of one received message. */
     struct consensus_entry *entries; /* Scratch for one received message. */

@@ -95,6 +95,7 @@ static void receive_hello(struct node_core *core, const struct node_sender *send
 {
     uint64_t route = sender->route;
     Torc__Wire__Welcome welcome = TORC__WIRE__WELCOME__INIT;
+    struct wire_present present;
     welcome.group = hello->group;
     welcome.map_version = core->map.version;
     welcome.request_time_max_ms = core->config.request_time_max_ms;
@@ -121,6 +122,11 @@ static void receive_hello(struct node_core *core, const struct node_sender *send
         shard_service_heard(replica->service, route, hello->sequence);
         welcome.credit = shard_service_credit(replica->service, route);
         welcome.leader_node = shard_service_leader_node(replica->service);
+        node_requester_heard(core, route)->explain_ms = hello->explain_ms;
+        if (hello->explain_ms != 0) {
+            shard_service_present_waits(replica->service, route, &present);
+            welcome.waits = (ProtobufCBinaryData){present.size, present.bytes};
+        }
     }
     if (hello->sent_us != 0) {
         node_send_replies(

@@ -180,6 +180,10 @@ static void take_answers(struct rig *rig)
                                         .number = answer.number,
                                         .detail = answer.detail,
                                         .status = answer.status};
+            const struct shard_run *run = replies->list[i].runs.list;
+            while (run->end < replies->list[i].answers_size - rest.size)
+                run++;
+            kept->wait = run->wait;
             struct wire_result result;
             size_t cursor = 0;
             if (wire_result_next(&answer, &cursor, &result)) {

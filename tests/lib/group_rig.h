@@ -28,6 +28,7 @@ struct rig_answer {
     uint64_t route, number, detail, value;
     enum wire_answer_status status;
     enum wire_result_kind kind; /* Kind of the first result; 0: no result. */
+    struct shard_wait wait;
 };
 
 /* Tests may read all fields, and may write only where a comment says so. */

@@ -91,9 +91,9 @@ const char *trio_start_fails(struct trio *trio, uint32_t id)
     config.note = base_builder_bytes(&host->note);
     config.seed = id * 7919 + host->incarnation;
     const char *text = "";
-    enum torc_status status =
-        shard_node_new(&config, recovery, host->kv, &host->pool, trio->allocator, trio->now_ms,
-                       trio->now_ms + TRIO_WALL_OFFSET_MS, &text, &host->node);
+    enum torc_status status = shard_node_new(
+        &config, recovery, host->fetcher != NULL ? host->fetcher : host->kv, &host->pool,
+        trio->allocator, trio->now_ms, trio->now_ms + TRIO_WALL_OFFSET_MS, &text, &host->node);
     shard_recovery_free(recovery);
     return status == TORC_OK ? NULL : text;
 }
@@ -171,6 +171,8 @@ void trio_free(struct trio *trio)
     for (uint32_t i = 0; i < TRIO_NODES; i++) {
         struct trio_host *host = &trio->hosts[i];
         shard_node_free(host->node);
+        if (host->fetcher != NULL)
+            store_kv_close(host->fetcher);
         store_kv_close(host->kv);
         for (size_t r = 0; r < host->disk_count; r++)
             base_free(trio->allocator, host->disk[r].payload, host->disk[r].record.payload.size);
@@ -299,6 +301,8 @@ static void deliver(struct trio *trio, const struct trio_message *message)
     }
     if (envelope.type == trio->lost && message->from != 0 && message->to != 0)
         return;
+    if (message->to == 0 && trio->take != NULL)
+        trio->take(trio->take_context, base_bytes_of(message->bytes, message->size));
     if (message->to == 0) {
         trio->last_bytes.allocator = base_allocator_system(); /* Not in trio_memory. */
         memcpy(base_builder_resize(&trio->last_bytes, message->size), message->bytes,
@@ -452,6 +456,18 @@ const struct wire_envelope *trio_take_message(struct trio *trio)
     TORC_ASSERT(wire_envelope_read(base_builder_bytes(&trio->last_bytes), &trio->last) == TORC_OK);
     trio->last_bytes.size = 0;
     return &trio->last;
+}
+
+void trio_pass_messages(struct trio *trio, void (*take)(void *context, struct base_bytes message),
+                        void *context)
+{
+    trio->take = take;
+    trio->take_context = context;
+}
+
+uint64_t trio_now_ms(const struct trio *trio)
+{
+    return trio->now_ms;
 }
 
 uint64_t trio_audits(const struct trio *trio, struct shard_audit *ret_newest)
@@ -659,6 +675,13 @@ struct base_pool *trio_pool(struct trio *trio, uint32_t node)
 struct store_kv *trio_kv(struct trio *trio, uint32_t node)
 {
     return trio->hosts[node - 1].kv;
+}
+
+void trio_add_fetcher(struct trio *trio, uint32_t id)
+{
+    struct trio_host *host = &trio->hosts[id - 1];
+    host->fetcher =
+        store_fetcher_new(trio->allocator, host->kv, STORE_FETCH_SIZE_MAX, 1 /* seed */);
 }
 
 struct shard_node *trio_node(struct trio *trio, uint32_t node)

@@ -128,6 +128,10 @@ enum torc_status trio_receive(struct trio *trio, uint32_t id, bool on_dealer,
 void trio_call_as(struct trio *trio, const struct access_caller *caller);
 /* Returns the newest message to the client since the last call, or NULL. Valid until the trio runs. */
 const struct wire_envelope *trio_take_message(struct trio *trio);
+/* From now on `take` gets the messages to the client, which a test can hand to a router. */
+void trio_pass_messages(struct trio *trio, void (*take)(void *context, struct base_bytes message),
+                        void *context);
+uint64_t trio_now_ms(const struct trio *trio);
 /* Returns how many audits the nodes have had so far, and the newest one. */
 uint64_t trio_audits(const struct trio *trio, struct shard_audit *ret_newest);
 /* Sends a message from the client. */
@@ -148,6 +152,8 @@ uint64_t trio_trimmed(const struct trio *trio, uint32_t node, uint32_t group);
 struct base_pool *trio_pool(struct trio *trio, uint32_t id);
 /* Returns the node's state, a store_sim_kv. */
 struct store_kv *trio_kv(struct trio *trio, uint32_t id);
+/* From its next start on, the node does not wait for rows that its state misses, but has them fetched. */
+void trio_add_fetcher(struct trio *trio, uint32_t id);
 struct shard_node *trio_node(struct trio *trio, uint32_t id);
 /* Returns the value of a series of a node's metrics, such as `torc_replicas{state="lost"}`. */
 double trio_metric(struct trio *trio, uint32_t id, const char *series);

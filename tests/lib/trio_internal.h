@@ -18,6 +18,7 @@ struct trio_host {
     struct shard_node *node; /* NULL while the node is dead or retired. */
     struct base_pool pool;
     struct store_kv *kv;
+    struct store_kv *fetcher; /* In front of `kv`; or NULL. */
     struct wire_id storage;
     uint32_t incarnation;
     bool is_renumbered; /* It runs as `number`, and not under its place in the trio. */
@@ -69,6 +70,8 @@ struct trio {
     const struct access_caller *caller;
     struct base_builder last_bytes; /* The newest message to the client. Empty: it was taken. */
     struct wire_envelope last;
+    void (*take)(void *context, struct base_bytes message);
+    void *take_context;
     struct shard_audit audit;
     uint64_t audit_count;
     uint64_t now_ms;

@@ -74,6 +74,9 @@ static struct router *whole_new(struct sim *sim, const struct sim_router *router
         .databases = JOBS_DATABASES,
         /* Without a clock for scripts, the time that one waits for shards counts as its own. */
         .script_time_max_ms = UINT32_MAX,
+        /* Then nodes explain slow requests, and router_check adds up the causes. */
+        .slowlog_entries_max = sim->options.seed % 4 == 1 ? 16 : 0,
+        .slowlog_slower_than_us = 4000,
         .version = "0",
         .run_id = "0000000000000000000000000000000000000000",
         .resp_address = "127.0.0.1:7379",

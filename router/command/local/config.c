@@ -245,6 +245,7 @@ void router_local_config_set(struct router_local *local)
         local->router->config.idle_timeout_s = (uint32_t)change.values[CONFIG_TIMEOUT];
     if (change.wanted[CONFIG_SLOWLOG_LENGTH])
         router_slowlog_resize(slowlog, (size_t)change.values[CONFIG_SLOWLOG_LENGTH]);
+    router_timing_follow_slowlog(local->router);
     if (change.wanted[CONFIG_TRACKED_KEYS])
         local->router->config.tracked_keys_max = (uint32_t)change.values[CONFIG_TRACKED_KEYS];
     if (change.wanted[CONFIG_ACL_LOG_LENGTH])

@@ -217,9 +217,10 @@ static const char *const script[] = {
 };
 
 static const char *const slowlog[] = {
-    "GET [<count>]",
+    "GET [<count>] [WITHCAUSES]",
     "    Show the 10 newest slow commands of this router, or <count>; -1 shows all.",
     "    Each has its number, Unix time, microseconds, words, client's address and name.",
+    "    WITHCAUSES adds its shard, its node, and the microseconds that it waited for each cause.",
     "LEN",
     "    Tell how many slow commands the router remembers.",
     "RESET",

@@ -2,6 +2,7 @@
  * router/command/local/slow_commands -- SLOWLOG and LATENCY show how long commands have taken.
  */
 #include "base/number.h"
+#include "base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
 #include "router/resp/reply.h"
@@ -13,13 +14,19 @@ enum { GET_COUNT_PRESET = 10 };
 void router_local_slowlog_get(struct router_local *local)
 {
     int64_t count = GET_COUNT_PRESET;
-    if (local->arg_count > 3)
+    const struct router_slowlog *slowlog = &local->router->command_state->slowlog;
+    bool with_causes =
+        local->arg_count > 2 && base_word_is(local->args[local->arg_count - 1], "withcauses");
+    size_t arg_count = local->arg_count - with_causes;
+    if (arg_count > 3)
         router_local_fail_subcommand(local, "SLOWLOG");
-    else if (local->arg_count == 3 && (!base_number_read(local->args[2], &count) || count < -1))
+    else if (arg_count == 3 && (!base_number_read(local->args[2], &count) || count < -1))
         router_local_fail(local, "ERR count should be greater than or equal to -1");
+    else if (with_causes)
+        router_slowlog_reply_causes(slowlog, count == -1 ? SIZE_MAX : (size_t)count,
+                                    local->connection->protocol, local->out);
     else
-        router_slowlog_reply(&local->router->command_state->slowlog,
-                             count == -1 ? SIZE_MAX : (size_t)count, local->out);
+        router_slowlog_reply(slowlog, count == -1 ? SIZE_MAX : (size_t)count, local->out);
 }
 
 void router_local_slowlog_len(struct router_local *local)

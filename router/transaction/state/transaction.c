@@ -271,6 +271,7 @@ void router_transaction_resume(struct router *router, struct router_transaction 
     TORC_ASSERT(transaction->batch == NULL && transaction->waiter != NULL);
     enlist(router_transactions_of(router), transaction);
     transaction->call->started_us = router->now_us; /* Waiting does not make a command slow. */
+    transaction->call->has_waits = false;
     transaction->deadline_us = router_deadline_us(router);
     transaction->batch_count_max = ROUTER_BATCH_COUNT_MAX;
     transaction->is_slow = false;

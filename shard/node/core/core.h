@@ -58,6 +58,7 @@ struct node_requester {
     uint64_t heard_ms;
     bool subscribes;
     bool takes_bundles;   /* By its last message with requests. */
+    uint32_t explain_ms;  /* From its last HELLO. */
     uint64_t map_version; /* The newest map that a subscriber was sent. */
     struct wire_window window;
     /* From its last HELLO or subscription, for `torc-admin access list`: */
@@ -174,6 +175,7 @@ struct node_core {
     uint64_t fatal_expected, fatal_found;
 
     uint64_t now_ms, wall_ms;
+    struct base_long_turns long_turns;
     struct shard_stretch stretch;
     struct base_delay own_delay; /* The longest on this node's links. */
     struct shard_clocks clocks;
@@ -207,6 +209,7 @@ struct node_core {
     struct shard_turn turn;
     struct node_log log;
     struct node_sends sends;
+    struct base_builder explanations; /* Scratch memory for the replies. */
 };
 
 /* Whether a recovery is under way. Then the node deletes no replica, and its leaders propose no step of a
@@ -423,6 +426,8 @@ void node_send_map(struct node_core *node, uint64_t route, uint64_t known_versio
 struct node_requester *node_requester_heard(struct node_core *node, uint64_t route);
 /* Whether the replies of several groups to this requester may share a message. */
 bool node_requester_takes_bundles(const struct node_core *node, uint64_t route);
+/* NULL: the route has no place. */
+const struct node_requester *node_find_requester(const struct node_core *node, uint64_t route);
 /* Gives up the place of a requester whose connection has ended. */
 void node_route_closed(struct node_core *node, uint64_t route);
 /* Has the requester get each map after the present one, if the node has a place for it. */
@@ -436,6 +441,13 @@ void node_requesters_free(struct node_core *node);
 /* confirm.c */
 /* Tells a requester in this turn which leader the group's replica follows, or that it confirms nothing. */
 void node_confirm(struct node_core *node, uint64_t route, uint64_t question, uint32_t group);
+
+/* explain.c */
+/* See shard_node_was_busy. */
+void node_note_busy(struct node_core *node, uint64_t busy_ms, uint64_t now_ms);
+/* Returns Reply.waits for these answers of a group: nothing, unless some are slow. Valid until the next call. */
+ProtobufCBinaryData node_explain_reply(struct node_core *node, const struct shard_reply *reply,
+                                       const struct shard_history *history);
 
 /* replies.c */
 /* Queues the answers that were collected for requesters. */

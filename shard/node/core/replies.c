@@ -87,6 +87,7 @@ static void describe(struct node_core *node, struct shard_reply *reply, struct r
         body->claim = (ProtobufCBinaryData){reply->claim.size, reply->claim.bytes};
         body->question = reply->claim.question;
     }
+    body->waits = node_explain_reply(node, reply, shard_group_history(replica->consensus));
     body->moved = ret_body->moved;
     body->n_moved = find_moved(node, reply, ret_body->owners);
     for (size_t i = 0; i < body->n_moved; i++)

@@ -27,6 +27,7 @@ void node_core_init(struct node_core *node, const struct shard_node_config *conf
         .allocator = allocator, .pool = pool, .now_ms = now_ms, .work_max = config->work_max};
     node->turn.log = node_take_batch(node);
     node->sends.bundle_body = node->sends.bundle_payload = base_builder_empty(allocator);
+    node->explanations = base_builder_empty(allocator);
     cluster_map_init(&node->map, allocator);
     access_record_init(&node->access.record, allocator);
     node_level_init(node);
@@ -46,6 +47,7 @@ void node_core_fini(struct node_core *node)
     base_array_free(node->allocator, node->turn.loads, &node->turn.loads_capacity,
                     sizeof(*node->turn.loads));
     node_free_sends(node);
+    base_builder_fini(&node->explanations);
     node_level_free(node);
     node_fence_free(node);
     node_free_audits(node);

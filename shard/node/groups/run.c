@@ -287,6 +287,7 @@ void node_run_replica(struct node_core *node, struct node_replica *replica,
     if (replica->is_stopped)
         bring_to_rest(node, replica);
     shard_group_info(replica->consensus, ret_info);
+    shard_group_note_holdup(replica->consensus, ret_info, node->now_ms);
     if (replica->is_stopped || !ret_info->resting ||
         (replica->service != NULL && shard_service_awaits_rows(replica->service)))
         return;

@@ -27,7 +27,7 @@ cc_binary(
     testonly = True,
     srcs = ["slow_disk.c"],
     linkshared = True,
-    visibility = ["//tests/cluster/monitor:__pkg__"],
+    visibility = ["//tests/cluster:__subpackages__"],
 )
 
 torc_cluster_test(

@@ -223,3 +223,26 @@ torc_planted_bugs_test(
     fuzz = "confirm_fuzz",
     deps = ["//wire:op"],
 )
+
+filegroup(
+    name = "waits_corpus",
+    srcs = glob(["corpus/waits/*"]),
+)
+
+torc_fuzz_test(
+    name = "waits_fuzz",
+    corpus = [":waits_corpus"],
+    deps = ["//wire:op"],
+)
+
+torc_planted_bugs_test(
+    name = "waits_bugs_test",
+    bugs = {
+        "cause": "s/byte < WIRE_CAUSE_COUNT ?/byte <= WIRE_CAUSE_COUNT + 1 ?/",
+        "size": "s/if (rest->size < size)/if (rest->size + 4 < size)/",
+    },
+    core = "//wire:waits.c",
+    corpus = ":waits_corpus",
+    fuzz = "waits_fuzz",
+    deps = ["//wire:op"],
+)

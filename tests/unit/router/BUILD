@@ -173,6 +173,37 @@ cc_library(
 # ---- A whole router without nodes ----
 
 cc_library(
+    name = "routed",
+    testonly = True,
+    srcs = ["routed.c"],
+    hdrs = ["routed.h"],
+    deps = [
+        ":small_router",
+        "//base:criterion",
+        "//router",
+        "//tests/lib:trio_map",
+        "//tests/lib:trio_txn",
+        "//wire:op",
+    ],
+)
+
+[
+    torc_unit_test(
+        name = name,
+        deps = [
+            ":routed",
+            "//ring",
+            "//tests/lib:trio_map",
+            "//tests/sim/store:sim_kv",
+        ],
+    )
+    for name in [
+        "connection/waits_test",
+        "courier/waits_test",
+    ]
+]
+
+cc_library(
     name = "small_router",
     testonly = True,
     srcs = ["small_router.c"],

@@ -9,6 +9,11 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "group/waits_test",
+    deps = ["//shard/group"],
+)
+
+torc_unit_test(
     name = "settings/memory_test",
     deps = ["//shard/settings"],
 )

@@ -36,6 +36,11 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "waits_test",
+    deps = ["//wire:op"],
+)
+
+torc_unit_test(
     name = "skim_test",
     deps = ["//wire:skim"],
 )

@@ -74,6 +74,9 @@ Test(service_backlog, only_the_cause_of_a_backlog_waits)
     cr_assert_gt(backlog_of(bench).expiry_ms, 0);
     await_answer(bench, slowed);
     cr_assert_eq(status_of(bench, slowed), WIRE_DONE);
+    const struct shard_wait *wait = &rig_answer(&bench->rig, slowed)->wait;
+    cr_assert(wait->earlier == WIRE_CAUSE_BACKLOG && wait->earlier_ms > 0);
+    cr_assert_eq(rig_answer(&bench->rig, plain)->wait.earlier_ms, 0);
     rig_run(&bench->rig, 1000);
     cr_assert(backlog_of(bench).keys == 1 && backlog_of(bench).expiry_ms == 0);
     bench_end(bench);

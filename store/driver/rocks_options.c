@@ -19,7 +19,9 @@ enum {
     COMPACTION_READ_SIZE = 256 << 10, /* Otherwise a compaction reads each block by itself. */
     LOG_LEVEL_WARN = 2,
     LEVELS = 7,
-    FILE_SYNC_SIZE = 256 << 10, /* Bytes between two syncs of a file that is being written. */
+    /* A table file goes to the disk in pieces of this size, and a sync of the log may wait for one or two.
+     * Smaller pieces would slow down flushes and compactions on a disk that takes a millisecond for each. */
+    FILE_SYNC_SIZE = 256 << 10,
     /* Instead of the 4 MiB that RocksDB reserves for its list of files. */
     MANIFEST_STEP = 64 << 10,
 };
@@ -123,6 +125,8 @@ rocksdb_options_t *rocks_options_new(const struct store_rocks_config *config,
     rocksdb_options_set_max_open_files(options, config->open_files_max);
     rocksdb_options_set_max_background_jobs(options, config->background_jobs_max);
     rocksdb_options_set_bytes_per_sync(options, FILE_SYNC_SIZE);
+    /* RocksDB syncs only when it empties this buffer, which would otherwise have 1 MiB. */
+    rocksdb_options_set_writable_file_max_buffer_size(options, FILE_SYNC_SIZE);
     rocksdb_options_compaction_readahead_size(options, COMPACTION_READ_SIZE);
     set_compression(options);
     rocksdb_options_set_info_log_level(options, LOG_LEVEL_WARN);

@@ -202,6 +202,14 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "file_pieces_test",
+    deps = [
+        ":rocks_rig",
+        "//store/state:kv",
+    ],
+)
+
+torc_unit_test(
     name = "slow_sync_test",
     size = "medium",
     deps = [

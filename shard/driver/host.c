@@ -580,6 +580,14 @@ static void give_settings(const struct shard_driver_config *from, struct shard_n
     to->timing = timing_of(from);
 }
 
+/* The replicas of a shard log the same bytes. If their nodes began to count together, they would flush and
+ * compact at the same moments, and a majority would be slow at once. A full write buffer also starts a flush,
+ * usually after half of flush_bytes. So neighbouring numbers are about a third of that half apart. */
+static uint64_t flush_lead_bytes(const struct shard_node_config *config)
+{
+    return config->flush_bytes / 32 * (config->id * UINT64_C(5) % 16);
+}
+
 static bool keeps_row(void *context, struct base_bytes state_key)
 {
     return shard_node_keeps_row(context, state_key);
@@ -615,6 +623,7 @@ static bool open_node(struct host *host, const struct cluster_map_witness *witne
                                      .checks_keys = net_keys_guard_listener(config->keys),
                                      .restless_groups_max = 32};
     give_settings(config, &node);
+    node.flush_lead_bytes = flush_lead_bytes(&node);
     shard_identity_place(config, &node);
     memcpy(node.cluster.bytes, superblock->cluster_id, WIRE_ID_SIZE);
     memcpy(node.storage.bytes, superblock->storage_id, WIRE_ID_SIZE);

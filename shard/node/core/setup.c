@@ -15,7 +15,8 @@ void node_core_init(struct node_core *node, const struct shard_node_config *conf
                                .wall_ms = wall_ms,
                                .map_at_ms = BASE_NEVER,
                                .requesters.push_at_ms = BASE_NEVER,
-                               .log.durable_batch = config->recovered_batch};
+                               .log.durable_batch = config->recovered_batch,
+                               .log.unflushed_bytes = config->flush_lead_bytes};
     if (config->snapshot_chunk_bytes == 0)
         node->config.snapshot_chunk_bytes = NODE_SNAPSHOT_CHUNK_BYTES;
     if (config->leader_pool == NULL)

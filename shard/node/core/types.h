@@ -28,9 +28,10 @@ struct shard_node_config {
     char host[CLUSTER_HOST_SIZE], zone[CLUSTER_ZONE_SIZE], advertise[CLUSTER_ADDRESS_SIZE];
     uint32_t host_ports[SHARD_HOST_PORTS_MAX];
     size_t host_port_count;
-    uint64_t recovered_batch; /* The last batch that the log read back. */
-    uint64_t lease_max_ms;    /* The longest lease that an earlier process may have granted. */
-    uint32_t level;           /* Feature level of the stored data; 0: the lowest. */
+    uint64_t recovered_batch;  /* The last batch that the log read back. */
+    uint64_t flush_lead_bytes; /* The first flush comes so many bytes of log before flush_bytes. */
+    uint64_t lease_max_ms;     /* The longest lease that an earlier process may have granted. */
+    uint32_t level;            /* Feature level of the stored data; 0: the lowest. */
     /* The last `note` of an earlier process's ready. Empty: there was none. Borrowed for the start. */
     struct base_bytes note;
     SHARD_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_FIELD, BASE_SETTING_FIELD, BASE_SETTING_SKIP)

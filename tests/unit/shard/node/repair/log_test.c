@@ -118,6 +118,24 @@ Test(node_log, processes_that_die_early_flush_too)
     trio_free(trio);
 }
 
+/* A node with a lead flushes while its peers do not. */
+Test(node_log, a_lead_brings_the_flush_forward)
+{
+    static char value[3500];
+    struct trio *trio = serving();
+    memset(value, 'v', sizeof(value) - 1);
+    uint32_t leader = trio_leader(trio, GROUP), follower = leader % TRIO_NODES + 1;
+    trio_config(trio)->flush_lead_bytes = trio_config(trio)->flush_bytes / 2;
+    trio_kill(trio, follower);
+    trio_start(trio, follower);
+    trio_run(trio, 1000);
+    put_many(trio, 200, value); /* Two thirds of flush_bytes. */
+    trio_run(trio, 300);
+    cr_assert_gt(store_sim_kv_unflushed_batches(trio_kv(trio, leader)), 200);
+    cr_assert_lt(store_sim_kv_unflushed_batches(trio_kv(trio, follower)), 100);
+    trio_free(trio);
+}
+
 /* Above log_size_max the log drops the oldest quarter of the entries that only a lagging voter
  * needs, once for each time that its size is measured. */
 Test(node_log, a_large_log_drops_its_oldest_quarter)

@@ -156,6 +156,7 @@ struct router_group {
      * next round and of the last one (0: none), and how many rounds had no answer. */
     uint64_t probe_at_us, probed_us;
     uint32_t probe_rounds;
+    bool is_handed_over; /* The last leader has said itself that it no longer leads. */
     bool is_refused; /* Since a leader was last found, a node has had no place for this courier. */
     uint64_t pause_until_us; /* The leader was busy, and gets no request before this time. */
     uint32_t busy_rounds;

@@ -99,6 +99,7 @@ static void leader_set(struct router_courier *courier, struct router_group *grou
     group->leader = leader;
     group->led_us = courier->now_us;
     group->probe_rounds = 0;
+    group->is_handed_over = false;
     group->probe_at_us = group->probed_us == 0 ? 0 : group->probed_us + HINT_PAUSE_US;
     group->pause_until_us = 0;
     group->busy_rounds = 0;
@@ -107,7 +108,18 @@ static void leader_set(struct router_courier *courier, struct router_group *grou
     group->silent_since_us = courier->now_us;
 }
 
-/* Asks a node that another node named as leader. Gives it probe_ms to answer before all replicas
+/* A successor needs only a few syncs, and no timeout. So after a handover the first pauses are short. */
+static uint64_t probe_pause_ms(const struct router_courier *courier,
+                               const struct router_group *group)
+{
+    uint64_t steps = 1 + group->probe_rounds / PROBE_ROUNDS_PER_STEP;
+    uint64_t pause_ms =
+        base_earlier(courier->config.probe_ms * steps, courier->config.probe_max_ms);
+    return group->is_handed_over && steps == 1 ? base_earlier(pause_ms, HINT_PAUSE_US / 1000)
+                                               : pause_ms;
+}
+
+/* Asks a node that another node named as leader. Gives it one pause to answer before all replicas
  * are asked. */
 static void follow_hint(struct router_courier *courier, struct router_group *group, uint32_t node)
 {
@@ -119,7 +131,9 @@ static void follow_hint(struct router_courier *courier, struct router_group *gro
         return;
     replica->hello_wanted = true;
     if (group->leader == ROUTER_NO_LEADER && group->probe_at_us <= courier->now_us)
-        group->probe_at_us = courier->now_us + (uint64_t)courier->config.probe_ms * 1000;
+        group->probe_at_us =
+            courier->now_us +
+            base_earlier(probe_pause_ms(courier, group), courier->config.probe_ms) * 1000;
 }
 
 /* Notes the incarnation of a message's sender. A higher one means that the node has restarted, and
@@ -693,6 +707,7 @@ void router_group_reply(struct router_courier *courier, struct router_group *gro
         return;
     if (reply->leader_node != envelope->node) {
         leader_set(courier, group, ROUTER_NO_LEADER);
+        group->is_handed_over = true;
         follow_hint(courier, group, reply->leader_node);
         return;
     }
@@ -729,10 +744,7 @@ static void hello_send(struct router_courier *courier, struct router_group *grou
  * up to a fourth is added, so that routers do not all ask at the same time. */
 static uint64_t probe_pause_us(struct router_courier *courier, const struct router_group *group)
 {
-    uint64_t pause_ms =
-        (uint64_t)courier->config.probe_ms * (1 + group->probe_rounds / PROBE_ROUNDS_PER_STEP);
-    if (pause_ms > courier->config.probe_max_ms)
-        pause_ms = courier->config.probe_max_ms;
+    uint64_t pause_ms = probe_pause_ms(courier, group);
     return pause_ms * 1000 + base_prng_range(&courier->prng, 0, pause_ms * 250);
 }
 

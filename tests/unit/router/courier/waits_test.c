@@ -191,6 +191,21 @@ Test(causes, no_leader)
     cr_assert_eq(entry.waits.node, trio_leader(routed.trio, 1));
 }
 
+/* The successor needs two syncs for its election. The router finds it soon after, and not only after probe_ms. */
+Test(causes, a_handover_takes_little_more_than_its_election)
+{
+    enum { ELECTION_MS = 15 };
+    cr_assert_str_eq(routed_ask(0, "CONFIG SET slowlog-log-slower-than 10000"), "+OK\r\n");
+    trio_disk_hold(routed.trio, 2, true);
+    trio_disk_hold(routed.trio, 3, true);
+    trio_drain(routed.trio, 1);
+    routed_send(0, "SET $1 x");
+    routed_release_disk_after(2, ELECTION_MS);
+    routed_release_disk_after(3, 0);
+    EXPECT_REPLY(0, "+OK\r\n");
+    (void)routed_expect_part("SET", WIRE_CAUSE_NO_LEADER, ELECTION_MS + 4);
+}
+
 /* ---- Timeouts ---- */
 
 Test(causes_apart, a_timeout_names_the_sync)

@@ -21,7 +21,8 @@ int sync_file_range(int fd, off64_t offset, off64_t size, unsigned flags)
 }
 
 /* A sync of the log waits behind the piece that the disk has got. */
-Test(store_file_pieces, a_flush_reaches_the_disk_in_small_pieces, .init = rig_set_up, .fini = rig_tear_down)
+Test(store_file_pieces, a_flush_reaches_the_disk_in_small_pieces, .init = rig_set_up,
+     .fini = rig_tear_down)
 {
     struct store_kv *kv = rig_open(NULL);
     rig_write(kv, (struct rig_rows){.end = 8000, .step = 1, .size = 1000});

@@ -3,23 +3,20 @@
 import contextlib
 import json
 import threading
-import time
 from collections.abc import Iterator
 
 from cgroups import Quotas
 from filled import Found, say, start
-from limited import NODE_SETTINGS, LimitedTorc
+from limited import CLIENTS_PER_NODE, NODE_SETTINGS, LimitedTorc
 from processes import Failure, Process, run, wait_until
 from servers import BIN, counting
 
 SHARD = f"{BIN}/shard/driver/torc-shard"
 BEFORE, AFTER = 3, 6
 PORT_COUNT = LimitedTorc.port_count(AFTER)
-# With fewer clients, six nodes would make small batches. More would lengthen the queues in which the moves wait too.
-CLIENTS = 96
 COMPACTION_SECONDS = 8  # A node compacts its files some seconds after the last delete.
 MOVE_SECONDS_MAX = 600
-FIRST, JOIN, MOVE, DELETE, LAST = f"{BEFORE} nodes", "nodes join", "vnodes move", "clean-up", f"{AFTER} nodes"
+FIRST, JOIN, MOVE, DELETE, LAST = f"{BEFORE} nodes", "nodes join", "replicas move", "clean-up", f"{AFTER} nodes"
 
 
 class Samples:
@@ -85,20 +82,14 @@ def empty_node(cluster: LimitedTorc, number: int) -> Iterator[str]:
 
 
 def grow(cluster: LimitedTorc, addresses: list[str], samples: Samples) -> None:
-    """Takes the steps of docs/run/rebalancing.md. The new shards go to the new nodes, which have no replicas yet."""
+    """Replicas move, and not vnodes. Each of 2,048 vnodes would wait several times in the queues of the saturated
+    nodes, which takes many minutes."""
     samples.begin(JOIN)
     for address in addresses:
         cluster.admin("node", "add", address, "--empty", "--yes")
-    cluster.admin("shard", "add", f"--count={AFTER - BEFORE}", "--yes")
-    cluster.admin("leader", "balance")
     samples.begin(MOVE)
-    cluster.admin("rebalance", "--yes", limit=MOVE_SECONDS_MAX)
-    samples.begin(DELETE)
-    deadline = time.monotonic() + MOVE_SECONDS_MAX
-    while json.loads(cluster.admin("move", "list", "--json"))["moves"]:
-        if time.monotonic() > deadline:
-            raise Failure(f"the old copies were not deleted within {MOVE_SECONDS_MAX} s")
-        time.sleep(1)  # The nodes pay for each question from their quotas.
+    cluster.admin("replica", "balance", "--yes", limit=MOVE_SECONDS_MAX)
+    cluster.admin("leader", "balance")
     samples.hold(DELETE, COMPACTION_SECONDS)
     cluster.admin("leader", "balance")
 
@@ -106,6 +97,7 @@ def grow(cluster: LimitedTorc, addresses: list[str], samples: Samples) -> None:
 def measure(folder: str, port: int, value: int, seconds: int, quotas: Quotas) -> list[Found]:
     """Returns the samples. The phases before and after the rebalance each last for `seconds`."""
     cluster = LimitedTorc(folder, port, BEFORE, value)
+    cluster.torc.shards = AFTER
     say(f"torc grows from {BEFORE} to {AFTER} nodes beside SETs")
     with contextlib.ExitStack() as stack:
         stack.callback(cluster.stop)
@@ -115,7 +107,7 @@ def measure(folder: str, port: int, value: int, seconds: int, quotas: Quotas) ->
         stack.callback(quotas.lift)
         for pids in cluster.nodes:
             quotas.limit(pids)
-        cluster.clients = CLIENTS
+        cluster.clients = CLIENTS_PER_NODE * AFTER
         samples = Samples(cluster)
         stack.callback(samples.stop)
         samples.hold(FIRST, seconds)

@@ -20,6 +20,7 @@ text { fill: #1f2328; }
 .grid { stroke: #d8dee4; fill: none; }
 .band { fill: #f0f3f6; }
 .ideal { stroke: #8c959f; stroke-dasharray: 4 4; fill: none; }
+.mean { stroke: #8c959f; stroke-width: 2; }
 .store0 { color: #0969da; } .store1 { color: #bc4c00; } .store2 { color: #1a7f37; }
 .rate { stroke: currentColor; stroke-width: 2; fill: none; }
 .dot { stroke: currentColor; stroke-width: 2; fill: currentColor; }
@@ -104,7 +105,8 @@ def rates_panel(frame: Frame, points: list[Point], stores: list[str], decades: r
         return frame.x(0.06 + 0.88 * share), frame.y((math.log10(rate) - decades[0]) / (len(decades) - 1))
 
     parts = [text(frame.left, frame.top - 14, points[0].op, "head"), *grid(frame, [10.0 ** one for one in decades])]
-    parts += [text(at(size, 1)[0], frame.bottom + 18, f"{size} nodes", anchor="middle") for size in sizes]
+    parts += [text(at(size, 1)[0], frame.bottom + 18, str(size), anchor="middle") for size in sizes]
+    parts.append(text(frame.right + 6, frame.bottom + 18, "nodes"))
     labels = []
     for number, store in enumerate(stores):
         ones = sorted((one for one in points if one.store == store), key=lambda one: one.nodes)
@@ -138,8 +140,11 @@ def time_panel(frame: Frame, seconds: list[Second]) -> list[str]:
     step = round_step(most, 5)
     ticks = [step * i for i in range(math.ceil(most / step) + 1)]
     parts, names, begin = [text(frame.left, frame.top - 14, "torc's SETs during a rebalance", "head")], [], 0.0
+    parts.append(text(frame.right, frame.top - 14, "each second, and the mean of each phase", anchor="end"))
     for number, (phase, ones) in enumerate(itertools.groupby(seconds, lambda one: one.phase)):
-        end = list(ones)[-1].end
+        spans = list(ones)
+        end = spans[-1].end
+        done = sum(one.rate * (one.end - since) for since, one in zip([begin, *(one.end for one in spans)], spans))
         left, right = frame.x(begin / duration), frame.x(end / duration)
         if number % 2:
             parts.append(f'<rect class="band" x="{left:.1f}" y="{frame.top:.1f}" width="{right - left:.1f}"'
@@ -147,6 +152,7 @@ def time_panel(frame: Frame, seconds: list[Second]) -> list[str]:
         # The names of short phases stand at the bottom, where they cannot run into those of their neighbours.
         fits = len(phase) * LETTER_WIDTH <= right - left or number % 2 == 0
         names.append(text((left + right) / 2, frame.top + 15 if fits else frame.bottom - 6, phase, anchor="middle"))
+        names.append(line([(x, frame.y(done / (end - begin) / ticks[-1])) for x in (left, right)], "mean"))
         begin = end
     parts += grid(frame, ticks) + names
     parts += [text(frame.x(at / duration), frame.bottom + 18, f"{at} s", anchor="middle")

@@ -71,7 +71,7 @@ class Torc:
     def __init__(
         self, folder: str, port: int, lease_ms: int = 0, consensus: str = "paxos", commit: str = "2pc", nodes: int = 3
     ) -> None:
-        self.nodes = nodes  # It has as many shards.
+        self.nodes, self.shards = nodes, 0  # 0: as many shards as nodes.
         self.consensus, self.commit = consensus, commit
         self.folder, self.port, self.lease_ms = folder, port, lease_ms
         self.name = "torc-lease" if lease_ms else "torc"
@@ -81,7 +81,8 @@ class Torc:
 
     def start(self) -> None:
         command = [ADMIN, "dev", "up", "--detach", "--no-load", "--dir", self.folder, "--port", str(self.port)]
-        command += ["--nodes", str(self.nodes), "--shards", str(self.nodes)] + (["--secure"] if self.is_secure else [])
+        command += ["--nodes", str(self.nodes), "--shards", str(self.shards or self.nodes)]
+        command += ["--secure"] if self.is_secure else []
         self.started = True
         lease = ["--lease", str(self.lease_ms)] if self.lease_ms else []
         protocols = ["--consensus", self.consensus, "--commit", self.commit, "--experimental"]

@@ -113,6 +113,7 @@ class PictureTest(unittest.TestCase):
         for (_, y), second in zip(rates, SECONDS, strict=True):
             self.assertAlmostEqual((zero - y) / (zero - rates[0][1]), second.rate / 100, delta=0.01)
         self.assertEqual(len(self.elements("band")), 1)
+        self.assertAlmostEqual(self.lines("mean")[1][0][1], (rates[1][1] + rates[2][1]) / 2, delta=0.1)
 
     def test_labels_of_equal_rates_do_not_cover_each_other(self):
         self.drawn(POINTS[:3] + [one._replace(store="twin") for one in POINTS[:3]], [])

@@ -34,7 +34,7 @@ from filled import Found, say  # noqa: E402
 from processes import Failure, Refusal, machine_ticks, run  # noqa: E402
 
 PAGE, FRONT_PAGE = "benchmarks/README.md", "README.md"
-PICTURE = os.path.join("docs/pictures", "scaling.svg")
+PICTURE = "docs/pictures/scaling.svg"
 BLOCK = re.compile(r"^(<!-- figures (\w+)(?:: (.*?))? -->\n)((?:.*\n)*?)(?=<!-- end -->$)", re.M)
 LOOK_SECONDS, BUSY_SHARE = 2, 0.15  # A machine that is so busy before or after a run is not quiet.
 LINE_WIDTH = 150
@@ -89,10 +89,11 @@ def capacity_summary(report: Found) -> str:
     smallest, largest = capacity.SIZES[0], capacity.SIZES[-1]
     torc = [one for one in report["rows"] if one["store"] == "torc"]
     times = [f"{one['times']:.1f} for {one['case']}" for one in torc if one["nodes"] == largest]
-    others = [f"{one['case']} on {one['nodes']} nodes" for one in torc if one["limit"] != capacity.NODES]
+    others = [f"{one['case']} on {one['nodes']} nodes ({one['limit']})" for one in torc
+              if one["limit"] != capacity.NODES]
     words = (f"With {report['settings']['quota_percent']} % of a CPU for each node, going from {smallest} to {largest}"
-             f" nodes multiplies the rate by {', '.join(times)}."
-             + (f" The nodes were not the limit for {', '.join(others)}." if others else ""))
+             f" nodes multiplies the rate by {', '.join(times[:-1])} and {times[-1]}."
+             + (f" Something other than the nodes limited {' and '.join(others)}." if others else ""))
     return (f"{textwrap.fill(words, LINE_WIDTH)}\n\n"
             f"![The rates of 3, 6 and 12 nodes beside Redis Cluster and etcd, and during a rebalance]({PICTURE})")
 

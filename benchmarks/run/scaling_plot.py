@@ -106,9 +106,9 @@ def rates_panel(frame: Frame, points: list[Point], stores: list[str], decades: r
 
     parts = [text(frame.left, frame.top - 14, points[0].op, "head"), *grid(frame, [10.0 ** one for one in decades])]
     parts += [text(at(size, 1)[0], frame.bottom + 18, str(size), anchor="middle") for size in sizes]
-    parts.append(text(frame.right + 6, frame.bottom + 18, "nodes"))
+    parts.append(text(frame.right + 2, frame.bottom + 18, "nodes"))
     labels = []
-    for number, store in enumerate(stores):
+    for number, store in reversed(list(enumerate(stores))):  # The first store covers the others.
         ones = sorted((one for one in points if one.store == store), key=lambda one: one.nodes)
         if not ones:
             continue

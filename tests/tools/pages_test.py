@@ -16,6 +16,7 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "benchmarks/run"))
 
 import bench  # noqa: E402
+import figures  # noqa: E402
 import pages  # noqa: E402
 
 MACHINE = {"cpus": 2, "cpu": "Z80", "memory_mib": 4096, "file_system": "ext4 on /dev/a, at /", "etcd": "?",
@@ -78,6 +79,23 @@ class PagesTest(unittest.TestCase):
         first, second = "| a |\n|---|\n| 1 |", "| b | c |\n|---|---|\n| 2 | 3 |"
         empty = "| d |\n|---|\n| not measured |"
         self.assertEqual(pages.tables_in(f"| no table\nx\n{first}\n{second}\n\n{empty}"), [first, second])
+
+    def test_the_comparison_has_the_faster_client_of_etcd(self):
+        rows = figures.summarize([
+            {"op": op, "clients": 64, "pipeline": 1, "choice": "uniform", "pinned": False, "peer": peer, "errors": 0,
+             **dict.fromkeys(figures.MEASURED, 2), "ops_s": rate * times, "syncs_s": {}}
+            for op, times in (("set", 1), ("get", 10))
+            for peer, rate in {"torc": 900, "etcd-c": 200, "etcd-go": 300, "redis": 700}.items()])
+        self.assertIn("| SET | 900 | 300 | 700 |\n| GET | 9,000 | 3,000 | 7,000 |",
+                      pages.comparison_summary({"rows": rows, "settings": {"value": 256}}))
+        self.assertIn("| 900 (900-900) | 300 (300-300) | 700 (700-700) |", figures.peer_table(rows))
+
+    def test_the_summary_of_scaling_says_where_the_nodes_were_not_the_limit(self):
+        rows = [{"store": store, "case": case, "nodes": 12, "times": times, "limit": limit}
+                for store, case, times, limit in (("torc", "SET", 3.51, "the nodes"), ("torc", "GET", 2, "the router"),
+                                                  ("etcd", "SET", 1, "the load generator"))]
+        summary = " ".join(pages.capacity_summary({"rows": rows, "settings": {"quota_percent": 8}}).split())
+        self.assertRegex(summary, r"by 3.5 for SET and 2.0 for GET\. .* limited GET on 12 nodes \(the router\)\. !")
 
     def test_the_real_pages_have_only_blocks_that_can_be_renewed(self):
         text = (ROOT / pages.PAGE).read_text()

@@ -93,7 +93,7 @@ class PictureTest(unittest.TestCase):
     def test_a_rate_in_proportion_to_the_nodes_lies_on_the_dashed_line(self):
         self.drawn(POINTS, [])
         (torc,), (etcd,) = self.lines("rate store0"), self.lines("rate store1")
-        _, ideal, _ = self.lines("ideal")
+        _, _, ideal = self.lines("ideal")
         self.assertEqual([torc[0], torc[2]], ideal)
         self.assertAlmostEqual(torc[1][1], (torc[0][1] + torc[2][1]) / 2, delta=0.1)
         self.assertLess(torc[0][1], etcd[0][1])

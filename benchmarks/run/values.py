@@ -24,9 +24,10 @@ SIZES = (4 * KIB, 32 * KIB, 100 * KIB)
 DEPTHS, QUICK_DEPTHS = (1, 16, 128, 1024, 4096), (1, 16, 128, 1024)
 CONNECTIONS, CROWD_SIZE, CROWD_DEPTHS = 16, 32 * KIB, (1, 16, 128)
 PIPELINE_KEYS = 1024  # A router runs a connection's commands on one key one after the other.
-CASE_BYTES, CASE_ROUNDS = 64 << 20, 500  # A case ends after so many bytes or rounds, but has one round.
+# A case ends after so many bytes or rounds, but has one round. In a short case the first page faults count much.
+CASE_BYTES, QUICK_CASE_BYTES, CASE_ROUNDS = 256 << 20, 64 << 20, 500
 HOT_SIZES, HOT_KEYS = (2000, 2 * KIB, 4 * KIB, 16000, 16400, 32 * KIB, 100 * KIB), 64
-HOT_GETS = 4096
+HOT_GETS = 20480  # So many that the nodes' own gets, up to a hundred in a case, count little.
 SMALL_CACHES = ["state.cache_size=4MiB", "state.row_cache_size=256KiB"]
 SLOW_READ_MS = 20  # So slow that all else counts little in the time of a GET.
 COUNTERS_SECONDS = 1.5  # A node renews its counters once a second.
@@ -89,9 +90,9 @@ def converse(port: int, op: str, size: int, depth: int, count: int, first_key: i
                     raise Failure(f"{op} of {size} bytes got a wrong reply: {replies.peek(1)[:200]!r}")
 
 
-def pipeline_cpu_us(torc: Torc, op: str, size: int, depth: int, connections: int = 1) -> float:
+def pipeline_cpu_us(torc: Torc, op: str, size: int, depth: int, connections: int, case_bytes: int) -> float:
     """Returns the router's CPU time for a value."""
-    count = depth * max(1, min(CASE_ROUNDS // connections, CASE_BYTES // (size * depth * connections)))
+    count = depth * max(1, min(CASE_ROUNDS // connections, case_bytes // (size * depth * connections)))
     router = next(one["pid"] for one in torc.processes() if one["id"].startswith("r"))
     failures: list[Exception] = []
 
@@ -113,7 +114,7 @@ def pipeline_cpu_us(torc: Torc, op: str, size: int, depth: int, connections: int
 
 
 def run_pipelines(options: argparse.Namespace, torc: Torc, found: Found) -> list[Found]:
-    depths = QUICK_DEPTHS if options.quick else DEPTHS
+    depths, case_bytes = (QUICK_DEPTHS, QUICK_CASE_BYTES) if options.quick else (DEPTHS, CASE_BYTES)
     cases = [(size, 1, depths) for size in SIZES]
     cases.insert(SIZES.index(CROWD_SIZE) + 1, (CROWD_SIZE, CONNECTIONS, CROWD_DEPTHS))
     growth = []
@@ -124,7 +125,8 @@ def run_pipelines(options: argparse.Namespace, torc: Torc, found: Found) -> list
                 converse(torc.port, "SET", size, depth=16, count=PIPELINE_KEYS)
             for op in ("SET", "GET"):
                 name = f"{op}, {size // KIB} KiB, {connections} connection{'s' * (connections > 1)}"
-                cpu_us = {depth: pipeline_cpu_us(torc, op, size, depth, connections) for depth in its_depths}
+                cpu_us = {depth: pipeline_cpu_us(torc, op, size, depth, connections, case_bytes)
+                          for depth in its_depths}
                 say_row(name, *(f"{cpu_us[depth]:.0f}" if depth in cpu_us else "" for depth in depths))
                 found[name] = list(cpu_us.items())
                 growth.append(max(us for depth, us in cpu_us.items() if depth > 16) / cpu_us[16])
@@ -154,7 +156,7 @@ def measure(torc: Torc, name: str, op: str, size: int, keys: int, *more: str) ->
 
 def run_hot(options: argparse.Namespace, torc: Torc, found: Found) -> list[Found]:
     say_head(f"GETs of {HOT_KEYS} keys in pipelines of 16, bytes", "server CPU, µs", "gets of RocksDB")
-    count, most = HOT_GETS * options.seconds, 0.0
+    count, most = HOT_GETS, 0.0
     with running(torc, []):
         pids = torc.pids()
         for size in HOT_SIZES:

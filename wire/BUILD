@@ -101,12 +101,10 @@ cc_library(
     srcs = [
         "body.c",
         "bundle.c",
-        "unpack.c",
     ],
     hdrs = [
         "body.h",
         "bundle.h",
-        "unpack.h",
     ],
     copts = TORC_CORE_COPTS,
     visibility = [":users"],

@@ -5,7 +5,6 @@
 #include <stdint.h>
 
 #include "base/assert.h"
-#include "wire/unpack.h"
 
 enum { CHUNK_SIZE_MIN = 16 << 10 };
 
@@ -166,26 +165,13 @@ const ProtobufCMessageDescriptor *wire_body_descriptor(enum wire_type type)
     return NULL;
 }
 
-/* The other bodies are rare, and many have texts. A try of wire_unpack_usual would only add to their cost. */
-static bool is_frequent(enum wire_type type)
-{
-    return type == WIRE_TYPE_CONSENSUS || type == WIRE_TYPE_REQUEST || type == WIRE_TYPE_REPLY ||
-           type == WIRE_TYPE_REQUESTS || type == WIRE_TYPE_REPLIES || type == WIRE_TYPE_TRANSACTION;
-}
-
 enum torc_status wire_body_read(struct wire_arena *arena, const struct wire_envelope *envelope,
                                 const ProtobufCMessage **ret_body)
 {
     const ProtobufCMessageDescriptor *descriptor = wire_body_descriptor(envelope->type);
     arena_reset(arena);
-    ProtobufCMessage *body = is_frequent(envelope->type)
-                                 ? wire_unpack_usual(descriptor, &arena->protobuf, envelope->body)
-                                 : NULL;
-    if (body == NULL) {
-        arena_reset(arena);
-        body = protobuf_c_message_unpack(descriptor, &arena->protobuf, envelope->body.size,
-                                         envelope->body.data);
-    }
+    ProtobufCMessage *body = protobuf_c_message_unpack(descriptor, &arena->protobuf,
+                                                       envelope->body.size, envelope->body.data);
     if (body == NULL)
         return arena->overflowed ? TORC_TOO_LARGE : TORC_MALFORMED;
     *ret_body = body;

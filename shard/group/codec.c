@@ -9,19 +9,17 @@
 /* ---- Consensus messages ---- */
 
 enum { FIELD_MESSAGES = 1, FIELD_PULSE = 5 }; /* In the message Consensus. */
-enum { KIND_NUMBER = 0, KIND_SIZED = 2 };     /* In the tag of a field. */
-/* Upper bounds of encoded sizes: a tag with a number, and messages with so many of these. */
-enum {
-    FIELD_SIZE_MAX = 12,
-    ENTRY_SIZE_MAX = 12 * FIELD_SIZE_MAX,
-    MESSAGE_SIZE_MAX = 24 * FIELD_SIZE_MAX, /* Without entries. */
-};
 
 struct shard_codec_outbox {
     const struct base_allocator *allocator;
     struct base_builder body;
     struct base_buffer **values; /* The payload is these, one behind the other. */
     size_t value_count, values_capacity, payload_size;
+    /* Memory for the entries of one message. Kept, so that a steady load allocates nothing. */
+    Torc__Wire__Entry *entries;
+    Torc__Wire__Entry **list;
+    Torc__Wire__Generation *generations; /* Two per entry. */
+    size_t entries_capacity, list_capacity, generations_capacity;
 };
 
 struct shard_codec_outbox *shard_codec_outbox_new(const struct base_allocator *allocator)
@@ -41,6 +39,11 @@ void shard_codec_outbox_free(struct shard_codec_outbox *outbox)
     base_builder_fini(&outbox->body);
     base_array_free(allocator, outbox->values, &outbox->values_capacity,
                     sizeof(struct base_buffer *));
+    base_array_free(allocator, outbox->entries, &outbox->entries_capacity,
+                    sizeof(*outbox->entries));
+    base_array_free(allocator, outbox->list, &outbox->list_capacity, sizeof(*outbox->list));
+    base_array_free(allocator, outbox->generations, &outbox->generations_capacity,
+                    sizeof(*outbox->generations));
     base_free(allocator, outbox, sizeof(*outbox));
 }
 
@@ -53,120 +56,95 @@ static Torc__Wire__Generation generation_message(struct base_generation generati
     return message;
 }
 
-/* A busy node sends several of these messages for each entry. protobuf-c would walk through the descriptors of all
- * fields twice, and a third time for each level of nesting. So the functions below write the same bytes directly,
- * with the field numbers of wire/torc.proto. Each returns the place behind its bytes. */
-
-static inline uint8_t *varint_write(uint8_t *at, uint64_t value)
+static void outbox_add_entries(struct shard_codec_outbox *outbox,
+                               const struct consensus_message *message)
 {
-    for (; value >= 0x80; value >>= 7)
-        *at++ = (uint8_t)(value | 0x80);
-    *at++ = (uint8_t)value;
-    return at;
+    const struct base_allocator *allocator = outbox->allocator;
+    uint32_t count = message->entry_count;
+    outbox->entries = base_array_reserve(allocator, outbox->entries, &outbox->entries_capacity,
+                                         count, sizeof(*outbox->entries));
+    outbox->list = base_array_reserve(allocator, outbox->list, &outbox->list_capacity, count,
+                                      sizeof(*outbox->list));
+    outbox->generations =
+        base_array_reserve(allocator, outbox->generations, &outbox->generations_capacity,
+                           2 * (size_t)count, sizeof(*outbox->generations));
+    for (uint32_t i = 0; i < count; i++) {
+        const struct consensus_entry *from = &message->entries[i];
+        Torc__Wire__Entry *entry = outbox->list[i] = &outbox->entries[i];
+        torc__wire__entry__init(entry);
+        outbox->generations[2 * i] = generation_message(from->generation);
+        outbox->generations[2 * i + 1] = generation_message(from->origin);
+        entry->slot = from->slot;
+        entry->generation = &outbox->generations[2 * i];
+        entry->origin = &outbox->generations[2 * i + 1];
+        entry->kind = (uint32_t)from->kind;
+        if (from->value == NULL || from->value->size == 0)
+            continue;
+        entry->value_size = from->value->size;
+        outbox->values = base_array_reserve(allocator, outbox->values, &outbox->values_capacity,
+                                            outbox->value_count + 1, sizeof(struct base_buffer *));
+        outbox->values[outbox->value_count++] = base_buffer_ref(from->value);
+        outbox->payload_size += from->value->size;
+    }
 }
 
-static inline uint8_t *number_write(uint8_t *at, unsigned field, uint64_t value)
+static size_t varint_write(uint8_t *at, uint64_t value)
 {
-    return value == 0 ? at : varint_write(varint_write(at, field << 3 | KIND_NUMBER), value);
+    size_t size = 0;
+    while (value >= 0x80) {
+        at[size++] = (uint8_t)(value | 0x80);
+        value >>= 7;
+    }
+    at[size++] = (uint8_t)value;
+    return size;
 }
 
-/* Begins a nested message, and leaves one byte for its size. */
-static inline uint8_t *nested_begin(uint8_t *at, unsigned field)
+/* Appends a packed message to the body. Each message in a field of the body is
+ * encoded as a tag, a length and its bytes. So the messages need not be kept until
+ * all of them are there. */
+static void outbox_append(struct shard_codec_outbox *outbox, int field,
+                          const ProtobufCMessage *message)
 {
-    return varint_write(at, field << 3 | KIND_SIZED) + 1;
-}
-
-/* Writes the size of the message at [begin, end), and moves the message if that needs more bytes. */
-static uint8_t *nested_end(uint8_t *begin, uint8_t *end)
-{
-    size_t size = (size_t)(end - begin), more = 0;
-    for (size_t rest = size; rest >= 0x80; rest >>= 7)
-        more++;
-    if (more > 0)
-        memmove(begin + more, begin, size);
-    return varint_write(begin - 1, size) + size;
-}
-
-static uint8_t *generation_write(uint8_t *at, unsigned field, struct base_generation generation)
-{
-    uint8_t *begin = at = nested_begin(at, field);
-    at = number_write(at, 1, generation.round);
-    at = number_write(at, 2, generation.node);
-    at = number_write(at, 3, generation.incarnation);
-    return nested_end(begin, at);
-}
-
-static uint8_t *entry_write(uint8_t *at, unsigned field, const struct consensus_entry *entry)
-{
-    uint8_t *begin = at = nested_begin(at, field);
-    at = number_write(at, 1, entry->slot);
-    at = generation_write(at, 2, entry->generation);
-    at = generation_write(at, 3, entry->origin);
-    at = number_write(at, 4, (uint32_t)entry->kind);
-    at = number_write(at, 5, entry->value == NULL ? 0 : entry->value->size);
-    return nested_end(begin, at);
-}
-
-static uint8_t *group_message_write(uint8_t *at, uint32_t group,
-                                    const struct consensus_message *message)
-{
-    uint8_t *begin = at = nested_begin(at, FIELD_MESSAGES);
-    at = number_write(at, 1, group);
-    at = number_write(at, 2, message->type);
-    at = number_write(at, 3, message->from);
-    at = number_write(at, 4, message->to);
-    if (!base_generation_is_none(message->generation))
-        at = generation_write(at, 5, message->generation);
-    if (!base_generation_is_none(message->other))
-        at = generation_write(at, 6, message->other);
-    at = number_write(at, 7, message->first);
-    at = number_write(at, 8, message->last);
-    at = number_write(at, 9, message->decided);
-    at = number_write(at, 10, message->durable);
-    at = number_write(at, 11, message->floor);
-    at = number_write(at, 12, message->round);
-    at = number_write(at, 13, message->echo);
-    at = number_write(at, 14, message->confirmed);
-    at = number_write(at, 15, message->flags);
-    for (uint32_t k = 0; k < message->entry_count; k++)
-        at = entry_write(at, 16, &message->entries[k]);
-    at = number_write(at, 17, message->incarnation);
-    at = number_write(at, 18, message->majority_floor);
-    return nested_end(begin, at);
-}
-
-/* Gives back the part of the room from base_builder_grow that lies behind `end`. */
-static void body_cut(struct shard_codec_outbox *outbox, const uint8_t *end)
-{
-    TORC_ASSERT(end <= outbox->body.data + outbox->body.size);
-    outbox->body.size = (size_t)(end - outbox->body.data);
+    size_t size = protobuf_c_message_get_packed_size(message);
+    uint8_t head[11] = {(uint8_t)(field << 3 | 2)};
+    size_t head_size = 1 + varint_write(head + 1, size);
+    memcpy(base_builder_grow(&outbox->body, head_size), head, head_size);
+    protobuf_c_message_pack(message, base_builder_grow(&outbox->body, size));
 }
 
 void shard_codec_outbox_add(struct shard_codec_outbox *outbox, uint32_t group,
                             const struct consensus_message *message)
 {
     TORC_ASSERT(message->entry_count <= SHARD_CODEC_ENTRIES_MAX);
-    size_t size_max =
-        FIELD_SIZE_MAX + MESSAGE_SIZE_MAX + (size_t)message->entry_count * ENTRY_SIZE_MAX;
-    body_cut(outbox,
-             group_message_write(base_builder_grow(&outbox->body, size_max), group, message));
-    for (uint32_t k = 0; k < message->entry_count; k++) {
-        struct base_buffer *value = message->entries[k].value;
-        if (value == NULL || value->size == 0)
-            continue;
-        outbox->values =
-            base_array_reserve(outbox->allocator, outbox->values, &outbox->values_capacity,
-                               outbox->value_count + 1, sizeof(struct base_buffer *));
-        outbox->values[outbox->value_count++] = base_buffer_ref(value);
-        outbox->payload_size += value->size;
-    }
+    Torc__Wire__Generation generation = generation_message(message->generation);
+    Torc__Wire__Generation other = generation_message(message->other);
+    Torc__Wire__GroupMessage body = TORC__WIRE__GROUP_MESSAGE__INIT;
+    body.group = group;
+    body.type = message->type;
+    body.from = message->from;
+    body.to = message->to;
+    body.generation = base_generation_is_none(message->generation) ? NULL : &generation;
+    body.other = base_generation_is_none(message->other) ? NULL : &other;
+    body.first = message->first;
+    body.last = message->last;
+    body.decided = message->decided;
+    body.durable = message->durable;
+    body.floor = message->floor;
+    body.majority_floor = message->majority_floor;
+    body.round = message->round;
+    body.echo = message->echo;
+    body.confirmed = message->confirmed;
+    body.flags = message->flags;
+    body.incarnation = message->incarnation;
+    outbox_add_entries(outbox, message);
+    body.n_entries = message->entry_count;
+    body.entries = outbox->list;
+    outbox_append(outbox, FIELD_MESSAGES, &body.base);
 }
 
 void shard_codec_outbox_add_pulse(struct shard_codec_outbox *outbox, const Torc__Wire__Pulse *pulse)
 {
-    size_t size_max = FIELD_SIZE_MAX + protobuf_c_message_get_packed_size(&pulse->base);
-    uint8_t *begin = nested_begin(base_builder_grow(&outbox->body, size_max), FIELD_PULSE);
-    body_cut(outbox, nested_end(begin, begin + protobuf_c_message_pack(&pulse->base, begin)));
+    outbox_append(outbox, FIELD_PULSE, &pulse->base);
 }
 
 struct base_bytes shard_codec_outbox_body(const struct shard_codec_outbox *outbox)

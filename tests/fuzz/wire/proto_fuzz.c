@@ -1,6 +1,5 @@
 /* The first byte chooses the type, and the rest is the body. Unpacking must stay within the arena's
- * limit. An unpacked body must pack to bytes that unpack and pack to the same bytes again. protobuf-c
- * alone must find the same body. */
+ * limit. An unpacked body must pack to bytes that unpack and pack to the same bytes again. */
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
@@ -39,20 +38,6 @@ static bool repack(struct wire_arena *arena, enum wire_type type, struct base_by
     return true;
 }
 
-static void compare_with_protobuf_c(enum wire_type type, struct base_bytes packed,
-                                    struct base_bytes repacked)
-{
-    ProtobufCMessage *body =
-        protobuf_c_message_unpack(wire_body_descriptor(type), NULL, packed.size, packed.data);
-    TORC_ASSERT(body != NULL && protobuf_c_message_get_packed_size(body) == repacked.size);
-    uint8_t *bytes = malloc(repacked.size + 1);
-    TORC_ASSERT(bytes != NULL);
-    size_t size = protobuf_c_message_pack(body, bytes);
-    TORC_ASSERT(base_bytes_equal(base_bytes_of(bytes, size), repacked));
-    free(bytes);
-    protobuf_c_message_free_unpacked(body, NULL);
-}
-
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     if (size == 0)
@@ -63,8 +48,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     uint8_t *once, *twice;
     size_t once_size, twice_size;
     if (repack(arena, type, base_bytes_of(data + 1, size - 1), &once, &once_size)) {
-        compare_with_protobuf_c(type, base_bytes_of(data + 1, size - 1),
-                                base_bytes_of(once, once_size));
         /* The second time may need slightly more memory, because texts and merged parts are
          * arranged differently. */
         if (repack(arena, type, base_bytes_of(once, once_size), &twice, &twice_size)) {

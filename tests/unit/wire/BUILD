@@ -89,8 +89,3 @@ torc_purity_test(
     name = "relay_purity_test",
     core = "//wire:relay",
 )
-
-torc_unit_test(
-    name = "unpack_test",
-    deps = ["//wire:body"],
-)

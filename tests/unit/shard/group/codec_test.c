@@ -177,63 +177,6 @@ Test(codec, bad_messages_are_refused)
     exchange_fini(&exchange);
 }
 
-/* Zero, or a number of any length. */
-static uint64_t any_number(struct base_prng *prng)
-{
-    uint64_t bits = base_prng_next(prng);
-    return bits % 4 == 0 ? 0 : base_prng_next(prng) >> (bits >> 2) % 64;
-}
-
-static struct base_generation any_generation(struct base_prng *prng)
-{
-    return (struct base_generation){.round = any_number(prng) | 1,
-                                    .node = (uint32_t)any_number(prng),
-                                    .incarnation = (uint32_t)any_number(prng)};
-}
-
-/* The outbox encodes by itself. protobuf-c must find each number in its field, and must write the same bytes. */
-Test(codec, an_outbox_writes_the_bytes_of_protobuf)
-{
-    enum { ENTRIES_MAX = 600 }; /* The size of so many takes three bytes. */
-    static struct consensus_entry entries[ENTRIES_MAX], read_entries[ENTRIES_MAX];
-    static uint8_t packed[1 << 17];
-    struct base_prng prng = base_prng_seeded(1);
-    struct shard_codec_outbox *outbox = shard_codec_outbox_new(base_allocator_system());
-    for (uint32_t round = 0; round < 300; round++) {
-        struct consensus_message read, sent = {.type = 1, .entries = entries};
-        uint64_t *numbers[] = {&sent.from,    &sent.to,      &sent.first,    &sent.last,
-                               &sent.decided, &sent.durable, &sent.floor,    &sent.majority_floor,
-                               &sent.round,   &sent.echo,    &sent.confirmed};
-        for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++)
-            *numbers[i] = any_number(&prng);
-        sent.generation = any_generation(&prng);
-        sent.other = round % 2 == 0 ? any_generation(&prng) : sent.other;
-        sent.entry_count = round % 100 == 0 ? ENTRIES_MAX : round % 5;
-        for (uint32_t i = 0; i < sent.entry_count; i++)
-            entries[i] = (struct consensus_entry){.slot = 1 + i,
-                                                  .generation = any_generation(&prng),
-                                                  .origin = any_generation(&prng),
-                                                  .kind = CONSENSUS_NOOP};
-        shard_codec_outbox_clear(outbox);
-        shard_codec_outbox_add(outbox, round, &sent);
-        struct base_bytes bytes = shard_codec_outbox_body(outbox);
-        Torc__Wire__Consensus *body = torc__wire__consensus__unpack(NULL, bytes.size, bytes.data);
-        cr_assert(body != NULL && body->n_messages == 1 && body->messages[0]->group == round);
-        cr_assert(base_bytes_equal(
-            bytes, base_bytes_of(packed, protobuf_c_message_pack(&body->base, packed))));
-        cr_assert_eq(shard_codec_message_read(body->messages[0], base_bytes_of(NULL, 0),
-                                              &(size_t){0}, NULL /* pool */, read_entries, &read),
-                     TORC_OK);
-        for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++)
-            cr_assert_arr_eq((char *)&read + ((char *)numbers[i] - (char *)&sent), numbers[i],
-                             sizeof(uint64_t));
-        cr_assert(read.entry_count == sent.entry_count &&
-                  base_generation_compare(read.other, sent.other) == 0);
-        torc__wire__consensus__free_unpacked(body, NULL);
-    }
-    shard_codec_outbox_free(outbox);
-}
-
 /* If the pool has no room for all values of a message, the decoder releases those it has copied. */
 Test(codec, a_full_pool_drops_the_message)
 {

@@ -27,7 +27,7 @@ PIPELINE_KEYS = 1024  # A router runs a connection's commands on one key one aft
 # A case ends after so many bytes or rounds, but has one round. In a short case the first page faults count much.
 CASE_BYTES, QUICK_CASE_BYTES, CASE_ROUNDS = 256 << 20, 64 << 20, 500
 HOT_SIZES, HOT_KEYS = (2000, 2 * KIB, 4 * KIB, 16000, 16400, 32 * KIB, 100 * KIB), 64
-HOT_GETS = 20480  # So many that the nodes' own gets, up to a hundred in a case, count little.
+HOT_GETS = 20480
 SMALL_CACHES = ["state.cache_size=4MiB", "state.row_cache_size=256KiB"]
 SLOW_READ_MS = 20  # So slow that all else counts little in the time of a GET.
 COUNTERS_SECONDS = 1.5  # A node renews its counters once a second.
@@ -154,18 +154,27 @@ def measure(torc: Torc, name: str, op: str, size: int, keys: int, *more: str) ->
     return one
 
 
+def idle_gets_per_second(torc: Torc) -> float:
+    """Each replica reads one row twice a second, to learn which entries its log may drop."""
+    gets, began = state_gets(torc), time.monotonic()
+    time.sleep(2 * COUNTERS_SECONDS)
+    return (state_gets(torc) - gets) / (time.monotonic() - began)
+
+
 def run_hot(options: argparse.Namespace, torc: Torc, found: Found) -> list[Found]:
-    say_head(f"GETs of {HOT_KEYS} keys in pipelines of 16, bytes", "server CPU, µs", "gets of RocksDB")
+    say_head(f"GETs of {HOT_KEYS} keys in pipelines of 16, bytes", "server CPU, µs", "gets of RocksDB beyond those at rest")
     count, most = HOT_GETS, 0.0
     with running(torc, []):
-        pids = torc.pids()
+        pids, idle_rate = torc.pids(), idle_gets_per_second(torc)
         for size in HOT_SIZES:
             for op in ("SET", "GET"):
                 converse(torc.port, op, size, depth=16, count=HOT_KEYS, key_count=HOT_KEYS)
-            gets = state_gets(torc)
+            before, began = state_gets(torc), time.monotonic()
             cpu = cpu_seconds(pids)
             converse(torc.port, "GET", size, depth=16, count=count, key_count=HOT_KEYS)
-            one = {"cpu_us": (cpu_seconds(pids) - cpu) / count * 1e6, "gets": (state_gets(torc) - gets) / count}
+            cpu = cpu_seconds(pids) - cpu
+            gets = state_gets(torc) - before - idle_rate * (time.monotonic() - began)
+            one = {"cpu_us": cpu / count * 1e6, "gets": max(0.0, gets) / count}
             say_row(f"{size:,}", f"{one['cpu_us']:.0f}", f"{one['gets']:.3f}")
             found[f"hot GET, {size} bytes"] = one
             most = max(most, one["gets"])

@@ -162,7 +162,8 @@ def idle_gets_per_second(torc: Torc) -> float:
 
 
 def run_hot(options: argparse.Namespace, torc: Torc, found: Found) -> list[Found]:
-    say_head(f"GETs of {HOT_KEYS} keys in pipelines of 16, bytes", "server CPU, µs", "gets of RocksDB beyond those at rest")
+    say_head(f"GETs of {HOT_KEYS} keys in pipelines of 16, bytes", "server CPU, µs",
+             "gets of RocksDB beyond those at rest")
     count, most = HOT_GETS, 0.0
     with running(torc, []):
         pids, idle_rate = torc.pids(), idle_gets_per_second(torc)

@@ -99,7 +99,7 @@ void shard_runs_append(struct shard_runs *runs, const struct base_allocator *all
     if (runs->count == runs->capacity)
         runs->list = base_array_reserve(allocator, runs->list, &runs->capacity, runs->count + 1,
                                         sizeof(*runs->list));
-    runs->list[runs->count++] = (struct shard_run){.wait = *wait, .end = end};
+    runs->list[runs->count++] = (struct shard_wait_run){.wait = *wait, .end = end};
 }
 
 void shard_runs_free(struct shard_runs *runs, const struct base_allocator *allocator)

@@ -83,14 +83,14 @@ void shard_wait_explain(const struct shard_wait *wait, const struct shard_histor
 
 /* ---- The answers to one requester ---- */
 
-struct shard_run { /* Neighbouring answers whose requests have waited alike. */
+struct shard_wait_run { /* Neighbouring answers whose requests have waited alike. */
     struct shard_wait wait;
     size_t end; /* An offset into the answers. The run begins where the one before it ends. */
 };
 
 /* All zero at first. */
 struct shard_runs {
-    struct shard_run *list;
+    struct shard_wait_run *list;
     size_t count, capacity;
 };
 

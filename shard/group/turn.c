@@ -104,7 +104,7 @@ void shard_replies_add_claimed(struct shard_replies *replies,
     struct shard_reply *reply = reply_of(replies, allocator, route, group, claim, answer.size);
     memcpy(reply_grow(replies, allocator, reply, answer.size), answer.data, answer.size);
     reply->answer_count++;
-    shard_runs_add(&reply->runs, allocator, &replies->wait, reply->answers_size);
+    shard_wait_runs_add(&reply->runs, allocator, &replies->wait, reply->answers_size);
     reply->has_moved |= wire_answer_status_of(answer) == WIRE_MOVED;
     if (reply->claim.question < claim->question)
         reply->claim.question = claim->question;
@@ -152,7 +152,7 @@ void shard_replies_clear(struct shard_replies *replies, const struct base_alloca
             continue;
         base_array_free(allocator, reply->answers, &reply->answers_capacity, 1);
         reply->answers = NULL;
-        shard_runs_free(&reply->runs, allocator);
+        shard_wait_runs_free(&reply->runs, allocator);
     }
     replies->count = 0;
     replies->bytes = 0;
@@ -162,7 +162,7 @@ void shard_replies_free(struct shard_replies *replies, const struct base_allocat
 {
     for (size_t i = 0; i < replies->used_capacity; i++) {
         base_array_free(allocator, replies->list[i].answers, &replies->list[i].answers_capacity, 1);
-        shard_runs_free(&replies->list[i].runs, allocator);
+        shard_wait_runs_free(&replies->list[i].runs, allocator);
     }
     base_array_free(allocator, replies->list, &replies->capacity, sizeof(*replies->list));
     *replies = (struct shard_replies){0};

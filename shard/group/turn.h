@@ -79,8 +79,8 @@ struct shard_reply { /* Answers of one group to one requester: a message, or a p
     bool is_sent;   /* It has left in the bundle of an earlier reply. */
     uint8_t *answers;
     size_t answers_size, answers_capacity;
-    struct shard_claim claim; /* It holds for all the answers. */
-    struct shard_runs runs;   /* How the requests of these answers have waited. */
+    struct shard_claim claim;    /* It holds for all the answers. */
+    struct shard_wait_runs runs; /* How the requests of these answers have waited. */
 };
 
 struct shard_replies {

@@ -6,7 +6,7 @@
  * rest of its time in other shards. So only a holdup that is longer than usual counts for it. */
 enum { TRANSACTION_HOLDUP_MS_MIN = 5 };
 
-_Static_assert(sizeof(struct shard_wait) == 16, "shard_runs_add compares no padding");
+_Static_assert(sizeof(struct shard_wait) == 16, "shard_wait_runs_add compares no padding");
 
 void shard_wait_enter(struct shard_wait *wait, unsigned stage, uint64_t now_ms)
 {
@@ -93,8 +93,8 @@ void shard_wait_explain(const struct shard_wait *wait, const struct shard_histor
     add_stage(history, turns, wait->present, changed_ms, until_ms, ms);
 }
 
-void shard_runs_append(struct shard_runs *runs, const struct base_allocator *allocator,
-                       const struct shard_wait *wait, size_t end)
+void shard_wait_runs_append(struct shard_wait_runs *runs, const struct base_allocator *allocator,
+                            const struct shard_wait *wait, size_t end)
 {
     if (runs->count == runs->capacity)
         runs->list = base_array_reserve(allocator, runs->list, &runs->capacity, runs->count + 1,
@@ -102,8 +102,8 @@ void shard_runs_append(struct shard_runs *runs, const struct base_allocator *all
     runs->list[runs->count++] = (struct shard_wait_run){.wait = *wait, .end = end};
 }
 
-void shard_runs_free(struct shard_runs *runs, const struct base_allocator *allocator)
+void shard_wait_runs_free(struct shard_wait_runs *runs, const struct base_allocator *allocator)
 {
     base_array_free(allocator, runs->list, &runs->capacity, sizeof(*runs->list));
-    *runs = (struct shard_runs){0};
+    *runs = (struct shard_wait_runs){0};
 }

@@ -89,25 +89,26 @@ struct shard_wait_run { /* Neighbouring answers whose requests have waited alike
 };
 
 /* All zero at first. */
-struct shard_runs {
+struct shard_wait_runs {
     struct shard_wait_run *list;
     size_t count, capacity;
 };
 
-void shard_runs_append(struct shard_runs *runs, const struct base_allocator *allocator,
-                       const struct shard_wait *wait, size_t end);
+void shard_wait_runs_append(struct shard_wait_runs *runs, const struct base_allocator *allocator,
+                            const struct shard_wait *wait, size_t end);
 
 /* Notes the wait of an answer that ends at this offset. Runs for every answer. */
-static inline void shard_runs_add(struct shard_runs *runs, const struct base_allocator *allocator,
-                                  const struct shard_wait *wait, size_t end)
+static inline void shard_wait_runs_add(struct shard_wait_runs *runs,
+                                       const struct base_allocator *allocator,
+                                       const struct shard_wait *wait, size_t end)
 {
     if (runs->count > 0 &&
         __builtin_memcmp(&runs->list[runs->count - 1].wait, wait, sizeof(*wait)) == 0)
         runs->list[runs->count - 1].end = end;
     else
-        shard_runs_append(runs, allocator, wait, end);
+        shard_wait_runs_append(runs, allocator, wait, end);
 }
 
-void shard_runs_free(struct shard_runs *runs, const struct base_allocator *allocator);
+void shard_wait_runs_free(struct shard_wait_runs *runs, const struct base_allocator *allocator);
 
 #endif /* TORC_SHARD_GROUP_WAITS_H */

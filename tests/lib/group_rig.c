@@ -180,7 +180,7 @@ static void take_answers(struct rig *rig)
                                         .number = answer.number,
                                         .detail = answer.detail,
                                         .status = answer.status};
-            const struct shard_run *run = replies->list[i].runs.list;
+            const struct shard_wait_run *run = replies->list[i].runs.list;
             while (run->end < replies->list[i].answers_size - rest.size)
                 run++;
             kept->wait = run->wait;

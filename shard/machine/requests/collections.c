@@ -72,7 +72,7 @@ static enum torc_status page_get(void *context, uint64_t number, uint64_t size,
     enum torc_status status =
         shard_page_get(opened->run, opened->pages, number, &opened->held, ret_page);
     /* A page that this request has written is copied like a stored one. */
-    if (status == TORC_OK && opened->machine->work == work && shard_runs_whole(opened->run))
+    if (status == TORC_OK && opened->machine->work == work && shard_wait_runs_whole(opened->run))
         opened->machine->work += ret_page->size;
     if (status == TORC_DAMAGED || (status == TORC_IO && opened->status == TORC_OK))
         opened->status = status;
@@ -170,7 +170,7 @@ static void collection_keep(struct opened *opened, struct base_bytes key,
     }
     changes_make(opened->run, key, opened->pages.token, row, change, &bundle,
                  change == COLLECTION_PATCHED ? row->expiry_ms : 0);
-    if (shard_runs_whole(opened->run)) {
+    if (shard_wait_runs_whole(opened->run)) {
         opened->machine->work += bytes.size;
         opened->run->is_cut_short |=
             store_batch_live_size(opened->run->tentative) > WIRE_REQUEST_PATCHED_MAX;

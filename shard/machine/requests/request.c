@@ -217,7 +217,7 @@ static enum torc_status request_run(struct shard_run *run, const struct wire_req
             shard_answer_drop(run);
             return status;
         }
-        if (run->is_cut_short && shard_runs_whole(run)) {
+        if (run->is_cut_short && shard_wait_runs_whole(run)) {
             shard_answer_drop(run);
             *ret_answer = answer_costly(run, request);
             return TORC_OK;

@@ -97,7 +97,7 @@ shard_run_function shard_swap_run;
 bool shard_entry_is_full(const struct shard_run *run);
 
 /* Returns true if a limit that stops one operation of this run must refuse the whole request. */
-static inline bool shard_runs_whole(const struct shard_run *run)
+static inline bool shard_wait_runs_whole(const struct shard_run *run)
 {
     return run->tentative != NULL && run->machine->state.level >= SHARD_LEVEL_STEADY;
 }

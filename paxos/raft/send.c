@@ -179,6 +179,10 @@ void raft_retry(struct replica *replica)
             continue;
         replica->counters.retransmitted += progress->next - progress->base;
         progress->timeouts++;
+        /* A group rests without a member whose answers are late. The entries end that member's rest, so it
+         * expects heartbeats again, and would canvass without them. */
+        if (replica->resting)
+            replica_rest_end(replica);
         raft_rewind(progress, progress->base,
                     progress->flow == RAFT_BLOCKED ? RAFT_BLOCKED : RAFT_PROBING);
     }

@@ -187,6 +187,30 @@ RAFT_RULE(a_dead_member_costs_only_heartbeats, NONE)
     return appends_to(rig, 3) == 4;
 }
 
+/* Entries end a follower's rest. If the leader rested on, the follower would miss its heartbeats. */
+RAFT_RULE(a_leader_that_repeats_entries_rests_no_more, NONE)
+{
+    rig->config.rest_interval_ms = 50 * RIG_HEARTBEAT_MS;
+    rig->config.retransmit_timeout_ms = 20 * RIG_HEARTBEAT_MS;
+    rig_start(rig, NULL);
+    struct base_generation generation = rig_serve(rig);
+    rig_step(rig, (struct consensus_event){.type = CONSENSUS_REST, .u.may_rest = true});
+    for (int i = 0; i < 15 && !rig_info(rig).resting; i++) {
+        rig_tick(rig, RIG_HEARTBEAT_MS);
+        rig_receive(rig, 2,
+                    (struct consensus_message){.type = REPLICA_HEARTBEAT_REPLY,
+                                               .generation = generation,
+                                               .echo = rig_sent(rig, REPLICA_HEARTBEAT, 2)->round,
+                                               .last = 1,
+                                               .decided = 1});
+    }
+    cr_assert(rig_info(rig).resting);
+    rig_forget(rig);
+    rig_tick(rig, rig->config.retransmit_timeout_ms);
+    cr_assert_eq(appends_to(rig, 3), 1);
+    return !rig_info(rig).resting;
+}
+
 /* A follower whose disk lags stops taking entries, and says when it takes them again. */
 RAFT_RULE(a_full_follower_asks_for_more_when_it_has_room, NONE)
 {

@@ -5,6 +5,7 @@
  * At rest, half of the clients send INCR without a pause, and the scripts of the others must still succeed.
  * shard/leader/reservations.c keeps that rule.
  */
+#include "shard/leader/gap.h"
 #include "tests/sim/jobs/jobs_int.h"
 
 enum { HOT_FINAL_ROUNDS = 2, HOT_CONSENSUS_ROUNDS_MIN = 64, HOT_ROUNDS_BESIDE_LONG_MIN = 128 };
@@ -38,6 +39,7 @@ static void send_increment(struct job *job, bool by_script, void (*then)(struct 
     hot->returned[hot->count++] = false;
     hot->possible++;
     job->hot.least = hot->highest + 1;
+    job->hot.commits_seen = hot->commits;
     job->script = by_script ? increment : NULL;
     if (!by_script)
         job_add(job, "INCR t:h0");
@@ -94,14 +96,26 @@ static bool may_time_out(const struct job *job)
     return !job->hot.timed_out && options->request_timeout_ms * UINT64_C(1000) < rounds * round_us;
 }
 
+/* After each commit of a long transaction, the leader leaves a gap for short requests, and then waits for the oldest
+ * long one (shard/leader/gap.h). The simulator's deadlines may be shorter than the gaps of the other clients' scripts. */
+static bool has_waited_for_gaps(const struct job *job)
+{
+    const struct sim_options *options = &job->sim->options;
+    uint32_t commits = job->sim->jobs->hot.commits - job->hot.commits_seen;
+    return options->narrowing.long_transactions && commits > 0 &&
+           options->long_timeout_ms < (commits + 1) * (SHARD_GAP_MS + SHARD_GAP_NEXT_MS);
+}
+
 static void final_script_done(struct job *job)
 {
     struct sim_hot *hot = &job->sim->jobs->hot;
     incremented(job);
-    if (job->outcome != HISTORY_OK && hot->killed_router == 0 && !may_time_out(job))
+    bool has_failed = job->outcome != HISTORY_OK && !has_waited_for_gaps(job);
+    if (has_failed && hot->killed_router == 0 && !may_time_out(job))
         sim_fail(job->sim, "progress", "a script of client %u on a hot key fails without any fault",
                  job->client->index + 1);
-    job->hot.timed_out |= job->outcome != HISTORY_OK;
+    job->hot.timed_out |= has_failed;
+    hot->commits += job->outcome == HISTORY_OK;
     job->sim->coverage->hot_scripts_at_rest += job->outcome == HISTORY_OK;
     job->hot.rounds += job->outcome == HISTORY_OK;
     if (!has_lost_router(job) && job->hot.rounds < HOT_FINAL_ROUNDS)

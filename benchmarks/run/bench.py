@@ -11,7 +11,6 @@ import platform
 import re
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
@@ -25,7 +24,7 @@ import figures  # noqa: E402
 import outputs  # noqa: E402
 import plot  # noqa: E402
 from figures import Row  # noqa: E402
-from processes import Failure, Refusal, cpu_seconds, run, stay_on  # noqa: E402
+from processes import Failure, Refusal, check_ports, cpu_seconds, run, stay_on  # noqa: E402
 from servers import Client, Etcd, Redis, Server, Torc  # noqa: E402
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../..")
@@ -507,24 +506,10 @@ def compare(options: argparse.Namespace, folder: str) -> bool:
     return written and sum(one["errors"] for one in done.measurements) == 0
 
 
-def check_ports(first: int) -> None:
-    """Fails if a port is in use. Otherwise the run would take another program for its server, and write to it."""
-    for number in range(first, first + PORT_COUNT):
-        with socket.socket() as probe:
-            probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-            try:
-                probe.bind(("127.0.0.1", number))
-            except OSError as error:
-                raise Failure(
-                    f"port {number} cannot be used: {error.strerror}; end what uses it, or name the first of"
-                    f" {PORT_COUNT} free ports with --port"
-                ) from None
-
-
 def prepare(options: argparse.Namespace) -> None:
     has_servers = not (options.micro or options.instructions)
     if has_servers:
-        check_ports(options.port)
+        check_ports(options.port, PORT_COUNT)
     what = MODES.get(options.mode, COMPARISON).builds
     parts = capacity.chosen(options.only)[0] if options.capacity else []
     if subprocess.run(["tools/bench.sh", what, options.dir, *parts], check=False).returncode != 0:

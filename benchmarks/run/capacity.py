@@ -9,7 +9,6 @@ import argparse
 import contextlib
 import itertools
 import json
-import socket
 import statistics
 import subprocess
 from typing import NamedTuple, Optional, Union
@@ -20,7 +19,7 @@ import outputs
 import scaling_plot
 from filled import Found, bar_table, judged, say
 from limited import CLIENTS_PER_NODE, KEYS_PER_NODE, OPS, PIPELINE, Limited, LimitedEtcd, LimitedRedis, LimitedTorc
-from processes import Failure, run
+from processes import check_ports, run
 from servers import BIN
 
 Store = Union[type[LimitedTorc], type[LimitedRedis], type[LimitedEtcd]]
@@ -172,18 +171,6 @@ def verdict(rows: list[Found]) -> str:
 
 
 # ---- The run ----
-
-
-def check_ports(first: int, count: int) -> None:
-    """This mode needs more ports than the others."""
-    for port in range(first, first + count):
-        with socket.socket() as probe:
-            probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-            try:
-                probe.bind(("127.0.0.1", port))
-            except OSError as error:
-                raise Failure(f"port {port} cannot be used: {error.strerror}; name the first of {count} free ports"
-                              " with --port") from None
 
 
 class Case(NamedTuple):

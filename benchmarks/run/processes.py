@@ -3,6 +3,7 @@
 import ctypes
 import os
 import signal
+import socket
 import subprocess
 import time
 from collections.abc import Callable, Iterable
@@ -136,3 +137,17 @@ def disk_bytes(folder: str) -> int:
             except OSError:
                 pass
     return total
+
+
+def check_ports(first: int, count: int) -> None:
+    """Fails if a port is in use. Otherwise the run would take another program for its server, and write to it."""
+    for number in range(first, first + count):
+        with socket.socket() as probe:
+            probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            try:
+                probe.bind(("127.0.0.1", number))
+            except OSError as error:
+                raise Failure(
+                    f"port {number} cannot be used: {error.strerror}; end what uses it, or name the first of"
+                    f" {count} free ports with --port"
+                ) from None

@@ -75,8 +75,7 @@ static void check_slot(struct sim *sim, const struct sim_host *host, uint32_t gr
     slot->logged[host->index] = slot->synced[host->index];
 }
 
-/* The recovered entries must be those of the newest records. A replica that knows that its log is
- * damaged may have an older one. */
+/* The recovered entries must be those of the newest records, also in a damaged log. */
 static void check_entries(struct sim *sim, const struct sim_host *host,
                           const struct shard_recovered *recovered)
 {
@@ -87,7 +86,7 @@ static void check_entries(struct sim *sim, const struct sim_host *host,
         int order = held == 0 ? 1
                               : base_generation_compare(entry->generation,
                                                         ledger_proposal(ledger, held)->generation);
-        if (order != 0 && !(order < 0 && recovered->damaged))
+        if (order != 0)
             sim_fail(sim, "recovery", "group %u: node %u takes an old record of slot %llu",
                      recovered->group, host->id, (unsigned long long)entry->slot);
     }

@@ -150,6 +150,17 @@ static void add_entry(struct shard_recovery *recovery, struct shard_recovered *g
     group->entry_count++;
 }
 
+static void remove_entry(struct shard_recovered *group, uint64_t slot)
+{
+    size_t at = slot_position(group, slot);
+    if (at == group->entry_count || group->entries[at].slot != slot)
+        return;
+    base_buffer_unref(group->entries[at].value);
+    group->entry_count--;
+    memmove(&group->entries[at], &group->entries[at + 1],
+            (group->entry_count - at) * sizeof(*group->entries));
+}
+
 /* Accepting at a generation is also a promise of it. */
 static void raise_promise(struct shard_recovered *group, struct base_generation generation)
 {
@@ -197,6 +208,9 @@ void shard_recovery_damaged(struct shard_recovery *recovery, uint32_t group, uin
     struct shard_recovered *found = find_or_add(recovery, group, replica);
     found->damaged = true;
     found->damaged_slot = slot;
+    /* The damaged record has replaced any earlier one of its slot, whose value may never have been
+     * chosen. A later mark would make the replica apply that value, and teach it to others. */
+    remove_entry(found, slot);
 }
 
 void shard_recovery_loadable(struct shard_recovery *recovery, uint32_t group, uint64_t first_slot)

@@ -179,6 +179,32 @@ Test(recovery, damage_marks_the_replica)
     end(&bench);
 }
 
+/* A damaged record has replaced the earlier ones of its slot all the same. Their values may never have been chosen, so
+ * the mark must not cover them. */
+Test(recovery, a_damaged_record_hides_the_earlier_ones_of_its_slot)
+{
+    struct bench bench;
+    begin(&bench, 1 << 16);
+    record(&bench, STORE_RECORD_REPLICA, 1, 0, 0, "");
+    for (uint64_t slot = 1; slot <= 4; slot++)
+        record(&bench, STORE_RECORD_ENTRY, 1, slot, 1, "of a deposed leader");
+    shard_recovery_damaged(bench.recovery, 1, REPLICA + 1, 2);
+    record(&bench, STORE_RECORD_DAMAGE, 1, 4, 0, "");
+    shard_recovery_damaged(bench.recovery, 1, REPLICA + 1, 9);
+    record(&bench, STORE_RECORD_MARK, 1, 4, 0, "");
+    const struct shard_recovered *group = only(&bench);
+    cr_assert_eq(group->entry_count, 2);
+    cr_assert_eq(group->entries[0].slot, 1);
+    cr_assert_eq(group->entries[1].slot, 3);
+    cr_assert_eq(bench.pool.buffer_count, 2);
+    /* The replica has learned the slot again since. */
+    record(&bench, STORE_RECORD_LEARNED, 1, 2, 2, "chosen");
+    cr_assert_eq(group->entry_count, 3);
+    cr_assert(value_is(&group->entries[1], "chosen"));
+    cr_assert(group->damaged);
+    end(&bench);
+}
+
 /* A second copy of a REPLICA record changes nothing. */
 Test(recovery, a_replica_record_may_be_repeated)
 {

@@ -31,8 +31,10 @@ int main(int argc, char **argv)
 {
     static struct cluster cluster;
     char id[CLUSTER_ID_SIZE];
-    struct cluster_options options = {
-        .nodes = 3, .shards = 3, .consensus = argc > 1 ? argv[1] : NULL};
+    struct cluster_options options = {.nodes = 3,
+                                      .shards = 3,
+                                      .segment_size = CLUSTER_SEGMENT_SIZE_USUAL,
+                                      .consensus = argc > 1 ? argv[1] : NULL};
     cluster_start(&cluster, &options);
     struct workload_options load = {.port = cluster.port,
                                     .threads = 8,

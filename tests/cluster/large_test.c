@@ -116,7 +116,8 @@ int main(void)
 {
     static struct cluster cluster;
     static struct writer writers[CLIENTS];
-    struct cluster_options options = {.nodes = 3, .shards = 3};
+    struct cluster_options options = {
+        .nodes = 3, .shards = 3, .segment_size = CLUSTER_SEGMENT_SIZE_USUAL};
     cluster_start(&cluster, &options);
     struct client *client = client_open(cluster.port, CLIENT_MS);
     (void)ping_ms(client);

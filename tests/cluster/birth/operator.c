@@ -67,9 +67,10 @@ void operator_format(struct operator* operator, uint32_t node)
     snprintf(number, sizeof(number), "%u", node);
     if (access(dir, F_OK) == 0)
         scratch_remove(dir);
-    const char *argv[] = {
-        cluster_shard_binary(), "format", "--dir", dir, "--cluster",
-                                                        operator->id,           "--node", number,  NULL};
+    const char *shard = cluster_shard_binary(), *id = operator->id;
+    const char *size = CLUSTER_SEGMENT_SIZE_SMALL;
+    const char *argv[] = {shard,    "format", "--dir",          dir,  "--cluster", id,
+                          "--node", number,   "--segment-size", size, NULL};
     if (cluster_program(operator->output, sizeof(operator->output), argv) != 0 ||
         sscanf(operator->output, "storage=%32s", made->storage) != 1)
         cluster_fail("format: %s", operator->output);

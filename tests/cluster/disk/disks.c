@@ -10,7 +10,9 @@ const char *disks_cluster_start(struct cluster *cluster, uint32_t shards, const 
     static char wrapper[SCRATCH_PATH_SIZE + 16];
     char path[PATH_MAX];
     CLUSTER_CHECK(realpath(library, path) != NULL);
-    cluster_prepare(cluster, &(struct cluster_options){.shards = shards, .shard_binary = wrapper});
+    cluster_prepare(cluster, &(struct cluster_options){.shards = shards,
+                                                       .shard_binary = wrapper,
+                                                       .segment_size = CLUSTER_SEGMENT_SIZE_USUAL});
     snprintf(wrapper, sizeof(wrapper), "%s/shard", cluster->scratch);
     FILE *out = fopen(wrapper, "we");
     CLUSTER_CHECK(out != NULL);

@@ -12,6 +12,7 @@ sys.path.insert(0, "tests/cluster/by_hand")
 import processes  # noqa: E402
 
 METRICS_PLACE = 101
+CASES_AT_ONCE = 3  # On a busy machine each test gets one share of the CPUs, however many clusters it runs.
 
 
 def preload(cluster, library):
@@ -69,8 +70,8 @@ def write_until_logged(cluster, key, text, size=100000):
 
 
 def run(*cases):
-    """Does what processes.run does. The cases mostly wait, so they run at once."""
+    """Does what processes.run does. The cases mostly wait, so several run at once."""
     if sys.argv[1:]:
         return processes.run(*cases)
-    with ThreadPoolExecutor(len(cases)) as pool:
+    with ThreadPoolExecutor(CASES_AT_ONCE) as pool:
         list(pool.map(processes.run, cases))

@@ -23,7 +23,9 @@ def listed(cluster, addresses):
 def the_sender_of_a_snapshot_dies(cluster):
     cluster.settings = {"rebuild_rate_max": "256KiB"}
     cluster.create(shards=1)
-    cluster.client().mset({f"key{i}": os.urandom(10000) for i in range(800)})
+    client = cluster.client()
+    for first in range(0, 800, 50):
+        client.mset({f"key{i}": os.urandom(10000) for i in range(first, first + 50)})
     cluster.start(4, 4)
     cluster.admin("node", "add", cluster.at(4), "--empty", "--yes", expect=0)
     cluster.admin("replica", "replace", 1, 3, "--to", 4, "--yes", "--detach", expect=0)

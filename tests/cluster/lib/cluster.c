@@ -374,9 +374,10 @@ int cluster_try_up(struct cluster *cluster, char *output, size_t output_size)
         arguments[count++] = "--commit";
         arguments[count++] = cluster->options.commit;
     }
-    if (cluster->options.segment_size != NULL && access(cluster->dir, F_OK) != 0) {
+    if (access(cluster->dir, F_OK) != 0) {
+        const char *size = cluster->options.segment_size;
         arguments[count++] = "--segment-size";
-        arguments[count++] = cluster->options.segment_size;
+        arguments[count++] = size != NULL ? size : CLUSTER_SEGMENT_SIZE_SMALL;
     }
     for (size_t i = 0; i < CLUSTER_SETS_MAX && cluster->options.sets[i] != NULL; i++) {
         CLUSTER_CHECK(count + 3 < CLUSTER_ARGUMENTS_MAX);

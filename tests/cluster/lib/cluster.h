@@ -38,6 +38,11 @@ _Noreturn void cluster_fail(const char *format, ...) __attribute__((format(print
 uint64_t cluster_now_ns(void);
 uint64_t cluster_now_ms(void);
 
+/* A node fills two segments with zeroes when it starts, and the syncs of all other tests wait for
+ * those writes. So tests use the smallest segments, unless they ask for the usual ones. */
+#define CLUSTER_SEGMENT_SIZE_SMALL "20971520"
+#define CLUSTER_SEGMENT_SIZE_USUAL "67108864"
+
 struct cluster_options {
     uint32_t nodes, shards;             /* 0: three. */
     const char *sets[CLUSTER_SETS_MAX]; /* "name=value". The last is NULL. */
@@ -45,7 +50,7 @@ struct cluster_options {
     bool respawn;
     bool secure;              /* With keys, TLS and a password. */
     bool keep_level;          /* Keep the cluster's present feature level. */
-    const char *segment_size; /* Size of log segments in bytes. NULL: the default. */
+    const char *segment_size; /* Size of log segments in bytes. NULL: the small size. */
     const char *lease_ms;     /* Duration of leader leases. NULL: no leases. */
     const char *consensus;    /* "paxos" or "raft". NULL: the default. */
     const char *commit;       /* "2pc" or "3pc". NULL: the default. */

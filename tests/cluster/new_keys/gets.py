@@ -67,7 +67,9 @@ def measure(cluster, torc, what, load):
 
 
 def new_keys(cluster):
-    cluster.settings["memory"] = "512MiB"
+    # After an election a load repeats its last writes, whose keys are then no longer new.
+    cluster.settings = {"memory": "512MiB", "election_timeout_ms": 3000}
+    cluster.router_settings = {"silence_timeout_ms": 3000, "request_timeout_ms": 30000}
     torc, source, backup = create(cluster, count=3), Server(cluster, 201), cluster.dir / "backup"
     cluster.stop(3)  # A node that starts without keys covers all vnodes too.
     cluster.start(3, 3)

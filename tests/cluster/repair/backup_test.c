@@ -90,8 +90,7 @@ static void expect_one_instant(struct torc *torc, long links_acknowledged)
 static struct torc *start(struct cluster *cluster, uint32_t nodes, uint32_t shards)
 {
     static struct seeds seeds;
-    cluster_start(cluster, &(struct cluster_options){
-                               .nodes = nodes, .shards = shards, .segment_size = "20971520"});
+    cluster_start(cluster, &(struct cluster_options){.nodes = nodes, .shards = shards});
     shell_aim("--dir", cluster->dir);
     seeds_find(cluster, &seeds);
     return seeds_open(&seeds, TORC_COMPLETE_ON_THREAD);

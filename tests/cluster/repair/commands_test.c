@@ -72,7 +72,6 @@ int main(int argc, char **argv)
 {
     cluster_start(&cluster, &(struct cluster_options){.nodes = 4,
                                                       .consensus = argc > 1 ? argv[1] : NULL,
-                                                      .segment_size = "20971520",
                                                       .sets = {"replace_after=3s"}});
     shell_aim("--dir", cluster.dir);
     shell(0, "redis-cli -p %u mset $(seq 200)", cluster.port);

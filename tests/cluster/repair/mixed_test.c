@@ -42,7 +42,7 @@ static void protocols_are_shown(void)
 
 int main(void)
 {
-    cluster_start(&cluster, &(struct cluster_options){.shards = 1, .segment_size = "20971520"});
+    cluster_start(&cluster, &(struct cluster_options){.shards = 1});
     shell_aim("--dir", cluster.dir);
     write_keys(1000);
     SHELL_SAYS(shell_admin(2, "shard add --consensus zab --yes"), "must be paxos or raft");

@@ -16,8 +16,7 @@ int main(int argc, char **argv)
     pid_t pid;
     int status;
     CLUSTER_CHECK(argc >= 2);
-    struct cluster_options options = {.segment_size = "20971520",
-                                      .commit = strcmp(argv[argc - 1], "3pc") == 0 ? "3pc" : NULL};
+    struct cluster_options options = {.commit = strcmp(argv[argc - 1], "3pc") == 0 ? "3pc" : NULL};
     /* On a slow machine, heartbeats wait behind large writes for longer than the usual timeout. */
     if (strcmp(argv[argc - 1], "long_timeouts") == 0) {
         options.sets[0] = "election_timeout_ms=2000";

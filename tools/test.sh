@@ -286,8 +286,8 @@ fi
 run_tier unit plain $((3 * both)) "${unit_tags[@]}" purity
 run_tier quick plain "$both" quick
 if ((all)); then
-    run_tier harness plain "$both" harness
-    run_tier process plain 8 process # They mostly wait. Those with the tag `exclusive` run alone.
+    # Real processes often wait, and simulations use that time. Tests with the tag `exclusive` run alone.
+    run_tier clusters plain $((2 * both + 2)) harness process
     ((whole_tree == 0)) || count_tidy
     ((whole_tree == 0)) || finish_asan_build
     run_tier unit-asan asan $((3 * both)) "${unit_tags[@]}"

@@ -15,6 +15,10 @@ void check_idle(struct sim *sim, struct sim_host *host, const struct shard_node_
     uint64_t at_once_ms = host->state_full_until_us > sim->now_us ? 0 : IDLE_AT_ONCE_MS;
     bool idle = ready->send_count + ready->load_count + ready->trim_count == 0 &&
                 ready->log == NULL && ready->work == 0 && ready->wake_at_ms <= now_ms + at_once_ms;
+    /* A leader counts the rows of a moved vnode over many turns, and reports no work for that. */
+    uint64_t steps = store_sim_kv_counters(host->kv).steps;
+    idle = idle && steps == host->idle_steps;
+    host->idle_steps = steps;
     host->idle_turns = idle ? host->idle_turns + 1 : 0;
     if (host->idle_turns > IDLE_TURNS_MAX)
         sim_fail(sim, "idle", "node %u wakes %u times in a row and does nothing", host->id,

@@ -65,6 +65,7 @@ struct sim_host {
     uint64_t turns;
     uint64_t reads_end_us; /* When reads of the state's files end next. 0: none is in flight. */
     uint32_t idle_turns;   /* Turns in a row that had nothing to do. */
+    uint64_t idle_steps;   /* The steps of the state's iterators up to the last turn. */
     bool paused;
     struct sim_event *deferred; /* Events that arrived while the node was paused. */
     size_t deferred_count, deferred_capacity;

@@ -434,6 +434,7 @@ static enum torc_status sim_iterator_next(struct store_iterator *handle, struct 
 {
     struct sim_iterator *iterator = (struct sim_iterator *)handle;
     struct sim_kv *kv = iterator->kv;
+    kv->counters.steps++;
     iterator->has_drawn = false;
     if (!iterator->ended_early && kv->faults.iterator_end_ppm > 0)
         iterator->ended_early = base_prng_chance(&kv->prng, kv->faults.iterator_end_ppm, PPM);

@@ -26,9 +26,10 @@ struct store_sim_kv_faults {
     bool flush_waits; /* A flush ends only when store_sim_kv_flush_end is called. */
 };
 
-/* Counts gets, and faults that had an effect, since the store was made. */
+/* Counts reads, and faults that had an effect, since the store was made. */
 struct store_sim_kv_counters {
     uint64_t gets;    /* Reads of single rows. */
+    uint64_t steps;   /* Steps of iterators. */
     uint64_t full;    /* Writes that returned TORC_FULL. */
     uint64_t corrupt; /* Iterators that reached a corrupt range. */
 };

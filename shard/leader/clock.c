@@ -96,14 +96,34 @@ static void decide_between_two(struct shard_clocks *clocks, const struct shard_c
     }
 }
 
+/* A message that has waited makes a right clock look slow, and so it could second a wrong one. So a median
+ * that is far behind another clock counts only if new messages a second later say so again. */
+static bool is_median_sure(struct shard_clocks *clocks, const struct shard_clock_sample *heard,
+                           uint64_t now_ms)
+{
+    uint32_t count = clocks->heard_count, middle = (count - 1) / 2;
+    if (count < 3 || heard[count - 1].offset_ms - heard[middle].offset_ms <= AGREE_MS) {
+        clocks->disputed_since_ms = 0;
+        return count >= 3;
+    }
+    if (clocks->disputed_since_ms == 0)
+        clocks->disputed_since_ms = now_ms;
+    for (uint32_t i = 0; i <= middle; i++) {
+        if (heard[i].heard_ms < clocks->disputed_since_ms + SET_BACK_AFTER_MS)
+            return false;
+    }
+    return true;
+}
+
 /* Looks for the time after a start. Of two clocks the slower one is the guess, since a group cannot take
  * back a clock that is too far ahead. `age_ms` is as in `update`. */
 static void find(struct shard_clocks *clocks, const struct shard_clock_sample *heard,
-                 uint64_t age_ms)
+                 uint64_t age_ms, uint64_t now_ms)
 {
     uint32_t count = clocks->heard_count;
     clocks->offset_ms = heard[(count - 1) / 2].offset_ms;
-    clocks->is_known = clocks->node_count == 1 || (clocks->node_count > 1 && count >= 3);
+    clocks->is_known = clocks->node_count == 1 ||
+                       (clocks->node_count > 1 && is_median_sure(clocks, heard, now_ms));
     /* A cluster of two nodes sets expiries from its guess, so it must not wait for a pulse. */
     if (age_ms == AGE_UNKNOWN && (clocks->node_count == 2 || clocks->has_no_pulses))
         age_ms = 0;
@@ -179,7 +199,7 @@ static void update(struct shard_clocks *clocks, uint64_t age_ms, uint64_t now_ms
     if (clocks->is_known)
         correct(clocks, heard, now_ms);
     else
-        find(clocks, heard, age_ms);
+        find(clocks, heard, age_ms, now_ms);
 }
 
 void shard_clocks_heard(struct shard_clocks *clocks, uint32_t node, uint64_t wall_ms,
@@ -268,10 +288,10 @@ void shard_clocks_explain(const struct shard_clocks *clocks, uint64_t now_ms,
         snprintf(ret_text, WIRE_NO_TIME_TEXT_SIZE,
                  "node %u hears no other node, so it cannot check its clock; start another node",
                  (unsigned)heard[0].node);
-    else if (ahead_ms <= SHARD_CLOCK_ERROR_MS)
+    else if (ahead_ms <= SHARD_CLOCK_ERROR_MS || count > 2)
         snprintf(ret_text, WIRE_NO_TIME_TEXT_SIZE,
                  "nodes %u and %u have not compared their clocks yet; try again",
-                 (unsigned)heard[0].node, (unsigned)heard[1].node);
+                 (unsigned)heard[0].node, (unsigned)heard[count - 1].node);
     else
         snprintf(ret_text, WIRE_NO_TIME_TEXT_SIZE,
                  "the clock of node %u is %lld s behind that of node %u, and no third clock says "

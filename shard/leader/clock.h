@@ -35,7 +35,8 @@ struct shard_clocks {
 
     int64_t offset_ms; /* The nodes' time. A guess until `is_known`. */
     bool is_known;
-    uint64_t ahead_since_ms; /* Since then the time is far ahead of most clocks. 0: it is not. */
+    uint64_t ahead_since_ms;    /* Since then the time is far ahead of most clocks. 0: it is not. */
+    uint64_t disputed_since_ms; /* Since then the guess is far behind one clock. 0: it is not. */
 
     int64_t floor_offset_ms; /* The clocks of groups show that the time is at least this. */
     bool has_floor;

@@ -41,7 +41,7 @@ Test(clock, one_wrong_clock_does_not_move_the_time)
                 for (uint32_t i = 0; i < count; i++)
                     some[i] = (away >> i & 1) != 0 ? AWAY : all[i];
                 clocks = (struct shard_clocks){0};
-                run(1000, all, count);
+                run(2000, all, count);
                 run(30000, some, count);
                 cr_assert_eq(stamp_error_ms(), 0, "%u nodes, away %x", count, away);
                 run(1000, all, count);
@@ -121,7 +121,9 @@ Test(clock, two_clocks_that_disagree_give_no_time)
             cr_assert_eq(shard_clocks_error_ms(&clocks, 1) | shard_clocks_error_ms(&clocks, 2), 0);
             expect_text(error_ms < 0 ? "node 1 is 60 s behind that of node 2"
                                      : "node 2 is 60 s behind that of node 1");
-            RUN(STEP_MS, is_corrected ? 0 : error_ms, 0, is_corrected ? AWAY : 0);
+            /* A fast clock is outvoted only by messages that come a second later. */
+            RUN(!is_corrected && error_ms > 0 ? 1000 + STEP_MS : STEP_MS,
+                is_corrected ? 0 : error_ms, 0, is_corrected ? AWAY : 0);
             pulse(0);
             cr_assert_not(shard_clocks_lack_time(&clocks));
             cr_assert_eq(stamp_error_ms(), 0);
@@ -168,6 +170,20 @@ Test(clock, a_message_that_has_waited_sets_no_time)
         AWAY); /* It seems to be wrong, and this node's fast one right. */
     pulse(5000);
     cr_assert(shard_clocks_lack_time(&clocks));
+}
+
+/* A late message makes the third clock look as slow as the wrong one, so that the wrong one is the median. */
+Test(clock, a_late_message_does_not_second_a_slow_clock)
+{
+    for (uint32_t count = 3; count <= 4; count++) {
+        clocks = (struct shard_clocks){0};
+        run(STEP_MS, (const int32_t[]){-5000, 0, -13000, 0}, count);
+        run(3000, (const int32_t[]){-5000, 0, AWAY, 0}, count);
+        cr_assert(shard_clocks_lack_time(&clocks));
+        expect_text("have not compared");
+        run(STEP_MS, (const int32_t[]){-5000, 0, 0, 0}, count);
+        cr_assert_eq(shard_clocks_time_ms(&clocks, now_ms), now_ms + UNIX_MS);
+    }
 }
 
 /* Until the node hears a second clock, its stamps go on from the clocks of its groups. */
@@ -258,7 +274,7 @@ Test(clock, a_paused_machine_takes_the_time_of_a_peer)
 /* After all clocks were set back, nodes must not pass the old time to and fro. */
 Test(clock, a_time_ahead_of_most_clocks_is_not_taken)
 {
-    RUN(1000, 0, 0, MINUTE_MS);
+    RUN(2000, 0, 0, MINUTE_MS);
     shard_clocks_told(&clocks, now_ms + UNIX_MS + MINUTE_MS, now_ms - 1, now_ms);
     cr_assert_eq(stamp_error_ms(), 0);
     RUN(20000, 0, 0, AWAY);

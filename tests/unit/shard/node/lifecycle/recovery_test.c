@@ -187,7 +187,7 @@ Test(recovery, a_damaged_record_hides_the_earlier_ones_of_its_slot)
     begin(&bench, 1 << 16);
     record(&bench, STORE_RECORD_REPLICA, 1, 0, 0, "");
     for (uint64_t slot = 1; slot <= 4; slot++)
-        record(&bench, STORE_RECORD_ENTRY, 1, slot, 1, "of a deposed leader");
+        record(&bench, STORE_RECORD_ENTRY, 1, slot, 1, "never chosen");
     shard_recovery_damaged(bench.recovery, 1, REPLICA + 1, 2);
     record(&bench, STORE_RECORD_DAMAGE, 1, 4, 0, "");
     shard_recovery_damaged(bench.recovery, 1, REPLICA + 1, 9);

@@ -594,6 +594,7 @@ size_t router_courier_messages(struct router_courier *courier,
     }
     for (size_t i = 0; i < courier->group_count; i++)
         router_requests_withdraw(courier, courier->groups[i]);
+    courier->lingers = router_linger(courier);
     for (size_t i = 0; i < courier->group_count; i++)
         router_group_turn(courier,
                           courier->groups[(courier->group_first + i) % courier->group_count]);

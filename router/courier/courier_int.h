@@ -321,6 +321,7 @@ struct router_courier {
     size_t turn_large;
     bool large_delayed;
     size_t group_first; /* Modulo group_count: the group that sends first in this turn. */
+    bool lingers; /* No leader gets a request in this turn. */
     struct router_part *parts;
     size_t part_count, part_capacity;
     struct router_asked *asked;
@@ -427,6 +428,9 @@ void router_request_locked(struct router_courier *courier, struct router_request
                            enum wire_busy_detail detail);
 /* Takes the request out of courier->stuck. */
 void router_request_unstick(struct router_courier *courier, struct router_request *request);
+
+/* linger.c: returns true if the waiting requests stay for more to join them, and then lowers courier->wake_at_us. */
+bool router_linger(struct router_courier *courier);
 
 /* split_read.c */
 

@@ -869,8 +869,8 @@ static void leader_turn(struct router_courier *courier, struct router_group *gro
 {
     struct router_replica *leader = &group->replicas[group->leader];
     resend_overdue(courier, group);
-    bool paused = courier->now_us < group->pause_until_us;
-    if (paused && group->waiting.first != NULL)
+    bool paused = courier->lingers || courier->now_us < group->pause_until_us;
+    if (paused && !courier->lingers && group->waiting.first != NULL)
         router_courier_wake(courier, group->pause_until_us);
     uint64_t credit = paused ? 0 : router_window_credit(courier, group);
     while (group->waiting.first != NULL && leader->sequence < credit) {

@@ -93,6 +93,10 @@
         "which saves the leader's round. auto: where that takes no further message, or the "       \
         "leader is a millisecond or more away. Reads are linearizable with every value.",          \
         .names = confirm_modes)                                                                    \
+    COURIER(uint32_t, read_linger_us, "read_linger_us", INTEGER, 0, 10000, "500",                  \
+        "While eight or more reads are under way, further reads wait for up to so many "           \
+        "microseconds after the last ones were sent, so that they share their messages. The "      \
+        "router's timer may round that up to a millisecond. 0: reads never wait.")                 \
     DRIVER(uint64_t, drain_timeout_ms, "drain_timeout_ms", DURATION, 0, 600000, "5s",              \
         "How long the router waits for commands under way before it stops.")                       \
     ROUTER(uint32_t, clients_max, "clients_max", INTEGER, 1, 1000000, "10000",                     \

@@ -47,6 +47,7 @@ static struct router_courier_config courier_config(struct sim *sim, const struct
         .inflight_size_max = sim->options.narrowing.bandwidth ? 4 << 20 : 1 << 20,
         .message_size_max = sim->options.router_message_max,
         .confirm_reads = sim->options.confirm_reads,
+        .read_linger_us = sim->options.narrowing.confirm ? 5000 : 0,
         .witness = check_confirm_used,
         .witness_context = sim,
     };

@@ -94,6 +94,7 @@ cc_library(
     )
     for name in [
         "courier/claims_test",
+        "courier/linger_test",
         "courier/outbox_test",
         "courier/voters_test",
     ]

@@ -72,6 +72,7 @@ void rig_start(struct rig *rig, struct rig_setup setup)
                                                  .request_timeout_ms = 5000,
                                                  .silence_ms = 150,
                                                  .confirm_reads = (int)setup.confirm,
+                                                 .read_linger_us = setup.linger_us,
                                                  .probe_ms = 50,
                                                  .probe_max_ms = 1000,
                                                  .resend_ms = 500,

@@ -321,7 +321,7 @@ struct router_courier {
     size_t turn_large;
     bool large_delayed;
     size_t group_first; /* Modulo group_count: the group that sends first in this turn. */
-    bool lingers; /* No leader gets a request in this turn. */
+    bool lingers;       /* No leader gets a request in this turn. */
     struct router_part *parts;
     size_t part_count, part_capacity;
     struct router_asked *asked;

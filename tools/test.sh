@@ -79,7 +79,7 @@ tagged() { # tagged TAG -- prints a query for the tests in $all that have the ta
 }
 
 # labels_of BASE TAG... -- prints the labels of tests with one of the tags. Without --long it omits long
-# tests, and with sanitizers also slow ones. A test with the tag `quick` is in that tier alone.
+# tests, and with sanitizers also slow ones. A test with the tag `quick` or `exclusive` is only in that tier.
 labels_of() {
     local base=$1 expression="" tag
     shift
@@ -90,6 +90,7 @@ labels_of() {
     ((long)) || expression+=" - $(tagged long)"
     ((long)) || [[ $base == plain ]] || expression+=" - $(tagged slow)"
     [[ " $* " == *" quick "* ]] || expression+=" - $(tagged quick)"
+    [[ $1 == quick || $1 == exclusive ]] || expression+=" - $(tagged exclusive)"
     tests_with "let all = tests(${targets[*]/%/ +} set()) in $expression"
 }
 
@@ -239,7 +240,7 @@ start_tidy() {
     tidy_pid=$!
 }
 
-# Starts the build with sanitizers, which also gets only idle time. Tests that run alone leave much of that.
+# Starts the build with sanitizers, which also gets only idle time.
 # run_tier reports the errors of this build, because it builds again what has failed.
 start_asan_build() {
     labels_of asan "${unit_tags[@]}" fuzz_replay >"$work/asan_labels"
@@ -286,8 +287,11 @@ fi
 run_tier unit plain $((3 * both)) "${unit_tags[@]}" purity
 run_tier quick plain "$both" quick
 if ((all)); then
-    # Real processes often wait, and simulations use that time. Tests with the tag `exclusive` run alone.
-    run_tier clusters plain $((2 * both + 2)) harness process
+    # Tests that run alone leave the processors nearly idle. They come first, so that the build with sanitizers gets
+    # that time, and does not slow down the later tiers.
+    run_tier alone plain 1 exclusive
+    run_tier harness plain "$both" harness
+    run_tier process plain 7 process # They often wait. With eight at once on two processors, some miss deadlines.
     ((whole_tree == 0)) || count_tidy
     ((whole_tree == 0)) || finish_asan_build
     run_tier unit-asan asan $((3 * both)) "${unit_tags[@]}"

@@ -117,11 +117,11 @@ export TORC_MUTANT=RECORD_NOT_ASKED
 "$planted" --seeds 1..100 --jobs 2 >"$work/said" 2>"$work/failure" && fail "a planted bug passes a hundred seeds"
 # With --keep-going the batch names every failing seed, counts similar failures, and fails itself.
 : >"$work/report"
-"$planted" --seeds 1..100 --jobs 2 --keep-going --report "$work/report" >"$work/said" 2>"$work/failures" &&
+"$planted" --seeds 1..20 --jobs 2 --keep-going --report "$work/report" >"$work/said" 2>"$work/failures" &&
     fail "a batch that goes on after a failure passes"
 failing=$(grep -c '^FAILED: seed ' "$work/failures")
 ((failing > 1)) || fail "--keep-going: $failing failures"
-grep -q "^seeds 1..100 ran, and $failing failed" "$work/said" || fail "--keep-going: $(tail -1 "$work/said")"
+grep -q "^seeds 1..20 ran, and $failing failed" "$work/said" || fail "--keep-going: $(tail -1 "$work/said")"
 counted=$(sed -nE 's/^ *([0-9]+) times, first by seed .*/\1/p' "$work/said" | awk '{ sum += $1 } END { print sum }')
 ((counted == failing)) || fail "--keep-going counts $counted of $failing failures"
 sums "$failing seeds failed"

@@ -4,7 +4,9 @@
 set -euo pipefail
 
 sim=$1
-"$sim" --commit 3pc --seeds 1..40 --faults loss,duplicates,reorder,crashes,traps,drains,moves,handovers
+seeds=20
+[[ -z ${TORC_TEST_LONG-} ]] || seeds=40
+"$sim" --commit 3pc --seeds "1..$seeds" --faults loss,duplicates,reorder,crashes,traps,drains,moves,handovers
 
 # Groups with one replica lie on different sides of most partitions. About one seed in seventy splits.
 cut=(--nodes 5 --replicas 1 --groups 4 --clients 8 --faults "partitions,shapes")

@@ -172,7 +172,7 @@ class DevTest(unittest.TestCase):
         tests["//a:failed"] = {"tags": ["harness"], "state": "FAILED", "seconds": 115.2}
         printed = self.run_in(["dev", "test", "//a:all"], {"tests": tests}).stdout
         rows = [line.split() for line in printed.split("The slowest targets:\n")[1].split("\n\n")[0].splitlines()]
-        self.assertEqual(rows[:2], [["120", "s", "clusters", "//a:t12"], ["115", "s", "clusters", "//a:failed"]])
+        self.assertEqual(rows[:2], [["120", "s", "process", "//a:t12"], ["115", "s", "harness", "//a:failed"]])
         self.assertEqual([row[3] for row in rows[2:]], [f"//a:t{i}" for i in range(11, 3, -1)])
 
     def test_a_suite_that_dies_after_its_cases_fails(self):

@@ -192,7 +192,8 @@ static bool is_whole_again(const struct sim_host *host, const struct shard_recov
     return replica->birth.size > 0 && (learned || replica->flushed >= slot);
 }
 
-static void note_damage(struct sim *sim, struct sim_host *host)
+/* `batch` is the last one of the log. A lost tail may take the damaged record with it; has_all_durable judges that. */
+static void note_damage(struct sim *sim, struct sim_host *host, uint64_t batch)
 {
     uint32_t damaged = 0, whole_again = 0;
     for (size_t i = 0; i < shard_recovery_count(host->recovery); i++) {
@@ -204,7 +205,7 @@ static void note_damage(struct sim *sim, struct sim_host *host)
         return;
     if (damaged != 0 && !host->log_harmed)
         sim_fail(sim, "recovery", "node %u finds a replica damaged after a crash", host->id);
-    if ((host->damaged_groups & ~damaged & ~whole_again) != 0)
+    if (batch >= host->durable_batch && (host->damaged_groups & ~damaged & ~whole_again) != 0)
         sim_fail(sim, "amnesiac", "node %u has forgotten that a replica is damaged", host->id);
     sim->coverage->damaged_replicas += (damaged & ~host->damaged_groups) != 0;
     host->damaged_groups = damaged;
@@ -251,10 +252,10 @@ bool disk_open(struct sim *sim, struct sim_host *host, uint64_t *ret_batch)
         return false;
     }
     note_loadable(host);
-    note_damage(sim, host);
     store_log_check(host->log);
     struct store_log_stats stats;
     store_log_stats(host->log, &stats);
+    note_damage(sim, host, stats.position.batch);
     host->oldest_segment = stats.oldest;
     sim->coverage->torn_batches += stats.torn_batches;
     *ret_batch = stats.position.batch;

@@ -291,7 +291,7 @@ if ((all)); then
     # that time, and does not slow down the later tiers.
     run_tier alone plain 1 exclusive
     run_tier harness plain "$both" harness
-    run_tier process plain 7 process # They often wait. With eight at once on two processors, some miss deadlines.
+    run_tier process plain 6 process # They often wait. With more at once on two processors, some miss deadlines.
     ((whole_tree == 0)) || count_tidy
     ((whole_tree == 0)) || finish_asan_build
     run_tier unit-asan asan $((3 * both)) "${unit_tags[@]}"

@@ -12,10 +12,6 @@ wait_until = processes.wait_until
 HOLE = 3  # The node that loses the key.
 
 
-class HoleHasLed(Exception):
-    """On a busy machine a leader may hand over by itself. If HOLE then leads the count, the others seem to differ."""
-
-
 def create_old(cluster):
     words = ["tests/cluster/monitor/old_init", cluster.id]
     for node in 1, 2, 3:
@@ -64,9 +60,13 @@ def a_replica_differs(cluster, prometheus):
     lead(cluster, 2, 2)
     cluster.admin("upgrade", "--yes", expect=0)
     cluster.wait_logged(1, "event=level_raised node=1")
-    wait_until(lambda: "replica_differs" in dict(cluster.problems()), "the problem replica_differs begins")
-    if ("replica_differs", HOLE) not in cluster.problems():
-        raise HoleHasLed
+
+    def names_the_hole():
+        """On a busy machine node 2 may hand over by itself. While HOLE leads, the two others seem to differ."""
+        lead(cluster, 2, 2)
+        return ("replica_differs", HOLE) in cluster.problems()
+
+    wait_until(names_the_hole, "the problem replica_differs begins")
     prometheus.wait_for(("TorcCopyDiffers", cluster.http(HOLE)))
     cluster.admin("replica", "replace", 2, HOLE, "--yes", expect=0)
     cluster.wait_problem_ends("replica_differs")
@@ -82,7 +82,4 @@ def a_key_is_lost(cluster):
     a_replica_differs(cluster, prometheus)
 
 
-try:
-    run(Cluster, a_key_is_lost)
-except HoleHasLed:
-    run(Cluster, a_key_is_lost)
+run(Cluster, a_key_is_lost)

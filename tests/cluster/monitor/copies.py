@@ -66,7 +66,8 @@ def a_replica_differs(cluster, prometheus):
         lead(cluster, 2, 2)
         return ("replica_differs", HOLE) in cluster.problems()
 
-    wait_until(names_the_hole, "the problem replica_differs begins")
+    wait_until(names_the_hole, "the hole is named")
+    cluster.wait_problem("replica_differs", HOLE)
     prometheus.wait_for(("TorcCopyDiffers", cluster.http(HOLE)))
     cluster.admin("replica", "replace", 2, HOLE, "--yes", expect=0)
     cluster.wait_problem_ends("replica_differs")

@@ -96,7 +96,7 @@ static void decide_between_two(struct shard_clocks *clocks, const struct shard_c
     }
 }
 
-/* A message that has waited makes a right clock look slow, and so it could second a wrong one. So a median
+/* A message that has waited makes a right clock look slow, and then it agrees with a wrong one. So a median
  * that is far behind another clock counts only if new messages a second later say so again. */
 static bool is_median_sure(struct shard_clocks *clocks, const struct shard_clock_sample *heard,
                            uint64_t now_ms)

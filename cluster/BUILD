@@ -12,11 +12,15 @@ cc_library(
     name = "map",
     srcs = [
         "addresses.c",
+        "balancing.c",
+        "balancing_codec.c",
         "codec.c",
         "map.c",
     ],
     hdrs = [
         "addresses.h",
+        "balancing.h",
+        "balancing_codec.h",
         "codec.h",
         "map.h",
     ],
@@ -36,6 +40,7 @@ cc_library(
     name = "cluster",
     srcs = [
         "balance.c",
+        "balancing_change.c",
         "change.c",
         "leaders.c",
         "nodes.c",
@@ -46,6 +51,7 @@ cc_library(
     ],
     hdrs = [
         "balance.h",
+        "balancing_change.h",
         "change.h",
         "leaders.h",
         "nodes.h",

@@ -4,6 +4,7 @@
 
 #include "access/change.h"
 #include "base/version.h"
+#include "cluster/balancing_change.h"
 #include "cluster/codec.h"
 #include "cluster/nodes.h"
 #include "cluster/recovery.h"
@@ -360,16 +361,25 @@ static enum torc_status set_targets(struct cluster_map *map, const Torc__Wire__S
             return TORC_CONDITION;
         }
     }
-    bool changed = false;
+    bool remembers = map->feature_level >= CLUSTER_LEVEL_BALANCE, chose = false;
+    if (remembers && change->choice != NULL) {
+        enum torc_status status = cluster_balancing_choose(map, change->choice, &chose, ret_text);
+        if (status != TORC_OK)
+            return status;
+    }
+    uint32_t count = 0;
+    for (size_t i = 0; i < change->n_vnodes; i++)
+        count += map->targets[change->vnodes[i]] != change->targets[i];
+    uint32_t decision = cluster_balancing_note(map, change->decision, CLUSTER_MOVES_VNODES, count);
     for (size_t i = 0; i < change->n_vnodes; i++) {
         uint32_t vnode = change->vnodes[i];
         if (map->targets[vnode] == change->targets[i])
             continue;
         map->targets[vnode] = change->targets[i];
+        map->decided_by[vnode] = decision;
         give_order(map, vnode);
-        changed = true;
     }
-    map->version += changed;
+    map->version += count > 0 || chose;
     return TORC_OK;
 }
 
@@ -459,6 +469,8 @@ const char *cluster_change_unknown(const Torc__Wire__Place *place)
 /* The lowest feature level at which a change does something. */
 static uint32_t level_of(Torc__Wire__Place__ChangeCase change)
 {
+    if (change >= TORC__WIRE__PLACE__CHANGE_SET_AUTO_BALANCE)
+        return CLUSTER_LEVEL_BALANCE;
     if (change == TORC__WIRE__PLACE__CHANGE_SET_KEYSPACE_EVENTS)
         return CLUSTER_LEVEL_CACHES;
     if (change >= TORC__WIRE__PLACE__CHANGE_LABEL_NODE)
@@ -518,6 +530,10 @@ enum torc_status cluster_change_apply(struct cluster_map *map, const Torc__Wire_
         return set_moves(map, place->set_moves);
     case TORC__WIRE__PLACE__CHANGE_SET_KEYSPACE_EVENTS:
         return set_keyspace_events(map, place->set_keyspace_events->classes);
+    case TORC__WIRE__PLACE__CHANGE_SET_AUTO_BALANCE:
+        return cluster_balancing_set_auto(map, place->set_auto_balance, ret_text);
+    case TORC__WIRE__PLACE__CHANGE_SET_LEADERS:
+        return cluster_balancing_set_leaders(map, place->set_leaders, ret_text);
     case TORC__WIRE__PLACE__CHANGE_CLOSE_GROUP:
         return close_group(map, place->close_group, ret_text);
     case TORC__WIRE__PLACE__CHANGE_RETURN_GROUP:

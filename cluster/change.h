@@ -14,6 +14,7 @@
  *   below CLUSTER_LEVEL_ACCESS     there is no access record
  *   below CLUSTER_LEVEL_PLACES     there are no hosts, zones and recoveries, and an address has at most 63 bytes
  *   below CLUSTER_LEVEL_CACHES     keyspace notifications are off
+ *   below CLUSTER_LEVEL_BALANCE    the map keeps no choice of balancing, no wanted leaders and no decisions
  *   at every level                 a change that this version does not know changes nothing
  */
 #ifndef TORC_CLUSTER_CHANGE_H

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "cluster/balancing_codec.h"
 
 /* ---- The map ---- */
 
@@ -15,6 +16,7 @@ struct map_message {
     Torc__Wire__MoveSettings moves;
     Torc__Wire__MapRecovery recovery;
     Torc__Wire__RecoveryReport report;
+    struct cluster_balancing_message balancing;
     Torc__Wire__Node *nodes, **node_list;
     Torc__Wire__Group *groups, **group_list;
     Torc__Wire__Replica *replicas, **replica_list;
@@ -162,12 +164,14 @@ static void map_message_build(const struct cluster_map *map, const struct base_a
         map_message_settings(map, message);
     if (map->recovery.begun > 0)
         map_message_recovery(map, message);
+    message->map.balancing = cluster_balancing_message_init(&message->balancing, map, allocator);
 }
 
 static void map_message_free(const struct cluster_map *map, const struct base_allocator *allocator,
                              struct map_message *message)
 {
     size_t replicas_max = (size_t)map->group_count * CONSENSUS_MEMBERS_MAX;
+    cluster_balancing_message_fini(&message->balancing, allocator);
     base_free(allocator, message->nodes, map->node_count * sizeof(*message->nodes));
     base_free(allocator, message->node_list, map->node_count * sizeof(*message->node_list));
     base_free(allocator, message->groups, map->group_count * sizeof(*message->groups));
@@ -378,6 +382,7 @@ enum torc_status cluster_map_read(const Torc__Wire__Map *message, struct cluster
     cluster_map_init(&read, map->allocator);
     bool good = message != NULL && map_read_routes(message, &read) &&
                 recovery_read(message->recovery, &read) && map_read_moves(message, &read) &&
+                cluster_balancing_read(message->balancing, &read) &&
                 cluster_map_flaw(&read) == NULL;
     return replace(map, &read, good);
 }

@@ -25,6 +25,7 @@ void cluster_map_fini(struct cluster_map *map)
     base_free(allocator, map->epochs, vnode_count(map) * sizeof(*map->epochs));
     base_free(allocator, map->targets, vnode_count(map) * sizeof(*map->targets));
     base_free(allocator, map->orders, vnode_count(map) * sizeof(*map->orders));
+    base_free(allocator, map->decided_by, vnode_count(map) * sizeof(*map->decided_by));
     base_free(allocator, map->unasked, map->unasked_count * sizeof(*map->unasked));
     base_free(allocator, map->former_nodes, map->former_node_count * sizeof(*map->former_nodes));
     cluster_map_set_report(map, &(struct cluster_map_report){0});
@@ -48,6 +49,7 @@ void cluster_map_reserve(struct cluster_map *map, uint32_t node_count, uint32_t 
     map->epochs = base_alloc_zero(map->allocator, vnodes * sizeof(*map->epochs));
     map->targets = base_alloc_zero(map->allocator, vnodes * sizeof(*map->targets));
     map->orders = base_alloc_zero(map->allocator, vnodes * sizeof(*map->orders));
+    map->decided_by = base_alloc_zero(map->allocator, vnodes * sizeof(*map->decided_by));
 }
 
 void cluster_map_copy(struct cluster_map *map, const struct cluster_map *from)
@@ -63,6 +65,7 @@ void cluster_map_copy(struct cluster_map *map, const struct cluster_map *from)
     memcpy(map->epochs, from->epochs, vnode_count(from) * sizeof(*map->epochs));
     memcpy(map->targets, from->targets, vnode_count(from) * sizeof(*map->targets));
     memcpy(map->orders, from->orders, vnode_count(from) * sizeof(*map->orders));
+    memcpy(map->decided_by, from->decided_by, vnode_count(from) * sizeof(*map->decided_by));
     map->cluster = from->cluster;
     map->version = from->version;
     map->feature_level = from->feature_level;
@@ -75,6 +78,7 @@ void cluster_map_copy(struct cluster_map *map, const struct cluster_map *from)
     cluster_map_set_unasked(map, from->unasked, from->unasked_count);
     cluster_map_add_former_nodes(map, from->former_nodes, from->former_node_count);
     map->moves = from->moves;
+    map->balancing = from->balancing;
     map->read_mode = from->read_mode;
     map->lease_ms = from->lease_ms;
     map->commit = from->commit;
@@ -472,6 +476,27 @@ static const char *recovery_flaw(const struct cluster_map *map)
     return NULL;
 }
 
+static const char *balancing_flaw(const struct cluster_map *map)
+{
+    const struct cluster_balancing *balancing = &map->balancing;
+    bool is_used = !cluster_balancing_is_unused(balancing);
+    for (uint32_t g = 0; g < map->group_count; g++) {
+        const struct cluster_map_group *group = &map->groups[g];
+        if (group->has_weight && (g == 0 || group->weight > CLUSTER_WEIGHT_MAX))
+            return "group 0 has a weight, or a weight is above a million";
+        is_used |= group->has_weight || group->wanted_leader != 0;
+    }
+    if (is_used && map->feature_level < CLUSTER_LEVEL_BALANCE)
+        return "the map says how the cluster is balanced, below feature level 16";
+    const char *flaw = cluster_balancing_flaw(balancing);
+    for (size_t vnode = 0; flaw == NULL && vnode < vnode_count(map); vnode++) {
+        if (map->decided_by[vnode] != 0 &&
+            cluster_balancing_find(balancing, map->decided_by[vnode]) == NULL)
+            flaw = "a vnode names a decision that the map does not have";
+    }
+    return flaw;
+}
+
 const char *cluster_map_flaw(const struct cluster_map *map)
 {
     const char *flaw = cluster_map_route_flaw(map);
@@ -499,6 +524,8 @@ const char *cluster_map_flaw(const struct cluster_map *map)
         flaw = places_flaw(map);
     if (flaw == NULL)
         flaw = recovery_flaw(map);
+    if (flaw == NULL)
+        flaw = balancing_flaw(map);
     if (flaw == NULL && map->feature_level >= CLUSTER_LEVEL_MOVES)
         flaw = targets_flaw(map);
     return flaw == NULL && map->feature_level >= CLUSTER_LEVEL_CLOSES ? closing_flaw(map) : flaw;

@@ -14,6 +14,7 @@
 
 #include "base/alloc.h"
 #include "base/status.h"
+#include "cluster/balancing.h"
 #include "paxos/consensus.h"
 #include "wire/envelope.h"
 #include "wire/op.h"
@@ -65,6 +66,8 @@ enum {
     /* From this one on, a router sends one message to a node for all its shards, and may confirm reads itself.
      * Values of a few KiB are stored in pieces. */
     CLUSTER_LEVEL_SPEED = 15,
+    /* From this one on, the map says how the cluster is balanced, and why (cluster/balancing.h). */
+    CLUSTER_LEVEL_BALANCE = 16,
     CLUSTER_FORMER_NODES_MAX = 65536,
     /* The highest number of a recovery. With higher group ids, the owners of all vnodes might not
      * fit into one change. */
@@ -125,6 +128,12 @@ struct cluster_map_group {
     /* The random number of the command that added the group. 0: it came with the first map, from an
      * older torc-admin, or below CLUSTER_LEVEL_GUARDS. */
     uint64_t added_by;
+    /* The weight that an operator chose. With 0 the group is to stay empty. See cluster_map_weight. */
+    bool has_weight;
+    uint32_t weight;
+    /* The node that should lead the group, for the sake of load. It is only advice, and may name a node that
+     * has no voter of the group any more. 0: the leaders are spread by their number. */
+    uint32_t wanted_leader;
     uint32_t replica_count;
     struct cluster_map_replica replicas[CLUSTER_REPLICAS_MAX]; /* Ascending by id. */
 };
@@ -197,7 +206,10 @@ struct cluster_map {
      * epoch. Below CLUSTER_LEVEL_MOVES the targets are the owners. */
     uint32_t *targets;
     uint64_t *orders; /* The number of each vnode's last new target: even. 0: it never had one. */
+    /* The number of the decision that gave each vnode its target. 0: it is not among those of `balancing`. */
+    uint32_t *decided_by;
     struct cluster_map_moves moves;
+    struct cluster_balancing balancing;
     uint32_t next_group; /* The id of the next new group. It is above all earlier ids. */
     /* Groups that were removed below CLUSTER_LEVEL_CLOSES, without asking their logs whether they
      * still own a vnode. Ascending. */
@@ -269,6 +281,10 @@ static inline const struct wire_limits *cluster_map_first_limits(const struct cl
 static inline bool cluster_map_is_loading(const struct cluster_map *map)
 {
     return map->settings.loading[0] != '\0';
+}
+static inline uint32_t cluster_map_weight(const struct cluster_map_group *group)
+{
+    return group->has_weight ? group->weight : 1;
 }
 /* Whether the text fits into the loading mark, and is safe to print. */
 bool cluster_source_fits(const char *source);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/mutant.h"
+#include "cluster/balancing_change.h"
 #include "cluster/codec.h"
 #include "cluster/spread.h"
 
@@ -130,6 +131,12 @@ static enum torc_status replace_replicas(struct change *change,
     if (list->n_replicas != list->n_nodes || list->n_replicas > CLUSTER_GROUPS_MAX)
         return refuse(change, TORC_INVALID,
                       "there must be one node for each of at most 4096 replicas");
+    /* The copy has the next version already. */
+    if (change->map.feature_level >= CLUSTER_LEVEL_BALANCE && list->map_version != 0 &&
+        list->map_version != change->map.version - 1)
+        return refuse(change, TORC_STALE,
+                      "the map has changed since the moves were planned; plan them again");
+    uint32_t count = 0;
     enum torc_status status = TORC_OK;
     for (size_t i = 0; i < list->n_replicas && status == TORC_OK; i++) {
         const struct cluster_map_node *node = node_of(&change->map, list->nodes[i]);
@@ -140,8 +147,12 @@ static enum torc_status replace_replicas(struct change *change,
         if (node->state != CLUSTER_NODE_ACTIVE)
             return refuse(change, TORC_CONDITION,
                           "the node is being drained, and gets no replicas");
+        change->changed = false;
         status = replace_by_id(change, list->replicas[i], node->id);
+        count += change->changed;
     }
+    change->changed = count > 0;
+    (void)cluster_balancing_note(&change->map, list->decision, CLUSTER_MOVES_REPLICAS, count);
     return status;
 }
 

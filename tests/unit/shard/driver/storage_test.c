@@ -279,7 +279,7 @@ TEST_BODY(shard_driver_storage, a_newer_level_is_refused, set_up, tear_down)
     superblock.feature_level = 17;
     superblock_write(0, &superblock);
     superblock_write(1, &superblock);
-    EXPECT_REFUSAL("feature level of at most 15, found 17");
+    EXPECT_REFUSAL("feature level of at most 16, found 17");
 }
 
 /* A directory that another process has open is refused. */

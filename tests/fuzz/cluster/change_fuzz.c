@@ -57,6 +57,12 @@ struct change {
     Torc__Wire__PreferZone prefer;
     Torc__Wire__AddNode join;
     Torc__Wire__Node node;
+    Torc__Wire__BalanceChoice choice;
+    Torc__Wire__Decision decision;
+    Torc__Wire__AutoBalance automatic;
+    Torc__Wire__WantedLeaders wanted;
+    Torc__Wire__SetLeaders leaders;
+    uint32_t shards[ITEMS_MAX], values[ITEMS_MAX];
     char texts[3][CLUSTER_HOST_SIZE + 2];
     Torc__Wire__Group group;
     Torc__Wire__Replica replica, *replica_list;
@@ -186,9 +192,55 @@ static void take_labelled(struct input *input, const struct cluster_map *map, st
     }
 }
 
+/* The changes that say how the cluster is balanced. */
+static void take_balancing(struct input *input, const struct cluster_map *map,
+                           struct change *change)
+{
+    size_t count = take(input) % 3, value_count = take_near(input, count) % (ITEMS_MAX + 1);
+    for (size_t i = 0; i < count; i++) {
+        change->shards[i] = take_id(input, map->next_group);
+        change->values[i] = take_id(input, NODES);
+    }
+    change->decision = (Torc__Wire__Decision){.cause = take(input), .number = take(input)};
+    switch (take(input) % 3) {
+    case 0:
+        take_targets(input, map, change);
+        change->choice = (Torc__Wire__BalanceChoice){.by = take_id(input, 3),
+                                                     .n_groups = count,
+                                                     .groups = change->shards,
+                                                     .n_weights = value_count,
+                                                     .weights = change->values};
+        change->targets.choice = take(input) % 2 == 0 ? NULL : &change->choice;
+        change->targets.decision = &change->decision;
+        change->place.change_case = TORC__WIRE__PLACE__CHANGE_SET_TARGETS;
+        return;
+    case 1:
+        change->automatic = (Torc__Wire__AutoBalance){
+            .mode = take_id(input, 3),
+            .tolerance_percent = (uint32_t)take_near(input, CLUSTER_TOLERANCE_PERCENT_MAX),
+            .window_to_minute = (uint32_t)take_near(input, CLUSTER_MINUTES_PER_DAY - 1)};
+        change->place.change_case = TORC__WIRE__PLACE__CHANGE_SET_AUTO_BALANCE;
+        change->place.set_auto_balance = &change->automatic;
+        return;
+    default:
+        change->wanted = (Torc__Wire__WantedLeaders){.n_groups = count,
+                                                     .groups = change->shards,
+                                                     .n_nodes = value_count,
+                                                     .nodes = change->values};
+        change->leaders = (Torc__Wire__SetLeaders){.leaders = count == 0 ? NULL : &change->wanted,
+                                                   .decision = &change->decision};
+        change->place.change_case = TORC__WIRE__PLACE__CHANGE_SET_LEADERS;
+        change->place.set_leaders = &change->leaders;
+    }
+}
+
 static void take_change(struct input *input, const struct cluster_map *map, struct change *change)
 {
     torc__wire__place__init(&change->place);
+    if (map->feature_level >= CLUSTER_LEVEL_SPEED && take(input) % 2 == 0) {
+        take_balancing(input, map, change);
+        return;
+    }
     if (map->feature_level >= CLUSTER_LEVEL_ACCESS && take(input) % 2 == 0) {
         take_labelled(input, map, change);
         return;
@@ -246,7 +298,9 @@ static void compare(const struct cluster_map *before, const struct cluster_map *
     TORC_ASSERT(map->next_group >= before->next_group && map->next_replica >= before->next_replica);
     bool same = map->version == before->version;
     TORC_ASSERT(!same || (map->group_count == before->group_count &&
-                          map->next_replica == before->next_replica));
+                          map->next_replica == before->next_replica &&
+                          map->balancing.by == before->balancing.by &&
+                          map->balancing.decision_count == before->balancing.decision_count));
     for (uint32_t vnode = 0; vnode < VNODES; vnode++) {
         TORC_ASSERT(map->epochs[vnode] >= before->epochs[vnode]);
         TORC_ASSERT(map->orders[vnode] >= before->orders[vnode]);
@@ -272,8 +326,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                       CLUSTER_LEVEL_CLOSES,
                                       CLUSTER_LEVEL_PLACES,
                                       CLUSTER_LEVEL_PLACES - 1,
-                                      CLUSTER_LEVEL_PLACES};
-    map_make(&map, levels[take(&input) % 6]);
+                                      CLUSTER_LEVEL_PLACES,
+                                      CLUSTER_LEVEL_SPEED,
+                                      CLUSTER_LEVEL_BALANCE};
+    map_make(&map, levels[take(&input) % 8]);
     cluster_map_init(&before, base_allocator_system());
     while (input.size > 0) {
         const char *text = NULL;

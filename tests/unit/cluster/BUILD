@@ -29,6 +29,7 @@ cc_library(
     for name in [
         "addresses_test",
         "balance_test",
+        "balancing_test",
         "change_test",
         "codec_test",
         "leaders_test",

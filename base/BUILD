@@ -42,6 +42,7 @@ cc_library(
         "number.c",
         "prng.c",
         "status.c",
+        "units.c",
         "word.c",
     ],
     hdrs = [
@@ -72,6 +73,7 @@ cc_library(
         "status_list.h",
         "troubles.h",
         "type.h",
+        "units.h",
         "version.h",
         "word.h",
     ],

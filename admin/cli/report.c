@@ -1,6 +1,5 @@
 #include "admin/cli/report.h"
 
-#include <inttypes.h>
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -9,6 +8,7 @@
 #include <time.h>
 
 #include "base/assert.h"
+#include "base/units.h"
 #include "base/wording.h"
 
 /* ---- Commands in texts ---- */
@@ -183,50 +183,21 @@ void admin_text_add(char *text, size_t text_size, const char *format, ...)
     va_end(arguments);
 }
 
+_Static_assert((int)ADMIN_NUMBER_SIZE == (int)BASE_UNITS_SIZE, "the buffers are passed on");
+
 const char *admin_count(uint64_t count, char buffer[ADMIN_NUMBER_SIZE])
 {
-    char digits[24];
-    int size = snprintf(digits, sizeof(digits), "%" PRIu64, count);
-    TORC_ASSERT(size > 0);
-    char *to = buffer;
-    for (int i = 0; i < size; i++) {
-        if (i > 0 && (size - i) % 3 == 0)
-            *to++ = ',';
-        *to++ = digits[i];
-    }
-    *to = '\0';
-    return buffer;
+    return base_format_count(count, buffer);
 }
 
 const char *admin_bytes(uint64_t bytes, char buffer[ADMIN_NUMBER_SIZE])
 {
-    static const char *const units[] = {"KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
-    if (bytes < 1024) {
-        snprintf(buffer, ADMIN_NUMBER_SIZE, "%" PRIu64 " B", bytes);
-        return buffer;
-    }
-    double scaled = (double)bytes / 1024;
-    size_t unit = 0;
-    for (; scaled >= 1023.95 && unit + 1 < sizeof(units) / sizeof(units[0]); unit++)
-        scaled /= 1024;
-    snprintf(buffer, ADMIN_NUMBER_SIZE, "%.1f %s", scaled, units[unit]);
-    return buffer;
+    return base_format_bytes(bytes, buffer);
 }
 
 const char *admin_duration(uint64_t ms, char buffer[ADMIN_NUMBER_SIZE])
 {
-    uint64_t seconds = ms / 1000;
-    if (seconds >= 3600)
-        snprintf(buffer, ADMIN_NUMBER_SIZE, "%" PRIu64 " h %" PRIu64 " min", seconds / 3600,
-                 seconds / 60 % 60);
-    else if (seconds >= 60)
-        snprintf(buffer, ADMIN_NUMBER_SIZE, "%" PRIu64 " min %" PRIu64 " s", seconds / 60,
-                 seconds % 60);
-    else if (seconds >= 10)
-        snprintf(buffer, ADMIN_NUMBER_SIZE, "%" PRIu64 " s", seconds);
-    else
-        snprintf(buffer, ADMIN_NUMBER_SIZE, "%" PRIu64 ".%" PRIu64 " s", seconds, ms % 1000 / 100);
-    return buffer;
+    return base_format_duration(ms, buffer);
 }
 
 const char *admin_date(uint64_t unix_ms, const char *unknown, char buffer[ADMIN_NUMBER_SIZE])

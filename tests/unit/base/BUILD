@@ -20,6 +20,8 @@ torc_unit_test(name = "glob_test")
 
 torc_unit_test(name = "number_test")
 
+torc_unit_test(name = "units_test")
+
 torc_unit_test(name = "version_test")
 
 torc_unit_test(name = "word_test")

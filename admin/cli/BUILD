@@ -39,5 +39,6 @@ cc_library(
         "//base:wording",
         "//cluster",
         "//cluster:map",
+        "//wire:proto",
     ],
 )

@@ -32,6 +32,7 @@ cc_library(
         "balancing_test",
         "change_test",
         "codec_test",
+        "decision_test",
         "leaders_test",
         "map_test",
         "nodes_test",

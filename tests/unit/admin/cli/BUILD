@@ -7,6 +7,7 @@ load("//tests:defs.bzl", "torc_unit_test")
     )
     for name in [
         "agree_test",
+        "decision_test",
         "options_test",
         "progress_test",
         "protocols_test",

@@ -1,0 +1,38 @@
+/*
+ * admin/cli/decision -- shows a decision of the cluster map (cluster/balancing.h) as text and as JSON.
+ */
+#ifndef TORC_ADMIN_CLI_DECISION_H
+#define TORC_ADMIN_CLI_DECISION_H
+
+#include <jansson.h>
+
+#include "cluster/decision.h"
+#include "wire/torc.pb-c.h"
+
+enum { ADMIN_DECISION_TEXT_SIZE = CLUSTER_DECISION_TEXT_SIZE + 64 };
+
+/* For --help, below the line that names the field. */
+#define ADMIN_DECISION_FIELDS_HELP                                                                 \
+    "    number, time_ms  counts from 1; Unix time\n"                                              \
+    "    cause            operator, automatic, grow, shrink or cancel\n"                           \
+    "    moves, count     vnodes, replicas or leaders; how many\n"                                 \
+    "    bytes            the size of their data\n"                                                \
+    "    by               vnodes, size or load\n"                                                  \
+    "    subject          the shard (if vnodes move) or node furthest above its share, or null\n"  \
+    "    before, after    the subject's multiple of its share, and the highest planned; or null\n" \
+    "    lasted_ms        for how long automatic balancing had seen the imbalance\n"               \
+    "    text             all that as a sentence\n"
+
+/* Writes, and returns, "decision 7 at 2026-01-02T03:04:05Z: " and the sentence of cluster/decision.h. */
+const char *admin_decision_text(const struct cluster_decision *decision,
+                                char text[ADMIN_DECISION_TEXT_SIZE]);
+
+/* Return the fields above. A recommendation has no number. */
+json_t *admin_decision_json(const struct cluster_decision *decision);
+json_t *admin_recommendation_json(const struct cluster_decision *decision);
+
+/* Finds the decision that gave a vnode its target. False: the map keeps none for the vnode. */
+bool admin_decision_of(const Torc__Wire__Map *map, uint32_t vnode,
+                       struct cluster_decision *ret_decision);
+
+#endif /* TORC_ADMIN_CLI_DECISION_H */

@@ -1,0 +1,55 @@
+#include "admin/cli/decision.h"
+
+#include <criterion/criterion.h>
+#include <stdlib.h>
+
+#include "cluster/balancing_codec.h"
+
+static const struct cluster_decision grown = {.number = 70,
+                                              .time_ms = 86400000,
+                                              .cause = CLUSTER_CAUSE_GROW,
+                                              .moves = CLUSTER_MOVES_VNODES,
+                                              .by = CLUSTER_BY_SIZE,
+                                              .subject = 2,
+                                              .before_per_mille = 1500,
+                                              .count = 3,
+                                              .bytes = 100};
+
+#define SENTENCE                                                                                   \
+    "an operator decided to move 3 vnodes (100 B) to grow the cluster: shard 2 had 1.50 times "    \
+    "its share of the data"
+
+Test(decision, text_and_json_have_the_same_sentence)
+{
+    char text[ADMIN_DECISION_TEXT_SIZE];
+    cr_assert_str_eq(admin_decision_text(&grown, text),
+                     "decision 70 at 1970-01-02T00:00:00Z: " SENTENCE);
+    json_t *json = admin_decision_json(&grown);
+    char *dump = json_dumps(json, JSON_COMPACT);
+    cr_assert_str_eq(dump,
+                     "{\"number\":70,\"time_ms\":86400000,\"cause\":\"grow\",\"moves\":\"vnodes\","
+                     "\"count\":3,\"bytes\":100,\"by\":\"size\",\"subject\":2,\"before\":1.5,"
+                     "\"after\":null,\"lasted_ms\":0,\"text\":\"" SENTENCE "\"}");
+    free(dump);
+    json_decref(json);
+    json = admin_recommendation_json(&grown);
+    cr_assert(json_is_null(json_object_get(json, "number")));
+    json_decref(json);
+}
+
+Test(decision, a_vnode_names_its_decision_by_its_position_in_the_map)
+{
+    Torc__Wire__Decision message = cluster_decision_message(&grown), *list = &message;
+    Torc__Wire__Balancing balancing = TORC__WIRE__BALANCING__INIT;
+    Torc__Wire__Map map = TORC__WIRE__MAP__INIT;
+    struct cluster_decision found;
+    cr_assert_not(admin_decision_of(&map, 1, &found));
+    map.balancing = &balancing;
+    balancing.decisions = &list;
+    balancing.n_decisions = 1;
+    balancing.decided_by = (uint32_t[]){0, 1, 2};
+    balancing.n_decided_by = 3;
+    for (uint32_t vnode = 0; vnode < 4; vnode++)
+        cr_assert_eq(admin_decision_of(&map, vnode, &found), vnode == 1);
+    cr_assert_eq(found.number, 70);
+}

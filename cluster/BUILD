@@ -71,3 +71,16 @@ cc_library(
         "//wire:proto",
     ],
 )
+
+# Reads what leaders tell about the bytes and the load of vnodes. Pure.
+cc_library(
+    name = "usage",
+    srcs = ["usage.c"],
+    hdrs = ["usage.h"],
+    copts = TORC_CORE_COPTS,
+    visibility = ["//visibility:public"],
+    deps = [
+        "//ring",
+        "//wire:proto",
+    ],
+)

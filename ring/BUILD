@@ -8,6 +8,7 @@ package_group(
     packages = [
         "//admin/...",
         "//benchmarks/...",
+        "//cluster/...",
         "//devcluster/...",
         "//router/...",
         "//shard/...",
@@ -23,12 +24,14 @@ cc_library(
         "planner.c",
         "ring.c",
         "token.c",
+        "usage.c",
     ],
     hdrs = [
         "checker.h",
         "planner.h",
         "ring.h",
         "token.h",
+        "usage.h",
     ],
     copts = TORC_CORE_COPTS,
     visibility = [":users"],

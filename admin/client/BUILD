@@ -34,6 +34,7 @@ cc_library(
         "//base:whole_file",
         "//cluster",
         "//cluster:map",
+        "//cluster:usage",
         "//net:address",
         "//net:call",
         "//net:key",

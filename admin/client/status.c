@@ -295,6 +295,11 @@ void admin_status_free(struct admin_status *status)
 
 /* ---- Judging ---- */
 
+bool admin_status_leads(const Torc__Wire__ReplicaStatus *replica)
+{
+    return replica->role == ROLE_LEADER && replica->serving;
+}
+
 const Torc__Wire__ReplicaStatus *admin_status_leader(const struct admin_status *status,
                                                      uint32_t group, size_t *ret_node)
 {
@@ -303,7 +308,7 @@ const Torc__Wire__ReplicaStatus *admin_status_leader(const struct admin_status *
         const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
         for (size_t j = 0; reply != NULL && j < reply->n_replicas; j++) {
             const Torc__Wire__ReplicaStatus *replica = reply->replicas[j];
-            if (replica->group != group || replica->role != ROLE_LEADER || !replica->serving)
+            if (replica->group != group || !admin_status_leads(replica))
                 continue;
             /* A replaced leader may not have noticed yet. The higher generation leads. */
             if (leader == NULL || (replica->generation != NULL && leader->generation != NULL &&

@@ -59,6 +59,8 @@ const Torc__Wire__Group *admin_status_map_group(const struct admin_status *statu
  * to `said`. */
 bool admin_status_belongs(struct wire_id *cluster, const struct wire_id *said);
 
+/* Whether the replica says that it leads and serves. */
+bool admin_status_leads(const Torc__Wire__ReplicaStatus *replica);
 /* The replica of `group` that leads and serves; NULL when there is none. */
 const Torc__Wire__ReplicaStatus *admin_status_leader(const struct admin_status *status,
                                                      uint32_t group, size_t *ret_node);

@@ -211,6 +211,11 @@ void shard_node_disk_room(struct shard_node *node, uint64_t free_bytes, uint64_t
     node_disk_room(node->health, free_bytes, needed_bytes);
 }
 
+void shard_node_disk_size(struct shard_node *node, uint64_t size_bytes)
+{
+    node_set_disk_size(node->health, size_bytes);
+}
+
 void shard_node_route_closed(struct shard_node *node, uint64_t route)
 {
     node_route_closed(&node->core, route);

@@ -151,6 +151,16 @@ void node_disk_room(struct node_health *health, uint64_t free_bytes, uint64_t ne
         node_flush_early(node, node->config.flush_bytes / ROOM_FLUSH_SHARE);
 }
 
+void node_set_disk_size(struct node_health *health, uint64_t size_bytes)
+{
+    health->disk_size_bytes = size_bytes;
+}
+
+uint64_t node_disk_size(const struct node_health *health)
+{
+    return health->disk_size_bytes;
+}
+
 const struct node_room *node_room(const struct node_health *health)
 {
     return &health->room;

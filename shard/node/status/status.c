@@ -331,6 +331,7 @@ static void reply_send(const struct node_status *facts, uint64_t route, uint64_t
     reply.initialised = node->map.version > 0;
     reply.disk_free_bytes = node_room(facts->health)->free_bytes;
     reply.disk_needed_bytes = node_room(facts->health)->needed_bytes;
+    reply.disk_size_bytes = node_disk_size(facts->health);
     reply.disk_full = node_room(facts->health)->full;
     reply.processors = node->turn.processors.count;
     reply.processors_busy_percent = node->turn.processors.busy_percent;

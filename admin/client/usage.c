@@ -1,0 +1,251 @@
+#include "admin/client/usage.h"
+
+#include <string.h>
+
+#include "admin/cli/report.h"
+#include "base/alloc.h"
+#include "base/assert.h"
+#include "cluster/map.h"
+
+enum {
+    USAGE_TIMEOUT_MS = 3000,
+    /* Nodes answer at different instants. So a vnode that moves, or a shard that is handed over, may be in no
+     * answer. That is over after milliseconds. */
+    GAP_TRIES = 3,
+    GAP_PAUSE_MS = 50,
+    WAIT_PAUSE_MS = 250,
+};
+
+/* ---- The table ---- */
+
+struct answers {
+    const struct admin_status *status;
+    Torc__Wire__StatusReply *const *replies;
+};
+
+struct source { /* The leader that has told a vnode's entry. */
+    uint64_t round;
+    uint32_t node;
+};
+
+/* A replaced leader may not have noticed yet, so the higher round wins within a shard. Two shards tell the same
+ * vnode at the end of its move, and the one that has had it for longer knows its traffic better. */
+static bool is_better(const struct cluster_vnode_usage *told, uint64_t round,
+                      const struct cluster_vnode_usage *kept, const struct source *source)
+{
+    if (kept->group == 0)
+        return true;
+    if (told->group == kept->group)
+        return round > source->round;
+    if (told->knows_bytes != kept->knows_bytes)
+        return told->knows_bytes;
+    return told->load_span_ms > kept->load_span_ms;
+}
+
+static void reply_take(const Torc__Wire__StatusReply *reply, struct admin_ring_usage *usage,
+                       struct source *sources)
+{
+    for (size_t i = 0; i < reply->n_usage; i++) {
+        const Torc__Wire__GroupUsage *message = reply->usage[i];
+        struct cluster_vnode_usage told;
+        if (!cluster_usage_is_valid(message, usage->vnode_count))
+            continue;
+        for (struct cluster_usage_cursor at = {0}; cluster_usage_next(message, &at, &told);) {
+            if (!is_better(&told, message->round, &usage->vnodes[at.vnode], &sources[at.vnode]))
+                continue;
+            usage->vnodes[at.vnode] = told;
+            sources[at.vnode] = (struct source){.round = message->round, .node = reply->node};
+        }
+    }
+}
+
+static bool is_told(const struct answers *answers, uint32_t group)
+{
+    for (size_t i = 0; i < answers->status->count; i++) {
+        const Torc__Wire__StatusReply *reply = answers->replies[i];
+        for (size_t j = 0; reply != NULL && j < reply->n_usage; j++) {
+            if (reply->usage[j]->group == group)
+                return true;
+        }
+    }
+    return false;
+}
+
+/* Returns the answer of a node of an earlier version that leads a shard, or NULL. */
+static const Torc__Wire__StatusReply *old_leader(const struct answers *answers, uint32_t *ret_group)
+{
+    for (size_t i = 0; i < answers->status->count; i++) {
+        const Torc__Wire__StatusReply *reply = answers->replies[i];
+        if (reply == NULL || reply->level_max >= CLUSTER_LEVEL_BALANCE)
+            continue;
+        for (size_t j = 0; j < reply->n_replicas; j++) {
+            const Torc__Wire__ReplicaStatus *replica = reply->replicas[j];
+            if (replica->group != 0 && admin_status_leads(replica) &&
+                !is_told(answers, replica->group)) {
+                *ret_group = replica->group;
+                return reply;
+            }
+        }
+    }
+    return NULL;
+}
+
+/* Says why no leader has told the vnode. */
+static void gap_explain(const struct answers *answers, uint32_t vnode,
+                        struct admin_ring_usage *usage)
+{
+    char *text = usage->why_no_bytes, version[ADMIN_VERSION_SIZE];
+    uint32_t group = answers->status->map->ring->owners[vnode];
+    const Torc__Wire__StatusReply *old = old_leader(answers, &group);
+    usage->has_old_leader = old != NULL;
+    if (old != NULL)
+        snprintf(text, ADMIN_USAGE_TEXT_SIZE,
+                 "node %u leads shard %u and runs version %s, which does not measure vnodes",
+                 old->node, group, admin_status_version(old, version));
+    else if (is_told(answers, group))
+        snprintf(text, ADMIN_USAGE_TEXT_SIZE, "vnode %u is on its way from shard %u to another",
+                 vnode, group);
+    else
+        snprintf(text, ADMIN_USAGE_TEXT_SIZE, "shard %u has no leader that answers", group);
+    memcpy(usage->why_no_load, text, ADMIN_USAGE_TEXT_SIZE);
+}
+
+static void table_judge(const struct answers *answers, const struct source *sources,
+                        struct admin_ring_usage *usage)
+{
+    usage->load_span_ms = UINT32_MAX;
+    for (uint32_t v = 0; v < usage->vnode_count; v++) {
+        const struct cluster_vnode_usage *vnode = &usage->vnodes[v];
+        if (vnode->load_span_ms < usage->load_span_ms)
+            usage->load_span_ms = vnode->load_span_ms;
+        if (vnode->group == 0) {
+            gap_explain(answers, v, usage);
+            return;
+        }
+        if (!vnode->knows_bytes && usage->why_no_bytes[0] == '\0')
+            snprintf(usage->why_no_bytes, ADMIN_USAGE_TEXT_SIZE,
+                     "node %u, which leads shard %u, has not counted the shard's bytes yet",
+                     sources[v].node, vnode->group);
+        if (vnode->load_span_ms < ADMIN_USAGE_SPAN_MIN_MS && usage->why_no_load[0] == '\0')
+            snprintf(usage->why_no_load, ADMIN_USAGE_TEXT_SIZE,
+                     "node %u, which leads shard %u, has seen the load of vnode %u for only %u ms",
+                     sources[v].node, vnode->group, v, vnode->load_span_ms);
+    }
+    usage->knows_bytes = usage->why_no_bytes[0] == '\0';
+    usage->knows_load = usage->why_no_load[0] == '\0';
+}
+
+void admin_usage_from_replies(const struct admin_status *status,
+                              Torc__Wire__StatusReply *const *replies,
+                              struct admin_ring_usage *ret_usage)
+{
+    TORC_ASSERT(status->map != NULL);
+    const struct base_allocator *allocator = base_allocator_system();
+    struct answers answers = {.status = status, .replies = replies};
+    size_t count = status->map->ring->n_owners;
+    *ret_usage = (struct admin_ring_usage){
+        .vnode_count = (uint32_t)count,
+        .vnodes = base_alloc_zero(allocator, count * sizeof(*ret_usage->vnodes))};
+    struct source *sources = base_alloc_zero(allocator, count * sizeof(*sources));
+    for (size_t i = 0; i < status->count; i++) {
+        if (replies[i] != NULL)
+            reply_take(replies[i], ret_usage, sources);
+    }
+    table_judge(&answers, sources, ret_usage);
+    base_free(allocator, sources, count * sizeof(*sources));
+}
+
+void admin_usage_free(struct admin_ring_usage *usage)
+{
+    base_free(base_allocator_system(), usage->vnodes, usage->vnode_count * sizeof(*usage->vnodes));
+    memset(usage, 0, sizeof(*usage));
+}
+
+struct ring_usage admin_usage_of_shard(const struct admin_ring_usage *usage,
+                                       const Torc__Wire__Ring *ring, uint32_t group)
+{
+    struct ring_usage sum = {0};
+    for (uint32_t v = 0; v < usage->vnode_count && v < ring->n_owners; v++) {
+        if (ring->owners[v] == group)
+            ring_usage_add(&sum, &usage->vnodes[v].usage);
+    }
+    return sum;
+}
+
+/* ---- Asking ---- */
+
+struct asking {
+    const struct admin_status *status;
+    Torc__Wire__StatusReply *replies[ADMIN_TARGET_NODES_MAX];
+};
+
+static void node_ask(struct admin_caller *caller, size_t index, void *context)
+{
+    struct asking *asking = context;
+    const struct admin_status_node *node = &asking->status->nodes[index];
+    Torc__Wire__StatusRequest request = TORC__WIRE__STATUS_REQUEST__INIT;
+    struct wire_envelope answer;
+    if (node->reply == NULL)
+        return;
+    request.id = index + 1;
+    request.usage = true;
+    struct admin_question question = {.address = node->address,
+                                      .node = node->reply->node,
+                                      .type = WIRE_TYPE_STATUS_REQUEST,
+                                      .body = &request.base,
+                                      .answer_type = WIRE_TYPE_STATUS,
+                                      .timeout_ms = USAGE_TIMEOUT_MS};
+    if (admin_caller_ask(caller, &question, &answer) == TORC_OK)
+        asking->replies[index] =
+            torc__wire__status_reply__unpack(NULL, answer.body.size, answer.body.data);
+}
+
+/* Returns false if a node that had answered for `status` has not answered now. */
+static bool ask_once(const struct admin_status *status, struct admin_ring_usage *ret_usage)
+{
+    struct asking asking = {.status = status};
+    bool have_all_answered = true;
+    admin_ask_each(&status->cluster, status->count, node_ask, &asking);
+    admin_usage_from_replies(status, asking.replies, ret_usage);
+    for (size_t i = 0; i < status->count; i++) {
+        if (asking.replies[i] != NULL)
+            torc__wire__status_reply__free_unpacked(asking.replies[i], NULL);
+        else if (status->nodes[i].reply != NULL)
+            have_all_answered = false;
+    }
+    return have_all_answered;
+}
+
+static bool has_gap(const struct admin_ring_usage *usage)
+{
+    for (uint32_t v = 0; v < usage->vnode_count; v++) {
+        if (usage->vnodes[v].group == 0)
+            return true;
+    }
+    return false;
+}
+
+void admin_usage_ask(const struct admin_status *status, struct admin_ring_usage *ret_usage)
+{
+    for (unsigned tries = 1; ask_once(status, ret_usage) && tries < GAP_TRIES &&
+                             has_gap(ret_usage) && !ret_usage->has_old_leader;
+         tries++) {
+        admin_usage_free(ret_usage);
+        admin_sleep_ms(GAP_PAUSE_MS);
+    }
+}
+
+bool admin_usage_wait(const struct admin_status *status, bool needs_load, unsigned timeout_ms,
+                      struct admin_ring_usage *ret_usage)
+{
+    uint64_t end_ms = admin_now_ms() + timeout_ms;
+    for (;;) {
+        admin_usage_ask(status, ret_usage);
+        if (ret_usage->knows_bytes && (ret_usage->knows_load || !needs_load))
+            return true;
+        if (ret_usage->has_old_leader || admin_now_ms() >= end_ms)
+            return false;
+        admin_usage_free(ret_usage);
+        admin_sleep_ms(WAIT_PAUSE_MS);
+    }
+}

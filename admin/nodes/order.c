@@ -9,7 +9,6 @@
 #include "admin/status/rebuilds.h"
 
 enum {
-    PATIENCE_S_DEFAULT = 30,
     LOOK_INTERVAL_MS = 200,
     LINE_INTERVAL_MS = 5000,
     BLOCKER_AGE_MS = 3000, /* Elections and restarts block for less, and need no operator. */
@@ -26,7 +25,7 @@ int admin_order_main_with_two(const struct admin_usage *usage, const struct admi
                               const struct admin_option *second,
                               int (*run)(struct admin_order *order), int argc, char **argv)
 {
-    static struct admin_order order = {.patience_s = PATIENCE_S_DEFAULT};
+    static struct admin_order order = {.patience_s = ADMIN_ORDER_PATIENCE_S};
     struct admin_target_options where = {NULL, NULL};
     struct admin_option options[] = {
         first == NULL ? (struct admin_option){0} : *first,
@@ -34,8 +33,7 @@ int admin_order_main_with_two(const struct admin_usage *usage, const struct admi
         ADMIN_TARGET_OPTIONS(where),
         ADMIN_YES_OPTION(order.agreed),
         {"--detach", ADMIN_OPTION_FLAG, NULL, "do not wait until it is done", &order.detach, 0, 0},
-        {"--patience", ADMIN_OPTION_NUMBER, "SECONDS", "how long to wait while it is blocked (30)",
-         &order.patience_s, 1, 86400},
+        ADMIN_PATIENCE_OPTION(order),
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &order.json, 0, 0},
     };
     size_t absent = (size_t)(first == NULL) + (second == NULL);
@@ -65,23 +63,36 @@ FILE *admin_order_out(const struct admin_order *order)
     return order->json ? stderr : stdout;
 }
 
+enum torc_status admin_order_send(struct admin_order *order, Torc__Wire__Place *place,
+                                  char ret_text[ADMIN_PLACE_TEXT_SIZE])
+{
+    if (order->view.status.map == NULL) {
+        snprintf(ret_text, ADMIN_PLACE_TEXT_SIZE,
+                 "the nodes do not answer any more; `torc-admin status` may say more");
+        return TORC_TIMEOUT;
+    }
+    place->id = 1;
+    order->began_ms = admin_now_ms();
+    enum torc_status status =
+        admin_place(order->view.status.map, place, ADMIN_PLACE_TIMEOUT_MS, ret_text);
+    if (status != TORC_TIMEOUT)
+        admin_view_refresh(&order->view);
+    return status;
+}
+
 int admin_order_place(struct admin_order *order, Torc__Wire__Place *place)
 {
     char text[ADMIN_PLACE_TEXT_SIZE];
-    if (order->view.status.map == NULL)
-        return admin_fail("the nodes do not answer any more; `torc-admin status` may say more");
-    place->id = 1;
-    order->began_ms = admin_now_ms();
-    if (admin_place(order->view.status.map, place, ADMIN_PLACE_TIMEOUT_MS, text) != TORC_OK)
-        return admin_fail("%s", text);
-    admin_view_refresh(&order->view);
-    return 0;
+    return admin_order_send(order, place, text) == TORC_OK ? 0 : admin_fail("%s", text);
 }
 
-int admin_order_steps(struct admin_order *order, const struct admin_goal *goal)
+/* With a `map_version` of 0, any map takes the steps. */
+static int send_steps(struct admin_order *order, const struct admin_goal *goal,
+                      uint64_t map_version, Torc__Wire__Decision *decision)
 {
     static uint64_t replicas[CLUSTER_GROUPS_MAX];
     static uint32_t nodes[CLUSTER_GROUPS_MAX];
+    char text[ADMIN_PLACE_TEXT_SIZE];
     Torc__Wire__ReplaceReplicas replace = TORC__WIRE__REPLACE_REPLICAS__INIT;
     Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
     for (size_t i = 0; i < goal->step_count; i++) {
@@ -91,9 +102,26 @@ int admin_order_steps(struct admin_order *order, const struct admin_goal *goal)
     replace.replicas = replicas;
     replace.nodes = nodes;
     replace.n_replicas = replace.n_nodes = goal->step_count;
+    replace.map_version = map_version;
+    replace.decision = decision;
     place.change_case = TORC__WIRE__PLACE__CHANGE_REPLACE_REPLICAS;
     place.replace_replicas = &replace;
-    return goal->step_count == 0 ? 0 : admin_order_place(order, &place);
+    enum torc_status status =
+        goal->step_count == 0 ? TORC_OK : admin_order_send(order, &place, text);
+    if (status == TORC_STALE)
+        return ADMIN_ORDER_STALE;
+    return status == TORC_OK ? 0 : admin_fail("%s", text);
+}
+
+int admin_order_steps(struct admin_order *order, const struct admin_goal *goal)
+{
+    return send_steps(order, goal, 0 /* map_version */, NULL /* decision */);
+}
+
+int admin_order_planned_steps(struct admin_order *order, const struct admin_goal *goal,
+                              Torc__Wire__Decision *decision)
+{
+    return send_steps(order, goal, order->view.map.version, decision);
 }
 
 /* ---- Waiting ---- */

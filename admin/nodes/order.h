@@ -9,7 +9,17 @@
 
 #include "admin/nodes/goal.h"
 
-enum { ADMIN_EXIT_BLOCKED = 3 };
+enum {
+    ADMIN_EXIT_BLOCKED = 3,
+    ADMIN_ORDER_STALE = -1, /* No exit status: the caller plans again. */
+    ADMIN_ORDER_PATIENCE_S = 30,
+};
+
+#define ADMIN_PATIENCE_OPTION(order)                                                               \
+    {                                                                                              \
+        "--patience", ADMIN_OPTION_NUMBER, "SECONDS", "how long to wait while it is blocked (30)", \
+            &(order).patience_s, 1, 86400                                                          \
+    }
 
 #define ADMIN_ORDER_HELP                                                                           \
     "The cluster does the work: Ctrl-C ends only the waiting, and the same command waits again.\n" \
@@ -45,10 +55,18 @@ int admin_order_main_with_two(const struct admin_usage *usage, const struct admi
 
 /* The stream for text that is meant for people. */
 FILE *admin_order_out(const struct admin_order *order);
-/* Asks the placement group for the change, and refreshes the view. */
+/* Asks the placement group for the change, and refreshes the view unless no leader has answered. Prints
+ * nothing, and returns what admin_place returns. */
+enum torc_status admin_order_send(struct admin_order *order, Torc__Wire__Place *place,
+                                  char ret_text[ADMIN_PLACE_TEXT_SIZE]) TORC_MUST_CHECK;
+/* Does the same, and prints a refusal. */
 int admin_order_place(struct admin_order *order, Torc__Wire__Place *place);
 /* Does that for the steps of the goal. */
 int admin_order_steps(struct admin_order *order, const struct admin_goal *goal);
+/* Orders the steps only if the cluster still has the view's map, which it checks from CLUSTER_LEVEL_BALANCE on.
+ * Otherwise prints nothing, refreshes the view, and returns ADMIN_ORDER_STALE. `decision` may be NULL. */
+int admin_order_planned_steps(struct admin_order *order, const struct admin_goal *goal,
+                              Torc__Wire__Decision *decision);
 /* Shows the progress until the goal is reached, or until all that is left has been blocked for some time. */
 int admin_order_wait(struct admin_order *order, const struct admin_goal *goal);
 /* Waits unless --detach was given, and prints the result. */

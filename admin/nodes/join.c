@@ -1,115 +1,51 @@
 /*
  * The commands that tell a cluster about a node at a new address: `node add`, `node replace` and `node address`.
  */
-#include <string.h>
-
 #include "admin/cli/agree.h"
 #include "admin/cli/report.h"
-#include "admin/client/numbers.h"
 #include "admin/nodes/commands.h"
-#include "admin/nodes/newcomers.h"
-#include "admin/nodes/order.h"
+#include "admin/nodes/joiners.h"
 #include "admin/nodes/rule.h"
 
-enum { NUMBER_MS = 30000, TEXT_SIZE = 1024 };
+enum { SHARE_TRIES_MAX = 10 };
 
 #define BALANCE_ADVICE "It gets its share of the leaders within a minute or two."
 
-static const struct cluster_map_node *in_map(const struct cluster_map *map,
-                                             const struct admin_found *found)
-{
-    return cluster_map_find_node(map, found->node.id);
-}
-
-/* `replaces` may have the address. */
-static int check_address(const struct cluster_map *map, const char *address, uint32_t replaces)
-{
-    const struct cluster_map_node *owner = admin_newcomer_owner(map, address);
-    if (owner != NULL && owner->id != replaces)
-        return admin_fail("that is the address of node %u; `torc-admin node replace %u --with %s` "
-                          "puts the new node in its place",
-                          owner->id, owner->id, address);
-    if (strlen(address) >= CLUSTER_SHORT_ADDRESS_SIZE && map->feature_level < CLUSTER_LEVEL_PLACES)
-        return admin_fail("%s has more than %d bytes, which needs feature level %d. `torc-admin "
-                          "upgrade` raises it",
-                          address, CLUSTER_SHORT_ADDRESS_SIZE - 1, CLUSTER_LEVEL_PLACES);
-    return 0;
-}
-
-/* The number comes before the change of the map. If the command ends in between, the next one finds the
- * node with an unused number, and keeps that. */
-static int give_number(const struct cluster_map *map, const struct admin_found *found)
-{
-    char text[TEXT_SIZE], cluster[33];
-    const struct cluster_map_node *node = &found->node;
-    if (found->reply->node == node->id ||
-        admin_numbers_give(&map->cluster, &node, 1, admin_now_ms() + NUMBER_MS, text, sizeof(text)))
-        return 0;
-    if (found->reply->node == 0)
-        return admin_fail("%s", text);
-    return admin_fail(
-        "%s. It cannot join as node %u, which is taken. It may also start on an empty "
-        "directory after `torc-shard format --dir DIR --cluster %s --node %u`",
-        text, found->reply->node, admin_id_text(map->cluster.bytes, WIRE_ID_SIZE, cluster),
-        node->id);
-}
-
-/* Gives the node its number, and adds it to the map unless it is there. */
-static int take_in(struct admin_order *order, struct admin_found *found, uint32_t replaces)
-{
-    struct cluster_map_node *node = &found->node;
-    int code = give_number(&order->view.map, found);
-    if (code != 0 || in_map(&order->view.map, found) != NULL)
-        return code;
-    Torc__Wire__Node message = TORC__WIRE__NODE__INIT;
-    Torc__Wire__AddNode add = TORC__WIRE__ADD_NODE__INIT;
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
-    message.id = node->id;
-    message.address = node->address;
-    message.storage = (ProtobufCBinaryData){WIRE_ID_SIZE, node->storage.bytes};
-    if (order->view.map.feature_level >= CLUSTER_LEVEL_PLACES) {
-        message.host = node->host;
-        message.zone = node->zone;
-    }
-    add.node = &message;
-    add.replaces = replaces;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_ADD_NODE;
-    place.add_node = &add;
-    return admin_order_place(order, &place);
-}
-
 /* ---- node add ---- */
 
-static int describe_additions(const struct admin_order *order,
-                              const struct admin_discovery *discovery)
+static void describe_additions(const struct admin_order *order,
+                               const struct admin_discovery *discovery)
 {
     const struct cluster_map *map = &order->view.map;
-    for (size_t i = 0; i < discovery->count; i++) {
-        const struct cluster_map_node *known = in_map(map, &discovery->found[i]);
-        if (known != NULL && known->state != CLUSTER_NODE_ACTIVE)
-            return admin_fail("node %u is drained; first run `torc-admin node drain %u --cancel`",
-                              known->id, known->id);
-        if (known == NULL && check_address(map, discovery->found[i].node.address, 0) != 0)
-            return 1;
-    }
     for (size_t i = 0; i < discovery->count; i++) {
         const struct cluster_map_node *node = &discovery->found[i].node;
         fprintf(admin_order_out(order), "Node %u at %s%s%s%s%s %s the cluster%s.\n", node->id,
                 node->address, node->host[0] == '\0' ? "" : " on the host ", node->host,
                 node->zone[0] == '\0' ? "" : " in the zone ", node->zone,
-                in_map(map, &discovery->found[i]) == NULL ? "joins" : "is in",
+                cluster_map_find_node(map, node->id) == NULL ? "joins" : "is in",
                 order->flag ? "" : ", and gets its share of the replicas");
         admin_rule_warn(admin_order_out(order), map, 0 /* leaver */, node);
     }
-    return 0;
 }
 
+/* Two plans for one map would take the same replicas, and the second node would get none of them. While vnodes
+ * move, the map may change faster than a plan arrives, so the last try takes any map. */
 static int give_share(struct admin_order *order, uint32_t node, bool waits)
 {
     static struct cluster_replacement steps[CLUSTER_GROUPS_MAX];
     struct admin_goal goal = {.joiner = node, .steps = steps};
-    goal.step_count = cluster_share_plan(&order->view.map, order->view.liveness, node, steps);
-    int code = admin_order_steps(order, &goal);
+    int code = ADMIN_ORDER_STALE;
+    for (unsigned tries = 1; code == ADMIN_ORDER_STALE; tries++) {
+        const struct cluster_map *map = &order->view.map;
+        if (cluster_map_find_node(map, node) == NULL)
+            return admin_fail("the cluster's map does not have node %u; `torc-admin node list` "
+                              "shows whether it was removed meanwhile",
+                              node);
+        goal.step_count = cluster_share_plan(map, order->view.liveness, node, steps);
+        code = tries < SHARE_TRIES_MAX
+                   ? admin_order_planned_steps(order, &goal, NULL /* decision */)
+                   : admin_order_steps(order, &goal);
+    }
     return code == 0 && waits ? admin_order_wait(order, &goal) : code;
 }
 
@@ -123,13 +59,15 @@ static int give_shares(struct admin_order *order, const struct admin_discovery *
     return code;
 }
 
-static int add_found(struct admin_order *order, struct admin_discovery *discovery)
+static int add_found(struct admin_order *order, struct admin_joiners *joiners)
 {
-    int code = describe_additions(order, discovery);
-    if (code != 0 || !admin_agree(order->agreed, "Go on?"))
+    const struct admin_discovery *discovery = &joiners->discovery;
+    if (admin_joiners_check(joiners, &order->view.map) != 0)
         return 1;
-    for (size_t i = 0; i < discovery->count && code == 0; i++)
-        code = take_in(order, &discovery->found[i], 0 /* replaces */);
+    describe_additions(order, discovery);
+    if (!admin_agree(order->agreed, "Go on?"))
+        return 1;
+    int code = admin_joiners_take_in(joiners, order);
     /* A node that the others cannot reach must get no replicas. */
     for (size_t i = 0; i < discovery->count && code == 0; i++) {
         const struct admin_goal goal = {.joiner = discovery->found[i].node.id};
@@ -151,14 +89,17 @@ static int add_found(struct admin_order *order, struct admin_discovery *discover
 
 static int add(struct admin_order *order)
 {
-    static struct admin_discovery discovery;
-    int code = admin_newcomers_find(&order->view.map, order->arguments[0], true /* whole_machine */,
-                                    &discovery);
+    static struct admin_joiners joiners;
+    joiners.addresses = (const char *const *)order->arguments;
+    joiners.address_count = 1;
+    joiners.whole_machines = true;
+    joiners.patience_ms = ADMIN_NEWCOMER_PATIENCE_MS;
+    int code = admin_joiners_find(&joiners, &order->view);
     if (code == 0)
-        code = add_found(order, &discovery);
+        code = add_found(order, &joiners);
     if (code == 0)
         admin_rule_advise(admin_order_out(order), &order->view.map);
-    admin_discovery_free(&discovery);
+    admin_discovery_free(&joiners.discovery);
     return code;
 }
 
@@ -247,14 +188,13 @@ static int finish_replacement(struct admin_order *order, const struct admin_goal
     return code != 0 ? code : admin_order_report(order, result);
 }
 
-/* `old` is NULL if that node has left the cluster. */
-static int replace_with(struct admin_order *order, const struct cluster_map_node *old,
-                        struct admin_found *found)
+static int replace_with(struct admin_order *order, struct admin_joiners *joiners)
 {
     const struct admin_view *view = &order->view;
-    const struct cluster_map_node node = found->node;
+    const struct cluster_map_node node = joiners->discovery.found[0].node;
+    const struct cluster_map_node *old = cluster_map_find_node(&view->map, joiners->replaces);
     bool has_left = old == NULL;
-    const struct admin_goal goal = {.leaver = has_left ? 0 : old->id, .joiner = node.id};
+    struct admin_goal goal = {.leaver = joiners->replaces, .joiner = node.id};
     bool is_new = cluster_map_find_node(&view->map, node.id) == NULL;
     if (is_new && has_left)
         return admin_fail(
@@ -274,11 +214,11 @@ static int replace_with(struct admin_order *order, const struct cluster_map_node
                           old->id, heir, heir, node.address);
     if (is_new) {
         describe_replacement(order, old->id, &node);
-        if (check_address(&view->map, node.address, old->id) != 0 ||
-            !admin_agree(order->agreed, "Go on?"))
+        if (admin_joiners_check(joiners, &view->map) != 0 || !admin_agree(order->agreed, "Go on?"))
             return 1;
     }
-    int code = take_in(order, found, old->id);
+    int code = admin_joiners_take_in(joiners, order);
+    goal.joiner = joiners->discovery.found[0].node.id;
     return code != 0
                ? code
                : finish_replacement(order, &goal, "The new node's replicas vote. " BALANCE_ADVICE);
@@ -286,7 +226,7 @@ static int replace_with(struct admin_order *order, const struct cluster_map_node
 
 static int replace(struct admin_order *order)
 {
-    static struct admin_discovery discovery;
+    static struct admin_joiners joiners;
     const struct admin_view *view = &order->view;
     if (order->text == NULL)
         return admin_refuse("--with ADDRESS is missing: the address of the new node");
@@ -295,10 +235,14 @@ static int replace(struct admin_order *order)
         has_left ? NULL : admin_view_named_node(view, order->arguments[0]);
     if (!has_left && old == NULL)
         return 2;
-    int code = admin_newcomers_find(&view->map, order->text, false /* whole_machine */, &discovery);
+    joiners.addresses = &order->text;
+    joiners.address_count = 1;
+    joiners.replaces = has_left ? 0 : old->id;
+    joiners.patience_ms = ADMIN_NEWCOMER_PATIENCE_MS;
+    int code = admin_joiners_find(&joiners, &order->view);
     if (code == 0)
-        code = replace_with(order, old, &discovery.found[0]);
-    admin_discovery_free(&discovery);
+        code = replace_with(order, &joiners);
+    admin_discovery_free(&joiners.discovery);
     return code;
 }
 

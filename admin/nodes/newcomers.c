@@ -7,8 +7,6 @@
 #include "admin/client/status.h"
 #include "admin/client/target.h"
 
-enum { PATIENCE_MS = 3000 }; /* The operator may have started the node a moment ago. */
-
 const struct cluster_map_node *admin_newcomer_owner(const struct cluster_map *map,
                                                     const char *address)
 {
@@ -17,13 +15,6 @@ const struct cluster_map_node *admin_newcomer_owner(const struct cluster_map *ma
             return &map->nodes[i];
     }
     return NULL;
-}
-
-static int ask(const char *address, bool whole_machine, struct admin_discovery *discovery)
-{
-    int code = admin_discovery_add(discovery, address, strlen(address));
-    return code != 0 ? code
-                     : admin_discover(discovery, whole_machine, admin_now_ms() + PATIENCE_MS);
 }
 
 /* Returns NULL if the node answers, and is of this cluster. */
@@ -114,25 +105,22 @@ static bool comes_along(const struct cluster_map *map, const struct admin_found 
     return owner == NULL && !found->reply->initialised;
 }
 
-int admin_newcomers_find(const struct cluster_map *map, const char *address, bool whole_machine,
-                         struct admin_discovery *ret_discovery)
+int admin_newcomers_check(const struct cluster_map *map, struct admin_discovery *discovery)
 {
-    int code = ask(address, whole_machine, ret_discovery);
-    if (code != 0)
-        return code;
+    int code = 0;
     size_t kept = 0;
-    for (size_t i = 0; i < ret_discovery->count; i++) {
-        const struct admin_found *found = &ret_discovery->found[i];
+    for (size_t i = 0; i < discovery->count; i++) {
+        const struct admin_found *found = &discovery->found[i];
         if (found->is_named || comes_along(map, found))
-            memmove(&ret_discovery->found[kept++], found, sizeof(*found));
+            memmove(&discovery->found[kept++], found, sizeof(*found));
         else
             torc__wire__status_reply__free_unpacked(found->reply, NULL);
     }
-    ret_discovery->count = kept;
+    discovery->count = kept;
     for (size_t i = 0; i < kept && code == 0; i++)
-        code = check_newcomer(map, &ret_discovery->found[i]);
+        code = check_newcomer(map, &discovery->found[i]);
     if (code == 0)
-        admin_numbers_choose(ret_discovery, map);
+        admin_numbers_choose(discovery, map);
     return code;
 }
 
@@ -162,7 +150,10 @@ int admin_moved_find(const struct cluster_map *map, const char *address,
                      const struct cluster_map_node *moved, struct cluster_map_node *ret_node)
 {
     static struct admin_discovery discovery;
-    int code = ask(address, false /* whole_machine */, &discovery);
+    int code = admin_discovery_add(&discovery, address, strlen(address));
+    if (code == 0)
+        code = admin_discover(&discovery, false /* whole_machines */,
+                              admin_now_ms() + ADMIN_NEWCOMER_PATIENCE_MS);
     if (code == 0)
         code = check_moved(map, moved, &discovery.found[0]);
     *ret_node = *moved;

@@ -1,6 +1,6 @@
 /*
- * admin/nodes/newcomers -- asks the nodes that `node add`, `node replace` and `node address` name, and checks
- * them against the map. No node changes.
+ * admin/nodes/newcomers -- checks the nodes that `grow`, `node add`, `node replace` and `node address` name
+ * against the map. No node changes.
  *
  * Functions that return an int return 0, or the exit status after they have printed what is wrong.
  */
@@ -9,13 +9,16 @@
 
 #include "admin/client/discover.h"
 
+enum {
+    ADMIN_NEWCOMER_PATIENCE_MS = 3000
+}; /* The operator may have started the node a moment ago. */
+
 /*
- * Finds the node at the address, which must be in the map or free to join it. With `whole_machine`, the other
- * new nodes of its machine follow. Each gets its number in node.id, and the map has that number only if it has
- * this very node. Free the discovery in any case.
+ * Checks the nodes that admin_discover has asked: each must be in the map or free to join it. Keeps the named
+ * nodes, and the other new nodes of their machines. Each gets its number in node.id, and the map has that number
+ * only if it has this very node.
  */
-int admin_newcomers_find(const struct cluster_map *map, const char *address, bool whole_machine,
-                         struct admin_discovery *ret_discovery);
+int admin_newcomers_check(const struct cluster_map *map, struct admin_discovery *discovery);
 /* Checks that `moved` runs at the address. *ret_node is that node with this address. */
 int admin_moved_find(const struct cluster_map *map, const char *address,
                      const struct cluster_map_node *moved, struct cluster_map_node *ret_node);

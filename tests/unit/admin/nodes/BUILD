@@ -6,6 +6,11 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "joiners_test",
+    deps = ["//admin/nodes"],
+)
+
+torc_unit_test(
     name = "newcomers_test",
     deps = ["//admin/nodes"],
 )

@@ -1,0 +1,21 @@
+load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+
+# Clusters that get and lose machines. No case measures a time.
+[
+    sh_test(
+        name = name,
+        size = "large" if tags else "medium",
+        srcs = [script],
+        args = cases,
+        data = CLUSTER_BINARIES + [
+            "machines.py",
+            "//tests/cluster/by_hand:libnames.so",
+            "//tests/cluster/by_hand:processes.py",
+        ],
+        tags = ["process"] + tags,
+    )
+    for name, script, cases, tags in [
+        ("adds_test", "adds.py", ["two_commands_choose_one_number"], []),
+        ("adds_long_test", "adds.py", ["commands_run_side_by_side"], ["long"]),
+    ]
+]

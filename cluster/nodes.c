@@ -228,9 +228,8 @@ static enum torc_status add_node(struct change *change, const Torc__Wire__AddNod
     if (known != NULL && memcmp(&known->storage, &node.storage, sizeof(node.storage)) == 0)
         return TORC_OK; /* It was added before. */
     if (cluster_map_had_node(map, node.id))
-        return refuse(
-            change, TORC_EXISTS,
-            "the cluster has had a node with this number: format the node with a new one");
+        return refuse(change, TORC_EXISTS,
+                      "the cluster has had a node with this number; run the same command again");
     if (map->node_count == CLUSTER_MAP_NODES_MAX ||
         map->node_count + map->former_node_count >= CLUSTER_FORMER_NODES_MAX)
         return refuse(change, TORC_FULL,

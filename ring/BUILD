@@ -7,6 +7,7 @@ package_group(
     name = "users",
     packages = [
         "//admin/...",
+        "//balancer/...",
         "//benchmarks/...",
         "//cluster/...",
         "//devcluster/...",
@@ -27,6 +28,8 @@ cc_library(
         "usage.c",
     ],
     hdrs = [
+        "balancer.h",
+        "balancer_check.h",
         "checker.h",
         "planner.h",
         "ring.h",

@@ -177,6 +177,8 @@ const char *wire_type_name(enum wire_type type)
         return "requests";
     case WIRE_TYPE_REPLIES:
         return "replies";
+    case WIRE_TYPE_USAGE:
+        return "usage";
     }
     return "unknown";
 }

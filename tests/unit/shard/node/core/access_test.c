@@ -129,6 +129,7 @@ static const struct row {
     {WIRE_TYPE_BACKUP, BODY(""), "a"},
     {WIRE_TYPE_RECOVER, BODY(""), "a"},
     {WIRE_TYPE_BEACON, BODY(""), ""},
+    {WIRE_TYPE_USAGE, BODY(""), ""},
 };
 
 /* `role` is the one that the node's record gives the caller's key. */

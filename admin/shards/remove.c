@@ -92,17 +92,11 @@ static bool is_still_needed(const struct admin_target *target, uint32_t shard, c
 
 /* ---- The command ---- */
 
-struct removal {
-    struct admin_target_options where;
-    uint32_t shard;
-    uint64_t timeout_s;
-    bool agreed, detach, json;
-};
-
 /* Returns why the shard cannot go, or NULL. Below LEVEL_CLOSES, only the map and the nodes tell, so
  * this takes a second look. From that level on the shard decides by itself. */
-static const char *obstacle(const struct admin_target *target, const struct removal *removal,
-                            const Torc__Wire__Map *map, char *text, size_t text_size)
+static const char *obstacle(const struct admin_target *target,
+                            const struct admin_shard_removal *removal, const Torc__Wire__Map *map,
+                            char *text, size_t text_size)
 {
     if (map->feature_level >= LEVEL_CLOSES ||
         !is_still_needed(target, removal->shard, text, text_size))
@@ -112,7 +106,7 @@ static const char *obstacle(const struct admin_target *target, const struct remo
 
 /* Orders the removal if the operator agrees. Returns 0, or 1 after it has printed what is wrong. */
 static int order_removal(const struct admin_target *target, const struct admin_status *status,
-                         const struct removal *removal)
+                         const struct admin_shard_removal *removal)
 {
     char text[ADMIN_SHARD_TEXT_SIZE], question[64];
     const Torc__Wire__Map *map = status->map;
@@ -148,7 +142,7 @@ static const char *wait_reason(const struct admin_status *status, uint32_t shard
 }
 
 /* Waits until the map lacks the shard. Prints what the shard waits for if that takes a while. */
-static int wait_until_gone(const struct removal *removal)
+static int wait_until_gone(const struct admin_shard_removal *removal)
 {
     enum { PATIENCE_MS = 2000 };
     static struct admin_target target;
@@ -176,7 +170,7 @@ static int wait_until_gone(const struct removal *removal)
     }
 }
 
-static int remove_shard(const struct removal *removal)
+int admin_shard_remove(const struct admin_shard_removal *removal)
 {
     static struct admin_target target;
     static struct admin_status status;
@@ -196,7 +190,8 @@ static int remove_shard(const struct removal *removal)
 
 int admin_shard_remove_main(int argc, char **argv)
 {
-    struct removal removal = {.timeout_s = TIMEOUT_S_DEFAULT};
+    struct admin_shard_removal removal = {.timeout_s = TIMEOUT_S_DEFAULT};
+    bool json = false;
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(removal.where),
         ADMIN_YES_OPTION(removal.agreed),
@@ -204,7 +199,7 @@ int admin_shard_remove_main(int argc, char **argv)
          0},
         {"--timeout", ADMIN_OPTION_NUMBER, "SECONDS", "how long to wait for that (60)",
          &removal.timeout_s, 1, 3600},
-        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &removal.json, 0, 0},
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
     };
     static const struct admin_usage usage = {
         "torc-admin shard remove ID [--yes] [OPTIONS]",
@@ -236,8 +231,8 @@ int admin_shard_remove_main(int argc, char **argv)
                             "`torc-admin shard list` shows them",
                             argv[1]);
     removal.shard = (uint32_t)shard;
-    code = remove_shard(&removal);
-    if (code == 0 && removal.json)
+    code = admin_shard_remove(&removal);
+    if (code == 0 && json)
         admin_json_print(json_pack("{s:I}", "removed", (json_int_t)shard));
     else if (code == 0)
         printf("Shard %lu is %s.\n", shard, removal.detach ? "being removed" : "removed");

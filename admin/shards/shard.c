@@ -11,7 +11,6 @@
 #include "admin/cli/report.h"
 #include "admin/client/call.h"
 #include "admin/client/look.h"
-#include "admin/shards/shard_nodes.h"
 #include "base/assert.h"
 #include "cluster/map.h"
 
@@ -75,12 +74,8 @@ const char *admin_shard_lack(const struct admin_status *status, uint32_t shard, 
 
 /* ---- Adding ---- */
 
-struct addition {
-    uint32_t id, nodes[ADMIN_SHARD_REPLICAS_MAX];
-};
-
 struct additions {
-    struct addition items[ADD_COUNT_MAX];
+    struct admin_shard_addition items[ADD_COUNT_MAX];
     uint32_t count, replica_count;
     uint32_t consensus; /* enum cluster_consensus. 0 until it is chosen, unless it was given. */
     uint64_t command;   /* Random, and not 0. Tells this command's shards from those of others. */
@@ -147,8 +142,11 @@ static int additions_place(const struct admin_status *status, struct additions *
     static struct admin_shard_nodes nodes;
     admin_shard_nodes_read(status, &nodes);
     for (uint32_t i = 0; i < additions->count; i++) {
-        struct addition *addition = &additions->items[i];
-        addition->id = status->map->next_group + i;
+        struct admin_shard_addition *addition = &additions->items[i];
+        *addition = (struct admin_shard_addition){.id = status->map->next_group + i,
+                                                  .replica_count = additions->replica_count,
+                                                  .consensus = additions->consensus,
+                                                  .command = additions->command};
         while (!admin_shard_nodes_choose(&nodes, additions->replica_count, addition->nodes)) {
             if (!loosen(&nodes.rule, additions->replica_count))
                 return refuse_for_nodes(&nodes, additions->replica_count, false /* force_helps */);
@@ -201,13 +199,13 @@ static void additions_print(const struct additions *additions, FILE *out)
 /* Below CLUSTER_LEVEL_GUARDS the map does not name the command that added a shard. Then a shard with
  * the planned nodes and protocol counts as this command's. */
 static bool is_own(const Torc__Wire__Map *map, const Torc__Wire__Group *group,
-                   const struct additions *additions, const struct addition *addition)
+                   const struct admin_shard_addition *addition)
 {
     if (group->added_by != 0 || map->feature_level >= CLUSTER_LEVEL_GUARDS)
-        return group->added_by == additions->command;
+        return group->added_by == addition->command;
     bool same =
-        group->n_replicas == additions->replica_count && group->consensus == additions->consensus;
-    for (uint32_t i = 0; same && i < additions->replica_count; i++)
+        group->n_replicas == addition->replica_count && group->consensus == addition->consensus;
+    for (uint32_t i = 0; same && i < addition->replica_count; i++)
         same = group->replicas[i]->node == addition->nodes[i];
     return same;
 }
@@ -215,39 +213,44 @@ static bool is_own(const Torc__Wire__Map *map, const Torc__Wire__Group *group,
 /* Returns true if an earlier try of this command has added the shard, and only the answer was lost.
  * `map` is the one from before the first try. */
 static bool is_made(const struct admin_target_options *where, const Torc__Wire__Map *map,
-                    const struct additions *additions, const struct addition *addition)
+                    const struct admin_shard_addition *addition)
 {
     static struct admin_target target;
     static struct admin_status status;
     if (admin_look(where, &target, &status) != 0)
         return false;
     const Torc__Wire__Group *group = admin_status_map_group(&status, addition->id);
-    bool own = group != NULL && is_own(map, group, additions, addition);
+    bool own = group != NULL && is_own(map, group, addition);
     admin_status_free(&status);
     return own;
 }
 
+enum torc_status admin_shard_add(const Torc__Wire__Map *map, struct admin_shard_addition addition,
+                                 char ret_text[ADMIN_PLACE_TEXT_SIZE], bool *ret_repeated)
+{
+    Torc__Wire__AddGroup change = TORC__WIRE__ADD_GROUP__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    place.id = addition.id;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_ADD_GROUP;
+    place.add_group = &change;
+    change.id = addition.id;
+    change.consensus = addition.consensus;
+    change.nodes = addition.nodes;
+    change.n_nodes = addition.replica_count;
+    change.command = addition.command;
+    return admin_place_repeated(map, &place, ADMIN_PLACE_TIMEOUT_MS, ret_text, ret_repeated);
+}
+
 static int additions_make(const struct admin_target_options *where, const Torc__Wire__Map *map,
-                          struct additions *additions)
+                          const struct additions *additions)
 {
     char text[ADMIN_PLACE_TEXT_SIZE];
     for (uint32_t i = 0; i < additions->count; i++) {
-        struct addition *addition = &additions->items[i];
-        Torc__Wire__AddGroup change = TORC__WIRE__ADD_GROUP__INIT;
-        Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
-        place.id = addition->id;
-        place.change_case = TORC__WIRE__PLACE__CHANGE_ADD_GROUP;
-        place.add_group = &change;
-        change.id = addition->id;
-        change.consensus = additions->consensus;
-        change.nodes = addition->nodes;
-        change.n_nodes = additions->replica_count;
-        change.command = additions->command;
+        const struct admin_shard_addition *addition = &additions->items[i];
         bool repeated;
-        enum torc_status status =
-            admin_place_repeated(map, &place, ADMIN_PLACE_TIMEOUT_MS, text, &repeated);
+        enum torc_status status = admin_shard_add(map, *addition, text, &repeated);
         if (status == TORC_OK ||
-            (status == TORC_EXISTS && repeated && is_made(where, map, additions, addition)))
+            (status == TORC_EXISTS && repeated && is_made(where, map, addition)))
             continue;
         if (status == TORC_EXISTS || status == TORC_STALE)
             snprintf(text, sizeof(text), "another command changed the shards meanwhile");
@@ -258,34 +261,29 @@ static int additions_make(const struct admin_target_options *where, const Torc__
     return 0;
 }
 
-/* Waits until all new shards serve. Prints what a shard still lacks whenever that changes. */
-static int additions_wait(const struct admin_target_options *where,
-                          const struct additions *additions, uint64_t deadline_ms)
+int admin_shard_wait(const struct admin_target_options *where, uint32_t shard, uint64_t deadline_ms)
 {
     static struct admin_target target;
     static struct admin_status status;
     char shown[ADMIN_SHARD_TEXT_SIZE] = "", line[ADMIN_SHARD_TEXT_SIZE];
-    for (uint32_t i = 0; i < additions->count;) {
+    for (;; admin_sleep_ms(WATCH_MS)) {
         char lack[ADMIN_SHARD_TEXT_SIZE / 2];
-        uint32_t id = additions->items[i].id;
         int code = admin_look(where, &target, &status);
         if (code != 0)
             return code;
-        bool ready = admin_shard_lack(&status, id, lack, sizeof(lack)) == NULL;
+        bool ready = admin_shard_lack(&status, shard, lack, sizeof(lack)) == NULL;
         admin_status_free(&status);
-        snprintf(line, sizeof(line), "shard %u: %s", id, ready ? "serves" : lack);
+        snprintf(line, sizeof(line), "shard %u: %s", shard, ready ? "serves" : lack);
         if (strcmp(line, shown) != 0)
             fprintf(stderr, "%s\n", line);
         memcpy(shown, line, sizeof(shown));
-        i += ready;
-        if (!ready && admin_now_ms() >= deadline_ms)
+        if (ready)
+            return 0;
+        if (admin_now_ms() >= deadline_ms)
             return admin_fail("%s. The shard is added, and will serve by itself when nothing "
                               "prevents it; `torc-admin status` says what is wrong",
                               line);
-        if (!ready)
-            admin_sleep_ms(WATCH_MS);
     }
-    return 0;
 }
 
 static void additions_print_json(const struct additions *additions, bool serving)
@@ -328,9 +326,9 @@ static int add(const struct add_options *options, struct additions *additions)
     if (code == 0)
         code = additions_make(&options->where, status.map, additions);
     admin_status_free(&status);
-    if (code == 0 && !options->detach)
-        code =
-            additions_wait(&options->where, additions, admin_now_ms() + options->timeout_s * 1000);
+    uint64_t deadline_ms = admin_now_ms() + options->timeout_s * 1000;
+    for (uint32_t i = 0; i < additions->count && code == 0 && !options->detach; i++)
+        code = admin_shard_wait(&options->where, additions->items[i].id, deadline_ms);
     if (code != 0)
         return code;
     if (options->json)

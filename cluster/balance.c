@@ -133,25 +133,38 @@ static void even_out(struct plan *plan)
 /* ---- Steps ---- */
 
 /* Finds a replica that the goal does not have, and that may go to `to`. Orders its successor in `trial`. */
-static bool step_to(const struct plan *plan, struct cluster_map_group *trial,
+static bool step_to(const struct cluster_spread *spread, struct cluster_map_group *trial,
                     const struct cluster_spread_set *goal, uint32_t to,
                     struct cluster_replacement *ret_step)
 {
-    const struct cluster_spread_set set = cluster_spread_set_of(plan->map, trial);
-    uint64_t next_replica = plan->map->next_replica;
+    const struct cluster_map *map = spread->map;
+    const struct cluster_spread_set set = cluster_spread_set_of(map, trial);
+    uint64_t next_replica = map->next_replica;
     if (cluster_spread_set_has(&set, to))
         return false;
     for (uint32_t i = 0; i < trial->replica_count; i++) {
-        uint32_t from = cluster_spread_position(plan->map, trial->replicas[i].node);
+        uint32_t from = cluster_spread_position(map, trial->replicas[i].node);
         if (!cluster_spread_set_has(&set, from) || cluster_spread_set_has(goal, from) ||
-            cluster_spread_judge(&plan->spread, &set, from, to) == CLUSTER_SPREAD_BREAKS)
+            cluster_spread_judge(spread, &set, from, to) == CLUSTER_SPREAD_BREAKS)
             continue;
-        if (cluster_group_replace(trial, i, plan->map->nodes[to].id, &next_replica) != NULL)
+        if (cluster_group_replace(trial, i, map->nodes[to].id, &next_replica) != NULL)
             return false;
-        *ret_step = (struct cluster_replacement){trial->replicas[i].id, plan->map->nodes[to].id};
+        *ret_step = (struct cluster_replacement){trial->replicas[i].id, map->nodes[to].id};
         return true;
     }
     return false;
+}
+
+size_t cluster_balance_steps(const struct cluster_spread *spread,
+                             const struct cluster_map_group *group,
+                             const struct cluster_spread_set *goal,
+                             struct cluster_replacement *ret_steps, size_t max)
+{
+    struct cluster_map_group trial = *group;
+    size_t count = 0;
+    for (uint32_t i = 0; i < goal->count && count < max; i++)
+        count += step_to(spread, &trial, goal, goal->nodes[i], &ret_steps[count]);
+    return count;
 }
 
 size_t cluster_balance_plan(const struct cluster_map *map, const enum cluster_liveness *liveness,
@@ -167,12 +180,9 @@ size_t cluster_balance_plan(const struct cluster_map *map, const enum cluster_li
             mend(&plan, &plan.goals[g]);
     }
     even_out(&plan);
-    for (uint32_t g = 0; g < map->group_count; g++) {
-        struct cluster_map_group trial = map->groups[g];
-        const struct cluster_spread_set *goal = &plan.goals[g];
-        for (uint32_t i = 0; i < goal->count && count < CLUSTER_GROUPS_MAX; i++)
-            count += step_to(&plan, &trial, goal, goal->nodes[i], &ret_steps[count]);
-    }
+    for (uint32_t g = 0; g < map->group_count; g++)
+        count += cluster_balance_steps(&plan.spread, &map->groups[g], &plan.goals[g],
+                                       ret_steps + count, CLUSTER_GROUPS_MAX - count);
     base_free(map->allocator, plan.goals, goals_size);
     return count;
 }

@@ -1,5 +1,5 @@
 /*
- * cluster/balance -- plans `torc-admin replica balance`: first the fewest moves that mend the groups which
+ * cluster/balance -- plans `torc-admin replica balance` by numbers: first the fewest moves that mend the groups which
  * break the rule for hosts and zones, then moves that even out the nodes' numbers of replicas.
  */
 #ifndef TORC_CLUSTER_BALANCE_H
@@ -15,5 +15,12 @@
  */
 size_t cluster_balance_plan(const struct cluster_map *map, const enum cluster_liveness *liveness,
                             struct cluster_replacement ret_steps[CLUSTER_GROUPS_MAX]);
+
+/* Writes up to `max` steps that take the group to the nodes of `goal`, and returns their number. Each step
+ * keeps the rule. Steps for which the group has no room are left out. */
+size_t cluster_balance_steps(const struct cluster_spread *spread,
+                             const struct cluster_map_group *group,
+                             const struct cluster_spread_set *goal,
+                             struct cluster_replacement *ret_steps, size_t max);
 
 #endif /* TORC_CLUSTER_BALANCE_H */

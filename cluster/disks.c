@@ -1,0 +1,111 @@
+#include "cluster/disks.h"
+
+#include "base/assert.h"
+
+enum { OTHER_FILES_SHARE = 8, RESERVE_SHARE = 20, OVERHEAD_SHARE = 4 };
+#define DISK_BYTES_MAX (UINT64_C(1) << 55) /* So that the sum over all nodes fits. */
+
+static uint64_t at_most(uint64_t amount, uint64_t limit)
+{
+    return amount < limit ? amount : limit;
+}
+
+/* The files of a replica are larger than its keys and values, unless those compress. */
+static uint64_t footprint(uint64_t bytes)
+{
+    return bytes + bytes / OVERHEAD_SHARE;
+}
+
+static uint64_t room_of(const struct cluster_disk *disk)
+{
+    if (disk->size == 0 && disk->free == 0 && disk->needed == 0)
+        return UINT64_MAX;
+    uint64_t reserve = 2 * at_most(disk->needed, DISK_BYTES_MAX);
+    if (reserve < disk->size / RESERVE_SHARE)
+        reserve = disk->size / RESERVE_SHARE;
+    return disk->free > reserve ? disk->free - reserve : 0;
+}
+
+static void find_shared(struct cluster_disks *disks, const struct cluster_facts *facts,
+                        const struct cluster_spread *spread)
+{
+    for (uint32_t at = 0; at < facts->map->node_count; at++) {
+        const struct cluster_disk *disk = &facts->disks[at];
+        uint32_t first = spread->hosts[at];
+        while (spread->hosts[first] != spread->hosts[at] || facts->disks[first].id != disk->id ||
+               facts->disks[first].size != disk->size)
+            first++;
+        disks->firsts[at] = first;
+        disks->rooms[first] =
+            at_most(room_of(disk), first == at ? UINT64_MAX : disks->rooms[first]);
+    }
+}
+
+/* Adds the bytes that lie on each disk to `held`, and takes the room for those that are on their way. */
+static void count_replicas(struct cluster_disks *disks, const struct cluster_facts *facts,
+                           uint64_t *held)
+{
+    for (uint32_t g = 1; g < facts->map->group_count; g++) {
+        const struct cluster_map_group *group = &facts->map->groups[g];
+        uint64_t bytes = cluster_facts_shard(facts, g).bytes;
+        for (uint32_t i = 0; i < group->replica_count; i++) {
+            uint32_t at = cluster_spread_position(facts->map, group->replicas[i].node);
+            if (group->replicas[i].voter)
+                held[disks->firsts[at]] += bytes;
+            else if (group->replicas[i].fate != CLUSTER_LEAVES)
+                cluster_disks_take(disks, at, bytes);
+        }
+    }
+}
+
+static uint64_t capacity_of(const struct cluster_disk *disk, uint64_t held)
+{
+    uint64_t usable = at_most(disk->free, DISK_BYTES_MAX) + held;
+    return at_most(usable + usable / (OTHER_FILES_SHARE - 1), at_most(disk->size, DISK_BYTES_MAX));
+}
+
+void cluster_disks_init(struct cluster_disks *disks, const struct cluster_facts *facts,
+                        const struct cluster_spread *spread)
+{
+    uint64_t held[CLUSTER_MAP_NODES_MAX] = {0}, known_sum = 0, known_count = 0;
+    uint32_t sharers[CLUSTER_MAP_NODES_MAX] = {0}, count = facts->map->node_count;
+    *disks = (struct cluster_disks){.capacities = {0}};
+    find_shared(disks, facts, spread);
+    count_replicas(disks, facts, held);
+    for (uint32_t at = 0; at < count; at++)
+        sharers[disks->firsts[at]] += cluster_facts_has_share(facts, at);
+    for (uint32_t at = 0; at < count; at++) {
+        uint32_t first = disks->firsts[at];
+        if (!cluster_facts_has_share(facts, at) || facts->disks[at].size == 0)
+            continue;
+        /* The nodes of a disk report at different times, but must get equal shares. */
+        uint32_t reporter = first;
+        while (disks->firsts[reporter] != first || !cluster_facts_has_share(facts, reporter))
+            reporter++;
+        uint64_t capacity = capacity_of(&facts->disks[reporter], held[first]) / sharers[first];
+        disks->capacities[at] = capacity == 0 ? 1 : capacity;
+        known_sum += disks->capacities[at];
+        known_count++;
+    }
+    for (uint32_t at = 0; at < count; at++) {
+        if (cluster_facts_has_share(facts, at) && facts->disks[at].size == 0)
+            disks->capacities[at] = known_count == 0 ? 1 : known_sum / known_count;
+    }
+}
+
+bool cluster_disks_have_room(const struct cluster_disks *disks, uint32_t at, uint64_t bytes)
+{
+    uint32_t first = disks->firsts[at];
+    return disks->taken[first] + footprint(bytes) <= disks->rooms[first];
+}
+
+void cluster_disks_take(struct cluster_disks *disks, uint32_t at, uint64_t bytes)
+{
+    disks->taken[disks->firsts[at]] += footprint(bytes);
+}
+
+void cluster_disks_give_back(struct cluster_disks *disks, uint32_t at, uint64_t bytes)
+{
+    TORC_ASSERT(disks->taken[disks->firsts[at]] >= footprint(bytes));
+    disks->taken[disks->firsts[at]] -= footprint(bytes);
+}

@@ -1,0 +1,33 @@
+/*
+ * cluster/disks -- says how large a share of the data each node's disk should bear, and whether it has room for
+ * a replica.
+ *
+ * A disk's capacity is its size. Once other files take more than an eighth of it, the capacity shrinks with
+ * what they leave. The eighth keeps logs and data that awaits a compaction from changing the shares. Nodes on
+ * one disk divide its capacity, and draw on the same room.
+ */
+#ifndef TORC_CLUSTER_DISKS_H
+#define TORC_CLUSTER_DISKS_H
+
+#include "cluster/facts.h"
+
+struct cluster_disks {                          /* By the positions of the nodes. */
+    uint64_t capacities[CLUSTER_MAP_NODES_MAX]; /* 0: the node has no share. */
+    uint32_t firsts[CLUSTER_MAP_NODES_MAX];     /* The first node on the same disk. */
+    /* For each first node: the bytes that may still arrive, and those that a plan has sent. */
+    uint64_t rooms[CLUSTER_MAP_NODES_MAX], taken[CLUSTER_MAP_NODES_MAX];
+};
+
+/* Replicas that are on their way have taken their room already. Those that leave have not freed theirs: they
+ * go only after all copies have arrived. */
+void cluster_disks_init(struct cluster_disks *disks, const struct cluster_facts *facts,
+                        const struct cluster_spread *spread);
+
+/* Whether the node's disk keeps its reserve with a replica of so many bytes. The reserve is twice the space
+ * that the node needs, below which `status` warns, and at least a twentieth of the disk. */
+bool cluster_disks_have_room(const struct cluster_disks *disks, uint32_t at, uint64_t bytes);
+void cluster_disks_take(struct cluster_disks *disks, uint32_t at, uint64_t bytes);
+/* Undoes cluster_disks_take. */
+void cluster_disks_give_back(struct cluster_disks *disks, uint32_t at, uint64_t bytes);
+
+#endif /* TORC_CLUSTER_DISKS_H */

@@ -15,6 +15,7 @@ cc_library(
         "//admin/client",
         "//base",
         "//base:jansson",
+        "//cluster:map",
         "//wire:proto",
     ],
 )

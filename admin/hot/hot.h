@@ -1,6 +1,6 @@
 /*
  * admin/hot/hot -- asks every node for its busiest keys and shards, and merges the answers. The
- * result is the output of `torc-admin hot --json`. docs/run/hot-keys.md says how nodes count.
+ * result is most of `torc-admin hot --json`. docs/run/hot-keys.md says how nodes count.
  */
 #ifndef TORC_ADMIN_HOT_HOT_H
 #define TORC_ADMIN_HOT_HOT_H

@@ -1,8 +1,11 @@
 /*
- * admin/hot/show -- `hot`. Its tables are made from the result that --json prints.
+ * admin/hot/show -- `hot`. It adds the sizes and loads of shards and vnodes to the sampled operations.
  */
+#include <stdlib.h>
+
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
+#include "admin/client/figures_show.h"
 #include "admin/client/look.h"
 #include "admin/hot/commands.h"
 #include "admin/hot/hot.h"
@@ -83,6 +86,38 @@ static void result_print(const json_t *result)
     keys_print(result, total);
 }
 
+static void figures_print(const struct admin_figures *figures, size_t limit)
+{
+    admin_figures_print_top(figures, "shards by load", figures->shards, figures->shard_count,
+                            CLUSTER_BY_LOAD, limit, stdout);
+    admin_figures_print_top(figures, "vnodes by load", figures->vnodes, figures->vnode_count,
+                            CLUSTER_BY_LOAD, limit, stdout);
+    admin_figures_print_missing(figures, stdout);
+}
+
+static void figures_add(json_t *result, const struct admin_figures *figures, size_t limit)
+{
+    size_t i, count;
+    json_t *shard, *vnodes = json_array();
+    json_array_foreach(json_object_get(result, "shards"), i, shard)
+    {
+        /* A node may still count the operations of a shard that was removed. */
+        const struct admin_figure *figure =
+            admin_figures_shard(figures, (uint32_t)number_of(shard, "shard"));
+        json_object_set_new(shard, "usage",
+                            figure == NULL ? json_null() : admin_figure_json(figure));
+    }
+    struct admin_figure *top =
+        admin_figures_top(figures->vnodes, figures->vnode_count, CLUSTER_BY_LOAD, limit, &count);
+    for (i = 0; i < count; i++)
+        json_array_append_new(
+            vnodes, json_pack("{s:I, s:I, s:o}", "vnode", (json_int_t)top[i].vnode, "shard",
+                              (json_int_t)top[i].shard, "usage", admin_figure_json(&top[i])));
+    free(top);
+    json_object_set_new(result, "vnodes", vnodes);
+    json_object_set_new(result, "usage_missing", admin_json_label(figures->missing));
+}
+
 static void missing_print(const json_t *missing)
 {
     fflush(stdout);
@@ -103,12 +138,17 @@ static const struct admin_usage usage = {
     "64, and halve their counts every 10 s, so the rates are estimates of the recent past. A key "
     "is\n"
     "listed only if it stands out on its node. docs/run/hot-keys.md says what to do about it.\n"
+    "Two more tables have the shards and vnodes with the highest load, which also counts bytes.\n"
     "\n"
     "Exit status: 0, all nodes answered; 3, some did not or are too old, and are named; 1, no "
     "node\n"
     "answers; 2, the command line is wrong.\n"
     "\n"
-    "Fields of --json:\n" ADMIN_HOT_FIELDS_HELP,
+    "Fields of --json:\n" ADMIN_HOT_FIELDS_HELP
+    "  vnodes[]               the highest load first: vnode, shard, usage\n"
+    "  usage_missing          why some sizes or loads are not known, or null\n"
+    "  usage                  in shards[] and vnodes[]:\n" ADMIN_FIGURE_FIELDS_HELP
+        ADMIN_FIGURE_RATIOS_HELP,
     "  torc-admin hot\n"
     "  torc-admin hot --limit 1 --json | jq '.keys[0].key'\n",
     0, 0};
@@ -122,7 +162,7 @@ int admin_hot_main(int argc, char **argv)
     struct admin_target_options where = {NULL, NULL};
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(where),
-        {"--limit", ADMIN_OPTION_NUMBER, "N", "list at most so many shards, and so many keys (10)",
+        {"--limit", ADMIN_OPTION_NUMBER, "N", "list at most so many shards, vnodes and keys (10)",
          &limit, 1, LIMIT_MAX},
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
     };
@@ -135,11 +175,17 @@ int admin_hot_main(int argc, char **argv)
     if (code != 0)
         return code;
     json_t *result = admin_hot_gather(&status, (size_t)limit);
+    struct admin_figures figures;
+    admin_figures_ask(&status, status.map, &figures);
     admin_status_free(&status);
-    if (json)
+    if (json) {
+        figures_add(result, &figures, (size_t)limit);
         admin_json_print(json_incref(result));
-    else
+    } else {
         result_print(result);
+        figures_print(&figures, (size_t)limit);
+    }
+    admin_figures_free(&figures);
     const json_t *missing = json_object_get(result, "missing");
     missing_print(missing);
     code = json_array_size(missing) > 0 ? EXIT_INCOMPLETE : 0;

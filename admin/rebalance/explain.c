@@ -3,8 +3,10 @@
 #include <jansson.h>
 #include <string.h>
 
+#include "admin/cli/decision.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
+#include "admin/client/figures_show.h"
 #include "admin/client/look.h"
 #include "admin/client/read.h"
 #include "admin/rebalance/move_list.h"
@@ -70,25 +72,57 @@ void admin_explain_print(const struct admin_explanation *explanation,
         fprintf(out, "move    none: the key is where it should be\n");
     else
         move_print(explanation, &reasons, out);
+    struct cluster_decision decision;
+    char text[ADMIN_DECISION_TEXT_SIZE];
+    if (admin_decision_of(status->map, explanation->move->vnode, &decision))
+        fprintf(out, "reason  %s\n", admin_decision_text(&decision, text));
+}
+
+static void figure_print(const struct admin_figures *figures, uint32_t vnode)
+{
+    char texts[5][ADMIN_NUMBER_SIZE];
+    const struct admin_figure *figure = &figures->vnodes[vnode];
+    const struct ring_usage *usage = &figure->usage;
+    if (figure->knows_bytes)
+        printf("size    the vnode has %s in %s key%s\n", admin_bytes(usage->bytes, texts[0]),
+               admin_count(usage->keys, texts[1]), usage->keys == 1 ? "" : "s");
+    if (figure->knows_load)
+        printf("load    %s per second: %s reads of %s, and %s writes of %s\n",
+               admin_figure_rate(ring_usage_load(usage), texts[0]),
+               admin_figure_rate(usage->traffic.reads, texts[1]),
+               admin_bytes(usage->traffic.read_bytes / 60, texts[2]),
+               admin_figure_rate(usage->traffic.writes, texts[3]),
+               admin_bytes(usage->traffic.written_bytes / 60, texts[4]));
+    if (!figure->knows_bytes || !figure->knows_load)
+        admin_print(stdout, "%s    not known: %s\n", figure->knows_bytes ? "load" : "size",
+                    figures->missing);
 }
 
 /* Returns 0, or 1 after it has printed what is wrong. */
 static int explanation_print_json(const struct admin_explanation *explanation,
                                   const struct admin_status *status,
-                                  const struct admin_moves *moves)
+                                  const struct admin_moves *moves,
+                                  const struct admin_figures *figures)
 {
     static struct admin_reasons reasons;
+    struct cluster_decision decision;
+    uint32_t vnode = explanation->move->vnode;
     admin_moves_explain_one(status, moves, explanation->move, &reasons);
     json_t *json =
         json_pack("{s:o, s:I, s:I, s:I, s:o, s:o}", "key",
                   json_stringn((const char *)explanation->key.data, explanation->key.size), "vnode",
-                  (json_int_t)explanation->move->vnode, "owner", (json_int_t)explanation->owner,
-                  "target", (json_int_t)explanation->target, "move",
+                  (json_int_t)vnode, "owner", (json_int_t)explanation->owner, "target",
+                  (json_int_t)explanation->target, "move",
                   explanation->move->step == ADMIN_MOVE_NONE ? json_null()
                                                              : admin_move_json(explanation->move),
                   "because", admin_reasons_json(&reasons));
     if (json == NULL)
         return admin_fail("the key is not UTF-8 and cannot stand in JSON");
+    json_object_set_new(json, "decision",
+                        admin_decision_of(status->map, vnode, &decision)
+                            ? admin_decision_json(&decision)
+                            : json_null());
+    json_object_set_new(json, "usage", admin_figure_json(&figures->vnodes[vnode]));
     admin_json_print(json);
     return 0;
 }
@@ -99,13 +133,18 @@ int admin_explain_main(int argc, char **argv)
         "torc-admin explain KEY [--nodes ADDRESSES | --dir DIR] [--json]",
         "Shows which shard has a key, which one should have it, whether it moves there and what "
         "it\n"
-        "waits for. `torc-admin key` shows its value's size, version and expiry.\n"
+        "waits for. It also gives the reason for the last move of the key's vnode, and that "
+        "vnode's\n"
+        "size and load. `torc-admin key` shows the value's size, version and expiry.\n"
         "\n"
         "Fields of --json:\n"
         "  key, vnode     the key, and the part of the ring that it is in\n"
         "  owner, target  the shard that has it by the cluster map, and the one that should\n"
         "  move           null: it is where it should be; else as `torc-admin move list --json`\n"
-        "  because[]      why the move does not go on; empty when it does, or waits for its turn\n",
+        "  because[]      why the move does not go on; empty when it does, or waits for its turn\n"
+        "  usage          of the whole vnode:\n" ADMIN_FIGURE_FIELDS_HELP
+        "  decision       the last one to move the vnode; null: the map keeps none for "
+        "it\n" ADMIN_DECISION_FIELDS_HELP,
         "  torc-admin explain bash\n"
         "  torc-admin explain user:1000 --json\n",
         1, 1};
@@ -124,10 +163,15 @@ int admin_explain_main(int argc, char **argv)
         return code;
     admin_moves_read(&status, &moves);
     struct admin_explanation explanation = admin_explain(&status, &moves, key);
-    if (line.json)
-        code = explanation_print_json(&explanation, &status, &moves);
-    else
+    struct admin_figures figures;
+    admin_figures_ask(&status, status.map, &figures);
+    if (line.json) {
+        code = explanation_print_json(&explanation, &status, &moves, &figures);
+    } else {
         admin_explain_print(&explanation, &status, &moves, stdout);
+        figure_print(&figures, explanation.move->vnode);
+    }
+    admin_figures_free(&figures);
     admin_moves_free(&moves);
     admin_status_free(&status);
     return code;

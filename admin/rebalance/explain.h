@@ -1,6 +1,6 @@
 /*
- * admin/rebalance/explain -- `explain KEY`: shows which shard has a key, which shard should have it, and what
- * its move waits for.
+ * admin/rebalance/explain -- `explain KEY`: shows which shard has a key, which shard should have it and why, and
+ * what its move waits for.
  */
 #ifndef TORC_ADMIN_REBALANCE_EXPLAIN_H
 #define TORC_ADMIN_REBALANCE_EXPLAIN_H

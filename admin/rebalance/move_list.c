@@ -2,12 +2,36 @@
 
 #include <stdlib.h>
 
+#include "admin/cli/decision.h"
 #include "admin/cli/json.h"
 #include "admin/cli/options.h"
 #include "admin/cli/report.h"
 #include "admin/client/look.h"
 #include "admin/rebalance/pace.h"
 #include "admin/rebalance/past_moves.h"
+
+/* ---- Reasons ---- */
+
+struct causes { /* The decisions behind the listed moves, the oldest first. */
+    struct cluster_decision decisions[CLUSTER_DECISIONS_MAX];
+    uint32_t vnodes[CLUSTER_DECISIONS_MAX]; /* 0: the entry is unused. */
+};
+
+static void causes_find(const Torc__Wire__Map *map, const struct admin_moves *moves,
+                        struct causes *ret_causes)
+{
+    struct cluster_decision decision;
+    *ret_causes = (struct causes){0};
+    for (uint32_t v = 0; v < moves->count; v++) {
+        if (moves->items[v].step == ADMIN_MOVE_NONE || !admin_decision_of(map, v, &decision))
+            continue;
+        uint32_t at = decision.number - map->balancing->decisions[0]->number;
+        if (at >= CLUSTER_DECISIONS_MAX)
+            continue;
+        ret_causes->decisions[at] = decision;
+        ret_causes->vnodes[at]++;
+    }
+}
 
 /* ---- For people ---- */
 
@@ -105,6 +129,20 @@ void admin_move_list_print(const struct admin_moves *moves, uint64_t now_ms, FIL
     }
 }
 
+static void causes_print(const struct causes *causes, FILE *out)
+{
+    char count[ADMIN_NUMBER_SIZE], text[ADMIN_DECISION_TEXT_SIZE];
+    const char *head = "\nwhy they move:\n";
+    for (size_t i = 0; i < CLUSTER_DECISIONS_MAX; i++) {
+        if (causes->vnodes[i] == 0)
+            continue;
+        fprintf(out, "%s  %s vnode%s by %s\n", head, admin_count(causes->vnodes[i], count),
+                causes->vnodes[i] == 1 ? "" : "s",
+                admin_decision_text(&causes->decisions[i], text));
+        head = "";
+    }
+}
+
 static void faults_print(const struct admin_reasons *faults, uint32_t left, FILE *out)
 {
     if (faults->count > 0 && left > 0)
@@ -187,8 +225,27 @@ static json_t *past_json(const struct admin_status *status)
     return shards;
 }
 
+static void causes_add(json_t *json, const Torc__Wire__Map *map, const struct causes *causes)
+{
+    struct cluster_decision decision;
+    json_t *move, *decisions = json_array();
+    size_t i;
+    json_array_foreach(json_object_get(json, "moves"), i, move)
+    {
+        uint32_t vnode = (uint32_t)json_integer_value(json_object_get(move, "vnode"));
+        json_object_set_new(move, "decided_by",
+                            admin_decision_of(map, vnode, &decision) ? json_integer(decision.number)
+                                                                     : json_null());
+    }
+    for (i = 0; i < CLUSTER_DECISIONS_MAX; i++) {
+        if (causes->vnodes[i] > 0)
+            json_array_append_new(decisions, admin_decision_json(&causes->decisions[i]));
+    }
+    json_object_set_new(json, "decisions", decisions);
+}
+
 static void list_print_json(const struct admin_status *status, const struct admin_moves *moves,
-                            const struct admin_reasons *faults)
+                            const struct admin_reasons *faults, const struct causes *causes)
 {
     static struct admin_past_moves past;
     json_t *json = admin_move_list_json(moves);
@@ -196,46 +253,51 @@ static void list_print_json(const struct admin_status *status, const struct admi
     json_object_set_new(json, "because", admin_reasons_json(faults));
     json_object_set_new(json, "unavailable", past_json(status));
     json_object_set_new(json, "uncompared", json_integer((json_int_t)past.uncompared));
+    causes_add(json, status->map, causes);
     admin_json_print(json);
 }
 
 /* ---- The command ---- */
 
+static const struct admin_usage usage = {
+    "torc-admin move list [--nodes ADDRESSES | --dir DIR] [--json]",
+    "Shows the vnodes that move between shards now: what was sent, since when, what one\n"
+    "waits for, and why they move.\n"
+    "\n"
+    "Fields of --json:\n"
+    "  map_version  version of the cluster map\n"
+    "  left         how many vnodes are not yet in the shard that should have them\n"
+    "  paused       whether moves are paused\n"
+    "  bytes_max    what a shard may send in a second; 0: --throttle auto;\n"
+    "               196609: gentle; 9223372036854775807: off\n"
+    "  moves[]      each vnode that is to move, or has just moved:\n"
+    "    vnode, from, to        the vnode, and its shards\n"
+    "    step                   waits; copied; sealed: it changes hands, and requests wait;\n"
+    "                           cleaned: it has moved, and the old copy is deleted\n"
+    "    sent_rows, sent_bytes  what was copied so far\n"
+    "    since_ms               Unix time when the copy began; 0: not yet\n"
+    "    obstacle               why it does not go on; \"\": it does\n"
+    "    decided_by             the number of the decision to move it, or null\n"
+    "  decisions[]  these decisions:\n" ADMIN_DECISION_FIELDS_HELP
+    "  because[]    what holds moves up in the cluster: missing leaders and full disks;\n"
+    "               with left 0: why the map may lack orders\n"
+    "  unavailable[]  vnodes that moved away since the nodes started, and how long they had\n"
+    "                 no owner meanwhile. For each shard:\n"
+    "    shard, vnodes          the shard, and how many vnodes left it\n"
+    "    median_ms, worst_ms    half of them had no owner for at most so long, and all\n"
+    "    times[]                ms and vnodes: so many vnodes for at most so long, and longer\n"
+    "                           than in the entry before; these numbers only rise\n"
+    "  uncompared   old copies that were deleted without a comparison since then\n",
+    "  torc-admin move list\n"
+    "  torc-admin move list --json | jq .left\n",
+    0, 0};
+
 int admin_move_list_main(int argc, char **argv)
 {
-    static const struct admin_usage usage = {
-        "torc-admin move list [--nodes ADDRESSES | --dir DIR] [--json]",
-        "Shows the vnodes that move between shards now: what was sent, since when, and what one\n"
-        "waits for.\n"
-        "\n"
-        "Fields of --json:\n"
-        "  map_version  version of the cluster map\n"
-        "  left         how many vnodes are not yet in the shard that should have them\n"
-        "  paused       whether moves are paused\n"
-        "  bytes_max    what a shard may send in a second; 0: --throttle auto;\n"
-        "               196609: gentle; 9223372036854775807: off\n"
-        "  moves[]      each vnode that is to move, or has just moved:\n"
-        "    vnode, from, to        the vnode, and its shards\n"
-        "    step                   waits; copied; sealed: it changes hands, and requests wait;\n"
-        "                           cleaned: it has moved, and the old copy is deleted\n"
-        "    sent_rows, sent_bytes  what was copied so far\n"
-        "    since_ms               Unix time when the copy began; 0: not yet\n"
-        "    obstacle               why it does not go on; \"\": it does\n"
-        "  because[]    what holds moves up in the cluster: missing leaders and full disks;\n"
-        "               with left 0: why the map may lack orders\n"
-        "  unavailable[]  vnodes that moved away since the nodes started, and how long they had\n"
-        "                 no owner meanwhile. For each shard:\n"
-        "    shard, vnodes          the shard, and how many vnodes left it\n"
-        "    median_ms, worst_ms    half of them had no owner for at most so long, and all\n"
-        "    times[]                ms and vnodes: so many vnodes for at most so long, and longer\n"
-        "                           than in the entry before; these numbers only rise\n"
-        "  uncompared   old copies that were deleted without a comparison since then\n",
-        "  torc-admin move list\n"
-        "  torc-admin move list --json | jq .left\n",
-        0, 0};
     static struct admin_target target;
     static struct admin_status status;
     static struct admin_reasons faults;
+    static struct causes causes;
     struct admin_moves moves;
     struct admin_command_line line;
     int code = admin_command_line_read(&usage, "for programs, with those that only wait", argc,
@@ -247,10 +309,13 @@ int admin_move_list_main(int argc, char **argv)
         return code;
     admin_moves_read(&status, &moves);
     admin_moves_faults(&status, &moves, NULL /* only */, &faults);
+    causes_find(status.map, &moves, &causes);
     if (line.json) {
-        list_print_json(&status, &moves, &faults);
+        list_print_json(&status, &moves, &faults, &causes);
     } else {
         admin_move_list_print(&moves, admin_unix_ms(), stdout);
+        if (moves.left > 0)
+            causes_print(&causes, stdout);
         faults_print(&faults, moves.left, stdout);
         past_print(&status, stdout);
     }

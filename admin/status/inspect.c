@@ -11,14 +11,11 @@
 #include "admin/client/read.h"
 #include "admin/client/status.h"
 #include "admin/client/target.h"
-#include "base/assert.h"
 #include "base/hlc.h"
 #include "base/log.h"
 #include "base/type.h"
 #include "ring/token.h"
 #include "wire/op.h"
-
-/* ---- One key ---- */
 
 /* Facts about a key. `problem` says why the value could not be read, or is NULL. */
 struct key_facts {
@@ -137,16 +134,6 @@ static int facts_print_json(const struct key_facts *facts)
     return 0;
 }
 
-/* Finds the cluster that the options name, and its map. Returns 0, or the exit status. */
-static int map_find(const struct admin_target_options *where, struct admin_target *ret_target,
-                    Torc__Wire__Map **ret_map)
-{
-    int code = admin_target_find(where, ret_target);
-    if (code == 0)
-        code = admin_target_map(ret_target, ret_map);
-    return code;
-}
-
 int admin_key_main(int argc, char **argv)
 {
     static const struct admin_usage usage = {
@@ -175,7 +162,9 @@ int admin_key_main(int argc, char **argv)
     struct key_facts facts = {.key = base_bytes_text(argv[1])};
     if (facts.key.size == 0 || facts.key.size > 4096)
         return admin_refuse("the key has %zu bytes; it must have 1 to 4096", facts.key.size);
-    code = map_find(&line.where, &target, &map);
+    code = admin_target_find(&line.where, &target);
+    if (code == 0)
+        code = admin_target_map(&target, &map);
     if (code != 0)
         return code;
     facts_gather(&target, map, &facts);
@@ -185,88 +174,4 @@ int admin_key_main(int argc, char **argv)
         facts_print(&facts);
     torc__wire__map__free_unpacked(map, NULL);
     return facts.problem == NULL ? code : 1;
-}
-
-/* ---- The ring ---- */
-
-static void ring_print(const Torc__Wire__Map *map, const uint32_t *counts, FILE *out)
-{
-    fprintf(out, "map version %" PRIu64 ", %zu vnodes\n\nshard  vnodes   share  nodes\n",
-            map->version, map->ring->n_owners);
-    for (size_t i = 0; i < map->n_groups; i++) {
-        const Torc__Wire__Group *group = map->groups[i];
-        if (group->id == 0)
-            continue;
-        fprintf(out, "%5u  %6u  %5.1f%%  ", group->id, counts[i],
-                100.0 * counts[i] / (double)map->ring->n_owners);
-        for (size_t j = 0; j < group->n_replicas; j++)
-            fprintf(out, "%s%u", j == 0 ? "" : " ", group->replicas[j]->node);
-        fprintf(out, "\n");
-    }
-    uint32_t moves = admin_ring_moves_left(map->ring);
-    if (moves > 0)
-        admin_print(out, "\n%u %s to move; `torc-admin move list` shows them\n", moves,
-                    moves == 1 ? "vnode is" : "vnodes are");
-}
-
-static void ring_print_json(const Torc__Wire__Map *map, const uint32_t *counts, FILE *out)
-{
-    json_t *groups = json_array(), *owners = json_array();
-    for (size_t i = 0; i < map->n_groups; i++) {
-        if (map->groups[i]->id == 0)
-            continue;
-        json_t *nodes = json_array();
-        for (size_t j = 0; j < map->groups[i]->n_replicas; j++)
-            json_array_append_new(nodes, json_integer(map->groups[i]->replicas[j]->node));
-        json_array_append_new(
-            groups, json_pack("{s:I, s:I, s:f, s:o}", "group", (json_int_t)map->groups[i]->id,
-                              "vnodes", (json_int_t)counts[i], "share",
-                              counts[i] / (double)map->ring->n_owners, "nodes", nodes));
-    }
-    for (size_t i = 0; i < map->ring->n_owners; i++)
-        json_array_append_new(owners, json_integer(map->ring->owners[i]));
-    json_t *json =
-        json_pack("{s:I, s:I, s:I, s:o, s:o}", "map_version", (json_int_t)map->version, "vnodes",
-                  (json_int_t)map->ring->n_owners, "moves",
-                  (json_int_t)admin_ring_moves_left(map->ring), "groups", groups, "owners", owners);
-    admin_json_write(json, JSON_COMPACT, out);
-}
-
-int admin_ring_main(int argc, char **argv)
-{
-    static const struct admin_usage usage = {
-        "torc-admin ring show [--nodes ADDRESSES | --dir DIR] [--json]",
-        "Shows how many vnodes each shard owns, its share, its nodes, and the map's version.\n"
-        "\n"
-        "Fields of --json:\n"
-        "  map_version, vnodes  version of the cluster map; how many vnodes there are\n"
-        "  moves                how many of them are to move to another shard\n"
-        "  groups[]             of each shard: group (its id), vnodes, share (0 to 1), nodes\n"
-        "  owners[]             the shard of each vnode, from vnode 0 on\n",
-        "  torc-admin ring show\n"
-        "  torc-admin ring show --json | jq '.groups'\n",
-        0, 0};
-    struct admin_command_line line;
-    int code = admin_command_line_read(&usage, "for programs, with the owner of every vnode", argc,
-                                       argv, &line);
-    if (code >= 0)
-        return code;
-    static struct admin_target target;
-    Torc__Wire__Map *map;
-    code = map_find(&line.where, &target, &map);
-    if (code != 0)
-        return code;
-    uint32_t *counts = calloc(map->n_groups + 1, sizeof(*counts));
-    TORC_ASSERT(counts != NULL);
-    for (size_t vnode = 0; vnode < map->ring->n_owners; vnode++) {
-        for (size_t i = 0; i < map->n_groups; i++)
-            counts[i] += map->groups[i]->id == map->ring->owners[vnode];
-    }
-    if (line.json)
-        ring_print_json(map, counts, stdout);
-    else
-        ring_print(map, counts, stdout);
-    free(counts);
-    torc__wire__map__free_unpacked(map, NULL);
-    return 0;
 }

@@ -5,6 +5,6 @@
 #define TORC_ADMIN_STATUS_INSPECT_H
 
 int admin_key_main(int argc, char **argv);
-int admin_ring_main(int argc, char **argv);
+int admin_ring_main(int argc, char **argv); /* In ring_show.c. */
 
 #endif /* TORC_ADMIN_STATUS_INSPECT_H */

@@ -1,12 +1,14 @@
-"""`torc-admin hot` finds the keys that Redis clients use most, and shows any bytes as text.
+"""`torc-admin hot` finds the keys that Redis clients use most, and shows any bytes as text. It also finds
+their vnodes, whose sizes and loads `ring show` and `explain` have too.
 
 It compares rates only with each other, since the speed of the machine decides their size.
 """
 
+import re
 import sys
 
 sys.path.insert(0, "tests/cluster/transactions")
-from running import admin, admin_json, connect  # noqa: E402
+from running import admin, admin_json, connect, wait_until  # noqa: E402
 
 ODD = b"<b>\"a'\\\x1b[2J\n\x00\xff\xc3</b>"
 ODD_TEXT = r"<b>\x22a'\x5c\x1b[2J\x0a\x00\xff\xc3</b>"
@@ -47,3 +49,33 @@ assert text.isascii() and text.replace("\n", "").isprintable()
 assert f'  0  "{ODD_TEXT}"\n' in text and f'  2  "{LONG[:128]}"... (400 bytes)\n' in text
 assert "and 4 more; --limit lists them" in admin("hot", "--limit", "1").stdout
 assert admin("hot", "--limit", "0", check=False).returncode == 2
+
+first.set("{big}", "x" * 500000)
+big = admin_json("explain", "{big}")["vnode"]
+
+
+def finds_the_busy_vnode():
+    """A new leader knows no load at first, so the reads go on."""
+    first.mget([ODD] * 2000)
+    reads = {row["vnode"]: row["usage"]["reads_per_minute"] for row in admin_json("hot")["vnodes"]}
+    return reads.get(odd["vnode"]) and f"\nvnode {odd['vnode']} of shard {odd['shard']} " in admin("hot").stdout
+
+
+def finds_the_large_vnode():
+    ring = admin_json("ring", "show")
+    if ring["usage_missing"] is not None:
+        return False
+    sizes = ring["vnode_usage"]["bytes"]
+    assert 500000 <= sizes[big] < 510000, sizes[big]
+    for shard in ring["groups"]:
+        own = [size for size, owner in zip(sizes, ring["owners"]) if owner == shard["group"]]
+        assert shard["usage"]["bytes"] == sum(own), shard
+    text = admin("ring", "show").stdout
+    print(text)
+    return (re.search(rf"\nlargest vnodes .*\nvnode {big} of shard \d+ +4\d\d\.\d KiB", text)
+            and f"the fullest is shard {ring['owners'][big]}, " in text
+            and re.search(r"\nsize    the vnode has 4\d\d\.\d KiB in ", admin("explain", "{big}").stdout))
+
+
+wait_until(finds_the_busy_vnode, "hot lists the busy vnode")
+wait_until(finds_the_large_vnode, "ring show lists the large vnode")

@@ -7,12 +7,16 @@ cc_library(
     name = "mock",
     testonly = True,
     srcs = ["mock.c"],
-    hdrs = ["mock.h"],
+    hdrs = [
+        "decided.h",
+        "mock.h",
+    ],
     deps = [
         "//admin/init",
         "//base",
         "//base:criterion",
         "//base:uv",
+        "//cluster:map",
         "//move:pace",
         "//net",
         "//wire:envelope",

@@ -66,3 +66,18 @@ torc_unit_test(
         "//tests/lib:simple_map",
     ],
 )
+
+[
+    torc_unit_test(
+        name = name,
+        srcs = [
+            name + ".c",
+            "figures_fixture.h",
+        ],
+        deps = ["//admin/client"],
+    )
+    for name in [
+        "figures_show_test",
+        "figures_test",
+    ]
+]

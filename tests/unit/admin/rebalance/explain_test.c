@@ -3,8 +3,9 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
+#include "admin/rebalance/move_list.h"
 #include "ring/token.h"
-#include "tests/unit/admin/mock.h"
+#include "tests/unit/admin/decided.h"
 
 enum { TEXT_SIZE = 8192 };
 
@@ -27,9 +28,10 @@ Test(explain, says_what_a_key_waits_for, .timeout = 60)
     cr_assert_eq(mock_run(&mock, admin_explain_main, text, sizeof(text), "bash", NULL), 0);
     snprintf(expected, sizeof(expected),
              "key     bash\nvnode   %u\nowner   shard %u, led by node 1 at %s\n"
-             "target  shard %u\nmove    none: the key is where it should be\n",
+             "target  shard %u\nmove    none: the key is where it should be\n"
+             "size    not known: node 1 leads shard 1",
              vnode, owner, mock.address, owner);
-    cr_assert_str_eq(text, expected, "%s", text);
+    cr_assert_eq(strstr(text, expected), text, "%s", text);
     mock.map->ring->targets[vnode] = 3;
     mock.map->moves->paused = 1;
     cr_assert_eq(mock_run(&mock, admin_explain_main, text, sizeof(text), "bash", NULL), 0);
@@ -46,6 +48,24 @@ Test(explain, says_what_a_key_waits_for, .timeout = 60)
     cr_assert_eq(mock_run(&mock, admin_explain_main, text, sizeof(text), "bash", "--json", NULL),
                  0);
     cr_assert_not_null(strstr(text, "\"step\":\"waits\""), "%s", text);
+    mock_stop(&mock);
+}
+
+Test(explain, gives_the_same_reason_as_move_list, .timeout = 60)
+{
+    mock_start(&mock, &(struct mock_options){.shards = 3, .empty_shards = 1});
+    mock_decide(&mock, vnode_of("bash"));
+    cr_assert_eq(mock_run(&mock, admin_explain_main, text, sizeof(text), "bash", NULL), 0);
+    cr_assert_not_null(strstr(text, "\nreason  " DECIDED_TEXT "\n"), "%s", text);
+    cr_assert_eq(mock_run(&mock, admin_move_list_main, text, sizeof(text), NULL), 0);
+    cr_assert_not_null(strstr(text, "why they move:\n  1 vnode by " DECIDED_TEXT "\n"), "%s", text);
+    cr_assert_eq(mock_run(&mock, admin_explain_main, text, sizeof(text), "bash", "--json", NULL),
+                 0);
+    cr_assert_not_null(strstr(text, "\"decision\":{\"number\":9,"), "%s", text);
+    cr_assert_eq(mock_run(&mock, admin_move_list_main, text, sizeof(text), "--json", NULL), 0);
+    cr_assert_not_null(strstr(text, "\"decided_by\":9}"), "%s", text);
+    cr_assert_not_null(strstr(text, "\"decisions\":[{\"number\":9,"), "%s", text);
+    mock.map->balancing = NULL;
     mock_stop(&mock);
 }
 

@@ -33,3 +33,11 @@ torc_unit_test(
         "//tests/unit/admin:three_nodes",
     ],
 )
+
+torc_unit_test(
+    name = "ring_show_test",
+    deps = [
+        "//admin/status",
+        "//tests/unit/admin:mock",
+    ],
+)

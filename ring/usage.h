@@ -29,6 +29,9 @@ void ring_usage_add(struct ring_usage *sum, const struct ring_usage *other);
 
 /* Loads are in small reads per minute: other work counts as the number of reads that cost as much CPU time. */
 
+/* A shard with less load, which is that of 100 reads per second, counts as idle: evening it out gains nothing. */
+enum { RING_USAGE_IDLE_LOAD = 100 * 60 };
+
 /* Returns the load on a shard of three replicas, all of them together. Vnodes are balanced by this number. */
 uint64_t ring_usage_load(const struct ring_usage *usage);
 /* Return the load on one replica. Every replica applies the writes, and only the leader answers the reads. */

@@ -21,7 +21,6 @@ SLOW = [
     "tests/unit/shard:node/lifecycle/removals_test",
     "tests/unit/shard:node/lifecycle/renewal_random_test",
     "tests/unit/shard:node/repair/repair_test",
-    "tests/unit/shard:node/sizes_test",
     "tests/unit/shard:node/walks_test",
     "tests/unit/shard:renewal_planted_test",
     "tests/unit/store/driver:dead_rows_test",

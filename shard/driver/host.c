@@ -295,7 +295,7 @@ static void measure_disk(struct host *host)
     free_bytes -= coming_bytes < free_bytes ? coming_bytes : free_bytes;
     host->unmeasured_bytes = 0;
     uint64_t needed_bytes = shard_driver_free_size_min(host->config, disk_bytes);
-    shard_node_disk_size(host->node, disk_bytes);
+    shard_node_disk_facts(host->node, disk_bytes, host->storage.disk_id);
     shard_node_disk_room(host->node, free_bytes, needed_bytes);
     bool full = shard_node_disk_is_full(host->node);
     if (full != host->disk_full)

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 #include <uv.h>
@@ -319,44 +320,22 @@ static bool start_thread(struct host_storage *storage, const struct shard_driver
     return status == TORC_OK;
 }
 
+/* Returns 0 if the operating system does not say. */
+static uint64_t disk_id_of(const char *path)
+{
+    struct stat facts;
+    return stat(path, &facts) == 0 ? (uint64_t)facts.st_dev + 1 : 0;
+}
+
 bool host_storage_open(struct host_storage *storage, const struct shard_driver_config *config)
 {
     storage->config = config;
+    storage->disk_id = disk_id_of(config->dir);
     base_pool_init(&storage->pool, base_allocator_system(), config->pool_bytes / 2);
     base_pool_init(&storage->leader_pool, base_allocator_system(), config->pool_bytes / 2);
     return open_directory(storage, config) && check_log_size(storage, config) &&
            open_state(storage, config) && open_log(storage, config) &&
            raise_incarnation(storage, config) && start_thread(storage, config);
-}
-
-_Static_assert((int)STORE_SAMPLE_KEY_SIZE == (int)SHARD_KEY_DATA_SIZE,
-               "a sample begins at a token in one space of a group");
-
-/* Tells the node the samples that were taken since the last call, and has the next ones taken. */
-static void sample_rows(struct host_storage *storage, struct shard_node *node)
-{
-    struct store_sampling *sampling = &storage->sampling;
-    if (sampling->is_running)
-        return;
-    for (size_t i = 0; i < sampling->count; i++) {
-        struct shard_row_sample *sample = &storage->samples[i];
-        sample->rows = sampling->samples[i].rows;
-        sample->key_bytes = sampling->samples[i].key_bytes;
-        sample->value_bytes = sampling->samples[i].value_bytes;
-        shard_node_sample_facts(node, sample);
-        storage->sampled_group = sample->group;
-    }
-    sampling->count =
-        shard_node_samples_due(node, storage->sampled_group, storage->samples, STORE_SAMPLES_MAX);
-    for (size_t i = 0; i < sampling->count; i++) {
-        const struct shard_row_sample *sample = &storage->samples[i];
-        shard_key_space_write(sampling->samples[i].first, sample->space, sample->group);
-        shard_key_space_write(sampling->samples[i].end, sample->space, sample->group + 1);
-        base_put_be64(sampling->samples[i].first + SHARD_KEY_SPACE_SIZE, sample->token);
-        base_put_be64(sampling->samples[i].end + SHARD_KEY_SPACE_SIZE, 0);
-    }
-    if (sampling->count > 0)
-        store_rocks_sample(storage->rocks, sampling);
 }
 
 /* Returns 0 if the kernel does not say, or if the process has no descriptor left to ask it. */
@@ -422,7 +401,6 @@ void host_storage_watch(struct host_storage *storage, struct shard_node *node)
      * them there. If RocksDB is busy, the next call tries again. */
     enum torc_status status = store_gather_drain(storage->kv);
     (void)status;
-    sample_rows(storage, node); /* Samples too see only the rows that have reached RocksDB. */
     shard_node_memory_facts(node, resident_bytes());
     shard_node_state_facts(node, store_rocks_get_count(storage->rocks),
                            store_filter_stats(storage->filter));

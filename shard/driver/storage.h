@@ -15,9 +15,7 @@
 #include "shard/driver/config.h"
 #include "shard/node/node.h"
 #include "shard/node/lifecycle/recovery.h"
-#include "shard/node/sizes.h"
 #include "store/driver/directory.h"
-#include "store/driver/rocks_sample.h"
 #include "store/driver/storage_thread.h"
 #include "store/state/kv.h"
 
@@ -42,10 +40,7 @@ struct host_storage {
     struct shard_recovery *recovery;
     struct store_log *log;
     struct store_thread *thread;
-    /* The samples of rows that a reader thread takes or has taken, and what the node has asked for. */
-    struct store_sampling sampling;
-    struct shard_row_sample samples[STORE_SAMPLES_MAX];
-    uint32_t sampled_group; /* The group of the last sample that the node was told. */
+    uint64_t disk_id; /* See shard_node_disk_facts. */
     uint64_t recovered_batch;
     struct host_peers peers;
     bool full; /* The open failed because the disk has no room. */
@@ -60,7 +55,7 @@ bool host_storage_free_size(const struct shard_driver_config *config, uint64_t *
 /*
  * Call it about once a second. Ends the process if the data directory is no longer in its place,
  * and starts the process anew if the background has found damage. Otherwise tells the node how far
- * the background read has come and what shard/node/sizes.h needs, and keeps the addresses of its peers for a
+ * the background read has come and what shard/node/state_facts.h needs, and keeps the addresses of its peers for a
  * rebuild.
  */
 void host_storage_watch(struct host_storage *storage, struct shard_node *node);

@@ -9,6 +9,8 @@
 #include "cluster/codec.h"
 #include "ring/token.h"
 #include "shard/leader/service_int.h"
+#include "shard/machine/state/bytes.h"
+#include "shard/machine/state/traffic.h"
 #include "shard/machine/vnodes/vnodes.h"
 
 /* ---- Lifecycle ---- */
@@ -342,6 +344,7 @@ static void stop_leading(struct shard_service *service, struct shard_turn *turn)
 {
     uint64_t number, route;
     service->leadership.stage = SHARD_FOLLOWS;
+    shard_traffic_end(service->machine);
     shard_transactions_retire(service->txns);
     (void)shard_reservations_expire(service->reservations, BASE_NEVER);
     shard_listeners_clear(&service->listeners);
@@ -634,6 +637,11 @@ enum torc_status shard_service_move(struct shard_service *service,
 const struct shard_moves *shard_service_moves(const struct shard_service *service)
 {
     return service->moves;
+}
+
+void shard_service_recount_step(struct shard_service *service)
+{
+    shard_bytes_recount_step(service->machine);
 }
 
 const struct shard_machine *shard_service_machine(const struct shard_service *service)

@@ -175,6 +175,9 @@ void shard_service_add_backlog(const struct shard_service *service,
                                const struct shard_clocks *clocks, uint64_t now_ms,
                                struct shard_backlog *backlog);
 
+/* See shard_bytes_recount_step. */
+void shard_service_recount_step(struct shard_service *service);
+
 const struct shard_machine *shard_service_machine(const struct shard_service *service);
 const struct shard_moves *shard_service_moves(const struct shard_service *service);
 const struct shard_transactions *shard_service_transactions(const struct shard_service *service);

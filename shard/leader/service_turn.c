@@ -4,6 +4,7 @@
 #include "base/hlc.h"
 #include "base/mutant.h"
 #include "shard/leader/service_int.h"
+#include "shard/machine/state/traffic.h"
 
 enum {
     /* An entry of this size takes no further requests. Its bytes are copied several times on their way
@@ -290,6 +291,7 @@ static bool is_closing(const struct shard_service *service)
 static void begin_to_act(struct shard_service *service, uint64_t now_ms)
 {
     service->leadership.stage = SHARD_ACTS;
+    shard_traffic_begin(service->machine, now_ms);
     if (service->recover.hold == 0 || TORC_MUTANT(RECOVER_MOVES_GO_ON))
         shard_moves_lead(service->moves, service->leadership.generation, now_ms);
     shard_transactions_lead(service->txns, now_ms);
@@ -336,6 +338,7 @@ void shard_service_lead(struct shard_service *service, struct shard_clocks *cloc
         service_reads_resume(service, false /* acts */, turn);
     if (!leads)
         return;
+    shard_traffic_turn(service->machine, turn->now_ms);
     service->pool_full = service->window_full = service->requeued = false;
     /* Reads answer with the last stamp, also while the parts may not act. */
     (void)service_next_stamp(service, clocks, turn->now_ms);

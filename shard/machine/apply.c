@@ -243,6 +243,7 @@ enum torc_status shard_machine_apply(struct shard_machine *machine, const struct
         if (status != TORC_OK)
             return status;
     }
+    shard_bytes_store(&run);
     machine->state.slot = apply->slot;
     machine->state.barrier = apply->barrier;
     if (!TORC_MUTANT(APPLIED_APART) || apply->slot % 2 == 0)

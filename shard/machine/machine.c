@@ -51,7 +51,7 @@ static enum torc_status records_load(struct shard_machine *machine)
  * of torc knows: this one would ignore what they say. Reads one row of each kind. */
 static enum torc_status letters_check(struct shard_machine *machine)
 {
-    static const char known[] = "acfilmnopqrstuvwxy"; /* shard/machine/machine.h has the list. */
+    static const char known[] = "abcfilmnopqrstuvwxy"; /* shard/machine/machine.h has the list. */
     uint8_t first[SHARD_KEY_STATE_SIZE], end[SHARD_KEY_SPACE_SIZE];
     shard_key_state_write(first, machine->config.group);
     shard_key_space_end_write(end, 'g', machine->config.group);
@@ -134,6 +134,7 @@ enum torc_status shard_machine_open(const struct shard_machine_config *config, s
         return status;
     }
     shard_empty_ranges_note(machine);
+    shard_bytes_open(machine);
     *ret_machine = machine;
     return TORC_OK;
 }
@@ -160,6 +161,7 @@ void shard_machine_close(struct shard_machine *machine)
         return;
     const struct base_allocator *allocator = machine->allocator;
     shard_empty_ranges_forget(machine);
+    shard_recount_close(machine);
     shard_records_fini(&machine->records);
     shard_drafts_fini(&machine->drafts);
     store_batch_free(machine->costs);

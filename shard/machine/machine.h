@@ -3,8 +3,8 @@
  * keys, and answers clients' requests.
  *
  * Deterministic: an operation is evaluated when its entry is applied, in slot order, and from
- * replicated state only. So replicas that have applied the same slot have the same bytes. The
- * machine knows nothing of consensus, messages or time: shard/group/group.h calls it.
+ * replicated state only. So replicas that have applied the same slot have the same rows, apart
+ * from their counts of bytes. No result depends on consensus, messages or time: shard/group/group.h calls it.
  *
  * This header declares what the top layer does. It includes the interfaces of the layers below, which
  * shard/machine/README.md lists.
@@ -31,6 +31,7 @@
  *     'g' group32 'x'                    the last recovery: see shard/machine/vnodes/recover.h
  *     'g' group32 'y'                    how far the sweep of the index has come: see sweep.c
  *     'g' group32 's' ...                the sums of the other rows: see shard/machine/format/sums.h
+ *     'g' group32 'b' segment32          this replica's count of bytes: see shard/machine/state/bytes.h
  *     'g' group32 'n', 'g' group32 'i'   not the machine's: see shard/snapshot/start.h
  *
  * Ownership: the configuration is copied; kv and allocator are borrowed for the machine's life.

@@ -9,7 +9,6 @@ cc_library(
     hdrs = [
         "node.h",
         "relay.h",
-        "sizes.h",
         "state_facts.h",
     ],
     copts = TORC_CORE_COPTS,
@@ -35,6 +34,7 @@ cc_library(
         "//shard/node/recover",
         "//shard/node/repair",
         "//shard/node/status",
+        "//shard/node/usage",
         "//shard/snapshot",
         "//store/state:kv",
         "//wire:body",
@@ -65,6 +65,7 @@ filegroup(
         "//shard/node/recover:sources",
         "//shard/node/repair:sources",
         "//shard/node/status:sources",
+        "//shard/node/usage:sources",
     ],
     visibility = ["//tests/models:__pkg__"],
 )

@@ -211,9 +211,9 @@ void shard_node_disk_room(struct shard_node *node, uint64_t free_bytes, uint64_t
     node_disk_room(node->health, free_bytes, needed_bytes);
 }
 
-void shard_node_disk_size(struct shard_node *node, uint64_t size_bytes)
+void shard_node_disk_facts(struct shard_node *node, uint64_t size_bytes, uint64_t id)
 {
-    node_set_disk_size(node->health, size_bytes);
+    node_set_disk(node->health, size_bytes, id);
 }
 
 void shard_node_route_closed(struct shard_node *node, uint64_t route)
@@ -315,6 +315,7 @@ static uint64_t turn_parts(struct shard_node *node)
     node_removals_turn(node->lifecycle);
     node_flush_turn(core);
     at_ms = base_earlier(at_ms, node_trim_turn(node->repair));
+    at_ms = base_earlier(at_ms, node_recounts_turn(&node->recounts, core));
     /* Later steps give these three more work, so their deadlines are known only now. */
     at_ms = base_earlier(at_ms, node_lifecycle_wake_at(node->lifecycle));
     at_ms = base_earlier(at_ms, node_groups_wake_at(node->groups));

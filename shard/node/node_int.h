@@ -14,6 +14,7 @@
 #include "shard/node/relay.h"
 #include "shard/node/repair/repair.h"
 #include "shard/node/status/status.h"
+#include "shard/node/usage/recounts.h"
 
 struct node_rising_sum {
     uint64_t last, total;
@@ -33,6 +34,7 @@ struct shard_node {
     struct node_lifecycle *lifecycle;
     struct node_repair *repair;
     struct node_status status;
+    struct node_recounts recounts;
     struct shard_relay relay;
     struct node_watch watch;
 

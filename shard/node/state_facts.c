@@ -2,6 +2,14 @@
 
 #include "shard/node/node_int.h"
 
+BASE_COUNTER(shard_node_counters, memory_resident, "memory_resident", GAUGE, "bytes",
+             "Resident memory of the process, measured once a second.");
+
+void shard_node_memory_facts(struct shard_node *node, uint64_t resident_bytes)
+{
+    node->core.counters.memory_resident = resident_bytes;
+}
+
 BASE_COUNTER(shard_node_counters, state_gets, "state_gets", TOTAL, "reads",
              "Reads of single rows that RocksDB was asked for, also of rows that do not exist.");
 BASE_COUNTER(shard_node_counters, filter_absent, "filter_absent", TOTAL, "reads",

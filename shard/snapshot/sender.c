@@ -121,7 +121,7 @@ static bool is_left_out(struct base_bytes key)
 {
     int letter =
         key.data[0] == 'g' && key.size > SHARD_KEY_SPACE_SIZE ? key.data[SHARD_KEY_SPACE_SIZE] : 0;
-    return snapshot_key_is_start(key) ||
+    return snapshot_key_is_start(key) || shard_key_is_of_bytes(key) ||
            (TORC_MUTANT(SNAPSHOT_ITERATION_SKIPS) && key.data[0] == 'd' &&
             key.data[SHARD_KEY_SPACE_SIZE] >> 6 == 1) ||
            (TORC_MUTANT(SNAPSHOT_WITHOUT_RECORDS) && letter == 'r') ||

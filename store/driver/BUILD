@@ -231,10 +231,7 @@ cc_library(
 cc_library(
     name = "rocks",
     srcs = glob(["rocks*.c"]) + ["rocks_int.h"],
-    hdrs = [
-        "rocks.h",
-        "rocks_sample.h",
-    ],
+    hdrs = ["rocks.h"],
     visibility = [":users"],
     deps = [
         ":absent_keys",

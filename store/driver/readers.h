@@ -5,7 +5,7 @@
  * The loop submits a job, a thread runs it, and the loop collects it again. Jobs of one kind start in
  * the order in which they were submitted. Each kind has threads of its own, so a long walk never
  * delays the get of a client. A thread starts when a job would otherwise have to wait, so a node
- * whose data is cached has only the one that takes samples (rocks_sample.h).
+ * whose data is cached has none.
  *
  * Only the loop's thread calls these functions. Callers bound the number of their jobs.
  */

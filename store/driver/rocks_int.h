@@ -1,7 +1,7 @@
 /*
  * store/driver/rocks_int -- what the files of store/driver/rocks.h share. rocks.c opens the store
  * and writes, rocks_options.c configures RocksDB, rocks_get.c reads single rows, rocks_iterator.c
- * reads ranges, rocks_flushed.c waits until a write is on the disk, rocks_sample.c measures rows,
+ * reads ranges, rocks_flushed.c waits until a write is on the disk,
  * rocks_threads.c starts its threads, and rocks_error.c handles its errors.
  */
 #ifndef TORC_STORE_DRIVER_ROCKS_INT_H

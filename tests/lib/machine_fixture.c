@@ -310,8 +310,10 @@ uint64_t fixture_content(const struct fixture *fixture)
     struct store_iterator *iterator = iterate(fixture, 'a', 'z');
     struct base_bytes key, value;
     uint64_t hash = 0;
-    while (store_iterator_next(iterator, &key, &value) == TORC_OK)
-        hash = base_hash_seeded(value, base_hash_seeded(key, hash));
+    while (store_iterator_next(iterator, &key, &value) == TORC_OK) {
+        if (!shard_key_is_of_bytes(key))
+            hash = base_hash_seeded(value, base_hash_seeded(key, hash));
+    }
     store_iterator_free(iterator);
     return hash;
 }

@@ -93,7 +93,7 @@ enum torc_status fixture_read(struct fixture *fixture, const struct wire_op *ops
 struct wire_result fixture_result(const struct wire_answer *answer, size_t index);
 
 struct shard_machine_info fixture_info(const struct fixture *fixture);
-/* Returns a hash of all keys and values in the store. */
+/* Returns a hash of all keys and values in the store, without the replica's own count of bytes. */
 uint64_t fixture_content(const struct fixture *fixture);
 /* Returns true if the store contains the key. */
 bool fixture_has(const struct fixture *fixture, struct base_bytes state_key);

@@ -481,18 +481,30 @@ const struct trio_result *trio_result(const struct trio *trio)
     return &trio->result;
 }
 
-const Torc__Wire__StatusReply *trio_status_with(struct trio *trio, uint32_t node,
-                                                Torc__Wire__VnodeRowsRequest *rows)
+static const Torc__Wire__StatusReply *status_ask(struct trio *trio, uint32_t node,
+                                                 Torc__Wire__VnodeRowsRequest *rows, bool usage)
 {
     torc__wire__status_reply__free_unpacked(trio->status, NULL);
     trio->status = NULL;
     Torc__Wire__StatusRequest request = TORC__WIRE__STATUS_REQUEST__INIT;
     request.id = ++trio->client_number;
     request.vnode_rows = rows;
+    request.usage = usage;
     trio_send(trio, node, WIRE_TYPE_STATUS_REQUEST, &request.base);
     trio_run(trio, 5);
     TORC_ASSERT(trio->status == NULL || trio->status->id == request.id);
     return trio->status;
+}
+
+const Torc__Wire__StatusReply *trio_status_with(struct trio *trio, uint32_t node,
+                                                Torc__Wire__VnodeRowsRequest *rows)
+{
+    return status_ask(trio, node, rows, false /* usage */);
+}
+
+const Torc__Wire__StatusReply *trio_status_with_usage(struct trio *trio, uint32_t node)
+{
+    return status_ask(trio, node, NULL, true /* usage */);
 }
 
 const Torc__Wire__StatusReply *trio_status(struct trio *trio, uint32_t node)

@@ -143,6 +143,8 @@ const Torc__Wire__StatusReply *trio_status(struct trio *trio, uint32_t id);
 /* Does the same, and asks for rows of a vnode. */
 const Torc__Wire__StatusReply *trio_status_with(struct trio *trio, uint32_t id,
                                                 Torc__Wire__VnodeRowsRequest *rows);
+/* Does the same, and asks for the usage of vnodes. */
+const Torc__Wire__StatusReply *trio_status_with_usage(struct trio *trio, uint32_t id);
 const Torc__Wire__Welcome *trio_welcome(const struct trio *trio); /* The newest one. */
 const Torc__Wire__Welcome *trio_hello(struct trio *trio, uint32_t id,
                                       const Torc__Wire__Hello *hello);

@@ -9,6 +9,8 @@
 
 bool check_row_is_local(struct base_bytes key)
 {
+    if (shard_key_is_of_bytes(key))
+        return true;
     return key.size == SHARD_KEY_STATE_SIZE && key.data[0] == 'g' &&
            (key.data[SHARD_KEY_SPACE_SIZE] == 'i' || key.data[SHARD_KEY_SPACE_SIZE] == 'n');
 }

@@ -1,10 +1,13 @@
 /*
  * Checks that the sums of each replica describe its rows, and that no replica takes itself for damaged. The
  * simulated stores lose no rows. So a replica that finds a mismatch has either kept them wrongly, or has read
- * its rows wrongly for a snapshot or a move. shard/machine/state/run.c keeps the sums.
+ * its rows wrongly for a snapshot or a move. shard/machine/state/run.c keeps the sums, and the bytes of vnodes,
+ * which are checked here too.
  */
+#include "ring/token.h"
 #include "shard/machine/format/keys.h"
 #include "shard/machine/format/sums.h"
+#include "shard/machine/state/bytes.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/sim.h"
 
@@ -25,6 +28,42 @@ static void subtract_rows(struct store_kv *kv, uint32_t group, unsigned vnode_bi
         }
         store_iterator_free(rows);
     }
+}
+
+static void add_bytes(const struct sim_host *host, char space, uint32_t group, unsigned vnode_bits,
+                      uint64_t *bytes)
+{
+    struct store_iterator *rows = check_rows_iterate(host, space, group);
+    struct base_bytes state_key, value, key;
+    struct shard_data data;
+    uint64_t token;
+    while (store_iterator_next(rows, &state_key, &value) == TORC_OK) {
+        if (shard_key_data_read(state_key, &token, &key) == TORC_OK &&
+            shard_data_read(value, &data) == TORC_OK)
+            bytes[ring_vnode(token, vnode_bits)] += key.size + data.value.size;
+    }
+    store_iterator_free(rows);
+}
+
+static void check_bytes(struct sim *sim, const struct sim_host *host, uint32_t group)
+{
+    const struct shard_machine *machine = shard_node_machine(host->node, group);
+    struct snapshot_start stored;
+    if (machine == NULL || !shard_bytes_are_known(machine) ||
+        snapshot_start_read(host->gather, group, &stored) != TORC_OK ||
+        stored.state.slot != shard_machine_applied_slot(machine))
+        return;
+    unsigned vnode_bits = shard_machine_vnode_bits(machine);
+    uint64_t *bytes = base_alloc_zero(sim->allocator, sizeof(*bytes) << vnode_bits);
+    add_bytes(host, SHARD_PAGE_SPACE, group, vnode_bits, bytes);
+    add_bytes(host, 'd', group, vnode_bits, bytes);
+    for (uint32_t vnode = 0; vnode >> vnode_bits == 0; vnode++) {
+        if (shard_bytes_of_vnode(machine, vnode) != bytes[vnode])
+            sim_fail(sim, "sums", "group %u: node %u has counted %llu bytes in vnode %u, not %llu",
+                     group, host->id, (unsigned long long)shard_bytes_of_vnode(machine, vnode),
+                     vnode, (unsigned long long)bytes[vnode]);
+    }
+    base_free(sim->allocator, bytes, sizeof(*bytes) << vnode_bits);
 }
 
 void check_sums(struct sim *sim, const struct sim_host *host, uint32_t group)
@@ -49,6 +88,7 @@ void check_sums(struct sim *sim, const struct sim_host *host, uint32_t group)
                  host->id);
     base_free(sim->allocator, parts, count * sizeof(*parts));
     shard_sums_free(sums);
+    check_bytes(sim, host, group);
 }
 
 void check_sums_trusted(struct sim *sim, const struct sim_host *host)

@@ -37,6 +37,12 @@ bool shard_key_is_data(struct base_bytes state_key, uint32_t *ret_group)
     return true;
 }
 
+bool shard_key_is_of_bytes(struct base_bytes state_key)
+{
+    return state_key.size > SHARD_KEY_SPACE_SIZE && state_key.data[0] == 'g' &&
+           state_key.data[SHARD_KEY_SPACE_SIZE] == SHARD_BYTES_LETTER;
+}
+
 void shard_key_data_write(uint8_t *at, uint32_t group, uint64_t token, struct base_bytes key)
 {
     TORC_ASSERT(key.size > 0);
@@ -280,6 +286,19 @@ enum torc_status shard_data_read(struct base_bytes bytes, struct shard_data *ret
         return TORC_DAMAGED;
     *ret_data = data;
     return TORC_OK;
+}
+
+uint64_t shard_data_size(struct base_bytes state_key, struct base_bytes row)
+{
+    uint32_t group;
+    if (!shard_key_is_data(state_key, &group) || row.size < SHARD_DATA_HEAD_SIZE)
+        return 0;
+    uint64_t size = row.size - SHARD_DATA_HEAD_SIZE;
+    if (shard_data_is_split(row))
+        size = base_get_le32(row.data + 32);
+    else if (base_get_le64(row.data + 8) == HEAD_MARK && size > SHARD_HEAD_TAIL_SIZE)
+        size -= SHARD_HEAD_TAIL_SIZE;
+    return state_key.size - SHARD_KEY_DATA_SIZE + size;
 }
 
 enum torc_status shard_index_read(struct base_bytes bytes, uint64_t *ret_version)

@@ -33,6 +33,8 @@ enum {
     SHARD_PAGE_SPACE = 'c',
     SHARD_LEVEL_COLLECTIONS = 11,
     SHARD_LEVEL_STEADY = 14,
+    SHARD_LEVEL_BYTES = 16,
+    SHARD_BYTES_LETTER = 'b', /* The rows of shard/machine/state/bytes.h. */
     SHARD_INDEX_SIZE = 8,
     SHARD_STATE_SIZE = 48,
     SHARD_SETTINGS_SIZE = 24,
@@ -87,6 +89,8 @@ void shard_key_space_end_write(uint8_t at[SHARD_KEY_SPACE_SIZE], char letter, ui
 
 /* Returns true if a client's row or a page has this key, and gets its group. Checks nothing else. */
 bool shard_key_is_data(struct base_bytes state_key, uint32_t *ret_group);
+/* Returns true if the row has a replica's own count of bytes. No copy and no comparison includes such rows. */
+bool shard_key_is_of_bytes(struct base_bytes state_key);
 /* Split a key into its parts. The caller knows its kind from where it was found. TORC_DAMAGED: the
  * key is not valid. */
 enum torc_status shard_key_data_read(struct base_bytes state_key, uint64_t *ret_token,
@@ -123,6 +127,9 @@ void shard_split_head_write(uint8_t at[SHARD_SPLIT_HEAD_SIZE], const struct shar
 bool shard_data_is_split(struct base_bytes bytes);
 enum torc_status shard_data_read(struct base_bytes bytes,
                                  struct shard_data *ret_data) TORC_MUST_CHECK;
+/* Returns the size of the key and the whole value of a client's row or a page. Other rows have 0. It takes any
+ * bytes. */
+uint64_t shard_data_size(struct base_bytes state_key, struct base_bytes row);
 
 enum torc_status shard_index_read(struct base_bytes bytes, uint64_t *ret_version) TORC_MUST_CHECK;
 

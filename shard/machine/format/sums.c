@@ -90,7 +90,8 @@ uint32_t shard_part_of(struct base_bytes key, unsigned vnode_bits)
     uint8_t letter = key.size > SHARD_KEY_SPACE_SIZE ? key.data[SHARD_KEY_SPACE_SIZE] : 0;
     if (key.data[0] != 'g' || letter < 'a' || letter > 'z')
         return PART_OTHER_LETTERS;
-    if (letter == 'a' || letter == 'i' || letter == 'n' || letter == 's')
+    if (letter == 'a' || letter == SHARD_BYTES_LETTER || letter == 'i' || letter == 'n' ||
+        letter == 's')
         return SHARD_PART_NONE;
     return (uint32_t)(letter - 'a');
 }

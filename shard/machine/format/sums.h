@@ -60,8 +60,8 @@ enum {
 };
 #define SHARD_PART_NONE UINT32_MAX
 
-/* Returns the part of a key of SHARD_KEY_SPACES. SHARD_PART_NONE: the row is one of the sums, or
- * one of those from which consensus starts (shard/snapshot/start.h). */
+/* Returns the part of a key of SHARD_KEY_SPACES. SHARD_PART_NONE: the row is one of the sums, one of
+ * those from which consensus starts (shard/snapshot/start.h), or has the replica's count of bytes. */
 uint32_t shard_part_of(struct base_bytes key, unsigned vnode_bits);
 uint32_t shard_part_count(unsigned vnode_bits);
 

@@ -212,11 +212,13 @@ static enum torc_status request_run(struct shard_run *run, const struct wire_req
     for (uint16_t i = 0; wire_op_next(request, &cursor, &op); i++) {
         if (i == 0 || !TORC_MUTANT(VERSION_SHARED))
             run->clock = op_tick(run, before, i);
+        size_t values_left = run->values_left;
         status = op_run(run, &op, plan->tokens[i]);
         if (status != TORC_OK) {
             shard_answer_drop(run);
             return status;
         }
+        shard_traffic_count(machine, &op, plan->tokens[i], values_left - run->values_left);
         if (run->is_cut_short && shard_wait_runs_whole(run)) {
             shard_answer_drop(run);
             *ret_answer = answer_costly(run, request);

@@ -1,34 +1,6 @@
 /* Keeps the states of vnodes in memory and in rows, and so which of them the group owns. */
 #include "shard/machine/state/state_int.h"
 
-static size_t page_count(const struct shard_machine *machine)
-{
-    return (shard_vnode_count(machine) + SHARD_PAGE_VNODES - 1) / SHARD_PAGE_VNODES;
-}
-
-void shard_vnode_pages_init(struct shard_machine *machine)
-{
-    machine->vnode_pages = base_alloc_zero(
-        machine->allocator, page_count(machine) * sizeof(struct shard_vnode_state *));
-}
-
-void shard_vnode_pages_fini(struct shard_machine *machine)
-{
-    for (size_t i = 0; i < page_count(machine); i++)
-        base_free(machine->allocator, machine->vnode_pages[i],
-                  SHARD_PAGE_VNODES * sizeof(struct shard_vnode_state));
-    base_free(machine->allocator, machine->vnode_pages,
-              page_count(machine) * sizeof(struct shard_vnode_state *));
-}
-
-struct shard_vnode_state *shard_vnode_to_change(struct shard_machine *machine, uint32_t vnode)
-{
-    struct shard_vnode_state **page = &machine->vnode_pages[vnode / SHARD_PAGE_VNODES];
-    if (*page == NULL)
-        *page = base_alloc_zero(machine->allocator, SHARD_PAGE_VNODES * sizeof(**page));
-    return &(*page)[vnode % SHARD_PAGE_VNODES];
-}
-
 bool shard_vnode_next_owned(const struct shard_machine *machine, uint32_t vnode,
                             uint32_t *ret_vnode)
 {

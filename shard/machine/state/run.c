@@ -1,4 +1,4 @@
-/* Reads and writes the state while an entry is applied, and keeps the running hash and the sums. */
+/* Reads and writes the state while an entry is applied, and keeps the running hash, the sums and the bytes. */
 #include "base/hash.h"
 #include "base/mutant.h"
 #include "shard/machine/format/pieces.h"
@@ -39,9 +39,9 @@ static void load_count(struct shard_machine *machine, struct base_bytes key, siz
 }
 
 /* Returns the sum of the row that a write is about to replace or delete. If that row is the head of a
- * split value, also sets *ret_head. */
+ * split value, also sets *ret_head. If there is such a row, subtracts its shard_data_size from *growth. */
 static struct shard_sum replaced_sum(struct shard_run *run, struct base_bytes key, bool deletes,
-                                     struct shard_data *ret_head)
+                                     uint64_t *growth, struct shard_data *ret_head)
 {
     struct store_value old;
     /* A row of request records is written once and deleted once. So the store need not be asked. */
@@ -53,6 +53,7 @@ static struct shard_sum replaced_sum(struct shard_run *run, struct base_bytes ke
         return (struct shard_sum){0};
     struct shard_sum sum = shard_sum_of_row(key, old.bytes);
     load_count(run->machine, key, old.bytes.size, -1);
+    *growth -= shard_data_size(key, old.bytes);
     if (key.data[0] == 'd' && shard_data_is_split(old.bytes) &&
         shard_data_read(old.bytes, ret_head) != TORC_OK)
         shard_sums_note_mismatch(run->machine->sums);
@@ -69,10 +70,13 @@ static uint64_t sums_update(struct shard_run *run, struct base_bytes key,
     if (!shard_sums_cover(run->machine->sums, key))
         return 0;
     struct shard_sum change = value == NULL ? (struct shard_sum){0} : shard_sum_of_row(key, *value);
+    uint64_t growth = value == NULL ? 0 : shard_data_size(key, *value);
     if (value != NULL)
         load_count(run->machine, key, value->size, 1);
-    shard_sum_subtract(&change, replaced_sum(run, key, value == NULL, ret_head));
+    shard_sum_subtract(&change, replaced_sum(run, key, value == NULL, &growth, ret_head));
     shard_sums_change(run->machine->sums, run->batch, key, change);
+    if (growth != 0)
+        shard_bytes_change(run, key, growth);
     return change.hash;
 }
 
@@ -116,6 +120,7 @@ uint64_t shard_run_put_split(struct shard_run *run, struct base_bytes key, struc
     struct shard_sum change = {0};
     TORC_ASSERT(shard_sums_cover(run->machine->sums, key));
     if (is_new) {
+        TORC_ASSERT(key.data[0] == SHARD_PIECE_SPACE); /* Its bytes count with its head. */
         change = shard_sum_of_row(key, value);
         shard_sums_change(run->machine->sums, run->batch, key, change);
     } else {

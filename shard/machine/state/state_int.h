@@ -26,7 +26,42 @@
 /* A buffer of the machine that has grown larger, in bytes, is freed after the batch was written. */
 enum { SHARD_MEMORY_KEPT_MAX = 1024 * 1024 };
 
-enum { SHARD_PAGE_VNODES = 16 }; /* The vnodes in one of machine->vnode_pages. */
+/* An operation or byte counts as so many, so that the decay of a small count is not rounded away. */
+enum { SHARD_TRAFFIC_UNIT = 256 };
+
+struct shard_vnode_traffic { /* Decaying counts (traffic.h). */
+    uint64_t reads, writes, read_bytes, written_bytes;
+    /* The span of the counts before the last decay. Below 0: the vnode has arrived so long after it. */
+    int64_t earlier_ms;
+};
+
+struct shard_vnode_usage { /* It is not part of the replicated state. */
+    uint64_t bytes;        /* See bytes.h. It wraps around during a recount. */
+    struct shard_vnode_traffic traffic;
+};
+
+enum { SHARD_PAGE_VNODES = 16 };
+
+struct shard_vnode_page {
+    struct shard_vnode_state states[SHARD_PAGE_VNODES];
+    struct shard_vnode_usage usages[SHARD_PAGE_VNODES];
+};
+
+struct shard_traffic { /* All zero while the replica does not lead. */
+    bool is_counted;
+    uint64_t now_ms, decayed_ms;
+};
+
+enum { SHARD_BYTES_SEGMENT_SIZE = 8 + 32 * 8 };
+
+struct shard_bytes {
+    enum { SHARD_BYTES_UNKNOWN = 0, SHARD_BYTES_KNOWN, SHARD_BYTES_UNREADABLE } stage;
+    struct shard_recount *recount; /* NULL: none is under way. */
+    bool has_journal;              /* The stored journal, with `segment`, has all numbers. */
+    bool is_changed;               /* The batch lacks `segment` as it is now. */
+    uint32_t segment_number, segments_max, item_count;
+    uint8_t segment[SHARD_BYTES_SEGMENT_SIZE]; /* The last one. */
+};
 
 /* The vnodes whose writes are reported to the leader, which copies them to another group. */
 struct shard_vnodes_watch {
@@ -89,7 +124,7 @@ struct shard_machine {
     struct shard_loss loss;
     /* The states of all vnodes, in pages. A page is NULL until the group has one of its vnodes: among
      * many groups, each has few. */
-    struct shard_vnode_state **vnode_pages;
+    struct shard_vnode_page **vnode_pages;
     uint32_t vnodes_owned;
     uint64_t vnodes_version; /* Rises whenever the state of a vnode's move or ownership changes. */
     struct shard_vnodes_watch watch;
@@ -97,6 +132,8 @@ struct shard_machine {
     struct shard_deletion deletion;
     struct shard_arrivals arrivals;
     struct shard_sums *sums;
+    struct shard_bytes bytes;
+    struct shard_traffic traffic;
     struct shard_deletion_count deletions;
     struct shard_records records;
     struct shard_removal_queue queues[SHARD_REMOVAL_KIND_COUNT];
@@ -226,7 +263,7 @@ enum torc_status shard_run_get(struct shard_run *run, struct base_bytes key,
  * first two replace or delete the head of a split value, they delete its pieces. */
 void shard_run_put(struct shard_run *run, struct base_bytes key, struct base_bytes value);
 void shard_run_delete(struct shard_run *run, struct base_bytes key);
-/* Writes a piece, or the head of pieces that stay. `is_new`: no row has the key. Returns the change of
+/* Writes a piece, or the head of pieces that stay. `is_new`: it is a piece that has no row yet. Returns the change of
  * the rows' hash (sums.h). */
 uint64_t shard_run_put_split(struct shard_run *run, struct base_bytes key, struct base_bytes value,
                              bool is_new);
@@ -272,8 +309,8 @@ static inline const struct shard_vnode_state *shard_vnode_state(const struct sha
                                                                 uint32_t vnode)
 {
     static const struct shard_vnode_state never_here;
-    const struct shard_vnode_state *page = machine->vnode_pages[vnode / SHARD_PAGE_VNODES];
-    return page == NULL ? &never_here : &page[vnode % SHARD_PAGE_VNODES];
+    const struct shard_vnode_page *page = machine->vnode_pages[vnode / SHARD_PAGE_VNODES];
+    return page == NULL ? &never_here : &page->states[vnode % SHARD_PAGE_VNODES];
 }
 
 static inline bool shard_vnode_owned(const struct shard_machine *machine, uint32_t vnode)
@@ -307,11 +344,70 @@ void shard_vnode_deleted(struct shard_run *run, uint32_t vnode, uint64_t clock);
 /* Writes the row of a vnode. */
 void shard_vnode_store(struct shard_run *run, uint32_t vnode);
 
+/* TORC_OK, TORC_DAMAGED, TORC_NEWER. */
+enum torc_status shard_vnodes_open(struct shard_machine *machine) TORC_MUST_CHECK;
+
+/* ---- vnode_pages.c ---- */
+
 void shard_vnode_pages_init(struct shard_machine *machine);
 void shard_vnode_pages_fini(struct shard_machine *machine);
 struct shard_vnode_state *shard_vnode_to_change(struct shard_machine *machine, uint32_t vnode);
-/* TORC_OK, TORC_DAMAGED, TORC_NEWER. */
-enum torc_status shard_vnodes_open(struct shard_machine *machine) TORC_MUST_CHECK;
+struct shard_vnode_usage *shard_vnode_usage_to_change(struct shard_machine *machine,
+                                                      uint32_t vnode);
+/* Moves *vnode on until it is one that has a page. False: no further vnode has one. */
+bool shard_vnode_next_in_memory(const struct shard_machine *machine, uint32_t *vnode);
+
+static inline const struct shard_vnode_usage *shard_vnode_usage(const struct shard_machine *machine,
+                                                                uint32_t vnode)
+{
+    static const struct shard_vnode_usage never_here;
+    TORC_ASSERT(vnode < shard_vnode_count(machine));
+    const struct shard_vnode_page *page = machine->vnode_pages[vnode / SHARD_PAGE_VNODES];
+    return page == NULL ? &never_here : &page->usages[vnode % SHARD_PAGE_VNODES];
+}
+
+/* ---- bytes.c, recount.c ---- */
+
+/* `state_key` is that of a client's row or of a page. */
+static inline uint32_t shard_vnode_of_row(const struct shard_machine *machine,
+                                          struct base_bytes state_key)
+{
+    return ring_vnode(base_get_be64(state_key.data + SHARD_KEY_SPACE_SIZE),
+                      machine->config.vnode_bits);
+}
+
+/* Adds to the bytes of that row's vnode. A `change` below zero wraps around. */
+void shard_bytes_change(struct shard_run *run, struct base_bytes key, uint64_t change);
+/* Puts the changes into the batch. Every apply calls it after its last write. */
+void shard_bytes_store(struct shard_run *run);
+/* Notes that the group is about to apply GENESIS, and so has no keys. */
+void shard_bytes_at_birth(struct shard_machine *machine);
+/* Loads the numbers. Any flaw only leaves them unknown. */
+void shard_bytes_open(struct shard_machine *machine);
+void shard_recount_close(struct shard_machine *machine);
+
+/* ---- traffic.c ---- */
+
+/* Begins the counts of one vnode anew. */
+void shard_traffic_forget(struct shard_machine *machine, uint32_t vnode);
+
+/* Counts an operation on a key of an owned vnode, which has answered with `answer_size` bytes of values. */
+static inline void shard_traffic_count(struct shard_machine *machine, const struct wire_op *op,
+                                       uint64_t token, size_t answer_size)
+{
+    if (!machine->traffic.is_counted || op->key.size == 0)
+        return;
+    struct shard_vnode_traffic *counts =
+        &shard_vnode_usage_to_change(machine, ring_vnode(token, machine->config.vnode_bits))
+             ->traffic;
+    counts->read_bytes += answer_size * SHARD_TRAFFIC_UNIT;
+    if (!wire_op_writes(op->type)) {
+        counts->reads += SHARD_TRAFFIC_UNIT;
+        return;
+    }
+    counts->writes += SHARD_TRAFFIC_UNIT;
+    counts->written_bytes += (op->key.size + op->value.size) * SHARD_TRAFFIC_UNIT;
+}
 
 /* ---- needed_rows.c ---- */
 

@@ -17,6 +17,8 @@ void shard_vnode_changed(struct shard_run *run, uint32_t vnode, enum move_state 
     machine->vnodes_version++;
     if (before == MOVE_OWNED && state != MOVE_OWNED)
         shard_changes_vnode(machine, vnode);
+    if (state == MOVE_OWNED && before != MOVE_OWNED && before != MOVE_SEALED)
+        shard_traffic_forget(machine, vnode);
     if (before == MOVE_LEAVING && machine->deletion.vnode == vnode)
         machine->deletion = (struct shard_deletion){0};
     if (state != before && (before == MOVE_RECEIVING || before == MOVE_SEALED))
@@ -48,6 +50,7 @@ enum torc_status shard_genesis_run(struct shard_run *run, const struct wire_op *
         return TORC_OK;
     TORC_ASSERT(machine->vnodes_owned == 0);
     shard_first_count_at_birth(run);
+    shard_bytes_at_birth(machine);
     machine->state.genesis = true;
     for (size_t at = 0; at < op->value.size; at += GENESIS_ITEM_SIZE) {
         uint32_t vnode = base_get_le32(op->value.data + at);

@@ -13,6 +13,18 @@ const struct move_vnode *shard_vnode_at(const struct shard_machine *machine, uin
     return &shard_vnode_state(machine, vnode)->move;
 }
 
+bool shard_vnode_next_held(const struct shard_machine *machine, uint32_t vnode, uint32_t *ret_vnode)
+{
+    for (; shard_vnode_next_in_memory(machine, &vnode); vnode++) {
+        enum move_state state = shard_vnode_state(machine, vnode)->move.state;
+        if (state == MOVE_OWNED || state == MOVE_SEALED) {
+            *ret_vnode = vnode;
+            return true;
+        }
+    }
+    return false;
+}
+
 uint64_t shard_vnode_deleted_at(const struct shard_machine *machine, uint32_t vnode)
 {
     TORC_ASSERT(vnode >> machine->config.vnode_bits == 0);

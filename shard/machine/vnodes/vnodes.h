@@ -17,6 +17,9 @@
 
 /* The applied state of a vnode. Borrowed until the next apply. */
 const struct move_vnode *shard_vnode_at(const struct shard_machine *machine, uint32_t vnode);
+/* Finds the first vnode from `vnode` on that the group owns or has sealed. False: there is none. */
+bool shard_vnode_next_held(const struct shard_machine *machine, uint32_t vnode,
+                           uint32_t *ret_vnode);
 /* The version of the vnode's absent keys. */
 uint64_t shard_vnode_deleted_at(const struct shard_machine *machine, uint32_t vnode);
 /* Returns true if a transaction has locked a key of the vnode. */

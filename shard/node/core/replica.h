@@ -53,14 +53,6 @@ enum node_replica_state {
     NODE_REPLICA_ENDED,
 };
 
-/* The sizes of some rows of a replica (shard/node/sizes.h). */
-struct node_sample {
-    uint64_t rows, bytes; /* From the newest sample that found rows. */
-    /* From the newest sample, even if it found none: */
-    uint64_t counted, state_hash, taken_ms;
-    bool has_failed;
-};
-
 struct node_replica {
     enum node_replica_state state; /* Changed by node_replica_enter alone. */
     uint32_t group;
@@ -82,9 +74,6 @@ struct node_replica {
     bool is_damaged;           /* Its rows do not match their sums. It votes, but serves nobody. */
     const char *hand_over_why; /* The reason of its last hand-over; static text; NULL: none. */
     uint64_t hand_over_ms;
-
-    /* sizes.c sets them, and status/ reads them. */
-    struct node_sample key_sample, piece_sample, page_sample;
 
     /* The state that the parts keep of it. Only the part knows the type. It allocates its state when it
      * first needs it, and frees it before the core frees the replica. */

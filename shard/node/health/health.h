@@ -37,9 +37,10 @@ void node_pulse_stored(struct node_health *health, const struct shard_log_batch 
 struct shard_speed node_speed(const struct node_health *health);
 
 /* room.c */
-/* Set and return the size of the node's whole disk. 0: unknown. */
-void node_set_disk_size(struct node_health *health, uint64_t size_bytes);
+/* Set and return the facts of shard_node_disk_facts. */
+void node_set_disk(struct node_health *health, uint64_t size_bytes, uint64_t id);
 uint64_t node_disk_size(const struct node_health *health);
+uint64_t node_disk_id(const struct node_health *health);
 /* See shard_node_disk_room. */
 void node_disk_room(struct node_health *health, uint64_t free_bytes, uint64_t needed_bytes);
 /* Notes the state of a peer's disk, which the peer adds to its messages of consensus. */

@@ -151,9 +151,15 @@ void node_disk_room(struct node_health *health, uint64_t free_bytes, uint64_t ne
         node_flush_early(node, node->config.flush_bytes / ROOM_FLUSH_SHARE);
 }
 
-void node_set_disk_size(struct node_health *health, uint64_t size_bytes)
+void node_set_disk(struct node_health *health, uint64_t size_bytes, uint64_t id)
 {
     health->disk_size_bytes = size_bytes;
+    health->disk_id = id;
+}
+
+uint64_t node_disk_id(const struct node_health *health)
+{
+    return health->disk_id;
 }
 
 uint64_t node_disk_size(const struct node_health *health)

@@ -41,7 +41,8 @@ bool shard_untouched_by_entry(const struct consensus_entry *entry)
 static bool is_untouched_row(struct base_bytes key, struct base_bytes value)
 {
     struct shard_vnode_state vnode;
-    if (key.size > SHARD_KEY_SPACE_SIZE && key.data[SHARD_KEY_SPACE_SIZE] == 's')
+    if ((key.size > SHARD_KEY_SPACE_SIZE && key.data[SHARD_KEY_SPACE_SIZE] == 's') ||
+        shard_key_is_of_bytes(key))
         return true;
     if (key.size == SHARD_KEY_STATE_SIZE)
         return key.data[SHARD_KEY_SPACE_SIZE] == 'a' || key.data[SHARD_KEY_SPACE_SIZE] == 'l';

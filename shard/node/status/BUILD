@@ -21,6 +21,7 @@ cc_library(
         "//shard/node/hot",
         "//shard/node/lifecycle",
         "//shard/node/repair",
+        "//shard/node/usage",
         "//txn",
         "//wire:status_counters",
     ],

@@ -291,9 +291,23 @@ static void fill_identity(struct shard_node_config *config, Torc__Wire__StatusRe
     reply->n_host_ports = config->host_port_count;
 }
 
-/* `rows` and `txns` may be NULL. */
+static void fill_disk(const struct node_health *health, Torc__Wire__StatusReply *reply)
+{
+    reply->disk_free_bytes = node_room(health)->free_bytes;
+    reply->disk_needed_bytes = node_room(health)->needed_bytes;
+    reply->disk_full = node_room(health)->full;
+    reply->disk_size_bytes = node_disk_size(health);
+    reply->disk_id = node_disk_id(health);
+}
+
+struct status_extras { /* The parts that a reply has only if they were asked for. */
+    Torc__Wire__VnodeRows *rows;
+    const Torc__Wire__TxnsRequest *txns;
+    bool hot, usage;
+};
+
 static void reply_send(const struct node_status *facts, uint64_t route, uint64_t id,
-                       Torc__Wire__VnodeRows *rows, const Torc__Wire__TxnsRequest *txns, bool hot)
+                       struct status_extras extras)
 {
     struct node_core *node = facts->node;
     size_t capacity = node->replica_count + node->map.group_count;
@@ -329,10 +343,7 @@ static void reply_send(const struct node_status *facts, uint64_t route, uint64_t
     reply.commit_us = node->turn.commit_times.sum_us;
     reply.version = (char *)(uintptr_t)TORC_VERSION;
     reply.initialised = node->map.version > 0;
-    reply.disk_free_bytes = node_room(facts->health)->free_bytes;
-    reply.disk_needed_bytes = node_room(facts->health)->needed_bytes;
-    reply.disk_size_bytes = node_disk_size(facts->health);
-    reply.disk_full = node_room(facts->health)->full;
+    fill_disk(facts->health, &reply);
     reply.processors = node->turn.processors.count;
     reply.processors_busy_percent = node->turn.processors.busy_percent;
     reply.level_min = TORC_LEVEL_MIN;
@@ -349,10 +360,13 @@ static void reply_send(const struct node_status *facts, uint64_t route, uint64_t
     list_counters(node, &counters, &reply);
     struct node_peers_status peers;
     node_status_of_peers(facts, &peers, &reply);
-    reply.vnode_rows = rows;
-    reply.txns = node_status_txns_new(node, txns);
-    reply.hot = hot ? node_hot_report_new(facts->hot, node->now_ms) : NULL;
+    reply.vnode_rows = extras.rows;
+    reply.txns = node_status_txns_new(node, extras.txns);
+    reply.hot = extras.hot ? node_hot_report_new(facts->hot, node->now_ms) : NULL;
+    if (extras.usage)
+        node_status_add_usage(node, &reply);
     node_send(node, 0, route, WIRE_TYPE_STATUS, &reply.base, base_bytes_of(NULL, 0));
+    node_status_free_usage(node, &reply);
     node_hot_report_free(facts->hot, reply.hot);
     node_status_txns_free(node, reply.txns);
     for (size_t i = 0; i < message.count; i++)
@@ -372,7 +386,8 @@ static void parked_answer(struct node_status *facts, bool may_wait,
     if (facts->parked.rows == NULL ||
         !node_status_rows_read(facts->node, facts->parked.rows, may_wait, &rows))
         return;
-    reply_send(facts, facts->parked.route, facts->parked.id, rows, txns, false /* hot */);
+    reply_send(facts, facts->parked.route, facts->parked.id,
+               (struct status_extras){.rows = rows, .txns = txns});
     node_status_fini(facts);
 }
 
@@ -381,7 +396,9 @@ void node_handle_status(struct node_status *facts, uint64_t route,
 {
     struct node_status_rows *rows = node_status_rows_new(facts->node, request->vnode_rows);
     if (rows == NULL) {
-        reply_send(facts, route, request->id, NULL, request->txns, request->hot);
+        reply_send(facts, route, request->id,
+                   (struct status_extras){
+                       .txns = request->txns, .hot = request->hot, .usage = request->usage});
         return;
     }
     /* A tool asks for one page after the other, and never for rows and transactions together. So the

@@ -30,14 +30,6 @@ void node_handle_status(struct node_status *facts, uint64_t route,
 /* Answers the parked request if its rows have come. */
 void node_status_turn(struct node_status *facts);
 void node_status_fini(struct node_status *facts);
-struct node_row_counts {
-    uint64_t keys;          /* In the vnodes that the group owns. */
-    uint64_t pieces;        /* All pieces of split values. */
-    uint64_t pages;         /* The collections' pages in the vnodes that the group owns. */
-    uint64_t fullest_token; /* The first token of the vnode with the most of these pages. */
-};
-/* False: the replica is of the placement group or does not run, or its sums do not cover all rows yet. */
-bool node_count_rows(const struct node_replica *replica, struct node_row_counts *ret_counts);
 /* See shard_node_kept_copy. */
 bool node_kept_copy(const struct node_core *node, size_t i, struct shard_kept_copy *ret_copy);
 

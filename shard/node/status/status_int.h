@@ -33,6 +33,9 @@ void node_status_rows_free(const struct node_core *node, struct node_status_rows
 
 /* status_size.c */
 void node_status_of_size(const struct node_replica *replica, Torc__Wire__ReplicaStatus *status);
+/* Adds the usage of the shards that this node leads. Free it before the node's replicas change. */
+void node_status_add_usage(const struct node_core *node, Torc__Wire__StatusReply *reply);
+void node_status_free_usage(const struct node_core *node, const Torc__Wire__StatusReply *reply);
 
 /* status_txns.c */
 /* Fills in the oldest lock, if the replica leads. */

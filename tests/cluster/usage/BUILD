@@ -1,18 +1,12 @@
-# Tests of the options that all programs have in common.
+load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+
 sh_test(
     name = "usage_test",
-    size = "small",
-    srcs = ["usage_test.sh"],
-    args = [
-        "$(location //shard/driver:torc-shard)",
-        "$(location //router/driver:torc-router)",
-        "$(location //admin:torc-admin)",
-    ],
-    data = [
-        "//admin:torc-admin",
-        "//base:version.h",
-        "//router/driver:torc-router",
-        "//shard/driver:torc-shard",
+    size = "medium",
+    srcs = ["usage.py"],
+    data = CLUSTER_BINARIES + [
+        "//tests/cluster/by_hand:libnames.so",
+        "//tests/cluster/by_hand:processes.py",
     ],
     tags = ["process"],
 )

@@ -51,5 +51,11 @@ cc_library(
     for core in [
         "cluster",
         "map",
+        "usage",
     ]
 ]
+
+torc_unit_test(
+    name = "usage_test",
+    deps = ["//cluster:usage"],
+)

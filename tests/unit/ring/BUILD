@@ -43,3 +43,8 @@ torc_purity_test(
     name = "ring_purity_test",
     core = "//ring",
 )
+
+torc_unit_test(
+    name = "usage_test",
+    deps = ["//ring"],
+)

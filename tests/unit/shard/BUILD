@@ -81,7 +81,6 @@ torc_unit_test(
         "node/core/requesters_test",
         "node/core/link_test",
         "node/core/stretch_test",
-        "node/sizes_test",
         "node/state_facts_test",
         "node/start_test",
         "leader/gap_test",
@@ -371,6 +370,7 @@ torc_purity_test(
         "//shard/node/recover",
         "//shard/node/repair",
         "//shard/node/status",
+        "//shard/node/usage",
     ],
 )
 
@@ -483,5 +483,20 @@ torc_unit_test(
         "leader/pace_test",
         "leader/remover_test",
         "machine/expiry/removal_test",
+    ]
+]
+
+[
+    torc_unit_test(
+        name = name,
+        deps = [
+            "//ring",
+            "//shard/machine",
+            "//tests/unit/collection:on_machine",
+        ],
+    )
+    for name in [
+        "machine/state/bytes_test",
+        "machine/state/traffic_test",
     ]
 ]

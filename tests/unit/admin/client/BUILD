@@ -81,3 +81,8 @@ torc_unit_test(
         "figures_test",
     ]
 ]
+
+torc_unit_test(
+    name = "usage_test",
+    deps = ["//admin/client"],
+)

@@ -168,11 +168,6 @@ torc_unit_test(
 )
 
 torc_unit_test(
-    name = "rocks_sample_test",
-    deps = [":rocks_rig"],
-)
-
-torc_unit_test(
     name = "dead_range_test",
     deps = [
         "//store/driver:dead_range",

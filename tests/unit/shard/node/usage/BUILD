@@ -1,0 +1,19 @@
+load("//tests:defs.bzl", "torc_unit_test")
+
+[
+    torc_unit_test(
+        name = name,
+        deps = [
+            "//cluster:usage",
+            "//ring",
+            "//shard/machine",
+            "//shard/node/usage",
+            "//tests/lib:trio",
+            "//tests/lib:trio_map",
+        ],
+    )
+    for name in [
+        "recounts_test",
+        "report_test",
+    ]
+]

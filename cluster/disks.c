@@ -1,8 +1,9 @@
 #include "cluster/disks.h"
 
 #include "base/assert.h"
+#include "cluster/shares.h"
 
-enum { OTHER_FILES_SHARE = 8, RESERVE_SHARE = 20, OVERHEAD_SHARE = 4 };
+enum { OTHER_FILES_SHARE = 8, RESERVE_SHARE = 20, OVERHEAD_SHARE = 4, LEAST_CAPACITY_SHARE = 256 };
 #define DISK_BYTES_MAX (UINT64_C(1) << 55) /* So that the sum over all nodes fits. */
 
 static uint64_t at_most(uint64_t amount, uint64_t limit)
@@ -16,14 +17,18 @@ static uint64_t footprint(uint64_t bytes)
     return bytes + bytes / OVERHEAD_SHARE;
 }
 
-static uint64_t room_of(const struct cluster_disk *disk)
+static uint64_t beyond_reserve(const struct cluster_disk *disk, uint64_t bytes)
 {
-    if (disk->size == 0 && disk->free == 0 && disk->needed == 0)
-        return UINT64_MAX;
     uint64_t reserve = 2 * at_most(disk->needed, DISK_BYTES_MAX);
     if (reserve < disk->size / RESERVE_SHARE)
         reserve = disk->size / RESERVE_SHARE;
-    return disk->free > reserve ? disk->free - reserve : 0;
+    return bytes > reserve ? bytes - reserve : 0;
+}
+
+static uint64_t room_of(const struct cluster_disk *disk)
+{
+    bool is_known = disk->size != 0 || disk->free != 0 || disk->needed != 0;
+    return is_known ? beyond_reserve(disk, disk->free) : UINT64_MAX;
 }
 
 static void find_shared(struct cluster_disks *disks, const struct cluster_facts *facts,
@@ -58,10 +63,17 @@ static void count_replicas(struct cluster_disks *disks, const struct cluster_fac
     }
 }
 
+/* Moves of replicas change `held` and the free space, but not their sum. */
 static uint64_t capacity_of(const struct cluster_disk *disk, uint64_t held)
 {
-    uint64_t usable = at_most(disk->free, DISK_BYTES_MAX) + held;
-    return at_most(usable + usable / (OTHER_FILES_SHARE - 1), at_most(disk->size, DISK_BYTES_MAX));
+    uint64_t size = at_most(disk->size, DISK_BYTES_MAX), least = size / LEAST_CAPACITY_SHARE;
+    uint64_t whole = beyond_reserve(disk, size);
+    uint64_t usable = beyond_reserve(disk, at_most(disk->free, DISK_BYTES_MAX) + held);
+    usable += usable / (OTHER_FILES_SHARE - 1);
+    if (whole > 0 && usable >= whole)
+        return size;
+    uint64_t capacity = whole == 0 ? 0 : cluster_portion(size, usable, whole);
+    return capacity > least ? capacity : least;
 }
 
 void cluster_disks_init(struct cluster_disks *disks, const struct cluster_facts *facts,

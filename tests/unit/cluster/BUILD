@@ -43,6 +43,38 @@ cc_library(
     ]
 ]
 
+cc_library(
+    name = "weighed",
+    testonly = True,
+    srcs = ["weighed.c"],
+    hdrs = ["weighed.h"],
+    deps = [
+        ":random_map",
+        "//base",
+        "//cluster",
+        "//tests/lib:counting",
+    ],
+)
+
+[
+    torc_unit_test(
+        name = name,
+        deps = [
+            ":random_map",
+            ":weighed",
+            "//cluster",
+        ],
+    )
+    for name in [
+        "disks_test",
+        "equalize_test",
+        "facts_test",
+        "leader_plan_test",
+        "replica_plan_test",
+        "shares_test",
+    ]
+]
+
 [
     torc_purity_test(
         name = core + "_purity_test",

@@ -105,6 +105,24 @@ void cluster_leaders_keep_to_zone(const struct cluster_map *map,
         choice->leader = choice->candidates[0];
 }
 
+uint32_t cluster_leaders_wanted(const struct cluster_map *map,
+                                const struct cluster_map_group *group)
+{
+    bool fits = false, is_in_zone = false, has_voter_in_zone = false;
+    for (uint32_t i = 0; group->wanted_leader != 0 && i < group->replica_count; i++) {
+        const struct cluster_map_replica *replica = &group->replicas[i];
+        const struct cluster_map_node *node = cluster_map_find_node(map, replica->node);
+        if (!replica->voter || replica->fate != CLUSTER_STAYS || node->state != CLUSTER_NODE_ACTIVE)
+            continue;
+        has_voter_in_zone |= cluster_leaders_are_wanted_on(map, node);
+        if (node->id == group->wanted_leader) {
+            fits = true;
+            is_in_zone = cluster_leaders_are_wanted_on(map, node);
+        }
+    }
+    return fits && (is_in_zone || !has_voter_in_zone) ? group->wanted_leader : 0;
+}
+
 /* Chooses the voter whose node leads the fewest so far. That leaves the plan little to do. */
 static struct cluster_leader_choice first_choice(const struct cluster_map *map,
                                                  const struct cluster_map_group *group,
@@ -134,14 +152,15 @@ void cluster_leaders_prefer(const struct base_allocator *allocator, const struct
     ret_nodes[0] = 0;
     for (uint32_t g = 1; g < map->group_count; g++) {
         shards[count] = first_choice(map, &map->groups[g], counts);
-        ret_nodes[g] = shards[count].candidate_count > 0;
+        ret_nodes[g] =
+            shards[count].candidate_count > 0 && cluster_leaders_wanted(map, &map->groups[g]) == 0;
         if (ret_nodes[g] != 0)
             counts[shards[count++].leader]++;
     }
     cluster_leaders_plan(shards, count);
     for (uint32_t g = 1, i = 0; g < map->group_count; g++) {
-        if (ret_nodes[g] != 0)
-            ret_nodes[g] = map->nodes[shards[i++].leader].id;
+        ret_nodes[g] = ret_nodes[g] != 0 ? map->nodes[shards[i++].leader].id
+                                         : cluster_leaders_wanted(map, &map->groups[g]);
     }
     base_free(allocator, shards, map->group_count * sizeof(*shards));
 }

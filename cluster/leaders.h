@@ -26,8 +26,13 @@ void cluster_leaders_keep_to_zone(const struct cluster_map *map,
 /* Whether the node is in the map's preferred zone. */
 bool cluster_leaders_are_wanted_on(const struct cluster_map *map,
                                    const struct cluster_map_node *node);
-/* Gives each group of the map, in its order, the id of a node that should lead it. Every node finds the
- * same for the same members and zones. 0: the group is the placement group, or has no voter on an active node. */
+/* Returns the group's wanted leader if that still fits: it has a voter that stays on an active node, and in the
+ * preferred zone if any such voter is there. Otherwise 0. */
+uint32_t cluster_leaders_wanted(const struct cluster_map *map,
+                                const struct cluster_map_group *group);
+/* Gives each group of the map, in its order, the id of a node that should lead it: its wanted leader if that
+ * fits. The other shards are spread by their number. Every node finds the same for the same members, zones
+ * and wanted leaders. 0: the group is the placement group, or has no voter on an active node. */
 void cluster_leaders_prefer(const struct base_allocator *allocator, const struct cluster_map *map,
                             uint32_t *ret_nodes);
 

@@ -4,6 +4,8 @@
  * The map gives each shard a preferred leader, and so each node a share. A node that leads more than its
  * share hands a shard over to that shard's preferred leader. A preferred leader never hands its shard on
  * for this reason, so the hand-overs end.
+ *
+ * A shard with a wanted leader in the map belongs to no share. It always goes to that leader, and stays there.
  */
 #include "base/hash.h"
 #include "cluster/leaders.h"
@@ -66,7 +68,7 @@ static uint64_t places_hash(const struct cluster_map *map)
         for (uint32_t i = 0; i < map->groups[g].replica_count; i++) {
             const struct cluster_map_replica *replica = &map->groups[g].replicas[i];
             const struct cluster_map_node *node = cluster_map_find_node(map, replica->node);
-            const uint64_t words[] = {hash, replica->id, node->state,
+            const uint64_t words[] = {hash, replica->id, node->state, map->groups[g].wanted_leader,
                                       cluster_leaders_are_wanted_on(map, node)};
             hash = base_hash(base_bytes_of(words, sizeof(words)));
         }
@@ -143,12 +145,28 @@ static uint32_t excess_of(const struct node_health *health)
     const struct node_core *node = health->node;
     uint32_t share = 0, led = 0;
     for (uint32_t g = 1; g < node->map.group_count; g++) {
+        if (cluster_leaders_wanted(&node->map, &node->map.groups[g]) != 0)
+            continue;
         const struct node_replica *replica = settled_leader(node, node->map.groups[g].id);
         bool is_own = health->balance.preferred[g] == node->config.id;
         share += is_own;
         led += replica != NULL && (is_own || !is_pinned(replica));
     }
     return led > share ? led - share : 0;
+}
+
+/* Returns the number of shards that this node leads, and should hand to their wanted leaders. */
+static uint32_t count_unwanted(const struct node_core *node)
+{
+    uint32_t count = 0;
+    for (uint32_t g = 1; g < node->map.group_count; g++) {
+        uint32_t wanted = cluster_leaders_wanted(&node->map, &node->map.groups[g]);
+        if (wanted == 0 || wanted == node->config.id)
+            continue;
+        const struct node_replica *replica = settled_leader(node, node->map.groups[g].id);
+        count += replica != NULL && !is_pinned(replica);
+    }
+    return count;
 }
 
 /* ---- Hand-overs ---- */
@@ -183,17 +201,22 @@ static void find_copying(const struct cluster_map *map, bool ret_copies[CLUSTER_
     }
 }
 
-static void hand_over(struct node_health *health, uint32_t count)
+/* Hands over some of the `due` shards, among those with a wanted leader or those without one. */
+static void hand_over(struct node_health *health, uint32_t due, bool to_wanted)
 {
     struct node_core *node = health->node;
+    const char *why =
+        to_wanted ? "the map wants that node to lead" : "this node leads more than its share";
     bool copies[CLUSTER_GROUPS_MAX] = {false};
+    uint32_t count = 1 + due / EXCESS_FOR_ANOTHER;
     find_copying(&node->map, copies);
     for (uint32_t g = 1; g < node->map.group_count && count > 0; g++) {
         struct node_replica *replica = settled_leader(node, node->map.groups[g].id);
         uint32_t to = health->balance.preferred[g];
         if (replica == NULL || to == 0 || to == node->config.id || is_pinned(replica) ||
+            (cluster_leaders_wanted(&node->map, &node->map.groups[g]) != 0) != to_wanted ||
             copies[g] || !has_caught_up(replica, to) ||
-            node_hand_over_to(node, replica, to, "this node leads more than its share") != TORC_OK)
+            node_hand_over_to(node, replica, to, why) != TORC_OK)
             continue;
         /* The shard takes no writes during a try. If this one fails, the next one is far off. */
         replica->health->settled_ms = node->now_ms + CALM_MS;
@@ -213,7 +236,9 @@ void node_balance_turn(struct node_health *health)
     if (!is_calm(health))
         return;
     preferred_update(health);
-    uint32_t excess = excess_of(health);
+    uint32_t unwanted = count_unwanted(node), excess = excess_of(health);
+    if (unwanted > 0)
+        hand_over(health, unwanted, true /* to_wanted */);
     if (excess > 0)
-        hand_over(health, 1 + excess / EXCESS_FOR_ANOTHER);
+        hand_over(health, excess, false /* to_wanted */);
 }

@@ -104,3 +104,46 @@ Test(leaders, a_preferred_zone_leads_evenly)
     cr_assert(counts[2] == 3 && counts[4] == 3 && (nodes[3] == 1 || nodes[3] == 3));
     cluster_map_fini(&map);
 }
+
+/* Shards that have a wanted leader take no part in the count. */
+Test(leaders, wanted_ones_are_preferred_and_the_others_are_even)
+{
+    struct cluster_map map;
+    uint32_t nodes[8], counts[4] = {0};
+    simple_map_init(&map, 3, 7, 4);
+    for (size_t g = 1; g <= 4; g++)
+        map.groups[g].wanted_leader = 2;
+    cluster_leaders_prefer(base_allocator_system(), &map, nodes);
+    for (size_t g = 1; g < 8; g++)
+        counts[nodes[g]]++;
+    cr_assert(nodes[1] == 2 && nodes[4] == 2 && counts[1] == 1 && counts[2] == 5 && counts[3] == 1);
+    cluster_map_fini(&map);
+}
+
+/* The map keeps a wanted leader whatever becomes of its node. */
+Test(leaders, a_wanted_one_counts_only_while_it_fits)
+{
+    struct cluster_map map;
+    simple_map_init(&map, 3, 1, 4);
+    struct cluster_map_group *group = &map.groups[1];
+    group->wanted_leader = 9;
+    cr_assert_eq(cluster_leaders_wanted(&map, group), 0);
+    group->wanted_leader = 2;
+    cr_assert_eq(cluster_leaders_wanted(&map, group), 2);
+    group->replicas[1].voter = false;
+    cr_assert_eq(cluster_leaders_wanted(&map, group), 0);
+    group->replicas[1].voter = true;
+    group->replicas[1].fate = CLUSTER_LEAVES;
+    cr_assert_eq(cluster_leaders_wanted(&map, group), 0);
+    group->replicas[1].fate = CLUSTER_STAYS;
+    map.nodes[1].state = CLUSTER_NODE_DRAINING;
+    cr_assert_eq(cluster_leaders_wanted(&map, group), 0);
+    map.nodes[1].state = CLUSTER_NODE_ACTIVE;
+    map.preferred_zone[0] = 'x';
+    cr_assert_eq(cluster_leaders_wanted(&map, group), 2);
+    map.nodes[2].zone[0] = 'x';
+    cr_assert_eq(cluster_leaders_wanted(&map, group), 0);
+    map.nodes[1].zone[0] = 'x';
+    cr_assert_eq(cluster_leaders_wanted(&map, group), 2);
+    cluster_map_fini(&map);
+}

@@ -62,6 +62,22 @@ static void tell(uint32_t node, uint32_t pin, bool unpins)
     trio_send(trio, node, WIRE_TYPE_PLACE, &place.base);
 }
 
+/* `nodes` has the wanted leaders of the first shards. */
+static void want(uint32_t *nodes, size_t count)
+{
+    uint32_t groups[SHARDS] = {1, 2, 3, 4, 5, 6};
+    Torc__Wire__WantedLeaders leaders = TORC__WIRE__WANTED_LEADERS__INIT;
+    Torc__Wire__SetLeaders change = TORC__WIRE__SET_LEADERS__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    leaders.groups = groups;
+    leaders.nodes = nodes;
+    leaders.n_groups = leaders.n_nodes = count;
+    change.leaders = &leaders;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_LEADERS;
+    place.set_leaders = &change;
+    trio_change(trio, &place);
+}
+
 Test(node_balance, leaders_become_even_and_stay, .fini = end)
 {
     begin(true);
@@ -130,4 +146,37 @@ Test(node_balance, the_setting_turns_it_off, .fini = end)
     begin(false);
     trio_run(trio, 60000);
     cr_assert_eq(counts(), 600);
+}
+
+/* Each shard goes straight to its wanted leader, however uneven the numbers get, and also after an election. */
+Test(node_balance, wanted_leaders_take_over_and_stay, .fini = end)
+{
+    begin(true);
+    trio_raise_level(trio, CLUSTER_LEVEL_BALANCE);
+    want((uint32_t[]){3, 2, 2, 2, 2, 2}, SHARDS);
+    uint64_t before = elections();
+    trio_run(trio, 120000);
+    cr_assert_eq(counts(), 51);
+    cr_assert_eq(elections(), before + SHARDS);
+    trio_txn_lead(trio, 2, 1);
+    trio_run(trio, 30000);
+    cr_assert_eq(counts(), 51);
+    want(NULL, 0);
+    trio_run(trio, 60000);
+    cr_assert_eq(counts(), 222);
+}
+
+/* Node 9 does not exist, so shard 4 is spread with the shards that have no wanted leader. */
+Test(node_balance, a_pin_beats_the_wanted_leader_and_the_rest_is_even, .fini = end)
+{
+    begin(true);
+    trio_raise_level(trio, CLUSTER_LEVEL_BALANCE);
+    tell(1, 1, false);
+    want((uint32_t[]){2, 2, 2, 9}, 4);
+    trio_run(trio, 90000);
+    cr_assert_eq(trio_leader(trio, 1), 1);
+    cr_assert_eq(counts(), 231);
+    tell(1, 0, true);
+    trio_run(trio, 10000);
+    cr_assert_eq(counts(), 141);
 }

@@ -17,5 +17,7 @@ cc_library(
         "//admin/status",
         "//admin/verify",
         "//cluster",
+        "//cluster:map",
+        "//ring",
     ],
 )

@@ -1,6 +1,14 @@
 load("//tests:defs.bzl", "torc_unit_test")
 
 torc_unit_test(
+    name = "facts_test",
+    deps = [
+        "//admin/nodes",
+        "//tests/lib:simple_map",
+    ],
+)
+
+torc_unit_test(
     name = "goal_test",
     deps = ["//admin/nodes"],
 )

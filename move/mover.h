@@ -94,6 +94,7 @@ struct move_turn {
     /* Begin no new copies. Keep the old copy of a moved vnode if the new one differs, or if the two
      * cannot be compared. */
     bool paused;
+    bool defers_copies; /* Only begin no new copies. Call move_mover_mapped when that ends. */
     /* The node answers for every group that was removed. So a silent group still exists. */
     bool removed_groups_answer;
     uint64_t bytes_max; /* The limit of move/pace.h, for all copies that the group sends. */

@@ -549,7 +549,8 @@ void mover_source_look(struct move_mover *mover, uint32_t vnode, const struct mo
                        const struct move_turn *turn)
 {
     struct mover_copy *copy = mover_copy_of(mover, vnode);
-    bool may_begin = log->state == MOVE_OWNED && !turn->paused && !mover->begins_no_more;
+    bool may_begin =
+        log->state == MOVE_OWNED && !turn->paused && !turn->defers_copies && !mover->begins_no_more;
     if (copy == NULL && log->state != MOVE_SEALED && !may_begin)
         return;
     struct move_wish wish = mover->group.wish(mover->group.context, vnode);

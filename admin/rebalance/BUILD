@@ -6,6 +6,7 @@ cc_library(
     srcs = glob(["*.c"]),
     hdrs = glob(["*.h"]),
     visibility = [
+        "//admin/balance:__pkg__",
         "//admin/console:__pkg__",
         "//admin_main:__pkg__",
         "//tests:__subpackages__",
@@ -13,9 +14,11 @@ cc_library(
     deps = [
         "//admin/cli",
         "//admin/client",
+        "//balancer",
         "//base",
         "//base:jansson",
         "//base:log",
+        "//cluster:map",
         "//move:pace",
         "//ring",
         "//wire:proto",

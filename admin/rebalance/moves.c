@@ -5,7 +5,9 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
+#include "balancer/moves.h"
 #include "base/assert.h"
+#include "cluster/codec.h"
 
 enum { LEVEL_MOVES = 2 };
 enum { STATE_RECEIVING = 1, STATE_SEALED = 3, STATE_LEAVING }; /* enum move_state. */
@@ -82,6 +84,20 @@ static void rows_take(const struct admin_status *status, struct admin_moves *mov
     }
 }
 
+/* Takes the throttle and the window of automatic balancing, if they hold for the present moves. */
+static void automatic_take(const Torc__Wire__Map *message, struct admin_moves *moves)
+{
+    struct cluster_map map;
+    if (moves->left == 0 || message->balancing == NULL)
+        return;
+    cluster_map_init(&map, base_allocator_system());
+    if (cluster_map_read(message, &map) == TORC_OK && balancer_moves_are_automatic(&map)) {
+        moves->bytes_max = balancer_moves_bytes_max(&map);
+        moves->window_wait_ms = balancer_moves_wait_ms(&map, admin_unix_ms());
+    }
+    cluster_map_fini(&map);
+}
+
 void admin_moves_read(const struct admin_status *status, struct admin_moves *ret_moves)
 {
     const Torc__Wire__Map *map = status->map;
@@ -114,6 +130,7 @@ void admin_moves_read(const struct admin_status *status, struct admin_moves *ret
         ret_moves->paused = map->moves->paused;
         ret_moves->bytes_max = map->moves->bytes_max;
     }
+    automatic_take(map, ret_moves);
 }
 
 void admin_moves_free(struct admin_moves *moves)
@@ -261,7 +278,13 @@ void admin_moves_faults(const struct admin_status *status, const struct admin_mo
 void admin_moves_explain(const struct admin_status *status, const struct admin_moves *moves,
                          struct admin_reasons *ret_reasons)
 {
+    char wait[ADMIN_NUMBER_SIZE];
     ret_reasons->count = 0;
+    if (moves->window_wait_ms > 0)
+        reason_add(ret_reasons,
+                   "automatic balancing has ordered these moves, and its window opens in %s; "
+                   "`torc-admin balance --window always` lets them continue now",
+                   admin_duration(moves->window_wait_ms, wait));
     /* If copies differ, resuming would delete the old ones, which are needed. */
     if (moves->paused && moves->differing == 0)
         reason_add(ret_reasons,

@@ -39,8 +39,9 @@ struct admin_moves {
     uint32_t differing;
     uint64_t sent_bytes; /* Total of the running copies. */
     bool paused;
-    bool may_be_missing; /* As admin_moves_may_be_missing. */
-    uint64_t bytes_max;  /* Limit in the map's settings: bytes per second and source group. */
+    bool may_be_missing;     /* As admin_moves_may_be_missing. */
+    uint64_t bytes_max;      /* The throttle in force: bytes per second and source group. */
+    uint64_t window_wait_ms; /* The moves are automatic, and their window opens so much later. */
 };
 
 /* Reads the moves of all vnodes. The status must have a map, and must outlive the result. The caller

@@ -45,6 +45,7 @@ cc_library(
         "//tests:__subpackages__",
     ],
     deps = [
+        "//balancer",
         "//base",
         "//cluster",
         "//move",

@@ -2,11 +2,14 @@
 
 #include <string.h>
 
+#include "balancer/moves.h"
 #include "base/assert.h"
 #include "ring/token.h"
 #include "shard/machine/locks/stages.h"
 #include "shard/machine/state/first_count.h"
 #include "shard/machine/vnodes/vnodes.h"
+
+enum { WINDOW_LOOK_MS = 60000 }; /* The clock may be set while moves wait for their window. */
 
 /* A scan of the mover, or a hold if `rows` is NULL. */
 struct moves_scan {
@@ -21,8 +24,11 @@ struct shard_moves {
     const struct base_allocator *allocator;
     struct shard_machine *machine;
     const struct cluster_map *map;
-    uint64_t map_version; /* Version of the map at the mover's last turn. */
-    bool awaited_sums;    /* The result of awaits_sums then. */
+    uint64_t map_version;    /* Version of the map at the mover's last turn. */
+    bool awaited_sums;       /* The result of awaits_sums then. */
+    uint64_t judged_version; /* The version of the map for which the next field holds. */
+    bool are_automatic;      /* See balancer_moves_are_automatic. */
+    uint64_t window_at_ms;   /* The window is closed: look again then. BASE_NEVER: it is open. */
     struct move_mover_config config;
     struct move_mover_history history;
     struct move_mover *mover;     /* Exists from shard_moves_lead to shard_moves_retire. */
@@ -204,6 +210,7 @@ struct shard_moves *shard_moves_new(uint32_t group, size_t entry_bytes_max, size
     moves->allocator = allocator;
     moves->machine = machine;
     moves->map = map;
+    moves->window_at_ms = BASE_NEVER;
     struct move_mover_config config =
         move_mover_preset(group, UINT32_C(1) << shard_machine_vnode_bits(machine),
                           entry_bytes_max - SHARD_MOVE_VALUE_AT);
@@ -336,10 +343,25 @@ static void turn_send(void *context, const struct move_message *message)
                    &(struct shard_leader_message){.to = message->to, .move = message});
 }
 
+/* Finds out whether the throttle and the window of automatic balancing hold, and whether the window is open. */
+static void follow_balancer(struct shard_moves *moves, const struct shard_moves_turn *turn)
+{
+    if (moves->judged_version != moves->map->version) {
+        moves->judged_version = moves->map->version;
+        moves->are_automatic = balancer_moves_are_automatic(moves->map);
+    }
+    uint64_t wait_ms = moves->are_automatic ? balancer_moves_wait_ms(moves->map, turn->unix_ms) : 0;
+    if (wait_ms == 0 && moves->window_at_ms != BASE_NEVER)
+        move_mover_mapped(moves->mover);
+    moves->window_at_ms =
+        wait_ms == 0 ? BASE_NEVER : turn->now_ms + base_earlier(wait_ms, WINDOW_LOOK_MS);
+}
+
 void shard_moves_turn(struct shard_moves *moves, const struct shard_moves_turn *turn,
                       const struct shard_leader_sink *sink)
 {
     TORC_ASSERT(moves->mover != NULL);
+    follow_balancer(moves, turn);
     struct turn at = {moves, sink};
     const struct move_turn calls = {
         .now_ms = turn->now_ms,
@@ -347,9 +369,11 @@ void shard_moves_turn(struct shard_moves *moves, const struct shard_moves_turn *
         .disk_full = turn->disk_full,
         .clock_is_ahead = turn->clock_is_ahead,
         .paused = moves->map->moves.paused,
+        .defers_copies = moves->window_at_ms != BASE_NEVER,
         .removed_groups_answer =
             moves->map->feature_level >= CLUSTER_LEVEL_CLOSES && moves->map->unasked_count == 0,
-        .bytes_max = moves->map->moves.bytes_max,
+        .bytes_max = moves->are_automatic ? balancer_moves_bytes_max(moves->map)
+                                          : moves->map->moves.bytes_max,
         .processors = turn->processors,
         .request_ms = turn->request_ms,
         .delay = turn->delay,
@@ -381,7 +405,9 @@ uint64_t shard_moves_wake_at(const struct shard_moves *moves)
                                : store_hold_is_ready(&scan->hold))
             return 0;
     }
-    return wishes_have_changed(moves) ? 0 : move_mover_wake_at(moves->mover);
+    return wishes_have_changed(moves)
+               ? 0
+               : base_earlier(move_mover_wake_at(moves->mover), moves->window_at_ms);
 }
 
 /* ---- What moves ask of the leader ---- */

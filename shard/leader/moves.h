@@ -48,6 +48,7 @@ void shard_moves_wrote(struct shard_moves *moves, uint64_t ms);
 
 struct shard_moves_turn {
     uint64_t now_ms;
+    uint64_t unix_ms;        /* The nodes' time. 0: unknown. */
     bool quiet;              /* All proposed entries are applied. */
     bool disk_full;          /* The disk of a voter is nearly full. */
     bool clock_is_ahead;     /* See service_outruns_other_groups. */

@@ -270,6 +270,8 @@ static void lead_moves(struct shard_service *service, const struct shard_clocks 
     }
     bool is_ahead = service_outruns_other_groups(service, clocks, turn->now_ms);
     const struct shard_moves_turn moves_turn = {.now_ms = turn->now_ms,
+                                                .unix_ms =
+                                                    shard_clocks_time_ms(clocks, turn->now_ms),
                                                 .quiet = is_quiet(service),
                                                 .disk_full = service->shortage.any_full,
                                                 .clock_is_ahead = is_ahead,

@@ -9,6 +9,7 @@ cc_library(
     deps = [
         "//admin/access",
         "//admin/backup",
+        "//admin/balance",
         "//admin/cli",
         "//admin/client",
         "//admin/cluster",

@@ -7,6 +7,7 @@
 
 #include "admin/access/commands.h"
 #include "admin/backup/commands.h"
+#include "admin/balance/commands.h"
 #include "admin/cli/json.h"
 #include "admin/cli/options.h"
 #include "admin/cli/report.h"
@@ -77,6 +78,8 @@ static const struct command commands[] = {
     {"shard add", "add shards to a running cluster", admin_shard_add_main, true},
     {"shard remove", "remove a shard that owns nothing", admin_shard_remove_main, true},
     {"rebalance", "move vnodes until each shard has its share", admin_rebalance_main, true},
+    {"balance", "[on|recommend|off]: automatic balancing, and its decisions", admin_balance_main,
+     true},
     {"move list", "vnodes that move now", admin_move_list_main, true},
     {"move compare", "keys that a move has lost or changed", admin_move_compare_main, true},
     {"node list", "the nodes: state, replicas, leaders, free space", admin_node_list_main, true},

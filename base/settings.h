@@ -170,6 +170,8 @@ const char *base_settings_value(const struct base_settings *settings, size_t i, 
 
 /* Reads a size as in a settings file. False: the text is none. */
 bool base_settings_size_read(const char *text, uint64_t *ret_size);
+/* Reads a duration as in a settings file, such as "90s". False: the text is none. */
+bool base_settings_duration_read(const char *text, uint64_t *ret_ms);
 /* Writes a size as in a settings file, such as "64MiB". Returns buffer. */
 const char *base_settings_size(uint64_t size, char buffer[BASE_SETTINGS_NUMBER_SIZE]);
 

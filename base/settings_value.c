@@ -96,6 +96,11 @@ bool base_settings_size_read(const char *text, uint64_t *ret_size)
     return number_read(text, size_units, SIZE_UNITS, ret_size);
 }
 
+bool base_settings_duration_read(const char *text, uint64_t *ret_ms)
+{
+    return number_read(text, duration_units, DURATION_UNITS, ret_ms);
+}
+
 const char *base_settings_size(uint64_t size, char buffer[BASE_SETTINGS_NUMBER_SIZE])
 {
     number_write(size, size_units, SIZE_UNITS - 1, buffer, BASE_SETTINGS_NUMBER_SIZE);

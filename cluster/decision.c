@@ -28,6 +28,12 @@ const char *cluster_measure_name(uint32_t measure)
     return NAME_OF(names, measure);
 }
 
+const char *cluster_auto_mode_name(uint32_t mode)
+{
+    static const char *const names[] = {"off", "recommend", "on"};
+    return NAME_OF(names, mode);
+}
+
 /* ---- The sentence ---- */
 
 __attribute__((format(printf, 2, 3))) static void add(char *text, const char *format, ...)

@@ -29,5 +29,6 @@ const char *cluster_format_recommendation(const struct cluster_decision *decisio
 const char *cluster_cause_name(uint32_t cause);     /* operator, automatic, grow, shrink, cancel */
 const char *cluster_moved_name(uint32_t moves);     /* vnodes, replicas, leaders */
 const char *cluster_measure_name(uint32_t measure); /* vnodes, size, load */
+const char *cluster_auto_mode_name(uint32_t mode);  /* off, recommend, on */
 
 #endif /* TORC_CLUSTER_DECISION_H */

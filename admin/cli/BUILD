@@ -9,6 +9,7 @@ cc_library(
         "//admin:__pkg__",
         "//admin/access:__pkg__",
         "//admin/backup:__pkg__",
+        "//admin/balance:__pkg__",
         "//admin/client:__pkg__",
         "//admin/cluster:__pkg__",
         "//admin/console:__pkg__",

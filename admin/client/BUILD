@@ -8,6 +8,7 @@ cc_library(
     visibility = [
         "//admin/access:__pkg__",
         "//admin/backup:__pkg__",
+        "//admin/balance:__pkg__",
         "//admin/cluster:__pkg__",
         "//admin/console:__pkg__",
         "//admin/hot:__pkg__",

@@ -7,6 +7,7 @@ cc_library(
     hdrs = glob(["*.h"]),
     textual_hdrs = ["problems.def"],
     visibility = [
+        "//admin/balance:__pkg__",
         "//admin/console:__pkg__",
         "//admin/nodes:__pkg__",
         "//admin/verify:__pkg__",
@@ -16,6 +17,7 @@ cc_library(
     deps = [
         "//admin/cli",
         "//admin/client",
+        "//balancer",
         "//base",
         "//base:jansson",
         "//base:log",

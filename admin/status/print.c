@@ -6,6 +6,7 @@
 #include "admin/cli/json.h"
 #include "admin/cli/protocols.h"
 #include "admin/cli/report.h"
+#include "admin/status/balancer.h"
 #include "admin/status/health.h"
 #include "admin/status/places.h"
 #include "admin/status/rebuilds.h"
@@ -296,6 +297,7 @@ void admin_status_print(const struct admin_status *status, FILE *out)
         protocols_print(status->map, out);
         fprintf(out, "feature level: %u\n", feature_level_of(status->map));
         moves_print(status->map, out);
+        admin_balancer_print(status, out);
     }
     health_print(status, out);
     for (size_t i = 0; i < json_array_size(warnings); i++)
@@ -503,6 +505,7 @@ void admin_status_print_json(const struct admin_status *status, FILE *out)
     json_object_set_new(json, "feature_level",
                         status->map == NULL ? json_null()
                                             : json_integer(feature_level_of(status->map)));
+    json_object_set_new(json, "balancer", admin_balancer_json(status));
     json_object_update_new(json, admin_places_judge(status->map, warnings));
     admin_json_write(json, JSON_INDENT(2), out);
 }

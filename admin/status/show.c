@@ -76,6 +76,7 @@ int admin_status_main(int argc, char **argv)
         "  crowded_groups[]    the shards that break the rule for hosts and zones\n"
         "  commit      2pc or 3pc, or null\n"
         "  feature_level       the cluster's (docs/run/upgrading.md), or null\n"
+        "  balancer    automatic balancing, or null; `torc-admin balance --help` has its fields\n"
         "  nodes[]     address, node (its id), host and zone (as in the map, or null), answers;\n"
         "              reason, when it does not. Else storage,\n"
         "              incarnation, epoch and map_version (both: of its map), version,\n"

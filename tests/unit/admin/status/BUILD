@@ -41,3 +41,11 @@ torc_unit_test(
         "//tests/unit/admin:mock",
     ],
 )
+
+torc_unit_test(
+    name = "balancer_test",
+    deps = [
+        "//admin/status",
+        "//tests/unit/admin:three_nodes",
+    ],
+)

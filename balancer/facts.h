@@ -14,6 +14,7 @@ struct balancer_node {
         is_upgrading; /* It runs another version than this node, or knows a higher feature level than the map. */
     /* The disk with the data directory, in bytes. A size of 0: the disk is unknown. */
     uint64_t disk_size, disk_free, disk_needed;
+    uint64_t disk_id; /* As in struct cluster_disk. */
 };
 
 struct balancer_facts {

@@ -220,6 +220,7 @@ cc_library(
     ],
     visibility = ["//tests:__subpackages__"],
     deps = [
+        "//balancer",
         "//base",
         "//base:log",
         "//cluster",

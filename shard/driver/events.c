@@ -49,7 +49,7 @@ struct shard_events {
     struct seen_replicas seen, seen_before;
     /* So many of each were logged. */
     size_t kept_copies;
-    uint64_t splits, damaged, replacement_orders;
+    uint64_t splits, damaged, replacement_orders, recommendations;
 };
 
 struct shard_events *shard_events_new(const struct shard_node *node, uint32_t id, const char *dir)
@@ -320,6 +320,16 @@ static void log_replacements(struct shard_events *events, uint64_t now_ms)
     }
 }
 
+/* ---- Automatic balancing ---- */
+
+static void log_recommendation(struct shard_events *events)
+{
+    const struct shard_balancer_facts *facts = shard_node_balancer_facts(events->node);
+    if (facts->recommendations > events->recommendations)
+        shard_map_events_recommended(&events->map, &facts->recommendation);
+    events->recommendations = facts->recommendations;
+}
+
 /* ---- This node's own troubles ---- */
 
 static void log_slowness(struct shard_events *events, uint64_t now_ms)
@@ -476,5 +486,6 @@ void shard_events_look(struct shard_events *events, uint64_t now_ms)
     log_splits(events);
     log_replacements(events, now_ms);
     shard_map_events_look(&events->map, shard_node_map(events->node), now_ms);
+    log_recommendation(events);
     log_replicas(events, now_ms);
 }

@@ -3,10 +3,15 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "balancer/moves.h"
 #include "base/log.h"
+#include "cluster/decision.h"
 #include "cluster/repair.h"
 
-enum { MEMBERS_SIZE = CLUSTER_REPLICAS_MAX * sizeof(", 4294967295 (is rebuilt)") };
+enum {
+    MEMBERS_SIZE = CLUSTER_REPLICAS_MAX * sizeof(", 4294967295 (is rebuilt)"),
+    FIGURES_SIZE = 256
+};
 
 void shard_map_events_init(struct shard_map_events *events, uint32_t node)
 {
@@ -92,6 +97,45 @@ static void log_members(const struct shard_map_events *events, const struct clus
              events->node, now != NULL ? now->id : old->id, text, old_text);
 }
 
+static const char *figures_text(const struct cluster_decision *decision,
+                                char ret_text[FIGURES_SIZE])
+{
+    (void)snprintf(ret_text, FIGURES_SIZE,
+                   "moves=%s count=%u bytes=%llu by=%s subject=%u before_per_mille=%u "
+                   "after_per_mille=%u lasted_s=%llu",
+                   cluster_moved_name(decision->moves), decision->count,
+                   (unsigned long long)decision->bytes, cluster_measure_name(decision->by),
+                   decision->subject, decision->before_per_mille, decision->after_per_mille,
+                   (unsigned long long)(decision->lasted_ms / 1000));
+    return ret_text;
+}
+
+void shard_map_events_recommended(const struct shard_map_events *events,
+                                  const struct cluster_decision *recommendation)
+{
+    char figures[FIGURES_SIZE], why[CLUSTER_DECISION_TEXT_SIZE];
+    base_log(BASE_LOG_INFO, "balance_recommended", "node=%u %s why=\"%s\"", events->node,
+             figures_text(recommendation, figures),
+             cluster_format_recommendation(recommendation, why));
+}
+
+static void log_balancing(const struct shard_map_events *events,
+                          const struct cluster_balancing *now)
+{
+    char figures[FIGURES_SIZE], why[CLUSTER_DECISION_TEXT_SIZE];
+    const struct cluster_balancing *before = &events->before.balancing;
+    if (!cluster_auto_balance_equal(&now->automatic, &before->automatic))
+        base_log(BASE_LOG_INFO, "balance_mode", "node=%u mode=%s", events->node,
+                 cluster_auto_mode_name(now->automatic.mode));
+    for (uint32_t i = 0; i < now->decision_count; i++) {
+        const struct cluster_decision *decision = &now->decisions[i];
+        if (cluster_balancing_find(before, decision->number) == NULL)
+            base_log(BASE_LOG_INFO, "balance_decided", "node=%u decision=%u cause=%s %s why=\"%s\"",
+                     events->node, decision->number, cluster_cause_name(decision->cause),
+                     figures_text(decision, figures), cluster_format_decision(decision, why));
+    }
+}
+
 static void log_changes(const struct shard_map_events *events, const struct cluster_map *map)
 {
     const struct cluster_map *before = &events->before;
@@ -106,6 +150,7 @@ static void log_changes(const struct shard_map_events *events, const struct clus
     if (map->feature_level > before->feature_level)
         base_log(BASE_LOG_INFO, "level_raised", "node=%u feature_level=%u", events->node,
                  map->feature_level);
+    log_balancing(events, &map->balancing);
     if (map->moves.paused && !before->moves.paused)
         base_log(BASE_LOG_INFO, "moves_paused",
                  "node=%u why=\"an operator has paused them, unless a node logs copy_differs\"",
@@ -158,9 +203,9 @@ void shard_map_events_look(struct shard_map_events *events, const struct cluster
                      news.seconds);
         else
             base_log(BASE_LOG_INFO, "rebalancing",
-                     "node=%u for_s=%u vnodes_left=%u state=%s why=\"an operator has ordered these "
-                     "moves\"",
+                     "node=%u for_s=%u vnodes_left=%u state=%s why=\"%s has ordered these moves\"",
                      events->node, news.seconds, events->moving,
-                     map->moves.paused ? "paused" : "moving");
+                     map->moves.paused ? "paused" : "moving",
+                     balancer_moves_are_automatic(map) ? "automatic balancing" : "an operator");
     }
 }

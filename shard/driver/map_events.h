@@ -1,6 +1,6 @@
 /*
  * shard/driver/map_events -- logs how the cluster map changes: nodes, the members of the shards on this
- * node, the feature level, and rebalances.
+ * node, the feature level, rebalances, and the decisions behind them.
  */
 #ifndef TORC_SHARD_DRIVER_MAP_EVENTS_H
 #define TORC_SHARD_DRIVER_MAP_EVENTS_H
@@ -22,5 +22,8 @@ void shard_map_events_fini(struct shard_map_events *events);
 /* Logs what has changed since the last call. Changes that were undone in between are not seen. */
 void shard_map_events_look(struct shard_map_events *events, const struct cluster_map *map,
                            uint64_t now_ms);
+/* Logs a decision that automatic balancing only recommends, so that no map has it. */
+void shard_map_events_recommended(const struct shard_map_events *events,
+                                  const struct cluster_decision *recommendation);
 
 #endif /* TORC_SHARD_DRIVER_MAP_EVENTS_H */

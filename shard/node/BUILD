@@ -19,6 +19,7 @@ cc_library(
     ],
     deps = [
         "//access",
+        "//balancer",
         "//base",
         "//cluster",
         "//monitor",
@@ -26,6 +27,7 @@ cc_library(
         "//shard/group",
         "//shard/machine",
         "//shard/node/backup",
+        "//shard/node/balancer",
         "//shard/node/core",
         "//shard/node/groups",
         "//shard/node/health",
@@ -57,6 +59,7 @@ filegroup(
     name = "sources",
     srcs = glob(["*.c"]) + [
         "//shard/node/backup:sources",
+        "//shard/node/balancer:sources",
         "//shard/node/core:sources",
         "//shard/node/groups:sources",
         "//shard/node/health:sources",

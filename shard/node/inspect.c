@@ -1,6 +1,7 @@
 /*
  * Answers the questions of the driver and of tests about a node. Nothing here changes the node.
  */
+#include "balancer/moves.h"
 #include "base/assert.h"
 #include "base/search.h"
 #include "ring/token.h"
@@ -79,6 +80,11 @@ bool shard_node_replica_facts(const struct shard_node *node, uint32_t group,
 const struct shard_replacement_facts *shard_node_replacement_facts(const struct shard_node *node)
 {
     return node_replacement_facts(node->repair);
+}
+
+const struct shard_balancer_facts *shard_node_balancer_facts(const struct shard_node *node)
+{
+    return node_balancer_facts(node->balancer);
 }
 
 const char *shard_node_address_of(const struct shard_node *node, const struct cluster_map_node *of)
@@ -177,8 +183,11 @@ bool shard_node_takes_bulk(const struct shard_node *node)
         if (here != NULL && !here->voter)
             return true;
     }
-    bool has_budget = move_pace_rate(map->moves.bytes_max, (struct move_load){0}) != 0;
-    if (map->moves.paused || has_budget || shard_node_disk_is_full(node))
+    bool are_automatic = balancer_moves_are_automatic(map);
+    uint64_t limit = are_automatic ? balancer_moves_bytes_max(map) : map->moves.bytes_max;
+    bool has_budget = move_pace_rate(limit, (struct move_load){0}) != 0;
+    bool waits = are_automatic && balancer_moves_wait_ms(map, node->core.wall_ms) > 0;
+    if (map->moves.paused || waits || has_budget || shard_node_disk_is_full(node))
         return false;
     for (uint32_t v = 0; v < UINT32_C(1) << map->vnode_bits; v++) {
         if (map->targets[v] != map->owners[v] &&

@@ -261,6 +261,21 @@ static void write_counters(const struct node_core *node, struct monitor_page *pa
     monitor_page_add_histogram(page, MONITOR_commit_seconds, NULL, &node->turn.commit_times);
 }
 
+static void write_balancer(const struct shard_node *node, struct monitor_page *page)
+{
+    const struct balancer_verdict *verdict = node_balancer_verdict(node->balancer);
+    const struct shard_balancer_facts *facts = node_balancer_facts(node->balancer);
+    bool is_off = node->core.map.balancing.automatic.mode == CLUSTER_AUTO_OFF;
+    const char *state = is_off            ? balancer_state_name(BALANCER_OFF)
+                        : verdict == NULL ? "unknown"
+                                          : balancer_state_name(verdict->state);
+    monitor_page_add_by(page, MONITOR_balance_state, state, 1);
+    monitor_page_add(page, MONITOR_balance_most_percent,
+                     verdict == NULL ? 0 : verdict->decision.before_per_mille / 10);
+    monitor_page_add(page, MONITOR_balance_orders_total, facts->orders);
+    monitor_page_add(page, MONITOR_balance_recommendations_total, facts->recommendations);
+}
+
 void shard_node_metrics(struct shard_node *node, struct monitor_page *page)
 {
     const struct node_core *core = &node->core;
@@ -268,6 +283,7 @@ void shard_node_metrics(struct shard_node *node, struct monitor_page *page)
     int64_t offset_ms = shard_clocks_error_ms(&core->clocks, core->config.id);
     write_groups(node, page);
     write_counters(core, page);
+    write_balancer(node, page);
     monitor_page_add(page, MONITOR_map_version, core->map.version);
     monitor_page_add(page, MONITOR_groups, core->map.group_count);
     monitor_page_add(page, MONITOR_vnodes_moving, vnodes_moving(&core->map));

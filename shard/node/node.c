@@ -56,8 +56,12 @@ enum torc_status shard_node_new(const struct shard_node_config *config,
     node->hot = node_hot_new(allocator, &core->map, config->id, now_ms);
     node->lifecycle = node_lifecycle_new(core, node->groups);
     node->repair = node_repair_new(core, node->groups, node->health, node->lifecycle);
-    node->status = (struct node_status){
-        .node = core, .health = node->health, .hot = node->hot, .started_ms = now_ms};
+    node->balancer = node_balancer_new(core, node->health);
+    node->status = (struct node_status){.node = core,
+                                        .health = node->health,
+                                        .hot = node->hot,
+                                        .balancer = node->balancer,
+                                        .started_ms = now_ms};
     node->relay =
         (struct shard_relay){.allocator = allocator, .send = send_relayed, .context = core};
     if (config->incarnation > 1)
@@ -110,6 +114,7 @@ void shard_node_free(struct shard_node *node)
     wire_arena_free(node->arena);
     shard_relay_fini(&node->relay);
     node_status_fini(&node->status);
+    node_balancer_free(node->balancer);
     node_repair_free(node->repair);
     node_lifecycle_free(node->lifecycle);
     node_hot_free(node->hot);
@@ -308,6 +313,7 @@ static uint64_t turn_parts(struct shard_node *node)
     at_ms = base_earlier(at_ms, node_repair_turn(node->repair));
     if (turn_replicas(node))
         at_ms = core->now_ms; /* The damaged replica must give up leading. */
+    at_ms = base_earlier(at_ms, node_balancer_turn(node->balancer));
     node_publish_turn(node->lifecycle);
     if (core->requesters.push_at_ms <= core->now_ms)
         node_requesters_push_map(core);

@@ -181,6 +181,7 @@ bool shard_node_shares_group(const struct shard_node *node, uint32_t peer);
 bool shard_node_replica_facts(const struct shard_node *node, uint32_t group,
                               struct shard_replica_facts *ret_facts);
 const struct shard_replacement_facts *shard_node_replacement_facts(const struct shard_node *node);
+const struct shard_balancer_facts *shard_node_balancer_facts(const struct shard_node *node);
 /* Whether the replica here leads under a lease that has not run out at `now_ms`. */
 bool shard_node_lease_holds(const struct shard_node *node, uint32_t group, uint64_t now_ms);
 /* Whether new replicas are built here, or vnodes move here without a budget of bytes, and the disk has room

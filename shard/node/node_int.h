@@ -5,6 +5,7 @@
 #define TORC_SHARD_NODE_NODE_INT_H
 
 #include "shard/node/backup/backups.h"
+#include "shard/node/balancer/balancer.h"
 #include "shard/node/core/core.h"
 #include "shard/node/groups/groups.h"
 #include "shard/node/health/health.h"
@@ -33,6 +34,7 @@ struct shard_node {
     struct node_hot *hot;
     struct node_lifecycle *lifecycle;
     struct node_repair *repair;
+    struct node_balancer *balancer;
     struct node_status status;
     struct node_recounts recounts;
     struct shard_relay relay;

@@ -281,7 +281,8 @@ static bool is_from_peer(enum wire_type type)
 {
     return type == WIRE_TYPE_CONSENSUS || type == WIRE_TYPE_WELCOME || type == WIRE_TYPE_MAP ||
            type == WIRE_TYPE_RESULT || type == WIRE_TYPE_TRANSACTION || type == WIRE_TYPE_MOVE ||
-           type == WIRE_TYPE_SNAPSHOT || type == WIRE_TYPE_ACCESS || type == WIRE_TYPE_BEACON;
+           type == WIRE_TYPE_SNAPSHOT || type == WIRE_TYPE_ACCESS || type == WIRE_TYPE_BEACON ||
+           type == WIRE_TYPE_USAGE;
 }
 
 /* Whether the type answers a question of this node. Such messages count only on the connection that
@@ -301,6 +302,8 @@ static enum torc_status receive_from_peer(struct shard_node *node, struct node_p
         node->core.counters.refused_foreign++;
         return TORC_FOREIGN;
     }
+    if (envelope->type == WIRE_TYPE_USAGE)
+        return node_balancer_receive(node->balancer, peer, (const Torc__Wire__Usage *)body);
     if (envelope->type == WIRE_TYPE_CONSENSUS)
         receive_consensus(node, peer, (const Torc__Wire__Consensus *)body, envelope->payload);
     else if (envelope->type == WIRE_TYPE_BEACON)

@@ -118,6 +118,19 @@ cc_library(
 )
 
 cc_library(
+    name = "trio_balance",
+    testonly = True,
+    srcs = ["trio_balance.c"],
+    hdrs = ["trio_balance.h"],
+    deps = [
+        ":trio_map",
+        ":trio_txn",
+        "//base",
+        "//cluster",
+    ],
+)
+
+cc_library(
     name = "trio_recover",
     testonly = True,
     srcs = ["trio_recover.c"],

@@ -465,6 +465,11 @@ void trio_pass_messages(struct trio *trio, void (*take)(void *context, struct ba
     trio->take_context = context;
 }
 
+uint64_t trio_wall_ms(const struct trio *trio)
+{
+    return trio->now_ms + TRIO_WALL_OFFSET_MS;
+}
+
 uint64_t trio_now_ms(const struct trio *trio)
 {
     return trio->now_ms;

@@ -132,6 +132,7 @@ const struct wire_envelope *trio_take_message(struct trio *trio);
 void trio_pass_messages(struct trio *trio, void (*take)(void *context, struct base_bytes message),
                         void *context);
 uint64_t trio_now_ms(const struct trio *trio);
+uint64_t trio_wall_ms(const struct trio *trio); /* The Unix time on all nodes. */
 /* Returns how many audits the nodes have had so far, and the newest one. */
 uint64_t trio_audits(const struct trio *trio, struct shard_audit *ret_newest);
 /* Sends a message from the client. */

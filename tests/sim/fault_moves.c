@@ -1,7 +1,8 @@
 /*
  * The operator moves vnodes, adds groups and removes them while everything else goes on: vnodes go
  * to other groups, back again before the first move has ended, or stay after all; moves are paused
- * and continue. The groups' leaders do the rest.
+ * and continue. The groups' leaders do the rest. In some runs the operator leaves the moves to
+ * automatic balancing after a while.
  *
  * All of it is drawn from a random generator of its own (sim->moves.prng).
  */
@@ -14,6 +15,8 @@
 enum {
     MOVES_RETRY_US = 500000,
     COLLECTIONS_HASTE = 8, /* Pages must change while their vnode is being copied. */
+    BALANCER_SEEDS = 5,    /* One run in so many has automatic balancing. */
+    BALANCER_RUN_US_MIN = 25000000,
 };
 
 const struct cluster_map *moves_map(const struct sim *sim)
@@ -252,6 +255,50 @@ static void remove_group(struct sim *sim, const struct cluster_map *map)
     map_change(sim, &place);
 }
 
+/* ---- Automatic balancing ---- */
+
+static bool has_balancer(const struct sim *sim, const struct cluster_map *map)
+{
+    return map != NULL && map->feature_level >= CLUSTER_LEVEL_BALANCE &&
+           sim->options.seed % BALANCER_SEEDS == 1;
+}
+
+/* The balancer may move replicas too, which the checkers expect only in runs with repairs. The runs have too
+ * few bytes for any other measure than vnodes. */
+static void steer_balancer(struct sim *sim, const struct cluster_map *map)
+{
+    bool may_order = repairs_are_wanted(sim) || sim->options.replicas == sim->options.nodes;
+    Torc__Wire__AutoBalance settings = TORC__WIRE__AUTO_BALANCE__INIT;
+    Torc__Wire__BalanceChoice choice = TORC__WIRE__BALANCE_CHOICE__INIT;
+    Torc__Wire__SetTargets targets = TORC__WIRE__SET_TARGETS__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    settings.mode = sim->healed ? CLUSTER_AUTO_OFF
+                    : may_order ? CLUSTER_AUTO_ON
+                                : CLUSTER_AUTO_RECOMMEND;
+    settings.after_ms = 1000;
+    if (settings.mode == map->balancing.automatic.mode)
+        return;
+    if (map->balancing.is_chosen) {
+        place.change_case = TORC__WIRE__PLACE__CHANGE_SET_AUTO_BALANCE;
+        place.set_auto_balance = &settings;
+    } else {
+        choice.by = CLUSTER_BY_VNODES;
+        targets.choice = &choice;
+        place.change_case = TORC__WIRE__PLACE__CHANGE_SET_TARGETS;
+        place.set_targets = &targets;
+    }
+    sim_trace(sim, "balancer", SIM_TOOL, settings.mode, 0, 0);
+    map_change(sim, &place);
+}
+
+/* The balancer yields to the operator, who therefore stops early in a run that is long enough for an order. */
+static bool leaves_moves_to_balancer(const struct sim *sim, const struct cluster_map *map)
+{
+    return has_balancer(sim, map) && sim->options.chaos_us >= BALANCER_RUN_US_MIN &&
+           sim->now_us > sim->options.chaos_us / 3 && !map->moves.paused &&
+           sim->moves.removed_group == 0;
+}
+
 /* ---- Changes at random times ---- */
 
 static void change_map(struct sim *sim, const struct cluster_map *map)
@@ -272,6 +319,8 @@ static void change_map(struct sim *sim, const struct cluster_map *map)
 void moves_continue(struct sim *sim)
 {
     const struct cluster_map *map = moves_map(sim);
+    if (has_balancer(sim, map))
+        steer_balancer(sim, map);
     if (sim->healed) {
         /* Pending orders are still carried out. */
         if (map != NULL && (map->moves.paused || map->moves.bytes_max != 0))
@@ -279,7 +328,8 @@ void moves_continue(struct sim *sim)
         continue_after(sim, MOVES_RETRY_US);
         return;
     }
-    if (map != NULL && map->feature_level >= CLUSTER_LEVEL_MOVES)
+    if (map != NULL && map->feature_level >= CLUSTER_LEVEL_MOVES &&
+        !leaves_moves_to_balancer(sim, map))
         change_map(sim, map);
     uint64_t most_us = draw(sim, 0, 3) == 0 ? 200000 : 5000000;
     if (sim->options.narrowing.collections)

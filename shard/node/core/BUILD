@@ -10,6 +10,7 @@ cc_library(
     visibility = [
         "//shard/node:__pkg__",
         "//shard/node/backup:__pkg__",
+        "//shard/node/balancer:__pkg__",
         "//shard/node/groups:__pkg__",
         "//shard/node/health:__pkg__",
         "//shard/node/lifecycle:__pkg__",

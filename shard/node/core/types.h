@@ -132,6 +132,12 @@ struct
     bool lacks_majority;                  /* The first one's group does. Otherwise no node suits. */
 };
 
+struct shard_balancer_facts { /* Automatic balancing on this node, since its start. */
+    uint64_t orders;          /* The map refuses an order that another change has overtaken. */
+    uint64_t recommendations; /* Only those that differ from the one before. */
+    struct cluster_decision recommendation; /* The last of them. */
+};
+
 struct shard_kept_copy {
     uint32_t from, to; /* Groups. */
     uint32_t vnode;

@@ -13,6 +13,7 @@ cc_library(
     copts = TORC_CORE_COPTS,
     visibility = [
         "//shard/node:__pkg__",
+        "//shard/node/balancer:__pkg__",
         "//shard/node/repair:__pkg__",
         "//shard/node/status:__pkg__",
         "//tests/unit/shard:__pkg__",

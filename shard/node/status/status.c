@@ -279,6 +279,16 @@ static void list_counters(const struct node_core *node, struct status_counters *
 
 enum { REFUSAL_SHOWN_MS = 10000 }; /* Refused requesters try again every few seconds. */
 
+static void fill_files(const struct node_status *facts, Torc__Wire__StatusReply *reply)
+{
+    reply->log_bytes = facts->log_bytes;
+    reply->log_batches = facts->log_batches;
+    reply->log_syncs = facts->log_syncs;
+    reply->scrub_interval_ms = facts->scrub.interval_ms;
+    reply->scrubbed_ms = facts->scrub.ended_ms;
+    reply->scrub_left_bytes = facts->scrub.left_bytes;
+}
+
 static void fill_identity(struct shard_node_config *config, Torc__Wire__StatusReply *reply)
 {
     reply->node = config->id;
@@ -331,12 +341,7 @@ static void reply_send(const struct node_status *facts, uint64_t route, uint64_t
     reply.map_version = node->map.version;
     reply.n_replicas = message.count;
     reply.replicas = message.pointers;
-    reply.log_bytes = facts->log_bytes;
-    reply.log_batches = facts->log_batches;
-    reply.log_syncs = facts->log_syncs;
-    reply.scrub_interval_ms = facts->scrub.interval_ms;
-    reply.scrubbed_ms = facts->scrub.ended_ms;
-    reply.scrub_left_bytes = facts->scrub.left_bytes;
+    fill_files(facts, &reply);
     reply.uptime_ms = node->now_ms - facts->started_ms;
     reply.n_commit_counts = MONITOR_BUCKETS;
     reply.commit_counts = node->turn.commit_times.counts;
@@ -360,6 +365,8 @@ static void reply_send(const struct node_status *facts, uint64_t route, uint64_t
     list_counters(node, &counters, &reply);
     struct node_peers_status peers;
     node_status_of_peers(facts, &peers, &reply);
+    struct node_balancer_status balancer;
+    reply.balancer = node_balancer_format_status(facts->balancer, &balancer);
     reply.vnode_rows = extras.rows;
     reply.txns = node_status_txns_new(node, extras.txns);
     reply.hot = extras.hot ? node_hot_report_new(facts->hot, node->now_ms) : NULL;

@@ -4,6 +4,7 @@
 #ifndef TORC_SHARD_NODE_STATUS_STATUS_H
 #define TORC_SHARD_NODE_STATUS_STATUS_H
 
+#include "shard/node/balancer/balancer.h"
 #include "shard/node/core/core.h"
 #include "shard/node/health/health.h"
 #include "shard/node/hot/hot.h"
@@ -19,6 +20,7 @@ struct node_status {
     struct node_core *node;
     const struct node_health *health;
     const struct node_hot *hot;
+    const struct node_balancer *balancer;
     uint64_t started_ms;
     uint64_t log_bytes, log_batches, log_syncs;
     struct shard_scrub_facts scrub;

@@ -93,6 +93,15 @@ torc_fuzz_test(
     ],
 )
 
+torc_fuzz_test(
+    name = "usage_fuzz",
+    corpus = glob(["corpus/usage/*"]),
+    deps = [
+        "//tests/fuzz:input",
+        "//tests/lib:trio_balance",
+    ],
+)
+
 torc_planted_bugs_test(
     name = "codec_bugs_test",
     bugs = {

@@ -362,6 +362,7 @@ torc_purity_test(
     core = "//shard/node",
     parts = [
         "//shard/node/backup",
+        "//shard/node/balancer",
         "//shard/node/core",
         "//shard/node/groups",
         "//shard/node/health",

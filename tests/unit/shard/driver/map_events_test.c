@@ -75,3 +75,33 @@ Test(map_events, a_rebalance, .init = begin, .fini = end)
     LOGGED_EXPECT(1, "event=moves_resumed");
     LOGGED_EXPECT(1, "event=rebalance_ended node=1 after_s=68");
 }
+
+/* Each decision gets one line, also if one map brings several. */
+Test(map_events, decisions_with_their_figures, .init = begin, .fini = end)
+{
+    map.balancing.automatic.mode = CLUSTER_AUTO_ON;
+    map.balancing.decisions[0] = (struct cluster_decision){
+        .number = 7, .cause = CLUSTER_CAUSE_OPERATOR, .moves = CLUSTER_MOVES_LEADERS, .count = 2};
+    map.balancing.decisions[1] = (struct cluster_decision){.number = 8,
+                                                           .cause = CLUSTER_CAUSE_AUTOMATIC,
+                                                           .moves = CLUSTER_MOVES_VNODES,
+                                                           .by = CLUSTER_BY_SIZE,
+                                                           .subject = 1,
+                                                           .before_per_mille = 1660,
+                                                           .after_per_mille = 1040,
+                                                           .count = 1,
+                                                           .bytes = 4096,
+                                                           .lasted_ms = 60000};
+    map.balancing.decision_count = 2;
+    map.targets[0] = 3 - map.owners[0];
+    map.decided_by[0] = 8;
+    look(2);
+    LOGGED_EXPECT(1, "event=balance_mode node=1 mode=on");
+    LOGGED_EXPECT(1,
+                  "event=balance_decided node=1 decision=7 cause=operator moves=leaders count=2");
+    LOGGED_EXPECT(1, "decision=8 cause=automatic moves=vnodes count=1 bytes=4096 by=size subject=1 "
+                     "before_per_mille=1660 after_per_mille=1040 lasted_s=60 why=\"automatic ");
+    LOGGED_EXPECT(1, "why=\"automatic balancing has ordered these moves\"");
+    look(3);
+    LOGGED_EXPECT(0, "event=");
+}

@@ -1,0 +1,31 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+load("//:torc.bzl", "TORC_CORE_COPTS")
+
+# Automatic balancing: gathers the nodes' reports for //balancer, and proposes its orders. Pure.
+cc_library(
+    name = "balancer",
+    srcs = glob(["*.c"]) + ["balancer_int.h"],
+    hdrs = ["balancer.h"],
+    copts = TORC_CORE_COPTS,
+    visibility = [
+        "//shard/node:__pkg__",
+        "//shard/node/status:__pkg__",
+        "//tests/unit/shard:__pkg__",
+    ],
+    deps = [
+        "//balancer",
+        "//base",
+        "//cluster",
+        "//shard/node/core",
+        "//shard/node/health",
+        "//shard/node/lifecycle",
+        "//shard/node/repair",
+        "//shard/node/usage",
+    ],
+)
+
+filegroup(
+    name = "sources",
+    srcs = glob(["*.c"]),
+    visibility = ["//shard/node:__pkg__"],
+)

@@ -1,0 +1,27 @@
+/*
+ * shard/node/balancer/balancer_int -- what the files of this part share.
+ */
+#ifndef TORC_SHARD_NODE_BALANCER_BALANCER_INT_H
+#define TORC_SHARD_NODE_BALANCER_BALANCER_INT_H
+
+#include "shard/node/balancer/balancer.h"
+
+struct node_balancer {
+    struct node_core *node;
+    const struct node_health *health;
+    struct node_decider *decider; /* NULL unless this node decides. */
+    struct shard_balancer_facts facts;
+};
+
+struct node_report {
+    Torc__Wire__UsageReport message;
+    size_t capacity; /* Of the message's groups. */
+};
+
+/* report.c */
+/* Describes this node, and the vnodes of the shards that it leads. */
+void node_report_init(struct node_report *report, const struct node_core *node,
+                      const struct node_health *health);
+void node_report_fini(struct node_report *report, const struct node_core *node);
+
+#endif /* TORC_SHARD_NODE_BALANCER_BALANCER_INT_H */

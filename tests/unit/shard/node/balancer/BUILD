@@ -1,0 +1,13 @@
+load("//tests:defs.bzl", "torc_unit_test")
+
+torc_unit_test(
+    name = "balancer_test",
+    tags = ["slow"],
+    deps = [
+        "//cluster",
+        "//move:pace",
+        "//shard/node",
+        "//tests/lib:trio_balance",
+        "//tests/lib:trio_txn",
+    ],
+)

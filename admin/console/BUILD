@@ -25,6 +25,7 @@ cc_library(
         "//base",
         "//base:jansson",
         "//base:uv",
+        "//cluster",
         "//http",
         "//monitor",
     ],

@@ -1,6 +1,6 @@
 /*
  * One thread asks the cluster, and may wait seconds for silent nodes. The loop of the main thread serves the
- * last report meanwhile. The two share only the text of the next report.
+ * last report meanwhile. The two share only the next texts to serve, and whether a page is open.
  */
 #include "admin/console/console.h"
 
@@ -17,12 +17,34 @@
 
 enum { LOOK_MS = 1000, PAUSE_MS_MIN = 200, CONNECTION_MS = 10000 };
 
+struct served {
+    _Atomic(char *) next; /* A text that the loop has not taken yet, or NULL. */
+    char *text;           /* The one that the site serves. */
+};
+
 struct console {
     struct admin_watch watch; /* Belongs to the thread that asks. */
-    _Atomic(char *) next;     /* A report that the loop has not taken yet, or NULL. */
-    char *report;             /* The one that the site serves. */
+    struct served report, usage;
+    atomic_bool is_watched; /* A page has got the report since the last look. */
     struct admin_site site;
 };
+
+/* `text` may be NULL. */
+static void served_offer(struct served *served, char *text)
+{
+    if (text != NULL)
+        free(atomic_exchange(&served->next, text));
+}
+
+static void served_take(struct served *served, struct base_bytes *bytes)
+{
+    char *next = atomic_exchange(&served->next, NULL);
+    if (next == NULL)
+        return;
+    free(served->text);
+    served->text = next;
+    *bytes = base_bytes_text(next);
+}
 
 static void *watch_run(void *context)
 {
@@ -31,7 +53,10 @@ static void *watch_run(void *context)
         admin_sleep_ms(took_ms + PAUSE_MS_MIN < LOOK_MS ? (unsigned)(LOOK_MS - took_ms)
                                                         : PAUSE_MS_MIN);
         uint64_t began_ms = admin_now_ms();
-        free(atomic_exchange(&console->next, admin_watch_look(&console->watch)));
+        served_offer(&console->report, admin_watch_look(&console->watch));
+        /* The console keeps no history of the usage, so without a page the nodes need not tell it. */
+        if (atomic_exchange(&console->is_watched, false))
+            served_offer(&console->usage, admin_watch_usage(&console->watch));
         took_ms = admin_now_ms() - began_ms;
     }
     return NULL;
@@ -40,17 +65,16 @@ static void *watch_run(void *context)
 static struct http_response answer(void *context, const struct http_request *request)
 {
     struct console *console = context;
-    char *next = atomic_exchange(&console->next, NULL);
-    if (next != NULL) {
-        free(console->report);
-        console->report = next;
-        console->site.report = base_bytes_text(next);
-    }
+    served_take(&console->report, &console->site.report);
+    served_take(&console->usage, &console->site.usage);
     const struct admin_site_request asked = {.path = request->path,
                                              .host = http_request_header(request, "Host"),
                                              .authorization =
                                                  http_request_header(request, "Authorization")};
-    return admin_site_answer(&console->site, &asked);
+    struct http_response response = admin_site_answer(&console->site, &asked);
+    if (response.body.data == console->site.report.data)
+        console->is_watched = true;
+    return response;
 }
 
 /* The console has nothing to save. It ends without the handlers of exit, which would pull libraries from
@@ -77,7 +101,7 @@ static int serve(struct console *console, uint64_t port)
     if (http_server_open(uv_default_loop(), &config, text, &server) != TORC_OK)
         return admin_fail("%s; without --port, the system chooses a free one", text);
     admin_site_init(&console->site);
-    console->next = admin_watch_look(&console->watch);
+    served_offer(&console->report, admin_watch_look(&console->watch));
     signal(SIGPIPE, SIG_IGN);
     signal(SIGINT, on_signal);
     signal(SIGTERM, on_signal);
@@ -104,8 +128,9 @@ int admin_console_main(int argc, char **argv)
         "torc-admin console [--nodes ADDRESSES | --dir DIR] [--port P]",
         "Serves a web page about the cluster until Ctrl-C, and prints its address: the ring, "
         "nodes,\n"
-        "shards, rates, problems, transactions, hot keys, and what has happened in the last hour\n"
-        "while the console ran. The page changes nothing in the cluster.\n"
+        "shards, rates, problems, transactions, hot keys, why vnodes have moved, and what has\n"
+        "happened in the last hour while the console ran. The page changes nothing in the "
+        "cluster.\n"
         "\n"
         "The console listens only on 127.0.0.1. Its address has a random token: whoever has that\n"
         "sees the names of hot and locked keys. From another machine, use `ssh -L "

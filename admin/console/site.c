@@ -20,7 +20,7 @@ void admin_site_init(struct admin_site *site)
     uint8_t bytes[ADMIN_SITE_TOKEN_DIGITS / 2];
     ssize_t drawn = getrandom(bytes, sizeof(bytes), 0);
     TORC_ASSERT(drawn == (ssize_t)sizeof(bytes));
-    *site = (struct admin_site){0};
+    *site = (struct admin_site){.usage = base_bytes_text("null")};
     for (size_t i = 0; i < sizeof(bytes); i++)
         snprintf(site->token + 2 * i, 3, "%02x", bytes[i]);
 }
@@ -80,12 +80,13 @@ static struct http_response refuse(enum http_status status, const char *why)
     return respond(status, "text/plain; charset=utf-8", base_bytes_text(why));
 }
 
-static struct http_response report_answer(const struct admin_site *site, const char *authorization)
+static struct http_response json_answer(const struct admin_site *site, const char *authorization,
+                                        struct base_bytes json)
 {
     if (!has_token(site, authorization))
         return refuse(HTTP_FORBIDDEN, "the token is missing or wrong: open the whole address that "
                                       "`torc-admin console` has printed\n");
-    return respond(HTTP_OK, "application/json", site->report);
+    return respond(HTTP_OK, "application/json", json);
 }
 
 struct http_response admin_site_answer(const struct admin_site *site,
@@ -94,7 +95,9 @@ struct http_response admin_site_answer(const struct admin_site *site,
     if (!is_loopback(request->host))
         return refuse(HTTP_FORBIDDEN, "the console answers only as 127.0.0.1 or localhost\n");
     if (strcmp(request->path, "/report") == 0)
-        return report_answer(site, request->authorization);
+        return json_answer(site, request->authorization, site->report);
+    if (strcmp(request->path, "/usage") == 0)
+        return json_answer(site, request->authorization, site->usage);
     const char *path = strcmp(request->path, "/") == 0 ? "/index.html" : request->path;
     for (const struct admin_file *file = admin_console_files; file->path != NULL; file++) {
         if (strcmp(file->path, path) == 0)

@@ -3,10 +3,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/cli/decision.h"
 #include "admin/cli/json.h"
 #include "admin/cli/protocols.h"
 #include "admin/cli/report.h"
+#include "admin/console/fields.h"
 #include "admin/rebalance/moves.h"
+#include "admin/status/balancer.h"
 #include "admin/status/health.h"
 #include "admin/status/places.h"
 #include "base/assert.h"
@@ -170,6 +173,21 @@ static json_t *moves_json(const struct admin_status *status)
     return list;
 }
 
+/* Has null for a vnode that has moved by a decision that the map does not keep, and 0 for one that has never
+ * moved. The zeroes at the end are left out. */
+static json_t *decided_by_json(const struct cluster_map *map)
+{
+    json_t *list = json_array();
+    uint32_t end = UINT32_C(1) << map->vnode_bits;
+    while (end > 0 && map->orders[end - 1] == 0 && map->decided_by[end - 1] == 0)
+        end--;
+    for (uint32_t v = 0; v < end; v++)
+        json_array_append_new(
+            list,
+            admin_json_number(map->decided_by[v] != 0 || map->orders[v] == 0, map->decided_by[v]));
+    return list;
+}
+
 static json_t *ring_json(const struct admin_view *view)
 {
     const struct cluster_map *map = &view->map;
@@ -180,11 +198,28 @@ static json_t *ring_json(const struct admin_view *view)
         json_array_append_new(targets, json_integer(map->targets[v]));
         left += map->owners[v] != map->targets[v];
     }
-    return json_pack("{s:o, s:o, s:I, s:b, s:o}", "owners", owners, "targets", targets, "left",
-                     left, "paused", map->moves.paused, "moves", moves_json(&view->status));
+    return json_pack("{s:o, s:o, s:o, s:I, s:b, s:o}", "owners", owners, "targets", targets,
+                     "decided_by", decided_by_json(map), "left", left, "paused", map->moves.paused,
+                     "moves", moves_json(&view->status));
 }
 
 /* ---- The whole ---- */
+
+static void balancing_add(json_t *state, const struct admin_view *view)
+{
+    const struct cluster_balancing *balancing = &view->map.balancing;
+    json_t *decisions = json_array();
+    for (uint32_t i = 0; i < balancing->decision_count; i++)
+        json_array_append_new(decisions, admin_decision_json(&balancing->decisions[i]));
+    json_object_set_new(state, "decisions", decisions);
+    json_object_set_new(state, "keeps_decisions",
+                        json_boolean(view->map.feature_level >= CLUSTER_LEVEL_BALANCE));
+    json_object_set_new(state, "balanced_by", json_string(cluster_measure_name(balancing->by)));
+    json_t *balancer = admin_balancer_json(&view->status);
+    if (json_is_object(balancer))
+        json_object_set_new(balancer, "text", admin_console_text(field_text(balancer, "text")));
+    json_object_set_new(state, "balancer", balancer);
+}
 
 static void health_add(json_t *state, const struct admin_status *status)
 {
@@ -236,5 +271,6 @@ json_t *admin_console_state(const struct admin_view *view, uint64_t at_ms)
     TORC_ASSERT(state != NULL);
     health_add(state, &view->status);
     places_add(state, view);
+    balancing_add(state, view);
     return state;
 }

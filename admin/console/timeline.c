@@ -256,6 +256,38 @@ static void nodes_compare(struct step *step)
     }
 }
 
+/* ---- Decisions ---- */
+
+/* Decisions from before the first state are no news. */
+static bool is_new_decision(const struct step *step, const json_t *decision)
+{
+    return step->before != NULL && field_find(step->before, "decisions", "number",
+                                              field_number(decision, "number")) == NULL;
+}
+
+static void decisions_compare(struct step *step)
+{
+    const json_t *decision;
+    FIELD_EACH (decision, step->state, "decisions") {
+        if (is_new_decision(step, decision))
+            tell(step, (struct sort){"decision", "change"}, NULL, "decision %lld: %s",
+                 field_number(decision, "number"), field_text(decision, "text"));
+    }
+}
+
+/* Returns the number of a new decision of automatic balancing to move replicas, or 0. */
+static json_int_t automatic_replica_decision(const struct step *step)
+{
+    const json_t *decision;
+    FIELD_EACH (decision, step->state, "decisions") {
+        if (strcmp(field_text(decision, "cause"), "automatic") == 0 &&
+            strcmp(field_text(decision, "moves"), "replicas") == 0 &&
+            is_new_decision(step, decision))
+            return field_number(decision, "number");
+    }
+    return 0;
+}
+
 /* ---- Shards ---- */
 
 static void leader_compare(struct step *step, const json_t *was, const json_t *shard,
@@ -306,8 +338,9 @@ static bool data_is_lost(const json_t *state, const json_t *replica)
            node_answers(state, field_number(replica, "node"));
 }
 
-/* The map does not say who has ordered a replacement. But the cluster orders one by itself only for a
- * node that has been silent for replace_after, and for a lost replica. `now` is NULL if the replica is gone. */
+/* The map does not say who has ordered a replacement. But the cluster orders one by itself only for a node that
+ * has been silent for replace_after, for a lost replica, and with a decision of automatic balancing. `now` is NULL
+ * if the replica is gone. */
 static void replacement_tell(struct step *step, const json_t *shard, const json_t *was,
                              const json_t *now)
 {
@@ -333,6 +366,10 @@ static void replacement_tell(struct step *step, const json_t *shard, const json_
         tell(step, replica_change, shard,
              "repair: the data of node %lld in " SHARDS " is lost or damaged, so it is built anew",
              id);
+    else if (automatic_replica_decision(step) != 0)
+        tell(step, replica_change, shard,
+             "automatic balancing: decision %lld replaces node %lld in " SHARDS,
+             automatic_replica_decision(step), id);
     else if (due_ms != 0 || field_flag(node, "answers"))
         tell(step, replica_change, shard,
              "ordered replacement: an operator's command replaces node %lld in " SHARDS, id);
@@ -491,6 +528,7 @@ void admin_timeline_add(struct admin_timeline *timeline, uint64_t at_ms, const j
         if (before != NULL)
             nodes_compare(&step);
         problems_compare(&step);
+        decisions_compare(&step);
         shards_compare(&step);
         moves_compare(&step);
         health_compare(&step);

@@ -1,6 +1,6 @@
 /*
  * admin/console/timeline -- tells what has happened in a cluster, by comparing its states
- * (admin/console/state.h): problems that began and ended, and changes of leaders, members and moves.
+ * (admin/console/state.h): problems that began and ended, decisions, and changes of leaders, members and moves.
  */
 #ifndef TORC_ADMIN_CONSOLE_TIMELINE_H
 #define TORC_ADMIN_CONSOLE_TIMELINE_H

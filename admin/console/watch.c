@@ -8,6 +8,7 @@
 #include "admin/console/fields.h"
 #include "admin/console/series.h"
 #include "admin/console/state.h"
+#include "admin/console/usage.h"
 #include "admin/hot/hot.h"
 #include "admin/status/health.h"
 #include "admin/txn/ask.h"
@@ -110,7 +111,7 @@ int admin_watch_open(struct admin_watch *watch, const struct admin_target_option
     admin_timeline_init(&watch->timeline);
     watch->series = admin_series_new();
     watch->state = watch->activity = NULL;
-    watch->looked_ms = 0;
+    watch->looked_ms = watch->usage_ms = 0;
     snprintf(watch->address, sizeof(watch->address), "%s",
              where->nodes == NULL ? "" : where->nodes);
     return admin_view_open(&watch->view, where);
@@ -179,12 +180,28 @@ char *admin_watch_look(struct admin_watch *watch)
         watch->state = state;
         activity_gather(watch);
     }
-    json_t *report =
-        json_pack("{s:I, s:I, s:O?, s:O?, s:O, s:O}", "at_ms", (json_int_t)at_ms, "lost_ms",
-                  watch->timeline.lost_ms, "cluster", watch->state, "activity", watch->activity,
-                  "series", watch->series, "events", watch->timeline.events);
+    json_t *report = json_pack(
+        "{s:I, s:I, s:I, s:O?, s:O?, s:O, s:O}", "at_ms", (json_int_t)at_ms, "usage_ms",
+        (json_int_t)watch->usage_ms, "lost_ms", watch->timeline.lost_ms, "cluster", watch->state,
+        "activity", watch->activity, "series", watch->series, "events", watch->timeline.events);
     char *text = json_dumps(report, JSON_COMPACT);
     TORC_ASSERT(text != NULL);
     json_decref(report);
+    return text;
+}
+
+char *admin_watch_usage(struct admin_watch *watch)
+{
+    const struct admin_status *status = &watch->view.status;
+    uint64_t at_ms = wall_ms();
+    /* If the clock was set back, the difference is huge, and the usage is due. */
+    if (status->map == NULL ||
+        at_ms - watch->usage_ms < admin_console_usage_interval_ms(status->map->ring->n_owners))
+        return NULL;
+    struct admin_figures figures;
+    watch->usage_ms = at_ms;
+    admin_figures_ask(status, status->map, &figures);
+    char *text = admin_console_usage(&figures);
+    admin_figures_free(&figures);
     return text;
 }

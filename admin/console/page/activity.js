@@ -2,14 +2,9 @@
 
 import { el, show } from "./dom.js";
 import { UNKNOWN, count, duration, latency } from "./format.js";
-import { meter, remark, shardColour, shardName, table } from "./parts.js";
+import { keyName, meter, remark, shardColour, shardName, table } from "./parts.js";
 
 const NAMED_MAX = 6;
-
-/** @param {{key: string, cut: boolean}} named Clients choose these names, so they must stay text. */
-function keyName({ key, cut }) {
-  return el("code.key", cut ? `${key}…` : key);
-}
 
 /** @param {(number | string)[]} items */
 function list(items) {

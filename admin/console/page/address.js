@@ -4,6 +4,7 @@ export const PAGES = new Map([
   ["overview", "Overview"],
   ["nodes", "Nodes"],
   ["shards", "Shards"],
+  ["balance", "Balance"],
   ["activity", "Activity"],
   ["timeline", "Timeline"],
 ]);

@@ -30,6 +30,12 @@ export function bytes(size) {
   return `${(size / 1024 ** power).toFixed(power === 0 ? 0 : 1)} ${units[power]}`;
 }
 
+/** @param {number | null} perMinute A rate, which is shown per second. */
+export function rate(perMinute) {
+  if (perMinute === null) return UNKNOWN;
+  return perMinute === 0 || perMinute >= 600 ? count(perMinute / 60) : (perMinute / 60).toFixed(perMinute < 6 ? 2 : 1);
+}
+
 /** @param {number | null} us */
 export function latency(us) {
   if (us === null) return UNKNOWN;
@@ -55,4 +61,9 @@ export function clock(ms) {
 export function dayAndZone(ms) {
   const day = new Date(ms).toLocaleDateString("en-GB", { day: "numeric", month: "long", year: "numeric" });
   return `${day}, time zone ${Intl.DateTimeFormat().resolvedOptions().timeZone}`;
+}
+
+/** @param {number} ms */
+export function dayAndClock(ms) {
+  return `${new Date(ms).toLocaleDateString("en-GB", { day: "numeric", month: "short" })}, ${clock(ms)}`;
 }

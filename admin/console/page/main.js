@@ -2,13 +2,16 @@
 
 import { showActivity } from "./activity.js";
 import { PAGES, currentPage, linkTo, token } from "./address.js";
+import { showBalance, showBalanceChoice, turnVnodePage } from "./balance.js";
 import { byId, el, show } from "./dom.js";
 import { clock, duration } from "./format.js";
 import { showNodes } from "./nodes.js";
 import { showOverview } from "./overview.js";
 import { pill, sentence } from "./parts.js";
+import { showRingChoice } from "./ring_card.js";
 import { showShards, turnPage } from "./shards.js";
 import { showTimeline } from "./timeline.js";
+import { takeUsage } from "./usage.js";
 
 /** @typedef {import("./types.js").Report} Report */
 /** @typedef {{word: string, title: string, text: string}} Alarm */
@@ -18,7 +21,14 @@ const TIMEOUT_MS = 4000;
 const STALE_MS = 15000; // A look at silent nodes takes a few seconds, but not so long.
 
 /** @type {Record<string, (report: Report, cluster: import("./types.js").Cluster) => void>} */
-const VIEWS = { overview: showOverview, nodes: showNodes, shards: showShards, activity: showActivity, timeline: showTimeline };
+const VIEWS = {
+  overview: showOverview,
+  nodes: showNodes,
+  shards: showShards,
+  balance: showBalance,
+  activity: showActivity,
+  timeline: showTimeline,
+};
 
 /** @type {Report | null} */
 let report = null;
@@ -64,11 +74,40 @@ function render() {
   VIEWS[page](report, cluster);
 }
 
+function renderChoice() {
+  if (report === null || report.cluster === null) return;
+  (currentPage() === "balance" ? showBalanceChoice : showRingChoice)(report.cluster);
+}
+
+/** @param {AbortSignal} signal */
+function options(signal) {
+  return { headers: { Authorization: `Bearer ${token()}` }, signal };
+}
+
+let isFetchingUsage = false;
+let fetchedUsageMs = 0;
+
+/** The usage may be megabytes, so the reports do not wait for it. After a failure, the next report asks again. */
+async function fetchUsage() {
+  if (isFetchingUsage || report === null || report.usage_ms === fetchedUsageMs) return;
+  const wantedMs = report.usage_ms;
+  const abort = new AbortController();
+  const timer = setTimeout(() => abort.abort(), STALE_MS);
+  isFetchingUsage = true;
+  const next = await fetch("usage", options(abort.signal)).then((response) => (response.ok ? response.json() : null)).catch(() => null);
+  isFetchingUsage = false;
+  clearTimeout(timer);
+  if (next === null) return;
+  fetchedUsageMs = wantedMs;
+  takeUsage(next);
+  render();
+}
+
 async function fetchReport() {
   const abort = new AbortController();
   const timer = setTimeout(() => abort.abort(), TIMEOUT_MS);
   try {
-    const response = await fetch("report", { headers: { Authorization: `Bearer ${token()}` }, signal: abort.signal });
+    const response = await fetch("report", options(abort.signal));
     if (response.ok) {
       /** @type {Report} */
       const next = await response.json();
@@ -86,16 +125,22 @@ async function fetchReport() {
 async function poll() {
   await fetchReport();
   setTimeout(poll, POLL_MS);
+  if (contact === "fine") fetchUsage();
   render();
 }
 
-for (const event of ["hashchange", "resize", "input"]) addEventListener(event, render);
+for (const event of ["hashchange", "resize", "input", "choice"]) addEventListener(event, render);
+addEventListener("point", renderChoice);
 for (const query of ["(prefers-color-scheme: dark)", "(prefers-reduced-motion: reduce)"]) {
   matchMedia(query).addEventListener("change", render);
 }
 for (const [id, step] of Object.entries({ previous: -1, next: 1 })) {
   byId(id).addEventListener("click", () => {
     turnPage(step);
+    render();
+  });
+  byId(`vnode-${id}`).addEventListener("click", () => {
+    turnVnodePage(step);
     render();
   });
 }

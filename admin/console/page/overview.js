@@ -3,16 +3,14 @@
 import { linkTo } from "./address.js";
 import { Chart } from "./chart.js";
 import { el, input, show } from "./dom.js";
-import { bytes, count, latency, plural, short } from "./format.js";
+import { count, latency, plural, short } from "./format.js";
 import { nodeTable } from "./nodes.js";
-import { groupBy, remark, shardName, sum } from "./parts.js";
 import { showProblems } from "./problems.js";
-import { showRing } from "./ring.js";
+import { showRingCard } from "./ring_card.js";
 import { eventList } from "./timeline.js";
 
 /** @typedef {import("./types.js").Cluster} Cluster */
 
-const LEGEND_SHARDS_MAX = 12;
 const RECENT_EVENTS = 6;
 
 const rates = new Chart("rate-chart", { height: 124, top: 10 }, short, [
@@ -60,24 +58,6 @@ function showTiles(series, { nodes, shards }) {
   ]);
 }
 
-/** @param {Cluster} cluster */
-function showRingTexts({ ring, shards }) {
-  const data = shards.filter(({ shard }) => shard !== 0);
-  const keys = data.some((shard) => shard.keys === null) ? null : sum(data, (shard) => shard.keys || 0);
-  const size = data.some((shard) => shard.bytes === null) ? null : sum(data, (shard) => shard.bytes || 0);
-  const [figure, caption] = ring.left > 0
-    ? [count(ring.left), `${ring.left === 1 ? "vnode" : "vnodes"} to move${ring.paused ? ", paused" : ""}`]
-    : keys === null ? [count(data.length), "shards"] : [short(keys), size ? `keys, about ${bytes(size)}` : "keys"];
-  show("ring-centre", [el("strong", figure), el("span.faint", caption)]);
-  const owned = groupBy(ring.owners, (owner) => owner);
-  show("ring-legend", data.length > LEGEND_SHARDS_MAX
-    ? remark(`${plural(data.length, "shard")}, each a square. A red one has no leader.`)
-    : data.map(({ shard }) => el("span.named", [
-      shardName(shard, `shard ${shard}`),
-      el("span.faint", `${Math.round((100 * (owned.get(shard) || []).length) / ring.owners.length)}%`),
-    ])));
-}
-
 /**
  * @param {import("./types.js").Report} report
  * @param {Cluster} cluster
@@ -86,8 +66,7 @@ export function showOverview({ series, events }, cluster) {
   const spanS = Number(input("span").value);
   showProblems(cluster);
   showTiles(series, cluster);
-  showRingTexts(cluster);
-  showRing(cluster);
+  showRingCard(cluster, "overview-ring");
   rates.show(series, spanS);
   latencies.show(series, spanS);
   show("node-rows", nodeTable(cluster));

@@ -27,6 +27,11 @@ export function shardName(shard, text = String(shard)) {
   return el("span.named", [el("i.swatch", [], { "--colour": shardColour(shard) }), text]);
 }
 
+/** @param {{key: string, cut: boolean}} named Clients choose these names, so they must stay text. */
+export function keyName({ key, cut }) {
+  return el("code.key", cut ? `${key}…` : key);
+}
+
 /**
  * @param {string} tone A health, or "change".
  * @param {string} text

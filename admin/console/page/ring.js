@@ -1,22 +1,26 @@
-// Draws the ring. Outside are the vnodes, each in the colour of its owner. Inside are the shards, between which
-// vnodes travel. In the order of their tokens, neighbouring vnodes have different owners, and their colours would
-// blur into grey. So the picture has the vnodes of a shard side by side.
+// Draws the ring. Outside are the vnodes, each in the colour of its owner, its size or its load. Inside are the shards,
+// between which vnodes travel.
 
 import { themeColour } from "./chart.js";
-import { byId, show } from "./dom.js";
+import { byId } from "./dom.js";
 import { plural } from "./format.js";
+import { HEAT_STEPS } from "./lineup.js";
 import { shardColour } from "./parts.js";
 
 /** @typedef {import("./types.js").Cluster} Cluster */
+/** @typedef {import("./lineup.js").Lineup} Lineup */
 /** @typedef {{vnode: number, from: number, to: number, startMs: number}} Flight */
 
 const TURN = 2 * Math.PI;
 const TOP = -TURN / 4;
 // Radii, in a picture that reaches from -100 to 100.
 const OUTER = 98;
+const RIM = 95;
 const INNER = 85;
 const ORBIT = 57;
-const SLICES_MAX = 1024;
+const SLICES = 1024;
+const MARK_SLICES_MIN = 3;
+const PARTED_WIDTH_MIN = 0.004; // The part of the turn from which on a vnode is set off from its neighbour.
 const NOTCHED_SHARDS_MAX = 32;
 const NAMED_SHARDS_MAX = 12; // With more, their boxes are too small for the word.
 const FLIGHT_MS = 1600;
@@ -26,16 +30,15 @@ const canvas = /** @type {HTMLCanvasElement} */ (byId("ring"));
 const still = document.createElement("canvas"); // The parts that change only with a report.
 const stillness = matchMedia("(prefers-reduced-motion: reduce)");
 
-/** @type {Cluster | null} */
+/** @type {Lineup | null} */
 let shown = null;
 /** @type {Map<number, number>} */
 let angles = new Map(); // The place of each shard on the orbit.
 /** @type {Flight[]} */
 let arrivals = []; // Vnodes that got a new owner between two reports. Each flies once.
-/** @type {number[]} */
-let lineup = []; // The vnodes, clockwise from the top.
+/** @type {number | null} */
+let pointed = null; // The vnode that has a frame.
 let frame = 0;
-let pointedAt = "";
 
 /** @param {HTMLCanvasElement} target */
 function penOf(target) {
@@ -49,15 +52,17 @@ function penOf(target) {
  * Draws one arc for each run of vnodes that have the same colour. Of vnodes that share a pixel, the first one
  * with a colour stands for all.
  * @param {CanvasRenderingContext2D} pen
+ * @param {Lineup} lineup
  * @param {(vnode: number) => string} colourOf "": none.
- * @param {number} inner
- * @param {number} outer
+ * @param {number[]} radii The inner and the outer one.
+ * @param {number} [slicesMin] The least width of a vnode.
  */
-function drawBand(pen, colourOf, inner, outer) {
-  const colours = new Array(Math.min(lineup.length, SLICES_MAX)).fill("");
-  lineup.forEach((vnode, i) => {
-    const slice = Math.floor((i * colours.length) / lineup.length);
-    if (colours[slice] === "") colours[slice] = colourOf(vnode);
+function drawBand(pen, { vnodes, starts }, colourOf, [inner, outer], slicesMin = 0) {
+  const colours = new Array(SLICES).fill("");
+  vnodes.forEach((vnode, i) => {
+    const first = Math.min(Math.round(starts[i] * SLICES), SLICES - slicesMin);
+    const end = Math.max(Math.round(starts[i + 1] * SLICES), first + slicesMin);
+    for (let slice = first; slice < end; slice++) colours[slice] = colours[slice] || colourOf(vnode);
   });
   const step = TURN / colours.length;
   pen.lineWidth = outer - inner;
@@ -86,6 +91,26 @@ function drawNotches(pen) {
   pen.setLineDash([0.45, (TURN * radius) / 120 - 0.45]);
   pen.beginPath();
   pen.arc(0, 0, radius, TOP - 0.0025, TOP + TURN - 0.005);
+  pen.stroke();
+  pen.restore();
+}
+
+/**
+ * Parts wide vnodes, which would look like one if they have the same colour.
+ * @param {CanvasRenderingContext2D} pen
+ * @param {Lineup} lineup
+ */
+function drawBorders(pen, { starts }) {
+  pen.save();
+  pen.globalCompositeOperation = "destination-out";
+  pen.lineWidth = 0.5;
+  pen.beginPath();
+  for (let i = 1; i < starts.length; i++) {
+    if (starts[i] - starts[i - 1] < PARTED_WIDTH_MIN) continue;
+    const [x, y] = [Math.cos(TOP + TURN * starts[i]), Math.sin(TOP + TURN * starts[i])];
+    pen.moveTo(INNER * x, INNER * y);
+    pen.lineTo(RIM * x, RIM * y);
+  }
   pen.stroke();
   pen.restore();
 }
@@ -162,16 +187,33 @@ function drawShards(pen, shards) {
   }
 }
 
-/** @param {Cluster} cluster */
-function drawStill({ ring, shards }) {
+/**
+ * @param {Cluster} cluster
+ * @param {Lineup} lineup
+ * @param {number | null} decision Its vnodes are marked, and the others are pale.
+ */
+function drawStill({ ring, shards }, lineup, decision) {
   const pen = penOf(still);
   const down = new Set(shards.filter(({ leader }) => leader === null).map(({ shard }) => shard));
-  const [red, grey] = [themeColour("unavailable"), themeColour("line")];
-  lineup = [...ring.owners.keys()].sort((a, b) => ring.owners[a] - ring.owners[b] || ring.targets[a] - ring.targets[b]);
-  drawBand(pen, (v) => (down.has(ring.owners[v]) ? grey : shardColour(ring.owners[v])), INNER, OUTER);
-  drawBand(pen, (v) => (down.has(ring.owners[v]) ? red : ""), OUTER - 3, OUTER);
-  drawBand(pen, (v) => (ring.targets[v] === ring.owners[v] ? "" : shardColour(ring.targets[v])), INNER - 5, INNER - 2);
-  if (shards.length <= NOTCHED_SHARDS_MAX) drawNotches(pen);
+  const [red, grey, ink] = ["unavailable", "line", "text"].map(themeColour);
+  const heats = Array.from({ length: HEAT_STEPS }, (_, step) => themeColour(`heat-${step}`));
+  /** @type {(vnode: number) => string} */
+  const ownerColour = (v) => (down.has(ring.owners[v]) ? grey : shardColour(ring.owners[v]));
+  /** @type {(vnode: number) => string} */
+  const colour = lineup.amounts === null ? ownerColour : (v) => heats[lineup.heat(v)] || grey;
+  const radii = [INNER, lineup.amounts === null ? OUTER : RIM - 0.6];
+  pen.globalAlpha = decision === null ? 1 : 0.22;
+  drawBand(pen, lineup, colour, radii);
+  pen.globalAlpha = 1;
+  if (decision !== null) {
+    drawBand(pen, lineup, (v) => (ring.decided_by[v] === decision ? colour(v) : ""), radii, 1);
+    drawBand(pen, lineup, (v) => (ring.decided_by[v] === decision ? ink : ""), [INNER - 8.5, INNER - 6.5], MARK_SLICES_MIN);
+  }
+  if (lineup.amounts !== null) drawBand(pen, lineup, ownerColour, [RIM, OUTER]);
+  drawBand(pen, lineup, (v) => (down.has(ring.owners[v]) ? red : ""), [RIM, OUTER], 1);
+  drawBand(pen, lineup, (v) => (ring.targets[v] === ring.owners[v] ? "" : shardColour(ring.targets[v])), [INNER - 5, INNER - 2], 1);
+  if (lineup.amounts !== null) drawBorders(pen, lineup);
+  else if (shards.length <= NOTCHED_SHARDS_MAX) drawNotches(pen);
   angles = new Map();
   drawShards(pen, shards.filter(({ shard }) => shard !== 0));
 }
@@ -196,6 +238,22 @@ function drawFlight(pen, { vnode, from, to }, part) {
   }
 }
 
+/**
+ * Draws a frame around a vnode.
+ * @param {CanvasRenderingContext2D} pen
+ * @param {number[]} span
+ */
+function drawPointer(pen, [start, end]) {
+  const [from, to] = [TOP + TURN * start - 0.008, TOP + TURN * end + 0.008];
+  pen.strokeStyle = themeColour("text");
+  pen.lineWidth = 0.9;
+  pen.beginPath();
+  pen.arc(0, 0, OUTER + 1, from, to);
+  pen.arc(0, 0, INNER - 1, to, from, true);
+  pen.closePath();
+  pen.stroke();
+}
+
 /** @param {number} nowMs */
 function drawFrame(nowMs) {
   frame = 0;
@@ -210,6 +268,7 @@ function drawFrame(nowMs) {
   for (const flight of arrivals) drawFlight(pen, flight, (nowMs - flight.startMs) / FLIGHT_MS);
   pen.globalAlpha = 1;
   pen.drawImage(still, -100, -100, 200, 200);
+  if (pointed !== null) drawPointer(pen, shown.span(pointed));
   if (!isStill && copies.length + arrivals.length > 0) frame = requestAnimationFrame(drawFrame);
 }
 
@@ -228,34 +287,36 @@ function noteArrivals(before, owners) {
   });
 }
 
-function showHint() {
-  if (shown !== null) show("ring-hint", pointedAt || `${plural(lineup.length, "vnode")}, by shard`);
-}
-
-/** @param {Cluster} cluster */
-export function showRing(cluster) {
+/**
+ * Prepares the picture. It appears with the next call of showPointer.
+ * @param {Cluster} cluster
+ * @param {Lineup} lineup
+ * @param {number | null} decision The one whose vnodes are marked.
+ */
+export function showRing(cluster, lineup, decision) {
   const pixels = Math.max(Math.round(canvas.clientWidth * devicePixelRatio), 1);
   if (canvas.width !== pixels || canvas.height !== pixels) canvas.width = canvas.height = still.width = still.height = pixels;
   if (shown !== null) noteArrivals(shown.ring.owners, cluster.ring.owners);
-  shown = cluster;
+  shown = lineup;
   const { owners, left } = cluster.ring;
-  canvas.setAttribute("aria-label", `${plural(owners.length, "vnode")} in ${plural(cluster.shards.length - 1, "shard")}, ${left} to move`);
-  drawStill(cluster);
-  showHint();
+  const content = `${plural(owners.length, "vnode")} in ${plural(cluster.shards.length - 1, "shard")}, ${left} to move`;
+  canvas.setAttribute("aria-label", `${content}. The arrow keys choose a vnode.`);
+  drawStill(cluster, lineup, decision);
+}
+
+/** @param {number | null} vnode */
+export function showPointer(vnode) {
+  pointed = vnode;
   cancelAnimationFrame(frame);
   drawFrame(performance.now());
 }
 
-canvas.addEventListener("pointermove", ({ offsetX, offsetY }) => {
-  if (shown === null) return;
+/**
+ * Returns the part of the turn at a point of the canvas, or null if the point is off the band.
+ * @param {number} offsetX
+ * @param {number} offsetY
+ */
+export function partAt(offsetX, offsetY) {
   const [x, y] = [offsetX, offsetY].map((offset) => (200 * offset) / canvas.clientWidth - 100);
-  const { owners, targets } = shown.ring;
-  const v = lineup[Math.floor((((Math.atan2(y, x) - TOP) / TURN + 1) % 1) * lineup.length)];
-  const goal = targets[v] === owners[v] ? "" : `, moves to ${targets[v]}`;
-  pointedAt = Math.abs(Math.hypot(x, y) - INNER - 5) < 12 ? `vnode ${v}: shard ${owners[v]}${goal}` : "";
-  showHint();
-});
-canvas.addEventListener("pointerleave", () => {
-  pointedAt = "";
-  showHint();
-});
+  return Math.abs(Math.hypot(x, y) - INNER - 3) < 13 ? ((Math.atan2(y, x) - TOP) / TURN + 1) % 1 : null;
+}

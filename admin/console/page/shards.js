@@ -5,6 +5,7 @@ import { byId, el, input, show } from "./dom.js";
 import { UNKNOWN, bytes, count, plural, short } from "./format.js";
 import { chipLegend, replicaChip } from "./nodes.js";
 import { groupBy, meter, pill, remark, sentence, shardColour, shardName, table } from "./parts.js";
+import { LOAD_HEADS, loadCells, missingRemark, shardFigure } from "./usage.js";
 
 /** @typedef {import("./types.js").Cluster} Cluster */
 /** @typedef {import("./types.js").Shard} Shard */
@@ -29,24 +30,33 @@ function trouble({ leader, replicas }) {
   return replicas.every((replica) => replica.runs && replica.votes) ? 0 : 1;
 }
 
+/** @param {Shard} shard */
+function load({ shard }) {
+  const figure = shardFigure(shard);
+  return (figure && figure.load_per_minute) || 0;
+}
+
 /** @type {Record<string, (a: Shard, b: Shard) => number>} */
 const ORDERS = {
   trouble: (a, b) => trouble(b) - trouble(a),
   number: () => 0,
   keys: (a, b) => (b.keys || 0) - (a.keys || 0),
+  size: (a, b) => (b.bytes || 0) - (a.bytes || 0),
+  load: (a, b) => load(b) - load(a),
 };
 
 /** @param {import("./types.js").Ring} ring */
-function showMoves({ left, paused, moves }) {
+function showMoves({ left, paused, moves, decided_by: decidedBy }) {
   show("moves-summary", left === 0 ? "none: all vnodes are where they should be" : `${plural(left, "vnode")}${paused ? ", paused" : ""}`);
   const rows = [...moves].sort((a, b) => b.obstacle.length - a.obstacle.length).slice(0, MOVES_SHOWN_MAX).map((move) => [
     String(move.vnode),
     shardName(move.from),
     shardName(move.to),
+    decidedBy[move.vnode] ? String(decidedBy[move.vnode]) : UNKNOWN,
     bytes(move.sent_bytes),
     el("span.prose", sentence(move.obstacle === "" ? move.step : `${move.step}: ${move.obstacle}`)),
   ]);
-  show("moves", rows.length === 0 ? [] : table(["Vnode", "From shard", "To shard", "#Sent", "Step"], rows));
+  show("moves", rows.length === 0 ? [] : table(["Vnode", "From shard", "To shard", "#Decision", "#Sent", "Step"], rows));
 }
 
 /**
@@ -76,11 +86,14 @@ export function showShards({ series }, { ring, shards }) {
       isMap ? el("span.faint", "keeps the cluster map") : meter(vnodes / most, shardColour(shard.shard)),
       isMap ? "" : count(shard.keys),
       isMap ? "" : bytes(shard.bytes),
+      ...loadCells(shardFigure(shard.shard)).map((cell) => (isMap ? "" : cell)),
       shard.consensus,
     ];
   });
-  const heads = ["Shard", "State", "Leader", "Replicas on nodes", "#Lag", "#Vnodes", "Share", "#Keys", "#Data", "Consensus"];
-  show("shard-rows", rows.length === 0 ? remark(`The cluster has no shard ${wanted}.`) : [table(heads, rows), chipLegend()]);
+  const heads = ["Shard", "State", "Leader", "Replicas on nodes", "#Lag", "#Vnodes", "Share", "#Keys", "#Data", ...LOAD_HEADS, "Consensus"];
+  show("shard-rows", rows.length === 0
+    ? remark(`The cluster has no shard ${wanted}.`)
+    : [table(heads, rows), chipLegend(), missingRemark()]);
   byId("pager").hidden = found.length <= ROWS;
   show("shard-range", `${count(page * ROWS + 1)} to ${count(page * ROWS + rows.length)} of ${count(found.length)}`);
 }

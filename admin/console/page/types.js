@@ -4,6 +4,7 @@
 /**
  * @typedef {object} Report
  * @property {number} at_ms When the nodes were last asked.
+ * @property {number} usage_ms When the nodes were last asked for the Usage. 0: never.
  * @property {number} lost_ms Since when no node has answered. 0: one does.
  * @property {Cluster | null} cluster The last state in which a node has answered.
  * @property {{hot: Hot, txns: Txns | null} | null} activity
@@ -24,6 +25,10 @@
  * @property {ClusterNode[]} nodes
  * @property {Shard[]} shards Ascending, with shard 0.
  * @property {Ring} ring
+ * @property {Decision[]} decisions The oldest first.
+ * @property {boolean} keeps_decisions The feature level is high enough for that.
+ * @property {string} balanced_by vnodes, size or load.
+ * @property {Balancer | null} balancer
  */
 
 /**
@@ -62,7 +67,21 @@
  * @typedef {{shard: number, consensus: string, leader: number | null, keys: number | null,
  *   bytes: number | null, replicas: Replica[]}} Shard
  * @typedef {{vnode: number, from: number, to: number, step: string, sent_bytes: number, obstacle: string}} Move
- * @typedef {{owners: number[], targets: number[], left: number, paused: boolean, moves: Move[]}} Ring
+ * @typedef {{owners: number[], targets: number[], decided_by: Column, left: number, paused: boolean, moves: Move[]}} Ring
+ *   decided_by has null for a vnode whose decision is not kept, and 0 or nothing for one that has never moved.
+ * @typedef {{number: number, time_ms: number, moves: string, count: number, text: string}} Decision
+ *   As in `torc-admin ring show --json`.
+ * @typedef {{mode: string, by: string, tolerance_percent: number, after_ms: number, window: string | null, text: string,
+ *   recommendation: Decision | null}} Balancer As in `torc-admin status --json`.
+ */
+
+/**
+ * @typedef {"bytes" | "keys" | "load_per_minute" | "reads_per_minute" | "writes_per_minute" | "read_bytes_per_minute"
+ *   | "written_bytes_per_minute"} FigureField
+ * @typedef {Record<FigureField, number | null>} Figure As in `torc-admin ring show --json`.
+ * @typedef {Figure & {shard: number, size_ratio: number | null, load_ratio: number | null}} ShardFigure
+ * @typedef {{missing: string, shards: ShardFigure[], vnodes: Record<FigureField, Column> | null}} Usage
+ *   Made by usage.c, and served at /usage. `missing` says why a figure is null.
  */
 
 /**
@@ -76,7 +95,7 @@
 /**
  * @typedef {{shard: number, leader: number | null, operations_per_second: number, reads_per_second: number,
  *   writes_per_second: number}} HotShard
- * @typedef {HotShard & {key: string, cut: boolean, database: number}} HotKey
+ * @typedef {HotShard & {key: string, cut: boolean, database: number, vnode: number}} HotKey
  * @typedef {{keys: HotKey[], shards: HotShard[], missing: {node: number | null, address: string, why: string}[]}} Hot
  *   As `torc-admin hot --json`.
  * @typedef {{key: string, cut: boolean, mode: string}} Lock

@@ -11,6 +11,7 @@ from pathlib import Path
 
 import redis
 from browser import Browser
+from selenium.webdriver import ActionChains
 from selenium.webdriver.common.keys import Keys
 
 sys.path.insert(0, "tests/cluster/by_hand")
@@ -54,6 +55,13 @@ class Page(Browser):
             print(self.text("body"), *self.errors(), sep="\n")
             raise
 
+    def point_at_ring(self, x, y):
+        """The ring reaches from -1 to 1."""
+        ring = self.driver.find_element("id", "ring")
+        self.run("arguments[0].scrollIntoView({block: 'center'})", ring)
+        radius = ring.size["width"] / 2
+        ActionChains(self.driver, duration=0).move_to_element_with_offset(ring, x * radius, y * radius).perform()
+
     def ring_moves(self):
         """Whether the ring changes between two frames in which the page takes no report."""
         return self.driver.execute_async_script(
@@ -71,7 +79,7 @@ def strangers_are_refused(address, token):
     status, body, _ = get(address, "/report", Authorization=bearer)
     assert status == 200 and b'"health":"healthy"' in body, body
     assert re.search("default-src 'none'.*frame-ancestors 'none'", get(address, "/")[2]["Content-Security-Policy"])
-    assert get(address, "/report")[0] == 403
+    assert get(address, "/report")[0] == 403 and get(address, "/usage")[0] == 403
     assert get(address, "/report", Authorization="Bearer " + "0" * len(token))[0] == 403
     assert get(address, "/report", Authorization=bearer, Host="rebound.test")[0] == 403
 
@@ -96,6 +104,39 @@ def vnodes_travel(cluster, page):
     page.emulate()
     cluster.admin("rebalance", "--cancel", "--yes", expect=0)
     page.wait_for("#recent", "The rebalance has ended")
+
+
+def keys_alone_tell_why_a_vnode_moved(cluster, page):
+    cluster.admin("rebalance", "--by", "size", "--weight", "4=3", "--yes", "--throttle", "off", expect=0)
+    page.open("balance")
+    page.wait_for("#balance-tiles", r"Balanced by\s+size.*Fullest: shard \d\s+\d\.\d\d times its share")
+    page.wait_for("#balancer-mode", "off")
+    cluster.admin("balance", "recommend", expect=0)
+    page.wait_for("#balancer", r"By size, when a shard or node has been more than \d+ % above")
+    why = r"An operator decided to move \d+ vnodes? \(.*B\) to even out the data: shard \d had \d\.\d\d times"
+    page.wait_for("#decisions li:first-child", why)
+    page.press("#decisions button", Keys.ENTER)
+    page.wait_for("#vnodes-title", "The vnodes of decision")
+    page.wait_for("#vnode-rows tbody tr:first-child", "KiB")
+    page.press("#vnode-rows button", Keys.ENTER)
+    page.wait_for("#vnode", r"Size\s+[\d.]+ KiB in \d+ key.*Why\s+Decision \d.*" + why)
+    page.press("#ring-colour", Keys.DOWN)
+    page.wait_for("#heat-legend", "as wide as its size.*KiB")
+    page.keep_picture("balance")
+    page.press("#decisions button", Keys.ENTER)
+    page.press("#ring-colour", Keys.DOWN)
+    page.wait_for("#heat-legend", r"as wide as its load.*\d/s")
+    page.press("#ring", Keys.HOME)
+    page.wait_for("#vnode", r"is in\s+shard 1")
+    page.press("#ring", Keys.PAGE_DOWN)
+    page.wait_for("#vnode", r"is in\s+shard 2")
+    page.press("#ring", Keys.ESCAPE)
+    page.press("#vnode-order", Keys.DOWN)
+    page.wait_for("#vnode-rows tbody tr:first-child td:nth-child(6)", "^[1-9]")
+    page.open("overview")
+    page.keep_picture("load")
+    cluster.admin("balance", "off", expect=0)
+    page.press("#ring-colour", Keys.HOME)
 
 
 def nodes_die(cluster, page, address, token):
@@ -179,7 +220,14 @@ def many_shards_fit_a_narrow_screen(page):
     page.wait_for("#shard-range", "51 to 100 of 1,001")
     page.press("#shard-number", "999")
     page.wait_for("#shard-rows tbody", r"^\s*999\s")
-    for name in ("shards", "nodes", "timeline", "overview", "activity"):
+    page.open("balance")
+    page.wait_for("#vnode-rows tbody tr:first-child", r"^\s*65535\s.*64\.0 GiB")
+    page.press("#ring-colour", Keys.DOWN)
+    page.point_at_ring(0, 0.9)  # The one large vnode has nearly all of the ring.
+    page.wait_for("#vnode", r"Vnode 65535.*64\.0 GiB.*Decision 1000.*<b>markup</b>")
+    page.press("#vnode-number", "40000")
+    page.wait_for("#vnode", r"Vnode 40000.*1\.0 KiB.*No decision has moved this vnode")
+    for name in ("shards", "nodes", "balance", "timeline", "overview", "activity"):
         page.open(name)
         assert page.run("return document.documentElement.scrollWidth") <= 360, name
     page.wait_for("#txns .key", re.escape("<img src=x onerror=alert(2)>"))
@@ -201,6 +249,7 @@ def incident(cluster):
         strangers_are_refused(address, token)
         keys_stay_text(page)
         vnodes_travel(cluster, page)
+        keys_alone_tell_why_a_vnode_moved(cluster, page)
         stop.set()
         nodes_die(cluster, page, address, token)
         replacements_say_who_wanted_them(cluster, page)

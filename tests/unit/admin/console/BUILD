@@ -14,6 +14,7 @@ load("//tests:defs.bzl", "torc_unit_test")
         "site_test",
         "state_test",
         "timeline_test",
+        "usage_test",
         "watch_test",
     ]
 ]

@@ -36,6 +36,12 @@ Test(site, the_report_needs_the_whole_token, .init = set_up)
     cr_assert_eq(status_of("/report", "127.0.0.1:80", bearer), HTTP_FORBIDDEN);
 }
 
+Test(site, the_usage_needs_the_token_too, .init = set_up)
+{
+    cr_assert_eq(status_of("/usage", "127.0.0.1:80", bearer), HTTP_OK);
+    cr_assert_eq(status_of("/usage", "127.0.0.1:80", NULL), HTTP_FORBIDDEN);
+}
+
 Test(site, only_names_of_loopback_get_answers, .init = set_up)
 {
     const char *good[] = {"127.0.0.1", "127.0.0.1:7400", "LocalHost:1", "[::1]:7400"};

@@ -27,6 +27,24 @@ Test(state, it_has_the_ring_the_leaders_and_the_problems)
     mock_stop(&mock);
 }
 
+Test(state, it_tells_a_forgotten_decision_from_none)
+{
+    static struct mock mock;
+    static struct admin_view view;
+    mock_start(&mock, &(struct mock_options){.shards = 2});
+    cr_assert_eq(admin_view_open(&view, &(struct admin_target_options){.nodes = mock.address}), 0);
+    view.map.balancing.decision_count = 1;
+    view.map.balancing.decisions[0].number = view.map.decided_by[2] = 70;
+    view.map.orders[1] = view.map.orders[2] = 2;
+    json_t *state = admin_console_state(&view, 5000), *wanted = json_pack("[i, n, i]", 0, 70);
+    cr_assert(json_equal(json_object_get(json_object_get(state, "ring"), "decided_by"), wanted));
+    cr_assert_not_null(field_find(state, "decisions", "number", 70));
+    json_decref(wanted);
+    json_decref(state);
+    admin_view_close(&view);
+    mock_stop(&mock);
+}
+
 Test(state, a_text_that_is_not_utf8_stays_readable)
 {
     json_t *odd = admin_console_text("group 3 at /d\xff%s"),

@@ -175,6 +175,17 @@ Test(timeline, it_tells_why_a_replica_is_replaced, .fini = end)
         "removed or replaced that node\n");
 }
 
+Test(timeline, a_decision_is_told_once_and_explains_only_its_own_replacements, .fini = end)
+{
+    begin(1);
+    json_object_set_new(state, "decisions",
+                        json_pack("[{s:i, s:s, s:s, s:s}]", "number", 4, "cause", "automatic",
+                                  "moves", "replicas", "text", "node 2 was full"));
+    expect_replacement("Decision 4: node 2 was full\n"
+                       "Automatic balancing: decision 4 replaces node 2 in shard 0\n");
+    expect_replacement("Ordered replacement: an operator's command replaces node 2 in shard 0\n");
+}
+
 Test(timeline, a_thousand_shards_share_one_event, .fini = end)
 {
     begin(1000);

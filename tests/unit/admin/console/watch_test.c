@@ -2,6 +2,7 @@
 
 #include <criterion/criterion.h>
 
+#include "admin/cli/report.h"
 #include "admin/console/fields.h"
 #include "tests/unit/admin/mock.h"
 
@@ -58,6 +59,27 @@ Test(watch, many_shards_without_locks_are_not_asked_for_transactions)
     const json_t *txns = json_object_get(watch.activity, "txns");
     cr_assert(json_is_false(json_object_get(txns, "all_asked")));
     cr_assert_eq(json_array_size(json_object_get(txns, "missing")), 0);
+    admin_watch_close(&watch);
+    mock_stop(&mock);
+}
+
+/* The mock reports no usage, as earlier versions do. */
+Test(watch, the_usage_is_asked_for_only_when_it_is_due)
+{
+    watch_start(2);
+    char *usage = admin_watch_usage(&watch);
+    cr_assert(strstr(usage, "does not measure vnodes\",\"shards\":[],\"vnodes\":null"), "%s",
+              usage);
+    free(usage);
+    json_t *report = look();
+    cr_assert_eq(field_number(report, "usage_ms"), (json_int_t)watch.usage_ms);
+    json_decref(report);
+    watch.usage_ms = admin_unix_ms();
+    cr_assert_null(admin_watch_usage(&watch));
+    watch.usage_ms -= 3000;
+    usage = admin_watch_usage(&watch);
+    cr_assert_not_null(usage);
+    free(usage);
     admin_watch_close(&watch);
     mock_stop(&mock);
 }

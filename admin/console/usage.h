@@ -1,0 +1,16 @@
+/*
+ * admin/console/usage -- the bytes and the load of all vnodes and shards, for the page. With 65,536 vnodes they
+ * are megabytes. So they are no part of each second's report, and the nodes are seldom asked for them.
+ */
+#ifndef TORC_ADMIN_CONSOLE_USAGE_H
+#define TORC_ADMIN_CONSOLE_USAGE_H
+
+#include "admin/client/figures.h"
+
+/* Returns the time between two questions to the nodes. */
+uint64_t admin_console_usage_interval_ms(size_t vnode_count);
+
+/* Returns the figures as JSON (page/types.js). The caller frees the text. */
+char *admin_console_usage(const struct admin_figures *figures);
+
+#endif /* TORC_ADMIN_CONSOLE_USAGE_H */

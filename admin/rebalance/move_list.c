@@ -113,7 +113,12 @@ void admin_move_list_print(const struct admin_moves *moves, uint64_t now_ms, FIL
                         ? "; moves are paused"
                         : "; moves are paused (`torc-admin rebalance --resume`)");
     if (moves->bytes_max != MOVE_PACE_AUTO)
-        admin_print(out, "%s; " THROTTLE_HINT "\n", admin_rate_text(moves->bytes_max, rate));
+        admin_print(out, "%s; %s\n", admin_rate_text(moves->bytes_max, rate),
+                    moves->balancer_throttles ? "`torc-admin balance --throttle auto` ends that"
+                                              : THROTTLE_HINT);
+    if (moves->window_wait_ms > 0)
+        fprintf(out, "these moves are automatic, and their window opens in %s\n",
+                admin_duration(moves->window_wait_ms, left));
     cleaned_print(moves, out);
     for (uint32_t v = 0; v < moves->count; v++) {
         if (!is_listed(&moves->items[v]))

@@ -93,6 +93,7 @@ static void automatic_take(const Torc__Wire__Map *message, struct admin_moves *m
     cluster_map_init(&map, base_allocator_system());
     if (cluster_map_read(message, &map) == TORC_OK && balancer_moves_are_automatic(&map)) {
         moves->bytes_max = balancer_moves_bytes_max(&map);
+        moves->balancer_throttles = moves->bytes_max != map.moves.bytes_max;
         moves->window_wait_ms = balancer_moves_wait_ms(&map, admin_unix_ms());
     }
     cluster_map_fini(&map);

@@ -41,6 +41,7 @@ struct admin_moves {
     bool paused;
     bool may_be_missing;     /* As admin_moves_may_be_missing. */
     uint64_t bytes_max;      /* The throttle in force: bytes per second and source group. */
+    bool balancer_throttles; /* That throttle is a setting of automatic balancing. */
     uint64_t window_wait_ms; /* The moves are automatic, and their window opens so much later. */
 };
 

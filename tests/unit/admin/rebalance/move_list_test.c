@@ -49,6 +49,26 @@ Test(move_list, waiting_vnodes_are_counted)
     json_decref(json);
 }
 
+Test(move_list, automatic_moves_name_their_own_throttle_and_window)
+{
+    struct admin_move move = {.from = 1, .to = 2, .step = ADMIN_MOVE_WAITS};
+    const struct admin_moves moves = {.items = &move,
+                                      .count = 1,
+                                      .left = 1,
+                                      .bytes_max = 1 << 20,
+                                      .balancer_throttles = true,
+                                      .window_wait_ms = 7260000};
+    char *text;
+    size_t size;
+    FILE *out = open_memstream(&text, &size);
+    admin_move_list_print(&moves, 0, out);
+    fclose(out);
+    cr_assert_not_null(strstr(text, "`torc-admin balance --throttle auto` ends that\n"), "%s",
+                       text);
+    cr_assert_not_null(strstr(text, "their window opens in 2 h 1 min\n"), "%s", text);
+    free(text);
+}
+
 /* The command tells how long vnodes had no owner, and how many old copies nobody compared. */
 Test(move_list, past_moves, .timeout = 60)
 {

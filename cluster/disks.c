@@ -105,10 +105,16 @@ void cluster_disks_init(struct cluster_disks *disks, const struct cluster_facts 
     }
 }
 
-bool cluster_disks_have_room(const struct cluster_disks *disks, uint32_t at, uint64_t bytes)
+static uint64_t shortage_of(const struct cluster_disks *disks, uint32_t at, uint64_t bytes)
 {
     uint32_t first = disks->firsts[at];
-    return disks->taken[first] + footprint(bytes) <= disks->rooms[first];
+    uint64_t wanted = disks->taken[first] + footprint(bytes);
+    return wanted - at_most(wanted, disks->rooms[first]);
+}
+
+bool cluster_disks_have_room(const struct cluster_disks *disks, uint32_t at, uint64_t bytes)
+{
+    return shortage_of(disks, at, bytes) == 0;
 }
 
 void cluster_disks_take(struct cluster_disks *disks, uint32_t at, uint64_t bytes)
@@ -120,4 +126,34 @@ void cluster_disks_give_back(struct cluster_disks *disks, uint32_t at, uint64_t 
 {
     TORC_ASSERT(disks->taken[disks->firsts[at]] >= footprint(bytes));
     disks->taken[disks->firsts[at]] -= footprint(bytes);
+}
+
+/* ---- Repairs ---- */
+
+struct repair {
+    const struct cluster_facts *facts;
+    struct cluster_disks disks;
+};
+
+static uint64_t repair_shortage(const void *context, uint32_t group, uint32_t node)
+{
+    const struct repair *repair = context;
+    return shortage_of(&repair->disks, node, cluster_facts_shard(repair->facts, group).bytes);
+}
+
+static void repair_take(void *context, uint32_t group, uint32_t node)
+{
+    struct repair *repair = context;
+    cluster_disks_take(&repair->disks, node, cluster_facts_shard(repair->facts, group).bytes);
+}
+
+size_t cluster_disks_plan_repair(const struct cluster_facts *facts,
+                                 struct cluster_replacement *ret_steps, size_t max)
+{
+    struct repair repair = {.facts = facts};
+    const struct cluster_repair_room room = {&repair, repair_shortage, repair_take};
+    struct cluster_spread spread;
+    cluster_spread_init(&spread, facts->map);
+    cluster_disks_init(&repair.disks, facts, &spread);
+    return cluster_repair_plan_with(facts->map, facts->liveness, &room, ret_steps, max);
 }

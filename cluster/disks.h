@@ -30,4 +30,8 @@ void cluster_disks_take(struct cluster_disks *disks, uint32_t at, uint64_t bytes
 /* Undoes cluster_disks_take. */
 void cluster_disks_give_back(struct cluster_disks *disks, uint32_t at, uint64_t bytes);
 
+/* Plans as cluster_repair_plan_with does, with the room of these disks. */
+size_t cluster_disks_plan_repair(const struct cluster_facts *facts,
+                                 struct cluster_replacement *ret_steps, size_t max);
+
 #endif /* TORC_CLUSTER_DISKS_H */

@@ -12,7 +12,8 @@ struct plan {
     const struct cluster_map *map;
     const struct cluster_spread *spread;
     const enum cluster_liveness *liveness;
-    uint32_t loads[CLUSTER_MAP_NODES_MAX]; /* Replicas that each node will have. */
+    const struct cluster_repair_room *room; /* NULL: all disks have room. */
+    uint32_t loads[CLUSTER_MAP_NODES_MAX];  /* Replicas that each node will have. */
 };
 
 static uint32_t position(const struct plan *plan, uint32_t node)
@@ -53,6 +54,14 @@ static bool can_take(const struct plan *plan, uint32_t at)
     return plan->liveness[at] == CLUSTER_ALIVE && !must_leave(plan, at);
 }
 
+static uint64_t shortage_of(const struct plan *plan, const struct cluster_map_group *group,
+                            uint32_t at)
+{
+    return plan->room == NULL ? 0
+                              : plan->room->shortage(plan->room->context,
+                                                     (uint32_t)(group - plan->map->groups), at);
+}
+
 /* Returns the position of the best node for a successor of the replica; node_count: there is none. */
 static uint32_t best_node(const struct plan *plan, const struct cluster_map_group *group,
                           const struct cluster_map_replica *replica)
@@ -60,6 +69,7 @@ static uint32_t best_node(const struct plan *plan, const struct cluster_map_grou
     const struct cluster_spread_set set = cluster_spread_set_of(plan->map, group);
     uint32_t count = plan->map->node_count, best = count, from = position(plan, replica->node);
     enum cluster_spread_move best_move = CLUSTER_SPREAD_KEEPS;
+    uint64_t best_shortage = UINT64_MAX;
     for (uint32_t at = 0; at < count; at++) {
         if (!can_take(plan, at) || cluster_spread_set_has(&set, at))
             continue;
@@ -68,10 +78,14 @@ static uint32_t best_node(const struct plan *plan, const struct cluster_map_grou
             continue;
         if (cluster_map_replica_on(group, plan->map->nodes[at].id) != NULL)
             return at; /* The replica that was to leave this node stays, and nothing is copied. */
-        if (best == count || move > best_move ||
+        uint64_t shortage = shortage_of(plan, group, at);
+        if (shortage > best_shortage)
+            continue;
+        if (best == count || shortage < best_shortage || move > best_move ||
             (move == best_move && plan->loads[at] < plan->loads[best])) {
             best = at;
             best_move = move;
+            best_shortage = shortage;
         }
     }
     return best;
@@ -130,6 +144,8 @@ static bool try_step(struct plan *plan, const struct cluster_map_group *group,
         cluster_group_replace(&trial, (uint32_t)(replica - group->replicas),
                               plan->map->nodes[to].id, &next_replica) != NULL)
         return false;
+    if (plan->room != NULL && trial.replica_count > group->replica_count)
+        plan->room->take(plan->room->context, (uint32_t)(group - plan->map->groups), to);
     plan->loads[to]++;
     plan->loads[position(plan, replica->node)]--;
     *ret_step = (struct cluster_replacement){replica->id, plan->map->nodes[to].id};
@@ -163,8 +179,16 @@ static bool repair_group(struct plan *plan, const struct cluster_map_group *grou
 size_t cluster_repair_plan(const struct cluster_map *map, const enum cluster_liveness *liveness,
                            struct cluster_replacement *ret_steps, size_t max)
 {
+    return cluster_repair_plan_with(map, liveness, NULL /* room */, ret_steps, max);
+}
+
+size_t cluster_repair_plan_with(const struct cluster_map *map,
+                                const enum cluster_liveness *liveness,
+                                const struct cluster_repair_room *room,
+                                struct cluster_replacement *ret_steps, size_t max)
+{
     struct cluster_spread spread;
-    struct plan plan = {.map = map, .spread = &spread, .liveness = liveness};
+    struct plan plan = {.map = map, .spread = &spread, .liveness = liveness, .room = room};
     size_t count = 0;
     cluster_spread_init(&spread, map);
     count_loads(&plan);

@@ -59,6 +59,20 @@ enum cluster_obstacle cluster_repair_obstacle(const struct cluster_spread *sprea
 size_t cluster_repair_plan(const struct cluster_map *map, const enum cluster_liveness *liveness,
                            struct cluster_replacement *ret_steps, size_t max);
 
+struct cluster_repair_room { /* Groups and nodes are given by their positions. */
+    void *context;
+    /* Returns the bytes that the node's disk lacks for a replica of the group. 0: it has room. */
+    uint64_t (*shortage)(const void *context, uint32_t group, uint32_t node);
+    void (*take)(void *context, uint32_t group, uint32_t node);
+};
+
+/* Does the same, but prefers the nodes with room. If none has any, the one that lacks the least gets the
+ * successor: sizes are estimates, and a shard that is short of a replica is in danger. */
+size_t cluster_repair_plan_with(const struct cluster_map *map,
+                                const enum cluster_liveness *liveness,
+                                const struct cluster_repair_room *room,
+                                struct cluster_replacement *ret_steps, size_t max);
+
 /* Plans the fewest steps that give a node its share of the replicas, from the nodes with the most.
  * `ret_steps` has room for one per group. */
 size_t cluster_share_plan(const struct cluster_map *map, const enum cluster_liveness *liveness,

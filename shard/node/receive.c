@@ -302,8 +302,12 @@ static enum torc_status receive_from_peer(struct shard_node *node, struct node_p
         node->core.counters.refused_foreign++;
         return TORC_FOREIGN;
     }
-    if (envelope->type == WIRE_TYPE_USAGE)
-        return node_balancer_receive(node->balancer, peer, (const Torc__Wire__Usage *)body);
+    if (envelope->type == WIRE_TYPE_USAGE) {
+        const Torc__Wire__Usage *usage = (const Torc__Wire__Usage *)body;
+        if (usage->report != NULL)
+            node_space_take_report(node->repair, peer->id, usage->report);
+        return node_balancer_receive(node->balancer, peer, usage);
+    }
     if (envelope->type == WIRE_TYPE_CONSENSUS)
         receive_consensus(node, peer, (const Torc__Wire__Consensus *)body, envelope->payload);
     else if (envelope->type == WIRE_TYPE_BEACON)

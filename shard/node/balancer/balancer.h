@@ -1,7 +1,7 @@
 /*
  * shard/node/balancer/balancer -- runs automatic balancing (balancer/balancer.h) on the leader of the placement
  * group. That leader asks all nodes for their reports every few seconds, hands them to the core, and proposes
- * its orders. Other nodes only answer. So nothing is sent or kept while the mode is off.
+ * its orders. Other nodes only answer. So this part asks and keeps nothing while the mode is off.
  */
 #ifndef TORC_SHARD_NODE_BALANCER_BALANCER_H
 #define TORC_SHARD_NODE_BALANCER_BALANCER_H

@@ -20,11 +20,13 @@ cc_library(
     deps = [
         "//base",
         "//cluster",
+        "//cluster:usage",
         "//paxos",
         "//shard/node/core",
         "//shard/node/groups",
         "//shard/node/health",
         "//shard/node/lifecycle",
+        "//shard/node/usage",
         "//shard/snapshot",
     ],
 )

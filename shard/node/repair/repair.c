@@ -24,6 +24,7 @@ struct node_repair *node_repair_new(struct node_core *node, struct node_groups *
 
 void node_repair_free(struct node_repair *repair)
 {
+    node_space_forget(repair);
     base_free(repair->node->allocator, repair, sizeof(*repair));
 }
 

@@ -63,6 +63,11 @@ struct shard_snapshot_counts node_snapshot_counts(const struct node_replica *rep
 /* repairs.c */
 const struct shard_replacement_facts *node_replacement_facts(const struct node_repair *repair);
 
+/* space.c */
+/* Takes the sizes from the report of a node, if repairs may soon need them. */
+void node_space_take_report(struct node_repair *repair, uint32_t from,
+                            const Torc__Wire__UsageReport *report);
+
 /* trim.c */
 /* Takes the size of the log, as the driver has measured it. */
 void node_trim_log_size(struct node_repair *repair, uint64_t bytes);

@@ -5,6 +5,7 @@
 #ifndef TORC_SHARD_NODE_REPAIR_REPAIR_INT_H
 #define TORC_SHARD_NODE_REPAIR_REPAIR_INT_H
 
+#include "cluster/repair.h"
 #include "shard/node/repair/repair.h"
 #include "shard/snapshot/sender.h"
 
@@ -57,6 +58,7 @@ struct node_repair {
     struct node_sendings out;
     struct node_receivings in;
     struct node_repairs repairs;
+    struct node_space *space; /* NULL: no repair is in sight. */
     uint64_t members_at_ms;
     bool members_change; /* The map waits for a change of members in some group. */
     uint64_t trim_at_ms;
@@ -95,6 +97,15 @@ uint64_t node_snapshots_in_turn(struct node_repair *repair);
 
 /* members.c */
 uint64_t node_members_turn(struct node_repair *repair);
+
+/* space.c */
+/* Asks the nodes for their sizes from time to time while one of them is not alive, and forgets them afterwards. */
+void node_space_watch(struct node_repair *repair, const enum cluster_liveness *liveness);
+void node_space_forget(struct node_repair *repair);
+/* Plans as cluster_repair_plan does, and minds the disks as far as they are known. */
+size_t node_space_plan_repair(const struct node_repair *repair,
+                              const enum cluster_liveness *liveness,
+                              struct cluster_replacement *ret_steps, size_t max);
 
 /* repairs.c */
 uint64_t node_repairs_turn(struct node_repair *repair);

@@ -114,6 +114,7 @@ static size_t plan_for_cluster(struct node_repair *repair, struct cluster_replac
         repair->repairs.idle_hash = 0;
         repair->repairs.followed_ms = node->now_ms;
         repair->repairs.awaited_count = 0;
+        node_space_forget(repair);
         return 0;
     }
     enum cluster_liveness liveness[CLUSTER_MAP_NODES_MAX];
@@ -122,6 +123,7 @@ static size_t plan_for_cluster(struct node_repair *repair, struct cluster_replac
         liveness[i] = liveness_of(repair, node->map.nodes[i].id);
         any |= liveness[i] == CLUSTER_DEAD || node->map.nodes[i].state != CLUSTER_NODE_ACTIVE;
     }
+    node_space_watch(repair, liveness);
     uint32_t dead = grant_grace(repair, liveness);
     /* A zone may be down for days, and each plan then tries all nodes for all groups in vain. */
     uint64_t hash = base_hash_seeded(
@@ -133,7 +135,7 @@ static size_t plan_for_cluster(struct node_repair *repair, struct cluster_replac
     repair->repairs.awaited_count = any && note_blocked(repair, liveness) ? dead : 0;
     if (!any)
         return 0;
-    size_t count = cluster_repair_plan(&node->map, liveness, list, REPAIRS_MAX);
+    size_t count = node_space_plan_repair(repair, liveness, list, REPAIRS_MAX);
     if (count > 0) {
         repair->repairs.idle_hash = 0; /* The order may get lost. */
         uint32_t from = cluster_map_find_replica(&node->map, list[0].replica)->node;

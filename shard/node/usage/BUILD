@@ -11,6 +11,7 @@ cc_library(
         "//shard/node:__pkg__",
         "//shard/node/balancer:__pkg__",
         "//shard/node/health:__pkg__",
+        "//shard/node/repair:__pkg__",
         "//shard/node/status:__pkg__",
         "//tests/unit/shard:__subpackages__",
     ],

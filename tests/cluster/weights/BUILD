@@ -1,14 +1,21 @@
 load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
 
-# Replicas and leaders that are balanced by bytes and load. No case measures a time.
-sh_test(
-    name = "weights_test",
-    size = "medium",
-    srcs = ["weights.py"],
-    data = CLUSTER_BINARIES + [
-        "//tests/cluster/by_hand:libnames.so",
-        "//tests/cluster/by_hand:processes.py",
-        "//tests/cluster/disk:libsmall_disk.so",
-    ],
-    tags = ["process"],
-)
+# Replicas and leaders that are placed by bytes and load. No case measures a time.
+[
+    sh_test(
+        name = name,
+        size = "medium",
+        srcs = ["weights.py"],
+        args = [case],
+        data = CLUSTER_BINARIES + [
+            "//tests/cluster/by_hand:libnames.so",
+            "//tests/cluster/by_hand:processes.py",
+            "//tests/cluster/disk:libsmall_disk.so",
+        ],
+        tags = ["process"],
+    )
+    for name, case in [
+        ("weights_test", "nodes_are_weighed"),
+        ("repair_test", "a_repair_minds_the_disks"),
+    ]
+]

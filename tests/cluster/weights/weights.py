@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""`replica balance` and `leader balance` by size and load, with four real nodes (docs/run/zones.md)."""
+"""`replica balance` and `leader balance` by size and load, with real nodes (docs/run/zones.md)."""
 
 import json
 import subprocess
@@ -104,4 +104,19 @@ def nodes_are_weighed(cluster):
     replicas_follow_the_disks(cluster, keys)
 
 
-run(nodes_are_weighed, kind=Weighed)
+def a_repair_minds_the_disks(cluster):
+    """Node 5 is not full, but has no room beyond its reserve. By numbers it would get some of node 2's replicas."""
+    def count_on(node):
+        return sum(row["node"] == node for row in cluster.rows())
+
+    cluster.settings["replace_after"] = "10s"
+    cluster.create(count=5, shards=SHARDS)
+    cluster.set_free(5, 19 * GIB // 10)
+    wait_until(cluster.serves, "all shards have keys")
+    before = count_on(5)
+    cluster.stop(2)
+    wait_until(lambda: count_on(2) == 0, "node 2 is replaced")
+    assert count_on(5) == before, cluster.rows()
+
+
+run(nodes_are_weighed, a_repair_minds_the_disks, kind=Weighed)

@@ -84,3 +84,33 @@ Test(cluster_disks, an_unknown_disk_is_an_average_one)
     cr_assert_not(cluster_disks_have_room(&disks, 3, 5 * GIB));
     cr_assert(cluster_disks_have_room(&disks, 4, 9000 * GIB));
 }
+
+/* By numbers, node 4 would get the placement group and node 5 the shard. */
+Test(cluster_disks, a_repair_avoids_a_disk_without_room)
+{
+    struct cluster_replacement steps[2];
+    cluster.liveness[0] = CLUSTER_DEAD;
+    cr_assert(cluster_disks_plan_repair(&cluster.facts, steps, 2) == 2 && steps[1].node == 5);
+    cluster.disks[4].free = 90 * GIB;
+    cr_assert(cluster_disks_plan_repair(&cluster.facts, steps, 2) == 2 && steps[1].node == 4);
+    /* Neither has room, and node 5 lacks less. */
+    cluster.disks[3].free = 80 * GIB;
+    cr_assert(cluster_disks_plan_repair(&cluster.facts, steps, 2) == 2 && steps[1].node == 5);
+}
+
+/* Node 5 has room for one of the four shards, and by numbers it would get two. */
+Test(cluster_disks, a_repair_counts_its_own_steps)
+{
+    struct cluster_replacement steps[5];
+    uint32_t count = 0;
+    weighed_fini(&cluster);
+    weighed_init(&cluster, 5, 3, 4);
+    for (uint32_t g = 1; g <= 4; g++)
+        cluster.shards[g].bytes = 40 * GIB;
+    weighed_set_disk(&cluster, 5, 100 * GIB);
+    cluster.liveness[0] = CLUSTER_DEAD;
+    cr_assert_eq(cluster_disks_plan_repair(&cluster.facts, steps, 5), 5);
+    for (size_t i = 1; i < 5; i++)
+        count += steps[i].node == 5;
+    cr_assert_eq(count, 1);
+}

@@ -1,6 +1,7 @@
 #include "admin/nodes/leaders.h"
 
 #include "admin/cli/report.h"
+#include "admin/nodes/order.h"
 #include "cluster/balancing_codec.h"
 
 enum { TRANSFER_MS_MAX = 15000, LOOK_INTERVAL_MS = 200 };
@@ -134,7 +135,8 @@ static bool all_can_lead(const struct cluster_facts *facts)
     return true;
 }
 
-/* Gives the map the plan's wanted leaders, unless it has them. An operator's order holds for any version. */
+/* Gives the map the plan's wanted leaders, unless it has them. `leader balance` holds for any version of
+ * the map. Two `grow` at once reach this step together, and would pull the leaders to and fro. */
 static int store_wanted(const struct admin_view *view, const struct cluster_leader_plan *plan,
                         enum cluster_cause cause)
 {
@@ -162,12 +164,14 @@ static int store_wanted(const struct admin_view *view, const struct cluster_lead
     leaders.nodes = wanted.nodes;
     leaders.n_groups = leaders.n_nodes = wanted.count;
     change.leaders = &leaders;
+    change.map_version = cause == CLUSTER_CAUSE_OPERATOR ? 0 : view->map.version;
     change.decision = plan->figures.count > 0 ? &message : NULL;
     place.id = 1;
     place.change_case = TORC__WIRE__PLACE__CHANGE_SET_LEADERS;
     place.set_leaders = &change;
-    if (admin_place(view->status.map, &place, ADMIN_PLACE_TIMEOUT_MS, text) == TORC_OK)
-        return 0;
+    enum torc_status status = admin_place(view->status.map, &place, ADMIN_PLACE_TIMEOUT_MS, text);
+    if (status == TORC_OK || status == TORC_STALE)
+        return status == TORC_OK ? 0 : ADMIN_ORDER_STALE;
     return admin_fail("the map has not taken the wanted leaders, so the nodes may undo this "
                       "balance: %s",
                       text);
@@ -201,6 +205,8 @@ int admin_leaders_balance(struct admin_view *view, const struct cluster_facts *f
                             "leaders. Run `torc-admin leader balance` again when all can.\n");
     /* The map comes first, or a node would hand back what it has just got. */
     int stored = stores ? store_wanted(view, plan, cause) : 0;
+    if (stored == ADMIN_ORDER_STALE)
+        return stored;
     unpin_all(view);
     int code = carry_out(view, &moves);
     if (code == 0)

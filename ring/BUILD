@@ -17,10 +17,19 @@ package_group(
     ],
 )
 
-# Pure: tokens, the ring's snapshots, the planner and its checker.
+# Pure: tokens, the ring's snapshots, the planners and their checkers.
 cc_library(
     name = "ring",
     srcs = [
+        "balancer.c",
+        "balancer_board.c",
+        "balancer_check.c",
+        "balancer_cut.c",
+        "balancer_fill.c",
+        "balancer_int.h",
+        "balancer_isolate.c",
+        "balancer_shed.c",
+        "balancer_trim.c",
         "checker.c",
         "planner.c",
         "ring.c",

@@ -30,8 +30,9 @@ struct ring_balance_vnode {
     uint32_t owner;
     uint32_t target; /* The owner itself if the vnode is not moving. */
     uint64_t bytes;  /* What a move copies. */
-    uint64_t amount; /* By load in any unit. By size it is `bytes`, or a mean of them over some time. */
-    bool stays;    /* It keeps its target, whatever that costs. */
+    uint64_t
+        amount; /* By load in any unit. By size it is `bytes`, or a mean of them over some time. */
+    bool stays; /* It keeps its target, whatever that costs. */
 };
 
 struct ring_balance_shard {

@@ -8,6 +8,7 @@ cc_library(
     visibility = [
         "//admin/balance:__pkg__",
         "//admin/console:__pkg__",
+        "//admin/grow:__pkg__",
         "//admin_main:__pkg__",
         "//tests:__subpackages__",
     ],
@@ -18,6 +19,7 @@ cc_library(
         "//base",
         "//base:jansson",
         "//base:log",
+        "//cluster",
         "//cluster:map",
         "//move:pace",
         "//ring",

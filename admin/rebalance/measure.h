@@ -9,7 +9,8 @@
 #include "admin/client/status.h"
 #include "admin/rebalance/plan.h"
 
-/* Sets the plan's `speed`, and the `load` of its shards. Their `size` must be set. */
+/* Sets the plan's `speed`, and the `load` of its shards. If the plan does not know the bytes of the vnodes, also
+ * estimates the shards' sizes. The plan may have shards that do not exist yet. */
 void admin_measure(const struct admin_target *target, struct admin_plan *plan);
 
 /* Returns the load of a shard's leader between two statuses. Public for its test. */

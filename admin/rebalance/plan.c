@@ -3,7 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/rebalance/plan_amounts.h"
 #include "base/assert.h"
+#include "cluster/map.h"
 #include "ring/checker.h"
 
 /* ---- What is given ---- */
@@ -46,19 +48,49 @@ static int shard_compare(const void *id, const void *shard)
     return a < b ? -1 : a > b;
 }
 
-/* Returns NULL if the map has no such shard. */
-static struct admin_plan_shard *shard_find(const struct admin_plan *plan, uint32_t id)
+struct admin_plan_shard *admin_plan_shard(const struct admin_plan *plan, uint32_t id)
 {
     return bsearch(&id, plan->shards, plan->shard_count, sizeof(*plan->shards), shard_compare);
 }
 
-/* Copies owners and targets from the map, and gives every shard the weight 1. */
+static void nodes_take(const Torc__Wire__Map *map, const Torc__Wire__Group *group,
+                       struct admin_plan_shard *shard)
+{
+    for (uint32_t n = 0; n < map->n_nodes && shard->node_count < RING_SHARD_DISKS_MAX; n++) {
+        bool has_replica = false;
+        for (size_t r = 0; r < group->n_replicas; r++)
+            has_replica |= group->replicas[r]->node == map->nodes[n]->id;
+        if (has_replica)
+            shard->nodes[shard->node_count++] = n;
+    }
+}
+
+/* Returns NULL if no operator has chosen. */
+static const Torc__Wire__BalanceChoice *choice_of(const Torc__Wire__Map *map)
+{
+    return map->balancing == NULL ? NULL : map->balancing->choice;
+}
+
+enum cluster_measure admin_plan_measure(const Torc__Wire__Map *map,
+                                        const struct admin_plan_wish *wish)
+{
+    const Torc__Wire__BalanceChoice *choice = choice_of(map);
+    if (wish != NULL && wish->has_by)
+        return wish->by;
+    return choice == NULL ? CLUSTER_BY_VNODES : (enum cluster_measure)choice->by;
+}
+
+/* Copies owners and targets from the map, and the weights that it keeps. */
 static void plan_begin(const Torc__Wire__Map *map, struct admin_plan *plan)
 {
     const Torc__Wire__Ring *ring = map->ring;
     *plan = (struct admin_plan){.map_version = map->version,
                                 .vnode_count = (uint32_t)ring->n_owners,
-                                .shard_count = map->n_groups - 1};
+                                .by = admin_plan_measure(map, NULL),
+                                .shard_count = map->n_groups - 1,
+                                .node_count = map->n_nodes};
+    const Torc__Wire__BalanceChoice *choice = choice_of(map);
+    plan->data = array_new(ring->n_owners, sizeof(*plan->data));
     plan->places = array_new(ring->n_owners, sizeof(*plan->places));
     plan->targets = array_new(ring->n_owners, sizeof(*plan->targets));
     plan->shards = array_new(plan->shard_count, sizeof(*plan->shards));
@@ -66,11 +98,18 @@ static void plan_begin(const Torc__Wire__Map *map, struct admin_plan *plan)
         plan->places[v].owner = ring->owners[v];
         plan->places[v].target = ring->n_targets == 0 ? ring->owners[v] : ring->targets[v];
     }
-    for (size_t i = 0; i < plan->shard_count; i++)
+    for (size_t i = 0; i < plan->shard_count; i++) {
         plan->shards[i] = (struct admin_plan_shard){.id = map->groups[i + 1]->id, .weight = 1};
+        nodes_take(map, map->groups[i + 1], &plan->shards[i]);
+    }
+    for (size_t i = 0; choice != NULL && i < choice->n_groups && i < choice->n_weights; i++) {
+        struct admin_plan_shard *shard = admin_plan_shard(plan, choice->groups[i]);
+        if (shard != NULL)
+            shard->weight = choice->weights[i];
+    }
     for (uint32_t v = 0; v < plan->vnode_count; v++) {
-        struct admin_plan_shard *owner = shard_find(plan, plan->places[v].owner);
-        struct admin_plan_shard *target = shard_find(plan, plan->places[v].target);
+        struct admin_plan_shard *owner = admin_plan_shard(plan, plan->places[v].owner);
+        struct admin_plan_shard *target = admin_plan_shard(plan, plan->places[v].target);
         if (owner != NULL)
             owner->owns++;
         if (target != NULL)
@@ -94,7 +133,7 @@ static const char *weights_take(struct admin_plan *plan, const struct admin_weig
                                 char *text)
 {
     for (size_t i = 0; i < weights->count; i++) {
-        struct admin_plan_shard *shard = shard_find(plan, weights->items[i].group);
+        struct admin_plan_shard *shard = admin_plan_shard(plan, weights->items[i].group);
         if (shard != NULL) {
             shard->weight = weights->items[i].weight;
             shard->emptied = false;
@@ -110,22 +149,84 @@ static const char *weights_take(struct admin_plan *plan, const struct admin_weig
     return NULL;
 }
 
+/* Notes whether the order is to carry the measure and the weights, and whether the map has other ones. */
+static void choice_take(const Torc__Wire__Map *map, const struct admin_plan_wish *wish,
+                        struct admin_plan *plan)
+{
+    const Torc__Wire__BalanceChoice *choice = choice_of(map);
+    plan->by = admin_plan_measure(map, wish);
+    plan->chooses = map->feature_level >= CLUSTER_LEVEL_BALANCE && (wish->has_by || choice != NULL);
+    plan->changes_choice = plan->chooses && (choice == NULL || choice->by != plan->by);
+    if (!plan->chooses || plan->changes_choice)
+        return;
+    size_t unusual = 0;
+    for (size_t i = 0; i < plan->shard_count; i++)
+        unusual += plan->shards[i].weight != 1;
+    for (size_t i = 0; i < choice->n_groups && i < choice->n_weights; i++) {
+        const struct admin_plan_shard *shard = admin_plan_shard(plan, choice->groups[i]);
+        if (shard == NULL)
+            continue; /* The caller plans for a map without this shard. */
+        plan->changes_choice |= shard->weight != choice->weights[i];
+        unusual -= shard->weight != 1;
+    }
+    plan->changes_choice |= unusual != 0;
+}
+
+static void usage_take(struct admin_plan *plan, const struct admin_ring_usage *usage)
+{
+    if (usage == NULL || usage->vnode_count != plan->vnode_count || !usage->knows_bytes)
+        return;
+    plan->knows_bytes = true;
+    plan->knows_load = usage->knows_load;
+    for (uint32_t v = 0; v < plan->vnode_count; v++) {
+        const struct ring_usage *used = &usage->vnodes[v].usage;
+        plan->data[v] =
+            (struct admin_plan_data){.keys = used->keys,
+                                     .bytes = used->bytes,
+                                     .load = usage->knows_load ? ring_usage_load(used) : 0};
+    }
+}
+
+static void data_add(struct admin_plan_data *sum, struct admin_plan_data data)
+{
+    sum->keys += data.keys;
+    sum->bytes += data.bytes;
+    sum->load += data.load;
+}
+
+static uint64_t amount_of(const struct admin_plan *plan, uint64_t vnodes,
+                          struct admin_plan_data data)
+{
+    return plan->by == CLUSTER_BY_SIZE   ? data.bytes
+           : plan->by == CLUSTER_BY_LOAD ? data.load
+                                         : vnodes;
+}
+
 static void moves_count(struct admin_plan *plan)
 {
+    for (size_t i = 0; i < plan->shard_count; i++) {
+        plan->shards[i].knows_size = plan->knows_bytes;
+        plan->weights += plan->shards[i].weight;
+    }
     for (uint32_t v = 0; v < plan->vnode_count; v++) {
-        struct admin_plan_shard *from = shard_find(plan, plan->places[v].owner);
-        struct admin_plan_shard *to = shard_find(plan, plan->targets[v]);
+        struct admin_plan_shard *from = admin_plan_shard(plan, plan->places[v].owner);
+        struct admin_plan_shard *to = admin_plan_shard(plan, plan->targets[v]);
         plan->changes += plan->targets[v] != plan->places[v].target;
         plan->moves += plan->targets[v] != plan->places[v].owner;
+        plan->total += amount_of(plan, 1 /* vnode */, plan->data[v]);
+        if (from != NULL)
+            data_add(&from->now, plan->data[v]);
         if (from == to || from == NULL || to == NULL)
             continue;
         from->gives++;
         to->gets++;
+        data_add(&from->given, plan->data[v]);
+        data_add(&to->got, plan->data[v]);
     }
 }
 
 /* Plans the targets, and lets the checker confirm them. Returns NULL, or the reason in `text`. */
-static const char *targets_make(struct admin_plan *plan, char *text)
+static const char *vnodes_spread(struct admin_plan *plan, char *text)
 {
     const struct base_allocator *system = base_allocator_system();
     struct ring_group_weight *groups = array_new(plan->shard_count, sizeof(*groups));
@@ -145,25 +246,44 @@ static const char *targets_make(struct admin_plan *plan, char *text)
     bool good = ring_plan_rebalance(system, groups, wish.group_count, plan->places,
                                     plan->vnode_count, plan->targets) == TORC_OK &&
                 ring_plan_right(system, &wish, plan->targets, &flaw);
-    if (wish.group_count == 0)
-        snprintf(text, ADMIN_PLAN_TEXT_SIZE,
-                 "every shard has the weight 0; at least one must keep the data");
-    else if (!good)
+    if (!good)
         ring_format_flaw(&flaw, text, ADMIN_PLAN_TEXT_SIZE);
     free(groups);
     free(existing);
     return good ? NULL : text;
 }
 
-const char *admin_plan_make(const Torc__Wire__Map *map, const struct admin_weights *weights,
-                            struct admin_plan *ret_plan, char *text)
+static const char *targets_make(const Torc__Wire__Map *map, struct admin_plan_facts facts,
+                                struct admin_plan *plan, char *text)
+{
+    bool has_weight = false;
+    for (size_t i = 0; i < plan->shard_count; i++)
+        has_weight |= plan->shards[i].weight > 0;
+    if (!has_weight)
+        return "every shard has the weight 0; at least one must keep the data";
+    if (plan->by == CLUSTER_BY_VNODES)
+        return vnodes_spread(plan, text);
+    if (!plan->knows_bytes || (plan->by == CLUSTER_BY_LOAD && !plan->knows_load))
+        return "the leaders have not told the size and the load of all vnodes";
+    const char *flaw = admin_plan_amounts(map, facts, plan, text);
+    return flaw == NULL && plan->balance.stranded > 0 ? admin_plan_no_room : flaw;
+}
+
+const char admin_plan_no_room[] =
+    "the disks of the other shards have no room for the data of the shards with the weight 0; "
+    "`torc-admin node list` shows the free space";
+
+const char *admin_plan_make(const Torc__Wire__Map *map, const struct admin_plan_wish *wish,
+                            struct admin_plan_facts facts, struct admin_plan *ret_plan, char *text)
 {
     struct admin_plan plan;
     plan_begin(map, &plan);
     emptied_find(&plan);
-    const char *flaw = weights_take(&plan, weights, text);
+    usage_take(&plan, facts.usage);
+    const char *flaw = weights_take(&plan, &wish->weights, text);
+    choice_take(map, wish, &plan);
     if (flaw == NULL)
-        flaw = targets_make(&plan, text);
+        flaw = targets_make(map, facts, &plan, text);
     if (flaw != NULL) {
         admin_plan_free(&plan);
         return flaw;
@@ -185,67 +305,54 @@ void admin_plan_free(struct admin_plan *plan)
 {
     free(plan->places);
     free(plan->targets);
+    free(plan->data);
     free(plan->shards);
     memset(plan, 0, sizeof(*plan));
 }
 
-/* ---- What it takes ---- */
+/* ---- What it does ---- */
 
-enum {
-    /* Moving a vnode takes so many times as long as reading it: every replica of the destination also
-     * logs and stores the rows. That is a ratio of work, so it depends little on the machine. */
-    MOVE_READS = 3,
-    /* On a busy node each read mostly waits behind clients, and the copies of a move wait side by side. */
-    MOVE_BUSY_READS = 1,
-    /* A vnode waits for about four entries, one after the other, and a leader moves eight at once. */
-    VNODES_IN_ENTRY_TIME = 2,
-};
-
-static uint64_t part_of(const struct admin_plan_shard *shard, uint64_t whole)
+struct admin_plan_data admin_plan_then(const struct admin_plan_shard *shard)
 {
-    return shard->gives == 0 ? 0 : (uint64_t)((double)shard->gives / shard->owns * (double)whole);
+    return (struct admin_plan_data){.keys = shard->now.keys - shard->given.keys + shard->got.keys,
+                                    .bytes =
+                                        shard->now.bytes - shard->given.bytes + shard->got.bytes,
+                                    .load = shard->now.load - shard->given.load + shard->got.load};
 }
 
-/* Shards work at the same time, so the one that takes longest decides. */
-static uint64_t duration_ms(const struct admin_plan *plan, uint64_t bytes_max)
+uint32_t admin_plan_per_mille(const struct admin_plan *plan, const struct admin_plan_shard *shard,
+                              bool is_after)
 {
-    const struct admin_plan_speed *speed = &plan->speed;
-    uint64_t work_ms = 0, budget_ms = 0;
-    bool is_shared = false;
-    for (size_t i = 0; i < plan->shard_count; i++)
-        is_shared |= plan->shards[i].gives > 0 && move_load_is_busy(plan->shards[i].load);
-    for (size_t i = 0; i < plan->shard_count; i++) {
-        const struct admin_plan_shard *shard = &plan->shards[i];
-        double read_ms = (shard->gives + shard->gets) * (double)speed->read_ms / speed->read_vnodes;
-        uint64_t ms = (uint64_t)(read_ms * (is_shared ? MOVE_BUSY_READS : MOVE_READS)) +
-                      (uint64_t)shard->gives * speed->entry_ms / VNODES_IN_ENTRY_TIME;
-        work_ms = ms > work_ms ? ms : work_ms;
-        uint64_t rate = move_pace_rate(bytes_max, shard->load);
-        uint64_t cost = move_pace_cost(shard->gives, part_of(shard, shard->size.keys),
-                                       part_of(shard, shard->size.bytes));
-        if (rate != 0 && cost * 1000 / rate > budget_ms)
-            budget_ms = cost * 1000 / rate;
-    }
-    if (bytes_max == MOVE_PACE_AUTO && is_shared)
-        work_ms = work_ms * MOVE_PACE_PERIOD_MS / MOVE_PACE_WORK_MS;
-    return work_ms > budget_ms ? work_ms : budget_ms;
+    uint32_t vnodes = is_after ? shard->owns - shard->gives + shard->gets : shard->owns;
+    uint64_t amount = amount_of(plan, vnodes, is_after ? admin_plan_then(shard) : shard->now);
+    if (shard->weight == 0)
+        return vnodes == 0 ? 0 : UINT32_MAX;
+    if (amount == 0)
+        return 0;
+    double part =
+        1000.0 * (double)amount / (double)plan->total * (double)plan->weights / shard->weight;
+    return part < UINT32_MAX - 2 ? (uint32_t)(part + 0.5) : UINT32_MAX - 1;
 }
 
-struct admin_plan_forecast admin_plan_forecast(const struct admin_plan *plan, uint64_t bytes_max)
+struct cluster_decision admin_plan_decision(const struct admin_plan *plan, enum cluster_cause cause)
 {
-    struct admin_plan_forecast forecast = {.size_known = true, .time_known = plan->moves == 0};
-    for (size_t i = 0; i < plan->shard_count; i++) {
-        const struct admin_plan_shard *shard = &plan->shards[i];
-        if (shard->gives > 0 && !shard->size.known)
-            return (struct admin_plan_forecast){.size_known = false};
-        forecast.keys += part_of(shard, shard->size.keys);
-        forecast.bytes += part_of(shard, shard->size.bytes);
+    struct cluster_decision decision = {
+        .cause = cause, .moves = CLUSTER_MOVES_VNODES, .by = plan->by, .count = plan->changes};
+    if (cause == CLUSTER_CAUSE_CANCEL)
+        return decision;
+    for (uint32_t v = 0; v < plan->vnode_count; v++) {
+        if (plan->targets[v] != plan->places[v].target && plan->targets[v] != plan->places[v].owner)
+            decision.bytes += plan->data[v].bytes;
     }
-    if (plan->speed.read_vnodes <= 0)
-        return forecast;
-    forecast.time_known = true;
-    forecast.ms = duration_ms(plan, bytes_max);
-    for (size_t i = 0; i < ADMIN_THROTTLE_COUNT; i++)
-        forecast.throttle_ms[i] = duration_ms(plan, admin_throttles[i].bytes_max);
-    return forecast;
+    for (size_t i = 0; i < plan->shard_count; i++) {
+        uint32_t before = admin_plan_per_mille(plan, &plan->shards[i], false /* is_after */);
+        uint32_t after = admin_plan_per_mille(plan, &plan->shards[i], true /* is_after */);
+        if (before > decision.before_per_mille) {
+            decision.subject = plan->shards[i].id;
+            decision.before_per_mille = before;
+        }
+        if (after > decision.after_per_mille)
+            decision.after_per_mille = after;
+    }
+    return decision;
 }

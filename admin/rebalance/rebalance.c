@@ -5,23 +5,32 @@
 #include <string.h>
 
 #include "admin/cli/agree.h"
+#include "admin/cli/decision.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/client/look.h"
 #include "admin/client/read.h"
+#include "admin/client/size.h"
+#include "admin/rebalance/order.h"
 #include "admin/rebalance/past_moves.h"
 #include "admin/rebalance/ring_plan.h"
 #include "admin/rebalance/watch.h"
 #include "base/assert.h"
+#include "cluster/map.h"
 
-enum { LEVEL_MOVES = 2, ORDER_TRIES_MAX = 20 };
+enum {
+    LEVEL_MOVES = 2,
+    ORDER_TRIES_MAX = 20,
+    POLITE_TRIES = 3, /* After so many, the order wins over whatever else changes the map. */
+};
 
 struct options {
     struct admin_target_options where;
     bool yes, json, dry_run, watch, detach, pause, resume, cancel;
     const char *throttle; /* NULL: keep the present limit. */
+    const char *by;
     struct admin_texts weight_texts;
-    struct admin_weights weights;
+    struct admin_plan_wish wish;
     uint64_t bytes_max; /* The limit that `throttle` gives. */
 };
 
@@ -29,6 +38,7 @@ struct rebalance {
     struct options options;
     struct admin_target target;
     struct admin_status status;
+    struct admin_ring_usage usage;
     FILE *out;              /* Text for people. With --json it goes to standard error. */
     struct admin_plan plan; /* All zero: no plan was made. */
     struct admin_plan_forecast forecast, measured;
@@ -89,6 +99,24 @@ static void effects_print(const struct rebalance *run)
                     "Moves are paused: nothing moves before `torc-admin rebalance --resume`.\n");
 }
 
+/* Sums up what the moved vnodes have now. */
+static struct admin_plan_forecast moved_weigh(const struct admin_plan *plan,
+                                              const struct admin_status *after)
+{
+    struct admin_ring_usage usage;
+    admin_usage_ask(after, &usage);
+    struct admin_plan_forecast measured = {.size_known = usage.knows_bytes &&
+                                                         usage.vnode_count == plan->vnode_count};
+    for (uint32_t v = 0; v < plan->vnode_count && measured.size_known; v++) {
+        if (plan->targets[v] != plan->places[v].owner) {
+            measured.keys += usage.vnodes[v].usage.keys;
+            measured.bytes += usage.vnodes[v].usage.bytes;
+        }
+    }
+    admin_usage_free(&usage);
+    return measured;
+}
+
 /* Finds out how much data has moved. The leaders' counts do not fit the plan if a node has restarted
  * meanwhile or is too old to count, or if other moves ran. Then the shards that got vnodes give an
  * estimate. */
@@ -100,6 +128,8 @@ static struct admin_plan_forecast data_measure(const struct rebalance *run,
                                             .size_counted = true,
                                             .keys = run->past.keys,
                                             .bytes = run->past.bytes};
+    if (run->plan.knows_bytes && after->map != NULL)
+        return moved_weigh(&run->plan, after);
     struct admin_plan_forecast measured = {.size_known = true};
     for (size_t i = 0; i < run->plan.shard_count && measured.size_known; i++) {
         const struct admin_plan_shard *shard = &run->plan.shards[i];
@@ -130,47 +160,6 @@ static void past_print(const struct admin_past_moves *past, FILE *out)
                 past->uncompared == 1 ? "copy was" : "copies were");
 }
 
-/* ---- Changing the map ---- */
-
-/* Orders all targets that the map does not have yet, in one change. TORC_STALE: the map is newer
- * than the plan. */
-static enum torc_status targets_send(const struct rebalance *run, char *ret_text)
-{
-    const struct admin_plan *plan = &run->plan;
-    Torc__Wire__SetTargets change = TORC__WIRE__SET_TARGETS__INIT;
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
-    change.map_version = plan->map_version;
-    change.vnodes = calloc(2 * (size_t)plan->changes, sizeof(*change.vnodes));
-    TORC_ASSERT(change.vnodes != NULL);
-    change.targets = change.vnodes + plan->changes;
-    for (uint32_t v = 0; v < plan->vnode_count; v++) {
-        if (plan->targets[v] == plan->places[v].target)
-            continue;
-        change.vnodes[change.n_vnodes++] = v;
-        change.targets[change.n_targets++] = plan->targets[v];
-    }
-    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_TARGETS;
-    place.set_targets = &change;
-    enum torc_status status =
-        admin_place(run->status.map, &place, ADMIN_PLACE_TIMEOUT_MS, ret_text);
-    free(change.vnodes);
-    return status;
-}
-
-static int settings_send(const struct rebalance *run, bool paused, uint64_t bytes_max)
-{
-    char text[ADMIN_PLACE_TEXT_SIZE];
-    Torc__Wire__MoveSettings settings = TORC__WIRE__MOVE_SETTINGS__INIT;
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
-    settings.paused = paused;
-    settings.bytes_max = bytes_max;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_MOVES;
-    place.set_moves = &settings;
-    return admin_place(run->status.map, &place, ADMIN_PLACE_TIMEOUT_MS, text) == TORC_OK
-               ? 0
-               : admin_fail("%s", text);
-}
-
 /* ---- Planning and ordering ---- */
 
 /* Makes the plan again for a newer map. Keeps the forecast. */
@@ -182,9 +171,13 @@ static int plan_make(struct rebalance *run)
     if (run->options.cancel)
         admin_plan_stay(run->status.map, &plan);
     else
-        flaw = admin_plan_make(run->status.map, &run->options.weights, &plan, text);
+        flaw = admin_plan_make(run->status.map, &run->options.wish,
+                               (struct admin_plan_facts){&run->usage, &run->status}, &plan, text);
     if (flaw != NULL)
-        return admin_refuse("%s", flaw);
+        return admin_plan_refuse(flaw);
+    if (memcmp(plan.balance.oversized, run->plan.balance.oversized,
+               sizeof(plan.balance.oversized)) == 0)
+        memcpy(plan.oversized_names, run->plan.oversized_names, sizeof(plan.oversized_names));
     admin_plan_free(&run->plan);
     run->plan = plan;
     return 0;
@@ -209,12 +202,18 @@ static int map_renew(struct rebalance *run)
 }
 
 /* Orders the moves. If the map has changed since it was planned for, plans again for the new
- * map. */
+ * map. Automatic balancing may keep vnodes moving for hours, and an operator must not wait for that. */
 static int order(struct rebalance *run)
 {
     char text[ADMIN_PLACE_TEXT_SIZE];
+    enum cluster_cause cause = run->options.cancel ? CLUSTER_CAUSE_CANCEL : CLUSTER_CAUSE_OPERATOR;
     for (unsigned i = 0; i < ORDER_TRIES_MAX; i++) {
-        enum torc_status status = run->plan.changes == 0 ? TORC_OK : targets_send(run, text);
+        const Torc__Wire__Map *map = run->status.map;
+        if (!admin_order_is_needed(&run->plan))
+            return 0;
+        enum torc_status status = i >= POLITE_TRIES && map->feature_level >= CLUSTER_LEVEL_BALANCE
+                                      ? admin_order_insist(map, &run->plan, cause, text)
+                                      : admin_order_send(map, &run->plan, cause, text);
         if (status == TORC_OK)
             return 0;
         if (status != TORC_STALE)
@@ -259,14 +258,19 @@ static void result_print_json(const struct rebalance *run, int code)
 }
 
 /* Counts the vnodes that are not in the shard that was wanted when this command began. Somebody has
- * cancelled their moves meanwhile, or ordered other ones. */
+ * cancelled their moves meanwhile, or ordered other ones. Automatic balancing waits for an operator's moves,
+ * so what it has ordered came after them, and does not count. */
 static uint32_t misplaced_count(const struct admin_status *after, const uint32_t *wanted,
                                 size_t count)
 {
     uint32_t others = 0;
-    if (after->map != NULL && after->map->ring->n_owners == count) {
-        for (size_t v = 0; v < count; v++)
-            others += after->map->ring->owners[v] != wanted[v];
+    if (after->map == NULL || after->map->ring->n_owners != count)
+        return 0;
+    for (uint32_t v = 0; v < count; v++) {
+        struct cluster_decision last;
+        if (after->map->ring->owners[v] != wanted[v])
+            others +=
+                !admin_decision_of(after->map, v, &last) || last.cause != CLUSTER_CAUSE_AUTOMATIC;
     }
     return others;
 }
@@ -377,7 +381,7 @@ static int settings_change(struct rebalance *run)
     if (code == 0 && options->resume && !may_resume(run))
         code = 1;
     if (code == 0)
-        code = settings_send(run, paused, bytes_max);
+        code = admin_order_settings(run->status.map, paused, bytes_max);
     if (code != 0)
         return code;
     if (options->pause)
@@ -416,7 +420,7 @@ static int propose(struct rebalance *run)
     admin_plan_print(&run->plan, &run->forecast, run->out);
     if (run->options.throttle == NULL)
         admin_throttle_remark(run->status.map, run->out);
-    admin_weights_remark(&run->options.weights, run->out);
+    admin_choice_remark(&run->plan, &run->options.wish, run->out);
     effects_print(run);
     if (run->options.dry_run)
         return 0;
@@ -432,34 +436,86 @@ static int propose(struct rebalance *run)
     return code;
 }
 
-static int rebalance(struct rebalance *run)
+static const char *nothing_text(const struct admin_plan *plan)
+{
+    if (plan->by == CLUSTER_BY_VNODES)
+        return "every shard has its share of the vnodes";
+    return plan->by == CLUSTER_BY_SIZE ? "no move would make the shards' sizes clearly more even"
+                                       : "no move would make the shards' loads clearly more even";
+}
+
+/* Sends the choice alone. It holds for any map, and nobody has agreed to moves that a new plan might have. */
+static int choice_order(const struct rebalance *run)
+{
+    char text[ADMIN_PLACE_TEXT_SIZE];
+    if (admin_order_choice(run->status.map, &run->plan, text) != TORC_OK)
+        return admin_fail("%s", text);
+    fprintf(run->out, "the cluster keeps the measure (%s) and the weights for later plans\n",
+            cluster_measure_name(run->plan.by));
+    return 0;
+}
+
+/* Automatic moves wait for their window, and have their own throttle. An operator who asks for the same moves
+ * does not want to wait for that. */
+static int automatic_take_over(const struct rebalance *run)
+{
+    char text[ADMIN_PLACE_TEXT_SIZE];
+    struct admin_moves moves;
+    admin_moves_read(&run->status, &moves);
+    bool is_held_back = moves.balancer_throttles || moves.window_wait_ms > 0;
+    admin_moves_free(&moves);
+    if (!is_held_back)
+        return 0;
+    fprintf(run->out, "automatic balancing has ordered them, with its own throttle and window\n");
+    if (!admin_agree(run->options.yes, "Move them now, without these?"))
+        return 1;
+    if (admin_order_take_over(run->status.map, &run->plan, CLUSTER_CAUSE_OPERATOR, text) != TORC_OK)
+        return admin_fail("%s", text);
+    return 0;
+}
+
+/* The plan orders no move. Its choice and a throttle may still be new. */
+static int rest(struct rebalance *run)
 {
     char moves[ADMIN_NUMBER_SIZE];
     const struct options *options = &run->options;
-    int code =
-        admin_ring_plan(&run->target, &run->status, &options->weights, &run->plan, &run->forecast);
+    if (run->plan.by != CLUSTER_BY_VNODES)
+        admin_plan_print(&run->plan, &run->forecast, run->out);
+    if (run->plan.moves == 0) {
+        fprintf(run->out, "nothing to do: %s\n", nothing_text(&run->plan));
+        emptied_print(run);
+    } else {
+        fprintf(run->out, "%s vnodes are on their way already, and nothing else is to move\n",
+                admin_count(run->plan.moves, moves));
+        if (options->throttle == NULL)
+            admin_throttle_remark(run->status.map, run->out);
+    }
+    if (options->wish.has_by && !run->plan.chooses)
+        admin_choice_remark(&run->plan, &options->wish, run->out);
+    if (options->dry_run)
+        return 0;
+    int code = options->throttle == NULL ? 0 : settings_change(run);
+    if (code == 0 && run->plan.changes_choice)
+        code = choice_order(run);
+    return code == 0 && run->plan.moves > 0 ? automatic_take_over(run) : code;
+}
+
+static int rebalance(struct rebalance *run)
+{
+    const struct options *options = &run->options;
+    int code = admin_ring_plan(&run->target, &run->status, &options->wish, &run->usage, &run->plan,
+                               &run->forecast);
     if (code != 0)
         return code;
     run->left = run->plan.moves;
     if (options->throttle != NULL)
         run->forecast = admin_plan_forecast(&run->plan, options->bytes_max);
-    if (run->plan.changes > 0) {
+    if (run->plan.changes > 0)
         code = propose(run);
-    } else if (run->plan.moves == 0 && admin_moves_may_be_missing(&run->status)) {
+    else if (run->plan.moves == 0 && admin_moves_may_be_missing(&run->status))
         code = admin_fail(ADMIN_MOVES_MISSING_TEXT);
-    } else {
-        if (run->plan.moves == 0) {
-            fprintf(run->out, "nothing to do: every shard has its share of the vnodes\n");
-            emptied_print(run);
-        } else {
-            fprintf(run->out, "%s vnodes are on their way already, and nothing else is to move\n",
-                    admin_count(run->plan.moves, moves));
-            if (options->throttle == NULL)
-                admin_throttle_remark(run->status.map, run->out);
-        }
-        if (options->throttle != NULL && !options->dry_run)
-            code = settings_change(run);
-    }
+    else
+        code = rest(run);
     run->left = run->plan.moves;
     if (code != 0 || options->dry_run || run->plan.moves == 0)
         return code;
@@ -496,7 +552,11 @@ static int options_check(struct options *options)
             "--throttle is '%s'; it must be auto, gentle, off, or what a shard may send in a "
             "second, such as 50MiB (KiB, MiB, GiB, kB, MB, GB)",
             options->throttle);
-    return admin_weights_read(&options->weight_texts, &options->weights);
+    if (options->by != NULL &&
+        (options->watch || options->pause || options->resume || options->cancel))
+        return admin_refuse(
+            "--by chooses a plan, and --watch, --pause, --resume and --cancel make none");
+    return admin_wish_read(options->by, &options->weight_texts, &options->wish);
 }
 
 static int rebalance_run(struct rebalance *run)
@@ -509,9 +569,40 @@ static int rebalance_run(struct rebalance *run)
     if (run->options.json)
         result_print_json(run, code);
     admin_plan_free(&run->plan);
+    admin_usage_free(&run->usage);
     admin_status_free(&run->status);
     return code;
 }
+
+static const struct admin_usage usage = {
+    "torc-admin rebalance [OPTIONS]",
+    "Moves vnodes between shards until each has its share of the vnodes, the data or the load,\n"
+    "while clients go on. Moves as little as it can. The cluster keeps the choice of --by, with\n"
+    "the weights. Shows what will move and asks; then shows how far it is. The shards move the\n"
+    "vnodes by themselves: Ctrl-C or a lost terminal changes nothing. It may be repeated.\n"
+    "\n"
+    "Exit status:\n"
+    "  0  every vnode is where it should be, or what the options ask for has happened\n"
+    "  1  something did not work, or you did not agree; the text says what was changed\n"
+    "  2  the command line is wrong, and nothing was changed\n"
+    "  3  the command was ended while vnodes moved; they go on, unless moves are paused\n"
+    "\n"
+    "Fields of --json, when the cluster answers:\n"
+    "  done, left           whether all vnodes are where they should be, and how many are not\n"
+    "  error, exit_status   what did not work, or null; the exit status\n"
+    "  measured             ms, keys and bytes that moved, as far as known; null: not "
+    "watched;\n"
+    "                       counted is false if keys and bytes are only estimates;\n"
+    "                       unavailable (how long vnodes had no owner) and uncompared are as\n"
+    "                       in `torc-admin move list`, for the vnodes that moved meanwhile\n"
+    "  plan                 null when nothing was planned, else an object "
+    "with:\n" ADMIN_PLAN_FIELDS,
+    "  torc-admin rebalance\n"
+    "  torc-admin rebalance --by size\n"
+    "  torc-admin rebalance --yes --detach --throttle 20MiB\n"
+    "  torc-admin rebalance --watch\n"
+    "  torc-admin rebalance --weight 4=2 --dry-run\n",
+    0, 0};
 
 int admin_rebalance_main(int argc, char **argv)
 {
@@ -520,6 +611,7 @@ int admin_rebalance_main(int argc, char **argv)
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(to->where),
         ADMIN_YES_OPTION(to->yes),
+        ADMIN_BY_OPTION(to->by),
         {"--dry-run", ADMIN_OPTION_FLAG, NULL, "show what would move, and change nothing",
          &to->dry_run, 0, 0},
         {"--detach", ADMIN_OPTION_FLAG, NULL, "return when the moves are ordered", &to->detach, 0,
@@ -540,34 +632,6 @@ int admin_rebalance_main(int argc, char **argv)
         {"--json", ADMIN_OPTION_FLAG, NULL, "the result for programs; the rest on standard error",
          &to->json, 0, 0},
     };
-    static const struct admin_usage usage = {
-        "torc-admin rebalance [OPTIONS]",
-        "Moves vnodes between shards until each has its share, with as few moves as possible, "
-        "while\n"
-        "clients go on. Shows what will move and asks; then shows how far it is. The shards move\n"
-        "the vnodes by themselves: Ctrl-C or a lost terminal changes nothing. It may be repeated.\n"
-        "\n"
-        "Exit status:\n"
-        "  0  every vnode is where it should be, or what the options ask for has happened\n"
-        "  1  something did not work, or you did not agree; the text says what was changed\n"
-        "  2  the command line is wrong, and nothing was changed\n"
-        "  3  the command was ended while vnodes moved; they go on, unless moves are paused\n"
-        "\n"
-        "Fields of --json, when the cluster answers:\n"
-        "  done, left           whether all vnodes are where they should be, and how many are not\n"
-        "  error, exit_status   what did not work, or null; the exit status\n"
-        "  measured             ms, keys and bytes that moved, as far as known; null: not "
-        "watched;\n"
-        "                       counted is false if keys and bytes are only estimates;\n"
-        "                       unavailable (how long vnodes had no owner) and uncompared are as\n"
-        "                       in `torc-admin move list`, for the vnodes that moved meanwhile\n"
-        "  plan                 null when nothing was planned, else an object "
-        "with:\n" ADMIN_PLAN_FIELDS,
-        "  torc-admin rebalance\n"
-        "  torc-admin rebalance --yes --detach --throttle 20MiB\n"
-        "  torc-admin rebalance --watch\n"
-        "  torc-admin rebalance --weight 4=2 --dry-run\n",
-        0, 0};
     size_t none;
     memset(&run, 0, sizeof(run));
     int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,

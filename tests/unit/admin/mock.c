@@ -98,6 +98,37 @@ static void rows_fill(const struct mock *mock, const Torc__Wire__VnodeRowsReques
     ret_rows->more = next + 1 < rows->count;
 }
 
+static void usage_fill(const struct mock *mock, Torc__Wire__StatusReply *reply)
+{
+    static Torc__Wire__GroupUsage usages[32], *pointers[32];
+    static uint32_t steps[32][MOCK_VNODES];
+    static uint64_t bytes[32][MOCK_VNODES], reads[32][MOCK_VNODES], spans[MOCK_VNODES];
+    const struct mock_options *options = &mock->options;
+    for (uint32_t s = 0; s < options->shards; s++) {
+        Torc__Wire__GroupUsage *usage = pointers[s] = &usages[s];
+        uint32_t count = 0, last = 0;
+        for (uint32_t v = 0; v < MOCK_VNODES; v++) {
+            spans[v] = 30000;
+            if (mock->map->ring->owners[v] != s + 1)
+                continue;
+            steps[s][count] = v - last;
+            bytes[s][count] = options->vnode_bytes[v];
+            reads[s][count++] = options->vnode_reads == NULL ? 0 : options->vnode_reads[v];
+            last = v;
+        }
+        torc__wire__group_usage__init(usage);
+        usage->group = s + 1;
+        usage->knows_bytes = true;
+        usage->n_vnode_steps = usage->n_bytes = usage->n_reads = usage->n_load_spans_ms = count;
+        usage->vnode_steps = steps[s];
+        usage->bytes = bytes[s];
+        usage->reads = reads[s];
+        usage->load_spans_ms = spans;
+    }
+    reply->n_usage = options->shards;
+    reply->usage = pointers;
+}
+
 static void status_answer(struct mock *mock, uint64_t route, const struct wire_envelope *question)
 {
     static uint8_t storage[WIRE_ID_SIZE] = {1};
@@ -141,6 +172,8 @@ static void status_answer(struct mock *mock, uint64_t route, const struct wire_e
         rows_fill(mock, request->vnode_rows, &rows);
         reply.vnode_rows = &rows;
     }
+    if (request->usage && mock->options.vnode_bytes != NULL)
+        usage_fill(mock, &reply);
     reply.id = request->id;
     reply.node = 1;
     reply.initialised = 1;
@@ -233,17 +266,19 @@ static enum torc_status place(struct mock *mock, const Torc__Wire__Place *change
     } else {
         const Torc__Wire__SetTargets *set = change->set_targets;
         cr_assert_eq(change->change_case, TORC__WIRE__PLACE__CHANGE_SET_TARGETS);
-        if (mock->options.stale_orders > 0) {
+        if (set->map_version != 0 && mock->options.stale_orders > 0) {
             mock->options.stale_orders--;
             map->version++;
             return TORC_STALE;
         }
-        if (set->map_version != map->version)
+        if (set->map_version != 0 && set->map_version != map->version)
             return TORC_STALE;
         cr_assert_eq(set->n_vnodes, set->n_targets);
         for (size_t i = 0; i < set->n_vnodes; i++)
             map->ring->targets[set->vnodes[i]] = set->targets[i];
         mock->orders++;
+        mock->cause = set->decision == NULL ? 0 : set->decision->cause;
+        mock->chosen_by = set->choice == NULL ? UINT32_MAX : set->choice->by;
     }
     map->version++;
     return TORC_OK;

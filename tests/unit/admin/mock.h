@@ -40,6 +40,8 @@ struct mock_options {
     bool no_placement_leader;
     bool short_scans;      /* A SCAN covers one vnode, as after many deletes. */
     struct move_load load; /* The load of every leader. */
+    /* The bytes of each vnode, and its reads per minute. Without the first, the leader tells no usage. */
+    const uint64_t *vnode_bytes, *vnode_reads;
 };
 
 struct mock {
@@ -48,6 +50,7 @@ struct mock {
     char address[CLUSTER_ADDRESS_SIZE];
     uint32_t orders, settings; /* Numbers of changes that were applied. */
     uint32_t arrived;          /* Number of vnodes that have arrived at their targets. */
+    uint32_t cause, chosen_by; /* Of the last order. 0: it had no decision. UINT32_MAX: it had no choice. */
     pthread_t thread;
     pthread_barrier_t ready;
     uv_loop_t loop;

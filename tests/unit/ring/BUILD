@@ -39,6 +39,26 @@ torc_unit_test(
     ],
 )
 
+[
+    torc_unit_test(
+        name = name,
+        srcs = [
+            name + ".c",
+            "balancer_fixture.h",
+        ],
+        deps = [
+            "//ring",
+            "//tests/lib:counting",
+            "//tests/lib:long",
+        ],
+    )
+    for name in [
+        "balancer_check_test",
+        "balancer_property_test",
+        "balancer_test",
+    ]
+]
+
 torc_purity_test(
     name = "ring_purity_test",
     core = "//ring",

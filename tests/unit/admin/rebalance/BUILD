@@ -25,6 +25,7 @@ load("//tests:defs.bzl", "torc_unit_test")
     )
     for name in [
         "move_list_test",
+        "order_test",
         "rebalance_test",
         "ring_plan_test",
         "watch_test",
@@ -39,8 +40,10 @@ load("//tests:defs.bzl", "torc_unit_test")
     for name in [
         "measure_test",
         "moves_test",
+        "oversized_test",
         "pace_test",
         "past_moves_test",
+        "plan_amounts_test",
         "plan_test",
         "time_left_test",
     ]

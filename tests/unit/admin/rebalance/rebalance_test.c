@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "admin/rebalance/move_list.h"
+#include "cluster/map.h"
 #include "tests/unit/admin/mock.h"
 
 enum { TEXT_SIZE = 16384 };
@@ -248,5 +249,101 @@ Test(rebalance, a_map_without_a_leader_proves_nothing, .timeout = 60)
     cr_assert_eq(mock_run(&mock, admin_move_list_main, text, sizeof(text), NULL), 0);
     cr_assert_not_null(strstr(text, "cluster map) has no leader"), "%s", text);
     cr_assert_null(strstr(text, "where it should be"), "%s", text);
+    mock_stop(&mock);
+}
+
+static uint64_t vnode_bytes[MOCK_VNODES], vnode_reads[MOCK_VNODES];
+
+/* Two shards with equally many vnodes, of which those of shard 1 have three times the bytes. */
+static struct mock_options skewed(uint32_t feature_level)
+{
+    for (uint32_t v = 0; v < MOCK_VNODES; v++)
+        vnode_bytes[v] = v % 2 == 0 ? 3 << 20 : 1 << 20;
+    return (struct mock_options){.shards = 2,
+                                 .feature_level = feature_level,
+                                 .moved_per_status = 7,
+                                 .vnode_bytes = vnode_bytes,
+                                 .vnode_reads = vnode_reads};
+}
+
+/* The plan shows each shard before and after, and the order has the choice and a decision. */
+Test(rebalance, a_plan_by_size_is_shown_and_chosen, .timeout = 60)
+{
+    struct mock_options options = skewed(CLUSTER_LEVEL_BALANCE);
+    mock_start(&mock, &options);
+    cr_assert_eq(RUN("--yes"), 0, "%s", text);
+    EXPECT_TEXT("nothing to do: every shard has its share of the vnodes\n");
+    cr_assert_eq(RUN("--by=size", "--dry-run"), 0, "%s", text);
+    cr_assert_eq(mock.orders, 0);
+    cr_assert_eq(RUN("--by=size", "--yes"), 0, "%s", text);
+    EXPECT_TEXT("    1       1      32      21    96.0 MiB    63.0 MiB    1.50    0.98\n");
+    EXPECT_TEXT("11 of 64 vnodes move: about 0 keys, 33.0 MiB");
+    EXPECT_TEXT("the cluster keeps the measure (size)");
+    cr_assert_eq(mock.chosen_by, CLUSTER_BY_SIZE);
+    cr_assert_eq(mock.cause, CLUSTER_CAUSE_OPERATOR);
+    mock_stop(&mock);
+}
+
+/* A choice is sent even if nothing has to move for it, but not by --dry-run. */
+Test(rebalance, a_choice_needs_no_moves, .timeout = 60)
+{
+    struct mock_options options = skewed(CLUSTER_LEVEL_BALANCE);
+    mock_start(&mock, &options);
+    cr_assert_eq(RUN("--by=load", "--dry-run"), 0, "%s", text);
+    cr_assert_eq(mock.orders, 0);
+    cr_assert_eq(RUN("--by=load"), 0, "%s", text);
+    EXPECT_TEXT("There is too little load");
+    cr_assert(mock.orders == 1 && mock.chosen_by == CLUSTER_BY_LOAD && mock.cause == 0);
+    mock_stop(&mock);
+}
+
+/* Below level 16 the plan is carried out, and the operator learns that its measure is not kept. */
+Test(rebalance, an_older_level_keeps_no_choice, .timeout = 60)
+{
+    struct mock_options options = skewed(CLUSTER_LEVEL_BALANCE - 1);
+    mock_start(&mock, &options);
+    cr_assert_eq(RUN("--by=size", "--yes"), 0, "%s", text);
+    EXPECT_TEXT("is not kept below feature level 16");
+    cr_assert(mock.orders == 1 && mock.chosen_by == UINT32_MAX && mock.cause == 0);
+    mock_stop(&mock);
+}
+
+/* Leaders of an older version tell no usage. A plan that needs it fails at once, and names the node. */
+Test(rebalance, older_leaders_allow_only_plans_by_vnodes, .timeout = 60)
+{
+    mock_start(&mock, &new_shard);
+    cr_assert_eq(RUN("--by=size", "--yes"), 1, "%s", text);
+    EXPECT_TEXT("node 1 leads shard 1 and runs version");
+    cr_assert_eq(RUN("--by=weight"), 2);
+    cr_assert_eq(RUN("--by=size", "--cancel"), 2);
+    cr_assert_eq(mock.orders, 0);
+    cr_assert_eq(RUN("--by=vnodes", "--yes"), 0, "%s", text);
+    mock_stop(&mock);
+}
+
+/* An order and its cancellation get through although every version of the map is outdated when they arrive. */
+Test(rebalance, an_operator_wins_over_a_changing_map, .timeout = 60)
+{
+    struct mock_options options = skewed(CLUSTER_LEVEL_BALANCE);
+    options.stale_orders = 1000;
+    options.moved_per_status = 0;
+    mock_start(&mock, &options);
+    cr_assert_eq(RUN("--weight=1=3", "--yes", "--detach"), 0, "%s", text);
+    cr_assert(mock.orders == 1 && mock.cause == CLUSTER_CAUSE_OPERATOR);
+    cr_assert_eq(mock.chosen_by, UINT32_MAX, "only --by makes a first choice");
+    cr_assert_eq(RUN("--cancel", "--yes"), 0, "%s", text);
+    cr_assert(mock.orders == 2 && mock.cause == CLUSTER_CAUSE_CANCEL);
+    mock_stop(&mock);
+}
+
+/* The plan names the key of a vnode that alone exceeds a share. */
+Test(rebalance, an_oversized_vnode_is_named, .timeout = 60)
+{
+    struct mock_options options = skewed(CLUSTER_LEVEL_BALANCE);
+    vnode_reads[6] = 600000;
+    mock_start(&mock, &options);
+    cr_assert_eq(RUN("--by=load", "--dry-run"), 0, "%s", text);
+    EXPECT_TEXT("Vnode 6 (key \"a key\") alone has a load of 10,000/s");
+    EXPECT_TEXT("It is isolated: shard 1 is left with no other load.");
     mock_stop(&mock);
 }

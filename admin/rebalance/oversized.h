@@ -1,0 +1,25 @@
+/*
+ * admin/rebalance/oversized -- finds the hash tag or key that makes a vnode exceed a share, since the number of a
+ * vnode tells its users nothing.
+ */
+#ifndef TORC_ADMIN_REBALANCE_OVERSIZED_H
+#define TORC_ADMIN_REBALANCE_OVERSIZED_H
+
+#include "admin/client/status.h"
+#include "admin/rebalance/plan.h"
+#include "base/bytes.h"
+
+/* Asks the leaders, and sets those of the plan's `oversized_names` that it finds. */
+void admin_oversized_name(const struct admin_status *status, struct admin_plan *plan);
+
+struct admin_weighed_key {
+    struct base_bytes name;
+    uint64_t weight;
+};
+
+/* Finds the hash tag, or key without one, that has at least half of the weight of all keys. It must also have
+ * `weight_min`, or dozens of keys. Writes it as "{tag}" or "key", with escapes. Returns false if there is none. */
+bool admin_oversized_pick(const struct admin_weighed_key *keys, size_t count, uint64_t weight_min,
+                          char ret_name[ADMIN_PLAN_NAME_SIZE]);
+
+#endif /* TORC_ADMIN_REBALANCE_OVERSIZED_H */

@@ -118,7 +118,7 @@ static bool add_to_map(struct admin_order *order, struct cluster_map_node *node,
     add.replaces = replaces;
     place.change_case = TORC__WIRE__PLACE__CHANGE_ADD_NODE;
     place.add_node = &add;
-    return admin_order_send(order, &place, ret_text) == TORC_OK;
+    return admin_order_try_place(order, &place, ret_text) == TORC_OK;
 }
 
 /* Returns ADMIN_ORDER_STALE if another command has outrun this one. */

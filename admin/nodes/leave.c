@@ -8,17 +8,6 @@
 #include "admin/nodes/order.h"
 #include "admin/nodes/rule.h"
 
-static int set_state(struct admin_order *order, uint32_t node, enum cluster_node_state state)
-{
-    Torc__Wire__SetNodeState set = TORC__WIRE__SET_NODE_STATE__INIT;
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
-    set.node = node;
-    set.state = state;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_NODE_STATE;
-    place.set_node_state = &set;
-    return admin_order_place(order, &place);
-}
-
 /* Refuses what could not end even if all other nodes ran. */
 static int check_room(const struct cluster_map *map, uint32_t node, uint32_t *ret_replicas)
 {
@@ -69,7 +58,8 @@ static int empty(struct admin_order *order, const struct cluster_map_node *node,
         if (check_room(&order->view.map, node->id, &replicas) != 0)
             return 1;
         describe(order, node, replicas, state);
-        if (!admin_agree(order->agreed, "Go on?") || set_state(order, node->id, state) != 0)
+        if (!admin_agree(order->agreed, "Go on?") ||
+            admin_order_node_state(order, node->id, state) != 0)
             return 1;
     }
     return admin_order_finish(order, &goal, result);
@@ -91,7 +81,7 @@ static int drain(struct admin_order *order)
     snprintf(result, sizeof(result),
              "The node may get replicas again. `torc-admin node add %s` gives it its share.",
              node->address);
-    int code = set_state(order, node->id, CLUSTER_NODE_ACTIVE);
+    int code = admin_order_node_state(order, node->id, CLUSTER_NODE_ACTIVE);
     return code != 0 ? code : admin_order_finish(order, &(struct admin_goal){0}, result);
 }
 

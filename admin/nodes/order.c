@@ -15,6 +15,17 @@ enum {
     STALL_MS = 20000,
 };
 
+int admin_order_open(struct admin_order *order, const struct admin_target_options *where)
+{
+    int code = admin_view_open(&order->view, where);
+    if (code == 0 && order->view.map.feature_level < CLUSTER_LEVEL_MEMBERS)
+        code = admin_fail("the cluster has feature level %u, and nodes and replicas change from "
+                          "level %d on. `torc-admin upgrade` raises it",
+                          order->view.map.feature_level, CLUSTER_LEVEL_MEMBERS);
+    order->began_ms = admin_now_ms();
+    return code;
+}
+
 int admin_order_main(const struct admin_usage *usage, const struct admin_option *own,
                      int (*run)(struct admin_order *order), int argc, char **argv)
 {
@@ -46,12 +57,7 @@ int admin_order_main_with_two(const struct admin_usage *usage, const struct admi
     if (code >= 0)
         return code;
     order.arguments = argv + 1;
-    code = admin_view_open(&order.view, &where);
-    if (code == 0 && order.view.map.feature_level < CLUSTER_LEVEL_MEMBERS)
-        code = admin_fail("the cluster has feature level %u, and nodes and replicas change from "
-                          "level %d on. `torc-admin upgrade` raises it",
-                          order.view.map.feature_level, CLUSTER_LEVEL_MEMBERS);
-    order.began_ms = admin_now_ms();
+    code = admin_order_open(&order, &where);
     if (code == 0)
         code = run(&order);
     admin_view_close(&order.view);
@@ -63,8 +69,8 @@ FILE *admin_order_out(const struct admin_order *order)
     return order->json ? stderr : stdout;
 }
 
-enum torc_status admin_order_send(struct admin_order *order, Torc__Wire__Place *place,
-                                  char ret_text[ADMIN_PLACE_TEXT_SIZE])
+enum torc_status admin_order_try_place(struct admin_order *order, Torc__Wire__Place *place,
+                                       char ret_text[ADMIN_PLACE_TEXT_SIZE])
 {
     if (order->view.status.map == NULL) {
         snprintf(ret_text, ADMIN_PLACE_TEXT_SIZE,
@@ -83,7 +89,18 @@ enum torc_status admin_order_send(struct admin_order *order, Torc__Wire__Place *
 int admin_order_place(struct admin_order *order, Torc__Wire__Place *place)
 {
     char text[ADMIN_PLACE_TEXT_SIZE];
-    return admin_order_send(order, place, text) == TORC_OK ? 0 : admin_fail("%s", text);
+    return admin_order_try_place(order, place, text) == TORC_OK ? 0 : admin_fail("%s", text);
+}
+
+int admin_order_node_state(struct admin_order *order, uint32_t node, enum cluster_node_state state)
+{
+    Torc__Wire__SetNodeState set = TORC__WIRE__SET_NODE_STATE__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    set.node = node;
+    set.state = state;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_NODE_STATE;
+    place.set_node_state = &set;
+    return admin_order_place(order, &place);
 }
 
 /* With a `map_version` of 0, any map takes the steps. */
@@ -107,7 +124,7 @@ static int send_steps(struct admin_order *order, const struct admin_goal *goal,
     place.change_case = TORC__WIRE__PLACE__CHANGE_REPLACE_REPLICAS;
     place.replace_replicas = &replace;
     enum torc_status status =
-        goal->step_count == 0 ? TORC_OK : admin_order_send(order, &place, text);
+        goal->step_count == 0 ? TORC_OK : admin_order_try_place(order, &place, text);
     if (status == TORC_STALE)
         return ADMIN_ORDER_STALE;
     return status == TORC_OK ? 0 : admin_fail("%s", text);

@@ -44,6 +44,9 @@ struct admin_order {
     uint64_t patience_s, began_ms;
 };
 
+/* Opens the view of a command that reads its options itself. Close the view in any case. */
+int admin_order_open(struct admin_order *order, const struct admin_target_options *where);
+
 /* Runs a command. `own` is its one own option, without a target; or NULL. */
 int admin_order_main(const struct admin_usage *usage, const struct admin_option *own,
                      int (*run)(struct admin_order *order), int argc, char **argv);
@@ -57,10 +60,12 @@ int admin_order_main_with_two(const struct admin_usage *usage, const struct admi
 FILE *admin_order_out(const struct admin_order *order);
 /* Asks the placement group for the change, and refreshes the view unless no leader has answered. Prints
  * nothing, and returns what admin_place returns. */
-enum torc_status admin_order_send(struct admin_order *order, Torc__Wire__Place *place,
-                                  char ret_text[ADMIN_PLACE_TEXT_SIZE]) TORC_MUST_CHECK;
+enum torc_status admin_order_try_place(struct admin_order *order, Torc__Wire__Place *place,
+                                       char ret_text[ADMIN_PLACE_TEXT_SIZE]) TORC_MUST_CHECK;
 /* Does the same, and prints a refusal. */
 int admin_order_place(struct admin_order *order, Torc__Wire__Place *place);
+/* Does that for the state of a node. */
+int admin_order_node_state(struct admin_order *order, uint32_t node, enum cluster_node_state state);
 /* Does that for the steps of the goal. */
 int admin_order_steps(struct admin_order *order, const struct admin_goal *goal);
 /* Orders the steps only if the cluster still has the view's map, which it checks from CLUSTER_LEVEL_BALANCE on.

@@ -19,7 +19,7 @@ class Command:
 
     def __init__(self, cluster, *words):
         self.terminal, other_end = pty.openpty()
-        self.said = ""
+        self.said, self.deadline = "", time.monotonic() + COMMAND_SECONDS
         self.output = cluster.dir / f"output{time.monotonic_ns()}"
         seeds = ",".join(cluster.at(node) for node in (1, 2, 3))
         with open(self.output, "wb") as output:
@@ -28,14 +28,19 @@ class Command:
         cluster.running[self.output.name] = self.process
         os.close(other_end)
 
+    def read_some(self):
+        """Returns False at the command's end."""
+        assert select.select([self.terminal], [], [], max(0, self.deadline - time.monotonic()))[0], self.said
+        try:
+            self.said += os.read(self.terminal, 65536).decode()
+        except OSError:
+            return False
+        return True
+
     def read_until(self, text):
         """Returns whether the command has said the text before its end. None: reads to the end."""
-        deadline = time.monotonic() + COMMAND_SECONDS
         while text is None or text not in self.said:
-            assert select.select([self.terminal], [], [], max(0, deadline - time.monotonic()))[0], self.said
-            try:
-                self.said += os.read(self.terminal, 65536).decode()
-            except OSError:
+            if not self.read_some():
                 return False
         return True
 

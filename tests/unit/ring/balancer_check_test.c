@@ -21,7 +21,8 @@ static void expect(const char *part)
     if (part == NULL)
         cr_assert_null(flaw, "%s", flaw);
     else
-        cr_assert(flaw != NULL && strstr(flaw, part) != NULL, "%s: %s", part, flaw == NULL ? "no flaw" : flaw);
+        cr_assert(flaw != NULL && strstr(flaw, part) != NULL, "%s: %s", part,
+                  flaw == NULL ? "no flaw" : flaw);
     begin();
 }
 

@@ -34,7 +34,8 @@ static inline void ring_make(uint32_t vnode_count, uint32_t shard_count, uint32_
                                             .tolerance_per_mille = 40,
                                             .goal_per_mille = 20};
     for (uint32_t s = 0; s < shard_count; s++) {
-        shards[s] = (struct ring_balance_shard){.id = s + 1, .weight = 1, .disk_count = 1, .disks = {s}};
+        shards[s] =
+            (struct ring_balance_shard){.id = s + 1, .weight = 1, .disk_count = 1, .disks = {s}};
         rooms[s] = UINT64_MAX;
     }
     for (uint32_t v = 0; v < vnode_count; v++)

@@ -30,7 +30,8 @@ static uint64_t figure(enum shape shape)
 }
 
 /* Gives the vnodes figures of these shapes. The lower shards get more vnodes, and the last ones may have none. */
-static void random_make(uint32_t vnode_count, uint32_t shard_count, enum shape bytes, enum shape load)
+static void random_make(uint32_t vnode_count, uint32_t shard_count, enum shape bytes,
+                        enum shape load)
 {
     uint32_t owning = pick(0, 1) == 0 ? shard_count : pick(1, shard_count), skew = pick(0, 2);
     ring_make(vnode_count, shard_count, owning);
@@ -105,7 +106,8 @@ Test(balancer_property, a_second_plan_is_empty)
 {
     for (seed = 1; seed <= seeds(1500); seed++) {
         prng = base_prng_seeded(seed);
-        random_make(pick(1, 1U << pick(3, 9)), pick(1, 12), (enum shape)pick(0, SPARSE), load_shape(SPARSE));
+        random_make(pick(1, 1U << pick(3, 9)), pick(1, 12), (enum shape)pick(0, SPARSE),
+                    load_shape(SPARSE));
         weights_vary();
         obstacles_add();
         bool frees_room = has_limited_disk() && has_moves();
@@ -124,7 +126,8 @@ Test(balancer_property, limited_plans_do_no_harm)
 {
     for (seed = 1; seed <= seeds(1000); seed++) {
         prng = base_prng_seeded(seed);
-        random_make(pick(1, 1U << pick(3, 9)), pick(1, 12), (enum shape)pick(0, SPARSE), load_shape(SPARSE));
+        random_make(pick(1, 1U << pick(3, 9)), pick(1, 12), (enum shape)pick(0, SPARSE),
+                    load_shape(SPARSE));
         weights_vary();
         obstacles_add();
         request.bytes_max = pick(0, 1U << pick(10, 24));
@@ -147,7 +150,8 @@ static double cheapest_bytes(uint32_t shard, double amount, const double *spare)
         for (uint32_t v = 0; v < request.vnode_count; v++) {
             bool may = shard == 0 ? spare[vnodes[v].owner] > 0 : vnodes[v].owner == shard;
             if (may && !is_taken[v] &&
-                (best == UINT32_MAX || vnodes[v].bytes * vnodes[best].amount < vnodes[best].bytes * vnodes[v].amount))
+                (best == UINT32_MAX ||
+                 vnodes[v].bytes * vnodes[best].amount < vnodes[best].bytes * vnodes[v].amount))
                 best = v;
         }
         if (best == UINT32_MAX)
@@ -193,7 +197,8 @@ Test(balancer_property, many_vnodes_move_little_more_than_the_lower_bound)
         double ratio = result.bytes == 0 ? 0 : (double)result.bytes / lower_bound();
         worst = ratio > worst ? ratio : worst;
         if (ratio > 1.5 || result.after_per_mille > 1000 + request.tolerance_per_mille)
-            cr_assert_fail("seed %lu: %.2f times the bytes, peak %u", seed, ratio, result.after_per_mille);
+            cr_assert_fail("seed %lu: %.2f times the bytes, peak %u", seed, ratio,
+                           result.after_per_mille);
     }
     printf("many vnodes: at most %.2f times the lower bound\n", worst);
 }
@@ -230,7 +235,8 @@ static void all_assignments_judge(struct brute *brute)
     for (uint32_t number = 0; number < count; number++) {
         uint64_t bytes = 0;
         memset(brute->held, 0, sizeof(brute->held));
-        for (uint32_t v = 0, rest = number; v < request.vnode_count; v++, rest /= request.shard_count) {
+        for (uint32_t v = 0, rest = number; v < request.vnode_count;
+             v++, rest /= request.shard_count) {
             uint32_t s = 1 + rest % request.shard_count;
             brute->held[s] += (double)vnodes[v].amount;
             bytes += s == vnodes[v].owner ? 0 : vnodes[v].bytes;
@@ -268,9 +274,11 @@ Test(balancer_property, few_vnodes_move_little_more_than_by_brute_force)
         worst = ratio > worst ? ratio : worst;
         worst_peak = peak / brute.lowest_peak > worst_peak ? peak / brute.lowest_peak : worst_peak;
         if (ratio > 1.5 || peak > 1.34 * brute.lowest_peak)
-            cr_assert_fail("seed %lu: %.2f times the bytes, peak %.2f for %.2f", seed, ratio, peak, brute.lowest_peak);
+            cr_assert_fail("seed %lu: %.2f times the bytes, peak %.2f for %.2f", seed, ratio, peak,
+                           brute.lowest_peak);
     }
-    printf("few vnodes: at most %.2f times the bytes, and %.2f times the peak\n", worst, worst_peak);
+    printf("few vnodes: at most %.2f times the bytes, and %.2f times the peak\n", worst,
+           worst_peak);
 }
 
 /* ---- The time ---- */

@@ -56,10 +56,12 @@ Test(balancer, twelve_busy_tenants_are_spread)
     ring_make(4096, 3, 3);
     by_load();
     for (uint32_t v = 0; v < 4096; v++)
-        vnodes[v] = (struct ring_balance_vnode){1 + v % 3, 1 + v % 3, MIB, v % 3 == 0 && v < 36 ? 100000 : 1, false};
+        vnodes[v] = (struct ring_balance_vnode){1 + v % 3, 1 + v % 3, MIB,
+                                                v % 3 == 0 && v < 36 ? 100000 : 1, false};
     plan();
     cr_assert_eq(result.changes, 8);
-    cr_assert(result.fullest == 1 && result.before_per_mille > 2900 && result.after_per_mille < 1010);
+    cr_assert(result.fullest == 1 && result.before_per_mille > 2900 &&
+              result.after_per_mille < 1010);
 }
 
 /* Of vnodes with equal load, the small ones move. */
@@ -256,7 +258,7 @@ Test(balancer, wrong_requests_are_refused)
         shards[1].disks[0] += fault == 4;
         shards[0].disk_count += fault == 5;
         request.vnode_count = fault == 6 ? 0 : 8;
-        cr_assert_eq(ring_balance(base_allocator_system(), &request, targets, &result), TORC_INVALID,
-                     "%d", fault);
+        cr_assert_eq(ring_balance(base_allocator_system(), &request, targets, &result),
+                     TORC_INVALID, "%d", fault);
     }
 }

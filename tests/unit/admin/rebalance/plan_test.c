@@ -273,15 +273,16 @@ Test(plan, text_shows_the_moves_of_each_shard)
     FILE *out = open_memstream(&printed, &size);
     admin_plan_print(&plan, &forecast, out);
     fclose(out);
-    cr_assert_str_eq(printed,
-                     "shard  vnodes    then                data now\n"
-                     "    1      32      22  gives 10      about 6,400 keys, 1.0 MiB, then 704.0 KiB\n"
-                     "    2      32      21  gives 11      about 6,400 keys, 1.0 MiB, then 672.0 KiB\n"
-                     "    3       0      21  gets  21      about 0 keys, 0 B, then 672.0 KiB\n"
-                     "\n"
-                     "21 of 64 vnodes move: about 4,200 keys, 672.0 KiB, in about 0.8 s.\n"
-                     "With --throttle auto: 0.1 s; gentle: 0.4 s; off: 0.1 s.\n",
-                     "%s", printed);
+    cr_assert_str_eq(
+        printed,
+        "shard  vnodes    then                data now\n"
+        "    1      32      22  gives 10      about 6,400 keys, 1.0 MiB, then 704.0 KiB\n"
+        "    2      32      21  gives 11      about 6,400 keys, 1.0 MiB, then 672.0 KiB\n"
+        "    3       0      21  gets  21      about 0 keys, 0 B, then 672.0 KiB\n"
+        "\n"
+        "21 of 64 vnodes move: about 4,200 keys, 672.0 KiB, in about 0.8 s.\n"
+        "With --throttle auto: 0.1 s; gentle: 0.4 s; off: 0.1 s.\n",
+        "%s", printed);
     free(printed);
     out = open_memstream(&printed, &size);
     admin_plan_print_outcome(&forecast,

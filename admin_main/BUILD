@@ -14,6 +14,7 @@ cc_library(
         "//admin/client",
         "//admin/cluster",
         "//admin/console",
+        "//admin/grow",
         "//admin/hot",
         "//admin/init",
         "//admin/nodes",

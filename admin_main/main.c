@@ -15,6 +15,7 @@
 #include "admin/client/keys.h"
 #include "admin/cluster/commands.h"
 #include "admin/console/console.h"
+#include "admin/grow/commands.h"
 #include "admin/hot/commands.h"
 #include "admin/init/init.h"
 #include "admin/nodes/commands.h"
@@ -72,6 +73,8 @@ static const struct command commands[] = {
     {"key", "where a key lives, its type, size, version and expiry", admin_key_main, true},
     {"explain", "KEY: which shard has it, and whether it moves", admin_explain_main, true},
     {"verify", "walk over all keys: each in the one right shard", admin_verify_main, true},
+    {"grow", "MACHINE...: add machines, and give them their share", admin_grow_main, true},
+    {"shrink", "NODE...: move all data off nodes, and take them out", admin_shrink_main, true},
     {"ring show", "vnodes per shard", admin_ring_main, true},
     {"ring plan", "vnodes that a rebalance would move", admin_ring_plan_main, true},
     {"shard list", "the shards: vnodes, leaders, replicas", admin_shard_list_main, true},

@@ -7,6 +7,7 @@
 #include "admin/grow/commands.h"
 #include "admin/grow/run.h"
 #include "admin/rebalance/measure.h"
+#include "admin/rebalance/oversized.h"
 #include "admin/rebalance/ring_plan.h"
 
 enum {
@@ -117,6 +118,7 @@ static void forecast(struct admin_resize *run)
     run->forecast = (struct admin_plan_forecast){.size_known = true, .time_known = true};
     if (run->plan.vnodes.moves == 0)
         return;
+    admin_oversized_name(&view->status, &run->plan.vnodes);
     admin_measure(&view->target, &run->plan.vnodes);
     run->forecast = admin_plan_forecast(
         &run->plan.vnodes, run->throttle != NULL ? run->bytes_max : view->map.moves.bytes_max);

@@ -47,7 +47,7 @@ struct admin_resize_plan { /* It is large: keep it in static memory. Empty: all 
         is_finished; /* An earlier command has done all. The rest of the plan is then only ordinary balancing. */
     /* The cluster as it will be. Nodes that leave are drained in its map. All but that map is borrowed. */
     struct admin_view later;
-    struct admin_facts facts;                               /* Of `later`. */
+    struct admin_facts facts;                               /* The sizes and loads in `later`. */
     struct admin_resize_holding now[CLUSTER_MAP_NODES_MAX]; /* In the order of its nodes. */
     struct admin_resize_holding then[CLUSTER_MAP_NODES_MAX];
     uint32_t shards_now, shards_then;

@@ -10,7 +10,7 @@
 #include "cluster/codec.h"
 #include "cluster/disks.h"
 
-/* Silent nodes count too: a number that followed them would differ from one run to the next. */
+/* Unreachable nodes count too: a number that followed them would differ from one run to the next. */
 static uint32_t active_nodes(const struct cluster_map *map)
 {
     uint32_t count = 0;

@@ -55,15 +55,13 @@ json_t *admin_resize_json(const struct admin_resize *run);
     "  done                 whether nothing is left to do\n"                                       \
     "  error, exit_status   what did not work, or null; the exit status\n"                         \
     "  elapsed_ms           the time of the whole command\n"                                       \
-    "  plan                 what was shown; null if nothing was left. It has:\n"                   \
-    "    by                 size, load or vnodes\n"                                                \
-    "    nodes[]            node, address, joins, leaves, replicas, replicas_then, bytes, "        \
-    "bytes_then\n"                                                                                 \
-    "    shards, shards_then  the number of shards\n"                                              \
-    "    added[], removed[]   shard and nodes of each new shard; ids of the shards that go\n"      \
-    "    vnodes             as in `torc-admin ring plan --json`; null if none are ordered\n"       \
-    "    replicas[]         group (the shard), from, to (nodes), before_vnodes\n"                  \
-    "    bytes, ms          about how much moves in all, and how long that takes; null: not "      \
-    "known\n"
+    "  plan                 null if nothing was left, else an object with:\n"                      \
+    "  by                   size, load or vnodes\n"                                                \
+    "  nodes[]              node, address, joins, leaves; replicas, bytes and each with _then\n"   \
+    "  shards, shards_then  the number of shards\n"                                                \
+    "  added[], removed[]   shard and nodes of each new shard; ids of the shards that go\n"        \
+    "  vnodes               as in `torc-admin ring plan --json`; null if none are ordered\n"       \
+    "  replicas[]           group (the shard), from, to (nodes), before_vnodes\n"                  \
+    "  bytes, ms            about how much moves, and how long that takes; null: not known\n"
 
 #endif /* TORC_ADMIN_GROW_RUN_H */

@@ -100,7 +100,7 @@ def a_loaded_cluster_grows_and_shrinks(cluster):
 
 
 def kill_at_each_step(cluster, *words):
-    """Repeats the command until it ends by itself. Each run is killed when it reports a step that no earlier one has."""
+    """Repeats the command until it ends by itself. Each run is killed when it reports a new step."""
     seen = set()
     while True:
         command = cluster.run(*words, "--yes", "--json")

@@ -29,7 +29,7 @@ enum {
 struct ring_balance_vnode {
     uint32_t owner;
     uint32_t target; /* The owner itself if the vnode is not moving. */
-    uint64_t bytes;  /* What a move copies. */
+    uint64_t bytes;  /* The bytes that a move copies. */
     uint64_t
         amount; /* By load in any unit. By size it is `bytes`, or a mean of them over some time. */
     bool stays; /* It keeps its target, whatever that costs. */
@@ -39,7 +39,7 @@ struct ring_balance_shard {
     uint32_t id;     /* Not 0. */
     uint32_t weight; /* 0: it gives all its vnodes away, also the empty ones. */
     uint32_t disk_count;
-    uint32_t disks[RING_SHARD_DISKS_MAX]; /* Those of its replicas, as positions in `disk_rooms`. */
+    uint32_t disks[RING_SHARD_DISKS_MAX]; /* Its replicas' disks, as positions in `disk_rooms`. */
 };
 
 struct ring_balance_request {

@@ -20,7 +20,7 @@ struct check {
     struct shard_sums *shards;
     struct disk_sums *disks;
     uint64_t total, total_bytes, weights;
-    uint64_t bytes;  /* Those that the plan orders to be copied, */
+    uint64_t bytes;  /* The bytes that the plan orders to be copied, */
     uint32_t copies; /* in so many vnodes. */
     uint32_t changes, stranded;
     bool strands_movable; /* A vnode that may move stays in a shard with the weight 0. */

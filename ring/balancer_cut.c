@@ -9,7 +9,7 @@ struct cut {
     const struct ring_layout *whole; /* The plan before the cut. */
     uint32_t fullest;                /* The shard that was furthest above its share, */
     uint64_t fullest_held;           /* and what it had. */
-    uint64_t bytes;                  /* Of the moves that stay in. */
+    uint64_t bytes;                  /* The bytes of the moves that stay in. */
 };
 
 static uint64_t bytes_of(const struct ring_board *board, uint32_t vnode, uint32_t shard)

@@ -7,7 +7,7 @@
 enum {
     /* Filling lowers no peak. So it is not worth vnodes with so many times the usual bytes for their load. */
     PRICE_FACTOR = 4,
-    ASIDE_STEPS = 32, /* What leaving a shard out for one vnode counts as. */
+    ASIDE_STEPS = 32, /* The steps for leaving a shard out for one vnode. */
 };
 
 /* The vnodes are offered three times, on ever looser terms. */

@@ -23,7 +23,7 @@ struct ring_layout {
     uint64_t *charged; /* The bytes that each disk is to get. */
 };
 
-/* What one shard should have in the present pass. */
+/* The bounds of one shard's amount in the present pass. */
 struct ring_bounds {
     uint32_t weight;
     uint64_t share; /* Rounded up, and at least 1. */
@@ -41,9 +41,9 @@ struct ring_board {
     const struct base_allocator *allocator;
     const struct ring_balance_request *request;
     uint32_t vnode_count, shard_count;
-    uint32_t *owner, *start; /* Of each vnode: its owner, and its target before the plan. */
+    uint32_t *owner, *start; /* Each vnode's owner, and its target before the plan. */
     struct ring_layout now, base, best;
-    bool *is_isolated; /* Of each shard: it has an oversized vnode. */
+    bool *is_isolated; /* Whether each shard has an oversized vnode. */
 
     /* The present pass. */
     uint64_t *amounts;
@@ -106,7 +106,7 @@ static inline uint64_t ring_board_bytes(const struct ring_board *board, uint32_t
     return ring_min(board->request->vnodes[vnode].bytes, RING_BALANCE_AMOUNT_MAX);
 }
 
-/* What a move costs. Of two plans with equal bytes, the one with fewer moves is cheaper. */
+/* Returns the cost of a move. With equal bytes, the plan with fewer moves is cheaper. */
 static inline uint64_t ring_board_cost(const struct ring_board *board, uint32_t vnode)
 {
     return ring_board_bytes(board, vnode) + 1;

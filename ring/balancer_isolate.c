@@ -10,7 +10,7 @@ struct isolation {
     uint64_t noise;
     const uint32_t *vnodes; /* The oversized ones, descending. */
     uint32_t count;
-    /* Of each shard, without oversized vnodes: its amount, the fixed part of that, and the bytes of the rest. */
+    /* Each shard's amount without oversized vnodes, the fixed part of that, and the bytes of the rest. */
     uint64_t *rests, *fixed, *loose_bytes;
     uint32_t *claims; /* The oversized vnode that has each shard, or RING_NOWHERE. */
 };
@@ -40,7 +40,7 @@ static uint32_t oversized_find(struct ring_board *board, uint64_t noise)
     return found;
 }
 
-/* Of several oversized vnodes on one shard, the one stays that is hardest to move. */
+/* If a shard has several oversized vnodes, the one stays that is hardest to move. */
 static void claims_make(const struct isolation *isolation)
 {
     const struct ring_board *board = isolation->board;

@@ -7,15 +7,15 @@
 #include "base/assert.h"
 #include "ring/balancer_int.h"
 
-enum { PLACE_STEPS = 16 }; /* What lifting a vnode and finding its place count as. */
+enum { PLACE_STEPS = 16 }; /* The steps for lifting a vnode and finding its place. */
 
 struct attempt {
     struct ring_board *board;
     /* Only closed shards give vnodes away, and these go to the emptiest shards, whatever the ceilings are. */
     bool is_forced;
     uint64_t *limits;
-    uint64_t *settled_amounts; /* What each shard has for good: fixed vnodes, and settled ones. */
-    bool *is_settled;          /* Of each vnode. Vnodes are settled from the largest down. */
+    uint64_t *settled_amounts; /* The amount of each shard's fixed and settled vnodes. */
+    bool *is_settled;          /* Vnodes are settled from the largest down. */
     const uint32_t *lists;     /* The movable vnodes of one shard after the other, each by price. */
     const uint32_t *list_ends;
 };

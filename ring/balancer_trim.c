@@ -9,12 +9,12 @@ enum { SEARCHED_MAX = 12, SEARCH_STEPS_MAX = 1 << 18 };
 
 struct search {
     struct ring_board *board;
-    const uint64_t *uppers, *lowers; /* Of each shard. */
+    const uint64_t *uppers, *lowers; /* The bounds of each shard. */
     const uint32_t *vnodes;
     uint32_t count;
-    uint64_t cost;    /* Of the searched vnodes that have a place. */
+    uint64_t cost;    /* The cost of the searched vnodes that have a place. */
     uint64_t lifted;  /* The amount of the others. */
-    uint64_t lacking; /* What the shards lack of their lower bounds. */
+    uint64_t lacking; /* The amount that the shards lack of their lower bounds. */
     uint64_t best_cost;
     uint32_t best[SEARCHED_MAX];
 };

@@ -31,14 +31,14 @@ struct admin_weights { /* A weight of 0 empties the shard. */
     size_t count;
 };
 
-/* What the operator asks for. Where it says nothing, the map's choice holds. All zero: a plain `rebalance`. */
+/* The operator's wish. Where it says nothing, the map's choice holds. All zero: a plain `rebalance`. */
 struct admin_plan_wish {
     bool has_by;
     enum cluster_measure by;
     struct admin_weights weights;
 };
 
-/* What is known of the cluster beside its map. */
+/* Facts about the cluster beside its map. */
 struct admin_plan_facts {
     const struct admin_ring_usage
         *usage;                        /* NULL: not known, which is enough for a plan by vnodes. */
@@ -56,12 +56,11 @@ struct admin_plan_shard {
     bool emptied;          /* All vnodes of the shard were ordered away before (`shard remove`). */
     uint32_t owns, wanted; /* Vnodes that the map gives the shard now, and as their target. */
     uint32_t gives, gets;  /* Vnodes that the plan moves away from the shard, and to it. */
-    bool knows_size; /* Of `now` and `given`. The plan's `knows_bytes` says whether it is exact. */
+    bool knows_size; /* The sizes below are known. They are exact if the plan `knows_bytes`. */
     struct admin_plan_data now, given, got;
     uint32_t node_count;
-    uint32_t
-        nodes[RING_SHARD_DISKS_MAX]; /* Those of its replicas, as positions in the map's list. */
-    struct move_load load;           /* How busy its leader is. admin_measure sets it. */
+    uint32_t nodes[RING_SHARD_DISKS_MAX]; /* Its nodes, as positions in the map's list. */
+    struct move_load load;                /* How busy its leader is. admin_measure sets it. */
 };
 
 struct admin_plan_speed { /* The results of admin/rebalance/measure. */
@@ -80,7 +79,7 @@ struct admin_plan {
     uint32_t vnode_count;
     struct ring_vnode_place *places; /* Owners and targets in the map. */
     uint32_t *targets;               /* One for each vnode. */
-    bool knows_bytes, knows_load;    /* Of each vnode. */
+    bool knows_bytes, knows_load;    /* The leaders have told these for each vnode. */
     struct admin_plan_data *data;    /* One for each vnode. What is not known is 0. */
     struct admin_plan_shard *shards; /* Ascending by id. */
     size_t shard_count, node_count;

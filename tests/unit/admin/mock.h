@@ -50,8 +50,8 @@ struct mock {
     char address[CLUSTER_ADDRESS_SIZE];
     uint32_t orders, settings; /* Numbers of changes that were applied. */
     uint32_t arrived;          /* Number of vnodes that have arrived at their targets. */
-    uint32_t cause,
-        chosen_by; /* Of the last order. 0: it had no decision. UINT32_MAX: it had no choice. */
+    uint32_t cause;            /* The last order's cause. 0: it had no decision. */
+    uint32_t chosen_by;        /* Its measure. UINT32_MAX: it had no choice. */
     pthread_t thread;
     pthread_barrier_t ready;
     uv_loop_t loop;

@@ -121,7 +121,7 @@ Test(balancer_property, a_second_plan_is_empty)
     }
 }
 
-/* Whatever the limits of bytes and steps are, the checker finds no harm. */
+/* The checker finds no harm under any limits of bytes and steps. */
 Test(balancer_property, limited_plans_do_no_harm)
 {
     for (seed = 1; seed <= seeds(1000); seed++) {
@@ -207,8 +207,8 @@ Test(balancer_property, many_vnodes_move_little_more_than_the_lower_bound)
 
 struct brute {
     double shares[5], held[5], lowers[5], uppers[5];
-    uint64_t fewest_bytes; /* Of the plans within these bounds. */
-    double lowest_peak;    /* Of all plans. */
+    uint64_t fewest_bytes; /* The least of the plans within these bounds. */
+    double lowest_peak;    /* The least of all plans. */
 };
 
 static void assignment_judge(struct brute *brute, uint64_t bytes)

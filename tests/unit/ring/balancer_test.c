@@ -64,7 +64,7 @@ Test(balancer, twelve_busy_tenants_are_spread)
               result.after_per_mille < 1010);
 }
 
-/* Of vnodes with equal load, the small ones move. */
+/* If vnodes have equal loads, the small ones move. */
 Test(balancer, load_is_moved_with_few_bytes)
 {
     ring_make(64, 2, 1);

@@ -104,7 +104,9 @@ def the_setting_outlives_all_processes(cluster):
         cluster.start(node, node)
     cluster.start_router(cluster.addresses())
     wait_until(cluster.serves, "the cluster serves")
-    expect(cluster.first()("CONFIG", "GET", SETTING), [SETTING, "$E"])
+    # A node applies the last change of the map once shard 0 has a leader again. The other shards may serve before.
+    client = cluster.first()
+    wait_until(lambda: client("CONFIG", "GET", SETTING) == [SETTING, "$E"], "the router has the last setting")
 
 
 run(events_are_those_of_redis, the_setting_and_the_events_reach_all_routers,

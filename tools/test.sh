@@ -99,23 +99,41 @@ fail_one() { # fail_one TIER NAME -- counts one failure.
     failures+=("$1: $2")
 }
 
-# count_target TIER LABEL STATE LOG -- counts the Criterion tests in the log of a finished target. A
-# target without Criterion tests counts as one.
+# read_logs LOG... -- notes for each log why its test was skipped, whether it leaks, and Criterion's last counts.
+# One grep reads all logs, because a process for each of several hundred targets would take many seconds.
+declare -A skip_reasons leaks case_counts
+read_logs() {
+    local log line
+    skip_reasons=() leaks=() case_counts=()
+    while IFS= read -rd '' log && IFS= read -r line; do
+        if [[ $line =~ Synthesis:\ Tested:\ ([0-9]+)\ \|\ Passing:\ ([0-9]+) ]]; then
+            case_counts[$log]="${BASH_REMATCH[1]} ${BASH_REMATCH[2]}"
+        elif [[ $line == 'SKIPPED: '* ]]; then
+            skip_reasons[$log]=${skip_reasons[$log]-${line#SKIPPED: }}
+        elif [[ $line == *'ERROR: LeakSanitizer'* ]]; then
+            leaks[$log]=1
+        fi
+    done < <(grep -asHZE '^SKIPPED: |ERROR: LeakSanitizer|Synthesis: Tested: ' "$@")
+}
+
+# count_target TIER LABEL STATE LOG -- counts the Criterion tests in the log of a finished target, after
+# read_logs. A target without Criterion tests counts as one.
 count_target() {
-    local tier=$1 label=$2 state=$3 log=$4 cases reason
+    local tier=$1 label=$2 state=$3 log=$4 cases
     case $state in
-    PASSED | FAILED | FLAKY | TIMEOUT) [[ -e $log ]] || log=/dev/null ;;
+    PASSED | FAILED | FLAKY | TIMEOUT) ;;
     *) log=/dev/null ;; # The test did not run, so the log is from an earlier run.
     esac
-    if [[ $state == PASSED ]] && reason=$(grep -m1 '^SKIPPED: ' "$log"); then
-        skips+=("$label: ${reason#SKIPPED: }")
+    if [[ $state == PASSED && -n ${skip_reasons[$log]+set} ]]; then
+        skips+=("$label: ${skip_reasons[$log]}")
         return
     fi
     # Criterion has counted a test as passed before the sanitizer looks for leaks.
-    if [[ $state == PASSED ]] && grep -A12 'ERROR: LeakSanitizer' "$log"; then
+    if [[ $state == PASSED && -n ${leaks[$log]-} ]]; then
+        grep -aA12 'ERROR: LeakSanitizer' "$log"
         fail_one "$tier" "$label leaks memory"
     fi
-    cases=$(sed -n 's/.*Synthesis: Tested: \([0-9]*\) | Passing: \([0-9]*\) .*/\1 \2/p' "$log" | tail -1)
+    cases=${case_counts[$log]-}
     if [[ -n $cases ]]; then
         local tested passing
         read -r tested passing <<<"$cases"
@@ -159,12 +177,16 @@ run_tier() {
 
     sed -nE "s/^(\/\/[^ ]+) +[A-Z][A-Z ]* in ([0-9.]+)s$/\2 $tier \1/p" "$work/said" >>"$work/times"
 
-    local logs label state counted=0 wanted
+    local logs paths path label state counted=0 wanted
     wanted=$(wc -l <"$work/labels")
     logs=$(in_base "$base" info bazel-testlogs 2>/dev/null)
+    mapfile -t paths < <(tr : / <"$work/labels")
+    paths=("${paths[@]/#\//"$logs"}")
+    read_logs "${paths[@]/%//test.log}"
     while read -r label state; do
         counted=$((counted + 1))
-        count_target "$tier" "$label" "$state" "$logs/$(tr : / <<<"${label#//}")/test.log"
+        path=${label/:/\/}
+        count_target "$tier" "$label" "$state" "$logs${path#/}/test.log"
     done < <(sed -nE 's/^(\/\/[^ ]+) +(\(cached\) )?(PASSED|FAILED TO BUILD|FAILED|FLAKY|TIMEOUT|NO STATUS|INCOMPLETE).*/\1 \3/p' "$work/said")
     if ((counted != wanted || (status != 0 && failed == failed_before))); then
         cat "$work/said"

@@ -77,7 +77,7 @@ PROTOCOLS = [
     "raft",
 ]
 
-# For each protocol: a thousand seeds, and up to sixty thousand for --long.
+# For each protocol: 400 seeds, and up to sixty thousand for --long.
 [torc_program_test(
     name = "%s_seeds_%s_test" % (protocol, part),
     size = "large" if part == "long" else "medium",
@@ -91,8 +91,8 @@ PROTOCOLS = [
     tags = ["harness"] + (["long"] if part == "long" else []),
     deps = [":world"],
 ) for protocol in PROTOCOLS for part, seeds in [
-    ("low", "1..1000"),
-    ("long", "1001..60000"),
+    ("low", "1..400"),
+    ("long", "401..60000"),
 ]]
 
 # Seeds that once found a bug.
@@ -133,8 +133,8 @@ torc_program_test(
     tags = ["harness"] + tags,
     deps = [":world"],
 ) for name, seeds, tags in [
-    ("shapes_test", "1 8", []),
-    ("shapes_long_test", "9 50", ["long"]),
+    ("shapes_test", "1 3", []),
+    ("shapes_long_test", "4 50", ["long"]),
 ]]
 
 [torc_program_test(

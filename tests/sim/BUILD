@@ -289,10 +289,10 @@ sh_test(
         tags = ["harness"] + tags,
     )
     for name, consensus, seeds, tags in [
-        ("raft_test", "raft", "1..80", []),
-        ("raft_long_test", "raft", "81..280", ["long"]),
-        ("mixed_test", "mixed", "201..230", []),
-        ("mixed_long_test", "mixed", "231..430", ["long"]),
+        ("raft_test", "raft", "1..40", []),
+        ("raft_long_test", "raft", "41..280", ["long"]),
+        ("mixed_test", "mixed", "201..215", []),
+        ("mixed_long_test", "mixed", "216..430", ["long"]),
     ]
 ]
 
@@ -436,8 +436,8 @@ sh_test(
         tags = ["harness"] + tags,
     )
     for name, seeds, tags in [
-        ("twice_test", "1..20", []),
-        ("twice_long_test", "21..60", ["long"]),
+        ("twice_test", "1..10", []),
+        ("twice_long_test", "11..60", ["long"]),
     ]
 ]
 
@@ -468,7 +468,8 @@ mutants_binary(
     visibility = ["//tests/purity:__pkg__"],
 )
 
-# Only the bugs with a known seed. The long tests also search for the rare bugs whose seed is stale.
+# Only the bugs with a known seed. The long tests also search for the rare bugs whose seed is stale, and
+# repeat the bugs outside of consensus with Raft.
 [
     sh_test(
         name = "mutants" + protocol + kind + "_test",

@@ -369,6 +369,15 @@ static bool applies(const struct sim_mutants *options, const struct mutant *muta
     return mutant->in == SIM_MIXED || mutant->in == options->consensus;
 }
 
+/* Returns true if a run with Raft would only repeat the one with Multi-Paxos: the bug lies outside of
+ * consensus, and that run must catch it. */
+static bool is_variant(const struct sim_mutants *options, const struct mutant *mutant)
+{
+    const struct known_bug *in_paxos = FIND(known, mutant->name);
+    return options->consensus == SIM_RAFT && mutant->other != 0 && in_paxos != NULL &&
+           in_paxos->checkers != NULL && in_paxos->seed != 0 && (in_paxos->seed & RARE_MARK) == 0;
+}
+
 static bool is_wanted(const struct sim_mutants *options, const struct mutant *mutant)
 {
     struct known_bug bug = known_of(options, mutant->name);
@@ -378,7 +387,8 @@ static bool is_wanted(const struct sim_mutants *options, const struct mutant *mu
         if (names_bug(options->names[i], mutant->name))
             return true;
     }
-    return options->name_count == 0 && bug.checkers != NULL;
+    return options->name_count == 0 && bug.checkers != NULL &&
+           !(options->quick && is_variant(options, mutant));
 }
 
 /* Returns false if the command line names an unknown bug, or one of the other protocol. */

@@ -16,7 +16,9 @@ struct sim_mutants {
     uint64_t seeds;    /* Seeds 1 to this one. */
     uint64_t runs_max; /* For each bug. */
     bool known;        /* Only bugs with a known seed, beginning with that seed. */
-    bool quick;        /* As `known`, but a rare bug gets only that seed, and may stay uncaught. */
+    /* As `known`, but a rare bug gets only that seed, and may stay uncaught. With Raft, the bugs outside of
+     * consensus that Multi-Paxos must catch run only if `names` has them. */
+    bool quick;
 };
 
 /* Prints a line for each bug. Returns the exit status: 0 if all were caught. */

@@ -14,7 +14,8 @@ static const char usage[] =
     "  --seeds N    tries the first N seeds, at most 4000 (4000)\n"
     "  --runs N     gives up on a bug after N runs (4000)\n"
     "  --known      begins with the seed that is known to show each bug\n"
-    "  --quick      the same, but a rare bug gets only that seed, and may stay uncaught\n"
+    "  --quick      the same, but a rare bug gets only that seed, and may stay uncaught;\n"
+    "               with Raft, without the bugs outside of consensus that Multi-Paxos must catch\n"
     "  --renew      searches on from the known seeds of both protocols, and stores the new ones\n"
     "NAME=CHECKERS: only these checkers count, with spaces between them. base/mutant.h and\n"
     "paxos/mutant.h list the names, docs/change/simulator.md the checkers.\n";

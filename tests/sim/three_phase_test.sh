@@ -4,7 +4,7 @@
 set -euo pipefail
 
 sim=$1
-seeds=20
+seeds=10
 [[ -z ${TORC_TEST_LONG-} ]] || seeds=40
 "$sim" --commit 3pc --seeds "1..$seeds" --faults loss,duplicates,reorder,crashes,traps,drains,moves,handovers
 

@@ -72,9 +72,22 @@ static bool is_sound(const struct cost_run *run)
 
 /* ---- All rows ---- */
 
-/* Without --long, each mode runs with either a warm or a cold store. */
+/* A mode adds most to a command's cost on the axis `repetitions`, and a transaction also on `elements`,
+ * because it reads pages through the router. On the other axes, MULTI and scripts take turns. */
+static bool is_main_mode(const struct cost_case *of)
+{
+    if (of->mode == COST_ALONE || of->axis == COST_REPETITIONS)
+        return true;
+    bool is_turn_of_multi = ((size_t)(of->row - cost_rows) + of->axis) % 2 == 0;
+    return of->mode != COST_PIPELINED &&
+           (of->axis == COST_ELEMENTS || (of->mode == COST_IN_MULTI) == is_turn_of_multi);
+}
+
+/* Without --long, only the main modes run, each with either a warm or a cold store. */
 static bool is_variant(const struct cost_case *of)
 {
+    if (!is_main_mode(of))
+        return true;
     struct cost_case other = *of;
     other.is_cold = !of->is_cold;
     return of->is_cold != (of->mode == COST_ALONE || of->mode == COST_IN_SCRIPT) &&

@@ -4,6 +4,7 @@ load("@rules_cc//cc:defs.bzl", "cc_binary", "cc_test")
 
 # Each of these needs seconds of a processor, and up to minutes with the sanitizers. They get the tag `slow`.
 SLOW = [
+    "tests/lockstep:costs_test",
     "tests/lockstep:faults_test",
     "tests/traffic:traffic_test",
     "tests/unit/history:check_test",
@@ -15,17 +16,22 @@ SLOW = [
     "tests/unit/shard:machine/machine_random_test",
     "tests/unit/shard:machine/requests/collections_test",
     "tests/unit/shard:machine/requests/work_test",
+    "tests/unit/shard:machine/rows/split_rows_test",
     "tests/unit/shard:node/backup/verify_test",
+    "tests/unit/shard:node/groups/move_test",
     "tests/unit/shard:node/groups/three_phase_test",
     "tests/unit/shard:node/health/balance_test",
+    "tests/unit/shard:node/lifecycle/births_test",
     "tests/unit/shard:node/lifecycle/removals_test",
     "tests/unit/shard:node/lifecycle/renewal_random_test",
+    "tests/unit/shard:node/repair/log_test",
     "tests/unit/shard:node/repair/repair_test",
     "tests/unit/shard:node/walks_test",
     "tests/unit/shard:renewal_planted_test",
     "tests/unit/store/driver:dead_rows_test",
     "tests/unit/store/driver:rot_test",
     "tests/unit/txn:protocol_test",
+    "tests/unit/values:values_test",
 ]
 
 # The tests of tools get that tag too. Their readers of files have fuzz targets, which always run with the sanitizers.
@@ -118,6 +124,7 @@ def torc_planted_bugs_test(name, fuzz, core, bugs, corpus, deps):
             name = binary,
             testonly = True,
             srcs = [fuzz + ".c", binary + "_core.c"],
+            tags = ["manual"],  # Built only for the test, and so only in its configuration.
             deps = deps + ["//base", "//tests/fuzz:replay_main"],
         )
         binaries.append(binary)

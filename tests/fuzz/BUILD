@@ -25,6 +25,7 @@ CANARIES = ["canary_%d_fuzz" % bug for bug in range(5)]
         testonly = True,
         srcs = ["canary_fuzz.c"],
         local_defines = ["CANARY_BUG=%d" % bug],
+        tags = ["manual"],
         deps = [
             ":replay_main",
             "//base",

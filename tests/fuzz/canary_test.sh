@@ -6,6 +6,8 @@ set -euo pipefail
 corpus=$1 sound=$2
 shift 2
 export TORC_FUZZ_HANG_S=1
+# A search that its time limit cuts short would miss a bug by chance.
+export TORC_FUZZ_MS=${TORC_FUZZ_MS:-5000}
 
 "$sound" "$corpus"
 

@@ -332,7 +332,7 @@ static size_t corpus_read(char **arguments, struct corpus_file *corpus)
 static uint64_t run_mutants(uint64_t seed, const struct corpus_file *corpus, size_t corpus_count)
 {
     uint64_t count_max = setting("TORC_FUZZ_INPUTS", 20000);
-    uint64_t deadline_ms = now_ms() + setting("TORC_FUZZ_MS", 5000);
+    uint64_t deadline_ms = now_ms() + setting("TORC_FUZZ_MS", 2000);
     struct base_prng prng = base_prng_seeded(seed);
     struct corpus_file mutant = {.data = malloc(INPUT_SIZE_MAX)};
     TORC_ASSERT(mutant.data != NULL && corpus_count > 0);

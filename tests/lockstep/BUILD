@@ -41,7 +41,10 @@ torc_unit_test(
 torc_unit_test(
     name = "faults_test",
     size = "medium",
-    deps = [":lockstep"],
+    deps = [
+        ":lockstep",
+        "//tests/lib:long",
+    ],
 )
 
 sh_test(

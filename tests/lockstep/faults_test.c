@@ -1,6 +1,7 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
+#include "tests/lib/long.h"
 #include "tests/lockstep/lockstep.h"
 
 /* The runs of ./dev demo keep the protocols' promises, at whichever step a fault comes. */
@@ -55,14 +56,18 @@ Test(lockstep, raft_survives_a_kill_at_every_step)
     kill_at_every_step(consensus_plan(LOCKSTEP_RAFT));
 }
 
-/* Here each message and sync inside a shard is a step too. */
+/* Here each message and sync inside a shard is a step too. Without --long, the protocols take turns
+ * with the victims. */
 static void kill_either_leader(enum lockstep_commit commit)
 {
     for (uint32_t victim = 0; victim < LOCKSTEP_SHARDS_MAX; victim++) {
         struct lockstep_plan plan = {.commit = commit, .victim = victim};
-        kill_at_every_step(plan);
+        bool is_turn_of_raft = (victim == 0) == (commit == LOCKSTEP_THREE_PHASE);
+        if (test_is_long() || !is_turn_of_raft)
+            kill_at_every_step(plan);
         plan.consensus = LOCKSTEP_RAFT;
-        kill_at_every_step(plan);
+        if (test_is_long() || is_turn_of_raft)
+            kill_at_every_step(plan);
     }
 }
 

@@ -385,6 +385,7 @@ torc_purity_test(
             "//store/state:kv",
             "//tests/sim/store:sim_kv",
             "//tests/lib:counting",
+            "//tests/lib:long",
             "//tests/lib:machine_fixture",
             "//wire:op",
         ],

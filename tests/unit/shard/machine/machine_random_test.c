@@ -6,6 +6,7 @@
 #include "base/hlc.h"
 #include "base/prng.h"
 #include "ring/token.h"
+#include "tests/lib/long.h"
 #include "tests/lib/machine_fixture.h"
 
 /*
@@ -630,12 +631,12 @@ static void compare_with_model(uint32_t level, size_t ops_max)
 
 Test(machine_random, does_what_a_dictionary_says, .timeout = 120)
 {
-    compare_with_model(0 /* level */, 100000);
+    compare_with_model(0 /* level */, test_is_long() ? 100000 : 20000);
 }
 
 Test(machine_random, does_the_same_with_drafts, .timeout = 120)
 {
-    compare_with_model(WIRE_ENTRY_LEVEL_MIN, 30000);
+    compare_with_model(WIRE_ENTRY_LEVEL_MIN, test_is_long() ? 30000 : 15000);
 }
 
 /* ---- The same entries, applied in different ways ---- */
@@ -718,7 +719,7 @@ Test(machine_random, batching_and_reopening_change_nothing, .timeout = 120)
 {
     static struct history history;
     struct fixture fixture;
-    for (uint64_t seed = 1; seed <= 3; seed++) {
+    for (uint64_t seed = 1; seed <= (test_is_long() ? 3 : 1); seed++) {
         history_make(seed, &fixture, &history);
         fixture_fini(&fixture);
         struct base_prng prng = base_prng_seeded(seed + 100);
@@ -744,7 +745,7 @@ Test(machine_random, replay_after_a_crash_gives_the_same_state, .timeout = 120)
 {
     static struct history history;
     struct fixture fixture;
-    for (uint64_t seed = 11; seed <= 13; seed++) {
+    for (uint64_t seed = 11; seed <= (test_is_long() ? 13 : 11); seed++) {
         history_make(seed, &fixture, &history);
         fixture_fini(&fixture);
         struct base_prng prng = base_prng_seeded(seed + 100);

@@ -91,6 +91,7 @@ torc_unit_test(
         "//store/state:kv",
         "//tests/sim/store:sim_kv",
         "//tests/lib:kv_trace",
+        "//tests/lib:long",
     ],
 )
 
@@ -114,6 +115,7 @@ torc_unit_test(
     deps = [
         ":rocks_rig",
         "//store/driver:table",
+        "//tests/lib:long",
     ],
 )
 

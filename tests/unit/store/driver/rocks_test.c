@@ -22,6 +22,7 @@
 #include "base/prng.h"
 #include "tests/sim/store/sim_kv.h"
 #include "tests/lib/kv_trace.h"
+#include "tests/lib/long.h"
 #include "tests/lib/test_body.h"
 
 static char folder[256], path[300], error[1024];
@@ -113,7 +114,7 @@ static bool wait_flushed(struct kv_trace *trace, struct store_kv *kv)
  * time. */
 TEST_BODY(store_driver, rocks_agrees_with_the_simulated_store, setup, teardown)
 {
-    for (uint64_t seed = 1; seed <= 6; seed++) {
+    for (uint64_t seed = 1; seed <= (test_is_long() ? 6 : 2); seed++) {
         struct store_kv *twin = store_sim_kv_new(base_allocator_system(), seed);
         struct kv_trace *twin_trace = kv_trace_new(seed, 2000);
         kv_trace_run(twin_trace, twin, 2000);
@@ -137,7 +138,7 @@ TEST_BODY(store_driver, rocks_reopened_has_whole_batches, setup, teardown)
 {
     struct kv_trace *trace = kv_trace_new(11, 3000);
     store_kv_close(open_store(true, 64 << 20));
-    for (int life = 0; life < 6; life++) {
+    for (int life = 0; life < (test_is_long() ? 6 : 3); life++) {
         struct store_kv *kv = open_store(false, 64 << 10);
         uint32_t flushed = kv_trace_check_cut(trace, kv, kv_trace_flushed(trace, kv));
         kv_trace_run(trace, kv, 500);

@@ -16,6 +16,7 @@
 
 #include "store/driver/background.h"
 #include "store/driver/table.h"
+#include "tests/lib/long.h"
 #include "tests/lib/test_body.h"
 #include "tests/unit/store/driver/rocks_rig.h"
 
@@ -173,6 +174,13 @@ static size_t blocks_of(const char *path, struct store_table_block ret_blocks[BL
     return count + 1;
 }
 
+/* Returns how many bytes of a block get damage in turn: with --long its first, middle and last one.
+ * Otherwise the blocks take turns with these three places. */
+static size_t tries_per_block(void)
+{
+    return test_is_long() ? 3 : 1;
+}
+
 /* Tries all damage of one file at once, because RocksDB pauses for a second after a failed compaction.
  * Returns how often the damage was reported. */
 static unsigned damage_table(const glob_t *files, const char *table, enum outcome (*read)(void),
@@ -184,13 +192,14 @@ static unsigned damage_table(const glob_t *files, const char *table, enum outcom
         uint64_t offset;
         pid_t child;
     } tries[3 * BLOCKS_MAX];
-    size_t count = 3 * blocks_of(table, blocks);
+    size_t count = tries_per_block() * blocks_of(table, blocks);
     unsigned reported = 0;
     for (size_t i = 0; i < count; i++) {
         char path[PATH_MAX];
         copy_store(files);
         memcpy(tries[i].copy, rig_path, sizeof(rig_path));
-        tries[i].offset = blocks[i / 3].offset + (blocks[i / 3].size - 1) * (i % 3) / 2;
+        const struct store_table_block *block = &blocks[i / tries_per_block()];
+        tries[i].offset = block->offset + (block->size - 1) * (i % 3) / 2;
         snprintf(path, sizeof(path), "%s%s", rig_path, strrchr(table, '/'));
         rig_flip(path, tries[i].offset);
         tries[i].child = start_child(read);
@@ -219,7 +228,7 @@ static void try_all_damage(enum outcome (*read)(void), bool must_report)
     rig_tear_down();
     for (size_t i = 0; i < tables.gl_pathc; i++)
         reported += damage_table(&files, tables.gl_pathv[i], read, must_report);
-    cr_assert_geq(reported, 12 * tables.gl_pathc);
+    cr_assert_geq(reported, 4 * tries_per_block() * tables.gl_pathc);
     memcpy(rig_path, original, sizeof(original));
     globfree(&files);
     globfree(&tables);

@@ -57,6 +57,7 @@ torc_program_test(
     deps = [
         "//store/log",
         "//tests/lib:log_disk",
+        "//tests/lib:long",
     ],
 )
 
@@ -68,6 +69,7 @@ torc_program_test(
     deps = [
         "//tests/lib:block_unchecked_generation",
         "//tests/lib:log_disk",
+        "//tests/lib:long",
     ],
 )
 
@@ -79,6 +81,7 @@ torc_program_test(
     deps = [
         "//tests/lib:block_unchecked_hash",
         "//tests/lib:log_disk",
+        "//tests/lib:long",
     ],
 )
 

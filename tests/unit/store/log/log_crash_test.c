@@ -20,6 +20,7 @@
 #include "base/assert.h"
 #include "base/prng.h"
 #include "tests/lib/log_disk.h"
+#include "tests/lib/long.h"
 
 enum {
     BLOCK_SIZE = 128,
@@ -31,7 +32,8 @@ enum {
     SUBSET_BITS_MAX = 8,  /* With up to so many unsynced writes, all subsets are tried. */
     SUBSET_SAMPLES = 160, /* Otherwise, so many subsets are tried: none, all, and random ones. */
     VIOLATIONS_SHOWN = 5,
-    RANDOM_WORKLOADS = 24,
+    RANDOM_WORKLOADS = 6,
+    RANDOM_WORKLOADS_LONG = 24,
     RANDOM_STEPS = 28,
 };
 
@@ -554,7 +556,8 @@ int main(int argc, char **argv)
     uint64_t crash = crash_everywhere(&fresh, work, history).violations;
     uint64_t flip = flip_everywhere(&fresh, work, history, false).violations;
     flip += flip_everywhere(&fresh, work, history, true).violations;
-    for (uint64_t seed = 1; argc == 1 && seed <= RANDOM_WORKLOADS; seed++) {
+    uint64_t seeds = test_is_long() ? RANDOM_WORKLOADS_LONG : RANDOM_WORKLOADS;
+    for (uint64_t seed = 1; argc == 1 && seed <= seeds; seed++) {
         printf("seed %llu: ", (unsigned long long)seed);
         make_random_workload(work, seed);
         crash += crash_everywhere(&fresh, work, history).violations;

@@ -156,6 +156,8 @@ int main(int argc, char **argv)
     uint32_t ends[END_LOST + 1] = {0};
     bool planted = argc == 2 && strcmp(argv[1], "planted") == 0;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        if (planted && ends[END_RENEWED] > 0 && ends[END_KEPT] > 0 && ends[END_LOST] > 0)
+            break;
         enum end end = run_seed(seed);
         ends[end]++;
         if (end == END_LOST)

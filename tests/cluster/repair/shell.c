@@ -2,8 +2,9 @@
 
 #include <stdarg.h>
 #include <string.h>
+#include <unistd.h>
 
-enum { LINE_SIZE = 8192, AWAIT_MS = 60000 };
+enum { LINE_SIZE = 8192, AWAIT_MS = 60000, PAUSE_MS_MAX = 100 };
 
 static const char *aim[2];
 
@@ -43,6 +44,14 @@ const char *shell_admin(int code, const char *format, ...)
     return shell(code, "'%s' %s %s '%s' </dev/null", cluster_admin_binary(), words, aim[0], aim[1]);
 }
 
+/* Pauses between two runs of torc-admin, which would otherwise keep a processor busy. The first pauses are
+ * short, because some states begin at once and do not last. */
+static void pause_since(uint64_t began_ms)
+{
+    uint64_t pause_ms = (cluster_now_ms() - began_ms) / 20;
+    usleep(1000 * (useconds_t)(pause_ms < PAUSE_MS_MAX ? pause_ms : PAUSE_MS_MAX));
+}
+
 void shell_await(const char *command, const char *text)
 {
     uint64_t began_ms = cluster_now_ms();
@@ -50,6 +59,7 @@ void shell_await(const char *command, const char *text)
          strstr(output = shell_admin(SHELL_ANY, "%s", command), text) == NULL;) {
         if (cluster_now_ms() - began_ms > AWAIT_MS)
             cluster_fail("`%s` does not say '%s':\n%s", command, text, output);
+        pause_since(began_ms);
     }
     printf("`%s` says '%s' after %u ms\n", command, text, (unsigned)(cluster_now_ms() - began_ms));
 }
@@ -58,6 +68,7 @@ void shell_await_problem(const char *code, int node, bool is_listed)
 {
     uint64_t began_ms = cluster_now_ms();
     for (bool is_done = false; !is_done;) {
+        pause_since(began_ms);
         const char *output = shell_admin(SHELL_ANY, "status --json");
         json_t *status = json_loads(output, JSON_DISABLE_EOF_CHECK, NULL);
         is_done = cluster_lists_problem(status, code, node, CLUSTER_ANY) == is_listed;

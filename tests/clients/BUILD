@@ -32,7 +32,7 @@ cc_binary(
         srcs = ["conduct.c"],
         args = ["$(location %s)" % driver] + words,
         data = [driver] + data,
-        tags = ["long"] if name == "node_redis_test" else [],  # ioredis runs the same steps in node.js.
+        tags = ["long"] if driver == "node.sh" else [],  # The other clients run the same steps.
         deps = ["//tests/cluster/lib:redis"],
     )
     for name, driver, words, data in [

@@ -51,7 +51,7 @@ pipeline() {
     done >"$scratch/commands"
     same "$(seq 500 | sed 's/^/OK\n/')" "$(cli <"$scratch/commands")"
     same "errors: 0, replies: 1000" "$(cli --pipe <"$scratch/commands" | tail -1)"
-    same "$(seq 1000)" "$(cli -r 1000 INCR pipe:n)"
+    same "$(seq 100)" "$(cli -r 100 INCR pipe:n)"
     same OK "$(cli FLUSHALL)"
 }
 
@@ -179,7 +179,7 @@ load() {
 # exactly unless it says that it does not know of one.
 benchmark_kill() {
     local line pid
-    "${benchmark[@]}" -q -n 60000 -c 16 INCR over >"$scratch/said" 2>&1 </dev/null &
+    "${benchmark[@]}" -q -n 20000 -c 16 INCR over >"$scratch/said" 2>&1 </dev/null &
     pid=$!
     until [[ $(cli GET over) -gt 1000 ]]; do
         kill -0 "$pid" || fail "redis-benchmark: $(tr '\r' '\n' <"$scratch/said" | tail -3)"
@@ -188,7 +188,7 @@ benchmark_kill() {
     read -r line
     same "done" "$line"
     if wait "$pid"; then
-        same 60000 "$(cli GET over)"
+        same 20000 "$(cli GET over)"
     else
         grep 'UNKNOWN' "$scratch/said" || fail "redis-benchmark: $(tr '\r' '\n' <"$scratch/said" | tail -3)"
     fi

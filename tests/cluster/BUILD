@@ -84,6 +84,7 @@ torc_cluster_test(
         "//base:jansson",
         "//tests/cluster/lib:probe",
         "//tests/cluster/lib:workload",
+        "//tests/lib:long",
     ],
 )
 

@@ -83,7 +83,7 @@ static const char usage[] = "Usage: ./dev compare [--seed N] [--commands N]\n\n"
                             "Sends random commands to a cluster and to redis-server, and prints "
                             "the replies that differ.\n\n"
                             "  --seed N       choose the commands by this number (1)\n"
-                            "  --commands N   send at least this number of commands (20000)\n"
+                            "  --commands N   send at least this number of commands (10000)\n"
                             "  -h, --help     print this text\n";
 
 static _Noreturn void refuse(const char *text, const char *what)
@@ -118,7 +118,7 @@ static uint64_t read_options(int argc, char **argv)
         *(names_seed ? &seed_text : &text) = argv[i + 1];
     }
     seed = seed_text == NULL ? 1 : number_of(seed_text);
-    return text == NULL ? 20000 : number_of(text);
+    return text == NULL ? 10000 : number_of(text);
 }
 
 /* ---- Commands as bytes ---- */

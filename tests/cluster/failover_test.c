@@ -1,6 +1,6 @@
 /*
- * Kills ten leaders in turn with kill -9, under load, and restarts each before the next. Measures
- * for how long the groups of a killed leader take no writes, and checks that the other groups do
+ * Kills four leaders (ten with --long) in turn with kill -9, under load, and restarts each before the next.
+ * Measures for how long the groups of a killed leader take no writes, and checks that the other groups do
  * not pause. No acknowledged write is lost, counters are exact, the history of every key is
  * linearizable, and no more writes have an unknown outcome than were in flight at the kills.
  */
@@ -12,10 +12,12 @@
 #include "tests/cluster/lib/cluster.h"
 #include "tests/cluster/lib/probe.h"
 #include "tests/cluster/lib/workload.h"
+#include "tests/lib/long.h"
 
 enum {
     GROUPS = 3,
-    KILLS = 10,
+    KILLS = 4,
+    KILLS_LONG = 10,
     THREADS = 6,
     BETWEEN_OPS = 500,
     WAIT_MS = 30000,
@@ -35,11 +37,16 @@ struct test {
     struct cluster cluster;
     struct group groups[GROUPS];
     struct workload *workload;
-    uint64_t failovers_ms[KILLS * GROUPS];
+    uint64_t failovers_ms[KILLS_LONG * GROUPS];
     size_t failover_count;
     uint64_t pause_ms_max; /* Longest pause of a group whose leader was not killed. */
     uint64_t unknown_max;  /* Number of writes that were in flight at the kills. */
 };
+
+static uint32_t kill_count(void)
+{
+    return test_is_long() ? KILLS_LONG : KILLS;
+}
 
 /* ---- Finding out ---- */
 
@@ -195,7 +202,7 @@ static void judge(struct test *test)
     printf("acknowledged %lu, refused %lu, unknown %lu of %lu under way at the kills\n",
            (unsigned long)counts.acknowledged, (unsigned long)counts.refused,
            (unsigned long)unknown_count(test), (unsigned long)test->unknown_max);
-    CLUSTER_CHECK(test->failover_count >= KILLS);
+    CLUSTER_CHECK(test->failover_count >= kill_count());
     CLUSTER_CHECK(median_ms <= MEDIAN_MS_MAX);
     CLUSTER_CHECK(longest_ms <= FAILOVER_MS_MAX);
     CLUSTER_CHECK(test->pause_ms_max <= PAUSE_MS_MAX);
@@ -221,7 +228,7 @@ int main(void)
     for (size_t i = 0; i < GROUPS; i++)
         test.groups[i].probe = probe_start(test.cluster.port, test.groups[i].key);
     workload_wait(test.workload, BETWEEN_OPS, WAIT_MS);
-    for (uint32_t i = 0; i < KILLS; i++)
+    for (uint32_t i = 0; i < kill_count(); i++)
         leader_kill(&test, i % GROUPS + 1);
     for (size_t i = 0; i < GROUPS; i++)
         probe_end(test.groups[i].probe);

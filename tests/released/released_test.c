@@ -116,12 +116,22 @@ static void run(const struct released *released, const char *command, const char
         cluster_fail("%s:\n%s", command, output);
 }
 
+/* Every archive is checked at its own level, and after an upgrade and a restart. Without --long, only
+ * the oldest and the newest ones get the restarts and checks in between. */
+static bool gets_all_steps(uint32_t level)
+{
+    return test_is_long() || level <= LEVEL_MOVES || level >= TORC_LEVEL_MAX - 1;
+}
+
 /* The archive was made while vnodes moved. These moves must end, and each key must always be in
  * exactly one shard. */
-static void end_moves(struct released *released)
+static void end_moves(struct released *released, uint32_t level)
 {
     const char *none[] = {NULL}, *watch[] = {"--watch", "--throttle", "off", NULL};
-    for (int starts = 0; starts < (test_is_long() ? 2 : 1); starts++) {
+    int restarts = test_is_long() ? 2 : gets_all_steps(level) ? 1 : 0;
+    if (restarts == 0)
+        check(released);
+    for (int i = 0; i < restarts; i++) {
         check(released);
         run(released, "verify", none);
         restart(released);
@@ -204,7 +214,8 @@ static void raise_by_command(struct released *released, uint32_t level)
     snprintf(shown, sizeof(shown), "\"level\": %u", level);
     if (level == LEVEL_PLACES)
         refuses_collections(released);
-    check(released);
+    if (gets_all_steps(level) || level == LEVEL_PLACES)
+        check(released);
     CLUSTER_CHECK(upgrade(released, NULL) == 1); /* Without --yes, the command changes nothing. */
     CLUSTER_CHECK(strstr(output, shown) != NULL);
     if (level >= LEVEL_MOVES && level < LEVEL_PROTOCOLS) /* Level 1 adds no shards at all. */
@@ -213,15 +224,18 @@ static void raise_by_command(struct released *released, uint32_t level)
 
     if (upgrade(released, "--yes") != 0)
         cluster_fail("upgrade --yes:\n%s", output);
-    check(released);
-    CLUSTER_CHECK(level_of(released) == TORC_LEVEL_MAX);
-    CLUSTER_CHECK(upgrade(released, "--yes") == 0); /* A repeated command has nothing to do. */
-    CLUSTER_CHECK(add_raft_shard(released) == 0);
+    if (gets_all_steps(level)) {
+        check(released);
+        CLUSTER_CHECK(level_of(released) == TORC_LEVEL_MAX);
+        CLUSTER_CHECK(upgrade(released, "--yes") == 0); /* A repeated command has nothing to do. */
+        CLUSTER_CHECK(add_raft_shard(released) == 0);
+    }
 
     /* Data that was written at the new level survives a restart. */
     restart(released);
     check(released);
     CLUSTER_CHECK(upgrade(released, NULL) == 0);
+    CLUSTER_CHECK(level_of(released) == TORC_LEVEL_MAX);
     cluster_stop(&released->cluster);
 }
 
@@ -243,7 +257,7 @@ static void open_archive(const char *script_path, const char *archive)
     start(&released, true);
     uint32_t level = level_of(&released);
     if (level >= LEVEL_MOVES)
-        end_moves(&released);
+        end_moves(&released, level);
     end_removals(&released, level);
     if (level >= LEVEL_ACCESS)
         check_access_keys(&released);

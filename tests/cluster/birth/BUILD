@@ -31,6 +31,7 @@ torc_cluster_test(
 
 torc_cluster_test(
     name = "protocols_test",
+    tags = ["long"],  # renew_test makes a cluster anew with other shards.
     deps = [":operator"],
 )
 
@@ -40,6 +41,7 @@ torc_cluster_test(
         ":operator",
         "//admin/client",
         "//admin/init",
+        "//tests/lib:long",
         "//wire:proto",
     ],
 )

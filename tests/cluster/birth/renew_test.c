@@ -16,6 +16,7 @@
 #include "admin/client/target.h"
 #include "tests/cluster/birth/operator.h"
 #include "tests/cluster/lib/client.h"
+#include "tests/lib/long.h"
 
 enum { WAIT_MS = 30000, CLIENT_MS = 10000, KEYS = 20 };
 
@@ -47,8 +48,10 @@ static void renewal_needs_consent(void)
 
 static void cluster_gets_other_shards_and_another_node(void)
 {
-    CLUSTER_CHECK(init_agreed(2, "--shards=5") == 0);
-    expect_shards("\n    5 ");
+    if (test_is_long()) {
+        CLUSTER_CHECK(init_agreed(2, "--shards=5") == 0);
+        expect_shards("\n    5 ");
+    }
     CLUSTER_CHECK(init_agreed(3, "--shards=4") == 0);
     expect_shards("\n    4 ");
 }
@@ -143,6 +146,8 @@ static void killed_init_is_repeated(void)
     init_killed_at(1, "event=map_given_up", "--shards=6");
     CLUSTER_CHECK(init_agreed(3, "--shards=7") == 0);
     expect_shards("\n    7 ");
+    if (!test_is_long())
+        return;
     init_killed_at(3, "event=map_given_up", "--shards=6");
     CLUSTER_CHECK(init_agreed(3, "--shards=7") == 0);
     expect_shards("\n    7 ");

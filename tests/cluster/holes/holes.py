@@ -49,7 +49,7 @@ for i in range(KEYS - 4, KEYS):
 
 # Replicas are compared at one slot, so writes do not make them differ.
 with repeating(lambda client: client.incr("key:hot"), lambda client: client.mset({f"key:{i}": i for i in range(20)})):
-    for _ in range(5):
+    for _ in range(5 if "TORC_TEST_LONG" in os.environ else 2):
         assert admin_json("verify")["flaws"] == []
 connect().delete("key:hot")
 assert admin_json("verify") == {"keys": KEYS, "flaws": [], "uncompared": []}

@@ -101,8 +101,9 @@ def writes(cluster, consensus):
     sets = [lambda key=key: redis.set(key, large) for key in keys]
     cluster.measure("a SET in each shard", 9 * len(large), lambda: at_once(*sets))
     # The coordinator passes the other shard's part on.
-    pairs = {keys[0]: large[::-1], keys[1]: large[::-1]}
-    cluster.measure("an MSET in two shards", 7 * len(large), lambda: redis.mset(pairs))
+    if "TORC_TEST_LONG" in os.environ:
+        pairs = {keys[0]: large[::-1], keys[1]: large[::-1]}
+        cluster.measure("an MSET in two shards", 7 * len(large), lambda: redis.mset(pairs))
     pairs = {keys[0]: "small", keys[1]: largest, keys[2]: "small"}
     cluster.measure("an uneven MSET", 4 * len(largest), lambda: redis.mset(pairs))
     assert redis.mget(keys) == [b"small", largest, b"small"]

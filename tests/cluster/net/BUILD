@@ -1,6 +1,6 @@
 load("//tests/cluster:defs.bzl", "torc_cluster_test")
 
-# Pauses nodes several times, in the long test a hundred times.
+# Pauses nodes twice, in the long test a hundred times.
 [
     torc_cluster_test(
         name = name,

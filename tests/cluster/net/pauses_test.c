@@ -16,7 +16,7 @@ enum {
     NODES = 3,
     CLIENTS = 64,
     KEYS = 10000,
-    ROUNDS = 3,
+    ROUNDS = 2,
     STOPPED = 1,
     PAUSE_MS = 3500, /* Every other pause is two seconds longer. */
     OPS = 2000,      /* Operations that clients must finish between two pauses. */

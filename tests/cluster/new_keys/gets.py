@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Counts the gets of RocksDB that new keys cost on three nodes: in a first load, an import and a restore.
+"""Counts the gets of RocksDB that new keys cost on three nodes: in a first load, a restore and, with --long, an import.
 
 TORC_SCALE multiplies the number of keys.
 """
@@ -70,7 +70,7 @@ def new_keys(cluster):
     # After an election a load repeats its last writes, whose keys are then no longer new.
     cluster.settings = {"memory": "512MiB", "election_timeout_ms": 3000}
     cluster.router_settings = {"silence_timeout_ms": 3000, "request_timeout_ms": 30000}
-    torc, source, backup = create(cluster, count=3), Server(cluster, 201), cluster.dir / "backup"
+    torc, backup = create(cluster, count=3), cluster.dir / "backup"
     cluster.stop(3)  # A node that starts without keys covers all vnodes too.
     cluster.start(3, 3)
     wait_until(cluster.is_healthy, "the node is back")
@@ -81,10 +81,12 @@ def new_keys(cluster):
     assert torc("FLUSHALL") == "OK"
     measure(cluster, torc, "restore", lambda: admin_json(cluster, "restore", backup, "--yes"))
 
-    fill(source)
-    file = source.save()
-    assert torc("FLUSHALL") == "OK"
-    measure(cluster, torc, "import", lambda: admin_json(cluster, "import", file, "--yes"))
+    if "TORC_TEST_LONG" in os.environ:  # An import writes its keys as a restore does.
+        source = Server(cluster, 201)
+        fill(source)
+        file = source.save()
+        assert torc("FLUSHALL") == "OK"
+        measure(cluster, torc, "import", lambda: admin_json(cluster, "import", file, "--yes"))
     cluster.admin("verify", expect=0)
 
 

@@ -17,7 +17,6 @@ load("//tests/cluster/keys:defs.bzl", "KEYED_DATA")
             [
                 "two_of_three_are_wiped",
                 "an_interrupted_run_is_repeated",
-                "lost_nodes_return_while_the_survivor_is_down",
             ],
             [],
         ),

@@ -11,6 +11,7 @@ torc_unit_test(
 
 torc_cluster_test(
     name = "shard_test",
+    tags = ["long"],  # tests/cluster/grow also adds shards under load.
     deps = [
         "//admin/client",
         "//base:jansson",

@@ -44,6 +44,7 @@ cc_binary(
 )
 
 # Workloads on a constant amount of live data: two short ones, three against the planted bugs, and all for minutes on three nodes.
+# Without --long only the first runs.
 [
     sh_test(
         name = name,
@@ -60,7 +61,8 @@ cc_binary(
         tags = ["process"] + tags,
     )
     for name, size, args, data, tags in [
-        ("steady_test", "large", ["sessions", "capped_log"], [], []),
+        ("steady_test", "large", ["sessions"], [], []),
+        ("capped_log_test", "large", ["capped_log"], [], ["long"]),
         (
             "planted_test",
             "large",

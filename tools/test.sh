@@ -243,7 +243,9 @@ run_build() {
     else
         labels_of plain "${unit_tags[@]}" purity quick
     fi >"$work/labels"
-    if ! bazel build "${bazel_flags[@]}" --keep_going --ui_event_filters=-info --target_pattern_file="$work/labels"; then
+    # The fuzz targets run only with sanitizers, and are compiled then.
+    if ! bazel build "${bazel_flags[@]}" --keep_going --ui_event_filters=-info --build_tag_filters=-fuzz_replay \
+        --target_pattern_file="$work/labels"; then
         fail_one build "${targets[*]}"
     fi
     stray=$(tests_with "let all = tests(${targets[*]/%/ +} set()) in \$all - $(

@@ -279,6 +279,11 @@ def remove_shards(cluster, added):
     wait("vnodes move", lambda: cluster.shards()[grown]["vnodes"] > vnodes + 10)
 
 
+def choose_balancing(cluster: Cluster) -> None:
+    """Leaves a measure and the settings of automatic balancing in the map, beside the decisions of the rebalances."""
+    cluster.admin("balance", "recommend", "--by", "size", "--window", "22:00-06:00", "--yes")
+
+
 class Stages:
     """Two long transactions in one shard. The larger one still sends parts when the smaller one commits."""
 
@@ -337,6 +342,7 @@ def make(commit, port, directory):
     added = add_shards(cluster)  # Before the load, because vnodes move slowly beside clients.
     load = Load(port)
     remove_shards(cluster, added)
+    choose_balancing(cluster)
     _, removed, ready, closing = (item["shard"] for item in added)
     # The supervisor is killed first, so that it does not react to the end of the others.
     pids = [cluster.supervisor(), *cluster.running().values()]

@@ -27,7 +27,8 @@ enum {
     LEVEL_CLOSES = 3,
     LEVEL_PROTOCOLS = 6,
     LEVEL_ACCESS = 9,
-    LEVEL_PLACES = 10
+    LEVEL_PLACES = 10,
+    LEVEL_BALANCE = 16
 };
 
 struct released {
@@ -181,6 +182,16 @@ static void check_zones(const struct released *released)
         cluster_fail("status:\n%s", output);
 }
 
+/* The map must have what make.py has chosen, and the decisions of its rebalances. */
+static void check_balancing(const struct released *released)
+{
+    run(released, "balance", (const char *[]){"--json", NULL});
+    if (strstr(output, "\"mode\": \"recommend\"") == NULL ||
+        strstr(output, "\"by\": \"size\"") == NULL || strstr(output, "22:00-06:00") == NULL ||
+        strstr(output, "\"number\": 1,") == NULL)
+        cluster_fail("balance:\n%s", output);
+}
+
 static void check_recovery(const struct released *released)
 {
     const char *words[] = {"recover", NULL}, *arguments[] = {"--report", NULL};
@@ -265,6 +276,8 @@ static void open_archive(const char *script_path, const char *archive)
         check_zones(&released);
         check_recovery(&released);
     }
+    if (level >= LEVEL_BALANCE)
+        check_balancing(&released);
     if (level == TORC_LEVEL_MAX) { /* The data has the newest level already. */
         check(&released);
         CLUSTER_CHECK(upgrade(&released, NULL) == 0);

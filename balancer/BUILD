@@ -23,6 +23,7 @@ cc_library(
         "//base",
         "//cluster",
         "//cluster:map",
+        "//cluster:usage",
         "//ring",
         "//wire:proto",
     ],

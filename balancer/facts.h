@@ -10,8 +10,8 @@
 struct balancer_node {
     enum cluster_liveness liveness;
     bool has_trouble; /* It is slow or damaged, or has a replica that is lost or far behind. */
-    bool
-        is_upgrading; /* It runs another version than this node, or knows a higher feature level than the map. */
+    /* It runs another version than this node, or knows a higher feature level than the map. */
+    bool is_upgrading;
     /* The disk with the data directory, in bytes. A size of 0: the disk is unknown. */
     uint64_t disk_size, disk_free, disk_needed;
     uint64_t disk_id; /* As in struct cluster_disk. */

@@ -1,5 +1,6 @@
 /*
- * balancer/settings -- what the settings of automatic balancing mean: their defaults, the measure and the window.
+ * balancer/settings -- what the map means for automatic balancing: the settings with their defaults, the measure,
+ * the window, and how long the balancer watches. Every leader finds the same for the same map.
  */
 #ifndef TORC_BALANCER_SETTINGS_H
 #define TORC_BALANCER_SETTINGS_H
@@ -18,7 +19,17 @@ struct cluster_auto_balance balancer_settings(const struct cluster_balancing *ba
 /* Returns the measure that an operator has chosen, or SIZE if there is no choice. */
 enum cluster_measure balancer_measure(const struct cluster_balancing *balancing);
 
+/* Returns the amount by which a shard or node must differ from its share, whatever the tolerance. In a nearly
+ * empty or idle cluster, a single key or client makes any ratio. */
+uint64_t balancer_floor(enum cluster_measure by);
+
+/* Returns the time over which sizes and loads are averaged: `after` at first, and at most a day. It grows with
+ * each automatic decision that has followed another one closely, and time alone never shortens it. */
+uint64_t balancer_horizon_ms(const struct cluster_balancing *balancing);
+
 /* Returns the time until the daily window opens. 0: it is open. */
 uint64_t balancer_window_wait_ms(const struct cluster_auto_balance *automatic, uint64_t unix_ms);
+/* Returns for how long the window stays open, from now or from its next opening. BASE_NEVER: it never closes. */
+uint64_t balancer_window_left_ms(const struct cluster_auto_balance *automatic, uint64_t unix_ms);
 
 #endif /* TORC_BALANCER_SETTINGS_H */

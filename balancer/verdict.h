@@ -28,7 +28,7 @@
     X(UNCHOSEN, "unchosen")       /* Shard `subject` has a share that the map cannot explain. */   \
     X(PAUSED, "paused")                                                                            \
     X(DEGRADED, "degraded")   /* Node `subject` is unreachable or has a trouble. */                \
-    X(UPGRADING, "upgrading") /* Node `subject` runs another version. 0: the level is low. */      \
+    X(UPGRADING, "upgrading") /* Node `subject` runs another version, or a newer one. */           \
     X(RESTORING, "restoring")                                                                      \
     X(RECOVERING, "recovering")                                                                    \
     X(NO_REPORT, "no_report") /* The usage of shard `subject` is missing or old. */

@@ -12,10 +12,10 @@ load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
             "//tests/cluster/by_hand:processes.py",
             "//tests/cluster/disk:libsmall_disk.so",
         ],
-        tags = ["process"],
+        tags = ["process"] + tags,
     )
-    for name, case in [
-        ("weights_test", "nodes_are_weighed"),
-        ("repair_test", "a_repair_minds_the_disks"),
+    for name, case, tags in [
+        ("weights_test", "nodes_are_weighed", []),
+        ("repair_test", "a_repair_minds_the_disks", ["long"]),
     ]
 ]

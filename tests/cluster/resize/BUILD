@@ -15,8 +15,7 @@ load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
         tags = ["process"] + tags,
     )
     for name, script, cases, tags in [
-        ("adds_test", "adds.py", ["two_commands_choose_one_number"], []),
-        ("adds_long_test", "adds.py", ["commands_run_side_by_side"], ["long"]),
+        ("adds_test", "adds.py", [], ["long"]),
         ("resize_test", "resize.py", ["a_loaded_cluster_grows_and_shrinks"], []),
         ("interrupted_test", "resize.py", ["commands_are_killed_and_repeated", "ctrl_c_leaves_the_moves_running"], ["long"]),
         ("at_once_test", "resize.py", ["two_commands_run_at_once"], ["long"]),

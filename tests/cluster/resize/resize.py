@@ -81,8 +81,11 @@ def a_loaded_cluster_grows_and_shrinks(cluster):
     assert [node["node"] for node in plan["nodes"] if node["joins"]] == [4, 5], plan
     assert cluster.layout() == before and len(cluster.nodes()) == 3
 
-    text = cluster.run(*grow).wait_for_question().answer().finish()
-    print(text)
+    # The second command has chosen the number 4 for the other node, and has to choose again.
+    first, second = (cluster.run(*words).wait_for_question() for words in (grow, ["grow", grow[2]]))
+    text = first.answer().finish()
+    print(first.output.read_text())
+    assert f"The node at {grow[2]} is node 5" in second.answer().finish()
     assert text.count("[yes/no]") == 1 and "from 3 to 5 shards" in text, text
     cluster.check_size(nodes=5, shards=5)
     shards = [cluster.json("key", tag)["group"] for tag in cluster.counts]

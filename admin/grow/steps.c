@@ -13,7 +13,12 @@
 #include "admin/shards/shard.h"
 #include "cluster/balancing_codec.h"
 
-enum { TRIES_MAX = 100, TRIES_BESIDE_MOVES = 5, SHARD_GOES_S = 600 };
+enum {
+    TRIES_MAX = 100,
+    TRIES_BESIDE_MOVES = 5,
+    TRIES_BESIDE_AUTOMATIC_MOVES = 20,
+    SHARD_GOES_S = 600
+};
 
 __attribute__((format(printf, 2, 3))) static void say(const struct admin_resize *run,
                                                       const char *format, ...)
@@ -47,13 +52,28 @@ int admin_resize_throttle(struct admin_resize *run)
     return code;
 }
 
+/* Automatic moves may wait for their daily window. No step needs them to have ended. */
+static bool has_ordered_moves(const struct cluster_map *map)
+{
+    for (size_t vnode = 0; vnode < (size_t)1 << map->vnode_bits; vnode++) {
+        const struct cluster_decision *decision =
+            cluster_balancing_find(&map->balancing, map->decided_by[vnode]);
+        if (map->targets[vnode] != map->owners[vnode] &&
+            (decision == NULL || decision->cause != CLUSTER_CAUSE_AUTOMATIC))
+            return true;
+    }
+    return false;
+}
+
 /* Plans and tries until `attempt` returns something else than ADMIN_ORDER_STALE. */
 static int take_step(struct admin_resize *run, int (*attempt)(struct admin_resize *run))
 {
     for (unsigned tries = 1; tries <= TRIES_MAX; tries++) {
         int code = 0;
         /* Moving vnodes may change the map faster than a plan is made. */
-        if (tries % TRIES_BESIDE_MOVES == 0)
+        if (tries % (has_ordered_moves(&run->order.view.map) ? TRIES_BESIDE_MOVES
+                                                             : TRIES_BESIDE_AUTOMATIC_MOVES) ==
+            0)
             code = admin_resize_wait_for_vnodes(run, 0 /* any map */);
         if (code == 0)
             code = admin_resize_wait_for_rest(run);
@@ -193,19 +213,6 @@ static int move_late_replicas(struct admin_resize *run)
 }
 
 /* ---- Vnodes ---- */
-
-/* Automatic moves may wait for their daily window. No step needs them to have ended. */
-static bool has_ordered_moves(const struct cluster_map *map)
-{
-    for (size_t vnode = 0; vnode < (size_t)1 << map->vnode_bits; vnode++) {
-        const struct cluster_decision *decision =
-            cluster_balancing_find(&map->balancing, map->decided_by[vnode]);
-        if (map->targets[vnode] != map->owners[vnode] &&
-            (decision == NULL || decision->cause != CLUSTER_CAUSE_AUTOMATIC))
-            return true;
-    }
-    return false;
-}
 
 static int move_vnodes(struct admin_resize *run)
 {

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""Automatic balancing recommends, waits for a node that is down, evens a skewed cluster out, and then stops."""
+"""Automatic balancing waits for a node that is down, recommends, evens a skewed cluster out, and then stops."""
 
 import itertools
 import json
@@ -12,6 +12,8 @@ sys.path.insert(0, "tests/cluster/by_hand")
 from processes import run, wait_until  # noqa: E402
 
 TENANTS, KEYS, VALUE_SIZE = 12, 10, 60000
+# For so long the test watches that nothing moves. tests/unit/shard/node/balancer does that in simulated time.
+WATCH_SECONDS = 15 if "TORC_TEST_LONG" in os.environ else 0
 
 
 def ask(cluster, *words):
@@ -51,13 +53,23 @@ def skew(cluster):
 
 def a_skewed_cluster(cluster):
     cluster.create()
-    tags, data = skew(cluster)
     assert "automatic balancing" not in cluster.admin("status")[1]
-    assert cluster.status()["balancer"]["mode"] == "off"
     cluster.admin("balance", "on", "--dry-run", expect=0)
-    assert ask(cluster, "balance")["mode"] == "off"
-
+    assert cluster.status()["balancer"]["mode"] == "off"
+    # A new balancer orders nothing for 10 s. The next steps use that time.
     cluster.admin("balance", "recommend", "--after", "1s", "--throttle", "20MiB", expect=0)
+    tags, data = skew(cluster)
+
+    down, witness = sorted({1, 2, 3} - {cluster.status()["groups"][0]["leader"]})[:2]
+    cluster.stop(down)
+    wait_state(cluster, "degraded")
+    cluster.admin("balance", "on", "--yes", expect=0)
+    wait_status(cluster, f"automatic balancing is on: node {down} is unreachable")
+    cluster.wait_logged(witness, "event=balance_mode .*mode=on")
+    time.sleep(WATCH_SECONDS)
+    assert "No automatic move is under way" in cluster.admin("balance", "recommend", expect=0)[1]
+    cluster.start(down, down)
+
     advice = wait_state(cluster, "recommends")
     assert advice["recommendation"]["subject"] == 1 and advice["recommendation"]["before"] > 2.9, advice
     wait_status(cluster, "automatic balancing only recommends: .*shard 1 had")
@@ -65,28 +77,18 @@ def a_skewed_cluster(cluster):
         lambda: any(re.search("event=balance_recommended .*subject=1 ", cluster.log(node)) for node in (1, 2, 3)),
         "the leader of shard 0 logs its recommendation",
     )
-    assert advice["decisions"] == [] and tenant_counts(cluster, tags) == [TENANTS, 0, 0]
+    time.sleep(WATCH_SECONDS)
+    assert ask(cluster, "balance")["decisions"] == [] and tenant_counts(cluster, tags) == [TENANTS, 0, 0]
 
-    # Another leader of shard 0 would have to learn the cluster first, and the test would take longer.
-    leader = cluster.status()["groups"][0]["leader"]
-    down, witness = sorted({1, 2, 3} - {leader})[:2]
-    cluster.stop(down)
-    wait_state(cluster, "degraded")
     cluster.admin("balance", "on", "--yes", expect=0)
-    cluster.wait_logged(witness, "event=balance_mode .*mode=on")
-    wait_status(cluster, rf"automatic balancing is on: [^:]*\bnode {down}\b")
-    time.sleep(3)  # The length of the fault: three times --after.
-    assert ask(cluster, "balance")["decisions"] == []
-
-    cluster.start(down, down)
     cluster.wait_logged(witness, 'event=balance_decided .*cause=automatic moves=vnodes .*why=".*shard 1 had')
     decisions = wait_state(cluster, "balanced")["decisions"]
     assert tenant_counts(cluster, tags) == [TENANTS // 3] * 3
     client = cluster.client()
     assert all(client.get(key) == value for key, value in data.items())
-    time.sleep(3)  # Again three times --after, in which an oscillation would show.
+    time.sleep(WATCH_SECONDS)
     later = ask(cluster, "balance")
-    assert [one for one in later["decisions"][len(decisions):] if one["moves"] == "vnodes"] == [], later
+    assert later["decisions"] == decisions, later
     shown = cluster.admin("balance", expect=0)[1]
     print(shown)
     assert "at most 20.0 MiB" in shown and "decision 1 at " in shown

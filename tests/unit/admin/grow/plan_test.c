@@ -111,6 +111,10 @@ static void move_vnodes(void)
     memcpy(map->owners, plan.vnodes.targets, VNODES * sizeof(*map->owners));
     map->balancing.is_chosen = true;
     map->balancing.by = plan.by;
+    for (uint32_t g = 1; g < map->group_count; g++) {
+        map->groups[g].weight = plan.vnodes.shards[g - 1].weight;
+        map->groups[g].has_weight = map->groups[g].weight != 1;
+    }
     if (plan.vnodes.changes > 0)
         note(CLUSTER_MOVES_VNODES);
 }

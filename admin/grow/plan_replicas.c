@@ -42,11 +42,23 @@ static struct admin_plan_shard traffic_of(const struct admin_resize_plan *plan, 
 
 /* ---- When replicas move ---- */
 
-static bool is_early(const struct admin_resize_request *request,
-                     const struct admin_resize_plan *plan, uint32_t group)
+/* Whether a replica of the group has gone to a named node of `grow`. A plan for the other groups alone may prefer
+ * other places for this one too, and would copy it a second time. */
+static bool has_moved(const struct admin_resize_request *request,
+                      const struct cluster_map_group *group)
+{
+    for (size_t i = 0; request->joiners != NULL && i < request->joiners->count; i++) {
+        if (group->order > 0 &&
+            cluster_map_replica_on(group, request->joiners->found[i].node.id) != NULL)
+            return true;
+    }
+    return false;
+}
+
+static bool is_early(const struct admin_resize_plan *plan, uint32_t group)
 {
     if (plan->cause == CLUSTER_CAUSE_SHRINK)
-        return !request->only_replicas;
+        return true;
     /* With any other reason for the vnodes, replicas on the new nodes would hide that these are still to move. */
     const struct admin_plan_shard shard = traffic_of(plan, group);
     return (plan->fills_shards || plan->vnodes.changes_choice) &&
@@ -96,7 +108,7 @@ static void take_moves(const struct admin_resize_request *request, struct admin_
         if (move.group >= request->view->map.next_group)
             continue;
         struct admin_resize_copies *copies =
-            is_early(request, plan, move.group) ? &plan->early : &plan->late;
+            is_early(plan, move.group) ? &plan->early : &plan->late;
         copies->steps[copies->count] = step;
         copies->moves[copies->count++] = move;
     }
@@ -174,7 +186,7 @@ int admin_resize_plan_replicas(const struct admin_resize_request *request,
     admin_facts_of(&plan->later, request->usage, &plan->facts);
     /* By the time of the order, new shards have leaders, and new replicas are ready. */
     for (uint32_t g = 0; g < plan->later.map.group_count; g++) {
-        plan->facts.shards[g].stays = false;
+        plan->facts.shards[g].stays = has_moved(request, &plan->later.map.groups[g]);
         plan->facts.shards[g].unfit = 0;
     }
     cluster_replica_plan(&plan->facts.facts, &options, CLUSTER_DRAINED_MOVE, &plan->replicas);

@@ -288,9 +288,7 @@ int admin_resize_carry_out(struct admin_resize *run)
         code = take_step(run, remove_shards);
     run->request.only_replicas = true;
     if (code == 0)
-        code = take_step(run, move_late_replicas);
-    if (code == 0 && !grows)
-        code = leave(run);
+        code = grows ? take_step(run, move_late_replicas) : leave(run);
     if (code == 0)
         code = take_step(run, even_leaders);
     if (code == 0)

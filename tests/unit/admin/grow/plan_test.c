@@ -100,8 +100,13 @@ static void note(enum cluster_moved moves)
 
 static void copy(const struct admin_resize_copies *copies)
 {
-    for (uint32_t i = 0; i < copies->count; i++)
-        cluster_map_find_replica(map, copies->steps[i].replica)->node = copies->steps[i].node;
+    for (uint32_t i = 0; i < copies->count; i++) {
+        struct cluster_map_replica *replica =
+            cluster_map_find_replica(map, copies->steps[i].replica);
+        cr_assert(request.joiners == NULL || replica->node <= 3, "a replica is copied twice");
+        replica->node = copies->steps[i].node;
+        map->groups[cluster_map_find_group(map, copies->moves[i].group) - map->groups].order++;
+    }
     note(CLUSTER_MOVES_REPLICAS);
 }
 

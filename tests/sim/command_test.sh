@@ -22,6 +22,11 @@ refuses() {
     [[ $status == 2 && $said == *"$text"* && $(wc -l <<<"$said") == 1 ]] || fail "sim $*: $status: $said"
 }
 
+# tiny ARGUMENTS...: a batch of short runs. Their length does not matter to the command line.
+tiny() {
+    "$sim" --seconds 1 --operations 50 "$@"
+}
+
 refuses "there is no option '--frob'" --frob
 refuses "there is no option '--sed'; did you mean --seed?" --sed 3
 refuses "--jobs takes a number from 1 to 64, not '0'" --jobs 0
@@ -43,7 +48,7 @@ refuses "--report $work/none/report: No such file" --seeds 1..2 --report "$work/
 echo "# nothing" >"$work/empty"
 refuses "no line of it begins with a seed" --replay "$work/empty"
 refuses "no line of it begins with a seed" --replay "$work"
-"$sim" --seeds 1..2 >/dev/full 2>"$work/said" && fail "what can not be written is written"
+tiny --seeds 1..2 >/dev/full 2>"$work/said" && fail "what can not be written is written"
 grep -q 'can not be written: No space' "$work/said" || fail "/dev/full: $(cat "$work/said")"
 
 # The report names the seed of a killed process.
@@ -69,7 +74,7 @@ grep -q '^sim: interrupted after [1-9]' "$work/failure" || fail "interrupted: $(
 
 # Only times may differ between two runs.
 table() {
-    "$sim" --seeds 1..7 "$@" | sed -E 's/, [0-9]+ simulated hours an hour of one core//;s/, [0-9]+ a second of one core//'
+    tiny --seeds 1..7 "$@" | sed -E 's/, [0-9]+ simulated hours an hour of one core//;s/, [0-9]+ a second of one core//'
 }
 table --jobs 1 >"$work/one"
 table --jobs 3 >"$work/three"
@@ -85,35 +90,36 @@ sums() {
 }
 : >"$work/report"
 sums "it has no line of a report"
-"$sim" --seeds 1..2 --report "$work/report" >"$work/said"
+tiny --seeds 1..2 --report "$work/report" >"$work/said"
 sums "its commit is not known"
 export TORC_COMMIT=abc1234
 : >"$work/report"
-"$sim" --seeds 5..6 --report "$work/report" >"$work/said"
-"$sim" --seeds 1..3 --report "$work/report" >"$work/said"
+tiny --seeds 5..6 --report "$work/report" >"$work/said"
+tiny --seeds 1..3 --report "$work/report" >"$work/said"
 sums "seeds 4..4 are in no line"
 # If the report cannot be written, its line is printed instead, and still adds up.
-"$sim" --seeds 1..2 --report /dev/full >"$work/said" 2>"$work/failure" && fail "a full disk passes"
+tiny --seeds 1..2 --report /dev/full >"$work/said" 2>"$work/failure" && fail "a full disk passes"
 grep -q "/dev/full: No space" "$work/failure" || fail "a full disk is not named"
 tail -1 "$work/said" >"$work/report"
-"$sim" --seeds 3..4 --report "$work/report" >"$work/said"
+tiny --seeds 3..4 --report "$work/report" >"$work/said"
 "$sim" --sum "$work/report" >"$work/said" 2>&1 || true
 grep -q 'seeds 1..4 in 2 pieces\|never happened' "$work/said" || fail "the printed line does not add up"
 
 : >"$work/report"
-"$sim" --seeds 1..3 --report "$work/report" >"$work/said" || fail "seeds 1..3"
-"$sim" --seeds 4..7 --report "$work/report" >"$work/said" || fail "seeds 4..7"
+tiny --seeds 1..3 --report "$work/report" >"$work/said" || fail "seeds 1..3"
+tiny --seeds 4..7 --report "$work/report" >"$work/said" || fail "seeds 4..7"
 "$sim" --sum "$work/report" | grep -v '^commit\|a second of one core\|hours an hour' >"$work/sum"
 grep -v '^seeds\|a second of one core\|hours an hour' "$work/one" | grep -v 'messages delivered\|simulated hours' >"$work/expected"
 grep -v 'messages delivered\|simulated hours' "$work/sum" | diff - "$work/expected" || fail "two pieces do not add up to the whole"
-"$sim" --seeds 7..8 --report "$work/report" >"$work/said"
+tiny --seeds 7..8 --report "$work/report" >"$work/said"
 refuses "its seeds were in an earlier line" --sum "$work/report"
-"$sim" --seeds 1..2 --report "$work/both" >"$work/said"
-"$sim" --seeds 3..4 --consensus raft --report "$work/both" >"$work/said"
+tiny --seeds 1..2 --report "$work/both" >"$work/said"
+tiny --seeds 3..4 --consensus raft --report "$work/both" >"$work/said"
 refuses "its --consensus is not that of the first line" --sum "$work/both"
 
 # A planted bug fails some seed. The smaller command that --shrink prints fails by the same checker.
-export TORC_MUTANT=RECORD_NOT_ASKED
+# This bug ends most runs early, and spares those without duplicates.
+export TORC_MUTANT=REPEATED_TAKEN
 "$planted" --seeds 1..100 --jobs 2 >"$work/said" 2>"$work/failure" && fail "a planted bug passes a hundred seeds"
 # With --keep-going the batch names every failing seed, counts similar failures, and fails itself.
 : >"$work/report"

@@ -66,15 +66,15 @@ Test(shard_traffic, operations_count_with_their_bytes)
     fixture_commit(&fixture, &attempt);
     fixture_apply(&fixture);
     fixture_write(&fixture);
-    cr_assert_neq(vnode_of("key"), vnode_of("list"));
-    (void)on_machine_call(&fixture, "RPUSH list x*1000");
-    (void)on_machine_call(&fixture, "LINDEX list 0");
+    cr_assert_neq(vnode_of("key"), vnode_of("jobs"));
+    (void)on_machine_call(&fixture, "RPUSH jobs x*1000");
+    (void)on_machine_call(&fixture, "LINDEX jobs 0");
     (void)fixture_do_op(&fixture, op_walk(WIRE_OP_SCAN, 0, 10));
     pass(1000, 0);
     cr_assert_eq(look("key"), 1000);
     cr_assert(seen.reads == 2 * 60 && seen.read_bytes == (5 + 7) * 60);
     cr_assert(seen.writes == 2 * 60 && seen.written_bytes == (3 + 7 + 3 + 4) * 60);
-    (void)look("list");
+    (void)look("jobs");
     cr_assert(seen.reads == 60 && seen.writes == 60);
     cr_assert(seen.read_bytes / 60000 == 1 && seen.written_bytes / 60000 == 1);
 }

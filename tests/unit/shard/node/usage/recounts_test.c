@@ -30,16 +30,17 @@ static void finish(void)
 
 TestSuite(node_recounts, .fini = finish);
 
-static void put_keys(void)
+static void put_keys(unsigned count)
 {
-    for (unsigned i = 0; i < KEYS; i++) {
+    static uint64_t number;
+    for (unsigned i = 0; i < count; i++) {
         char key[16];
         struct trio_answer answer;
         snprintf(key, sizeof(key), "key%04u", i);
         const struct wire_op op = {
             .type = WIRE_OP_PUT, .key = base_bytes_text(key), .value = base_bytes_text("value")};
         uint32_t leader = trio_leader(trio, trio_group_of(trio, key));
-        cr_assert(trio_request(trio, leader, i + 1, &op, 500, &answer));
+        cr_assert(trio_request(trio, leader, ++number, &op, 500, &answer));
         cr_assert_eq(answer.status, WIRE_DONE);
     }
     trio_run(trio, 400);
@@ -72,7 +73,7 @@ static void restart(uint32_t node)
 Test(node_recounts, a_start_needs_one_only_below_the_level)
 {
     start_at(CLUSTER_LEVEL_BALANCE - 1);
-    put_keys();
+    put_keys(KEYS);
     restart(1);
     cr_assert_eq(known_count(1), 0);
     for (unsigned ms = 0, known = 0; known < GROUPS; ms++) {
@@ -83,6 +84,7 @@ Test(node_recounts, a_start_needs_one_only_below_the_level)
     expect_all_bytes(1);
     cr_assert(trio_run_until_serving(trio, 5000));
     trio_raise_level(trio, CLUSTER_LEVEL_BALANCE);
+    put_keys(10); /* The next entry of each group stores the numbers. */
     restart(1);
     cr_assert_eq(known_count(1), GROUPS);
     expect_all_bytes(1);
@@ -92,10 +94,11 @@ Test(node_recounts, a_start_needs_one_only_below_the_level)
 Test(node_recounts, a_snapshot_is_followed_by_one)
 {
     start_at(CLUSTER_LEVEL_BALANCE);
+    put_keys(10);
     store_kv_flush(trio_kv(trio, 3));
     trio_kill(trio, 3);
     cr_assert(trio_run_until_serving(trio, 5000));
-    put_keys();
+    put_keys(KEYS);
     for (int i = 0; i < 6; i++) {
         for (uint32_t node = 1; node <= 2; node++) {
             store_kv_flush(trio_kv(trio, node));

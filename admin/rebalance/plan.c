@@ -155,6 +155,7 @@ static void choice_take(const Torc__Wire__Map *map, const struct admin_plan_wish
 {
     const Torc__Wire__BalanceChoice *choice = choice_of(map);
     plan->by = admin_plan_measure(map, wish);
+    plan->sizes_first = wish->sizes_first;
     plan->chooses = map->feature_level >= CLUSTER_LEVEL_BALANCE && (wish->has_by || choice != NULL);
     plan->changes_choice = plan->chooses && (choice == NULL || choice->by != plan->by);
     if (!plan->chooses || plan->changes_choice)

@@ -35,6 +35,8 @@ struct admin_weights { /* A weight of 0 empties the shard. */
 struct admin_plan_wish {
     bool has_by;
     enum cluster_measure by;
+    bool
+        sizes_first; /* A plan by load begins with even sizes. It moves more bytes, and fills new disks. */
     struct admin_weights weights;
 };
 
@@ -74,6 +76,7 @@ struct admin_plan_speed { /* The results of admin/rebalance/measure. */
 struct admin_plan {
     uint64_t map_version;
     enum cluster_measure by;
+    bool sizes_first;    /* As in the wish. */
     bool chooses;        /* The order carries `by` and the weights, and the map keeps them. */
     bool changes_choice; /* The map has other ones so far. */
     uint32_t vnode_count;

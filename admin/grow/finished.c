@@ -44,6 +44,14 @@ static uint32_t last_moved(const struct cluster_map *map)
     return 0;
 }
 
+bool admin_resize_replicas_are_next(const struct admin_resize_request *request)
+{
+    const struct cluster_map *map = &request->view->map;
+    /* Without decisions in the map, the plan goes by numbers unless --by is given, and these are steady. */
+    return map->feature_level < CLUSTER_LEVEL_BALANCE || last_moved(map) == CLUSTER_MOVES_VNODES ||
+           admin_resize_has_bare_joiner(request);
+}
+
 static bool vnodes_are_left(const struct admin_resize_request *request,
                             const struct admin_resize_plan *plan)
 {
@@ -83,10 +91,7 @@ static bool replicas_are_left(const struct admin_resize_request *request,
                 return true;
         }
     }
-    /* Without decisions in the map, the plan goes by numbers unless --by is given, and these are steady. */
-    bool is_next = map->feature_level < CLUSTER_LEVEL_BALANCE ||
-                   last_moved(map) == CLUSTER_MOVES_VNODES || admin_resize_has_bare_joiner(request);
-    return is_next &&
+    return admin_resize_replicas_are_next(request) &&
            (gives_to_joiner(request, &plan->early) || gives_to_joiner(request, &plan->late));
 }
 

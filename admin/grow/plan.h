@@ -53,9 +53,9 @@ struct admin_resize_plan { /* It is large: keep it in static memory. Empty: all 
     uint32_t shards_now, shards_then;
     uint32_t added_count; /* The last groups of `later` are new. */
     uint32_t removed[CLUSTER_GROUPS_MAX], removed_count;
-    struct admin_plan vnodes; /* All zero unless it is to be ordered. */
-    bool fills_shards;        /* It gives vnodes to a shard that has none. */
-    struct cluster_replica_plan replicas;
+    struct admin_plan vnodes;               /* All zero unless it is to be ordered. */
+    bool fills_shards;                      /* It gives vnodes to a shard that has none. */
+    struct cluster_replica_plan replicas;   /* For its figures. The steps are in the next two. */
     struct admin_resize_copies early, late; /* Before the vnodes move, and afterwards. */
     char refusal[ADMIN_PLAN_TEXT_SIZE];
 };

@@ -25,6 +25,8 @@ int admin_resize_plan_replicas(const struct admin_resize_request *request,
 /* finished.c */
 bool admin_resize_is_finished(const struct admin_resize_request *request,
                               const struct admin_resize_plan *plan);
+/* Whether no `grow` has ordered replicas for the named nodes since it has ordered vnodes. */
+bool admin_resize_replicas_are_next(const struct admin_resize_request *request);
 /* Whether a named node of `grow` has no replica of any shard yet. */
 bool admin_resize_has_bare_joiner(const struct admin_resize_request *request);
 

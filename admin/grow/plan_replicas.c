@@ -3,6 +3,7 @@
  */
 #include "admin/cli/report.h"
 #include "admin/grow/plan_int.h"
+#include "cluster/balance.h"
 #include "cluster/disks.h"
 
 static uint32_t position_of(const struct admin_resize_plan *plan, uint32_t node)
@@ -42,13 +43,13 @@ static struct admin_plan_shard traffic_of(const struct admin_resize_plan *plan, 
 
 /* ---- When replicas move ---- */
 
-/* Whether a replica of the group has gone to a named node of `grow`. A plan for the other groups alone may prefer
+/* Whether the group exists, and has a replica on a named node of `grow`. A plan for the other groups alone may prefer
  * other places for this one too, and would copy it a second time. */
-static bool has_moved(const struct admin_resize_request *request,
+static bool is_placed(const struct admin_resize_request *request,
                       const struct cluster_map_group *group)
 {
     for (size_t i = 0; request->joiners != NULL && i < request->joiners->count; i++) {
-        if (group->order > 0 &&
+        if (group->id < request->view->map.next_group &&
             cluster_map_replica_on(group, request->joiners->found[i].node.id) != NULL)
             return true;
     }
@@ -98,22 +99,80 @@ static void sum_up(const struct admin_resize_plan *plan, struct admin_resize_cop
     }
 }
 
-/* Makes the moves in `later`. A shard that does not exist yet needs no copy: it begins where they end. */
-static void take_moves(const struct admin_resize_request *request, struct admin_resize_plan *plan)
+/* Finds the steps from the groups of `before` to those of `later`. A shard that does not exist yet needs no copy: it
+ * begins where it is to end. */
+static void find_copies(const struct admin_resize_request *request, struct cluster_map *before,
+                        struct admin_resize_plan *plan)
 {
-    for (uint32_t i = 0; i < plan->replicas.figures.count; i++) {
-        const struct cluster_replica_move move = plan->replicas.moves[i];
-        const struct cluster_replacement step = plan->replicas.steps[i];
-        cluster_map_find_replica(&plan->later.map, step.replica)->node = step.node;
-        if (move.group >= request->view->map.next_group)
-            continue;
-        struct admin_resize_copies *copies =
-            is_early(plan, move.group) ? &plan->early : &plan->late;
-        copies->steps[copies->count] = step;
-        copies->moves[copies->count++] = move;
+    const struct cluster_map *map = &plan->later.map;
+    struct cluster_spread spread;
+    cluster_spread_init(&spread, map);
+    for (uint32_t g = 0; g < map->group_count && map->groups[g].id < request->view->map.next_group;
+         g++) {
+        const struct cluster_map_group *group = &before->groups[g];
+        const struct cluster_spread_set goal = cluster_spread_set_of(map, &map->groups[g]);
+        struct admin_resize_copies *copies = is_early(plan, group->id) ? &plan->early : &plan->late;
+        size_t count = cluster_balance_steps(&spread, group, &goal, &copies->steps[copies->count],
+                                             CLUSTER_GROUPS_MAX - copies->count);
+        for (; count > 0; count--) {
+            const struct cluster_replacement step = copies->steps[copies->count];
+            copies->moves[copies->count++] = (struct cluster_replica_move){
+                group->id, cluster_map_find_replica(before, step.replica)->node, step.node};
+        }
     }
     sum_up(plan, &plan->early);
     sum_up(plan, &plan->late);
+}
+
+/* ---- Where replicas move ---- */
+
+static void plan_by(struct admin_resize_plan *plan, enum cluster_measure by)
+{
+    const struct cluster_plan_options options = admin_facts_options(by);
+    cluster_replica_plan(&plan->facts.facts, &options, CLUSTER_DRAINED_MOVE, &plan->replicas);
+}
+
+static void make_moves(struct admin_resize_plan *plan)
+{
+    for (uint32_t i = 0; i < plan->replicas.figures.count; i++) {
+        const struct cluster_replacement step = plan->replicas.steps[i];
+        cluster_map_find_replica(&plan->later.map, step.replica)->node = step.node;
+    }
+}
+
+/* By load alone, a new node may get one busy replica, or none. So it first gets its share of the bytes. */
+static void plan_by_size_and_load(struct admin_resize_plan *plan)
+{
+    struct cluster_plan_figures *figures = &plan->replicas.figures;
+    plan_by(plan, CLUSTER_BY_LOAD);
+    const uint32_t fullest = figures->fullest, before_per_mille = figures->most_before_per_mille;
+    plan_by(plan, CLUSTER_BY_SIZE);
+    make_moves(plan);
+    for (uint32_t i = 0; i < figures->count; i++) {
+        const struct cluster_replica_move move = plan->replicas.moves[i];
+        uint64_t bytes = plan->facts.shards[group_position(plan, move.group)].bytes;
+        uint64_t *free_bytes = &plan->facts.disks[position_of(plan, move.to)].free;
+        *free_bytes -= *free_bytes < bytes ? *free_bytes : bytes;
+    }
+    plan_by(plan, CLUSTER_BY_LOAD);
+    figures->fullest = fullest;
+    figures->most_before_per_mille = before_per_mille;
+}
+
+static void move_replicas(const struct admin_resize_request *request,
+                          struct admin_resize_plan *plan)
+{
+    struct cluster_map before;
+    cluster_map_init(&before, plan->later.map.allocator);
+    cluster_map_copy(&before, &plan->later.map);
+    if (plan->cause == CLUSTER_CAUSE_GROW && plan->by == CLUSTER_BY_LOAD &&
+        (admin_resize_orders_vnodes(plan) || admin_resize_replicas_are_next(request)))
+        plan_by_size_and_load(plan);
+    else
+        plan_by(plan, plan->by);
+    make_moves(plan);
+    find_copies(request, &before, plan);
+    cluster_map_fini(&before);
 }
 
 /* ---- Room for `shrink` ---- */
@@ -180,17 +239,15 @@ static int check_room(const struct admin_resize_request *request, struct admin_r
 int admin_resize_plan_replicas(const struct admin_resize_request *request,
                                struct admin_resize_plan *plan)
 {
-    const struct cluster_plan_options options = admin_facts_options(plan->by);
     admin_facts_of(request->view, request->usage, &plan->facts);
     tally(plan, &plan->facts.facts, plan->now);
     admin_facts_of(&plan->later, request->usage, &plan->facts);
     /* By the time of the order, new shards have leaders, and new replicas are ready. */
     for (uint32_t g = 0; g < plan->later.map.group_count; g++) {
-        plan->facts.shards[g].stays = has_moved(request, &plan->later.map.groups[g]);
+        plan->facts.shards[g].stays = is_placed(request, &plan->later.map.groups[g]);
         plan->facts.shards[g].unfit = 0;
     }
-    cluster_replica_plan(&plan->facts.facts, &options, CLUSTER_DRAINED_MOVE, &plan->replicas);
-    take_moves(request, plan);
+    move_replicas(request, plan);
     tally(plan, &plan->facts.facts, plan->then);
     if (plan->cause == CLUSTER_CAUSE_GROW)
         return 0;

@@ -141,6 +141,12 @@ static bool is_removed(const struct admin_resize_plan *plan, uint32_t shard)
     return false;
 }
 
+static void mark_targets(const struct cluster_map *map, bool is_target[CLUSTER_GROUPS_MAX])
+{
+    for (size_t vnode = 0; vnode < (size_t)1 << map->vnode_bits; vnode++)
+        is_target[cluster_map_find_group(map, map->targets[vnode]) - map->groups] = true;
+}
+
 /* Shards that go get the weight 0. An empty shard without a weight gets the mean of the others: beside weights
  * such as 100, a weight of 1 would leave it empty. */
 static void weigh(const struct admin_resize_plan *plan, struct admin_weights *ret_weights)
@@ -148,8 +154,7 @@ static void weigh(const struct admin_resize_plan *plan, struct admin_weights *re
     const struct cluster_map *map = &plan->later.map;
     bool is_target[CLUSTER_GROUPS_MAX] = {false};
     uint64_t sum = 0, count = 0;
-    for (size_t vnode = 0; vnode < (size_t)1 << map->vnode_bits; vnode++)
-        is_target[cluster_map_find_group(map, map->targets[vnode]) - map->groups] = true;
+    mark_targets(map, is_target);
     for (uint32_t g = 1; g < map->group_count; g++) {
         sum += is_target[g] ? cluster_map_weight(&map->groups[g]) : 0;
         count += is_target[g];
@@ -209,6 +214,18 @@ static bool are_due(const struct admin_resize_request *request, struct admin_res
             (!is_moving && admin_resize_has_bare_joiner(request)));
 }
 
+/* Whether a shard that is to have vnodes has none. */
+static bool has_empty_shard(const struct cluster_map *map)
+{
+    bool is_target[CLUSTER_GROUPS_MAX] = {false};
+    mark_targets(map, is_target);
+    for (uint32_t g = 1; g < map->group_count; g++) {
+        if (!is_target[g] && !map->groups[g].closing && cluster_map_weight(&map->groups[g]) > 0)
+            return true;
+    }
+    return false;
+}
+
 static int plan_vnodes(const struct admin_resize_request *request, struct admin_resize_plan *plan)
 {
     struct cluster_map *map = &plan->later.map;
@@ -218,6 +235,8 @@ static int plan_vnodes(const struct admin_resize_request *request, struct admin_
         .usage = request->usage,
         .status = has_replicas_to_drain(plan) ? NULL : &request->view->status};
     char text[ADMIN_PLAN_TEXT_SIZE];
+    /* By load alone, a new shard may get a few busy vnodes and hardly any data. */
+    wish.sizes_first = plan->cause == CLUSTER_CAUSE_GROW && has_empty_shard(map);
     weigh(plan, &wish.weights);
     Torc__Wire__Map *message = message_of(map);
     const char *flaw = admin_plan_make(message, &wish, facts, &plan->vnodes, text);

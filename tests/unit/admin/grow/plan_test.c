@@ -14,8 +14,11 @@ static struct admin_view view;
 static struct cluster_map *const map = &view.map;
 static Torc__Wire__StatusReply replies[NODES_MAX + 1]; /* By the nodes' ids. */
 static struct cluster_vnode_usage vnodes[VNODES];
-static const struct admin_ring_usage usage = {
-    .vnode_count = VNODES, .vnodes = vnodes, .knows_bytes = true, .knows_load = true};
+static const struct admin_ring_usage usage = {.vnode_count = VNODES,
+                                              .vnodes = vnodes,
+                                              .knows_bytes = true,
+                                              .knows_load = true,
+                                              .load_span_ms = 30000};
 static struct admin_discovery joiners;
 static struct admin_resize_request request;
 static struct admin_resize_plan plan;
@@ -105,7 +108,6 @@ static void copy(const struct admin_resize_copies *copies)
             cluster_map_find_replica(map, copies->steps[i].replica);
         cr_assert(request.joiners == NULL || replica->node <= 3, "a replica is copied twice");
         replica->node = copies->steps[i].node;
-        map->groups[cluster_map_find_group(map, copies->moves[i].group) - map->groups].order++;
     }
     note(CLUSTER_MOVES_REPLICAS);
 }
@@ -250,6 +252,24 @@ Test(grow_plan, replicas_of_a_shard_that_grows_move_before_its_vnodes)
         cr_assert_leq(plan.late.moves[i].group, 1);
     run_to_the_end();
     assert_nodes_are_even();
+}
+
+/* Twenty small vnodes of one shard have nearly all the load, and no vnode is idle. */
+Test(grow_plan, by_load_the_new_disks_fill_too)
+{
+    begin(3);
+    for (uint32_t vnode = 0; vnode < VNODES; vnode++) {
+        bool is_busy = map->owners[vnode] == 1 && vnode < 60;
+        vnodes[vnode].usage.traffic.reads = is_busy ? 600000 : 100;
+        vnodes[vnode].usage.bytes = is_busy ? 1000 : vnodes[vnode].usage.bytes;
+    }
+    name_joiner(4, "");
+    name_joiner(5, "");
+    run_to_the_end();
+    cr_assert_eq(plan.by, CLUSTER_BY_LOAD);
+    assert_nodes_are_even();
+    for (uint32_t g = 1; g <= 5; g++)
+        cr_assert_lt(plan.facts.shards[g].load, 5 * 600000);
 }
 
 Test(grow_plan, a_command_stays_finished_when_the_data_changes)

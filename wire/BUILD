@@ -25,6 +25,7 @@ package_group(
     packages = [
         "//access",
         "//admin/...",
+        "//balancer",
         "//benchmarks/...",
         "//cluster/...",
         "//devcluster/...",

@@ -34,7 +34,7 @@ struct search {
     bool is_cut, lacks_room;
     uint64_t amounts[CLUSTER_MAP_NODES_MAX], fills[CLUSTER_MAP_NODES_MAX];
     bool has_strayed[CLUSTER_MAP_NODES_MAX]; /* Beyond the tolerance, so half of it holds now. */
-    uint32_t firsts[CLUSTER_MAP_NODES_MAX], counts[CLUSTER_MAP_NODES_MAX]; /* Of the items. */
+    uint32_t firsts[CLUSTER_MAP_NODES_MAX], counts[CLUSTER_MAP_NODES_MAX]; /* Lists of items. */
     uint32_t order[CLUSTER_MAP_NODES_MAX], order_count; /* The nodes, the emptiest first. */
     /* The node that gives now, and those that should take from it, in the same order. */
     uint32_t giver, takers[CLUSTER_MAP_NODES_MAX], taker_count;

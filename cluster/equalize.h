@@ -12,7 +12,7 @@
 
 struct cluster_item {
     uint64_t weight;
-    uint32_t cost;        /* Of a move, beside that of other items: 1 to 2^24. */
+    uint32_t cost;        /* The cost of a move, beside other items: 1 to 2^24. */
     uint32_t group, node; /* Positions in the map. */
     /* The only nodes that may have the item. Without any, `judge` decides for each node. */
     uint32_t candidate_count;
@@ -25,7 +25,7 @@ enum cluster_verdict { CLUSTER_MAY_MOVE = 0, CLUSTER_MUST_NOT_MOVE, CLUSTER_HAS_
 struct cluster_equalize {
     struct cluster_item *items; /* Each is on a node with a capacity. */
     uint32_t item_count, node_count;
-    const uint64_t *amounts;    /* What each node has at first, its items included. */
+    const uint64_t *amounts;    /* The amount on each node at first, with its items. */
     const uint64_t *capacities; /* A node with 0 takes no part. */
     const struct cluster_plan_options *options; /* For the tolerance and work_max. */
     void *context;

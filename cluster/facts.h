@@ -38,7 +38,7 @@ struct cluster_facts {
 enum {
     CLUSTER_TOLERANCE_PERCENT_DEFAULT = 5,
     CLUSTER_SLIGHT_BYTES = 1 << 20,
-    CLUSTER_WORK_IN_LOOP = 2000000, /* A `work_max` that holds a node's loop up for some 20 ms. */
+    CLUSTER_WORK_IN_LOOP = 2000000, /* A `work_max` that holds a loop up for 20 to 50 ms. */
 };
 
 struct cluster_plan_options { /* A limit of 0 is none. */

@@ -8,7 +8,7 @@ enum { NONE = CLUSTER_MAP_NODES_MAX };
 struct shard {
     struct cluster_leader_choice choice; /* Its leader may be NONE. */
     uint32_t home;                       /* The leader before the plan. */
-    uint64_t weight;                     /* What the leader bears beyond a follower. */
+    uint64_t weight;                     /* The leader bears this beyond a follower. */
     bool stays, is_light;
 };
 

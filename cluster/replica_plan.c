@@ -16,7 +16,7 @@ enum { MOVE_COST = 16, AVERAGE_COPY_COST = 256 };
 
 struct group {
     struct cluster_spread_set home, goal;
-    uint64_t weight, bytes; /* Of each replica. */
+    uint64_t weight, bytes; /* Each replica has these. */
     bool may_move;
 };
 
@@ -30,7 +30,7 @@ struct plan {
     uint64_t capacities[CLUSTER_MAP_NODES_MAX], amounts[CLUSTER_MAP_NODES_MAX];
     struct group *groups;
     uint32_t replica_count;
-    uint64_t total_weight, total_bytes; /* Of all replicas. */
+    uint64_t total_weight, total_bytes; /* Sums over all replicas. */
     uint32_t copy_count;                /* Nodes of goals that are not among the homes, */
     uint64_t copy_bytes;                /* and the bytes that they get. */
 };

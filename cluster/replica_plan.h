@@ -30,10 +30,10 @@ struct cluster_replica_plan { /* About 120 KiB. */
     struct cluster_replica_move moves[CLUSTER_GROUPS_MAX]; /* The same, as people name them. */
 };
 
-/* What becomes of groups with a replica on a living node that is drained or removed. */
+/* The fate of groups with a replica on a living node that is drained or removed. */
 enum cluster_drained {
     CLUSTER_DRAINED_STAY = 0, /* cluster_repair_plan moves them. */
-    CLUSTER_DRAINED_MOVE,     /* Those replicas move first, if there is room for them. */
+    CLUSTER_DRAINED_MOVE,     /* The drained replicas move first, if there is room for them. */
 };
 
 void cluster_replica_plan(const struct cluster_facts *facts,

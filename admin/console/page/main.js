@@ -88,19 +88,20 @@ let isFetchingUsage = false;
 let fetchedUsageMs = 0;
 
 /** The usage may be megabytes, so the reports do not wait for it. After a failure, the next report asks again. */
-async function fetchUsage() {
+function fetchUsage() {
   if (isFetchingUsage || report === null || report.usage_ms === fetchedUsageMs) return;
   const wantedMs = report.usage_ms;
   const abort = new AbortController();
   const timer = setTimeout(() => abort.abort(), STALE_MS);
   isFetchingUsage = true;
-  const next = await fetch("usage", options(abort.signal)).then((response) => (response.ok ? response.json() : null)).catch(() => null);
-  isFetchingUsage = false;
-  clearTimeout(timer);
-  if (next === null) return;
-  fetchedUsageMs = wantedMs;
-  takeUsage(next);
-  render();
+  fetch("usage", options(abort.signal)).then((response) => (response.ok ? response.json() : null)).catch(() => null).then((next) => {
+    isFetchingUsage = false;
+    clearTimeout(timer);
+    if (next === null) return;
+    fetchedUsageMs = wantedMs;
+    takeUsage(next);
+    render();
+  });
 }
 
 async function fetchReport() {

@@ -1,7 +1,6 @@
 /*
  * Each vnode is placed in one of three passes: by its amount, or by its bytes if it has no amount, or by number if it
- * is empty. A pass repeats its steps until they change nothing. These steps do not look at where a vnode was before
- * the plan, so a second plan would only repeat the last round, and is empty.
+ * is empty. A pass repeats its steps until they change nothing.
  */
 #include "ring/balancer.h"
 
@@ -13,6 +12,7 @@
 enum {
     STEPS_DEFAULT = 60 * 1000 * 1000,
     ROUNDS_MAX = 32,
+    PLANS_MAX = 8,
     TRIMMED_ROUNDS =
         4, /* Trimming can give the next round something to do, so it has to end first. */
     /* Writes fill empty vnodes by chance. So a shard may be off by this part of ALL its vnodes. */
@@ -218,6 +218,28 @@ static void empties_balance(struct ring_board *board, struct ring_balance_result
     result->lacks_room |= rounds_run(board);
 }
 
+/* ---- All passes ---- */
+
+/* A later pass can give an earlier one something new to do. So this also makes the second plan, and further ones,
+ * until one is empty. */
+static void passes_run(struct ring_board *board, struct ring_balance_result *result)
+{
+    size_t size = board->vnode_count * sizeof(*board->start);
+    uint32_t *first_start = ring_board_array(board, board->vnode_count, sizeof(*first_start));
+    memcpy(first_start, board->start, size);
+    for (unsigned plan = 0; plan < PLANS_MAX; plan++) {
+        result->lacks_room = false;
+        if (!result->is_faint)
+            amounts_balance(board, result);
+        idle_data_balance(board, result);
+        empties_balance(board, result);
+        if (board->ran_out || memcmp(board->now.at, board->start, size) == 0)
+            break;
+        ring_board_start(board, board->now.at);
+    }
+    ring_board_start(board, first_start);
+}
+
 /* ---- The result ---- */
 
 static bool is_faint(const struct ring_board *board)
@@ -266,10 +288,7 @@ enum torc_status ring_balance(const struct base_allocator *allocator,
     bool is_valid = ring_board_init(&board, allocator, request);
     if (is_valid) {
         struct ring_balance_result result = {.is_faint = is_faint(&board)};
-        if (!result.is_faint)
-            amounts_balance(&board, &result);
-        idle_data_balance(&board, &result);
-        empties_balance(&board, &result);
+        passes_run(&board, &result);
         (void)amounts_take(&board);
         result.is_cut = ring_balancer_cut(&board);
         result_count(&board, ret_targets, &result);

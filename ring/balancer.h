@@ -87,7 +87,7 @@ struct ring_balance_result {
 
 /*
  * Writes ret_targets[0 .. vnode_count). A second plan for these targets changes nothing, unless the first was
- * cut. TORC_INVALID: a count, weight or tolerance is out of range, the shards do not ascend, all have the weight
+ * cut or ran out of steps. TORC_INVALID: a count, weight or tolerance is out of range, the shards do not ascend, all have the weight
  * 0, a shard names a disk twice, or an owner, target or disk does not exist.
  */
 enum torc_status ring_balance(const struct base_allocator *allocator,

@@ -134,6 +134,19 @@ void ring_board_move(struct ring_board *board, uint32_t vnode, uint32_t shard)
     ring_board_put(board, vnode, shard);
 }
 
+void ring_board_start(struct ring_board *board, const uint32_t *start)
+{
+    memcpy(board->start, start, board->vnode_count * sizeof(*start));
+    memset(board->is_isolated, 0, board->shard_count * sizeof(*board->is_isolated));
+    memset(board->now.charged, 0, board->request->disk_count * sizeof(*board->now.charged));
+    for (uint32_t v = 0; v < board->vnode_count; v++) {
+        if (start[v] != board->owner[v])
+            charge(board, v, start[v], true /* adds */);
+        if (board->now.at[v] != start[v])
+            charge(board, v, board->now.at[v], true /* adds */);
+    }
+}
+
 static uint32_t position_of(const struct ring_balance_request *request, uint32_t id)
 {
     size_t at = BASE_LOWER_BOUND(i, request->shard_count, request->shards[i].id < id);
@@ -156,10 +169,9 @@ bool ring_board_init(struct ring_board *board, const struct base_allocator *allo
         if (owner == RING_NOWHERE || start == RING_NOWHERE)
             return false;
         board->owner[v] = owner;
-        board->start[v] = board->now.at[v] = start;
-        if (start != owner)
-            charge(board, v, start, true /* adds */);
+        board->now.at[v] = start;
     }
+    ring_board_start(board, board->now.at);
     for (uint32_t s = 0; s < board->shard_count; s++)
         board->winners[board->shard_count + s] = s;
     for (uint32_t s = 0; s < board->shard_count; s++)
@@ -262,6 +274,7 @@ uint32_t ring_board_first(const struct ring_board *board)
 bool ring_board_spend(struct ring_board *board, uint64_t steps)
 {
     board->steps_left = ring_above(board->steps_left, steps);
+    board->ran_out |= board->steps_left == 0;
     return board->steps_left > 0;
 }
 

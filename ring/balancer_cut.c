@@ -60,7 +60,8 @@ static void moves_take(struct cut *cut, bool exceeds)
         uint64_t bytes = bytes_of(board, v, to);
         bool fits = bytes == 0 || cut->bytes + bytes <= board->request->bytes_max ||
                     (exceeds && cut->bytes == 0);
-        if (board->now.at[v] != to && fits && is_harmless(cut, v)) {
+        if (board->now.at[v] != to && fits && is_harmless(cut, v) &&
+            ring_board_fits(board, v, to)) {
             ring_board_move(board, v, to);
             cut->bytes += bytes;
         }

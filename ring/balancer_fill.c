@@ -10,7 +10,7 @@ enum {
     ASIDE_STEPS = 32, /* The steps for leaving a shard out for one vnode. */
 };
 
-/* The vnodes are offered three times, on ever looser terms. */
+/* The vnodes are offered up to three times, on ever looser terms. */
 enum terms {
     FROM_SURPLUS, /* The giver stays at its center, and the taker stays below its floor. */
     WITHIN_GOAL,  /* The giver stays at its floor. */
@@ -96,7 +96,9 @@ void ring_balancer_fill(struct ring_board *board, bool all)
     if (!any_takes)
         return;
     uint32_t count = cheap_count(board);
-    for (enum terms terms = FROM_SURPLUS; terms <= MORE_EVEN; terms++) {
+    /* With prices, the cheapest vnodes are worth more than sparing the givers. */
+    for (enum terms terms = board->has_prices ? WITHIN_GOAL : FROM_SURPLUS; terms <= MORE_EVEN;
+         terms++) {
         for (uint32_t s = 0; s < board->shard_count; s++)
             rank(board, s, terms);
         for (uint32_t i = 0; i < count && ring_board_first(board) != RING_NOWHERE; i++)

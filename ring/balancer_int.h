@@ -54,6 +54,7 @@ struct ring_board {
     bool has_prices;  /* Amounts are not in proportion to bytes. */
     bool was_blocked; /* A disk had no room for a vnode. */
     uint64_t steps_left;
+    bool ran_out; /* This pass, or an earlier one, has used its steps up. */
     uint32_t movable_count;
     uint32_t *by_amount; /* The movable vnodes, the largest first. */
     uint32_t *by_price;  /* The same, those with the fewest bytes for their amount first. */
@@ -126,6 +127,8 @@ static inline bool ring_board_is_fuller(const struct ring_board *board, uint32_t
 bool ring_board_init(struct ring_board *board, const struct base_allocator *allocator,
                      const struct ring_balance_request *request);
 void ring_board_fini(struct ring_board *board);
+/* From now on, the plan counts as having begun with the vnodes at these shards. */
+void ring_board_start(struct ring_board *board, const uint32_t *start);
 /* Returns a zeroed array that lives as long as the board. */
 void *ring_board_array(struct ring_board *board, size_t count, size_t item_size);
 void ring_board_copy(const struct ring_board *board, struct ring_layout *to,

@@ -7,7 +7,10 @@
 #include "base/assert.h"
 #include "ring/balancer_int.h"
 
-enum { PLACE_STEPS = 16 }; /* The steps for lifting a vnode and finding its place. */
+enum {
+    PLACE_STEPS = 16,   /* The steps for lifting a vnode and finding its place. */
+    CANDIDATES_MAX = 8, /* So many shards are compared, beside its own, if a vnode fits nowhere. */
+};
 
 struct attempt {
     struct ring_board *board;
@@ -139,35 +142,51 @@ static uint32_t free_place(const struct attempt *attempt, uint32_t vnode)
     }
 }
 
+/* Lists the other shards that can make room for the vnode, those with the most room first. Returns their number. */
+static uint32_t candidates_find(const struct attempt *attempt, uint32_t vnode,
+                                uint32_t ret_shards[CANDIDATES_MAX + 1])
+{
+    const struct ring_board *board = attempt->board;
+    uint32_t count = 0;
+    for (uint32_t s = 0; s < board->shard_count; s++) {
+        int64_t room = room_of(attempt, s);
+        if ((count == CANDIDATES_MAX && room <= room_of(attempt, ret_shards[count - 1])) ||
+            s == board->base.at[vnode] || board->bounds[s].is_closed ||
+            !can_make_room(attempt, vnode, s))
+            continue;
+        uint32_t at = count;
+        for (; at > 0 && room_of(attempt, ret_shards[at - 1]) < room; at--)
+            ret_shards[at] = ret_shards[at - 1];
+        ret_shards[at] = s;
+        count += count < CANDIDATES_MAX;
+    }
+    return count;
+}
+
 /* Lifts smaller vnodes from a shard until the vnode has room there. Returns that shard, or RING_NOWHERE. */
 static uint32_t place_make(const struct attempt *attempt, uint32_t vnode)
 {
     struct ring_board *board = attempt->board;
-    uint32_t home = board->base.at[vnode], other = RING_NOWHERE;
+    uint32_t home = board->base.at[vnode], shards[CANDIDATES_MAX + 1], best = RING_NOWHERE;
+    struct cover cheapest = {.cost = UINT64_MAX};
     if (!ring_board_spend(board, board->shard_count) && !attempt->is_forced)
         return RING_NOWHERE;
-    for (uint32_t s = 0; s < board->shard_count; s++) {
-        if ((other == RING_NOWHERE || room_of(attempt, s) > room_of(attempt, other)) && s != home &&
-            !board->bounds[s].is_closed && can_make_room(attempt, vnode, s))
-            other = s;
-    }
+    uint32_t count = candidates_find(attempt, vnode, shards);
     if (attempt->is_forced)
-        return other == RING_NOWHERE ? home : other;
-    struct cover cover = {.cost = UINT64_MAX};
-    if (other != RING_NOWHERE) {
-        cover = cover_find(attempt, other, board->amounts[vnode]);
-        cover.cost += ring_board_cost(board, vnode);
-    }
-    if (can_make_room(attempt, vnode, home)) {
-        struct cover at_home = cover_find(attempt, home, board->amounts[vnode]);
-        if (at_home.cost < cover.cost) {
-            other = home;
-            cover = at_home;
+        return count == 0 ? home : shards[0];
+    if (can_make_room(attempt, vnode, home))
+        shards[count++] = home;
+    for (uint32_t i = 0; i < count; i++) {
+        struct cover cover = cover_find(attempt, shards[i], board->amounts[vnode]);
+        cover.cost += shards[i] == home ? 0 : ring_board_cost(board, vnode);
+        if (cover.cost < cheapest.cost) {
+            best = shards[i];
+            cheapest = cover;
         }
     }
-    if (other != RING_NOWHERE)
-        cover_lift(attempt, other, cover);
-    return other;
+    if (best != RING_NOWHERE)
+        cover_lift(attempt, best, cheapest);
+    return best;
 }
 
 /* Starts from `base`. If it returns false, `now` is of no use. A forced attempt never fails. `caps` has the limits

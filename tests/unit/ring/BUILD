@@ -39,25 +39,20 @@ torc_unit_test(
     ],
 )
 
-[
-    torc_unit_test(
-        name = name,
-        srcs = [
-            name + ".c",
-            "balancer_fixture.h",
-        ],
-        deps = [
-            "//ring",
-            "//tests/lib:counting",
-            "//tests/lib:long",
-        ],
-    )
-    for name in [
-        "balancer_check_test",
-        "balancer_property_test",
-        "balancer_test",
-    ]
-]
+torc_unit_test(
+    name = "balancer_test",
+    srcs = [
+        "balancer_check_test.c",
+        "balancer_fixture.h",
+        "balancer_property_test.c",
+        "balancer_test.c",
+    ],
+    deps = [
+        "//ring",
+        "//tests/lib:counting",
+        "//tests/lib:long",
+    ],
+)
 
 torc_purity_test(
     name = "ring_purity_test",

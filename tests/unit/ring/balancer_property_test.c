@@ -92,15 +92,7 @@ static bool has_limited_disk(void)
     return has;
 }
 
-static bool has_moves(void)
-{
-    bool has = false;
-    for (uint32_t v = 0; v < request.vnode_count; v++)
-        has |= vnodes[v].owner != vnodes[v].target;
-    return has;
-}
-
-/* A second plan is empty, while the moves run and after them. Only room that the first plan has freed on a full disk
+/* A second plan is empty, while the moves run and after them. Only room that the moves have freed on a full disk
  * may allow more. */
 Test(balancer_property, a_second_plan_is_empty)
 {
@@ -110,9 +102,8 @@ Test(balancer_property, a_second_plan_is_empty)
                     load_shape(SPARSE));
         weights_vary();
         obstacles_add();
-        bool frees_room = has_limited_disk() && has_moves();
         plan();
-        for (int arrive = 0; arrive <= !has_limited_disk() && !frees_room; arrive++) {
+        for (int arrive = 0; arrive <= !has_limited_disk(); arrive++) {
             order(arrive);
             plan();
             if (result.changes != 0)
@@ -201,6 +192,27 @@ Test(balancer_property, many_vnodes_move_little_more_than_the_lower_bound)
                            result.after_per_mille);
     }
     printf("many vnodes: at most %.2f times the lower bound\n", worst);
+}
+
+/* The same holds for sixty tenants whose sizes fall as 1/(n + 1), although the largest has most of a share. */
+Test(balancer_property, sixty_tenants_move_little_more_than_the_lower_bound)
+{
+    double worst = 0;
+    for (seed = 1; seed <= seeds(100); seed++) {
+        prng = base_prng_seeded(seed);
+        ring_make(60, 6, 6);
+        for (uint32_t v = 0; v < 60; v++) {
+            vnodes[v].owner = vnodes[v].target = pick(1, 6);
+            size_set(v, 1000000000 / (v + 2));
+        }
+        plan();
+        double ratio = result.bytes == 0 ? 0 : (double)result.bytes / lower_bound();
+        worst = ratio > worst ? ratio : worst;
+        if (ratio > 1.5 || result.after_per_mille > 1150)
+            cr_assert_fail("seed %lu: %.2f times the bytes, peak %u", seed, ratio,
+                           result.after_per_mille);
+    }
+    printf("sixty tenants: at most %.2f times the lower bound\n", worst);
 }
 
 /* ---- The bytes, for few vnodes ---- */
@@ -292,7 +304,7 @@ Test(balancer_property, the_largest_ring_takes_under_a_second)
     const double seconds_max = 1;
 #endif
     double worst = 0;
-    for (seed = 0; seed < seeds(8); seed++) {
+    for (seed = 0; seed < (test_is_long() ? 24 : 8); seed++) {
         prng = base_prng_seeded(seed);
         enum shape shape = (enum shape)(seed % SHAPES);
         random_make(65536, 1024, shape, seed / SHAPES % 2 == 0 ? SHAPES : shape);

@@ -13,6 +13,7 @@ cc_library(
         "//admin/client:__pkg__",
         "//admin/cluster:__pkg__",
         "//admin/console:__pkg__",
+        "//admin/grow:__pkg__",
         "//admin/hot:__pkg__",
         "//admin/init:__pkg__",
         "//admin/nodes:__pkg__",

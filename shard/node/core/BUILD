@@ -17,6 +17,7 @@ cc_library(
         "//shard/node/recover:__pkg__",
         "//shard/node/repair:__pkg__",
         "//shard/node/status:__pkg__",
+        "//shard/node/usage:__pkg__",
         "//tests/unit/shard:__pkg__",
     ],
     deps = [

@@ -89,7 +89,8 @@ static bool format_subject(const struct balancer_verdict *verdict, char *text)
                                         "`torc-admin rebalance --by`"},
         [BALANCER_DEGRADED] = {"node",
                                "is unreachable or has a problem, so the cluster is degraded"},
-        [BALANCER_UPGRADING] = {"node", "runs another version, so an upgrade has not ended"},
+        [BALANCER_UPGRADING] = {"node",
+                                "runs another version, or the feature level has yet to be raised"},
         [BALANCER_NO_REPORT] = {"shard", "has not reported its size and load lately"},
     };
     if (sentences[verdict->state].holder == NULL)

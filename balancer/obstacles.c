@@ -38,21 +38,24 @@ static bool find_node(const struct balancer_facts *facts, struct balancer_verdic
 }
 
 /* A shrink leaves its nodes active until its last step, and may be interrupted for long. Only its decisions say
- * which nodes are to go, and replicas must not be sent back to them. */
+ * which nodes and shards are to go, and replicas must not be sent back to those nodes. */
 static bool find_shrink(const struct cluster_map *map, struct balancer_verdict *verdict)
 {
     const struct cluster_balancing *balancing = &map->balancing;
-    bool shrinks = false;
     for (uint32_t i = balancing->decision_count;
          i-- > 0 && balancing->decisions[i].cause == CLUSTER_CAUSE_SHRINK;) {
         const struct cluster_decision *decision = &balancing->decisions[i];
-        if (decision->moves == CLUSTER_MOVES_REPLICAS && decision->before_per_mille == UINT32_MAX &&
+        if (decision->before_per_mille != UINT32_MAX || decision->subject == 0)
+            continue; /* It empties nothing. */
+        if (decision->moves == CLUSTER_MOVES_REPLICAS &&
             cluster_map_find_node(map, decision->subject) != NULL)
             return found(verdict, BALANCER_DRAINING, decision->subject);
-        shrinks = true;
+        if (decision->moves == CLUSTER_MOVES_VNODES &&
+            cluster_map_find_group(map, decision->subject) != NULL)
+            return found(verdict, BALANCER_RESHAPING, decision->subject);
     }
     for (uint32_t g = 1; g < map->group_count; g++) {
-        if (map->groups[g].closing || (shrinks && cluster_map_weight(&map->groups[g]) == 0))
+        if (map->groups[g].closing)
             return found(verdict, BALANCER_RESHAPING, map->groups[g].id);
     }
     return false;

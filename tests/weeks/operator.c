@@ -27,6 +27,10 @@ static void order_targets(struct world *world, uint32_t *targets, uint32_t *weig
     decision.time_ms = EPOCH_MS + world->now_ms;
     decision.cause = cause;
     decision.by = map->balancing.by;
+    if (cause == CLUSTER_CAUSE_SHRINK) { /* It empties the last shard. */
+        decision.subject = map->groups[map->group_count - 1].id;
+        decision.before_per_mille = UINT32_MAX;
+    }
     Torc__Wire__SetTargets body = TORC__WIRE__SET_TARGETS__INIT;
     body.vnodes = vnodes;
     body.targets = targets;

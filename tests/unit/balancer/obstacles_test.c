@@ -76,9 +76,14 @@ Test(balancer, waits_for_an_interrupted_shrink)
     rig_order(&rig, 0, 2, CLUSTER_CAUSE_SHRINK);
     rig_settle(&rig);
     rig.map.groups[1].has_weight = true;
+    rig.map.balancing.decisions[1].subject = 1;
+    rig.map.balancing.decisions[1].before_per_mille = UINT32_MAX;
+    expect(BALANCER_RESHAPING, 1);
+    rig.map.balancing.decisions[1].subject = 9; /* That shard has gone. */
     expect(BALANCER_DRAINING, 4);
     cluster_map_remove_node(&rig.map, 4);
-    expect(BALANCER_RESHAPING, 1);
+    expect(BALANCER_BALANCED, 0); /* Shard 1 has the weight 0 for another reason. */
+    rig.map.balancing.decisions[1].subject = 1;
     rig_order(&rig, 4, 3, CLUSTER_CAUSE_OPERATOR);
     rig_settle(&rig);
     expect(BALANCER_BALANCED, 0);

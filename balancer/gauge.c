@@ -4,6 +4,9 @@
 
 /* A plan must gain a quarter of the tolerance, and more than the noise in a mean. */
 enum { GAIN_OF_TOLERANCE = 4, GAIN_PER_MILLE_MIN = 20, GAIN_PER_MILLE_MAX = 100 };
+/* A holder that a plan makes heavy counts as getting half as much again. Among equally hot vnodes, noise
+ * now and then lets one look smaller than another, and a plan is tried every few minutes. */
+enum { DOUBT_OF_TAKEN = 2 };
 
 uint32_t balancer_per_mille(uint64_t amount, uint64_t share)
 {
@@ -140,7 +143,10 @@ bool balancer_gauge_approves(const struct balancer_gauge *gauge,
 {
     uint64_t fullest_taker = 0, emptiest_giver = UINT32_MAX;
     for (uint32_t i = 0; i < gauge->count; i++) {
-        uint32_t after = balancer_per_mille(figures[i].after, figures[i].share);
+        uint32_t before = balancer_per_mille(figures[i].before, figures[i].share);
+        uint64_t after = balancer_per_mille(figures[i].after, figures[i].share);
+        if (after > before && after > 1000 + gauge->limits.tolerance_per_mille)
+            after += (after - before) / DOUBT_OF_TAKEN;
         if (figures[i].after > figures[i].before && after > fullest_taker)
             fullest_taker = after;
         if (figures[i].after < figures[i].before && after < emptiest_giver)

@@ -33,28 +33,47 @@ uint64_t balancer_floor(enum cluster_measure by)
 
 /* ---- The horizon ---- */
 
-/* Whether decision number `at` had to redo what the balancer had just done. Replicas that follow vnodes do not
- * count, and neither does an order after an operator has changed the cluster. */
+static bool is_automatic(const struct cluster_balancing *balancing, uint32_t at)
+{
+    return balancing->decisions[at].cause == CLUSTER_CAUSE_AUTOMATIC &&
+           balancing->decisions[at].by == balancer_measure(balancing);
+}
+
+/* Noise takes a mean only just beyond the tolerance, and may need weeks for that. Slow growth looks the same, and
+ * a longer horizon does it no harm. */
+static bool is_marginal(const struct cluster_balancing *balancing, uint32_t at)
+{
+    uint32_t tolerance = 10 * balancer_settings(balancing).tolerance_percent;
+    uint32_t before = balancing->decisions[at].before_per_mille;
+    return before >= 1000 + tolerance && before < 1000 + 2 * tolerance;
+}
+
+/* Whether the automatic decision at this position had to redo an earlier one. Replicas that follow vnodes do not
+ * count, and neither does the first order after that of an operator. */
 static bool is_repeat(const struct cluster_balancing *balancing, uint32_t at)
 {
     const struct cluster_decision *decision = &balancing->decisions[at];
-    if (decision->cause != CLUSTER_CAUSE_AUTOMATIC || decision->by != balancer_measure(balancing))
-        return false;
-    while (at-- > 0 && balancing->decisions[at].cause == CLUSTER_CAUSE_AUTOMATIC) {
-        const struct cluster_decision *earlier = &balancing->decisions[at];
-        if (earlier->moves == decision->moves && earlier->by == decision->by)
+    for (uint32_t i = at; i-- > 0 && is_automatic(balancing, i);) {
+        const struct cluster_decision *earlier = &balancing->decisions[i];
+        if (earlier->moves == decision->moves)
             return decision->time_ms < earlier->time_ms ||
-                   decision->time_ms - earlier->time_ms <= REPEAT_WITHIN_MS;
+                   decision->time_ms - earlier->time_ms <= REPEAT_WITHIN_MS ||
+                   is_marginal(balancing, at);
     }
     return false;
 }
 
 uint64_t balancer_horizon_ms(const struct cluster_balancing *balancing)
 {
-    uint64_t horizon_ms = balancer_settings(balancing).after_ms;
+    const struct cluster_auto_balance settings = balancer_settings(balancing);
+    uint64_t horizon_ms = settings.after_ms;
     for (uint32_t at = 0; at < balancing->decision_count && horizon_ms < BALANCER_DAY_MS; at++) {
-        if (is_repeat(balancing, at))
-            horizon_ms *= HORIZON_FACTOR;
+        if (!is_automatic(balancing, at))
+            continue;
+        /* A new leader would otherwise balance for the hours of the window, and undo the balance of the day. */
+        if (settings.window_from_minute != settings.window_to_minute)
+            return BALANCER_DAY_MS;
+        horizon_ms *= is_repeat(balancing, at) ? HORIZON_FACTOR : 1;
     }
     return base_earlier(horizon_ms, BALANCER_DAY_MS);
 }

@@ -24,7 +24,7 @@ enum cluster_measure balancer_measure(const struct cluster_balancing *balancing)
 uint64_t balancer_floor(enum cluster_measure by);
 
 /* Returns the time over which sizes and loads are averaged: `after` at first, and at most a day. It grows with
- * each automatic decision that has followed another one closely, and time alone never shortens it. */
+ * each automatic decision that had to redo an earlier one, and time alone never shortens it. */
 uint64_t balancer_horizon_ms(const struct cluster_balancing *balancing);
 
 /* Returns the time until the daily window opens. 0: it is open. */

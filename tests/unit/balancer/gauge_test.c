@@ -67,6 +67,7 @@ Test(balancer, approves_only_real_gains)
     cr_assert(approves(AMOUNTS(2000, 0, 1000, 1000), AMOUNTS(1000, 1000, 1000, 1000)));
     cr_assert_not(approves(AMOUNTS(1600, 800, 800, 800), AMOUNTS(1580, 820, 800, 800)));
     cr_assert_not(approves(AMOUNTS(1620, 790, 790, 800), AMOUNTS(810, 1600, 790, 800)));
+    cr_assert_not(approves(AMOUNTS(1540, 700, 880, 880), AMOUNTS(840, 1400, 880, 880)));
     cr_assert_not(approves(AMOUNTS(1100, 900, 1000, 1000), AMOUNTS(1000, 1000, 1000, 1000)));
     cr_assert_not(approves(AMOUNTS(1330, 1340, 1330, 0), AMOUNTS(1330, 0, 1330, 1340)));
 }

@@ -34,6 +34,21 @@ Test(balancer, the_horizon_grows_with_repeats)
     cr_assert_eq(balancer_horizon_ms(&balancing), HOUR_MS / 2);
 }
 
+/* A marginal imbalance counts however late it comes. With a window, the first order is enough for a whole day. */
+Test(balancer, the_horizon_grows_with_noise_and_windows)
+{
+    decide(0, CLUSTER_CAUSE_AUTOMATIC, CLUSTER_MOVES_VNODES);
+    decide(900, CLUSTER_CAUSE_AUTOMATIC, CLUSTER_MOVES_VNODES);
+    balancing.decisions[1].before_per_mille = 1300;
+    cr_assert_eq(balancer_horizon_ms(&balancing), HOUR_MS / 2);
+    balancing.decisions[1].before_per_mille = 1160;
+    cr_assert_eq(balancer_horizon_ms(&balancing), 2 * HOUR_MS);
+    balancing.automatic.window_to_minute = 60;
+    cr_assert_eq(balancer_horizon_ms(&balancing), 24 * HOUR_MS);
+    balancing.decision_count = 0;
+    cr_assert_eq(balancer_horizon_ms(&balancing), HOUR_MS / 2);
+}
+
 /* The window has its first minute and not its last, and may span midnight. */
 Test(balancer, the_window_spans_midnight)
 {

@@ -15,6 +15,7 @@ WRAPPED = [
     "balancer_reports_missing",
     "balancer_window_wait_ms",
     "cluster_spread_judge",
+    "ring_balance",
 ]
 
 cc_library(

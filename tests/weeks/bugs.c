@@ -5,9 +5,11 @@
 #include "balancer/orders.h"
 #include "balancer/plan.h"
 #include "balancer/settings.h"
+#include "ring/balancer.h"
 #include "tests/planted/wrap.h"
 
 static enum bug active; /* Only during a step, so that the repairs of the model stay sound. */
+static const struct cluster_map *active_map;
 
 WRAP(balancer_orders_are_under_way);
 bool wrapped_balancer_orders_are_under_way(const struct balancer_orders *orders,
@@ -15,6 +17,18 @@ bool wrapped_balancer_orders_are_under_way(const struct balancer_orders *orders,
 {
     return real_balancer_orders_are_under_way(orders, verdict) &&
            !(active == BUG_FLIGHT_UNCOUNTED && verdict->state == BALANCER_MOVING);
+}
+
+/* A vnode in flight still counts at its owner, and is not chosen again. So other vnodes follow it. */
+WRAP(ring_balance);
+enum torc_status wrapped_ring_balance(const struct base_allocator *allocator,
+                                      const struct ring_balance_request *request,
+                                      uint32_t *ret_targets, struct ring_balance_result *ret_result)
+{
+    struct ring_balance_vnode *vnodes = (struct ring_balance_vnode *)(uintptr_t)request->vnodes;
+    for (uint32_t v = 0; active == BUG_FLIGHT_UNCOUNTED && v < request->vnode_count; v++)
+        vnodes[v].stays |= active_map->targets[v] != active_map->owners[v];
+    return real_ring_balance(allocator, request, ret_targets, ret_result);
 }
 
 WRAP(balancer_orders_hold);
@@ -147,6 +161,7 @@ Torc__Wire__Place *bug_step(enum bug bug, struct balancer *balancer, struct worl
                                          .unix_ms = EPOCH_MS + world->now_ms,
                                          .is_held = world->now_ms < world->held_until_ms};
     active = bug;
+    active_map = &world->map;
     Torc__Wire__Place *change = balancer_step(balancer, &facts, ret_verdict);
     active = BUG_NONE;
     return change;

@@ -47,12 +47,29 @@ static double follower_part(void)
     return (double)ring_usage_follower_load(&usage) / (double)ring_usage_leader_load(&usage);
 }
 
+/* Each zone has one copy of all data, whatever its disks. So a node's share of the data is that in its zone. */
+static double fullest_node(const struct world *world, const double *amounts)
+{
+    bool by_load = world->scenario->by == CLUSTER_BY_LOAD;
+    double most = 0;
+    for (uint32_t zone = 0; zone < (by_load ? 1 : ZONES); zone++) {
+        double capacities[NODE_IDS] = {0};
+        for (uint32_t at = 0; at < world->map.node_count; at++) {
+            uint32_t id = world->map.nodes[at].id;
+            capacities[id] = by_load ? 1 : id % ZONES == zone ? world->nodes[id].disk_size : 0;
+        }
+        double share = fullest(amounts, capacities, NODE_IDS);
+        most = share > most ? share : most;
+    }
+    return most;
+}
+
 struct shares shares_of(const struct world *world, bool is_present)
 {
     const struct cluster_map *map = &world->map;
     bool by_load = world->scenario->by == CLUSTER_BY_LOAD;
     double shards[SHARD_IDS] = {0}, weights[SHARD_IDS] = {0}, followed = follower_part();
-    double nodes[NODE_IDS] = {0}, capacities[NODE_IDS] = {0};
+    double nodes[NODE_IDS] = {0};
     for (uint32_t v = 0; v < world->tenants.count; v++) {
         const struct vnode *vnode = &world->tenants.vnodes[v];
         shards[map->owners[v]] += by_load ? (is_present ? vnode->present_load : vnode->load)
@@ -68,10 +85,8 @@ struct shares shares_of(const struct world *world, bool is_present)
                 nodes[node] += shards[group->id] * (follows ? followed : 1);
         }
     }
-    for (uint32_t at = 0; at < map->node_count; at++)
-        capacities[map->nodes[at].id] = by_load ? 1 : world->nodes[map->nodes[at].id].disk_size;
     return (struct shares){.shard = fullest(shards, weights, SHARD_IDS),
-                           .node = fullest(nodes, capacities, NODE_IDS)};
+                           .node = fullest_node(world, nodes)};
 }
 
 /* ---- Forbidden times ---- */
@@ -123,12 +138,17 @@ static double check_targets(struct checks *checks, const struct world *world,
     require(checks, world, CHECK_OPERATOR, order->choice == NULL || !map->balancing.is_chosen);
     for (size_t i = 0; i < order->n_vnodes; i++) {
         const struct cluster_map_group *target = cluster_map_find_group(map, order->targets[i]);
+        const struct cluster_map_group *owner =
+            cluster_map_find_group(map, map->owners[order->vnodes[i]]);
         double bytes = world->tenants.vnodes[order->vnodes[i]].present_bytes;
         if (map->targets[order->vnodes[i]] == target->id)
             continue;
         require(checks, world, CHECK_OPERATOR, cluster_map_weight(target) > 0);
-        for (uint32_t r = 0; r < target->replica_count; r++)
-            arriving[target->replicas[r].node] += bytes;
+        /* A node that has both shards deletes the old copy of each vnode soon after its move. */
+        for (uint32_t r = 0; r < target->replica_count; r++) {
+            uint32_t node = target->replicas[r].node;
+            arriving[node] += cluster_map_replica_on(owner, node) == NULL ? bytes : 0;
+        }
         sum += bytes;
     }
     return sum;
@@ -170,6 +190,19 @@ static bool are_zones_kept(const struct cluster_map *map)
     return true;
 }
 
+/* A shard or node that is only just within the tolerance crosses it on some day by noise, with any horizon. That
+ * order is needed, and after it none is so close. */
+static void check_stop(struct checks *checks, const struct world *world)
+{
+    if (world->now_ms < world->scenario->settled_day * DAY_MS)
+        return;
+    const struct shares shares = shares_of(world, false /* is_present */);
+    double most = shares.shard > shares.node ? shares.shard : shares.node;
+    bool is_close = world->scenario->noise_percent > 0 && most > 1.1 && most < 1.2;
+    require(checks, world, CHECK_STOP, is_close && checks->late_count == 0);
+    checks->late_count++;
+}
+
 double checks_order(struct checks *checks, struct world *world, const Torc__Wire__Place *change)
 {
     const struct cluster_balancing *balancing = &world->map.balancing;
@@ -177,7 +210,7 @@ double checks_order(struct checks *checks, struct world *world, const Torc__Wire
     require(checks, world, CHECK_TIME,
             !is_unfit(world) && is_window_open(world) && !world_has_moves(world));
     require(checks, world, CHECK_OPERATOR, !has_operator_priority(world));
-    require(checks, world, CHECK_STOP, world->now_ms < world->scenario->settled_day * DAY_MS);
+    check_stop(checks, world);
     if (change->change_case == TORC__WIRE__PLACE__CHANGE_SET_TARGETS)
         bytes = check_targets(checks, world, change->set_targets, arriving);
     if (change->change_case == TORC__WIRE__PLACE__CHANGE_REPLACE_REPLICAS)
@@ -227,5 +260,7 @@ void checks_end(struct checks *checks, const struct world *world)
     for (uint32_t v = 0; v < world->tenants.count; v++)
         total += world->tenants.vnodes[v].bytes;
     checks->moved = checks->moved_bytes / total;
-    require(checks, world, CHECK_BYTES, checks->moved <= world->scenario->moved_max);
+    /* A node that returns has lost its replicas to the repair, and has to get as many back. */
+    require(checks, world, CHECK_BYTES,
+            checks->moved <= world->scenario->moved_max + world->repaired_bytes / total);
 }

@@ -30,6 +30,7 @@ struct shares { /* What the fullest shard and node have. 1 is exactly the share.
 struct checks {                      /* Start with all zero. */
     uint64_t failed_ms[CHECK_COUNT]; /* The first failure of each checker, plus 1. 0: none. */
     uint32_t order_count;
+    uint32_t late_count; /* Orders from the settled day on. */
     uint64_t ordered_ms; /* The last order. */
     double moved_bytes;
     double moved;               /* The same over the bytes of all vnodes. checks_end sets it. */

@@ -22,6 +22,18 @@ static void stop_node(struct world *world, uint64_t until_ms)
     node->down_until_ms = until_ms;
 }
 
+static double bytes_if_dead(const struct world *world, uint64_t replica)
+{
+    for (const struct cluster_map_group *group = world->map.groups;
+         group < world->map.groups + world->map.group_count; group++) {
+        for (uint32_t i = 0; i < group->replica_count; i++) {
+            if (group->replicas[i].id == replica && !world_is_up(world, group->replicas[i].node))
+                return world->shards[group->id].bytes;
+        }
+    }
+    return 0;
+}
+
 static void repair(struct world *world)
 {
     const struct cluster_map *map = &world->map;
@@ -42,6 +54,7 @@ static void repair(struct world *world)
     for (size_t i = 0; i < count; i++) {
         replicas[i] = steps[i].replica;
         places[i] = steps[i].node;
+        world->repaired_bytes += bytes_if_dead(world, steps[i].replica);
     }
     Torc__Wire__ReplaceReplicas body = TORC__WIRE__REPLACE_REPLICAS__INIT;
     body.replicas = replicas;

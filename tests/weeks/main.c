@@ -62,7 +62,8 @@ static bool all_pass(void)
 /* Any change of the balancer or the planners changes the runs, so a bug has several seeds to show. */
 static bool is_caught(enum bug bug)
 {
-    struct run_options options = {.scenario = scenario_find(bugs[bug].scenario), .bug = bug};
+    struct run_options options = {
+        .scenario = scenario_find(bugs[bug].scenario), .bug = bug, .awaited = &bugs[bug].check};
     for (options.seed = 1; options.seed <= BUG_SEEDS; options.seed++) {
         run_scenario(&options, &outcome);
         if (outcome.checks.failed_ms[bugs[bug].check] == 0)

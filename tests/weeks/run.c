@@ -78,7 +78,8 @@ void run_scenario(const struct run_options *options, struct outcome *ret_outcome
     world_init(&run.world, options->scenario, options->seed,
                options->is_off ? CLUSTER_AUTO_OFF : CLUSTER_AUTO_ON);
     change_leader(&run);
-    while (run.world.now_ms < options->scenario->days * DAY_MS) {
+    while (run.world.now_ms < options->scenario->days * DAY_MS &&
+           (options->awaited == NULL || ret_outcome->checks.failed_ms[*options->awaited] == 0)) {
         step(&run);
         run.world.now_ms += STEP_MS;
         tenants_advance(&run.world.tenants, &run.world.map, run.world.now_ms);

@@ -12,8 +12,9 @@ struct run_options {
     const struct scenario *scenario;
     uint64_t seed;
     enum bug bug;
-    bool is_off; /* Automatic balancing is off. */
-    bool traces; /* Prints each order and each new state. */
+    const enum check *awaited; /* Not NULL: the run ends when this checker fails. */
+    bool is_off;               /* Automatic balancing is off. */
+    bool traces;               /* Prints each order and each new state. */
 };
 
 struct hour { /* The state at its start, and what was ordered in it. */

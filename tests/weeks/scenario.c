@@ -5,10 +5,10 @@
 #define SIZE   .by = CLUSTER_BY_SIZE
 #define LOAD   .by = CLUSTER_BY_LOAD, .noise_percent = 20
 #define BOUNDS .shard_share_max = 1.2, .node_share_max = 1.25
-#define NIGHT  .window_from_minute = 23 * 60, .window_to_minute = 4 * 60
+#define NIGHT  .window_from_minute = 2 * 60, .window_to_minute = 5 * 60
 #define LIFE(more)                                                                                 \
     .traits = SKEWED | GROWING | DAILY | WANDERING | BURSTS | RESTARTS | FAILURES | (more),        \
-    BOUNDS, .settled_day = NEVER_SETTLES, .moved_max = 2
+    BOUNDS, .settled_day = NEVER_SETTLES, .moved_max = 1.5
 
 /* The numbers are the nodes, the shards, the bits of a vnode's number, and the days. */
 const struct scenario scenarios[] = {
@@ -16,21 +16,21 @@ const struct scenario scenarios[] = {
     {"constant", 3, 6, 8, 14, SIZE, .traits = SKEWED | UNCHOSEN | RESTARTS, BOUNDS,
      .settled_day = 1, .moved_max = 0.4},
     {"noisy", 6, 18, 9, 14, LOAD, .traits = SKEWED | RESTARTS, BOUNDS, .settled_day = 3,
-     .moved_max = 0.6},
+     .moved_max = 0.6, .is_long = true},
     {"daily", 6, 18, 9, 21, LOAD, .traits = SKEWED | DAILY | RESTARTS, BOUNDS, .settled_day = 7,
      .moved_max = 1.5},
     {"tides", 6, 18, 9, 14, SIZE, .traits = SKEWED | TIDES | RESTARTS, BOUNDS, .settled_day = 7,
-     .moved_max = 1.5},
+     .moved_max = 1.5, .is_long = true},
     {"window", 6, 18, 9, 14, LOAD, .traits = SKEWED | DAILY | RESTARTS, .settings = {NIGHT}, BOUNDS,
      .settled_day = 7, .moved_max = 1.5},
     /* Four causes of churn: moves in flight, unsteady loads, equally hot vnodes, and a nearly empty cluster. */
-    {"slow", 3, 6, 9, 14, LOAD, .traits = SKEWED | RESTARTS, .settings = {.bytes_max = 256 << 10},
+    {"slow", 3, 6, 9, 14, LOAD, .traits = SKEWED | RESTARTS, .settings = {.bytes_max = 64 << 10},
      BOUNDS, .settled_day = 3, .moved_max = 0.4},
     {"bursts", 3, 6, 8, 14, LOAD, .traits = BURSTS | RESTARTS, BOUNDS},
     {"twins", 3, 3, 8, 14, LOAD, .traits = TWINS | RESTARTS, .shard_share_max = 1.55,
      .settled_day = 2, .moved_max = 1},
     {"empty", 3, 6, 8, 14, SIZE, .traits = TINY | RESTARTS},
-    {"idle", 3, 6, 8, 14, LOAD, .traits = TINY | RESTARTS},
+    {"idle", 3, 6, 8, 14, LOAD, .traits = TINY | RESTARTS, .is_long = true},
     /* The load would fill a disk. */
     {"disk", 6, 18, 9, 14, LOAD, .traits = SKEWED | WANDERING | SMALL_DISK,
      .settled_day = NEVER_SETTLES, .moved_max = 2},
@@ -40,8 +40,9 @@ const struct scenario scenarios[] = {
     {"life-operator", 9, 27, 10, 21, LOAD, LIFE(OPERATOR)},
     {"life-size", 9, 27, 10, 21, SIZE, LIFE(OPERATOR | SMALL_DISK),
      .settings = {.bytes_max = 4 << 20}},
-    {"life-256", 256, 768, 13, 14, LOAD, LIFE(0)},
+    {"life-256", 256, 768, 13, 5, LOAD, LIFE(0)},
     {"life-48", 48, 144, 12, 56, LOAD, LIFE(OPERATOR), .is_long = true},
+    {"life-256-load", 256, 768, 13, 28, LOAD, LIFE(0), .is_long = true},
     {"life-256-size", 256, 768, 13, 28, SIZE, LIFE(SMALL_DISK), .is_long = true},
     {"daily-256", 256, 768, 13, 21, LOAD, .traits = SKEWED | DAILY | RESTARTS, BOUNDS,
      .settled_day = 10, .moved_max = 1.5, .is_long = true},

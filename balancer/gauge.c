@@ -38,7 +38,7 @@ void balancer_gauge_restart(struct balancer_gauge *gauge)
 struct scale { /* For the means, or for the present amounts. */
     bool is_present;
     uint64_t total, capacity;
-    uint32_t usual_per_mille; /* What the holders that are not heavy have on average. */
+    uint32_t usual_per_mille; /* The mean of the holders that are not heavy. */
 };
 
 static uint64_t amount_of(const struct scale *scale, const struct balancer_holder *holder)

@@ -35,7 +35,7 @@ struct balancer_limits {
 struct balancer_gauge { /* Start with all zero. */
     struct balancer_holder *holders;
     uint32_t count;
-    struct balancer_limits limits; /* Those of the last look. */
+    struct balancer_limits limits; /* As at the last look. */
 };
 
 struct balancer_reading {

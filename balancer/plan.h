@@ -8,7 +8,7 @@
 
 struct balancer_plan { /* Start with all zero. It must not be copied: the change points into it. */
     struct cluster_decision decision;
-    /* What gets another place, and that place: vnodes and shards, replicas and nodes, or shards and nodes. */
+    /* The things that move, and their new places: vnodes and shards, replicas and nodes, or shards and nodes. */
     uint32_t *things, *places;
     uint64_t *replicas; /* Instead of `things`. */
     size_t count, capacity;

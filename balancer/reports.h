@@ -13,7 +13,7 @@
 struct balancer_report { /* One vnode. No amount is above BALANCER_SAMPLE_MAX. */
     uint64_t bytes, leader_load, follower_load;
     uint64_t bytes_until_ms, load_until_ms; /* From then on they are too old. */
-    uint64_t round;                         /* Of the leader that has reported last, */
+    uint64_t round;                         /* The round of the last leader to report, */
     uint32_t group, node;                   /* its shard, and its node. */
 };
 

@@ -23,7 +23,7 @@ enum check {
         CHECK_COUNT,
 };
 
-struct shares { /* What the fullest shard and node have. 1 is exactly the share. */
+struct shares { /* The amounts of the fullest shard and node. 1 is exactly the share. */
     double shard, node;
 };
 

@@ -12,7 +12,7 @@ struct vnode {
     /* The means over a day, without bursts. Loads are requests per minute. */
     double bytes, load;
     double present_bytes, present_load;
-    /* What they are made from. */
+    /* The inputs of those amounts. */
     double growth, hot_load;
     double tenant_bytes, tenant_load; /* The part that follows the tenant's day. */
     uint32_t peak_hour;

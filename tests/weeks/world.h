@@ -41,12 +41,12 @@ struct world {
     struct tenants tenants;
     struct node nodes[NODE_IDS];
     struct shard shards[SHARD_IDS];
-    uint64_t round; /* Of all leaders. */
+    uint64_t round; /* All leaders report this one. */
     bool
         needs_leaders; /* The nodes have not spread the leaders since the last failure or new replica. */
     uint64_t upgrade_until_ms, held_until_ms, paused_until_ms, loading_until_ms;
-    /* What operators and repairs have done. */
-    double repaired_bytes; /* Of replicas on dead nodes. */
+    /* The work of operators and repairs. */
+    double repaired_bytes; /* The size of the replicas that dead nodes have lost. */
     bool has_foreign_moves;
     bool is_between_steps; /* A grow or shrink has begun, and not ended. */
     uint64_t foreign_ms;   /* The last time of such a change or move. 0: there was none. */

@@ -118,7 +118,10 @@ enum torc_status cluster_balancing_set_leaders(struct cluster_map *map,
     (void)cluster_wanted_leaders_read(leaders, map);
     for (uint32_t g = 0; g < map->group_count; g++)
         count += before[g] != map->groups[g].wanted_leader;
-    (void)cluster_balancing_note(map, change->decision, CLUSTER_MOVES_LEADERS, count);
+    /* The map does not know who leads, and many shards may be with their wanted leaders already. */
+    uint32_t moved = change->decision == NULL ? 0 : change->decision->count;
+    (void)cluster_balancing_note(map, change->decision, CLUSTER_MOVES_LEADERS,
+                                 moved != 0 && moved < count ? moved : count);
     map->version += count > 0;
     return TORC_OK;
 }

@@ -194,6 +194,19 @@ Test(cluster_balancing, wanted_leaders_replace_the_earlier_ones)
               map.balancing.decisions[1].moves == CLUSTER_MOVES_LEADERS);
 }
 
+/* Shard 1 is led by its wanted leader already, which only the planner knows. */
+Test(cluster_balancing, a_decision_counts_only_the_leaders_that_move)
+{
+    Torc__Wire__WantedLeaders leaders = {
+        .n_groups = 2, .groups = (uint32_t[]){1, 2}, .n_nodes = 2, .nodes = (uint32_t[]){1, 2}};
+    Torc__Wire__SetLeaders change = {.leaders = &leaders,
+                                     .decision = &(Torc__Wire__Decision){.cause = 1, .count = 1}};
+    cr_assert_eq(apply(&(Torc__Wire__Place){.change_case = TORC__WIRE__PLACE__CHANGE_SET_LEADERS,
+                                            .set_leaders = &change}),
+                 TORC_OK);
+    cr_assert_eq(map.balancing.decisions[0].count, 1);
+}
+
 Test(cluster_balancing, replicas_move_only_on_the_map_of_their_plan)
 {
     struct cluster_map_replica *replica = &map.groups[1].replicas[0];

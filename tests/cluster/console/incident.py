@@ -113,7 +113,7 @@ def keys_alone_tell_why_a_vnode_moved(cluster, page):
     page.wait_for("#balancer-mode", "off")
     cluster.admin("balance", "recommend", expect=0)
     page.wait_for("#balancer", r"By size, when a shard or node has been more than \d+ % above")
-    why = r"An operator decided to move \d+ vnodes? \(.*B\) to even out the data: shard \d had \d\.\d\d times"
+    why = r"An operator decided to move [\d,]+ vnodes? \(.*B\) to even out the data: shard \d had \d\.\d\d times"
     page.wait_for("#decisions li:first-child", why)
     page.press("#decisions button", Keys.ENTER)
     page.wait_for("#vnodes-title", "The vnodes of decision")

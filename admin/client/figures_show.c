@@ -110,7 +110,7 @@ void admin_figures_print(const struct admin_figures *figures, const char *title,
                          const struct admin_figure *list, size_t count, FILE *out)
 {
     if (count > 0)
-        fprintf(out, "\n" SIZE_COLUMNS LOAD_COLUMNS, title, "data", "of all", "load/s", "of all",
+        fprintf(out, "\n" SIZE_COLUMNS LOAD_COLUMNS, title, "data", "share", "load/s", "share",
                 "reads/s", "writes/s", "read/s", "written/s");
     for (size_t i = 0; i < count; i++)
         row_print(&list[i], &figures->total, out);

@@ -87,7 +87,7 @@ static void figure_print(const struct admin_figures *figures, uint32_t vnode)
         printf("size    the vnode has %s in %s key%s\n", admin_bytes(usage->bytes, texts[0]),
                admin_count(usage->keys, texts[1]), usage->keys == 1 ? "" : "s");
     if (figure->knows_load)
-        printf("load    %s per second: %s reads of %s, and %s writes of %s\n",
+        printf("load    %s/s, from %s reads/s (%s/s) and %s writes/s (%s/s)\n",
                admin_figure_rate(ring_usage_load(usage), texts[0]),
                admin_figure_rate(usage->traffic.reads, texts[1]),
                admin_bytes(usage->traffic.read_bytes / 60, texts[2]),

@@ -35,7 +35,7 @@ function excessTile(title, field) {
     el("span.faint", top === undefined ? `${title} shard` : `${title}: shard ${top.shard}`),
     top === undefined
       ? el("strong", UNKNOWN)
-      : el("span", [el("strong", Number(top[field]).toFixed(2)), el("span.faint", " times its share")]),
+      : el("span", [el("strong", Number(top[field]).toFixed(2)), el("span.faint", " × share")]),
   ]);
 }
 
@@ -112,7 +112,7 @@ function vnodeFacts(cluster, vnode) {
   const facts = [
     [`Vnode ${vnode}`, ["is in ", shardName(owners[vnode], `shard ${owners[vnode]}`), ...goal]],
     ["Size", figure === null || figure.bytes === null ? "not known" : `${bytes(figure.bytes)} in ${plural(Number(figure.keys), "key")}`],
-    ["Load", load === UNKNOWN ? "not known" : `${load} per second: ${reads} reads of ${read}, and ${writes} writes of ${written}`],
+    ["Load", load === UNKNOWN ? "not known" : `${load}/s, from ${reads} reads/s (${read}/s) and ${writes} writes/s (${written}/s)`],
     ["Why", reason(cluster, vnode)],
   ];
   const hot = hotKeys.filter((key) => key.vnode === vnode).slice(0, HOT_KEYS_MAX);

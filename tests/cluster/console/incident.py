@@ -109,7 +109,7 @@ def vnodes_travel(cluster, page):
 def keys_alone_tell_why_a_vnode_moved(cluster, page):
     cluster.admin("rebalance", "--by", "size", "--weight", "4=3", "--yes", "--throttle", "off", expect=0)
     page.open("balance")
-    page.wait_for("#balance-tiles", r"Balanced by\s+size.*Fullest: shard \d\s+\d\.\d\d times its share")
+    page.wait_for("#balance-tiles", r"Balanced by\s+size.*Fullest: shard \d\s+\d\.\d\d . share")
     page.wait_for("#balancer-mode", "off")
     cluster.admin("balance", "recommend", expect=0)
     page.wait_for("#balancer", r"By size, when a shard or node has been more than \d+ % above")

@@ -34,6 +34,11 @@ static struct admin_plan_forecast total_of(const struct admin_resize *run)
 
 /* ---- For people ---- */
 
+static const char *about(uint64_t ms, char buffer[ADMIN_NUMBER_SIZE])
+{
+    return admin_duration(ms < 100 ? 100 : ms, buffer);
+}
+
 static void print_nodes(const struct admin_resize *run, FILE *out)
 {
     const struct admin_resize_plan *plan = &run->plan;
@@ -86,7 +91,7 @@ static void print_copies(const struct admin_resize_copies *copies, const char *w
     if (copies->count > 0)
         fprintf(out, "%u %s%s: about %s, in about %s.\n", copies->count,
                 copies->count == 1 ? "replica moves" : "replicas move", when,
-                admin_bytes(copies->bytes, bytes), admin_duration(copies->ms, time));
+                admin_bytes(copies->bytes, bytes), about(copies->ms, time));
 }
 
 static void print_total(const struct admin_resize *run, FILE *out)
@@ -97,7 +102,7 @@ static void print_total(const struct admin_resize *run, FILE *out)
     if (total.size_known)
         fprintf(out, "In all, about %s move%s%s.", admin_bytes(total.bytes, bytes),
                 total.time_known ? " in about " : "",
-                total.time_known ? admin_duration(total.ms, time) : "");
+                total.time_known ? about(total.ms, time) : "");
     fputs("\nClients go on reading and writing, and no request fails.\n", out);
 }
 

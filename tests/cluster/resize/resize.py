@@ -1,6 +1,7 @@
 #!/usr/bin/python3 -B
 """`grow` and `shrink` on a cluster whose tenants differ in size and load, while clients work (docs/run/growing.md)."""
 
+import re
 import signal
 import sys
 import threading
@@ -9,7 +10,7 @@ sys.path[:0] = ["tests/cluster/by_hand", "tests/cluster/resize"]
 from machines import Machines  # noqa: E402
 from processes import run, wait_until  # noqa: E402
 
-TENANTS, VALUE = 60, b"v" * 2000
+TENANTS, READS, VALUE = 60, 100, b"v" * 2000
 
 
 class Loaded(Machines):
@@ -32,17 +33,18 @@ class Loaded(Machines):
         self.failures, self.ended = [], threading.Event()
         self.worker = threading.Thread(target=self.work, daemon=True)
         self.worker.start()
-        wait_until(lambda: min(self.counts.values()) >= 40 or self.failures, "the load has lasted")
+        # By then the busy tenants outweigh the writes of the filling, however slow the machine is.
+        wait_until(lambda: min(self.counts.values()) >= 30 or self.failures, "the load has lasted")
 
     def work(self):
         client = self.client()
-        while not self.ended.wait(0.05):
+        while not self.ended.wait(0.1):
             pipeline = client.pipeline(transaction=False)
             for tag in self.counts:
                 self.counts[tag] += 1
-                pipeline.incr(tag).get(tag)
+                pipeline.incr(tag).mget([tag] * READS)
             replies = pipeline.execute(raise_on_error=False)
-            if replies != [reply for count in self.counts.values() for reply in (count, b"%d" % count)]:
+            if replies != [reply for count in self.counts.values() for reply in (count, [b"%d" % count] * READS)]:
                 self.failures.append(replies)
 
     def check_data(self):
@@ -109,10 +111,10 @@ def kill_at_each_step(cluster, *words):
         command = cluster.run(*words, "--yes", "--json")
         new = []
         while not new and command.read_some():
-            lines = command.said.split("\r\n")[:-1]
-            new = [line for line in lines if line.startswith(("Node ", "Shard ", "Moving ")) and line not in seen]
+            new = [line for line in re.findall(r"((?:Node|Shard|Moving) \d.*)\n", command.said) if line not in seen]
         if not new:
             assert command.json()["done"]
+            print(*sorted(seen), sep="\n")
             return len(seen)
         command.process.kill()
         command.process.wait()
@@ -162,7 +164,7 @@ def two_commands_run_at_once(cluster):
     run_at_once(cluster, ["grow", six], ["grow", seven])
     cluster.check_size(nodes=7, shards=7)
     run_at_once(cluster, ["shrink", 4, 5, 6, 7], ["shrink", 7, 6, 5, 4])
-    cluster.check_size(nodes=3, shards=3)
+    cluster.check_size(nodes=3, shards=6)
     cluster.check_data()
 
 

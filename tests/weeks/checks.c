@@ -101,6 +101,16 @@ static bool is_window_open(const struct world *world)
                                                                      : has_begun || !has_ended;
 }
 
+/* The report of a vnode's last owner holds for a while. */
+static bool lacks_reports(const struct world *world)
+{
+    for (uint32_t v = 0; v < world->tenants.count; v++) {
+        if (world->now_ms - world->shards[world->map.owners[v]].reported_ms > 2 * REPORT_AGE_MS)
+            return true;
+    }
+    return false;
+}
+
 static bool is_unfit(const struct world *world)
 {
     const struct cluster_map *map = &world->map;
@@ -108,10 +118,7 @@ static bool is_unfit(const struct world *world)
                  world->now_ms < world->paused_until_ms || world->now_ms < world->loading_until_ms;
     for (uint32_t at = 0; at < map->node_count; at++)
         unfit |= !world_is_up(world, map->nodes[at].id);
-    /* The report of a vnode's last owner holds for a while. */
-    for (uint32_t v = 0; v < world->tenants.count; v++)
-        unfit |= world->now_ms - world->shards[map->owners[v]].reported_ms > 2 * REPORT_AGE_MS;
-    return unfit;
+    return unfit || lacks_reports(world);
 }
 
 /* The balancer waits twice the time for which an imbalance must last. It sees an order one step late. */
@@ -241,6 +248,9 @@ void checks_hour(struct checks *checks, const struct world *world)
     const struct shares shares = shares_of(world, false /* is_present */);
     bool is_beyond = (scenario->shard_share_max != 0 && shares.shard > scenario->shard_share_max) ||
                      (scenario->node_share_max != 0 && shares.node > scenario->node_share_max);
+    /* A leader that has missed some hours of its first day has to see them on the next one. */
+    if (world->now_ms - checks->leader_since_ms < LEARNING_MS && lacks_reports(world))
+        checks->leader_since_ms = world->now_ms;
     bool is_excused = world_forbids_orders(world) || world_has_moves(world) ||
                       world->now_ms < checks->replicas_until_ms ||
                       world->now_ms - checks->leader_since_ms < LEARNING_MS;

@@ -15,7 +15,7 @@ enum { NODE_IDS = 300, SHARD_IDS = 800, ZONES = 3 };
 /* The part of all requests that are writes. */
 #define WRITE_PART 0.1
 /* The size of files over that of their data. */
-#define OVERHEAD 1.2
+#define OVERHEAD (1.2)
 /* A report is too old after this time. */
 #define REPORT_AGE_MS (2 * STEP_MS)
 

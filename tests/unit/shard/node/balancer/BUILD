@@ -7,6 +7,7 @@ torc_unit_test(
         "//cluster",
         "//move:pace",
         "//shard/node",
+        "//tests/lib:long",
         "//tests/lib:trio_balance",
         "//tests/lib:trio_txn",
     ],

@@ -5,6 +5,7 @@
 
 #include "base/version.h"
 #include "move/pace.h"
+#include "tests/lib/long.h"
 #include "tests/lib/trio_balance.h"
 #include "tests/lib/trio_txn.h"
 
@@ -97,7 +98,7 @@ Test(node_balancer, it_recommends_and_then_evens_out)
     set_mode(CLUSTER_AUTO_RECOMMEND);
     const Torc__Wire__Decision *advice = await_state("recommends")->recommendation;
     cr_assert(advice->subject == 1 && advice->before_per_mille > 2900 && advice->count > 0);
-    trio_run(trio, 70000);
+    trio_run(trio, test_is_long() ? 70000 : 5000);
     cr_assert_eq(trio_metric(trio, 1, "torc_balance_recommendations_total"), 1);
     cr_assert_gt(trio_metric(trio, 1, "torc_balance_most_percent"), 290);
     cr_assert(decisions() == 0 && trio_owned(trio, 1) == VNODES_OF_FIRST);
@@ -107,7 +108,9 @@ Test(node_balancer, it_recommends_and_then_evens_out)
     cr_assert(first->cause == CLUSTER_CAUSE_AUTOMATIC && first->subject == 1);
     cr_assert(first->time_ms > trio_wall_ms(trio) - trio_now_ms(trio) &&
               first->time_ms <= trio_wall_ms(trio));
-    cr_assert_lt(trio_owned(trio, 1), VNODES_OF_FIRST);
+    const Torc__Wire__StatusReply *status = trio_status(trio, 1);
+    for (uint32_t group = 1; group <= TRIO_NODES; group++)
+        cr_assert_leq(status->replicas[group]->bytes, VALUES * VALUE_SIZE / TRIO_NODES * 115 / 100);
     cr_assert_eq(trio_metric(trio, 1, "torc_balance_orders_total"), decisions());
 }
 

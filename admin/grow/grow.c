@@ -4,11 +4,13 @@
 #include "admin/cli/agree.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
+#include "admin/client/size.h"
 #include "admin/grow/commands.h"
 #include "admin/grow/run.h"
 #include "admin/rebalance/measure.h"
 #include "admin/rebalance/oversized.h"
 #include "admin/rebalance/ring_plan.h"
+#include "admin/shards/shard.h"
 
 enum {
     JOINER_PATIENCE_MS =
@@ -59,14 +61,39 @@ static enum cluster_measure needed_measure(const struct admin_resize *run)
     return run->request.has_by ? run->request.by : run->order.view.map.balancing.by;
 }
 
+/* Leaders of earlier versions tell no sizes of vnodes. A plan by vnodes needs none, but the check of the disks does.
+ * So each vnode gets an equal part of its shard's estimated size. */
+static void estimate_sizes(const struct admin_view *view, struct admin_ring_usage *usage)
+{
+    const Torc__Wire__Map *map = view->status.map;
+    usage->knows_bytes = true;
+    for (size_t g = 1; g < map->n_groups; g++) {
+        uint32_t shard = map->groups[g]->id, owned = admin_shard_vnodes_of(map, shard).owned;
+        if (owned == 0)
+            continue;
+        const struct admin_size size = admin_size_ask(&view->status, shard);
+        usage->knows_bytes &= size.known;
+        for (uint32_t vnode = 0; vnode < usage->vnode_count; vnode++) {
+            if (map->ring->owners[vnode] != shard)
+                continue;
+            usage->vnodes[vnode].usage.bytes = size.bytes / owned;
+            usage->vnodes[vnode].usage.keys = size.keys / owned;
+        }
+    }
+}
+
 static int measure(struct admin_resize *run)
 {
     const struct admin_view *view = &run->order.view;
     enum cluster_measure by = needed_measure(run);
     if (view->status.map == NULL)
         return admin_fail("the nodes do not answer any more; `torc-admin status` may say more");
-    if (by == CLUSTER_BY_VNODES)
-        return admin_plan_usage_ask(&view->status, by, &run->usage);
+    if (by == CLUSTER_BY_VNODES) {
+        admin_usage_ask(&view->status, &run->usage);
+        if (!run->usage.knows_bytes)
+            estimate_sizes(view, &run->usage);
+        return 0;
+    }
     bool needs_load = by == CLUSTER_BY_LOAD || admin_resize_chooses_measure(&run->request);
     if (admin_usage_wait(&view->status, needs_load, USAGE_WAIT_MS, &run->usage))
         return 0;

@@ -2,7 +2,7 @@
 
 #include <stdarg.h>
 #include <string.h>
-#include <unistd.h>
+#include <time.h>
 
 enum { LINE_SIZE = 8192, AWAIT_MS = 60000, PAUSE_MS_MAX = 100 };
 
@@ -49,7 +49,8 @@ const char *shell_admin(int code, const char *format, ...)
 static void pause_since(uint64_t began_ms)
 {
     uint64_t pause_ms = (cluster_now_ms() - began_ms) / 20;
-    usleep(1000 * (useconds_t)(pause_ms < PAUSE_MS_MAX ? pause_ms : PAUSE_MS_MAX));
+    pause_ms = pause_ms < PAUSE_MS_MAX ? pause_ms : PAUSE_MS_MAX;
+    nanosleep(&(struct timespec){.tv_nsec = (long)pause_ms * 1000000}, NULL);
 }
 
 void shell_await(const char *command, const char *text)

@@ -21,8 +21,8 @@ struct admin_ring_usage {
     uint32_t vnode_count;
     /* One for each vnode. What is not known is 0. While a vnode moves, its `group` may not be the map's yet. */
     struct cluster_vnode_usage *vnodes;
-    bool knows_bytes;      /* Of all vnodes. */
-    bool knows_load;       /* Of all vnodes, each over ADMIN_USAGE_SPAN_MIN_MS or more. */
+    bool knows_bytes;      /* The bytes of all vnodes are known. */
+    bool knows_load;       /* Each load was seen for ADMIN_USAGE_SPAN_MIN_MS or more. */
     uint32_t load_span_ms; /* The shortest of any vnode. */
     bool has_old_leader;   /* A leader runs a version that tells no usage. Waiting does not help. */
     /* Why bytes or load are not known, such as "shard 3 has no leader". Empty: they are known. */

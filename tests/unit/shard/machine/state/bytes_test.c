@@ -201,7 +201,8 @@ Test(shard_bytes, a_recount_waits_for_the_sums)
 {
     start_at(&fixture, 0 /* level */);
     (void)fixture_do_op(&fixture, op_put("key", "value"));
-    cr_assert(!shard_bytes_are_known(fixture.machine) && !shard_bytes_need_recount(fixture.machine));
+    cr_assert(!shard_bytes_are_known(fixture.machine) &&
+              !shard_bytes_need_recount(fixture.machine));
     fixture.level = SHARD_LEVEL_BYTES;
     fixture_count_rows(&fixture);
     const struct wire_op op = op_put("other", "value");
@@ -259,7 +260,8 @@ Test(shard_bytes, damage_only_ends_the_recount)
     store_sim_kv_faults_set(fixture.kv, (struct store_sim_kv_faults){.iterator_end_ppm = 1000000});
     shard_bytes_recount_step(fixture.machine);
     store_sim_kv_faults_set(fixture.kv, (struct store_sim_kv_faults){0});
-    cr_assert(!shard_bytes_are_known(fixture.machine) && !shard_bytes_need_recount(fixture.machine));
+    cr_assert(!shard_bytes_are_known(fixture.machine) &&
+              !shard_bytes_need_recount(fixture.machine));
     (void)fixture_do_op(&fixture, op_put("key", "other"));
 }
 

@@ -13,7 +13,8 @@ enum { GROUPS = 2, KEYS = 60, ROW_SIZE = 7 + 5, VNODES_MAX = 1024 };
 static struct trio *trio;
 static uint64_t number;
 static uint32_t vnode_count;
-static struct cluster_vnode_usage table[GROUPS + 1][VNODES_MAX]; /* By the group that has told it. */
+static struct cluster_vnode_usage table[GROUPS + 1]
+                                       [VNODES_MAX]; /* By the group that has told it. */
 
 static void start(void)
 {
@@ -134,7 +135,8 @@ Test(node_usage, a_moved_vnode_takes_its_bytes_along)
     uint32_t to = GROUPS + 1 - from, stayed = vnode ^ 1;
     uint64_t bytes = table[from][vnode].usage.bytes;
     trio_order(trio, vnode, to);
-    for (unsigned tries = 0; table[to][vnode].group == 0 || table[from][vnode].group != 0; tries++) {
+    for (unsigned tries = 0; table[to][vnode].group == 0 || table[from][vnode].group != 0;
+         tries++) {
         const Torc__Wire__StatusReply *reply = trio_status(trio, 1);
         cr_assert_leq(reply->replicas[1]->keys + reply->replicas[2]->keys, KEYS);
         cr_assert_leq(reply->replicas[1]->bytes + reply->replicas[2]->bytes, KEYS * ROW_SIZE);

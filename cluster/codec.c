@@ -228,7 +228,8 @@ bool cluster_group_read(const Torc__Wire__Group *message, struct cluster_map_gro
 {
     if (message->n_replicas > CONSENSUS_MEMBERS_MAX)
         return false;
-    ret_group->id = message->id;
+    /* The weight and the wanted leader are not in this message. */
+    *ret_group = (struct cluster_map_group){.id = message->id};
     ret_group->consensus = message->consensus;
     ret_group->closing = message->closing != 0;
     ret_group->added_by = message->added_by;

@@ -349,3 +349,12 @@ Test(codec, maps_and_births_keep_their_protocols)
     cluster_map_fini(&map);
     counting_fini(&counting);
 }
+
+/* A group that returns to the map, or that a recovery adds, must not get its weight from the stack. */
+Test(codec, a_read_group_has_no_leftovers)
+{
+    const Torc__Wire__Group message = TORC__WIRE__GROUP__INIT;
+    struct cluster_map_group group = {.has_weight = true, .weight = 7, .wanted_leader = 7};
+    cr_assert(cluster_group_read(&message, &group));
+    cr_assert(!group.has_weight && group.weight == 0 && group.wanted_leader == 0);
+}

@@ -11,8 +11,7 @@ enum {
     MOVE_READS = 3,
     /* On a busy node each read mostly waits behind clients, and the copies of a move wait side by side. */
     MOVE_BUSY_READS = 1,
-    /* A vnode's entries and its new map cost each node about as much as so many questions. */
-    VNODE_TRIPS = 2,
+    START_MS = 200, /* The order has to reach the leaders, and their last report the map. */
     /* A vnode waits for about four entries, one after the other, and a leader moves eight at once. */
     VNODES_IN_ENTRY_TIME = 2,
 };
@@ -22,14 +21,15 @@ static double work_of(uint64_t keys, uint64_t bytes)
     return (double)keys * KEY_BYTES + (double)bytes;
 }
 
-/* Returns the time in which a node stores the data, and takes part in the moves of so many vnodes. */
+/* Returns the time in which a node stores the data, and takes part in the moves of so many vnodes. The entries
+ * and the new map of one vnode cost it about as much as one question for its status. */
 static double work_ms(const struct admin_plan_speed *speed, struct admin_plan_data data,
                       uint32_t vnodes, bool is_shared)
 {
     double read = work_of(speed->read_keys, speed->read_bytes);
     double read_us = read == 0 ? 0 : work_of(data.keys, data.bytes) / read * (double)speed->read_us;
     return (read_us * (is_shared ? MOVE_BUSY_READS : MOVE_READS) +
-            (double)vnodes * (double)speed->trip_us * VNODE_TRIPS) /
+            (double)vnodes * (double)speed->trip_us) /
            1000;
 }
 
@@ -67,6 +67,7 @@ static uint64_t duration_ms(const struct admin_plan *plan, uint64_t bytes_max)
     double ms = full_speed_ms(plan, is_shared);
     if (bytes_max == MOVE_PACE_AUTO && is_shared)
         ms = ms * MOVE_PACE_PERIOD_MS / MOVE_PACE_WORK_MS;
+    ms += START_MS;
     for (size_t i = 0; i < plan->shard_count; i++) {
         const struct admin_plan_shard *shard = &plan->shards[i];
         uint64_t rate = move_pace_rate(bytes_max, shard->load);
@@ -74,7 +75,7 @@ static uint64_t duration_ms(const struct admin_plan *plan, uint64_t bytes_max)
         if (rate != 0)
             ms = larger(ms, (double)cost * 1000 / (double)rate);
     }
-    return ms < 1 ? 1 : (uint64_t)ms;
+    return (uint64_t)ms;
 }
 
 struct admin_plan_forecast admin_plan_forecast(const struct admin_plan *plan, uint64_t bytes_max)

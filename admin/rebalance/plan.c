@@ -42,17 +42,6 @@ static void *array_new(size_t count, size_t item_size)
     return array;
 }
 
-static int shard_compare(const void *id, const void *shard)
-{
-    uint32_t a = *(const uint32_t *)id, b = ((const struct admin_plan_shard *)shard)->id;
-    return a < b ? -1 : a > b;
-}
-
-struct admin_plan_shard *admin_plan_shard(const struct admin_plan *plan, uint32_t id)
-{
-    return bsearch(&id, plan->shards, plan->shard_count, sizeof(*plan->shards), shard_compare);
-}
-
 static void nodes_take(const Torc__Wire__Map *map, const Torc__Wire__Group *group,
                        struct admin_plan_shard *shard)
 {

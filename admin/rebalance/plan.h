@@ -14,6 +14,7 @@
 
 #include "admin/client/usage.h"
 #include "admin/rebalance/pace.h"
+#include "base/search.h"
 #include "cluster/balancing.h"
 #include "move/pace.h"
 #include "ring/balancer.h"
@@ -116,7 +117,12 @@ void admin_plan_stay(const Torc__Wire__Map *map, struct admin_plan *ret_plan);
 void admin_plan_free(struct admin_plan *plan);
 
 /* Returns NULL if the plan has no such shard. */
-struct admin_plan_shard *admin_plan_shard(const struct admin_plan *plan, uint32_t id);
+static inline struct admin_plan_shard *admin_plan_shard(const struct admin_plan *plan, uint32_t id)
+{
+    size_t at = BASE_LOWER_BOUND(i, plan->shard_count, plan->shards[i].id < id);
+    return at < plan->shard_count && plan->shards[at].id == id ? &plan->shards[at] : NULL;
+}
+
 /* Returns what the shard has when all moves are done. */
 struct admin_plan_data admin_plan_then(const struct admin_plan_shard *shard);
 /* Returns the thousandths of its share that the shard has, now or after the moves, by the plan's measure.

@@ -241,22 +241,22 @@ Test(plan, the_forecast_follows_sizes_and_rate)
     cr_assert(forecast.size_known && !forecast.time_known);
     cr_assert(forecast.keys == 320 && forecast.bytes == 32000);
     plan.speed = (struct admin_plan_speed){
-        .trip_us = 1, .read_keys = 160, .read_bytes = 16000, .read_us = 10000};
+        .trip_us = 1, .read_keys = 160, .read_bytes = 16000, .read_us = 1000000};
     cr_assert_eq(admin_plan_forecast(&plan, 1000).ms, move_pace_cost(32, 320, 32000));
     /* Without a budget, the measured speed decides. No throttle is faster than the machine. */
     uint64_t off_ms = admin_plan_forecast(&plan, MOVE_PACE_UNLIMITED).ms;
-    cr_assert_gt(off_ms, 20);
+    cr_assert_gt(off_ms, 2000);
     cr_assert_eq(admin_plan_forecast(&plan, MOVE_PACE_AUTO).ms, off_ms);
     cr_assert_eq(admin_plan_forecast(&plan, 1 << 30).ms, off_ms);
     plan.speed.read_us *= 2;
-    cr_assert_eq(admin_plan_forecast(&plan, MOVE_PACE_AUTO).ms, 2 * off_ms);
+    cr_assert_gt(admin_plan_forecast(&plan, MOVE_PACE_AUTO).ms, off_ms * 19 / 10);
     /* Beside busy clients, the throttles differ. */
     plan.shards[0].load = (struct move_load){.writing_percent = 100, .has_clients = true};
     forecast = admin_plan_forecast(&plan, MOVE_PACE_AUTO);
     cr_assert_gt(forecast.ms, 2 * forecast.throttle_ms[2]);
     cr_assert_eq(forecast.throttle_ms[0], forecast.ms);
     cr_assert_eq(forecast.throttle_ms[1], move_pace_cost(32, 320, 32000) * 1000 / (168 << 10));
-    cr_assert_geq(forecast.throttle_ms[2], 40); /* Reading the 32 vnodes takes so long. */
+    cr_assert_geq(forecast.throttle_ms[2], 4000); /* Reading the 32 vnodes takes so long. */
     admin_plan_free(&plan);
 }
 
@@ -281,7 +281,7 @@ Test(plan, text_shows_the_moves_of_each_shard)
         "    3       0      21  gets  21      about 0 keys, 0 B, then 672.0 KiB\n"
         "\n"
         "21 of 64 vnodes move: about 4,200 keys, 672.0 KiB, in about 0.8 s.\n"
-        "With --throttle auto: 0.1 s; gentle: 0.4 s; off: 0.1 s.\n",
+        "With --throttle auto: 0.2 s; gentle: 0.4 s; off: 0.2 s.\n",
         "%s", printed);
     free(printed);
     out = open_memstream(&printed, &size);

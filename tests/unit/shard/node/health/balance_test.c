@@ -155,14 +155,14 @@ Test(node_balance, wanted_leaders_take_over_and_stay, .fini = end)
     trio_raise_level(trio, CLUSTER_LEVEL_BALANCE);
     want((uint32_t[]){3, 2, 2, 2, 2, 2}, SHARDS);
     uint64_t before = elections();
-    trio_run(trio, 120000);
+    trio_run(trio, 60000);
     cr_assert_eq(counts(), 51);
     cr_assert_eq(elections(), before + SHARDS);
     trio_txn_lead(trio, 2, 1);
-    trio_run(trio, 30000);
+    trio_run(trio, 20000);
     cr_assert_eq(counts(), 51);
     want(NULL, 0);
-    trio_run(trio, 60000);
+    trio_run(trio, 40000);
     cr_assert_eq(counts(), 222);
 }
 
@@ -173,7 +173,7 @@ Test(node_balance, a_pin_beats_the_wanted_leader_and_the_rest_is_even, .fini = e
     trio_raise_level(trio, CLUSTER_LEVEL_BALANCE);
     tell(1, 1, false);
     want((uint32_t[]){2, 2, 2, 9}, 4);
-    trio_run(trio, 90000);
+    trio_run(trio, 45000);
     cr_assert_eq(trio_leader(trio, 1), 1);
     cr_assert_eq(counts(), 231);
     tell(1, 0, true);

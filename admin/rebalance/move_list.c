@@ -12,9 +12,9 @@
 
 /* ---- Reasons ---- */
 
-struct causes { /* The decisions behind the listed moves, the oldest first. */
+struct causes { /* The decisions behind the listed moves, the oldest first. Unused entries are 0. */
     struct cluster_decision decisions[CLUSTER_DECISIONS_MAX];
-    uint32_t vnodes[CLUSTER_DECISIONS_MAX]; /* 0: the entry is unused. */
+    uint32_t left[CLUSTER_DECISIONS_MAX]; /* Vnodes that have not arrived yet. */
 };
 
 static void causes_find(const Torc__Wire__Map *map, const struct admin_moves *moves,
@@ -29,7 +29,7 @@ static void causes_find(const Torc__Wire__Map *map, const struct admin_moves *mo
         if (at >= CLUSTER_DECISIONS_MAX)
             continue;
         ret_causes->decisions[at] = decision;
-        ret_causes->vnodes[at]++;
+        ret_causes->left[at] += map->ring->owners[v] != moves->items[v].to;
     }
 }
 
@@ -139,11 +139,10 @@ static void causes_print(const struct causes *causes, FILE *out)
     char count[ADMIN_NUMBER_SIZE], text[ADMIN_DECISION_TEXT_SIZE];
     const char *head = "\nwhy they move:\n";
     for (size_t i = 0; i < CLUSTER_DECISIONS_MAX; i++) {
-        if (causes->vnodes[i] == 0)
+        if (causes->left[i] == 0)
             continue;
-        fprintf(out, "%s  %s vnode%s by %s\n", head, admin_count(causes->vnodes[i], count),
-                causes->vnodes[i] == 1 ? "" : "s",
-                admin_decision_text(&causes->decisions[i], text));
+        fprintf(out, "%s  %s vnode%s by %s\n", head, admin_count(causes->left[i], count),
+                causes->left[i] == 1 ? "" : "s", admin_decision_text(&causes->decisions[i], text));
         head = "";
     }
 }
@@ -243,7 +242,7 @@ static void causes_add(json_t *json, const Torc__Wire__Map *map, const struct ca
                                                                      : json_null());
     }
     for (i = 0; i < CLUSTER_DECISIONS_MAX; i++) {
-        if (causes->vnodes[i] > 0)
+        if (causes->decisions[i].number != 0)
             json_array_append_new(decisions, admin_decision_json(&causes->decisions[i]));
     }
     json_object_set_new(json, "decisions", decisions);
@@ -319,8 +318,7 @@ int admin_move_list_main(int argc, char **argv)
         list_print_json(&status, &moves, &faults, &causes);
     } else {
         admin_move_list_print(&moves, admin_unix_ms(), stdout);
-        if (moves.left > 0)
-            causes_print(&causes, stdout);
+        causes_print(&causes, stdout);
         faults_print(&faults, moves.left, stdout);
         past_print(&status, stdout);
     }

@@ -44,7 +44,7 @@ function balancerParts({ mode, by, tolerance_percent: tolerance, after_ms: after
   if (mode === "off") return remark("`torc-admin balance recommend` shows here what it would do, and `torc-admin balance on` lets it act.");
   const hours = window === null ? "" : `, in the window ${window} UTC`;
   return [
-    el("p", sentence(`${text}.`)),
+    recommendation && text.includes(recommendation.text) ? null : el("p", sentence(`${text}.`)),
     recommendation && el("p", [el("b", "Recommendation: "), `${recommendation.text}.`]),
     el("p.faint", `By ${by}, when a shard or node has been more than ${tolerance} % above its share for ${duration(afterMs)}${hours}.`),
   ];

@@ -15,7 +15,7 @@ struct node_balancer {
 
 struct node_report {
     Torc__Wire__UsageReport message;
-    size_t capacity; /* Of the message's groups. */
+    size_t capacity; /* Room in the message's list of groups. */
 };
 
 /* report.c */

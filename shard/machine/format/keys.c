@@ -28,10 +28,15 @@ void shard_key_space_end_write(uint8_t at[SHARD_KEY_SPACE_SIZE], char letter, ui
         key_head(at, letter, group + 1);
 }
 
+static bool is_data(struct base_bytes state_key)
+{
+    return state_key.size > SHARD_KEY_DATA_SIZE &&
+           (state_key.data[0] == 'd' || state_key.data[0] == SHARD_PAGE_SPACE);
+}
+
 bool shard_key_is_data(struct base_bytes state_key, uint32_t *ret_group)
 {
-    if (state_key.size <= SHARD_KEY_DATA_SIZE ||
-        (state_key.data[0] != 'd' && state_key.data[0] != SHARD_PAGE_SPACE))
+    if (!is_data(state_key))
         return false;
     *ret_group = base_get_be32(state_key.data + 1);
     return true;
@@ -290,13 +295,12 @@ enum torc_status shard_data_read(struct base_bytes bytes, struct shard_data *ret
 
 uint64_t shard_data_size(struct base_bytes state_key, struct base_bytes row)
 {
-    uint32_t group;
-    if (!shard_key_is_data(state_key, &group) || row.size < SHARD_DATA_HEAD_SIZE)
+    if (!is_data(state_key) || row.size < SHARD_DATA_HEAD_SIZE)
         return 0;
-    uint64_t size = row.size - SHARD_DATA_HEAD_SIZE;
-    if (shard_data_is_split(row))
+    uint64_t size = row.size - SHARD_DATA_HEAD_SIZE, mark = base_get_le64(row.data + 8);
+    if (mark == SPLIT_MARK && row.size >= SHARD_SPLIT_HEAD_SIZE)
         size = base_get_le32(row.data + 32);
-    else if (base_get_le64(row.data + 8) == HEAD_MARK && size > SHARD_HEAD_TAIL_SIZE)
+    else if (mark == HEAD_MARK && size > SHARD_HEAD_TAIL_SIZE)
         size -= SHARD_HEAD_TAIL_SIZE;
     return state_key.size - SHARD_KEY_DATA_SIZE + size;
 }

@@ -67,7 +67,7 @@ static void segment_put(struct shard_run *run)
                     base_bytes_of(bytes->segment, sizeof(bytes->segment)));
 }
 
-static void item_add(struct shard_run *run, uint32_t vnode, uint64_t size)
+static inline void item_add(struct shard_run *run, uint32_t vnode, uint64_t size)
 {
     struct shard_bytes *bytes = &run->machine->bytes;
     if (bytes->item_count > 0 &&

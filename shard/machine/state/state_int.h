@@ -352,8 +352,7 @@ enum torc_status shard_vnodes_open(struct shard_machine *machine) TORC_MUST_CHEC
 void shard_vnode_pages_init(struct shard_machine *machine);
 void shard_vnode_pages_fini(struct shard_machine *machine);
 struct shard_vnode_state *shard_vnode_to_change(struct shard_machine *machine, uint32_t vnode);
-struct shard_vnode_usage *shard_vnode_usage_to_change(struct shard_machine *machine,
-                                                      uint32_t vnode);
+struct shard_vnode_page *shard_vnode_page_to_change(struct shard_machine *machine, uint32_t vnode);
 /* Moves *vnode on until it is one that has a page. False: no further vnode has one. */
 bool shard_vnode_next_in_memory(const struct shard_machine *machine, uint32_t *vnode);
 
@@ -364,6 +363,16 @@ static inline const struct shard_vnode_usage *shard_vnode_usage(const struct sha
     TORC_ASSERT(vnode < shard_vnode_count(machine));
     const struct shard_vnode_page *page = machine->vnode_pages[vnode / SHARD_PAGE_VNODES];
     return page == NULL ? &never_here : &page->usages[vnode % SHARD_PAGE_VNODES];
+}
+
+/* Every operation calls this, so the usual case has no further call. */
+static inline struct shard_vnode_usage *shard_vnode_usage_to_change(struct shard_machine *machine,
+                                                                    uint32_t vnode)
+{
+    struct shard_vnode_page *page = machine->vnode_pages[vnode / SHARD_PAGE_VNODES];
+    if (page == NULL)
+        page = shard_vnode_page_to_change(machine, vnode);
+    return &page->usages[vnode % SHARD_PAGE_VNODES];
 }
 
 /* ---- bytes.c, recount.c ---- */

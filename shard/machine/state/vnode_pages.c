@@ -20,7 +20,7 @@ void shard_vnode_pages_fini(struct shard_machine *machine)
               page_count(machine) * sizeof(struct shard_vnode_page *));
 }
 
-static struct shard_vnode_page *page_to_change(struct shard_machine *machine, uint32_t vnode)
+struct shard_vnode_page *shard_vnode_page_to_change(struct shard_machine *machine, uint32_t vnode)
 {
     struct shard_vnode_page **page = &machine->vnode_pages[vnode / SHARD_PAGE_VNODES];
     if (*page == NULL)
@@ -30,12 +30,7 @@ static struct shard_vnode_page *page_to_change(struct shard_machine *machine, ui
 
 struct shard_vnode_state *shard_vnode_to_change(struct shard_machine *machine, uint32_t vnode)
 {
-    return &page_to_change(machine, vnode)->states[vnode % SHARD_PAGE_VNODES];
-}
-
-struct shard_vnode_usage *shard_vnode_usage_to_change(struct shard_machine *machine, uint32_t vnode)
-{
-    return &page_to_change(machine, vnode)->usages[vnode % SHARD_PAGE_VNODES];
+    return &shard_vnode_page_to_change(machine, vnode)->states[vnode % SHARD_PAGE_VNODES];
 }
 
 bool shard_vnode_next_in_memory(const struct shard_machine *machine, uint32_t *vnode)

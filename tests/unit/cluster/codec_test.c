@@ -350,7 +350,7 @@ Test(codec, maps_and_births_keep_their_protocols)
     counting_fini(&counting);
 }
 
-/* A group that returns to the map, or that a recovery adds, must not get its weight from the stack. */
+/* A group that returns to the map must not get its weight from the stack. */
 Test(codec, a_read_group_has_no_leftovers)
 {
     const Torc__Wire__Group message = TORC__WIRE__GROUP__INIT;

@@ -26,13 +26,9 @@
 /* A buffer of the machine that has grown larger, in bytes, is freed after the batch was written. */
 enum { SHARD_MEMORY_KEPT_MAX = 1024 * 1024 };
 
-/* An operation or byte counts as so many, so that the decay of a small count is not rounded away. */
-enum { SHARD_TRAFFIC_UNIT = 256 };
-
-struct shard_vnode_traffic { /* Decaying counts (traffic.h). */
+struct shard_vnode_traffic { /* Weighted counts (traffic.h). */
     uint64_t reads, writes, read_bytes, written_bytes;
-    /* The span of the counts before the last decay. Below 0: the vnode has arrived so long after it. */
-    int64_t earlier_ms;
+    uint64_t since; /* The weighted time at which they began. */
 };
 
 struct shard_vnode_usage { /* It is not part of the replicated state. */
@@ -48,8 +44,10 @@ struct shard_vnode_page {
 };
 
 struct shard_traffic { /* All zero while the replica does not lead. */
-    bool is_counted;
-    uint64_t now_ms, decayed_ms;
+    uint64_t weight;   /* An operation, a byte and a millisecond count as so much now. */
+    uint64_t now_ms;
+    uint64_t period_ms; /* When the weight last rose. */
+    uint64_t earlier;   /* The weighted time until then. */
 };
 
 enum { SHARD_BYTES_SEGMENT_SIZE = 8 + 32 * 8 };
@@ -404,18 +402,19 @@ void shard_traffic_forget(struct shard_machine *machine, uint32_t vnode);
 static inline void shard_traffic_count(struct shard_machine *machine, const struct wire_op *op,
                                        uint64_t token, size_t answer_size)
 {
-    if (!machine->traffic.is_counted || op->key.size == 0)
+    uint64_t weight = machine->traffic.weight;
+    if (weight == 0 || op->key.size == 0)
         return;
     struct shard_vnode_traffic *counts =
         &shard_vnode_usage_to_change(machine, ring_vnode(token, machine->config.vnode_bits))
              ->traffic;
-    counts->read_bytes += answer_size * SHARD_TRAFFIC_UNIT;
+    counts->read_bytes += answer_size * weight;
     if (!wire_op_writes(op->type)) {
-        counts->reads += SHARD_TRAFFIC_UNIT;
+        counts->reads += weight;
         return;
     }
-    counts->writes += SHARD_TRAFFIC_UNIT;
-    counts->written_bytes += (op->key.size + op->value.size) * SHARD_TRAFFIC_UNIT;
+    counts->writes += weight;
+    counts->written_bytes += (op->key.size + op->value.size) * weight;
 }
 
 /* ---- needed_rows.c ---- */

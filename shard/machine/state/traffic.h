@@ -2,8 +2,9 @@
  * shard/machine/state/traffic -- counts the operations of clients on each vnode while the replica leads
  * (docs/understand/usage.md). The counts are only in memory, and no entry reads them.
  *
- * Every four seconds the counts lose an eighth, and so does the time over which they were seen. So counts over
- * time are a rate, in which the last half minute weighs most. In all calls `now_ms` must never go back.
+ * Every four seconds the weight with which operations and time count rises by a seventh. So counts over time are
+ * a rate in which the last half minute weighs most, and older counts fade without being touched. In all calls
+ * `now_ms` must never go back.
  */
 #ifndef TORC_SHARD_MACHINE_STATE_TRAFFIC_H
 #define TORC_SHARD_MACHINE_STATE_TRAFFIC_H

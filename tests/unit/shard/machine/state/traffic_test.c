@@ -86,7 +86,7 @@ Test(shard_traffic, the_rate_follows_the_load)
         pass(700, 100);
         uint32_t span_ms = look("key");
         cr_assert(seen.reads >= 570 && seen.reads <= 630, "%d: %u", i, (unsigned)seen.reads);
-        cr_assert(span_ms <= 32000 && (i < 300 || span_ms >= 27900));
+        cr_assert(span_ms <= 32500 && (i < 300 || span_ms >= 27000));
     }
     pass(300000, 3000);
     (void)look("key");
@@ -109,7 +109,7 @@ Test(shard_traffic, the_decay_needs_no_turns)
     (void)look("key");
     cr_assert_eq(seen.reads, reads);
     now_ms += UINT64_C(1) << 40;
-    cr_assert_geq(look("key"), 28000);
+    cr_assert_geq(look("key"), 27000);
     cr_assert_eq(seen.reads, 0);
 }
 

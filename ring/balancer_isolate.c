@@ -75,9 +75,10 @@ static void claims_make(const struct isolation *isolation)
 static uint64_t rest_kept(const struct isolation *isolation, uint64_t big, uint64_t rest)
 {
     const struct ring_board *board = isolation->board;
-    if (rest <= ring_part(big, board->tolerance_per_mille) + isolation->noise)
-        return rest;
-    return board->request->by_load ? ring_part(big, board->goal_per_mille) : 0;
+    if (!board->request->by_load)
+        return 0;
+    bool is_tolerable = rest <= ring_part(big, board->tolerance_per_mille) + isolation->noise;
+    return is_tolerable ? rest : ring_part(big, board->goal_per_mille);
 }
 
 /* Estimates the bytes that move because the vnode gets this shard. */

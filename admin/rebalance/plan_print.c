@@ -181,6 +181,8 @@ void admin_plan_print_outcome(const struct admin_plan_forecast *expected,
     outcome_row("keys", keys[0], keys[1], out);
     outcome_row("data", bytes[0], bytes[1], out);
     outcome_row("time", time[0], time[1], out);
+    if (measured->size_counted && measured->keys > expected->keys + expected->keys / 10)
+        fputs("each page of a collection counts as a key in the measured number\n", out);
     if (measured->size_known && !measured->size_counted)
         fputs("the leaders have not counted exactly these moves, so keys and data are estimates\n",
               out);

@@ -40,6 +40,17 @@ Test(balancer, the_largest_of_sixty_tenants_is_isolated)
     }
 }
 
+/* By size, even a neighbour within the tolerance leaves. It could grow, and the plan says "isolated". */
+Test(balancer, a_small_neighbour_of_an_oversized_vnode_leaves)
+{
+    ring_make(4, 2, 2);
+    size_set(0, 100 * MIB);
+    size_set(1, 50 * MIB);
+    size_set(2, MIB);
+    plan();
+    cr_assert(result.changes == 1 && targets[2] == 2);
+}
+
 /* If the largest tenant fits a share, all shards reach the goal. */
 Test(balancer, sixty_tenants_that_fit_are_spread_evenly)
 {

@@ -1,6 +1,6 @@
 /*
  * cluster/usage -- reads the message in which the leader of a shard tells the usage of its vnodes (GroupUsage in
- * wire/torc.proto).
+ * wire/usage.proto).
  */
 #ifndef TORC_CLUSTER_USAGE_H
 #define TORC_CLUSTER_USAGE_H

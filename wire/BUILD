@@ -128,12 +128,15 @@ genrule(
     srcs = [
         "map.proto",
         "torc.proto",
+        "usage.proto",
     ],
     outs = [
         "map.pb-c.c",
         "map.pb-c.h",
         "torc.pb-c.c",
         "torc.pb-c.h",
+        "usage.pb-c.c",
+        "usage.pb-c.h",
     ],
     # The root of this repository is not "." when another workspace builds libtorc.
     cmd = "protoc-c --proto_path=$$(dirname $$(dirname $(location torc.proto))) --c_out=$(RULEDIR)/.. $(SRCS)",
@@ -145,10 +148,12 @@ cc_library(
     srcs = [
         "map.pb-c.c",
         "torc.pb-c.c",
+        "usage.pb-c.c",
     ],
     hdrs = [
         "map.pb-c.h",
         "torc.pb-c.h",
+        "usage.pb-c.h",
     ],
     copts = [
         "-w",

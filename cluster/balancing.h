@@ -17,7 +17,7 @@ enum {
     CLUSTER_MINUTES_PER_DAY = 24 * 60,
 };
 
-/* What a balanced cluster has in equal shares. */
+/* The amount that a balanced cluster has in equal shares. */
 enum cluster_measure { CLUSTER_BY_VNODES = 0, CLUSTER_BY_SIZE, CLUSTER_BY_LOAD };
 
 enum cluster_auto_mode { CLUSTER_AUTO_OFF = 0, CLUSTER_AUTO_RECOMMEND, CLUSTER_AUTO_ON };
@@ -54,7 +54,7 @@ struct cluster_decision {
     uint32_t by;      /* enum cluster_measure. */
     /* The shard that was furthest above its share if vnodes move, otherwise that node. 0: unknown. */
     uint32_t subject;
-    /* What the subject had, and the most that any was to have afterwards. 1,000 is exactly the share. */
+    /* The subject's amount, and the highest one that was planned for afterwards. 1,000 is exactly the share. */
     uint32_t before_per_mille, after_per_mille;
     uint32_t count;     /* Vnodes, replicas or leaders that got another place. */
     uint64_t bytes;     /* The size of their data. */

@@ -29,6 +29,8 @@ cc_library(
     for name in [
         "addresses_test",
         "balance_test",
+        "balancing_change_test",
+        "balancing_codec_test",
         "balancing_test",
         "change_test",
         "codec_test",

@@ -10,6 +10,18 @@
 enum { SHARE_TRIES_MAX = 10 };
 
 #define BALANCE_ADVICE "It gets its share of the leaders within a minute or two."
+#define WEIGHED_ADVICE                                                                             \
+    "The leaders stay as they were balanced by size or load; `torc-admin leader balance` plans "   \
+    "them again."
+
+static bool has_wanted_leaders(const struct cluster_map *map)
+{
+    for (uint32_t g = 0; g < map->group_count; g++) {
+        if (map->groups[g].wanted_leader != 0)
+            return true;
+    }
+    return false;
+}
 
 /* ---- node add ---- */
 
@@ -78,6 +90,8 @@ static int add_found(struct admin_order *order, struct admin_joiners *joiners)
         code = give_shares(order, discovery);
     if (code != 0)
         return code;
+    if (!order->flag && has_wanted_leaders(&order->view.map))
+        return admin_order_report(order, "The new replicas vote. " WEIGHED_ADVICE);
     if (discovery->count > 1)
         return admin_order_report(order, order->flag
                                              ? "The nodes are in the cluster."
@@ -219,9 +233,10 @@ static int replace_with(struct admin_order *order, struct admin_joiners *joiners
     }
     int code = admin_joiners_take_in(joiners, order);
     goal.joiner = joiners->discovery.found[0].node.id;
-    return code != 0
-               ? code
-               : finish_replacement(order, &goal, "The new node's replicas vote. " BALANCE_ADVICE);
+    const char *done = has_wanted_leaders(&view->map)
+                           ? "The new node's replicas vote. " WEIGHED_ADVICE
+                           : "The new node's replicas vote. " BALANCE_ADVICE;
+    return code != 0 ? code : finish_replacement(order, &goal, done);
 }
 
 static int replace(struct admin_order *order)

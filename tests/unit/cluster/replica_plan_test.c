@@ -255,7 +255,7 @@ Test(cluster_replica_plan, unreachable_shares_and_noise_cause_no_churn)
     struct base_prng prng = base_prng_seeded(4);
     begin_equal(20, 20, 400);
     for (uint32_t at = 0; at < 20; at++)
-        cluster.map.nodes[at].zone[0] = at < 2 ? 'a' : at < 11 ? 'b' : 'c';
+        cluster.map.nodes[at].zone[0] = "abc"[(at >= 2) + (at >= 11)];
     cr_assert_gt(make(), 0);
     carry_out();
     for (int round = 0; round < 50; round++) {

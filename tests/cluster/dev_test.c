@@ -11,7 +11,7 @@
 #include "tests/cluster/lib/client.h"
 #include "tests/cluster/lib/cluster.h"
 
-enum { OUTPUT_SIZE = 65536, WAIT_MS = 30000, CLIENT_MS = 5000, FAILED_START_MS_MAX = 25000 };
+enum { OUTPUT_SIZE = 1 << 20, WAIT_MS = 30000, CLIENT_MS = 5000, FAILED_START_MS_MAX = 25000 };
 enum { LARGE_VALUE_SIZE = 5 << 20 }; /* More than half of the largest allowed value. */
 
 static char output[OUTPUT_SIZE];

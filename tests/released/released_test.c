@@ -186,9 +186,9 @@ static void check_zones(const struct released *released)
 static void check_balancing(const struct released *released)
 {
     run(released, "balance", (const char *[]){"--json", NULL});
-    if (strstr(output, "\"mode\": \"recommend\"") == NULL ||
-        strstr(output, "\"by\": \"size\"") == NULL || strstr(output, "22:00-06:00") == NULL ||
-        strstr(output, "\"number\": 1,") == NULL)
+    if (strstr(output, "\"mode\":\"recommend\"") == NULL ||
+        strstr(output, "\"by\":\"size\"") == NULL || strstr(output, "22:00-06:00") == NULL ||
+        strstr(output, "\"number\":1,") == NULL)
         cluster_fail("balance:\n%s", output);
 }
 

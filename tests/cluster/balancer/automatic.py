@@ -35,15 +35,20 @@ def wait_status(cluster, pattern):
     wait_until(lambda: re.search(pattern, cluster.admin("status")[1]), f"status says {pattern}")
 
 
+def shard_of(cluster, tag):
+    """During an election the command names the shard all the same, but exits with 1."""
+    return json.loads(cluster.admin("key", tag, "--json")[1])["group"]
+
+
 def tenant_counts(cluster, tags):
-    shards = [ask(cluster, "key", tag)["group"] for tag in tags]
+    shards = [shard_of(cluster, tag) for tag in tags]
     return [shards.count(shard) for shard in (1, 2, 3)]
 
 
 def skew(cluster):
     """Gives shard 1 all tenants, and returns their tags and data."""
     candidates = (f"{{tenant{i}}}" for i in itertools.count())
-    tags = list(itertools.islice((tag for tag in candidates if ask(cluster, "key", tag)["group"] == 1), TENANTS))
+    tags = list(itertools.islice((tag for tag in candidates if shard_of(cluster, tag) == 1), TENANTS))
     data = {f"{tag}{i}": os.urandom(VALUE_SIZE) for tag in tags for i in range(KEYS)}
     client = cluster.client()
     for key, value in data.items():

@@ -95,5 +95,9 @@ class Machines(Cluster):
     def json(self, *words, expect=0):
         return self.run(*words, "--json").json(expect)
 
+    def shard_of(self, key):
+        """During an election the command names the shard all the same, but exits with 1."""
+        return json.loads(self.admin("key", key, "--json")[1])["group"]
+
     def nodes(self):
         return {row["node"]: row for row in self.json("node", "list")["nodes"]}

@@ -28,7 +28,7 @@ class Loaded(Machines):
         self.counts = {}
         while len(self.counts) < 10:
             tag = next(tags)
-            if self.json("key", tag)["group"] == 1:
+            if self.shard_of(tag) == 1:
                 self.counts[tag] = 0
         self.failures, self.ended = [], threading.Event()
         self.worker = threading.Thread(target=self.work, daemon=True)
@@ -90,7 +90,7 @@ def a_loaded_cluster_grows_and_shrinks(cluster):
     assert f"The node at {grow[2]} is node 5" in second.answer().finish()
     assert text.count("[yes/no]") == 1 and "from 3 to 5 shards" in text, text
     cluster.check_size(nodes=5, shards=5)
-    shards = [cluster.json("key", tag)["group"] for tag in cluster.counts]
+    shards = [cluster.shard_of(tag) for tag in cluster.counts]
     assert max(map(shards.count, shards)) <= 4, shards
     moved = next(tag for tag, shard in zip(cluster.counts, shards) if shard != 1)
     assert "grow" in cluster.run("explain", moved).finish()

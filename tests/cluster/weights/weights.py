@@ -47,7 +47,8 @@ class Weighed(Cluster):
     def key_of_each_shard(self):
         keys, number = {}, 0
         while len(keys) < SHARDS:
-            keys.setdefault(self.json("key", f"k{number}")["group"], f"k{number}")
+            # During an election the command names the shard all the same, but exits with 1.
+            keys.setdefault(json.loads(self.says(None, "key", f"k{number}", "--json"))["group"], f"k{number}")
             number += 1
         return keys
 

@@ -68,6 +68,8 @@ enum {
     CLUSTER_LEVEL_SPEED = 15,
     /* From this one on, the map says how the cluster is balanced, and why (cluster/balancing.h). */
     CLUSTER_LEVEL_BALANCE = 16,
+    /* From this one on, the cluster stores settings for its nodes and routers. */
+    CLUSTER_LEVEL_CONFIG = 17,
     CLUSTER_FORMER_NODES_MAX = 65536,
     /* The highest number of a recovery. With higher group ids, the owners of all vnodes might not
      * fit into one change. */

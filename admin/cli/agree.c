@@ -1,17 +1,45 @@
 #include "admin/cli/agree.h"
 
+#include <limits.h>
+#include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 #include <strings.h>
 #include <unistd.h>
 
 #include "admin/cli/report.h"
+#include "base/assert.h"
 
 enum { AGREE_LINE_SIZE = 16 };
+
+static char cluster_where[PATH_MAX], cluster_id[2 * ADMIN_AGREE_ID_SIZE + 1];
+
+void admin_agree_name_cluster(const char *where, const uint8_t id[ADMIN_AGREE_ID_SIZE])
+{
+    static const uint8_t unknown[ADMIN_AGREE_ID_SIZE];
+    if (where != NULL)
+        snprintf(cluster_where, sizeof(cluster_where), "%s", where);
+    if (id == NULL || memcmp(id, unknown, sizeof(unknown)) == 0)
+        return;
+    for (size_t i = 0; i < ADMIN_AGREE_ID_SIZE; i++)
+        snprintf(cluster_id + 2 * i, 3, "%02x", id[i]);
+}
+
+bool admin_has_terminal(void)
+{
+    return isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1;
+}
 
 bool admin_ask(const char *question)
 {
     char line[AGREE_LINE_SIZE];
+    if (cluster_where[0] != '\0' && cluster_id[0] != '\0')
+        fprintf(stderr, "Cluster: %s (id %s)\n", cluster_where, cluster_id);
+    else if (cluster_where[0] != '\0' || cluster_id[0] != '\0')
+        fprintf(stderr, "Cluster: %s%s\n", cluster_where, cluster_id);
     fprintf(stderr, "%s [yes/no] ", question);
+    clearerr(stdin); /* The operator may have ended a password with Ctrl-D. */
     return fgets(line, sizeof(line), stdin) != NULL &&
            (strcasecmp(line, "yes\n") == 0 || strcasecmp(line, "y\n") == 0);
 }
@@ -21,7 +49,7 @@ bool admin_agree(bool agreed, const char *question)
     if (agreed)
         return true;
     fflush(stdout);
-    if (isatty(STDIN_FILENO) != 1 || isatty(STDERR_FILENO) != 1) {
+    if (!admin_has_terminal()) {
         admin_fail("nothing was changed: there is no terminal to ask at; the same command with "
                    "--yes goes on");
         return false;
@@ -30,4 +58,20 @@ bool admin_agree(bool agreed, const char *question)
         return true;
     admin_fail("nothing was changed");
     return false;
+}
+
+bool admin_agree_to_harm(bool agreed, const char *question, const char *harm_format, ...)
+{
+    if (agreed || !admin_has_terminal())
+        return true;
+    char *harm;
+    va_list arguments;
+    va_start(arguments, harm_format);
+    int size = vasprintf(&harm, harm_format, arguments);
+    va_end(arguments);
+    TORC_ASSERT(size >= 0);
+    fflush(stdout);
+    admin_print(stderr, "%s\n", harm);
+    free(harm);
+    return admin_agree(false /* agreed */, question);
 }

@@ -4,9 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/cli/agree.h"
 #include "admin/cli/report.h"
 #include "admin/client/births.h"
 #include "admin/client/dev_file.h"
+#include "admin/client/discover.h"
 #include "base/assert.h"
 #include "cluster/addresses.h"
 #include "cluster/codec.h"
@@ -14,6 +16,8 @@
 enum { MAP_TIMEOUT_MS = 2000 };
 
 _Static_assert((int)NET_CLUSTER_SEED_SIZE <= (int)ADMIN_TARGET_ADDRESS_SIZE, "a seed fits");
+_Static_assert((int)CLUSTER_ADDRESS_SIZE <= (int)ADMIN_TARGET_ADDRESS_SIZE, "an address fits");
+_Static_assert((int)ADMIN_AGREE_ID_SIZE == (int)WIRE_ID_SIZE, "questions name the id");
 
 int admin_command_line_read(const struct admin_usage *usage, const char *json_help, int argc,
                             char **argv, struct admin_command_line *ret_line)
@@ -56,19 +60,20 @@ static int addresses_read(const char *text, struct admin_target *target)
 {
     while (*text != '\0') {
         size_t size = strcspn(text, ",");
-        if (target->count == ADMIN_TARGET_NODES_MAX || size >= ADMIN_TARGET_ADDRESS_SIZE ||
-            strncmp(text, "tcp://", 6) != 0)
-            return admin_refuse("--nodes: '%.*s' is not an address; it must be such as "
-                                "tcp://127.0.0.1:7380, several with commas between",
+        if (target->count == ADMIN_TARGET_NODES_MAX)
+            return admin_refuse("--nodes takes at most %d nodes", ADMIN_TARGET_NODES_MAX);
+        char *address = target->addresses[target->count++];
+        /* A node's number means nothing before the map is known, and would resolve as an IP address. */
+        if (strspn(text, "0123456789") == size || !admin_address_complete(text, size, address))
+            return admin_refuse("--nodes: '%.*s' is not an address; it must be such as db1, "
+                                "db1:7401 or tcp://127.0.0.1:7380, several with commas between",
                                 (int)size, text);
-        memcpy(target->addresses[target->count], text, size);
-        target->addresses[target->count++][size] = '\0';
         text += size + (text[size] == ',' ? 1 : 0);
     }
     return 0;
 }
 
-int admin_target_find(const struct admin_target_options *options, struct admin_target *ret_target)
+static int target_find(const struct admin_target_options *options, struct admin_target *ret_target)
 {
     memset(ret_target, 0, sizeof(*ret_target));
     int code = admin_keys_load(options->nodes == NULL ? options->dir : NULL);
@@ -100,6 +105,23 @@ int admin_target_find(const struct admin_target_options *options, struct admin_t
     return good ? 0
                 : admin_refuse("%s/cluster.json: the cluster's id must be 32 hexadecimal digits",
                                dev.dir);
+}
+
+int admin_target_find(const struct admin_target_options *options, struct admin_target *ret_target)
+{
+    int code = target_find(options, ret_target);
+    if (code != 0)
+        return code;
+    /* Other key files may belong to another cluster than the profile does. */
+    const char *profile = admin_keys_profile(), *key = admin_keys_path();
+    const char *where = ret_target->addresses[0];
+    if (ret_target->dev)
+        where = options->dir != NULL ? options->dir : ".torc";
+    else if (profile != NULL && key != NULL && strncmp(key, profile, strlen(profile)) == 0 &&
+             key[strlen(profile)] == '/')
+        where = profile;
+    admin_agree_name_cluster(where, ret_target->cluster.bytes);
+    return 0;
 }
 
 struct found_map {        /* The answer of a node. */
@@ -267,6 +289,7 @@ int admin_target_map(struct admin_target *target, Torc__Wire__Map **ret_map)
                                       : ADMIN_SILENT_HELP);
     nodes_add(target, newest);
     memcpy(target->cluster.bytes, newest->cluster.data, WIRE_ID_SIZE);
+    admin_agree_name_cluster(NULL /* where */, target->cluster.bytes);
     *ret_map = newest;
     return 0;
 }

@@ -31,7 +31,7 @@ struct admin_target_options {
     {"--nodes",                                                                                    \
      ADMIN_OPTION_CLUSTER,                                                                         \
      "ADDRESSES",                                                                                  \
-     "nodes to ask, such as tcp://127.0.0.1:7380,tcp://127.0.0.1:7381",                            \
+     "nodes to ask, such as db1,db2:7402 or tcp://127.0.0.1:7380",                                 \
      &(options).nodes,                                                                             \
      0,                                                                                            \
      0},                                                                                           \

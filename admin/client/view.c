@@ -3,8 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/cli/agree.h"
 #include "admin/cli/report.h"
 #include "admin/client/look.h"
+#include "admin/client/names.h"
 #include "cluster/codec.h"
 
 static void take_status(struct admin_view *view)
@@ -44,6 +46,7 @@ int admin_view_open(struct admin_view *view, const struct admin_target_options *
     if (code != 0)
         return code;
     view->target.cluster = view->status.cluster;
+    admin_agree_name_cluster(NULL /* where */, view->status.cluster.bytes);
     take_status(view);
     return view->map.version == 0;
 }
@@ -116,13 +119,7 @@ static bool read_id(const char *text, uint32_t *ret_id)
 const struct cluster_map_node *admin_view_named_node(const struct admin_view *view,
                                                      const char *text)
 {
-    uint32_t id;
-    const struct cluster_map_node *node =
-        read_id(text, &id) ? cluster_map_find_node(&view->map, id) : NULL;
-    if (node == NULL)
-        admin_refuse("the cluster has no node '%s'; `torc-admin node list` shows their numbers",
-                     text);
-    return node;
+    return admin_names_one(&view->map, text);
 }
 
 const struct cluster_map_group *admin_view_named_group(const struct admin_view *view,

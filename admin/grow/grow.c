@@ -4,6 +4,7 @@
 #include "admin/cli/agree.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
+#include "admin/client/names.h"
 #include "admin/client/size.h"
 #include "admin/grow/commands.h"
 #include "admin/grow/run.h"
@@ -38,12 +39,10 @@ static int find_leavers(struct admin_resize *run)
     const struct admin_view *view = &run->order.view;
     bool is_named[CLUSTER_MAP_NODES_MAX] = {false};
     for (size_t i = 0; i < run->order.argument_count; i++) {
-        if (admin_view_names_former_node(view, run->order.arguments[i]))
-            continue;
-        const struct cluster_map_node *node = admin_view_named_node(view, run->order.arguments[i]);
-        if (node == NULL)
+        const char *name = run->order.arguments[i];
+        if (!admin_view_names_former_node(view, name) &&
+            admin_names_mark(&view->map, name, is_named) != 0)
             return 2;
-        is_named[node - view->map.nodes] = true;
     }
     run->request.leavers = run->leavers;
     for (uint32_t at = 0; at < view->map.node_count; at++) {
@@ -294,10 +293,10 @@ int admin_shrink_main(int argc, char **argv)
 {
     static const struct admin_usage usage = {
         "torc-admin shrink NODE... [--shards N] [--by MEASURE] [OPTIONS]",
-        "Moves all data off the nodes with these numbers, removes shards, and takes the nodes out\n"
-        "of the cluster. It refuses what would leave too few nodes, hosts or zones, or too little\n"
-        "room on the disks.\n" RESIZE_HELP,
-        "  torc-admin shrink 4 5 --profile prod\n"
+        "Moves all data off the nodes, removes shards, and takes the nodes out of the cluster. A\n"
+        "NODE is a number, an address, or a host with all its nodes. The command refuses to leave\n"
+        "too few nodes, hosts or zones, or too little room on the disks.\n" RESIZE_HELP,
+        "  torc-admin shrink db4 db5 --profile prod\n"
         "  torc-admin shrink 4 --shards 6 --dry-run\n",
         1, CLUSTER_MAP_NODES_MAX};
     return run_command(&usage, false /* grows */, argc, argv);

@@ -7,7 +7,7 @@
 #include "admin/cli/agree.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
-#include "admin/client/loss.h"
+#include "admin/client/names.h"
 #include "admin/client/view.h"
 #include "admin/recover/commands.h"
 #include "admin/recover/drive.h"
@@ -49,7 +49,7 @@ static int add_lost(struct command *command, const char *name)
 {
     return admin_view_names_former_node(&command->view, name)
                ? 0
-               : admin_loss_add(&command->view.map, name, command->is_lost);
+               : admin_names_mark_with_zones(&command->view.map, name, command->is_lost);
 }
 
 /* The map may have lost a shard of which a survivor has an unusable replica. So any number will do. */

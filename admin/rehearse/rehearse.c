@@ -3,9 +3,9 @@
  */
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
+#include "admin/client/names.h"
 #include "admin/rehearse/commands.h"
 #include "admin/rehearse/forecast.h"
-#include "admin/client/loss.h"
 
 /* The values are exit statuses. */
 enum outcome { HEALS = 0, STAYS_DEGRADED = 3, STOPS = 4 };
@@ -272,7 +272,7 @@ int admin_rehearse_main(int argc, char **argv)
     code = admin_view_open(view, &where);
     for (size_t i = 0; i < names.count + further && code == 0; i++)
         code =
-            admin_loss_add(&view->map, i < names.count ? names.items[i] : argv[1 + i - names.count],
+            admin_names_mark_with_zones(&view->map, i < names.count ? names.items[i] : argv[1 + i - names.count],
                            rehearsal.lost);
     if (code == 0) {
         for (uint32_t at = 0; at < view->map.node_count; at++)

@@ -60,7 +60,7 @@ torc_unit_test(
 )
 
 torc_unit_test(
-    name = "loss_test",
+    name = "names_test",
     deps = [
         "//admin/client",
         "//tests/lib:simple_map",

@@ -28,8 +28,21 @@ Test(target, nodes_are_addresses)
     cr_assert_eq(target.count, 2);
     cr_assert_str_eq(target.addresses[1], "tcp://127.0.0.1:2");
     cr_assert_eq(memcmp(&target.cluster, &none, sizeof(none)), 0);
-    where.nodes = "127.0.0.1:1";
-    cr_assert_eq(admin_target_find(&where, &target), 2);
+}
+
+/* A host gets the default port. A node's number is no host. */
+Test(target, nodes_may_be_hosts)
+{
+    static struct admin_target target;
+    struct admin_target_options where = {"db1,127.0.0.1:1", NULL};
+    cr_assert_eq(admin_target_find(&where, &target), 0);
+    cr_assert_str_eq(target.addresses[0], "tcp://db1:7401");
+    cr_assert_str_eq(target.addresses[1], "tcp://127.0.0.1:1");
+    const char *wrong[] = {"2", "db1,,db2", "http://db1", "db1:port"};
+    for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
+        where.nodes = wrong[i];
+        cr_assert_eq(admin_target_find(&where, &target), 2, "%s", wrong[i]);
+    }
 }
 
 /* A directory without a cluster is refused. */

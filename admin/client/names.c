@@ -1,0 +1,158 @@
+#include "admin/client/names.h"
+
+#include <string.h>
+#include <strings.h>
+
+#include "admin/cli/report.h"
+
+enum kind { NODE, HOST, ZONE, KIND_COUNT };
+static const char *const prefixes[KIND_COUNT] = {"node:", "host:", "zone:"};
+enum { PREFIX_SIZE = 5, LIST_SIZE = 1024 };
+
+struct name {
+    const char *text; /* It does not end with a NUL. */
+    int size;
+};
+
+static struct name name_of(const char *text)
+{
+    return (struct name){text, (int)strlen(text)};
+}
+
+static bool is_equal(struct name a, struct name b)
+{
+    return a.size > 0 && a.size == b.size && memcmp(a.text, b.text, (size_t)a.size) == 0;
+}
+
+static bool is_equal_in_any_case(struct name a, struct name b)
+{
+    return a.size > 0 && a.size == b.size && strncasecmp(a.text, b.text, (size_t)a.size) == 0;
+}
+
+static const char *without_scheme(const char *address)
+{
+    const char *scheme_end = strstr(address, "://");
+    return scheme_end != NULL ? scheme_end + strlen("://") : address;
+}
+
+static struct name without_brackets(struct name host)
+{
+    bool has_them = host.size > 2 && host.text[0] == '[' && host.text[host.size - 1] == ']';
+    return has_them ? (struct name){host.text + 1, host.size - 2} : host;
+}
+
+/* Empty for the placeholder of a node without an address. */
+static struct name host_of(const char *address)
+{
+    const char *begin = without_scheme(address), *colon = strrchr(begin, ':');
+    bool is_real = begin != address && colon != NULL;
+    return without_brackets((struct name){begin, is_real ? (int)(colon - begin) : 0});
+}
+
+static bool has_name(const struct cluster_map_node *node, enum kind kind, struct name name)
+{
+    char number[ADMIN_NUMBER_SIZE];
+    if (kind == ZONE)
+        return is_equal(name_of(node->zone), name);
+    if (kind == HOST)
+        return is_equal(name_of(node->host), name) ||
+               is_equal_in_any_case(host_of(node->address), without_brackets(name));
+    if (is_equal_in_any_case(name_of(node->address), name) ||
+        is_equal_in_any_case(name_of(without_scheme(node->address)), name))
+        return true;
+    while (name.size > 1 && name.text[0] == '0')
+        name = (struct name){name.text + 1, name.size - 1};
+    (void)snprintf(number, sizeof(number), "%u", node->id);
+    return is_equal(name_of(number), name);
+}
+
+/* Returns whether any node has the name. */
+static bool find_nodes(const struct cluster_map *map, enum kind kind, struct name name,
+                       bool ret_named[CLUSTER_MAP_NODES_MAX])
+{
+    bool any = false;
+    for (uint32_t at = 0; at < map->node_count; at++) {
+        ret_named[at] = has_name(&map->nodes[at], kind, name);
+        any |= ret_named[at];
+    }
+    return any;
+}
+
+static int mark(const struct cluster_map *map, struct name typed, enum kind last,
+                bool marks[CLUSTER_MAP_NODES_MAX])
+{
+    bool named[KIND_COUNT][CLUSTER_MAP_NODES_MAX] = {{false}};
+    enum kind found = KIND_COUNT;
+    for (enum kind kind = NODE; kind <= last; kind++) {
+        /* No label has a colon, so a name with the prefix of another kind finds nothing. */
+        int skipped = strncmp(typed.text, prefixes[kind], PREFIX_SIZE) == 0 ? PREFIX_SIZE : 0;
+        struct name name = {typed.text + skipped, typed.size - skipped};
+        if (!find_nodes(map, kind, name, named[kind]))
+            continue;
+        if (found != KIND_COUNT && memcmp(named[found], named[kind], sizeof(named[kind])) != 0)
+            return admin_refuse("'%.*s' has two meanings; write %s%.*s or %s%.*s", name.size,
+                                name.text, prefixes[found], name.size, name.text, prefixes[kind],
+                                name.size, name.text);
+        found = kind;
+    }
+    if (found == KIND_COUNT && last == ZONE)
+        return admin_refuse(
+            "the cluster has no node, host or zone '%.*s'; `torc-admin node list` shows them",
+            typed.size, typed.text);
+    if (found == KIND_COUNT)
+        return admin_refuse("the cluster has no node '%.*s'; `torc-admin node list` shows their "
+                            "numbers, addresses and hosts",
+                            typed.size, typed.text);
+    for (uint32_t at = 0; at < map->node_count; at++)
+        marks[at] |= named[found][at];
+    return 0;
+}
+
+static int mark_each(const struct cluster_map *map, const char *names, enum kind last,
+                     bool marks[CLUSTER_MAP_NODES_MAX])
+{
+    for (;;) {
+        struct name name = {names, (int)strcspn(names, ",")};
+        int code = mark(map, name, last, marks);
+        if (code != 0 || names[name.size] == '\0')
+            return code;
+        names += name.size + 1;
+    }
+}
+
+int admin_names_mark(const struct cluster_map *map, const char *names,
+                     bool named[CLUSTER_MAP_NODES_MAX])
+{
+    return mark_each(map, names, HOST, named);
+}
+
+int admin_names_mark_with_zones(const struct cluster_map *map, const char *names,
+                                bool named[CLUSTER_MAP_NODES_MAX])
+{
+    return mark_each(map, names, ZONE, named);
+}
+
+const struct cluster_map_node *admin_names_one(const struct cluster_map *map, const char *name)
+{
+    bool named[CLUSTER_MAP_NODES_MAX] = {false};
+    char list[LIST_SIZE] = "";
+    const struct cluster_map_node *node = NULL;
+    uint32_t count = 0;
+    /* A node number has always won over a host whose name is a number. */
+    bool is_number = name[strspn(name, "0123456789")] == '\0';
+    if (mark(map, name_of(name), is_number ? NODE : HOST, named) != 0)
+        return NULL;
+    for (uint32_t at = 0; at < map->node_count; at++) {
+        if (!named[at])
+            continue;
+        node = &map->nodes[at];
+        admin_text_add(list, sizeof(list), "%s%u (%s)", count++ == 0 ? "" : ", ", node->id,
+                       cluster_node_has_address(node) ? without_scheme(node->address) : "leaving");
+    }
+    if (count == 1)
+        return node;
+    admin_refuse("the host %s has %u nodes, and this command takes one; give the number or the "
+                 "address of one of these: %s",
+                 name, count, list);
+    return NULL;
+}

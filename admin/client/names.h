@@ -1,0 +1,27 @@
+/*
+ * admin/client/names -- finds the nodes that an argument names. Every command takes the same names:
+ *
+ *   3                          a node's number
+ *   db3:7402, tcp://db3:7402   its address
+ *   db3                        all nodes of a host: by their setting host, or by the host in their address
+ *
+ * The prefixes "node:" and "host:" settle a name that has two meanings. `named` has the order of the map's
+ * nodes. Functions that return an int return 0, or 2 after they have printed what is wrong.
+ */
+#ifndef TORC_ADMIN_CLIENT_NAMES_H
+#define TORC_ADMIN_CLIENT_NAMES_H
+
+#include "cluster/map.h"
+
+/* Marks the nodes of the names, which commas separate. Earlier marks stay. */
+int admin_names_mark(const struct cluster_map *map, const char *names,
+                     bool named[CLUSTER_MAP_NODES_MAX]);
+/* The same for a command about a loss, which also takes zones ("zone:"). */
+int admin_names_mark_with_zones(const struct cluster_map *map, const char *names,
+                                bool named[CLUSTER_MAP_NODES_MAX]);
+
+/* For a command that takes one node. Returns NULL after it has printed that the name is unknown, or which
+ * nodes it stands for. */
+const struct cluster_map_node *admin_names_one(const struct cluster_map *map, const char *name);
+
+#endif /* TORC_ADMIN_CLIENT_NAMES_H */

@@ -15,6 +15,8 @@ cc_library(
         "balancing.c",
         "balancing_codec.c",
         "codec.c",
+        "config.c",
+        "config_codec.c",
         "map.c",
     ],
     hdrs = [
@@ -22,6 +24,8 @@ cc_library(
         "balancing.h",
         "balancing_codec.h",
         "codec.h",
+        "config.h",
+        "config_codec.h",
         "map.h",
     ],
     copts = TORC_CORE_COPTS,

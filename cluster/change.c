@@ -6,6 +6,7 @@
 #include "base/version.h"
 #include "cluster/balancing_change.h"
 #include "cluster/codec.h"
+#include "cluster/config_codec.h"
 #include "cluster/nodes.h"
 #include "cluster/recovery.h"
 #include "cluster/settings.h"
@@ -448,6 +449,15 @@ static enum torc_status set_keyspace_events(struct cluster_map *map, uint32_t cl
     return TORC_OK;
 }
 
+static enum torc_status set_config(struct cluster_map *map, const Torc__Wire__Config *change,
+                                   const char **ret_text)
+{
+    uint64_t version = map->config.version;
+    enum torc_status status = cluster_config_change(&map->config, change, map->allocator, ret_text);
+    map->version += map->config.version != version;
+    return status;
+}
+
 /* ---- Any change ---- */
 
 const char *cluster_change_unknown(const Torc__Wire__Place *place)
@@ -469,6 +479,8 @@ const char *cluster_change_unknown(const Torc__Wire__Place *place)
 /* The lowest feature level at which a change does something. */
 static uint32_t level_of(Torc__Wire__Place__ChangeCase change)
 {
+    if (change >= TORC__WIRE__PLACE__CHANGE_SET_CONFIG)
+        return CLUSTER_LEVEL_CONFIG;
     if (change >= TORC__WIRE__PLACE__CHANGE_SET_AUTO_BALANCE)
         return CLUSTER_LEVEL_BALANCE;
     if (change == TORC__WIRE__PLACE__CHANGE_SET_KEYSPACE_EVENTS)
@@ -534,6 +546,8 @@ enum torc_status cluster_change_apply(struct cluster_map *map, const Torc__Wire_
         return cluster_balancing_set_auto(map, place->set_auto_balance, ret_text);
     case TORC__WIRE__PLACE__CHANGE_SET_LEADERS:
         return cluster_balancing_set_leaders(map, place->set_leaders, ret_text);
+    case TORC__WIRE__PLACE__CHANGE_SET_CONFIG:
+        return set_config(map, place->set_config, ret_text);
     case TORC__WIRE__PLACE__CHANGE_CLOSE_GROUP:
         return close_group(map, place->close_group, ret_text);
     case TORC__WIRE__PLACE__CHANGE_RETURN_GROUP:

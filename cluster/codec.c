@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "cluster/balancing_codec.h"
+#include "cluster/config_codec.h"
 
 /* ---- The map ---- */
 
@@ -17,6 +18,7 @@ struct map_message {
     Torc__Wire__MapRecovery recovery;
     Torc__Wire__RecoveryReport report;
     struct cluster_balancing_message balancing;
+    struct cluster_config_message config;
     Torc__Wire__Node *nodes, **node_list;
     Torc__Wire__Group *groups, **group_list;
     Torc__Wire__Replica *replicas, **replica_list;
@@ -165,6 +167,7 @@ static void map_message_build(const struct cluster_map *map, const struct base_a
     if (map->recovery.begun > 0)
         map_message_recovery(map, message);
     message->map.balancing = cluster_balancing_message_init(&message->balancing, map, allocator);
+    message->map.config = cluster_config_message_init(&message->config, &map->config, allocator);
 }
 
 static void map_message_free(const struct cluster_map *map, const struct base_allocator *allocator,
@@ -172,6 +175,7 @@ static void map_message_free(const struct cluster_map *map, const struct base_al
 {
     size_t replicas_max = (size_t)map->group_count * CONSENSUS_MEMBERS_MAX;
     cluster_balancing_message_fini(&message->balancing, allocator);
+    cluster_config_message_fini(&message->config, allocator);
     base_free(allocator, message->nodes, map->node_count * sizeof(*message->nodes));
     base_free(allocator, message->node_list, map->node_count * sizeof(*message->node_list));
     base_free(allocator, message->groups, map->group_count * sizeof(*message->groups));
@@ -384,6 +388,7 @@ enum torc_status cluster_map_read(const Torc__Wire__Map *message, struct cluster
     bool good = message != NULL && map_read_routes(message, &read) &&
                 recovery_read(message->recovery, &read) && map_read_moves(message, &read) &&
                 cluster_balancing_read(message->balancing, &read) &&
+                cluster_config_read(message->config, &read.config, read.allocator) &&
                 cluster_map_flaw(&read) == NULL;
     return replace(map, &read, good);
 }

@@ -29,7 +29,7 @@ enum torc_status cluster_map_read(const Torc__Wire__Map *message,
 
 /* Does the same for a client, which needs nodes, groups, limits and owners. It may be older than the
  * cluster, so it ignores everything else: a read mode that it does not know does not concern it.
- * Targets, orders, `moves`, `recovery` and all about balancing stay zero. */
+ * Targets, orders, `moves`, `recovery`, `config` and all about balancing stay zero. */
 enum torc_status cluster_map_read_routes(const Torc__Wire__Map *message,
                                          struct cluster_map *map) TORC_MUST_CHECK;
 

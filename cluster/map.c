@@ -29,6 +29,7 @@ void cluster_map_fini(struct cluster_map *map)
     base_free(allocator, map->unasked, map->unasked_count * sizeof(*map->unasked));
     base_free(allocator, map->former_nodes, map->former_node_count * sizeof(*map->former_nodes));
     cluster_map_set_report(map, &(struct cluster_map_report){0});
+    cluster_config_fini(&map->config, allocator);
     cluster_map_init(map, allocator);
 }
 
@@ -79,6 +80,7 @@ void cluster_map_copy(struct cluster_map *map, const struct cluster_map *from)
     cluster_map_add_former_nodes(map, from->former_nodes, from->former_node_count);
     map->moves = from->moves;
     map->balancing = from->balancing;
+    cluster_config_copy(&map->config, &from->config, map->allocator);
     map->read_mode = from->read_mode;
     map->lease_ms = from->lease_ms;
     map->commit = from->commit;
@@ -517,6 +519,8 @@ const char *cluster_map_flaw(const struct cluster_map *map)
         return "there is an access record, in a first map or below feature level 9";
     if (map->keyspace_events != 0 && map->feature_level < CLUSTER_LEVEL_CACHES)
         return "keyspace notifications are on below feature level 13";
+    if (map->config.version > 0 && (map->feature_level < CLUSTER_LEVEL_CONFIG || map->version == 1))
+        return "settings are stored, in a first map or below feature level 17";
     flaw = protocols_flaw(map);
     if (flaw == NULL)
         flaw = members_flaw(map);

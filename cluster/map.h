@@ -15,6 +15,7 @@
 #include "base/alloc.h"
 #include "base/status.h"
 #include "cluster/balancing.h"
+#include "cluster/config.h"
 #include "paxos/consensus.h"
 #include "wire/envelope.h"
 #include "wire/op.h"
@@ -68,7 +69,7 @@ enum {
     CLUSTER_LEVEL_SPEED = 15,
     /* From this one on, the map says how the cluster is balanced, and why (cluster/balancing.h). */
     CLUSTER_LEVEL_BALANCE = 16,
-    /* From this one on, the cluster stores settings for its nodes and routers. */
+    /* From this one on, the cluster stores settings for its nodes and routers (cluster/config.h). */
     CLUSTER_LEVEL_CONFIG = 17,
     CLUSTER_FORMER_NODES_MAX = 65536,
     /* The highest number of a recovery. With higher group ids, the owners of all vnodes might not
@@ -212,6 +213,7 @@ struct cluster_map {
     uint32_t *decided_by;
     struct cluster_map_moves moves;
     struct cluster_balancing balancing;
+    struct cluster_config config;
     uint32_t next_group; /* The id of the next new group. It is above all earlier ids. */
     /* Groups that were removed below CLUSTER_LEVEL_CLOSES, without asking their logs whether they
      * still own a vnode. Ascending. */

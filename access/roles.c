@@ -54,6 +54,8 @@ static struct right right_of(enum wire_type type, const ProtobufCMessage *body)
         return (struct right){ADMIN, "back up or verify data"};
     case WIRE_TYPE_RECOVER:
         return (struct right){ADMIN, "recover from a lost majority"};
+    case WIRE_TYPE_DIAGNOSE: /* The log names access keys and users. */
+        return (struct right){ADMIN, "read the recent events of nodes"};
     case WIRE_TYPE_USAGE: /* A forged report could make the cluster move its data. */
     default:
         return (struct right){0, "send the messages of nodes"};

@@ -14,6 +14,7 @@
 #include "base/log_json.h"
 #include "base/log_limit.h"
 #include "base/log_queue.h"
+#include "base/log_recent.h"
 
 static const char *const level_names[] = {"debug", "info", "warn", "error"};
 static enum base_log_level log_level = BASE_LOG_INFO;
@@ -117,6 +118,8 @@ void base_log(enum base_log_level level, const char *event, const char *format, 
         append(line, &used, format, arguments);
         va_end(arguments);
     }
+    if (log_queue != NULL && level != BASE_LOG_DEBUG)
+        base_log_recent_add(line, used);
     used = end_line(line, used);
     if (queue != NULL) {
         base_log_queue_add(queue, line, used, level == BASE_LOG_ERROR /* urgent */);

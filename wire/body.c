@@ -162,6 +162,10 @@ const ProtobufCMessageDescriptor *wire_body_descriptor(enum wire_type type)
         return &torc__wire__replies__descriptor;
     case WIRE_TYPE_USAGE:
         return &torc__wire__usage__descriptor;
+    case WIRE_TYPE_DIAGNOSE:
+        return &torc__wire__diagnose__descriptor;
+    case WIRE_TYPE_DIAGNOSTICS:
+        return &torc__wire__diagnostics__descriptor;
     }
     TORC_ASSERT(!"a message type without a body");
     return NULL;

@@ -179,6 +179,10 @@ const char *wire_type_name(enum wire_type type)
         return "replies";
     case WIRE_TYPE_USAGE:
         return "usage";
+    case WIRE_TYPE_DIAGNOSE:
+        return "diagnose";
+    case WIRE_TYPE_DIAGNOSTICS:
+        return "diagnostics";
     }
     return "unknown";
 }

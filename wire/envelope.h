@@ -61,7 +61,9 @@ enum { WIRE_ENVELOPE_SIZE = 96, WIRE_ENVELOPE_VERSION = 1, WIRE_ID_SIZE = 16 };
     X(WIRE_TYPE_BEACON, 24)         /* node -> node: overtakes large messages */                   \
     X(WIRE_TYPE_REQUESTS, 25)       /* router -> node: requests for many groups */                 \
     X(WIRE_TYPE_REPLIES, 26)        /* node -> router: answers of many groups */                   \
-    X(WIRE_TYPE_USAGE, 27)          /* leader of group 0 <-> node: for automatic balancing */
+    X(WIRE_TYPE_USAGE, 27)          /* leader of group 0 <-> node: for automatic balancing */      \
+    X(WIRE_TYPE_DIAGNOSE, 34)       /* admin -> node: for a bug report */                          \
+    X(WIRE_TYPE_DIAGNOSTICS, 35)    /* the answer: recent events and metrics */
 
 enum wire_type {
 #define WIRE_TYPE_ENUM(name, number) name = (number),

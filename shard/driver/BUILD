@@ -76,6 +76,21 @@ cc_library(
     ],
 )
 
+# The answers that need no core.
+cc_library(
+    name = "answer",
+    srcs = ["answer.c"],
+    hdrs = ["answer.h"],
+    deps = [
+        "//base",
+        "//base:log",
+        "//net",
+        "//store/log:superblock",
+        "//wire:envelope",
+        "//wire:proto",
+    ],
+)
+
 cc_library(
     name = "processors",
     srcs = ["processors.c"],
@@ -130,6 +145,7 @@ cc_library(
     visibility = ["//tests:__subpackages__"],
     deps = [
         ":access",
+        ":answer",
         ":config",
         "//base",
         "//base:log",
@@ -235,6 +251,7 @@ cc_library(
     visibility = ["//tests:__subpackages__"],
     deps = [
         ":access",
+        ":answer",
         ":config",
         ":disk",
         ":events",

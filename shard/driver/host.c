@@ -16,6 +16,7 @@
 #include "net/net.h"
 #include "shard/node/health/clock_watch.h"
 #include "shard/driver/access_file.h"
+#include "shard/driver/answer.h"
 #include "shard/driver/audit.h"
 #include "shard/driver/caller.h"
 #include "shard/driver/disk.h"
@@ -383,6 +384,29 @@ static void on_prepare(uv_prepare_t *prepare)
 
 /* ---- Events ---- */
 
+static void write_metrics(void *context, struct monitor_page *page);
+
+/* Only the driver has the log lines. False: the sender may not ask, and the core refuses the message. */
+static bool diagnose(struct host *host, const struct access_caller *caller, uint64_t route,
+                     const struct wire_envelope *envelope)
+{
+    const struct store_superblock *superblock = host->storage.superblock;
+    enum access_role role = access_caller_role(caller, shard_node_access(host->node));
+    if (access_denial(role, envelope, NULL /* body */) != NULL ||
+        memcmp(envelope->cluster.bytes, superblock->cluster_id, WIRE_ID_SIZE) != 0 ||
+        !wire_envelope_is_for(envelope, superblock->node, superblock->incarnation))
+        return false;
+    struct base_builder metrics = base_builder_empty(base_allocator_system());
+    struct monitor_page page;
+    monitor_page_init(&page, base_allocator_system());
+    write_metrics(host, &page);
+    monitor_page_finish(&page, &metrics);
+    shard_answer_diagnostics(&(struct shard_answer){host->net, superblock, route, 0 /* number */},
+                             base_builder_bytes(&metrics));
+    base_builder_fini(&metrics);
+    return true;
+}
+
 /* `peer`: the connection of this node on which the message came. NULL: it came along `route`. */
 static void receive(struct host *host, uint64_t route, struct net_peer *peer,
                     struct base_bytes message)
@@ -400,6 +424,9 @@ static void receive(struct host *host, uint64_t route, struct net_peer *peer,
         /* A node dials only those who have the cluster key, or nodes that check no keys. */
         const struct access_caller caller =
             peer != NULL ? (struct access_caller){0} : shard_caller_of(host->net, &envelope);
+        if (envelope.type == WIRE_TYPE_DIAGNOSE && peer == NULL &&
+            diagnose(host, &caller, route, &envelope))
+            return;
         status = shard_node_receive(host->node, &caller, route, peer != NULL, &envelope, now);
     }
     if (status == TORC_OK && envelope.node != 0)

@@ -21,6 +21,7 @@
 #include "monitor/driver/endpoint.h"
 #include "net/net.h"
 #include "shard/driver/access_file.h"
+#include "shard/driver/answer.h"
 #include "shard/driver/caller.h"
 #include "shard/driver/rebuild.h"
 #include "store/driver/damage.h"
@@ -67,26 +68,22 @@ static uint64_t clock_ms(clockid_t clock)
 
 /* ---- Answers ---- */
 
+static struct shard_answer answer_to(struct refusal *refusal, uint64_t route)
+{
+    return (struct shard_answer){refusal->net, refusal->superblock, route, ++refusal->number};
+}
+
 static void answer(struct refusal *refusal, uint64_t route, enum wire_type type,
                    const ProtobufCMessage *body)
 {
-    size_t body_size = protobuf_c_message_get_packed_size(body);
-    uint8_t *message = base_alloc(base_allocator_system(), WIRE_ENVELOPE_SIZE + body_size);
-    struct wire_envelope envelope = {.type = type,
-                                     .node = refusal->superblock->node,
-                                     .incarnation = refusal->superblock->incarnation,
-                                     .number = ++refusal->number,
-                                     .wall_ms = clock_ms(CLOCK_REALTIME)};
-    protobuf_c_message_pack(body, message + WIRE_ENVELOPE_SIZE);
-    envelope.body = base_bytes_of(message + WIRE_ENVELOPE_SIZE, body_size);
-    memcpy(envelope.cluster.bytes, refusal->superblock->cluster_id, WIRE_ID_SIZE);
-    memcpy(envelope.storage.bytes, refusal->superblock->storage_id, WIRE_ID_SIZE);
-    wire_envelope_write(&envelope, message);
-    /* net drops and counts an answer that cannot be sent. The other side asks again. */
-    enum torc_status status =
-        net_answer(refusal->net, route, base_bytes_of(message, wire_envelope_size(&envelope)));
-    (void)status;
-    base_free(base_allocator_system(), message, WIRE_ENVELOPE_SIZE + body_size);
+    const struct shard_answer to = answer_to(refusal, route);
+    shard_answer_send(&to, type, body);
+}
+
+static void answer_diagnose(struct refusal *refusal, uint64_t route)
+{
+    const struct shard_answer to = answer_to(refusal, route);
+    shard_answer_diagnostics(&to, base_bytes_of(NULL, 0) /* metrics */);
 }
 
 static void answer_status(struct refusal *refusal, uint64_t route,
@@ -305,6 +302,8 @@ static void on_request(void *context, uint64_t route, struct base_bytes message)
         answer_recover(refusal, route, (const Torc__Wire__Recover *)body);
     else if (envelope.type == WIRE_TYPE_INIT)
         answer_init(refusal, route, (const Torc__Wire__Init *)body);
+    else if (envelope.type == WIRE_TYPE_DIAGNOSE)
+        answer_diagnose(refusal, route);
 }
 
 /* ---- Life ---- */

@@ -157,6 +157,7 @@ torc_unit_test(
         "conditions_test",
         "log_json_test",
         "log_limit_test",
+        "log_recent_test",
         "notify_test",
         "process_events_test",
     ]

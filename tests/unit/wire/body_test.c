@@ -75,6 +75,8 @@ Test(wire, body_of_each_type)
                   {WIRE_TYPE_REQUESTS, "torc.wire.Requests"},
                   {WIRE_TYPE_REPLIES, "torc.wire.Replies"},
                   {WIRE_TYPE_USAGE, "torc.wire.Usage"},
+                  {WIRE_TYPE_DIAGNOSE, "torc.wire.Diagnose"},
+                  {WIRE_TYPE_DIAGNOSTICS, "torc.wire.Diagnostics"},
                   {WIRE_TYPE_BACKUP_REPLY, "torc.wire.Result"}};
     for (size_t i = 0; i < sizeof(bodies) / sizeof(bodies[0]); i++)
         cr_assert_str_eq(wire_body_descriptor(bodies[i].type)->name, bodies[i].name);

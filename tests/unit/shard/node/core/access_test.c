@@ -128,6 +128,7 @@ static const struct row {
     {WIRE_TYPE_INIT, BODY(""), "a"},
     {WIRE_TYPE_BACKUP, BODY(""), "a"},
     {WIRE_TYPE_RECOVER, BODY(""), "a"},
+    {WIRE_TYPE_DIAGNOSE, BODY(""), "a"},
     {WIRE_TYPE_BEACON, BODY(""), ""},
     {WIRE_TYPE_USAGE, BODY(""), ""},
 };

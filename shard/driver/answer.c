@@ -1,0 +1,43 @@
+#include "shard/driver/answer.h"
+
+#include <string.h>
+#include <time.h>
+
+#include "base/log_recent.h"
+#include "wire/torc.pb-c.h"
+
+void shard_answer_send(const struct shard_answer *answer, enum wire_type type,
+                       const ProtobufCMessage *body)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_REALTIME, &now);
+    size_t body_size = protobuf_c_message_get_packed_size(body);
+    uint8_t *message = base_alloc(base_allocator_system(), WIRE_ENVELOPE_SIZE + body_size);
+    struct wire_envelope envelope = {.type = type,
+                                     .node = answer->superblock->node,
+                                     .incarnation = answer->superblock->incarnation,
+                                     .number = answer->number,
+                                     .wall_ms = (uint64_t)now.tv_sec * 1000 +
+                                                (uint64_t)now.tv_nsec / 1000000};
+    protobuf_c_message_pack(body, message + WIRE_ENVELOPE_SIZE);
+    envelope.body = base_bytes_of(message + WIRE_ENVELOPE_SIZE, body_size);
+    memcpy(envelope.cluster.bytes, answer->superblock->cluster_id, WIRE_ID_SIZE);
+    memcpy(envelope.storage.bytes, answer->superblock->storage_id, WIRE_ID_SIZE);
+    wire_envelope_write(&envelope, message);
+    /* net drops and counts an answer that cannot be sent. The other side asks again. */
+    enum torc_status status = net_answer(answer->net, answer->route,
+                                         base_bytes_of(message, wire_envelope_size(&envelope)));
+    (void)status;
+    base_free(base_allocator_system(), message, WIRE_ENVELOPE_SIZE + body_size);
+}
+
+void shard_answer_diagnostics(const struct shard_answer *answer, struct base_bytes metrics)
+{
+    struct base_builder events = base_builder_empty(base_allocator_system());
+    base_log_recent_read(&events);
+    Torc__Wire__Diagnostics reply = TORC__WIRE__DIAGNOSTICS__INIT;
+    reply.events = (ProtobufCBinaryData){events.size, events.data};
+    reply.metrics = (ProtobufCBinaryData){metrics.size, (uint8_t *)(uintptr_t)metrics.data};
+    shard_answer_send(answer, WIRE_TYPE_DIAGNOSTICS, &reply.base);
+    base_builder_fini(&events);
+}

@@ -1,0 +1,26 @@
+/*
+ * shard/driver/answer -- the answers that the driver sends itself, without the node's core.
+ */
+#ifndef TORC_SHARD_DRIVER_ANSWER_H
+#define TORC_SHARD_DRIVER_ANSWER_H
+
+#include <protobuf-c/protobuf-c.h>
+
+#include "net/net.h"
+#include "store/log/superblock.h"
+#include "wire/envelope.h"
+
+struct shard_answer {
+    struct net *net;
+    const struct store_superblock *superblock; /* Names the sender. */
+    uint64_t route;
+    uint64_t number; /* For the envelope. Only peers and routers look at it. */
+};
+
+void shard_answer_send(const struct shard_answer *answer, enum wire_type type,
+                       const ProtobufCMessage *body);
+
+/* Answers DIAGNOSE with the recent log lines and the text of the metrics, which may be empty. */
+void shard_answer_diagnostics(const struct shard_answer *answer, struct base_bytes metrics);
+
+#endif /* TORC_SHARD_DRIVER_ANSWER_H */

@@ -4,6 +4,7 @@
  */
 #include "shard/machine/state/bytes.h"
 #include "shard/machine/state/first_count.h"
+#include "shard/machine/state/key_count.h"
 #include "shard/node/status/status_int.h"
 #include "shard/node/usage/report.h"
 
@@ -21,7 +22,7 @@ void node_status_of_size(const struct node_replica *replica, Torc__Wire__Replica
         /* Two groups have the rows of a vnode that moves, and only the owner counts them. */
         if (!shard_machine_owns(machine, vnode))
             continue;
-        status->keys += shard_sums_of_part(sums, SHARD_PART_VNODES + vnode).rows;
+        status->keys += shard_key_count_of_vnode(machine, vnode);
         status->bytes += shard_bytes_of_vnode(machine, vnode);
     }
 }

@@ -2,6 +2,7 @@
 
 #include "shard/machine/state/bytes.h"
 #include "shard/machine/state/first_count.h"
+#include "shard/machine/state/key_count.h"
 #include "shard/machine/state/traffic.h"
 
 enum column { BYTES, KEYS, READS, WRITES, READ_BYTES, WRITTEN_BYTES, SPANS, COLUMN_COUNT };
@@ -43,7 +44,7 @@ static void columns_attach(struct report *report)
 static uint64_t keys_of(const struct shard_machine *machine, uint32_t vnode)
 {
     const struct shard_sums *sums = shard_machine_sums(machine);
-    uint64_t keys = shard_sums_of_part(sums, SHARD_PART_VNODES + vnode).rows;
+    uint64_t keys = shard_key_count_of_vnode(machine, vnode);
     return shard_sums_first_count(sums)->is_done && keys <= RING_USAGE_MAX ? keys : 0;
 }
 

@@ -6,6 +6,7 @@
 #include "base/version.h"
 #include "ring/token.h"
 #include "shard/machine/format/database_table.h"
+#include "shard/machine/state/key_count.h"
 #include "tests/lib/machine_fixture.h"
 
 /* Tests watched.c and deleted_keys.c. All keys with the tag {t} are in one vnode. */
@@ -231,6 +232,20 @@ Test(machine_watched, deletions_in_the_old_owner_count)
 }
 
 /* ---- Swaps ---- */
+
+/* A swap writes a row into every vnode. `status` must not show these rows as keys. */
+Test(machine_watched, a_swap_adds_no_keys)
+{
+    struct fixture fixture;
+    uint64_t keys = 0;
+    init(&fixture);
+    fixture_do_op(&fixture, op_put("here", "0"));
+    swap(&fixture, 7, 8);
+    for (uint32_t vnode = 0; vnode < VNODES; vnode++)
+        keys += shard_key_count_of_vnode(fixture.machine, vnode);
+    cr_assert_eq(keys, 1);
+    fixture_fini(&fixture);
+}
 
 /* As in Redis: a swap of its database breaks a watch if the key exists on either side. */
 Test(machine_watched, swaps_there_and_back_are_noticed)

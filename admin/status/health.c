@@ -1,15 +1,14 @@
 #include "admin/status/health.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "admin/cli/report.h"
+#include "admin/client/keys.h"
 #include "admin/client/mark.h"
 #include "admin/client/target.h"
 #include "admin/status/blocked.h"
 #include "admin/status/rebuilds.h"
-#include "base/assert.h"
 #include "base/troubles.h"
 #include "cluster/map.h"
 
@@ -17,11 +16,9 @@ enum {
     CLOCK_OFFSET_MS_MAX = 2000,
     /* A failover and a request's usual timeout are both shorter. problems.def names both limits. */
     LOCK_AGE_MS_MAX = 10000,
+    LOST_NAMED_MAX = 16,
+    HELP_SIZE = 480,
 };
-
-#define NO_MAJORITY_HELP                                                                           \
-    "No node can be replaced or removed without a majority: if the data of most nodes is gone, "   \
-    "`torc-admin recover --lost NODES` prints a plan (docs/run/nodes.md#a-lost-majority)"
 
 const char *admin_health_name(enum admin_health_state state)
 {
@@ -30,63 +27,14 @@ const char *admin_health_name(enum admin_health_state state)
                                      : "unavailable";
 }
 
-/* Everything about a problem but its text. */
-struct about {
-    enum admin_code code;
-    uint32_t node, group;
-    bool is_outage; /* Some keys cannot be read or written. */
-};
-
-static struct about of_cluster(enum admin_code code)
+static struct admin_about of_group(enum admin_code code, uint32_t group)
 {
-    return (struct about){.code = code, .node = ADMIN_NO_NODE, .group = ADMIN_NO_GROUP};
+    return (struct admin_about){.code = code, .node = ADMIN_NO_NODE, .group = group};
 }
 
-static struct about of_node(enum admin_code code, uint32_t node)
+static struct admin_about of_replica(enum admin_code code, uint32_t node, uint32_t group)
 {
-    return (struct about){.code = code, .node = node, .group = ADMIN_NO_GROUP};
-}
-
-static struct about of_group(enum admin_code code, uint32_t group)
-{
-    return (struct about){.code = code, .node = ADMIN_NO_NODE, .group = group};
-}
-
-static struct about of_replica(enum admin_code code, uint32_t node, uint32_t group)
-{
-    return (struct about){.code = code, .node = node, .group = group};
-}
-
-static struct about outage(struct about about)
-{
-    about.is_outage = true;
-    return about;
-}
-
-__attribute__((format(printf, 3, 4))) static void
-problem_add(struct admin_health *health, struct about about, const char *format, ...)
-{
-    struct admin_problem problem = {.code = about.code,
-                                    .state = about.is_outage ? ADMIN_UNAVAILABLE : ADMIN_DEGRADED,
-                                    .node = about.node,
-                                    .group = about.group};
-    va_list arguments;
-    va_start(arguments, format);
-    vsnprintf(problem.text, sizeof(problem.text), format, arguments);
-    va_end(arguments);
-    if (health->state != ADMIN_UNAVAILABLE)
-        health->state = problem.state;
-    admin_problems_add(health->problems, &health->count, &health->left_out, &problem);
-}
-
-__attribute__((format(printf, 2, 3))) static void note_add(struct admin_health *health,
-                                                           const char *format, ...)
-{
-    TORC_ASSERT(health->note_count < ADMIN_NOTES_MAX);
-    va_list arguments;
-    va_start(arguments, format);
-    vsnprintf(health->notes[health->note_count++], ADMIN_NOTE_SIZE, format, arguments);
-    va_end(arguments);
+    return (struct admin_about){.code = code, .node = node, .group = group};
 }
 
 static bool begins(const char *text, const char *beginning)
@@ -122,13 +70,33 @@ static void copies_judge(const Torc__Wire__ReplicaStatus *leader, struct admin_h
         const Torc__Wire__MoveStatus *move = leader->moves[i];
         if (!move->differs)
             continue;
-        problem_add(
+        admin_health_add(
             health, of_group(ADMIN_COPY_DIFFERS, leader->group),
             "vnode %u has moved from shard %u to %u, and what arrived there is not what "
-            "left. The old copy is kept, and moves are paused. Do not let them go on before "
+            "left. The old copy is kept, and moves are paused. " ADMIN_ADVICE "Do not resume them before "
             "you have read \"A moved vnode that differs\" in docs/run/repair.md",
             move->vnode, move->from, move->to);
     }
+}
+
+static const Torc__Wire__Node *map_node(const Torc__Wire__Map *map, uint32_t id)
+{
+    for (size_t i = 0; map != NULL && i < map->n_nodes; i++) {
+        if (map->nodes[i]->id == id)
+            return map->nodes[i];
+    }
+    return NULL;
+}
+
+/* Returns an address at which the node has answered with its data, or NULL. */
+static const char *other_address(const struct admin_status *status, uint32_t id)
+{
+    for (size_t i = 0; i < status->count; i++) {
+        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
+        if (reply != NULL && reply->node == id && reply->initialised)
+            return status->nodes[i].address;
+    }
+    return NULL;
 }
 
 /* Counts the voters of a group of the map, which may be NULL, and those that no node reports. */
@@ -164,6 +132,40 @@ static bool can_be_replaced(const struct admin_status *status, uint32_t node)
     return true;
 }
 
+/* Returns the advice for a cluster that has lost a majority, with the nodes that are missing. */
+static const char *no_majority_help(const struct admin_status *status, char text[HELP_SIZE])
+{
+    char lost[HELP_SIZE] = "";
+    size_t count = 0;
+    for (size_t i = 0; status->map != NULL && i < status->map->n_nodes; i++) {
+        const Torc__Wire__Node *node = status->map->nodes[i];
+        if (!node->lost && other_address(status, node->id) == NULL && count++ < LOST_NAMED_MAX)
+            admin_text_add(lost, sizeof(lost), "%s%u", count == 1 ? "" : ",", node->id);
+    }
+    snprintf(text, HELP_SIZE,
+             "No node can be replaced without a majority. If the data of the missing nodes is "
+             "gone, `torc-admin recover --lost %.200s` prints a plan",
+             count == 0 || count > LOST_NAMED_MAX ? "NODES" : lost);
+    return text;
+}
+
+bool admin_health_group_starts(const struct admin_status *status, uint32_t id)
+{
+    const Torc__Wire__Group *group = admin_status_map_group(status, id);
+    size_t at, answering = 0;
+    if (id == CLUSTER_PLACEMENT_GROUP || group == NULL || status->map->ring == NULL ||
+        admin_status_leader(status, id, &at) != NULL)
+        return false;
+    const Torc__Wire__Ring *ring = status->map->ring;
+    for (size_t v = 0; v < ring->n_owners; v++) {
+        if (ring->owners[v] == id || (v < ring->n_targets && ring->targets[v] == id))
+            return false;
+    }
+    for (size_t i = 0; i < group->n_replicas; i++)
+        answering += other_address(status, group->replicas[i]->node) != NULL;
+    return answering > group->n_replicas / 2;
+}
+
 /* A group needs a leader without trouble, and for that a majority of its replicas in the map. */
 static void group_judge(const struct admin_status *status, uint32_t id, struct admin_health *health)
 {
@@ -173,35 +175,37 @@ static void group_judge(const struct admin_status *status, uint32_t id, struct a
     if (leader != NULL) {
         uint32_t node = admin_status_node_id(&status->nodes[leader_node]);
         if (leader->trouble[0] != '\0')
-            problem_add(health, outage(of_replica(replica_trouble_code(leader), node, id)),
+            admin_health_add(health, admin_about_outage(of_replica(replica_trouble_code(leader), node, id)),
                         "node %u, group %u: %s", node, id, leader->trouble);
         copies_judge(leader, health);
         char offset[ADMIN_NUMBER_SIZE];
         if (leader->clock_ahead_ms > 0)
-            problem_add(health, of_group(ADMIN_GROUP_CLOCK_WRONG, id),
+            admin_health_add(health, of_group(ADMIN_GROUP_CLOCK_WRONG, id),
                         "the clock of shard %u is %s ahead of the nodes' clocks, so its keys "
                         "expire late (docs/run/clocks.md)",
                         id, admin_duration(leader->clock_ahead_ms, offset));
         if (leader->clock_behind_ms > 0)
-            problem_add(
+            admin_health_add(
                 health, of_group(ADMIN_GROUP_CLOCK_WRONG, id),
                 "the clock of shard %u is %s behind the nodes' clocks, so absolute expiries "
-                "come late; see docs/run/upgrading.md#a-shard-that-is-behind",
+                "come late (docs/run/old-versions.md#a-shard-that-is-behind)",
                 id, admin_duration(leader->clock_behind_ms, offset));
         if (leader->lock_age_ms > LOCK_AGE_MS_MAX)
-            problem_add(
+            admin_health_add(
                 health, of_group(ADMIN_TRANSACTION_OLD, id),
-                "a transaction that group %u coordinates has held locks in group %u for %s: "
+                "a transaction that group %u coordinates has held locks in group %u for %s: " ADMIN_ADVICE
                 "`torc-admin txn list` says what it waits for (docs/run/locks.md)",
                 leader->lock_coordinator, id, admin_duration(leader->lock_age_ms, offset));
         return;
     }
+    if (admin_health_group_starts(status, id))
+        return;
     size_t missing = voters_missing(status, group, &voters);
     if (missing == 0)
-        problem_add(health, outage(of_group(ADMIN_GROUP_LEADERLESS, id)),
+        admin_health_add(health, admin_about_outage(of_group(ADMIN_GROUP_LEADERLESS, id)),
                     "group %u has no leader that serves", id);
     else
-        problem_add(health, outage(of_group(ADMIN_GROUP_LEADERLESS, id)),
+        admin_health_add(health, admin_about_outage(of_group(ADMIN_GROUP_LEADERLESS, id)),
                     "group %u has no leader that serves: %zu of its %zu replicas are missing, and "
                     "it needs %zu",
                     id, missing, voters, voters / 2 + 1);
@@ -219,48 +223,66 @@ static void disk_judge(const struct admin_status_node *node, struct admin_health
     admin_bytes(reply->disk_free_bytes, free);
     admin_bytes(reply->disk_needed_bytes, needed);
     if (reply->disk_full)
-        problem_add(
-            health, of_node(ADMIN_DISK_FULL, reply->node),
-            "the disk of node %u at %s is full: %s are free and it needs %s; delete keys or "
-            "make room before other disks are full too",
+        admin_health_add(
+            health, admin_about_node(ADMIN_DISK_FULL, reply->node),
+            "the disk of node %u at %s is full: %s are free and it needs %s; " ADMIN_ADVICE "delete keys or "
+            "free space before other disks are full too",
             reply->node, node->address, free, needed);
     else if (reply->disk_free_bytes / 2 < reply->disk_needed_bytes)
-        problem_add(health, of_node(ADMIN_DISK_LOW, reply->node),
+        admin_health_add(health, admin_about_node(ADMIN_DISK_LOW, reply->node),
                     "the disk of node %u at %s is nearly full: %s are free, and with less than %s "
                     "it counts as full",
                     reply->node, node->address, free, needed);
 }
 
-/* Explains why a node may have no map. `format` draws a new storage id. So a node whose id differs
- * from the one in the map was formatted again. */
-static const char *mapless_text(const struct admin_status *status,
-                                const Torc__Wire__StatusReply *reply)
+/* Explains why a node has no map. `format` draws a new storage id. So a node whose id differs from the one in the
+ * map was formatted again. */
+static void mapless_judge(const struct admin_status *status, const struct admin_status_node *node,
+                          struct admin_health *health)
 {
-    for (size_t i = 0; status->map != NULL && i < status->map->n_nodes; i++) {
-        const Torc__Wire__Node *node = status->map->nodes[i];
-        if (node->id != reply->node)
-            continue;
-        bool same = node->storage.len == reply->storage.len &&
-                    memcmp(node->storage.data, reply->storage.data, node->storage.len) == 0;
-        if (same && node->joined)
-            return " yet: the other nodes must reach its address";
-        if (!same && !can_be_replaced(status, node->id))
-            return ": it was formatted again after its data was lost. " NO_MAJORITY_HELP;
-        return same ? ": `init` did not reach it; repeat the same `init`"
-                    : ": it was formatted again after its data was lost. " ADMIN_LOST_HELP;
-    }
-    if (!can_be_replaced(status, reply->node))
-        return ", and the cluster's map does not have this node. It can join when group 0 has a "
-               "majority again";
-    return status->map != NULL
-               ? ", and the cluster's map does not have this node: `torc-admin node add ADDRESS` "
-                 "or `torc-admin node replace ID --with ADDRESS` takes it in"
-               : ". " ADMIN_MAPLESS_HELP;
+#define MAPLESS "node %u at %s has no map"
+    char help[HELP_SIZE];
+    const ProtobufCBinaryData storage = node->reply->storage;
+    const uint32_t id = node->reply->node;
+    const struct admin_about about = admin_about_node(ADMIN_NODE_MAPLESS, id);
+    const Torc__Wire__Node *known = map_node(status->map, id);
+    bool is_same = known != NULL && known->storage.len == storage.len &&
+                   memcmp(known->storage.data, storage.data, storage.len) == 0;
+    if (status->map == NULL)
+        admin_health_add(health, about, MAPLESS ". " ADMIN_ADVICE ADMIN_MAPLESS_HELP, id,
+                         node->address);
+    else if (is_same && known->joined)
+        admin_health_add(health, about,
+                         MAPLESS " yet: " ADMIN_ADVICE "the other nodes must reach its address", id,
+                         node->address);
+    else if (is_same)
+        admin_health_add(health, about,
+                         MAPLESS ": `init` did not reach it; " ADMIN_ADVICE
+                                 "repeat the same `init`",
+                         id, node->address);
+    else if (known != NULL)
+        admin_health_add(
+            health, about,
+            MAPLESS ": it was formatted again after its data was lost. " ADMIN_ADVICE "%s", id,
+            node->address,
+            can_be_replaced(status, id) ? ADMIN_LOST_HELP : no_majority_help(status, help));
+    else if (!can_be_replaced(status, id))
+        admin_health_add(health, about,
+                         MAPLESS ", and the cluster's map does not have this node. " ADMIN_ADVICE
+                                 "It can join when group 0 has a majority again",
+                         id, node->address);
+    else
+        admin_health_add(health, about,
+                         MAPLESS ", and the cluster's map does not have this node: " ADMIN_ADVICE
+                                 "`torc-admin node add %s` or `torc-admin node replace ID --with "
+                                 "%s` takes it in",
+                         id, node->address, node->address, node->address);
+#undef MAPLESS
 }
 
 /* Writes since when the other nodes have not heard the node, and when they replace its replicas. */
 static const char *silence_text(const struct admin_status *status, uint32_t id,
-                                char text[ADMIN_NOTE_SIZE])
+                                char text[HELP_SIZE])
 {
     char silent[ADMIN_NUMBER_SIZE], after[ADMIN_NUMBER_SIZE];
     size_t at;
@@ -270,8 +292,8 @@ static const char *silence_text(const struct admin_status *status, uint32_t id,
     const Torc__Wire__StatusReply *judge = status->nodes[at].reply;
     for (size_t i = 0; i < judge->n_silent_peers && judge->replace_after_ms > 0; i++) {
         if (judge->silent_peers[i]->node == id)
-            snprintf(text, ADMIN_NOTE_SIZE,
-                     ". It has been silent for %s; after %s, other nodes take its replicas if "
+            snprintf(text, HELP_SIZE,
+                     ". It has been unreachable for %s; after %s, other nodes take its replicas if "
                      "there are enough of them",
                      admin_duration(judge->silent_peers[i]->silent_ms, silent),
                      admin_duration(judge->replace_after_ms, after));
@@ -281,21 +303,15 @@ static const char *silence_text(const struct admin_status *status, uint32_t id,
 
 static uint32_t state_of(const Torc__Wire__Map *map, uint32_t id)
 {
-    for (size_t i = 0; map != NULL && i < map->n_nodes; i++) {
-        if (map->nodes[i]->id == id)
-            return map->nodes[i]->state;
-    }
-    return CLUSTER_NODE_ACTIVE;
+    const Torc__Wire__Node *node = map_node(map, id);
+    return node == NULL ? CLUSTER_NODE_ACTIVE : node->state;
 }
 
-/* Whether a recovery has left the node out. Its replicas in the map only keep places for successors. */
+/* Whether a recovery has left the node out. Its replicas in the map only keep places for their replacements. */
 static bool is_lost(const Torc__Wire__Map *map, uint32_t id)
 {
-    for (size_t i = 0; map != NULL && i < map->n_nodes; i++) {
-        if (map->nodes[i]->id == id)
-            return map->nodes[i]->lost;
-    }
-    return false;
+    const Torc__Wire__Node *node = map_node(map, id);
+    return node != NULL && node->lost;
 }
 
 static uint32_t replicas_on(const Torc__Wire__Map *map, uint32_t id)
@@ -306,17 +322,6 @@ static uint32_t replicas_on(const Torc__Wire__Map *map, uint32_t id)
             count += map->groups[g]->replicas[i]->node == id;
     }
     return count;
-}
-
-/* Returns an address at which the node has answered with its data, or NULL. */
-static const char *other_address(const struct admin_status *status, uint32_t id)
-{
-    for (size_t i = 0; i < status->count; i++) {
-        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
-        if (reply != NULL && reply->node == id && reply->initialised)
-            return status->nodes[i].address;
-    }
-    return NULL;
 }
 
 /* Whether a node without a number answers at the address. */
@@ -330,74 +335,128 @@ static bool is_new_at(const struct admin_status *status, const char *address)
     return false;
 }
 
+/* A node with an empty data directory has no access record, so it admits only the cluster key. It refuses a key
+ * that the nodes with a map admit, such as the admin key of a profile. */
+static bool seems_new(const struct admin_status *status, const struct admin_status_node *node)
+{
+    return node->reply == NULL && status->map != NULL &&
+           admin_failure_refusal(node->reason) == NET_REFUSAL_STRANGER;
+}
+
 /* If the map has a node at this address, silent_judge reports that one. */
 static void numberless_judge(const struct admin_status *status,
                              const struct admin_status_node *node, struct admin_health *health)
 {
-    const struct about about = of_node(ADMIN_NODE_MAPLESS, ADMIN_NO_NODE);
+    const struct admin_about about = admin_about_node(ADMIN_NODE_MAPLESS, ADMIN_NO_NODE);
     if (status->map == NULL)
-        problem_add(
-            health, about,
-            "the node at %s is new, and waits for `init` of a new cluster, or for `node add` or "
-            "`node replace` of one that exists",
-            node->address);
+        admin_health_add(health, about,
+                         "the node at %s is new, and waits for `init` of a new cluster, or for "
+                         "`node add` or `node replace` of one that exists",
+                         node->address);
     else if (node->id == 0 || state_of(status->map, node->id) == CLUSTER_NODE_REMOVED)
-        problem_add(health, about,
-                    "the node at %s is new, and waits for `torc-admin node add %s` or `torc-admin "
-                    "node replace ID --with %s`",
-                    node->address, node->address, node->address);
+        admin_health_add(health, about,
+                         "the node at %s %s new, and waits for `torc-admin node add %s` or "
+                         "`torc-admin node replace ID --with %s`",
+                         node->address,
+                         node->reply != NULL ? "is" : "does not admit this key, so it is probably",
+                         node->address, node->address);
+}
+
+/* Returns how to start the node. Whoever has a profile has installed the machines with torc-setup. */
+static const char *start_help(const struct admin_status_node *node, char text[HELP_SIZE])
+{
+    const char *port = strrchr(node->address, ':'), *host = strstr(node->address, "//");
+    if (admin_keys_profile() == NULL || host == NULL || port == NULL || port < host)
+        return "start it again";
+    snprintf(text, HELP_SIZE, "run `torc-setup start` on %.*s", (int)(port - host - 2), host + 2);
+    return text;
+}
+
+/* Reports a node of the map at whose address a node with an empty data directory runs. */
+static void wiped_judge(const struct admin_status *status, const struct admin_status_node *node,
+                        struct admin_health *health)
+{
+    char help[HELP_SIZE];
+    if (can_be_replaced(status, node->id))
+        snprintf(help, sizeof(help),
+                 "If the data is lost, run `torc-admin node replace %u --with %s`", node->id,
+                 node->address);
+    else
+        no_majority_help(status, help);
+    admin_health_add(health, admin_about_node(ADMIN_NODE_SILENT, node->id),
+                     "node %u at %s %s. " ADMIN_ADVICE
+                     "If the disk is only not mounted, mount it and restart the node. %s",
+                     node->id, node->address,
+                     seems_new(status, node)
+                         ? "does not admit this key, though other nodes do, so its data directory "
+                           "is probably empty"
+                         : "does not answer, but a new node with an empty data directory does",
+                     help);
+}
+
+static void down_judge(const struct admin_status *status, const struct admin_status_node *node,
+                       struct admin_health *health)
+{
+    char start[HELP_SIZE], more[HELP_SIZE];
+    const struct admin_about silent = admin_about_node(ADMIN_NODE_SILENT, node->id);
+    if (!can_be_replaced(status, node->id))
+        admin_health_add(health, silent,
+                         "node %u at %s %s: " ADMIN_ADVICE
+                         "%s; if it exits, its log says why. If it has another address now, run "
+                         "`torc-admin node address %u ADDRESS`. %s",
+                         node->id, node->address, node->reason, start_help(node, start), node->id,
+                         no_majority_help(status, more));
+    else if (status->map != NULL && replicas_on(status->map, node->id) == 0)
+        admin_health_add(health, silent,
+                         "node %u at %s %s, and has no replicas: " ADMIN_ADVICE
+                         "%s, or run `torc-admin node remove %u --dead`",
+                         node->id, node->address, node->reason, start_help(node, start), node->id);
+    else
+        admin_health_add(health, silent,
+                         "node %u at %s %s: " ADMIN_ADVICE
+                         "%s; if it exits, its log says why. If it is gone for good, run "
+                         "`torc-admin node replace %u --with ADDRESS`%s",
+                         node->id, node->address, node->reason, start_help(node, start), node->id,
+                         silence_text(status, node->id, more));
 }
 
 static void silent_judge(const struct admin_status *status, const struct admin_status_node *node,
                          struct admin_health *health)
 {
-    char silence[ADMIN_NOTE_SIZE];
     if (state_of(status->map, node->id) == CLUSTER_NODE_REMOVED)
         return;
-    const struct about silent = of_node(ADMIN_NODE_SILENT, node->id);
+    const struct admin_about silent = admin_about_node(ADMIN_NODE_SILENT, node->id);
     const char *other = other_address(status, node->id);
-    if (admin_failure_is_of_key(node->reason))
-        problem_add(health, silent, "node %u at %s %s", node->id, node->address, node->reason);
+    if (admin_failure_is_of_key(node->reason) && !seems_new(status, node))
+        admin_health_add(health, silent, "node %u at %s %s", node->id,
+                         node->address, node->reason);
     else if (admin_failure_is_of_name(node->reason))
-        problem_add(
+        admin_health_add(
             health, silent,
-            "node %u at %s %s: " ADMIN_NAME_HELP
+            "node %u at %s %s: " ADMIN_ADVICE ADMIN_NAME_HELP
             ". If the node has another address now, run `torc-admin node address %u ADDRESS`",
             node->id, node->address, node->reason, node->id);
     else if (other != NULL)
-        problem_add(health, of_node(ADMIN_NODE_ADDRESS_WRONG, node->id),
-                    "node %u runs at %s, but the cluster looks for it at %s: if it has moved, run "
-                    "`torc-admin node address %u %s`",
-                    node->id, other, node->address, node->id, other);
+        admin_health_add(health, admin_about_node(ADMIN_NODE_ADDRESS_WRONG, node->id),
+                         "node %u runs at %s, but the cluster looks for it at %s: " ADMIN_ADVICE
+                         "if it has moved, run `torc-admin node address %u %s`",
+                         node->id, other, node->address, node->id, other);
     else if (admin_status_has_unfinished_recovery(status))
-        problem_add(health, silent,
-                    "node %u at %s %s. If the unfinished recovery has left it out, keep it off. "
-                    "Otherwise start it again with its data",
-                    node->id, node->address, node->reason);
-    else if (is_new_at(status, node->address) && can_be_replaced(status, node->id))
-        problem_add(health, silent,
-                    "node %u at %s does not answer, but a new node with an empty data directory "
-                    "does. If the disk is only not mounted, mount it and start the node again. If "
-                    "the data is lost, run `torc-admin node replace %u --with %s`",
-                    node->id, node->address, node->id, node->address);
-    else if (!can_be_replaced(status, node->id))
-        problem_add(health, silent,
-                    "node %u at %s %s: start it again with its data; if it ends, the last lines of "
-                    "its log say why. If it has another address now, run `torc-admin node address "
-                    "%u ADDRESS`. " NO_MAJORITY_HELP,
-                    node->id, node->address, node->reason, node->id);
-    else if (status->map != NULL && replicas_on(status->map, node->id) == 0)
-        problem_add(health, silent,
-                    "node %u at %s %s, and has no replicas: start it again, or run `torc-admin "
-                    "node remove %u --dead`",
-                    node->id, node->address, node->reason, node->id);
+        admin_health_add(health, silent,
+                         "node %u at %s %s. " ADMIN_ADVICE
+                         "If the unfinished recovery has left it out, keep it off. Otherwise start "
+                         "it again with its data",
+                         node->id, node->address, node->reason);
+    else if (is_new_at(status, node->address) || seems_new(status, node))
+        wiped_judge(status, node, health);
     else
-        problem_add(
-            health, silent,
-            "node %u at %s %s: start it again; if it ends, the last lines of its log say why. If "
-            "it is gone for good, run `torc-admin node replace %u --with ADDRESS`%s",
-            node->id, node->address, node->reason, node->id,
-            silence_text(status, node->id, silence));
+        down_judge(status, node, health);
+}
+
+bool admin_health_is_stray(const struct admin_status *status, const struct admin_status_node *node)
+{
+    return status->map != NULL && node->reply == NULL && node->id == 0 && !node->younger &&
+           (begins(node->reason, "does not answer") || admin_failure_is_of_name(node->reason));
 }
 
 /* Reports what the node has measured about itself and its peers. */
@@ -408,34 +467,34 @@ static void measures_judge(const struct admin_status *status, const Torc__Wire__
     struct admin_rebuilds rebuilds = {0};
     admin_rebuilds_add(&rebuilds, reply);
     if (rebuilds.count > 0)
-        problem_add(health, of_node(ADMIN_NODE_COPYING, reply->node), "node %u is %s", reply->node,
+        admin_health_add(health, admin_about_node(ADMIN_NODE_COPYING, reply->node), "node %u is %s", reply->node,
                     admin_rebuilds_text(&rebuilds, text));
     for (size_t i = 0; i < reply->n_replicas; i++) {
         if (reply->replicas[i]->count_differs)
-            problem_add(health,
+            admin_health_add(health,
                         of_replica(ADMIN_REPLICA_DIFFERS, reply->node, reply->replicas[i]->group),
                         "shard %u has other rows on node %u than on its leader, so one of the two "
-                        "has lost keys: run `torc-admin verify` "
-                        "(docs/run/upgrading.md#holes-from-earlier-versions)",
+                        "has lost keys: " ADMIN_ADVICE "run `torc-admin verify` "
+                        "(docs/run/old-versions.md#missing-keys-from-earlier-versions)",
                         reply->replicas[i]->group, reply->node);
     }
     if (reply->refuses_requesters)
-        problem_add(health, of_node(ADMIN_REQUESTERS_REFUSED, reply->node),
-                    "node %u refuses further routers and libtorc programs: it serves %u; end some, "
+        admin_health_add(health, admin_about_node(ADMIN_REQUESTERS_REFUSED, reply->node),
+                    "node %u refuses further routers and libtorc programs: it serves %u; " ADMIN_ADVICE "stop some, "
                     "or let programs share a router (docs/use/limits.md#the-cluster)",
                     reply->node, reply->requesters);
     if (reply->slow)
-        problem_add(health, of_node(ADMIN_NODE_SLOW, reply->node),
+        admin_health_add(health, admin_about_node(ADMIN_NODE_SLOW, reply->node),
                     "node %u is slow, and lets others lead: a sync takes %u ms, a round trip %u ms "
                     "(docs/run/nodes.md#a-slow-disk-or-link)",
                     reply->node, reply->disk_ms, reply->link_ms);
     if (reply->no_time[0] != '\0')
-        problem_add(health, of_node(ADMIN_TIME_UNKNOWN, reply->node),
+        admin_health_add(health, admin_about_node(ADMIN_TIME_UNKNOWN, reply->node),
                     "node %u sets no expiry: %s (docs/run/clocks.md)", reply->node, reply->no_time);
     uint64_t offset_ms = reply->clock_ahead_ms < 0 ? -(uint64_t)reply->clock_ahead_ms
                                                    : (uint64_t)reply->clock_ahead_ms;
     if (offset_ms > CLOCK_OFFSET_MS_MAX)
-        problem_add(health, of_node(ADMIN_CLOCK_WRONG, reply->node),
+        admin_health_add(health, admin_about_node(ADMIN_CLOCK_WRONG, reply->node),
                     "the clock of node %u is %s %s the others (docs/run/clocks.md)", reply->node,
                     admin_duration(offset_ms, text),
                     reply->clock_ahead_ms < 0 ? "behind" : "ahead of");
@@ -445,8 +504,8 @@ static void measures_judge(const struct admin_status *status, const Torc__Wire__
             const Torc__Wire__StatusReply *peer = status->nodes[j].reply;
             if (peer != NULL && peer->node == silent->node && peer->initialised &&
                 peer->trouble[0] == '\0' && peer->uptime_ms > ADMIN_STARTED_MS)
-                problem_add(health, of_node(ADMIN_LINK_DOWN, peer->node),
-                            "node %u has not heard node %u for %s, though both run: check the "
+                admin_health_add(health, admin_about_node(ADMIN_LINK_DOWN, peer->node),
+                            "node %u has not heard node %u for %s, though both run: " ADMIN_ADVICE "check the "
                             "network between them, and that node %u finds node %u at its address",
                             reply->node, peer->node, admin_duration(silent->silent_ms, text),
                             peer->node, reply->node);
@@ -460,31 +519,32 @@ static void node_judge(const struct admin_status *status, const struct admin_sta
     uint32_t id = admin_status_node_id(node);
     if (node->younger)
         return; /* births_judge reports this node. */
-    if (node->reply != NULL && id == 0) {
+    if (admin_health_is_stray(status, node))
+        return; /* notes_add reports this address. */
+    if (id == 0 && (node->reply != NULL || seems_new(status, node))) {
         numberless_judge(status, node, health);
         return;
     }
     if (state_of(status->map, id) != CLUSTER_NODE_ACTIVE && replicas_on(status->map, id) > 0 &&
         !is_lost(status->map, id))
-        problem_add(health, of_node(ADMIN_GROUP_MISPLACED, id),
-                    "node %u%s gives its replicas up, and still has %u; `torc-admin node drain %u` "
+        admin_health_add(health, admin_about_node(ADMIN_GROUP_MISPLACED, id),
+                    "node %u%s gives its replicas up, and still has %u; " ADMIN_ADVICE "`torc-admin node drain %u` "
                     "follows that, and says what blocks it",
-                    id, node->reply == NULL ? ", which is silent," : "",
+                    id, node->reply == NULL ? ", which is unreachable," : "",
                     replicas_on(status->map, id), id);
     if (node->reply == NULL && id != 0) {
         silent_judge(status, node, health);
         return;
     }
     if (node->reply == NULL) {
-        problem_add(health, of_node(ADMIN_NODE_SILENT, ADMIN_NO_NODE), "the node at %s %s",
+        admin_health_add(health, admin_about_node(ADMIN_NODE_SILENT, ADMIN_NO_NODE), "the node at %s %s",
                     node->address, node->reason);
         return;
     }
     if (!node->reply->initialised)
-        problem_add(health, of_node(ADMIN_NODE_MAPLESS, id), "node %u at %s has no map%s", id,
-                    node->address, mapless_text(status, node->reply));
+        mapless_judge(status, node, health);
     if (node->reply->trouble[0] != '\0')
-        problem_add(health, of_node(node_trouble_code(node->reply->trouble), id),
+        admin_health_add(health, admin_about_node(node_trouble_code(node->reply->trouble), id),
                     "node %u at %s: %s", id, node->address, node->reply->trouble);
     disk_judge(node, health);
     measures_judge(status, node->reply, health);
@@ -493,7 +553,7 @@ static void node_judge(const struct admin_status *status, const struct admin_sta
         size_t leader_node;
         if (replica->trouble[0] != '\0' && replica->rebuild == NULL &&
             admin_status_leader(status, replica->group, &leader_node) != replica)
-            problem_add(health, of_replica(replica_trouble_code(replica), id, replica->group),
+            admin_health_add(health, of_replica(replica_trouble_code(replica), id, replica->group),
                         "node %u, group %u: %s", id, replica->group, replica->trouble);
     }
 }
@@ -502,7 +562,7 @@ static void births_judge(const struct admin_status *status, struct admin_health 
 {
     char text[ADMIN_BIRTHS_TEXT_SIZE];
     if (admin_births_text(status, text))
-        problem_add(health, of_cluster(ADMIN_CLUSTER_ID_SHARED), "%s", text);
+        admin_health_add(health, admin_about_cluster(ADMIN_CLUSTER_ID_SHARED), "%s", text);
 }
 
 bool admin_health_is_known(const struct admin_status *status)
@@ -535,14 +595,14 @@ static void voters_judge(const Torc__Wire__Map *map, struct admin_health *health
                       is_lost(map, group->replicas[i]->node);
         }
         if (voters < wanted && places > 0)
-            problem_add(health, of_group(ADMIN_GROUP_DEGRADED, group->id),
+            admin_health_add(health, of_group(ADMIN_GROUP_DEGRADED, group->id),
                         "shard %u has %zu of its %zu voters since a recovery, and grows back on "
-                        "nodes that have no replica of it: stop no node until it has",
+                        "nodes that have no replica of it: " ADMIN_ADVICE "stop no node until it has",
                         group->id, voters, wanted);
         else if (voters < wanted)
-            problem_add(health, of_group(ADMIN_GROUP_DEGRADED, group->id),
+            admin_health_add(health, of_group(ADMIN_GROUP_DEGRADED, group->id),
                         "shard %u has %zu of its %zu voters, because a new replica does not vote "
-                        "yet: stop no node until it does",
+                        "yet: " ADMIN_ADVICE "stop no node until it does",
                         group->id, voters, wanted);
     }
 }
@@ -550,16 +610,16 @@ static void voters_judge(const Torc__Wire__Map *map, struct admin_health *health
 static void replacements_judge(const struct admin_status *status, struct admin_health *health)
 {
     static const char *const reasons[] = {
-        [CLUSTER_NO_MAJORITY] = "has no majority; start its nodes",
+        [CLUSTER_NO_MAJORITY] = "has no majority; " ADMIN_ADVICE "start its nodes",
         [CLUSTER_NO_NODE] = "finds no node that answers, has room and has no replica of it yet; "
                             "`torc-admin node add ADDRESS` adds one",
-        [CLUSTER_NO_PLACE] = "would have too many replicas on one host or in one zone; bring the "
+        [CLUSTER_NO_PLACE] = "would have too many replicas on one host or in one zone; " ADMIN_ADVICE "bring the "
                              "missing nodes back, or add one (docs/run/zones.md)",
     };
     struct admin_blocked list[CLUSTER_MAP_NODES_MAX];
     size_t count = admin_blocked_find(status, list);
     for (const struct admin_blocked *blocked = list; blocked < list + count; blocked++)
-        problem_add(health, of_replica(ADMIN_REPLACEMENT_BLOCKED, blocked->node, blocked->group),
+        admin_health_add(health, of_replica(ADMIN_REPLACEMENT_BLOCKED, blocked->node, blocked->group),
                     "the cluster cannot move %u %s from node %u to other nodes: group %u %s",
                     blocked->replicas, blocked->replicas == 1 ? "replica" : "replicas",
                     blocked->node, blocked->group, reasons[blocked->obstacle]);
@@ -584,9 +644,9 @@ static void pause_note(const struct admin_status *status, struct admin_health *h
         has_problem(health, ADMIN_COPY_DIFFERS))
         return;
     uint32_t count = admin_ring_moves_left(map->ring);
-    note_add(health,
-             "moves between shards are paused, and %s %s; `torc-admin rebalance --resume` lets "
-             "them go on",
+    admin_health_note(health,
+             "moves between shards are paused, and %s %s; `torc-admin rebalance --resume` "
+             "resumes them",
              count == 0 ? "no" : admin_count(count, waiting),
              count == 1 ? "vnode waits" : "vnodes wait");
 }
@@ -610,16 +670,16 @@ static void idle_note(const struct admin_status *status, const Torc__Wire__Node 
         replicas_on(status->map, node->id) > 0)
         return;
     if (node->state != CLUSTER_NODE_ACTIVE)
-        note_add(
+        admin_health_note(
             health,
             "node %u is drained and has no replicas; `torc-admin node remove %u` takes it out, "
             "and `torc-admin node drain %u --cancel` lets it get replicas again",
             node->id, node->id, node->id);
     else if (has_replicas_to_share(status->map))
-        note_add(health, "node %u has no replicas; `torc-admin node add %s` gives it its share",
+        admin_health_note(health, "node %u has no replicas; `torc-admin node add %s` gives it its share",
                  node->id, node->address);
     else
-        note_add(health,
+        admin_health_note(health,
                  "node %u has no replicas, and no other node has more than one; `torc-admin shard "
                  "add` puts a new shard on the nodes that have the fewest",
                  node->id);
@@ -629,10 +689,18 @@ static void notes_add(const struct admin_status *status, struct admin_health *he
 {
     pause_note(status, health);
     if (status->former_node != 0)
-        note_add(health,
+        admin_health_note(health,
                  "node %u was removed from the cluster, and still runs: stop it, and delete its "
                  "data directory",
                  status->former_node);
+    for (size_t i = 0; i < status->count; i++) {
+        if (admin_health_is_stray(status, &status->nodes[i]))
+            admin_health_note(health,
+                              "%s is no node of the cluster, and %s. Unless a node is to join "
+                              "there, remove the address from --nodes or from the seeds in "
+                              "cluster.yaml: each command waits for it",
+                              status->nodes[i].address, status->nodes[i].reason);
+    }
     const Torc__Wire__Map *map = status->map;
     for (size_t i = 0; map != NULL && i < map->n_nodes && i < ADMIN_TARGET_NODES_MAX; i++)
         idle_note(status, map->nodes[i], health);
@@ -655,31 +723,30 @@ static void loading_judge(const struct admin_status *status, struct admin_health
 {
     char text[ADMIN_LOADING_TEXT_SIZE];
     if (admin_loading_text(status->map, text) != NULL)
-        problem_add(health, outage(of_cluster(ADMIN_RESTORE_UNFINISHED)), "%s", text);
+        admin_health_add(health, admin_about_outage(admin_about_cluster(ADMIN_RESTORE_UNFINISHED)), "%s", text);
 }
 
 static void recovery_judge(const struct admin_status *status, struct admin_health *health)
 {
     if (admin_status_has_unfinished_recovery(status))
-        problem_add(health, outage(of_cluster(ADMIN_RECOVERY_UNFINISHED)),
-                    "a recovery from a lost majority has not ended, so transactions over several "
-                    "shards wait, and some shards may not serve. If the command no longer runs, "
+        admin_health_add(health, admin_about_outage(admin_about_cluster(ADMIN_RECOVERY_UNFINISHED)),
+                    "a recovery from a lost majority has not finished, so transactions over several "
+                    "shards wait, and some shards may not serve. " ADMIN_ADVICE "If the command no longer runs, "
                     "`torc-admin recover --lost NODES` prints the plan that finishes it");
 }
 
 void admin_health_judge(const struct admin_status *status, struct admin_health *ret_health)
 {
-    ret_health->state = ADMIN_HEALTHY;
-    ret_health->count = ret_health->left_out = ret_health->note_count = 0;
+    admin_health_clear(ret_health);
     births_judge(status, ret_health);
     loading_judge(status, ret_health);
     recovery_judge(status, ret_health);
     if (admin_health_is_known(status))
         groups_judge(status, ret_health);
     else
-        problem_add(ret_health, outage(of_cluster(ADMIN_CLUSTER_UNREACHABLE)),
+        admin_health_add(ret_health, admin_about_outage(admin_about_cluster(ADMIN_CLUSTER_UNREACHABLE)),
                     "no node answers at the addresses that were asked. The cluster may serve at "
-                    "others: check the addresses, and whether the nodes run");
+                    "others: " ADMIN_ADVICE "check the addresses, and whether the nodes run");
     for (size_t i = 0; i < status->count; i++)
         node_judge(status, &status->nodes[i], ret_health);
     voters_judge(status->map, ret_health);

@@ -10,25 +10,17 @@
 #include "admin/client/status.h"
 #include "admin/status/problems.h"
 
-/* A note for each node, and two for the cluster. */
-enum { ADMIN_NOTES_MAX = ADMIN_TARGET_NODES_MAX + 2, ADMIN_NOTE_SIZE = 320 };
-
-struct admin_health {
-    enum admin_health_state state;
-    /* Problems of groups come before problems of single nodes. */
-    struct admin_problem problems[ADMIN_PROBLEMS_MAX];
-    size_t count, left_out; /* left_out: problems for which there was no room. */
-    /* Notes remind the operator of commands that may be forgotten, such as the end of a pause of moves. They
-     * are no faults, so they do not change `state`. */
-    char notes[ADMIN_NOTES_MAX][ADMIN_NOTE_SIZE];
-    size_t note_count;
-};
-
 void admin_health_judge(const struct admin_status *status, struct admin_health *ret_health);
 /* Returns true if any node answered. Otherwise the cluster is judged unavailable, because programs
  * have to assume that. */
 bool admin_health_is_known(const struct admin_status *status);
-/* Describes the loading mark of the map, and returns `text`. NULL: there is no map or no mark. */
+/* Whether the group has no leader yet, as after `shard add`, and no key can miss one: the group owns no vnode and
+ * is to get none, and most of its nodes answer. That is no problem. */
+bool admin_health_group_starts(const struct admin_status *status, uint32_t id);
+/* Whether nothing of the cluster is at an address that was asked, such as the seed of a removed machine. That is
+ * no problem either: the map says which nodes the cluster has. */
+bool admin_health_is_stray(const struct admin_status *status, const struct admin_status_node *node);
+/* Describes the unfinished restore or import that the map records, and returns `text`. NULL: there is no map, or nothing is unfinished. */
 enum { ADMIN_LOADING_TEXT_SIZE = 512 };
 const char *admin_loading_text(const Torc__Wire__Map *map, char text[ADMIN_LOADING_TEXT_SIZE]);
 /* Returns "healthy", "degraded" or "unavailable". */

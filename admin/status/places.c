@@ -120,7 +120,7 @@ static json_t *judge_crowds(const struct cluster_spread *spread, json_t *warning
     numbers_add(text, "shard", groups, NUMBERS_SHOWN_MAX);
     json_array_append_new(warnings,
                           json_sprintf("%s %s more replicas on one host or in one zone than "
-                                       "necessary; `torc-admin replica balance` mends that",
+                                       "necessary; `torc-admin replica balance` fixes that",
                                        text, json_array_size(groups) == 1 ? "has" : "have"));
     return groups;
 }

@@ -114,7 +114,70 @@ Test(health, silent_node_degrades, .init = set_up)
         health.problems[0].text);
     expect_code("node_silent", 3, NONE, ADMIN_DEGRADED);
     status.nodes[2].id = 0;
+    status.map = NULL;
     expect_code("node_silent", ADMIN_NO_NODE, NONE, ADMIN_DEGRADED);
+}
+
+/* The seeds of a profile keep the address of a machine that was removed. */
+Test(health, an_address_that_the_map_lacks_is_only_noted, .init = set_up)
+{
+    status.nodes[status.count++] =
+        (struct admin_status_node){.address = "tcp://gone:7380", .reason = "does not answer"};
+    admin_health_judge(&status, &health);
+    cr_assert(health.state == ADMIN_HEALTHY && health.note_count == 1);
+    cr_assert_not_null(strstr(health.notes[0], "tcp://gone:7380 is no node of the cluster"));
+}
+
+static void expect_advice(const char *part)
+{
+    admin_health_judge(&status, &health);
+    const struct admin_problem *last = &health.problems[health.count - 1];
+    cr_assert(last->advice_at > 0 && strstr(last->text + last->advice_at, part) != NULL, "%s",
+              last->text);
+}
+
+/* A wiped node refuses the admin key of a profile, since it has no access record. */
+Test(health, a_wiped_node_is_recognised_without_the_cluster_key, .init = set_up)
+{
+    map_nodes(NODES);
+    silence(3);
+    status.nodes[2].reason = net_refusal_text(NET_REFUSAL_STRANGER);
+    expect_advice("`torc-admin node replace 3 --with tcp://127.0.0.1:7380`");
+    silence(1);
+    expect_advice("`torc-admin recover --lost 1,3`");
+    cr_assert_null(strstr(health.problems[health.count - 1].text, "node replace"));
+}
+
+Test(health, advice_names_the_tool_of_a_profile, .init = set_up)
+{
+    silence(3);
+    status.nodes[2].address = "tcp://db3:7380";
+    expect_advice("start it again");
+    admin_key_options.profile = "prod";
+    expect_advice("run `torc-setup start` on db3;");
+}
+
+/* After `shard add` the map has the shard before its nodes report it. No key is in it. */
+Test(health, a_new_shard_without_a_leader_is_no_outage, .init = set_up)
+{
+    static Torc__Wire__Ring ring = TORC__WIRE__RING__INIT;
+    Torc__Wire__Group added = group, *both[] = {&group, &added};
+    uint32_t owner = 7, target = 7;
+    added.id = 1;
+    map.groups = both;
+    map.n_groups = 2;
+    ring.n_owners = ring.n_targets = 1;
+    ring.owners = &owner;
+    ring.targets = &target;
+    map.ring = &ring;
+    admin_health_judge(&status, &health);
+    cr_assert_eq(health.state, ADMIN_HEALTHY);
+    target = 1;
+    expect_code("group_leaderless", ADMIN_NO_NODE, 1, ADMIN_UNAVAILABLE);
+    target = 7;
+    silence(2);
+    silence(3);
+    expect_code("group_leaderless", ADMIN_NO_NODE, 1, ADMIN_UNAVAILABLE);
 }
 
 /* A group without a majority comes first, with the numbers of missing and needed replicas. */
@@ -262,7 +325,7 @@ Test(health, paused_moves_are_noted, .init = set_up)
     cr_assert_eq(health.state, ADMIN_HEALTHY);
     cr_assert_eq(health.count, 0);
     cr_assert_str_eq(health.notes[0], "moves between shards are paused, and 2 vnodes wait; "
-                                      "`torc-admin rebalance --resume` lets them go on");
+                                      "`torc-admin rebalance --resume` resumes them");
 }
 
 /* A copy that differs is a problem, and then no note advises to resume the moves. */
@@ -295,11 +358,12 @@ Test(health, problems_are_bounded, .init = set_up)
 {
     for (uint32_t i = 0; i < ADMIN_PROBLEMS_MAX + 5; i++)
         status.nodes[NODES + i] =
-            (struct admin_status_node){.address = "tcp://127.0.0.1:1", .reason = "does not answer"};
+            (struct admin_status_node){.address = "tcp://127.0.0.1:1", .reason = "does not answer", .id = 10 + i};
     status.count = NODES + ADMIN_PROBLEMS_MAX + 5;
     admin_health_judge(&status, &health);
     cr_assert_eq(health.count, ADMIN_PROBLEMS_MAX);
     cr_assert_eq(health.left_out, 5);
+    cr_assert(health.kind_count == 1 && health.kinds[0].node_count == ADMIN_PROBLEMS_MAX + 5);
 }
 
 /* These are the beginnings of the texts that nodes send. */

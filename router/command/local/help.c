@@ -178,7 +178,7 @@ static const char *const xgroup[] = {
     "DESTROY <key> <group>",
     "    Remove a group.",
     "SETID <key> <group> <id|$> [ENTRIESREAD <count>]",
-    "    Have a group go on after <id>.",
+    "    Have a group continue after <id>.",
     NULL,
 };
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Types the commands of docs/run/first-cluster.md, on machines that have nothing but the packages."""
+"""Types the commands of the manual in docs/run, on machines that have nothing but the packages."""
 
 import hashlib
 import json
@@ -21,6 +21,8 @@ from packaged import succeeds, wait_until  # noqa: E402
 
 NEW, SET_UP, INIT = commands_under("The three commands")[0].splitlines()
 SET_UP_AS_USER = commands_under("Without root, or in network namespaces")[0]
+SET_UP_AGAIN, REPLACE = commands_under("A wiped disk", "nodes.md")[0].splitlines()
+RESTART = commands_under("A rolling restart", "restarting.md")[0]
 HEALTHY = "until torc-admin status --check --profile prod >/dev/null; do sleep 0.2; done"
 
 
@@ -130,7 +132,7 @@ def as_a_user(folder):
         network.type("ssh c torc-setup stop --dir torc-c; rm -r torc-c/node-1/*")
         assert not network.servers("c")
         assert "node replace NUMBER --with tcp://c:7401" in network.type("ssh c torc-setup --dir torc-c prod/invite")
-        network.type(commands_under("A replaced machine or a wiped disk")[0].splitlines()[1])
+        network.type(REPLACE)
         network.type(f"{HEALTHY}; ssh a torc-setup restart --dir torc-a")
         load.check("c")
         said += "".join(path.read_text() for path in HOME.glob("torc-*/*.log"))
@@ -220,10 +222,9 @@ def replace_machine(network, packages):
     network.destroy("c")
     network.boot("c")
     network.install("c", packages)
-    set_up, replace = commands_under("A replaced machine or a wiped disk")[0].splitlines()
-    network.type(set_up.replace("<", "--nodes 2 --routers 2 <"))
+    network.type(SET_UP_AGAIN.replace("<", "--nodes 2 --routers 2 <"))
     for node in lost:
-        network.type(replace.replace(" 3 ", f" {node['node']} ").replace("7401", node["address"].split(":")[2]))
+        network.type(REPLACE.replace(" 3 ", f" {node['node']} ").replace("7401", node["address"].split(":")[2]))
     network.type(HEALTHY)
 
 
@@ -233,7 +234,7 @@ def restart_each(network, load, hosts, prepare):
         load.move("b" if host == "a" else "a")
         prepare(host)
         before = network.servers(host)
-        network.type(commands_under("A newer version")[0].replace("ssh a", f"ssh {host}"))
+        network.type(RESTART.replace("a b c", host) + HEALTHY)
         after = network.servers(host)
         assert len(after) == len(before) and not set(after) & set(before)
         assert all(os.readlink(f"/proc/{pid}/exe").endswith(("/torc-shard", "/torc-router")) for pid in after)
@@ -264,7 +265,7 @@ def life_of_a_cluster(folder):
         check_users(network, "a")
         check_spread(network, 6)
         load = Load("a")
-        network.type(commands_under("A later machine")[0] + HEALTHY)
+        network.type(commands_under("Adding machines", "growing.md")[0] + HEALTHY)
         check_spread(network, 7)
         load.move("d")
         network.type("torc-admin cluster cert --profile prod --names e; ssh e sudo torc-setup <prod/invite-router")

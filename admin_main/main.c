@@ -27,6 +27,7 @@
 #include "admin/recover/commands.h"
 #include "admin/redis/commands.h"
 #include "admin/rehearse/commands.h"
+#include "admin/routers/commands.h"
 #include "admin/settings/commands.h"
 #include "admin/settings/upgrade.h"
 #include "admin/shards/shard.h"
@@ -101,6 +102,8 @@ static const struct command commands[] = {
     {"leader transfer", "let another node lead a shard", admin_leader_transfer_main, true},
     {"leader balance", "spread the leaders evenly", admin_leader_balance_main, true},
     {"leader prefer", "ZONE: let the nodes of one zone lead", admin_leader_prefer_main, true},
+    {"router forget", "drop routers that are gone for good from status", admin_router_forget_main,
+     true},
     {"txn list", "transactions over several shards that are under way", admin_txn_list_main, true},
     {"txn show", "ID: one of them, with its locks", admin_txn_show_main, true},
     {"hot", "the busiest keys and shards", admin_hot_main, true},

@@ -83,6 +83,8 @@ static void report(struct net_gate *gate, enum reason reason, const struct net_k
                        "the node",
     };
     char text[NET_KEY_ERROR_SIZE], hex[NET_KEY_TEXT_SIZE];
+    if (key != NULL && gate->callbacks->on_refused != NULL)
+        gate->callbacks->on_refused(gate->callbacks->context, key, address != NULL ? address : "");
     if (gate->callbacks->on_key_event == NULL || now_ms < gate->report_at_ms[reason])
         return;
     gate->report_at_ms[reason] = now_ms + GATE_REPORT_MS;

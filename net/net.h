@@ -69,6 +69,9 @@ struct net_callbacks {
     /* Whether an access key gets in. libzmq cannot close the connection of one peer, so net asks at the
      * handshake, and again for each message from that key or to it. NULL: no access key does. */
     bool (*admits)(void *context, const struct net_key *key);
+    /* A handshake or a message with this key was not admitted. `address`: the sender's IP address, or "".
+     * May be NULL. */
+    void (*on_refused)(void *context, const struct net_key *key, const char *address);
     /* May be NULL. */
     void (*on_key_event)(void *context, enum net_key_event event, const char *text);
     void *context;

@@ -183,10 +183,17 @@ bool router_drained(const struct router *router);
 
 void router_receive(struct router *router, const struct wire_envelope *envelope);
 void router_peer_lost(struct router *router, uint32_t peer);
+/* See router_courier_report. */
+size_t router_report(struct router *router, Torc__Wire__RouterReport *report);
 
 /* ---- Looking ---- */
 
 const struct router_courier *router_courier(const struct router *router);
+struct router_load {
+    uint32_t clients;
+    uint64_t commands; /* So far. */
+};
+struct router_load router_load(const struct router *router);
 /* Adds the core's metrics. Takes time for each group, but not for each connection. */
 void router_metrics(const struct router *router, struct monitor_page *page);
 /* Aborts on the first broken invariant. Takes time for each connection, command, row and cached result. */

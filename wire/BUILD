@@ -14,6 +14,7 @@ exports_files(
         "envelope.c",
         "op.c",
         "relay.c",
+        "routers.c",
         "skim.c",
         "waits.c",
     ],
@@ -116,6 +117,19 @@ cc_library(
     ],
 )
 
+# The rules for the reports of routers. Pure.
+cc_library(
+    name = "routers",
+    srcs = ["routers.c"],
+    hdrs = ["routers.h"],
+    copts = TORC_CORE_COPTS,
+    visibility = [":users"],
+    deps = [
+        ":proto",
+        "//base",
+    ],
+)
+
 # The counters that have fields in the messages of STATUS.
 cc_library(
     name = "status_counters",
@@ -127,12 +141,15 @@ genrule(
     name = "proto_generate",
     srcs = [
         "map.proto",
+        "routers.proto",
         "torc.proto",
         "usage.proto",
     ],
     outs = [
         "map.pb-c.c",
         "map.pb-c.h",
+        "routers.pb-c.c",
+        "routers.pb-c.h",
         "torc.pb-c.c",
         "torc.pb-c.h",
         "usage.pb-c.c",
@@ -147,11 +164,13 @@ cc_library(
     name = "proto",
     srcs = [
         "map.pb-c.c",
+        "routers.pb-c.c",
         "torc.pb-c.c",
         "usage.pb-c.c",
     ],
     hdrs = [
         "map.pb-c.h",
+        "routers.pb-c.h",
         "torc.pb-c.h",
         "usage.pb-c.h",
     ],

@@ -19,6 +19,7 @@ cc_library(
         "//admin/recover:__pkg__",
         "//admin/redis:__pkg__",
         "//admin/rehearse:__pkg__",
+        "//admin/routers:__pkg__",
         "//admin/settings:__pkg__",
         "//admin/shards:__pkg__",
         "//admin/status:__pkg__",
@@ -44,5 +45,6 @@ cc_library(
         "//wire:envelope",
         "//wire:op",
         "//wire:proto",
+        "//wire:routers",
     ],
 )

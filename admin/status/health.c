@@ -9,6 +9,7 @@
 #include "admin/client/target.h"
 #include "admin/status/blocked.h"
 #include "admin/status/rebuilds.h"
+#include "admin/status/routers.h"
 #include "base/troubles.h"
 #include "cluster/map.h"
 
@@ -751,5 +752,6 @@ void admin_health_judge(const struct admin_status *status, struct admin_health *
         node_judge(status, &status->nodes[i], ret_health);
     voters_judge(status->map, ret_health);
     replacements_judge(status, ret_health);
+    admin_routers_judge(status, ret_health);
     notes_add(status, ret_health);
 }

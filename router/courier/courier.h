@@ -128,6 +128,7 @@ struct router_courier_config {
     const char *const *seeds;     /* Addresses of nodes. They may repeat. */
     size_t seed_count;
     bool fetches_users; /* For a router: router/courier/users.h. Without it no users are known. */
+    bool sends_reports; /* The owner calls router_courier_report every second. */
     ROUTER_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_SKIP, BASE_SETTING_FIELD)
     /* The first pause between two rounds in which all replicas are asked for the leader. It grows to
      * probe_max_ms. */
@@ -304,6 +305,10 @@ bool router_courier_admits(const struct router_courier *courier, uint32_t peer,
                            const struct wire_envelope *envelope);
 /* The connection to a peer broke. If it led a group, the other replicas are asked at once. */
 void router_courier_peer_lost(struct router_courier *courier, uint32_t peer);
+
+/* Sends the report to the voters of the placement group, and returns their number. Each answers with a MAP.
+ * Sends nothing while router_courier_trouble has a text. */
+size_t router_courier_report(struct router_courier *courier, Torc__Wire__RouterReport *report);
 
 /* The addresses of all peers: the seeds first, then nodes of any map so far. The address behind a
  * number never changes. */

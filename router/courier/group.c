@@ -730,13 +730,13 @@ static void hello_send(struct router_courier *courier, struct router_group *grou
     hello.sequence = replica->sequence;
     hello.sent_us = courier->now_us;
     hello.explain_ms = courier->waits.explain_ms;
+    hello.sends_reports = courier->config.sends_reports;
     hello.key = router_courier_public_key(&courier->config);
     hello.knows_access = router_courier_knows_access(courier);
     replica->hello_wanted = false;
     replica->hello_at_us = courier->now_us;
     courier->counters.probes++;
-    /* The node takes requests for lost that a HELLO has overtaken. */
-    router_outbox_flush(courier, replica->peer);
+    router_outbox_flush(courier, replica->peer); /* Overtaken requests would count as lost. */
     router_courier_send(courier, replica->peer, replica->node, WIRE_TYPE_HELLO, &hello.base);
 }
 

@@ -72,6 +72,12 @@ static void write_caches(const struct router *router, struct monitor_page *page)
     monitor_page_add(page, MONITOR_tracked_keys, router->tracked.topics[ROUTER_CHANNEL].count);
 }
 
+struct router_load router_load(const struct router *router)
+{
+    return (struct router_load){.clients = (uint32_t)router->connection_count,
+                                .commands = router->stats.commands};
+}
+
 void router_metrics(const struct router *router, struct monitor_page *page)
 {
     write_commands(router->command_state, page);

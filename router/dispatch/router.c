@@ -180,6 +180,11 @@ void router_receive(struct router *router, const struct wire_envelope *envelope)
         router_courier_receive(router->courier, envelope);
 }
 
+size_t router_report(struct router *router, Torc__Wire__RouterReport *report)
+{
+    return router_courier_report(router->courier, report);
+}
+
 void router_peer_lost(struct router *router, uint32_t peer)
 {
     router_courier_peer_lost(router->courier, peer);

@@ -11,10 +11,12 @@ cc_library(
         "//base:cgroup",
         "//base:log",
         "//base:settings",
+        "//cluster:map",
         "//net:key_settings",
         "//router/courier",
         "//router/settings",
         "//tls",
+        "//wire:routers",
     ],
 )
 
@@ -103,6 +105,21 @@ cc_library(
     ],
 )
 
+# Tells the nodes about this router.
+cc_library(
+    name = "reporter",
+    srcs = ["reporter.c"],
+    hdrs = ["reporter.h"],
+    deps = [
+        ":clients",
+        ":config",
+        "//base",
+        "//router",
+        "//router/courier",
+        "//wire:routers",
+    ],
+)
+
 cc_library(
     name = "host",
     srcs = ["host.c"],
@@ -113,6 +130,7 @@ cc_library(
         ":config",
         ":clients",
         ":events",
+        ":reporter",
         "//base",
         "//base:log",
         "//base:settings",

@@ -557,6 +557,20 @@ const char *router_clients_address(const struct router_clients *clients)
     return clients->address;
 }
 
+const char *router_clients_port(const struct router_clients *clients, bool tls)
+{
+    const struct router_listener *listener = clients->listeners[tls ? PORT_TLS : PORT_PLAIN];
+    return listener != NULL ? router_listener_address(listener) : "";
+}
+
+uint64_t router_clients_expiry_s(const struct router_clients *clients)
+{
+    const struct router_certificate *certificate = clients->certificate;
+    int64_t expiry_s =
+        certificate != NULL ? tls_context_expiry_s(router_certificate_context(certificate)) : 0;
+    return expiry_s > 0 ? (uint64_t)expiry_s : 0;
+}
+
 size_t router_clients_core_size_max(const struct router_clients *clients)
 {
     return clients->config.clients_size_max - handshakes_size_max(clients);
@@ -568,10 +582,7 @@ void router_clients_metrics(const struct router_clients *clients, struct monitor
     struct router_handshakes_counts counts = clients->handshakes != NULL
                                                  ? router_handshakes_counts(clients->handshakes)
                                                  : clients->handshake_counts;
-    int64_t expiry_s =
-        certificate != NULL ? tls_context_expiry_s(router_certificate_context(certificate)) : 0;
-    monitor_page_add(page, MONITOR_tls_expiry_timestamp_seconds,
-                     expiry_s > 0 ? (uint64_t)expiry_s : 0);
+    monitor_page_add(page, MONITOR_tls_expiry_timestamp_seconds, router_clients_expiry_s(clients));
     monitor_page_add(page, MONITOR_tls_reload_ok,
                      certificate == NULL || router_certificate_is_fresh(certificate));
     monitor_page_add_by(page, MONITOR_tls_handshakes_total, "done", counts.done);

@@ -44,6 +44,10 @@ enum torc_status router_clients_new(uv_loop_t *loop, const struct router_clients
 /* "127.0.0.1:7379", with the real port: the plain one if there is one, else that of TLS. Valid until
  * router_clients_free. */
 const char *router_clients_address(const struct router_clients *clients);
+/* The same for one of the two ports, until router_clients_stop_accepting. "": there is no such port. */
+const char *router_clients_port(const struct router_clients *clients, bool tls);
+/* The Unix time at which the certificate in force expires. 0: there is no TLS port. */
+uint64_t router_clients_expiry_s(const struct router_clients *clients);
 /* The part of clients_size_max that is left for the core when handshakes have theirs. */
 size_t router_clients_core_size_max(const struct router_clients *clients);
 /* Adds the metrics of TLS, also if it is off. */

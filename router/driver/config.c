@@ -2,12 +2,15 @@
 
 #include <stddef.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/cgroup.h"
 #include "base/key.h"
 #include "base/log.h"
+#include "cluster/map.h"
 #include "router/courier/courier.h"
+#include "wire/routers.h"
 
 static const char *const levels[] = {"debug", "info", "warn", "error", NULL};
 static const char *const log_formats[] = {"logfmt", "json", NULL};
@@ -36,6 +39,23 @@ static const char *check_listen(const char *text)
         return NULL;
     return colon != NULL && colon > text && colon[1] != '\0' ? NULL
                                                              : "an address such as 127.0.0.1:7379";
+}
+
+static const char *check_advertise(const char *text)
+{
+    const char *colon = strrchr(text, ':');
+    char *end = NULL;
+    unsigned long port = colon == NULL ? 0 : strtoul(colon + 1, &end, 10);
+    bool fits = port >= 1 && port <= UINT16_MAX && *end == '\0' && colon > text &&
+                strchr(text, '/') == NULL && wire_router_text_fits(text);
+    return fits || text[0] == '\0' ? NULL : "a host and a port, such as redis.example.com:7379";
+}
+
+static const char *check_zone(const char *text)
+{
+    return cluster_label_fits(text, CLUSTER_ZONE_SIZE)
+               ? NULL
+               : "a name of at most 63 letters, digits, '.', '-' and '_'";
 }
 
 static const char *check_version(const char *text)

@@ -21,6 +21,7 @@
 #include "router/driver/audit.h"
 #include "router/driver/clients.h"
 #include "router/driver/events.h"
+#include "router/driver/reporter.h"
 #include "router/router.h"
 #include "wire/dedup.h"
 
@@ -33,6 +34,7 @@ enum {
     PROBE_MS = 50,
     PROBE_MAX_MS = 1000, /* The longest such pause. */
     RESEND_MS = 500,
+    FAREWELL_MS = 300, /* A router that stops waits so long for nodes to answer its last report. */
     RUN_ID_SIZE = 41,
     SETTING_SIZE_MAX = 1024,
 };
@@ -46,7 +48,7 @@ struct host_peer { /* A node. The core's peer number is the index. */
 struct host {
     const struct router_driver_config *config;
     uv_loop_t loop;
-    uv_timer_t wake, drain, look;
+    uv_timer_t wake, drain, look, farewell;
     uv_prepare_t prepare;
     uv_signal_t terminate, interrupt;
     struct net *net;
@@ -66,6 +68,8 @@ struct host {
     uint64_t map_version;
     size_t map_nodes, map_groups; /* In the map that was logged last. */
     struct router_events events;
+    struct router_reporter *reporter;
+    size_t farewells_awaited; /* Nodes that have not answered the report that the router stops. */
     bool turn_wanted, draining;
 };
 
@@ -167,6 +171,8 @@ static void on_answer(void *context, struct net_peer *net_peer, struct base_byte
                  message.size, torc_status_text(status));
         return;
     }
+    if (host->farewells_awaited > 0 && envelope.type == WIRE_TYPE_MAP)
+        host->farewells_awaited--;
     on_event(host);
     router_receive(host->router, &envelope);
 }
@@ -200,6 +206,12 @@ static void log_second_cluster(const struct host *host, const char *warning)
              host->config->id, base_log_quote(quoted, sizeof(quoted), warning, strlen(warning)));
 }
 
+static size_t report(struct host *host)
+{
+    on_event(host);
+    return router_reporter_send(host->reporter, host->draining, now_us() / 1000);
+}
+
 static void log_map(struct host *host)
 {
     const struct router_map *map = router_courier_map(router_courier(host->router));
@@ -231,6 +243,10 @@ static void take_turn(struct host *host)
                                                           ready.slow_reader_count);
         if (host->turn_wanted) /* Without it router_ready would return the same messages again. */
             router_turn(host->router, now_us(), unix_us());
+        if (host->map_version == 0 && router_courier_map(router_courier(host->router)) != NULL) {
+            log_map(host);
+            report(host); /* So that `torc-admin status` shows the router as soon as it serves. */
+        }
     } while (host->turn_wanted);
     log_map(host);
     uint64_t now = now_us();
@@ -239,7 +255,7 @@ static void take_turn(struct host *host)
     uint64_t wait_us = ready.wake_at_us > now ? ready.wake_at_us - now : 0;
     uv_update_time(&host->loop);
     uv_timer_start(&host->wake, on_wake, (wait_us + 999) / 1000, 0);
-    if (host->draining && router_drained(host->router))
+    if (host->draining && host->farewells_awaited == 0 && router_drained(host->router))
         stop(host);
 }
 
@@ -265,16 +281,24 @@ static void on_look(uv_timer_t *timer)
     struct host *host = timer->data;
     router_events_look(&host->events, router_courier(host->router), silence_of, host,
                        now_us() / 1000);
+    report(host);
+}
+
+static void on_farewell_timeout(uv_timer_t *timer)
+{
+    struct host *host = timer->data;
+    host->farewells_awaited = 0;
+    on_event(host);
 }
 
 static void on_drain_timeout(uv_timer_t *timer)
 {
     struct host *host = timer->data;
-    base_log(
-        BASE_LOG_WARN, "stop",
-        "id=%s why=\"nodes did not answer all commands within drain_timeout_ms: their clients do "
-        "not learn the outcome\"",
-        host->config->id);
+    if (!router_drained(host->router))
+        base_log(BASE_LOG_WARN, "stop",
+                 "id=%s why=\"nodes did not answer all commands within drain_timeout_ms: their "
+                 "clients do not learn the outcome\"",
+                 host->config->id);
     stop(host);
 }
 
@@ -290,6 +314,9 @@ static void on_signal(uv_signal_t *handle, int number)
     router_clients_stop_accepting(host->clients);
     on_event(host);
     router_drain(host->router);
+    /* Closing a socket drops its unsent messages, and the nodes would then take the stop for a crash. */
+    host->farewells_awaited = report(host);
+    uv_timer_start(&host->farewell, on_farewell_timeout, FAREWELL_MS, 0);
     uv_timer_start(&host->drain, on_drain_timeout, host->config->drain_timeout_ms, 0);
 }
 
@@ -298,8 +325,10 @@ static void on_signal(uv_signal_t *handle, int number)
 static const char *why_not_ready(void *context)
 {
     const struct host *host = context;
-    return host->draining ? "the router is stopping"
-                          : router_courier_trouble(router_courier(host->router));
+    if (host->draining)
+        return "the router is stopping";
+    const char *trouble = router_courier_trouble(router_courier(host->router));
+    return trouble != NULL ? trouble : router_reporter_trouble(host->reporter);
 }
 
 static void write_metrics(void *context, struct monitor_page *page)
@@ -440,6 +469,7 @@ static void make_router(struct host *host)
                 .seeds = (const char *const *)config->seeds.items,
                 .seed_count = config->seeds.count,
                 .fetches_users = true,
+                .sends_reports = true,
                 .probe_ms = PROBE_MS,
                 .probe_max_ms = PROBE_MAX_MS,
                 .resend_ms = RESEND_MS,
@@ -465,6 +495,7 @@ static void make_router(struct host *host)
     entropy(&router.courier.seed, sizeof(router.courier.seed));
     host->router = router_new(base_allocator_system(), &router, now_us());
     router_clients_set_router(host->clients, host->router);
+    host->reporter = router_reporter_new(config, host->clients, host->router, now_us() / 1000);
 }
 
 static void make_identity(struct host *host)
@@ -484,11 +515,12 @@ static void open_handles(struct host *host)
     uv_timer_init(loop, &host->wake);
     uv_timer_init(loop, &host->drain);
     uv_timer_init(loop, &host->look);
+    uv_timer_init(loop, &host->farewell);
     uv_prepare_init(loop, &host->prepare);
     uv_signal_init(loop, &host->terminate);
     uv_signal_init(loop, &host->interrupt);
     host->wake.data = host->drain.data = host->look.data = host->prepare.data = host;
-    host->terminate.data = host->interrupt.data = host;
+    host->farewell.data = host->terminate.data = host->interrupt.data = host;
     /* libuv runs the newest prepare handle first, so net's, which is older, sends what a turn has
      * queued. */
     uv_prepare_start(&host->prepare, on_prepare);
@@ -519,6 +551,7 @@ static void close_all(struct host *host)
         uv_prepare_stop(&host->prepare);
         uv_timer_stop(&host->wake);
         uv_timer_stop(&host->look);
+        uv_timer_stop(&host->farewell);
     }
     if (host->net != NULL) {
         net_close(host->net, on_net_closed, host);
@@ -530,6 +563,7 @@ static void close_all(struct host *host)
     uv_walk(&host->loop, close_handle, NULL);
     uv_run(&host->loop, UV_RUN_DEFAULT);
     uv_loop_close(&host->loop);
+    router_reporter_free(host->reporter);
     router_clients_free(host->clients);
     router_free(host->router);
     router_events_fini(&host->events);

@@ -19,7 +19,11 @@
 /* clang-format off */
 #define ROUTER_SETTINGS(DRIVER, ROUTER, COURIER)                                                   \
     DRIVER(char *, id, "id", STRING, 0, 0, "r1",                                                   \
-        "The name of this router in its own log.")                                                 \
+        "The name of this router in its own log, and in `torc-admin status`.")                     \
+    DRIVER(char *, zone, "zone", STRING, 0, 0, "",                                                 \
+        "The zone that `torc-admin status` shows for this router. Empty: the zone of a node on "   \
+        "the same machine, if there is one.",                                                      \
+        .check = check_zone)                                                                       \
     DRIVER(uint8_t[BASE_SETTINGS_ID_SIZE], cluster, "cluster", ID, 0, 0, NULL,                     \
         "The cluster's id. `torc-admin status` shows it.")                                         \
     DRIVER(struct base_settings_list, seeds, "seeds", LIST, 1, 0, NULL,                            \
@@ -33,6 +37,11 @@
     DRIVER(char *, resp_tls_listen, "resp.tls_listen", STRING, 0, 0, "",                           \
         "The address to which Redis clients connect with TLS. Empty: there is no such port.",      \
         .check = check_listen)                                                                     \
+    DRIVER(char *, resp_advertise, "resp.advertise", STRING, 0, 0, "",                             \
+        "The address that `torc-admin status` shows for this router, if clients reach it by a "    \
+        "name, through NAT or through a load balancer. Empty: its TLS port, or else its plain "    \
+        "port.",                                                                                   \
+        .check = check_advertise)                                                                  \
     DRIVER(bool, resp_reuse_port, "resp.reuse_port", BOOL, 0, 0, "false",                          \
         "Routers of one user that all have this setting may listen on the same ports, and the "    \
         "system deals new clients out to them (SO_REUSEPORT).")                                    \

@@ -229,10 +229,12 @@ cc_library(
     srcs = [
         "events.c",
         "map_events.c",
+        "router_events.c",
     ],
     hdrs = [
         "events.h",
         "map_events.h",
+        "router_events.h",
     ],
     visibility = ["//tests:__subpackages__"],
     deps = [

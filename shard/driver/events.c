@@ -9,6 +9,7 @@
 #include "base/process_events.h"
 #include "base/search.h"
 #include "shard/driver/map_events.h"
+#include "shard/driver/router_events.h"
 #include "shard/leader/clock.h"
 
 enum {
@@ -45,7 +46,7 @@ struct shard_events {
     struct base_process_events process;
     struct shard_map_events map;
     struct base_conditions silent, leaderless, degraded, slow, clock_wrong, no_time, blocked,
-        disk_full, state_full;
+        disk_full, state_full, routers;
     struct seen_replicas seen, seen_before;
     /* So many of each were logged. */
     size_t kept_copies;
@@ -81,6 +82,7 @@ void shard_events_free(struct shard_events *events)
                     sizeof(struct seen_replica));
     base_array_free(allocator, events->seen_before.list, &events->seen_before.capacity,
                     sizeof(struct seen_replica));
+    base_conditions_fini(&events->routers);
     shard_map_events_fini(&events->map);
     base_free(allocator, events, sizeof(*events));
 }
@@ -488,4 +490,5 @@ void shard_events_look(struct shard_events *events, uint64_t now_ms)
     shard_map_events_look(&events->map, shard_node_map(events->node), now_ms);
     log_recommendation(events);
     log_replicas(events, now_ms);
+    shard_router_events_look(&events->routers, events->node, events->id, now_ms);
 }

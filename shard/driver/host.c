@@ -454,6 +454,12 @@ static bool admits(void *context, const struct net_key *key)
     return access_record_find_key(shard_node_access(host->node), key->bytes) != NULL;
 }
 
+static void on_refused(void *context, const struct net_key *key, const char *address)
+{
+    const struct host *host = context;
+    shard_node_key_refused(host->node, key->bytes, address);
+}
+
 static void on_trouble(void *context, const char *address, const char *why)
 {
     const struct host *host = context;
@@ -686,6 +692,7 @@ static bool open_net(struct host *host)
                                       .on_answer = on_answer,
                                       .on_turn = on_net_turn,
                                       .admits = admits,
+                                      .on_refused = on_refused,
                                       .on_key_event = net_key_settings_log,
                                       .context = host};
     char text[NET_TEXT_SIZE];

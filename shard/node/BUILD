@@ -35,6 +35,7 @@ cc_library(
         "//shard/node/lifecycle",
         "//shard/node/recover",
         "//shard/node/repair",
+        "//shard/node/routers",
         "//shard/node/status",
         "//shard/node/usage",
         "//shard/snapshot",
@@ -42,6 +43,7 @@ cc_library(
         "//wire:body",
         "//wire:envelope",
         "//wire:relay",
+        "//wire:routers",
     ],
 )
 
@@ -67,6 +69,7 @@ filegroup(
         "//shard/node/lifecycle:sources",
         "//shard/node/recover:sources",
         "//shard/node/repair:sources",
+        "//shard/node/routers:sources",
         "//shard/node/status:sources",
         "//shard/node/usage:sources",
     ],

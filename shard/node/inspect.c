@@ -235,6 +235,22 @@ bool shard_node_is_full(const struct shard_node *node)
     return false;
 }
 
+bool shard_node_router(const struct shard_node *node, size_t i, struct shard_router_facts *ret_facts)
+{
+    const struct node_router_table *table = node_routers_table(node->routers);
+    if (i >= table->count)
+        return false;
+    const struct node_router *router = &table->list[i];
+    *ret_facts =
+        (struct shard_router_facts){.instance = router->instance,
+                                    .state = node_router_state(router, node->core.now_ms),
+                                    .silent_ms = node_router_silent_ms(router, node->core.now_ms),
+                                    .has_reported = router->report != NULL,
+                                    .id = router->id,
+                                    .peer = router->peer};
+    return true;
+}
+
 const struct shard_node_counters *shard_node_counters(const struct shard_node *node)
 {
     return &node->core.counters;

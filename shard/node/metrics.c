@@ -276,6 +276,18 @@ static void write_balancer(const struct shard_node *node, struct monitor_page *p
     monitor_page_add(page, MONITOR_balance_recommendations_total, facts->recommendations);
 }
 
+static void write_routers(struct shard_node *node, struct monitor_page *page)
+{
+    uint64_t counts[WIRE_ROUTER_STATE_COUNT] = {0};
+    struct shard_router_facts router;
+    node_routers_refresh(node->routers);
+    for (size_t i = 0; shard_node_router(node, i, &router); i++)
+        counts[router.state] += router.silent_ms < WIRE_ROUTER_MISSED_MS;
+    for (enum wire_router_state state = 0; state < WIRE_ROUTER_STATE_COUNT; state++)
+        monitor_page_add_by(page, MONITOR_routers, wire_router_state_name(state), counts[state]);
+    monitor_page_add(page, MONITOR_routers_expected, node_routers_are_expected(node->routers));
+}
+
 void shard_node_metrics(struct shard_node *node, struct monitor_page *page)
 {
     const struct node_core *core = &node->core;
@@ -284,6 +296,7 @@ void shard_node_metrics(struct shard_node *node, struct monitor_page *page)
     write_groups(node, page);
     write_counters(core, page);
     write_balancer(node, page);
+    write_routers(node, page);
     monitor_page_add(page, MONITOR_map_version, core->map.version);
     monitor_page_add(page, MONITOR_groups, core->map.group_count);
     monitor_page_add(page, MONITOR_vnodes_moving, vnodes_moving(&core->map));

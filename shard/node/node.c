@@ -57,10 +57,12 @@ enum torc_status shard_node_new(const struct shard_node_config *config,
     node->lifecycle = node_lifecycle_new(core, node->groups);
     node->repair = node_repair_new(core, node->groups, node->health, node->lifecycle);
     node->balancer = node_balancer_new(core, node->health);
+    node->routers = node_routers_new(core);
     node->status = (struct node_status){.node = core,
                                         .health = node->health,
                                         .hot = node->hot,
                                         .balancer = node->balancer,
+                                        .routers = node->routers,
                                         .started_ms = now_ms};
     node->relay =
         (struct shard_relay){.allocator = allocator, .send = send_relayed, .context = core};
@@ -114,6 +116,7 @@ void shard_node_free(struct shard_node *node)
     wire_arena_free(node->arena);
     shard_relay_fini(&node->relay);
     node_status_fini(&node->status);
+    node_routers_free(node->routers);
     node_balancer_free(node->balancer);
     node_repair_free(node->repair);
     node_lifecycle_free(node->lifecycle);
@@ -135,6 +138,7 @@ void node_hand_on_map(struct shard_node *node)
     node_health_map_changed(node->health);
     node_lifecycle_map_changed(node->lifecycle);
     node_repair_map_changed(node->repair);
+    node_routers_map_changed(node->routers);
 }
 
 void shard_node_map_put(struct store_batch *batch, const struct cluster_map *map)
@@ -226,6 +230,12 @@ void shard_node_route_closed(struct shard_node *node, uint64_t route)
     node_route_closed(&node->core, route);
 }
 
+void shard_node_key_refused(struct shard_node *node, const uint8_t key[ACCESS_KEY_SIZE],
+                            const char *peer)
+{
+    node_routers_key_refused(node->routers, key, peer);
+}
+
 void shard_node_loaded(struct shard_node *node, uint32_t group,
                        const struct consensus_entry *entries, uint32_t entry_count, uint64_t now_ms)
 {
@@ -307,6 +317,7 @@ static uint64_t turn_parts(struct shard_node *node)
         node_access_turn(core);
     }
     node_removed_answers_turn(node->groups);
+    node_routers_turn(node->routers);
     node_status_turn(&node->status);
     uint64_t at_ms = node_backups_turn(node->backups);
     at_ms = base_earlier(at_ms, node_health_turn(node->health));

@@ -28,6 +28,7 @@
 #include "store/state/fetcher.h"
 #include "store/state/kv.h"
 #include "wire/envelope.h"
+#include "wire/routers.h"
 
 struct shard_node; /* Opaque. */
 struct monitor_page;
@@ -131,6 +132,9 @@ void shard_node_was_busy(struct shard_node *node, uint64_t busy_ms, uint64_t now
 /* Tells that a message could not be sent along the route, because its connection has ended. The
  * messages of the last turn stay valid. */
 void shard_node_route_closed(struct shard_node *node, uint64_t route);
+/* Tells that a connection or a message with this key from this IP address was not admitted. */
+void shard_node_key_refused(struct shard_node *node, const uint8_t key[ACCESS_KEY_SIZE],
+                            const char *peer);
 
 /* Tells that the clock behind `now_ms` stood still for a while. Leases that this node holds end. */
 void shard_node_clock_stood(struct shard_node *node, uint64_t now_ms);
@@ -198,6 +202,15 @@ bool shard_node_is_full(const struct shard_node *node);
  * differs from it. `i` counts from 0; false: there are no more. */
 bool shard_node_kept_copy(const struct shard_node *node, size_t i,
                           struct shard_kept_copy *ret_copy);
+struct shard_router_facts { /* The texts are borrowed until the next call that changes the node. */
+    uint32_t instance;
+    enum wire_router_state state;
+    uint64_t silent_ms;
+    bool has_reported; /* False: its version sends no reports. */
+    const char *id, *peer;
+};
+/* Lists the routers that the node knows. `i` counts from 0; false: there are no more. */
+bool shard_node_router(const struct shard_node *node, size_t i, struct shard_router_facts *ret_facts);
 const struct shard_node_counters *shard_node_counters(const struct shard_node *node);
 /* Adds the core's metrics. Linear in the size of the map. */
 void shard_node_metrics(struct shard_node *node, struct monitor_page *page);

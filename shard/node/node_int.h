@@ -14,6 +14,7 @@
 #include "shard/node/node.h"
 #include "shard/node/relay.h"
 #include "shard/node/repair/repair.h"
+#include "shard/node/routers/routers.h"
 #include "shard/node/status/status.h"
 #include "shard/node/usage/recounts.h"
 
@@ -35,6 +36,7 @@ struct shard_node {
     struct node_lifecycle *lifecycle;
     struct node_repair *repair;
     struct node_balancer *balancer;
+    struct node_routers *routers;
     struct node_status status;
     struct node_recounts recounts;
     struct shard_relay relay;

@@ -241,8 +241,13 @@ static enum torc_status receive_relay(struct shard_node *node, const struct node
     return status;
 }
 
-static void receive_place(struct node_core *core, uint64_t route, const Torc__Wire__Place *place)
+static void receive_place(struct shard_node *node, uint64_t route, const Torc__Wire__Place *place)
 {
+    struct node_core *core = &node->core;
+    if (place->change_case == TORC__WIRE__PLACE__CHANGE_FORGET_ROUTERS) {
+        node_routers_forget(node->routers, route, place);
+        return;
+    }
     if (place->change_case == TORC__WIRE__PLACE__CHANGE_RAISE_LEVEL &&
         node_level_answer(core, route, place))
         return;
@@ -344,16 +349,22 @@ static enum torc_status dispatch(struct shard_node *node, struct node_peer *peer
     case WIRE_TYPE_REQUESTS:
         return receive_requests(node, sender, envelope, body);
     case WIRE_TYPE_HELLO:
+        if (envelope->node == 0)
+            node_routers_hello(node->routers, sender->caller, route, envelope->incarnation,
+                               (const Torc__Wire__Hello *)body);
         receive_hello(&node->core, sender, envelope, (const Torc__Wire__Hello *)body);
         return TORC_OK;
     case WIRE_TYPE_MAP_REQUEST:
+        if (envelope->node == 0)
+            node_routers_map_request(node->routers, sender->caller, route, envelope->incarnation,
+                                     (const Torc__Wire__MapRequest *)body);
         receive_map_request(&node->core, sender, (const Torc__Wire__MapRequest *)body);
         return TORC_OK;
     case WIRE_TYPE_INIT:
         node_handle_init(node->lifecycle, route, envelope, (const Torc__Wire__Init *)body);
         return TORC_OK;
     case WIRE_TYPE_PLACE:
-        receive_place(&node->core, route, (const Torc__Wire__Place *)body);
+        receive_place(node, route, (const Torc__Wire__Place *)body);
         return TORC_OK;
     case WIRE_TYPE_BACKUP:
         node_handle_backup(node->backups, route, (const Torc__Wire__Backup *)body);

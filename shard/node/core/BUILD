@@ -16,6 +16,7 @@ cc_library(
         "//shard/node/lifecycle:__pkg__",
         "//shard/node/recover:__pkg__",
         "//shard/node/repair:__pkg__",
+        "//shard/node/routers:__pkg__",
         "//shard/node/status:__pkg__",
         "//shard/node/usage:__pkg__",
         "//tests/unit/shard:__pkg__",

@@ -22,6 +22,7 @@ cc_library(
         "//shard/node/hot",
         "//shard/node/lifecycle",
         "//shard/node/repair",
+        "//shard/node/routers",
         "//shard/node/usage",
         "//txn",
         "//wire:status_counters",

@@ -367,6 +367,7 @@ static void reply_send(const struct node_status *facts, uint64_t route, uint64_t
     node_status_of_peers(facts, &peers, &reply);
     struct node_balancer_status balancer;
     reply.balancer = node_balancer_format_status(facts->balancer, &balancer);
+    reply.routers = node_routers_message_new(facts->routers);
     reply.vnode_rows = extras.rows;
     reply.txns = node_status_txns_new(node, extras.txns);
     reply.hot = extras.hot ? node_hot_report_new(facts->hot, node->now_ms) : NULL;
@@ -375,6 +376,7 @@ static void reply_send(const struct node_status *facts, uint64_t route, uint64_t
     node_send(node, 0, route, WIRE_TYPE_STATUS, &reply.base, base_bytes_of(NULL, 0));
     node_status_free_usage(node, &reply);
     node_hot_report_free(facts->hot, reply.hot);
+    node_routers_message_free(facts->routers, reply.routers);
     node_status_txns_free(node, reply.txns);
     for (size_t i = 0; i < message.count; i++)
         free_moves(node, &message.moves[i]);

@@ -8,6 +8,7 @@
 #include "shard/node/core/core.h"
 #include "shard/node/health/health.h"
 #include "shard/node/hot/hot.h"
+#include "shard/node/routers/routers.h"
 
 /* A request whose rows are on their way from the disk. `rows` NULL: there is none. */
 struct node_status_parked {
@@ -21,6 +22,7 @@ struct node_status {
     const struct node_health *health;
     const struct node_hot *hot;
     const struct node_balancer *balancer;
+    struct node_routers *routers;
     uint64_t started_ms;
     uint64_t log_bytes, log_batches, log_syncs;
     struct shard_scrub_facts scrub;

@@ -370,6 +370,7 @@ torc_purity_test(
         "//shard/node/lifecycle",
         "//shard/node/recover",
         "//shard/node/repair",
+        "//shard/node/routers",
         "//shard/node/status",
         "//shard/node/usage",
     ],

@@ -25,12 +25,15 @@ Test(problems, released_codes_stay)
         cr_assert_null(strstr(row->advice, "]("), "advice is plain text: %s", row->advice);
     }
     cr_assert_str_eq(all,
+                     "certificate_expiring "
                      "clock_wrong cluster_id_shared cluster_unreachable copy_differs disk_full "
                      "disk_low group_clock_wrong group_degraded group_leaderless "
-                     "group_misplaced link_down node_address_wrong node_copying node_inactive "
+                     "group_misplaced link_down no_router "
+                     "node_address_wrong node_copying node_inactive "
                      "node_mapless node_removed node_silent node_slow recovery_unfinished "
                      "replacement_blocked "
                      "replica_differs replica_lost requesters_refused restore_unfinished "
+                     "router_refused router_unreachable "
                      "state_damaged time_unknown transaction_old writes_refused ");
 }
 

@@ -1,0 +1,271 @@
+#include "admin/client/routers.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "admin/cli/json.h"
+#include "base/assert.h"
+
+/* Old routers greet all nodes, so the joined list may be longer than a node's. */
+enum { LIST_MAX = 4 * WIRE_ROUTERS_MAX };
+
+/* ---- Addresses and zones ---- */
+
+/* A node that listens on IPv6 sees an IPv4 caller as ::ffff:10.0.0.1. */
+static const char *plain_ip(const char *peer)
+{
+    static const char mapped[] = "::ffff:";
+    return strncmp(peer, mapped, strlen(mapped)) == 0 ? peer + strlen(mapped) : peer;
+}
+
+/* Whether other machines can use the IP address. */
+static bool is_remote(const char *peer)
+{
+    return peer[0] != '\0' && strncmp(peer, "127.", 4) != 0 && strcmp(peer, "::1") != 0;
+}
+
+/* Returns the port with its colon if the address stands for all interfaces, else NULL. */
+static const char *wildcard_port(const char *listen)
+{
+    bool is_wildcard = strncmp(listen, "0.0.0.0:", 8) == 0 || strncmp(listen, "[::]:", 5) == 0;
+    return is_wildcard ? strrchr(listen, ':') : NULL;
+}
+
+static void address_choose(struct admin_router *router)
+{
+    const Torc__Wire__RouterReport *report = router->report;
+    const char *address = report == NULL                  ? router->peer
+                          : report->advertise[0] != '\0'  ? report->advertise
+                          : report->tls_listen[0] != '\0' ? report->tls_listen
+                                                          : report->listen;
+    const char *port = report == NULL ? NULL : wildcard_port(address);
+    const char *host = port == NULL ? "" : is_remote(router->peer) ? router->peer : report->host;
+    if (host[0] == '\0')
+        snprintf(router->address, sizeof(router->address), "%s", address);
+    else
+        snprintf(router->address, sizeof(router->address),
+                 strchr(host, ':') != NULL ? "[%s]%.8s" : "%s%.8s", host, port);
+}
+
+static bool is_on_machine_of(const struct admin_router *router, const Torc__Wire__Node *node)
+{
+    char prefix[sizeof("tcp://[]:") + WIRE_ROUTER_TEXT_SIZE];
+    snprintf(prefix, sizeof(prefix), strchr(router->peer, ':') != NULL ? "tcp://[%s]:" : "tcp://%s:",
+             router->peer);
+    if (is_remote(router->peer) && strncmp(node->address, prefix, strlen(prefix)) == 0)
+        return true;
+    return router->report != NULL && node->host[0] != '\0' &&
+           strcmp(router->report->host, node->host) == 0;
+}
+
+/* Returns "" if the nodes on the router's machine are in different zones, as in a test. */
+static const char *zone_of(const struct admin_router *router, const Torc__Wire__Map *map)
+{
+    if (router->report != NULL && router->report->zone[0] != '\0')
+        return router->report->zone;
+    const char *zone = NULL;
+    for (size_t i = 0; map != NULL && i < map->n_nodes; i++) {
+        if (!is_on_machine_of(router, map->nodes[i]))
+            continue;
+        if (zone != NULL && strcmp(zone, map->nodes[i]->zone) != 0)
+            return "";
+        zone = map->nodes[i]->zone;
+    }
+    return zone != NULL && wire_router_text_fits(zone) ? zone : "";
+}
+
+/* ---- Joining ---- */
+
+static void report_free(Torc__Wire__RouterReport *report)
+{
+    if (report != NULL)
+        torc__wire__router_report__free_unpacked(report, NULL);
+}
+
+/* False: the row makes no sense. The caller frees the report of a router that was read. */
+static bool row_read(const Torc__Wire__KnownRouter *row, struct admin_router *ret_router)
+{
+    if (row->state >= WIRE_ROUTER_STATE_COUNT || !wire_router_text_fits(row->peer) ||
+        !wire_router_text_fits(row->key))
+        return false;
+    Torc__Wire__RouterReport *report = NULL;
+    if (row->report.len > 0) {
+        report = torc__wire__router_report__unpack(NULL, row->report.len, row->report.data);
+        if (report == NULL || !wire_router_report_fits(report)) {
+            report_free(report);
+            return false;
+        }
+    }
+    *ret_router = (struct admin_router){.instance = row->instance,
+                                        .state = (enum wire_router_state)row->state,
+                                        .silent_ms = row->silent_ms,
+                                        .peer = plain_ip(row->peer),
+                                        .key = row->key,
+                                        .report = report};
+    return true;
+}
+
+/* The node that has heard a router last is right. But nodes answer at different instants, so a node that has
+ * missed the last report must not hide that the router has stopped. */
+static bool knows_better(const struct admin_router *one, const struct admin_router *other)
+{
+    bool stops = one->report != NULL && one->report->stopping;
+    bool other_stops = other->report != NULL && other->report->stopping;
+    return stops != other_stops ? stops : one->silent_ms < other->silent_ms;
+}
+
+static void row_join(struct admin_routers *routers, const Torc__Wire__KnownRouter *row)
+{
+    struct admin_router heard;
+    size_t at = 0;
+    while (at < routers->count && routers->list[at].instance != row->instance)
+        at++;
+    if (at == LIST_MAX || !row_read(row, &heard))
+        return;
+    struct admin_router *known = &routers->list[at];
+    if (at == routers->count) {
+        routers->list[routers->count++] = heard;
+        return;
+    }
+    /* A node on the router's own machine may see it come from loopback. */
+    const char *peer = is_remote(known->peer) ? known->peer : heard.peer;
+    if (knows_better(&heard, known)) {
+        report_free(known->report);
+        *known = heard;
+    } else {
+        report_free(heard.report);
+    }
+    known->peer = peer;
+}
+
+static void table_join(struct admin_routers *routers, const Torc__Wire__RouterTable *table)
+{
+    for (size_t i = 0; i < table->n_routers; i++)
+        row_join(routers, table->routers[i]);
+    routers->is_complete |= table->is_complete;
+    routers->is_expected |= table->expects_routers;
+    routers->is_full |= table->is_full;
+    if (table->refused_peer[0] != '\0' && wire_router_text_fits(table->refused_peer))
+        routers->refused_peer = plain_ip(table->refused_peer);
+}
+
+/* Each rolling restart of pods leaves as many stopped routers as there are pods. */
+static void stopped_drop(struct admin_routers *routers)
+{
+    bool any_serves = false;
+    size_t kept = 0;
+    for (size_t i = 0; i < routers->count; i++)
+        any_serves |= routers->list[i].state == WIRE_ROUTER_SERVING;
+    for (size_t i = 0; i < routers->count; i++) {
+        const struct admin_router *router = &routers->list[i];
+        if (any_serves && router->state == WIRE_ROUTER_STOPPED &&
+            router->silent_ms >= WIRE_ROUTER_MISSED_MS)
+            report_free(router->report);
+        else
+            routers->list[kept++] = *router;
+    }
+    routers->count = kept;
+}
+
+static int router_compare(const void *a, const void *b)
+{
+    const struct admin_router *one = a, *other = b;
+    int order = strcmp(one->address, other->address);
+    if (order == 0 && one->report != NULL && other->report != NULL)
+        order = strcmp(one->report->id, other->report->id);
+    return order != 0 ? order : (one->instance > other->instance) - (one->instance < other->instance);
+}
+
+static const Torc__Wire__RouterTable *table_of(const struct admin_status_node *node)
+{
+    return node->reply == NULL ? NULL : node->reply->routers;
+}
+
+void admin_routers_join(const struct admin_status *status, struct admin_routers *ret_routers)
+{
+    size_t rows = 0;
+    for (size_t i = 0; i < status->count; i++)
+        rows += table_of(&status->nodes[i]) == NULL ? 0 : table_of(&status->nodes[i])->n_routers;
+    struct admin_routers routers = {.refused_peer = ""};
+    routers.list = calloc((rows < LIST_MAX ? rows : LIST_MAX) + 1, sizeof(*routers.list));
+    TORC_ASSERT(routers.list != NULL);
+    for (size_t i = 0; i < status->count; i++) {
+        if (table_of(&status->nodes[i]) != NULL)
+            table_join(&routers, table_of(&status->nodes[i]));
+    }
+    stopped_drop(&routers);
+    for (size_t i = 0; i < routers.count; i++) {
+        struct admin_router *router = &routers.list[i];
+        address_choose(router);
+        router->zone = zone_of(router, status->map);
+        routers.counts[router->state]++;
+        if (router->state == WIRE_ROUTER_SERVING && router->report != NULL) {
+            routers.clients += router->report->clients;
+            routers.commands_per_s += router->report->commands_per_s;
+        }
+    }
+    qsort(routers.list, routers.count, sizeof(*routers.list), router_compare);
+    *ret_routers = routers;
+}
+
+void admin_routers_free(struct admin_routers *routers)
+{
+    for (size_t i = 0; i < routers->count; i++)
+        report_free(routers->list[i].report);
+    free(routers->list);
+    *routers = (struct admin_routers){.refused_peer = ""};
+}
+
+/* ---- Showing ---- */
+
+const char *admin_router_instance(const struct admin_router *router,
+                                  char text[ADMIN_ROUTER_INSTANCE_SIZE])
+{
+    snprintf(text, ADMIN_ROUTER_INSTANCE_SIZE, "%08x", router->instance);
+    return text;
+}
+
+uint64_t admin_router_expiry_ms(const struct admin_router *router)
+{
+    const uint64_t last_s = UINT64_C(253402300799); /* X.509 has no date after the year 9999. */
+    uint64_t expiry_s = router->report == NULL ? 0 : router->report->certificate_expiry_s;
+    return 1000 * (expiry_s < last_s ? expiry_s : last_s);
+}
+
+json_t *admin_router_json(const struct admin_router *router)
+{
+    static const Torc__Wire__RouterReport none = TORC__WIRE__ROUTER_REPORT__INIT;
+    const Torc__Wire__RouterReport *report = router->report != NULL ? router->report : &none;
+    bool is_current = router->report != NULL && router->state == WIRE_ROUTER_SERVING;
+    uint64_t expiry_ms = admin_router_expiry_ms(router);
+    char instance[ADMIN_ROUTER_INSTANCE_SIZE];
+    json_t *json = json_object();
+    json_object_set_new(json, "address", json_string(router->address));
+    json_object_set_new(json, "tls",
+                        report == &none ? json_null() : json_boolean(report->tls_listen[0] != '\0'));
+    json_object_set_new(json, "state", json_string(wire_router_state_name(router->state)));
+    json_object_set_new(json, "silent_ms", admin_json_number(true, router->silent_ms));
+    json_object_set_new(json, "id", admin_json_label(report->id));
+    json_object_set_new(json, "instance", json_string(admin_router_instance(router, instance)));
+    json_object_set_new(json, "host", admin_json_label(report->host));
+    json_object_set_new(json, "peer", admin_json_label(router->peer));
+    json_object_set_new(json, "zone", admin_json_label(router->zone));
+    json_object_set_new(json, "key", admin_json_label(router->key));
+    json_object_set_new(json, "listen", admin_json_label(report->listen));
+    json_object_set_new(json, "tls_listen", admin_json_label(report->tls_listen));
+    json_object_set_new(json, "version", admin_json_label(report->version));
+    json_object_set_new(json, "uptime_ms", admin_json_number(is_current, report->uptime_ms));
+    json_object_set_new(json, "clients", admin_json_number(is_current, report->clients));
+    json_object_set_new(json, "commands_per_s",
+                        admin_json_number(is_current, report->commands_per_s));
+    json_object_set_new(json, "certificate_expires_ms", admin_json_number(expiry_ms != 0, expiry_ms));
+    return json;
+}
+
+json_t *admin_routers_json(const struct admin_routers *routers)
+{
+    json_t *json = json_array();
+    for (size_t i = 0; i < routers->count; i++)
+        json_array_append_new(json, admin_router_json(&routers->list[i]));
+    return json;
+}

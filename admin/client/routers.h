@@ -1,0 +1,68 @@
+/*
+ * admin/client/routers -- joins what the nodes know of routers into one list (docs/understand/routers.md).
+ */
+#ifndef TORC_ADMIN_CLIENT_ROUTERS_H
+#define TORC_ADMIN_CLIENT_ROUTERS_H
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "admin/client/status.h"
+#include "wire/routers.h"
+
+enum { ADMIN_ROUTER_ADDRESS_SIZE = WIRE_ROUTER_TEXT_SIZE + 16, ADMIN_ROUTER_INSTANCE_SIZE = 9 };
+
+/* All texts of a router may be printed as they are (wire_router_text_fits), and none is NULL. */
+struct admin_router {
+    uint32_t instance; /* New at each start of the process. */
+    enum wire_router_state state;
+    uint64_t silent_ms; /* Time since any node has heard it. */
+    /* Where clients connect: "10.0.0.1:7379". Without a report, only its IP address. */
+    char address[ADMIN_ROUTER_ADDRESS_SIZE];
+    const char *zone; /* Its setting, or else the zone of a node on its machine. "": unknown. */
+    const char *peer; /* Its IP address as the nodes see it. "": unknown. */
+    const char *key;  /* The name of its access key. "": it has none. */
+    /* Its last report. Clients and rate are out of date unless it serves. NULL: it is of version 0.16 or
+     * earlier, which sends none. */
+    Torc__Wire__RouterReport *report;
+};
+
+struct admin_routers {
+    /* By address. While a router serves, those that stopped over WIRE_ROUTER_MISSED_MS ago are left out. */
+    struct admin_router *list;
+    size_t count;
+    size_t counts[WIRE_ROUTER_STATE_COUNT]; /* Of the list, by state. */
+    uint64_t clients, commands_per_s;       /* Of all that serve. */
+    /* False: routers may be missing, because the nodes of shard 0 are down, have only just started, or are of an
+     * earlier version. */
+    bool is_complete;
+    bool is_expected;         /* The cluster has had a router, and nobody has said that it needs none. */
+    bool is_full;             /* A node has no room for all routers. */
+    const char *refused_peer; /* A node has just refused a key from this IP address. "": none has. */
+};
+
+/* The result borrows texts from `status`. */
+void admin_routers_join(const struct admin_status *status, struct admin_routers *ret_routers);
+void admin_routers_free(struct admin_routers *routers);
+
+/* Writes the instance as people and --json see it, and returns `text`. */
+const char *admin_router_instance(const struct admin_router *router,
+                                  char text[ADMIN_ROUTER_INSTANCE_SIZE]);
+
+/* The Unix time at which its certificate expires. 0: it has none, or does not tell. */
+uint64_t admin_router_expiry_ms(const struct admin_router *router);
+
+/* Return the array `routers` of `status --json` and of the console, and one item of it. */
+json_t *admin_routers_json(const struct admin_routers *routers);
+json_t *admin_router_json(const struct admin_router *router);
+
+#define ADMIN_ROUTERS_JSON_HELP                                                                    \
+    "  routers[]   address (where clients connect), tls (whether that port has TLS), state\n"      \
+    "              (serving, refused, unreachable or stopped), silent_ms, id, instance (new at\n"  \
+    "              each start), host, peer (its IP address as nodes see it), zone, key, listen,\n" \
+    "              tls_listen, version, uptime_ms, clients, commands_per_s and\n"                  \
+    "              certificate_expires_ms (Unix time). What is not known is null\n"
+
+#endif /* TORC_ADMIN_CLIENT_ROUTERS_H */

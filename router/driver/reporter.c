@@ -1,0 +1,112 @@
+#include "router/driver/reporter.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/assert.h"
+#include "base/version.h"
+#include "wire/routers.h"
+
+enum {
+    /* Reports are counted, and not seconds, so that a pause of this process does not look like silence. */
+    UNANSWERED_MAX = 5,
+    RATE_MS_MIN = 500, /* Over a shorter time, one command would look like a high rate. */
+};
+
+struct router_reporter {
+    const struct router_clients *clients;
+    struct router *router;
+    Torc__Wire__RouterReport report; /* It points to the arrays below. */
+    char id[WIRE_ROUTER_TEXT_SIZE], zone[WIRE_ROUTER_TEXT_SIZE], advertise[WIRE_ROUTER_TEXT_SIZE];
+    char listen[WIRE_ROUTER_TEXT_SIZE], tls_listen[WIRE_ROUTER_TEXT_SIZE];
+    char host[WIRE_ROUTER_TEXT_SIZE], version[WIRE_ROUTER_TEXT_SIZE];
+    uint8_t config[ROUTER_REPORTER_CONFIG_SIZE_MAX];
+    uint64_t started_ms;
+    uint64_t rated_ms, rated_commands; /* The next rate counts from here. */
+    uint64_t received;                 /* Messages of nodes up to the last report. */
+    uint32_t unanswered;               /* Reports since the last such message. */
+};
+
+_Static_assert(sizeof(struct router_reporter) <= WIRE_ROUTER_REPORT_SIZE_MAX,
+               "nodes take the longest report");
+
+struct router_reporter *router_reporter_new(const struct router_driver_config *config,
+                                            const struct router_clients *clients,
+                                            struct router *router, uint64_t now_ms)
+{
+    struct router_reporter *reporter = calloc(1, sizeof(*reporter));
+    TORC_ASSERT(reporter != NULL);
+    reporter->clients = clients;
+    reporter->router = router;
+    reporter->started_ms = reporter->rated_ms = now_ms;
+    char host[WIRE_ROUTER_TEXT_SIZE] = "";
+    (void)gethostname(host, sizeof(host) - 1); /* If it fails, the host is unknown. */
+    Torc__Wire__RouterReport *report = &reporter->report;
+    torc__wire__router_report__init(report);
+    report->id = wire_router_text_copy(config->id, reporter->id);
+    report->zone = wire_router_text_copy(config->zone, reporter->zone);
+    report->advertise = wire_router_text_copy(config->resp_advertise, reporter->advertise);
+    report->listen =
+        wire_router_text_copy(router_clients_port(clients, false /* tls */), reporter->listen);
+    report->tls_listen =
+        wire_router_text_copy(router_clients_port(clients, true /* tls */), reporter->tls_listen);
+    report->host = wire_router_text_copy(host, reporter->host);
+    report->version = wire_router_text_copy(TORC_VERSION, reporter->version);
+    report->shares_port = config->resp_reuse_port;
+    return reporter;
+}
+
+void router_reporter_free(struct router_reporter *reporter)
+{
+    free(reporter);
+}
+
+void router_reporter_set_config(struct router_reporter *reporter, struct base_bytes config)
+{
+    TORC_ASSERT(config.size <= sizeof(reporter->config));
+    if (config.size > 0)
+        memcpy(reporter->config, config.data, config.size);
+    reporter->report.config = (ProtobufCBinaryData){.len = config.size, .data = reporter->config};
+}
+
+static uint64_t received(const struct router_reporter *reporter)
+{
+    return router_courier_counters(router_courier(reporter->router))->messages_received;
+}
+
+size_t router_reporter_send(struct router_reporter *reporter, bool is_stopping, uint64_t now_ms)
+{
+    Torc__Wire__RouterReport *report = &reporter->report;
+    const struct router_load load = router_load(reporter->router);
+    uint64_t span_ms = now_ms - reporter->rated_ms;
+    if (span_ms >= RATE_MS_MIN) {
+        /* CONFIG RESETSTAT sets the count back. */
+        uint64_t commands = load.commands >= reporter->rated_commands
+                                ? load.commands - reporter->rated_commands
+                                : load.commands;
+        report->commands_per_s = (commands * 1000 + span_ms / 2) / span_ms;
+        reporter->rated_ms = now_ms;
+        reporter->rated_commands = load.commands;
+    }
+    report->clients = load.clients;
+    report->uptime_ms = now_ms - reporter->started_ms;
+    report->certificate_expiry_s = router_clients_expiry_s(reporter->clients);
+    report->stopping = is_stopping;
+    if (reporter->received != received(reporter))
+        reporter->unanswered = 0;
+    reporter->received = received(reporter);
+    size_t count = router_report(reporter->router, report);
+    if (count > 0 && reporter->unanswered <= UNANSWERED_MAX)
+        reporter->unanswered++;
+    return count;
+}
+
+/* Nodes send nothing to a revoked key, so the router cannot tell these causes apart. */
+const char *router_reporter_trouble(const struct router_reporter *reporter)
+{
+    return reporter->unanswered > UNANSWERED_MAX && reporter->received == received(reporter)
+               ? "no node has answered for 5 seconds: the nodes are down or cut off, or they refuse "
+                 "this router's key"
+               : NULL;
+}

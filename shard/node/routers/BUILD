@@ -1,0 +1,29 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+load("//:torc.bzl", "TORC_CORE_COPTS")
+
+# Remembers which routers have reported, and which are refused. Pure.
+cc_library(
+    name = "routers",
+    srcs = glob(["*.c"]),
+    hdrs = glob(["*.h"]),
+    copts = TORC_CORE_COPTS,
+    visibility = [
+        "//shard/node:__pkg__",
+        "//shard/node/status:__pkg__",
+        "//tests/unit/shard:__subpackages__",
+    ],
+    deps = [
+        "//access",
+        "//base",
+        "//cluster:map",
+        "//shard/node/core",
+        "//store/state:kv",
+        "//wire:routers",
+    ],
+)
+
+filegroup(
+    name = "sources",
+    srcs = glob(["*.c"]),
+    visibility = ["//shard/node:__pkg__"],
+)

@@ -1,0 +1,46 @@
+/*
+ * shard/node/routers/routers -- knows which routers serve, are refused or have gone
+ * (docs/understand/routers.md).
+ *
+ * Routers report only to the nodes of the placement group. Every node notices the routers of earlier versions
+ * that greet it. The list is in memory; the node stores only whether the cluster has had a router.
+ */
+#ifndef TORC_SHARD_NODE_ROUTERS_ROUTERS_H
+#define TORC_SHARD_NODE_ROUTERS_ROUTERS_H
+
+#include "shard/node/core/core.h"
+#include "shard/node/routers/table.h"
+
+struct node_routers; /* Opaque. */
+
+struct node_routers *node_routers_new(struct node_core *node);
+void node_routers_free(struct node_routers *routers);
+void node_routers_map_changed(struct node_routers *routers);
+/* Needs no timer of its own: other timers wake the node twice a second. */
+void node_routers_turn(struct node_routers *routers);
+
+/* Call these two for each MAP_REQUEST and HELLO that no node has sent. `instance` is the incarnation in the
+ * envelope. */
+void node_routers_map_request(struct node_routers *routers, const struct access_caller *caller,
+                              uint64_t route, uint32_t instance,
+                              const Torc__Wire__MapRequest *request);
+void node_routers_hello(struct node_routers *routers, const struct access_caller *caller,
+                        uint64_t route, uint32_t instance, const Torc__Wire__Hello *hello);
+/* See shard_node_key_refused. */
+void node_routers_key_refused(struct node_routers *routers, const uint8_t key[ACCESS_KEY_SIZE],
+                              const char *peer);
+void node_routers_forget(struct node_routers *routers, uint64_t route,
+                         const Torc__Wire__Place *place);
+
+/* Brings the table up to date. Call it before the table is shown. */
+void node_routers_refresh(struct node_routers *routers);
+const struct node_router_table *node_routers_table(const struct node_routers *routers);
+/* Whether the cluster has had a router, and each one that runs has had time to report to this node. */
+bool node_routers_are_expected(const struct node_routers *routers);
+
+/* The result borrows from the table, so send it before the next call. NULL: the node has nothing to tell. */
+Torc__Wire__RouterTable *node_routers_message_new(struct node_routers *routers);
+void node_routers_message_free(const struct node_routers *routers,
+                               Torc__Wire__RouterTable *message); /* Takes NULL. */
+
+#endif /* TORC_SHARD_NODE_ROUTERS_ROUTERS_H */

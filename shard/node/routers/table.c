@@ -1,0 +1,190 @@
+#include "shard/node/routers/table.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/hash.h"
+
+enum { MISSED_REPORTS_MS = 3000 }; /* Routers report every second. */
+
+uint64_t node_router_silent_ms(const struct node_router *router, uint64_t now_ms)
+{
+    return now_ms - (router->is_refused ? router->refused_ms : router->heard_ms);
+}
+
+/* A refused router cannot say that it stops. Whoever has revoked its key wants it gone, so its silence counts as
+ * a stop. */
+enum wire_router_state node_router_state(const struct node_router *router, uint64_t now_ms)
+{
+    bool is_silent = node_router_silent_ms(router, now_ms) >= WIRE_ROUTER_SILENT_MS;
+    if (router->is_refused)
+        return is_silent ? WIRE_ROUTER_STOPPED : WIRE_ROUTER_REFUSED;
+    if (router->is_stopping)
+        return WIRE_ROUTER_STOPPED;
+    return is_silent ? WIRE_ROUTER_UNREACHABLE : WIRE_ROUTER_SERVING;
+}
+
+/* ---- Removing ---- */
+
+static void remove_at(struct node_router_table *table, size_t at)
+{
+    TORC_ASSERT(at < table->count);
+    base_free(table->allocator, table->list[at].report, table->list[at].report_size);
+    table->count--;
+    memmove(&table->list[at], &table->list[at + 1], (table->count - at) * sizeof(*table->list));
+}
+
+/* Returns the count if the table lacks the router. */
+static size_t position_of(const struct node_router_table *table, uint32_t instance)
+{
+    size_t at = 0;
+    while (at < table->count && table->list[at].instance != instance)
+        at++;
+    return at;
+}
+
+void node_router_table_forget(struct node_router_table *table, uint32_t instance)
+{
+    size_t at = position_of(table, instance);
+    if (at < table->count)
+        remove_at(table, at);
+}
+
+/* A router without reports never says that it stops, so its silence must not look like a crash. */
+void node_router_table_prune(struct node_router_table *table, uint64_t now_ms)
+{
+    for (size_t i = table->count; i-- > 0;) {
+        uint64_t kept_ms =
+            table->list[i].report == NULL ? WIRE_ROUTER_SILENT_MS : NODE_ROUTER_KEPT_MS;
+        if (node_router_silent_ms(&table->list[i], now_ms) >= kept_ms)
+            remove_at(table, i);
+    }
+}
+
+void node_router_table_fini(struct node_router_table *table)
+{
+    while (table->count > 0)
+        remove_at(table, table->count - 1);
+    base_array_free(table->allocator, table->list, &table->capacity, sizeof(*table->list));
+    table->list = NULL;
+}
+
+/* Drops the router that has been silent longest among those that do not serve. False: all serve. */
+static bool evict(struct node_router_table *table, uint64_t now_ms)
+{
+    size_t oldest = table->count;
+    for (size_t i = 0; i < table->count; i++) {
+        if (node_router_state(&table->list[i], now_ms) != WIRE_ROUTER_SERVING &&
+            (oldest == table->count || node_router_silent_ms(&table->list[i], now_ms) >
+                                           node_router_silent_ms(&table->list[oldest], now_ms)))
+            oldest = i;
+    }
+    if (oldest == table->count)
+        return false;
+    remove_at(table, oldest);
+    return true;
+}
+
+/* ---- Hearing ---- */
+
+/* Finds or adds the sender, and notes that it was heard now. NULL: there is no room. */
+static struct node_router *hear(struct node_router_table *table, struct node_router_origin origin,
+                                uint64_t now_ms)
+{
+    size_t at = position_of(table, origin.instance);
+    if (at == table->count) {
+        if (table->count == WIRE_ROUTERS_MAX && !evict(table, now_ms))
+            return NULL;
+        table->list = base_array_reserve(table->allocator, table->list, &table->capacity,
+                                         table->count + 1, sizeof(*table->list));
+        at = table->count++;
+        table->list[at] = (struct node_router){.instance = origin.instance};
+    }
+    struct node_router *router = &table->list[at];
+    router->route = origin.route;
+    router->heard_ms = now_ms;
+    router->is_refused = false;
+    router->has_key = origin.key != NULL;
+    router->key = router->has_key ? *origin.key : (struct access_key){0};
+    snprintf(router->peer, sizeof(router->peer), "%s", origin.peer);
+    return router;
+}
+
+/* Routers that share a port differ only in their ids, if at all. */
+static uint64_t place_of(const Torc__Wire__RouterReport *report, const char *peer)
+{
+    const char *const texts[] = {peer, report->host, report->listen, report->tls_listen,
+                                 report->shares_port ? report->id : ""};
+    uint64_t hash = 0;
+    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
+        hash = base_hash_seeded(base_bytes_text(texts[i]), hash + i);
+    return hash;
+}
+
+/* Whether the sender of the report has taken over from another router at its place. On a shared port, the other
+ * may be a sibling that still serves, or that has crashed while the sender ran. */
+static bool replaces(const Torc__Wire__RouterReport *report, const struct node_router *other,
+                     uint64_t now_ms)
+{
+    uint64_t silent_ms = now_ms - other->heard_ms;
+    bool started_later = report->uptime_ms <= silent_ms;
+    bool is_gone = other->is_stopping || silent_ms >= MISSED_REPORTS_MS;
+    if (report->stopping)
+        return false;
+    return report->shares_port ? started_later && is_gone : started_later || is_gone;
+}
+
+bool node_router_table_report(struct node_router_table *table, struct node_router_origin origin,
+                              const Torc__Wire__RouterReport *report, uint64_t now_ms)
+{
+    uint64_t place = place_of(report, origin.peer);
+    for (size_t i = table->count; i-- > 0;) {
+        const struct node_router *other = &table->list[i];
+        if (other->place == place && other->instance != origin.instance &&
+            replaces(report, other, now_ms))
+            remove_at(table, i);
+    }
+    struct node_router *router = hear(table, origin, now_ms);
+    if (router == NULL)
+        return false;
+    router->place = place;
+    router->is_stopping = report->stopping;
+    snprintf(router->id, sizeof(router->id), "%s", report->id);
+    base_free(table->allocator, router->report, router->report_size);
+    router->report_size = torc__wire__router_report__get_packed_size(report);
+    TORC_ASSERT(router->report_size > 0 && router->report_size <= WIRE_ROUTER_REPORT_SIZE_MAX);
+    router->report = base_alloc(table->allocator, router->report_size);
+    torc__wire__router_report__pack(report, router->report);
+    return true;
+}
+
+bool node_router_table_greet(struct node_router_table *table, struct node_router_origin origin,
+                             uint64_t now_ms)
+{
+    return hear(table, origin, now_ms) != NULL;
+}
+
+void node_router_table_hear(struct node_router_table *table, uint64_t route, uint64_t heard_ms)
+{
+    for (size_t i = 0; i < table->count; i++) {
+        struct node_router *router = &table->list[i];
+        if (router->route == route && router->report == NULL && router->heard_ms < heard_ms) {
+            router->heard_ms = heard_ms;
+            router->is_refused = router->is_refused && heard_ms <= router->refused_ms;
+        }
+    }
+}
+
+void node_router_table_refuse(struct node_router_table *table, const uint8_t key[ACCESS_KEY_SIZE],
+                              const char *peer, uint64_t now_ms)
+{
+    for (size_t i = 0; i < table->count; i++) {
+        struct node_router *router = &table->list[i];
+        if (router->has_key && memcmp(router->key.key, key, ACCESS_KEY_SIZE) == 0 &&
+            strcmp(router->peer, peer) == 0) {
+            router->is_refused = true;
+            router->refused_ms = now_ms;
+        }
+    }
+}

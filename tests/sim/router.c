@@ -313,10 +313,23 @@ void sim_router_on_event(struct sim *sim, struct sim_router *router)
     turn_at(sim, router, sim->now_us + sim_draw(sim, 0, ROUTER_TURN_US_MAX));
 }
 
+/* One run in four has reports, so that the others still meet routers as earlier versions are. */
+static void report_sometimes(struct sim *sim, struct sim_router *router)
+{
+    static char listen[] = "127.0.0.1:7379";
+    if (sim->options.seed % 4 != 2 || sim->now_us < router->report_at_us)
+        return;
+    Torc__Wire__RouterReport report = TORC__WIRE__ROUTER_REPORT__INIT;
+    report.listen = listen;
+    router->report_at_us = sim->now_us + 1000000;
+    router_report(router->whole, &report);
+}
+
 static void turn_whole(struct sim *sim, struct sim_router *router)
 {
     if (!router->turn_wanted)
         router_turn(router->whole, sim->now_us, unix_us + sim->now_us);
+    report_sometimes(sim, router);
     struct router_ready ready;
     for (;;) {
         router_ready(router->whole, &ready);

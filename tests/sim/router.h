@@ -54,6 +54,7 @@ struct sim_router {
     struct sim_stream
         *streams[SIM_CLIENTS_MAX + SIM_PROBES]; /* By the router's number of the connection. */
     uint64_t message_number;                    /* The last message has it. */
+    uint64_t report_at_us;                      /* A later turn sends a report. */
     struct wire_window windows[SIM_NODES_MAX];  /* Messages that nodes have sent. */
 
     /* A REQUEST message to repeat long after its answers. */

@@ -10,7 +10,7 @@ cc_library(
     visibility = [
         "//shard/node:__pkg__",
         "//shard/node/status:__pkg__",
-        "//tests/unit/shard:__subpackages__",
+        "//tests:__subpackages__",
     ],
     deps = [
         "//access",

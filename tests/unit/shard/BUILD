@@ -9,6 +9,22 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "node/routers/table_test",
+    deps = [
+        "//shard/node/routers",
+        "//tests/lib:counting",
+    ],
+)
+
+torc_unit_test(
+    name = "node/routers/routers_test",
+    deps = [
+        "//shard/node",
+        "//tests/lib:trio",
+    ],
+)
+
+torc_unit_test(
     name = "group/waits_test",
     deps = ["//shard/group"],
 )

@@ -9,6 +9,7 @@ load("//tests:defs.bzl", "torc_unit_test")
         "health_test",
         "problems_test",
         "rebuilds_test",
+        "routers_test",
     ]
 ]
 

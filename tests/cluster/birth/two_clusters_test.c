@@ -119,12 +119,14 @@ static void check_problem_ends(const char *code)
 
 static void status_reports_both(void)
 {
+    operator_start_router(&operator); /* Without one, the cluster is unavailable. */
     cluster_wait(is_degraded, NULL, WAIT_MS, "status --check says that the cluster is degraded");
     operator_expect(&operator, "two clusters have the same id: the one shown here, made 20");
     operator_expect(&operator, "(node 1, node 2)");
     operator_expect(&operator, "(node 3)");
     operator_expect(&operator, "belongs to a younger cluster");
     CLUSTER_CHECK(lists_problem("cluster_id_shared"));
+    operator_stop_router(&operator);
 }
 
 static void every_router_serves_the_older_one(void)

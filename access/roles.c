@@ -45,6 +45,9 @@ static struct right right_of(enum wire_type type, const ProtobufCMessage *body)
     case WIRE_TYPE_STATUS_REQUEST:
         if (((const Torc__Wire__StatusRequest *)body)->vnode_rows != NULL)
             return (struct right){ADMIN, "read the rows of a vnode"};
+        if (((const Torc__Wire__StatusRequest *)body)->reserve_stop_ms != 0 ||
+            ((const Torc__Wire__StatusRequest *)body)->withdraw_stop)
+            return (struct right){ADMIN, "reserve the stop of a node"};
         return (struct right){VIEWER | ADMIN, "read the status of nodes"};
     case WIRE_TYPE_PLACE:
         return place_right((const Torc__Wire__Place *)body);

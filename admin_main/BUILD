@@ -26,6 +26,7 @@ cc_library(
         "//admin/settings",
         "//admin/shards",
         "//admin/status",
+        "//admin/stop",
         "//admin/txn",
         "//admin/user",
         "//admin/verify",

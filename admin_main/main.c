@@ -33,6 +33,7 @@
 #include "admin/shards/shard.h"
 #include "admin/status/inspect.h"
 #include "admin/status/show.h"
+#include "admin/stop/commands.h"
 #include "admin/txn/commands.h"
 #include "admin/user/commands.h"
 #include "admin/verify/verify.h"
@@ -71,6 +72,8 @@ static const struct command commands[] = {
     {"status", "nodes, shards, leaders, lag", admin_status_main, true},
     {"console", "a web page: ring, nodes, rates, problems, timeline", admin_console_main, true},
     {"rehearse", "foretell the effects of losing a node, host or zone", admin_rehearse_main, true},
+    {"ok-to-stop", "HOST...: whether a machine may stop now, or wait until it may",
+     admin_ok_to_stop_main, true},
     {"key", "where a key lives, its type, size, version and expiry", admin_key_main, true},
     {"explain", "KEY: which shard has it, and whether it moves", admin_explain_main, true},
     {"verify", "walk over all keys: each in the one right shard", admin_verify_main, true},

@@ -26,6 +26,7 @@ cc_library(
         "//admin/setup:__pkg__",
         "//admin/shards:__pkg__",
         "//admin/status:__pkg__",
+        "//admin/stop:__pkg__",
         "//admin/txn:__pkg__",
         "//admin/user:__pkg__",
         "//admin/verify:__pkg__",

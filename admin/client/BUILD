@@ -23,6 +23,7 @@ cc_library(
         "//admin/settings:__pkg__",
         "//admin/shards:__pkg__",
         "//admin/status:__pkg__",
+        "//admin/stop:__pkg__",
         "//admin/txn:__pkg__",
         "//admin/user:__pkg__",
         "//admin/verify:__pkg__",

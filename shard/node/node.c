@@ -273,6 +273,7 @@ void shard_node_clock_stood(struct shard_node *node, uint64_t now_ms)
 void shard_node_drain(struct shard_node *node, uint64_t now_ms)
 {
     node_set_time(&node->core, now_ms);
+    node->status.is_stopping = true;
     for (size_t i = 0; i < node->core.replica_count; i++) {
         struct node_replica *replica = node->core.replicas[i];
         if (replica->state == NODE_REPLICA_RUNNING)

@@ -279,6 +279,13 @@ static void list_counters(const struct node_core *node, struct status_counters *
 
 enum { REFUSAL_SHOWN_MS = 10000 }; /* Refused requesters try again every few seconds. */
 
+static void fill_process(const struct node_status *facts, Torc__Wire__StatusReply *reply)
+{
+    reply->uptime_ms = facts->node->now_ms - facts->started_ms;
+    reply->stop_reserved = facts->node->now_ms < facts->stop_reserved_until_ms;
+    reply->stopping = facts->is_stopping;
+}
+
 static void fill_files(const struct node_status *facts, Torc__Wire__StatusReply *reply)
 {
     reply->log_bytes = facts->log_bytes;
@@ -342,7 +349,7 @@ static void reply_send(const struct node_status *facts, uint64_t route, uint64_t
     reply.n_replicas = message.count;
     reply.replicas = message.pointers;
     fill_files(facts, &reply);
-    reply.uptime_ms = node->now_ms - facts->started_ms;
+    fill_process(facts, &reply);
     reply.n_commit_counts = MONITOR_BUCKETS;
     reply.commit_counts = node->turn.commit_times.counts;
     reply.commit_us = node->turn.commit_times.sum_us;
@@ -403,6 +410,10 @@ static void parked_answer(struct node_status *facts, bool may_wait,
 void node_handle_status(struct node_status *facts, uint64_t route,
                         const Torc__Wire__StatusRequest *request)
 {
+    if (request->withdraw_stop)
+        facts->stop_reserved_until_ms = 0;
+    else if (request->reserve_stop_ms != 0)
+        facts->stop_reserved_until_ms = facts->node->now_ms + request->reserve_stop_ms;
     struct node_status_rows *rows = node_status_rows_new(facts->node, request->vnode_rows);
     if (rows == NULL) {
         reply_send(facts, route, request->id,

@@ -27,6 +27,8 @@ struct node_status {
     uint64_t log_bytes, log_batches, log_syncs;
     struct shard_scrub_facts scrub;
     struct node_status_parked parked;
+    uint64_t stop_reserved_until_ms; /* Only in memory, so that a restart ends the reservation. */
+    bool is_stopping;
 };
 
 void node_handle_status(struct node_status *facts, uint64_t route,

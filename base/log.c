@@ -107,7 +107,9 @@ void base_log(enum base_log_level level, const char *event, const char *format, 
 {
     bool is_audit = audit_queue != NULL && strncmp(event, "audit_", strlen("audit_")) == 0;
     struct base_log_queue *queue = is_audit ? audit_queue : log_queue;
-    if (!is_audit && (level < log_level || !limit_admits(level, event)))
+    /* After a loss of data, this one line says who caused it. */
+    bool is_kept = is_audit || strcmp(event, "audit_deletion") == 0;
+    if (!is_kept && (level < log_level || !limit_admits(level, event)))
         return;
     char line[BASE_LOG_LINE_SIZE_MAX];
     size_t used = begin_line(line, level, event);

@@ -44,6 +44,7 @@ struct router_setting { /* For CONFIG GET. */
 
 enum router_audit_type {
     ROUTER_AUDIT_COMMAND, /* An administrative command has ended. */
+    ROUTER_AUDIT_DELETION, /* A command that deletes or replaces whole databases or code has begun. */
     ROUTER_AUDIT_LOGIN,
     ROUTER_AUDIT_DENIED, /* A login or a command is denied, or a client is closed for its user's sake. */
 };

@@ -100,6 +100,7 @@ enum router_command_flags {
     ROUTER_FLAG_NOT_QUEUED = 1 << 12,   /* It runs at once after MULTI. */
     ROUTER_FLAG_AFTER_COMMIT = 1 << 13, /* If a script calls it, it runs after the commit. */
     ROUTER_FLAG_MAY_WRITE = 1 << 24,    /* It runs commands, which may write. */
+    ROUTER_FLAG_DROPS_CODE = 1 << 25,   /* It may delete stored code, so the audit log has it. */
     ROUTER_FLAG_WHILE_PAUSED = 1 << 15, /* CLIENT PAUSE does not hold it back. */
     ROUTER_FLAG_SETS_REPLIES = 1 << 16, /* It changes whether commands have replies. So its
                                            function calls router_local_begin_reply itself. */

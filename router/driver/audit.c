@@ -35,6 +35,8 @@ void router_audit_log(const void *id, const struct router_audit *record)
                    record->object.size > 0 ? quote(object, record->object) : "", record->outcome);
     if (record->type == ROUTER_AUDIT_DENIED)
         base_log(BASE_LOG_WARN, "audit_denied", "%s", fields);
+    else if (record->type == ROUTER_AUDIT_DELETION)
+        base_log(BASE_LOG_INFO, "audit_deletion", "%s", fields);
     else if (record->type == ROUTER_AUDIT_LOGIN)
         base_log(BASE_LOG_INFO, "audit_login", "%s", fields);
     else

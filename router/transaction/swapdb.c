@@ -5,6 +5,7 @@
 #include "base/key.h"
 #include "router/command/command_int.h"
 #include "router/command/handlers.h"
+#include "router/command/users/users.h"
 #include "router/courier/covered.h"
 #include "router/resp/reply.h"
 
@@ -76,6 +77,10 @@ enum router_begun router_swapdb_begin(struct router *router, struct router_conne
     }
     if (!router_admit(router, connection, 1 /* operation */, 0 /* bytes */))
         return ROUTER_BEGUN_LATER;
+    router->scratch.size = 0;
+    base_builder_format(&router->scratch, "%u,%u", (unsigned)a, (unsigned)b);
+    router_audit_deletion(router, connection, NULL /* user */, command,
+                          base_builder_bytes(&router->scratch));
     struct router_call *call = router_command_call(router, connection, command, &type);
     call->swapped[0] = a;
     call->swapped[1] = b;

@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "ring/ring.h"
 #include "base/glob.h"
+#include "router/command/users/users.h"
 #include "router/resp/empty_key.h"
 
 enum {
@@ -239,6 +240,16 @@ void router_walk_start(struct router *router, struct router_call *call)
     }
 }
 
+void router_walk_audit_flush(struct router *router, const struct router_connection *connection,
+                             const struct acl_user *user, const struct router_command *command,
+                             const struct router_walk *walk)
+{
+    router->scratch.size = 0;
+    if (!walk->sweep.all_databases)
+        base_builder_format(&router->scratch, "%u", (unsigned)walk->sweep.database);
+    router_audit_deletion(router, connection, user, command, base_builder_bytes(&router->scratch));
+}
+
 enum router_begun router_walk_begin(struct router *router, struct router_connection *connection,
                                     const struct router_command *command)
 {
@@ -249,6 +260,8 @@ enum router_begun router_walk_begin(struct router *router, struct router_connect
         router_walk_new(router, command, resp->args, resp->arg_count, connection->database);
     if (walk == NULL)
         return router_fail(router, connection);
+    if (walk->op == WIRE_OP_CLEAR)
+        router_walk_audit_flush(router, connection, NULL /* user */, command, walk);
     struct router_call *call = router_command_call(router, connection, command, &router_walk_call);
     call->work = walk;
     router_call_run_alone(call);

@@ -123,4 +123,9 @@ bool router_walk_row(struct base_bytes rows, size_t *at, uint64_t *ret_token,
  * it. */
 bool router_walk_is_wanted(const struct router_walk *walk, uint64_t token, struct base_bytes key);
 
+/* Audits the walk of a FLUSHALL or FLUSHDB, as router_audit_deletion does. Overwrites router->scratch. */
+void router_walk_audit_flush(struct router *router, const struct router_connection *connection,
+                             const struct acl_user *user, const struct router_command *command,
+                             const struct router_walk *walk);
+
 #endif /* TORC_ROUTER_COMMAND_ALL_KEYS_WALK_H */

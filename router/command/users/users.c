@@ -34,6 +34,19 @@ void router_audit(const struct router *router, const struct router_connection *c
         router->config.audit(router->config.audit_context, &record);
 }
 
+void router_audit_deletion(const struct router *router, const struct router_connection *connection,
+                           const struct acl_user *user, const struct router_command *command,
+                           struct base_bytes object)
+{
+    router_audit(
+        router, connection,
+        (struct router_audit){.type = ROUTER_AUDIT_DELETION,
+                              .user = user != NULL ? name_of(user) : router_user_name(connection),
+                              .action = command->name,
+                              .object = object,
+                              .outcome = "started"});
+}
+
 /* ---- The list ---- */
 
 static void list_free(struct router *router)

@@ -65,6 +65,11 @@ size_t router_users_command(const struct router *router, const struct router_com
 /* Fills in the client, and hands the record to the driver's audit log. */
 void router_audit(const struct router *router, const struct router_connection *connection,
                   struct router_audit record);
+/* Audits a command that deletes or replaces whole databases or code, with or without users. `user` NULL: the
+ * connection's. The record comes at the start, since a command that fails or times out may have had its effect. */
+void router_audit_deletion(const struct router *router, const struct router_connection *connection,
+                           const struct acl_user *user, const struct router_command *command,
+                           struct base_bytes object);
 
 /* ---- guard.c ---- */
 

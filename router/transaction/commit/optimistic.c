@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "base/hlc.h"
 #include "base/mutant.h"
+#include "router/command/users/users.h"
 #include "router/transaction/commit/commit.h"
 #include "router/transaction/code/eval.h"
 #include "router/transaction/run/execute.h"
@@ -197,6 +198,29 @@ static bool watches_hold(struct router_batch *batch)
     return true;
 }
 
+/* Scripts cannot call these commands, so each is a statement of the transaction. */
+static enum router_progress code_run(const struct router_execution *execution)
+{
+    struct router_batch *batch = execution->batch;
+    struct router_transaction *transaction = batch->current;
+    const struct router_statement *statement = execution->statement;
+    const struct router_command *command = statement->command;
+    size_t reply_at = execution->out->size;
+    command->code(execution);
+    if (batch->space.wanted != NULL)
+        return ROUTER_WAITS;
+    bool has_failed = execution->out->size > reply_at && execution->out->data[reply_at] == '-';
+    if ((command->flags & ROUTER_FLAG_DROPS_CODE) != 0 && !has_failed &&
+        batch->statement >= transaction->audited_statements) {
+        transaction->audited_statements = batch->statement + 1;
+        /* Only FUNCTION DELETE takes exactly one word, the library. That of RESTORE is a payload. */
+        router_audit_deletion(batch->router, transaction->call->connection, transaction->user,
+                              command,
+                              command->arity == 3 ? statement->args[2] : base_bytes_text(""));
+    }
+    return ROUTER_DONE;
+}
+
 static enum router_progress statement_run(struct router_batch *batch,
                                           const struct router_statement *statement)
 {
@@ -208,10 +232,8 @@ static enum router_progress statement_run(struct router_batch *batch,
         return router_eval_run(&execution);
     if ((command->flags & ROUTER_FLAG_AFTER_COMMIT) != 0) /* In order with those of scripts. */
         router_execute_later(&execution);
-    if (command->code != NULL) {
-        command->code(&execution);
-        return batch->space.wanted != NULL ? ROUTER_WAITS : ROUTER_DONE;
-    }
+    if (command->code != NULL)
+        return code_run(&execution);
     return router_command_is_local(command) ? ROUTER_DONE : router_execute(&execution);
 }
 

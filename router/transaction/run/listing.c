@@ -103,6 +103,18 @@ static void count_own_writes(struct router_workspace *space, struct router_walk 
     }
 }
 
+/* A transaction may run many times, and a script may flush in a loop. Each database gets one record. */
+static void flush_audit(const struct router_execution *execution, const struct router_walk *walk)
+{
+    struct router_transaction *transaction = execution->batch->current;
+    size_t at = walk->sweep.all_databases ? UINT8_MAX + 1 : walk->sweep.database;
+    uint8_t *byte = &transaction->audited_flushes[at / 8], bit = (uint8_t)(1U << at % 8);
+    if ((*byte & bit) == 0)
+        router_walk_audit_flush(execution->batch->router, transaction->call->connection,
+                                transaction->user, execution->statement->command, walk);
+    *byte |= bit;
+}
+
 enum router_progress router_listing_run(const struct router_execution *execution)
 {
     static const struct router_walk_host host = {correct_rows, answered, ended};
@@ -137,6 +149,7 @@ enum router_progress router_listing_run(const struct router_execution *execution
         return ROUTER_WAITS;
     }
     if (walk->op == WIRE_OP_CLEAR) {
+        flush_audit(execution, walk);
         walk->op = WIRE_OP_SCAN;
         walk->type = &flush;
     }

@@ -109,6 +109,11 @@ struct router_transaction {
     uint64_t long_since_us, long_since_unix_us;
     uint32_t long_conflicts; /* Its conflicts since then. */
 
+    /* What the audit log has from earlier runs: a bit for each flushed database, then one for FLUSHALL. */
+    uint8_t audited_flushes[(UINT8_MAX + 1) / 8 + 1];
+    size_t
+        audited_statements; /* Likewise, for commands that delete code: so many first statements. */
+
     /* The results of the present run. */
     struct base_builder reply;    /* It lacks the statements that run after the commit. */
     struct base_builder deferred; /* Statements of scripts that run after the commit. */

@@ -32,7 +32,7 @@
     X(TORC_UNSUPPORTED, "not supported")                                                           \
     X(TORC_CONDITION, "a condition did not hold; nothing was done")                                \
     X(TORC_CLOSED, "closed meanwhile")                                                             \
-    X(TORC_LOADING, "the cluster is being restored from a backup; see torc-admin status")          \
+    X(TORC_LOADING, "a restore or an import is filling the cluster; see torc-admin status")        \
     X(TORC_DENIED, "the role of the access key does not allow this")
 
 #endif /* TORC_BASE_STATUS_LIST_H */

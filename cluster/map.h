@@ -175,7 +175,7 @@ struct cluster_map_settings {
     char loading[CLUSTER_SOURCE_SIZE];
 };
 #define CLUSTER_LOADING_TEXT                                                                       \
-    "a restore into this cluster has not ended; `torc-admin status` says how to finish it"
+    "a restore or an import has not ended; `torc-admin status` says how to finish it"
 
 /* Names the writes that a recovery may have lost. The lists are ascending, and belong to the map. */
 struct cluster_map_report {

@@ -24,6 +24,7 @@ cc_library(
     srcs = ["admission.c"],
     hdrs = ["admission.h"],
     visibility = [
+        "//admin/backup:__pkg__",
         "//admin/init:__pkg__",
         "//devcluster:__pkg__",
         "//tests:__subpackages__",

@@ -39,6 +39,7 @@ cc_library(
         ":archive",
         "//access",
         "//acl",
+        "//admin/access:admission",
         "//admin/access:record",
         "//admin/cli",
         "//admin/client",

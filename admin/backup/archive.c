@@ -251,6 +251,17 @@ bool admin_archive_has_only_its_files(const char *dir)
     return known;
 }
 
+bool admin_archive_owns(const char *path)
+{
+    char dir[PATH_MAX];
+    const char *slash = strrchr(path, '/'), *name = slash != NULL ? slash + 1 : path;
+    size_t i = 0;
+    while (i < FILE_COUNT && strcmp(name, file_names[i]) != 0)
+        i++;
+    snprintf(dir, sizeof(dir), "%.*s.", (int)(name - path), path);
+    return i < FILE_COUNT && admin_archive_exists(dir);
+}
+
 bool admin_archive_delete(const char *dir)
 {
     int fd = open(dir, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
@@ -268,6 +279,12 @@ bool admin_archive_delete(const char *dir)
 }
 
 /* ---- Reading ---- */
+
+bool admin_archive_exists(const char *dir)
+{
+    char path[PATH_MAX];
+    return snprintf(path, sizeof(path), "%s/" MANIFEST, dir) < PATH_MAX && access(path, F_OK) == 0;
+}
 
 bool admin_archive_manifest(const char *dir, struct admin_manifest *ret_manifest)
 {

@@ -62,11 +62,15 @@ void admin_archive_close(struct admin_archive *archive);
 
 /* False, without a message: `dir` is a link or no directory, or has something that no backup has. */
 bool admin_archive_has_only_its_files(const char *dir);
+/* Whether the path has the name of a backup's file, and lies beside a manifest. */
+bool admin_archive_owns(const char *path);
 /* Deletes the files of a backup, finished or not, and then `dir`, which may be missing. Follows no link. */
 bool admin_archive_delete(const char *dir);
 
 /* ---- Reading ---- */
 
+/* Whether `dir` has a manifest, good or bad. Prints nothing. */
+bool admin_archive_exists(const char *dir);
 bool admin_archive_manifest(const char *dir, struct admin_manifest *ret_manifest);
 /* Replaces `record` by the users of the backup, if it has some. */
 bool admin_archive_users(const char *dir, const struct admin_manifest *manifest,

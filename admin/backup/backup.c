@@ -25,7 +25,7 @@ struct backup {
     uint64_t began_ms, read_size; /* The nodes have sent so many bytes of rows since that time. */
     int64_t taken_s;
     struct admin_rotation rotation;
-    json_t *deleted; /* Names of older backups. */
+    json_t *deleted, *spared; /* Names of older backups. */
     struct admin_view view;
     struct admin_cut cut;
     struct admin_archive archive;
@@ -184,8 +184,9 @@ static int finish(struct backup *backup, const char *given)
     }
     bool noted = backup->metrics_file == NULL ||
                  admin_backup_metrics_write(backup->metrics_file, given, backup->taken_s);
-    bool pruned = backup->keep == 0 || admin_rotation_prune(&backup->rotation, manifest->cluster,
-                                                            backup->keep, backup->deleted);
+    bool pruned =
+        backup->keep == 0 || admin_rotation_prune(&backup->rotation, manifest, backup->keep,
+                                                  backup->deleted, backup->spared);
     return noted && pruned ? 0 : EXIT_UNTIDY;
 }
 
@@ -217,6 +218,17 @@ static bool note_key(void *context, const struct admin_record *record)
     return true;
 }
 
+/* Goes to standard error also with --json, so that the journal or cron's mail has it. */
+static void warn_of_spared(const struct backup *backup)
+{
+    for (size_t i = 0; i < json_array_size(backup->spared); i++)
+        fprintf(stderr,
+                "warning: the older backup %s stays in spite of --keep: it is over twice as "
+                "large as every newer one. If the data was deleted on purpose, delete that "
+                "directory.\n",
+                json_string_value(json_array_get(backup->spared, i)));
+}
+
 static void report(const struct backup *backup, bool json)
 {
     char keys[ADMIN_NUMBER_SIZE], bytes[ADMIN_NUMBER_SIZE];
@@ -232,6 +244,7 @@ static void report(const struct backup *backup, bool json)
         if (backup->keep > 0) {
             json_object_set_new(result, "name", json_string(strrchr(backup->dir, '/') + 1));
             json_object_set(result, "deleted", backup->deleted);
+            json_object_set(result, "spared", backup->spared);
         }
         admin_json_print(result);
         return;
@@ -248,13 +261,14 @@ static void report(const struct backup *backup, bool json)
         printf("Users in it, with the hashes of their passwords: %" PRIu64 ".\n", manifest->users);
     if (missing > 0)
         printf("WARNING: its keys are spread unevenly over the ring, as if about %s were missing "
-               "(docs/run/upgrading.md#holes-from-earlier-versions).\n",
+               "(docs/run/old-versions.md#missing-keys-from-earlier-versions).\n",
                admin_count(missing, keys));
     if (backup->cut.held_ms > 0)
         printf("Requests waited at most %" PRIu64 " ms for the cut.\n", backup->cut.held_ms);
     if (backup->cut.lacks_sums)
-        printf("Not all shards keep sums of their rows yet, so a key that a leader has lost would "
-               "be missing unnoticed. `torc-admin upgrade` begins the sums.\n");
+        printf("Not all shards keep checksums of their rows yet, so a key that a leader has lost "
+               "would "
+               "be missing unnoticed. `torc-admin upgrade` turns them on.\n");
 }
 
 static const struct admin_usage usage = {
@@ -268,6 +282,7 @@ static const struct admin_usage usage = {
     "\n"
     "With --keep, the backup gets a new numbered and dated directory in DIRECTORY. Once it is\n"
     "verified, the command deletes the oldest of this cluster's backups there, so that N stay.\n"
+    "A backup that is over twice as large as every newer one stays too, with a warning.\n"
     "\n"
     "Exit status:\n"
     "  0  the backup is complete and verified\n"
@@ -279,9 +294,10 @@ static const struct admin_usage usage = {
     "  users    only if the backup has users: so many. users_checksum is that of their file\n"
     "  collections  only if some keys are no strings: so many\n"
     "  held_ms  requests waited at most so long for the cut\n"
-    "  summed   all rows were compared with the sums that the shards keep\n"
-    "  missing  only with --check, if the backup seems to have a hole: about so many keys\n"
-    "  name     only with --keep: the new directory. deleted lists the names of the deleted ones\n",
+    "  summed   all rows were compared with the checksums that the shards keep\n"
+    "  missing  only with --check, if the backup seems to lack keys: about so many\n"
+    "  name     only with --keep: the new directory. deleted lists the names of the deleted ones,\n"
+    "           and spared those that stay because of their size\n",
     "  torc-admin backup /backups/monday --nodes tcp://10.0.0.1:7380\n"
     "  torc-admin backup /backups/monday --check\n"
     "  torc-admin backup /backups --keep 7 --nodes tcp://10.0.0.1:7380\n",
@@ -301,7 +317,7 @@ int admin_backup_main(int argc, char **argv)
     bool json = false, check = false;
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(where),
-        {"--rate", ADMIN_OPTION_NUMBER, "MIB", "copy at most so many MiB a second (no limit)",
+        {"--rate", ADMIN_OPTION_NUMBER, "MIB", "copy at most so many MiB per second (no limit)",
          &backup.mib_per_second, 1, 1 << 20},
         {"--keep", ADMIN_OPTION_NUMBER, "N", "add a backup to DIRECTORY, and keep the newest N",
          &backup.keep, 1, 100000},
@@ -324,15 +340,18 @@ int admin_backup_main(int argc, char **argv)
                             "torc-backup.prom: node_exporter reads no other files");
     backup.dir = argv[1];
     backup.deleted = json_array();
+    backup.spared = json_array();
     if (check) {
         struct admin_manifest *manifest = &backup.archive.manifest;
-        code = !admin_archive_manifest(backup.dir, manifest) ||
+        code = !admin_rotation_named_backup(backup.dir, manifest) ||
                !admin_archive_read(backup.dir, manifest, "verifying", note_key, &backup.spread);
     } else {
         code = take(&backup, &where);
     }
     if (code == 0 || code == EXIT_UNTIDY)
         report(&backup, json);
+    warn_of_spared(&backup);
+    json_decref(backup.spared);
     json_decref(backup.deleted);
     return code;
 }

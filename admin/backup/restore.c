@@ -4,11 +4,10 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "access/codec.h"
-#include "acl/user.h"
-#include "admin/access/record.h"
 #include "admin/backup/commands.h"
 #include "admin/backup/parts.h"
+#include "admin/backup/rotation.h"
+#include "admin/backup/users.h"
 #include "admin/backup/writer.h"
 #include "admin/cli/agree.h"
 #include "admin/cli/json.h"
@@ -71,7 +70,8 @@ static int check_target(const struct restore *restore, uint64_t count)
     bool must_be_empty = !restore->overwrite && !restore->resumes;
     if (count > 0 && must_be_empty && strcmp(cluster, manifest->cluster) == 0)
         return admin_fail("this cluster has keys, and the id of the one that the backup is from, "
-                          "so nothing was restored. Name a new cluster with --nodes or --dir");
+                          "so nothing was restored. Name a new cluster with --profile or --nodes, "
+                          "or add --overwrite");
     if (count > 0 && must_be_empty)
         return admin_fail("the cluster has %s keys, so nothing was restored. Restore into a new "
                           "cluster, or add --overwrite to write the backup's keys over them",
@@ -93,9 +93,13 @@ static int check_target(const struct restore *restore, uint64_t count)
     fprintf(out, "%s keys of cluster %s, as of %s, go into cluster %s, which has %s.\n",
             admin_count(manifest->keys, keys), manifest->cluster, manifest->taken, cluster,
             count == 0 ? "none" : admin_count(count, number));
-    if (sets_users(restore))
-        fprintf(out, "The users of the backup (%" PRIu64 ") replace those of the cluster.\n",
-                manifest->users);
+    if (count > 0 && !restore->resumes)
+        fputs("Keys that the backup has too lose their present values.\n", out);
+    int code = sets_users(restore) ? admin_backup_users_describe(restore->dir, manifest,
+                                                                 restore->view.status.map, out)
+                                   : 0;
+    if (code != 0)
+        return code;
     if (manifest->code_rows > 0)
         fputs("The backup has code too. Its functions, if any, replace those of the cluster.\n",
               out);
@@ -144,60 +148,6 @@ static int prepare(struct restore *restore, struct admin_writer *writer, uint64_
     return code;
 }
 
-static struct acl_user *default_of(const struct access_record *record)
-{
-    const struct base_bytes name = base_bytes_text(ACL_DEFAULT_NAME);
-    const struct access_user *user = access_record_find_user(record, name);
-    return acl_user_new(base_allocator_system(), name,
-                        user != NULL ? user->rules : base_bytes_text(ACL_DEFAULT_TEXT));
-}
-
-/* Returns the cluster's `default` if that user must stay, or NULL. */
-static const struct access_user *kept_default(const struct access_record *backup,
-                                              const struct access_record *present)
-{
-    struct acl_user *next = default_of(backup), *now = default_of(present);
-    bool stays = acl_user_opens_more(next, now);
-    acl_user_release(next);
-    acl_user_release(now);
-    return stays ? access_record_find_user(present, base_bytes_text(ACL_DEFAULT_NAME)) : NULL;
-}
-
-/* Comes before the keys, so that they are never open to all. */
-static int users_restore(const struct restore *restore)
-{
-    static Torc__Wire__AccessUser users[ACCESS_USERS_MAX + 1], *list[ACCESS_USERS_MAX + 1];
-    const Torc__Wire__Map *map = restore->view.status.map;
-    char text[ADMIN_PLACE_TEXT_SIZE] = "no node answers";
-    struct access_record record, present;
-    uint64_t version;
-    access_record_init(&record, base_allocator_system());
-    access_record_init(&present, base_allocator_system());
-    int code = admin_archive_users(restore->dir, &restore->manifest, &record) ? 0 : 1;
-    bool is_read = code == 0 && map != NULL && admin_access_read(map, &present, text) == TORC_OK;
-    const struct access_user *kept = kept_default(&record, &present);
-    Torc__Wire__ChangeAccess change = TORC__WIRE__CHANGE_ACCESS__INIT;
-    change.deletes_all_users = true;
-    change.set_users = list;
-    for (size_t i = 0; i < record.user_count; i++) {
-        if (kept == NULL || !acl_name_is_default(record.users[i].name))
-            users[change.n_set_users++] = access_user_message(&record.users[i]);
-    }
-    if (kept != NULL)
-        users[change.n_set_users++] = access_user_message(kept);
-    for (size_t i = 0; i < change.n_set_users; i++)
-        list[i] = &users[i];
-    if (code == 0 && (!is_read || admin_access_change(map, &change, text, &version) != TORC_OK))
-        code = admin_fail("the users are not restored: %s", text);
-    if (code == 0 && kept != NULL)
-        admin_print(restore->json ? stderr : stdout,
-                    "The user default stays as it is: with that of the backup, clients could do "
-                    "more without a password.\n");
-    access_record_fini(&present);
-    access_record_fini(&record);
-    return code;
-}
-
 static int fill(struct restore *restore, struct admin_writer *writer)
 {
     char number[ADMIN_NUMBER_SIZE];
@@ -211,7 +161,9 @@ static int fill(struct restore *restore, struct admin_writer *writer)
         code = prepare(restore, writer, count);
     if (code != 0)
         return code;
-    if ((sets_users(restore) && users_restore(restore) != 0) ||
+    /* Users come before the keys, so that those are never open to all. */
+    if ((sets_users(restore) &&
+         admin_backup_users_restore(restore->dir, manifest, restore->view.status.map) != 0) ||
         !admin_archive_read(restore->dir, manifest, "restoring", admin_writer_put, writer) ||
         !admin_writer_count(writer, &count))
         return admin_fail("the restore is not complete; %s", again);
@@ -251,7 +203,7 @@ int admin_restore_main(int argc, char **argv)
         "nodes, shards and replicas: `torc-admin init` makes it. Clients get the error LOADING "
         "until\n"
         "the end. If the command is interrupted, run it again. If the backup has users, they\n"
-        "replace those of the cluster.\n"
+        "replace those of the cluster. The password of a --profile stays valid beside them.\n"
         "\n"
         "Exit status:\n"
         "  0  all keys are restored\n"
@@ -266,7 +218,7 @@ int admin_restore_main(int argc, char **argv)
     if (code >= 0)
         return code;
     restore.dir = argv[1];
-    if (!admin_archive_manifest(restore.dir, &restore.manifest))
+    if (!admin_rotation_named_backup(restore.dir, &restore.manifest))
         return 2;
     code = admin_view_open(&restore.view, &where);
     if (code == 0) {

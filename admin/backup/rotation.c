@@ -17,7 +17,7 @@
 #define LOCK       ".torc-lock"
 #define UNFINISHED ".torc-unfinished"
 
-enum { DIGITS_MIN = 6, DIGITS_MAX = 18, TIME_SIZE = 16, NAME_SIZE = 64 };
+enum { DIGITS_MIN = 6, DIGITS_MAX = 18, TIME_SIZE = 16, NAME_SIZE = 64, LISTED_MAX = 20 };
 
 /* ---- Names ---- */
 
@@ -110,19 +110,19 @@ bool admin_rotation_add(struct admin_rotation *rotation, const struct admin_mani
            fail(rotation->newest, "written");
 }
 
-static bool is_of_rotation(const char *path, const char *name, const char *cluster)
+static bool is_of_rotation(const char *path, const char *name, const char *cluster,
+                           struct admin_manifest *ret_manifest)
 {
     char expected[NAME_SIZE];
-    struct admin_manifest manifest;
-    if (admin_archive_has_only_its_files(path) && admin_archive_manifest(path, &manifest) &&
-        strcmp(name, name_of(number_of(name), &manifest, expected)) == 0)
-        return strcmp(manifest.cluster, cluster) == 0;
+    if (admin_archive_has_only_its_files(path) && admin_archive_manifest(path, ret_manifest) &&
+        strcmp(name, name_of(number_of(name), ret_manifest, expected)) == 0)
+        return strcmp(ret_manifest->cluster, cluster) == 0;
     fprintf(stderr, "%s stays, and does not count: it is not as `backup --keep` makes it\n", path);
     return false;
 }
 
-bool admin_rotation_prune(struct admin_rotation *rotation, const char *cluster, uint64_t keep,
-                          json_t *deleted)
+bool admin_rotation_prune(struct admin_rotation *rotation, const struct admin_manifest *newest,
+                          uint64_t keep, json_t *deleted, json_t *spared)
 {
     TORC_ASSERT(keep > 0);
     TORC_ASSERT(rotation->newest[0] != '\0');
@@ -132,13 +132,22 @@ bool admin_rotation_prune(struct admin_rotation *rotation, const char *cluster, 
         return fail(rotation->parent, "read");
     bool good = true;
     uint64_t found = 1; /* The new backup stays, whatever else has appeared meanwhile. */
+    uint64_t keys = newest->keys, bytes = newest->bytes; /* The most of any backup that stays. */
     for (int i = 0; i < count; i++) {
         char path[PATH_MAX];
+        struct admin_manifest manifest;
         const char *name = entries[i]->d_name;
         snprintf(path, sizeof(path), "%s/%s", rotation->parent, name);
-        if (strcmp(path, rotation->newest) == 0 || !is_of_rotation(path, name, cluster) ||
-            ++found <= keep)
+        if (strcmp(path, rotation->newest) == 0 ||
+            !is_of_rotation(path, name, newest->cluster, &manifest))
             continue;
+        if (++found <= keep || manifest.keys > 2 * keys || manifest.bytes > 2 * bytes) {
+            keys = manifest.keys > keys ? manifest.keys : keys;
+            bytes = manifest.bytes > bytes ? manifest.bytes : bytes;
+            if (found > keep)
+                json_array_append_new(spared, json_string(name));
+            continue;
+        }
         if (!rename_synced(rotation, path, rotation->unfinished))
             good = fail(path, "deleted");
         else if (!admin_archive_delete(rotation->unfinished))
@@ -156,4 +165,37 @@ void admin_rotation_close(struct admin_rotation *rotation)
         close(rotation->lock_fd);
     if (rotation->parent_fd >= 0)
         close(rotation->parent_fd);
+}
+
+/* ---- A rotation in the place of a backup ---- */
+
+static void list_backups(const char *dir, struct dirent **entries, int count)
+{
+    for (int i = 0; i < count && i < LISTED_MAX; i++) {
+        char path[PATH_MAX], keys[ADMIN_NUMBER_SIZE], bytes[ADMIN_NUMBER_SIZE];
+        struct admin_manifest manifest;
+        snprintf(path, sizeof(path), "%s%s%s", dir, dir[strlen(dir) - 1] == '/' ? "" : "/",
+                 entries[i]->d_name);
+        if (admin_archive_manifest(path, &manifest))
+            fprintf(stderr, "%s  %s keys (%s) of cluster %s\n", path,
+                    admin_count(manifest.keys, keys), admin_bytes(manifest.bytes, bytes),
+                    manifest.cluster);
+    }
+    if (count > LISTED_MAX)
+        fprintf(stderr, "and %d older ones\n", count - LISTED_MAX);
+}
+
+bool admin_rotation_named_backup(const char *dir, struct admin_manifest *ret_manifest)
+{
+    struct dirent **entries;
+    int count = admin_archive_exists(dir) ? -1 : scandir(dir, &entries, is_numbered, newest_first);
+    if (count > 0) {
+        list_backups(dir, entries, count);
+        admin_refuse("%s holds %d backup%s of `backup --keep`. Name one of its directories; the "
+                     "newest is %s",
+                     dir, count, count == 1 ? "" : "s", entries[0]->d_name);
+    }
+    if (count >= 0)
+        free_entries(entries, count);
+    return count <= 0 && admin_archive_manifest(dir, ret_manifest);
 }

@@ -29,12 +29,19 @@ bool admin_rotation_open(struct admin_rotation *rotation, const char *parent);
 /* Gives the finished backup in `unfinished` its name, and syncs that. */
 bool admin_rotation_add(struct admin_rotation *rotation, const struct admin_manifest *manifest);
 /*
- * Call it after admin_rotation_add. Deletes the backups of `cluster` beyond the newest `keep`, and appends
- * their names to the array `deleted`. A directory neither counts nor is deleted if its name does not fit its
- * manifest, or if it has a file that no backup has.
+ * Call it after admin_rotation_add, with the same manifest. Deletes that cluster's backups beyond the newest
+ * `keep`, and appends their names to the array `deleted`. A directory neither counts nor is deleted if its name
+ * does not fit its manifest, or if it has a file that no backup has.
+ *
+ * A backup with more than twice the keys or bytes of every newer one stays, and goes to the array `spared`:
+ * it may be the last one from before somebody deleted data.
  */
-bool admin_rotation_prune(struct admin_rotation *rotation, const char *cluster, uint64_t keep,
-                          json_t *deleted);
+bool admin_rotation_prune(struct admin_rotation *rotation, const struct admin_manifest *newest,
+                          uint64_t keep, json_t *deleted, json_t *spared);
 void admin_rotation_close(struct admin_rotation *rotation);
+
+/* Reads the manifest of the backup that an operator has named. If `dir` is the directory of a rotation, it lists
+ * the backups there and fails. It never chooses one, since the newest may be from after an accident. */
+bool admin_rotation_named_backup(const char *dir, struct admin_manifest *ret_manifest);
 
 #endif /* TORC_ADMIN_BACKUP_ROTATION_H */

@@ -13,6 +13,7 @@ cc_library(
         "//tests:__subpackages__",
     ],
     deps = [
+        "//acl",
         "//admin/access:admission",
         "//admin/access:record",
         "//admin/cli",

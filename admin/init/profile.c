@@ -7,6 +7,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "acl/user.h"
 #include "admin/access/record.h"
 #include "admin/cli/agree.h"
 #include "admin/cli/report.h"
@@ -210,6 +211,34 @@ static int await_leaders(const struct admin_target *target, uint64_t deadline_ms
     }
 }
 
+/* Somebody may have changed the password since, or restored other users. If no node says, it counts as good. */
+static bool refuses_password(const struct admin_profile *profile, const Torc__Wire__Map *map)
+{
+    char text[ADMIN_PLACE_TEXT_SIZE];
+    const struct base_bytes name = base_bytes_text(ACL_DEFAULT_NAME);
+    struct access_record record;
+    access_record_init(&record, base_allocator_system());
+    const struct access_user *stored = admin_access_read(map, &record, text) == TORC_OK
+                                           ? access_record_find_user(&record, name)
+                                           : NULL;
+    struct acl_user *user =
+        stored != NULL ? acl_user_new(base_allocator_system(), name, stored->rules) : NULL;
+    bool refuses = user != NULL && !acl_user_admits(user, base_bytes_text(profile->password));
+    acl_user_release(user);
+    access_record_fini(&record);
+    return refuses;
+}
+
+static void print_password_advice(const char *dir)
+{
+    char password[PATH_MAX];
+    printf("All shards serve, but the user default does not take the password in %s: it was "
+           "changed, or came with a restore.\nWrite the present password into that file. Or make "
+           "the file's password the only one, which locks out clients with any other:\n",
+           path_of(dir, "password", password));
+    admin_print(stdout, "  `torc-admin user set default on --password-file %s`\n", password);
+}
+
 static void print_client(const char *dir, const char *seed)
 {
     char password[PATH_MAX], authority[PATH_MAX];
@@ -232,10 +261,13 @@ int admin_profile_finish(const struct admin_profile *profile, const struct admin
     code = map->access_version == 0 ? admit(profile, map) : 0;
     if (code == 0)
         warn_of_missing_keys(profile, map);
+    bool is_password_wrong = code == 0 && refuses_password(profile, map);
     admin_map_free(map);
     if (code == 0)
         code = await_leaders(target, deadline_ms);
-    if (code == 0)
+    if (code == 0 && is_password_wrong)
+        print_password_advice(profile->dir);
+    else if (code == 0)
         print_client(profile->dir, admin_keys()->file.seeds[0]);
     return code;
 }

@@ -11,6 +11,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "admin/backup/rotation.h"
+#include "admin/cli/agree.h"
 #include "admin/cli/json.h"
 #include "admin/cli/options.h"
 #include "admin/cli/report.h"
@@ -23,7 +25,7 @@ enum { DATABASES_DEFAULT = 16 };
 
 struct exporting {
     const char *backup, *path, *server;
-    bool overwrite, json;
+    bool overwrite, agreed, json;
     struct admin_manifest manifest;
     struct admin_workspace space;
     char unfinished[PATH_MAX], dir[PATH_MAX];
@@ -119,6 +121,31 @@ static int export_run(struct exporting *export)
     return code;
 }
 
+/* Reads the manifest, and makes sure that FILE may be written. Returns 0, or the exit status. */
+static int check_files(struct exporting *export)
+{
+    char size[ADMIN_NUMBER_SIZE], date[ADMIN_NUMBER_SIZE];
+    struct stat facts;
+    bool exists = lstat(export->path, &facts) == 0;
+    if (exists && !S_ISREG(facts.st_mode))
+        return admin_refuse("%s is no regular file; name a new file, such as dump.rdb",
+                            export->path);
+    if (exists && !export->overwrite)
+        return admin_refuse("%s exists; name a new file, or add --overwrite", export->path);
+    if (!admin_rotation_named_backup(export->backup, &export->manifest))
+        return 2;
+    if (!exists)
+        return 0;
+    if (admin_archive_owns(export->path))
+        return admin_refuse("%s is a part of a backup; name a new file, such as dump.rdb",
+                            export->path);
+    return admin_agree_to_harm(export->agreed, "Replace it?", "%s (%s, written %s) will be lost.",
+                               export->path, admin_bytes((uint64_t)facts.st_size, size),
+                               admin_date((uint64_t)facts.st_mtime * 1000, "once", date))
+               ? 0
+               : 1;
+}
+
 int admin_export_main(int argc, char **argv)
 {
     static struct exporting export;
@@ -131,6 +158,7 @@ int admin_export_main(int argc, char **argv)
          0},
         {"--temp-dir", ADMIN_OPTION_TEXT, "DIR", "for large collections (the directory of FILE)",
          &export.space.dir, 0, 0},
+        ADMIN_YES_OPTION(export.agreed),
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &export.json, 0, 0},
     };
     static const struct admin_usage usage = {
@@ -141,13 +169,12 @@ int admin_export_main(int argc, char **argv)
         "\n"
         "Exit status:\n"
         "  0  the file is written and synced\n"
-        "  1  something did not work, and FILE is as before\n"
+        "  1  something did not work or the answer was not yes, and FILE is as before\n"
         "  2  the command line is wrong or the backup is damaged, and FILE is as before\n"
         "\n"
         "Fields of --json: keys, bytes, rdb_version, taken (UTC)\n",
         "  torc-admin export /backups/monday dump.rdb\n", 2, 2};
     char copy[PATH_MAX];
-    struct stat facts;
     size_t count;
     int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
                                   &count);
@@ -164,11 +191,6 @@ int admin_export_main(int argc, char **argv)
     snprintf(export.dir, sizeof(export.dir), "%s", dirname(copy));
     if (export.space.dir == NULL)
         export.space.dir = export.dir;
-    bool exists = lstat(export.path, &facts) == 0;
-    if (exists && !S_ISREG(facts.st_mode))
-        return admin_refuse("%s is no regular file; name a new file, such as dump.rdb",
-                            export.path);
-    if (exists && !export.overwrite)
-        return admin_refuse("%s exists; name a new file, or add --overwrite", export.path);
-    return admin_archive_manifest(export.backup, &export.manifest) ? export_run(&export) : 2;
+    code = check_files(&export);
+    return code != 0 ? code : export_run(&export);
 }

@@ -276,6 +276,9 @@ static int fill(struct import *import, uint64_t *count)
             admin_id_text(map->cluster.bytes, WIRE_ID_SIZE, cluster),
             *count == 0 ? "none" : admin_count(*count, number),
             resumes ? " after an interrupted import of these files" : "");
+    if (*count > 0 && !resumes)
+        fputs("Keys that the files have too lose their present values.\n",
+              import->json ? stderr : stdout);
     if (holdings->libraries > 0)
         fputs("The functions of the files replace those of the cluster.\n",
               import->json ? stderr : stdout);

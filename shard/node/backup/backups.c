@@ -89,7 +89,7 @@ static const char *hold(struct node_backups *backups, uint64_t cut)
 {
     struct node_core *node = backups->node;
     if (cluster_map_is_loading(&node->map)) /* Older tools do not know the mark. */
-        return "has only a part of the keys: a restore has not ended";
+        return "has only a part of the keys: a restore or an import has not ended";
     if (node_holds(node))
         return "takes part in a recovery from a lost majority, which has not ended";
     if (backups->count == NODE_BACKUPS_MAX || node->turn.is_held)

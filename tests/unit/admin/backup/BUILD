@@ -61,6 +61,7 @@ torc_unit_test(
     name = "rotation_test",
     deps = [
         "//admin/backup",
+        "//admin/cli",
         "//tests/lib:scratch",
     ],
 )

@@ -1,12 +1,16 @@
 #include "admin/backup/rotation.h"
 
 #include <criterion/criterion.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "admin/cli/report.h"
 #include "tests/lib/scratch.h"
 
 static char dir[SCRATCH_PATH_SIZE];
+static unsigned key_count;  /* Of the next backups. */
+static size_t spared_count; /* Of the last call of `add`. */
 
 static void set_up(void)
 {
@@ -26,6 +30,11 @@ static struct admin_manifest write_backup(const char *path, const char *cluster,
     cr_assert(admin_archive_create(&archive, path));
     snprintf(archive.manifest.cluster, sizeof(archive.manifest.cluster), "%s", cluster);
     snprintf(archive.manifest.taken, sizeof(archive.manifest.taken), "%u-01-02T03:04:05Z", year);
+    for (unsigned i = 0; i < key_count; i++) {
+        const struct admin_record record = {.key = base_bytes_text("key"),
+                                            .value = base_bytes_text("value")};
+        cr_assert(admin_archive_add(&archive, &record));
+    }
     cr_assert(admin_archive_finish(&archive));
     admin_archive_close(&archive);
     return archive.manifest;
@@ -35,14 +44,16 @@ static struct admin_manifest write_backup(const char *path, const char *cluster,
 static size_t add(const char *cluster, unsigned year, uint64_t keep)
 {
     struct admin_rotation rotation;
-    json_t *deleted = json_array();
+    json_t *deleted = json_array(), *spared = json_array();
     cr_assert(admin_rotation_open(&rotation, "all"));
     const struct admin_manifest manifest = write_backup(rotation.unfinished, cluster, year);
     cr_assert(admin_rotation_add(&rotation, &manifest));
-    cr_assert(admin_rotation_prune(&rotation, cluster, keep, deleted));
+    cr_assert(admin_rotation_prune(&rotation, &manifest, keep, deleted, spared));
     cr_assert(access(rotation.newest, F_OK) == 0 && access(rotation.unfinished, F_OK) != 0);
     admin_rotation_close(&rotation);
     size_t count = json_array_size(deleted);
+    spared_count = json_array_size(spared);
+    json_decref(spared);
     json_decref(deleted);
     return count;
 }
@@ -65,6 +76,35 @@ Test(admin_rotation, a_wrong_clock_deletes_no_newer_backup)
     cr_assert(is_backup(NAME(000002, 2026)) && is_backup(NAME(000003, 1970)));
     cr_assert_eq(add("aa", 1970, 1), 2);
     cr_assert(is_backup(NAME(000004, 1970)));
+}
+
+/* After a FLUSHALL, the last backup with the data outlives any number of nearly empty ones. */
+Test(admin_rotation, the_last_large_backup_stays_until_a_newer_one_is_as_large)
+{
+    key_count = 100;
+    add("aa", 2026, 2);
+    add("aa", 2026, 2);
+    key_count = 1;
+    cr_assert(add("aa", 2026, 2) == 1 && spared_count == 0);
+    cr_assert(add("aa", 2026, 2) == 0 && spared_count == 1);
+    cr_assert(add("aa", 2026, 2) == 1 && spared_count == 1);
+    cr_assert(is_backup(NAME(000002, 2026)));
+    key_count = 60;
+    cr_assert(add("aa", 2026, 2) == 2 && spared_count == 0);
+}
+
+/* The operator chooses the backup, and learns the name of the newest. */
+Test(admin_rotation, its_directory_is_not_taken_for_a_backup)
+{
+    struct admin_manifest manifest;
+    add("aa", 2025, 2);
+    add("aa", 2026, 2);
+    cr_assert_not(admin_rotation_named_backup("all", &manifest));
+    cr_assert_not_null(strstr(admin_said(), "holds 2 backups"), "%s", admin_said());
+    cr_assert_not_null(strstr(admin_said(), "000002-2026"), "%s", admin_said());
+    cr_assert(admin_rotation_named_backup(NAME(000001, 2025), &manifest));
+    cr_assert_not(admin_rotation_named_backup(".", &manifest));
+    cr_assert_not_null(strstr(admin_said(), "holds no finished backup"), "%s", admin_said());
 }
 
 /* Names are ordered as numbers, and not as texts. */

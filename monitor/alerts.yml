@@ -4,6 +4,32 @@
 groups:
   - name: torc-page
     rules:
+      # The other rules need a process that answers. This one fires if the job had nodes in the last day and has
+      # none now, which also covers targets that vanish from discovery. After that day, or in a Prometheus without
+      # history, it fires if all targets are down, or if there is no target at all.
+      - alert: TorcClusterDown
+        expr: >-
+          (count by (job) (last_over_time(torc_groups[1d])) unless count by (job) (torc_groups))
+          or max by (job) (up{job=~"torc.*"}) == 0
+          or (absent(up{job="torc"}) unless on () (up{job=~"torc.*"} or last_over_time(torc_build_info[1d])))
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "No node of {{ $labels.job }} answers"
+          runbook_url: docs/run/alerts.md#torcclusterdown
+
+      # Nodes know whether a router serves. If no node says so, as before 0.17, the routers' own metrics tell.
+      - alert: TorcNoRouter
+        expr: >-
+          (max by (job) (torc_routers{state="serving"}) == 0 and max by (job) (torc_routers_expected) > 0)
+          or (count by (job) (last_over_time(torc_groups_unreachable[1d]))
+          unless count by (job) (torc_groups_unreachable or torc_routers_expected))
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "No router of {{ $labels.job }} serves Redis clients"
+          runbook_url: docs/run/alerts.md#torcnorouter
+
       # One node that is cut off knows no leader, though the others have one. And a leader may be missing
       # from the sum only because its scrape has failed. So both signs are needed.
       - alert: TorcShardLeaderless
@@ -77,6 +103,15 @@ groups:
         annotations:
           summary: "The process {{ $labels.instance }} does not answer"
           runbook_url: docs/run/alerts.md#torcprocessdown
+
+      # This also finds a router that Prometheus does not scrape, or no longer.
+      - alert: TorcRouterNotServing
+        expr: max by (job) (torc_routers{state=~"refused|unreachable"}) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "A router of {{ $labels.job }} is unreachable, or its key is refused"
+          runbook_url: docs/run/alerts.md#torcrouternotserving
 
       - alert: TorcShardDegraded
         expr: sum by (job) (torc_groups_degraded) > 0

@@ -123,6 +123,8 @@ def faults_raise_alerts(cluster):
         machines_fail(cluster, pair, prometheus)
         nodes_fail(cluster, prometheus)
         dashboard_finds_data(prometheus, since)
+        pair.stop(*pair.running)
+        prometheus.wait_for(("TorcClusterDown", "torc-pair"))
     finally:
         over.set()
         pair.stop(*pair.running)

@@ -41,10 +41,32 @@ def around(wait_s, linger_s=0):
     return [600 + wait_s - STEP_S, 2400 + linger_s], [600 + wait_s, 2400 + linger_s - 2 * STEP_S]
 
 
+def vanishing(value):
+    """The series is missing during the fault, as that of a target that is down or has left discovery."""
+    return f"{steps((value, 600))} stale _x59 {steps((value, 1200))}"
+
+
 NEVER = list(range(0, 3600, 60)), []
 
 # The alert, its series, the times in seconds at which it is silent, and those at which it fires.
 CASES = [
+    # Prometheus has never had an answer.
+    ("TorcClusterDown", {"up": fault(1, 0)}, *around(60)),
+    # All nodes are down, and a router answers.
+    ("TorcClusterDown", {"up": steady(1), "torc_groups": vanishing(4)}, *around(60)),
+    # All targets leave discovery.
+    ("TorcClusterDown", {f'{name}{{job="kv"}}': vanishing(1) for name in ("up", "torc_groups", "torc_build_info")},
+     *around(60)),
+    ("TorcClusterDown", {"up": vanishing(1), 'up{job="other"}': steady(1)}, *around(60)),
+    ("TorcClusterDown", {"up": steady(1), "torc_groups": steady(4), 'up{job="other"}': fault(1, 0)}, *NEVER),
+    ("TorcNoRouter", {'torc_routers{state="serving"}': fault(2, 0), "torc_routers_expected": steady(1)}, *around(60)),
+    # The cluster has only programs with libtorc.
+    ("TorcNoRouter", {'torc_routers{state="serving"}': steady(0), "torc_routers_expected": steady(0)}, *NEVER),
+    # The nodes are of an earlier version.
+    ("TorcNoRouter", {"torc_groups": steady(4), "torc_groups_unreachable": vanishing(0)}, *around(60)),
+    # Only the scrape of the router fails.
+    ("TorcNoRouter", {'torc_routers{state="serving"}': steady(1), "torc_routers_expected": steady(1),
+                      "torc_groups_unreachable": vanishing(0)}, *NEVER),
     ("TorcShardLeaderless",
      {"torc_groups": steady(4), "torc_groups_led": fault(4, 3), "torc_groups_leaderless": fault(0, 1)}, *around(30)),
     # One node is cut off, and the others serve.
@@ -72,6 +94,8 @@ CASES = [
     ("TorcProcessDown", {"up": fault(1, 0)}, *around(120)),
     ("TorcProcessDown", {'up{job="kv"}': fault(1, 0), 'torc_build_info{job="kv"}': steps((1, 600))}, *around(120)),
     ("TorcProcessDown", {'up{job="other"}': fault(1, 0)}, *NEVER),
+    ("TorcRouterNotServing", {'torc_routers{state="refused"}': fault(0, 1)}, *around(300)),
+    ("TorcRouterNotServing", {'torc_routers{state="stopped"}': fault(0, 1)}, *NEVER),
     ("TorcShardDegraded", {"torc_groups_degraded": fault(0, 1)}, *around(900)),
     ("TorcShardMisplaced", {"torc_groups_misplaced": fault(0, 1)}, *around(900)),
     # The disk would be full in 14 hours, until somebody makes room.

@@ -45,8 +45,6 @@ spec:
   serviceName: torc-nodes
   # No node becomes ready without a majority, so the first pod must not hold up the others.
   podManagementPolicy: Parallel
-  # Before a rollout stops the next node, name servers forget the old address of the last one.
-  minReadySeconds: 30
   selector:
     matchLabels: {app.kubernetes.io/name: torc, app.kubernetes.io/component: node}
   template:
@@ -71,8 +69,8 @@ spec:
       enableServiceLinks: false
       # As process 1, a node would not get SIGTERM while it reads its log.
       shareProcessNamespace: true
-      # A node hands its leaders over within 2 s, and then writes its state to disk.
-      terminationGracePeriodSeconds: 60
+      # This covers preStop. Then a node hands its leaders over within 2 s, and writes its state to disk.
+      terminationGracePeriodSeconds: 680
       securityContext:
         runAsNonRoot: true
         runAsUser: 737
@@ -107,8 +105,21 @@ spec:
             httpGet: {path: /readyz, port: http}
             periodSeconds: 2
             timeoutSeconds: 2
+          lifecycle:
+            # The node serves until the cluster can spare it, or for 10 minutes. Before `init`, the command fails at once.
+            # --settle lets name servers forget the old address of the last pod. minReadySeconds cannot do that:
+            # older versions of Kubernetes ignore it with podManagementPolicy: Parallel.
+            preStop:
+              exec:
+                command:
+                  - sh
+                  - -c
+                  - >-
+                    exec torc-admin ok-to-stop "tcp://$POD.torc-nodes.$NAMESPACE.svc:7401"
+                    --wait --timeout 600 --reserve --settle 35
+                    --cluster-file /etc/torc/cluster.yaml --key-file /keys/cluster.key
           # The node takes half of the memory limit, and leaves the rest to the page cache.
-          # A limit on the processor would stall heartbeats.
+          # A CPU limit would stall heartbeats.
           resources:
             requests: {cpu: "1", memory: 4Gi}
             limits: {memory: 4Gi}

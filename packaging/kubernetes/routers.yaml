@@ -40,6 +40,9 @@ metadata:
   name: torc-router
 spec:
   replicas: 2
+  # A rollout stops a router only after its replacement is ready.
+  strategy:
+    rollingUpdate: {maxUnavailable: 0, maxSurge: 1}
   selector:
     matchLabels: {app.kubernetes.io/name: torc, app.kubernetes.io/component: router}
   template:

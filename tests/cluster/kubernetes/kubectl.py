@@ -1,13 +1,15 @@
 #!/usr/bin/python3 -B
 """Plays the commands of kubectl that docs/run/kubernetes.md has, and the controllers behind them.
 
-Each command does all its work before it ends. A rollout happens only in `rollout status`, without minReadySeconds.
+Each command does all its work before it ends. A rollout happens only in `rollout status`. It ignores minReadySeconds, as
+older controllers do under podManagementPolicy: Parallel.
 """
 
 import base64
 import copy
 import json
 import sys
+from concurrent.futures import ThreadPoolExecutor, as_completed
 from pathlib import Path
 
 import yaml
@@ -27,7 +29,8 @@ def publish_names():
         spec, name = service["spec"], f"{service['metadata']['name']}.{namespace}.svc"
         for pod in pods_of():
             if spec["selector"].items() <= pod.item["metadata"]["labels"].items() and (
-                    spec.get("publishNotReadyAddresses") or pod.status() is None and pod.is_ready()):
+                    spec.get("publishNotReadyAddresses")
+                    or "terminating" not in pod.item and pod.status() is None and pod.is_ready()):
                 is_named = spec.get("clusterIP") == "None" and pod.spec.get("subdomain") == service["metadata"]["name"]
                 lines.append(f"{pod.ip} {pod.name}.{name}" if is_named else f"{pod.ip} {name}")
     with open(STATE / "hosts", "r+") as hosts:  # The pods have mounted this very file.
@@ -51,9 +54,22 @@ def start(owner, ordinal):
 
 
 def stop(pod):
-    pod.forget()
+    """A pod that is terminating leaves an ordinary Service at once, but keeps its name in a headless one."""
+    store({**pod.item, "terminating": True})
     publish_names()
     pod.stop()
+    pod.forget()
+    publish_names()
+
+
+def delete(names):
+    """All pods terminate at once, and each comes back when it has ended."""
+    with ThreadPoolExecutor(len(names)) as pool:
+        ending = {pool.submit(pod.stop): pod for pod in [Pod(load("Pod", name)) for name in names]}
+        for future in as_completed(ending):
+            future.result()
+            ending[future].forget()
+            start_missing()
 
 
 def start_missing():
@@ -123,9 +139,7 @@ def main():
         case ["delete", "pvc", name, "--wait=false"]:  # The volume goes when its pod has ended.
             (STATE / "disk" / name / "lost+found/deleted").touch()
         case ["delete", "pod", *names]:
-            for name in names:
-                stop(Pod(load("Pod", name)))
-            start_missing()
+            delete(names)
         case words:
             sys.exit(f"this kubectl does not know {words}")
 

@@ -18,6 +18,7 @@ from pathlib import Path
 
 STATE = Path("/run/kube")  # The test has its own /run.
 NET = "10.244.0"
+SETTLE_S = 6
 PROGRAMS = "shard/driver/torc-shard", "router/driver/torc-router", "admin/torc-admin"
 
 
@@ -184,10 +185,14 @@ class Pod:
         (STATE / "objects" / f"Pod.{self.name}").unlink()
 
     def stop(self):
-        """A server must end with status 0 within its grace period."""
+        """A server must end with status 0 within its grace period. It gets SIGTERM even if its hook fails."""
         if self.status() is None:
             if "lifecycle" in self.container:
-                assert self.run(self.container["lifecycle"]["preStop"]["exec"]["command"]) == 0
+                # Nothing here caches names, so a short time to settle will do.
+                hook = self.container["lifecycle"]["preStop"]["exec"]["command"]
+                status = self.run([re.sub(r"--settle \d+", f"--settle {SETTLE_S}", word) for word in hook])
+                with open(STATE / "hooks", "a") as hooks:
+                    print(self.name, status, time.monotonic(), file=hooks)
             os.kill(self.pid(), signal.SIGTERM)
             grace_s = self.spec.get("terminationGracePeriodSeconds", 30)
             wait_until(lambda: self.status() is not None, f"{self.name} ends", grace_s)

@@ -82,10 +82,21 @@ def waits_for_its_number(pod):
     assert not pod.is_ready()
 
 
+def hooks_of_nodes():
+    """Returns the exit statuses of the nodes' preStop hooks since the last call, and the pauses between their ends."""
+    lines = [line.split() for line in (STATE / "hooks").read_text().splitlines() if line.startswith("torc-node")]
+    (STATE / "hooks").write_text("")
+    return [int(line[1]) for line in lines], [float(b[2]) - float(a[2]) for a, b in zip(lines, lines[1:])]
+
+
 def first_cluster():
     type_in(COPY.replace("/usr/share/torc", f"--dereference {TREE}/packaging") + PROFILE + START)
     for pod in pods_of("torc-node") + pods_of("torc-router"):
         waits_for_its_number(pod)
+    # A pod that waits for `init` has nothing to wait for when it is deleted.
+    type_in("timeout 120 kubectl delete pod torc-node-2")
+    assert hooks_of_nodes() == ([1], [])
+    waits_for_its_number(pods_of("torc-node")[2])
     # The name server may learn of the pods only after `init` has begun.
     (STATE / "hosts").write_text("")
     threading.Timer(3, publish_names).start()
@@ -109,6 +120,15 @@ def all_pods_restart():
     """A pod without a zone's label leaves its node the zone that the operator gave."""
     type_in(ZONE + RESTART)
     assert "eu-central-1a" in type_in("admin node list")
+    statuses, pauses = hooks_of_nodes()
+    assert statuses == [0, 0, 0] and min(pauses) > kubelet.SETTLE_S, (statuses, pauses)
+
+
+def two_pods_are_deleted_at_once():
+    """The second one serves until the first one is back."""
+    type_in("kubectl delete pod torc-node-0 torc-node-1")
+    statuses, pauses = hooks_of_nodes()
+    assert statuses == [0, 0] and pauses[0] > kubelet.SETTLE_S, (statuses, pauses)
 
 
 def all_nodes_die():
@@ -147,7 +167,8 @@ def the_certificate_is_renewed():
 def life_of_a_cluster():
     first_cluster()
     writer = Writer()
-    for step in all_pods_restart, all_nodes_die, a_volume_is_lost, a_node_is_added, the_certificate_is_renewed:
+    for step in (all_pods_restart, two_pods_are_deleted_at_once, all_nodes_die, a_volume_is_lost, a_node_is_added,
+                 the_certificate_is_renewed):
         writer.wait_for_writes()
         began = time.monotonic()
         step()

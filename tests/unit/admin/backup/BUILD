@@ -65,3 +65,12 @@ torc_unit_test(
         "//tests/lib:scratch",
     ],
 )
+
+torc_unit_test(
+    name = "users_test",
+    deps = [
+        "//admin/backup",
+        "//cluster:map",
+        "//tests/lib:scratch",
+    ],
+)

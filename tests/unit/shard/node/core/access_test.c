@@ -119,7 +119,9 @@ static const struct row {
     {WIRE_TYPE_ACCESS_REQUEST, BODY(""), "oa"},
     {WIRE_TYPE_ACCESS_REQUEST, BODY("\x10\x01"), "a"}, /* wants_keys */
     {WIRE_TYPE_STATUS_REQUEST, BODY(""), "va"},
-    {WIRE_TYPE_STATUS_REQUEST, BODY("\x12\x00"), "a"}, /* vnode_rows */
+    {WIRE_TYPE_STATUS_REQUEST, BODY("\x12\x00"), "a"},     /* vnode_rows */
+    {WIRE_TYPE_STATUS_REQUEST, BODY("\xb0\x09\x01"), "a"}, /* reserve_stop_ms */
+    {WIRE_TYPE_STATUS_REQUEST, BODY("\xb8\x09\x01"), "a"}, /* withdraw_stop */
     {WIRE_TYPE_PLACE, BODY(""), "a"},
     {WIRE_TYPE_PLACE, BODY("\x42\x00"), "a"},                     /* set_moves */
     {WIRE_TYPE_PLACE, BODY("\xca\x01\x03\x2a\x01x"), "oa"},       /* delete_users */

@@ -11,12 +11,13 @@
 
 /* Ends a message about one replica that is lost for good. */
 #define BASE_ADVICE_REPLICA                                                                        \
-    "`torc-admin replica replace GROUP NODE` gives it a successor now, or its node does within "   \
+    "`torc-admin replica replace GROUP NODE` gives it a replacement now, or its node does within " \
     "15 seconds unless replace_after is 0 "                                                        \
     "(see docs/run/repair.md)"
 
 /* Ends a message about a node that cannot listen on its address. */
 #define BASE_ADVICE_LISTEN                                                                         \
-    "end the process that has this port, or correct the setting listen, then start the node again"
+    "stop the process that has this port, or correct the setting listen, then start the node "     \
+    "again"
 
 #endif /* TORC_BASE_ADVICE_H */

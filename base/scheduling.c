@@ -12,9 +12,8 @@ void base_scheduling_batch(void)
         return;
     const struct sched_param none = {.sched_priority = 0};
     if (sched_setscheduler(0, SCHED_BATCH, &none) != 0)
-        base_log(
-            BASE_LOG_WARN, "scheduling_refused",
-            "policy=batch why=\"%s: this process runs all the same, but is interrupted more often "
-            "and does less in a second\" remedy=\"let it choose the policy SCHED_BATCH\"",
-            strerror(errno));
+        base_log(BASE_LOG_WARN, "scheduling_refused",
+                 "policy=batch why=\"%s: this process runs all the same, but is interrupted more "
+                 "often and does less per second\" remedy=\"let it choose the policy SCHED_BATCH\"",
+                 strerror(errno));
 }

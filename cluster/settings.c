@@ -66,8 +66,8 @@ enum torc_status cluster_settings_set_loading(struct cluster_map *map,
     if (is_loading == (change->begins != 0))
         return TORC_OK;
     if (change->settings_version != map->settings.version) {
-        *ret_text = "another command has changed the limits or the loading mark meanwhile; look at "
-                    "`torc-admin status`, and try again";
+        *ret_text = "another command has changed the limits or the state of a restore meanwhile; "
+                    "look at `torc-admin status`, and try again";
         return TORC_STALE;
     }
     begin_change(map);

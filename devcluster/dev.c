@@ -142,7 +142,7 @@ int admin_dev_restart_main(int argc, char **argv)
 {
     static const struct admin_usage usage = {
         "torc-admin dev restart ID [--dir DIR]",
-        "Ends process ID (s1, s2, ..., r1) if it runs, starts it, and waits until it answers.\n",
+        "Stops process ID (s1, s2, ..., r1) if it runs, starts it, and waits until it answers.\n",
         "  torc-admin dev restart s2\n"
         "  torc-admin dev restart r1 --dir ../cluster\n",
         1, 1};
@@ -199,7 +199,7 @@ static bool orphans_end(const struct admin_dev *dev)
 int admin_dev_down_main(int argc, char **argv)
 {
     static const struct admin_usage usage = {"torc-admin dev down [--dir DIR]",
-                                             "Ends all processes of a dev cluster, also those "
+                                             "Stops all processes of a dev cluster, also those "
                                              "whose supervisor has died. The data stays.\n",
                                              "  torc-admin dev down\n"
                                              "  torc-admin dev down --dir ../cluster\n",
@@ -218,15 +218,15 @@ int admin_dev_down_main(int argc, char **argv)
         lock_fd = admin_supervisor_lock(&dev);
     }
     if (lock_fd < 0)
-        return admin_fail("the supervisor of %s does not end: %s; wait a little, and run "
+        return admin_fail("the supervisor of %s does not exit: %s; wait a little, and run "
                           "`torc-admin dev down` again",
                           dev.dir, reason[0] == '\0' ? "it does not answer" : reason);
     bool orphans = orphans_end(&dev);
     close(lock_fd);
     if (asked)
-        printf("all processes of %s have ended\n", dev.dir);
+        printf("all processes of %s have exited\n", dev.dir);
     else if (orphans)
-        printf("the supervisor of %s had died; its processes have ended\n", dev.dir);
+        printf("the supervisor of %s had died; its processes have exited\n", dev.dir);
     else
         printf("nothing runs in %s\n", dev.dir);
     return 0;

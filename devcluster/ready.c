@@ -51,7 +51,7 @@ static bool process_ended(const struct admin_dev *dev, size_t index)
     if (admin_run_alive(dev, &run, index))
         return false;
     admin_dev_path(dev, index, ".log", log);
-    admin_fail("%s has ended; the last lines of %s:", admin_dev_name(dev, index, name), log);
+    admin_fail("%s has exited; the last lines of %s:", admin_dev_name(dev, index, name), log);
     admin_process_print_tail(log, TAIL_LINES, "    ", stderr);
     return true;
 }
@@ -97,7 +97,7 @@ int admin_dev_initialise(struct admin_dev *dev, uint64_t deadline_ms,
     struct start start = {.dev = dev, .stop = stop};
     spec_make(dev, &spec);
     if (admin_init_send(&spec, deadline_ms, should_give_up, &start, reason, sizeof(reason)) != 0) {
-        admin_fail("the first map was not accepted: %s", reason);
+        admin_fail("the initial configuration was not accepted: %s", reason);
         return report_failed_process(&start);
     }
     dev->phase = ADMIN_DEV_READY;

@@ -124,7 +124,8 @@ static int start_new_node(struct replacement *job, const char *dir)
                format_anew(job, &binaries) != 0 || tell_supervisor(job, "restart") != 0 ||
                admin_dev_wait_process(&job->dev, job->index, admin_now_ms() + READY_MS) != 0;
     if (admin_run_alive(&job->dev, &run, job->index))
-        return admin_fail("%s runs without a supervisor; `torc-admin dev down` ends it", job->name);
+        return admin_fail("%s runs without a supervisor; `torc-admin dev down` stops it",
+                          job->name);
     /* `dev up` refuses a cluster with a lost directory, so the new one comes first. */
     const char *up[] = {"up", "--dir", dir, "--detach", "--no-load", "--keep-level", NULL};
     return format_anew(job, &binaries) != 0 || run_command(admin_dev_up_main, up) != 0 ||

@@ -52,7 +52,7 @@ static int make_certificates(const struct admin_dev *dev)
         return admin_fail("%s", text);
     enum torc_status status = tls_issue_server(&router, &authority, hosts, CERTIFICATE_DAYS, text);
     if (status == TORC_INVALID)
-        return admin_fail("%s; delete %s, and the next start makes a new authority", text, ca_cert);
+        return admin_fail("%s; delete %s, and the next start makes a new CA", text, ca_cert);
     return status == TORC_OK ? 0 : admin_fail("%s", text);
 }
 

@@ -149,8 +149,8 @@ static int port_check(const struct admin_dev *dev, size_t index, uint16_t port)
     close(fd);
     if (error == 0)
         return 0;
-    return admin_fail("port %u, which %s (%s) needs, cannot be used: %s; end what uses it, or make "
-                      "a cluster elsewhere with --dir DIR --port P",
+    return admin_fail("port %u, which %s (%s) needs, cannot be used: %s; stop what uses it, or "
+                      "make a cluster elsewhere with --dir DIR --port P",
                       (unsigned)port, admin_dev_name(dev, index, name),
                       admin_dev_is_router(dev, index) ? "RESP" : "node", strerror(error));
 }

@@ -85,8 +85,7 @@ static void stop_range(const struct admin_dev *dev, struct admin_run *run, size_
             if (!escalated && admin_now_ms() >= deadline_ms) {
                 char name[ADMIN_DEV_NAME_SIZE];
                 fprintf(out,
-                        "torc-admin: %s (pid %d) did not end within %d s of SIGTERM: killing "
-                        "it\n",
+                        "torc-admin: %s (pid %d) did not exit within %d s of SIGTERM: killing it\n",
                         admin_dev_name(dev, i, name), (int)run->processes[i].pid,
                         ADMIN_STOP_MS_MAX / 1000);
                 kill(run->processes[i].pid, SIGKILL);
@@ -277,7 +276,7 @@ static void supervise(struct supervisor *supervisor)
             struct signalfd_siginfo info;
             bool has_signal = read(supervisor->signal_fd, &info, sizeof(info)) == sizeof(info);
             if (has_signal && info.ssi_signo == SIGHUP)
-                fputs("torc-admin: the supervisor ignores SIGHUP; `torc-admin dev down` ends the "
+                fputs("torc-admin: the supervisor ignores SIGHUP; `torc-admin dev down` stops the "
                       "cluster\n",
                       stderr);
             else if (has_signal && info.ssi_signo != SIGCHLD)
@@ -409,7 +408,7 @@ pid_t admin_supervisor_start(const struct admin_supervisor_plan *plan, int lock_
     close(control_fd);
     close(lock_fd); /* The supervisor's copy of the descriptor keeps the lock. */
     close(pair[1]);
-    char report[PATH_MAX + 128] = "it ended before it had started anything";
+    char report[PATH_MAX + 128] = "it exited before it had started anything";
     ssize_t size = pid > 0 ? recv(pair[0], report, sizeof(report) - 1, 0) : 0;
     if (size > 0)
         report[size] = '\0';

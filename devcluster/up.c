@@ -142,8 +142,8 @@ static int orphans_refuse(const struct admin_dev *dev)
     for (size_t i = 0; i < admin_dev_process_count(dev); i++) {
         char name[ADMIN_DEV_NAME_SIZE];
         if (admin_run_alive(dev, &run, i))
-            return admin_fail("%s (pid %d) of %s still runs although its supervisor has ended; "
-                              "`torc-admin dev down` ends it",
+            return admin_fail("%s (pid %d) of %s still runs although its supervisor has exited; "
+                              "`torc-admin dev down` stops it",
                               admin_dev_name(dev, i, name), (int)run.processes[i].pid, dev->dir);
     }
     return 0;
@@ -160,8 +160,8 @@ static int dir_take(struct up *up)
         return -code;
     int lock_fd = admin_supervisor_lock(&up->dev);
     if (lock_fd == -1)
-        admin_fail("a cluster runs in %s already; `torc-admin dev status` shows it, "
-                   "`torc-admin dev down` ends it, another needs another --dir and --port",
+        admin_fail("a cluster runs in %s already; `torc-admin dev status` shows it, `torc-admin "
+                   "dev down` stops it, another needs another --dir and --port",
                    up->dev.dir);
     if (lock_fd < 0)
         return -1;
@@ -336,11 +336,10 @@ static int data_load(struct up *up)
         code = admin_dataset_read_default(&dataset);
     if (code == 0) {
         if (digest.state == ADMIN_DIGEST_LOADING && !admin_digest_matches(&digest, &dataset))
-            code =
-                admin_fail("loading %s was interrupted, and that data is not what %s has now, so "
-                           "it cannot be resumed: --load the same data, or remove %s and start "
-                           "again, or pass --no-load to go on with what is there",
-                           digest.source, dataset.source, up->dev.dir);
+            code = admin_fail("loading %s was interrupted, and that data is not what %s has now, "
+                              "so it cannot be resumed: --load the same data, or remove %s and "
+                              "start again, or pass --no-load to continue with what is there",
+                              digest.source, dataset.source, up->dev.dir);
         else if (digest.state == ADMIN_DIGEST_LOADING)
             printf("the load was interrupted; every key is set again\n");
         if (code == 0)
@@ -402,9 +401,9 @@ static void hints_print(const struct up *up)
     printf("  %s console%s%s      prints the address of a web page about the cluster\n", dev,
            separator, dir);
     if (up->detach)
-        printf("\n%s down%s%s ends it\n", dev, separator, dir);
+        printf("\n%s down%s%s stops it\n", dev, separator, dir);
     else
-        printf("\nCtrl-C ends it\n");
+        printf("\nCtrl-C stops it\n");
     fflush(stdout);
 }
 
@@ -413,7 +412,7 @@ static int all_end(const struct up *up)
     char reason[ADMIN_CONTROL_TEXT_SIZE];
     fprintf(stderr, "torc-admin: ending all processes\n");
     if (admin_supervisor_ask(&up->dev, "down", STOP_ASK_MS, reason) != 0)
-        return admin_fail("the supervisor could not end them: %s; `torc-admin dev down` does",
+        return admin_fail("the supervisor could not stop them: %s; `torc-admin dev down` does",
                           reason);
     waitpid(up->supervisor, NULL, 0);
     return 0;
@@ -438,9 +437,8 @@ static int foreground_wait(const struct up *up)
             sigprocmask(SIG_SETMASK, &before, NULL);
             if (run.supervisor.pid == 0)
                 return 0; /* `dev down` has ended it. */
-            return admin_fail(
-                "the supervisor died; the cluster's processes still run, `torc-admin dev down` "
-                "ends them");
+            return admin_fail("the supervisor died; the cluster's processes still run, `torc-admin "
+                              "dev down` stops them");
         }
         sigsuspend(&before);
     }
@@ -449,7 +447,7 @@ static int foreground_wait(const struct up *up)
     fflush(stdout);
     code = all_end(up);
     if (code == 0)
-        printf("all processes have ended; the data stays in %s\n", up->dev.dir);
+        printf("all processes have exited; the data stays in %s\n", up->dev.dir);
     return code;
 }
 
@@ -526,7 +524,7 @@ int admin_dev_up_main(int argc, char **argv)
          "a setting of torc-shard or torc-router, for "
          "this start",
          &up.sets, 0, 0},
-        {"--respawn", ADMIN_OPTION_FLAG, NULL, "start again what ends", &up.respawn, 0, 0},
+        {"--respawn", ADMIN_OPTION_FLAG, NULL, "restart a process that exits", &up.respawn, 0, 0},
         {"--keep-level", ADMIN_OPTION_FLAG, NULL,
          "leave data of an older torc so that this can start on it again", &up.keep_level, 0, 0},
     };
@@ -536,7 +534,7 @@ int admin_dev_up_main(int argc, char **argv)
         "one directory. The first start makes the data directories and fills the cluster (every\n"
         "stanza of `apt-cache dumpavail`, else the word list, else the manual pages); a later one\n"
         "checks that what was loaded is still there. Stays until Ctrl-C unless --detach.\n"
-        "A process that ends stays down, and why is said, unless --respawn.\n",
+        "A process that exits stays down, and why is said, unless --respawn.\n",
         "  torc-admin dev up\n"
         "  torc-admin dev up --detach --no-load --dir ../cluster --port 8379\n"
         "  torc-admin dev up --secure --dir ../secure --port 8379\n"

@@ -584,7 +584,7 @@ static const char *obstacle_there(enum move_obstacle obstacle)
     case MOVE_OBSTACLE_BUSY:
         return "the group that is to get it takes other vnodes first";
     case MOVE_OBSTACLE_CLOCK:
-        return "the clock of the group that is to get it is ahead, and would end its keys early "
+        return "the clock of the group that is to get it is ahead, and would expire its keys early "
                "(docs/run/clocks.md#a-shard-that-is-ahead)";
     }
     return NULL;
@@ -661,7 +661,7 @@ static void one_turn(struct move_mover *mover, struct mover_copy *copy,
         copy_fail(mover, copy, turn->now_ms, "the group that is to get it refused it");
     if (turn->clock_is_ahead && (copy->stage == MOVER_OFFER || copy->stage == MOVER_COPY))
         copy_fail(mover, copy, turn->now_ms,
-                  "the clock of its group is ahead, and would end keys of the other group early "
+                  "the clock of its group is ahead, and would expire keys of the other group early "
                   "(docs/run/clocks.md#a-shard-that-is-ahead)");
     if (copy->stage == MOVER_OFFER && copy->accepted && mover_stalls_grant_snapshot(mover))
         mover_rows_begin(mover, copy);

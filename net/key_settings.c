@@ -109,6 +109,6 @@ void net_key_settings_log(void *context, enum net_key_event event, const char *t
         base_log(BASE_LOG_INFO, "keys_reloaded", "%s cluster_keys=%s", process_name, quoted);
     else
         base_log(BASE_LOG_WARN, "keys_reload_failed",
-                 "%s why=%s remedy=\"mend the file; until then its old content counts\"",
+                 "%s why=%s remedy=\"fix the file; until then its old content counts\"",
                  process_name, quoted);
 }

@@ -169,6 +169,6 @@ const char *admin_process_describe(int wait_status, char *buffer, size_t buffer_
         snprintf(buffer, buffer_size, "was killed by signal %d (%s)", WTERMSIG(wait_status),
                  strsignal(WTERMSIG(wait_status)));
     else
-        snprintf(buffer, buffer_size, "ended with exit status %d", WEXITSTATUS(wait_status));
+        snprintf(buffer, buffer_size, "exited with status %d", WEXITSTATUS(wait_status));
     return buffer;
 }

@@ -71,12 +71,11 @@ static void log_silence(struct router_events *events, const struct router_courie
             base_log(BASE_LOG_INFO, "node_heard", "%s node_ids=\"%s\" after_s=%u",
                      events->process.name, news.ids, news.seconds);
         else
-            base_log(
-                BASE_LOG_WARN, "node_silent",
-                "%s node_ids=\"%s\" for_s=%u why=\"the process has ended or hangs, or the network "
-                "from this router to it is cut\" remedy=\"see the logs of these nodes, and "
-                "`torc-admin status`\"",
-                events->process.name, news.ids, news.seconds);
+            base_log(BASE_LOG_WARN, "node_silent",
+                     "%s node_ids=\"%s\" for_s=%u why=\"the process has exited or hangs, or the "
+                     "network from this router to it is cut\" remedy=\"see the logs of these "
+                     "nodes, and `torc-admin status`\"",
+                     events->process.name, news.ids, news.seconds);
     }
 }
 

@@ -111,14 +111,14 @@ static void log_silence(struct shard_events *events, uint64_t now_ms)
             base_log(BASE_LOG_INFO, "node_heard", "node=%u node_ids=\"%s\" after_s=%u", events->id,
                      news.ids, news.seconds);
         else
-            base_log(BASE_LOG_WARN, "node_silent",
-                     "node=%u node_ids=\"%s\" for_s=%u others_heard=%u why=\"%s\" remedy=\"see the "
-                     "logs of these nodes, and `torc-admin status`\"",
-                     events->id, news.ids, news.seconds, heard,
-                     heard > 0
-                         ? "the process has ended or hangs, or the network to it is cut"
-                         : "this node hears no other: all have ended or hang, or this node is "
-                           "cut off");
+            base_log(
+                BASE_LOG_WARN, "node_silent",
+                "node=%u node_ids=\"%s\" for_s=%u others_heard=%u why=\"%s\" remedy=\"see the "
+                "logs of these nodes, and `torc-admin status`\"",
+                events->id, news.ids, news.seconds, heard,
+                heard > 0
+                    ? "the process has exited or hangs, or the network to it is cut"
+                    : "this node hears no other: all have exited or hang, or this node is cut off");
     }
 }
 
@@ -145,8 +145,8 @@ static const char *leaderless_why(const struct shard_events *events, uint32_t id
         return "this node hears a majority of the voters, but no election has succeeded";
     (void)snprintf(
         ret_text, TEXT_SIZE,
-        "no majority: this node reaches %u of the %u voters of shard %u; silent nodes: %s", heard,
-        voters, id, silent);
+        "no majority: this node reaches %u of the %u voters of shard %u; unreachable nodes: %s",
+        heard, voters, id, silent);
     return ret_text;
 }
 
@@ -175,10 +175,11 @@ static void log_degraded(struct shard_events *events, uint64_t now_ms)
             base_log(BASE_LOG_INFO, "group_whole", "node=%u group_ids=\"%s\" count=%u after_s=%u",
                      events->id, news.ids, news.count, news.seconds);
         else
-            base_log(BASE_LOG_WARN, "group_degraded",
-                     "node=%u group_ids=\"%s\" count=%u for_s=%u why=\"these shards serve, but a "
-                     "voter is silent, lost or being built, so a further failure may stop them\"",
-                     events->id, news.ids, news.count, news.seconds);
+            base_log(
+                BASE_LOG_WARN, "group_degraded",
+                "node=%u group_ids=\"%s\" count=%u for_s=%u why=\"these shards serve, but a voter "
+                "is unreachable, lost or being built, so a further failure may stop them\"",
+                events->id, news.ids, news.count, news.seconds);
     }
 }
 
@@ -193,7 +194,7 @@ static const char *leads_why(const struct shard_events *events, uint32_t leader_
         return "it was elected again";
     (void)snprintf(ret_text, TEXT_SIZE, "node %u led before, and %s", leader_before,
                    shard_node_silence_ms(events->node, leader_before) >= LEADER_LOST_MS
-                       ? "is silent"
+                       ? "is unreachable"
                        : "has handed over or was not heard in time");
     return ret_text;
 }
@@ -243,8 +244,8 @@ static void log_snapshots(const struct shard_events *events, struct seen_replica
     if (now->failed > before.failed)
         base_log(
             BASE_LOG_WARN, "snapshot_failed",
-            "node=%u group=%u from_node=%u why=\"the sender fell silent or gave the snapshot up, "
-            "or the rows did not match their sum: the replica asks its leader again\"",
+            "node=%u group=%u from_node=%u why=\"the sender stopped answering or gave the snapshot "
+            "up, or the rows did not match their checksum: the replica asks its leader again\"",
             events->id, seen->group, now->from_node);
     if (now->installed > before.installed)
         base_log(BASE_LOG_INFO, "snapshot_installed", "node=%u group=%u bytes=%llu after_s=%llu",
@@ -392,15 +393,14 @@ void shard_events_disk(struct shard_events *events, struct shard_disk_space spac
                      (unsigned long long)space.free_bytes, (unsigned long long)space.needed_bytes,
                      news.seconds);
         else
-            base_log(
-                BASE_LOG_WARN, "disk_nearly_full",
-                "node=%u dir=\"%s\" free_bytes=%llu coming_bytes=%llu needed_bytes=%llu for_s=%u "
-                "why=\"less than state.free_size_min is free beside what is about to be written: "
-                "reads and deletes go on, writes that add data only "
-                "where a majority of a shard's nodes has room\"",
-                events->id, events->dir, (unsigned long long)space.free_bytes,
-                (unsigned long long)space.coming_bytes, (unsigned long long)space.needed_bytes,
-                news.seconds);
+            base_log(BASE_LOG_WARN, "disk_nearly_full",
+                     "node=%u dir=\"%s\" free_bytes=%llu coming_bytes=%llu needed_bytes=%llu "
+                     "for_s=%u why=\"less than state.free_size_min is free beside what is about to "
+                     "be written: reads and deletes continue, writes that add data only where a "
+                     "majority of a shard's nodes has room\"",
+                     events->id, events->dir, (unsigned long long)space.free_bytes,
+                     (unsigned long long)space.coming_bytes, (unsigned long long)space.needed_bytes,
+                     news.seconds);
     }
 }
 
@@ -412,12 +412,11 @@ static void log_state_full(struct shard_events *events, uint64_t now_ms)
             base_log(BASE_LOG_INFO, "state_has_room", "node=%u after_s=%u", events->id,
                      news.seconds);
         else
-            base_log(
-                BASE_LOG_ERROR, "state_full",
-                "node=%u dir=\"%s\" for_s=%u why=\"the reserve of the disk is used up: nothing is "
-                "applied until there is room\" remedy=\"free space on this disk: the node then "
-                "goes on by itself\"",
-                events->id, events->dir, news.seconds);
+            base_log(BASE_LOG_ERROR, "state_full",
+                     "node=%u dir=\"%s\" for_s=%u why=\"the reserve of the disk is used up: "
+                     "nothing is applied until there is room\" remedy=\"free space on this disk: "
+                     "the node then continues by itself\"",
+                     events->id, events->dir, news.seconds);
     }
 }
 
@@ -447,7 +446,7 @@ static void log_damaged(struct shard_events *events)
     const struct shard_node_counters *counters = shard_node_counters(events->node);
     if (counters->damaged > events->damaged)
         base_log(BASE_LOG_ERROR, "rows_damaged",
-                 "node=%u group=%u why=\"the rows do not match their sums, so the replica is "
+                 "node=%u group=%u why=\"the rows do not match their checksums, so the replica is "
                  "lost\" remedy=\"see docs/run/repair.md\"",
                  events->id, counters->damaged_group);
     events->damaged = counters->damaged;

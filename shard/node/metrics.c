@@ -61,7 +61,7 @@ const char *shard_node_why_not_ready(struct shard_node *node)
     if (node->watch.was_ready)
         return NULL;
     if (core->greeting)
-        return "the node waits for its peers to answer its greeting";
+        return "the node waits for its peers to answer its start-up handshake";
     for (uint32_t i = 0; i < core->map.group_count; i++) {
         const struct cluster_map_group *group = &core->map.groups[i];
         if (cluster_map_replica_on(group, core->config.id) != NULL && !has_caught_up(core, group))

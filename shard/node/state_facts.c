@@ -3,7 +3,7 @@
 #include "shard/node/node_int.h"
 
 BASE_COUNTER(shard_node_counters, memory_resident, "memory_resident", GAUGE, "bytes",
-             "Resident memory of the process, measured once a second.");
+             "Resident memory of the process, measured once per second.");
 
 void shard_node_memory_facts(struct shard_node *node, uint64_t resident_bytes)
 {

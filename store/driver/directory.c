@@ -312,8 +312,8 @@ static enum torc_status take_lock(const struct explainer *explainer, int fd, int
             return explain(explainer, TORC_IO, "cannot be locked: %s", strerror(error));
         holder[size > 0 ? strcspn(holder, "\n") : 0] = '\0';
         return explain(explainer, TORC_LOCKED,
-                       "is in use: expected it free, found it locked by "
-                       "process %s; end that, or give this node a directory of its own",
+                       "is in use: expected it free, found it locked by process %s; stop that, or "
+                       "give this node a directory of its own",
                        holder[0] != '\0' ? holder : "(unknown)");
     }
     int size = snprintf(holder, sizeof holder, "%ld\n", (long)getpid());

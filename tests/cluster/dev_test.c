@@ -202,7 +202,7 @@ static void lost_directories_are_errors(struct cluster *cluster, struct cluster 
     EXPECT_UP(cluster->dir, 1, "it holds no superblock", "--no-load");
     CLUSTER_CHECK(rmdir(dir) == 0);
     CLUSTER_CHECK(rename(foreign, dir) == 0);
-    EXPECT_UP(cluster->dir, 1, "s1 has ended", "--no-load");
+    EXPECT_UP(cluster->dir, 1, "s1 has exited", "--no-load");
     CLUSTER_CHECK(rename(dir, foreign) == 0);
     CLUSTER_CHECK(rename(kept, dir) == 0);
     cluster_up(cluster);
@@ -227,7 +227,7 @@ static void orphans_are_ended(struct cluster *cluster)
 {
     cluster_kill_supervisor(cluster);
     CLUSTER_CHECK(cluster_process(cluster, "s3").running);
-    EXPECT_UP(cluster->dir, 1, "still runs although its supervisor has ended", "--no-load");
+    EXPECT_UP(cluster->dir, 1, "still runs although its supervisor has exited", "--no-load");
     expect_down(cluster->dir, "the supervisor of");
     CLUSTER_CHECK(!cluster_process(cluster, "s3").running);
     cluster_up(cluster);

@@ -104,7 +104,7 @@ void shard_machine_drop_lookahead(struct shard_machine *machine);
     X(from_records, NULL, TOTAL, "requests",                                                       \
       "Retries that were answered from the record of the first execution.")                        \
     X(too_late, NULL, TOTAL, "requests",                                                           \
-      "Requests that were refused because their last time had passed.")                            \
+      "Requests that were refused because their deadline had passed.")                            \
     X(deferred, NULL, TOTAL, "requests", "Requests that a full entry has left for a later one.")   \
     X(entry_work_most, NULL, GAUGE, "bytes",                                                       \
       "For the simulator: the most work that an entry had done before a request that it still "    \

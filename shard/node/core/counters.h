@@ -23,7 +23,7 @@
     X(splits, NULL, TOTAL, "transactions",                                                         \
       "Transactions that a shard here has aborted and another one has committed, which only "      \
       "three-phase commit lets happen.")                                                           \
-    X(damaged, NULL, TOTAL, "replicas", "Replicas whose rows were found not to match their sums.") \
+    X(damaged, NULL, TOTAL, "replicas", "Replicas whose rows were found not to match their checksums.") \
     SHARD_MEMORY(X)                                                                                \
     SHARD_NODE_COUNTERS_FROM_FILES(X)
 /* clang-format on */

@@ -207,7 +207,7 @@ TEST_BODY(supervisor, kills_a_process_that_ignores_sigterm, set_up, tear_down, .
     waitpid(pid, NULL, 0);
     cr_assert(!alive(2));
     cr_assert(file_says("supervisor.log", "r1 (pid "));
-    cr_assert(file_says("supervisor.log", "did not end within 10 s of SIGTERM: killing it"));
+    cr_assert(file_says("supervisor.log", "did not exit within 10 s of SIGTERM: killing it"));
 }
 
 static void signal_note(int number)

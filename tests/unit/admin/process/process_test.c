@@ -106,7 +106,7 @@ Test(process, exit_reasons_are_described)
         _exit(3);
     cr_assert_eq(waitpid(pid, &wait_status, 0), pid);
     cr_assert_str_eq(admin_process_describe(wait_status, text, sizeof(text)),
-                     "ended with exit status 3");
+                     "exited with status 3");
     pid = fork();
     if (pid == 0)
         raise(SIGKILL);

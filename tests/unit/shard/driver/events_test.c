@@ -87,9 +87,9 @@ Test(node_events, a_lost_majority, .init = begin, .fini = end)
     run(10);
     LOGGED_EXPECT(2, "why=\"this node has not heard a majority in time\"");
     LOGGED_EXPECT(1, "node_ids=\"2,3\" for_s=3 others_heard=0 ");
-    LOGGED_EXPECT(1,
-                  "event=group_leaderless node=1 group_ids=\"0,1\" count=2 for_s=3 why=\"no "
-                  "majority: this node reaches 1 of the 3 voters of shard 0; silent nodes: 2, 3\"");
+    LOGGED_EXPECT(
+        1, "event=group_leaderless node=1 group_ids=\"0,1\" count=2 for_s=3 why=\"no "
+           "majority: this node reaches 1 of the 3 voters of shard 0; unreachable nodes: 2, 3\"");
     trio_isolate(trio, 1, false);
     run(3);
     LOGGED_EXPECT(1, "event=group_has_leader node=1 group_ids=\"0,1\" count=2 after_s=9");

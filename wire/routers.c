@@ -6,11 +6,11 @@
 
 const char *wire_router_state_name(enum wire_router_state state)
 {
-    static const char *const names[WIRE_ROUTER_STATE_COUNT] = {
-        [WIRE_ROUTER_SERVING] = "serving",
-        [WIRE_ROUTER_REFUSED] = "refused",
-        [WIRE_ROUTER_UNREACHABLE] = "unreachable",
-        [WIRE_ROUTER_STOPPED] = "stopped"};
+    static const char *const names[WIRE_ROUTER_STATE_COUNT] = {[WIRE_ROUTER_SERVING] = "serving",
+                                                               [WIRE_ROUTER_REFUSED] = "refused",
+                                                               [WIRE_ROUTER_UNREACHABLE] =
+                                                                   "unreachable",
+                                                               [WIRE_ROUTER_STOPPED] = "stopped"};
     TORC_ASSERT(state < WIRE_ROUTER_STATE_COUNT);
     return names[state];
 }
@@ -41,8 +41,9 @@ char *wire_router_text_copy(const char *text, char copy[WIRE_ROUTER_TEXT_SIZE])
 
 bool wire_router_report_fits(const Torc__Wire__RouterReport *report)
 {
-    const char *const texts[] = {report->id,   report->zone,       report->advertise, report->listen,
-                                 report->host, report->tls_listen, report->version};
+    const char *const texts[] = {report->id,     report->zone, report->advertise,
+                                 report->listen, report->host, report->tls_listen,
+                                 report->version};
     for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
         if (!wire_router_text_fits(texts[i]))
             return false;

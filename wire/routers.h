@@ -13,7 +13,7 @@ enum {
     WIRE_ROUTER_TEXT_SIZE = 256,        /* Each text of a report, with its NUL. */
     WIRE_ROUTER_REPORT_SIZE_MAX = 8192, /* A whole report, packed. */
     WIRE_ROUTERS_MAX = 1024,            /* In the table of one node. */
-    WIRE_ROUTER_SILENT_MS = 10000,      /* A router that sends nothing for so long is unreachable. */
+    WIRE_ROUTER_SILENT_MS = 10000, /* A router that sends nothing for so long is unreachable. */
     /* An unreachable router is a problem for so long. A pod that was replaced never comes back, and must not
      * keep the cluster degraded. */
     WIRE_ROUTER_MISSED_MS = 15 * 60 * 1000,

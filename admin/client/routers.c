@@ -50,8 +50,8 @@ static void address_choose(struct admin_router *router)
 static bool is_on_machine_of(const struct admin_router *router, const Torc__Wire__Node *node)
 {
     char prefix[sizeof("tcp://[]:") + WIRE_ROUTER_TEXT_SIZE];
-    snprintf(prefix, sizeof(prefix), strchr(router->peer, ':') != NULL ? "tcp://[%s]:" : "tcp://%s:",
-             router->peer);
+    snprintf(prefix, sizeof(prefix),
+             strchr(router->peer, ':') != NULL ? "tcp://[%s]:" : "tcp://%s:", router->peer);
     if (is_remote(router->peer) && strncmp(node->address, prefix, strlen(prefix)) == 0)
         return true;
     return router->report != NULL && node->host[0] != '\0' &&
@@ -173,7 +173,8 @@ static int router_compare(const void *a, const void *b)
     int order = strcmp(one->address, other->address);
     if (order == 0 && one->report != NULL && other->report != NULL)
         order = strcmp(one->report->id, other->report->id);
-    return order != 0 ? order : (one->instance > other->instance) - (one->instance < other->instance);
+    return order != 0 ? order
+                      : (one->instance > other->instance) - (one->instance < other->instance);
 }
 
 static const Torc__Wire__RouterTable *table_of(const struct admin_status_node *node)
@@ -241,8 +242,8 @@ json_t *admin_router_json(const struct admin_router *router)
     char instance[ADMIN_ROUTER_INSTANCE_SIZE];
     json_t *json = json_object();
     json_object_set_new(json, "address", json_string(router->address));
-    json_object_set_new(json, "tls",
-                        report == &none ? json_null() : json_boolean(report->tls_listen[0] != '\0'));
+    json_object_set_new(
+        json, "tls", report == &none ? json_null() : json_boolean(report->tls_listen[0] != '\0'));
     json_object_set_new(json, "state", json_string(wire_router_state_name(router->state)));
     json_object_set_new(json, "silent_ms", admin_json_number(true, router->silent_ms));
     json_object_set_new(json, "id", admin_json_label(report->id));
@@ -258,7 +259,8 @@ json_t *admin_router_json(const struct admin_router *router)
     json_object_set_new(json, "clients", admin_json_number(is_current, report->clients));
     json_object_set_new(json, "commands_per_s",
                         admin_json_number(is_current, report->commands_per_s));
-    json_object_set_new(json, "certificate_expires_ms", admin_json_number(expiry_ms != 0, expiry_ms));
+    json_object_set_new(json, "certificate_expires_ms",
+                        admin_json_number(expiry_ms != 0, expiry_ms));
     return json;
 }
 

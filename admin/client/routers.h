@@ -38,9 +38,10 @@ struct admin_routers {
     /* False: routers may be missing, because the nodes of shard 0 are down, have only just started, or are of an
      * earlier version. */
     bool is_complete;
-    bool is_expected;         /* The cluster has had a router, and nobody has said that it needs none. */
-    bool is_full;             /* A node has no room for all routers. */
-    const char *refused_peer; /* A node has just refused a key from this IP address. "": none has. */
+    bool is_expected; /* The cluster has had a router, and nobody has said that it needs none. */
+    bool is_full;     /* A node has no room for all routers. */
+    const char
+        *refused_peer; /* A node has just refused a key from this IP address. "": none has. */
 };
 
 /* The result borrows texts from `status`. */

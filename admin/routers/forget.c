@@ -74,7 +74,8 @@ static const char *node_tell(struct admin_caller *caller, const struct admin_sta
     enum torc_status status = admin_caller_ask(caller, &question, &answer);
     if (status != TORC_OK)
         return admin_caller_failure(caller, status);
-    Torc__Wire__Result *result = torc__wire__result__unpack(NULL, answer.body.size, answer.body.data);
+    Torc__Wire__Result *result =
+        torc__wire__result__unpack(NULL, answer.body.size, answer.body.data);
     bool is_done = result != NULL && result->status == TORC_OK;
     if (result != NULL)
         torc__wire__result__free_unpacked(result, NULL);

@@ -2,6 +2,7 @@
 
 #include "admin/cli/report.h"
 #include "admin/client/routers.h"
+#include "cluster/map.h"
 
 enum {
     DAY_MS = 24 * 60 * 60 * 1000,
@@ -9,8 +10,19 @@ enum {
 };
 
 #define RENEWAL_HELP                                                                               \
-    "`torc-admin cluster cert` issues a new one; your own goes into the router's tls-cert-file "    \
+    "`torc-admin cluster cert` issues a new one; your own goes into the router's tls-cert-file "   \
     "(docs/run/tls.md#renewing-a-certificate)"
+
+/* Such a node may serve routers of its own version, of which nobody else knows. */
+static bool has_earlier_node(const struct admin_status *status)
+{
+    for (size_t i = 0; i < status->count; i++) {
+        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
+        if (reply != NULL && reply->level_max < CLUSTER_LEVEL_CONFIG)
+            return true;
+    }
+    return false;
+}
 
 /* A node that has just started knows no router yet, and that is no outage. */
 static void absence_judge(const struct admin_routers *routers, struct admin_health *health)
@@ -42,11 +54,12 @@ static void state_judge(const struct admin_router *router, struct admin_health *
                          "`torc-admin access add NAME --role router`",
                          router->address, router->key);
     if (router->state == WIRE_ROUTER_UNREACHABLE && router->silent_ms < WIRE_ROUTER_MISSED_MS)
-        admin_health_add(health, admin_about_cluster(ADMIN_ROUTER_UNREACHABLE),
-                         "the router at %s has been unreachable for %s: " ADMIN_ADVICE
-                         "restart it, or check its network. If it is gone for good, run "
-                         "`torc-admin router forget`, or wait until it has been gone for 15 minutes",
-                         router->address, admin_duration(router->silent_ms, time));
+        admin_health_add(
+            health, admin_about_cluster(ADMIN_ROUTER_UNREACHABLE),
+            "the router at %s has been unreachable for %s: " ADMIN_ADVICE
+            "restart it, or check its network. If it is gone for good, run "
+            "`torc-admin router forget`, or wait until it has been gone for 15 minutes",
+            router->address, admin_duration(router->silent_ms, time));
 }
 
 /* Whether clients have no other way to this router than a port whose certificate has expired. */
@@ -62,8 +75,8 @@ static void certificates_judge(const struct admin_routers *routers, uint64_t uni
     struct admin_about expired = admin_about_cluster(ADMIN_CERTIFICATE_EXPIRING);
     size_t locking = 0;
     for (size_t i = 0; i < routers->count; i++)
-        locking += routers->list[i].state == WIRE_ROUTER_SERVING &&
-                   locks_out(&routers->list[i], unix_ms);
+        locking +=
+            routers->list[i].state == WIRE_ROUTER_SERVING && locks_out(&routers->list[i], unix_ms);
     if (locking == routers->counts[WIRE_ROUTER_SERVING])
         expired = admin_about_outage(expired);
     for (size_t i = 0; i < routers->count; i++) {
@@ -89,7 +102,8 @@ void admin_routers_judge(const struct admin_status *status, struct admin_health 
 {
     struct admin_routers routers;
     admin_routers_join(status, &routers);
-    absence_judge(&routers, health);
+    if (!has_earlier_node(status))
+        absence_judge(&routers, health);
     for (size_t i = 0; i < routers.count; i++)
         state_judge(&routers.list[i], health);
     certificates_judge(&routers, admin_unix_ms(), health);

@@ -106,7 +106,8 @@ size_t router_reporter_send(struct router_reporter *reporter, bool is_stopping, 
 const char *router_reporter_trouble(const struct router_reporter *reporter)
 {
     return reporter->unanswered > UNANSWERED_MAX && reporter->received == received(reporter)
-               ? "no node has answered for 5 seconds: the nodes are down or cut off, or they refuse "
+               ? "no node has answered for 5 seconds: the nodes are down or cut off, or they "
+                 "refuse "
                  "this router's key"
                : NULL;
 }

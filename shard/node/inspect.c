@@ -235,7 +235,8 @@ bool shard_node_is_full(const struct shard_node *node)
     return false;
 }
 
-bool shard_node_router(const struct shard_node *node, size_t i, struct shard_router_facts *ret_facts)
+bool shard_node_router(const struct shard_node *node, size_t i,
+                       struct shard_router_facts *ret_facts)
 {
     const struct node_router_table *table = node_routers_table(node->routers);
     if (i >= table->count)

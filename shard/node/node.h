@@ -210,7 +210,8 @@ struct shard_router_facts { /* The texts are borrowed until the next call that c
     const char *id, *peer;
 };
 /* Lists the routers that the node knows. `i` counts from 0; false: there are no more. */
-bool shard_node_router(const struct shard_node *node, size_t i, struct shard_router_facts *ret_facts);
+bool shard_node_router(const struct shard_node *node, size_t i,
+                       struct shard_router_facts *ret_facts);
 const struct shard_node_counters *shard_node_counters(const struct shard_node *node);
 /* Adds the core's metrics. Linear in the size of the map. */
 void shard_node_metrics(struct shard_node *node, struct monitor_page *page);

@@ -106,7 +106,8 @@ void node_routers_map_request(struct node_routers *routers, const struct access_
                               const Torc__Wire__MapRequest *request)
 {
     struct node_core *node = routers->node;
-    if (request->report == NULL) { /* An idle router of an earlier version sends only these probes. */
+    if (request->report ==
+        NULL) { /* An idle router of an earlier version sends only these probes. */
         node_router_table_hear(&routers->table, route, node->now_ms);
         return;
     }
@@ -169,8 +170,9 @@ void node_routers_refresh(struct node_routers *routers)
     struct node_router_table *table = &routers->table;
     for (size_t i = 0; i < table->count; i++) {
         const struct node_requester *requester =
-            table->list[i].report != NULL ? NULL
-                                          : node_find_requester(routers->node, table->list[i].route);
+            table->list[i].report != NULL
+                ? NULL
+                : node_find_requester(routers->node, table->list[i].route);
         if (requester != NULL)
             node_router_table_hear(table, requester->route, requester->heard_ms);
     }

@@ -6,6 +6,7 @@
 
 #include "admin/cli/report.h"
 #include "admin/client/routers.h"
+#include "base/version.h"
 
 enum { NODES = 2, ROWS = 4, DAY_S = 24 * 60 * 60 };
 
@@ -29,6 +30,7 @@ static void set_up(void)
     for (size_t i = 0; i < NODES; i++) {
         torc__wire__status_reply__init(status.nodes[i].reply = &replies[i]);
         torc__wire__router_table__init(replies[i].routers = &tables[i]);
+        replies[i].level_max = TORC_LEVEL_MAX;
         tables[i].routers = pointers[i];
         tables[i].is_complete = tables[i].expects_routers = true;
     }
@@ -80,6 +82,9 @@ Test(admin_routers, no_router_is_an_outage_only_where_one_was)
     cr_assert_str_eq(judge(), "no_router ");
     cr_assert_eq(health.state, ADMIN_UNAVAILABLE);
     replies[1].routers = NULL;
+    replies[1].level_max = 16;
+    cr_assert_str_eq(judge(), "");
+    replies[1].level_max = TORC_LEVEL_MAX;
     tables[0].is_complete = false;
     cr_assert_str_eq(judge(), "");
     tables[0].is_complete = true;

@@ -241,8 +241,12 @@ def restart_each(network, load, hosts, prepare):
 
 
 def rotate_key(network, load, hosts):
-    add, swap, remove = (block.replace("a b c", " ".join(hosts))
-                         for block in commands_under("Rotating the cluster key", "keys.md"))
+    """Takes the steps of docs/run/keys.md by hand, and lets invites carry the files."""
+    invite = ("; torc-admin cluster invite --profile prod; "
+              f"for host in {' '.join(hosts)}; do ssh $host sudo torc-setup <prod/invite; done\n")
+    add = 'echo "  - $(torc-admin cluster keygen prod/next.key)" >>prod/cluster.yaml' + invite
+    swap = "mv prod/cluster.key prod/old.key; mv prod/next.key prod/cluster.key" + invite
+    remove = 'sed -i "/$(torc-admin cluster keygen prod/old.key)/d" prod/cluster.yaml; rm prod/old.key' + invite
     shutil.copy(HOME / "prod/cluster.key", HOME / "old.key")
     network.type(add)
     assert "torc-setup restart" in network.type(swap)

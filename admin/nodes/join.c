@@ -3,6 +3,7 @@
  */
 #include "admin/cli/agree.h"
 #include "admin/cli/report.h"
+#include "admin/client/names.h"
 #include "admin/nodes/commands.h"
 #include "admin/nodes/joiners.h"
 #include "admin/nodes/rule.h"
@@ -156,6 +157,8 @@ static void describe_replacement(const struct admin_order *order, uint32_t old,
             "Node %u, which %s, leaves the cluster for good. Node %u at %s gets its %u replicas.\n",
             old, admin_view_node(view, old) == NULL ? "does not answer" : "STILL RUNS", node->id,
             node->address, count);
+    if (node->zone[0] != '\0')
+        admin_print(admin_order_out(order), "Node %u is in the zone %s.\n", node->id, node->zone);
     admin_rule_warn(admin_order_out(order), &view->map, old, node);
     if (leaderless > 0)
         fprintf(
@@ -216,6 +219,10 @@ static int replace_with(struct admin_order *order, struct admin_joiners *joiners
             order->arguments[0], node.address);
     if (has_left)
         return finish_replacement(order, &goal, "The old node had left already.");
+    if (old->id == node.id)
+        return admin_fail("node %u at %s has its data, and cannot replace itself. If an earlier "
+                          "`node replace` has put it there, that is done",
+                          node.id, node.address);
     if (!is_new && old->state != CLUSTER_NODE_REMOVED)
         return admin_fail("node %u at %s is in the cluster already; `torc-admin node remove %u%s` "
                           "moves the replicas of node %u to the nodes that have the fewest",
@@ -239,6 +246,24 @@ static int replace_with(struct admin_order *order, struct admin_joiners *joiners
     return code != 0 ? code : finish_replacement(order, &goal, done);
 }
 
+/* During a replacement in place, a host has the old node and the new one. Its name then means the old one, so
+ * that the same command waits again. */
+static const struct cluster_map_node *find_old(const struct cluster_map *map, const char *name)
+{
+    bool named[CLUSTER_MAP_NODES_MAX] = {false};
+    const struct cluster_map_node *leaver = NULL;
+    uint32_t count = 0;
+    if (admin_names_mark(map, name, named) != 0)
+        return NULL;
+    for (uint32_t at = 0; at < map->node_count; at++) {
+        count += named[at];
+        if (named[at] && map->nodes[at].state == CLUSTER_NODE_REMOVED)
+            leaver = &map->nodes[at];
+    }
+    bool is_in_place = count == 2 && leaver != NULL && !cluster_node_has_address(leaver);
+    return is_in_place ? leaver : admin_names_one(map, name);
+}
+
 static int replace(struct admin_order *order)
 {
     static struct admin_joiners joiners;
@@ -247,7 +272,7 @@ static int replace(struct admin_order *order)
         return admin_refuse("--with ADDRESS is missing: the address of the new node");
     bool has_left = admin_view_names_former_node(view, order->arguments[0]);
     const struct cluster_map_node *old =
-        has_left ? NULL : admin_view_named_node(view, order->arguments[0]);
+        has_left ? NULL : find_old(&view->map, order->arguments[0]);
     if (!has_left && old == NULL)
         return 2;
     joiners.addresses = &order->text;
@@ -269,12 +294,13 @@ int admin_node_replace_main(int argc, char **argv)
         NULL,      0,
         0};
     static const struct admin_usage usage = {
-        "torc-admin node replace ID --with ADDRESS [OPTIONS]",
-        "Puts a new node in the place of node ID, which is dead or has lost its data. The new "
-        "node\n"
+        "torc-admin node replace NODE --with ADDRESS [OPTIONS]",
+        "Puts a new node in the place of NODE, which is dead or has lost its data. The new node\n"
         "must run, newly formatted with the cluster's id. It gets an unused number, and a copy of\n"
-        "each of the old node's replicas from their shards, which go on "
-        "serving.\n" ADMIN_ORDER_HELP,
+        "each of the old node's replicas from their shards, which continue to serve. Without the\n"
+        "setting zone, it gets the zone of its host or of the old node.\n" ADMIN_NODE_HELP
+            ADMIN_ORDER_HELP,
+        "  torc-admin node replace db2 --with db4 --profile prod\n"
         "  torc-admin node replace 2 --with tcp://10.0.0.4:7380 --nodes tcp://10.0.0.1:7380\n", 1,
         1};
     admin_keys_need_cluster_key();
@@ -299,10 +325,10 @@ static int set_address(struct admin_order *order)
 int admin_node_address_main(int argc, char **argv)
 {
     static const struct admin_usage usage = {
-        "torc-admin node address ID ADDRESS [OPTIONS]",
-        "Tells the cluster that node ID, with its data, runs at another address now. This needs\n"
+        "torc-admin node address NODE ADDRESS [OPTIONS]",
+        "Tells the cluster that NODE, with its data, runs at another address now. This needs\n"
         "no majority. If several nodes have moved, run it for each, with all new addresses in "
-        "--nodes.\n" ADMIN_ORDER_HELP,
+        "--nodes.\n" ADMIN_NODE_HELP ADMIN_ORDER_HELP,
         "  torc-admin node address 2 tcp://10.0.1.2:7380 --nodes tcp://10.0.0.1:7380\n", 2, 2};
     return admin_order_main(&usage, NULL, set_address, argc, argv);
 }

@@ -22,6 +22,19 @@ static bool has_unknown_member(const struct admin_discovery *discovery,
     return false;
 }
 
+void admin_joiner_inherit_zone(const struct cluster_map *map, uint32_t replaces,
+                               struct cluster_map_node *node)
+{
+    const struct cluster_map_node *giver = cluster_map_find_node(map, replaces);
+    if (giver == NULL || node->zone[0] != '\0')
+        return;
+    for (uint32_t i = 0; i < map->node_count && node->host[0] != '\0'; i++) {
+        if (strcmp(map->nodes[i].host, node->host) == 0 && map->nodes[i].zone[0] != '\0')
+            giver = &map->nodes[i];
+    }
+    memcpy(node->zone, giver->zone, sizeof(node->zone));
+}
+
 static int find(struct admin_joiners *joiners, struct admin_view *view, uint64_t patience_ms)
 {
     struct admin_discovery *discovery = &joiners->discovery;
@@ -36,7 +49,10 @@ static int find(struct admin_joiners *joiners, struct admin_view *view, uint64_t
     /* Another command may have added the node just now. By the older map it would have to be formatted. */
     if (has_unknown_member(discovery, &view->map))
         admin_view_refresh(view);
-    return admin_newcomers_check(&view->map, discovery);
+    code = admin_newcomers_check(&view->map, discovery);
+    for (size_t i = 0; i < discovery->count && code == 0; i++)
+        admin_joiner_inherit_zone(&view->map, joiners->replaces, &discovery->found[i].node);
+    return code;
 }
 
 int admin_joiners_find(struct admin_joiners *joiners, struct admin_view *view)

@@ -34,4 +34,9 @@ int admin_joiners_take_in(struct admin_joiners *joiners, struct admin_order *ord
 /* Whether the map has given the node's number to another node, or another number to the node. */
 bool admin_joiner_is_outrun(const struct cluster_map *map, const struct cluster_map_node *node);
 
+/* A node without the setting zone gets the zone of its host, or else that of the node which it replaces. One node
+ * without a zone would keep all zones from counting. Does nothing if `replaces` is 0. */
+void admin_joiner_inherit_zone(const struct cluster_map *map, uint32_t replaces,
+                               struct cluster_map_node *node);
+
 #endif /* TORC_ADMIN_NODES_JOINERS_H */

@@ -50,8 +50,8 @@ int admin_leader_transfer_main(int argc, char **argv)
     static const struct admin_usage usage = {
         "torc-admin leader transfer GROUP NODE [OPTIONS]",
         "Lets NODE lead SHARD, until the next election or `leader balance`.\n"
-        "Shard 0 keeps the cluster map.\n" LEADER_HELP,
-        "  torc-admin leader transfer 3 2\n", 2, 2};
+        "NODE is a number, an address or a host. Shard 0 keeps the cluster map.\n" LEADER_HELP,
+        "  torc-admin leader transfer 3 db2\n", 2, 2};
     static struct admin_view view;
     struct admin_command_line line;
     int code = admin_command_line_read(&usage, NULL /* json_help */, argc, argv, &line);

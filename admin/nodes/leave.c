@@ -93,11 +93,11 @@ int admin_node_drain_main(int argc, char **argv)
         NULL,       0,
         0};
     static const struct admin_usage usage = {
-        "torc-admin node drain ID [--cancel] [OPTIONS]",
-        "Moves all leaders and replicas of node ID to other nodes. Each replica leaves only when "
+        "torc-admin node drain NODE [--cancel] [OPTIONS]",
+        "Moves all leaders and replicas of NODE to other nodes. Each replica leaves only when "
         "its\n"
         "successor votes. The node stays in the cluster, and gets no new ones. A restart needs no\n"
-        "drain: a node hands its leaders over when it gets SIGTERM.\n" ADMIN_ORDER_HELP,
+        "drain: a node hands its leaders over when it gets SIGTERM.\n" ADMIN_NODE_HELP ADMIN_ORDER_HELP,
         "  torc-admin node drain 2 --nodes tcp://10.0.0.1:7380\n"
         "  torc-admin node drain 2 --cancel\n",
         1, 1};
@@ -135,11 +135,11 @@ int admin_node_remove_main(int argc, char **argv)
         NULL,     0,
         0};
     static const struct admin_usage usage = {
-        "torc-admin node remove ID [--dead] [OPTIONS]",
-        "Drains node ID, and takes it out of the cluster. No node gets its number "
-        "again.\n" ADMIN_ORDER_HELP,
+        "torc-admin node remove NODE [--dead] [OPTIONS]",
+        "Drains NODE, and takes it out of the cluster. No node gets its number "
+        "again.\n" ADMIN_NODE_HELP ADMIN_ORDER_HELP,
         "  torc-admin node remove 2 --nodes tcp://10.0.0.1:7380\n"
-        "  torc-admin node remove 5 --dead --yes\n",
+        "  torc-admin node remove db5 --dead --yes\n",
         1, 1};
     return admin_order_main(&usage, &dead, remove_node, argc, argv);
 }

@@ -21,6 +21,7 @@ enum {
             &(order).patience_s, 1, 86400                                                          \
     }
 
+#define ADMIN_NODE_HELP "NODE is a number, an address, or a host that has one node.\n"
 #define ADMIN_ORDER_HELP                                                                           \
     "The cluster does the work: Ctrl-C ends only the waiting, and the same command waits again.\n" \
     "\n"                                                                                           \

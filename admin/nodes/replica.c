@@ -105,7 +105,7 @@ int admin_replica_replace_main(int argc, char **argv)
         "Before an intact replica is replaced on its own node, the others read all their rows.\n"
         "If they find damage and too few are intact, nothing is changed. If too few of them "
         "answer,\n"
-        "the order waits for them.\n" ADMIN_ORDER_HELP,
+        "the order waits for them.\n" ADMIN_NODE_HELP ADMIN_ORDER_HELP,
         "  torc-admin replica replace 3 2\n"
         "  torc-admin replica replace 3 2 --to 5 --nodes tcp://10.0.0.1:7380\n",
         2, 2};

@@ -52,11 +52,11 @@ int admin_node_zone_main(int argc, char **argv)
     static const struct admin_option none = {
         "--none", ADMIN_OPTION_FLAG, NULL, "take the node's zone away", NULL, 0, 0};
     static const struct admin_usage usage = {
-        "torc-admin node zone ID NAME|--none [OPTIONS]",
-        "Puts node ID into the zone NAME, such as a rack or a data centre. Zones count once every\n"
+        "torc-admin node zone NODE NAME|--none [OPTIONS]",
+        "Puts NODE into the zone NAME, such as a rack or a data centre. Zones count once every\n"
         "node has one. No replica moves until `replica balance`. If the node has the setting "
         "zone,\n"
-        "that setting decides instead.\n"
+        "that setting decides instead.\n" ADMIN_NODE_HELP
         "\n"
         "Exit status: 0, it is stored; 1, it is not; 2, the command line is wrong.\n"
         "Fields of --json: done, elapsed_ms.\n",

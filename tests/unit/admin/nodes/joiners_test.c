@@ -2,6 +2,7 @@
 #include "admin/nodes/joiners.h"
 
 #include <criterion/criterion.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "admin/cli/report.h"
@@ -46,4 +47,25 @@ Test(joiners, only_a_replacement_may_take_the_address_of_a_member)
     cr_assert_not_null(strstr(admin_said(), "node replace 4 --with"), "%s", admin_said());
     joiners.replaces = member.id;
     cr_assert_eq(admin_joiners_check(&joiners, &map), 0);
+}
+
+static const char *zone_of(uint32_t replaces, const char *host, const char *zone)
+{
+    static struct cluster_map_node node;
+    struct cluster_map_node nodes[] = {{.id = 1, .host = "a", .zone = "east"},
+                                       {.id = 2, .host = "b", .zone = "west"}};
+    (void)snprintf(node.host, sizeof(node.host), "%s", host);
+    (void)snprintf(node.zone, sizeof(node.zone), "%s", zone);
+    admin_joiner_inherit_zone(&(struct cluster_map){.nodes = nodes, .node_count = 2}, replaces,
+                              &node);
+    return node.zone;
+}
+
+Test(joiners, a_replacement_without_a_zone_gets_that_of_its_host_or_of_the_old_node)
+{
+    cr_assert_str_eq(zone_of(1, "a", ""), "east");
+    cr_assert_str_eq(zone_of(1, "c", ""), "east");
+    cr_assert_str_eq(zone_of(1, "b", ""), "west");
+    cr_assert_str_eq(zone_of(1, "a", "north"), "north");
+    cr_assert_str_eq(zone_of(0, "c", ""), "");
 }

@@ -1,5 +1,6 @@
 #include "admin/client/names.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -132,15 +133,26 @@ int admin_names_mark_with_zones(const struct cluster_map *map, const char *names
     return mark_each(map, names, ZONE, named);
 }
 
+static bool is_number(const char *name)
+{
+    return name[0] != '\0' && name[strspn(name, "0123456789")] == '\0';
+}
+
+bool admin_names_former_node(const struct cluster_map *map, const char *name)
+{
+    unsigned long long id = strtoull(name, NULL, 10);
+    return is_number(name) && id <= UINT32_MAX && cluster_map_had_node(map, (uint32_t)id) &&
+           cluster_map_find_node(map, (uint32_t)id) == NULL;
+}
+
 const struct cluster_map_node *admin_names_one(const struct cluster_map *map, const char *name)
 {
     bool named[CLUSTER_MAP_NODES_MAX] = {false};
     char list[LIST_SIZE] = "";
     const struct cluster_map_node *node = NULL;
     uint32_t count = 0;
-    /* A node number has always won over a host whose name is a number. */
-    bool is_number = name[strspn(name, "0123456789")] == '\0';
-    if (mark(map, name_of(name), is_number ? NODE : HOST, named) != 0)
+    /* A number is a node, even if a host has that name too. */
+    if (mark(map, name_of(name), is_number(name) ? NODE : HOST, named) != 0)
         return NULL;
     for (uint32_t at = 0; at < map->node_count; at++) {
         if (!named[at])

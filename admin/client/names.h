@@ -24,4 +24,8 @@ int admin_names_mark_with_zones(const struct cluster_map *map, const char *names
  * nodes it stands for. */
 const struct cluster_map_node *admin_names_one(const struct cluster_map *map, const char *name);
 
+/* Whether the name is the number of a node that has left the cluster. A command that is repeated may take
+ * that for done. The map forgets the hosts of such nodes. */
+bool admin_names_former_node(const struct cluster_map *map, const char *name);
+
 #endif /* TORC_ADMIN_CLIENT_NAMES_H */

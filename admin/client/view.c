@@ -136,7 +136,5 @@ const struct cluster_map_group *admin_view_named_group(const struct admin_view *
 
 bool admin_view_names_former_node(const struct admin_view *view, const char *text)
 {
-    uint32_t id;
-    return read_id(text, &id) && cluster_map_had_node(&view->map, id) &&
-           cluster_map_find_node(&view->map, id) == NULL;
+    return admin_names_former_node(&view->map, text);
 }

@@ -16,6 +16,7 @@ cc_library(
         "//admin/cli",
         "//admin/client",
         "//base:jansson",
+        "//cluster",
         "//cluster:map",
     ],
 )

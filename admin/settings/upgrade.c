@@ -5,11 +5,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "admin/cli/agree.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
+#include "admin/client/names.h"
+#include "cluster/codec.h"
 
 enum {
     ASK_MS = 2000,
@@ -337,8 +338,9 @@ static bool is_agreed(const struct upgrade *upgrade)
     char question[QUESTION_SIZE];
     if (upgrade->yes)
         return true;
-    if (upgrade->json || isatty(STDIN_FILENO) != 1 || isatty(STDERR_FILENO) != 1)
+    if (upgrade->json || !admin_has_terminal())
         return false;
+    admin_agree_name_cluster(NULL /* where */, upgrade->status.cluster.bytes);
     snprintf(question, sizeof(question),
              "Raise it to %u? From then on no older torc can start on the nodes' data.",
              upgrade->plan.to);
@@ -374,19 +376,32 @@ static int upgrade_run(struct upgrade *upgrade)
     return plan->held_up;
 }
 
-/* Reads the node ids of --without. Returns 0, or 2 after it has printed what is wrong. */
-static int without_read(const struct admin_texts *texts, struct admin_upgrade_options *options)
+static int without_add(struct admin_upgrade_options *options, uint32_t id)
 {
-    for (size_t i = 0; i < texts->count; i++) {
-        char *end;
-        unsigned long id = strtoul(texts->items[i], &end, 10);
-        if (texts->items[i][0] < '1' || texts->items[i][0] > '9' || *end != '\0' || id > UINT32_MAX)
-            return admin_refuse("--without is '%s'; it must be a node's number, as `status` shows "
-                                "it",
-                                texts->items[i]);
-        options->without[options->without_count++] = (uint32_t)id;
-    }
+    if (options->without_count == ADMIN_UPGRADE_WITHOUT_MAX)
+        return admin_refuse("--without takes at most %d nodes", ADMIN_UPGRADE_WITHOUT_MAX);
+    options->without[options->without_count++] = id;
     return 0;
+}
+
+/* Finds the nodes of --without. Returns 0, or 2 after it has printed what is wrong. */
+static int without_read(const struct admin_texts *names, struct upgrade *upgrade)
+{
+    struct cluster_map map;
+    bool named[CLUSTER_MAP_NODES_MAX] = {false};
+    int code = 0;
+    cluster_map_init(&map, base_allocator_system());
+    if (names->count > 0 && cluster_map_read(upgrade->status.map, &map) != TORC_OK)
+        code = admin_refuse("the cluster's map cannot be read; use the torc-admin of the nodes' "
+                            "version");
+    for (size_t i = 0; i < names->count && code == 0; i++) {
+        if (!admin_names_former_node(&map, names->items[i]))
+            code = admin_names_mark(&map, names->items[i], named);
+    }
+    for (uint32_t at = 0; at < map.node_count && code == 0; at++)
+        code = named[at] ? without_add(&upgrade->options, map.nodes[at].id) : 0;
+    cluster_map_fini(&map);
+    return code;
 }
 
 int admin_upgrade_main(int argc, char **argv)
@@ -400,7 +415,8 @@ int admin_upgrade_main(int argc, char **argv)
         ADMIN_TARGET_OPTIONS(where),
         {"--yes", ADMIN_OPTION_FLAG, NULL, "do not ask", &upgrade.yes, 0, 0},
         {"--without", ADMIN_OPTION_TEXTS, "NODE",
-         "do not wait for this node, whose data is lost; no older torc may ever start on it again",
+         "do not wait for this node or host, whose data is lost; no older torc may ever start on it "
+         "again",
          &without, 0, 0},
         {"--timeout", ADMIN_OPTION_NUMBER, "SECONDS", "how long to try (30)", &timeout_s, 1, 3600},
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs; without --yes nothing changes",
@@ -433,9 +449,7 @@ int admin_upgrade_main(int argc, char **argv)
                                   &none);
     if (code >= 0)
         return code;
-    code = without_read(&without, &upgrade.options);
-    if (code == 0)
-        code = admin_target_find(&where, &target);
+    code = admin_target_find(&where, &target);
     if (code != 0)
         return code;
     upgrade.options.deadline_ms = admin_now_ms() + timeout_s * 1000;
@@ -443,6 +457,10 @@ int admin_upgrade_main(int argc, char **argv)
     if (upgrade.status.map == NULL) {
         admin_status_free(&upgrade.status);
         return admin_fail("no node that answers has a map; `status` says more");
+    }
+    if (without_read(&without, &upgrade) != 0) {
+        admin_status_free(&upgrade.status);
+        return 2;
     }
     upgrade.plan =
         admin_upgrade_judge(&upgrade.status, &upgrade.options, upgrade.text, sizeof(upgrade.text));

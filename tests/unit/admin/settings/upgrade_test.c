@@ -112,8 +112,6 @@ Test(upgrade, silent_and_damaged_nodes_prevent_it, .init = set_up)
 /* A wrong command line is refused before any node is asked. */
 Test(upgrade, a_wrong_command_line_is_refused)
 {
-    char *not_a_node[] = {"upgrade", "--nodes", "tcp://127.0.0.1:1", "--without", "3x"};
     char *too_long[] = {"upgrade", "--nodes", "tcp://127.0.0.1:1", "--timeout", "0"};
-    cr_assert_eq(admin_upgrade_main(5, not_a_node), 2);
     cr_assert_eq(admin_upgrade_main(5, too_long), 2);
 }

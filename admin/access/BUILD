@@ -26,6 +26,7 @@ cc_library(
     visibility = [
         "//admin/backup:__pkg__",
         "//admin/init:__pkg__",
+        "//admin/rotate:__pkg__",
         "//devcluster:__pkg__",
         "//tests:__subpackages__",
     ],
@@ -43,6 +44,8 @@ cc_library(
 cc_library(
     name = "access",
     srcs = [
+        "harm.c",
+        "harm.h",
         "keys.c",
         "list.c",
     ],
@@ -53,6 +56,7 @@ cc_library(
         "//access",
         "//admin/cli",
         "//admin/client",
+        "//base",
         "//base:jansson",
         "//net:key",
     ],

@@ -2,7 +2,9 @@
 #include <string.h>
 
 #include "admin/access/commands.h"
+#include "admin/access/harm.h"
 #include "admin/access/record.h"
+#include "admin/cli/agree.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/client/target.h"
@@ -16,17 +18,18 @@ _Static_assert((int)NET_KEY_SIZE == (int)ACCESS_KEY_SIZE, "the record has keys o
 
 struct job {
     struct admin_target_options where;
-    bool json;
+    bool agreed, json;
     Torc__Wire__Map *map;
     struct access_record record;
     struct access_key key;
     uint64_t version; /* A record of this version has the change. */
 };
 
+static struct admin_target target;
+
 /* Gets the map and the record. Call job_close in any case. */
 static int job_open(struct job *job)
 {
-    static struct admin_target target;
     char text[ADMIN_PLACE_TEXT_SIZE];
     access_record_init(&job->record, base_allocator_system());
     int code = admin_target_find(&job->where, &target);
@@ -186,6 +189,24 @@ int admin_access_add_main(int argc, char **argv)
 
 /* ---- revoke ---- */
 
+static bool is_agreed(const struct job *job)
+{
+    static struct admin_status status;
+    struct admin_routers routers;
+    if (job->agreed || !admin_has_terminal())
+        return true;
+    struct base_builder harm = base_builder_empty(base_allocator_system());
+    admin_status_discover(&target, &status);
+    admin_routers_join(&status, &routers);
+    admin_access_harm(&job->key, &routers, &harm);
+    admin_routers_free(&routers);
+    admin_status_free(&status);
+    bool agreed = admin_agree_to_harm(job->agreed, "Revoke the key?", "%.*s", (int)harm.size,
+                                      (const char *)harm.data);
+    base_builder_fini(&harm);
+    return agreed;
+}
+
 /* An unknown name is an error: after a mistyped name, the operator must not believe that the key is gone. */
 static int revoke_key(struct job *job, const char *name)
 {
@@ -196,6 +217,8 @@ static int revoke_key(struct job *job, const char *name)
                           "whether all nodes have confirmed them",
                           name);
     job->key = *key;
+    if (!is_agreed(job))
+        return 1;
     Torc__Wire__ChangeAccess change = TORC__WIRE__CHANGE_ACCESS__INIT;
     change.revoke_keys = &names;
     change.n_revoke_keys = 1;
@@ -219,20 +242,27 @@ int admin_access_revoke_main(int argc, char **argv)
     static const struct admin_usage usage = {
         "torc-admin access revoke NAME [OPTIONS]",
         "Has the nodes refuse an access key, also on connections that are open, and waits until\n"
-        "each node has stored that.\n"
+        "each node has stored that. On a terminal, it first names the routers that use the key, and\n"
+        "asks.\n"
         "\n"
         "Exit status:\n"
         "  0  the key is revoked, and all nodes have confirmed it\n"
-        "  1  no key has this name, or something did not work\n"
+        "  1  no key has this name, something did not work, or the answer was not yes\n"
         "  2  the command line is wrong, and nothing was done\n"
         "  3  the key is revoked, but the nodes that are named have not confirmed it\n"
         "\n" RESULT_FIELDS,
         "  torc-admin access revoke reports\n", 1, 1};
-    struct admin_command_line line;
-    int code = admin_command_line_read(&usage, NULL, argc, argv, &line);
+    struct job job = {0};
+    const struct admin_option options[] = {
+        ADMIN_TARGET_OPTIONS(job.where),
+        ADMIN_YES_OPTION(job.agreed),
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &job.json, 0, 0},
+    };
+    size_t count;
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &count);
     if (code >= 0)
         return code;
-    struct job job = {.where = line.where, .json = line.json};
     code = job_open(&job);
     if (code == 0 && is_own_key(&job, argv[1]))
         code =

@@ -142,6 +142,7 @@ static bool is_agreed(const struct command *command, const struct admin_map_spec
     printf("These %u nodes become a new, empty cluster with %u shards of %u replicas.\n",
            spec->node_count, spec->shard_count, spec->replica_count);
     fflush(stdout);
+    admin_agree_name_cluster(NULL /* where */, spec->cluster.bytes);
     return admin_agree(command->agreed, "Go on?");
 }
 
@@ -230,6 +231,7 @@ static int run(struct command *command)
         !admin_id_read(command->cluster, strlen(command->cluster), &spec.cluster))
         return admin_refuse(ADMIN_INIT_CLUSTER_HELP);
     command->profile = profile_in_use();
+    admin_agree_name_cluster(command->profile, spec.cluster.bytes);
     if (command->profile == NULL) {
         bool is_new;
         code = spec_make(command, &spec, &is_new);

@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/random.h>
-#include <unistd.h>
 
 #include "admin/cli/agree.h"
 #include "admin/cli/report.h"
@@ -282,11 +281,12 @@ static bool is_agreed(const struct renewal *renewal)
             renewal->birth, differences[0] == '\0' ? "it was being replaced" : differences);
     if (renewal->options->agreed)
         return true;
-    if (isatty(STDIN_FILENO) != 1 || isatty(STDERR_FILENO) != 1) {
+    if (!admin_has_terminal()) {
         explain(renewal, "\n  No client ever wrote to that cluster: the same command with --yes "
                          "gives it up and makes the one given");
         return false;
     }
+    admin_agree_name_cluster(NULL /* where */, renewal->spec->cluster.bytes);
     if (admin_ask("Give it up and make the one given?"))
         return true;
     explain(renewal, "\n  Nothing was changed");

@@ -10,7 +10,7 @@ enum { FILE_SIZE_MAX = 4 << 20 };
 
 struct load {
     struct acl_file file;
-    bool agreed, json;
+    bool json;
     size_t deleted_count;
 };
 
@@ -49,7 +49,11 @@ static int plan(struct admin_users *users, void *context)
     fprintf(load->json ? stderr : stdout,
             "Users in the file: %zu. Other users, which will be deleted: %zu.\n", names->count,
             load->deleted_count);
-    return admin_agree(load->agreed, "Replace the users?") ? 0 : 1;
+    struct base_builder harm = admin_users_harm(users);
+    if (harm.size > 0 && !users->agreed)
+        fprintf(load->json ? stderr : stdout, "%.*s\n", (int)harm.size, (const char *)harm.data);
+    base_builder_fini(&harm);
+    return admin_agree(users->agreed, "Replace the users?") ? 0 : 1;
 }
 
 static int file_read(const char *path, struct acl_file *ret_file)
@@ -67,10 +71,10 @@ int admin_user_load_main(int argc, char **argv)
 {
     static struct admin_users users;
     struct admin_target_options where = {NULL, NULL};
-    struct load load = {.agreed = false};
+    struct load load = {.json = false};
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(where),
-        ADMIN_YES_OPTION(load.agreed),
+        ADMIN_YES_OPTION(users.agreed),
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &load.json, 0, 0},
     };
     static const struct admin_usage usage = {

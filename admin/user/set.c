@@ -2,6 +2,7 @@
 #include <ctype.h>
 #include <stdlib.h>
 
+#include "admin/cli/agree.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/user/commands.h"
@@ -30,7 +31,7 @@ static int set_plan(struct admin_users *users, void *context)
     if (!acl_rules_apply(&change, &setting->text))
         return admin_refuse("%.*s", (int)setting->text.size, (const char *)setting->text.data);
     admin_users_set(users, setting->name, base_builder_bytes(&setting->text));
-    return 0;
+    return admin_users_agree(users, "Change the user?");
 }
 
 static int password_add(struct setting *setting, const char *path)
@@ -84,15 +85,17 @@ int admin_user_set_main(int argc, char **argv)
         ADMIN_TARGET_OPTIONS(where),
         {"--password-file", ADMIN_OPTION_TEXT, "FILE",
          "its line becomes the user's only password; -: standard input", &password_file, 0, 0},
+        ADMIN_YES_OPTION(users.agreed),
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
     };
     static const struct admin_usage usage = {
         "torc-admin user set NAME [OPTIONS] [--] [RULE...]",
         "Creates a user of Redis clients, or adds rules to it, as ACL SETUSER does. Put -- before\n"
-        "the rules if one begins with a minus. All routers follow within 2 s.\n"
+        "the rules if one begins with a minus. All routers follow within 2 s. On a terminal, it\n"
+        "asks before clients lose their login or some of their rights.\n"
         "\n"
-        "Exit status: 0, done; 1, something did not work; 2, a rule is wrong, and nothing was "
-        "done.\n"
+        "Exit status: 0, done; 1, something did not work, or the answer was not yes; 2, a rule is\n"
+        "wrong, and nothing was done.\n"
         "\n"
         "Fields of --json: name, rules\n",
         "  torc-admin user set default --password-file secret\n"
@@ -134,7 +137,7 @@ static int delete_plan(struct admin_users *users, void *context)
     struct deletion *deletion = context;
     deletion->existed = admin_users_text(users, deletion->name).size > 0;
     admin_users_delete(users, deletion->name);
-    return 0;
+    return admin_users_agree(users, "Delete the user?");
 }
 
 int admin_user_delete_main(int argc, char **argv)
@@ -142,14 +145,22 @@ int admin_user_delete_main(int argc, char **argv)
     static struct admin_users users;
     static const struct admin_usage usage = {
         "torc-admin user delete NAME [OPTIONS]",
-        "Deletes a user of Redis clients. All routers close its connections within 2 s.\n"
+        "Deletes a user of Redis clients. All routers close its connections within 2 s. On a\n"
+        "terminal, it asks first.\n"
         "\n"
-        "Exit status: 0, the user does not exist now; 1, something did not work.\n"
+        "Exit status: 0, the user does not exist now; 1, something did not work, or the answer was\n"
+        "not yes.\n"
         "\n"
         "Fields of --json: deleted (false: there was no such user)\n",
         "  torc-admin user delete shop --nodes tcp://10.0.0.1:7380\n", 1, 1};
-    struct admin_command_line line;
-    int code = admin_command_line_read(&usage, NULL, argc, argv, &line);
+    struct admin_command_line line = {.json = false};
+    const struct admin_option options[] = {
+        ADMIN_TARGET_OPTIONS(line.where),
+        ADMIN_YES_OPTION(users.agreed),
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &line.json, 0, 0},
+    };
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &line.positional_count);
     if (code >= 0)
         return code;
     struct deletion deletion = {.name = base_bytes_text(argv[1])};

@@ -5,7 +5,9 @@
 
 #include "access/codec.h"
 #include "admin/access/record.h"
+#include "admin/cli/agree.h"
 #include "admin/cli/report.h"
+#include "admin/user/harm.h"
 #include "base/assert.h"
 
 enum { STALE_PAUSE_MS = 20 };
@@ -58,6 +60,30 @@ void admin_users_set(struct admin_users *users, struct base_bytes name, struct b
     }
     acl_list_add(base_allocator_system(), &users->set_names, (struct acl_item){.word = name});
     acl_list_add(base_allocator_system(), &users->set_texts, (struct acl_item){.word = text});
+}
+
+struct base_builder admin_users_harm(const struct admin_users *users)
+{
+    struct base_builder harm = base_builder_empty(base_allocator_system());
+    for (size_t i = 0; i < users->deleted.count; i++) {
+        struct base_bytes name = users->deleted.items[i].word;
+        admin_user_harm(name, admin_users_text(users, name),
+                        base_bytes_text(acl_name_is_default(name) ? ACL_DEFAULT_TEXT : ""), &harm);
+    }
+    for (size_t i = 0; i < users->set_names.count; i++) {
+        struct base_bytes name = users->set_names.items[i].word;
+        admin_user_harm(name, admin_users_text(users, name), users->set_texts.items[i].word, &harm);
+    }
+    return harm;
+}
+
+int admin_users_agree(const struct admin_users *users, const char *question)
+{
+    struct base_builder harm = admin_users_harm(users);
+    bool agreed = harm.size == 0 || admin_agree_to_harm(users->agreed, question, "%.*s",
+                                                        (int)harm.size, (const char *)harm.data);
+    base_builder_fini(&harm);
+    return agreed ? 0 : 1;
 }
 
 static enum torc_status change_send(const struct admin_users *users,

@@ -18,6 +18,7 @@ struct admin_users {
     Torc__Wire__Map *map;
     struct access_record record;
     struct acl_list set_names, set_texts, deleted; /* The change. */
+    bool agreed; /* The value of --yes. */
 };
 
 /* Close them in any case. */
@@ -30,6 +31,10 @@ struct base_bytes admin_users_text(const struct admin_users *users, struct base_
 /* Both add to the change, and copy their arguments. */
 void admin_users_set(struct admin_users *users, struct base_bytes name, struct base_bytes text);
 void admin_users_delete(struct admin_users *users, struct base_bytes name);
+/* Returns what the change does to clients (admin/user/harm.h). The caller frees it. */
+struct base_builder admin_users_harm(const struct admin_users *users);
+/* For a plan. On a terminal, asks the question if the change harms clients. */
+int admin_users_agree(const struct admin_users *users, const char *question);
 /* Makes the change from users->record. */
 typedef int admin_users_plan(struct admin_users *users, void *context);
 /* Stores what `plan` makes. If another command changes the record first, it plans again. */

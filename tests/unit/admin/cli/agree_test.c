@@ -58,3 +58,30 @@ Test(agree, short_answers_count)
         cr_assert_eq(admin_agree(false, "Do it?"), answers[i].agrees, "%s", answers[i].typed);
     }
 }
+
+/* Scripts ran such commands without --yes before they asked. */
+Test(agree, harm_does_not_stop_a_script)
+{
+    cr_redirect_stderr();
+    cr_redirect_stdin();
+    cr_assert(admin_agree_to_harm(false, "Do it?", "It hurts."));
+    fflush(stderr);
+    cr_assert_stderr_eq_str("");
+}
+
+Test(agree, harm_and_cluster_come_before_the_question)
+{
+    char shown[512] = "";
+    int operator_end = terminal_open();
+    admin_agree_name_cluster("prod", (const uint8_t[ADMIN_AGREE_ID_SIZE]){0xab});
+    admin_agree_name_cluster(NULL, (const uint8_t[ADMIN_AGREE_ID_SIZE]){0});
+    cr_assert_eq(write(operator_end, "no\n", 3), 3);
+    cr_assert_not(admin_agree_to_harm(false, "Do it?", "It hurts %d clients.", 7));
+    while (strstr(shown, "nothing was changed") == NULL)
+        cr_assert_gt(read(operator_end, shown + strlen(shown), sizeof(shown) - 1 - strlen(shown)),
+                     0);
+    cr_assert_not_null(
+        strstr(shown, "It hurts 7 clients.\r\n"
+                      "Cluster: prod (id ab000000000000000000000000000000)\r\nDo it?"),
+        "%s", shown);
+}

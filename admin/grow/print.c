@@ -7,6 +7,7 @@
 #include "admin/cli/report.h"
 #include "admin/grow/run.h"
 #include "admin/rebalance/ring_plan.h"
+#include "admin/shards/shard.h"
 #include "cluster/decision.h"
 
 static bool joins(const struct admin_resize *run, const struct cluster_map_node *node)
@@ -115,6 +116,8 @@ void admin_resize_print(const struct admin_resize *run, FILE *out)
     print_nodes(run, out);
     fputc('\n', out);
     print_shards(plan, out);
+    if (plan->shards_then > plan->shards_now)
+        admin_shard_explain_number(map->next_group, out);
     print_measure(run, out);
     fputc('\n', out);
     if (has_vnodes)

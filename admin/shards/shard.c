@@ -13,6 +13,7 @@
 #include "admin/client/look.h"
 #include "base/assert.h"
 #include "cluster/map.h"
+#include "cluster/recovery.h"
 
 enum {
     SAFE_REPLICAS = 3, /* With three replicas, the shard still has a majority after one is lost. */
@@ -172,6 +173,15 @@ static int additions_plan(const struct admin_status *status, struct additions *a
     return additions_place(status, additions);
 }
 
+void admin_shard_explain_number(uint32_t id, FILE *out)
+{
+    if (id % cluster_recovery_group_base(1) == 0)
+        fprintf(out,
+                "Shard numbers continue at %u after the recovery, since lost nodes may have used "
+                "lower ones.\n",
+                id);
+}
+
 static void additions_print(const struct additions *additions, FILE *out)
 {
     fprintf(out, "To be added, %u %s:\n", additions->count,
@@ -182,6 +192,7 @@ static void additions_print(const struct additions *additions, FILE *out)
             fprintf(out, " %u", additions->items[i].nodes[j]);
         fprintf(out, " (%s)\n", admin_consensus_name(additions->consensus));
     }
+    admin_shard_explain_number(additions->items[0].id, out);
     if (additions->is_crowded)
         admin_print(
             out,

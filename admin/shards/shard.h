@@ -8,6 +8,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 
 #include "admin/client/status.h"
 #include "admin/shards/shard_nodes.h"
@@ -71,5 +72,8 @@ int admin_shard_remove(const struct admin_shard_removal *removal);
 int admin_shard_list_main(int argc, char **argv);
 int admin_shard_add_main(int argc, char **argv);
 int admin_shard_remove_main(int argc, char **argv);
+
+/* Prints why a new shard has such a high number, if it is the first after a recovery. */
+void admin_shard_explain_number(uint32_t id, FILE *out);
 
 #endif /* TORC_ADMIN_SHARDS_SHARD_H */

@@ -242,7 +242,8 @@ int admin_access_revoke_main(int argc, char **argv)
     static const struct admin_usage usage = {
         "torc-admin access revoke NAME [OPTIONS]",
         "Has the nodes refuse an access key, also on connections that are open, and waits until\n"
-        "each node has stored that. On a terminal, it first names the routers that use the key, and\n"
+        "each node has stored that. On a terminal, it first names the routers that use the key, "
+        "and\n"
         "asks.\n"
         "\n"
         "Exit status:\n"

@@ -301,8 +301,8 @@ int admin_node_replace_main(int argc, char **argv)
         "setting zone, it gets the zone of its host or of the old node.\n" ADMIN_NODE_HELP
             ADMIN_ORDER_HELP,
         "  torc-admin node replace db2 --with db4 --profile prod\n"
-        "  torc-admin node replace 2 --with tcp://10.0.0.4:7380 --nodes tcp://10.0.0.1:7380\n", 1,
-        1};
+        "  torc-admin node replace 2 --with tcp://10.0.0.4:7380 --nodes tcp://10.0.0.1:7380\n",
+        1, 1};
     admin_keys_need_cluster_key();
     return admin_order_main(&usage, &with, replace, argc, argv);
 }

@@ -97,7 +97,8 @@ int admin_node_drain_main(int argc, char **argv)
         "Moves all leaders and replicas of NODE to other nodes. Each replica leaves only when "
         "its\n"
         "successor votes. The node stays in the cluster, and gets no new ones. A restart needs no\n"
-        "drain: a node hands its leaders over when it gets SIGTERM.\n" ADMIN_NODE_HELP ADMIN_ORDER_HELP,
+        "drain: a node hands its leaders over when it gets SIGTERM.\n" ADMIN_NODE_HELP
+            ADMIN_ORDER_HELP,
         "  torc-admin node drain 2 --nodes tcp://10.0.0.1:7380\n"
         "  torc-admin node drain 2 --cancel\n",
         1, 1};

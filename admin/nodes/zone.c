@@ -56,8 +56,7 @@ int admin_node_zone_main(int argc, char **argv)
         "Puts NODE into the zone NAME, such as a rack or a data centre. Zones count once every\n"
         "node has one. No replica moves until `replica balance`. If the node has the setting "
         "zone,\n"
-        "that setting decides instead.\n" ADMIN_NODE_HELP
-        "\n"
+        "that setting decides instead.\n" ADMIN_NODE_HELP "\n"
         "Exit status: 0, it is stored; 1, it is not; 2, the command line is wrong.\n"
         "Fields of --json: done, elapsed_ms.\n",
         "  torc-admin node zone 2 rack-b --nodes tcp://10.0.0.1:7380\n"

@@ -266,12 +266,14 @@ void admin_recover_advice_print(const struct cluster_map *map,
         admin_print(out,
                     "* Shards lack replicas, and may have only one. Start new, empty nodes, and "
                     "run\n  `torc-admin node add ADDRESS` for each. The shards then grow back.\n");
-    admin_print(out, "* Keep the lost nodes off: together they could serve old data. Their disks may "
-                     "have the\n  lost writes, so copy them if you need those. Wipe each disk before "
-                     "its machine\n  joins the network again.\n"
-                     "* Take a backup. `torc-admin status` shows when the cluster is healthy, and\n"
-                     "  `torc-admin recover --report` prints this report again.\n");
-    fprintf(out, "* The next new shard gets the number %u, since lost nodes may have used lower ones.\n",
+    admin_print(out,
+                "* Keep the lost nodes off: together they could serve old data. Their disks may "
+                "have the\n  lost writes, so copy them if you need those. Wipe each disk before "
+                "its machine\n  joins the network again.\n"
+                "* Take a backup. `torc-admin status` shows when the cluster is healthy, and\n"
+                "  `torc-admin recover --report` prints this report again.\n");
+    fprintf(out,
+            "* The next new shard gets the number %u, since lost nodes may have used lower ones.\n",
             map->next_group);
     if (plan->groups[0].fate == ADMIN_RECOVER_KEEPS_MAJORITY)
         return;

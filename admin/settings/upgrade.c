@@ -415,7 +415,8 @@ int admin_upgrade_main(int argc, char **argv)
         ADMIN_TARGET_OPTIONS(where),
         {"--yes", ADMIN_OPTION_FLAG, NULL, "do not ask", &upgrade.yes, 0, 0},
         {"--without", ADMIN_OPTION_TEXTS, "NODE",
-         "do not wait for this node or host, whose data is lost; no older torc may ever start on it "
+         "do not wait for this node or host, whose data is lost; no older torc may ever start on "
+         "it "
          "again",
          &without, 0, 0},
         {"--timeout", ADMIN_OPTION_NUMBER, "SECONDS", "how long to try (30)", &timeout_s, 1, 3600},

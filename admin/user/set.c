@@ -148,7 +148,8 @@ int admin_user_delete_main(int argc, char **argv)
         "Deletes a user of Redis clients. All routers close its connections within 2 s. On a\n"
         "terminal, it asks first.\n"
         "\n"
-        "Exit status: 0, the user does not exist now; 1, something did not work, or the answer was\n"
+        "Exit status: 0, the user does not exist now; 1, something did not work, or the answer "
+        "was\n"
         "not yes.\n"
         "\n"
         "Fields of --json: deleted (false: there was no such user)\n",

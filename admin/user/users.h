@@ -18,7 +18,7 @@ struct admin_users {
     Torc__Wire__Map *map;
     struct access_record record;
     struct acl_list set_names, set_texts, deleted; /* The change. */
-    bool agreed; /* The value of --yes. */
+    bool agreed;                                   /* The value of --yes. */
 };
 
 /* Close them in any case. */

@@ -80,8 +80,8 @@ Test(agree, harm_and_cluster_come_before_the_question)
     while (strstr(shown, "nothing was changed") == NULL)
         cr_assert_gt(read(operator_end, shown + strlen(shown), sizeof(shown) - 1 - strlen(shown)),
                      0);
-    cr_assert_not_null(
-        strstr(shown, "It hurts 7 clients.\r\n"
-                      "Cluster: prod (id ab000000000000000000000000000000)\r\nDo it?"),
-        "%s", shown);
+    cr_assert_not_null(strstr(shown,
+                              "It hurts 7 clients.\r\n"
+                              "Cluster: prod (id ab000000000000000000000000000000)\r\nDo it?"),
+                       "%s", shown);
 }

@@ -22,8 +22,9 @@ static const char *harm(const char *before, const char *after)
 
 Test(user_harm, each_way_to_lock_clients_out_is_named)
 {
-    cr_assert_str_eq(harm("on" ONE ALL, ""),
-                     "Clients of the user 'shop\\x1b' are disconnected, since the user is deleted.");
+    cr_assert_str_eq(
+        harm("on" ONE ALL, ""),
+        "Clients of the user 'shop\\x1b' are disconnected, since the user is deleted.");
     cr_assert_not_null(strstr(harm("on" ONE ALL, "off" ONE ALL), "turned off"));
     cr_assert_not_null(strstr(harm("on nopass" ALL, "on" ONE ALL), "need a password"));
     cr_assert_not_null(strstr(harm("on" ONE TWO ALL, "on" TWO ALL), "old password"));

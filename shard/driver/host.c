@@ -31,6 +31,7 @@
 #include "store/state/cache.h"
 #include "store/driver/note.h"
 #include "store/driver/rocks.h"
+#include "wire/dedup.h"
 
 enum {
     HOST_LOOK_SIZE = 4 << 20, /* The free space is measured again after so many bytes of log. */

@@ -22,6 +22,7 @@ cc_library(
         "//admin/recover",
         "//admin/redis",
         "//admin/rehearse",
+        "//admin/report",
         "//admin/routers",
         "//admin/settings",
         "//admin/shards",

@@ -27,6 +27,7 @@
 #include "admin/recover/commands.h"
 #include "admin/redis/commands.h"
 #include "admin/rehearse/commands.h"
+#include "admin/report/commands.h"
 #include "admin/routers/commands.h"
 #include "admin/settings/commands.h"
 #include "admin/settings/upgrade.h"
@@ -71,6 +72,7 @@ static const struct command commands[] = {
      false},
     {"status", "nodes, shards, leaders, lag", admin_status_main, true},
     {"console", "a web page: ring, nodes, rates, problems, timeline", admin_console_main, true},
+    {"report", "[FILE]: collect what a bug report needs", admin_report_main, true},
     {"rehearse", "foretell the effects of losing a node, host or zone", admin_rehearse_main, true},
     {"ok-to-stop", "HOST...: whether a machine may stop now, or wait until it may",
      admin_ok_to_stop_main, true},

@@ -19,6 +19,8 @@ cc_library(
         "//admin/recover:__pkg__",
         "//admin/redis:__pkg__",
         "//admin/rehearse:__pkg__",
+        "//admin/report:__pkg__",
+        "//admin/rotate:__pkg__",
         "//admin/routers:__pkg__",
         "//admin/settings:__pkg__",
         "//admin/shards:__pkg__",

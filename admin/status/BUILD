@@ -10,6 +10,7 @@ cc_library(
         "//admin/balance:__pkg__",
         "//admin/console:__pkg__",
         "//admin/nodes:__pkg__",
+        "//admin/report:__pkg__",
         "//admin/verify:__pkg__",
         "//admin_main:__pkg__",
         "//tests:__subpackages__",

@@ -43,10 +43,12 @@ cc_library(
     srcs = [
         "context.c",
         "context_int.h",
+        "inspect.c",
         "stream.c",
     ],
     hdrs = [
         "context.h",
+        "inspect.h",
         "stream.h",
     ],
     deps = [
@@ -56,7 +58,7 @@ cc_library(
     ],
 )
 
-# Makes authorities and certificates.
+# Makes CAs and certificates.
 cc_library(
     name = "issue",
     srcs = ["issue.c"],

@@ -1,6 +1,7 @@
 #include "tls/context.h"
 
 #include <openssl/err.h>
+#include <openssl/x509v3.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
@@ -42,27 +43,54 @@ static int64_t seconds_of(const ASN1_TIME *when)
     return ASN1_TIME_to_tm(when, &parts) == 1 ? timegm(&parts) : 0;
 }
 
+int64_t tls_chain_expiry_s(STACK_OF(X509) * chain)
+{
+    int64_t expiry_s = INT64_MAX;
+    for (int i = 0; i < sk_X509_num(chain); i++) {
+        int64_t until_s = seconds_of(X509_get0_notAfter(sk_X509_value(chain, i)));
+        expiry_s = until_s < expiry_s ? until_s : expiry_s;
+    }
+    return expiry_s;
+}
+
+/* Further up, a chain may have an expired certificate that clients pass by, since they know a newer root. */
+static int64_t issuer_expiry_s(STACK_OF(X509) * chain)
+{
+    int64_t latest_s = INT64_MIN;
+    for (int i = 1; i < sk_X509_num(chain); i++) {
+        X509 *other = sk_X509_value(chain, i);
+        int64_t until_s = seconds_of(X509_get0_notAfter(other));
+        if (X509_check_issued(other, sk_X509_value(chain, 0)) == X509_V_OK && until_s > latest_s)
+            latest_s = until_s;
+    }
+    return latest_s == INT64_MIN ? INT64_MAX : latest_s;
+}
+
 static bool use_chain(struct tls_context *context, STACK_OF(X509) * chain)
 {
     X509 *own = sk_X509_value(chain, 0);
     context->from_s = seconds_of(X509_get0_notBefore(own));
-    context->until_s = context->expiry_s = seconds_of(X509_get0_notAfter(own));
+    context->until_s = seconds_of(X509_get0_notAfter(own));
+    context->expiry_s = tls_chain_expiry_s(chain);
+    context->issuer_until_s = issuer_expiry_s(chain);
+    context->is_for_servers =
+        (X509_get_extended_key_usage(own) & (XKU_SSL_SERVER | XKU_ANYEKU)) != 0;
+    ERR_clear_error();
     bool used = SSL_CTX_use_certificate(context->ssl, own) == 1;
-    for (int i = 1; used && i < sk_X509_num(chain); i++) {
-        X509 *issuer = sk_X509_value(chain, i);
-        int64_t until_s = seconds_of(X509_get0_notAfter(issuer));
-        if (until_s < context->expiry_s)
-            context->expiry_s = until_s;
-        used = SSL_CTX_add1_chain_cert(context->ssl, issuer) == 1;
-    }
+    for (int i = 1; used && i < sk_X509_num(chain); i++)
+        used = SSL_CTX_add1_chain_cert(context->ssl, sk_X509_value(chain, i)) == 1;
     return used;
 }
 
+/* `texts` may be NULL. */
 static bool load_identity(struct tls_context *context, const struct tls_context_config *config,
-                          char text[TLS_TEXT_SIZE])
+                          const struct tls_context_texts *texts, char text[TLS_TEXT_SIZE])
 {
-    STACK_OF(X509) *chain = tls_pem_certificates("tls-cert-file", config->cert_file, text);
-    EVP_PKEY *key = chain != NULL ? tls_pem_key("tls-key-file", config->key_file, text) : NULL;
+    STACK_OF(X509) *chain = tls_pem_certificates_of("tls-cert-file", config->cert_file,
+                                                    texts != NULL ? &texts->cert : NULL, text);
+    EVP_PKEY *key = chain == NULL ? NULL
+                                  : tls_pem_key_of("tls-key-file", config->key_file,
+                                                   texts != NULL ? &texts->key : NULL, text);
     bool loaded = key != NULL;
     if (loaded && X509_check_private_key(sk_X509_value(chain, 0), key) != 1) {
         (void)snprintf(text, TLS_TEXT_SIZE,
@@ -105,11 +133,18 @@ static bool load_authorities(struct tls_context *context, const struct tls_conte
 enum torc_status tls_context_load(const struct tls_context_config *config, char text[TLS_TEXT_SIZE],
                                   struct tls_context **ret_context)
 {
+    return tls_context_parse(config, NULL /* texts */, text, ret_context);
+}
+
+enum torc_status tls_context_parse(const struct tls_context_config *config,
+                                   const struct tls_context_texts *texts, char text[TLS_TEXT_SIZE],
+                                   struct tls_context **ret_context)
+{
     struct tls_context *context = calloc(1, sizeof(*context));
     TORC_ASSERT(context != NULL);
     context->ssl = ssl_context_new();
     bool loaded =
-        load_identity(context, config, text) &&
+        load_identity(context, config, texts, text) &&
         (config->auth_clients == TLS_AUTH_CLIENTS_NO || load_authorities(context, config, text));
     ERR_clear_error();
     if (!loaded) {
@@ -162,4 +197,22 @@ bool tls_context_is_current(const struct tls_context *context, int64_t now_s,
                        "machine's clock",
                        date_of(context->from_s, date));
     return context->from_s <= now_s && now_s <= context->until_s;
+}
+
+bool tls_context_is_usable(const struct tls_context *context, int64_t now_s,
+                           char text[TLS_TEXT_SIZE])
+{
+    char date[TLS_DATE_SIZE];
+    if (!tls_context_is_current(context, now_s, text))
+        return false;
+    if (!context->is_for_servers)
+        (void)snprintf(text, TLS_TEXT_SIZE,
+                       "the certificate in tls-cert-file is not for servers: get one with the "
+                       "extended key usage serverAuth");
+    else if (now_s > context->issuer_until_s)
+        (void)snprintf(text, TLS_TEXT_SIZE,
+                       "the intermediate certificate in tls-cert-file has expired at %s: replace "
+                       "it by the CA's current one",
+                       date_of(context->issuer_until_s, date));
+    return context->is_for_servers && now_s <= context->issuer_until_s;
 }

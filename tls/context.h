@@ -8,6 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/bytes.h"
 #include "base/status.h"
 #include "tls/text.h"
 
@@ -30,6 +31,15 @@ enum { TLS_DATE_SIZE = 32 };
  * says what is wrong. */
 enum torc_status tls_context_load(const struct tls_context_config *config, char text[TLS_TEXT_SIZE],
                                   struct tls_context **ret_context) TORC_MUST_CHECK;
+
+struct tls_context_texts {
+    struct base_bytes cert, key;
+};
+/* The same with the contents of cert_file and key_file, which then only name them in errors. */
+enum torc_status tls_context_parse(const struct tls_context_config *config,
+                                   const struct tls_context_texts *texts, char text[TLS_TEXT_SIZE],
+                                   struct tls_context **ret_context) TORC_MUST_CHECK;
+
 /* Streams that were made from the context stay usable. NULL is a no-op. */
 void tls_context_free(struct tls_context *context);
 
@@ -40,5 +50,8 @@ const char *tls_context_expiry_date(const struct tls_context *context, char date
 /* Whether the server's own certificate is valid at this Unix time. If not, `text` says so. */
 bool tls_context_is_current(const struct tls_context *context, int64_t now_s,
                             char text[TLS_TEXT_SIZE]);
+/* Whether it is also meant for servers, and no intermediate certificate that it needs has expired. */
+bool tls_context_is_usable(const struct tls_context *context, int64_t now_s,
+                           char text[TLS_TEXT_SIZE]);
 
 #endif /* TORC_TLS_CONTEXT_H */

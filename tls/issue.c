@@ -14,6 +14,8 @@
 #include "base/whole_file.h"
 #include "tls/pem.h"
 
+#define SERVER_NAME "torc-router"
+
 enum {
     SERIAL_BITS = 127,
     BACKDATED_S = 3600, /* A client whose clock is behind must accept a new certificate too. */
@@ -83,12 +85,29 @@ static bool sign(X509 *certificate, struct identity issuer)
 
 /* ---- Files ---- */
 
-static enum base_whole_file_result write_file(const char *path, mode_t mode, BIO *content,
-                                              char text[TLS_TEXT_SIZE])
+static void append_and_free(BIO *content, struct base_builder *out)
 {
     char *data;
     long size = BIO_get_mem_data(content, &data);
-    const struct base_bytes bytes = base_bytes_of(data, (size_t)size);
+    base_builder_append(out, base_bytes_of(data, (size_t)size));
+    BIO_free(content);
+}
+
+static void texts_append(struct identity identity, struct tls_issue_texts *out)
+{
+    BIO *key = BIO_new(BIO_s_secmem()), *certificate = BIO_new(BIO_s_mem());
+    TORC_ASSERT(key != NULL && certificate != NULL);
+    must(PEM_write_bio_PrivateKey(key, identity.key, NULL, NULL, 0, NULL, NULL));
+    must(PEM_write_bio_X509(certificate, identity.certificate));
+    append_and_free(key, &out->key);
+    append_and_free(certificate, &out->cert);
+}
+
+static enum base_whole_file_result write_file(const char *path, mode_t mode,
+                                              const struct base_builder *content,
+                                              char text[TLS_TEXT_SIZE])
+{
+    const struct base_bytes bytes = base_builder_bytes(content);
     const struct base_whole_file file = {.path = path, .mode = mode, .ignores_umask = true};
     enum base_whole_file_result result = base_whole_file_write(&file, &bytes, 1);
     if (result != BASE_WHOLE_FILE_WRITTEN)
@@ -98,22 +117,31 @@ static enum base_whole_file_result write_file(const char *path, mode_t mode, BIO
     return result;
 }
 
-static enum torc_status write_identity(const struct tls_issue_files *files,
-                                       struct identity identity, char text[TLS_TEXT_SIZE])
+static enum torc_status write_and_free(const struct tls_issue_files *files,
+                                       struct tls_issue_texts *texts, char text[TLS_TEXT_SIZE])
 {
-    BIO *key = BIO_new(BIO_s_secmem()), *certificate = BIO_new(BIO_s_mem());
-    TORC_ASSERT(key != NULL && certificate != NULL);
-    must(PEM_write_bio_PrivateKey(key, identity.key, NULL, NULL, 0, NULL, NULL));
-    must(PEM_write_bio_X509(certificate, identity.certificate));
     /* A key that is only not synced has replaced the old one, so its certificate must follow. */
-    enum base_whole_file_result of_key = write_file(files->key_file, 0600, key, text);
+    enum base_whole_file_result of_key = write_file(files->key_file, 0600, &texts->key, text);
     bool written =
         of_key != BASE_WHOLE_FILE_FAILED &&
-        write_file(files->cert_file, 0644, certificate, text) == BASE_WHOLE_FILE_WRITTEN &&
+        write_file(files->cert_file, 0644, &texts->cert, text) == BASE_WHOLE_FILE_WRITTEN &&
         of_key == BASE_WHOLE_FILE_WRITTEN;
-    BIO_free(key);
-    BIO_free(certificate);
+    tls_issue_texts_fini(texts);
     return written ? TORC_OK : TORC_IO;
+}
+
+struct tls_issue_texts tls_issue_texts_empty(void)
+{
+    return (struct tls_issue_texts){base_builder_empty(base_allocator_system()),
+                                    base_builder_empty(base_allocator_system())};
+}
+
+void tls_issue_texts_fini(struct tls_issue_texts *texts)
+{
+    if (texts->key.size > 0)
+        OPENSSL_cleanse(texts->key.data, texts->key.size);
+    base_builder_fini(&texts->key);
+    base_builder_fini(&texts->cert);
 }
 
 /* ---- Authorities ---- */
@@ -128,7 +156,9 @@ enum torc_status tls_issue_authority(const struct tls_issue_files *files, const 
         must(extend(certificate, certificate, NID_basic_constraints, "critical,CA:TRUE,pathlen:0"));
         must(extend(certificate, certificate, NID_key_usage, "critical,keyCertSign,cRLSign"));
         must(sign(certificate, made));
-        status = write_identity(files, made, text);
+        struct tls_issue_texts texts = tls_issue_texts_empty();
+        texts_append(made, &texts);
+        status = write_and_free(files, &texts, text);
     } else {
         (void)snprintf(text, TLS_TEXT_SIZE,
                        "the name of an authority must have 1 to 64 characters");
@@ -168,7 +198,7 @@ static bool add_hosts(X509 *certificate, const char *const *hosts, char text[TLS
     return *hosts == NULL;
 }
 
-static enum torc_status issue_server(const struct tls_issue_files *files, struct identity issuer,
+static enum torc_status issue_server(struct tls_issue_texts *out, struct identity issuer,
                                      const char *const *hosts, uint32_t days,
                                      char text[TLS_TEXT_SIZE])
 {
@@ -176,13 +206,14 @@ static enum torc_status issue_server(const struct tls_issue_files *files, struct
     X509 *certificate = made.certificate;
     enum torc_status status = TORC_INVALID;
     /* Clients look at the list of hosts, and a host may be too long for the subject. */
-    must(set_subject(certificate, "torc-router"));
+    must(set_subject(certificate, SERVER_NAME));
     must(extend(certificate, issuer.certificate, NID_basic_constraints, "critical,CA:FALSE"));
     must(extend(certificate, issuer.certificate, NID_key_usage, "critical,digitalSignature"));
     must(extend(certificate, issuer.certificate, NID_ext_key_usage, "serverAuth"));
     if (add_hosts(certificate, hosts, text)) {
-        if (sign(certificate, issuer))
-            status = write_identity(files, made, text);
+        status = sign(certificate, issuer) ? TORC_OK : TORC_INVALID;
+        if (status == TORC_OK)
+            texts_append(made, out);
         else
             (void)snprintf(text, TLS_TEXT_SIZE, "the authority cannot sign: %s", tls_pem_reason());
     }
@@ -194,6 +225,15 @@ enum torc_status tls_issue_server(const struct tls_issue_files *files,
                                   const struct tls_issue_files *authority, const char *const *hosts,
                                   uint32_t days, char text[TLS_TEXT_SIZE])
 {
+    struct tls_issue_texts texts = tls_issue_texts_empty();
+    enum torc_status status = tls_issue_server_texts(authority, hosts, days, text, &texts);
+    return status == TORC_OK ? write_and_free(files, &texts, text) : status;
+}
+
+enum torc_status tls_issue_server_texts(const struct tls_issue_files *authority,
+                                        const char *const *hosts, uint32_t days,
+                                        char text[TLS_TEXT_SIZE], struct tls_issue_texts *out)
+{
     TORC_ASSERT(hosts[0] != NULL);
     STACK_OF(X509) *chain =
         tls_pem_certificates("the authority's certificate", authority->cert_file, text);
@@ -204,10 +244,28 @@ enum torc_status tls_issue_server(const struct tls_issue_files *files,
     tls_pem_certificates_free(chain);
     enum torc_status status = TORC_INVALID;
     if (issuer.key != NULL && X509_check_private_key(issuer.certificate, issuer.key) == 1)
-        status = issue_server(files, issuer, hosts, days, text);
+        status = issue_server(out, issuer, hosts, days, text);
     else if (issuer.key != NULL)
         (void)snprintf(text, TLS_TEXT_SIZE, "%s is not the key of the authority %s",
                        authority->key_file, authority->cert_file);
     identity_free(issuer);
     return status;
+}
+
+bool tls_issue_has_made(const char *cert_file, const char *ca_cert_file)
+{
+    char text[TLS_TEXT_SIZE], name[sizeof(SERVER_NAME) + 1] = "";
+    STACK_OF(X509) *chain = tls_pem_certificates("certificate", cert_file, text);
+    STACK_OF(X509) *issuers = tls_pem_certificates("CA", ca_cert_file, text);
+    X509 *own = chain != NULL ? sk_X509_value(chain, 0) : NULL;
+    bool is_signed = false;
+    if (own != NULL)
+        (void)X509_NAME_get_text_by_NID(X509_get_subject_name(own), NID_commonName, name,
+                                        sizeof(name));
+    for (int i = 0; own != NULL && !is_signed && i < sk_X509_num(issuers); i++)
+        is_signed = X509_verify(own, X509_get0_pubkey(sk_X509_value(issuers, i))) == 1;
+    tls_pem_certificates_free(chain);
+    tls_pem_certificates_free(issuers);
+    ERR_clear_error();
+    return is_signed && strcmp(name, SERVER_NAME) == 0;
 }

@@ -7,9 +7,11 @@
 #ifndef TORC_TLS_ISSUE_H
 #define TORC_TLS_ISSUE_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/builder.h"
 #include "base/status.h"
 #include "tls/text.h"
 
@@ -27,5 +29,21 @@ enum torc_status tls_issue_authority(const struct tls_issue_files *files, const 
 enum torc_status tls_issue_server(const struct tls_issue_files *files,
                                   const struct tls_issue_files *authority, const char *const *hosts,
                                   uint32_t days, char text[TLS_TEXT_SIZE]) TORC_MUST_CHECK;
+
+struct tls_issue_texts {
+    struct base_builder cert, key;
+};
+struct tls_issue_texts tls_issue_texts_empty(void);
+void tls_issue_texts_fini(struct tls_issue_texts *texts); /* Wipes the key. */
+
+/* As tls_issue_server, but appends the PEM texts, and writes no file. */
+enum torc_status tls_issue_server_texts(const struct tls_issue_files *authority,
+                                        const char *const *hosts, uint32_t days,
+                                        char text[TLS_TEXT_SIZE],
+                                        struct tls_issue_texts *out) TORC_MUST_CHECK;
+
+/* Whether these functions have made the certificate, with one of the CAs in `ca_cert_file`. Only then can
+ * they make its equal again. False also if a file cannot be read. */
+bool tls_issue_has_made(const char *cert_file, const char *ca_cert_file);
 
 #endif /* TORC_TLS_ISSUE_H */

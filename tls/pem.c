@@ -55,16 +55,28 @@ static const char *make_plain(BIO *bytes)
     return flaw;
 }
 
+static const char *copy_path(const char *path, BIO *to)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    const char *flaw = fd < 0 ? strerrordesc_np(errno) : copy_file(fd, to);
+    if (fd >= 0)
+        close(fd);
+    return flaw;
+}
+
 /* Returns the text of the file in memory that is wiped when it is freed. */
-static BIO *read_file(const char *role, const char *path, char text[TLS_TEXT_SIZE])
+static BIO *read_file(const char *role, const char *path, const struct base_bytes *content,
+                      char text[TLS_TEXT_SIZE])
 {
     BIO *bytes = BIO_new(BIO_s_secmem());
     TORC_ASSERT(bytes != NULL);
     BIO_set_mem_eof_return(bytes, 0);
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    const char *flaw = fd < 0 ? strerrordesc_np(errno) : copy_file(fd, bytes);
-    if (fd >= 0)
-        close(fd);
+    const char *flaw = content == NULL ? copy_path(path, bytes) : NULL;
+    if (content != NULL && content->size > 0) {
+        TORC_ASSERT(content->size <= TLS_PEM_SIZE_MAX);
+        int written = BIO_write(bytes, content->data, (int)content->size);
+        TORC_ASSERT((size_t)written == content->size);
+    }
     if (flaw == NULL)
         flaw = make_plain(bytes);
     ERR_clear_error();
@@ -87,7 +99,13 @@ static int refuse_passphrase(char *buffer, int size, int writing, void *asked)
 
 STACK_OF(X509) * tls_pem_certificates(const char *role, const char *path, char text[TLS_TEXT_SIZE])
 {
-    BIO *bytes = read_file(role, path, text);
+    return tls_pem_certificates_of(role, path, NULL /* content */, text);
+}
+
+STACK_OF(X509) * tls_pem_certificates_of(const char *role, const char *path,
+                                         const struct base_bytes *content, char text[TLS_TEXT_SIZE])
+{
+    BIO *bytes = read_file(role, path, content, text);
     if (bytes == NULL)
         return NULL;
     STACK_OF(X509) *all = sk_X509_new_null();
@@ -120,7 +138,13 @@ void tls_pem_certificates_free(STACK_OF(X509) * certificates)
 
 EVP_PKEY *tls_pem_key(const char *role, const char *path, char text[TLS_TEXT_SIZE])
 {
-    BIO *bytes = read_file(role, path, text);
+    return tls_pem_key_of(role, path, NULL /* content */, text);
+}
+
+EVP_PKEY *tls_pem_key_of(const char *role, const char *path, const struct base_bytes *content,
+                         char text[TLS_TEXT_SIZE])
+{
+    BIO *bytes = read_file(role, path, content, text);
     if (bytes == NULL)
         return NULL;
     bool asked = false;

@@ -9,6 +9,7 @@
 
 #include <openssl/x509.h>
 
+#include "base/bytes.h"
 #include "tls/text.h"
 
 enum { TLS_PEM_SIZE_MAX = 1 << 20 };
@@ -19,6 +20,13 @@ STACK_OF(X509) * tls_pem_certificates(const char *role, const char *path, char t
 void tls_pem_certificates_free(STACK_OF(X509) * certificates);
 /* The caller frees the key. NULL: `text` says what is wrong. */
 EVP_PKEY *tls_pem_key(const char *role, const char *path, char text[TLS_TEXT_SIZE]);
+
+/* The same for a file's content. `path` only names it in errors. If `content` is NULL, the file is read. */
+STACK_OF(X509) * tls_pem_certificates_of(const char *role, const char *path,
+                                         const struct base_bytes *content,
+                                         char text[TLS_TEXT_SIZE]);
+EVP_PKEY *tls_pem_key_of(const char *role, const char *path, const struct base_bytes *content,
+                         char text[TLS_TEXT_SIZE]);
 
 /* Returns the reason of this thread's first OpenSSL error as a static text, and forgets all errors. */
 const char *tls_pem_reason(void);

@@ -86,7 +86,7 @@ static void look_at_files(uv_work_t *work)
     if (!look->tried)
         return;
     if (tls_context_load(&certificate->files, look->text, &look->context) == TORC_OK &&
-        !tls_context_is_current(look->context, unix_s(), look->text)) {
+        !tls_context_is_usable(look->context, unix_s(), look->text)) {
         tls_context_free(look->context);
         look->context = NULL;
     }
@@ -99,7 +99,7 @@ static void log_loaded(const struct router_certificate *certificate)
 {
     char date[TLS_DATE_SIZE], text[TLS_TEXT_SIZE];
     tls_context_expiry_date(certificate->context, date);
-    if (tls_context_is_current(certificate->context, unix_s(), text))
+    if (tls_context_is_usable(certificate->context, unix_s(), text))
         base_log(BASE_LOG_INFO, "tls_loaded", "expires=%s", date);
     else
         base_log(BASE_LOG_WARN, "tls_loaded", "expires=%s why=\"%s\"", date, text);

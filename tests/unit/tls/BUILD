@@ -17,10 +17,26 @@ cc_library(
     ],
 )
 
+# Certificates of other CAs, also wrong ones.
+cc_library(
+    name = "craft",
+    testonly = True,
+    srcs = ["craft.c"],
+    hdrs = ["craft.h"],
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        "//base",
+        "//tls",
+        "//tls:openssl",
+        "//tls:pem",
+    ],
+)
+
 [
     torc_unit_test(
         name = name,
         deps = [
+            ":craft",
             ":rig",
             "//tls:pem",
             "//tls:probe",
@@ -28,6 +44,7 @@ cc_library(
     )
     for name in [
         "context_test",
+        "inspect_test",
         "issue_test",
         "pem_test",
         "probe_test",

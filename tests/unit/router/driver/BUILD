@@ -51,6 +51,7 @@ torc_unit_test(
         deps = [
             "//router/driver:handshakes",
             "//tests/lib:logged",
+            "//tests/unit/tls:craft",
             "//tests/unit/tls:rig",
         ],
     )

@@ -2,9 +2,11 @@
 
 #include <criterion/criterion.h>
 #include <signal.h>
+#include <unistd.h>
 
 #include "base/hangup.h"
 #include "tests/lib/logged.h"
+#include "tests/unit/tls/craft.h"
 #include "tests/unit/tls/rig.h"
 
 /* tests/cluster/tls has files that change while a router serves. */
@@ -34,6 +36,11 @@ Test(router_certificate, wrong_files_leave_the_old_ones_in_force, .timeout = 60)
     scratch_write(files.dir, "server.key", "nonsense");
     hang_up(&loop, "event=tls_reload_failed");
     cr_assert_not(router_certificate_is_fresh(certificate));
+    cr_assert_eq(tls_context_expiry_s(router_certificate_context(certificate)), expiry_s);
+
+    cr_assert_eq(chdir(files.dir), 0);
+    craft((struct craft){.name = "server", .hosts = "DNS:localhost", .usage = "clientAuth"});
+    hang_up(&loop, "is not for servers");
     cr_assert_eq(tls_context_expiry_s(router_certificate_context(certificate)), expiry_s);
 
     rig_files_renew(&files, RIG_DAYS + 1);

@@ -5,7 +5,6 @@
 #include <sys/stat.h>
 
 #include "base/alloc.h"
-#include "base/builder.h"
 #include "net/address.h"
 #include "net/fields.h"
 #include "net/small_file.h"
@@ -86,21 +85,26 @@ enum torc_status net_cluster_file_read(const char *path, char error[NET_KEY_ERRO
     return TORC_INVALID;
 }
 
-static enum torc_status file_write(const char *path, const struct net_cluster_file *file,
-                                   bool replaces, char error[NET_KEY_ERROR_SIZE])
+void net_cluster_file_format(const struct net_cluster_file *file, struct base_builder *out)
 {
     char hex[NET_KEY_TEXT_SIZE];
-    struct base_builder text = base_builder_empty(base_allocator_system());
-    base_builder_format(&text,
+    base_builder_format(out,
                         "# Every process of a torc cluster has this file. It holds no secret.\n"
                         "cluster: %s\nseeds:\n",
                         net_fields_hex(file->cluster, NET_CLUSTER_ID_SIZE, hex));
     for (size_t i = 0; i < file->seed_count; i++)
-        base_builder_format(&text, "  - %s\n", file->seeds[i]);
+        base_builder_format(out, "  - %s\n", file->seeds[i]);
     /* The keys come last, so that a rotation can append a line. */
-    base_builder_text(&text, "cluster_keys:\n");
+    base_builder_text(out, "cluster_keys:\n");
     for (size_t i = 0; i < file->key_count; i++)
-        base_builder_format(&text, "  - %s\n", net_key_text(&file->keys[i], hex));
+        base_builder_format(out, "  - %s\n", net_key_text(&file->keys[i], hex));
+}
+
+static enum torc_status file_write(const char *path, const struct net_cluster_file *file,
+                                   bool replaces, char error[NET_KEY_ERROR_SIZE])
+{
+    struct base_builder text = base_builder_empty(base_allocator_system());
+    net_cluster_file_format(file, &text);
     const mode_t mode = S_IRUSR | S_IWUSR | S_IRGRP | S_IROTH;
     struct base_bytes content = base_builder_bytes(&text);
     enum torc_status status =

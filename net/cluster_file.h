@@ -11,6 +11,7 @@
 #ifndef TORC_NET_CLUSTER_FILE_H
 #define TORC_NET_CLUSTER_FILE_H
 
+#include "base/builder.h"
 #include "net/key.h"
 
 enum {
@@ -41,5 +42,7 @@ enum torc_status net_cluster_file_write(const char *path, const struct net_clust
 /* As net_cluster_file_write, but replaces a file that exists. */
 enum torc_status net_cluster_file_replace(const char *path, const struct net_cluster_file *file,
                                           char error[NET_KEY_ERROR_SIZE]) TORC_MUST_CHECK;
+/* Appends the text that net_cluster_file_write writes. */
+void net_cluster_file_format(const struct net_cluster_file *file, struct base_builder *out);
 
 #endif /* TORC_NET_CLUSTER_FILE_H */

@@ -6,6 +6,7 @@ cc_library(
     srcs = glob(["*.c"]),
     hdrs = glob(["*.h"]),
     visibility = [
+        "//admin/rotate:__pkg__",
         "//admin/setup:__pkg__",
         "//admin_main:__pkg__",
         "//devcluster:__pkg__",
@@ -19,9 +20,11 @@ cc_library(
         "//base",
         "//base:log",
         "//base:text",
+        "//base:whole_file",
         "//cluster",
         "//net:address",
         "//net:key",
+        "//tls",
         "//tls:issue",
     ],
 )

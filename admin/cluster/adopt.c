@@ -118,7 +118,7 @@ static int adopt(struct adoption *adoption)
         user_print("", &adoption->record.users[i]);
     if (admin_keys() == NULL)
         printf("No process uses the keys yet. Next, restart each with its key and key_rollout: 1 "
-               "(docs/run/keys.md).\n");
+               "(docs/run/starting.md#keys-by-hand).\n");
     return 0;
 }
 
@@ -190,7 +190,7 @@ static size_t open_nodes_print(const Torc__Wire__Map *map)
     return count;
 }
 
-/* The nodes come first: once they all check keys, no stranger can change the record after it was read. */
+/* The nodes come first: once they all check keys, no unauthenticated client can change the record after it was read. */
 static int check(struct adoption *adoption)
 {
     char text[ADMIN_PLACE_TEXT_SIZE];
@@ -228,8 +228,8 @@ int admin_cluster_adopt_main(int argc, char **argv)
         "Makes the key files of a running cluster in DIR, and adds the routers' key and an admin\n"
         "key to its access record. It changes no file that DIR has already, so it can be "
         "repeated.\n"
-        "The cluster goes on as before until its processes are restarted with the keys\n"
-        "(docs/run/keys.md).\n"
+        "The cluster continues as before until its processes are restarted with the keys\n"
+        "(docs/run/starting.md#keys-by-hand).\n"
         "\n"
         "With --check, the exit status is 3 if keys or users have changed since the first run, or\n"
         "if a node may still listen without keys.\n",

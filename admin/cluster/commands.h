@@ -11,4 +11,8 @@ int admin_cluster_adopt_main(int argc, char **argv);
 int admin_cluster_keys_main(int argc, char **argv);
 int admin_cluster_keygen_main(int argc, char **argv);
 
+/* Does the work of `cluster invite --yes` for another command, which has locked the profile. Prints only errors,
+ * warnings and notes. Returns the exit status. */
+int admin_cluster_invites_write(const char *dir);
+
 #endif /* TORC_ADMIN_CLUSTER_COMMANDS_H */

@@ -1,29 +1,61 @@
 #include "admin/cluster/files.h"
 
 #include <errno.h>
+#include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/random.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "admin/cli/report.h"
 #include "admin/client/target.h"
 #include "base/assert.h"
 #include "net/fields.h"
 
+const struct net_file_owner *admin_cluster_files_owner(const char *dir,
+                                                       struct net_file_owner *buffer)
+{
+    struct stat facts;
+    if (geteuid() != 0 || stat(dir, &facts) != 0 || facts.st_uid == 0)
+        return NULL;
+    *buffer = (struct net_file_owner){facts.st_uid, facts.st_gid};
+    return buffer;
+}
+
+/* Gives a new file to the owner of its directory, if that is a cluster's. Any other directory may belong to
+ * somebody who must not read the file. */
+static int hand_over(const char *path)
+{
+    char copy[PATH_MAX], cluster_file[PATH_MAX];
+    struct net_file_owner buffer;
+    snprintf(copy, sizeof(copy), "%s", path);
+    const char *dir = dirname(copy);
+    snprintf(cluster_file, sizeof(cluster_file), "%s/cluster.yaml", dir);
+    const struct net_file_owner *owner = admin_cluster_files_owner(dir, &buffer);
+    struct stat facts;
+    if (owner == NULL || lstat(cluster_file, &facts) != 0 || facts.st_uid != owner->user ||
+        lchown(path, owner->user, owner->group) == 0)
+        return 0;
+    return admin_fail("cannot give %s to the owner of %s: %s", path, dir, strerror(errno));
+}
+
 int admin_cluster_key_make(const char *path, struct net_key *ret_key)
 {
     char error[NET_KEY_ERROR_SIZE];
     struct net_key_pair pair;
     enum torc_status status = net_key_file_read(path, error, &pair);
-    if (status == TORC_NOT_FOUND) {
+    bool is_new = status == TORC_NOT_FOUND;
+    if (is_new) {
         pair = net_key_pair_new();
         status = net_key_file_write(path, &pair, error);
     }
     if (status == TORC_OK)
         *ret_key = pair.public_half;
     explicit_bzero(&pair, sizeof(pair));
+    if (status == TORC_OK && is_new)
+        return hand_over(path);
     return status == TORC_OK        ? 0
            : status == TORC_INVALID ? admin_refuse("%s", error)
                                     : admin_fail("%s", error);

@@ -6,6 +6,7 @@
 #define TORC_ADMIN_CLUSTER_FILES_H
 
 #include "net/cluster_file.h"
+#include "net/small_file.h"
 
 struct admin_cluster_files {
     struct net_cluster_file cluster;
@@ -23,6 +24,11 @@ void admin_cluster_files_print(const char *dir);
 
 /* Reads a key file, or makes it if there is none. Returns as admin_cluster_files_make does. */
 int admin_cluster_key_make(const char *path, struct net_key *ret_key);
+
+/* Returns the owner for new files in a cluster's directory, in `buffer`, or NULL for the process. Under sudo,
+ * that is the directory's owner, who could otherwise no longer read them. */
+const struct net_file_owner *admin_cluster_files_owner(const char *dir,
+                                                       struct net_file_owner *buffer);
 
 enum { ADMIN_CLUSTER_PASSWORD_SIZE = 65 };
 /* Draws a password of 256 bits, as hexadecimal digits. */

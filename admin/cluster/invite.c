@@ -10,7 +10,7 @@
 #define HEADING "== "
 #define MADE    "== made "
 
-enum { LINE_SIZE = 32 }; /* Holds the last two lines. */
+enum { LINE_SIZE = 32 /* Holds the last two lines. */, INVITE_SIZE_MAX = 256 << 10 };
 
 const char *const admin_invite_names[ADMIN_INVITE_FILES] = {"cluster.yaml", "cluster.key",
                                                             "router.key", "tls.key", "tls.crt"};
@@ -163,5 +163,32 @@ bool admin_invite_parse(struct base_bytes text, char error[NET_KEY_ERROR_SIZE],
             return false;
         }
     }
+    return true;
+}
+
+bool admin_invite_read(FILE *in, char error[NET_KEY_ERROR_SIZE], struct admin_invite *invite)
+{
+    static char text[INVITE_SIZE_MAX];
+    size_t size = 0, line = 0;
+    for (int byte; size < sizeof(text) - 1 && (byte = getc(in)) != EOF;) {
+        text[size++] = (char)byte;
+        if (byte == '\n' && strncmp(text + line, ADMIN_INVITE_END, strlen(ADMIN_INVITE_END)) == 0)
+            break;
+        line = byte == '\n' ? size : line;
+    }
+    bool is_invite = admin_invite_parse(base_bytes_of(text, size), error, invite);
+    explicit_bzero(text, size);
+    return is_invite;
+}
+
+bool admin_invite_cluster_key(const struct admin_invite *invite, struct net_key *ret_key)
+{
+    char flaw[NET_KEY_ERROR_SIZE];
+    struct net_key_pair pair;
+    struct base_bytes content = admin_invite_content(invite, ADMIN_INVITE_CLUSTER_KEY);
+    if (content.size == 0 || !net_key_pair_parse(content, flaw, &pair))
+        return false;
+    *ret_key = pair.public_half;
+    explicit_bzero(&pair, sizeof(pair));
     return true;
 }

@@ -13,6 +13,8 @@
 #ifndef TORC_ADMIN_CLUSTER_INVITE_H
 #define TORC_ADMIN_CLUSTER_INVITE_H
 
+#include <stdio.h>
+
 #include "base/builder.h"
 #include "net/cluster_file.h"
 #include "net/small_file.h"
@@ -41,6 +43,12 @@ void admin_invite_write(const struct admin_invite *invite, struct base_builder *
 /* False: `error` says what is wrong, and quotes nothing. *invite then has the lines that were read. */
 bool admin_invite_parse(struct base_bytes text, char error[NET_KEY_ERROR_SIZE],
                         struct admin_invite *invite);
+
+/* Reads and parses an invite. Stops after its last line, so that a paste needs no Ctrl-D. */
+bool admin_invite_read(FILE *in, char error[NET_KEY_ERROR_SIZE], struct admin_invite *invite);
+
+/* Finds the public half of the invite's cluster key. False: the invite is for routers alone. */
+bool admin_invite_cluster_key(const struct admin_invite *invite, struct net_key *ret_key);
 
 static inline struct base_bytes admin_invite_content(const struct admin_invite *invite,
                                                      enum admin_invite_file file)

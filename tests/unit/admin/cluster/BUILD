@@ -19,3 +19,23 @@ torc_unit_test(
         "//tls:pem",
     ],
 )
+
+[
+    torc_unit_test(
+        name = name,
+        srcs = [
+            name + ".c",
+            "fixture.h",
+        ],
+        deps = [
+            "//admin/cluster",
+            "//tests/lib:scratch",
+            "//tests/unit/tls:craft",
+        ],
+    )
+    for name in [
+        "batch_test",
+        "profile_test",
+        "review_test",
+    ]
+]

@@ -23,6 +23,7 @@ cc_library(
         "//admin/rotate:__pkg__",
         "//admin/routers:__pkg__",
         "//admin/settings:__pkg__",
+        "//admin/setup:__pkg__",
         "//admin/shards:__pkg__",
         "//admin/status:__pkg__",
         "//admin/stop:__pkg__",

@@ -20,9 +20,11 @@ cc_library(
     ],
     deps = [
         "//admin/cli",
+        "//admin/client",
         "//admin/cluster",
         "//admin/init",
         "//admin/process",
+        "//admin/stop",
         "//base",
         "//base:cgroup",
         "//base:settings",
@@ -31,5 +33,6 @@ cc_library(
         "//net:key",
         "//net:tcp",
         "//store/driver:directory",
+        "//tls",
     ],
 )

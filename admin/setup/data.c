@@ -8,11 +8,23 @@
 #include "net/fields.h"
 #include "store/driver/directory.h"
 
+static const struct store_directory_expectation expectation = {.feature_level_max = UINT32_MAX,
+                                                               .may_lack_parts = true};
+
+bool admin_setup_data_storage(const char *dir, uint8_t *ret_id)
+{
+    char text[STORE_DIRECTORY_TEXT_SIZE];
+    struct store_superblock superblock;
+    if (dir[0] == '\0' ||
+        store_directory_inspect(dir, &expectation, &superblock, text, sizeof(text)) != TORC_OK)
+        return false;
+    memcpy(ret_id, superblock.storage_id, STORE_ID_SIZE);
+    return true;
+}
+
 int admin_setup_data_look(const struct admin_setup_process *node,
                           const struct net_cluster_file *cluster, bool *ret_is_empty)
 {
-    const struct store_directory_expectation expectation = {.feature_level_max = UINT32_MAX,
-                                                            .may_lack_parts = true};
     char text[STORE_DIRECTORY_TEXT_SIZE], id[2 * NET_CLUSTER_ID_SIZE + 1];
     struct store_superblock superblock;
     *ret_is_empty =

@@ -13,6 +13,9 @@
 int admin_setup_data_look(const struct admin_setup_process *node,
                           const struct net_cluster_file *cluster, bool *ret_is_empty);
 
+/* Reads the storage id of a node's data directory, which has 16 bytes. False: there is none. */
+bool admin_setup_data_storage(const char *dir, uint8_t *ret_id);
+
 /* Formats the directory if it is empty, and then sets *ret_formatted. Stops a node that has lost it. */
 int admin_setup_data_make(const struct admin_setup_machine *machine,
                           const struct admin_setup_writer *writer,

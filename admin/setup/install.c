@@ -6,18 +6,22 @@
 
 #include "admin/cli/report.h"
 #include "admin/cluster/hosts.h"
+#include "admin/setup/amend.h"
 #include "admin/setup/data.h"
+#include "admin/setup/keys.h"
 #include "admin/setup/run.h"
-#include "net/fields.h"
+#include "admin/setup/trial.h"
 #include "net/tcp.h"
 
-enum { PROCESSES_MAX = ADMIN_SETUP_NODES_MAX + ADMIN_SETUP_ROUTERS_MAX };
+_Static_assert(ADMIN_BATCH_FILES_MAX >= ADMIN_INVITE_FILES + 2 * ADMIN_SETUP_PROCESSES_MAX + 2,
+               "a batch holds the keys, two files for each process, and two notes");
 
 struct step {
     struct admin_setup_process process;
-    bool is_new;        /* It had no settings. */
-    bool is_changed;    /* A file that it reads only at its start was written. */
-    bool has_other_dir; /* Its edited settings may name another data directory. */
+    struct admin_setup_file settings;
+    struct admin_setup_file drop_in; /* It has no path if the process needs none. */
+    struct base_builder settings_text, drop_in_text, amendments;
+    bool has_other_dir; /* Its edited settings name another data directory. */
     bool is_formatted;
 };
 
@@ -26,36 +30,19 @@ struct install {
     const struct admin_setup_writer *writer;
     const struct admin_setup_wishes *wishes;
     const struct admin_invite *invite;
-    struct admin_setup_wishes earlier;
-    struct step steps[PROCESSES_MAX];
+    struct admin_setup_wishes given, earlier;
+    struct admin_setup_keys keys;
+    struct step steps[ADMIN_SETUP_PROCESSES_MAX];
     size_t count;
     bool needs_restart;
 };
 
-/* ---- Reasons to refuse ---- */
-
-static int check_invite(const struct install *install)
+static bool changes(const struct admin_setup_file *file)
 {
-    static struct net_cluster_file found;
-    static struct net_small_file note;
-    const struct admin_setup_machine *machine = install->machine;
-    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE], text[2 * NET_CLUSTER_ID_SIZE + 1];
-    admin_setup_path(path, "%s/cluster.yaml", machine->etc);
-    if (net_cluster_file_read(path, error, &found) == TORC_OK &&
-        memcmp(found.cluster, install->invite->cluster.cluster, NET_CLUSTER_ID_SIZE) != 0)
-        return admin_refuse("%s belongs to another cluster, %s. To give that one up, run "
-                            "`torc-setup stop`, and delete this directory and the nodes' data",
-                            machine->etc, net_fields_hex(found.cluster, NET_CLUSTER_ID_SIZE, text));
-    admin_setup_path(path, "%s/invite-made", machine->notes);
-    if (install->writer->force || net_small_file_read(path, error, &note) != TORC_OK)
-        return 0;
-    snprintf(text, sizeof(text), "%.*s", (int)(note.size < 20 ? note.size : 20),
-             (const char *)note.bytes);
-    if (install->invite->made_ms < strtoull(text, NULL, 10))
-        return admin_refuse("this machine has read a newer invite, and this one could bring back a "
-                            "key that was replaced; give the newest invite of the profile");
-    return 0;
+    return file->outcome == ADMIN_SETUP_WRITTEN || file->outcome == ADMIN_SETUP_AMENDED;
 }
+
+/* ---- Reasons to refuse ---- */
 
 static int check_host(const struct install *install)
 {
@@ -98,6 +85,7 @@ static int check_port(const struct install *install, const struct admin_setup_pr
 static int check_data(const struct install *install, const struct admin_setup_process *node)
 {
     struct admin_setup_process before;
+    char dir[ADMIN_SETUP_VALUE_SIZE];
     bool is_empty, was_empty;
     for (size_t i = 0; i + 1 < node->number; i++) {
         if (strcmp(install->steps[i].process.dir, node->dir) == 0)
@@ -106,6 +94,8 @@ static int check_data(const struct install *install, const struct admin_setup_pr
     }
     const struct net_cluster_file *cluster = &install->invite->cluster;
     admin_setup_process_of(install->machine, &install->earlier, node->kind, node->number, &before);
+    if (admin_setup_setting(node, "dir", dir)[0] != '\0')
+        admin_setup_path(before.dir, "%s", dir);
     if (admin_setup_data_look(node, cluster, &is_empty) != 0)
         return 2;
     if (!is_empty || strcmp(before.dir, node->dir) == 0 || access(node->settings, F_OK) != 0)
@@ -117,6 +107,123 @@ static int check_data(const struct install *install, const struct admin_setup_pr
                         node->name, before.dir, node->dir);
 }
 
+/* Whether this machine's processes had the port before this run. */
+static bool had_port(const struct install *install, const struct step *step)
+{
+    const struct admin_setup_wishes *earlier = &install->earlier;
+    unsigned port = admin_setup_port(install->wishes, &step->process);
+    if (!step->settings.exists)
+        return admin_setup_runs(install->machine, &step->process);
+    if (!changes(&step->settings) || earlier->port == ADMIN_SETUP_UNSET)
+        return true;
+    char value[ADMIN_SETUP_VALUE_SIZE];
+    bool is_node = step->process.kind == ADMIN_SETUP_NODE;
+    const char *colon = strrchr(
+        admin_setup_setting(&step->process, is_node ? "listen" : "resp.tls_listen", value), ':');
+    return (colon != NULL && strtoul(colon + 1, NULL, 10) == port) || port == earlier->resp_port ||
+           (port >= earlier->port && port - earlier->port < earlier->nodes);
+}
+
+/* ---- The plan ---- */
+
+/* The file of options may be missing, or edited. */
+static bool knows_earlier(const struct install *install, const struct admin_setup_process *process)
+{
+    const struct admin_setup_wishes *earlier = &install->earlier;
+    char address[NET_CLUSTER_SEED_SIZE];
+    if (earlier->nodes == ADMIN_SETUP_UNSET || earlier->routers == ADMIN_SETUP_UNSET ||
+        earlier->port == ADMIN_SETUP_UNSET || earlier->resp_port == ADMIN_SETUP_UNSET ||
+        earlier->listen == NULL)
+        return false;
+    if (process->kind == ADMIN_SETUP_ROUTER)
+        return process->number <= earlier->routers;
+    return process->number <= earlier->nodes && earlier->host != NULL &&
+           admin_host_address(earlier->host, UINT16_MAX, address);
+}
+
+static int plan_amendments(const struct install *install, struct step *step)
+{
+    static struct net_small_file found;
+    const struct admin_setup_process *process = &step->process;
+    struct admin_setup_process before;
+    struct admin_setup_wishes given = install->given;
+    char error[NET_KEY_ERROR_SIZE];
+    if (net_small_file_read_text(process->settings, error, &found) != TORC_OK)
+        return admin_refuse("%s; torc-setup cannot tell what it sets, so nothing was changed",
+                            error);
+    const struct admin_setup_wishes *earlier =
+        knows_earlier(install, process) ? &install->earlier : install->wishes;
+    struct base_builder earlier_text = base_builder_empty(base_allocator_system());
+    struct base_builder text = base_builder_empty(base_allocator_system());
+    admin_setup_process_of(install->machine, earlier, process->kind, process->number, &before);
+    before.advertises = process->advertises;
+    admin_setup_settings(install->machine, earlier, &before, &earlier_text);
+    base_builder_append(&text, base_bytes_of(found.bytes, found.size));
+    if (process->number > given.data.count)
+        given.data.count = 0; /* --data names no directory for this node. */
+    const struct admin_setup_amendment amendment = {&given, base_builder_bytes(&earlier_text),
+                                                    step->settings.content};
+    if (admin_setup_amend(&amendment, &text, &step->amendments)) {
+        base_builder_clear(&step->settings_text);
+        base_builder_append(&step->settings_text, base_builder_bytes(&text));
+        step->settings.content = base_builder_bytes(&step->settings_text);
+        step->settings.outcome = ADMIN_SETUP_AMENDED;
+    }
+    char dir[ADMIN_SETUP_VALUE_SIZE];
+    step->has_other_dir =
+        strcmp(admin_setup_lines_value(base_builder_bytes(&text), "dir", dir), process->dir) != 0;
+    base_builder_fini(&earlier_text);
+    base_builder_fini(&text);
+    return 0;
+}
+
+static int plan_settings(const struct install *install, struct step *step)
+{
+    struct admin_setup_process *process = &step->process;
+    char value[ADMIN_SETUP_VALUE_SIZE];
+    /* Routers before 0.17 refuse these settings. So a mere renewal adds none, and leaves a way back. */
+    process->advertises = access(process->settings, F_OK) != 0 ||
+                          admin_setup_setting(process, "resp.advertise", value)[0] != '\0' ||
+                          admin_setup_setting(process, "zone", value)[0] != '\0' ||
+                          (install->wishes->nodes == 0 &&
+                           (install->given.host != NULL || install->given.zone != NULL));
+    admin_setup_settings(install->machine, install->wishes, process, &step->settings_text);
+    step->settings.content = base_builder_bytes(&step->settings_text);
+    step->settings.is_settings = true;
+    admin_setup_path(step->settings.path, "%s", process->settings);
+    if (admin_setup_files_plan(install->writer, &step->settings, 1) != 0)
+        return 1;
+    return step->settings.outcome == ADMIN_SETUP_KEPT ? plan_amendments(install, step) : 0;
+}
+
+/* The unit itself may write only to the default directory. */
+static int plan_drop_in(const struct install *install, struct step *step)
+{
+    const struct admin_setup_process *node = &step->process;
+    if (!install->machine->systemd || node->number > install->wishes->data.count)
+        return 0;
+    base_builder_format(&step->drop_in_text,
+                        "[Unit]\nRequiresMountsFor=\"%s\"\n[Service]\nReadWritePaths=\"-%s\"\n",
+                        node->dir, node->dir);
+    step->drop_in.content = base_builder_bytes(&step->drop_in_text);
+    step->drop_in.is_settings = true;
+    admin_setup_path(step->drop_in.path, "/etc/systemd/system/%s.service.d/torc-setup.conf",
+                     node->unit);
+    return admin_setup_files_plan(install->writer, &step->drop_in, 1);
+}
+
+static int plan_step(const struct install *install, struct step *step)
+{
+    const struct admin_setup_process *process = &step->process;
+    bool is_node = process->kind == ADMIN_SETUP_NODE;
+    int code = plan_settings(install, step);
+    if (code == 0 && is_node && !step->has_other_dir)
+        code = check_data(install, process) != 0 ? 2 : plan_drop_in(install, step);
+    if (code == 0 && (is_node || process->number == 1) && !had_port(install, step))
+        code = check_port(install, process);
+    return code;
+}
+
 static int plan(struct install *install)
 {
     const uint64_t counts[] = {install->wishes->nodes, install->wishes->routers};
@@ -125,136 +232,130 @@ static int plan(struct install *install)
             return 2;
         for (unsigned number = 1; number <= counts[kind]; number++) {
             struct step *step = &install->steps[install->count++];
+            step->settings_text = step->drop_in_text = step->amendments =
+                base_builder_empty(base_allocator_system());
             admin_setup_process_of(install->machine, install->wishes, kind, number, &step->process);
-            step->is_new = access(step->process.settings, F_OK) != 0;
-            if (kind == ADMIN_SETUP_NODE && check_data(install, &step->process) != 0)
-                return 2;
-            if (step->is_new && (kind == ADMIN_SETUP_NODE || number == 1) &&
-                !admin_setup_runs(install->machine, &step->process) &&
-                check_port(install, &step->process) != 0)
-                return 2;
+            int code = plan_step(install, step);
+            if (code != 0)
+                return code;
         }
     }
-    return 0;
+    return admin_setup_keys_plan(install->machine, install->writer, install->wishes,
+                                 install->invite, &install->keys);
 }
 
 /* ---- Files ---- */
 
-static int remember(const struct install *install)
-{
-    struct base_builder text = base_builder_empty(base_allocator_system());
-    admin_setup_wishes_write(install->wishes, &text);
-    int code = admin_setup_note(install->writer, "options", base_builder_bytes(&text));
-    base_builder_clear(&text);
-    base_builder_format(&text, "%" PRIu64 "\n", install->invite->made_ms);
-    if (code == 0)
-        code = admin_setup_note(install->writer, "invite-made", base_builder_bytes(&text));
-    base_builder_fini(&text);
-    return code;
-}
-
-/* A machine gets only the secrets that its processes need. */
-static int write_keys(struct install *install)
-{
-    static struct admin_setup_file files[ADMIN_INVITE_FILES];
-    const struct admin_setup_user *users = install->machine->users;
-    for (enum admin_invite_file i = 0; i < ADMIN_INVITE_FILES; i++) {
-        files[i] = (struct admin_setup_file){.content = admin_invite_content(install->invite, i)};
-        admin_setup_path(files[i].path, "%s/%s", install->machine->etc, admin_invite_names[i]);
-    }
-    struct admin_setup_file *cluster_key = &files[ADMIN_INVITE_CLUSTER_KEY];
-    struct admin_setup_file *router_key = &files[ADMIN_INVITE_ROUTER_KEY];
-    files[ADMIN_INVITE_CLUSTER_FILE].is_settings = true;
-    cluster_key->owner = &users[ADMIN_SETUP_NODE].owner;
-    router_key->owner = files[ADMIN_INVITE_TLS_KEY].owner = &users[ADMIN_SETUP_ROUTER].owner;
-    _Static_assert(ADMIN_INVITE_CLUSTER_KEY == ADMIN_INVITE_CLUSTER_FILE + 1, "they go together");
-    _Static_assert(ADMIN_INVITE_TLS_CERT == ADMIN_INVITE_TLS_KEY + 1, "they go together");
-    int code = admin_setup_files_write(install->writer, &files[ADMIN_INVITE_CLUSTER_FILE],
-                                       install->wishes->nodes > 0 ? 2 : 1);
-    if (code == 0 && install->wishes->routers > 0)
-        code = admin_setup_files_write(install->writer, router_key, 1);
-    if (code == 0 && install->wishes->routers > 0)
-        code = admin_setup_files_write(install->writer, &files[ADMIN_INVITE_TLS_KEY], 2);
-    for (struct step *step = install->steps; step < install->steps + install->count; step++)
-        step->is_changed =
-            (step->process.kind == ADMIN_SETUP_NODE ? cluster_key : router_key)->outcome ==
-            ADMIN_SETUP_WRITTEN;
-    return code;
-}
-
-static bool file_has(const char *path, const char *text)
-{
-    static struct net_small_file file;
-    char error[NET_KEY_ERROR_SIZE];
-    return net_small_file_read_text(path, error, &file) == TORC_OK &&
-           memmem(file.bytes, file.size, text, strlen(text)) != NULL;
-}
-
-static int write_settings(const struct install *install, struct step *step)
-{
-    struct base_builder text = base_builder_empty(base_allocator_system());
-    admin_setup_settings(install->machine, install->wishes, &step->process, &text);
-    struct admin_setup_file file = {.content = base_builder_bytes(&text), .is_settings = true};
-    admin_setup_path(file.path, "%s", step->process.settings);
-    int code = admin_setup_files_write(install->writer, &file, 1);
-    step->is_changed = step->is_changed || file.outcome == ADMIN_SETUP_WRITTEN;
-    step->has_other_dir =
-        file.outcome == ADMIN_SETUP_KEPT && !file_has(file.path, step->process.dir);
-    base_builder_fini(&text);
-    return code;
-}
-
-/* The unit itself may write only to the default directory. */
-static int write_drop_in(const struct install *install, const struct admin_setup_process *node)
-{
-    char dir[PATH_MAX];
-    struct base_builder text = base_builder_empty(base_allocator_system());
-    base_builder_format(&text,
-                        "[Unit]\nRequiresMountsFor=\"%s\"\n[Service]\nReadWritePaths=\"-%s\"\n",
-                        node->dir, node->dir);
-    struct admin_setup_file file = {.content = base_builder_bytes(&text), .is_settings = true};
-    admin_setup_path(dir, "/etc/systemd/system/%s.service.d", node->unit);
-    admin_setup_path(file.path, "%s/torc-setup.conf", dir);
-    int code = install->writer->dry_run ? 0 : admin_setup_make_dir(dir, NULL /* owner */);
-    if (code == 0)
-        code = admin_setup_files_write(install->writer, &file, 1);
-    if (code == 0 && !install->writer->dry_run &&
-        !admin_setup_call((const char *[]){"systemctl", "daemon-reload", NULL}, NULL /* user */))
-        code = admin_fail("`systemctl daemon-reload` has failed");
-    base_builder_fini(&text);
-    return code;
-}
-
-static int prepare(const struct install *install, struct step *step)
+/* Settings that already fail may be what this run repairs, so only a change for the worse is refused. */
+static int try_draft(const struct install *install, const struct step *step)
 {
     const struct admin_setup_process *process = &step->process;
-    int code = write_settings(install, step);
-    if (code != 0 || process->kind != ADMIN_SETUP_NODE || step->has_other_dir)
-        return code;
-    if (install->machine->systemd && process->number <= install->wishes->data.count &&
-        write_drop_in(install, process) != 0)
+    char draft[PATH_MAX], text[ADMIN_SETUP_TRIAL_TEXT_SIZE], ignored[sizeof(text)];
+    if (!step->settings.exists || !changes(&step->settings) ||
+        admin_setup_trial(install->machine, process, admin_batch_draft(process->settings, draft),
+                          text) ||
+        !admin_setup_trial(install->machine, process, process->settings, ignored))
+        return 0;
+    return admin_refuse("%s would not start with the new settings, so nothing was changed:\n%s",
+                        process->name, text);
+}
+
+static int stage_step(const struct install *install, const struct step *step,
+                      struct admin_batch *batch)
+{
+    char dir[PATH_MAX];
+    const char *slash = strrchr(step->drop_in.path, '/');
+    if (slash != NULL) {
+        admin_setup_path(dir, "%.*s", (int)(slash - step->drop_in.path), step->drop_in.path);
+        if (admin_setup_make_dir(dir, NULL /* owner */) != 0 ||
+            admin_setup_file_stage(install->writer, &step->drop_in, batch) != 0)
+            return 1;
+    }
+    return admin_setup_file_stage(install->writer, &step->settings, batch) != 0
+               ? 1
+               : try_draft(install, step);
+}
+
+/* The options come last. If a kill comes before them, the same command still sees what it has to change. */
+static int stage_all(const struct install *install, struct admin_batch *batch)
+{
+    struct base_builder text = base_builder_empty(base_allocator_system());
+    base_builder_format(&text, "%" PRIu64 "\n", install->invite->made_ms);
+    int code = admin_setup_note(install->writer, "invite-made", base_builder_bytes(&text), batch);
+    for (size_t i = 0; code == 0 && i < ADMIN_INVITE_FILES; i++) {
+        if (install->keys.files[i].path[0] != '\0')
+            code = admin_setup_file_stage(install->writer, &install->keys.files[i], batch);
+    }
+    for (size_t i = 0; code == 0 && i < install->count; i++)
+        code = stage_step(install, &install->steps[i], batch);
+    base_builder_clear(&text);
+    admin_setup_wishes_write(install->wishes, &text);
+    if (code == 0)
+        code = admin_setup_note(install->writer, "options", base_builder_bytes(&text), batch);
+    base_builder_fini(&text);
+    return code;
+}
+
+static int write_files(const struct install *install)
+{
+    const struct net_file_owner caller = {geteuid(), getegid()};
+    struct admin_batch batch;
+    bool has_drop_in = false;
+    if (admin_setup_make_dir(install->machine->notes, &caller) != 0)
         return 1;
-    return admin_setup_data_make(install->machine, install->writer, process,
-                                 &install->invite->cluster, &step->is_formatted);
+    admin_batch_begin(&batch);
+    int code = admin_batch_end(&batch, stage_all(install, &batch));
+    for (size_t i = 0; i < install->count; i++)
+        has_drop_in = has_drop_in || install->steps[i].drop_in.path[0] != '\0';
+    if (code == 0 && has_drop_in &&
+        !admin_setup_call((const char *[]){"systemctl", "daemon-reload", NULL}, NULL /* user */))
+        code = admin_fail("`systemctl daemon-reload` has failed");
+    return code;
+}
+
+static void print_files(const struct install *install)
+{
+    char date[ADMIN_NUMBER_SIZE];
+    for (size_t i = 0; i < ADMIN_INVITE_FILES; i++)
+        admin_setup_file_print(install->writer, &install->keys.files[i]);
+    for (const struct step *step = install->steps; step < install->steps + install->count; step++) {
+        admin_setup_file_print(install->writer, &step->settings);
+        if (step->amendments.size > 0)
+            fwrite(step->amendments.data, 1, step->amendments.size, stdout);
+        admin_setup_file_print(install->writer, &step->drop_in);
+    }
+    if (install->keys.expiry_ms != 0)
+        printf("the routers' certificate is valid until %s\n",
+               admin_date(install->keys.expiry_ms, "an unknown date", date));
 }
 
 /* ---- Processes ---- */
 
 static int start(struct install *install, const struct step *step)
 {
+    const struct admin_setup_machine *machine = install->machine;
     const struct admin_setup_process *process = &step->process;
-    bool ran = admin_setup_runs(install->machine, process), is_dry = install->writer->dry_run;
-    if (!is_dry && admin_setup_start(install->machine, process, true /* at_boot */) != 0)
+    const struct admin_setup_file *key =
+        &install->keys.files[process->kind == ADMIN_SETUP_NODE ? ADMIN_INVITE_CLUSTER_KEY
+                                                               : ADMIN_INVITE_ROUTER_KEY];
+    char text[ADMIN_SETUP_TRIAL_TEXT_SIZE];
+    bool ran = admin_setup_runs(machine, process), is_dry = install->writer->dry_run;
+    if (!is_dry && admin_setup_start(machine, process, true /* at_boot */) != 0)
         return 1;
-    install->needs_restart = install->needs_restart || (ran && step->is_changed);
+    bool is_behind = ran && (changes(&step->settings) || changes(key) ||
+                             admin_setup_awaits_restart(machine, process));
+    install->needs_restart = install->needs_restart || is_behind;
     if (ran)
-        printf("%s runs%s\n", process->name,
-               step->is_changed ? " with its former key or settings" : "");
+        printf("%s runs%s\n", process->name, is_behind ? " with its former key or settings" : "");
     else
         printf("%s %s on port %u; log: %s%s\n", is_dry ? "would start" : "started", process->name,
-               admin_setup_port(install->wishes, process),
-               install->machine->systemd ? "journalctl -u " : "",
-               install->machine->systemd ? process->unit : process->log);
+               admin_setup_port(install->wishes, process), machine->systemd ? "journalctl -u " : "",
+               machine->systemd ? process->unit : process->log);
+    /* A start has tried everything but the certificate. */
+    bool is_tried = !ran && process->kind == ADMIN_SETUP_NODE;
+    if (!is_dry && !is_tried && !admin_setup_trial(machine, process, process->settings, text))
+        return admin_fail("%s runs, but cannot serve with the files that it has now:\n%s",
+                          process->name, text);
     return 0;
 }
 
@@ -278,21 +379,16 @@ static void print_wiped(const struct install *install, const struct admin_setup_
                node->dir, node->name, address);
 }
 
-static void print_next_steps(const struct install *install)
+static void print_next_steps(const struct install *install, bool has_worked)
 {
     const struct admin_setup_wishes *wishes = install->wishes;
     char address[NET_CLUSTER_SEED_SIZE];
     bool has_new = false;
     for (const struct step *step = install->steps; step < install->steps + install->count; step++) {
-        has_new = has_new || (step->is_formatted && step->is_new);
-        if (step->is_formatted && !step->is_new)
+        has_new = has_new || (step->is_formatted && !step->settings.exists);
+        if (step->is_formatted && step->settings.exists)
             print_wiped(install, &step->process);
     }
-    if (wishes->host != NULL && wishes->routers > 0 &&
-        admin_host_port(&install->invite->cluster, wishes->host) == 0)
-        printf("note: the invite's hosts lack %s. If its certificate does too, clients refuse "
-               "these routers:\n  torc-admin cluster cert --hosts %s --profile PROFILE\n",
-               wishes->host, wishes->host);
     if (has_new && admin_host_address(wishes->host, (unsigned)wishes->port, address))
         printf(
             "New nodes wait for one of these commands, on the machine that has the profile:\n"
@@ -300,11 +396,32 @@ static void print_next_steps(const struct install *install)
             "  torc-admin node add %s --profile PROFILE  # to join a running cluster\n"
             "  torc-admin node replace NUMBER --with %s --profile PROFILE  # for a lost node\n",
             address, address);
-    if (install->needs_restart)
-        print_command(install, "The changes need a restart, on one machine at a time:", "restart");
+    if (install->needs_restart && has_worked)
+        print_command(install,
+                      "The changes need a restart, on one machine at a time:", "restart --wait");
     if (has_new && !install->machine->systemd)
         print_command(
             install, "Without systemd, start the processes after a crash or a boot with:", "start");
+}
+
+static int carry_out(struct install *install)
+{
+    int code = install->writer->dry_run ? 0 : write_files(install);
+    if (code != 0)
+        return code;
+    print_files(install);
+    for (struct step *step = install->steps; step < install->steps + install->count; step++) {
+        if (step->process.kind == ADMIN_SETUP_NODE && !step->has_other_dir &&
+            admin_setup_data_make(install->machine, install->writer, &step->process,
+                                  &install->invite->cluster, &step->is_formatted) != 0)
+            return 1;
+    }
+    for (size_t i = 0; i < install->count; i++)
+        code |= start(install, &install->steps[i]);
+    /* A later run would not say again that a node is new. */
+    if (!install->writer->dry_run)
+        print_next_steps(install, code == 0);
+    return code;
 }
 
 int admin_setup_install(const struct admin_setup_machine *machine,
@@ -317,26 +434,23 @@ int admin_setup_install(const struct admin_setup_machine *machine,
     install.machine = machine;
     install.writer = writer;
     install.wishes = wishes;
+    install.given = *wishes;
     install.invite = invite;
     admin_setup_path(path, "%s/options", machine->notes);
-    if (check_invite(&install) != 0 || admin_setup_wishes_read(path, &install.earlier) != 0 ||
+    if (admin_setup_keys_check_invite(machine, writer, invite) != 0 ||
+        admin_setup_wishes_read(path, &install.earlier) != 0 ||
         admin_setup_wishes_complete(wishes, &install.earlier, invite) != 0 ||
-        check_host(&install) != 0 || plan(&install) != 0)
+        check_host(&install) != 0)
         return 2;
-    if (wishes->host != NULL)
+    int code = plan(&install);
+    if (code == 0 && wishes->host != NULL)
         printf("this machine is the host %s\n", wishes->host);
-    const struct net_file_owner caller = {geteuid(), getegid()};
-    if ((!writer->dry_run && admin_setup_make_dir(machine->notes, &caller) != 0) ||
-        remember(&install) != 0 || write_keys(&install) != 0)
-        return 1;
-    for (size_t i = 0; i < install.count; i++) {
-        if (prepare(&install, &install.steps[i]) != 0)
-            return 1;
+    if (code == 0)
+        code = carry_out(&install);
+    for (struct step *step = install.steps; step < install.steps + install.count; step++) {
+        base_builder_fini(&step->settings_text);
+        base_builder_fini(&step->drop_in_text);
+        base_builder_fini(&step->amendments);
     }
-    int code = 0;
-    for (size_t i = 0; i < install.count; i++)
-        code |= start(&install, &install.steps[i]);
-    if (code == 0 && !writer->dry_run)
-        print_next_steps(&install);
     return code;
 }

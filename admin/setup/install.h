@@ -1,6 +1,6 @@
 /*
  * admin/setup/install -- brings a machine to the state that an invite and the operator's wishes describe. It
- * refuses before it changes anything, and each of its steps can be repeated after a crash.
+ * refuses before it changes anything, replaces all files together, and each of its steps can be repeated after a crash.
  *
  * It never restarts a process that serves: an operator may run it on all machines at once.
  */

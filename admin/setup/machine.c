@@ -79,6 +79,34 @@ int admin_setup_machine_find(const char *dir, struct admin_setup_machine *ret_ma
     return admin_dev_find_binaries(&machine->binaries);
 }
 
+int admin_setup_machine_check_user(const struct admin_setup_machine *machine)
+{
+    struct stat facts;
+    if (!machine->own_dir || stat(machine->notes, &facts) != 0 || facts.st_uid == geteuid())
+        return 0;
+    const struct passwd *owner = getpwuid(facts.st_uid);
+    return admin_refuse("%s was set up by the user %s (uid %u), whose processes could not read the "
+                        "files that yours would write; run this command as that user",
+                        machine->etc, owner != NULL ? owner->pw_name : "without a name",
+                        (unsigned)facts.st_uid);
+}
+
+const char *admin_setup_program(const struct admin_setup_machine *machine,
+                                const struct admin_setup_process *process)
+{
+    return process->kind == ADMIN_SETUP_NODE ? machine->binaries.shard : machine->binaries.router;
+}
+
+const char *admin_setup_setting(const struct admin_setup_process *process, const char *name,
+                                char ret_value[ADMIN_SETUP_VALUE_SIZE])
+{
+    static struct net_small_file file;
+    char error[NET_KEY_ERROR_SIZE];
+    if (net_small_file_read_text(process->settings, error, &file) != TORC_OK)
+        file.size = 0;
+    return admin_setup_lines_value(base_bytes_of(file.bytes, file.size), name, ret_value);
+}
+
 void admin_setup_process_of(const struct admin_setup_machine *machine,
                             const struct admin_setup_wishes *wishes, enum admin_setup_kind kind,
                             unsigned number, struct admin_setup_process *ret_process)
@@ -144,6 +172,13 @@ static void router_settings(const struct admin_setup_machine *machine,
                         "key_file: '%s/router.key'\n",
                         process->number, wishes->listen, admin_setup_port(wishes, process),
                         machine->etc, machine->etc, machine->etc);
+    char address[NET_CLUSTER_SEED_SIZE];
+    if (process->advertises && wishes->host != NULL &&
+        admin_host_address(wishes->host, admin_setup_port(wishes, process), address))
+        base_builder_format(out, "resp.advertise: '%s'\n", address + strlen("tcp://"));
+    /* Beside a node, a router has that node's zone. */
+    if (process->advertises && wishes->zone != NULL && wishes->nodes == 0)
+        base_builder_format(out, "zone: '%s'\n", wishes->zone);
 }
 
 void admin_setup_settings(const struct admin_setup_machine *machine,
@@ -164,4 +199,8 @@ void admin_setup_settings(const struct admin_setup_machine *machine,
                         machine->etc,
                         base_settings_size(admin_setup_memory(wishes, process->kind), memory),
                         loopback, first + ADMIN_HOST_HTTP_OFFSET + process->number - 1);
+    /* A line here wins over the cluster's stored setting, so only an option writes one. */
+    if (wishes->metrics != NULL)
+        base_builder_format(out, "metrics: %s\n",
+                            strcmp(wishes->metrics, "on") == 0 ? "true" : "false");
 }

@@ -10,6 +10,7 @@
 #include <limits.h>
 
 #include "admin/init/binaries.h"
+#include "admin/setup/lines.h"
 #include "admin/setup/wishes.h"
 #include "base/builder.h"
 #include "net/small_file.h"
@@ -37,6 +38,7 @@ struct admin_setup_process {
     char unit[32];   /* "torc-node@1" */
     char settings[PATH_MAX], log[PATH_MAX], pid_file[PATH_MAX];
     char dir[PATH_MAX]; /* Only for a node. */
+    bool advertises;    /* Only for a router: its settings say under which name clients reach it. */
 };
 
 /* `dir` is the absolute path of --dir. NULL: the places and users of the packages. It changes nothing. */
@@ -45,6 +47,16 @@ int admin_setup_machine_find(const char *dir, struct admin_setup_machine *ret_ma
 void admin_setup_process_of(const struct admin_setup_machine *machine,
                             const struct admin_setup_wishes *wishes, enum admin_setup_kind kind,
                             unsigned number, struct admin_setup_process *ret_process);
+
+/* Refuses a --dir that another user has set up. Under sudo, files would become root's. */
+int admin_setup_machine_check_user(const struct admin_setup_machine *machine);
+
+/* Returns the path of torc-shard or torc-router. */
+const char *admin_setup_program(const struct admin_setup_machine *machine,
+                                const struct admin_setup_process *process);
+/* Reads one value from the process's settings file, as admin_setup_lines_value does. */
+const char *admin_setup_setting(const struct admin_setup_process *process, const char *name,
+                                char ret_value[ADMIN_SETUP_VALUE_SIZE]);
 
 /* For these three, the wishes must be complete. */
 unsigned admin_setup_port(const struct admin_setup_wishes *wishes,

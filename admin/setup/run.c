@@ -10,12 +10,18 @@
 #include <sys/stat.h>
 #include <sys/un.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "admin/cli/report.h"
+#include "admin/cluster/batch.h"
 #include "admin/process/process.h"
 
 enum { POLL_MS = 20, PATIENCE_MS = 5000, STOP_TIMEOUT_MS = 90000, TAIL_LINES = 5 };
+enum {
+    OUTPUT_SIZE_MAX = 1 << 20,
+    CLOCK_SLACK_MS = 50, /* The kernel rounds the start of a process down to a clock tick. */
+};
 
 /* ---- In a new process ---- */
 
@@ -44,6 +50,9 @@ static void redirect(int fd, const char *path, int flags)
 
 static _Noreturn void execute(const char *const *words)
 {
+    sigset_t none;
+    sigemptyset(&none);
+    admin_interrupts_restore(&none);
     redirect(STDIN_FILENO, "/dev/null", O_RDONLY);
     execvp(words[0], (char *const *)words);
     must(false, "run", words[0]);
@@ -54,7 +63,7 @@ static _Noreturn void serve(const struct admin_setup_machine *machine,
                             const struct admin_setup_process *process, const char *notify)
 {
     const struct flock lock = {.l_type = F_WRLCK};
-    /* A server that kept a pipe of ssh open would keep ssh from ending, and one that kept the lock of
+    /* A server that kept a pipe of ssh open would keep ssh from exiting, and one that kept the lock of
      * torc-setup would block the next run. That lock lasts until the pid file is locked and empty. */
     int fd = open(process->pid_file, O_WRONLY | O_CREAT | O_NOFOLLOW, S_IRUSR | S_IWUSR);
     must(fd >= 0 && fcntl(fd, F_SETLK, &lock) == 0 && ftruncate(fd, 0) == 0, "lock",
@@ -68,9 +77,8 @@ static _Noreturn void serve(const struct admin_setup_machine *machine,
     redirect(STDOUT_FILENO, process->log, O_WRONLY | O_CREAT | O_APPEND);
     dup2(STDOUT_FILENO, STDERR_FILENO);
     setenv("NOTIFY_SOCKET", notify, 1 /* overwrite */);
-    const struct admin_binaries *binaries = &machine->binaries;
-    execute((const char *[]){process->kind == ADMIN_SETUP_NODE ? binaries->shard : binaries->router,
-                             "--config", process->settings, NULL});
+    execute((const char *[]){admin_setup_program(machine, process), "--config", process->settings,
+                             NULL});
 }
 
 bool admin_setup_call(const char *const *words, const struct net_file_owner *user)
@@ -83,6 +91,30 @@ bool admin_setup_call(const char *const *words, const struct net_file_owner *use
         redirect(STDOUT_FILENO, "/dev/null", O_WRONLY);
         execute(words);
     }
+    return pid > 0 && waitpid(pid, &status, 0) == pid && status == 0;
+}
+
+bool admin_setup_call_for(const char *const *words, const struct net_file_owner *user,
+                          struct base_builder *out)
+{
+    int status, ends[2];
+    char piece[4096];
+    if (pipe2(ends, O_CLOEXEC) != 0)
+        return false;
+    fflush(stdout);
+    pid_t pid = fork();
+    if (pid == 0) {
+        dup2(ends[1], STDOUT_FILENO);
+        dup2(ends[1], STDERR_FILENO);
+        become(user);
+        execute(words);
+    }
+    close(ends[1]);
+    for (ssize_t size; (size = read(ends[0], piece, sizeof(piece))) > 0;) {
+        if (out->size < OUTPUT_SIZE_MAX)
+            base_builder_append(out, base_bytes_of(piece, (size_t)size));
+    }
+    close(ends[0]);
     return pid > 0 && waitpid(pid, &status, 0) == pid && status == 0;
 }
 
@@ -115,7 +147,7 @@ static int stop_detached(const struct admin_setup_process *process)
     uint64_t deadline_ms = admin_now_ms() + STOP_TIMEOUT_MS;
     for (pid_t other; holder_of(process, &other) || admin_process_runs(running, NULL /* mark */);) {
         if (admin_now_ms() > deadline_ms)
-            return admin_fail("%s has not ended in %d s; `kill -9 %d` ends it", process->name,
+            return admin_fail("%s has not exited in %d s; `kill -9 %d` kills it", process->name,
                               STOP_TIMEOUT_MS / 1000, pid);
         admin_sleep_ms(POLL_MS);
     }
@@ -137,13 +169,17 @@ static int notify_open(struct sockaddr_un *address)
     return fd;
 }
 
-static int await_start(const struct admin_setup_process *process, pid_t pid, int notify)
+/* A start may take any time, so interrupts wait only for a short one. The pid file then says that it runs. */
+static int await_start(const struct admin_setup_process *process, pid_t pid, int notify,
+                       const sigset_t *signals)
 {
     char end[128];
     int status;
     for (unsigned turn = 1; poll(&(struct pollfd){notify, POLLIN, 0}, 1, POLL_MS) <= 0; turn++) {
-        if (turn == PATIENCE_MS / POLL_MS)
+        if (turn == PATIENCE_MS / POLL_MS) {
+            admin_interrupts_restore(signals);
             printf("waiting for %s to listen; its log is %s\n", process->name, process->log);
+        }
         if (waitpid(pid, &status, WNOHANG) != pid)
             continue;
         admin_fail("%s %s; these are the last lines of %s:", process->name,
@@ -160,28 +196,30 @@ static int await_start(const struct admin_setup_process *process, pid_t pid, int
     return code;
 }
 
-static int start_detached(const struct admin_setup_machine *machine,
-                          const struct admin_setup_process *process)
+/* Stops the process if it runs, and starts it. Ctrl-C takes effect only once the new process exists. */
+static int restart_detached(const struct admin_setup_machine *machine,
+                            const struct admin_setup_process *process)
 {
     const struct admin_setup_user *user = &machine->users[process->kind];
     struct sockaddr_un address;
-    if (admin_setup_runs(machine, process))
-        return 0;
-    /* If an earlier run was killed while it waited, nobody has heard the report of this process. */
-    if (stop_detached(process) != 0)
-        return 1;
+    sigset_t signals;
     if (!machine->own_dir && (admin_setup_make_dir(machine->run, NULL /* owner */) != 0 ||
                               admin_setup_make_dir(user->logs, &user->owner) != 0))
         return 1;
-    fflush(stdout);
     int notify = notify_open(&address);
-    pid_t pid = notify >= 0 ? fork() : -1;
+    if (notify < 0)
+        return admin_fail("cannot start %s: %s", process->name, strerror(errno));
+    fflush(stdout);
+    admin_interrupts_hold(&signals);
+    int code = stop_detached(process);
+    pid_t pid = code == 0 ? fork() : -1;
     if (pid == 0)
         serve(machine, process, address.sun_path);
-    int code = pid > 0 ? await_start(process, pid, notify)
+    if (code == 0)
+        code = pid > 0 ? await_start(process, pid, notify, &signals)
                        : admin_fail("cannot start %s: %s", process->name, strerror(errno));
-    if (notify >= 0)
-        close(notify);
+    admin_interrupts_restore(&signals);
+    close(notify);
     return code;
 }
 
@@ -209,8 +247,9 @@ static int systemctl(const char *verb, const struct admin_setup_process *process
 int admin_setup_start(const struct admin_setup_machine *machine,
                       const struct admin_setup_process *process, bool at_boot)
 {
+    /* If an earlier run was killed while it waited, a process may live whose report nobody has heard. */
     if (!machine->systemd)
-        return start_detached(machine, process);
+        return admin_setup_runs(machine, process) ? 0 : restart_detached(machine, process);
     return at_boot && systemctl("enable", process) != 0 ? 1 : systemctl("start", process);
 }
 
@@ -218,4 +257,60 @@ int admin_setup_stop(const struct admin_setup_machine *machine,
                      const struct admin_setup_process *process)
 {
     return machine->systemd ? systemctl("stop", process) : stop_detached(process);
+}
+
+int admin_setup_restart(const struct admin_setup_machine *machine,
+                        const struct admin_setup_process *process)
+{
+    return machine->systemd ? systemctl("restart", process) : restart_detached(machine, process);
+}
+
+/* ---- Files that have changed since the start ---- */
+
+/* 0: it does not run, or not where this process can see it. */
+static pid_t pid_of(const struct admin_setup_machine *machine,
+                    const struct admin_setup_process *process)
+{
+    pid_t pid = 0;
+    if (!machine->systemd)
+        return holder_of(process, &pid) ? pid : 0;
+    const char *const words[] = {"systemctl",          "show",    process->unit,
+                                 "--property=MainPID", "--value", NULL};
+    struct base_builder said = base_builder_empty(base_allocator_system());
+    if (admin_setup_call_for(words, NULL /* user */, &said)) {
+        base_builder_append(&said, base_bytes_of("", 1));
+        pid = (pid_t)strtol((const char *)said.data, NULL, 10);
+    }
+    base_builder_fini(&said);
+    return pid;
+}
+
+static int64_t ms_of(struct timespec when)
+{
+    return (int64_t)when.tv_sec * 1000 + when.tv_nsec / 1000000;
+}
+
+bool admin_setup_began_before(const struct admin_setup_machine *machine,
+                              const struct admin_setup_process *process, const char *path)
+{
+    struct stat facts;
+    struct timespec since_boot;
+    struct admin_process running = admin_process_of(pid_of(machine, process));
+    if (running.pid == 0 || stat(path, &facts) != 0)
+        return false;
+    clock_gettime(CLOCK_BOOTTIME, &since_boot);
+    int64_t now_ms = (int64_t)admin_unix_ms(), written_ms = ms_of(facts.st_mtim);
+    int64_t began_ms =
+        now_ms - ms_of(since_boot) + (int64_t)running.start_time * 1000 / sysconf(_SC_CLK_TCK);
+    /* After the clock was set back, no restart could catch up with the file. */
+    return began_ms + CLOCK_SLACK_MS < written_ms && written_ms <= now_ms;
+}
+
+bool admin_setup_awaits_restart(const struct admin_setup_machine *machine,
+                                const struct admin_setup_process *process)
+{
+    char key_file[ADMIN_SETUP_VALUE_SIZE];
+    return admin_setup_began_before(machine, process, process->settings) ||
+           admin_setup_began_before(machine, process,
+                                    admin_setup_setting(process, "key_file", key_file));
 }

@@ -21,8 +21,8 @@ void admin_setup_wishes_init(struct admin_setup_wishes *wishes,
 {
     const struct admin_option options[] = {
         {"--nodes", ADMIN_OPTION_NUMBER, "N",
-         "nodes on this machine, about one for four processors (1; 0 with invite-router)",
-         &wishes->nodes, 0, ADMIN_SETUP_NODES_MAX},
+         "nodes on this machine, about one for four CPUs (1; 0 with invite-router)", &wishes->nodes,
+         0, ADMIN_SETUP_NODES_MAX},
         {"--routers", ADMIN_OPTION_NUMBER, "N", "routers on this machine; they share one port (1)",
          &wishes->routers, 0, ADMIN_SETUP_ROUTERS_MAX},
         {"--host", ADMIN_OPTION_TEXT, "NAME",
@@ -45,6 +45,10 @@ void admin_setup_wishes_init(struct admin_setup_wishes *wishes,
          &wishes->port, 1024, ADMIN_HOST_PORT_MAX},
         {"--resp-port", ADMIN_OPTION_NUMBER, "PORT", "for Redis clients, with TLS (7379)",
          &wishes->resp_port, 1024, ADMIN_HOST_PORT_MAX},
+        {"--metrics", ADMIN_OPTION_TEXT, "WHEN",
+         "on: other machines may read /metrics, without a login; off: only this one; cluster: as "
+         "`torc-admin config` says (cluster)",
+         &wishes->metrics, 0, 0},
     };
     _Static_assert(sizeof(options) == ADMIN_SETUP_OPTIONS * sizeof(options[0]), "all are counted");
     memcpy(ret_options, options, sizeof(options));
@@ -196,6 +200,15 @@ static int settle_listen(struct admin_setup_wishes *wishes)
     return 0;
 }
 
+static int settle_metrics(struct admin_setup_wishes *wishes, const char *earlier)
+{
+    const char *word = wishes->metrics != NULL ? wishes->metrics : earlier;
+    wishes->metrics = word != NULL && strcmp(word, "cluster") != 0 ? word : NULL;
+    if (wishes->metrics != NULL && strcmp(word, "on") != 0 && strcmp(word, "off") != 0)
+        return admin_refuse("--metrics is '%s'; it must be on, off or cluster", word);
+    return 0;
+}
+
 static int check(struct admin_setup_wishes *wishes, bool has_cluster_key)
 {
     uint64_t count = wishes->nodes + wishes->routers;
@@ -243,7 +256,8 @@ int admin_setup_wishes_complete(struct admin_setup_wishes *wishes,
         wishes->data.count =
             earlier->data.count < wishes->nodes ? earlier->data.count : wishes->nodes;
     }
-    if (settle_host(wishes, earlier, &invite->cluster) != 0 || settle_listen(wishes) != 0)
+    if (settle_host(wishes, earlier, &invite->cluster) != 0 || settle_listen(wishes) != 0 ||
+        settle_metrics(wishes, earlier->metrics) != 0)
         return 2;
     unsigned port = wishes->host != NULL ? admin_host_port(&invite->cluster, wishes->host) : 0;
     settle(&wishes->port, earlier->port,

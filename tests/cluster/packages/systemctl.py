@@ -48,9 +48,15 @@ def is_active(name):
     return pid_file.exists() and os.path.exists(f"/proc/{pid_file.read_text()}/exe")
 
 
-def main(verb, name=""):
-    assert verb in ("daemon-reload", "enable", "is-active", "start", "stop"), verb
-    if verb == "enable":
+def main(verb, name="", *options):
+    assert verb in ("daemon-reload", "enable", "is-active", "restart", "show", "start", "stop"), verb
+    assert options == (("--property=MainPID", "--value") if verb == "show" else ()), options
+    if verb == "show":
+        print(Path(f"/run/{name}.pid").read_text() if is_active(name) else 0)
+    elif verb == "restart":
+        main("stop", name)
+        main("start", name)
+    elif verb == "enable":
         link = Path(f"/etc/systemd/system/multi-user.target.wants/{name}.service")
         link.parent.mkdir(parents=True, exist_ok=True)
         link.unlink(missing_ok=True)

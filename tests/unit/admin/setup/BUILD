@@ -10,15 +10,21 @@ load("//tests:defs.bzl", "torc_unit_test")
         deps = [
             "//admin/setup",
             "//tests/lib:scratch",
+            "//tests/unit/tls:craft",
         ],
     )
     for name in [
+        "amend_test",
         "data_test",
         "files_test",
+        "guard_test",
         "host_test",
         "install_test",
+        "keys_test",
+        "lines_test",
         "machine_test",
         "run_test",
+        "trial_test",
         "wishes_test",
     ]
 ]

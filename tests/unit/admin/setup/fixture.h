@@ -13,6 +13,7 @@
 
 #include "admin/setup/files.h"
 #include "tests/lib/scratch.h"
+#include "tests/unit/tls/craft.h"
 
 static char dir[SCRATCH_PATH_SIZE];
 static struct admin_setup_machine machine;
@@ -20,6 +21,20 @@ static struct admin_setup_writer writer = {.notes = machine.notes};
 static struct admin_setup_wishes wishes, earlier;
 static struct admin_invite invite = {
     .cluster = {.seeds = {"tcp://127.0.0.1:22401"}, .seed_count = 1}};
+
+/* Gives the invite a new certificate from the CA in ca.crt. */
+static inline void fixture_certificate(struct craft wish)
+{
+    char error[NET_KEY_ERROR_SIZE];
+    wish.name = "invited";
+    wish.issuer = "ca";
+    wish.hosts = "IP:127.0.0.1";
+    craft(wish);
+    cr_assert_eq(net_small_file_read("invited.crt", error, &invite.files[ADMIN_INVITE_TLS_CERT]),
+                 TORC_OK);
+    cr_assert_eq(net_small_file_read("invited.key", error, &invite.files[ADMIN_INVITE_TLS_KEY]),
+                 TORC_OK);
+}
 
 /* `script` is what both servers do. */
 static inline void fixture_begin(const char *script)
@@ -35,6 +50,9 @@ static inline void fixture_begin(const char *script)
     earlier = wishes;
     for (size_t i = 0; i < ADMIN_INVITE_FILES; i++)
         invite.files[i] = (struct net_small_file){.bytes = "x\n", .size = 2};
+    craft((struct craft){.name = "ca"});
+    fixture_certificate((struct craft){0});
+    cr_assert_not_null(freopen("/dev/null", "r", stdin));
 }
 
 static inline bool file_is(const char *path, const char *text)

@@ -9,16 +9,19 @@ Test(admin_setup_wishes, an_option_keeps_its_last_value)
     struct admin_setup_wishes next = wishes;
     wishes.nodes = 2;
     wishes.zone = "rack-1";
+    wishes.metrics = "on";
     wishes.data = (struct admin_texts){{"a disk//node/"}, 1};
     cr_assert_eq(admin_setup_wishes_complete(&wishes, &earlier, &invite), 0);
     admin_setup_wishes_write(&wishes, &text);
-    cr_assert_eq(admin_setup_note(&writer, "options", base_builder_bytes(&text)), 0);
+    base_builder_append(&text, base_bytes_of("", 1));
+    scratch_write(dir, ".setup/options", (const char *)text.data);
     base_builder_fini(&text);
     cr_assert_eq(admin_setup_wishes_read(".setup/options", &earlier), 0);
     next.routers = 3;
     cr_assert_eq(admin_setup_wishes_complete(&next, &earlier, &invite), 0);
     cr_assert(next.nodes == 2 && next.routers == 3 && next.memory == ADMIN_SETUP_UNSET);
     cr_assert_str_eq(next.zone, "rack-1");
+    cr_assert_str_eq(next.metrics, "on");
     cr_assert_str_eq(next.listen, "127.0.0.1");
     char path[PATH_MAX], real[PATH_MAX];
     cr_assert_str_eq(next.data.items[0],

@@ -1,0 +1,167 @@
+#!/usr/bin/python3
+"""Makes an operator's mistakes with torc-setup. Each machine is a directory and a loopback address."""
+
+import json
+import os
+import pty
+import resource
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+from pathlib import Path
+
+ADMIN, SETUP = (str(Path.cwd() / "admin" / name) for name in ("torc-admin", "torc-setup"))
+os.environ["TORC_BIN_DIR"] = str(Path(os.environ["TEST_TMPDIR"]))
+for program in ("shard/driver/torc-shard", "router/driver/torc-router"):
+    (Path(os.environ["TORC_BIN_DIR"]) / Path(program).name).symlink_to(Path.cwd() / program)
+# Other tests listen on other addresses, so the ports can be fixed.
+HOSTS = {name: f"127.{64 + os.getpid() // 256 % 128}.{os.getpid() % 256}.{i}" for i, name in enumerate("abc", 1)}
+PORT, RESP_PORT = 12401, 12379
+
+
+def run(*words, expect=0, answer=None, **options):
+    """Returns what the command prints. With an answer, it runs at a terminal at which somebody types that."""
+    ours, theirs = pty.openpty()
+    os.write(ours, f"{answer}\n".encode())
+    done = subprocess.run([*map(str, words)], stdin=theirs if answer else subprocess.DEVNULL, stdout=subprocess.PIPE,
+                          stderr=theirs if answer else subprocess.STDOUT, text=True, timeout=200, **options)
+    os.close(theirs)
+    said = done.stdout
+    try:
+        while chunk := os.read(ours, 4096):
+            said += chunk.decode()
+    except OSError:
+        os.close(ours)
+    print("$", *words[1:], f"\n{said}", flush=True)
+    assert expect in (None, done.returncode), f"exit status {done.returncode}"
+    return said
+
+
+def admin(*words, **options):
+    return run(ADMIN, *words, "--profile", "prod", **options)
+
+
+def setup(name, *words, **options):
+    return run(SETUP, *words, "--dir", name, **options)
+
+
+def invite(name, *words, **options):
+    return setup(name, "prod/invite", *words, **options)
+
+
+def set_up(names):
+    run(ADMIN, "cluster", "new", "prod", "--port", PORT, "--hosts", ",".join(HOSTS[name] for name in names))
+    for name in names:
+        invite(name, "--host", HOSTS[name], "--resp-port", RESP_PORT, "--memory", "512MiB")
+
+
+def pids(name):
+    setup(name, "status")
+    return [path.read_text() for path in sorted(Path(name).glob("*.pid"))]
+
+
+def files(name):
+    return {path: path.read_bytes() for path in [*Path(name).iterdir(), Path(name, ".setup/options")]
+            if path.is_file() and path.suffix not in (".log", ".pid")}
+
+
+def append(path, text):
+    with open(path, "a") as file:
+        file.write(text)
+
+
+def check_options_after_an_edit():
+    node = Path("a/node-1.yaml")
+    append(node, "# mine\nlog.level: warn\n")
+    assert "restart" in invite("a", "--memory", "768MiB", "--zone", "z1", "--metrics", "on")
+    for line in ("memory: 384MiB", "zone: 'z1'", "metrics: true", "# mine", "log.level: warn"):
+        assert line in node.read_text().splitlines(), line
+    invite("a", "--metrics", "cluster")
+    assert "metrics" not in node.read_text() + Path("a/router-1.yaml").read_text() and "# mine" in node.read_text()
+    assert all(process["awaits_restart"] for process in json.loads(setup("a", "status", "--json"))["processes"])
+
+
+def check_refusals_change_nothing():
+    def fill_disk():
+        signal.signal(signal.SIGXFSZ, signal.SIG_IGN)
+        resource.setrlimit(resource.RLIMIT_FSIZE, (400, 400))  # The key fits, and its certificate does not.
+
+    before = files("a")
+    admin("cluster", "cert")
+    assert "tls.crt" in invite("a", preexec_fn=fill_disk, expect=1)
+    assert "an IP address of this machine" in invite("a", "--listen", "192.0.2.1", expect=2)
+    assert files("a") == before
+    invite("a")
+
+
+def check_restart_tries_first():
+    before = pids("a")
+    for path, text, reason in (("a/node-1.yaml", "replace_aftr: 30m\n", "replace_aftr"),
+                               ("a/router.key", "nonsense\n", "key_file")):
+        good = Path(path).read_text()
+        append(path, text)
+        assert reason in setup("a", "restart", expect=2) and reason in invite("a", expect=1)
+        Path(path).write_text(good)
+    assert pids("a") == before
+
+
+def check_rotation_in_the_wrong_order():
+    old, new = (run(ADMIN, "cluster", "keygen", f"prod/{name}.key").strip() for name in ("cluster", "next"))
+    listing = Path("prod/cluster.yaml")
+    only_old = listing.read_text()
+
+    def publish(text, **options):
+        listing.write_text(text)
+        return admin("cluster", "invite", **options)
+
+    os.rename("prod/next.key", "prod/cluster.key")
+    assert "no longer lists" in publish(only_old.replace(old, new), answer="no", expect=1)
+    assert "warning" in publish(only_old.replace(old, new))
+    assert "would be cut off" in invite("a", expect=2)
+    publish(f"{only_old}  - {new}\n")
+    invite("a")
+    publish(only_old.replace(old, new))
+    assert "still runs with its former cluster key" in invite("a", expect=2)
+    assert "warning" not in setup("a", "restart")  # There is no cluster yet.
+    assert "restart" not in invite("a")
+
+
+def one_machine():
+    set_up("a")
+    check_refusals_change_nothing()
+    check_options_after_an_edit()
+    check_restart_tries_first()
+    check_rotation_in_the_wrong_order()
+    admin("init", "--yes")
+    before = pids("a")
+    assert "Waiting would not help" in setup("a", "restart", "--wait", expect=1) and pids("a") == before
+    assert "warning" in setup("a", "restart") and not set(pids("a")) & set(before)
+
+
+def three_machines():
+    set_up("abc")
+    admin("init", "--yes")
+    deadline = time.monotonic() + 120
+    while sorted(router["address"] for router in json.loads(admin("status", "--json", expect=None))["routers"]) != [
+            f"{host}:{RESP_PORT}" for host in HOSTS.values()]:
+        assert time.monotonic() < deadline
+        time.sleep(0.5)
+    assert "warning" not in setup("c", "stop", "--wait")
+    before = pids("a")
+    said = setup("a", "restart", answer="no", expect=1)
+    assert "Restart them anyway?" in said and "Cluster: " in said
+    assert "nothing was stopped" in setup("a", "stop", "--wait", "--timeout", 1, expect=1) and pids("a") == before
+    setup("c", "start")
+    assert "waiting: " in setup("a", "restart", "--wait") and not set(pids("a")) & set(before)
+
+
+with tempfile.TemporaryDirectory(dir=os.environ["TEST_TMPDIR"]) as folder:
+    os.chdir(folder)
+    try:
+        {case.__name__: case for case in (one_machine, three_machines)}[sys.argv[1]]()
+    finally:
+        for machine in filter(os.path.exists, HOSTS):
+            Path(machine, "cluster.key").unlink(missing_ok=True)  # Without it, the stop asks no node.
+            setup(machine, "stop", expect=None)

@@ -23,6 +23,7 @@ cc_library(
         "//admin/redis",
         "//admin/rehearse",
         "//admin/report",
+        "//admin/rotate",
         "//admin/routers",
         "//admin/settings",
         "//admin/shards",

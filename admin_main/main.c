@@ -28,6 +28,7 @@
 #include "admin/redis/commands.h"
 #include "admin/rehearse/commands.h"
 #include "admin/report/commands.h"
+#include "admin/rotate/commands.h"
 #include "admin/routers/commands.h"
 #include "admin/settings/commands.h"
 #include "admin/settings/upgrade.h"
@@ -66,6 +67,8 @@ static const struct command commands[] = {
     {"cluster cert", "renew the routers' certificate, or add hosts to it", admin_cluster_cert_main,
      false},
     {"cluster invite", "write a profile's invites anew", admin_cluster_invite_main, false},
+    {"cluster rotate", "keys|clients: replace the secrets of a profile", admin_cluster_rotate_main,
+     false},
     {"cluster adopt", "make and add the keys of a running cluster", admin_cluster_adopt_main, true},
     {"cluster keys", "make the key files of a new cluster", admin_cluster_keys_main, false},
     {"cluster keygen", "make one key file, such as the next cluster key", admin_cluster_keygen_main,

@@ -71,6 +71,17 @@ cc_library(
     ],
 )
 
+# Reads the names, the issuer and the expiry of a certificate.
+cc_library(
+    name = "facts",
+    srcs = ["facts.c"],
+    hdrs = ["facts.h"],
+    deps = [
+        ":openssl",
+        ":pem",
+    ],
+)
+
 # A client for tools that wait until a router serves.
 cc_library(
     name = "probe",

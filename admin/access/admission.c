@@ -44,6 +44,16 @@ const char *admin_admission_add_key(struct admin_admission *plan, const struct n
     return added->name;
 }
 
+bool admin_admission_has_named(const struct access_key *key)
+{
+    const char *role = access_role_name(key->role), *rest = key->name + strlen(role);
+    if ((key->role != ACCESS_ROLE_ROUTER && key->role != ACCESS_ROLE_ADMIN) ||
+        strncmp(key->name, role, strlen(role)) != 0)
+        return false;
+    return rest[0] == '\0' ||
+           (rest[0] == '-' && rest[1] != '\0' && rest[1 + strspn(rest + 1, "0123456789")] == '\0');
+}
+
 int admin_admission_set_password(struct admin_admission *plan, const char *password)
 {
     char rule[ADMIN_PASSWORD_SIZE + 1];

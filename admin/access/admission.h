@@ -33,6 +33,8 @@ void admin_admission_fini(struct admin_admission *plan);
  * the record has the key already. */
 const char *admin_admission_add_key(struct admin_admission *plan, const struct net_key *key,
                                     enum access_role role);
+/* Whether the key has a name that admin_admission_add_key gives to a router's or an admin's key. */
+bool admin_admission_has_named(const struct access_key *key);
 /* Gives `default` this password alone. Returns 0, or 1 after it has printed what is wrong. */
 int admin_admission_set_password(struct admin_admission *plan, const char *password);
 

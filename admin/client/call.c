@@ -16,7 +16,8 @@ enum { CALL_ADDRESS_SIZE = 256 };
 
 struct admin_caller {
     struct wire_id cluster;
-    struct net_client *client; /* Connected to `address`, or NULL. */
+    const struct net_keys *keys; /* NULL: those of the process. */
+    struct net_client *client;   /* Connected to `address`, or NULL. */
     char address[CALL_ADDRESS_SIZE];
 };
 
@@ -42,6 +43,13 @@ void admin_caller_free(struct admin_caller *caller)
     base_free(base_allocator_system(), caller, sizeof(*caller));
 }
 
+void admin_caller_use_keys(struct admin_caller *caller, const struct net_keys *keys)
+{
+    net_client_close(caller->client);
+    caller->client = NULL;
+    caller->keys = keys;
+}
+
 /* Connects to the address. Keeps the connection if the address is the same as before. */
 static enum torc_status caller_connect(struct admin_caller *caller, const char *address)
 {
@@ -52,7 +60,7 @@ static enum torc_status caller_connect(struct admin_caller *caller, const char *
     snprintf(caller->address, sizeof(caller->address), "%s", address);
     enum torc_status status = net_client_open(address, &caller->cluster, &caller->client);
     if (status == TORC_OK)
-        net_client_use_keys(caller->client, admin_keys());
+        net_client_use_keys(caller->client, caller->keys != NULL ? caller->keys : admin_keys());
     return status;
 }
 

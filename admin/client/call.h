@@ -18,6 +18,9 @@ struct admin_caller;
 struct admin_caller *admin_caller_new(const struct wire_id *cluster);
 void admin_caller_free(struct admin_caller *caller); /* NULL is a no-op. */
 
+/* Has the caller dial with these keys instead of those of the process. It borrows them. */
+void admin_caller_use_keys(struct admin_caller *caller, const struct net_keys *keys);
+
 /* From now on, a caller that gets TORC_DENIED first hands the node's text to `denied`, on its own thread. */
 void admin_caller_on_denied(void (*denied)(const char *text));
 

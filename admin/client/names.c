@@ -67,6 +67,11 @@ static bool has_name(const struct cluster_map_node *node, enum kind kind, struct
     return is_equal(name_of(number), name);
 }
 
+bool admin_names_match(const struct cluster_map_node *node, const char *name)
+{
+    return has_name(node, NODE, name_of(name)) || has_name(node, HOST, name_of(name));
+}
+
 /* Returns whether any node has the name. */
 static bool find_nodes(const struct cluster_map *map, enum kind kind, struct name name,
                        bool ret_named[CLUSTER_MAP_NODES_MAX])

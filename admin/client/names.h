@@ -20,6 +20,9 @@ int admin_names_mark(const struct cluster_map *map, const char *names,
 int admin_names_mark_with_zones(const struct cluster_map *map, const char *names,
                                 bool named[CLUSTER_MAP_NODES_MAX]);
 
+/* Whether one name stands for this node. It prints nothing. */
+bool admin_names_match(const struct cluster_map_node *node, const char *name);
+
 /* For a command that takes one node. Returns NULL after it has printed that the name is unknown, or which
  * nodes it stands for. */
 const struct cluster_map_node *admin_names_one(const struct cluster_map *map, const char *name);

@@ -1,0 +1,124 @@
+#!/usr/bin/python3
+"""Types the procedures of docs/run/lost-secrets.md while a client writes. Each case needs a cluster of its own."""
+
+import shutil
+
+import machines
+from machines import Load, blocks_under, wait_until
+
+KEYS = ["cluster.key", "router.key", "admin.key"]
+ROTATE = "torc-admin cluster rotate keys --profile prod --yes"
+
+
+def add_shop(site):
+    site.run("echo old-secret | torc-admin user set shop --password-file - --profile prod -- on '~*' +@all")
+
+
+def replace_all(site, load, hosts, own_ca=""):
+    """`own_ca` is what the clients have beside the profile's ca.crt."""
+    text = site.type(blocks_under("Replacing the keys")[0].replace("a b d", " ".join(hosts)))
+    assert "every node refuses the old ones" in text
+    begin, finish = blocks_under("Replacing the clients' secrets")
+    site.type(begin)
+    assert site.admits("a", **site.secrets("old")), "the old secrets work until --finish"
+    assert "nothing was changed" in site.run(begin)
+    new = site.secrets()
+    load.give(password=new["password"], ssl_ca_data=own_ca + new["ssl_ca_data"])
+    assert "shop" in site.type(f'hosts="{" ".join(hosts)}"\n{finish}')
+    load.give(**site.secrets())
+    load.check()
+
+
+def check_old_secrets_are_refused(site, hosts):
+    old, new = site.secrets("old"), site.secrets()
+    name, password = (site.dir / "prod/passwords").read_text().split()
+    for host in hosts:
+        assert site.admits(host, **new) and site.admits(host, **{**new, "username": name, "password": password})
+        wait_until(lambda: not site.admits(host, **{**new, "password": old["password"]}), "the password is refused")
+        assert not site.admits(host, **{**new, "username": "shop", "password": "old-secret"})
+        assert not site.admits(host, **{**new, "ssl_ca_data": old["ssl_ca_data"]})
+    assert old["ssl_ca_data"] not in new["ssl_ca_data"]
+    # One shell asks with all keys at once, since a refusal takes some seconds.
+    said = site.run("".join(f"torc-admin node list --profile prod --key-file old/{key} >{key}.out 2>&1 &\n"
+                            for key in KEYS) + "wait; cat *.key.out")
+    assert said.count("does not admit this key") == len(KEYS), said
+    for name in KEYS + ["tls.key", "ca.key"]:
+        assert (site.dir / "old" / name).read_bytes() != (site.dir / "prod" / name).read_bytes()
+    assert not list((site.dir / "prod").glob("rotation*"))
+    assert sorted(key["name"] for key in site.admin("access list")["keys"]) == ["admin-2", "router-2"]
+
+
+def a_lost_profile(site):
+    add_shop(site)
+    load = Load(site, "abc")
+    (site.dir / "prod").rename(site.dir / "old")
+    site.type(blocks_under("A lost profile")[0])
+    replace_all(site, load, "abc", own_ca=site.secrets("old")["ssl_ca_data"])
+    check_old_secrets_are_refused(site, "abc")
+    # The profile does all that the old one did, but founds no second cluster.
+    site.run("torc-admin cluster cert --profile prod --hosts d")
+    assert "`init` is not needed" in site.run("torc-admin init --profile prod --yes", expect=2)
+
+
+def a_stolen_machine(site):
+    add_shop(site)
+    shutil.copytree(site.dir / "prod", site.dir / "old")
+    site.run("torc-admin node zone a east --profile prod; torc-admin node zone b west --profile prod\n"
+             "torc-admin node zone c north --profile prod")
+    site.kill("c")
+    load = Load(site, "ab")
+    site.type(blocks_under("A lost or stolen machine")[0])
+    zones = {node["host"]: node["zone"] for node in site.admin("status")["nodes"]}
+    assert zones[site.hosts["d"]] == "north", zones
+    replace_all(site, load, "abd")
+    check_old_secrets_are_refused(site, "abd")
+
+
+def steps_that_are_left_out(site):
+    """The command refuses each step until all machines have followed the one before, and names what is missing."""
+    def refuses(text):
+        invite = (site.dir / "prod/invite").read_bytes()
+        wait_until(lambda: text in (said := site.run(f"{ROTATE} --patience 0", expect=3)) or print(said), text)
+        assert (site.dir / "prod/invite").read_bytes() == invite
+
+    def invite(hosts):
+        site.run(f"for host in {hosts}; do ssh $host sudo torc-setup <prod/invite; done")
+
+    load, c = Load(site, "abc"), f"{site.hosts['c']}:{site.port}"
+    site.run("torc-admin cluster rotate keys --profile prod", expect=1)
+    site.run("torc-admin cluster rotate clients --finish --yes --profile prod", expect=2)
+    assert not list((site.dir / "prod").glob("rotation*"))
+    site.run(ROTATE)
+    # As if it had been killed just before its end.
+    (site.dir / "prod/rotation-keys/step").unlink()
+    site.run(ROTATE)
+    assert len(site.admin("access list")["keys"]) == 4
+    invite("a b")
+    refuses(f"{c} does not admit the new cluster key")
+    site.run(f"{ROTATE} --without c --dry-run")
+    invite("c")
+    site.run(ROTATE)
+    invite("a b c")
+    site.run("for host in a b; do ssh $host sudo torc-setup restart --wait; done")
+    refuses(f"{c} still runs with the old cluster key")
+    site.run("ssh c sudo torc-setup restart node-1 --wait")
+    refuses("still runs with the old key 'router'")
+    site.run("ssh c sudo torc-setup restart router-1 --wait")
+    site.run(ROTATE)
+    invite("a b")
+    refuses(f"{c} does not refuse the old cluster key")
+    invite("c")
+    assert site.admin("cluster rotate keys")["done"]
+
+    clients = "torc-admin cluster rotate clients --profile prod --yes"
+    site.run(clients)
+    load.give(**site.secrets())
+    site.run(f"{clients} --finish")
+    invite("a b")
+    assert f"{site.hosts['c']}:{site.port + 10} still has another" in site.run(f"{clients} --patience 2", expect=3)
+    invite("c")
+    site.run(clients)
+    load.check()
+
+
+machines.run(a_lost_profile, a_stolen_machine, steps_that_are_left_out)

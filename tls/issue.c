@@ -258,12 +258,12 @@ bool tls_issue_has_made(const char *cert_file, const char *ca_cert_file)
     STACK_OF(X509) *chain = tls_pem_certificates("certificate", cert_file, text);
     STACK_OF(X509) *issuers = tls_pem_certificates("CA", ca_cert_file, text);
     X509 *own = chain != NULL ? sk_X509_value(chain, 0) : NULL;
-    bool is_signed = false;
-    if (own != NULL)
+    /* Further CAs in the file are the operator's, whose certificate may have the same name. */
+    bool is_signed = own != NULL && issuers != NULL &&
+                     X509_verify(own, X509_get0_pubkey(sk_X509_value(issuers, 0))) == 1;
+    if (is_signed)
         (void)X509_NAME_get_text_by_NID(X509_get_subject_name(own), NID_commonName, name,
                                         sizeof(name));
-    for (int i = 0; own != NULL && !is_signed && i < sk_X509_num(issuers); i++)
-        is_signed = X509_verify(own, X509_get0_pubkey(sk_X509_value(issuers, i))) == 1;
     tls_pem_certificates_free(chain);
     tls_pem_certificates_free(issuers);
     ERR_clear_error();

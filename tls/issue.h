@@ -42,7 +42,7 @@ enum torc_status tls_issue_server_texts(const struct tls_issue_files *authority,
                                         char text[TLS_TEXT_SIZE],
                                         struct tls_issue_texts *out) TORC_MUST_CHECK;
 
-/* Whether these functions have made the certificate, with one of the CAs in `ca_cert_file`. Only then can
+/* Whether these functions have made the certificate, with the first CA in `ca_cert_file`. Only then can
  * they make its equal again. False also if a file cannot be read. */
 bool tls_issue_has_made(const char *cert_file, const char *ca_cert_file);
 

@@ -141,6 +141,13 @@ static bool knows_earlier(const struct install *install, const struct admin_setu
            admin_host_address(earlier->host, UINT16_MAX, address);
 }
 
+static bool is_same_dir(const char *one, const char *other)
+{
+    char a[PATH_MAX], b[PATH_MAX];
+    return strcmp(one, other) == 0 ||
+           (realpath(one, a) != NULL && realpath(other, b) != NULL && strcmp(a, b) == 0);
+}
+
 static int plan_amendments(const struct install *install, struct step *step)
 {
     static struct net_small_file found;
@@ -171,7 +178,7 @@ static int plan_amendments(const struct install *install, struct step *step)
     }
     char dir[ADMIN_SETUP_VALUE_SIZE];
     step->has_other_dir =
-        strcmp(admin_setup_lines_value(base_builder_bytes(&text), "dir", dir), process->dir) != 0;
+        !is_same_dir(admin_setup_lines_value(base_builder_bytes(&text), "dir", dir), process->dir);
     base_builder_fini(&earlier_text);
     base_builder_fini(&text);
     return 0;

@@ -37,6 +37,22 @@ Test(admin_profile, the_operators_certificate_stays)
     cr_assert(cert("") == 0 && hash_of("prod/tls.key.old.2") == 0);
 }
 
+/* The manual says to append the root to ca.crt, and the name is an obvious one. */
+Test(admin_profile, the_operators_certificate_may_have_the_name_of_the_profiles)
+{
+    static struct net_small_file root;
+    char error[NET_KEY_ERROR_SIZE];
+    profile_begin();
+    craft((struct craft){.name = "company"});
+    craft((struct craft){.name = "torc-router", .issuer = "company", .hosts = "DNS:a"});
+    cr_assert(rename("torc-router.crt", "prod/tls.crt") == 0 &&
+              rename("torc-router.key", "prod/tls.key") == 0);
+    cr_assert_eq(net_small_file_read("company.crt", error, &root), TORC_OK);
+    FILE *file = fopen("prod/ca.crt", "ae");
+    cr_assert(fwrite(root.bytes, root.size, 1, file) == 1 && fclose(file) == 0);
+    cr_assert_eq(cert(""), 2);
+}
+
 /* Its clients dial a load balancer. */
 Test(admin_profile, a_certificate_without_any_host_needs_no_new_one)
 {

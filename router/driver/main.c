@@ -62,7 +62,7 @@ static void check_tls_files(const struct base_settings *settings,
         return;
     }
     clock_gettime(CLOCK_REALTIME, &now);
-    if (!tls_context_is_current(context, now.tv_sec, text))
+    if (!tls_context_is_usable(context, now.tv_sec, text))
         base_settings_flaw(settings, notes, "resp.tls_listen", NULL,
                            "will be refused by clients: %s", text);
     tls_context_free(context);

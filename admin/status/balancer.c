@@ -48,15 +48,23 @@ const char *admin_window_text(const struct cluster_auto_balance *automatic,
     return text;
 }
 
+const char *admin_balancer_text(const struct admin_status *status,
+                                char text[ADMIN_BALANCER_TEXT_SIZE])
+{
+    enum cluster_auto_mode mode =
+        status->map == NULL ? CLUSTER_AUTO_OFF : settings_of(status->map).automatic.mode;
+    if (mode == CLUSTER_AUTO_OFF)
+        return NULL;
+    snprintf(text, ADMIN_BALANCER_TEXT_SIZE, "automatic balancing %s: %s",
+             mode == CLUSTER_AUTO_ON ? "is on" : "only recommends", state_of(status, mode).text);
+    return text;
+}
+
 void admin_balancer_print(const struct admin_status *status, FILE *out)
 {
-    if (status->map == NULL)
-        return;
-    enum cluster_auto_mode mode = settings_of(status->map).automatic.mode;
-    if (mode != CLUSTER_AUTO_OFF)
-        admin_print(out, "automatic balancing %s: %s\n",
-                    mode == CLUSTER_AUTO_ON ? "is on" : "only recommends",
-                    state_of(status, mode).text);
+    char text[ADMIN_BALANCER_TEXT_SIZE];
+    if (admin_balancer_text(status, text) != NULL)
+        admin_print(out, "%s\n", text);
 }
 
 /* Jansson takes only UTF-8, and a node may send any bytes. */

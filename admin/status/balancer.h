@@ -22,7 +22,11 @@
     "  most               the highest multiple of a share that it sees, or null\n"                 \
     "  recommendation     null, or a decision without a number\n"
 
-/* Prints one line with the mode and the state. Prints nothing if the mode is off, or there is no map. */
+enum { ADMIN_BALANCER_TEXT_SIZE = 640 };
+/* Writes, and returns, the mode and the state. NULL: the mode is off, or there is no map. */
+const char *admin_balancer_text(const struct admin_status *status,
+                                char text[ADMIN_BALANCER_TEXT_SIZE]);
+/* Prints that text as a line, if there is one. */
 void admin_balancer_print(const struct admin_status *status, FILE *out);
 /* Returns the fields above, or null if there is no map. */
 json_t *admin_balancer_json(const struct admin_status *status);

@@ -74,7 +74,8 @@ static void copies_judge(const Torc__Wire__ReplicaStatus *leader, struct admin_h
         admin_health_add(
             health, of_group(ADMIN_COPY_DIFFERS, leader->group),
             "vnode %u has moved from shard %u to %u, and what arrived there is not what "
-            "left. The old copy is kept, and moves are paused. " ADMIN_ADVICE "Do not resume them before "
+            "left. The old copy is kept, and moves are paused. " ADMIN_ADVICE
+            "Do not resume them before "
             "you have read \"A moved vnode that differs\" in docs/run/repair.md",
             move->vnode, move->from, move->to);
     }
@@ -176,15 +177,16 @@ static void group_judge(const struct admin_status *status, uint32_t id, struct a
     if (leader != NULL) {
         uint32_t node = admin_status_node_id(&status->nodes[leader_node]);
         if (leader->trouble[0] != '\0')
-            admin_health_add(health, admin_about_outage(of_replica(replica_trouble_code(leader), node, id)),
-                        "node %u, group %u: %s", node, id, leader->trouble);
+            admin_health_add(health,
+                             admin_about_outage(of_replica(replica_trouble_code(leader), node, id)),
+                             "node %u, group %u: %s", node, id, leader->trouble);
         copies_judge(leader, health);
         char offset[ADMIN_NUMBER_SIZE];
         if (leader->clock_ahead_ms > 0)
             admin_health_add(health, of_group(ADMIN_GROUP_CLOCK_WRONG, id),
-                        "the clock of shard %u is %s ahead of the nodes' clocks, so its keys "
-                        "expire late (docs/run/clocks.md)",
-                        id, admin_duration(leader->clock_ahead_ms, offset));
+                             "the clock of shard %u is %s ahead of the nodes' clocks, so its keys "
+                             "expire late (docs/run/clocks.md)",
+                             id, admin_duration(leader->clock_ahead_ms, offset));
         if (leader->clock_behind_ms > 0)
             admin_health_add(
                 health, of_group(ADMIN_GROUP_CLOCK_WRONG, id),
@@ -192,11 +194,12 @@ static void group_judge(const struct admin_status *status, uint32_t id, struct a
                 "come late (docs/run/old-versions.md#a-shard-that-is-behind)",
                 id, admin_duration(leader->clock_behind_ms, offset));
         if (leader->lock_age_ms > LOCK_AGE_MS_MAX)
-            admin_health_add(
-                health, of_group(ADMIN_TRANSACTION_OLD, id),
-                "a transaction that group %u coordinates has held locks in group %u for %s: " ADMIN_ADVICE
-                "`torc-admin txn list` says what it waits for (docs/run/locks.md)",
-                leader->lock_coordinator, id, admin_duration(leader->lock_age_ms, offset));
+            admin_health_add(health, of_group(ADMIN_TRANSACTION_OLD, id),
+                             "a transaction that group %u coordinates has held locks in group %u "
+                             "for %s: " ADMIN_ADVICE
+                             "`torc-admin txn list` says what it waits for (docs/run/locks.md)",
+                             leader->lock_coordinator, id,
+                             admin_duration(leader->lock_age_ms, offset));
         return;
     }
     if (admin_health_group_starts(status, id))
@@ -204,12 +207,13 @@ static void group_judge(const struct admin_status *status, uint32_t id, struct a
     size_t missing = voters_missing(status, group, &voters);
     if (missing == 0)
         admin_health_add(health, admin_about_outage(of_group(ADMIN_GROUP_LEADERLESS, id)),
-                    "group %u has no leader that serves", id);
+                         "group %u has no leader that serves", id);
     else
-        admin_health_add(health, admin_about_outage(of_group(ADMIN_GROUP_LEADERLESS, id)),
-                    "group %u has no leader that serves: %zu of its %zu replicas are missing, and "
-                    "it needs %zu",
-                    id, missing, voters, voters / 2 + 1);
+        admin_health_add(
+            health, admin_about_outage(of_group(ADMIN_GROUP_LEADERLESS, id)),
+            "group %u has no leader that serves: %zu of its %zu replicas are missing, and "
+            "it needs %zu",
+            id, missing, voters, voters / 2 + 1);
 }
 
 /*
@@ -226,14 +230,16 @@ static void disk_judge(const struct admin_status_node *node, struct admin_health
     if (reply->disk_full)
         admin_health_add(
             health, admin_about_node(ADMIN_DISK_FULL, reply->node),
-            "the disk of node %u at %s is full: %s are free and it needs %s; " ADMIN_ADVICE "delete keys or "
+            "the disk of node %u at %s is full: %s are free and it needs %s; " ADMIN_ADVICE
+            "delete keys or "
             "free space before other disks are full too",
             reply->node, node->address, free, needed);
     else if (reply->disk_free_bytes / 2 < reply->disk_needed_bytes)
-        admin_health_add(health, admin_about_node(ADMIN_DISK_LOW, reply->node),
-                    "the disk of node %u at %s is nearly full: %s are free, and with less than %s "
-                    "it counts as full",
-                    reply->node, node->address, free, needed);
+        admin_health_add(
+            health, admin_about_node(ADMIN_DISK_LOW, reply->node),
+            "the disk of node %u at %s is nearly full: %s are free, and with less than %s "
+            "it counts as full",
+            reply->node, node->address, free, needed);
 }
 
 /* Explains why a node has no map. `format` draws a new storage id. So a node whose id differs from the one in the
@@ -429,8 +435,7 @@ static void silent_judge(const struct admin_status *status, const struct admin_s
     const struct admin_about silent = admin_about_node(ADMIN_NODE_SILENT, node->id);
     const char *other = other_address(status, node->id);
     if (admin_failure_is_of_key(node->reason) && !seems_new(status, node))
-        admin_health_add(health, silent, "node %u at %s %s", node->id,
-                         node->address, node->reason);
+        admin_health_add(health, silent, "node %u at %s %s", node->id, node->address, node->reason);
     else if (admin_failure_is_of_name(node->reason))
         admin_health_add(
             health, silent,
@@ -468,48 +473,54 @@ static void measures_judge(const struct admin_status *status, const Torc__Wire__
     struct admin_rebuilds rebuilds = {0};
     admin_rebuilds_add(&rebuilds, reply);
     if (rebuilds.count > 0)
-        admin_health_add(health, admin_about_node(ADMIN_NODE_COPYING, reply->node), "node %u is %s", reply->node,
-                    admin_rebuilds_text(&rebuilds, text));
+        admin_health_add(health, admin_about_node(ADMIN_NODE_COPYING, reply->node), "node %u is %s",
+                         reply->node, admin_rebuilds_text(&rebuilds, text));
     for (size_t i = 0; i < reply->n_replicas; i++) {
         if (reply->replicas[i]->count_differs)
-            admin_health_add(health,
-                        of_replica(ADMIN_REPLICA_DIFFERS, reply->node, reply->replicas[i]->group),
-                        "shard %u has other rows on node %u than on its leader, so one of the two "
-                        "has lost keys: " ADMIN_ADVICE "run `torc-admin verify` "
-                        "(docs/run/old-versions.md#missing-keys-from-earlier-versions)",
-                        reply->replicas[i]->group, reply->node);
+            admin_health_add(
+                health, of_replica(ADMIN_REPLICA_DIFFERS, reply->node, reply->replicas[i]->group),
+                "shard %u has other rows on node %u than on its leader, so one of the two "
+                "has lost keys: " ADMIN_ADVICE "run `torc-admin verify` "
+                "(docs/run/old-versions.md#missing-keys-from-earlier-versions)",
+                reply->replicas[i]->group, reply->node);
     }
     if (reply->refuses_requesters)
-        admin_health_add(health, admin_about_node(ADMIN_REQUESTERS_REFUSED, reply->node),
-                    "node %u refuses further routers and libtorc programs: it serves %u; " ADMIN_ADVICE "stop some, "
-                    "or let programs share a router (docs/use/limits.md#the-cluster)",
-                    reply->node, reply->requesters);
+        admin_health_add(
+            health, admin_about_node(ADMIN_REQUESTERS_REFUSED, reply->node),
+            "node %u refuses further routers and libtorc programs: it serves %u; " ADMIN_ADVICE
+            "stop some, "
+            "or let programs share a router (docs/use/limits.md#the-cluster)",
+            reply->node, reply->requesters);
     if (reply->slow)
-        admin_health_add(health, admin_about_node(ADMIN_NODE_SLOW, reply->node),
-                    "node %u is slow, and lets others lead: a sync takes %u ms, a round trip %u ms "
-                    "(docs/run/nodes.md#a-slow-disk-or-link)",
-                    reply->node, reply->disk_ms, reply->link_ms);
+        admin_health_add(
+            health, admin_about_node(ADMIN_NODE_SLOW, reply->node),
+            "node %u is slow, and lets others lead: a sync takes %u ms, a round trip %u ms "
+            "(docs/run/nodes.md#a-slow-disk-or-link)",
+            reply->node, reply->disk_ms, reply->link_ms);
     if (reply->no_time[0] != '\0')
         admin_health_add(health, admin_about_node(ADMIN_TIME_UNKNOWN, reply->node),
-                    "node %u sets no expiry: %s (docs/run/clocks.md)", reply->node, reply->no_time);
+                         "node %u sets no expiry: %s (docs/run/clocks.md)", reply->node,
+                         reply->no_time);
     uint64_t offset_ms = reply->clock_ahead_ms < 0 ? -(uint64_t)reply->clock_ahead_ms
                                                    : (uint64_t)reply->clock_ahead_ms;
     if (offset_ms > CLOCK_OFFSET_MS_MAX)
         admin_health_add(health, admin_about_node(ADMIN_CLOCK_WRONG, reply->node),
-                    "the clock of node %u is %s %s the others (docs/run/clocks.md)", reply->node,
-                    admin_duration(offset_ms, text),
-                    reply->clock_ahead_ms < 0 ? "behind" : "ahead of");
+                         "the clock of node %u is %s %s the others (docs/run/clocks.md)",
+                         reply->node, admin_duration(offset_ms, text),
+                         reply->clock_ahead_ms < 0 ? "behind" : "ahead of");
     for (size_t i = 0; i < reply->n_silent_peers; i++) {
         const Torc__Wire__SilentPeer *silent = reply->silent_peers[i];
         for (size_t j = 0; j < status->count; j++) {
             const Torc__Wire__StatusReply *peer = status->nodes[j].reply;
             if (peer != NULL && peer->node == silent->node && peer->initialised &&
                 peer->trouble[0] == '\0' && peer->uptime_ms > ADMIN_STARTED_MS)
-                admin_health_add(health, admin_about_node(ADMIN_LINK_DOWN, peer->node),
-                            "node %u has not heard node %u for %s, though both run: " ADMIN_ADVICE "check the "
-                            "network between them, and that node %u finds node %u at its address",
-                            reply->node, peer->node, admin_duration(silent->silent_ms, text),
-                            peer->node, reply->node);
+                admin_health_add(
+                    health, admin_about_node(ADMIN_LINK_DOWN, peer->node),
+                    "node %u has not heard node %u for %s, though both run: " ADMIN_ADVICE
+                    "check the "
+                    "network between them, and that node %u finds node %u at its address",
+                    reply->node, peer->node, admin_duration(silent->silent_ms, text), peer->node,
+                    reply->node);
         }
     }
 }
@@ -529,24 +540,25 @@ static void node_judge(const struct admin_status *status, const struct admin_sta
     if (state_of(status->map, id) != CLUSTER_NODE_ACTIVE && replicas_on(status->map, id) > 0 &&
         !is_lost(status->map, id))
         admin_health_add(health, admin_about_node(ADMIN_GROUP_MISPLACED, id),
-                    "node %u%s gives its replicas up, and still has %u; " ADMIN_ADVICE "`torc-admin node drain %u` "
-                    "follows that, and says what blocks it",
-                    id, node->reply == NULL ? ", which is unreachable," : "",
-                    replicas_on(status->map, id), id);
+                         "node %u%s gives its replicas up, and still has %u; " ADMIN_ADVICE
+                         "`torc-admin node drain %u` "
+                         "follows that, and says what blocks it",
+                         id, node->reply == NULL ? ", which is unreachable," : "",
+                         replicas_on(status->map, id), id);
     if (node->reply == NULL && id != 0) {
         silent_judge(status, node, health);
         return;
     }
     if (node->reply == NULL) {
-        admin_health_add(health, admin_about_node(ADMIN_NODE_SILENT, ADMIN_NO_NODE), "the node at %s %s",
-                    node->address, node->reason);
+        admin_health_add(health, admin_about_node(ADMIN_NODE_SILENT, ADMIN_NO_NODE),
+                         "the node at %s %s", node->address, node->reason);
         return;
     }
     if (!node->reply->initialised)
         mapless_judge(status, node, health);
     if (node->reply->trouble[0] != '\0')
         admin_health_add(health, admin_about_node(node_trouble_code(node->reply->trouble), id),
-                    "node %u at %s: %s", id, node->address, node->reply->trouble);
+                         "node %u at %s: %s", id, node->address, node->reply->trouble);
     disk_judge(node, health);
     measures_judge(status, node->reply, health);
     for (size_t i = 0; i < node->reply->n_replicas; i++) {
@@ -555,7 +567,7 @@ static void node_judge(const struct admin_status *status, const struct admin_sta
         if (replica->trouble[0] != '\0' && replica->rebuild == NULL &&
             admin_status_leader(status, replica->group, &leader_node) != replica)
             admin_health_add(health, of_replica(replica_trouble_code(replica), id, replica->group),
-                        "node %u, group %u: %s", id, replica->group, replica->trouble);
+                             "node %u, group %u: %s", id, replica->group, replica->trouble);
     }
 }
 
@@ -596,15 +608,17 @@ static void voters_judge(const Torc__Wire__Map *map, struct admin_health *health
                       is_lost(map, group->replicas[i]->node);
         }
         if (voters < wanted && places > 0)
-            admin_health_add(health, of_group(ADMIN_GROUP_DEGRADED, group->id),
-                        "shard %u has %zu of its %zu voters since a recovery, and grows back on "
-                        "nodes that have no replica of it: " ADMIN_ADVICE "stop no node until it has",
-                        group->id, voters, wanted);
+            admin_health_add(
+                health, of_group(ADMIN_GROUP_DEGRADED, group->id),
+                "shard %u has %zu of its %zu voters since a recovery, and grows back on "
+                "nodes that have no replica of it: " ADMIN_ADVICE "stop no node until it has",
+                group->id, voters, wanted);
         else if (voters < wanted)
-            admin_health_add(health, of_group(ADMIN_GROUP_DEGRADED, group->id),
-                        "shard %u has %zu of its %zu voters, because a new replica does not vote "
-                        "yet: " ADMIN_ADVICE "stop no node until it does",
-                        group->id, voters, wanted);
+            admin_health_add(
+                health, of_group(ADMIN_GROUP_DEGRADED, group->id),
+                "shard %u has %zu of its %zu voters, because a new replica does not vote "
+                "yet: " ADMIN_ADVICE "stop no node until it does",
+                group->id, voters, wanted);
     }
 }
 
@@ -614,16 +628,18 @@ static void replacements_judge(const struct admin_status *status, struct admin_h
         [CLUSTER_NO_MAJORITY] = "has no majority; " ADMIN_ADVICE "start its nodes",
         [CLUSTER_NO_NODE] = "finds no node that answers, has room and has no replica of it yet; "
                             "`torc-admin node add ADDRESS` adds one",
-        [CLUSTER_NO_PLACE] = "would have too many replicas on one host or in one zone; " ADMIN_ADVICE "bring the "
-                             "missing nodes back, or add one (docs/run/zones.md)",
+        [CLUSTER_NO_PLACE] =
+            "would have too many replicas on one host or in one zone; " ADMIN_ADVICE "bring the "
+            "missing nodes back, or add one (docs/run/zones.md)",
     };
     struct admin_blocked list[CLUSTER_MAP_NODES_MAX];
     size_t count = admin_blocked_find(status, list);
     for (const struct admin_blocked *blocked = list; blocked < list + count; blocked++)
-        admin_health_add(health, of_replica(ADMIN_REPLACEMENT_BLOCKED, blocked->node, blocked->group),
-                    "the cluster cannot move %u %s from node %u to other nodes: group %u %s",
-                    blocked->replicas, blocked->replicas == 1 ? "replica" : "replicas",
-                    blocked->node, blocked->group, reasons[blocked->obstacle]);
+        admin_health_add(health,
+                         of_replica(ADMIN_REPLACEMENT_BLOCKED, blocked->node, blocked->group),
+                         "the cluster cannot move %u %s from node %u to other nodes: group %u %s",
+                         blocked->replicas, blocked->replicas == 1 ? "replica" : "replicas",
+                         blocked->node, blocked->group, reasons[blocked->obstacle]);
 }
 
 static bool has_problem(const struct admin_health *health, enum admin_code code)
@@ -646,10 +662,10 @@ static void pause_note(const struct admin_status *status, struct admin_health *h
         return;
     uint32_t count = admin_ring_moves_left(map->ring);
     admin_health_note(health,
-             "moves between shards are paused, and %s %s; `torc-admin rebalance --resume` "
-             "resumes them",
-             count == 0 ? "no" : admin_count(count, waiting),
-             count == 1 ? "vnode waits" : "vnodes wait");
+                      "moves between shards are paused, and %s %s; `torc-admin rebalance --resume` "
+                      "resumes them",
+                      count == 0 ? "no" : admin_count(count, waiting),
+                      count == 1 ? "vnode waits" : "vnodes wait");
 }
 
 /* `node add` takes replicas only from nodes that have at least two more than the added node. */
@@ -677,23 +693,26 @@ static void idle_note(const struct admin_status *status, const Torc__Wire__Node 
             "and `torc-admin node drain %u --cancel` lets it get replicas again",
             node->id, node->id, node->id);
     else if (has_replicas_to_share(status->map))
-        admin_health_note(health, "node %u has no replicas; `torc-admin node add %s` gives it its share",
-                 node->id, node->address);
-    else
         admin_health_note(health,
-                 "node %u has no replicas, and no other node has more than one; `torc-admin shard "
-                 "add` puts a new shard on the nodes that have the fewest",
-                 node->id);
+                          "node %u has no replicas; `torc-admin node add %s` gives it its share",
+                          node->id, node->address);
+    else
+        admin_health_note(
+            health,
+            "node %u has no replicas, and no other node has more than one; `torc-admin shard "
+            "add` puts a new shard on the nodes that have the fewest",
+            node->id);
 }
 
 static void notes_add(const struct admin_status *status, struct admin_health *health)
 {
     pause_note(status, health);
     if (status->former_node != 0)
-        admin_health_note(health,
-                 "node %u was removed from the cluster, and still runs: stop it, and delete its "
-                 "data directory",
-                 status->former_node);
+        admin_health_note(
+            health,
+            "node %u was removed from the cluster, and still runs: stop it, and delete its "
+            "data directory",
+            status->former_node);
     for (size_t i = 0; i < status->count; i++) {
         if (admin_health_is_stray(status, &status->nodes[i]))
             admin_health_note(health,
@@ -724,16 +743,19 @@ static void loading_judge(const struct admin_status *status, struct admin_health
 {
     char text[ADMIN_LOADING_TEXT_SIZE];
     if (admin_loading_text(status->map, text) != NULL)
-        admin_health_add(health, admin_about_outage(admin_about_cluster(ADMIN_RESTORE_UNFINISHED)), "%s", text);
+        admin_health_add(health, admin_about_outage(admin_about_cluster(ADMIN_RESTORE_UNFINISHED)),
+                         "%s", text);
 }
 
 static void recovery_judge(const struct admin_status *status, struct admin_health *health)
 {
     if (admin_status_has_unfinished_recovery(status))
-        admin_health_add(health, admin_about_outage(admin_about_cluster(ADMIN_RECOVERY_UNFINISHED)),
-                    "a recovery from a lost majority has not finished, so transactions over several "
-                    "shards wait, and some shards may not serve. " ADMIN_ADVICE "If the command no longer runs, "
-                    "`torc-admin recover --lost NODES` prints the plan that finishes it");
+        admin_health_add(
+            health, admin_about_outage(admin_about_cluster(ADMIN_RECOVERY_UNFINISHED)),
+            "a recovery from a lost majority has not finished, so transactions over several "
+            "shards wait, and some shards may not serve. " ADMIN_ADVICE
+            "If the command no longer runs, "
+            "`torc-admin recover --lost NODES` prints the plan that finishes it");
 }
 
 void admin_health_judge(const struct admin_status *status, struct admin_health *ret_health)
@@ -745,9 +767,10 @@ void admin_health_judge(const struct admin_status *status, struct admin_health *
     if (admin_health_is_known(status))
         groups_judge(status, ret_health);
     else
-        admin_health_add(ret_health, admin_about_outage(admin_about_cluster(ADMIN_CLUSTER_UNREACHABLE)),
-                    "no node answers at the addresses that were asked. The cluster may serve at "
-                    "others: " ADMIN_ADVICE "check the addresses, and whether the nodes run");
+        admin_health_add(
+            ret_health, admin_about_outage(admin_about_cluster(ADMIN_CLUSTER_UNREACHABLE)),
+            "no node answers at the addresses that were asked. The cluster may serve at "
+            "others: " ADMIN_ADVICE "check the addresses, and whether the nodes run");
     for (size_t i = 0; i < status->count; i++)
         node_judge(status, &status->nodes[i], ret_health);
     voters_judge(status->map, ret_health);

@@ -6,42 +6,18 @@
 #include "admin/cli/json.h"
 #include "admin/cli/protocols.h"
 #include "admin/cli/report.h"
+#include "admin/config/survey.h"
 #include "admin/status/balancer.h"
-#include "admin/status/health.h"
 #include "admin/status/places.h"
 #include "admin/status/rebuilds.h"
 #include "admin/status/show.h"
+#include "admin/status/tables.h"
+#include "admin/status/verdict.h"
 #include "base/version.h"
 #include "cluster/map.h"
 #include "wire/status_counters.h"
 
 enum { ROLE_FOLLOWER = 1, ROLE_CANDIDATE, ROLE_LEADER };
-
-/* Returns the cluster's id, or NULL if it is unknown. */
-static const char *cluster_text(const struct admin_status *status, char buffer[33])
-{
-    static const struct wire_id none;
-    return memcmp(&status->cluster, &none, sizeof(none)) == 0
-               ? NULL
-               : admin_id_text(status->cluster.bytes, WIRE_ID_SIZE, buffer);
-}
-
-/* Lists what is dangerous about the way that the cluster is set up, apart from its hosts and zones. */
-static json_t *warnings_of(const struct admin_status *status)
-{
-    json_t *warnings = json_array();
-    bool has_unguarded_users = false;
-    for (size_t i = 0; i < status->count; i++)
-        has_unguarded_users |=
-            status->nodes[i].reply != NULL && status->nodes[i].reply->has_unguarded_users;
-    if (status->map != NULL && status->map->commit == CLUSTER_COMMIT_THREE_PHASE)
-        json_array_append_new(warnings, json_string(ADMIN_THREE_PHASE_WARNING));
-    if (has_unguarded_users)
-        json_array_append_new(
-            warnings, json_string("users are stored, but nodes listen without keys: whoever "
-                                  "reaches a node's port needs no password (docs/run/keys.md)"));
-    return warnings;
-}
 
 /* Maps from before feature levels have 0. */
 static uint32_t feature_level_of(const Torc__Wire__Map *map)
@@ -241,28 +217,29 @@ static void moves_print(const Torc__Wire__Map *map, FILE *out)
                     admin_count(count, text), count == 1 ? "vnode is" : "vnodes are");
 }
 
-static void health_print(const struct admin_status *status, FILE *out)
+static void routers_print(const struct admin_status *status, FILE *out)
 {
-    static struct admin_health health;
-    admin_health_judge(status, &health);
-    if (admin_health_is_known(status))
-        fprintf(out, "\nthe cluster is %s\n", admin_health_name(health.state));
-    else
-        fprintf(out, "\nthe state of the cluster is not known\n");
-    for (size_t i = 0; i < health.count; i++)
-        admin_print(out, "  %s [%s]\n", health.problems[i].text,
-                    admin_code_row(health.problems[i].code)->code);
-    if (health.left_out > 0)
-        fprintf(out, "  and %zu more\n", health.left_out);
-    for (size_t i = 0; i < health.note_count; i++)
-        admin_print(out, "  note: %s\n", health.notes[i]);
+    struct admin_routers routers;
+    admin_routers_join(status, &routers);
+    admin_routers_table_print(&routers, SIZE_MAX,
+                              &(struct admin_screen){.out = out, .columns = SIZE_MAX});
+    admin_routers_free(&routers);
+}
+
+static void settings_print(const struct admin_status *status, FILE *out)
+{
+    static struct admin_config_notes notes;
+    admin_config_notes_find(status, &notes);
+    for (size_t i = 0; i < notes.count; i++)
+        admin_print(out, "settings: %s\n", notes.texts[i]);
 }
 
 void admin_status_print(const struct admin_status *status, FILE *out)
 {
-    char buffer[33];
-    const char *cluster = cluster_text(status, buffer);
-    json_t *warnings = warnings_of(status), *places = admin_places_judge(status->map, warnings);
+    char buffer[ADMIN_CLUSTER_TEXT_SIZE];
+    const char *cluster = admin_cluster_text(status, buffer);
+    static struct admin_verdict verdict;
+    admin_verdict_init(&verdict, status);
     int wider = widening(status);
     fprintf(out, "cluster %s\n\n", cluster == NULL ? "?" : cluster);
     fprintf(out, " node  %-24s %-14s %10s  %11s  %*s  %-32s  %10s  %10s\n", "address", "up", "log",
@@ -274,7 +251,8 @@ void admin_status_print(const struct admin_status *status, FILE *out)
     for (size_t i = 0; i < status->count; i++)
         scrub_print(status->nodes[i].reply, out);
     versions_print(status, out);
-    admin_places_print(places, out);
+    admin_places_print(verdict.places, out);
+    routers_print(status, out);
     fprintf(out, "\nshard  node  %-9s  %-*s  %*s  %*s  %8s\n", "role", 10 + wider, "ballot",
             10 + wider, "chosen", 10 + wider, "applied", "lag");
     uint32_t group_max = admin_status_group_max(status);
@@ -299,11 +277,9 @@ void admin_status_print(const struct admin_status *status, FILE *out)
         moves_print(status->map, out);
         admin_balancer_print(status, out);
     }
-    health_print(status, out);
-    for (size_t i = 0; i < json_array_size(warnings); i++)
-        admin_print(out, "  warning: %s\n", json_string_value(json_array_get(warnings, i)));
-    json_decref(warnings);
-    json_decref(places);
+    settings_print(status, out);
+    admin_verdict_print_all(&verdict, out);
+    admin_verdict_fini(&verdict);
 }
 
 /* ---- For programs ---- */
@@ -483,29 +459,35 @@ static json_t *group_json(const struct admin_status *status, uint32_t group)
 
 void admin_status_print_json(const struct admin_status *status, FILE *out)
 {
-    static struct admin_health health;
-    char buffer[33];
-    const char *cluster = cluster_text(status, buffer);
+    static struct admin_verdict verdict;
+    const struct admin_health *health = &verdict.health;
+    char buffer[ADMIN_CLUSTER_TEXT_SIZE];
+    const char *cluster = admin_cluster_text(status, buffer);
     json_t *nodes = json_array(), *groups = json_array();
     for (size_t i = 0; i < status->count; i++)
         json_array_append_new(nodes, labels_add(node_json(&status->nodes[i]), status, i));
     uint32_t group_max = admin_status_group_max(status);
     for (uint32_t group = 0; group <= group_max; group = admin_status_group_after(status, group))
         json_array_append_new(groups, group_json(status, group));
-    admin_health_judge(status, &health);
-    json_t *warnings = warnings_of(status);
-    json_t *json =
-        json_pack("{s:o, s:o, s:o, s:s, s:o, s:o, s:o, s:s?}", "cluster",
-                  cluster == NULL ? json_null() : json_string(cluster), "nodes", nodes, "groups",
-                  groups, "health", admin_health_name(health.state), "problems",
-                  problems_json(&health), "notes", notes_json(&health), "warnings", warnings,
-                  "commit", status->map == NULL ? NULL : admin_commit_name(status->map->commit));
-    json_object_set_new(json, "problem_details", problem_details_json(&health));
-    json_object_set_new(json, "problems_left_out", json_integer((json_int_t)health.left_out));
+    admin_verdict_init(&verdict, status);
+    json_t *json = json_pack("{s:o, s:o, s:o, s:s, s:o, s:o, s:o, s:s?}", "cluster",
+                             cluster == NULL ? json_null() : json_string(cluster), "nodes", nodes,
+                             "groups", groups, "health", admin_health_name(health->state),
+                             "problems", problems_json(health), "notes", notes_json(health),
+                             "warnings", json_incref(verdict.warnings), "commit",
+                             status->map == NULL ? NULL : admin_commit_name(status->map->commit));
+    json_object_set_new(json, "problem_details", problem_details_json(health));
+    json_object_set_new(json, "problems_left_out", json_integer((json_int_t)health->left_out));
     json_object_set_new(json, "feature_level",
                         status->map == NULL ? json_null()
                                             : json_integer(feature_level_of(status->map)));
     json_object_set_new(json, "balancer", admin_balancer_json(status));
-    json_object_update_new(json, admin_places_judge(status->map, warnings));
+    json_object_update(json, verdict.places);
+    struct admin_routers routers;
+    admin_routers_join(status, &routers);
+    json_object_set_new(json, "routers", admin_routers_json(&routers));
+    admin_routers_free(&routers);
+    json_object_set_new(json, "config", admin_config_json(status));
+    admin_verdict_fini(&verdict);
     admin_json_write(json, JSON_INDENT(2), out);
 }

@@ -3,8 +3,10 @@
 #include <unistd.h>
 
 #include "admin/cli/report.h"
+#include "admin/client/routers.h"
 #include "admin/status/health.h"
 #include "admin/status/rebuilds.h"
+#include "admin/status/summary.h"
 #include "wire/status_counters.h"
 
 #define COUNTER_HELP(field, name, kind, unit, help) "    " name ": " help "\n"
@@ -13,11 +15,17 @@
 
 enum { WATCH_MS = 1000 };
 
-/* Returns 1 if a group has no leader that serves, else 0. */
+/* Returns 1 if a group lacks a leader that serves, else 0. */
 static int served_code(const struct admin_status *status)
 {
-    char flaw[1024];
-    return admin_status_flaw(status, admin_status_group_max(status), flaw, sizeof(flaw)) != NULL;
+    uint32_t group_max = admin_status_group_max(status);
+    for (uint32_t group = 0; group <= group_max; group = admin_status_group_after(status, group)) {
+        size_t node;
+        if (admin_status_leader(status, group, &node) == NULL &&
+            !admin_health_group_starts(status, group))
+            return 1;
+    }
+    return 0;
 }
 
 static int health_code(const struct admin_status *status)
@@ -29,28 +37,34 @@ static int health_code(const struct admin_status *status)
 
 int admin_status_main(int argc, char **argv)
 {
-    bool json = false, watch = false, check = false;
+    bool json = false, verbose = false, watch = false, check = false;
     struct admin_target_options where = {NULL, NULL};
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(where),
+        {"--verbose", ADMIN_OPTION_FLAG, NULL, "every node, router, replica and problem", &verbose,
+         0, 0},
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
         {"--check", ADMIN_OPTION_FLAG, NULL, "exit status 3 when the cluster is degraded", &check,
          0, 0},
         {"--watch", ADMIN_OPTION_FLAG, NULL, "again every second, until Ctrl-C", &watch, 0, 0},
     };
     static const struct admin_usage usage = {
-        "torc-admin status [--nodes ADDRESSES | --dir DIR] [--json] [--check] [--watch]",
-        "Shows the cluster's id, which clients of libtorc need, its nodes and its shards: "
-        "leaders,\n"
-        "what is chosen and applied, how far a replica is behind the leader, and what keeps one\n"
-        "from voting or serving. The epoch is the version of the map, with the ring, that a node\n"
-        "has. The last lines say whether the cluster is healthy, what is wrong and what to do.\n"
+        "torc-admin status [--nodes ADDRESSES | --dir DIR] [--verbose | --json] [--check] "
+        "[--watch]",
+        "Shows on one screen the cluster's id, its nodes and routers, totals, running work, and\n"
+        "settings that differ. The last lines say whether the cluster is healthy, what is wrong "
+        "and\n"
+        "what to do. Like problems share one line, and the worst come first.\n"
         "docs/run/problems.md explains the code in brackets that ends each problem.\n"
+        "\n"
+        "--verbose lists every node, router, replica and problem: leaders, what is chosen and\n"
+        "applied, how far a replica lags behind the leader, and what keeps one from voting or\n"
+        "serving. The epoch is the version of the cluster map that a node has.\n"
         "Shard 0 has no keys: it keeps the cluster map.\n"
         "\n"
         "Exit status:\n"
         "  0  every shard has a leader that serves; with --check: and nothing is wrong\n"
-        "  1  some shard has none; with --check: or refuses writes (unavailable)\n"
+        "  1  some shard has none, unless it is new and empty; with --check: unavailable\n"
         "  2  the command line or a file is wrong, and nothing was asked\n"
         "  3  only with --check: all shards are served, but something is wrong (degraded)\n"
         "\n"
@@ -66,7 +80,7 @@ int admin_status_main(int argc, char **argv)
         "    advice, manual    what to do about this code, and its section in the manual\n"
         "  problems_left_out   how many more there are; every code that applies is listed\n"
         "  notes[]     what is not wrong and may have been forgotten: moves that are paused, a\n"
-        "              removed node that still runs, or a node that has no replicas\n"
+        "              removed node that still runs, a node without replicas, an unused seed\n"
         "  warnings[]  what is dangerous, and leaves the health as it is: three-phase commit,\n"
         "              users in a cluster without keys, or replicas that share a host or zone\n"
         "  hosts[], zones[]    host or zone (its name), nodes[], and loss_stops[]: the shards "
@@ -86,7 +100,9 @@ int admin_status_main(int argc, char **argv)
         "              scrub_interval_ms, scrubbed_ms (when it last had read all its files; 0:\n"
         "              never), disk_full, slow, memory_resident and memory_budget (bytes, or\n"
         "              null), and the counters of docs/run/counters.md, such "
-        "as\n" NODE_COUNTERS_HELP
+        "as\n" NODE_COUNTERS_HELP ADMIN_ROUTERS_JSON_HELP
+        "  config      the stored settings, and where processes differ (`torc-admin config "
+        "--help`)\n"
         "  groups[]    the shards: group (its number), leader (a node, or null),\n"
         "              keys and estimated_bytes (of keys and values; null: not known),\n"
         "              consensus (paxos, raft or null), missing[] (node, replica, reason) and "
@@ -97,6 +113,7 @@ int admin_status_main(int argc, char **argv)
         "    trouble, trouble_since_ms        why it does not vote or serve; \"\": it "
         "does\n" REPLICA_COUNTERS_HELP,
         "  torc-admin status\n"
+        "  torc-admin status --verbose | less\n"
         "  torc-admin status --nodes tcp://10.0.0.1:7380 --json\n"
         "  torc-admin status --check > /dev/null || echo 'look at the cluster'\n"
         "  torc-admin status --dir ../cluster --watch\n",
@@ -117,8 +134,10 @@ int admin_status_main(int argc, char **argv)
             fputs("\033[H\033[2J", stdout);
         if (json)
             admin_status_print_json(&status, stdout);
-        else
+        else if (verbose)
             admin_status_print(&status, stdout);
+        else
+            admin_summary_print(&status, admin_screen_of(stdout));
         fflush(stdout);
         code = check ? health_code(&status) : served_code(&status);
         admin_status_free(&status);

@@ -8,7 +8,7 @@
 
 #include "admin/client/status.h"
 
-/* These also print the health of the cluster (admin/status/health.h). In print.c. */
+/* The output of --verbose and of --json. In print.c. */
 void admin_status_print(const struct admin_status *status, FILE *out);
 void admin_status_print_json(const struct admin_status *status, FILE *out);
 

@@ -58,7 +58,7 @@ static void an_unused_cluster_gets_other_protocols(void)
     cluster_wait(is_healthy, NULL, WAIT_MS, "the cluster is healthy");
     CLUSTER_CHECK(strstr(operator.output, "warning") == NULL);
     CLUSTER_CHECK(ask("shard", "add", "--yes") == 0);
-    ask("status", "--check", NULL);
+    ask("status", "--verbose", NULL);
     operator_expect(&operator, "consensus: raft; commit: 2pc\n"); /* In the new shard too. */
 }
 

@@ -57,7 +57,7 @@ static bool status_says(void *text)
 {
     char output[OUTPUT_SIZE];
     (void)cluster_ask(&cluster, output, sizeof(output), (const char *[]){"status", NULL},
-                      (const char *[]){NULL});
+                      (const char *[]){"--verbose", NULL});
     return strstr(output, text) != NULL;
 }
 

@@ -21,7 +21,7 @@ int main(int argc, char **argv)
     cluster_wait_problem(&cluster, "disk_low", 2, CLUSTER_NULL);
     disks_set_free(&cluster, 2, LOW_MIB);
     cluster_wait_problem(&cluster, "disk_full", 2, CLUSTER_NULL);
-    shell_await("status", "the disk of node 2");
+    shell_await("status --verbose", "the disk of node 2");
 
     SHELL_SAYS(shell_admin(0, "rebalance --weight 1=0 --throttle off --yes --detach"),
                "shard 2 gets nothing until node 2 has room");

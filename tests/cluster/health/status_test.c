@@ -102,6 +102,7 @@ static void silent_node_keeps_its_place(const struct cluster *cluster)
     CLUSTER_CHECK(status_of(cluster, NULL) == SERVED);
     snprintf(row, sizeof(row), "\n    3  %-24s does not answer\n", address);
     expect(row);
+    expect("nodes:    2 of 3 up");
     expect("the cluster is degraded");
     CLUSTER_CHECK(status_of(cluster, "--check") == DEGRADED);
     /* One address is enough, because the node's map has the others. */

@@ -35,7 +35,8 @@ static void protocols_are_shown(void)
                               &consensus[2]) == 0);
     CLUSTER_CHECK(strcmp(consensus[1], "paxos") == 0 && strcmp(consensus[2], "raft") == 0);
     json_decref(status);
-    SHELL_SAYS(shell_admin(0, "status"), "consensus: paxos, but raft in shard 2; commit: 2pc\n");
+    SHELL_SAYS(shell_admin(0, "status --verbose"),
+               "consensus: paxos, but raft in shard 2; commit: 2pc\n");
     SHELL_SAYS(shell_admin(0, "shard list"), "  raft  ");
     SHELL_SAYS(shell_admin(0, "shard list --json"), "\"consensus\": \"raft\"");
 }

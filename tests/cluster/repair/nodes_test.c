@@ -38,7 +38,7 @@ static void grow(void)
     shell_admin(0, "node add " HOSTS_ADDRESS(4) " --yes");
     hosts_drop(1, 2);
     shell_admin(0, "node add " HOSTS_ADDRESS(5) " --yes --detach");
-    shell_await("status", "node 2 has not heard node 1");
+    shell_await("status --verbose", "node 2 has not heard node 1");
     shell_await_problem("link_down", 1, true);
     expect_no_failure();
     hosts_heal();

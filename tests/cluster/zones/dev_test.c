@@ -9,7 +9,7 @@
 /* Four nodes in three zones, so nodes 1 and 4 share a zone. */
 static void expect_zones(const char *first_line)
 {
-    const char *status = shell_admin(0, "status");
+    const char *status = shell_admin(0, "status --verbose");
     SHELL_SAYS(status, first_line);
     SHELL_SAYS(status, "\nzone z2: node 2\n");
     CLUSTER_CHECK(strstr(status, "warning") == NULL);

@@ -357,8 +357,8 @@ Test(health, a_copy_that_differs_is_named, .init = set_up)
 Test(health, problems_are_bounded, .init = set_up)
 {
     for (uint32_t i = 0; i < ADMIN_PROBLEMS_MAX + 5; i++)
-        status.nodes[NODES + i] =
-            (struct admin_status_node){.address = "tcp://127.0.0.1:1", .reason = "does not answer", .id = 10 + i};
+        status.nodes[NODES + i] = (struct admin_status_node){
+            .address = "tcp://127.0.0.1:1", .reason = "does not answer", .id = 10 + i};
     status.count = NODES + ADMIN_PROBLEMS_MAX + 5;
     admin_health_judge(&status, &health);
     cr_assert_eq(health.count, ADMIN_PROBLEMS_MAX);

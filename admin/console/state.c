@@ -7,11 +7,11 @@
 #include "admin/cli/json.h"
 #include "admin/cli/protocols.h"
 #include "admin/cli/report.h"
+#include "admin/client/routers.h"
 #include "admin/console/fields.h"
 #include "admin/rebalance/moves.h"
 #include "admin/status/balancer.h"
-#include "admin/status/health.h"
-#include "admin/status/places.h"
+#include "admin/status/verdict.h"
 #include "base/assert.h"
 
 enum { MOVES_SHOWN_MAX = 64 };
@@ -76,7 +76,7 @@ static void reply_add(json_t *json, const Torc__Wire__StatusReply *reply)
     number_set(json, "link_ms", reply->link_ms);
 }
 
-/* Adds from when on the cluster replaces a silent node by itself. The leader of shard 0 decides that. */
+/* Adds from when on the cluster replaces an unreachable node by itself. The leader of shard 0 decides that. */
 static void deadline_add(json_t *json, const struct admin_status *status, uint32_t id,
                          uint64_t at_ms)
 {
@@ -140,7 +140,8 @@ static json_t *shard_json(const struct admin_view *view, const struct cluster_ma
                       "lag", (json_int_t)(lags ? leader->decided - said->applied : 0)));
     }
     return json_pack(
-        "{s:I, s:s, s:o, s:o, s:o, s:o}", "shard", (json_int_t)group->id, "consensus",
+        "{s:I, s:b, s:s, s:o, s:o, s:o, s:o}", "shard", (json_int_t)group->id, "starts",
+        admin_health_group_starts(&view->status, group->id), "consensus",
         admin_consensus_name(group->consensus), "leader",
         leader == NULL ? json_null() : json_integer(view->status.nodes[at].reply->node), "keys",
         size == NULL ? json_null() : json_integer((json_int_t)size->keys), "bytes",
@@ -221,39 +222,60 @@ static void balancing_add(json_t *state, const struct admin_view *view)
     json_object_set_new(state, "balancer", balancer);
 }
 
-static void health_add(json_t *state, const struct admin_status *status)
+/* Splits the text into what is wrong and what to do. A text without advice gets that of its code. */
+static json_t *problem_json(const struct admin_problem *problem)
 {
-    static struct admin_health health;
-    json_t *problems = json_array(), *notes = json_array();
-    admin_health_judge(status, &health);
-    for (size_t i = 0; i < health.count; i++) {
-        const struct admin_problem *problem = &health.problems[i];
-        const struct admin_code_row *row = admin_code_row(problem->code);
-        json_array_append_new(
-            problems,
-            json_pack("{s:s, s:o, s:o, s:s, s:o, s:o, s:s}", "code", row->code, "node",
-                      admin_json_number(problem->node != ADMIN_NO_NODE, problem->node), "shard",
-                      admin_json_number(problem->group != ADMIN_NO_GROUP, problem->group), "health",
-                      admin_health_name(problem->state), "text", admin_console_text(problem->text),
-                      "advice", admin_console_text(row->advice), "manual", row->manual));
-    }
-    for (size_t i = 0; i < health.note_count; i++)
-        json_array_append_new(notes, admin_console_text(health.notes[i]));
-    json_object_set_new(state, "health", json_string(admin_health_name(health.state)));
-    json_object_set_new(state, "problems", problems);
-    json_object_set_new(state, "notes", notes);
-    number_set(state, "problems_left_out", health.left_out);
+    char finding[ADMIN_PROBLEM_SIZE];
+    const struct admin_code_row *row = admin_code_row(problem->code);
+    size_t size = problem->advice_at != 0 ? problem->advice_at : strlen(problem->text);
+    while (size > 0 && strchr(" .:;", problem->text[size - 1]) != NULL)
+        size--;
+    (void)snprintf(finding, sizeof(finding), "%.*s", (int)size, problem->text);
+    const char *advice = problem->advice_at != 0             ? problem->text + problem->advice_at
+                         : admin_problem_has_advice(problem) ? ""
+                                                             : row->advice;
+    return json_pack("{s:s, s:o, s:o, s:s, s:o, s:o, s:s}", "code", row->code, "node",
+                     admin_json_number(problem->node != ADMIN_NO_NODE, problem->node), "shard",
+                     admin_json_number(problem->group != ADMIN_NO_GROUP, problem->group), "health",
+                     admin_health_name(problem->state), "text", admin_console_text(finding),
+                     "advice", admin_console_text(advice), "manual", row->manual);
 }
 
-static void places_add(json_t *state, const struct admin_view *view)
+static void verdict_add(json_t *state, const struct admin_status *status)
 {
-    json_t *warnings = json_array();
-    json_decref(admin_places_judge(view->status.map, warnings));
-    for (size_t i = 0; i < json_array_size(warnings); i++)
-        json_array_set_new(warnings, i,
-                           admin_console_text(json_string_value(json_array_get(warnings, i))));
+    static struct admin_verdict verdict;
+    const struct admin_health *health = &verdict.health;
+    json_t *problems = json_array(), *notes = json_array(), *warnings = json_array();
+    admin_verdict_init(&verdict, status);
+    for (size_t i = 0; i < health->count; i++)
+        json_array_append_new(problems, problem_json(&health->problems[i]));
+    for (size_t i = 0; i < health->note_count; i++)
+        json_array_append_new(notes, admin_console_text(health->notes[i]));
+    for (size_t i = 0; i < json_array_size(verdict.warnings); i++)
+        json_array_append_new(
+            warnings, admin_console_text(json_string_value(json_array_get(verdict.warnings, i))));
+    json_object_set_new(state, "health", json_string(admin_health_name(health->state)));
+    json_object_set_new(state, "problems", problems);
+    json_object_set_new(state, "notes", notes);
     json_object_set_new(state, "warnings", warnings);
-    json_object_set_new(state, "preferred_zone", admin_json_label(view->map.preferred_zone));
+    number_set(state, "problems_left_out", health->left_out);
+    admin_verdict_fini(&verdict);
+}
+
+static void routers_add(json_t *state, const struct admin_status *status)
+{
+    struct admin_routers routers;
+    admin_routers_join(status, &routers);
+    json_object_set_new(state, "routers", admin_routers_json(&routers));
+    json_object_set_new(state, "knows_all_routers", json_boolean(routers.is_complete));
+    admin_routers_free(&routers);
+}
+
+static void settings_add(json_t *state, const struct admin_status *status)
+{
+    json_t *texts = json_array();
+    (void)status;
+    json_object_set_new(state, "settings", texts);
 }
 
 json_t *admin_console_state(const struct admin_view *view, uint64_t at_ms)
@@ -269,8 +291,10 @@ json_t *admin_console_state(const struct admin_view *view, uint64_t at_ms)
                               admin_id_text(map->cluster.bytes, WIRE_ID_SIZE, id), "nodes", nodes,
                               "shards", shards, "ring", ring_json(view));
     TORC_ASSERT(state != NULL);
-    health_add(state, &view->status);
-    places_add(state, view);
+    json_object_set_new(state, "preferred_zone", admin_json_label(map->preferred_zone));
+    verdict_add(state, &view->status);
+    routers_add(state, &view->status);
+    settings_add(state, &view->status);
     balancing_add(state, view);
     return state;
 }

@@ -144,7 +144,7 @@ static void problem_tell(struct step *step, const json_t *problem, bool has_ende
     else if (node_answers(step->state, node))
         snprintf(text, sizeof(text), "node %lld answers again, after %s", node, lasted);
     else
-        snprintf(text, sizeof(text), "the cluster has given node %lld up, after %s of silence",
+        snprintf(text, sizeof(text), "the cluster has given up on node %lld, unreachable for %s",
                  node, lasted);
     snprintf(key, sizeof(key), "%d %s %lld", has_ended, code, node);
     struct sort sort = {"problem", has_ended ? "healthy" : field_text(problem, "health")};
@@ -299,6 +299,8 @@ static void leader_compare(struct step *step, const json_t *was, const json_t *s
     json_int_t since_ms = field_number(step->timeline->leaderless, key);
     size_t voters = 0, running = 0;
     const json_t *replica;
+    if (field_flag(shard, "starts"))
+        return;
     FIELD_EACH (replica, shard, "replicas") {
         voters += field_flag(replica, "votes");
         running += field_flag(replica, "votes") && field_flag(replica, "runs");
@@ -326,8 +328,8 @@ static void leader_compare(struct step *step, const json_t *was, const json_t *s
              "node %lld has taken the lead of " SHARDS " from node %lld", leader, old);
     } else if (old != 0 && old != leader) {
         tell(step, (struct sort){"leader", "change"}, shard,
-             "node %lld was elected to lead " SHARDS ", in place of the silent node %lld", leader,
-             old);
+             "node %lld was elected to lead " SHARDS ", in place of the unreachable node %lld",
+             leader, old);
     }
 }
 
@@ -339,7 +341,7 @@ static bool data_is_lost(const json_t *state, const json_t *replica)
 }
 
 /* The map does not say who has ordered a replacement. But the cluster orders one by itself only for a node that
- * has been silent for replace_after, for a lost replica, and with a decision of automatic balancing. `now` is NULL
+ * has been unreachable for replace_after, for a lost replica, and with a decision of automatic balancing. `now` is NULL
  * if the replica is gone. */
 static void replacement_tell(struct step *step, const json_t *shard, const json_t *was,
                              const json_t *now)
@@ -359,7 +361,7 @@ static void replacement_tell(struct step *step, const json_t *shard, const json_
              id);
     else if (due_ms != 0 && due_ms <= field_number(step->state, "at_ms") + LOOK_MS)
         tell(step, replica_change, shard,
-             "automatic replacement: node %lld has been silent for %s (replace_after), so the "
+             "automatic replacement: node %lld has been unreachable for %s (replace_after), so the "
              "cluster replaces it in " SHARDS,
              id, admin_duration((uint64_t)field_number(timed, "replace_after_ms"), after));
     else if (data_is_lost(step->before, was) || data_is_lost(step->state, now))
@@ -374,7 +376,8 @@ static void replacement_tell(struct step *step, const json_t *shard, const json_
         tell(step, replica_change, shard,
              "ordered replacement: an operator's command replaces node %lld in " SHARDS, id);
     else
-        tell(step, replica_change, shard, "the silent node %lld is being replaced in " SHARDS, id);
+        tell(step, replica_change, shard, "the unreachable node %lld is being replaced in " SHARDS,
+             id);
 }
 
 static void replicas_compare(struct step *step, const json_t *was, const json_t *shard)
@@ -460,7 +463,7 @@ static void moves_compare(struct step *step)
     }
     if (field_flag(ring, "paused") != field_flag(was, "paused"))
         tell(step, move_change, NULL,
-             field_flag(ring, "paused") ? "moves are paused" : "moves go on");
+             field_flag(ring, "paused") ? "moves are paused" : "moves are resumed");
 }
 
 static void health_compare(struct step *step)

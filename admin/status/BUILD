@@ -18,7 +18,6 @@ cc_library(
     deps = [
         "//admin/cli",
         "//admin/client",
-        "//admin/config:survey",
         "//balancer",
         "//base",
         "//base:jansson",

@@ -18,7 +18,7 @@ import { takeUsage } from "./usage.js";
 
 const POLL_MS = 1000;
 const TIMEOUT_MS = 4000;
-const STALE_MS = 15000; // A look at silent nodes takes a few seconds, but not so long.
+const STALE_MS = 15000; // A look at unreachable nodes takes a few seconds, but not so long.
 
 /** @type {Record<string, (report: Report, cluster: import("./types.js").Cluster) => void>} */
 const VIEWS = {
@@ -44,7 +44,7 @@ function alarm() {
     return { word: "no access", title: "The token is missing or wrong.", text: text + shown };
   }
   if (contact === "gone") {
-    const text = "The cluster may be well. If `torc-admin console` has ended, start it again, and open its new address.";
+    const text = "The cluster may be healthy. If `torc-admin console` has exited, start it again, and open its new address.";
     return { word: "unknown", title: "This page has lost the console process.", text: text + shown };
   }
   if (report !== null && report.lost_ms !== 0) {

@@ -36,7 +36,7 @@ function hasZones({nodes})
 
 /** @param {Placed} placed */
 function roleOf({ shard, replica }) {
-  if (!replica.runs) return "missing";
+  if (!replica.runs) return shard.starts ? "learner" : "missing";
   if (shard.leader === replica.node) return "leader";
   return replica.votes ? "follower" : "learner";
 }
@@ -72,7 +72,7 @@ function ledCount(replicas) {
  * @param {Cluster} cluster
  */
 function statePill(node, cluster) {
-  if (!node.answers) return pill("unavailable", "silent");
+  if (!node.answers) return pill("unavailable", "unreachable");
   if (node.state !== "active") return pill("change", node.state);
   const problem = cluster.problems.find((one) => one.node === node.node);
   return problem ? pill("degraded", problem.code) : pill("healthy", "up");
@@ -95,7 +95,7 @@ export function nodeTable(cluster) {
   return table(heads, nodesByZone(cluster).flatMap(([, nodes ]) => nodes).map((node) => {
       const replicas = byNode.get(node.node) || [];
       return [
-          ...(zoned ? [ node.zone || UNKNOWN ] : []),
+          ...(zoned ? [ el("span.name", node.zone || UNKNOWN) ] : []),
           el("strong", String(node.node), {title : node.address}),
           statePill(node, cluster),
           areFew ? chips(replicas) : count(replicas.length),

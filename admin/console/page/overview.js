@@ -1,4 +1,4 @@
-// The first page: problems, the ring, rates, and a little of the nodes and the timeline.
+// The first page: problems, the ring, rates, the routers, and a little of the nodes and the timeline.
 
 import { linkTo } from "./address.js";
 import { Chart } from "./chart.js";
@@ -7,6 +7,7 @@ import { count, latency, plural, short } from "./format.js";
 import { nodeTable } from "./nodes.js";
 import { showProblems } from "./problems.js";
 import { showRingCard } from "./ring_card.js";
+import { showRouters } from "./routers.js";
 import { eventList } from "./timeline.js";
 
 /** @typedef {import("./types.js").Cluster} Cluster */
@@ -47,11 +48,11 @@ function shareTile(title, good, all, tone) {
  */
 function showTiles(series, { nodes, shards }) {
   const last = series.at_ms.length - 1;
-  const data = shards.filter(({ shard }) => shard !== 0);
+  const data = shards.filter(({ shard, starts }) => shard !== 0 && !starts);
   const answering = nodes.filter((node) => node.answers).length;
   const served = data.filter((shard) => shard.leader !== null).length;
   show("tiles", [
-    tile("Requests a second", count(series.requests[last])),
+    tile("Requests per second", count(series.requests[last])),
     tile("Mean commit", latency(series.commit_us[last])),
     shareTile("Nodes answering", answering, nodes.length, "degraded"),
     shareTile("Data shards serving", served, data.length, "unavailable"),
@@ -70,6 +71,7 @@ export function showOverview({ series, events }, cluster) {
   rates.show(series, spanS);
   latencies.show(series, spanS);
   show("node-rows", nodeTable(cluster));
+  showRouters(cluster);
   show("to-timeline", el("a", `all ${plural(events.length, "event")}`, { href: linkTo("timeline") }));
   show("recent", eventList(events.slice(-RECENT_EVENTS), series));
 }

@@ -4,8 +4,8 @@ import { el } from "./dom.js";
 
 /** @typedef {import("./dom.js").Child} Child */
 
-// Red is left out: it means trouble.
-const COLOURS = ["#8b94a7", "#4f7df3", "#19b8a0", "#f2a93b", "#a571f2", "#ec72b0", "#86c440", "#3cc0ee", "#c9905e"];
+// Red means trouble. So red is left out, and pink too, which looks like it.
+const COLOURS = ["#8b94a7", "#4f7df3", "#19b8a0", "#f2a93b", "#a571f2", "#dcd24a", "#86c440", "#3cc0ee", "#c9905e"];
 
 const DISTINCT_COLOURS = 32;
 
@@ -15,7 +15,7 @@ const DISTINCT_COLOURS = 32;
  * @param {number} shard
  */
 export function shardColour(shard) {
-  const hue = shard <= DISTINCT_COLOURS ? 30 + ((shard * 0.618034) % 1) * 290 : 215 + 62 * Math.sin(shard / 53);
+  const hue = shard <= DISTINCT_COLOURS ? 45 + ((shard * 0.618034) % 1) * 230 : 215 + 62 * Math.sin(shard / 53);
   return COLOURS[shard] || `hsl(${Math.round(hue)}, 66%, ${56 + (shard % 3) * 6}%)`;
 }
 
@@ -25,6 +25,11 @@ export function shardColour(shard) {
  */
 export function shardName(shard, text = String(shard)) {
   return el("span.named", [el("i.swatch", [], { "--colour": shardColour(shard) }), text]);
+}
+
+/** @param {import("./types.js").Shard} shard */
+export function isDown({ leader, starts }) {
+  return leader === null && !starts;
 }
 
 /** @param {{key: string, cut: boolean}} named Clients choose these names, so they must stay text. */
@@ -65,9 +70,13 @@ export function table(heads, rows) {
  * Shows the commands of a message, which stand in back quotes, as code.
  * @param {string} text
  */
+export function withCommands(text) {
+  return text.split("`").map((piece, i) => (i % 2 === 1 ? el("code", piece) : piece));
+}
+
+/** @param {string} text */
 export function sentence(text) {
-  const whole = text.charAt(0).toUpperCase() + text.slice(1);
-  return whole.split("`").map((piece, i) => (i % 2 === 1 ? el("code", piece) : piece));
+  return withCommands(text.charAt(0).toUpperCase() + text.slice(1));
 }
 
 /** @param {string} text */

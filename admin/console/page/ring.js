@@ -5,7 +5,7 @@ import { themeColour } from "./chart.js";
 import { byId } from "./dom.js";
 import { plural } from "./format.js";
 import { HEAT_STEPS } from "./lineup.js";
-import { shardColour } from "./parts.js";
+import { isDown, shardColour } from "./parts.js";
 
 /** @typedef {import("./types.js").Cluster} Cluster */
 /** @typedef {import("./lineup.js").Lineup} Lineup */
@@ -147,6 +147,21 @@ function drawBox(pen, [x, y], size, colour) {
 }
 
 /**
+ * Marks a box for those who cannot tell red from the other colours.
+ * @param {CanvasRenderingContext2D} pen
+ * @param {number[]} centre
+ * @param {number} radius
+ * @param {string} colour
+ */
+function drawCircle(pen, [x, y], radius, colour) {
+  pen.strokeStyle = colour;
+  pen.lineWidth = 0.9;
+  pen.beginPath();
+  pen.arc(x, y, radius, 0, TURN);
+  pen.stroke();
+}
+
+/**
  * @param {CanvasRenderingContext2D} pen
  * @param {string} text
  * @param {number[]} centre
@@ -173,14 +188,17 @@ function drawShards(pen, shards) {
   pen.textAlign = "center";
   pen.textBaseline = "middle";
   // Shards without a leader come last, because their boxes are larger and must not be covered.
-  const order = [...shards.entries()].sort(([, a], [, b]) => Number(a.leader === null) - Number(b.leader === null));
-  for (const [i, { shard, leader }] of order) {
+  const order = [...shards.entries()].sort(([, a], [, b]) => Number(isDown(a)) - Number(isDown(b)));
+  for (const [i, one] of order) {
+    const [shard, down] = [one.shard, isDown(one)];
     const angle = TOP + (TURN * (Math.floor(i / rows) + 0.5)) / Math.ceil(shards.length / rows);
     const radius = ORBIT + ((i % rows) - (rows - 1) / 2) * size * 2.6;
     angles.set(shard, angle);
     const [x, y] = [radius * Math.cos(angle), radius * Math.sin(angle)];
-    drawBox(pen, [x, y], leader === null ? Math.max(size, 2.6) : size, leader === null ? red : shardColour(shard));
-    pen.fillStyle = leader === null ? themeColour("card") : "#0c1222";
+    const half = down ? Math.max(size, 2.6) : size;
+    drawBox(pen, [x, y], half, down ? red : shardColour(shard));
+    if (down) drawCircle(pen, [x, y], 1.6 * half, red);
+    pen.fillStyle = down ? themeColour("card") : "#0c1222";
     const isNamed = shards.length <= NAMED_SHARDS_MAX;
     if (isNamed) drawText(pen, "shard", [x, y - 0.45 * size], 0.5 * size);
     if (size > 4) drawText(pen, String(shard), [x, y + (isNamed ? 0.35 : 0.06) * size], 0.85 * size);
@@ -194,7 +212,7 @@ function drawShards(pen, shards) {
  */
 function drawStill({ ring, shards }, lineup, decision) {
   const pen = penOf(still);
-  const down = new Set(shards.filter(({ leader }) => leader === null).map(({ shard }) => shard));
+  const down = new Set(shards.filter(isDown).map(({ shard }) => shard));
   const [red, grey, ink] = ["unavailable", "line", "text"].map(themeColour);
   const heats = Array.from({ length: HEAT_STEPS }, (_, step) => themeColour(`heat-${step}`));
   /** @type {(vnode: number) => string} */

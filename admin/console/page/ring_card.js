@@ -61,7 +61,7 @@ function clusterCentre({ ring, shards }) {
  */
 function shardLegend({ ring, shards }, shown) {
   const data = shards.filter(({ shard }) => shard !== 0);
-  if (data.length > LEGEND_SHARDS_MAX) return remark(`${plural(data.length, "shard")}, each a square. A red one has no leader.`);
+  if (data.length > LEGEND_SHARDS_MAX) return remark(`${plural(data.length, "shard")}, each a square. A circled red one has no leader.`);
   const owned = groupBy(shown.vnodes, (vnode) => ring.owners[vnode]);
   return data.map(({ shard }) => {
     const vnodes = owned.get(shard);

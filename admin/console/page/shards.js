@@ -25,7 +25,8 @@ export function turnPage(step) {
 }
 
 /** @param {Shard} shard */
-function trouble({ leader, replicas }) {
+function trouble({ leader, starts, replicas }) {
+  if (starts) return 0;
   if (leader === null) return 2;
   return replicas.every((replica) => replica.runs && replica.votes) ? 0 : 1;
 }
@@ -78,7 +79,8 @@ export function showShards({ series }, { ring, shards }) {
     const isMap = shard.shard === 0;
     return [
       shardName(shard.shard),
-      [pill("healthy", "serves"), pill("degraded", "degraded"), pill("unavailable", "no leader")][trouble(shard)],
+      shard.starts ? pill("change", "starting")
+        : [pill("healthy", "serves"), pill("degraded", "degraded"), pill("unavailable", "no leader")][trouble(shard)],
       shard.leader === null ? UNKNOWN : `node ${shard.leader}`,
       el("div.chips", shard.replicas.map((replica) => replicaChip({ shard, replica }, String(replica.node)))),
       count(Math.max(...shard.replicas.map((replica) => replica.lag))),

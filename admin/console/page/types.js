@@ -20,9 +20,12 @@
  * @property {Problem[]} problems
  * @property {number} problems_left_out
  * @property {string[]} notes
- * @property {string[]} warnings About hosts and zones.
+ * @property {string[]} warnings
+ * @property {string[]} settings Where processes differ, or await a restart.
  * @property {string | null} preferred_zone
  * @property {ClusterNode[]} nodes
+ * @property {Router[]} routers
+ * @property {boolean} knows_all_routers
  * @property {Shard[]} shards Ascending, with shard 0.
  * @property {Ring} ring
  * @property {Decision[]} decisions The oldest first.
@@ -37,14 +40,14 @@
  * @property {number | null} node
  * @property {number | null} shard
  * @property {string} health The health of a cluster that has only this problem.
- * @property {string} text
- * @property {string} advice
+ * @property {string} text What is wrong.
+ * @property {string} advice What to do. Empty: the text says it.
  * @property {string} manual
  * @property {number} since_ms
  */
 
 /**
- * @typedef {object} ClusterNode A silent node has only the first six fields, and two that only timeline.c reads.
+ * @typedef {object} ClusterNode An unreachable node has only the first six fields, and two that only timeline.c reads.
  * @property {number} node
  * @property {string} address
  * @property {string | null} host
@@ -65,7 +68,10 @@
 /**
  * @typedef {{node: number, votes: boolean, leaves: boolean, runs: boolean, lag: number}} Replica
  * @typedef {{shard: number, consensus: string, leader: number | null, keys: number | null,
- *   bytes: number | null, replicas: Replica[]}} Shard
+ *   bytes: number | null, starts: boolean, replicas: Replica[]}} Shard
+ *   A shard that starts has neither a leader nor vnodes yet, which is no outage.
+ * @typedef {{address: string, state: string, zone: string | null, version: string | null, clients: number | null,
+ *   commands_per_s: number | null, certificate_expires_ms: number | null}} Router As in `torc-admin status --json`.
  * @typedef {{vnode: number, from: number, to: number, step: string, sent_bytes: number, obstacle: string}} Move
  * @typedef {{owners: number[], targets: number[], decided_by: Column, left: number, paused: boolean, moves: Move[]}} Ring
  *   decided_by has null for a vnode whose decision is not kept, and 0 or nothing for one that has never moved.

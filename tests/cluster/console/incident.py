@@ -85,7 +85,8 @@ def strangers_are_refused(address, token):
 
 
 def keys_stay_text(page):
-    page.wait_for("#tiles", r"Requests a second\s+[1-9].*Mean commit\s+[\d.]+ m?s")
+    page.wait_for("#router-rows tbody", r"127\.0\.0\.1:\d+.*serving")
+    page.wait_for("#tiles", r"Requests per second\s+[1-9].*Mean commit\s+[\d.]+ m?s")
     page.open("activity")
     wait_until(lambda: set(KEYS.values()) <= set(page.text("#hot-keys .key").split("\n")), "the hot keys are shown")
     assert page.run("return document.querySelectorAll('main img, .key *').length") == 0
@@ -144,14 +145,16 @@ def nodes_die(cluster, page, address, token):
     cluster.admin("leader", "transfer", 1, 1, expect=0)
     page.wait_for("#node-rows tbody tr:first-child .leader", "1")
     cluster.stop(1)
-    page.wait_for("#problems", r"node_silent.*Node 1 at \S+ does not answer.*What to do\s+Start the node again")
+    page.wait_for("#problems", r"node_silent.*Node 1 at \S+ does not answer.*What to do: Start it again")
     page.wait_for("#problems code", f"node replace 1 --with ADDRESS --nodes {cluster.at(2)}")
+    assert page.text("#problems").count("node replace") == 1
     page.wait_for("#health", "degraded")
     page.wait_for("#rate-chart .shades", "cluster degraded")
     page.keep_picture("degraded")
     cluster.stop(2)
     page.wait_for("#problems", "2 of its 3 replicas are missing")
     assert page.text("#health") == "unavailable"
+    page.keep_picture("unavailable")
     cluster.stop(3)
     page.wait_for("#banner", "The console has lost the cluster")
     assert page.text("#health") == "no contact"
@@ -192,7 +195,7 @@ def replacements_say_who_wanted_them(cluster, page):
     cluster.admin("replica", "replace", 1, 2, "--to", 4, "--yes", expect=0)
     page.wait_for("#events", "Ordered replacement: an operator's command replaces node 2 in shard 1")
     cluster.stop(3)
-    page.wait_for("#events", r"Automatic replacement: node 3 has been silent for 3\.0 s")
+    page.wait_for("#events", r"Automatic replacement: node 3 has been unreachable for 3\.0 s")
     page.keep_picture("replacements")
 
 
@@ -209,6 +212,9 @@ def nodes_stand_in_their_zones(cluster, page):
     page.open("overview")
     page.wait_for("#node-rows tbody", r"east\s+2.*east\s+4.*west\s+1")
     page.wait_for("#problems", "would not survive the loss of zone east.*node 3 has no zone")
+    for table in ("node-rows", "router-rows"):
+        assert page.run(f"const e = document.getElementById('{table}'); return e.scrollWidth <= e.clientWidth"), table
+    page.keep_picture("overview")
 
 
 def many_shards_fit_a_narrow_screen(page):

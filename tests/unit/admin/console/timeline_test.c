@@ -126,7 +126,8 @@ Test(timeline, it_tells_how_a_dead_node_was_replaced, .fini = end)
     replicas_set(0, "leaves", true);
     FIELD_EACH (shard, state, "shards")
         replica_add(shard, 4, false);
-    look("Automatic replacement: node 1 has been silent for 20 s (replace_after), so the cluster "
+    look("Automatic replacement: node 1 has been unreachable for 20 s (replace_after), so the "
+         "cluster "
          "replaces it in shards 0 and 1\n"
          "Node 4 gets a new replica of shards 0 and 1\n");
     replicas_set(3, "votes", true);
@@ -135,7 +136,7 @@ Test(timeline, it_tells_how_a_dead_node_was_replaced, .fini = end)
          "The replica on node 1 was removed from shard 1\n");
     json_array_remove(json_object_get(state, "nodes"), 0);
     json_array_clear(json_object_get(state, "problems"));
-    look("Node 1 has left the cluster\nThe cluster has given node 1 up, after 40 s of silence\n");
+    look("Node 1 has left the cluster\nThe cluster has given up on node 1, unreachable for 40 s\n");
 }
 
 Test(timeline, a_replacement_between_two_states_is_named_too, .fini = end)
@@ -165,7 +166,7 @@ Test(timeline, it_tells_why_a_replica_is_replaced, .fini = end)
         "Repair: the data of node 2 in shard 0 is lost or damaged, so it is built anew\n");
     node_kill(2);
     look(NULL);
-    expect_replacement("The silent node 2 is being replaced in shard 0\n");
+    expect_replacement("The unreachable node 2 is being replaced in shard 0\n");
     deadline_set(2, now_ms + 15000);
     expect_replacement("Ordered replacement: an operator's command replaces node 2 in shard 0\n");
     json_object_set_new(item("nodes", 1), "state", json_string("leaving"));

@@ -174,9 +174,8 @@ static void check_access_keys(const struct released *released)
 /* The map must have the zones that make.py has set. */
 static void check_zones(const struct released *released)
 {
-    const char *none[] = {NULL};
     (void)cluster_ask(&released->cluster, output, sizeof(output), (const char *[]){"status", NULL},
-                      none);
+                      (const char *[]){"--verbose", NULL});
     if (strstr(output, "zone-1") == NULL || strstr(output, "zone-5") == NULL ||
         strstr(output, "preferred zone for leaders: zone-4") == NULL)
         cluster_fail("status:\n%s", output);

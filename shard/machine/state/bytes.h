@@ -25,7 +25,7 @@ uint64_t shard_bytes_of_vnode(const struct shard_machine *machine, uint32_t vnod
  * a write that they cover reads the row that it replaces. */
 bool shard_bytes_need_recount(const struct shard_machine *machine);
 /* Counts some more rows, without waiting for the disk. Entries may be applied between the steps. From the first
- * step to the last, the machine holds a snapshot of the store. */
+ * step to the last, the machine holds a snapshot of the store, which it renews between vnodes. */
 void shard_bytes_recount_step(struct shard_machine *machine);
 
 #endif /* TORC_SHARD_MACHINE_STATE_BYTES_H */

@@ -196,6 +196,42 @@ Test(shard_bytes, older_data_is_counted_between_writes)
     (void)expect_bytes_of_rows();
 }
 
+static void put_many(unsigned count)
+{
+    enum { BATCH = 50 };
+    char keys[BATCH][16];
+    struct wire_op ops[BATCH];
+    for (unsigned i = 0; i < count; i++) {
+        snprintf(keys[i % BATCH], sizeof(keys[0]), "many%u", i);
+        ops[i % BATCH] = op_put(keys[i % BATCH], "v");
+        if (i % BATCH == BATCH - 1)
+            (void)fixture_do(&fixture, ops, BATCH);
+    }
+}
+
+/* A snapshot keeps deleted rows on the disk, so a long count must not hold one to its end. Only a newer snapshot
+ * has a row that was put past the machine. */
+Test(shard_bytes, a_long_count_renews_its_snapshot)
+{
+    uint8_t key[SHARD_KEY_DATA_SIZE + 3], row[SHARD_DATA_HEAD_SIZE];
+    start_at(&fixture, SHARD_LEVEL_BYTES - 1);
+    fill(&fixture);
+    put_many(75000);
+    fixture_reopen(&fixture);
+    cr_assert_gt(recount(), 70);
+    (void)expect_bytes_of_rows();
+    uint64_t before = shard_bytes_of_vnode(fixture.machine, VNODES - 1);
+    fixture_reopen(&fixture);
+    shard_bytes_recount_step(fixture.machine);
+    shard_key_data_write(key, FIXTURE_GROUP, UINT64_MAX, base_bytes_text("new"));
+    shard_data_head_write(row, 1 /* version */, 0 /* no expiry */);
+    store_batch_put(fixture.batch, base_bytes_of(key, sizeof(key)), base_bytes_of(row, sizeof(row)));
+    fixture_write(&fixture);
+    while (shard_bytes_need_recount(fixture.machine))
+        shard_bytes_recount_step(fixture.machine);
+    cr_assert_eq(shard_bytes_of_vnode(fixture.machine, VNODES - 1), before + strlen("new"));
+}
+
 /* Without the sums, a write does not tell the size of the row that it replaces. */
 Test(shard_bytes, a_recount_waits_for_the_sums)
 {

@@ -135,8 +135,26 @@ static void table_judge(const struct answers *answers, const struct source *sour
     usage->knows_load = usage->why_no_load[0] == '\0';
 }
 
+/* A new owner or leader counts the load from zero. While vnodes move, some vnode has always just arrived, so no
+ * single round of answers has all loads. */
+static void earlier_loads_take(const struct admin_ring_usage *earlier,
+                               struct admin_ring_usage *usage)
+{
+    TORC_ASSERT(earlier->vnode_count == usage->vnode_count);
+    for (uint32_t v = 0; v < usage->vnode_count; v++) {
+        const struct cluster_vnode_usage *old = &earlier->vnodes[v];
+        struct cluster_vnode_usage *vnode = &usage->vnodes[v];
+        if (vnode->load_span_ms < ADMIN_USAGE_SPAN_MIN_MS &&
+            old->load_span_ms >= ADMIN_USAGE_SPAN_MIN_MS) {
+            vnode->usage.traffic = old->usage.traffic;
+            vnode->load_span_ms = old->load_span_ms;
+        }
+    }
+}
+
 void admin_usage_from_replies(const struct admin_status *status,
                               Torc__Wire__StatusReply *const *replies,
+                              const struct admin_ring_usage *earlier,
                               struct admin_ring_usage *ret_usage)
 {
     TORC_ASSERT(status->map != NULL);
@@ -151,6 +169,8 @@ void admin_usage_from_replies(const struct admin_status *status,
         if (replies[i] != NULL)
             reply_take(replies[i], ret_usage, sources);
     }
+    if (earlier != NULL)
+        earlier_loads_take(earlier, ret_usage);
     table_judge(&answers, sources, ret_usage);
     base_free(allocator, sources, count * sizeof(*sources));
 }
@@ -200,13 +220,16 @@ static void node_ask(struct admin_caller *caller, size_t index, void *context)
             torc__wire__status_reply__unpack(NULL, answer.body.size, answer.body.data);
 }
 
-/* Returns false if a node that had answered for `status` has not answered now. */
-static bool ask_once(const struct admin_status *status, struct admin_ring_usage *ret_usage)
+/* Replaces the table, which may be all zero. Returns false if a node that had answered for `status` has not
+ * answered now. */
+static bool ask_once(const struct admin_status *status, struct admin_ring_usage *usage)
 {
     struct asking asking = {.status = status};
+    struct admin_ring_usage earlier = *usage;
     bool have_all_answered = true;
     admin_ask_each(&status->cluster, status->count, node_ask, &asking);
-    admin_usage_from_replies(status, asking.replies, ret_usage);
+    admin_usage_from_replies(status, asking.replies, earlier.vnodes == NULL ? NULL : &earlier, usage);
+    admin_usage_free(&earlier);
     for (size_t i = 0; i < status->count; i++) {
         if (asking.replies[i] != NULL)
             torc__wire__status_reply__free_unpacked(asking.replies[i], NULL);
@@ -225,27 +248,30 @@ static bool has_gap(const struct admin_ring_usage *usage)
     return false;
 }
 
+static void renew(const struct admin_status *status, struct admin_ring_usage *usage)
+{
+    for (unsigned tries = 1;
+         ask_once(status, usage) && tries < GAP_TRIES && has_gap(usage) && !usage->has_old_leader;
+         tries++)
+        admin_sleep_ms(GAP_PAUSE_MS);
+}
+
 void admin_usage_ask(const struct admin_status *status, struct admin_ring_usage *ret_usage)
 {
-    for (unsigned tries = 1; ask_once(status, ret_usage) && tries < GAP_TRIES &&
-                             has_gap(ret_usage) && !ret_usage->has_old_leader;
-         tries++) {
-        admin_usage_free(ret_usage);
-        admin_sleep_ms(GAP_PAUSE_MS);
-    }
+    *ret_usage = (struct admin_ring_usage){.vnodes = NULL};
+    renew(status, ret_usage);
 }
 
 bool admin_usage_wait(const struct admin_status *status, bool needs_load, unsigned timeout_ms,
                       struct admin_ring_usage *ret_usage)
 {
     uint64_t end_ms = admin_now_ms() + timeout_ms;
-    for (;;) {
-        admin_usage_ask(status, ret_usage);
-        if (ret_usage->knows_bytes && (ret_usage->knows_load || !needs_load))
-            return true;
+    for (admin_usage_ask(status, ret_usage);
+         !ret_usage->knows_bytes || (needs_load && !ret_usage->knows_load);
+         renew(status, ret_usage)) {
         if (ret_usage->has_old_leader || admin_now_ms() >= end_ms)
             return false;
-        admin_usage_free(ret_usage);
         admin_sleep_ms(WAIT_PAUSE_MS);
     }
+    return true;
 }

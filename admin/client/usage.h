@@ -41,9 +41,11 @@ void admin_usage_free(struct admin_ring_usage *usage); /* All zero is a no-op. *
 struct ring_usage admin_usage_of_shard(const struct admin_ring_usage *usage,
                                        const Torc__Wire__Ring *ring, uint32_t group);
 
-/* Makes the table from `replies`, one for each node of `status` and NULL where a node did not answer. */
+/* Makes the table from `replies`, one for each node of `status` and NULL where a node did not answer. A load
+ * that was seen for too short a time comes from the `earlier` table, which may be NULL. */
 void admin_usage_from_replies(const struct admin_status *status,
                               Torc__Wire__StatusReply *const *replies,
+                              const struct admin_ring_usage *earlier,
                               struct admin_ring_usage *ret_usage);
 
 #endif /* TORC_ADMIN_CLIENT_USAGE_H */

@@ -71,7 +71,7 @@ TestSuite(admin_usage, .init = start, .fini = finish);
 static void make_table(void)
 {
     admin_usage_free(&usage);
-    admin_usage_from_replies(&status, replies, &usage);
+    admin_usage_from_replies(&status, replies, NULL /* earlier */, &usage);
 }
 
 /* A replaced leader that has not noticed it does not count, wherever it stands in the list. */
@@ -103,6 +103,26 @@ Test(admin_usage, a_moving_vnode_counts_once)
     make_table();
     cr_assert(!usage.knows_bytes && !usage.knows_load && usage.load_span_ms == 0);
     cr_assert_str_eq(usage.why_no_bytes, "vnode 1 is on its way from shard 1 to another");
+}
+
+/* Each round of answers has a vnode that has just arrived. Two rounds together have all loads. */
+Test(admin_usage, a_vnode_that_arrives_keeps_its_earlier_load)
+{
+    uint64_t reads[] = {600, 60};
+    struct admin_ring_usage later;
+    nodes[0].message.n_reads = 2;
+    nodes[0].message.reads = reads;
+    nodes[1].spans[0] = 10;
+    make_table();
+    cr_assert_not(usage.knows_load);
+    tell(1, 1, 0, 1);
+    tell(2, 2, 1, 3);
+    nodes[1].spans[0] = 10;
+    admin_usage_from_replies(&status, replies, &usage, &later);
+    cr_assert(later.knows_load && later.vnodes[1].group == 2 && later.vnodes[1].usage.bytes == 200);
+    cr_assert_eq(later.vnodes[1].usage.traffic.reads, 60);
+    cr_assert_eq(later.vnodes[0].usage.traffic.reads, 0, "a newer load wins");
+    admin_usage_free(&later);
 }
 
 /* The table has what the other leaders tell, and a sentence says why the rest is missing. */

@@ -9,6 +9,7 @@
 #include "admin/grow/run.h"
 #include "admin/nodes/leaders.h"
 #include "admin/nodes/rule.h"
+#include "admin/rebalance/moves.h"
 #include "admin/rebalance/order.h"
 #include "admin/shards/shard.h"
 #include "cluster/balancing_codec.h"
@@ -65,16 +66,27 @@ static bool has_ordered_moves(const struct cluster_map *map)
     return false;
 }
 
+/* Automatic moves could take days under their own throttle and window, and an operator must not wait for that. */
+static int outlast_moves(struct admin_resize *run)
+{
+    const struct admin_status *status = &run->order.view.status;
+    if (status->map != NULL && admin_moves_are_restrained(status)) {
+        say(run, "Automatic moves keep changing the map, so they now end without their throttle and "
+                 "window.\n");
+        if (admin_order_take_over(status->map, &run->usage) != 0)
+            return 1;
+    }
+    return admin_resize_wait_for_vnodes(run, 0 /* any map */);
+}
+
 /* Plans and tries until `attempt` returns something else than ADMIN_ORDER_STALE. */
 static int take_step(struct admin_resize *run, int (*attempt)(struct admin_resize *run))
 {
     for (unsigned tries = 1; tries <= TRIES_MAX; tries++) {
-        int code = 0;
         /* Moving vnodes may change the map faster than a plan is made. */
-        if (tries % (has_ordered_moves(&run->order.view.map) ? TRIES_BESIDE_MOVES
-                                                             : TRIES_BESIDE_AUTOMATIC_MOVES) ==
-            0)
-            code = admin_resize_wait_for_vnodes(run, 0 /* any map */);
+        unsigned patience = has_ordered_moves(&run->order.view.map) ? TRIES_BESIDE_MOVES
+                                                                    : TRIES_BESIDE_AUTOMATIC_MOVES;
+        int code = tries % patience == 0 ? outlast_moves(run) : 0;
         if (code == 0)
             code = admin_resize_wait_for_rest(run);
         if (code == 0)

@@ -95,6 +95,8 @@ static void automatic_take(const Torc__Wire__Map *message, struct admin_moves *m
         moves->bytes_max = balancer_moves_bytes_max(&map);
         moves->balancer_throttles = moves->bytes_max != map.moves.bytes_max;
         moves->window_wait_ms = balancer_moves_wait_ms(&map, admin_unix_ms());
+        moves->has_window = map.balancing.automatic.window_from_minute !=
+                            map.balancing.automatic.window_to_minute;
     }
     cluster_map_fini(&map);
 }
@@ -196,6 +198,15 @@ static bool group_moves(const struct admin_moves *moves, uint32_t group)
             return true;
     }
     return false;
+}
+
+bool admin_moves_are_restrained(const struct admin_status *status)
+{
+    struct admin_moves moves;
+    admin_moves_read(status, &moves);
+    bool are_restrained = moves.balancer_throttles || moves.has_window;
+    admin_moves_free(&moves);
+    return are_restrained;
 }
 
 bool admin_moves_may_be_missing(const struct admin_status *status)

@@ -42,13 +42,18 @@ struct admin_moves {
     bool may_be_missing;     /* As admin_moves_may_be_missing. */
     uint64_t bytes_max;      /* The throttle in force: bytes per second and source group. */
     bool balancer_throttles; /* That throttle is a setting of automatic balancing. */
-    uint64_t window_wait_ms; /* The moves are automatic, and their window opens so much later. */
+    bool has_window; /* The moves are automatic, and have a daily window. */
+    uint64_t window_wait_ms; /* That window opens so much later. */
 };
 
 /* Reads the moves of all vnodes. The status must have a map, and must outlive the result. The caller
  * frees the result. */
 void admin_moves_read(const struct admin_status *status, struct admin_moves *ret_moves);
 void admin_moves_free(struct admin_moves *moves);
+
+/* Whether vnodes move under the throttle or the window of automatic balancing. An open window counts too: it may
+ * close before they have arrived. */
+bool admin_moves_are_restrained(const struct admin_status *status);
 
 /* True if the placement group has no leader. Then its newest orders may be on no node that answers, and a
  * map without moves proves nothing. */

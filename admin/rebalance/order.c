@@ -14,12 +14,20 @@ static uint32_t *numbers_new(size_t count)
     return numbers;
 }
 
+static enum torc_status targets_place(const Torc__Wire__Map *map, Torc__Wire__SetTargets *change,
+                                      char *ret_text)
+{
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_TARGETS;
+    place.set_targets = change;
+    return admin_place(map, &place, ADMIN_PLACE_TIMEOUT_MS, ret_text);
+}
+
 /* Adds the plan's choice to the change, if the plan has one, and sends it. */
 static enum torc_status change_send(const Torc__Wire__Map *map, const struct admin_plan *plan,
                                     Torc__Wire__SetTargets change, char *ret_text)
 {
     Torc__Wire__BalanceChoice choice = TORC__WIRE__BALANCE_CHOICE__INIT;
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
     choice.by = plan->by;
     choice.groups = numbers_new(2 * plan->shard_count);
     choice.weights = choice.groups + plan->shard_count;
@@ -30,9 +38,7 @@ static enum torc_status change_send(const Torc__Wire__Map *map, const struct adm
         }
     }
     change.choice = plan->chooses ? &choice : NULL;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_TARGETS;
-    place.set_targets = &change;
-    enum torc_status status = admin_place(map, &place, ADMIN_PLACE_TIMEOUT_MS, ret_text);
+    enum torc_status status = targets_place(map, &change, ret_text);
     free(choice.groups);
     return status;
 }
@@ -79,24 +85,41 @@ enum torc_status admin_order_choice(const Torc__Wire__Map *map, const struct adm
     return change_send(map, plan, change, ret_text);
 }
 
-/* The map notes a decision only if a target changes. So the smallest vnode that moves is ordered to stay, and then
- * to move again. */
-enum torc_status admin_order_take_over(const Torc__Wire__Map *map, const struct admin_plan *plan,
-                                       enum cluster_cause cause, char *ret_text)
+/* Returns the moving vnode with the fewest bytes, or UINT32_MAX. */
+static uint32_t smallest_moving(const Torc__Wire__Ring *ring, const struct admin_ring_usage *usage)
 {
     uint32_t vnode = UINT32_MAX;
-    for (uint32_t v = 0; v < plan->vnode_count; v++) {
-        if (plan->targets[v] != plan->places[v].owner &&
-            (vnode == UINT32_MAX || plan->data[v].bytes <= plan->data[vnode].bytes))
+    uint64_t least = UINT64_MAX;
+    for (uint32_t v = 0; v < ring->n_targets; v++) {
+        uint64_t bytes = v < usage->vnode_count ? usage->vnodes[v].usage.bytes : 0;
+        if (ring->targets[v] != ring->owners[v] && bytes <= least) {
             vnode = v;
+            least = bytes;
+        }
     }
-    TORC_ASSERT(vnode != UINT32_MAX && plan->changes == 0);
+    return vnode;
+}
+
+/* The map notes a decision only if a target changes. So one change orders a vnode to stay, and then to move again.
+ * Its copy may begin anew, which costs least for the smallest. */
+int admin_order_take_over(const Torc__Wire__Map *map, const struct admin_ring_usage *usage)
+{
+    char text[ADMIN_PLACE_TEXT_SIZE];
+    uint32_t vnode = smallest_moving(map->ring, usage);
+    if (vnode == UINT32_MAX)
+        return 0;
+    uint32_t vnodes[] = {vnode, vnode};
+    uint32_t targets[] = {map->ring->owners[vnode], map->ring->targets[vnode]};
+    const struct cluster_decision decision = {.cause = CLUSTER_CAUSE_OPERATOR,
+                                              .by = admin_plan_measure(map, NULL /* wish */),
+                                              .time_ms = admin_unix_ms()};
+    Torc__Wire__Decision message = cluster_decision_message(&decision);
     Torc__Wire__SetTargets change = TORC__WIRE__SET_TARGETS__INIT;
-    change.n_vnodes = change.n_targets = 1;
-    change.vnodes = &vnode;
-    change.targets = &plan->places[vnode].owner;
-    enum torc_status status = change_send(map, plan, change, ret_text);
-    return status == TORC_OK ? admin_order_insist(map, plan, cause, ret_text) : status;
+    change.n_vnodes = change.n_targets = 2;
+    change.vnodes = vnodes;
+    change.targets = targets;
+    change.decision = &message;
+    return targets_place(map, &change, text) == TORC_OK ? 0 : admin_fail("%s", text);
 }
 
 int admin_order_settings(const Torc__Wire__Map *map, bool paused, uint64_t bytes_max)

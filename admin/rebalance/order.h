@@ -27,9 +27,8 @@ enum torc_status admin_order_choice(const Torc__Wire__Map *map, const struct adm
                                     char *ret_text) TORC_MUST_CHECK;
 
 /* Makes the moves that are under way the operator's, so that the throttle and the window of automatic balancing
- * no longer hold for them. The plan must have moves, and no changes. */
-enum torc_status admin_order_take_over(const Torc__Wire__Map *map, const struct admin_plan *plan,
-                                       enum cluster_cause cause, char *ret_text) TORC_MUST_CHECK;
+ * no longer hold for them. `usage` may be all zero. Returns 0, or 1 after it has printed what went wrong. */
+int admin_order_take_over(const Torc__Wire__Map *map, const struct admin_ring_usage *usage);
 
 /* Pauses or resumes moves, and sets their throttle. Returns 0, or 1 after it has printed what went wrong. */
 int admin_order_settings(const Torc__Wire__Map *map, bool paused, uint64_t bytes_max);

@@ -459,19 +459,12 @@ static int choice_order(const struct rebalance *run)
  * does not want to wait for that. */
 static int automatic_take_over(const struct rebalance *run)
 {
-    char text[ADMIN_PLACE_TEXT_SIZE];
-    struct admin_moves moves;
-    admin_moves_read(&run->status, &moves);
-    bool is_held_back = moves.balancer_throttles || moves.window_wait_ms > 0;
-    admin_moves_free(&moves);
-    if (!is_held_back)
+    if (!admin_moves_are_restrained(&run->status))
         return 0;
     fprintf(run->out, "automatic balancing has ordered them, with its own throttle and window\n");
     if (!admin_agree(run->options.yes, "Move them now, without these?"))
         return 1;
-    if (admin_order_take_over(run->status.map, &run->plan, CLUSTER_CAUSE_OPERATOR, text) != TORC_OK)
-        return admin_fail("%s", text);
-    return 0;
+    return admin_order_take_over(run->status.map, &run->usage);
 }
 
 /* The plan orders no move. Its choice and a throttle may still be new. */

@@ -43,15 +43,21 @@ Test(order, insisting_replaces_later_orders, .timeout = 60)
     expect_planned_targets_and_stop();
 }
 
-/* Taking moves over ends with an operator's decision, and with the targets from before. */
+/* Taking moves over is one change with an operator's decision. It leaves the targets alone, also those that
+ * another command has ordered since this one looked. */
 Test(order, taking_over_keeps_the_targets, .timeout = 60)
 {
+    uint32_t seen[MOCK_VNODES], stays = 0;
     start();
     cr_assert_eq(admin_order_send(mock.map, &plan, CLUSTER_CAUSE_AUTOMATIC, text), TORC_OK);
-    admin_plan_free(&plan);
-    plan_make();
-    cr_assert_not(admin_order_is_needed(&plan));
-    cr_assert_eq(admin_order_take_over(mock.map, &plan, CLUSTER_CAUSE_OPERATOR, text), TORC_OK);
-    cr_assert(mock.orders == 3 && mock.cause == CLUSTER_CAUSE_OPERATOR);
+    Torc__Wire__Map map = *mock.map;
+    Torc__Wire__Ring ring = *map.ring;
+    ring.targets = memcpy(seen, ring.targets, sizeof(seen));
+    map.ring = &ring;
+    while (seen[stays] != ring.owners[stays])
+        stays++;
+    plan.targets[stays] = mock.map->ring->targets[stays] = 3;
+    cr_assert_eq(admin_order_take_over(&map, &(struct admin_ring_usage){0}), 0);
+    cr_assert(mock.orders == 2 && mock.cause == CLUSTER_CAUSE_OPERATOR);
     expect_planned_targets_and_stop();
 }

@@ -34,6 +34,29 @@ static const Torc__Wire__StatusReply *reply_of(const struct admin_status *status
     return NULL;
 }
 
+static bool is_same_host(const Torc__Wire__Node *a, const Torc__Wire__Node *b)
+{
+    return a == b ||
+           (a->host != NULL && b->host != NULL && a->host[0] != '\0' && strcmp(a->host, b->host) == 0);
+}
+
+/* The nodes of one disk all report its free space, so each gets only its part of the room. */
+static uint64_t node_room(const Torc__Wire__Map *map, const struct admin_status *status,
+                          const Torc__Wire__Node *node, enum cluster_measure by)
+{
+    const Torc__Wire__StatusReply *reply = reply_of(status, node->id);
+    uint64_t room = admin_plan_disk_room(reply, by), sharers = 0;
+    if (room == UINT64_MAX)
+        return room;
+    for (size_t n = 0; n < map->n_nodes; n++) {
+        const Torc__Wire__StatusReply *other =
+            is_same_host(node, map->nodes[n]) ? reply_of(status, map->nodes[n]->id) : NULL;
+        sharers += other != NULL && other->disk_id == reply->disk_id &&
+                   other->disk_size_bytes == reply->disk_size_bytes;
+    }
+    return room / sharers;
+}
+
 /* Requests come by chance, so a count of N is off by about its root. Returns four such errors of a shard's load. */
 static uint64_t load_noise(const struct admin_plan *plan, uint32_t span_ms)
 {
@@ -141,7 +164,7 @@ const char *admin_plan_amounts(const Torc__Wire__Map *map, struct admin_plan_fac
         memcpy(shards[i].disks, shard->nodes, sizeof(shard->nodes));
     }
     for (size_t n = 0; n < map->n_nodes; n++)
-        rooms[n] = admin_plan_disk_room(reply_of(facts.status, map->nodes[n]->id), plan->by);
+        rooms[n] = node_room(map, facts.status, map->nodes[n], plan->by);
     uint32_t tolerance = by_load ? LOAD_TOLERANCE_PER_MILLE : SIZE_TOLERANCE_PER_MILLE;
     const struct ring_balance_request request = {
         .by_load = by_load,

@@ -75,3 +75,30 @@ Test(plan_amounts, the_disks_of_the_nodes_limit_a_plan)
     cr_assert(admin_weights_add(&wish.weights, "1=0"));
     cr_assert_eq(admin_plan_make(&c.map, &wish, facts, &plan, text), admin_plan_no_room);
 }
+
+/* Two nodes that report the same disk must not both count on all of its free space. */
+Test(plan_amounts, the_nodes_of_one_disk_divide_its_room)
+{
+    static struct admin_status status = {.count = 2};
+    static const struct admin_plan_wish wish = {.has_by = true, .by = CLUSTER_BY_SIZE};
+    static char host[] = "machine";
+    Torc__Wire__StatusReply replies[2];
+    const struct admin_ring_usage usage = {
+        .vnode_count = VNODES, .vnodes = c.used, .knows_bytes = true};
+    struct admin_plan plan;
+    char text[ADMIN_PLAN_TEXT_SIZE];
+    cluster_make();
+    for (uint32_t i = 0; i < 2; i++) {
+        replies[i] = (Torc__Wire__StatusReply){
+            .node = c.nodes[i].id, .disk_size_bytes = 100 * GIB, .disk_free_bytes = 20 * GIB};
+        status.nodes[i].reply = &replies[i];
+        c.nodes[i].host = host;
+    }
+    for (uint32_t disks = 1; disks <= 2; disks++) {
+        replies[1].disk_id = disks - 1;
+        cr_assert_null(
+            admin_plan_make(&c.map, &wish, (struct admin_plan_facts){&usage, &status}, &plan, text));
+        cr_assert_eq(plan.shards[1].got.bytes, disks * 10 * GIB);
+        admin_plan_free(&plan);
+    }
+}

@@ -33,5 +33,9 @@ void cluster_disks_give_back(struct cluster_disks *disks, uint32_t at, uint64_t 
 /* Plans as cluster_repair_plan_with does, with the room of these disks. */
 size_t cluster_disks_plan_repair(const struct cluster_facts *facts,
                                  struct cluster_replacement *ret_steps, size_t max);
+/* Plans as cluster_share_plan does, without the steps for which the node's disk has no room. *ret_left_out is
+ * their number. */
+size_t cluster_disks_plan_share(const struct cluster_facts *facts, uint32_t node,
+                                struct cluster_replacement *ret_steps, size_t *ret_left_out);
 
 #endif /* TORC_CLUSTER_DISKS_H */

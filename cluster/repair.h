@@ -67,7 +67,9 @@ struct cluster_repair_room { /* Groups and nodes are given by their positions. *
 };
 
 /* Does the same, but prefers the nodes with room. If none has any, the one that lacks the least gets the
- * successor: sizes are estimates, and a shard that is short of a replica is in danger. */
+ * successor: sizes are estimates, and a shard that is short of a replica is in danger. Room never breaks the rule
+ * for hosts and zones. But a group that breaks it already is mended only on a disk with room: a full disk would
+ * stop the copy, and the writes of the node's other shards. */
 size_t cluster_repair_plan_with(const struct cluster_map *map,
                                 const enum cluster_liveness *liveness,
                                 const struct cluster_repair_room *room,

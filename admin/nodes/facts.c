@@ -179,6 +179,15 @@ void admin_facts_print(FILE *out, const struct cluster_map *map,
         fputs("Load is in reads per second; writes and large values count as several.\n", out);
 }
 
+void admin_facts_advise(FILE *out, const struct cluster_map *map)
+{
+    if (map->balancing.by != CLUSTER_BY_VNODES)
+        admin_print(out,
+                    "This command counts replicas. Afterwards, `torc-admin replica balance` evens "
+                    "the nodes out by %s.\n",
+                    cluster_measure_name(map->balancing.by));
+}
+
 json_t *admin_facts_json(const struct cluster_map *map, const struct cluster_plan_figures *figures)
 {
     json_t *nodes = json_array();

@@ -55,6 +55,8 @@ int admin_facts_gather(const struct admin_view *view, enum cluster_measure by,
 void admin_facts_print(FILE *out, const struct cluster_map *map,
                        const struct cluster_plan_figures *figures, enum cluster_measure asked,
                        const char *things);
+/* Tells the operator of a command that counts replicas if the cluster has chosen another measure. */
+void admin_facts_advise(FILE *out, const struct cluster_map *map);
 /* Returns the fields of ADMIN_FACTS_FIELDS_HELP. */
 json_t *admin_facts_json(const struct cluster_map *map, const struct cluster_plan_figures *figures);
 

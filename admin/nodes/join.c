@@ -5,8 +5,10 @@
 #include "admin/cli/report.h"
 #include "admin/client/names.h"
 #include "admin/nodes/commands.h"
+#include "admin/nodes/facts.h"
 #include "admin/nodes/joiners.h"
 #include "admin/nodes/rule.h"
+#include "cluster/disks.h"
 
 enum { SHARE_TRIES_MAX = 10 };
 
@@ -46,7 +48,9 @@ static void describe_additions(const struct admin_order *order,
 static int give_share(struct admin_order *order, uint32_t node, bool waits)
 {
     static struct cluster_replacement steps[CLUSTER_GROUPS_MAX];
+    static struct admin_facts facts;
     struct admin_goal goal = {.joiner = node, .steps = steps};
+    size_t left_out = 0;
     int code = ADMIN_ORDER_STALE;
     for (unsigned tries = 1; code == ADMIN_ORDER_STALE; tries++) {
         const struct cluster_map *map = &order->view.map;
@@ -54,11 +58,16 @@ static int give_share(struct admin_order *order, uint32_t node, bool waits)
             return admin_fail("the cluster's map does not have node %u; `torc-admin node list` "
                               "shows whether it was removed meanwhile",
                               node);
-        goal.step_count = cluster_share_plan(map, order->view.liveness, node, steps);
+        admin_facts_of(&order->view, NULL /* usage */, &facts);
+        goal.step_count = cluster_disks_plan_share(&facts.facts, node, steps, &left_out);
         code = tries < SHARE_TRIES_MAX
                    ? admin_order_planned_steps(order, &goal, NULL /* decision */)
                    : admin_order_steps(order, &goal);
     }
+    if (code == 0 && left_out > 0)
+        fprintf(admin_order_out(order),
+                "WARNING: the disk of node %u has room for only %zu of the %zu replicas of its share.\n",
+                node, goal.step_count, goal.step_count + left_out);
     return code == 0 && waits ? admin_order_wait(order, &goal) : code;
 }
 
@@ -112,8 +121,10 @@ static int add(struct admin_order *order)
     int code = admin_joiners_find(&joiners, &order->view);
     if (code == 0)
         code = add_found(order, &joiners);
-    if (code == 0)
+    if (code == 0) {
         admin_rule_advise(admin_order_out(order), &order->view.map);
+        admin_facts_advise(admin_order_out(order), &order->view.map);
+    }
     admin_discovery_free(&joiners.discovery);
     return code;
 }

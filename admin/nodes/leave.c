@@ -5,6 +5,7 @@
 #include "admin/cli/agree.h"
 #include "admin/cli/report.h"
 #include "admin/nodes/commands.h"
+#include "admin/nodes/facts.h"
 #include "admin/nodes/order.h"
 #include "admin/nodes/rule.h"
 
@@ -47,6 +48,8 @@ static void describe(const struct admin_order *order, const struct cluster_map_n
                 replicas == 1 ? "replica to another node" : "replicas to other nodes");
     fputs(state == CLUSTER_NODE_REMOVED ? ", and leaves the cluster for good.\n" : ".\n", out);
     admin_rule_warn(out, &order->view.map, node->id, NULL);
+    if (replicas > 0)
+        admin_facts_advise(out, &order->view.map);
 }
 
 static int empty(struct admin_order *order, const struct cluster_map_node *node,

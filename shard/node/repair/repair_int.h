@@ -99,8 +99,9 @@ uint64_t node_snapshots_in_turn(struct node_repair *repair);
 uint64_t node_members_turn(struct node_repair *repair);
 
 /* space.c */
-/* Asks the nodes for their sizes from time to time while one of them is not alive, and forgets them afterwards. */
-void node_space_watch(struct node_repair *repair, const enum cluster_liveness *liveness);
+/* Asks the nodes for their sizes from time to time while one of them is not alive or is being drained, and forgets
+ * them afterwards. Returns false if a plan should wait for the first answers. */
+bool node_space_watch(struct node_repair *repair, const enum cluster_liveness *liveness);
 void node_space_forget(struct node_repair *repair);
 /* Plans as cluster_repair_plan does, and minds the disks as far as they are known. */
 size_t node_space_plan_repair(const struct node_repair *repair,

@@ -123,7 +123,8 @@ static size_t plan_for_cluster(struct node_repair *repair, struct cluster_replac
         liveness[i] = liveness_of(repair, node->map.nodes[i].id);
         any |= liveness[i] == CLUSTER_DEAD || node->map.nodes[i].state != CLUSTER_NODE_ACTIVE;
     }
-    node_space_watch(repair, liveness);
+    if (!node_space_watch(repair, liveness))
+        return 0;
     uint32_t dead = grant_grace(repair, liveness);
     /* A zone may be down for days, and each plan then tries all nodes for all groups in vain. */
     uint64_t hash = base_hash_seeded(

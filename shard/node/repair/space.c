@@ -1,8 +1,9 @@
 /*
- * Knows the sizes of shards and disks by the time that a dead node's replicas get successors.
+ * Knows the sizes of shards and disks by the time that the replicas of a dead or drained node get successors.
  *
- * The leader of the placement group asks for them only while a node is unreachable. That begins long before
- * replace_after has passed, so no repair waits for an answer. A size that is missing counts as no obstacle.
+ * The leader of the placement group asks for them only while a node is unreachable or being drained. The first
+ * begins long before replace_after has passed, so no repair waits for an answer. A drain waits for one turn of the
+ * repairs. A size that is missing counts as no obstacle.
  */
 #include "cluster/disks.h"
 #include "cluster/usage.h"
@@ -82,21 +83,32 @@ static void take_own(struct node_repair *repair)
     }
 }
 
-void node_space_watch(struct node_repair *repair, const enum cluster_liveness *liveness)
+static bool has_drain(const struct cluster_map *map)
+{
+    for (uint32_t at = 0; at < map->node_count; at++) {
+        for (uint32_t g = 0; map->nodes[at].state != CLUSTER_NODE_ACTIVE && g < map->group_count; g++) {
+            if (cluster_map_replica_on(&map->groups[g], map->nodes[at].id) != NULL)
+                return true;
+        }
+    }
+    return false;
+}
+
+bool node_space_watch(struct node_repair *repair, const enum cluster_liveness *liveness)
 {
     struct node_core *node = repair->node;
     const Torc__Wire__Usage question = TORC__WIRE__USAGE__INIT;
-    bool is_needed = false;
+    bool drains = has_drain(&node->map), is_needed = drains, is_first = repair->space == NULL;
     for (uint32_t at = 0; at < node->map.node_count; at++)
         is_needed |= liveness[at] > CLUSTER_FULL;
     if (!is_needed || node->map.feature_level < CLUSTER_LEVEL_BALANCE) {
         node_space_forget(repair);
-        return;
+        return true;
     }
-    if (repair->space == NULL)
+    if (is_first)
         repair->space = base_alloc_zero(node->allocator, sizeof(*repair->space));
     if (node->now_ms < repair->space->ask_at_ms)
-        return;
+        return true;
     repair->space->ask_at_ms = node->now_ms + ASK_INTERVAL_MS;
     for (uint32_t at = 0; at < node->map.node_count; at++) {
         uint32_t id = node->map.nodes[at].id;
@@ -104,6 +116,7 @@ void node_space_watch(struct node_repair *repair, const enum cluster_liveness *l
             node_send(node, id, 0, WIRE_TYPE_USAGE, &question.base, base_bytes_of(NULL, 0));
     }
     take_own(repair);
+    return !(drains && is_first);
 }
 
 /* ---- The plan ---- */

@@ -17,5 +17,6 @@ load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
     for name, case, tags in [
         ("weights_test", "nodes_are_weighed", []),
         ("repair_test", "a_repair_minds_the_disks", ["long"]),
+        ("drain_test", "a_drain_and_an_add_mind_the_disks", ["long"]),
     ]
 ]

@@ -120,4 +120,28 @@ def a_repair_minds_the_disks(cluster):
     assert count_on(5) == before, cluster.rows()
 
 
-run(nodes_are_weighed, a_repair_minds_the_disks, kind=Weighed)
+def a_drain_and_an_add_mind_the_disks(cluster):
+    """Node 5 is not full, but has no room beyond its reserve."""
+    def count_on(node):
+        return sum(row["node"] == node for row in cluster.rows())
+
+    def make_tight(node):
+        cluster.set_free(node, 19 * GIB // 10)
+        wait_until(lambda: free_of(node) < 2 * GIB, f"node {node} reports its disk")
+
+    def free_of(node):
+        return next(row["disk_free_bytes"] for row in cluster.json("node", "list")["nodes"] if row["node"] == node)
+
+    cluster.create(count=5, shards=SHARDS)
+    assert cluster.client().mset({f"k{number}": "v" for number in range(300)})
+    make_tight(5)
+    before = count_on(5)
+    cluster.says(0, "node", "drain", 2, "--yes")
+    assert count_on(5) == before, cluster.rows()
+    make_tight(2)
+    cluster.says(0, "node", "drain", 2, "--cancel")
+    assert "has room for only" in cluster.says(0, "node", "add", cluster.at(2), "--yes")
+    assert count_on(2) == 0
+
+
+run(nodes_are_weighed, a_repair_minds_the_disks, a_drain_and_an_add_mind_the_disks, kind=Weighed)

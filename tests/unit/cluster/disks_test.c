@@ -114,3 +114,32 @@ Test(cluster_disks, a_repair_counts_its_own_steps)
         count += steps[i].node == 5;
     cr_assert_eq(count, 1);
 }
+
+/* Node 4 is on the host of node 2, and has more room than node 5. */
+Test(cluster_disks, room_breaks_no_rule_but_may_leave_one_broken)
+{
+    struct cluster_replacement steps[2];
+    cluster.liveness[0] = CLUSTER_DEAD;
+    cluster.disks[4].free = 90 * GIB;
+    cluster.map.nodes[1].host[0] = cluster.map.nodes[3].host[0] = 'a';
+    cr_assert(cluster_disks_plan_repair(&cluster.facts, steps, 2) == 2 && steps[1].node == 5);
+    /* Node 1 is on that host too, so its successor on node 4 makes nothing worse. */
+    cluster.map.nodes[0].host[0] = 'a';
+    cr_assert(cluster_disks_plan_repair(&cluster.facts, steps, 2) == 2 && steps[1].node == 4);
+    cluster.disks[4].free = 200 * GIB;
+    cr_assert(cluster_disks_plan_repair(&cluster.facts, steps, 2) == 2 && steps[1].node == 5);
+}
+
+/* By numbers node 5 gets three of the four shards. */
+Test(cluster_disks, a_new_node_gets_no_more_than_fits)
+{
+    struct cluster_replacement steps[5];
+    size_t left_out;
+    weighed_fini(&cluster);
+    weighed_init(&cluster, 5, 3, 4);
+    for (uint32_t g = 1; g <= 4; g++)
+        cluster.shards[g].bytes = 40 * GIB;
+    cr_assert(cluster_disks_plan_share(&cluster.facts, 5, steps, &left_out) == 3 && left_out == 0);
+    weighed_set_disk(&cluster, 5, 100 * GIB);
+    cr_assert(cluster_disks_plan_share(&cluster.facts, 5, steps, &left_out) == 1 && left_out == 2);
+}

@@ -228,7 +228,8 @@ static bool ask_once(const struct admin_status *status, struct admin_ring_usage 
     struct admin_ring_usage earlier = *usage;
     bool have_all_answered = true;
     admin_ask_each(&status->cluster, status->count, node_ask, &asking);
-    admin_usage_from_replies(status, asking.replies, earlier.vnodes == NULL ? NULL : &earlier, usage);
+    admin_usage_from_replies(status, asking.replies, earlier.vnodes == NULL ? NULL : &earlier,
+                             usage);
     admin_usage_free(&earlier);
     for (size_t i = 0; i < status->count; i++) {
         if (asking.replies[i] != NULL)

@@ -71,8 +71,9 @@ static int outlast_moves(struct admin_resize *run)
 {
     const struct admin_status *status = &run->order.view.status;
     if (status->map != NULL && admin_moves_are_restrained(status)) {
-        say(run, "Automatic moves keep changing the map, so they now end without their throttle and "
-                 "window.\n");
+        say(run,
+            "Automatic moves keep changing the map, so they now end without their throttle and "
+            "window.\n");
         if (admin_order_take_over(status->map, &run->usage) != 0)
             return 1;
     }

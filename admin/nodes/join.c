@@ -66,7 +66,8 @@ static int give_share(struct admin_order *order, uint32_t node, bool waits)
     }
     if (code == 0 && left_out > 0)
         fprintf(admin_order_out(order),
-                "WARNING: the disk of node %u has room for only %zu of the %zu replicas of its share.\n",
+                "WARNING: the disk of node %u has room for only %zu of the %zu replicas of its "
+                "share.\n",
                 node, goal.step_count, goal.step_count + left_out);
     return code == 0 && waits ? admin_order_wait(order, &goal) : code;
 }

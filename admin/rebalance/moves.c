@@ -95,8 +95,8 @@ static void automatic_take(const Torc__Wire__Map *message, struct admin_moves *m
         moves->bytes_max = balancer_moves_bytes_max(&map);
         moves->balancer_throttles = moves->bytes_max != map.moves.bytes_max;
         moves->window_wait_ms = balancer_moves_wait_ms(&map, admin_unix_ms());
-        moves->has_window = map.balancing.automatic.window_from_minute !=
-                            map.balancing.automatic.window_to_minute;
+        moves->has_window =
+            map.balancing.automatic.window_from_minute != map.balancing.automatic.window_to_minute;
     }
     cluster_map_fini(&map);
 }

@@ -42,7 +42,7 @@ struct admin_moves {
     bool may_be_missing;     /* As admin_moves_may_be_missing. */
     uint64_t bytes_max;      /* The throttle in force: bytes per second and source group. */
     bool balancer_throttles; /* That throttle is a setting of automatic balancing. */
-    bool has_window; /* The moves are automatic, and have a daily window. */
+    bool has_window;         /* The moves are automatic, and have a daily window. */
     uint64_t window_wait_ms; /* That window opens so much later. */
 };
 

@@ -36,8 +36,8 @@ static const Torc__Wire__StatusReply *reply_of(const struct admin_status *status
 
 static bool is_same_host(const Torc__Wire__Node *a, const Torc__Wire__Node *b)
 {
-    return a == b ||
-           (a->host != NULL && b->host != NULL && a->host[0] != '\0' && strcmp(a->host, b->host) == 0);
+    return a == b || (a->host != NULL && b->host != NULL && a->host[0] != '\0' &&
+                      strcmp(a->host, b->host) == 0);
 }
 
 /* The nodes of one disk all report its free space, so each gets only its part of the room. */

@@ -86,7 +86,8 @@ static void take_own(struct node_repair *repair)
 static bool has_drain(const struct cluster_map *map)
 {
     for (uint32_t at = 0; at < map->node_count; at++) {
-        for (uint32_t g = 0; map->nodes[at].state != CLUSTER_NODE_ACTIVE && g < map->group_count; g++) {
+        for (uint32_t g = 0; map->nodes[at].state != CLUSTER_NODE_ACTIVE && g < map->group_count;
+             g++) {
             if (cluster_map_replica_on(&map->groups[g], map->nodes[at].id) != NULL)
                 return true;
         }

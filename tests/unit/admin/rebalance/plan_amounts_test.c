@@ -96,8 +96,8 @@ Test(plan_amounts, the_nodes_of_one_disk_divide_its_room)
     }
     for (uint32_t disks = 1; disks <= 2; disks++) {
         replies[1].disk_id = disks - 1;
-        cr_assert_null(
-            admin_plan_make(&c.map, &wish, (struct admin_plan_facts){&usage, &status}, &plan, text));
+        cr_assert_null(admin_plan_make(&c.map, &wish, (struct admin_plan_facts){&usage, &status},
+                                       &plan, text));
         cr_assert_eq(plan.shards[1].got.bytes, disks * 10 * GIB);
         admin_plan_free(&plan);
     }

@@ -225,7 +225,8 @@ Test(shard_bytes, a_long_count_renews_its_snapshot)
     shard_bytes_recount_step(fixture.machine);
     shard_key_data_write(key, FIXTURE_GROUP, UINT64_MAX, base_bytes_text("new"));
     shard_data_head_write(row, 1 /* version */, 0 /* no expiry */);
-    store_batch_put(fixture.batch, base_bytes_of(key, sizeof(key)), base_bytes_of(row, sizeof(row)));
+    store_batch_put(fixture.batch, base_bytes_of(key, sizeof(key)),
+                    base_bytes_of(row, sizeof(row)));
     fixture_write(&fixture);
     while (shard_bytes_need_recount(fixture.machine))
         shard_bytes_recount_step(fixture.machine);

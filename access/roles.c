@@ -52,7 +52,7 @@ static struct right right_of(enum wire_type type, const ProtobufCMessage *body)
     case WIRE_TYPE_PLACE:
         return place_right((const Torc__Wire__Place *)body);
     case WIRE_TYPE_INIT:
-        return (struct right){ADMIN, "give nodes a first map"};
+        return (struct right){ADMIN, "initialise nodes"};
     case WIRE_TYPE_BACKUP:
         return (struct right){ADMIN, "back up or verify data"};
     case WIRE_TYPE_RECOVER:

@@ -16,7 +16,8 @@ static const struct phrase {
     {"the placement group (group 0)", "shard 0 (which keeps the cluster map)"},
     {"the placement group", "shard 0"},
     {"placement group", "shard 0"},
-    {"first map", "first map (the list of nodes and shards that `init` sends)"},
+    {"a first map", "an initial configuration"},
+    {"first map", "initial configuration"},
     {"GROUP NODE", "SHARD NODE"},
     {"a group of settings", "a group of settings"}, /* These are no shards. */
     {"group #", "shard #"},

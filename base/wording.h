@@ -11,7 +11,7 @@
 #define TORC_BASE_WORDING_H
 
 /*
- * Returns the text for operators, which also explains "first map". The caller frees it.
+ * Returns the text for operators, in which a "first map" is an "initial configuration". The caller frees it.
  *
  * "group" changes only before a number or after a word such as "the" or "its". So the word stays in
  * names that a text quotes: paths, host names, and `group=3`.

@@ -160,8 +160,7 @@ enum torc_status tls_issue_authority(const struct tls_issue_files *files, const 
         texts_append(made, &texts);
         status = write_and_free(files, &texts, text);
     } else {
-        (void)snprintf(text, TLS_TEXT_SIZE,
-                       "the name of an authority must have 1 to 64 characters");
+        (void)snprintf(text, TLS_TEXT_SIZE, "the name of a CA must have 1 to 64 characters");
     }
     identity_free(made);
     return status;
@@ -215,7 +214,7 @@ static enum torc_status issue_server(struct tls_issue_texts *out, struct identit
         if (status == TORC_OK)
             texts_append(made, out);
         else
-            (void)snprintf(text, TLS_TEXT_SIZE, "the authority cannot sign: %s", tls_pem_reason());
+            (void)snprintf(text, TLS_TEXT_SIZE, "the CA cannot sign: %s", tls_pem_reason());
     }
     identity_free(made);
     return status;
@@ -236,18 +235,18 @@ enum torc_status tls_issue_server_texts(const struct tls_issue_files *authority,
 {
     TORC_ASSERT(hosts[0] != NULL);
     STACK_OF(X509) *chain =
-        tls_pem_certificates("the authority's certificate", authority->cert_file, text);
+        tls_pem_certificates("the CA's certificate", authority->cert_file, text);
     if (chain == NULL)
         return TORC_INVALID;
     struct identity issuer = {sk_X509_shift(chain),
-                              tls_pem_key("the authority's key", authority->key_file, text)};
+                              tls_pem_key("the CA's key", authority->key_file, text)};
     tls_pem_certificates_free(chain);
     enum torc_status status = TORC_INVALID;
     if (issuer.key != NULL && X509_check_private_key(issuer.certificate, issuer.key) == 1)
         status = issue_server(out, issuer, hosts, days, text);
     else if (issuer.key != NULL)
-        (void)snprintf(text, TLS_TEXT_SIZE, "%s is not the key of the authority %s",
-                       authority->key_file, authority->cert_file);
+        (void)snprintf(text, TLS_TEXT_SIZE, "%s is not the key of the CA %s", authority->key_file,
+                       authority->cert_file);
     identity_free(issuer);
     return status;
 }

@@ -106,9 +106,10 @@ static void on_reply(void *context, const struct torc_reply *reply)
         else if (batch->is_part && result != NULL)
             writer->version = result->version;
         if (result == NULL || result->status != TORC_OK)
-            fail(writer, status == TORC_LOADING ? "another command has ended the loading mark"
-                         : result == NULL       ? torc_reply_text(reply)
-                                                : torc_status_text(result->status));
+            fail(writer, status == TORC_LOADING
+                             ? "another command has opened the cluster to clients"
+                         : result == NULL ? torc_reply_text(reply)
+                                          : torc_status_text(result->status));
     }
     writer->answered_ms = admin_now_ms();
     writer->count--;

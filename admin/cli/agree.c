@@ -51,7 +51,7 @@ bool admin_agree(bool agreed, const char *question)
     fflush(stdout);
     if (!admin_has_terminal()) {
         admin_fail("nothing was changed: there is no terminal to ask at; the same command with "
-                   "--yes goes on");
+                   "--yes continues");
         return false;
     }
     if (admin_ask(question))

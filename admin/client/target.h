@@ -60,11 +60,11 @@ int admin_target_find(const struct admin_target_options *options, struct admin_t
 
 /* Advice if no node answers at the given addresses. */
 #define ADMIN_SILENT_HELP                                                                          \
-    "check the addresses of --nodes, and whether the nodes run: if one has ended, the last lines " \
-    "of its log say why"
+    "check the addresses of --nodes, and whether the nodes run: if one has exited, the last "      \
+    "lines of its log say why"
 /* Advice for a node that lost its data. */
 #define ADMIN_LOST_HELP                                                                            \
-    "A shard goes on serving while it has a majority of its replicas. To rebuild "                 \
+    "A shard continues serving while it has a majority of its replicas. To rebuild "               \
     "them, " BASE_ADVICE_LOST
 /* Advice for a node that answers but has no map. */
 #define ADMIN_MAPLESS_HELP                                                                         \

@@ -107,7 +107,7 @@ static int serve(struct console *console, uint64_t port)
     signal(SIGTERM, on_signal);
     if (pthread_create(&thread, NULL, watch_run, console) != 0)
         return admin_fail("the system has no thread to spare");
-    printf("the console is at http://%s/#%s\nCtrl-C ends it\n", http_server_address(server),
+    printf("the console is at http://%s/#%s\nCtrl-C stops it\n", http_server_address(server),
            console->site.token);
     fflush(stdout);
     uv_run(uv_default_loop(), UV_RUN_DEFAULT);

@@ -134,7 +134,7 @@ static int check_cluster(const struct admin_resize *run)
         return admin_fail(CLUSTER_LOADING_TEXT);
     if (map->moves.paused && run->plan.vnodes.moves > 0)
         return admin_fail("moves of vnodes are paused, so nothing was changed; `torc-admin "
-                          "rebalance --resume` lets them go on");
+                          "rebalance --resume` lets them continue");
     return 0;
 }
 
@@ -183,7 +183,7 @@ static int resize(struct admin_resize *run, bool grows, json_t **ret_plan)
     code = check_cluster(run);
     if (code != 0 || run->dry_run)
         return code;
-    if (!admin_agree(run->order.agreed, "Go on?"))
+    if (!admin_agree(run->order.agreed, "Continue?"))
         return 1;
     uint64_t began_ms = admin_now_ms();
     admin_view_refresh(&run->order.view); /* The operator may have taken long to agree. */
@@ -251,7 +251,7 @@ static int run_command(const struct admin_usage *usage, bool grows, int argc, ch
         return code;
     if (run.throttle != NULL && !admin_rate_read(run.throttle, &run.bytes_max))
         return admin_refuse("--throttle is '%s'; it must be auto, gentle, off, or what a shard may "
-                            "send in a second, such as 50MiB",
+                            "send per second, such as 50MiB",
                             run.throttle);
     code = admin_wish_read(by, NULL /* weights */, &wish);
     if (code != 0)
@@ -264,8 +264,8 @@ static int run_command(const struct admin_usage *usage, bool grows, int argc, ch
 }
 
 #define RESIZE_HELP                                                                                \
-    "It shows one plan, and asks once. Clients go on. After Ctrl-C the cluster ends the present\n" \
-    "step, and the same command does the rest. After the end it does nothing.\n"                   \
+    "It shows one plan, and asks once. Clients continue. After Ctrl-C the cluster finishes the\n"  \
+    "present step, and the same command does the rest. After the end it does nothing.\n"           \
     "\n"                                                                                           \
     "Exit status:\n"                                                                               \
     "  0  it is done (with --dry-run: it can be done)\n"                                           \

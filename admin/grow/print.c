@@ -104,7 +104,7 @@ static void print_total(const struct admin_resize *run, FILE *out)
         fprintf(out, "In all, about %s move%s%s.", admin_bytes(total.bytes, bytes),
                 total.time_known ? " in about " : "",
                 total.time_known ? about(total.ms, time) : "");
-    fputs("\nClients go on reading and writing, and no request fails.\n", out);
+    fputs("\nClients continue reading and writing, and no request fails.\n", out);
 }
 
 void admin_resize_print(const struct admin_resize *run, FILE *out)

@@ -124,10 +124,10 @@ int admin_resize_wait_for_vnodes(struct admin_resize *run, uint64_t map_version)
     uint32_t cancelled = count_cancelled(&before, &view->map);
     cluster_map_fini(&before);
     if (code != 0)
-        admin_fail("interrupted while vnodes move; the same command goes on from there");
+        admin_fail("interrupted while vnodes move; the same command continues from there");
     else if (cancelled > 0)
         code = admin_fail("somebody has cancelled the moves of %u vnodes, so this command stops "
-                          "too; the same command goes on from there",
+                          "too; the same command continues from there",
                           cancelled);
     return code;
 }

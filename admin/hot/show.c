@@ -76,7 +76,7 @@ static void result_print(const json_t *result)
         printf("no recent operations were found\n");
         return;
     }
-    printf("about %s operations a second, mostly of the last 20 s\n\n" COLUMNS "\n",
+    printf("about %s operations per second, mostly of the last 20 s\n\n" COLUMNS "\n",
            admin_count((uint64_t)total, text));
     for (size_t i = 0; i < json_array_size(shards); i++) {
         columns_print(json_array_get(shards, i), total);

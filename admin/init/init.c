@@ -128,8 +128,9 @@ static int spec_make(const struct command *command, struct admin_map_spec *spec,
 
 static void report(const struct admin_map_spec *spec)
 {
-    printf("%u nodes have the first map: %u shards of %u replicas, %u vnodes\n"
-           "The first map is version 1 of the cluster map, which lists the nodes and shards.\n",
+    printf("%u nodes have the initial configuration: %u shards of %u replicas, %u vnodes\n"
+           "The initial configuration is version 1 of the cluster map, which lists the nodes and "
+           "shards.\n",
            spec->node_count, spec->shard_count, spec->replica_count, spec->vnode_count);
     admin_init_warnings(spec, reason, sizeof(reason));
     fflush(stdout); /* Print the warnings after the line that they are about. */
@@ -143,7 +144,7 @@ static bool is_agreed(const struct command *command, const struct admin_map_spec
            spec->node_count, spec->shard_count, spec->replica_count);
     fflush(stdout);
     admin_agree_name_cluster(NULL /* where */, spec->cluster.bytes);
-    return admin_agree(command->agreed, "Go on?");
+    return admin_agree(command->agreed, "Continue?");
 }
 
 /* Makes the cluster, or makes it anew. Returns the exit status. */
@@ -198,8 +199,10 @@ static int make_from_profile(const struct command *command, struct admin_map_spe
         return make(command, spec, is_new);
     if (!admin_saved_differs(saved, spec, reason, sizeof(reason)))
         return resume(command, saved);
-    fprintf(stderr, "The profile has the first map of a cluster that is not the one given: %s.\n",
-            reason);
+    fprintf(
+        stderr,
+        "The profile has the initial configuration of a cluster that is not the one given: %s.\n",
+        reason);
     const struct admin_renew_options renewal = {.agreed = command->agreed,
                                                 .deadline_ms = deadline_of(command)};
     code = admin_profile_give_up(command->profile, saved, spec, &renewal);
@@ -253,8 +256,8 @@ static int run(struct command *command)
 static const struct admin_usage usage = {
     "torc-admin init --profile DIR | --nodes ADDRESS,... [OPTIONS]",
     "Makes a new, empty cluster of formatted nodes that run. It finds the other nodes of their\n"
-    "machines, shows all, and asks. Then it gives them numbers and the first map. That map lists\n"
-    "the nodes, the shards with their replicas, and the vnodes of each shard. When something is\n"
+    "machines, shows all, and asks. Then it gives them numbers and the initial configuration: the\n"
+    "nodes, the shards with their replicas, and the vnodes of each shard. When something is\n"
     "wrong, it says all that is, and no node has changed. The same command again changes nothing.\n"
     "With another map it makes the cluster anew, as long as no client has ever written to it.\n"
     "With --profile, the nodes are those of the profile's hosts. The command then also stores the\n"

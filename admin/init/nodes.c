@@ -82,7 +82,7 @@ static int answers_check(const struct admin_discovery *discovery, struct wire_id
     if (text[0] == '\0')
         return 0;
     return admin_fail("init: no node has changed. All nodes must run, with one cluster id; if one "
-                      "has ended, the last lines of its log say why:%s",
+                      "has exited, the last lines of its log say why:%s",
                       text);
 }
 

@@ -96,11 +96,10 @@ static void explain_existing(struct admin_caller *caller, const struct admin_map
                 spec->nodes[i].id, spec->nodes[i].address);
     }
     if (lost == 0)
-        admin_text_add(
-            reason, reason_size,
-            "\n  A cluster with data keeps what it was made with. If nothing in it is needed, make "
-            "it anew: end its nodes, remove their data directories, `format` them again, and "
-            "run `init` again");
+        admin_text_add(reason, reason_size,
+                       "\n  A cluster with data keeps what it was made with. If nothing in it is "
+                       "needed, make it anew: stop its nodes, remove their data directories, "
+                       "`format` them again, and run `init` again");
 }
 
 /* Sends the map to each node that has one, or to each node that has none. Returns false and writes

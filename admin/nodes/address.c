@@ -140,7 +140,7 @@ static int follow(struct admin_order *order, struct admin_caller *caller,
         if (admin_now_ms() >= end_ms) {
             admin_fail("blocked: the nodes use the address, but group 0 has not put it into the "
                        "map; `torc-admin status` shows which nodes do not reach each other. The "
-                       "order stays, and the cluster goes on as soon as it can");
+                       "order stays, and the cluster continues as soon as it can");
             return ADMIN_EXIT_BLOCKED;
         }
     }

@@ -173,7 +173,7 @@ static int check_rest(const struct admin_view *view, enum cluster_measure by,
     uint32_t count = admin_rule_violations(&view->map);
     if (count > 0)
         return admin_fail("%u %s too many replicas on one host or in one zone, because nodes are "
-                          "silent, full or being drained; `torc-admin node list` shows which",
+                          "unreachable, full or being drained; `torc-admin node list` shows which",
                           count, count == 1 ? "shard still has" : "shards still have");
     if (by != CLUSTER_BY_VNODES && plan->lacks_room)
         return admin_fail("the nodes are not balanced, because disks lack room. Make room, or wait "
@@ -196,9 +196,9 @@ static int carry_out(struct admin_order *order, enum cluster_measure by,
         print_json(order, plan, fields, waits && code == 0);
     else if (code == 0 && orders)
         admin_order_report(order, plan->figures.by == CLUSTER_BY_LOAD
-                                      ? "The successors vote. `torc-admin leader balance --by "
+                                      ? "The replacements vote. `torc-admin leader balance --by "
                                         "load` gives them their share of the reads."
-                                      : "The successors vote.");
+                                      : "The replacements vote.");
     return code;
 }
 
@@ -235,9 +235,8 @@ int admin_replica_balance_main(int argc, char **argv)
         "Moves replicas until no shard has too many on one host or in one zone, and each node is "
         "as\n"
         "near its share as that allows. By size, shares follow the disks. By vnodes, it counts\n"
-        "replicas. It shows the plan, and asks. Shards that have a replica on a silent node stay "
-        "as\n"
-        "they are.\n" ADMIN_ORDER_HELP
+        "replicas. It shows the plan, and asks. Shards that have a replica on an unreachable\n"
+        "node stay as they are.\n" ADMIN_ORDER_HELP
         "  moves[]     group (the shard), and the nodes from and to\n"
         "  bytes       the size of these replicas\n"
         "  violations  shards that have too many replicas on one host or in one zone at the end\n"

@@ -88,7 +88,7 @@ static int add_found(struct admin_order *order, struct admin_joiners *joiners)
     if (admin_joiners_check(joiners, &order->view.map) != 0)
         return 1;
     describe_additions(order, discovery);
-    if (!admin_agree(order->agreed, "Go on?"))
+    if (!admin_agree(order->agreed, "Continue?"))
         return 1;
     int code = admin_joiners_take_in(joiners, order);
     /* A node that the others cannot reach must get no replicas. */
@@ -247,7 +247,8 @@ static int replace_with(struct admin_order *order, struct admin_joiners *joiners
                           old->id, heir, heir, node.address);
     if (is_new) {
         describe_replacement(order, old->id, &node);
-        if (admin_joiners_check(joiners, &view->map) != 0 || !admin_agree(order->agreed, "Go on?"))
+        if (admin_joiners_check(joiners, &view->map) != 0 ||
+            !admin_agree(order->agreed, "Continue?"))
             return 1;
     }
     int code = admin_joiners_take_in(joiners, order);
@@ -331,7 +332,7 @@ static int set_address(struct admin_order *order)
         return code;
     fprintf(admin_order_out(order), "Node %u moves from %s to %s.\n", node.id, named->address,
             node.address);
-    return admin_agree(order->agreed, "Go on?") ? admin_address_change(order, &node) : 1;
+    return admin_agree(order->agreed, "Continue?") ? admin_address_change(order, &node) : 1;
 }
 
 int admin_node_address_main(int argc, char **argv)

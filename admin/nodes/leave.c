@@ -61,7 +61,7 @@ static int empty(struct admin_order *order, const struct cluster_map_node *node,
         if (check_room(&order->view.map, node->id, &replicas) != 0)
             return 1;
         describe(order, node, replicas, state);
-        if (!admin_agree(order->agreed, "Go on?") ||
+        if (!admin_agree(order->agreed, "Continue?") ||
             admin_order_node_state(order, node->id, state) != 0)
             return 1;
     }
@@ -92,14 +92,15 @@ int admin_node_drain_main(int argc, char **argv)
 {
     static const struct admin_option cancel = {
         "--cancel", ADMIN_OPTION_FLAG,
-        NULL,       "end the drain; replicas that are on their way go on",
+        NULL,       "end the drain; replicas that are on their way continue",
         NULL,       0,
         0};
     static const struct admin_usage usage = {
         "torc-admin node drain NODE [--cancel] [OPTIONS]",
         "Moves all leaders and replicas of NODE to other nodes. Each replica leaves only when "
         "its\n"
-        "successor votes. The node stays in the cluster, and gets no new ones. A restart needs no\n"
+        "replacement votes. The node stays in the cluster, and gets no new ones. A restart needs "
+        "no\n"
         "drain: a node hands its leaders over when it gets SIGTERM.\n" ADMIN_NODE_HELP
             ADMIN_ORDER_HELP,
         "  torc-admin node drain 2 --nodes tcp://10.0.0.1:7380\n"

@@ -209,7 +209,7 @@ int admin_replica_list_main(int argc, char **argv)
         "  role    leader, voter or learner\n"
         "  state   up, starting, queued (for a copy), copying (with copied_percent), lost or "
         "silent\n"
-        "  leaves  it gets a successor\n"
+        "  leaves  it gets a replacement\n"
         "  note    what is wrong with it, or what a leader's change of members waits for\n",
         "  torc-admin replica list --nodes tcp://10.0.0.1:7380\n", 0, 0};
     return run(&usage, "replicas", list_replicas, argc, argv);

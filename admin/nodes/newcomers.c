@@ -50,9 +50,8 @@ static int check_newcomer(const struct cluster_map *map, const struct admin_foun
         return 1;
     if (failure != NULL && owner != NULL && owner->joined)
         return admin_fail(
-            "node %u has joined at %s, and %s. Start it, and the cluster goes on. If "
-            "it is lost, start a new node, and run `torc-admin node replace %u --with "
-            "ADDRESS`",
+            "node %u has joined at %s, and %s. Start it, and the cluster continues. If it is lost, "
+            "start a new node, and run `torc-admin node replace %u --with ADDRESS`",
             owner->id, owner->address, failure, owner->id);
     if (failure != NULL)
         return admin_fail("the node at %s %s. A new node must run: use `torc-setup` on its "

@@ -207,7 +207,7 @@ int admin_order_wait(struct admin_order *order, const struct admin_goal *goal)
     clear_line();
     if (rest.groups == 0)
         return 0;
-    admin_fail("blocked: %s. The order stays, and the cluster goes on as soon as it can",
+    admin_fail("blocked: %s. The order stays, and the cluster continues as soon as it can",
                rest.text);
     return ADMIN_EXIT_BLOCKED;
 }

@@ -23,7 +23,7 @@ enum {
 
 #define ADMIN_NODE_HELP "NODE is a number, an address, or a host that has one node.\n"
 #define ADMIN_ORDER_HELP                                                                           \
-    "The cluster does the work: Ctrl-C ends only the waiting, and the same command waits again.\n" \
+    "The cluster does the work: Ctrl-C stops only the waiting. Repeat the command to wait.\n"      \
     "\n"                                                                                           \
     "Exit status:\n"                                                                               \
     "  0  it is done (with --detach: it is ordered)\n"                                             \

@@ -32,7 +32,7 @@ static int check_rule(const struct admin_order *order, const struct cluster_map_
 
 static int replace(struct admin_order *order)
 {
-    static const char result[] = "The successor votes.";
+    static const char result[] = "The replacement votes.";
     const struct admin_view *view = &order->view;
     const struct cluster_map_group *group = admin_view_named_group(view, order->arguments[0]);
     const struct cluster_map_node *from =
@@ -78,7 +78,7 @@ static int replace(struct admin_order *order)
     goal.step_count = 1;
     bool drops_voter =
         to == from && old->voter && old->fate == CLUSTER_STAYS && status != NULL && !status->lost;
-    if (!admin_agree(order->agreed, "Go on?") ||
+    if (!admin_agree(order->agreed, "Continue?") ||
         (drops_voter && admin_remaining_check(&order->view, group, from->id) != 0) ||
         admin_order_steps(order, &goal) != 0)
         return 1;
@@ -89,7 +89,7 @@ int admin_replica_replace_main(int argc, char **argv)
 {
     static const struct admin_option to = {
         "--to", ADMIN_OPTION_TEXT,
-        "NODE", "where the successor is built (on the same node)",
+        "NODE", "where the replacement is built (on the same node)",
         NULL,   0,
         0};
     static const struct admin_option force = {
@@ -99,7 +99,7 @@ int admin_replica_replace_main(int argc, char **argv)
         0};
     static const struct admin_usage usage = {
         "torc-admin replica replace GROUP NODE [--to NODE] [--force] [OPTIONS]",
-        "Gives the replica of SHARD on NODE a successor, which gets a copy from the shard's "
+        "Gives the replica of SHARD on NODE a replacement, which gets a copy from the shard's "
         "leader.\n"
         "That repairs a damaged replica, or moves one. Shard 0 keeps the cluster map.\n"
         "Before an intact replica is replaced on its own node, the others read all their rows.\n"

@@ -141,7 +141,7 @@ int admin_explain_main(int argc, char **argv)
         "  key, vnode     the key, and the part of the ring that it is in\n"
         "  owner, target  the shard that has it by the cluster map, and the one that should\n"
         "  move           null: it is where it should be; else as `torc-admin move list --json`\n"
-        "  because[]      why the move does not go on; empty when it does, or waits for its turn\n"
+        "  because[]      why the move is blocked; empty if it runs, or waits for its turn\n"
         "  usage          of the whole vnode:\n" ADMIN_FIGURE_FIELDS_HELP
         "  decision       the last one to move the vnode; null: the map keeps none for "
         "it\n" ADMIN_DECISION_FIELDS_HELP,

@@ -22,7 +22,7 @@ const char *admin_move_step_text(const struct admin_move *move)
     case ADMIN_MOVE_COPIED:
         return move->sent_bytes == 0 && move->obstacle != NULL ? "has not begun" : "is copied";
     case ADMIN_MOVE_SEALED:
-        return "changes hands";
+        return "is handed over";
     case ADMIN_MOVE_CLEANED: /* An obstacle keeps the old copy. */
         return move->obstacle == NULL ? "has moved; the old copy is deleted" : "has moved";
     }
@@ -300,7 +300,7 @@ void admin_moves_explain(const struct admin_status *status, const struct admin_m
     /* If copies differ, resuming would delete the old ones, which are needed. */
     if (moves->paused && moves->differing == 0)
         reason_add(ret_reasons,
-                   "moves are paused; `torc-admin rebalance --resume` lets them go on");
+                   "moves are paused; `torc-admin rebalance --resume` lets them continue");
     if (status->map->feature_level < LEVEL_MOVES)
         reason_add(ret_reasons,
                    "the cluster runs at feature level %u, and vnodes move from level %u on; "

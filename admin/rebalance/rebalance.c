@@ -91,7 +91,7 @@ static void effects_print(const struct rebalance *run)
     uint64_t bytes_max = now == NULL ? 0 : now->bytes_max;
     if (run->options.throttle != NULL)
         bytes_max = run->options.bytes_max;
-    fprintf(run->out, "Clients go on reading and writing, and no request fails. %s\n",
+    fprintf(run->out, "Clients continue reading and writing, and no request fails. %s\n",
             cost_text(bytes_max));
     full_disks_print(run);
     if (now != NULL && now->paused)
@@ -152,7 +152,7 @@ static void past_print(const struct admin_past_moves *past, FILE *out)
     if (past->vnodes > 0)
         fprintf(
             out,
-            "each vnode was unavailable while it changed hands: %u ms (median), %u ms (worst)\n",
+            "each vnode was unavailable while it was handed over: %u ms (median), %u ms (worst)\n",
             admin_past_moves_median_ms(past), admin_past_moves_worst_ms(past));
     if (past->uncompared > 0)
         fprintf(out, "%s old %s deleted without a comparison\n",
@@ -355,13 +355,12 @@ static bool may_resume(const struct rebalance *run)
     admin_moves_free(&moves);
     if (differing == 0)
         return true;
-    admin_print(
-        run->out,
-        "Of %u moved vnodes the old copy is kept, because what arrived is not what left. It is "
-        "deleted when moves go on.\n`torc-admin move compare` shows the keys, and \"A moved "
-        "vnode that differs\" in docs/run/repair.md says what to do first.\n",
-        differing);
-    return admin_agree(run->options.yes, "Delete the old copies, and let moves go on?");
+    admin_print(run->out,
+                "Of %u moved vnodes the old copy is kept, because what arrived is not what left. "
+                "It is deleted when moves continue.\n`torc-admin move compare` shows the keys, and "
+                "\"A moved vnode that differs\" in docs/run/repair.md says what to do first.\n",
+                differing);
+    return admin_agree(run->options.yes, "Delete the old copies, and let moves continue?");
 }
 
 /* Changes only whether moves are paused, and their rate. The moves stay ordered. */
@@ -386,9 +385,9 @@ static int settings_change(struct rebalance *run)
         return code;
     if (options->pause)
         admin_print(run->out,
-                    "moves are paused; `torc-admin rebalance --resume` lets them go on\n");
+                    "moves are paused; `torc-admin rebalance --resume` lets them continue\n");
     if (options->resume)
-        admin_print(run->out, "moves go on; `torc-admin rebalance --watch` shows them\n");
+        admin_print(run->out, "moves continue; `torc-admin rebalance --watch` shows them\n");
     if (options->throttle != NULL)
         fprintf(run->out, "%s\n", admin_rate_text(bytes_max, rate));
     return 0;
@@ -541,10 +540,9 @@ static int options_check(struct options *options)
         return admin_refuse("--dry-run, --watch, --pause, --resume and --cancel do different "
                             "things; give one of them");
     if (options->throttle != NULL && !admin_rate_read(options->throttle, &options->bytes_max))
-        return admin_refuse(
-            "--throttle is '%s'; it must be auto, gentle, off, or what a shard may send in a "
-            "second, such as 50MiB (KiB, MiB, GiB, kB, MB, GB)",
-            options->throttle);
+        return admin_refuse("--throttle is '%s'; it must be auto, gentle, off, or what a shard may "
+                            "send per second, such as 50MiB (KiB, MiB, GiB, kB, MB, GB)",
+                            options->throttle);
     if (options->by != NULL &&
         (options->watch || options->pause || options->resume || options->cancel))
         return admin_refuse(
@@ -570,7 +568,8 @@ static int rebalance_run(struct rebalance *run)
 static const struct admin_usage usage = {
     "torc-admin rebalance [OPTIONS]",
     "Moves vnodes between shards until each has its share of the vnodes, the data or the load,\n"
-    "while clients go on. Moves as little as it can. The cluster keeps the choice of --by, with\n"
+    "while clients continue. Moves as little as it can. The cluster keeps the choice of --by, "
+    "with\n"
     "the weights. Shows what will move and asks; then shows how far it is. The shards move the\n"
     "vnodes by themselves: Ctrl-C or a lost terminal changes nothing. It may be repeated.\n"
     "\n"
@@ -578,7 +577,7 @@ static const struct admin_usage usage = {
     "  0  every vnode is where it should be, or what the options ask for has happened\n"
     "  1  something did not work, or you did not agree; the text says what was changed\n"
     "  2  the command line is wrong, and nothing was changed\n"
-    "  3  the command was ended while vnodes moved; they go on, unless moves are paused\n"
+    "  3  the command was interrupted while vnodes moved; they continue, unless moves are paused\n"
     "\n"
     "Fields of --json, when the cluster answers:\n"
     "  done, left           whether all vnodes are where they should be, and how many are not\n"
@@ -612,14 +611,13 @@ int admin_rebalance_main(int argc, char **argv)
         {"--watch", ADMIN_OPTION_FLAG, NULL, "show the moves that are under way", &to->watch, 0, 0},
         {"--pause", ADMIN_OPTION_FLAG, NULL, "let no further vnode begin to move", &to->pause, 0,
          0},
-        {"--resume", ADMIN_OPTION_FLAG, NULL, "let them go on", &to->resume, 0, 0},
+        {"--resume", ADMIN_OPTION_FLAG, NULL, "let them continue", &to->resume, 0, 0},
         {"--cancel", ADMIN_OPTION_FLAG, NULL, "leave every vnode where it is now", &to->cancel, 0,
          0},
         {"--throttle", ADMIN_OPTION_TEXT, "RATE",
          "auto: a share of a busy node, and all of an idle one; gentle: so slowly that clients "
-         "hardly notice; off: as fast as possible; or bytes a second that a shard may send, such "
-         "as "
-         "50MiB. It stays until it is changed (auto)",
+         "hardly notice; off: as fast as possible; or bytes per second that a shard may send, such "
+         "as 50MiB. It stays until it is changed (auto)",
          &to->throttle, 0, 0},
         ADMIN_WEIGHT_OPTION(to->weight_texts),
         {"--json", ADMIN_OPTION_FLAG, NULL, "the result for programs; the rest on standard error",

@@ -6,7 +6,7 @@
 #include "admin/cli/report.h"
 #include "admin/rebalance/time_left.h"
 
-#define PAUSED_TEXT "moves are paused; `torc-admin rebalance --resume` lets them go on"
+#define PAUSED_TEXT "moves are paused; `torc-admin rebalance --resume` lets them continue"
 /* Does not suggest resuming the moves: that would delete old copies that may still be needed. */
 #define DIFFERS_TEXT                                                                               \
     "moves are paused: what arrived of a vnode is not what left; `torc-admin move compare` shows " \
@@ -105,7 +105,7 @@ static void still_say(struct watch *watch, const struct admin_moves *moves, uint
     }
     if (moves == NULL) {
         fprintf(watch->out, "no node answers with the cluster's map; the moves do not need this "
-                            "command, and it goes on asking\n");
+                            "command, and it continues asking\n");
         return;
     }
     admin_moves_explain(&watch->status, moves, &reasons);
@@ -170,8 +170,7 @@ int admin_watch(const struct admin_target *target, uint64_t map_version, FILE *o
     if (watch.paused != NULL)
         admin_print(out, "%s\n", watch.paused);
     else
-        admin_print(out,
-                    "the moves go on without this command; `torc-admin rebalance --watch` shows "
-                    "them again, --pause and --cancel stop them\n");
+        admin_print(out, "the moves continue without this command; `torc-admin rebalance --watch` "
+                         "shows them again, --pause and --cancel stop them\n");
     return ADMIN_EXIT_MOVING;
 }

@@ -115,7 +115,7 @@ void admin_recover_driver_fini(struct admin_recover_driver *driver)
 /* The numbers are those of the manual. Steps without a title belong to the one before. */
 static const char *const titles[ADMIN_RECOVER_FAILED + 1] = {
     [ADMIN_RECOVER_FENCE] = "step 1 of 6: the survivors shut the lost nodes out",
-    [ADMIN_RECOVER_CHOOSE] = "step 2 of 6: shards without a majority go on from one replica",
+    [ADMIN_RECOVER_CHOOSE] = "step 2 of 6: shards without a majority continue from one replica",
     [ADMIN_RECOVER_MEMBERS] = "step 3 of 6: the cluster map takes the new members",
     [ADMIN_RECOVER_DRAIN] = "step 4 of 6: open transactions end",
     [ADMIN_RECOVER_SETTLE] = "step 5 of 6: each vnode gets one owner",

@@ -119,8 +119,9 @@ static bool check_peers(const struct admin_recover_survey *survey, uint32_t at, 
         if (!survives && peer->silent_ms < needed_ms)
             return admin_recover_plan_refuse(
                 plan, ADMIN_RECOVER_HEARD,
-                "node %u has heard node %u, or has started, only %" PRIu64 " s ago. A lost node "
-                "must have been silent for %" PRIu64 " s. If node %u is switched off, repeat the "
+                "node %u has heard node %u, or has started, only %" PRIu64
+                " s ago. A lost node must have been unreachable for %" PRIu64
+                " s. If node %u is switched off, repeat the "
                 "command in %" PRIu64 " s",
                 survey->nodes[at], node->id, peer->silent_ms / 1000, (needed_ms + 999) / 1000,
                 node->id, (needed_ms - peer->silent_ms + 999) / 1000);

@@ -77,7 +77,7 @@ static size_t list_untouched(const struct admin_recover_plan *plan,
 static bool groups_print(const struct admin_recover_plan *plan, FILE *out)
 {
     bool has_shard = false;
-    fprintf(out, "\nThese shards have lost their majority. Each goes on from one replica:\n"
+    fprintf(out, "\nThese shards have lost their majority. Each continues from one replica:\n"
                  "shard  on node  what may be lost\n");
     for (const struct admin_recover_group *group = plan->groups;
          group < plan->groups + plan->group_count; group++) {

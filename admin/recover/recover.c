@@ -132,7 +132,7 @@ static int check_silence(const struct command *command)
         if (admin_view_node(&command->view, command->lost[i]) == NULL)
             continue;
         admin_fail("node %u answers, and has its data, so it is not lost. If it is cut off from "
-                   "the others, mend the network. To give it up, switch it off first",
+                   "the others, fix the network. To give it up, switch it off first",
                    command->lost[i]);
         return refused(command, ADMIN_RECOVER_ANSWERS);
     }
@@ -259,7 +259,7 @@ static int report(const struct command *command)
 static const struct admin_usage usage = {
     "torc-admin recover --lost NODES [--empty SHARDS] [--apply PLAN_ID] [--yes] [--json]\n"
     "       torc-admin recover --report [--json]",
-    "Lets shards serve again that have lost their majority for good. Each goes on from its best\n"
+    "Lets shards serve again that have lost their majority for good. Each continues from its best\n"
     "surviving replica, so acknowledged writes may be lost. If a lost node can still be started\n"
     "with its data, do that instead.\n"
     "\n"
@@ -277,7 +277,7 @@ static const struct admin_usage usage = {
     "Fields of --json:\n"
     "  outcome     planned, recovered or refused\n"
     "  lost[]      the lost nodes\n"
-    "  groups[]    the shards that go on from one replica: group, and time_ms and time (UTC), "
+    "  groups[]    the shards that continue from one replica: group, and time_ms and time (UTC), "
     "from\n"
     "              which on writes may be lost; null: writes of any age, or it is shard 0\n"
     "  planned:    plan (its id), unfinished (an earlier run has begun), survivors[], untouched[]\n"
@@ -327,8 +327,8 @@ int admin_recover_main(int argc, char **argv)
          &command.plan_id, 0, 0},
         ADMIN_YES_OPTION(command.agreed),
         {"--silence", ADMIN_OPTION_NUMBER, "SECONDS",
-         "how long the lost nodes must have been silent; at least a lease (60)", &command.silence_s,
-         SILENCE_S_MIN, 86400},
+         "how long the lost nodes must have been unreachable; at least a lease (60)",
+         &command.silence_s, SILENCE_S_MIN, 86400},
         {"--timeout", ADMIN_OPTION_NUMBER, "SECONDS", "how long to wait for one step (120)",
          &command.timeout_s, 1, 86400},
         {"--report", ADMIN_OPTION_FLAG, NULL, "print what the last recovery may have lost",

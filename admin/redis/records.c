@@ -103,7 +103,7 @@ static void flaw_print(const char *path, const struct rdb_file *file, int error)
                                             : ". It has no checksum, so it may be damaged");
         break;
     case RDB_FLAW_TRAILING:
-        admin_fail("%s goes on behind its end mark at byte %s, as an append-only file does, and "
+        admin_fail("%s continues behind its end mark at byte %s, as an append-only file does, and "
                    "torc would miss those writes; `redis-cli --rdb FILE` gets a plain RDB file",
                    path, at);
         break;

@@ -45,7 +45,7 @@ static int end(struct admin_view *view, bool agreed, bool json)
     if (json)
         admin_json_print(json_pack("{s:b}", "ended", was_loading));
     else
-        puts(was_loading ? "The cluster is open." : "The cluster has no loading mark.");
+        puts(was_loading ? "The cluster is open." : "No restore or import is in progress.");
     return 0;
 }
 
@@ -67,7 +67,7 @@ int admin_loading_end_main(int argc, char **argv)
         "Exit status: 0, the cluster is open; 1, something did not work, or the answer was not "
         "yes.\n"
         "\n"
-        "Fields of --json: ended (false: the cluster had no loading mark)\n",
+        "Fields of --json: ended (false: no restore was in progress)\n",
         "  torc-admin loading end --nodes tcp://10.0.1.1:7380\n", 0, 0};
     size_t none;
     int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,

@@ -73,18 +73,18 @@ static uint32_t node_judge(const struct admin_status *status, const Torc__Wire__
     const char *line = text[0] == '\0' ? "" : "\n";
     uint32_t from = level_of(status->map->feature_level);
     if (node == NULL || node->reply == NULL) {
-        admin_text_add(
-            text, text_size,
-            "%snode %u at %s %s: start it, with a torc of this version. If its data is lost, "
-            "--without %u goes on without it",
-            line, named->id, named->address, node == NULL ? "does not answer" : node->reason,
-            named->id);
+        admin_text_add(text, text_size,
+                       "%snode %u at %s %s: start it, with a torc of this version. If its data is "
+                       "lost, --without %u continues without it",
+                       line, named->id, named->address,
+                       node == NULL ? "does not answer" : node->reason, named->id);
         return from;
     }
     if (node->reply->trouble[0] != '\0') {
-        admin_text_add(text, text_size,
-                       "%snode %u at %s takes part in nothing: %s. --without %u goes on without it",
-                       line, named->id, named->address, node->reply->trouble, named->id);
+        admin_text_add(
+            text, text_size,
+            "%snode %u at %s takes part in nothing: %s. --without %u continues without it", line,
+            named->id, named->address, node->reply->trouble, named->id);
         return from;
     }
     struct admin_upgrade_levels levels = admin_upgrade_levels_of(node->reply);
@@ -365,7 +365,7 @@ static int upgrade_run(struct upgrade *upgrade)
         admin_fail("these nodes are in the way of a higher level:\n%s", upgrade->text);
     if (agreed && !raised)
         return admin_fail("the level is not raised everywhere: %s; run the same command again, "
-                          "which goes on from there",
+                          "which continues from there",
                           why);
     if (wanted && !agreed)
         return admin_fail("nothing was changed; --yes raises the level to %u", plan->to);

@@ -206,7 +206,7 @@ int admin_shard_remove_main(int argc, char **argv)
         "Removes a shard that owns nothing from a running cluster. `torc-admin rebalance --weight\n"
         "ID=0` empties it before. The shard itself is asked whether it owns anything, and goes\n"
         "when it does not; then its nodes delete what they have of it. Its id is never used\n"
-        "again. Called again, it does nothing. Once it has asked, Ctrl-C ends only the waiting.\n"
+        "again. Called again, it does nothing. Once it has asked, Ctrl-C stops only the waiting.\n"
         "\n"
         "Exit status:\n"
         "  0  the shard is not there any more (with --detach: is being removed)\n"

@@ -199,12 +199,11 @@ static void additions_print(const struct additions *additions, FILE *out)
             "WARNING: that is too many replicas on one host or in one zone. `torc-admin replica "
             "balance` moves them once all nodes are back\n");
     if (additions->replica_count < SAFE_REPLICAS)
-        fprintf(
-            out,
-            "WARNING: with %u %s a shard stops serving when one node ends, and the loss of a disk "
-            "can lose its data; with %d or more it goes on\n",
-            additions->replica_count, additions->replica_count == 1 ? "replica" : "replicas",
-            SAFE_REPLICAS);
+        fprintf(out,
+                "WARNING: with %u %s a shard stops serving when one node stops, and the loss of a "
+                "disk can lose its data; with %d or more it continues\n",
+                additions->replica_count, additions->replica_count == 1 ? "replica" : "replicas",
+                SAFE_REPLICAS);
 }
 
 /* Below CLUSTER_LEVEL_GUARDS the map does not name the command that added a shard. Then a shard with
@@ -381,7 +380,7 @@ int admin_shard_add_main(int argc, char **argv)
         "what it will do and asks, then waits until the new shards serve. Clients notice nothing.\n"
         "A new shard owns no keys: `torc-admin rebalance` gives it its share. Called again, it\n"
         "adds more. Of two commands that plan the same shard at once, one adds it and the other\n"
-        "fails. Once it has asked, Ctrl-C ends only the waiting.\n"
+        "fails. Once it has asked, Ctrl-C stops only the waiting.\n"
         "\n"
         "Exit status:\n"
         "  0  they were added, and serve (with --detach: were added)\n"

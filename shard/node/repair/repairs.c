@@ -140,11 +140,11 @@ static size_t plan_for_cluster(struct node_repair *repair, struct cluster_replac
     if (count > 0) {
         repair->repairs.idle_hash = 0; /* The order may get lost. */
         uint32_t from = cluster_map_find_replica(&node->map, list[0].replica)->node;
-        note_order(
-            repair, from, count,
-            liveness_at(&node->map, liveness, from) == CLUSTER_DEAD
-                ? "that node has been silent for replace_after, so other nodes get its replicas"
-                : "that node is drained or removed, so other nodes get its replicas");
+        note_order(repair, from, count,
+                   liveness_at(&node->map, liveness, from) == CLUSTER_DEAD
+                       ? "that node has been unreachable for replace_after, so other nodes get its "
+                         "replicas"
+                       : "that node is drained or removed, so other nodes get its replicas");
     }
     return count;
 }

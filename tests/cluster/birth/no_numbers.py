@@ -144,10 +144,10 @@ def machines_join(cluster):
     assert cluster.number("1a") == 0
 
     cluster.start_router(cluster.addresses())
-    assert "6 nodes have the first map: 6 shards of 3 replicas" in cluster.init("1a 2a 3a", "--yes")
+    assert "6 nodes have the initial configuration: 6 shards of 3 replicas" in cluster.init("1a 2a 3a", "--yes")
     cluster.wait_logged("2b", "event=numbered node=4 ")
     wait_until(cluster.serves, "the cluster serves")
-    assert "6 nodes have the first map" in cluster.init("3b 1a 2a")  # Nothing changes, so it does not ask.
+    assert "6 nodes have the initial configuration" in cluster.init("3b 1a 2a")  # Nothing changes, so it does not ask.
 
     cluster.boot("4a", "4b", host_ports=ports)
     add = ["node", "add", cluster.address("4a"), "--yes", "--nodes", cluster.address("1a")]
@@ -196,7 +196,7 @@ def clones_are_refused(cluster):
 
     cluster.resolve(1, 1)
     text = cluster.tool("init", "--nodes", f"{cluster.address('1a')},node1.test:{cluster.port}", "--yes")
-    assert "1 nodes have the first map" in text, text
+    assert "1 nodes have the initial configuration" in text, text
     add = ["node", "add", "--yes", "--nodes", cluster.address("1a")]
     assert "have the same storage id" in cluster.tool(*add, cluster.address("2a"), expect=1)
     assert "is in the cluster" in cluster.tool(*add, cluster.name(1))
@@ -208,7 +208,7 @@ def an_empty_cluster_is_made_anew(cluster):
     nodes = ",".join(cluster.addresses())
     for name, event in ("2a", "map_given_up"), ("3a", "map_given_up"), ("2a", "reset"), ("1a", "numbered"):
         cluster.kill_tool_when(lambda: cluster.count(name, f"event={event}"), "init", "--nodes", nodes, "--yes")
-    assert "4 nodes have the first map: 5 shards" in cluster.init("1a 2a 3a 4a", "--shards=5", "--yes")
+    assert "4 nodes have the initial configuration: 5 shards" in cluster.init("1a 2a 3a 4a", "--shards=5", "--yes")
     assert [cluster.number(name) for name in ("1a", "2a", "3a", "4a")] == [3, 1, 2, 4]
     wait_until(cluster.is_healthy, "the cluster is healthy")
 

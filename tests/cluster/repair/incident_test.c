@@ -61,7 +61,7 @@ static void a_node_is_cut_off_and_replaced(void)
     hosts_await_log(2, "event=node_silent .* others_heard=0 .* this node is cut off");
     hosts_await_log(2, "event=group_leaderless .*no majority");
     hosts_await_log(HOSTS_ANY,
-                    "event=replacement_ordered .* of_node=2 .* silent for replace_after");
+                    "event=replacement_ordered .* of_node=2 .* unreachable for replace_after");
     /* A node looks at the map once a second, and may miss the steps of a quick replacement. */
     hosts_await_log(HOSTS_ANY, "event=members_changed .* on_nodes=\"[^2]*\" before=\".*2");
     shell(0,

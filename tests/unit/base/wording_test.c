@@ -34,8 +34,7 @@ Test(wording, the_placement_group_is_shard_0)
 
 Test(wording, the_first_map_is_explained)
 {
-    expect("it has another first map by now",
-           "it has another first map (the list of nodes and shards that `init` sends) by now");
+    expect("it has another first map by now", "it has another initial configuration by now");
 }
 
 /* An operator may have called a directory or a host "group". */

@@ -38,12 +38,12 @@ Test(explain, says_what_a_key_waits_for, .timeout = 60)
     snprintf(
         expected, sizeof(expected),
         "target  shard 3\nmove    from shard %u to 3: it waits for its turn\n"
-        "because moves are paused; `torc-admin rebalance --resume --nodes %s` lets them go on\n",
+        "because moves are paused; `torc-admin rebalance --resume --nodes %s` lets them continue\n",
         owner, mock.address);
     cr_assert_not_null(strstr(text, expected), "%s", text);
     mock.map->feature_level = 1; /* Each further reason has a line of its own. */
     cr_assert_eq(mock_run(&mock, admin_explain_main, text, sizeof(text), "bash", NULL), 0);
-    cr_assert_not_null(strstr(text, "go on\n        the cluster runs at feature level 1"), "%s",
+    cr_assert_not_null(strstr(text, "continue\n        the cluster runs at feature level 1"), "%s",
                        text);
     cr_assert_eq(mock_run(&mock, admin_explain_main, text, sizeof(text), "bash", "--json", NULL),
                  0);

@@ -42,7 +42,7 @@ Test(rebalance, changes_nothing_unasked, .timeout = 60)
 {
     mock_start(&mock, &new_shard);
     cr_assert_eq(RUN("--detach"), 1);
-    EXPECT_TEXT("--yes goes on");
+    EXPECT_TEXT("--yes continues");
     cr_assert_eq(RUN("--dry-run"), 0);
     EXPECT_TEXT("16 of 64 vnodes move");
     cr_assert_eq(mock.orders + mock.settings, 0);
@@ -150,7 +150,8 @@ Test(rebalance, outages_are_told, .timeout = 60)
     mock_start(&mock, &options);
     mock.arrived = 1000;
     cr_assert_eq(RUN("--yes"), 0, "%s", text);
-    EXPECT_TEXT("each vnode was unavailable while it changed hands: 7 ms (median), 7 ms (worst)\n");
+    EXPECT_TEXT(
+        "each vnode was unavailable while it was handed over: 7 ms (median), 7 ms (worst)\n");
     cr_assert_eq(RUN("--yes", "--json", "--weight=1=0"), 0, "%s", text);
     EXPECT_TEXT("\"unavailable\":{\"vnodes\":16,\"median_ms\":7,\"worst_ms\":7,");
     mock_stop(&mock);

@@ -54,7 +54,7 @@ static void *interrupt(void *context)
     return NULL;
 }
 
-/* Ctrl-C ends the command, which then prints that the moves go on. */
+/* Ctrl-C ends the command, which then prints that the moves continue. */
 Test(watch, an_interrupt_changes_nothing, .timeout = 60)
 {
     static const struct mock_options options = {.shards = 2};
@@ -66,7 +66,7 @@ Test(watch, an_interrupt_changes_nothing, .timeout = 60)
     pthread_join(thread, NULL);
     cr_assert_eq(pace.left, 3);
     fflush(out);
-    cr_assert_not_null(strstr(text, "the moves go on"), "%s", text);
+    cr_assert_not_null(strstr(text, "the moves continue"), "%s", text);
     cr_assert_eq(mock.orders + mock.settings, 0);
     stop();
 }
@@ -89,8 +89,9 @@ Test(watch, paused_moves_do_not_go_on, .timeout = 60)
 {
     static const struct mock_options options = {.shards = 2};
     watch_paused(&options);
-    cr_assert_str_eq(text, "moves are paused; `torc-admin rebalance --resume` lets them go on\n"
-                           "moves are paused; `torc-admin rebalance --resume` lets them go on\n");
+    cr_assert_str_eq(text,
+                     "moves are paused; `torc-admin rebalance --resume` lets them continue\n"
+                     "moves are paused; `torc-admin rebalance --resume` lets them continue\n");
     stop();
 }
 
@@ -121,7 +122,7 @@ Test(watch, waits_for_a_map_that_has_all_orders, .timeout = 60)
     stop();
 }
 
-/* If nothing moves for ten seconds, the command prints the reason and goes on watching. */
+/* If nothing moves for ten seconds, the command prints the reason and continues watching. */
 Test(watch, says_why_nothing_moves, .timeout = 60)
 {
     static const struct mock_options options = {.shards = 2,

@@ -45,12 +45,17 @@ cc_library(
     name = "access",
     srcs = [
         "harm.c",
-        "harm.h",
         "keys.c",
         "list.c",
     ],
-    hdrs = ["commands.h"],
-    visibility = ["//admin_main:__pkg__"],
+    hdrs = [
+        "commands.h",
+        "harm.h",
+    ],
+    visibility = [
+        "//admin_main:__pkg__",
+        "//tests:__subpackages__",
+    ],
     deps = [
         ":record",
         "//access",

@@ -11,7 +11,7 @@
 
 enum { CA_DAYS = 3650, CERTIFICATE_DAYS = 365, CA_NAME_SIZE = 65 };
 
-static struct tls_facts present; /* Of the profile's tls.crt. */
+static struct tls_facts present; /* Describes the profile's tls.crt. */
 
 /* Writes the name that `cluster new` gives to the CA. The names of its successors begin with that. */
 static void ca_name_begin(char name[CA_NAME_SIZE])

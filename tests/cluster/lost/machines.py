@@ -100,7 +100,7 @@ class Site:
         return json.loads(self.run(f"torc-admin {words} --json --profile prod 2>/dev/null", expect=None))
 
     def secrets(self, profile="prod"):
-        """What a client of the user default gets from the profile."""
+        """Returns the secrets that a client of the user default gets from the profile."""
         return {"password": (self.dir / profile / "password").read_text(),
                 "ssl_ca_data": (self.dir / profile / "ca.crt").read_text()}
 

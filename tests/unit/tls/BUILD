@@ -51,3 +51,12 @@ cc_library(
         "stream_test",
     ]
 ]
+
+torc_unit_test(
+    name = "facts_test",
+    deps = [
+        ":craft",
+        "//tests/lib:scratch",
+        "//tls:facts",
+    ],
+)

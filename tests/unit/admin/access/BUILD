@@ -12,3 +12,8 @@ torc_unit_test(
         "//tests/lib:scratch",
     ],
 )
+
+torc_unit_test(
+    name = "harm_test",
+    deps = ["//admin/access"],
+)

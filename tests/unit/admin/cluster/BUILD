@@ -1,5 +1,10 @@
 load("//tests:defs.bzl", "torc_unit_test")
 
+exports_files(
+    ["fixture.h"],
+    visibility = ["//tests/unit/admin/rotate:__pkg__"],
+)
+
 torc_unit_test(
     name = "files_test",
     deps = ["//admin/cluster"],

@@ -25,7 +25,7 @@ Test(report_events, both_formats_may_follow_a_prefix_of_the_journal)
                      "{\"assertion\":\"assertion failed: x at a.c:1\"}");
 }
 
-Test(report_events, what_people_have_typed_is_left_out)
+Test(report_events, typed_text_is_left_out)
 {
     const char *lines[] = {
         "ts=T level=warn event=audit_denied user=SECRET what=auth",

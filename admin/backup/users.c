@@ -13,7 +13,7 @@
 
 enum { LISTED_MAX = 10 };
 
-enum fate { /* Of the user `default`. */
+enum fate { /* The fate of the user `default`. */
             REPLACED,
             STAYS,
             KEEPS_PASSWORD,   /* It is that of the backup, with the profile's password added. */
@@ -23,7 +23,7 @@ enum fate { /* Of the user `default`. */
 struct plan {
     struct access_record backup, present;
     enum fate fate;
-    struct base_builder rules; /* Those of `default`, if it STAYS or KEEPS_PASSWORD. */
+    struct base_builder rules; /* The rules of `default`, if it STAYS or KEEPS_PASSWORD. */
 };
 
 static struct base_bytes default_rules(const struct access_record *record)

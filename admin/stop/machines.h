@@ -12,7 +12,7 @@ enum { ADMIN_STOP_NAMES_MAX = 64, ADMIN_STOP_IPS_SIZE = 256 };
 struct admin_stop_machines { /* It is large: keep it in static memory. It starts as all zero. */
     struct {
         struct cluster_map_node node;
-        char ips[ADMIN_STOP_IPS_SIZE]; /* Those of its address, each between two blanks. */
+        char ips[ADMIN_STOP_IPS_SIZE]; /* Its IP addresses, each between two blanks. */
         bool stops, stops_with_machine;
     } nodes[CLUSTER_MAP_NODES_MAX];
     size_t node_count;

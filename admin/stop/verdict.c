@@ -5,7 +5,7 @@
 #include "admin/cli/report.h"
 
 enum {
-    MEMBERS_MAX = 2 * CLUSTER_REPLICAS_MAX, /* Those of the map, and those of the log. */
+    MEMBERS_MAX = 2 * CLUSTER_REPLICAS_MAX, /* The map and the log may have different ones. */
     ROUTER_SILENT_MS = 3000,                /* A router reports every second. */
 };
 

@@ -109,7 +109,7 @@ struct router_transaction {
     uint64_t long_since_us, long_since_unix_us;
     uint32_t long_conflicts; /* Its conflicts since then. */
 
-    /* What the audit log has from earlier runs: a bit for each flushed database, then one for FLUSHALL. */
+    /* The audit log has these flushes already: a bit for each database, then one for FLUSHALL. */
     uint8_t audited_flushes[(UINT8_MAX + 1) / 8 + 1];
     size_t
         audited_statements; /* Likewise, for commands that delete code: so many first statements. */

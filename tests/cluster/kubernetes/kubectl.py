@@ -1,8 +1,8 @@
 #!/usr/bin/python3 -B
 """Plays the commands of kubectl that docs/run/kubernetes.md has, and the controllers behind them.
 
-Each command does all its work before it ends. A rollout happens only in `rollout status`. It ignores minReadySeconds, as
-older controllers do under podManagementPolicy: Parallel.
+Each command does all its work before it ends. A rollout happens only in `rollout status`. It ignores minReadySeconds,
+as older controllers do under podManagementPolicy: Parallel.
 """
 
 import base64

@@ -54,8 +54,8 @@ class Cluster(processes.Cluster):
 
     def ask(self, *words):
         """Returns the exit status and the JSON."""
-        words = [processes.ADMIN, "ok-to-stop", "--json", "--settle", "0", "--nodes", ",".join(self.addresses()), *words]
-        done = subprocess.run(words, stdout=subprocess.PIPE)
+        first = [processes.ADMIN, "ok-to-stop", "--json", "--settle", "0", "--nodes", ",".join(self.addresses())]
+        done = subprocess.run([*first, *words], stdout=subprocess.PIPE)
         return done.returncode, json.loads(done.stdout)
 
     def wait_for_answer(self, code, text, *words):

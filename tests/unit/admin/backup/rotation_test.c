@@ -9,8 +9,8 @@
 #include "tests/lib/scratch.h"
 
 static char dir[SCRATCH_PATH_SIZE];
-static unsigned key_count;  /* Of the next backups. */
-static size_t spared_count; /* Of the last call of `add`. */
+static unsigned key_count;  /* The next backups get so many keys. */
+static size_t spared_count; /* The last call of `add` has spared so many. */
 
 static void set_up(void)
 {

@@ -1,17 +1,26 @@
 load("//tests:defs.bzl", "torc_unit_test")
 
-[
-    torc_unit_test(
-        name = name + "_test",
-        deps = [
-            "//admin/cli",
-            "//admin/stop",
-            "//tests/lib:simple_map",
-        ],
-    )
-    for name in [
-        "check",
-        "machines",
-        "verdict",
-    ]
-]
+torc_unit_test(
+    name = "check_test",
+    deps = [
+        "//admin/cli",
+        "//admin/stop",
+        "//tests/lib:simple_map",
+    ],
+)
+
+torc_unit_test(
+    name = "machines_test",
+    deps = [
+        "//admin/stop",
+        "//tests/lib:simple_map",
+    ],
+)
+
+torc_unit_test(
+    name = "verdict_test",
+    deps = [
+        "//admin/stop",
+        "//tests/lib:simple_map",
+    ],
+)

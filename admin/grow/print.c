@@ -24,12 +24,27 @@ static bool leaves(const struct admin_resize *run, const struct cluster_map_node
     return false;
 }
 
-/* The forecast of the vnodes, with the replicas added. */
+/* Returns the time beside the copies. It is mostly waiting: for a node's restart, an election, a change of members,
+ * or a shard's last deletes. */
+static uint64_t steps_ms(const struct admin_resize *run)
+{
+    enum { JOIN_MS = 900, ADD_MS = 1100, MEMBERS_MS = 1000, REMOVE_MS = 2000, LEADERS_MS = 500 };
+    const struct admin_resize_plan *plan = &run->plan;
+    uint64_t ms = LEADERS_MS;
+    for (uint32_t at = 0; at < plan->later.map.node_count; at++)
+        ms += joins(run, &plan->later.map.nodes[at]) ? JOIN_MS : 0;
+    ms += plan->added_count > 0 ? ADD_MS : 0;
+    ms += plan->early.count > 0 ? MEMBERS_MS : 0;
+    ms += plan->late.count > 0 ? MEMBERS_MS : 0;
+    return ms + (plan->removed_count > 0 ? REMOVE_MS : 0);
+}
+
+/* The forecast of the vnodes, with the replicas and the other steps added. */
 static struct admin_plan_forecast total_of(const struct admin_resize *run)
 {
     struct admin_plan_forecast total = run->forecast;
     total.bytes += run->plan.early.bytes + run->plan.late.bytes;
-    total.ms += run->plan.early.ms + run->plan.late.ms;
+    total.ms += run->plan.early.ms + run->plan.late.ms + steps_ms(run);
     return total;
 }
 

@@ -79,7 +79,7 @@ def a_loaded_cluster_grows_and_shrinks(cluster):
     grow = ["grow", *cluster.boot(4, 5)]
     before = cluster.layout()
     plan = cluster.json(*grow, "--dry-run")["plan"]
-    assert (plan["by"], plan["shards_then"]) == ("load", 5) and plan["bytes"] > 0 and plan["ms"] > 0, plan
+    assert (plan["by"], plan["shards_then"]) == ("load", 5) and plan["bytes"] > 0 and plan["ms"] > 3000, plan
     assert [node["node"] for node in plan["nodes"] if node["joins"]] == [4, 5], plan
     assert cluster.layout() == before and len(cluster.nodes()) == 3
 

@@ -99,15 +99,6 @@ static int measure(struct admin_resize *run)
     admin_usage_free(&run->usage);
     admin_view_refresh(&run->order.view);
     int code = view->status.map == NULL ? admin_resize_wait_for_nodes(run) : 0;
-    /* Each vnode that arrives begins its count of the load anew. */
-    if (code == 0 && admin_ring_moves_left(view->status.map->ring) > 0 && !run->dry_run) {
-        fputs("Vnodes are on their way. The plan follows when they have arrived.\n", stderr);
-        code = admin_resize_throttle(run);
-        if (code == 0)
-            code = admin_resize_wait_for_vnodes(run, view->map.version);
-        if (code == 0)
-            code = admin_resize_wait_for_nodes(run);
-    }
     return code != 0 ? code : admin_plan_usage_ask(&view->status, needed_measure(run), &run->usage);
 }
 

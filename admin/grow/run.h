@@ -39,8 +39,6 @@ int admin_resize_wait_for_vnodes(struct admin_resize *run, uint64_t map_version)
 
 /* Plans for the present view. */
 int admin_resize_plan(struct admin_resize *run);
-/* Sets the throttle, if one was given. */
-int admin_resize_throttle(struct admin_resize *run);
 /* Takes all steps that are left. Each step plans again, so other commands may run meanwhile. */
 int admin_resize_carry_out(struct admin_resize *run);
 

@@ -40,7 +40,8 @@ int admin_resize_plan(struct admin_resize *run)
     return code == 2 ? admin_refuse("%s", run->plan.refusal) : admin_fail("%s", run->plan.refusal);
 }
 
-int admin_resize_throttle(struct admin_resize *run)
+/* Sets the throttle, if one was given. */
+static int set_throttle(struct admin_resize *run)
 {
     struct admin_view *view = &run->order.view;
     if (run->throttle == NULL || run->bytes_max == view->map.moves.bytes_max)
@@ -290,7 +291,7 @@ int admin_resize_carry_out(struct admin_resize *run)
 {
     bool grows = run->plan.cause == CLUSTER_CAUSE_GROW;
     run->decided_before = last_decision(&run->order.view.map)->number;
-    int code = admin_resize_throttle(run);
+    int code = set_throttle(run);
     if (code == 0 && grows)
         code = join(run);
     if (code == 0)

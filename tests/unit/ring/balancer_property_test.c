@@ -1,5 +1,6 @@
 /* Properties of the balancer over seeded requests. The checker also confirms each plan. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <time.h>
 
 #include "base/prng.h"
@@ -291,6 +292,106 @@ Test(balancer_property, few_vnodes_move_little_more_than_by_brute_force)
     }
     printf("few vnodes: at most %.2f times the bytes, and %.2f times the peak\n", worst,
            worst_peak);
+}
+
+/* ---- The bytes, for heavy tails ---- */
+
+enum { TAIL_VNODES_MAX = 40, TAIL_SHARDS_MAX = 5, TAIL_STEPS_MAX = 400000 };
+
+/* A depth-first search for a cheaper plan that is as even. The vnodes before `depth` have their places, and the
+ * others are with their owners. */
+struct tail {
+    double upper, lowers[TAIL_SHARDS_MAX], placed[TAIL_SHARDS_MAX], held[TAIL_SHARDS_MAX];
+    double
+        prices[TAIL_VNODES_MAX + 1]; /* The fewest bytes for an amount of 1, from each depth on. */
+    double fewest_bytes;
+    uint32_t steps;
+};
+
+/* Returns the amount that still has to move. */
+static double tail_unevenness(const struct tail *tail)
+{
+    double excess = 0, lack = 0;
+    for (uint32_t s = 0; s < request.shard_count; s++) {
+        excess += tail->held[s] > tail->upper ? tail->held[s] - tail->upper : 0;
+        lack += tail->held[s] < tail->lowers[s] ? tail->lowers[s] - tail->held[s] : 0;
+    }
+    return excess > lack ? excess : lack;
+}
+
+// NOLINTNEXTLINE(misc-no-recursion): the depth is at most TAIL_VNODES_MAX.
+static void tail_search(struct tail *tail, uint32_t depth, double bytes)
+{
+    double uneven = tail_unevenness(tail);
+    if (tail->steps++ > TAIL_STEPS_MAX ||
+        bytes + uneven * tail->prices[depth] >= tail->fewest_bytes)
+        return;
+    if (uneven == 0)
+        tail->fewest_bytes = bytes;
+    for (uint32_t i = 0; uneven > 0 && depth < request.vnode_count && i < request.shard_count;
+         i++) {
+        uint32_t from = vnodes[depth].owner - 1, to = (from + i) % request.shard_count;
+        double amount = (double)vnodes[depth].amount;
+        if (tail->placed[to] + amount > tail->upper)
+            continue;
+        tail->placed[to] += amount;
+        tail->held[to] += amount;
+        tail->held[from] -= amount;
+        tail_search(tail, depth + 1, bytes + (i == 0 ? 0 : (double)vnodes[depth].bytes));
+        tail->placed[to] -= amount;
+        tail->held[to] -= amount;
+        tail->held[from] += amount;
+    }
+}
+
+/* Returns the bytes of the cheapest plan that the search finds, and at most those of the balancer's. */
+static double tail_fewest_bytes(void)
+{
+    double goal = request.goal_per_mille / 1000.0, share = share_of(1);
+    struct tail tail = {.upper = share * (1 + goal), .fewest_bytes = (double)result.bytes};
+    for (uint32_t s = 0; s < request.shard_count; s++) {
+        double held = (double)holding_of(s + 1).amount;
+        tail.upper = held > tail.upper ? held : tail.upper;
+        tail.lowers[s] = held < share * (1 - goal) ? held : share * (1 - goal);
+    }
+    tail.prices[request.vnode_count] = 1e9;
+    for (uint32_t v = request.vnode_count; v-- > 0;) {
+        double price = (double)vnodes[v].bytes / (double)vnodes[v].amount;
+        tail.prices[v] = price < tail.prices[v + 1] ? price : tail.prices[v + 1];
+        tail.held[vnodes[v].owner - 1] += (double)vnodes[v].amount;
+    }
+    tail_search(&tail, 0, 0);
+    return tail.fewest_bytes;
+}
+
+static int larger_first(const void *a, const void *b)
+{
+    const struct ring_balance_vnode *first = a, *second = b;
+    return (first->amount < second->amount) - (first->amount > second->amount);
+}
+
+/* With some large vnodes among dozens, a plan may move more than 1.5 times the bytes that it must, but seldom. */
+Test(balancer_property, heavy_tails_seldom_move_much_more_than_they_must)
+{
+    uint32_t count = 0, above = 0;
+    double worst = 0;
+    for (seed = 1; seed <= seeds(200); seed++) {
+        prng = base_prng_seeded(seed);
+        uint32_t vnode_count = pick(14, TAIL_VNODES_MAX);
+        random_make(vnode_count, pick(2, TAIL_SHARDS_MAX), HEAVY_TAIL,
+                    seed % 2 == 0 ? SHAPES : HEAVY_TAIL);
+        qsort(vnodes, request.vnode_count, sizeof(*vnodes), larger_first);
+        plan();
+        if (result.oversized_count > 0 || result.bytes == 0)
+            continue;
+        double ratio = (double)result.bytes / tail_fewest_bytes();
+        count++;
+        above += ratio > 1.5;
+        worst = ratio > worst ? ratio : worst;
+    }
+    printf("heavy tails: %u of %u plans above 1.5 times the bytes, at most %.2f\n", above, count,
+           worst);
+    cr_assert(count > 50 && above <= count / 30);
 }
 
 /* ---- The time ---- */

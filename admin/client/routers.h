@@ -33,8 +33,8 @@ struct admin_routers {
     /* By address. While a router serves, those that stopped over WIRE_ROUTER_MISSED_MS ago are left out. */
     struct admin_router *list;
     size_t count;
-    size_t counts[WIRE_ROUTER_STATE_COUNT]; /* Of the list, by state. */
-    uint64_t clients, commands_per_s;       /* Of all that serve. */
+    size_t counts[WIRE_ROUTER_STATE_COUNT]; /* The list's routers by state. */
+    uint64_t clients, commands_per_s;       /* Totals of those that serve. */
     /* False: routers may be missing, because the nodes of shard 0 are down, have only just started, or are of an
      * earlier version. */
     bool is_complete;

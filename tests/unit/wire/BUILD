@@ -8,6 +8,11 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "routers_test",
+    deps = ["//wire:routers"],
+)
+
+torc_unit_test(
     name = "changes_test",
     deps = ["//wire:op"],
 )

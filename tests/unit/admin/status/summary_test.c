@@ -42,7 +42,8 @@ static void map_make(uint32_t nodes, uint32_t shards)
     }
     for (uint32_t g = 0; g <= shards; g++) {
         for (uint32_t i = 0; i < ZONES; i++)
-            small->groups[g]->replicas[i]->node = ZONES * (g % (nodes / ZONES)) + i + 1;
+            small->groups[g]->replicas[i]->node =
+                ZONES * (g % ((nodes + ZONES - 1 - i) / ZONES)) + i + 1;
     }
     small->nodes = pointers;
     small->n_nodes = nodes;
@@ -115,7 +116,6 @@ static size_t show(bool wraps)
     admin_summary_print(&status, (struct admin_screen){
                                      .out = out, .columns = ADMIN_SCREEN_COLUMNS, .wraps = wraps});
     cr_assert_eq(fclose(out), 0);
-    (void)fputs(shown, stdout);
     for (const char *line = shown; *line != '\0'; line = strchr(line, '\n') + 1, lines++)
         cr_assert(!wraps || strcspn(line, "\n") <= ADMIN_SCREEN_COLUMNS, "%s", line);
     return lines;

@@ -13,6 +13,7 @@ cc_library(
         "//admin/cli",
         "//admin/client",
         "//admin/cluster",
+        "//admin/config",
         "//admin/console",
         "//admin/grow",
         "//admin/hot",

@@ -14,6 +14,7 @@
 #include "admin/client/call.h"
 #include "admin/client/keys.h"
 #include "admin/cluster/commands.h"
+#include "admin/config/commands.h"
 #include "admin/console/console.h"
 #include "admin/grow/commands.h"
 #include "admin/hot/commands.h"
@@ -128,6 +129,11 @@ static const struct command commands[] = {
     {"export", "BACKUP FILE: write a backup as an RDB file for Redis", admin_export_main, false},
     {"recover", "serve again after a majority is lost for good", admin_recover_main, true},
     {"loading end", "give up an unfinished restore or import", admin_loading_end_main, true},
+    {"config get", "[NAME...]: show the settings that the cluster stores", admin_config_get_main,
+     true},
+    {"config set", "NAME=VALUE...: store settings for all nodes or routers", admin_config_set_main,
+     true},
+    {"config unset", "NAME...: remove stored settings", admin_config_unset_main, true},
     {"limits", "show or change the largest key, value and request", admin_limits_main, true},
     {"upgrade", "raise the feature level after a new version was installed", admin_upgrade_main,
      true},

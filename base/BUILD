@@ -88,6 +88,7 @@ package_group(
         "//admin/...",
         "//admin_main",
         "//benchmarks/...",
+        "//cluster/driver",
         "//demo",
         "//devcluster/...",
         "//http",
@@ -249,10 +250,14 @@ cc_library(
         "settings.c",
         "settings_int.h",
         "settings_start.c",
+        "settings_stored.c",
         "settings_value.c",
         "settings_yaml.c",
     ],
-    hdrs = ["settings.h"],
+    hdrs = [
+        "settings.h",
+        "settings_stored.h",
+    ],
     visibility = [":shells"],
     deps = [
         ":base",

@@ -17,8 +17,8 @@
 #include "base/log_recent.h"
 
 static const char *const level_names[] = {"debug", "info", "warn", "error"};
-static enum base_log_level log_level = BASE_LOG_INFO;
-static enum base_log_format log_format = BASE_LOG_LOGFMT;
+static _Atomic enum base_log_level log_level = BASE_LOG_INFO;
+static _Atomic enum base_log_format log_format = BASE_LOG_LOGFMT;
 static int log_fd = STDERR_FILENO;
 static struct base_log_limit limit; /* Only with a queue. */
 static pthread_mutex_t limit_lock = PTHREAD_MUTEX_INITIALIZER;
@@ -29,6 +29,12 @@ void base_log_open(enum base_log_level level, int fd)
 {
     log_level = level;
     log_fd = fd;
+}
+
+void base_log_change(enum base_log_level level, enum base_log_format format)
+{
+    log_level = level;
+    log_format = format;
 }
 
 int base_log_level_of(const char *name)

@@ -26,6 +26,8 @@ void base_log_open(enum base_log_level level, int fd);
  * `log_dropped` counts the lines that were lost. Each event above the level debug gets a rate limit
  * (base/log_limit.h), except `audit_deletion`. Call it once, and do not fork afterwards. */
 void base_log_open_queued(enum base_log_level level, enum base_log_format format);
+/* Changes the level and the format of a running server. */
+void base_log_change(enum base_log_level level, enum base_log_format format);
 /* From now on, the events whose names begin with "audit_" are appended to this file instead, whatever their
  * level, and without a rate limit. A new file gets mode 0600. Call it once, before any thread logs. False: the
  * file cannot be opened, and errno says why. */

@@ -58,7 +58,7 @@ static bool field_fits(const struct base_settings_item *item)
 struct base_settings *base_settings_new(const struct base_settings_item *items, size_t count,
                                         void *target)
 {
-    TORC_ASSERT(count > 0);
+    TORC_ASSERT(count > 0 && count <= BASE_SETTINGS_COUNT_MAX);
     const struct base_allocator *system = base_allocator_system();
     struct base_settings *settings = base_alloc_zero(system, sizeof(*settings));
     settings->items = items;
@@ -71,6 +71,9 @@ struct base_settings *base_settings_new(const struct base_settings_item *items, 
         TORC_ASSERT(items[i].size == 0 || field_fits(&items[i]));
         TORC_ASSERT(!settings_value_takes_auto(&items[i]) ||
                     (items[i].min > 0 && items[i].size != sizeof(uint32_t)));
+        TORC_ASSERT(
+            items[i].storage == BASE_SETTINGS_LOCAL ||
+            (items[i].size > 0 && items[i].preset != NULL && items[i].type != BASE_SETTINGS_LIST));
         if (items[i].type == BASE_SETTINGS_STRING)
             *(char **)at = NULL;
         if (items[i].type == BASE_SETTINGS_LIST)
@@ -114,7 +117,7 @@ void base_settings_supply_with(struct base_settings *settings,
 void base_settings_supply(struct base_settings *settings, const char *name, const char *text)
 {
     char buffer[SETTINGS_TEXT_SIZE_MAX];
-    size_t i = settings_item_find(settings, name);
+    size_t i = base_settings_find(settings, name);
     if (i < settings->count && settings->origins[i].kind == SETTINGS_ORIGIN_NONE &&
         settings_value_set(&settings->items[i], settings->target + settings->items[i].offset, text,
                            buffer, sizeof(buffer)) == NULL)
@@ -137,6 +140,12 @@ size_t base_settings_count(const struct base_settings *settings)
     return settings->count;
 }
 
+const struct base_settings_item *base_settings_item(const struct base_settings *settings, size_t i)
+{
+    TORC_ASSERT(i < settings->count);
+    return &settings->items[i];
+}
+
 const char *base_settings_name(const struct base_settings *settings, size_t i)
 {
     TORC_ASSERT(i < settings->count);
@@ -155,7 +164,7 @@ const char *base_settings_value(const struct base_settings *settings, size_t i, 
     return buffer;
 }
 
-size_t settings_item_find(const struct base_settings *settings, const char *name)
+size_t base_settings_find(const struct base_settings *settings, const char *name)
 {
     size_t i = 0;
     while (i < settings->count && strcmp(settings->items[i].name, name) != 0)
@@ -201,7 +210,7 @@ enum torc_status base_settings_set(struct base_settings *settings, const char *a
     }
     memcpy(name, assignment, size);
     name[size] = '\0';
-    size_t i = settings_item_find(settings, name);
+    size_t i = base_settings_find(settings, name);
     if (i == settings->count) {
         settings_unknown_add(settings, "--set", name, ret_error);
         return TORC_MALFORMED;
@@ -253,14 +262,15 @@ void base_settings_flaw(const struct base_settings *settings, struct base_settin
 {
     char place[SETTINGS_FILE_NAME_SIZE + 32], value[SETTINGS_TEXT_SIZE_MAX],
         problem[SETTINGS_LINE_SIZE_MAX / 2];
-    size_t i = settings_item_find(settings, name);
-    size_t j = other == NULL ? i : settings_item_find(settings, other);
+    size_t i = base_settings_find(settings, name);
+    size_t j = other == NULL ? i : base_settings_find(settings, other);
     TORC_ASSERT(i < settings->count);
     TORC_ASSERT(j < settings->count);
     const struct settings_origin *origins = settings->origins;
     if (origins[i].refused || origins[j].refused || origins[i].kind == SETTINGS_ORIGIN_NONE ||
         origins[j].kind == SETTINGS_ORIGIN_NONE)
         return;
+    error->is_named[i] = error->is_named[j] = true;
     origin_write(settings, i, place, sizeof(place));
     if (place[0] == '\0')
         origin_write(settings, j, place, sizeof(place));

@@ -30,7 +30,8 @@
 enum {
     BASE_SETTINGS_ID_SIZE = 16,
     BASE_SETTINGS_FILE_SIZE_MAX = 1 << 20,
-    BASE_SETTINGS_NUMBER_SIZE = 32
+    BASE_SETTINGS_NUMBER_SIZE = 32,
+    BASE_SETTINGS_COUNT_MAX = 128
 };
 
 /* The type of a setting: how its value is written, and the C type of its field in the target.
@@ -52,6 +53,13 @@ struct base_settings_list {
     size_t count;
 };
 
+/* Whether the cluster may store a value for a setting (base/settings_stored.h). */
+enum base_settings_storage {
+    BASE_SETTINGS_LOCAL,      /* No: only a file and --set give it. */
+    BASE_SETTINGS_AT_RESTART, /* A process takes a new value when it starts. */
+    BASE_SETTINGS_AT_ONCE,
+};
+
 struct base_settings_item {
     const char *name; /* Words of a-z 0-9 _ -, joined by dots. */
     enum base_settings_type type;
@@ -69,6 +77,7 @@ struct base_settings_item {
     /* Bytes of the field. 0: those of the type that enum base_settings_type names. A number may also
      * be a uint32_t, if `max` fits. */
     size_t size;
+    enum base_settings_storage storage; /* Unless it is local, `size` and `preset` are needed. */
 };
 
 /* The errors that one call found. */
@@ -77,6 +86,7 @@ struct base_settings_error {
     /* One line per error: where it is, what was found, and what is expected. Lines are separated by
      * "\n". If the text is full, its last line says that there are more errors. */
     char text[4096];
+    bool is_named[BASE_SETTINGS_COUNT_MAX]; /* By setting: base_settings_flaw has named it. */
 };
 
 struct base_settings; /* Opaque: the table, the target, and where each value came from. */
@@ -161,6 +171,9 @@ void base_settings_print_table(const struct base_settings *settings, FILE *out);
 void base_settings_print(const struct base_settings *settings, FILE *out);
 
 size_t base_settings_count(const struct base_settings *settings);
+/* Index of the setting, or base_settings_count if there is none. */
+size_t base_settings_find(const struct base_settings *settings, const char *name);
+const struct base_settings_item *base_settings_item(const struct base_settings *settings, size_t i);
 /* Name of setting `i`, for CONFIG GET. Static memory. */
 const char *base_settings_name(const struct base_settings *settings, size_t i);
 /* Writes the effective value of setting `i` into buffer, in the form that --set takes. Writes ""

@@ -1,7 +1,7 @@
 /*
  * base/settings_int -- what the source files of base/settings share: settings.c (the table),
  * settings_value.c (converts values from and to text), settings_yaml.c (reads files),
- * settings_start.c (command line, --help).
+ * settings_start.c (command line, --help), settings_stored.c (values of the cluster).
  */
 #ifndef TORC_BASE_SETTINGS_INT_H
 #define TORC_BASE_SETTINGS_INT_H
@@ -18,7 +18,8 @@ struct settings_origin {
         SETTINGS_ORIGIN_NONE,
         SETTINGS_ORIGIN_PRESET,
         SETTINGS_ORIGIN_FILE,
-        SETTINGS_ORIGIN_SET
+        SETTINGS_ORIGIN_SET,
+        SETTINGS_ORIGIN_STORED
     } kind;
     size_t line;
     bool refused; /* The user gave an invalid value, which is not in the target. */
@@ -35,6 +36,10 @@ struct base_settings {
     bool cut;
     void (*derive)(void *target);                                       /* May be NULL. */
     void (*supply)(struct base_settings *settings, const void *target); /* May be NULL. */
+    /* See base_settings_store_with. */
+    size_t target_size;
+    void (*relate)(const struct base_settings *settings, const void *target,
+                   struct base_settings_error *flaws);
 };
 
 /* ---- settings_value.c: `at` points to the value in the target ---- */
@@ -63,9 +68,6 @@ const char *settings_list_missing(const struct base_settings_item *item,
 void settings_list_free(struct base_settings_list *list);
 
 /* ---- settings.c ---- */
-
-/* Index of the setting, or settings->count if there is none. */
-size_t settings_item_find(const struct base_settings *settings, const char *name);
 
 /* Computes the sizes that are "auto" anew. */
 void settings_derive(struct base_settings *settings);

@@ -12,10 +12,14 @@
  *   KIND    an enum base_settings_type without its prefix: INTEGER, SIZE, DURATION, BOOL ...
  *
  * The other columns are those of struct base_settings_item. More of its members may follow the help,
- * as in `.check = check_address`. Pass one of the macros below for each READER.
+ * as in `.check = check_address`. BASE_STORED_AT_ONCE and BASE_STORED_AT_RESTART let the cluster
+ * store the setting. Pass one of the macros below for each READER.
  */
 #ifndef TORC_BASE_SETTINGS_LIST_H
 #define TORC_BASE_SETTINGS_LIST_H
+
+#define BASE_STORED_AT_ONCE    .storage = BASE_SETTINGS_AT_ONCE
+#define BASE_STORED_AT_RESTART .storage = BASE_SETTINGS_AT_RESTART
 
 /* Leaves the rows out. */
 #define BASE_SETTING_SKIP(...)

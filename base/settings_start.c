@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/program.h"
 #include "base/settings_int.h"
+#include "base/settings_stored.h"
 
 /* Describes the values of a setting without the units, which the text above a list explains. */
 static const char *values_text(const struct base_settings_item *item,
@@ -36,7 +37,7 @@ void base_settings_print_help(const struct base_settings *settings, FILE *out)
 void base_settings_print_table(const struct base_settings *settings, FILE *out)
 {
     char buffer[SETTINGS_TEXT_SIZE_MAX];
-    fputs("| setting | default | values | meaning |\n|---|---|---|---|\n", out);
+    fputs("| setting | default | values | stored | meaning |\n|---|---|---|---|---|\n", out);
     for (size_t i = 0; i < settings->count; i++) {
         const struct base_settings_item *item = &settings->items[i];
         fprintf(out, "| `%s` | ", item->name);
@@ -44,7 +45,8 @@ void base_settings_print_table(const struct base_settings *settings, FILE *out)
             fputs(item->preset == NULL ? "required" : "empty", out);
         else
             fprintf(out, "`%s`", item->preset);
-        fprintf(out, " | %s | %s |\n", values_text(item, buffer), item->help);
+        fprintf(out, " | %s | %s | %s |\n", values_text(item, buffer),
+                base_settings_storage_name(item->storage), item->help);
     }
 }
 
@@ -88,7 +90,8 @@ static void usage_print(const struct base_settings *settings,
         "  -V, --version      the version and the commit\n\n"
         "Exit status: 2 when the command line or a setting is wrong.\n\n"
         "Settings. Sizes have a unit (B, KiB, MiB, GiB, TiB), and so have durations (ms, s, m,\n"
-        "h). In a file \"log.level: warn\" may also be written as \"log: {level: warn}\".\n\n",
+        "h). In a file \"log.level: warn\" may also be written as \"log: {level: warn}\".\n"
+        "`torc-admin config` stores many of them for the whole cluster; a file and --set win.\n\n",
         program->usage);
     base_settings_print_help(settings, out);
 }

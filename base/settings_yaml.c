@@ -259,7 +259,7 @@ static bool mapping_read(struct reader *reader, const char *prefix)
             continue;
         }
         int size = snprintf(name, sizeof(name), "%s%s", prefix, text);
-        size_t i = settings_item_find(reader->settings, name);
+        size_t i = base_settings_find(reader->settings, name);
         bool fits = size >= 0 && (size_t)size + 1 < sizeof(name), readable;
         if (fits && i < reader->settings->count) {
             readable = value_read(reader, i, mark);

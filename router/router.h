@@ -129,6 +129,12 @@ struct router *router_new(const struct base_allocator *allocator,
                           const struct router_config *config, uint64_t now_us);
 void router_free(struct router *router); /* NULL is a no-op. */
 
+/* The present configuration, with what CONFIG SET has changed. */
+const struct router_config *router_config_of(const struct router *router);
+/* Replaces it. Only settings that apply at once (router/settings/list.h) and what follows from them may
+ * differ. A lower clients_max closes no connection. */
+void router_reconfigure(struct router *router, const struct router_config *config);
+
 /* Begins a turn. `now_us` must never go back. `unix_us` is the wall clock, which may: microseconds
  * since 1970. */
 void router_turn(struct router *router, uint64_t now_us, uint64_t unix_us);

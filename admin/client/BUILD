@@ -10,6 +10,7 @@ cc_library(
         "//admin/backup:__pkg__",
         "//admin/balance:__pkg__",
         "//admin/cluster:__pkg__",
+        "//admin/config:__pkg__",
         "//admin/console:__pkg__",
         "//admin/grow:__pkg__",
         "//admin/hot:__pkg__",

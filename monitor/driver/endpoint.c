@@ -12,11 +12,20 @@
 #include "http/server.h"
 #include "net/address.h"
 
-enum { TIMEOUT_MS = 5000, ID_SIZE = 128, ADDRESS_SIZE = 512 };
+enum {
+    TIMEOUT_MS = 5000,
+    ID_SIZE = 128,
+    ADDRESS_SIZE = 512,
+    PORT_OFFSET = 2000,
+    SHARED_PORTS = 16, /* Routers on port 7379 stay below the 9401 of a node. */
+};
 
 struct monitor_endpoint {
     struct monitor_endpoint_config config;
-    struct http_server *server;
+    uv_loop_t *loop;
+    struct http_server *local, *published;    /* Either may be NULL. */
+    char local_address[NET_TCP_ADDRESS_SIZE]; /* http.listen with its real port, or "". */
+    char failure[NET_TCP_TEXT_SIZE];
     char id[ID_SIZE];
     int64_t started_us;
     struct base_builder metrics, text; /* The bodies of the last answers. */
@@ -120,39 +129,131 @@ static struct http_response answer(void *context, const struct http_request *req
                        : plain(endpoint, HTTP_UNAVAILABLE, "not ready: ", why);
 }
 
+/* ---- Listening ---- */
+
+/* False: `failure` says why. */
+static bool listen_at(struct monitor_endpoint *endpoint, const char *address,
+                      struct http_server **ret_server)
+{
+    const struct http_server_config server = {
+        .address = address, .timeout_ms = TIMEOUT_MS, .answer = answer, .context = endpoint};
+    return http_server_open(endpoint->loop, &server, endpoint->failure, ret_server) == TORC_OK;
+}
+
+static void close_server(struct http_server **server)
+{
+    if (*server != NULL)
+        http_server_close(*server);
+    *server = NULL;
+}
+
+static const char *who(const struct monitor_endpoint *endpoint, char text[3 * ID_SIZE])
+{
+    char id[2 * ID_SIZE];
+    snprintf(text, 3 * (size_t)ID_SIZE, "%s=%s", endpoint->config.router == NULL ? "node" : "id",
+             base_log_quote(id, sizeof(id), endpoint->id, strlen(endpoint->id)));
+    return text;
+}
+
+static void log_start(const struct monitor_endpoint *endpoint)
+{
+    char text[3 * ID_SIZE];
+    base_log(BASE_LOG_INFO, "http_started", "%s http=%s", who(endpoint, text),
+             monitor_endpoint_address(endpoint));
+}
+
+static unsigned long port_of(const char *address)
+{
+    return strtoul(strrchr(address, ':') + 1, NULL, 10);
+}
+
+/* Writes the host of an address with its colon, as "10.0.0.1:". */
+static void host_of(const char *address, char ret_host[NET_TCP_ADDRESS_SIZE])
+{
+    const char *host = address + (strncmp(address, "tcp://", 6) == 0 ? 6 : 0);
+    snprintf(ret_host, NET_TCP_ADDRESS_SIZE, "%.*s", (int)(strrchr(host, ':') + 1 - host), host);
+}
+
+static bool is_wildcard(const char *host)
+{
+    return strcmp(host, "*:") == 0 || strcmp(host, "0.0.0.0:") == 0 || strcmp(host, "[::]:") == 0;
+}
+
+static void open_published(struct monitor_endpoint *endpoint)
+{
+    const struct monitor_endpoint_config *config = &endpoint->config;
+    char host[NET_TCP_ADDRESS_SIZE], local_host[NET_TCP_ADDRESS_SIZE], address[ADDRESS_SIZE];
+    unsigned long first = port_of(config->own_address) + PORT_OFFSET;
+    unsigned long count = config->shares_port ? SHARED_PORTS : 1;
+    host_of(config->public_address, host);
+    if (endpoint->local_address[0] != '\0') {
+        host_of(endpoint->local_address, local_host);
+        if (is_wildcard(local_host) || strcmp(local_host, host) == 0)
+            return;
+        first = port_of(endpoint->local_address);
+        count = 1;
+    }
+    if (is_wildcard(host)) /* It includes the local address, and cannot be bound beside it. */
+        close_server(&endpoint->local);
+    for (unsigned long port = first; port < first + count; port++) {
+        snprintf(address, sizeof(address), "%s%lu", host, port);
+        if (listen_at(endpoint, address, &endpoint->published)) {
+            endpoint->failure[0] = '\0';
+            log_start(endpoint);
+            return;
+        }
+    }
+}
+
+const char *monitor_endpoint_publish(struct monitor_endpoint *endpoint, bool publishes)
+{
+    endpoint->failure[0] = '\0';
+    if (!publishes)
+        close_server(&endpoint->published);
+    else if (endpoint->published == NULL)
+        open_published(endpoint);
+    if (endpoint->published == NULL && endpoint->local == NULL &&
+        endpoint->local_address[0] != '\0')
+        listen_at(endpoint, endpoint->local_address, &endpoint->local);
+    return endpoint->failure;
+}
+
+const char *monitor_endpoint_address(const struct monitor_endpoint *endpoint)
+{
+    const struct http_server *server =
+        endpoint->published != NULL ? endpoint->published : endpoint->local;
+    return server != NULL ? http_server_address(server) : "";
+}
+
 /* ---- Beginning and end ---- */
 
 bool monitor_endpoint_open(uv_loop_t *loop, const struct monitor_endpoint_config *config,
                            struct monitor_endpoint **ret_endpoint)
 {
-    if (config->listen == NULL || config->listen[0] == '\0') {
-        *ret_endpoint = NULL;
-        return true;
-    }
     struct monitor_endpoint *endpoint = calloc(1, sizeof(*endpoint));
     TORC_ASSERT(endpoint != NULL);
     endpoint->config = *config;
+    endpoint->loop = loop;
     endpoint->started_us = clock_us(CLOCK_REALTIME);
     endpoint->metrics = endpoint->text = base_builder_empty(base_allocator_system());
     if (config->router == NULL)
         snprintf(endpoint->id, sizeof(endpoint->id), "%" PRIu64, config->node);
     else
         snprintf(endpoint->id, sizeof(endpoint->id), "%s", config->router);
-    const struct http_server_config server = {
-        .address = config->listen, .timeout_ms = TIMEOUT_MS, .answer = answer, .context = endpoint};
-    const char *field = config->router == NULL ? "node" : "id";
-    char text[NET_TCP_TEXT_SIZE], id[2 * ID_SIZE];
-    base_log_quote(id, sizeof(id), endpoint->id, strlen(endpoint->id));
-    if (http_server_open(loop, &server, text, &endpoint->server) != TORC_OK) {
+    bool listens = config->listen != NULL && config->listen[0] != '\0';
+    if (listens && !listen_at(endpoint, config->listen, &endpoint->local)) {
+        char text[3 * ID_SIZE];
         base_log(BASE_LOG_ERROR, "listen_failed",
-                 "%s=%s why=\"%s\" remedy=\"end the process that has this port, or correct the "
+                 "%s why=\"%s\" remedy=\"stop the process that has this port, or correct the "
                  "setting http.listen, then start again\"",
-                 field, id, text);
+                 who(endpoint, text), endpoint->failure);
         free(endpoint);
         return false;
     }
-    base_log(BASE_LOG_INFO, "http_started", "%s=%s http=%s", field, id,
-             http_server_address(endpoint->server));
+    if (listens)
+        log_start(endpoint);
+    snprintf(endpoint->local_address, sizeof(endpoint->local_address), "%s",
+             monitor_endpoint_address(endpoint));
     *ret_endpoint = endpoint;
     return true;
 }
@@ -161,7 +262,8 @@ void monitor_endpoint_close(struct monitor_endpoint *endpoint)
 {
     if (endpoint == NULL)
         return;
-    http_server_close(endpoint->server);
+    close_server(&endpoint->local);
+    close_server(&endpoint->published);
     base_builder_fini(&endpoint->metrics);
     base_builder_fini(&endpoint->text);
     free(endpoint);

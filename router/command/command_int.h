@@ -64,7 +64,8 @@ enum router_begun router_fail_text(struct router *router, struct router_connecti
 struct router_call *router_command_call(struct router *router, struct router_connection *connection,
                                         const struct router_command *command,
                                         const struct router_call_type *type);
-/* Has the courier explain the requests that matter for SLOWLOG. Call it when a setting of SLOWLOG has changed. */
+/* Gives SLOWLOG its settings, and has the courier explain the requests that matter for it. Call it when they have
+ * changed. */
 void router_timing_follow_slowlog(struct router *router);
 /* Both record for SLOWLOG and LATENCY how long a command took. */
 void router_call_ended(struct router *router, struct router_call *call, uint64_t took_us);

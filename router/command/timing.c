@@ -9,7 +9,10 @@
 
 void router_timing_follow_slowlog(struct router *router)
 {
-    const struct router_slowlog *slowlog = &router->command_state->slowlog;
+    struct router_slowlog *slowlog = &router->command_state->slowlog;
+    slowlog->slower_than_us = router->config.slowlog_slower_than_us;
+    if (slowlog->entries_max != router->config.slowlog_entries_max)
+        router_slowlog_resize(slowlog, router->config.slowlog_entries_max);
     router_courier_explain(router->courier, router_slowlog_on(slowlog)
                                                 ? (uint64_t)slowlog->slower_than_us
                                                 : BASE_NEVER);

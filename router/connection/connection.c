@@ -95,7 +95,7 @@ static struct router_connection *connection_new(struct router *router,
 enum torc_status router_connection_opened(struct router *router, const struct router_peer *peer,
                                           uint32_t *ret_connection)
 {
-    if (router->slots_free_count == 0) {
+    if (router->slot_count - router->slots_free_count >= router->config.clients_max) {
         router->stats.connections_refused++;
         return TORC_FULL;
     }
@@ -143,7 +143,7 @@ void router_connection_free(struct router *router, struct router_connection *con
 
 struct router_connection *router_connection_at(const struct router *router, uint32_t slot)
 {
-    TORC_ASSERT(slot < router->config.clients_max);
+    TORC_ASSERT(slot < router->slot_count);
     TORC_ASSERT(router->slots[slot] != NULL);
     return router->slots[slot];
 }
@@ -362,9 +362,9 @@ static void check_connection(const struct router *router,
     TORC_ASSERT(connection->held_size == held_size);
     TORC_ASSERT(connection->commands_size == commands_size);
     /* One more for the reply to a protocol error. */
-    TORC_ASSERT(count <= router->config.client_inflight_max + 1);
+    TORC_ASSERT(count <= router->inflight_highest + 1);
     TORC_ASSERT(connection->first_call == NULL || !connection->first_call->finished);
-    TORC_ASSERT(router_is_closed(connection) != (connection->slot < router->config.clients_max &&
+    TORC_ASSERT(router_is_closed(connection) != (connection->slot < router->slot_count &&
                                                  router->slots[connection->slot] == connection));
     TORC_ASSERT(connection->is_writing || connection->writing.size == 0);
     TORC_ASSERT(connection->wait != ROUTER_WAIT_PAUSE || router->pause != ROUTER_PAUSE_NOTHING);
@@ -393,5 +393,5 @@ void router_connections_check(const struct router *router)
     TORC_ASSERT(open == router->by_id.count);
     TORC_ASSERT(blocked == router->blocked_count);
     TORC_ASSERT(paused == router->paused.count);
-    TORC_ASSERT(open + router->slots_free_count == router->config.clients_max);
+    TORC_ASSERT(open + router->slots_free_count == router->slot_count);
 }

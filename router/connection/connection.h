@@ -218,9 +218,11 @@ struct router {
     struct acl_user *default_user; /* NULL: no users are stored, or they are unknown. */
     uint64_t logins_at_us;         /* When router_logins_look has something to do. */
 
-    struct router_connection **slots; /* By number; NULL: free. clients_max of them. */
+    struct router_connection **slots; /* By number; NULL: free. */
     uint32_t *slots_free;             /* A stack. */
     uint32_t slots_free_count;
+    /* The highest clients_max and client_inflight_max so far. Connections may still use them. */
+    uint32_t slot_count, inflight_highest;
     struct router_connection *connections; /* CLOSED ones too, until they are freed. */
     uint32_t connection_count;             /* Without CLOSED ones. */
     uint32_t blocked_count;       /* Open connections that are ROUTER_BLOCKED or released. */

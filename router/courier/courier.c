@@ -52,6 +52,15 @@ struct router_courier *router_courier_new(const struct base_allocator *allocator
     return courier;
 }
 
+void router_courier_reconfigure(struct router_courier *courier,
+                                const struct router_courier_config *from)
+{
+    struct router_courier_config *to = &courier->config;
+    TORC_ASSERT(from->request_timeout_ms > 0 && from->request_timeout_ms <= ROUTER_TIMEOUT_MS_MAX);
+    TORC_ASSERT(from->silence_ms > 0);
+    ROUTER_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_SKIP, BASE_SETTING_COPY)
+}
+
 void router_courier_free(struct router_courier *courier)
 {
     if (courier == NULL)

@@ -194,6 +194,9 @@ struct router_courier *router_courier_new(const struct base_allocator *allocator
                                           struct router_courier_sink sink);
 /* Operations under way get no outcome. NULL is a no-op. */
 void router_courier_free(struct router_courier *courier);
+/* Takes the COURIER rows of router/settings/list.h from `from`. Requests under way keep their deadlines. */
+void router_courier_reconfigure(struct router_courier *courier,
+                                const struct router_courier_config *from);
 
 /* Begins a turn: ends requests whose deadline has passed. `now_us` must never go back. */
 void router_courier_turn(struct router_courier *courier, uint64_t now_us);

@@ -7,6 +7,7 @@
 #include "base/mutant.h"
 #include "base/search.h"
 #include "cluster/codec.h"
+#include "cluster/config_codec.h"
 
 static void take_nodes(struct router_map *map, const struct cluster_map *from)
 {
@@ -112,6 +113,7 @@ enum torc_status router_map_read(const struct base_allocator *allocator,
     cluster_map_fini(&valid);
     map->recovery = message->recovery == NULL ? 0 : message->recovery->begun;
     map->has_leases = message->lease_ms > 0;
+    (void)cluster_config_read(message->config, &map->config, allocator);
     if (known != NULL && !TORC_MUTANT(MOVE_ANSWERS_FORGOTTEN))
         status = merge_ring(map, known->ring);
     if (status != TORC_OK) {
@@ -130,6 +132,7 @@ void router_map_free(struct router_map *map)
     base_free(allocator, map->nodes, map->node_count * sizeof(*map->nodes));
     base_free(allocator, map->groups, map->group_count * sizeof(*map->groups));
     ring_free(map->ring);
+    cluster_config_fini(&map->config, allocator);
     base_free(allocator, map, sizeof(*map));
 }
 

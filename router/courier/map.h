@@ -40,9 +40,10 @@ struct router_map {
     uint64_t access_version;           /* The version of that record. 0: there is none. */
     struct ring *ring;
     struct wire_limits limits;
-    bool is_loading;          /* The map has the loading mark. */
-    bool has_leases;          /* Leaders answer reads without a round anyway. */
-    uint32_t keyspace_events; /* enum router_keyspace_class. */
+    bool is_loading;              /* The map has the loading mark. */
+    bool has_leases;              /* Leaders answer reads without a round anyway. */
+    uint32_t keyspace_events;     /* enum router_keyspace_class. */
+    struct cluster_config config; /* Empty if this version cannot read the stored settings. */
     uint32_t recovery; /* The number of the last recovery from a lost majority that has begun. */
 };
 

@@ -19,14 +19,44 @@
 #include "router/transaction/check.h"
 #include "router/transaction/scheduler.h"
 
-struct router *router_new(const struct base_allocator *allocator,
-                          const struct router_config *config, uint64_t now_us)
+static void check_config(const struct router_config *config)
 {
     TORC_ASSERT(config->clients_max > 0 && config->client_inflight_max > 0);
     TORC_ASSERT(config->client_output_pause <= config->client_output_max);
     TORC_ASSERT(config->atomic_keys_max > 0 && config->databases > 0);
     TORC_ASSERT(config->transaction_size_max > 0);
     TORC_ASSERT(config->script_time_max_ms > 0 && config->script_memory_max > 0);
+}
+
+/* Makes room for the limits on connections. New slots go below the free ones, so low numbers come first. */
+static void fit_limits(struct router *router)
+{
+    const struct base_allocator *allocator = router->allocator;
+    uint32_t before = router->slot_count, count = router->config.clients_max;
+    if (router->inflight_highest < router->config.client_inflight_max)
+        router->inflight_highest = router->config.client_inflight_max;
+    if (count <= before)
+        return;
+    struct router_connection **slots = base_alloc_zero(allocator, count * sizeof(*slots));
+    uint32_t *slots_free = base_alloc(allocator, count * sizeof(*slots_free));
+    for (uint32_t i = 0; i < before; i++)
+        slots[i] = router->slots[i];
+    for (uint32_t i = 0; i < count - before; i++)
+        slots_free[i] = count - 1 - i;
+    for (uint32_t i = 0; i < router->slots_free_count; i++)
+        slots_free[count - before + i] = router->slots_free[i];
+    base_free(allocator, router->slots, before * sizeof(*slots));
+    base_free(allocator, router->slots_free, before * sizeof(*slots_free));
+    router->slots = slots;
+    router->slots_free = slots_free;
+    router->slots_free_count += count - before;
+    router->slot_count = count;
+}
+
+struct router *router_new(const struct base_allocator *allocator,
+                          const struct router_config *config, uint64_t now_us)
+{
+    check_config(config);
     struct router *router = base_alloc_zero(allocator, sizeof(*router));
     router->allocator = allocator;
     router->config = *config;
@@ -38,10 +68,7 @@ struct router *router_new(const struct base_allocator *allocator,
     router->scratch = base_builder_empty(allocator);
     router->discarded = base_builder_empty(allocator);
     router->by_id = base_hash_table_empty(allocator);
-    router->slots = base_alloc_zero(allocator, config->clients_max * sizeof(*router->slots));
-    router->slots_free = base_alloc(allocator, config->clients_max * sizeof(*router->slots_free));
-    for (uint32_t i = config->clients_max; i > 0; i--)
-        router->slots_free[router->slots_free_count++] = i - 1;
+    fit_limits(router);
     struct router_courier_sink sink = {.done = router_call_done,
                                        .context = router,
                                        .wake = router_transactions_wake,
@@ -79,9 +106,8 @@ void router_free(struct router *router)
         router_call_free(router, call);
     }
     base_hash_table_fini(&router->by_id);
-    base_free(allocator, router->slots, router->config.clients_max * sizeof(*router->slots));
-    base_free(allocator, router->slots_free,
-              router->config.clients_max * sizeof(*router->slots_free));
+    base_free(allocator, router->slots, router->slot_count * sizeof(*router->slots));
+    base_free(allocator, router->slots_free, router->slot_count * sizeof(*router->slots_free));
     base_array_free(allocator, router->actions, &router->action_capacity, sizeof(*router->actions));
     base_array_free(allocator, router->slow_readers, &router->slow_reader_capacity,
                     sizeof(*router->slow_readers));
@@ -93,6 +119,20 @@ void router_free(struct router *router)
     base_builder_fini(&router->scratch);
     base_builder_fini(&router->discarded);
     base_free(allocator, router, sizeof(*router));
+}
+
+const struct router_config *router_config_of(const struct router *router)
+{
+    return &router->config;
+}
+
+void router_reconfigure(struct router *router, const struct router_config *config)
+{
+    check_config(config);
+    router->config = *config;
+    fit_limits(router);
+    router_courier_reconfigure(router->courier, &config->courier);
+    router_timing_follow_slowlog(router);
 }
 
 /* ---- A turn ---- */

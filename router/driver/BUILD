@@ -6,7 +6,10 @@ cc_library(
     name = "config",
     srcs = ["config.c"],
     hdrs = ["config.h"],
-    visibility = ["//tests:__subpackages__"],
+    visibility = [
+        "//admin/config:__pkg__",
+        "//tests:__subpackages__",
+    ],
     deps = [
         "//base:cgroup",
         "//base:log",
@@ -82,6 +85,22 @@ cc_library(
     ],
 )
 
+# Hands the settings to the core, also those that the cluster stores.
+cc_library(
+    name = "stored",
+    srcs = ["stored.c"],
+    hdrs = ["stored.h"],
+    deps = [
+        ":clients",
+        ":config",
+        "//base:descriptors",
+        "//base:log",
+        "//cluster/driver:follower",
+        "//monitor/driver",
+        "//router",
+    ],
+)
+
 # Logs logins, denials and administrative commands.
 cc_library(
     name = "audit",
@@ -131,6 +150,7 @@ cc_library(
         ":clients",
         ":events",
         ":reporter",
+        ":stored",
         "//base",
         "//base:log",
         "//base:settings",
@@ -154,8 +174,8 @@ cc_binary(
     deps = [
         ":config",
         ":host",
+        ":stored",
         "//base:commit",
-        "//base:descriptors",
         "//base:heap",
         "//base:log",
         "//base:scheduling",

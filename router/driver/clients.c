@@ -51,6 +51,7 @@ struct router_clients {
     uint32_t count, tls_count;                        /* Clients that the core knows. */
     struct router *router;
     struct client **by_connection; /* NULL: there is no such connection. */
+    uint32_t connections_max;      /* Its length: the highest clients_max so far. */
     /* All clients share it, since the core takes the bytes at once. */
     uint8_t *read_buffer;
     uint8_t *plain_buffer;      /* The same for decrypted bytes. */
@@ -219,9 +220,11 @@ static void count_memory(const struct client *client)
 /* Handshakes have descriptors too, and must leave those that the router needs for nodes. */
 static void limit_handshakes(struct router_clients *clients)
 {
+    uint32_t most = clients->config.clients_max; /* It may have been lowered below the count. */
     if (clients->handshakes != NULL)
         router_handshakes_limit(clients->handshakes,
-                                clients->config.clients_max - clients->count + HANDSHAKES_SPARE);
+                                (most > clients->count ? most - clients->count : 0) +
+                                    HANDSHAKES_SPARE);
 }
 
 /* The core frees memory only by closing large clients. So idle TLS clients may take only half. */
@@ -546,6 +549,7 @@ enum torc_status router_clients_new(uv_loop_t *loop, const struct router_clients
            router_listener_address(clients->listeners[has_plain ? PORT_PLAIN : PORT_TLS]),
            sizeof(clients->address));
     clients->by_connection = calloc(config->clients_max, sizeof(struct client *));
+    clients->connections_max = config->clients_max;
     clients->read_buffer = malloc(READ_SIZE);
     TORC_ASSERT(clients->by_connection != NULL && clients->read_buffer != NULL);
     *ret_clients = clients;
@@ -594,6 +598,19 @@ void router_clients_set_router(struct router_clients *clients, struct router *ro
     clients->router = router;
 }
 
+void router_clients_set_max(struct router_clients *clients, uint32_t clients_max)
+{
+    if (clients_max > clients->connections_max) {
+        clients->by_connection =
+            realloc(clients->by_connection, clients_max * sizeof(struct client *));
+        TORC_ASSERT(clients->by_connection != NULL);
+        while (clients->connections_max < clients_max)
+            clients->by_connection[clients->connections_max++] = NULL;
+    }
+    clients->config.clients_max = clients_max;
+    limit_handshakes(clients);
+}
+
 void router_clients_stop_accepting(struct router_clients *clients)
 {
     for (size_t port = 0; port < PORT_COUNT; port++) {
@@ -611,7 +628,7 @@ void router_clients_stop_accepting(struct router_clients *clients)
 void router_clients_close(struct router_clients *clients)
 {
     close_ports(clients);
-    for (uint32_t i = 0; i < clients->config.clients_max; i++) {
+    for (uint32_t i = 0; i < clients->connections_max; i++) {
         if (clients->by_connection[i] != NULL)
             client_close(clients->by_connection[i]);
     }

@@ -54,6 +54,8 @@ size_t router_clients_core_size_max(const struct router_clients *clients);
 void router_clients_metrics(const struct router_clients *clients, struct monitor_page *page);
 /* Sets the core that gets the clients' bytes. It is borrowed until router_clients_free. */
 void router_clients_set_router(struct router_clients *clients, struct router *router);
+/* Follows a new clients_max of the core. */
+void router_clients_set_max(struct router_clients *clients, uint32_t clients_max);
 /* Carries out the actions of a router_ready. True: call router_ready again in this turn. */
 bool router_clients_act(struct router_clients *clients, const struct router_action *actions,
                         size_t count);

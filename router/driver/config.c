@@ -8,6 +8,7 @@
 #include "base/cgroup.h"
 #include "base/key.h"
 #include "base/log.h"
+#include "base/settings_stored.h"
 #include "cluster/map.h"
 #include "router/courier/courier.h"
 #include "wire/routers.h"
@@ -141,5 +142,6 @@ struct base_settings *router_driver_settings(struct router_driver_config *config
         base_settings_new(items, sizeof(items) / sizeof(items[0]), config);
     base_settings_derive_with(settings, derive);
     base_settings_supply_with(settings, supply);
+    base_settings_store_with(settings, sizeof(*config), NULL /* relate */);
     return settings;
 }

@@ -22,6 +22,7 @@
 #include "router/driver/clients.h"
 #include "router/driver/events.h"
 #include "router/driver/reporter.h"
+#include "router/driver/stored.h"
 #include "router/router.h"
 #include "wire/dedup.h"
 
@@ -54,7 +55,7 @@ struct host {
     struct net *net;
     struct router_clients *clients;
     struct router *router;
-    struct monitor_endpoint *endpoint; /* NULL without http.listen. */
+    struct monitor_endpoint *endpoint;
     struct monitor_histogram turn_times;
     uint64_t turn_began_us;
     struct host_peer *peers;
@@ -63,8 +64,7 @@ struct host {
     uint32_t incarnation; /* Random, since a router has no storage to count its starts. */
     uint64_t number;      /* The number of the last message that was sent. */
     char run_id[RUN_ID_SIZE];
-    struct router_setting *settings;
-    size_t setting_count;
+    struct router_stored *stored;
     uint64_t map_version;
     size_t map_nodes, map_groups; /* In the map that was logged last. */
     struct router_events events;
@@ -175,6 +175,7 @@ static void on_answer(void *context, struct net_peer *net_peer, struct base_byte
         host->farewells_awaited--;
     on_event(host);
     router_receive(host->router, &envelope);
+    router_stored_follow(host->stored, host->router);
 }
 
 static void on_trouble(void *context, const char *address, const char *why)
@@ -209,6 +210,7 @@ static void log_second_cluster(const struct host *host, const char *warning)
 static size_t report(struct host *host)
 {
     on_event(host);
+    router_reporter_set_config(host->reporter, router_stored_report(host->stored, host->router));
     return router_reporter_send(host->reporter, host->draining, now_us() / 1000);
 }
 
@@ -342,7 +344,11 @@ static void write_metrics(void *context, struct monitor_page *page)
 
 static bool open_endpoint(struct host *host)
 {
+    const char *own = router_clients_address(host->clients), *tls = host->config->resp_tls_listen;
     const struct monitor_endpoint_config config = {.listen = host->config->http_listen,
+                                                   .public_address = tls[0] != '\0' ? tls : own,
+                                                   .own_address = own,
+                                                   .shares_port = host->config->resp_reuse_port,
                                                    .router = host->config->id,
                                                    .memory_budget = host->config->memory,
                                                    .net = host->net,
@@ -358,27 +364,6 @@ static void entropy(void *at, size_t size)
 {
     ssize_t got = getrandom(at, size, 0); /* Up to 256 bytes are never cut short. */
     TORC_ASSERT(got == (ssize_t)size);
-}
-
-/* Copies all settings as text, for CONFIG GET. */
-static void settings_copy(struct host *host, const struct base_settings *settings)
-{
-    host->setting_count = base_settings_count(settings);
-    host->settings = calloc(host->setting_count, sizeof(*host->settings));
-    TORC_ASSERT(host->settings != NULL);
-    for (size_t i = 0; i < host->setting_count; i++) {
-        char value[SETTING_SIZE_MAX];
-        base_settings_value(settings, i, value, sizeof(value));
-        host->settings[i] = (struct router_setting){base_settings_name(settings, i), strdup(value)};
-        TORC_ASSERT(host->settings[i].value != NULL);
-    }
-}
-
-static void settings_free(struct host *host)
-{
-    for (size_t i = 0; i < host->setting_count; i++)
-        free((char *)host->settings[i].value);
-    free(host->settings);
 }
 
 static bool open_net(struct host *host)
@@ -437,28 +422,6 @@ static bool open_clients(struct host *host)
     return false;
 }
 
-static void give_courier_settings(const struct router_driver_config *from,
-                                  struct router_courier_config *to)
-{
-    ROUTER_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_SKIP, BASE_SETTING_COPY)
-}
-
-enum { REPLIES_SIZE_MIN = 8 << 20 };
-
-static void give_settings(const struct router_driver_config *from, struct router_config *to)
-{
-    ROUTER_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_COPY, BASE_SETTING_SKIP)
-    give_courier_settings(from, &to->courier);
-    to->redis_version = from->redis_version;
-    if (to->client_output_max < to->client_output_pause)
-        to->client_output_max = to->client_output_pause;
-    /* A client's first replies may be four times as large as expected, and must not get it closed. */
-    size_t eighth = to->client_output_max / 8;
-    to->replies_size_max = eighth < REPLIES_SIZE_MIN          ? REPLIES_SIZE_MIN
-                           : eighth < ROUTER_REPLIES_SIZE_MAX ? eighth
-                                                              : ROUTER_REPLIES_SIZE_MAX;
-}
-
 static void make_router(struct host *host)
 {
     const struct router_driver_config *config = host->config;
@@ -483,11 +446,8 @@ static void make_router(struct host *host)
         .entropy = entropy,
         .audit = router_audit_log,
         .audit_context = config->id,
-        .settings = host->settings,
-        .setting_count = host->setting_count,
     };
-    give_settings(config, &router);
-    router.clients_size_max = router_clients_core_size_max(host->clients);
+    router_stored_give(host->stored, &router);
     router.courier.has_key = config->keys != NULL;
     if (router.courier.has_key)
         memcpy(router.courier.public_key, config->keys->own.public_half.bytes, NET_KEY_SIZE);
@@ -567,20 +527,20 @@ static void close_all(struct host *host)
     router_clients_free(host->clients);
     router_free(host->router);
     router_events_fini(&host->events);
-    settings_free(host);
+    router_stored_free(host->stored);
     free(host->peers);
 }
 
-int router_host_run(const struct router_driver_config *config, const struct base_settings *settings)
+int router_host_run(struct router_driver_config *config, struct base_settings *settings)
 {
     struct host host = {.config = config};
     int code = 1;
     uv_loop_init(&host.loop);
-    settings_copy(&host, settings);
     make_identity(&host);
     router_events_init(&host.events, config->id);
     if (router_audit_open(config->id, config->audit_file) && open_clients(&host) &&
         open_net(&host) && open_endpoint(&host)) {
+        host.stored = router_stored_new(config, settings, host.clients, host.endpoint);
         make_router(&host);
         open_handles(&host);
         base_log(BASE_LOG_INFO, "started", "id=%s resp=%s seeds=%zu", config->id,

@@ -9,8 +9,7 @@
 #include "router/driver/config.h"
 
 /* Runs until SIGTERM or SIGINT, and then returns 0. Returns 1 if the router cannot start.
- * `settings` are the settings of `config`, for CONFIG GET. */
-int router_host_run(const struct router_driver_config *config,
-                    const struct base_settings *settings);
+ * `settings` are the settings of `config`, which gets the values that the cluster stores. */
+int router_host_run(struct router_driver_config *config, struct base_settings *settings);
 
 #endif /* TORC_ROUTER_DRIVER_HOST_H */

@@ -3,7 +3,6 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/descriptors.h"
 #include "base/hangup.h"
 #include "base/heap.h"
 #include "base/log.h"
@@ -14,6 +13,7 @@
 #include "net/process_id.h"
 #include "router/driver/config.h"
 #include "router/driver/host.h"
+#include "router/driver/stored.h"
 
 enum { CHECK_ADDRESS_SIZE_MAX = 1024 };
 
@@ -135,19 +135,14 @@ static const char usage[] = "torc-router --config FILE [--set NAME=VALUE]... [--
 static const char *const commands[] = {"help", NULL};
 static const struct base_settings_program program = {"torc-router", usage, commands, check};
 
-/* Descriptors that clients cannot have: for the loop, the log, and two for each node; with keys, four. */
-enum { OTHER_DESCRIPTORS = 64, OTHER_DESCRIPTORS_WITH_KEYS = 128 };
-
-static int run(struct router_driver_config *config, const struct base_settings *settings)
+static int run(struct router_driver_config *config, struct base_settings *settings)
 {
     char who[128];
     snprintf(who, sizeof(who), "id=%s", config->id);
     const struct net_key_settings keys = key_settings(config);
     if (!net_key_settings_load(&keys, who, &config->keys))
         return BASE_EXIT_USAGE;
-    config->clients_max = (uint32_t)base_descriptors_fit(
-        config->keys != NULL ? OTHER_DESCRIPTORS_WITH_KEYS : OTHER_DESCRIPTORS, "clients_max",
-        config->clients_max);
+    config->clients_max = router_stored_fit_clients(config);
     return config->clients_max > 0 ? router_host_run(config, settings) : 1;
 }
 

@@ -8,6 +8,9 @@
  *   DRIVER   only router/driver
  *   ROUTER   connections, commands, transactions and scripts: a field of struct router_config
  *   COURIER  router/courier: a field of struct router_courier_config
+ *
+ * A router gets the stored settings with the map, when it runs already. So the cluster stores only settings
+ * that apply at once.
  */
 #ifndef TORC_ROUTER_SETTINGS_LIST_H
 #define TORC_ROUTER_SETTINGS_LIST_H
@@ -47,11 +50,11 @@
         "system deals new clients out to them (SO_REUSEPORT).")                                    \
     DRIVER(char *, tls_cert_file, "tls-cert-file", STRING, 0, 0, "",                               \
         "A PEM file with the router's certificate, followed by those of intermediate "             \
-        "authorities. The router loads the TLS files again when they change.")                     \
+        "CAs. The router loads the TLS files again when they change.")                             \
     DRIVER(char *, tls_key_file, "tls-key-file", STRING, 0, 0, "",                                 \
         "A PEM file with the private key of that certificate, without a passphrase.")              \
     DRIVER(char *, tls_ca_cert_file, "tls-ca-cert-file", STRING, 0, 0, "",                         \
-        "A PEM file with the authorities that sign the certificates of clients.")                  \
+        "A PEM file with the CAs that sign the certificates of clients.")                          \
     DRIVER(int, tls_auth_clients, "tls-auth-clients", ENUM, 0, 0, "yes",                           \
         "Whether a TLS client needs a certificate. optional: it needs none, but one that it "      \
         "shows must be valid.",                                                                    \
@@ -59,10 +62,15 @@
     DRIVER(char *, redis_version, "redis_version", STRING, 0, 0, ROUTER_REDIS_VERSION,             \
         "The version of Redis that HELLO and INFO name. Some libraries ask for a later one "       \
         "before they cache. The commands stay those of Redis 7.0.",                                \
-        .check = check_version)                                                                    \
+        .check = check_version,                                                                    \
+        BASE_STORED_AT_ONCE)                                                                       \
     DRIVER(char *, http_listen, "http.listen", STRING, 0, 0, "",                                   \
         "The IP address and port of /metrics, /healthz and /readyz, such as 127.0.0.1:9379. If "   \
         "the port is *, the system chooses one. Empty: they are not served.")                      \
+    DRIVER(bool, metrics, "metrics", BOOL, 0, 0, "false",                                          \
+        "Serve /metrics, /healthz and /readyz also at the IP address of the Redis port, "          \
+        "without a login. The port is that of http.listen, or else the router's own plus 2000.",   \
+        BASE_STORED_AT_ONCE)                                                                       \
     DRIVER(bool, http_remote, "http.remote", BOOL, 0, 0, "false",                                  \
         "Allow an address that other machines can reach for http.listen, and for nothing else.")   \
     DRIVER(bool, insecure, "insecure", BOOL, 0, 0, "false",                                        \
@@ -79,10 +87,12 @@
         "without.")                                                                                \
     DRIVER(int, log_level, "log.level", ENUM, 0, 0, "info",                                        \
         "The lowest level of lines in the log. The log goes to standard error.",                   \
-        .names = levels)                                                                           \
+        .names = levels,                                                                           \
+        BASE_STORED_AT_ONCE)                                                                       \
     DRIVER(int, log_format, "log.format", ENUM, 0, 0, "logfmt",                                    \
         "json: each line of the log is one JSON object, with the same fields.",                    \
-        .names = log_formats)                                                                      \
+        .names = log_formats,                                                                      \
+        BASE_STORED_AT_ONCE)                                                                       \
     DRIVER(char *, audit_file, "audit.file", STRING, 0, 0, "",                                     \
         "The file to which the router appends logins, denials and administrative commands, "       \
         "without a rate limit. Empty: they go to the log.")                                        \
@@ -93,10 +103,12 @@
         DURATION, 10, ROUTER_TIMEOUT_MS_MAX, "5s",                                                 \
         "How long a command may take. Then the client gets an error that says whether a write "    \
         "was done, was not done, or may have been done. At most 7/8 of the nodes' "                \
-        "request_time_max_ms.")                                                                    \
+        "request_time_max_ms.",                                                                    \
+        BASE_STORED_AT_ONCE)                                                                       \
     COURIER(uint32_t, silence_ms, "silence_timeout_ms", DURATION, 10, 60000, "150ms",              \
         "When a leader has not answered for so long, the router asks it and the other replicas "   \
-        "which node leads now.")                                                                   \
+        "which node leads now.",                                                                   \
+        BASE_STORED_AT_ONCE)                                                                       \
     COURIER(int, confirm_reads, "confirm_reads", ENUM, 0, 0, "auto",                               \
         "Whether the router asks other voters to confirm a read while the leader answers it, "     \
         "which saves the leader's round. auto: where that takes no further message, or the "       \
@@ -105,27 +117,34 @@
     COURIER(uint32_t, read_linger_us, "read_linger_us", INTEGER, 0, 10000, "500",                  \
         "While eight or more reads are under way, further reads wait for up to so many "           \
         "microseconds after the last ones were sent, so that they share their messages. The "      \
-        "router's timer may round that up to a millisecond. 0: reads never wait.")                 \
+        "router's timer may round that up to a millisecond. 0: reads never wait.",                 \
+        BASE_STORED_AT_ONCE)                                                                       \
     DRIVER(uint64_t, drain_timeout_ms, "drain_timeout_ms", DURATION, 0, 600000, "5s",              \
-        "How long the router waits for commands under way before it stops.")                       \
+        "How long the router waits for commands under way before it stops.",                       \
+        BASE_STORED_AT_ONCE)                                                                       \
     ROUTER(uint32_t, clients_max, "clients_max", INTEGER, 1, 1000000, "10000",                     \
         "The highest number of client connections. Further clients get an error. If the limit "    \
         "on open files (ulimit -n) allows fewer, the router starts with a lower number and a "     \
-        "line in the log.")                                                                        \
+        "line in the log.",                                                                        \
+        BASE_STORED_AT_ONCE)                                                                       \
     ROUTER(uint32_t, client_inflight_max, "client_inflight_max", INTEGER, 1, 1000000, "4096",      \
         "How many commands of one client may wait for an answer. While there are so many, the "    \
-        "router reads nothing more from the client.")                                              \
+        "router reads nothing more from the client.",                                              \
+        BASE_STORED_AT_ONCE)                                                                       \
     ROUTER(size_t, client_output_pause, "client_output_pause", SIZE, 1024, 1 << 30, "1MiB",        \
         "Unread replies of one client. Past it, the client's next commands wait, and the router "  \
-        "does not read more of them as long as the client reads replies.")                         \
+        "does not read more of them as long as the client reads replies.",                         \
+        BASE_STORED_AT_ONCE)                                                                       \
     ROUTER(size_t, client_output_max, "client_output_max", SIZE, 1024, 1 << 30, "auto",            \
         "Unread replies of one client. Past it, the router closes the client. A value below "      \
-        "client_output_pause counts as that. auto: at most 256MiB.")                               \
+        "client_output_pause counts as that. auto: at most 256MiB.",                               \
+        BASE_STORED_AT_ONCE)                                                                       \
     ROUTER(size_t, client_input_max, "client_input_max", SIZE, 1024, 1 << 30, "auto",              \
         "Commands that the router keeps for a client that sends them and reads no replies, as "    \
         "programs do that write a whole pipeline first. Past it, and after 10 seconds in which "   \
         "the client has read nothing, the client gets an error and is closed. auto: at most "      \
-        "128MiB, which is enough for 1,000,000 GETs of 100 bytes.")                                \
+        "128MiB, which is enough for 1,000,000 GETs of 100 bytes.",                                \
+        BASE_STORED_AT_ONCE)                                                                       \
     ROUTER(size_t, clients_size_max, "clients_size_max",                                           \
         SIZE, 1 << 20, UINT64_C(1) << 40, "auto",                                                  \
         "Memory for commands and unread replies of all clients. Past it, the router closes the "   \
@@ -138,42 +157,50 @@
         "The same in bytes of keys and values. auto: at most 256MiB.")                             \
     ROUTER(uint32_t, atomic_keys_max, "atomic_keys_max", INTEGER, 1, WIRE_OPS_MAX - 1, "32767",    \
         "MSET, MGET, DEL, UNLINK, EXISTS and TOUCH with more keys are not atomic, except in "      \
-        "MULTI and scripts. They take effect key by key, which is faster over several shards.")    \
+        "MULTI and scripts. They take effect key by key, which is faster over several shards.",    \
+        BASE_STORED_AT_ONCE)                                                                       \
     ROUTER(size_t, transaction_size_max, "transaction_size_max",                                   \
         SIZE, 16 << 20, 1 << 30, "auto",                                                           \
         "Memory for the queued commands of a MULTI, for the values that a transaction or script "  \
-        "reads, and for its replies. Past it, the transaction ends with an error and does "        \
+        "reads, and for its replies. Past it, the transaction fails with an error and does "       \
         "nothing. The values of all transactions together may take twice as much; further "        \
         "transactions wait. auto: at most 256MiB.")                                                \
     ROUTER(uint32_t, long_timeout_ms, "long_timeout_ms", INTEGER, 0, 3600000, "120000",            \
-        "A long transaction, which has more than 4096 keys or request_size_max bytes, ends after " \
+        "A long transaction, which has more than 4096 keys or request_size_max bytes, fails after " \
         "so many milliseconds, and then has done nothing. 0: each commit must fit into one "       \
-        "request, and into request_timeout_ms.")                                                   \
+        "request, and into request_timeout_ms.",                                                   \
+        BASE_STORED_AT_ONCE)                                                                       \
     ROUTER(size_t, script_memory_max, "script_memory_max",                                         \
         SIZE, 16 << 20, UINT64_C(1) << 40, "auto",                                                 \
-        "Memory for all Lua scripts that run. Past it, a script ends with an error and does "      \
+        "Memory for all Lua scripts that run. Past it, a script fails with an error and does "     \
         "nothing. Cached scripts may take a quarter as much. auto: at most 256MiB.")               \
     ROUTER(size_t, cache_size_max, "cache_size_max", SIZE, 1 << 20, UINT64_C(1) << 40, "auto",     \
         "Memory for the results that the router keeps for connections with CLIENT READCACHE. "     \
         "Past it, the router drops those that were not read lately.")                              \
     /* These have the names of Redis, since tools ask for them with CONFIG GET. */                 \
     ROUTER(uint32_t, databases, "databases", INTEGER, 1, BASE_DATABASES_MAX, "16",                 \
-        "How many databases clients can SELECT. Keys of further databases stay stored.")           \
+        "How many databases clients can SELECT. Keys of further databases stay stored.",           \
+        BASE_STORED_AT_ONCE)                                                                       \
     ROUTER(uint32_t, idle_timeout_s, "timeout", INTEGER, 0, INT32_MAX, "0",                        \
         "The router closes a client that has sent and read nothing for so many seconds, unless "   \
-        "it is subscribed or waits for a command. 0: never.")                                      \
+        "it is subscribed or waits for a command. 0: never.",                                      \
+        BASE_STORED_AT_ONCE)                                                                       \
     ROUTER(uint32_t, script_time_max_ms, "busy-reply-threshold", INTEGER, 1, 3600000, "5000",      \
-        "A script is stopped after so many milliseconds, and then has done nothing. A long " \
-        "transaction has long_timeout_ms instead.")              \
+        "A script is stopped after so many milliseconds, and then has done nothing. A long "       \
+        "transaction has long_timeout_ms instead.",                                                \
+        BASE_STORED_AT_ONCE)                                                                       \
     ROUTER(uint32_t, tracked_keys_max, "tracking-table-max-keys",                                  \
         INTEGER, 0, INT32_MAX, "1000000",                                                          \
         "How many keys the router remembers for CLIENT TRACKING. Past it, or past a quarter of "   \
-        "clients_size_max, it invalidates the oldest. 0: only the memory limits them.")            \
+        "clients_size_max, it invalidates the oldest. 0: only the memory limits them.",            \
+        BASE_STORED_AT_ONCE)                                                                       \
     ROUTER(int64_t, slowlog_slower_than_us, "slowlog-log-slower-than",                             \
         INTEGER, 0, 1000000000, "10000",                                                           \
-        "SLOWLOG keeps commands that took so many microseconds or more. 0: all commands.")         \
+        "SLOWLOG keeps commands that took so many microseconds or more. 0: all commands.",         \
+        BASE_STORED_AT_ONCE)                                                                       \
     ROUTER(uint32_t, slowlog_entries_max, "slowlog-max-len", INTEGER, 0, 65536, "128",             \
-        "How many commands SLOWLOG keeps, the newest ones. Each takes up to 5 KB. 0: none.")
+        "How many commands SLOWLOG keeps, the newest ones. Each takes up to 5 KB. 0: none.",       \
+        BASE_STORED_AT_ONCE)
 /* clang-format on */
 
 #endif /* TORC_ROUTER_SETTINGS_LIST_H */

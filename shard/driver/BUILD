@@ -12,7 +12,10 @@ cc_library(
     name = "config",
     srcs = ["config.c"],
     hdrs = ["config.h"],
-    visibility = ["//tests:__subpackages__"],
+    visibility = [
+        "//admin/config:__pkg__",
+        "//tests:__subpackages__",
+    ],
     deps = [
         "//base:cgroup",
         "//base:log",
@@ -88,6 +91,25 @@ cc_library(
         "//store/log:superblock",
         "//wire:envelope",
         "//wire:proto",
+    ],
+)
+
+# Applies the settings that the cluster stores, and keeps them in a file.
+cc_library(
+    name = "stored",
+    srcs = ["stored.c"],
+    hdrs = ["stored.h"],
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        ":config",
+        "//base",
+        "//base:log",
+        "//base:settings",
+        "//base:uv",
+        "//cluster:map",
+        "//cluster/driver:follower",
+        "//monitor/driver",
+        "//store/driver:note",
     ],
 )
 
@@ -190,6 +212,7 @@ cc_library(
         ":config",
         ":format",
         ":recovery_file",
+        ":stored",
         "//base:log",
         "//shard/node",
         "//store/driver:directory",
@@ -263,6 +286,7 @@ cc_library(
         ":refusal",
         ":renewal",
         ":storage",
+        ":stored",
         "//base",
         "//base:log",
         "//base:uv",

@@ -7,6 +7,7 @@
 
 #include "base/cgroup.h"
 #include "base/log.h"
+#include "base/settings_stored.h"
 #include "cluster/addresses.h"
 #include "net/address.h"
 
@@ -93,6 +94,44 @@ struct net_key_settings shard_driver_key_settings(const struct shard_driver_conf
                                      .is_node = true};
 }
 
+/* ---- Relations ---- */
+
+/* Heartbeats in an election timeout. consensus_config_check refuses fewer. */
+enum { CHECK_HEARTBEATS_MIN = 3 };
+
+static void check_timing(const struct base_settings *settings,
+                         const struct shard_driver_config *config,
+                         struct base_settings_error *flaws)
+{
+    if (config->heartbeat_interval_ms > config->election_timeout_ms / CHECK_HEARTBEATS_MIN)
+        base_settings_flaw(settings, flaws, "heartbeat_interval_ms", "election_timeout_ms",
+                           "must be at most a third of election_timeout_ms (%llums)",
+                           (unsigned long long)config->election_timeout_ms);
+}
+
+static void check_log_size(const struct base_settings *settings,
+                           const struct shard_driver_config *config,
+                           struct base_settings_error *flaws)
+{
+    char least_text[BASE_SETTINGS_NUMBER_SIZE], segment[BASE_SETTINGS_NUMBER_SIZE],
+        flush[BASE_SETTINGS_NUMBER_SIZE];
+    uint64_t least = shard_driver_log_size_min(config->segment_size, config->flush_bytes);
+    if (config->log_size_max < least)
+        base_settings_flaw(settings, flaws, "log_size_max", "flush_bytes",
+                           "must be at least %s: %d log segments of %s and %d times flush_bytes "
+                           "(%s)",
+                           base_settings_size(least, least_text), SHARD_LOG_SEGMENTS_MIN,
+                           base_settings_size(config->segment_size, segment), SHARD_LOG_FLUSHES_MIN,
+                           base_settings_size(config->flush_bytes, flush));
+}
+
+void shard_driver_relate(const struct base_settings *settings, const void *config,
+                         struct base_settings_error *flaws)
+{
+    check_timing(settings, config, flaws);
+    check_log_size(settings, config, flaws);
+}
+
 /* ---- Memory ---- */
 
 /* Gives a setting that is auto its share of the budget. A setting that was given replaces the share. */
@@ -151,5 +190,8 @@ struct base_settings *shard_driver_settings(struct shard_driver_config *config)
         base_settings_new(items, sizeof(items) / sizeof(items[0]), config);
     base_settings_derive_with(settings, derive);
     base_settings_supply_with(settings, supply);
+    base_settings_store_with(settings, sizeof(*config), shard_driver_relate);
+    config->segment_size = SHARD_DRIVER_SEGMENT_SIZE;
+    config->table = settings;
     return settings;
 }

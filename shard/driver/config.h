@@ -13,6 +13,7 @@
 #include "shard/settings/memory.h"
 
 enum {
+    SHARD_DRIVER_SEGMENT_SIZE = 64 << 20, /* Default size of the log's files. */
     SHARD_LOG_BATCH_SIZE_MAX = 16 << 20,
     /* The log needs this much even if it keeps nothing for replicas that lag: slack segments, spare
      * segments, the one that is being written, and the entries that are not flushed yet. Those take
@@ -27,6 +28,8 @@ struct shard_driver_config {
     bool may_change_node;
     struct shard_memory split;   /* The parts of `memory`. Single settings replace theirs. */
     const struct net_keys *keys; /* From key_file and cluster_file. NULL: the node has none. */
+    uint64_t segment_size;       /* That of the data directory, once that is known. */
+    struct base_settings *table; /* The settings that fill this struct. */
 };
 
 struct net_key_settings shard_driver_key_settings(const struct shard_driver_config *config);
@@ -37,6 +40,10 @@ uint64_t shard_driver_free_size_min(const struct shard_driver_config *config, ui
 /* Returns the lowest log_size_max. With less the log would drop entries that every replica still
  * needs. */
 uint64_t shard_driver_log_size_min(uint64_t segment_size, uint64_t flush_bytes);
+
+/* Adds the flaws between settings that the cluster can store. */
+void shard_driver_relate(const struct base_settings *settings, const void *config,
+                         struct base_settings_error *flaws);
 
 /* Logs the budget and its parts. */
 void shard_driver_log_memory(const struct shard_driver_config *config);

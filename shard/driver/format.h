@@ -8,8 +8,6 @@
 #include "base/status.h"
 #include "store/driver/directory.h"
 
-enum { SHARD_DRIVER_SEGMENT_SIZE = 64 << 20 }; /* Default size of the log's files. */
-
 /* argv[0] is "format". Prints "storage=HEX32" and returns 0, or says what is wrong on standard
  * error and returns 2 (the command line) or 1 (the directory). */
 int shard_driver_format(int argc, char **argv);

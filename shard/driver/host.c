@@ -27,6 +27,7 @@
 #include "shard/driver/refusal.h"
 #include "shard/driver/renewal.h"
 #include "shard/driver/storage.h"
+#include "shard/driver/stored.h"
 #include "shard/node/node.h"
 #include "store/state/cache.h"
 #include "store/driver/note.h"
@@ -58,7 +59,8 @@ struct host {
     struct shard_disk *disk;
     struct shard_node *node;
     struct net *net;
-    struct monitor_endpoint *endpoint; /* NULL without http.listen. */
+    struct monitor_endpoint *endpoint;
+    struct shard_stored *stored;
     struct monitor_histogram turn_times;
     uv_loop_t loop;
     uv_poll_t disk_poll, readers_poll;
@@ -103,6 +105,38 @@ static uint64_t clock_ms(clockid_t clock)
 static uint64_t now_ms(void)
 {
     return clock_ms(CLOCK_BOOTTIME);
+}
+
+/* ---- Settings ---- */
+
+static struct shard_timing timing_of(const struct shard_driver_config *from)
+{
+    struct shard_timing timing = {.rest_interval_ms =
+                                      HOST_REST_TIMEOUTS * from->election_timeout_ms,
+                                  .clock_drift_per_mille = 50,
+                                  .window_entries_max = 1024,
+                                  .window_bytes_max = 16 << 20,
+                                  .cache_bytes_max = 2 << 20,
+                                  .message_bytes_max = 1 << 20,
+                                  .reads_max = 4096};
+    struct shard_timing *to = &timing;
+    SHARD_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_SKIP, BASE_SETTING_SKIP, BASE_SETTING_COPY)
+    return timing;
+}
+
+static void give_settings(const struct shard_driver_config *from, struct shard_node_config *to)
+{
+    SHARD_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_COPY, BASE_SETTING_COPY, BASE_SETTING_SKIP)
+    to->timing = timing_of(from);
+}
+
+static void follow_settings(struct host *host)
+{
+    struct shard_node_config config = {
+        .config_report = shard_stored_follow(host->stored, &host->loop, shard_node_map(host->node),
+                                             host->endpoint)};
+    give_settings(host->config, &config);
+    shard_node_reconfigure(host->node, &config);
 }
 
 /* ---- Peers ---- */
@@ -195,6 +229,7 @@ static void follow_map(struct host *host)
     store_rocks_expect_bulk(host->storage.rocks, shard_node_takes_bulk(host->node));
     connect_peers(host, map);
     log_removal(host, map);
+    follow_settings(host);
     /* Every vnode that moves makes a new map, which is not worth a line. */
     bool grown = map->node_count != host->map_nodes || map->group_count != host->map_groups;
     host->map_nodes = map->node_count;
@@ -515,6 +550,7 @@ static void on_facts(uv_timer_t *timer)
     shard_node_fetch_facts(host->node, store_fetcher_stats(host->storage.fetcher));
     shard_disk_check_log(host->disk, host->config);
     shard_disk_ask_facts(host->disk);
+    follow_settings(host);
     measure_disk(host);
     shard_processors_measure(&host->processors);
     shard_node_processors(host->node, host->processors.measured);
@@ -583,6 +619,8 @@ static void write_metrics(void *context, struct monitor_page *page)
 static bool open_endpoint(struct host *host)
 {
     const struct monitor_endpoint_config config = {.listen = host->config->http_listen,
+                                                   .public_address = host->config->listen,
+                                                   .own_address = net_address(host->net),
                                                    .node = host->config->node,
                                                    .memory_budget = host->config->memory,
                                                    .net = host->net,
@@ -593,27 +631,6 @@ static bool open_endpoint(struct host *host)
 }
 
 /* ---- Life ---- */
-
-static struct shard_timing timing_of(const struct shard_driver_config *from)
-{
-    struct shard_timing timing = {.rest_interval_ms =
-                                      HOST_REST_TIMEOUTS * from->election_timeout_ms,
-                                  .clock_drift_per_mille = 50,
-                                  .window_entries_max = 1024,
-                                  .window_bytes_max = 16 << 20,
-                                  .cache_bytes_max = 2 << 20,
-                                  .message_bytes_max = 1 << 20,
-                                  .reads_max = 4096};
-    struct shard_timing *to = &timing;
-    SHARD_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_SKIP, BASE_SETTING_SKIP, BASE_SETTING_COPY)
-    return timing;
-}
-
-static void give_settings(const struct shard_driver_config *from, struct shard_node_config *to)
-{
-    SHARD_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_COPY, BASE_SETTING_COPY, BASE_SETTING_SKIP)
-    to->timing = timing_of(from);
-}
 
 /* The replicas of a shard log the same bytes. If their nodes began to count together, they would flush and
  * compact at the same moments, and a majority would be slow at once. A full write buffer also starts a flush,
@@ -782,12 +799,13 @@ static void close_node(struct host *host)
 /* Starts the node and runs it to its end. Returns the exit status, or less than 0 if the process
  * has to start the node again. `witness` lasts from one start to the next: a node that restarts for a
  * number must not forget that its cluster exists. */
-static int run_once(struct shard_driver_config *config, struct cluster_map_witness *witness,
-                    struct base_bytes note)
+static int run_once(struct shard_driver_config *config, struct shard_stored *stored,
+                    struct cluster_map_witness *witness, struct base_bytes note)
 {
+    shard_stored_load(stored);
     if (shard_refusal_is_due(config))
         return shard_refusal_run(config);
-    struct host host = {.config = config, .exit_code = HOST_EXIT_REFUSED};
+    struct host host = {.config = config, .stored = stored, .exit_code = HOST_EXIT_REFUSED};
     uv_loop_init(&host.loop);
     if (host_storage_open(&host.storage, config) && open_node(&host, witness, note) &&
         open_net(&host) && open_endpoint(&host)) {
@@ -829,14 +847,18 @@ static int run_once(struct shard_driver_config *config, struct cluster_map_witne
 int shard_host_run(struct shard_driver_config *config)
 {
     struct cluster_map_witness witness = {0};
+    struct shard_stored *stored = shard_stored_new(config);
     int exit_code;
     do {
         /* A lost node ends here, before a rebuild could empty its directory. */
         struct base_bytes note;
-        if (!shard_renewal_finish(config) || !shard_recovery_file_read(config, &note))
-            return HOST_EXIT_REFUSED;
-        exit_code = run_once(config, &witness, note);
+        if (!shard_renewal_finish(config) || !shard_recovery_file_read(config, &note)) {
+            exit_code = HOST_EXIT_REFUSED;
+            break;
+        }
+        exit_code = run_once(config, stored, &witness, note);
         store_note_free(note);
     } while (exit_code < 0);
+    shard_stored_free(stored);
     return exit_code;
 }

@@ -19,19 +19,6 @@
 #include "shard/driver/rebuild.h"
 #include "store/driver/directory.h"
 
-/* Heartbeats in an election timeout. consensus_config_check refuses fewer. */
-enum { CHECK_HEARTBEATS_MIN = 3 };
-
-static void check_timing(const struct base_settings *settings,
-                         const struct shard_driver_config *config,
-                         struct base_settings_error *flaws)
-{
-    if (config->heartbeat_interval_ms > config->election_timeout_ms / CHECK_HEARTBEATS_MIN)
-        base_settings_flaw(settings, flaws, "heartbeat_interval_ms", "election_timeout_ms",
-                           "must be at most a third of election_timeout_ms (%llums)",
-                           (unsigned long long)config->election_timeout_ms);
-}
-
 static void check_listen(const struct base_settings *settings,
                          const struct shard_driver_config *config,
                          struct base_settings_error *flaws)
@@ -60,22 +47,6 @@ static void check_keys(const struct base_settings *settings,
         key[strlen(dir)] == '/')
         base_settings_flaw(settings, flaws, "key_file", "dir",
                            "must lie outside the data directory");
-}
-
-static void check_log_size(const struct base_settings *settings,
-                           const struct shard_driver_config *config, uint64_t segment_size,
-                           struct base_settings_error *flaws)
-{
-    char least_text[BASE_SETTINGS_NUMBER_SIZE], segment[BASE_SETTINGS_NUMBER_SIZE],
-        flush[BASE_SETTINGS_NUMBER_SIZE];
-    uint64_t least = shard_driver_log_size_min(segment_size, config->flush_bytes);
-    if (config->log_size_max < least)
-        base_settings_flaw(settings, flaws, "log_size_max", "flush_bytes",
-                           "must be at least %s: %d log segments of %s and %d times flush_bytes "
-                           "(%s)",
-                           base_settings_size(least, least_text), SHARD_LOG_SEGMENTS_MIN,
-                           base_settings_size(segment_size, segment), SHARD_LOG_FLUSHES_MIN,
-                           base_settings_size(config->flush_bytes, flush));
 }
 
 static void check_identity(const struct base_settings *settings,
@@ -108,7 +79,6 @@ static void check(const struct base_settings *settings, const void *target,
     const struct shard_driver_config *config = target;
     struct store_superblock superblock = {.segment_size = SHARD_DRIVER_SEGMENT_SIZE};
     char text[STORE_DIRECTORY_TEXT_SIZE];
-    check_timing(settings, config, flaws);
     check_listen(settings, config, flaws);
     check_keys(settings, config, flaws);
     check_identity(settings, config, flaws);
@@ -125,7 +95,9 @@ static void check(const struct base_settings *settings, const void *target,
         base_settings_flaw(settings, flaws, "dir", NULL, "is refused: %s", text);
     else if (status != TORC_OK)
         base_settings_flaw(settings, flaws, "dir", "cluster", "is refused: %s", text);
-    check_log_size(settings, config, superblock.segment_size, flaws);
+    struct shard_driver_config found = *config;
+    found.segment_size = superblock.segment_size;
+    shard_driver_relate(settings, &found, flaws);
 }
 
 static const char usage[] =
@@ -148,6 +120,15 @@ static bool load_keys(struct shard_driver_config *config)
     return net_key_settings_load(&given, who, &config->keys);
 }
 
+/* A stored log_size_max must fit the segments of this directory. */
+static void find_segment_size(struct shard_driver_config *config)
+{
+    struct store_superblock superblock;
+    char text[STORE_DIRECTORY_TEXT_SIZE];
+    if (inspect(config, &superblock, text) == TORC_OK)
+        config->segment_size = superblock.segment_size;
+}
+
 int main(int argc, char **argv)
 {
     base_hangup_block();
@@ -166,6 +147,7 @@ int main(int argc, char **argv)
         base_scheduling_batch();
         base_heap_fit(config.split.memory_budget);
         bool starts = shard_identity_load(&config);
+        find_segment_size(&config);
         shard_driver_log_memory(&config);
         starts = starts && load_keys(&config) && shard_audit_open(config.node, config.audit_file);
         code = starts ? shard_host_run(&config) : BASE_EXIT_USAGE;

@@ -358,13 +358,18 @@ static void write_metrics(void *context, struct monitor_page *page)
 static bool open_endpoint(struct refusal *refusal)
 {
     const struct monitor_endpoint_config config = {.listen = refusal->config->http_listen,
+                                                   .public_address = refusal->config->listen,
+                                                   .own_address = net_address(refusal->net),
                                                    .node = refusal->superblock->node,
                                                    .memory_budget = refusal->config->memory,
                                                    .net = refusal->net,
                                                    .why_not_ready = why_not_ready,
                                                    .write_metrics = write_metrics,
                                                    .context = refusal};
-    return monitor_endpoint_open(&refusal->loop, &config, &refusal->endpoint);
+    if (!monitor_endpoint_open(&refusal->loop, &config, &refusal->endpoint))
+        return false;
+    (void)monitor_endpoint_publish(refusal->endpoint, refusal->config->metrics);
+    return true;
 }
 
 static void serve(struct refusal *refusal)

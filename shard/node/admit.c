@@ -109,6 +109,25 @@ static void describe_access(struct base_builder *what, const Torc__Wire__ChangeA
         add_name(what, i, access_user_read(change->set_users[i]).name);
 }
 
+static void describe_settings(struct base_builder *what, const char *program,
+                              Torc__Wire__StoredSetting *const *settings, size_t count)
+{
+    if (count > 0)
+        base_builder_format(what, " %s", program);
+    for (size_t i = 0; i < count && what->size < SHARD_AUDIT_WHAT_SIZE; i++) {
+        if (!cluster_config_fits(settings[i]->name, settings[i]->value))
+            continue;
+        base_builder_format(what, "%s%s=", i == 0 ? " " : ",", settings[i]->name);
+        base_builder_text(what, settings[i]->unset ? "(unset)" : settings[i]->value);
+    }
+}
+
+static void describe_config(struct base_builder *what, const Torc__Wire__Config *change)
+{
+    describe_settings(what, "nodes", change->nodes, change->n_nodes);
+    describe_settings(what, "routers", change->routers, change->n_routers);
+}
+
 /* The change has the name of its field in wire/torc.proto. */
 static void describe_place(struct base_builder *what, const Torc__Wire__Place *place)
 {
@@ -117,6 +136,8 @@ static void describe_place(struct base_builder *what, const Torc__Wire__Place *p
     base_builder_text(what, field == NULL ? "unknown" : field->name);
     if (place->change_case == TORC__WIRE__PLACE__CHANGE_CHANGE_ACCESS)
         describe_access(what, place->change_access);
+    else if (place->change_case == TORC__WIRE__PLACE__CHANGE_SET_CONFIG)
+        describe_config(what, place->set_config);
     else if (place->change_case == TORC__WIRE__PLACE__CHANGE_RAISE_LEVEL)
         base_builder_format(what, " %u", place->raise_level->level);
     else if (place->change_case == TORC__WIRE__PLACE__CHANGE_ADD_GROUP)

@@ -190,6 +190,14 @@ void shard_node_access_stored(struct shard_node *node, uint64_t version)
     node_access_stored(&node->core, version);
 }
 
+void shard_node_reconfigure(struct shard_node *node, const struct shard_node_config *from)
+{
+    struct shard_node_config *to = &node->core.config;
+    SHARD_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_COPY, BASE_SETTING_SKIP, BASE_SETTING_SKIP)
+    to->config_report = from->config_report;
+    node->core.counters.rebuild_rate_max = to->rebuild_rate_max;
+}
+
 void shard_node_log_facts(struct shard_node *node, uint64_t bytes, uint64_t batches, uint64_t syncs)
 {
     node->status.log_bytes = bytes;

@@ -10,6 +10,9 @@
  *   SHARD   shard/leader and shard/machine too: also a field of struct shard_machine_config. Nodes may
  *           have different values, so the outcome of an entry must not depend on such a setting.
  *   TIMING  shard/group: a field of struct shard_timing
+ *
+ * The cluster never stores what belongs to one machine (identity, addresses, paths, keys, sizes of memory), or
+ * turns a safety check off. Only DRIVER and NODE rows can apply at once.
  */
 #ifndef TORC_SHARD_SETTINGS_LIST_H
 #define TORC_SHARD_SETTINGS_LIST_H
@@ -22,7 +25,7 @@
         "The number that the data directory must have. 0: any; a directory without one gets it "   \
         "from `torc-admin init`, `node add` or `node replace`.")                                   \
     DRIVER(uint8_t[BASE_SETTINGS_ID_SIZE], cluster, "cluster", ID, 0, 0, NULL,                     \
-        "The cluster's id; the data directory was formatted for it. cluster_file can "            \
+        "The cluster's id; the data directory was formatted for it. cluster_file can "             \
         "supply it.")                                                                              \
     DRIVER(char *, dir, "dir", STRING, 0, 0, NULL,                                                 \
         "The data directory, made by `torc-shard format`.")                                        \
@@ -50,6 +53,10 @@
     DRIVER(char *, http_listen, "http.listen", STRING, 0, 0, "",                                   \
         "The IP address and port of /metrics, /healthz and /readyz, such as 127.0.0.1:9401. If "   \
         "the port is *, the system chooses one. Empty: they are not served.")                      \
+    DRIVER(bool, metrics, "metrics", BOOL, 0, 0, "false",                                          \
+        "Serve /metrics, /healthz and /readyz also at the IP address of listen, "                  \
+        "without a login. The port is that of http.listen, or else the node's own plus 2000.",     \
+        BASE_STORED_AT_ONCE)                                                                       \
     DRIVER(bool, http_remote, "http.remote", BOOL, 0, 0, "false",                                  \
         "Allow an address that other machines can reach for http.listen, and for nothing else.")   \
     DRIVER(char *, cluster_file, "cluster_file", STRING, 0, 0, "",                                 \
@@ -65,10 +72,12 @@
         "keys. Without keys, whoever reaches listen can read and write everything.")               \
     DRIVER(int, log_level, "log.level", ENUM, 0, 0, "info",                                        \
         "Log lines below this level are left out. The log goes to standard error.",                \
-        .names = levels)                                                                           \
+        .names = levels,                                                                           \
+        BASE_STORED_AT_ONCE)                                                                       \
     DRIVER(int, log_format, "log.format", ENUM, 0, 0, "logfmt",                                    \
         "json: each line of the log is one JSON object, with the same fields.",                    \
-        .names = log_formats)                                                                      \
+        .names = log_formats,                                                                      \
+        BASE_STORED_AT_ONCE)                                                                       \
     DRIVER(char *, audit_file, "audit.file", STRING, 0, 0, "",                                     \
         "The file to which the node appends the changes that tools and routers ask for, without "  \
         "a rate limit. Empty: they go to the log.")                                                \
@@ -78,20 +87,25 @@
     NODE(uint64_t, log_size_max, "log_size_max", SIZE, 128 << 20, UINT64_C(1) << 50, "4GiB",       \
         "Size of the log past which it drops entries that a replica still lacks; that replica "    \
         "then gets a snapshot. At least 8 log segments and 4 times flush_bytes: 1GiB is enough, "  \
-        "unless these are changed.")                                                               \
+        "unless these are changed.",                                                               \
+        BASE_STORED_AT_RESTART)                                                                    \
     NODE(uint64_t, replace_after_ms, "replace_after", DURATION, 0, UINT32_MAX, "600s",             \
-        "When a node has been silent for so long, its shards get new replicas on the nodes that "  \
+        "When a node has been unreachable so long, its shards get new replicas on the nodes that " \
         "are left. Lost and damaged replicas are rebuilt after this time too, but after 15s at "   \
-        "most. 0: only when an operator says so. Give all nodes the same value.")                  \
+        "most. 0: only when an operator says so. Give all nodes the same value.",                  \
+        BASE_STORED_AT_ONCE)                                                                       \
     NODE(bool, leader_balance, "leader_balance", BOOL, 0, 0, "true",                               \
-        "A node that leads more than its share of the shards hands some over to other nodes.")     \
+        "A node that leads more than its share of the shards hands some over to other nodes.",     \
+        BASE_STORED_AT_ONCE)                                                                       \
     DRIVER(uint64_t, scrub_interval_ms, "scrub_interval",                                          \
         DURATION, 0, UINT64_C(365) * 24 * 3600 * 1000, "168h",                                     \
         "The node reads all its files once in this time, slowly and in the background, to find "   \
-        "damage before a rebuild needs them. 0: never.")                                           \
+        "damage before a rebuild needs them. 0: never.",                                           \
+        BASE_STORED_AT_RESTART)                                                                    \
     NODE(uint64_t, rebuild_rate_max, "rebuild_rate_max", SIZE, 0, UINT64_C(1) << 40, "0",          \
-        "Bytes a second that this node sends to replicas that are being rebuilt. 0: no limit "     \
-        "while it serves no client, else 8MiB for each processor.")                                \
+        "Bytes per second that this node sends to replicas that are being rebuilt. 0: no limit "   \
+        "while it serves no client, else 8MiB for each CPU.",                                      \
+        BASE_STORED_AT_ONCE)                                                                       \
     NODE(uint64_t, flush_bytes, "flush_bytes", SIZE, 1 << 20, UINT64_C(1) << 40, "auto",           \
         "The state is written to disk after so many bytes of log, so that a start has no more "    \
         "than about twice as many to replay. auto: at most 128MiB.")                               \
@@ -100,18 +114,22 @@
         "those from other nodes. A start may take more for what it replays.")                      \
     TIMING(uint32_t, election_timeout_ms, "election_timeout_ms", DURATION, 50, 60000, "300ms",     \
         "How long a replica waits without hearing from its leader before it stands for "           \
-        "election. After each change of leader, it draws a time of up to a third more.")           \
+        "election. After each change of leader, it draws a time of up to a third more.",           \
+        BASE_STORED_AT_RESTART)                                                                    \
     TIMING(uint32_t, heartbeat_interval_ms, "heartbeat_interval_ms", DURATION, 10, 10000, "50ms",  \
-        "Time between two heartbeats of a leader. At most a third of election_timeout_ms.")        \
+        "Time between two heartbeats of a leader. At most a third of election_timeout_ms.",        \
+        BASE_STORED_AT_RESTART)                                                                    \
     TIMING(uint32_t, retransmit_timeout_ms, "retransmit_timeout_ms",                               \
         DURATION, 10, 60000, "200ms",                                                              \
-        "A leader sends entries again that a replica has not acknowledged for so long.")           \
+        "A leader sends entries again that a replica has not acknowledged for so long.",           \
+        BASE_STORED_AT_RESTART)                                                                    \
     NODE(uint32_t, greeting_timeout_ms, "greeting_timeout_ms", DURATION, 0, 60000, "1s",           \
         "How long a start waits for the other nodes to say how much of this node's log they "      \
         "know of. It finds out this way whether its disk is an older copy.")                       \
     SHARD(uint64_t, request_time_max_ms, "request_time_max_ms", DURATION, 1000, 3600000, "60s",    \
         "Longest deadline of a request. The node remembers a request as long, so that a retry "    \
-        "is not done twice.")                                                                      \
+        "is not done twice.",                                                                      \
+        BASE_STORED_AT_RESTART)                                                                    \
     SHARD(uint64_t, records_bytes_max, "records_bytes_max",                                        \
         SIZE, 1 << 20, UINT64_C(1) << 40, "auto",                                                  \
         "Size of what is remembered of the requests of one shard; past it, the node refuses "      \
@@ -132,7 +150,8 @@
         "With less free on its disk the node counts as full, and leads no shard while another "    \
         "node has room. With too many full nodes a shard takes no writes that add data. A size "   \
         "such as 2GiB; 0: never full; auto: a tenth of the disk, at most 2GiB.",                   \
-        .check = check_free_size)
+        .check = check_free_size,                                                                  \
+        BASE_STORED_AT_ONCE)
 /* clang-format on */
 
 #endif /* TORC_SHARD_SETTINGS_LIST_H */

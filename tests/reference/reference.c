@@ -63,6 +63,9 @@ static void print_settings(void)
          "then from each `--set NAME=VALUE`.\n"
          "`--check-config` says whether a start would take them, and prints their effective "
          "values. A router also shows them in\nCONFIG GET.\n\n"
+         "The column `stored` says whether [`torc-admin config`](configuring.md) can store a "
+         "setting for the whole cluster, and when\na process applies a new value. A file and "
+         "`--set` win over a stored value.\n\n"
          "Sizes have a unit (B, KiB, MiB, GiB, TiB), and so have durations (ms, s, m, h). In a "
          "file `log.level: warn` may also be\nwritten as `log: {level: warn}`.");
     print_program("torc-shard", shard_driver_settings(&shard));

@@ -76,14 +76,13 @@ static size_t find_changeable(struct base_bytes name)
 static const char *changeable_value(const struct router *router, size_t which,
                                     char memory[BASE_NUMBER_SIZE_MAX + 1])
 {
-    const struct router_slowlog *slowlog = &router->command_state->slowlog;
     if (changeable[which].fixed != NULL)
         return changeable[which].fixed;
     const int64_t values[CONFIG_COUNT] = {
         [CONFIG_DATABASES] = router->config.databases,
         [CONFIG_TIMEOUT] = router->config.idle_timeout_s,
-        [CONFIG_SLOWLOG_SLOWER] = slowlog->slower_than_us,
-        [CONFIG_SLOWLOG_LENGTH] = (int64_t)slowlog->entries_max,
+        [CONFIG_SLOWLOG_SLOWER] = router->config.slowlog_slower_than_us,
+        [CONFIG_SLOWLOG_LENGTH] = router->config.slowlog_entries_max,
         [CONFIG_SCRIPT_TIME] = router->config.script_time_max_ms,
         [CONFIG_SCRIPT_TIME_OLD_NAME] = router->config.script_time_max_ms,
         [CONFIG_ACL_LOG_LENGTH] = (int64_t)router_users_of(router)->denials_max,
@@ -219,7 +218,6 @@ static bool check_value(struct router_local *local, const struct base_bytes *pai
 /* Sets all parameters, or none if one is wrong. router/command/users/change.c sets those of the whole cluster. */
 void router_local_config_set(struct router_local *local)
 {
-    struct router_slowlog *slowlog = &local->router->command_state->slowlog;
     struct change change = {0};
     if (local->arg_count % 2 != 0) {
         router_local_fail(local, "ERR syntax error");
@@ -240,11 +238,11 @@ void router_local_config_set(struct router_local *local)
             local->router->config.script_time_max_ms = (uint32_t)change.values[i];
     }
     if (change.wanted[CONFIG_SLOWLOG_SLOWER])
-        slowlog->slower_than_us = change.values[CONFIG_SLOWLOG_SLOWER];
+        local->router->config.slowlog_slower_than_us = change.values[CONFIG_SLOWLOG_SLOWER];
     if (change.wanted[CONFIG_TIMEOUT])
         local->router->config.idle_timeout_s = (uint32_t)change.values[CONFIG_TIMEOUT];
     if (change.wanted[CONFIG_SLOWLOG_LENGTH])
-        router_slowlog_resize(slowlog, (size_t)change.values[CONFIG_SLOWLOG_LENGTH]);
+        local->router->config.slowlog_entries_max = (uint32_t)change.values[CONFIG_SLOWLOG_LENGTH];
     router_timing_follow_slowlog(local->router);
     if (change.wanted[CONFIG_TRACKED_KEYS])
         local->router->config.tracked_keys_max = (uint32_t)change.values[CONFIG_TRACKED_KEYS];

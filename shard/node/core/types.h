@@ -35,6 +35,7 @@ struct shard_node_config {
     /* The last `note` of an earlier process's ready. Empty: there was none. Borrowed for the start. */
     struct base_bytes note;
     SHARD_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_FIELD, BASE_SETTING_FIELD, BASE_SETTING_SKIP)
+    struct base_bytes config_report; /* For STATUS: a packed ConfigReport. Borrowed. */
     struct shard_timing timing;
     struct shard_memory memory; /* For STATUS, and for the records if records_bytes_max is 0. */
     /* For the entries and reads of the shards that this node leads. Borrowed. With a single pool, the

@@ -365,6 +365,8 @@ static void reply_send(const struct node_status *facts, uint64_t route, uint64_t
     reply.access_stored_version = node->access.stored_version;
     reply.has_unguarded_users = node->access.record.user_count > 0 && !node->config.checks_keys;
     reply.hold = node->fence.hold;
+    reply.config = (ProtobufCBinaryData){node->config.config_report.size,
+                                         (uint8_t *)(uintptr_t)node->config.config_report.data};
     reply.requesters = (uint32_t)node->requesters.count;
     reply.refuses_requesters = node->requesters.refused_ms != 0 &&
                                node->now_ms - node->requesters.refused_ms < REFUSAL_SHOWN_MS;

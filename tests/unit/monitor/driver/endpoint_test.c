@@ -107,7 +107,8 @@ Test(endpoint, a_busy_port_fails_and_an_empty_setting_does_not)
     prepare();
     cr_assert_not(monitor_endpoint_open(&loop, &config, &endpoint));
     config.listen = "";
-    cr_assert(monitor_endpoint_open(&loop, &config, &endpoint) && endpoint == NULL);
+    cr_assert(monitor_endpoint_open(&loop, &config, &endpoint));
+    cr_assert_str_empty(monitor_endpoint_address(endpoint));
     close(place.fd);
     stop();
 }

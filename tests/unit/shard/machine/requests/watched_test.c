@@ -239,6 +239,7 @@ Test(machine_watched, a_swap_adds_no_keys)
     struct fixture fixture;
     uint64_t keys = 0;
     init(&fixture);
+    fixture_count_rows(&fixture);
     fixture_do_op(&fixture, op_put("here", "0"));
     swap(&fixture, 7, 8);
     for (uint32_t vnode = 0; vnode < VNODES; vnode++)

@@ -8,6 +8,7 @@
 #include "admin/cli/protocols.h"
 #include "admin/cli/report.h"
 #include "admin/client/routers.h"
+#include "admin/config/survey.h"
 #include "admin/console/fields.h"
 #include "admin/rebalance/moves.h"
 #include "admin/status/balancer.h"
@@ -273,8 +274,11 @@ static void routers_add(json_t *state, const struct admin_status *status)
 
 static void settings_add(json_t *state, const struct admin_status *status)
 {
+    static struct admin_config_notes notes;
     json_t *texts = json_array();
-    (void)status;
+    admin_config_notes_find(status, &notes);
+    for (size_t i = 0; i < notes.count; i++)
+        json_array_append_new(texts, admin_console_text(notes.texts[i]));
     json_object_set_new(state, "settings", texts);
 }
 

@@ -18,6 +18,7 @@ cc_library(
     deps = [
         "//admin/cli",
         "//admin/client",
+        "//admin/config:survey",
         "//balancer",
         "//base",
         "//base:jansson",

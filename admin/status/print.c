@@ -6,6 +6,7 @@
 #include "admin/cli/json.h"
 #include "admin/cli/protocols.h"
 #include "admin/cli/report.h"
+#include "admin/config/survey.h"
 #include "admin/status/balancer.h"
 #include "admin/status/places.h"
 #include "admin/status/rebuilds.h"
@@ -225,6 +226,14 @@ static void routers_print(const struct admin_status *status, FILE *out)
     admin_routers_free(&routers);
 }
 
+static void settings_print(const struct admin_status *status, FILE *out)
+{
+    static struct admin_config_notes notes;
+    admin_config_notes_find(status, &notes);
+    for (size_t i = 0; i < notes.count; i++)
+        admin_print(out, "settings: %s\n", notes.texts[i]);
+}
+
 void admin_status_print(const struct admin_status *status, FILE *out)
 {
     char buffer[ADMIN_CLUSTER_TEXT_SIZE];
@@ -268,6 +277,7 @@ void admin_status_print(const struct admin_status *status, FILE *out)
         moves_print(status->map, out);
         admin_balancer_print(status, out);
     }
+    settings_print(status, out);
     admin_verdict_print_all(&verdict, out);
     admin_verdict_fini(&verdict);
 }
@@ -477,6 +487,7 @@ void admin_status_print_json(const struct admin_status *status, FILE *out)
     admin_routers_join(status, &routers);
     json_object_set_new(json, "routers", admin_routers_json(&routers));
     admin_routers_free(&routers);
+    json_object_set_new(json, "config", admin_config_json(status));
     admin_verdict_fini(&verdict);
     admin_json_write(json, JSON_INDENT(2), out);
 }

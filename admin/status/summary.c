@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
+#include "admin/config/survey.h"
 #include "admin/status/balancer.h"
 #include "admin/status/rebuilds.h"
 #include "admin/status/tables.h"
@@ -15,6 +16,7 @@ enum { TEXT_SIZE = 512, VERSIONS_MAX = 4 };
 struct summary {
     struct admin_verdict verdict;
     struct admin_routers routers;
+    struct admin_config_notes settings;
 };
 
 struct layout { /* The most rows that each part gets. */
@@ -135,6 +137,16 @@ static void work_print(const struct admin_status *status, struct admin_screen *s
         admin_screen_text(screen, "%s", text);
 }
 
+static void settings_print(const struct admin_config_notes *notes, size_t count_max,
+                           struct admin_screen *screen)
+{
+    for (size_t i = 0; i < notes->count && i < count_max; i++) {
+        bool is_last = i + 1 == count_max && notes->count > count_max;
+        admin_screen_text(screen, "settings: %s%s", notes->texts[i],
+                          is_last ? "; `torc-admin config get` shows more" : "");
+    }
+}
+
 /* ---- The whole ---- */
 
 static void top_print(const struct summary *summary, const struct layout *layout,
@@ -156,6 +168,7 @@ static void top_print(const struct summary *summary, const struct layout *layout
     if (status->map->preferred_zone[0] != '\0')
         admin_screen_row(screen, "leaders:  prefer zone %s", status->map->preferred_zone);
     work_print(status, screen);
+    settings_print(&summary->settings, layout->settings, screen);
 }
 
 static bool fits(const struct summary *summary, const struct layout *layout, size_t columns)
@@ -172,6 +185,7 @@ void admin_summary_print(const struct admin_status *status, struct admin_screen 
     const struct layout *layout = layouts;
     admin_verdict_init(&summary.verdict, status);
     admin_routers_join(status, &summary.routers);
+    admin_config_notes_find(status, &summary.settings);
     while (layout + 1 < layouts + sizeof(layouts) / sizeof(layouts[0]) &&
            !fits(&summary, layout, screen.columns))
         layout++;

@@ -564,8 +564,11 @@ static void node_judge(const struct admin_status *status, const struct admin_sta
     for (size_t i = 0; i < node->reply->n_replicas; i++) {
         const Torc__Wire__ReplicaStatus *replica = node->reply->replicas[i];
         size_t leader_node;
-        if (replica->trouble[0] != '\0' && replica->rebuild == NULL &&
-            admin_status_leader(status, replica->group, &leader_node) != replica)
+        if (replica->trouble[0] == '\0' || replica->rebuild != NULL)
+            continue;
+        bool is_new = replica_trouble_code(replica) == ADMIN_GROUP_DEGRADED &&
+                      admin_health_group_starts(status, replica->group);
+        if (!is_new && admin_status_leader(status, replica->group, &leader_node) != replica)
             admin_health_add(health, of_replica(replica_trouble_code(replica), id, replica->group),
                              "node %u, group %u: %s", id, replica->group, replica->trouble);
     }

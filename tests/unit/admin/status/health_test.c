@@ -162,6 +162,7 @@ Test(health, a_new_shard_without_a_leader_is_no_outage, .init = set_up)
 {
     static Torc__Wire__Ring ring = TORC__WIRE__RING__INIT;
     Torc__Wire__Group added = group, *both[] = {&group, &added};
+    static char building[] = "it is being built";
     uint32_t owner = 7, target = 7;
     added.id = 1;
     map.groups = both;
@@ -170,6 +171,8 @@ Test(health, a_new_shard_without_a_leader_is_no_outage, .init = set_up)
     ring.owners = &owner;
     ring.targets = &target;
     map.ring = &ring;
+    reported[1].group = 1;
+    reported[1].trouble = building;
     admin_health_judge(&status, &health);
     cr_assert_eq(health.state, ADMIN_HEALTHY);
     target = 1;

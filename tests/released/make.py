@@ -284,6 +284,11 @@ def choose_balancing(cluster: Cluster) -> None:
     cluster.admin("balance", "recommend", "--by", "size", "--window", "22:00-06:00", "--yes")
 
 
+def store_settings(cluster: Cluster) -> None:
+    """Leaves settings in the map, and a copy of them in each node's directory."""
+    cluster.admin("config", "set", "scrub_interval=100h", "rebuild_rate_max=900MiB", "slowlog-max-len=77")
+
+
 class Stages:
     """Two long transactions in one shard. The larger one still sends parts when the smaller one commits."""
 
@@ -339,6 +344,7 @@ def make(commit, port, directory):
     recover(cluster)
     replace_replicas(cluster)
     label_nodes(cluster)
+    store_settings(cluster)
     added = add_shards(cluster)  # Before the load, because vnodes move slowly beside clients.
     load = Load(port)
     remove_shards(cluster, added)

@@ -28,7 +28,8 @@ enum {
     LEVEL_PROTOCOLS = 6,
     LEVEL_ACCESS = 9,
     LEVEL_PLACES = 10,
-    LEVEL_BALANCE = 16
+    LEVEL_BALANCE = 16,
+    LEVEL_CONFIG = 17
 };
 
 struct released {
@@ -191,6 +192,17 @@ static void check_balancing(const struct released *released)
         cluster_fail("balance:\n%s", output);
 }
 
+/* The map must have the settings that make.py has stored. A node has scrub_interval only if it has read its own
+ * copy of them when it started. */
+static void check_config(const struct released *released)
+{
+    const char *words[] = {"config", "get", NULL}, *arguments[] = {"--json", NULL};
+    if (cluster_ask(&released->cluster, output, sizeof(output), words, arguments) != 0 ||
+        strstr(output, "\"routers\":{\"slowlog-max-len\":\"77\"}") == NULL ||
+        strstr(output, "\"scrub_interval\":{\"value\":\"100h\",\"source\":\"cluster\"") == NULL)
+        cluster_fail("config get:\n%s", output);
+}
+
 static void check_recovery(const struct released *released)
 {
     const char *words[] = {"recover", NULL}, *arguments[] = {"--report", NULL};
@@ -277,6 +289,8 @@ static void open_archive(const char *script_path, const char *archive)
     }
     if (level >= LEVEL_BALANCE)
         check_balancing(&released);
+    if (level >= LEVEL_CONFIG)
+        check_config(&released);
     if (level == TORC_LEVEL_MAX) { /* The data has the newest level already. */
         check(&released);
         CLUSTER_CHECK(upgrade(&released, NULL) == 0);

@@ -62,6 +62,8 @@ struct change {
     Torc__Wire__AutoBalance automatic;
     Torc__Wire__WantedLeaders wanted;
     Torc__Wire__SetLeaders leaders;
+    Torc__Wire__Config config;
+    Torc__Wire__StoredSetting settings[ITEMS_MAX], *setting_list[ITEMS_MAX];
     uint32_t shards[ITEMS_MAX], values[ITEMS_MAX];
     char texts[3][CLUSTER_HOST_SIZE + 2];
     Torc__Wire__Group group;
@@ -234,9 +236,34 @@ static void take_balancing(struct input *input, const struct cluster_map *map,
     }
 }
 
+/* Edits of the stored settings. Names repeat, and some texts are invalid. */
+static void take_config(struct input *input, const struct cluster_map *map, struct change *change)
+{
+    static char texts[][8] = {"a", "b.c", "d_1", "e", "", "a b", "\n"};
+    size_t count = take(input) % (ITEMS_MAX + 1), node_count = take(input) % (count + 1);
+    for (size_t i = 0; i < count; i++) {
+        change->settings[i] = (Torc__Wire__StoredSetting){0};
+        change->settings[i].name = texts[take(input) % 7];
+        change->settings[i].value = texts[take(input) % 7];
+        change->settings[i].unset = take(input) % 3 == 0;
+        change->setting_list[i] = &change->settings[i];
+    }
+    change->config = (Torc__Wire__Config){.version = take_near(input, map->config.version),
+                                          .n_nodes = node_count,
+                                          .nodes = change->setting_list,
+                                          .n_routers = count - node_count,
+                                          .routers = change->setting_list + node_count};
+    change->place.change_case = TORC__WIRE__PLACE__CHANGE_SET_CONFIG;
+    change->place.set_config = &change->config;
+}
+
 static void take_change(struct input *input, const struct cluster_map *map, struct change *change)
 {
     torc__wire__place__init(&change->place);
+    if (map->feature_level >= CLUSTER_LEVEL_BALANCE && take(input) % 4 == 1) {
+        take_config(input, map, change);
+        return;
+    }
     if (map->feature_level >= CLUSTER_LEVEL_SPEED && take(input) % 2 == 0) {
         take_balancing(input, map, change);
         return;
@@ -297,6 +324,8 @@ static void compare(const struct cluster_map *before, const struct cluster_map *
     TORC_ASSERT(map->feature_level >= before->feature_level);
     TORC_ASSERT(map->next_group >= before->next_group && map->next_replica >= before->next_replica);
     bool same = map->version == before->version;
+    TORC_ASSERT(cluster_config_equal(&map->config, &before->config) ||
+                (!same && map->config.version == before->config.version + 1));
     TORC_ASSERT(!same || (map->group_count == before->group_count &&
                           map->next_replica == before->next_replica &&
                           map->balancing.by == before->balancing.by &&
@@ -328,8 +357,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                       CLUSTER_LEVEL_PLACES - 1,
                                       CLUSTER_LEVEL_PLACES,
                                       CLUSTER_LEVEL_SPEED,
-                                      CLUSTER_LEVEL_BALANCE};
-    map_make(&map, levels[take(&input) % 8]);
+                                      CLUSTER_LEVEL_BALANCE,
+                                      CLUSTER_LEVEL_CONFIG};
+    map_make(&map, levels[take(&input) % 9]);
     cluster_map_init(&before, base_allocator_system());
     while (input.size > 0) {
         const char *text = NULL;

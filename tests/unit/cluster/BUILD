@@ -34,6 +34,7 @@ cc_library(
         "balancing_test",
         "change_test",
         "codec_test",
+        "config_codec_test",
         "decision_test",
         "leaders_test",
         "map_test",

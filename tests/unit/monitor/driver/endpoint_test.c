@@ -2,6 +2,7 @@
 
 #include <criterion/criterion.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -109,6 +110,42 @@ Test(endpoint, a_busy_port_fails_and_an_empty_setting_does_not)
     config.listen = "";
     cr_assert(monitor_endpoint_open(&loop, &config, &endpoint));
     cr_assert_str_empty(monitor_endpoint_address(endpoint));
+    close(place.fd);
+    stop();
+}
+
+/* The wildcard address cannot be bound beside the local one, so it takes that one's place. */
+Test(endpoint, publishing_keeps_the_port_of_http_listen)
+{
+    prepare();
+    close(place.fd);
+    config.public_address = config.own_address = "tcp://*:7401";
+    cr_assert(monitor_endpoint_open(&loop, &config, &endpoint));
+    cr_assert_str_empty(monitor_endpoint_publish(endpoint, true));
+    cr_assert_str_eq(monitor_endpoint_address(endpoint) + strlen("0.0.0.0"),
+                     strchr(place.address, ':'));
+    expect(ask("/healthz"), "200", "ok");
+    cr_assert_str_empty(monitor_endpoint_publish(endpoint, false));
+    cr_assert_str_eq(monitor_endpoint_address(endpoint), place.address);
+    expect(ask("/healthz"), "200", "ok");
+    stop();
+}
+
+Test(endpoint, routers_that_share_a_port_publish_on_different_ones)
+{
+    char own[NET_TCP_ADDRESS_SIZE];
+    prepare(); /* The port of `place` stands for that of the first router. */
+    snprintf(own, sizeof(own), "127.0.0.1:%lu",
+             strtoul(strchr(place.address, ':') + 1, NULL, 10) - 2000);
+    config.listen = "";
+    config.public_address = config.own_address = own;
+    cr_assert(monitor_endpoint_open(&loop, &config, &endpoint));
+    cr_assert_str_not_empty(monitor_endpoint_publish(endpoint, true));
+    monitor_endpoint_close(endpoint);
+    config.shares_port = true;
+    cr_assert(monitor_endpoint_open(&loop, &config, &endpoint));
+    cr_assert_str_empty(monitor_endpoint_publish(endpoint, true));
+    cr_assert_str_neq(monitor_endpoint_address(endpoint), place.address);
     close(place.fd);
     stop();
 }

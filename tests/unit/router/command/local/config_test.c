@@ -55,3 +55,26 @@ Test(config, resetstat_resets_all_counters)
     talk_expect(&talk, 0, "LATENCY HISTOGRAM ping", "*0\r\n");
     talk_end(&talk);
 }
+
+/* The tables of connections grow with the limit, and keep their size when it falls. */
+Test(config, clients_max_changes_while_clients_are_connected)
+{
+    struct router_peer peer = {"10.0.0.9:1024", "127.0.0.1:7379"};
+    uint32_t connection;
+    talk_begin(&talk);
+    struct router_config next = *router_config_of(talk.router);
+    size_t second = talk_open(&talk);
+    next.clients_max = 1;
+    router_reconfigure(talk.router, &next);
+    cr_assert_eq(router_connection_opened(talk.router, &peer, &connection), TORC_FULL);
+    talk_expect(&talk, second, "PING", "+PONG\r\n");
+    next.clients_max = 100;
+    router_reconfigure(talk.router, &next);
+    for (uint32_t i = 2; i < next.clients_max; i++) {
+        cr_assert_eq(router_connection_opened(talk.router, &peer, &connection), TORC_OK);
+        cr_assert_eq(connection, i);
+    }
+    cr_assert_eq(router_connection_opened(talk.router, &peer, &connection), TORC_FULL);
+    talk_expect(&talk, second, "PING", "+PONG\r\n");
+    talk_end(&talk);
+}

@@ -326,7 +326,7 @@ int admin_config_set_main(int argc, char **argv)
         "routers.\n" CHANGE_HELP,
         "  torc-admin config set metrics=on\n"
         "  torc-admin config set log.level=debug --for routers\n"
-        "  torc-admin config set election_timeout_ms=1s heartbeat_interval_ms=200ms\n",
+        "  torc-admin config set request_timeout_ms=10s slowlog-max-len=1024\n",
         1, ADMIN_CONFIG_ARGUMENTS_MAX};
     return run_command(&usage, false /* unsets */, argc, argv);
 }

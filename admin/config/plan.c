@@ -6,6 +6,7 @@
 #include "admin/cli/report.h"
 #include "admin/config/catalog.h"
 #include "base/assert.h"
+#include "shard/driver/config.h"
 
 _Static_assert((int)BASE_SETTINGS_STORED_SIZE == (int)CLUSTER_CONFIG_VALUE_SIZE,
                "a value has one limit");
@@ -197,6 +198,19 @@ static uint64_t number_of(const char *text)
     return number;
 }
 
+/* During the rolling restart, nodes with the new timing work with nodes that have the old one. */
+static bool mixes_timing(const char *name, uint64_t value, const struct cluster_config *stored)
+{
+    bool is_heartbeat = strcmp(name, "heartbeat_interval_ms") == 0;
+    if (!is_heartbeat && strcmp(name, "election_timeout_ms") != 0)
+        return false;
+    const char *other = is_heartbeat ? "election_timeout_ms" : "heartbeat_interval_ms";
+    const char *text = cluster_config_get(&stored->lists[CLUSTER_FOR_NODES], other);
+    uint64_t old =
+        number_of(text != NULL ? text : admin_config_item(CLUSTER_FOR_NODES, other)->preset);
+    return is_heartbeat ? value > old / SHARD_HEARTBEATS_MIN : old > value / SHARD_HEARTBEATS_MIN;
+}
+
 bool admin_config_edit_is_risky(const struct admin_config_edit *edit,
                                 const struct admin_config_processes *processes, char *text,
                                 size_t text_size)
@@ -212,6 +226,10 @@ bool admin_config_edit_is_risky(const struct admin_config_edit *edit,
         if (strcmp(item->name, low_values[i].name) == 0 && value > 0 && value < low_values[i].bound)
             snprintf(text, text_size, "%s", low_values[i].risk);
     }
+    if (mixes_timing(item->name, value, &processes->stored))
+        snprintf(text, text_size,
+                 "nodes may miss heartbeats and start elections until all have restarted. To avoid "
+                 "that, change one of the two settings, restart, and then change the other");
     if (strcmp(item->name, "databases") == 0 && value < before)
         snprintf(text, text_size, "clients cannot SELECT the databases from %" PRIu64 " on", value);
     for (size_t i = 0; i < processes->count; i++) {

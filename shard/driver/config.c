@@ -96,14 +96,11 @@ struct net_key_settings shard_driver_key_settings(const struct shard_driver_conf
 
 /* ---- Relations ---- */
 
-/* Heartbeats in an election timeout. consensus_config_check refuses fewer. */
-enum { CHECK_HEARTBEATS_MIN = 3 };
-
 static void check_timing(const struct base_settings *settings,
                          const struct shard_driver_config *config,
                          struct base_settings_error *flaws)
 {
-    if (config->heartbeat_interval_ms > config->election_timeout_ms / CHECK_HEARTBEATS_MIN)
+    if (config->heartbeat_interval_ms > config->election_timeout_ms / SHARD_HEARTBEATS_MIN)
         base_settings_flaw(settings, flaws, "heartbeat_interval_ms", "election_timeout_ms",
                            "must be at most a third of election_timeout_ms (%llums)",
                            (unsigned long long)config->election_timeout_ms);

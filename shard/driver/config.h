@@ -20,6 +20,7 @@ enum {
      * up to twice flush_bytes, and count twice. */
     SHARD_LOG_SEGMENTS_MIN = 8,
     SHARD_LOG_FLUSHES_MIN = 4,
+    SHARD_HEARTBEATS_MIN = 3, /* In an election timeout. consensus_config_check refuses fewer. */
 };
 
 struct shard_driver_config {

@@ -61,6 +61,7 @@ def check_refusals(cluster):
     ]:
         assert text in config(cluster, "set", *words, expect=2), words
     assert "Warning" in config(cluster, "set", "clients_max=1", expect=1)
+    assert "miss heartbeats" in config(cluster, "set", "election_timeout_ms=3s", "heartbeat_interval_ms=1s", expect=1)
     assert "timeout of routers: 0 (default) -> 5" in config(cluster, "set", "timeout", "5", "--dry-run")
     assert survey(cluster)["version"] == 0
 
@@ -111,7 +112,8 @@ def at_once(cluster):
     check_refusals(cluster)
     check_router(cluster)
     check_nodes(cluster)
-    assert "set_config nodes metrics=true,rebuild_rate_max=3MiB routers metrics=true" in "".join(map(cluster.log, (1, 2, 3)))
+    logs = "".join(map(cluster.log, (1, 2, 3)))
+    assert "set_config nodes metrics=true,rebuild_rate_max=3MiB routers metrics=true" in logs
     config(cluster, "set", "request_timeout_ms=1234")
     cluster.stop(1, 2)
     assert "1234" in error_of(lambda: cluster.client().set("a", 1))
@@ -123,7 +125,8 @@ def at_restart(cluster):
     names = ["election_timeout_ms=900", "scrub_interval=24h", "replace_after=1h", "databases=20"]
     with ThreadPoolExecutor(len(names)) as pool:  # Operators at the same moment lose no change.
         list(pool.map(lambda name: config(cluster, "set", name), names))
-    assert "heartbeat_interval_ms: 300ms awaits a restart of nodes 1, 2 and 3" in config(cluster, "set", "heartbeat_interval_ms=300")
+    said = config(cluster, "set", "heartbeat_interval_ms=110")
+    assert "heartbeat_interval_ms: 110ms awaits a restart of nodes 1, 2 and 3" in said, said
     assert "at most a third" in config(cluster, "unset", "election_timeout_ms", expect=2)
     assert len(survey(cluster)["stored"]["nodes"]) == 4
     wait_until(cluster.is_healthy, "pending settings are no problem")
@@ -133,7 +136,7 @@ def at_restart(cluster):
     cluster.start(1, 1)
     cluster.wait_logged(1, r"setting_changed node=1 name=election_timeout_ms value=900ms")
     # A local value wins, and a stored one that does not fit beside it is left out.
-    cluster.settings = {"election_timeout_ms": 600}
+    cluster.settings = {"election_timeout_ms": 320}
     cluster.start(2, 2)
     cluster.settings = {}
     (cluster.dir / "data3/config").write_text("damaged")
@@ -147,8 +150,8 @@ def at_restart(cluster):
     assert notes[1:] == [
         "scrub_interval: 24h awaits a restart of node 3",
         "election_timeout_ms: 900ms awaits a restart of node 3",
-        "heartbeat_interval_ms: 300ms awaits a restart of node 3",
-        "election_timeout_ms: 600ms from a local file overrides the stored 900ms on node 2",
+        "heartbeat_interval_ms: 110ms awaits a restart of node 3",
+        "election_timeout_ms: 320ms from a local file overrides the stored 900ms on node 2",
     ], notes
 
 

@@ -17,7 +17,7 @@ static int wider(int width, const char *text)
 
 /* ---- Nodes ---- */
 
-struct figures { /* Of one node, or of all nodes in a zone. */
+struct figures { /* They describe one node, or all nodes in a zone. */
     const char *zone;
     size_t nodes, up, replicas, leaders;
     uint64_t free_bytes_min; /* UINT64_MAX: unknown. */

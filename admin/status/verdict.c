@@ -171,9 +171,8 @@ static void subjects_add(const struct admin_verdict *verdict, const struct admin
         numbers_add(text, kind->nodes, kind->node_count, kind->node_count);
         admin_text_add(text, LINE_SIZE, ")");
     } else if (kind->group_count > 1) {
-        admin_text_add(text, LINE_SIZE, "%s %s (%s", count,
-                       kind->first.code == ADMIN_COPY_DIFFERS ? "vnodes" : "shards",
-                       kind->first.code == ADMIN_COPY_DIFFERS ? "of shards " : "");
+        admin_text_add(text, LINE_SIZE, "%s %sshards (", count,
+                       kind->first.code == ADMIN_COPY_DIFFERS ? "vnodes of these " : "");
         numbers_add(text, kind->groups, kind->group_count, kind->count);
         admin_text_add(text, LINE_SIZE, ")");
     } else {

@@ -13,7 +13,7 @@
 struct admin_verdict { /* It is large: keep it in static memory. */
     const struct admin_status *status;
     struct admin_health health;
-    json_t *warnings; /* What is dangerous about the way that the cluster is set up. */
+    json_t *warnings; /* Dangers in the way that the cluster is set up. */
     json_t *places;   /* From admin_places_judge. */
 };
 

@@ -55,7 +55,7 @@ struct command {
 static const struct command commands[] = {
     {"dev up", "start a cluster on this machine", admin_dev_up_main, false},
     {"dev ps", "its processes", admin_dev_ps_main, false},
-    {"dev status", "its id, nodes, shards and leaders", admin_status_main, false},
+    {"dev status", "its id, nodes, routers and problems", admin_status_main, false},
     {"dev console", "a web page about it", admin_console_main, false},
     {"dev restart", "end and start one of its processes", admin_dev_restart_main, false},
     {"dev replace", "replace one of its nodes by an empty one", admin_dev_replace_main, false},
@@ -74,7 +74,7 @@ static const struct command commands[] = {
     {"cluster keys", "make the key files of a new cluster", admin_cluster_keys_main, false},
     {"cluster keygen", "make one key file, such as the next cluster key", admin_cluster_keygen_main,
      false},
-    {"status", "nodes, shards, leaders, lag", admin_status_main, true},
+    {"status", "nodes, routers, problems and what to do", admin_status_main, true},
     {"console", "a web page: ring, nodes, rates, problems, timeline", admin_console_main, true},
     {"report", "[FILE]: collect what a bug report needs", admin_report_main, true},
     {"rehearse", "foretell the effects of losing a node, host or zone", admin_rehearse_main, true},

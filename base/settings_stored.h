@@ -9,7 +9,7 @@
 
 enum { BASE_SETTINGS_STORED_SIZE = 128, BASE_SETTINGS_REFUSAL_SIZE = 256 };
 
-/* What base_settings_take_stored has done with one setting. */
+/* The outcome of base_settings_take_stored for one setting. */
 struct base_settings_outcome {
     bool changed; /* The target has another value, or one of another source. */
     char pending[BASE_SETTINGS_STORED_SIZE];  /* The value after the next start. "": the same. */

@@ -14,7 +14,7 @@ struct admin_config_process {
     char name[ADMIN_CONFIG_PROCESS_NAME_SIZE]; /* A node's number, or a router's id and address. */
     /* Its texts are printable ASCII. NULL: the process is older than 0.17, or is a node that takes no part. */
     Torc__Wire__ConfigReport *report;
-    uint64_t clients, disk_free_bytes; /* Of a router, and of a node. */
+    uint64_t clients, disk_free_bytes; /* Routers have the first, and nodes the second. */
 };
 
 struct admin_config_processes {

@@ -8,7 +8,7 @@
 
 enum { NAMED_MAX = 3, WHO_SIZE = 256 };
 
-/* What a note says about a setting of a process, the most urgent first. */
+/* The kinds of notes about a setting of a process, the most urgent first. */
 enum finding { REFUSED, PENDING, OVERRIDDEN, DIFFERS, FINDING_COUNT, NOTHING = FINDING_COUNT };
 
 /* ---- Findings ---- */

@@ -12,7 +12,7 @@ enum { WHO_SIZE = 128, ROWS_MAX = BASE_SETTINGS_COUNT_MAX + CLUSTER_CONFIG_SETTI
 
 static const char unknown_text[] = "version " TORC_VERSION " has no such setting";
 
-/* What the driver has told about a setting. */
+/* The driver has told this about a setting. */
 struct told {
     char failure[BASE_SETTINGS_REFUSAL_SIZE], override[BASE_SETTINGS_NUMBER_SIZE];
 };

@@ -90,6 +90,7 @@ cc_library(
     name = "stored",
     srcs = ["stored.c"],
     hdrs = ["stored.h"],
+    visibility = ["//tests:__subpackages__"],
     deps = [
         ":clients",
         ":config",

@@ -134,7 +134,7 @@ def at_restart(cluster):
     # A node gets them while shard 0 has no majority.
     cluster.stop(1, 2, 3, "router")
     cluster.start(1, 1)
-    cluster.wait_logged(1, r"setting_changed node=1 name=election_timeout_ms value=900ms")
+    cluster.wait_logged(1, r"event=setting_changed node=1 name=election_timeout_ms value=900ms")
     # A local value wins, and a stored one that does not fit beside it is left out.
     cluster.settings = {"election_timeout_ms": 320}
     cluster.start(2, 2)
@@ -145,6 +145,8 @@ def at_restart(cluster):
     wait_until(cluster.serves, "the cluster serves")
     assert redis.Redis(host=f"{cluster.net}.200", port=cluster.port, db=19).ping()
     await_all(cluster)
+    cluster.wait_logged(2, "event=setting_refused node=2 name=heartbeat_interval_ms")
+    cluster.wait_logged(3, "(?s)event=config_file_damaged.*event=setting_pending node=3 name=scrub_interval")
     notes = survey(cluster)["notes"]
     assert notes[0].startswith("heartbeat_interval_ms: not in force on node 2: "), notes
     assert notes[1:] == [

@@ -175,3 +175,8 @@ torc_unit_test(
         "//tests/lib:scratch",
     ],
 )
+
+torc_unit_test(
+    name = "settings_stored_test",
+    deps = ["//base:settings"],
+)

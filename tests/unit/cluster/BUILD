@@ -35,6 +35,7 @@ cc_library(
         "change_test",
         "codec_test",
         "config_codec_test",
+        "config_test",
         "decision_test",
         "leaders_test",
         "map_test",

@@ -254,6 +254,7 @@ cc_library(
     testonly = True,
     srcs = ["talk.c"],
     hdrs = ["talk.h"],
+    visibility = ["//tests/unit/router/driver:__pkg__"],
     deps = [
         "//base:criterion",
         "//router",

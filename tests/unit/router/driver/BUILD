@@ -60,3 +60,11 @@ torc_unit_test(
         "handshakes_test",
     ]
 ]
+
+torc_unit_test(
+    name = "stored_test",
+    deps = [
+        "//router/driver:stored",
+        "//tests/unit/router:talk",
+    ],
+)

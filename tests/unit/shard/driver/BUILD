@@ -123,3 +123,11 @@ torc_unit_test(
         "//tests/lib:scratch",
     ],
 )
+
+torc_unit_test(
+    name = "stored_test",
+    deps = [
+        "//shard/driver:stored",
+        "//tests/lib:scratch",
+    ],
+)

@@ -2,9 +2,8 @@
  * admin/report/events -- turns log lines into JSON, and leaves out what must not leave the site.
  *
  * Only two things in torc's logs can hold secrets or data. The audit lines of routers quote what clients have
- * typed: names of keys and channels, and user names, which may be mistyped passwords. And errors in settings
- * quote the wrong line. A log may also have lines of other programs, so all lines that are neither an event
- * nor a failed assertion are dropped.
+ * sent, such as the names of keys and channels. And errors in settings quote the wrong line. A log may also have
+ * lines of other programs, so all lines that are neither an event nor a failed assertion are dropped.
  */
 #ifndef TORC_ADMIN_REPORT_EVENTS_H
 #define TORC_ADMIN_REPORT_EVENTS_H

@@ -47,7 +47,7 @@ def plant(site):
     assert not succeeds(site.client("a", **shop).set, NAME, VALUE)
     assert not succeeds(site.client("a", **{**shop, "username": TYPO}).ping)
     log = next((site.dir / site.hosts["a"]).rglob("router-1.log"))
-    wait_until(lambda: NAME in log.read_text() and TYPO in log.read_text(), "the router has logged both")
+    wait_until(lambda: NAME in log.read_text() and "unknown_user" in log.read_text(), "the router has logged both")
     (site.dir / "wrong.yaml").write_text(f"clients_max: {PASSWORD}\n")
     assert PASSWORD in site.run("torc-router --config wrong.yaml 2>&1 | tee wrong.log", expect=None)
     return log

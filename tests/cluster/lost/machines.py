@@ -182,7 +182,7 @@ def run(*cases):
                 case(site)
                 print(f"{case.__name__}: passed in {time.monotonic() - began:.0f} s")
     except BaseException:
-        for log in sorted(site.dir.glob("127.*/**/*.log")):
+        for log in sorted(site.dir.glob("127.*/*.log")):
             print(f"--- {log}", *log.read_text(errors="replace").splitlines()[-10:], sep="\n")
         raise
     finally:

@@ -10,14 +10,14 @@
 #include "admin/rotate/rotation.h"
 
 /* Makes the new CA, and adds it to ca.crt. */
-int admin_certificates_add(const struct admin_rotation *rotation);
+int admin_certificates_add(const struct admin_rotate *rotation);
 /* Whether that has made a CA. */
-bool admin_certificates_rotate(const struct admin_rotation *rotation);
+bool admin_certificates_rotate(const struct admin_rotate *rotation);
 /* Has the new CA issue a certificate with the names of the old one, and writes the invites. */
-int admin_certificates_switch(const struct admin_rotation *rotation);
+int admin_certificates_switch(const struct admin_rotate *rotation);
 /* Waits for the routers that serve with another certificate than the profile's. */
-int admin_certificates_check(struct admin_rotation *rotation);
+int admin_certificates_check(struct admin_rotate *rotation);
 /* Takes the old CA out of ca.crt. */
-int admin_certificates_retire(const struct admin_rotation *rotation);
+int admin_certificates_retire(const struct admin_rotate *rotation);
 
 #endif /* TORC_ADMIN_ROTATE_CERTIFICATES_H */

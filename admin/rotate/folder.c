@@ -18,53 +18,53 @@ enum { SECRET = S_IRUSR | S_IWUSR, PUBLIC = SECRET | S_IRGRP | S_IROTH };
 
 #define FIRST_MAP "first-map" /* See admin/init/saved.h. */
 
-const char *admin_rotation_path(const char *dir, const char *name, char path[PATH_MAX])
+const char *admin_rotate_path(const char *dir, const char *name, char path[PATH_MAX])
 {
     snprintf(path, PATH_MAX, "%s/%s", dir, name);
     return path;
 }
 
-bool admin_rotation_exists(const char *dir, const char *name)
+bool admin_rotate_exists(const char *dir, const char *name)
 {
     char path[PATH_MAX];
-    return access(admin_rotation_path(dir, name, path), F_OK) == 0;
+    return access(admin_rotate_path(dir, name, path), F_OK) == 0;
 }
 
-int admin_rotation_write(const char *dir, const char *name, struct base_bytes content)
+int admin_rotate_write(const char *dir, const char *name, struct base_bytes content)
 {
     char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
     struct net_file_owner owner;
-    if (net_small_file_replace(admin_rotation_path(dir, name, path), content,
+    if (net_small_file_replace(admin_rotate_path(dir, name, path), content,
                                strstr(name, ".crt") != NULL ? PUBLIC : SECRET,
                                admin_cluster_files_owner(dir, &owner), error) != TORC_OK)
         return admin_fail("%s", error);
     return 0;
 }
 
-int admin_rotation_copy(const char *from_dir, const char *from, const char *dir, const char *name)
+int admin_rotate_copy(const char *from_dir, const char *from, const char *dir, const char *name)
 {
     static struct net_small_file file;
     char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
-    if (net_small_file_read(admin_rotation_path(from_dir, from, path), error, &file) != TORC_OK)
+    if (net_small_file_read(admin_rotate_path(from_dir, from, path), error, &file) != TORC_OK)
         return admin_fail("%s", error);
-    return admin_rotation_write(dir, name, base_bytes_of(file.bytes, file.size));
+    return admin_rotate_write(dir, name, base_bytes_of(file.bytes, file.size));
 }
 
-int admin_rotation_keep_old(const struct admin_rotation_folder *folder, const char *name)
+int admin_rotate_keep_old(const struct admin_rotate_folder *folder, const char *name)
 {
     char old[NAME_MAX];
     snprintf(old, sizeof(old), "old-%s", name);
-    return admin_rotation_exists(folder->profile, name)
-               ? admin_rotation_copy(folder->profile, name, folder->own, old)
+    return admin_rotate_exists(folder->profile, name)
+               ? admin_rotate_copy(folder->profile, name, folder->own, old)
                : 0;
 }
 
-static int read_taken(struct admin_rotation_folder *folder)
+static int read_taken(struct admin_rotate_folder *folder)
 {
     static struct net_small_file file;
     char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
     enum torc_status status =
-        net_small_file_read(admin_rotation_path(folder->own, "step", path), error, &file);
+        net_small_file_read(admin_rotate_path(folder->own, "step", path), error, &file);
     folder->taken = 0;
     if (status != TORC_OK)
         return status == TORC_NOT_FOUND ? 0 : admin_refuse("%s", error);
@@ -74,15 +74,15 @@ static int read_taken(struct admin_rotation_folder *folder)
     return 0;
 }
 
-int admin_rotation_folder_open(struct admin_rotation_folder *folder, const char *profile,
-                               const char *name)
+int admin_rotate_folder_open(struct admin_rotate_folder *folder, const char *profile,
+                             const char *name)
 {
     folder->profile = profile;
     if (snprintf(folder->own, sizeof(folder->own), "%s/rotation-%s", profile, name) >=
         (int)sizeof(folder->own))
         return admin_refuse("the path of the profile is too long");
     for (size_t i = 0; i < ADMIN_INVITE_FILES; i++) {
-        if (!admin_rotation_exists(profile, admin_invite_names[i]))
+        if (!admin_rotate_exists(profile, admin_invite_names[i]))
             return admin_refuse(
                 "%s has no %s. If the profile is lost, fill an empty directory from a machine with "
                 "a node and a router:\n  ssh HOST sudo tar -C /etc/torc -c cluster.yaml "
@@ -108,7 +108,7 @@ static bool remove_folder(const char *dir)
     return rmdir(dir) == 0;
 }
 
-int admin_rotation_folder_make(const struct admin_rotation_folder *folder)
+int admin_rotate_folder_make(const struct admin_rotate_folder *folder)
 {
     struct stat facts;
     if ((mkdir(folder->own, S_IRWXU) != 0 && errno != EEXIST) ||
@@ -118,15 +118,15 @@ int admin_rotation_folder_make(const struct admin_rotation_folder *folder)
         return admin_fail("cannot make the directory %s: %s", folder->own, strerror(errno));
     /* A profile that was rebuilt from a machine lacks this file. With it, `init` refuses to found a second
      * cluster on wiped disks, even if the file has no map. */
-    return admin_rotation_exists(folder->profile, FIRST_MAP)
+    return admin_rotate_exists(folder->profile, FIRST_MAP)
                ? 0
-               : admin_rotation_write(folder->profile, FIRST_MAP,
-                                      base_bytes_text("The cluster exists already.\n"));
+               : admin_rotate_write(folder->profile, FIRST_MAP,
+                                    base_bytes_text("The cluster exists already.\n"));
 }
 
 /* The folder is renamed first. If a crash left its keys without the number, the next rotation would take them
  * for new ones. */
-static int end(const struct admin_rotation_folder *folder)
+static int end(const struct admin_rotate_folder *folder)
 {
     char ended[PATH_MAX];
     snprintf(ended, sizeof(ended), "%s.ended", folder->own);
@@ -136,12 +136,12 @@ static int end(const struct admin_rotation_folder *folder)
     return 0;
 }
 
-int admin_rotation_folder_advance(struct admin_rotation_folder *folder, bool is_last)
+int admin_rotate_folder_advance(struct admin_rotate_folder *folder, bool is_last)
 {
     char text[ADMIN_NUMBER_SIZE];
     snprintf(text, sizeof(text), "%u\n", folder->taken + 1);
     int code =
-        is_last ? end(folder) : admin_rotation_write(folder->own, "step", base_bytes_text(text));
+        is_last ? end(folder) : admin_rotate_write(folder->own, "step", base_bytes_text(text));
     folder->taken += code == 0;
     return code;
 }

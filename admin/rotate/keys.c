@@ -22,17 +22,17 @@ struct keys {
     bool is_rebuilt; /* The old admin key is unknown. */
 };
 
-static int keys_read(const struct admin_rotation *rotation, struct keys *ret_keys)
+static int keys_read(const struct admin_rotate *rotation, struct keys *ret_keys)
 {
     const char *own = rotation->folder.own;
     char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
-    *ret_keys = (struct keys){.is_rebuilt = !admin_rotation_exists(own, old_files[ADMIN])};
+    *ret_keys = (struct keys){.is_rebuilt = !admin_rotate_exists(own, old_files[ADMIN])};
     for (enum key key = CLUSTER; key < KEY_COUNT; key++) {
-        if (net_key_file_read(admin_rotation_path(own, new_files[key], path), error,
+        if (net_key_file_read(admin_rotate_path(own, new_files[key], path), error,
                               &ret_keys->new[key]) != TORC_OK)
             return admin_fail("%s", error);
         if ((key != ADMIN || !ret_keys->is_rebuilt) &&
-            net_key_file_read(admin_rotation_path(own, old_files[key], path), error,
+            net_key_file_read(admin_rotate_path(own, old_files[key], path), error,
                               &ret_keys->old[key]) != TORC_OK)
             return admin_fail("%s", error);
     }
@@ -55,17 +55,17 @@ static bool is_old(const struct keys *keys, const struct access_key *key)
            (is_among(key, keys->old) || (keys->is_rebuilt && admin_admission_has_named(key)));
 }
 
-static int install(const struct admin_rotation *rotation, enum key key)
+static int install(const struct admin_rotate *rotation, enum key key)
 {
-    const struct admin_rotation_folder *folder = &rotation->folder;
-    return admin_rotation_copy(folder->own, new_files[key], folder->profile, new_files[key]);
+    const struct admin_rotate_folder *folder = &rotation->folder;
+    return admin_rotate_copy(folder->own, new_files[key], folder->profile, new_files[key]);
 }
 
-static int cluster_file_write(const struct admin_rotation *rotation,
+static int cluster_file_write(const struct admin_rotate *rotation,
                               const struct net_cluster_file *file)
 {
     char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
-    admin_rotation_path(rotation->folder.profile, "cluster.yaml", path);
+    admin_rotate_path(rotation->folder.profile, "cluster.yaml", path);
     if (net_cluster_file_replace(path, file, error) != TORC_OK)
         return admin_fail("%s", error);
     return admin_cluster_invites_write(rotation->folder.profile);
@@ -73,7 +73,7 @@ static int cluster_file_write(const struct admin_rotation *rotation,
 
 /* ---- Checks ---- */
 
-static const Torc__Wire__StatusReply *reply_of(const struct admin_rotation *rotation, uint32_t id)
+static const Torc__Wire__StatusReply *reply_of(const struct admin_rotate *rotation, uint32_t id)
 {
     for (size_t i = 0; i < rotation->status.count; i++) {
         const Torc__Wire__StatusReply *reply = rotation->status.nodes[i].reply;
@@ -84,51 +84,50 @@ static const Torc__Wire__StatusReply *reply_of(const struct admin_rotation *rota
 }
 
 /* Waits for the nodes that do not answer, or lack the newest access record. */
-static void need_nodes(struct admin_rotation *rotation)
+static void need_nodes(struct admin_rotate *rotation)
 {
     for (uint32_t at = 0; at < rotation->map.node_count; at++) {
         const struct cluster_map_node *node = &rotation->map.nodes[at];
         const Torc__Wire__StatusReply *reply = reply_of(rotation, node->id);
-        if (admin_rotation_has_node(rotation, node) &&
+        if (admin_rotate_has_node(rotation, node) &&
             (reply == NULL || reply->access_stored_version < rotation->users.record.version))
-            admin_rotation_wait_for(rotation, "node %u at %s %s", node->id, node->address,
-                                    reply == NULL ? "does not answer"
-                                                  : "has not stored the newest access keys");
+            admin_rotate_wait_for(rotation, "node %u at %s %s", node->id, node->address,
+                                  reply == NULL ? "does not answer"
+                                                : "has not stored the newest access keys");
     }
 }
 
 /* Also waits for the nodes that a dialer with the new cluster key does not reach. */
-static void need_new_key(struct admin_rotation *rotation, const struct keys *keys,
+static void need_new_key(struct admin_rotate *rotation, const struct keys *keys,
                          const struct net_key *listener, const char *lack)
 {
     const char *failures[CLUSTER_MAP_NODES_MAX];
     need_nodes(rotation);
-    admin_rotation_probe(rotation, &keys->new[CLUSTER], listener, failures);
+    admin_rotate_probe(rotation, &keys->new[CLUSTER], listener, failures);
     for (uint32_t at = 0; at < rotation->map.node_count; at++) {
         const struct cluster_map_node *node = &rotation->map.nodes[at];
         if (failures[at] != NULL && reply_of(rotation, node->id) != NULL)
-            admin_rotation_wait_for(rotation, "node %u at %s %s", node->id, node->address, lack);
+            admin_rotate_wait_for(rotation, "node %u at %s %s", node->id, node->address, lack);
     }
 }
 
 /* ---- Step 1 ---- */
 
 /* The old keys are kept before the first new one exists. Later, the profile may have a new one. */
-static int make_keys(const struct admin_rotation_folder *folder)
+static int make_keys(const struct admin_rotate_folder *folder)
 {
     char path[PATH_MAX];
     struct net_key half;
-    int code = admin_rotation_folder_make(folder);
-    bool has_begun = admin_rotation_exists(folder->own, new_files[CLUSTER]);
+    int code = admin_rotate_folder_make(folder);
+    bool has_begun = admin_rotate_exists(folder->own, new_files[CLUSTER]);
     for (enum key key = CLUSTER; key < KEY_COUNT && code == 0 && !has_begun; key++)
-        code = admin_rotation_keep_old(folder, new_files[key]);
+        code = admin_rotate_keep_old(folder, new_files[key]);
     for (enum key key = CLUSTER; key < KEY_COUNT && code == 0; key++)
-        code =
-            admin_cluster_key_make(admin_rotation_path(folder->own, new_files[key], path), &half);
+        code = admin_cluster_key_make(admin_rotate_path(folder->own, new_files[key], path), &half);
     return code;
 }
 
-static int admit(const struct admin_rotation *rotation, const struct keys *keys)
+static int admit(const struct admin_rotate *rotation, const struct keys *keys)
 {
     static struct admin_access_survey survey;
     char text[ADMIN_PLACE_TEXT_SIZE];
@@ -149,7 +148,7 @@ static int admit(const struct admin_rotation *rotation, const struct keys *keys)
     return code;
 }
 
-static int add_new(struct admin_rotation *rotation)
+static int add_new(struct admin_rotate *rotation)
 {
     struct net_cluster_file file = admin_keys()->file;
     struct keys keys;
@@ -169,16 +168,16 @@ static int add_new(struct admin_rotation *rotation)
     return cluster_file_write(rotation, &file);
 }
 
-static void advise_of_cluster_file(const struct admin_rotation *rotation)
+static void advise_of_cluster_file(const struct admin_rotate *rotation)
 {
-    admin_rotation_print_install(rotation, false /* restarts */);
+    admin_rotate_print_install(rotation, false /* restarts */);
     fprintf(rotation->out, "libtorc programs and other operators need the new %s/cluster.yaml.\n",
             rotation->folder.profile);
 }
 
 /* ---- Step 2 ---- */
 
-static int check_admitted(struct admin_rotation *rotation)
+static int check_admitted(struct admin_rotate *rotation)
 {
     struct keys keys;
     if (keys_read(rotation, &keys) != 0)
@@ -187,7 +186,7 @@ static int check_admitted(struct admin_rotation *rotation)
     return 0;
 }
 
-static int switch_to_new(struct admin_rotation *rotation)
+static int switch_to_new(struct admin_rotate *rotation)
 {
     struct keys keys;
     /* Somebody may have revoked a new key, and no router would start with it. */
@@ -197,34 +196,34 @@ static int switch_to_new(struct admin_rotation *rotation)
     return admin_cluster_invites_write(rotation->folder.profile);
 }
 
-static void advise_restart(const struct admin_rotation *rotation)
+static void advise_restart(const struct admin_rotate *rotation)
 {
-    admin_rotation_print_install(rotation, true /* restarts */);
+    admin_rotate_print_install(rotation, true /* restarts */);
 }
 
 /* ---- Step 3 ---- */
 
-static int check_switched(struct admin_rotation *rotation)
+static int check_switched(struct admin_rotate *rotation)
 {
     struct keys keys;
     if (keys_read(rotation, &keys) != 0)
         return 1;
     need_new_key(rotation, &keys, &keys.new[CLUSTER].public_half,
                  "still runs with the old cluster key");
-    admin_rotation_need_routers(rotation);
+    admin_rotate_need_routers(rotation);
     for (size_t i = 0; i < rotation->routers.count; i++) {
         const struct admin_router *router = &rotation->routers.list[i];
         const struct access_key *key =
             access_record_find_key_name(&rotation->users.record, router->key);
-        if (admin_rotation_has_router(rotation, router) && key != NULL && is_old(&keys, key))
-            admin_rotation_wait_for(rotation, "the router at %s still runs with the old key '%s'",
-                                    router->address, key->name);
+        if (admin_rotate_has_router(rotation, router) && key != NULL && is_old(&keys, key))
+            admin_rotate_wait_for(rotation, "the router at %s still runs with the old key '%s'",
+                                  router->address, key->name);
     }
     return 0;
 }
 
 /* The names are borrowed from the record. */
-static Torc__Wire__ChangeAccess revocation_of(const struct admin_rotation *rotation,
+static Torc__Wire__ChangeAccess revocation_of(const struct admin_rotate *rotation,
                                               const struct keys *keys)
 {
     static char *names[ACCESS_KEYS_MAX];
@@ -238,7 +237,7 @@ static Torc__Wire__ChangeAccess revocation_of(const struct admin_rotation *rotat
     return change;
 }
 
-static int lock_old_out(struct admin_rotation *rotation)
+static int lock_old_out(struct admin_rotate *rotation)
 {
     char text[ADMIN_PLACE_TEXT_SIZE];
     struct net_cluster_file file = admin_keys()->file;
@@ -268,7 +267,7 @@ static int lock_old_out(struct admin_rotation *rotation)
 
 /* ---- Step 4 ---- */
 
-static int check_refused(struct admin_rotation *rotation)
+static int check_refused(struct admin_rotate *rotation)
 {
     const char *failures[CLUSTER_MAP_NODES_MAX];
     struct keys keys;
@@ -277,22 +276,22 @@ static int check_refused(struct admin_rotation *rotation)
     need_nodes(rotation);
     const Torc__Wire__ChangeAccess back = revocation_of(rotation, &keys);
     for (size_t i = 0; i < back.n_revoke_keys; i++)
-        admin_rotation_wait_for(
-            rotation, "somebody has added an old key again: `torc-admin access revoke %s`",
-            back.revoke_keys[i]);
+        admin_rotate_wait_for(rotation,
+                              "somebody has added an old key again: `torc-admin access revoke %s`",
+                              back.revoke_keys[i]);
     /* Silence proves nothing: the node must say that it refuses the key. */
-    admin_rotation_probe(rotation, &keys.old[CLUSTER], &keys.new[CLUSTER].public_half, failures);
+    admin_rotate_probe(rotation, &keys.old[CLUSTER], &keys.new[CLUSTER].public_half, failures);
     for (uint32_t at = 0; at < rotation->map.node_count; at++) {
         const struct cluster_map_node *node = &rotation->map.nodes[at];
-        if (admin_rotation_has_node(rotation, node) && reply_of(rotation, node->id) != NULL &&
+        if (admin_rotate_has_node(rotation, node) && reply_of(rotation, node->id) != NULL &&
             (failures[at] == NULL || admin_failure_refusal(failures[at]) != NET_REFUSAL_STRANGER))
-            admin_rotation_wait_for(rotation, "node %u at %s does not refuse the old cluster key",
-                                    node->id, node->address);
+            admin_rotate_wait_for(rotation, "node %u at %s does not refuse the old cluster key",
+                                  node->id, node->address);
     }
     return 0;
 }
 
-static int list_others(struct admin_rotation *rotation)
+static int list_others(struct admin_rotate *rotation)
 {
     const struct access_record *record = &rotation->users.record;
     struct keys keys;
@@ -312,14 +311,14 @@ static int list_others(struct admin_rotation *rotation)
     return 0;
 }
 
-static void advise_at_end(const struct admin_rotation *rotation)
+static void advise_at_end(const struct admin_rotate *rotation)
 {
     fputs("The keys are rotated, and every node refuses the old ones. Make a new copy of the "
           "profile.\n",
           rotation->out);
 }
 
-static const struct admin_rotation_step steps[] = {
+static const struct admin_rotate_step steps[] = {
     {"make new keys, and admit them beside the old ones", NULL, add_new, advise_of_cluster_file,
      false},
     {"give the nodes and routers their new keys", check_admitted, switch_to_new, advise_restart,
@@ -328,5 +327,5 @@ static const struct admin_rotation_step steps[] = {
     {"delete the old keys", check_refused, list_others, advise_at_end, false},
 };
 
-const struct admin_rotation_kind admin_rotation_of_keys = {"keys", steps,
-                                                           sizeof(steps) / sizeof(steps[0])};
+const struct admin_rotate_kind admin_rotate_of_keys = {"keys", steps,
+                                                       sizeof(steps) / sizeof(steps[0])};

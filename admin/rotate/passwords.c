@@ -29,11 +29,11 @@ static struct acl_user *user_at(const struct access_record *record, uint32_t at)
     return acl_user_new(base_allocator_system(), record->users[at].name, record->users[at].rules);
 }
 
-int admin_passwords_begin(const struct admin_rotation *rotation)
+int admin_passwords_begin(const struct admin_rotate *rotation)
 {
     const struct access_record *record = &rotation->users.record;
     char seed[ADMIN_CLUSTER_PASSWORD_SIZE];
-    if (admin_rotation_exists(rotation->folder.own, FILE_NAME))
+    if (admin_rotate_exists(rotation->folder.own, FILE_NAME))
         return 0;
     struct base_builder text = base_builder_empty(base_allocator_system());
     admin_cluster_password_make(seed);
@@ -46,20 +46,20 @@ int admin_passwords_begin(const struct admin_rotation *rotation)
         }
         acl_user_release(user);
     }
-    int code = admin_rotation_keep_old(&rotation->folder, "password");
+    int code = admin_rotate_keep_old(&rotation->folder, "password");
     if (code == 0)
-        code = admin_rotation_write(rotation->folder.own, FILE_NAME, base_builder_bytes(&text));
+        code = admin_rotate_write(rotation->folder.own, FILE_NAME, base_builder_bytes(&text));
     base_builder_fini(&text);
     return code;
 }
 
 /* Call passwords_close in any case. */
-static int passwords_open(const struct admin_rotation *rotation, struct passwords *ret_passwords)
+static int passwords_open(const struct admin_rotate *rotation, struct passwords *ret_passwords)
 {
     char path[PATH_MAX];
     const struct base_builder empty = base_builder_empty(base_allocator_system());
     *ret_passwords = (struct passwords){.file = empty, .of_default = empty, .of_others = empty};
-    admin_rotation_path(rotation->folder.own, FILE_NAME, path);
+    admin_rotate_path(rotation->folder.own, FILE_NAME, path);
     if (admin_users_file(path, FILE_SIZE_MAX, BASE_TEXT_WORDS, &ret_passwords->file) != 0)
         return 1;
     return ret_passwords->file.size >= SEED_SIZE ? 0 : admin_fail("%s is damaged", path);
@@ -160,18 +160,18 @@ static int plan(struct admin_users *users, void *context)
     return code;
 }
 
-static int write_files(const struct admin_rotation *rotation, const struct passwords *passwords)
+static int write_files(const struct admin_rotate *rotation, const struct passwords *passwords)
 {
     const char *profile = rotation->folder.profile;
     if (passwords->of_default.size > 0 &&
-        admin_rotation_write(profile, "password", base_builder_bytes(&passwords->of_default)) != 0)
+        admin_rotate_write(profile, "password", base_builder_bytes(&passwords->of_default)) != 0)
         return 1;
     if (passwords->of_others.size == 0)
         return 0;
-    return admin_rotation_write(profile, "passwords", base_builder_bytes(&passwords->of_others));
+    return admin_rotate_write(profile, "passwords", base_builder_bytes(&passwords->of_others));
 }
 
-static int change(struct admin_rotation *rotation, bool retires)
+static int change(struct admin_rotate *rotation, bool retires)
 {
     struct passwords passwords;
     int code = passwords_open(rotation, &passwords);
@@ -184,12 +184,12 @@ static int change(struct admin_rotation *rotation, bool retires)
     return code;
 }
 
-int admin_passwords_add(struct admin_rotation *rotation)
+int admin_passwords_add(struct admin_rotate *rotation)
 {
     return change(rotation, false /* retires */);
 }
 
-int admin_passwords_retire(struct admin_rotation *rotation)
+int admin_passwords_retire(struct admin_rotate *rotation)
 {
     return change(rotation, true /* retires */);
 }
@@ -203,7 +203,7 @@ static bool has_foreign(const struct passwords *passwords, const struct acl_user
     return acl_user_is_open(user) || user->passwords.count > (at < user->passwords.count ? 1 : 0);
 }
 
-static int print_users(const struct admin_rotation *rotation, const char *title,
+static int print_users(const struct admin_rotate *rotation, const char *title,
                        bool (*is_listed)(const struct passwords *, const struct acl_user *))
 {
     const struct access_record *record = &rotation->users.record;
@@ -224,12 +224,12 @@ static int print_users(const struct admin_rotation *rotation, const char *title,
     return code;
 }
 
-int admin_passwords_print_old(const struct admin_rotation *rotation, const char *title)
+int admin_passwords_print_old(const struct admin_rotate *rotation, const char *title)
 {
     return print_users(rotation, title, has_old);
 }
 
-int admin_passwords_print_foreign(const struct admin_rotation *rotation, const char *title)
+int admin_passwords_print_foreign(const struct admin_rotate *rotation, const char *title)
 {
     return print_users(rotation, title, has_foreign);
 }

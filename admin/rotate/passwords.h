@@ -11,15 +11,15 @@
 #include "admin/rotate/rotation.h"
 
 /* Stores the seed and the old hashes in the rotation's folder, unless they are there. */
-int admin_passwords_begin(const struct admin_rotation *rotation);
+int admin_passwords_begin(const struct admin_rotate *rotation);
 /* Adds the new passwords beside the old ones, and writes the profile's files `password` and `passwords`. */
-int admin_passwords_add(struct admin_rotation *rotation);
+int admin_passwords_add(struct admin_rotate *rotation);
 /* Removes the old passwords. */
-int admin_passwords_retire(struct admin_rotation *rotation);
+int admin_passwords_retire(struct admin_rotate *rotation);
 
 /* Print the names of the users that have an old password, and of those with one that is not the new one.
  * `title` comes before the first name. */
-int admin_passwords_print_old(const struct admin_rotation *rotation, const char *title);
-int admin_passwords_print_foreign(const struct admin_rotation *rotation, const char *title);
+int admin_passwords_print_old(const struct admin_rotate *rotation, const char *title);
+int admin_passwords_print_foreign(const struct admin_rotate *rotation, const char *title);
 
 #endif /* TORC_ADMIN_ROTATE_PASSWORDS_H */

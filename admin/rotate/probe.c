@@ -5,7 +5,7 @@
 enum { ASK_MS = 2000 };
 
 struct probe {
-    const struct admin_rotation *rotation;
+    const struct admin_rotate *rotation;
     struct net_keys keys;
     const char **failures;
 };
@@ -16,7 +16,7 @@ static void probe_node(struct admin_caller *caller, size_t index, void *context)
     const struct cluster_map_node *node = &probe->rotation->map.nodes[index];
     Torc__Wire__MapReply *reply;
     probe->failures[index] = NULL;
-    if (!admin_rotation_has_node(probe->rotation, node))
+    if (!admin_rotate_has_node(probe->rotation, node))
         return;
     admin_caller_use_keys(caller, &probe->keys);
     enum torc_status status =
@@ -27,9 +27,9 @@ static void probe_node(struct admin_caller *caller, size_t index, void *context)
         probe->failures[index] = admin_caller_failure(caller, status);
 }
 
-void admin_rotation_probe(const struct admin_rotation *rotation, const struct net_key_pair *own,
-                          const struct net_key *listener,
-                          const char *ret_failures[CLUSTER_MAP_NODES_MAX])
+void admin_rotate_probe(const struct admin_rotate *rotation, const struct net_key_pair *own,
+                        const struct net_key *listener,
+                        const char *ret_failures[CLUSTER_MAP_NODES_MAX])
 {
     /* Without the path of the cluster file, the dialer does not read that again. */
     struct probe probe = {.rotation = rotation,

@@ -12,16 +12,16 @@
 enum { PATIENCE_S = 20, PAUSE_MS = 200, OBSTACLES_SHOWN_MAX = 12 };
 
 struct command {
-    const struct admin_rotation_kind *kind;
-    struct admin_rotation rotation;
+    const struct admin_rotate_kind *kind;
+    struct admin_rotate rotation;
     uint64_t patience_s;
     bool dry_run, json;
 };
 
 static void print_next(const struct command *command)
 {
-    const struct admin_rotation *rotation = &command->rotation;
-    const struct admin_rotation_kind *kind = command->kind;
+    const struct admin_rotate *rotation = &command->rotation;
+    const struct admin_rotate_kind *kind = command->kind;
     unsigned taken = rotation->folder.taken;
     kind->steps[taken - 1].advise(rotation);
     if (taken == kind->step_count)
@@ -35,7 +35,7 @@ static void print_next(const struct command *command)
 
 static int refuse_unsafe(const struct command *command)
 {
-    const struct admin_rotation *rotation = &command->rotation;
+    const struct admin_rotate *rotation = &command->rotation;
     size_t count = json_array_size(rotation->obstacles);
     admin_fail("step %u of %u is not safe yet, so nothing was changed:", rotation->folder.taken + 1,
                command->kind->step_count);
@@ -46,16 +46,16 @@ static int refuse_unsafe(const struct command *command)
     fputs("If a machine is gone for good, leave it out with --without HOST.\n", stderr);
     if (rotation->folder.taken > 0)
         print_next(command);
-    return ADMIN_ROTATION_WAITS;
+    return ADMIN_ROTATE_WAITS;
 }
 
 /* Processes need some seconds to follow a new invite. */
-static int await_safe(struct command *command, const struct admin_rotation_step *step)
+static int await_safe(struct command *command, const struct admin_rotate_step *step)
 {
-    struct admin_rotation *rotation = &command->rotation;
+    struct admin_rotate *rotation = &command->rotation;
     uint64_t deadline_ms = admin_now_ms() + command->patience_s * 1000;
     for (;; admin_sleep_ms(PAUSE_MS)) {
-        int code = admin_rotation_look(rotation);
+        int code = admin_rotate_look(rotation);
         if (code == 0 && step->check != NULL)
             code = step->check(rotation);
         if (code != 0 || json_array_size(rotation->obstacles) == 0)
@@ -67,8 +67,8 @@ static int await_safe(struct command *command, const struct admin_rotation_step 
 
 static int take_next(struct command *command)
 {
-    struct admin_rotation *rotation = &command->rotation;
-    const struct admin_rotation_kind *kind = command->kind;
+    struct admin_rotate *rotation = &command->rotation;
+    const struct admin_rotate_kind *kind = command->kind;
     unsigned number = rotation->folder.taken + 1;
     if (number > kind->step_count)
         return admin_refuse("%s is of a newer torc-admin; continue with that one",
@@ -76,7 +76,7 @@ static int take_next(struct command *command)
     if (rotation->finishes && number == 1)
         return admin_refuse("no rotation is under way; `torc-admin cluster rotate %s` begins one",
                             kind->name);
-    const struct admin_rotation_step *step = &kind->steps[number - 1];
+    const struct admin_rotate_step *step = &kind->steps[number - 1];
     int code = await_safe(command, step);
     if (code != 0)
         return code;
@@ -93,7 +93,7 @@ static int take_next(struct command *command)
     }
     code = step->take(rotation);
     if (code == 0)
-        code = admin_rotation_folder_advance(&rotation->folder, number == kind->step_count);
+        code = admin_rotate_folder_advance(&rotation->folder, number == kind->step_count);
     if (code == 0)
         print_next(command);
     return code;
@@ -101,13 +101,13 @@ static int take_next(struct command *command)
 
 static int run(struct command *command, const struct admin_target_options *where)
 {
-    struct admin_rotation *rotation = &command->rotation;
+    struct admin_rotate *rotation = &command->rotation;
     /* The profile's files are changed, so no variable may name other keys. */
     admin_key_options.profile = admin_keys_profile();
     if (admin_key_options.profile == NULL)
         return admin_refuse("--profile (or TORC_PROFILE) is missing: the directory of the cluster");
-    int code = admin_rotation_folder_open(&rotation->folder, admin_key_options.profile,
-                                          command->kind->name);
+    int code =
+        admin_rotate_folder_open(&rotation->folder, admin_key_options.profile, command->kind->name);
     if (code != 0)
         return code;
     rotation->out = command->json ? stderr : stdout;
@@ -115,13 +115,13 @@ static int run(struct command *command, const struct admin_target_options *where
     code = admin_users_open(&rotation->users, where);
     if (code == 0)
         code = take_next(command);
-    if (command->json && (code == 0 || code == ADMIN_ROTATION_WAITS))
+    if (command->json && (code == 0 || code == ADMIN_ROTATE_WAITS))
         admin_json_print(json_pack("{s:I, s:I, s:b, s:O}", "step",
                                    (json_int_t)rotation->folder.taken, "steps",
                                    (json_int_t)command->kind->step_count, "done",
                                    rotation->folder.taken == command->kind->step_count,
                                    "waiting_for", rotation->obstacles));
-    admin_rotation_close(rotation);
+    admin_rotate_close(rotation);
     admin_users_close(&rotation->users);
     return code;
 }
@@ -154,7 +154,7 @@ static const struct admin_usage usage = {
 int admin_cluster_rotate_main(int argc, char **argv)
 {
     static struct command command = {.patience_s = PATIENCE_S};
-    struct admin_rotation *rotation = &command.rotation;
+    struct admin_rotate *rotation = &command.rotation;
     struct admin_target_options where = {NULL, NULL};
     const struct admin_option options[] = {
         {"--profile", ADMIN_OPTION_CLUSTER, "DIR", "the cluster's profile (TORC_PROFILE)",
@@ -177,8 +177,8 @@ int admin_cluster_rotate_main(int argc, char **argv)
                                   &count);
     if (code >= 0)
         return code;
-    bool of_keys = strcmp(argv[1], admin_rotation_of_keys.name) == 0;
-    command.kind = of_keys ? &admin_rotation_of_keys : &admin_rotation_of_clients;
+    bool of_keys = strcmp(argv[1], admin_rotate_of_keys.name) == 0;
+    command.kind = of_keys ? &admin_rotate_of_keys : &admin_rotate_of_clients;
     if (strcmp(argv[1], command.kind->name) != 0)
         return admin_refuse("'%s' cannot be rotated; it must be keys or clients", argv[1]);
     if (of_keys && rotation->finishes)

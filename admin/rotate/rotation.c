@@ -9,7 +9,7 @@
 #include "admin/cluster/hosts.h"
 #include "cluster/codec.h"
 
-void admin_rotation_close(struct admin_rotation *rotation)
+void admin_rotate_close(struct admin_rotate *rotation)
 {
     if (rotation->obstacles == NULL)
         return;
@@ -20,11 +20,11 @@ void admin_rotation_close(struct admin_rotation *rotation)
     rotation->obstacles = NULL;
 }
 
-int admin_rotation_look(struct admin_rotation *rotation)
+int admin_rotate_look(struct admin_rotate *rotation)
 {
     struct admin_users *users = &rotation->users;
     char text[ADMIN_PLACE_TEXT_SIZE];
-    admin_rotation_close(rotation);
+    admin_rotate_close(rotation);
     rotation->obstacles = json_array();
     cluster_map_init(&rotation->map, base_allocator_system());
     admin_status_discover(&users->target, &rotation->status);
@@ -39,7 +39,7 @@ int admin_rotation_look(struct admin_rotation *rotation)
     return 0;
 }
 
-void admin_rotation_wait_for(struct admin_rotation *rotation, const char *format, ...)
+void admin_rotate_wait_for(struct admin_rotate *rotation, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
@@ -47,8 +47,7 @@ void admin_rotation_wait_for(struct admin_rotation *rotation, const char *format
     va_end(arguments);
 }
 
-bool admin_rotation_has_node(const struct admin_rotation *rotation,
-                             const struct cluster_map_node *node)
+bool admin_rotate_has_node(const struct admin_rotate *rotation, const struct cluster_map_node *node)
 {
     for (size_t i = 0; i < rotation->without.count; i++) {
         if (admin_names_match(node, rotation->without.items[i]))
@@ -57,8 +56,7 @@ bool admin_rotation_has_node(const struct admin_rotation *rotation,
     return cluster_node_has_address(node);
 }
 
-bool admin_rotation_has_router(const struct admin_rotation *rotation,
-                               const struct admin_router *router)
+bool admin_rotate_has_router(const struct admin_rotate *rotation, const struct admin_router *router)
 {
     for (size_t i = 0; i < rotation->without.count; i++) {
         const char *name = rotation->without.items[i];
@@ -70,7 +68,7 @@ bool admin_rotation_has_router(const struct admin_rotation *rotation,
     return router->state == WIRE_ROUTER_SERVING;
 }
 
-void admin_rotation_need_routers(struct admin_rotation *rotation)
+void admin_rotate_need_routers(struct admin_rotate *rotation)
 {
     for (size_t i = 0; i < rotation->status.count; i++) {
         const Torc__Wire__StatusReply *reply = rotation->status.nodes[i].reply;
@@ -78,18 +76,18 @@ void admin_rotation_need_routers(struct admin_rotation *rotation)
             return;
     }
     if (!rotation->routers.is_complete)
-        admin_rotation_wait_for(rotation, "the nodes of shard 0 are down or have only just "
-                                          "started, so they may not know all routers");
+        admin_rotate_wait_for(rotation, "the nodes of shard 0 are down or have only just "
+                                        "started, so they may not know all routers");
 }
 
-static void print_loop(const struct admin_rotation *rotation)
+static void print_loop(const struct admin_rotate *rotation)
 {
     static char hosts[CLUSTER_MAP_NODES_MAX][NET_ADDRESS_HOST_SIZE];
     size_t count = 0;
     fputs("  for host in", rotation->out);
     for (uint32_t at = 0; at < rotation->map.node_count; at++) {
         const struct cluster_map_node *node = &rotation->map.nodes[at];
-        if (!admin_rotation_has_node(rotation, node) || !net_address_is_peer(node->address))
+        if (!admin_rotate_has_node(rotation, node) || !net_address_is_peer(node->address))
             continue;
         size_t first = 0;
         admin_host_of(node->address, hosts[count]);
@@ -101,7 +99,7 @@ static void print_loop(const struct admin_rotation *rotation)
     fputs("; do ssh $host sudo torc-setup ", rotation->out);
 }
 
-void admin_rotation_print_install(const struct admin_rotation *rotation, bool restarts)
+void admin_rotate_print_install(const struct admin_rotate *rotation, bool restarts)
 {
     fprintf(rotation->out, "Install the new invite on every machine%s:\n",
             restarts ? ", and then restart one after the other" : "");

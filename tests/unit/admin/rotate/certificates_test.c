@@ -4,12 +4,12 @@
 #include "tests/unit/tls/craft.h"
 #include "tls/inspect.h"
 
-static struct admin_rotation rotation;
+static struct admin_rotate rotation;
 
 static void begin(void)
 {
-    rotation.folder = (struct admin_rotation_folder){"prod", "prod/rotation-clients", 0};
-    cr_assert(admin_keys_load(NULL) == 0 && admin_rotation_folder_make(&rotation.folder) == 0);
+    rotation.folder = (struct admin_rotate_folder){"prod", "prod/rotation-clients", 0};
+    cr_assert(admin_keys_load(NULL) == 0 && admin_rotate_folder_make(&rotation.folder) == 0);
 }
 
 static bool trusts(const char *ca_file)
@@ -28,10 +28,10 @@ Test(rotation_certificates, the_first_bundle_serves_before_and_after_the_switch)
 {
     profile_begin();
     cr_assert_eq(command(admin_cluster_cert_main, "--names lb"), 0);
-    cr_assert_eq(admin_rotation_copy("prod", "ca.crt", ".", "old.crt"), 0);
+    cr_assert_eq(admin_rotate_copy("prod", "ca.crt", ".", "old.crt"), 0);
     begin();
     cr_assert_eq(admin_certificates_add(&rotation), 0);
-    cr_assert_eq(admin_rotation_copy("prod", "ca.crt", ".", "both.crt"), 0);
+    cr_assert_eq(admin_rotate_copy("prod", "ca.crt", ".", "both.crt"), 0);
     cr_assert(admin_certificates_add(&rotation) == 0 && trusts("both.crt") && trusts("old.crt"));
     for (int i = 0; i < 2; i++)
         cr_assert_eq(admin_certificates_switch(&rotation), 0);

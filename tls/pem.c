@@ -117,16 +117,21 @@ STACK_OF(X509) * tls_pem_certificates_of(const char *role, const char *path,
     }
     BIO_free(bytes);
     bool at_end = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
+    /* `cat` joins END and the next BEGIN if a file lacks its last line break. */
+    bool has_bad_end = ERR_GET_REASON(ERR_peek_error()) == PEM_R_BAD_END_LINE;
     const char *reason = tls_pem_reason();
     if (at_end && sk_X509_num(all) > 0)
         return all;
     if (at_end)
         (void)snprintf(text, TLS_TEXT_SIZE,
-                       "%s %s has no certificate: expected PEM, with a line BEGIN CERTIFICATE",
+                       "%s %s has no certificate: expected PEM, with a line BEGIN CERTIFICATE and "
+                       "no indentation. `openssl x509 -inform der` converts a binary file",
                        role, path);
     else
-        (void)snprintf(text, TLS_TEXT_SIZE, "%s %s is damaged or cut short in certificate %d: %s",
-                       role, path, sk_X509_num(all) + 1, reason);
+        (void)snprintf(text, TLS_TEXT_SIZE, "%s %s is damaged or cut short in certificate %d: %s%s",
+                       role, path, sk_X509_num(all) + 1, reason,
+                       has_bad_end ? ". Its END line must be whole, and end with a line break"
+                                   : "");
     tls_pem_certificates_free(all);
     return NULL;
 }

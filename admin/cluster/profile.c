@@ -515,7 +515,7 @@ static int renew_invites(struct profile *profile, bool agreed)
     if (code != 0)
         return code;
     printf("%s/tls.crt %s valid until %s.\n", profile->dir,
-           profile->changes[ADMIN_INVITE_TLS_CERT].is_new ? "is new, and" : "is unchanged, and",
+           profile->changes[ADMIN_INVITE_TLS_CERT].is_new ? "is new, and" : "is",
            admin_date((uint64_t)profile->expiry_s * 1000, "an unknown date", date));
     printf("The invites in %s are new. Give one to each machine, also to those with routers "
            "alone:\n",

@@ -16,7 +16,7 @@ load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
     )
     for name, script, cases, tags in [
         ("profile_test", "procedures.py", ["a_lost_profile"], []),
-        ("machine_test", "procedures.py", ["a_stolen_machine"], []),
+        ("machine_test", "procedures.py", ["a_stolen_machine"], ["long"]),
         ("mistakes_test", "procedures.py", ["steps_that_are_left_out"], ["long"]),
         ("operator_test", "commands.py", [], []),
     ]

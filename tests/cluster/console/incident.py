@@ -85,7 +85,7 @@ def strangers_are_refused(address, token):
 
 
 def keys_stay_text(page):
-    page.wait_for("#router-rows tbody", r"127\.0\.0\.1:\d+.*serving")
+    page.wait_for("#router-rows tbody", r"127\.\d+\.\d+\.200:\d+.*serving")
     page.wait_for("#tiles", r"Requests per second\s+[1-9].*Mean commit\s+[\d.]+ m?s")
     page.open("activity")
     wait_until(lambda: set(KEYS.values()) <= set(page.text("#hot-keys .key").split("\n")), "the hot keys are shown")

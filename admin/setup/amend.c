@@ -27,9 +27,9 @@ static void describe(const char *name, struct base_bytes text, struct base_bytes
     char before[ADMIN_SETUP_VALUE_SIZE], after[ADMIN_SETUP_VALUE_SIZE];
     admin_setup_lines_value(text, name, before);
     if (admin_setup_lines_value(wanted, name, after)[0] == '\0')
-        base_builder_format(report, "  %s is removed (was %s)\n", name, before);
+        base_builder_format(report, "  %s is removed (was %.200s)\n", name, before);
     else
-        base_builder_format(report, "  %s: %s (was %s)\n", name, after,
+        base_builder_format(report, "  %s: %.200s (was %.200s)\n", name, after,
                             before[0] != '\0' ? before : "not set");
 }
 

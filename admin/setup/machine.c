@@ -149,8 +149,9 @@ static void node_settings(const struct admin_setup_machine *machine,
     unsigned port = admin_setup_port(wishes, process);
     bool is_host = admin_host_address(wishes->host, port, address);
     TORC_ASSERT(is_host);
-    base_builder_format(out, "dir: '%s'\nlisten: 'tcp://%s:%u'\nadvertise: '%s'\nhost: '",
-                        process->dir, wishes->listen, port, address);
+    base_builder_format(out, "dir: '%s'\n", process->dir);
+    base_builder_format(out, "listen: 'tcp://%s:%u'\nadvertise: '%s'\nhost: '", wishes->listen,
+                        port, address);
     for (const char *at = wishes->host; *at != '\0'; at++)
         base_builder_format(out, "%c", *at == ':' ? '_' : *at); /* A label has no colon. */
     base_builder_text(out, "'\n");
@@ -165,13 +166,13 @@ static void router_settings(const struct admin_setup_machine *machine,
                             const struct admin_setup_wishes *wishes,
                             const struct admin_setup_process *process, struct base_builder *out)
 {
-    base_builder_format(out,
-                        "id: r%u\nresp.listen: ''\nresp.tls_listen: '%s:%u'\n"
-                        "resp.reuse_port: true\ntls-cert-file: '%s/tls.crt'\n"
-                        "tls-key-file: '%s/tls.key'\ntls-auth-clients: no\n"
-                        "key_file: '%s/router.key'\n",
-                        process->number, wishes->listen, admin_setup_port(wishes, process),
-                        machine->etc, machine->etc, machine->etc);
+    base_builder_format(
+        out, "id: r%u\nresp.listen: ''\nresp.tls_listen: '%s:%u'\nresp.reuse_port: true\n",
+        process->number, wishes->listen, admin_setup_port(wishes, process));
+    /* base_builder_format cuts a long text, and several paths together can be too long for it. */
+    base_builder_format(out, "tls-cert-file: '%s/tls.crt'\n", machine->etc);
+    base_builder_format(out, "tls-key-file: '%s/tls.key'\ntls-auth-clients: no\n", machine->etc);
+    base_builder_format(out, "key_file: '%s/router.key'\n", machine->etc);
     char address[NET_CLUSTER_SEED_SIZE];
     if (process->advertises && wishes->host != NULL &&
         admin_host_address(wishes->host, admin_setup_port(wishes, process), address))

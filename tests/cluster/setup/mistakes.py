@@ -24,7 +24,7 @@ PORT, RESP_PORT = 12401, 12379
 def run(*words, expect=0, answer=None, **options):
     """Returns what the command prints. With an answer, it runs at a terminal at which somebody types that."""
     ours, theirs = pty.openpty()
-    os.write(ours, f"{answer}\n".encode())
+    os.write(ours, f"{answer}\n".encode() if answer else b"")
     done = subprocess.run([*map(str, words)], stdin=theirs if answer else subprocess.DEVNULL, stdout=subprocess.PIPE,
                           stderr=theirs if answer else subprocess.STDOUT, text=True, timeout=200, **options)
     os.close(theirs)

@@ -187,7 +187,9 @@ int admin_options_read(const struct admin_usage *usage, const struct admin_optio
     bool ended = false;
     for (int i = 1; i < argc; i++) {
         if (ended || argv[i][0] != '-' || argv[i][1] == '\0') {
-            argv[1 + positional_count++] = argv[i];
+            char *positional = argv[i];
+            argv[i] = argv[1 + positional_count]; /* admin_json_end must still find --json. */
+            argv[1 + positional_count++] = positional;
         } else if (strcmp(argv[i], "--") == 0) {
             ended = true;
         } else if (base_program_asks_help(argv[i])) {

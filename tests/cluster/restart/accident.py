@@ -30,6 +30,7 @@ class Cluster(processes.Cluster):
         self.tool("cluster", "new", "p", "--hosts", f"{self.net}.1", "--port", str(self.port))
         self.password, keys = (self.dir / "p/password").read_text().strip(), self.dir / "p"
         common = {"cluster_file": str(keys / "cluster.yaml")}
+        (self.dir / "data").mkdir()
         self.launch(1, processes.SHARD, {**common, "key_file": str(keys / "cluster.key"), "listen": self.at(1),
                                          "dir": str(self.dir / "data"), "format_if_empty": True}, None)
         assert "REDISCLI_AUTH" in self.tool("init", "--yes").stdout

@@ -90,6 +90,7 @@ def write_until(over, cluster, acknowledged, errors):
 
 
 def the_only_router_may_not_stop(cluster):
+    wait_until(lambda: cluster.status()["routers"], "the nodes know the router")
     cluster.wait_for_answer(4, "Redis clients would have none", "a")
     assert cluster.ask("a", "--ignore-routers", "--wait")[0] == 0 and cluster.ask("1", "--wait")[0] == 0
     for host in "bc":
@@ -143,7 +144,7 @@ def the_loop_stops_at_the_first_failure(cluster):
 
 def machines_restart_in_turn(cluster):
     cluster.create(shards=2)
-    assert cluster.ask("d")[0] == 2
+    assert cluster.ask(f"{cluster.net}.9")[0] == 2
     status, answer = cluster.ask("a,b", "--wait", "--timeout", "0")
     assert (status, answer["reason"], answer["groups"]) == (4, "too_few_replicas", 3)
     the_only_router_may_not_stop(cluster)

@@ -76,7 +76,8 @@ def check_router(cluster):
     assert client.info()["redis_version"] == "7.4.0" and client.info()["maxclients"] == 10001
     assert client.slowlog_len() == 2
     assert redis.Redis(host=f"{cluster.net}.200", port=cluster.port, db=31).ping()
-    assert "100" in error_of(lambda: client.eval("while true do end", 0))
+    # An idle machine runs this script in under a second, which the default of 5 s would allow.
+    assert "busy-reply-threshold" in error_of(lambda: client.eval("for i = 1, 1e8 do end", 0))
     client.set("large", "x" * (4 << 20))
     assert error_of(lambda: cluster.client().get("large")) != ""
 

@@ -2,9 +2,9 @@ load("//tests:defs.bzl", "torc_unit_test")
 
 [
     torc_unit_test(
-        name = name + "_test",
+        name = name,
         srcs = [
-            name + "_test.c",
+            name + ".c",
             "sample.h",
         ],
         deps = [
@@ -13,9 +13,9 @@ load("//tests:defs.bzl", "torc_unit_test")
         ],
     )
     for name in [
-        "catalog",
-        "plan",
-        "processes",
-        "survey",
+        "catalog_test",
+        "plan_test",
+        "processes_test",
+        "survey_test",
     ]
 ]

@@ -16,6 +16,7 @@
 #include "base/deadline.h"
 
 enum { ADDRESSES_SIZE = (NET_CLUSTER_SEEDS_MAX + 1) * NET_CLUSTER_SEED_SIZE };
+enum { CALLS = 5, CALLS_WITH_WAIT = 20 }; /* Each waits for ADMIN_STATUS_TIMEOUT_MS. */
 
 struct stop {
     const struct admin_setup_machine *machine;
@@ -112,12 +113,16 @@ static enum reach view_open(struct stop *stop, const char *key_file)
     const struct admin_target_options where = {.nodes = addresses_of(stop, addresses)};
     if (admin_target_find(&where, &view->target) != 0)
         return NO_ANSWER;
-    /* admin_view_open would report an error before `init`. */
-    admin_status_discover(&view->target, &view->status);
-    bool has_map = view->status.map != NULL, has_answer = false;
-    for (size_t i = 0; i < view->status.count; i++)
-        has_answer = has_answer || view->status.nodes[i].reply != NULL;
-    admin_status_free(&view->status);
+    /* admin_view_open would report an error before `init`. A busy node may miss one call. */
+    bool has_map = false, has_answer = false;
+    for (unsigned calls = stop->guard->waits ? CALLS_WITH_WAIT : CALLS; calls > 0 && !has_answer;
+         calls--) {
+        admin_status_discover(&view->target, &view->status);
+        has_map = view->status.map != NULL;
+        for (size_t i = 0; i < view->status.count; i++)
+            has_answer = has_answer || view->status.nodes[i].reply != NULL;
+        admin_status_free(&view->status);
+    }
     if (!has_map)
         return has_answer ? NO_CLUSTER : NO_ANSWER;
     return admin_view_open(view, &where) == 0 ? REACHED : NO_ANSWER;

@@ -140,12 +140,16 @@ def one_machine():
     assert "warning" in setup("a", "restart") and not set(pids("a")) & set(before)
 
 
+def router_addresses():
+    done = subprocess.run([ADMIN, "status", "--json", "--profile", "prod"], stdout=subprocess.PIPE)
+    return sorted(router["address"] for router in json.loads(done.stdout).get("routers", []))
+
+
 def three_machines():
     set_up("abc")
     admin("init", "--yes")
     deadline = time.monotonic() + 120
-    while sorted(router["address"] for router in json.loads(admin("status", "--json", expect=None))["routers"]) != [
-            f"{host}:{RESP_PORT}" for host in HOSTS.values()]:
+    while router_addresses() != [f"{host}:{RESP_PORT}" for host in HOSTS.values()]:
         assert time.monotonic() < deadline
         time.sleep(0.5)
     assert "warning" not in setup("c", "stop", "--wait")
@@ -154,7 +158,7 @@ def three_machines():
     assert "Restart them anyway?" in said and "Cluster: " in said
     assert "nothing was stopped" in setup("a", "stop", "--wait", "--timeout", 1, expect=1) and pids("a") == before
     setup("c", "start")
-    assert "waiting: " in setup("a", "restart", "--wait") and not set(pids("a")) & set(before)
+    assert "warning" not in setup("a", "restart", "--wait") and not set(pids("a")) & set(before)
 
 
 with tempfile.TemporaryDirectory(dir=os.environ["TEST_TMPDIR"]) as folder:

@@ -145,8 +145,8 @@ class Network:
         """Gives the test's own machine the programs, as the manual says."""
         for name in ("torc-server", "torc-admin"):
             os.link(packages[name], self.folder / "home" / packages[name].name)
-        unpack = commands_under("Without root, or in network namespaces")[1]
-        self.path = self.type(unpack + "echo $PATH").strip()
+        self.type('for file in torc-*.deb; do dpkg-deb --extract "$file" unpacked; done')
+        self.path = f"{HOME}/unpacked/usr/bin:{self.path}"
 
     def type(self, commands, expect=0):
         """Runs commands at a terminal, at which somebody answers yes. Returns what they print."""

@@ -32,15 +32,14 @@ function card(problems, nowMs) {
   const health = problems.some(isOutage) ? "unavailable" : "degraded";
   const sinceMs = Math.min(...problems.map((problem) => problem.since_ms));
   const texts = rows(problems, sinceMs);
-  const shown = problems.some(({ advice }) => advice !== problems[0].advice) ? 1 : TEXTS_SHOWN_MAX;
-  const more = texts.slice(shown);
+  const more = texts.slice(TEXTS_SHOWN_MAX);
   return el(`section.card.problem.live.${health}`, [
     el("div.head", [
       el("h2.mono", code),
       el("span.faint", `since ${clock(sinceMs)} (${duration(nowMs - sinceMs)})`),
       el("span.faint.mono.manual", manual),
     ]),
-    ...texts.slice(0, shown),
+    ...texts.slice(0, TEXTS_SHOWN_MAX),
     more.length === 0 ? null : el("details", [el("summary", `${count(more.length)} more`), ...more]),
   ]);
 }

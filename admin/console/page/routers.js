@@ -26,7 +26,7 @@ export function showRouters({ routers, knows_all_routers: knowsAll }) {
   const serving = routers.filter(({ state }) => state === "serving");
   const others = routers.filter(({ state }) => state !== "serving");
   const clients = plural(sum(serving, (router) => router.clients || 0), "client");
-  const heads = ["Address", "Zone", "State", "Version", "#Clients", "#Commands/s", "#Certificate expires"];
+  const heads = ["Address", "Zone", "State", "Version", "#Clients", "#Commands/s", "#Cert expires"];
   const none = knowsAll ? "No router is connected." : "The nodes cannot tell now which routers are connected.";
   const share = `${count(serving.length)} of ${count(routers.length)} serving, ${clients}${knowsAll ? "" : "; there may be more"}`;
   show("routers-summary", routers.length === 0 ? "" : share);

@@ -74,9 +74,19 @@ void base_builder_format(struct base_builder *buffer, const char *format, ...)
     int size = vsnprintf(text, sizeof(text), format, arguments);
     va_end(arguments);
     TORC_ASSERT(size >= 0);
-    if ((size_t)size >= sizeof(text))
-        size = sizeof(text) - 1;
-    base_builder_append(buffer, base_bytes_of(text, (size_t)size));
+    if ((size_t)size < sizeof(text)) {
+        base_builder_append(buffer, base_bytes_of(text, (size_t)size));
+        return;
+    }
+    /* Not formatted in place: an argument may point into the buffer, which moves when it grows. */
+    struct base_builder whole = base_builder_empty(buffer->allocator);
+    char *room = (char *)base_builder_grow(&whole, (size_t)size + 1);
+    va_start(arguments, format);
+    int written = vsnprintf(room, whole.size, format, arguments);
+    va_end(arguments);
+    TORC_ASSERT(written == size);
+    base_builder_append(buffer, base_bytes_of(room, (size_t)size));
+    base_builder_fini(&whole);
 }
 
 void base_builder_consume(struct base_builder *buffer, size_t size)

@@ -45,12 +45,17 @@ Test(base_builder, an_empty_buffer_keeps_little_memory)
     counting_fini(&counting);
 }
 
-Test(base_builder, format_cuts_long_texts)
+Test(base_builder, format_keeps_long_texts_whole)
 {
     struct counting counting;
     struct base_builder buffer = base_builder_empty(counting_init(&counting));
-    base_builder_format(&buffer, "%0600d", 1);
-    cr_assert_eq(buffer.size, 511);
+    for (int size = 510; size <= 514; size++) {
+        base_builder_clear(&buffer);
+        base_builder_format(&buffer, "%0*d", size, 1);
+        cr_assert(buffer.size == (size_t)size && buffer.data[size - 1] == '1');
+    }
+    base_builder_format(&buffer, "%.*s", (int)buffer.size, (const char *)buffer.data);
+    cr_assert(buffer.size == 1028 && buffer.data[1027] == '1');
     base_builder_fini(&buffer);
     counting_fini(&counting);
 }

@@ -169,7 +169,6 @@ static void router_settings(const struct admin_setup_machine *machine,
     base_builder_format(
         out, "id: r%u\nresp.listen: ''\nresp.tls_listen: '%s:%u'\nresp.reuse_port: true\n",
         process->number, wishes->listen, admin_setup_port(wishes, process));
-    /* base_builder_format cuts a long text, and several paths together can be too long for it. */
     base_builder_format(out, "tls-cert-file: '%s/tls.crt'\n", machine->etc);
     base_builder_format(out, "tls-key-file: '%s/tls.key'\ntls-auth-clients: no\n", machine->etc);
     base_builder_format(out, "key_file: '%s/router.key'\n", machine->etc);

@@ -85,7 +85,7 @@ static void usage_print(const struct base_settings *settings,
         "  --config FILE      settings, as YAML: \"name: value\" lines\n"
         "  --set NAME=VALUE   one setting, over the file's; may be given again\n"
         "  --check-config     say whether a start would take these settings, print their\n"
-        "                     effective values, and end\n"
+        "                     effective values, and exit\n"
         "  -h, --help         this text\n"
         "  -V, --version      the version and the commit\n\n"
         "Exit status: 2 when the command line or a setting is wrong.\n\n"

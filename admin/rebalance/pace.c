@@ -73,7 +73,7 @@ const char *admin_rate_text(uint64_t bytes_max, char buffer[ADMIN_RATE_TEXT_SIZE
         if (bytes_max == admin_throttles[i].bytes_max)
             return admin_throttles[i].text;
     }
-    snprintf(buffer, ADMIN_RATE_TEXT_SIZE, "each shard sends at most %s a second",
+    snprintf(buffer, ADMIN_RATE_TEXT_SIZE, "each shard sends at most %s per second",
              admin_bytes(bytes_max, rate));
     return buffer;
 }

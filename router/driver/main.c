@@ -82,8 +82,8 @@ static void check_tls(const struct base_settings *settings,
                            "needs the settings tls-cert-file and tls-key-file");
     } else if (files.auth_clients != TLS_AUTH_CLIENTS_NO && files.ca_cert_file[0] == '\0') {
         base_settings_flaw(settings, flaws, "tls-auth-clients", "resp.tls_listen",
-                           "needs tls-ca-cert-file, the authorities of the clients' certificates. "
-                           "If clients have none, set tls-auth-clients: no");
+                           "needs tls-ca-cert-file, the CAs of the clients' certificates. If "
+                           "clients have none, set tls-auth-clients: no");
     } else {
         check_tls_files(settings, &files, flaws, notes);
     }

@@ -311,13 +311,12 @@ static void watch_clocks(struct host *host, uint32_t node, uint64_t wall_ms, uin
     if (missed_ms < HOST_CLOCK_LOG_MS || now < host->clock_log_at_ms)
         return;
     host->clock_log_at_ms = now + HOST_CLOCK_LOG_INTERVAL_MS;
-    base_log(
-        BASE_LOG_WARN, "clock_stood",
-        "node=%llu missed_ms=%llu by_clock_of=%u why=\"the machine was paused with its clocks, "
-        "or the other clock was set forward: leases end and begin anew\" "
-        "remedy=\"none after a single pause; if this is logged again, do not pause this machine, "
-        "and have NTP keep the clocks of all nodes in step\"",
-        (unsigned long long)host->config->node, (unsigned long long)missed_ms, node);
+    base_log(BASE_LOG_WARN, "clock_stood",
+             "node=%llu missed_ms=%llu by_clock_of=%u why=\"the machine was paused with its "
+             "clocks, or the other clock was set forward: leases expire and begin anew\" "
+             "remedy=\"none after a single pause; if this is logged again, do not pause this "
+             "machine, and have NTP keep the clocks of all nodes in step\"",
+             (unsigned long long)host->config->node, (unsigned long long)missed_ms, node);
 }
 
 /* Tells the node how much space the disk has. Free space that will soon be used does not count: for the data in RocksDB's memory,

@@ -456,9 +456,9 @@ static void trouble_write(const struct shard_driver_config *config, bool is_reti
     (void)store_damage_read(config->dir, note);
     snprintf(trouble, REFUSAL_TROUBLE_SIZE,
              BASE_TROUBLE_STATE_DAMAGED
-             ", so it does not vote, lead or answer; the others go on serving "
-             "while they are a majority; %sput back the file that is named here, then delete "
-             "%s/" STORE_DAMAGE_FILE " and start the node again (see docs/run/repair.md): %s",
+             ", so it does not vote, lead or answer; the others continue serving while they are a "
+             "majority; %sput back the file that is named here, then delete %s/" STORE_DAMAGE_FILE
+             " and start the node again (see docs/run/repair.md): %s",
              rebuild == NULL ? ""
                              : "it is rebuilt by itself once each of its groups has a majority "
                                "without it; if a group has none, ",

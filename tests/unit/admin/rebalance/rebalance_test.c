@@ -177,7 +177,7 @@ Test(rebalance, an_earlier_throttle_is_named, .timeout = 60)
     cr_assert_eq(RUN("--dry-run", "--json"), 0, "%s", text);
     cr_assert_gt(planned_ms(), 10 * unlimited_ms, "%s", text);
     cr_assert_eq(RUN("--dry-run"), 0, "%s", text);
-    EXPECT_TEXT("An earlier --throttle still holds: each shard sends at most 2.0 KiB a second");
+    EXPECT_TEXT("An earlier --throttle still holds: each shard sends at most 2.0 KiB per second");
     EXPECT_TEXT("`torc-admin rebalance --watch --throttle auto " SAME_CLUSTER);
     cr_assert_eq(RUN("--watch", "--throttle=gentle"), 0, "%s", text);
     cr_assert_eq(mock.map->moves->bytes_max, MOVE_PACE_GENTLE);

@@ -20,6 +20,10 @@ struct plan {
 static bool is_named(const struct admin_router *router, const char *name)
 {
     char instance[ADMIN_ROUTER_INSTANCE_SIZE];
+    const char *port = strrchr(router->address, ':');
+    size_t size = strlen(name);
+    if (strncmp(name, router->address, size) == 0 && port == router->address + size)
+        return true;
     return strcmp(name, router->address) == 0 || strcmp(name, router->peer) == 0 ||
            strcmp(name, admin_router_instance(router, instance)) == 0 ||
            (router->report != NULL && strcmp(name, router->report->host) == 0);

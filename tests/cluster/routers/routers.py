@@ -48,7 +48,7 @@ def routers_come_and_go(cluster):
         return (router["clients"] or 0) >= 1 and router["commands_per_s"] > 0
 
     wait_until(load_is_shown, "the router reports its client and its rate")
-    assert "serves" in cluster.admin("router", "forget", "kv.test:6379", expect=1)[1]
+    assert "serves" in cluster.admin("router", "forget", "kv.test", expect=1)[1]
 
     cluster.running["second"].send_signal(signal.SIGSTOP)
     cluster.wait_problem("router_unreachable")

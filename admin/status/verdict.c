@@ -193,7 +193,8 @@ static void kind_add(const struct admin_verdict *verdict, const struct admin_pro
         admin_text_add(line->text, LINE_SIZE, ", such as: ");
     }
     admin_text_add(line->text, LINE_SIZE, "%s", kind->first.text);
-    if (!admin_problem_has_advice(&kind->first))
+    /* Before `init` no shard has a leader, and the advice of the codes is for a cluster that exists. */
+    if (verdict->status->map != NULL && !admin_problem_has_advice(&kind->first))
         admin_text_add(line->text, LINE_SIZE, ". %.*s", (int)strlen(row->advice) - 1, row->advice);
     (void)snprintf(line->code, sizeof(line->code), " [%s]", row->code);
 }

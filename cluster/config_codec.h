@@ -11,7 +11,7 @@
 
 struct cluster_config_message {
     Torc__Wire__Config config;
-    Torc__Wire__StoredSetting *settings, **list; /* Those of the nodes, then those of the routers. */
+    Torc__Wire__StoredSetting *settings, **list; /* The nodes' settings come first. */
 };
 
 /* Returns NULL if nothing was ever stored. The message points into `config`. Call the next function in both cases. */

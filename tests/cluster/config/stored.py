@@ -96,6 +96,8 @@ def check_nodes(cluster):
         assert "node 2 runs without it" in config(cluster, "set", "metrics=on", "rebuild_rate_max=3MiB", expect=1)
     wait_until(lambda: all(metrics(cluster, place) for place in (1, 2, 3, 200)), "all serve metrics")
     assert re.search(r'"rebuild_rate_max": ?3145728', cluster.admin("status", "--json")[1])
+    config(cluster, "set", "replace_after=0s")
+    wait_until(lambda: "replace_after is 0" in cluster.admin("rehearse", "--lose", 1)[1], "no node would be replaced")
 
     # Full disks must not keep the operator from taking back the value that made them full.
     config(cluster, "set", "state.free_size_min=1024TiB", "log.level=debug", "log.format=json", "--yes")

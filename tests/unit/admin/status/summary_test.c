@@ -152,7 +152,7 @@ Test(summary, a_zone_that_is_down_is_one_problem)
 /* A command is never broken, although the option makes it long. */
 Test(summary, many_kinds_of_problems_fit_with_the_worst_first)
 {
-    admin_cluster_option_add("--profile", "clusters/of-the-operators/production");
+    admin_cluster_option_add("--profile", "profiles/of/the/company/production");
     cluster_make(NODES_MAX, SHARDS_MAX, ROUTERS_MAX, 2 /* zones_down */);
     for (uint32_t i = 0; i < NODES_MAX; i++) {
         replies[i].slow = replies[i].refuses_requesters = true;
@@ -165,8 +165,8 @@ Test(summary, many_kinds_of_problems_fit_with_the_worst_first)
     cr_assert_leq(show(true), ADMIN_SCREEN_ROWS);
     SAYS(
         "the cluster is unavailable\n  1,025 shards (0, 1, 2, 3, 4, 5, ...), such as: shard 0 has");
-    SAYS("`torc-admin recover --lost NODES --profile clusters/of-the-operators/production`");
-    SAYS("`torc-admin status --verbose --profile clusters/of-the-operators/production` shows "
+    SAYS("`torc-admin recover --lost NODES --profile profiles/of/the/company/production`");
+    SAYS("`torc-admin status --verbose --profile profiles/of/the/company/production` shows "
          "more\n");
     cr_assert_lt(strstr(shown, "[node_silent]"), strstr(shown, "[disk_full]"));
     SAYS("[node_slow]\n");

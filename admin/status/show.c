@@ -101,8 +101,8 @@ int admin_status_main(int argc, char **argv)
         "              never), disk_full, slow, memory_resident and memory_budget (bytes, or\n"
         "              null), and the counters of docs/run/counters.md, such "
         "as\n" NODE_COUNTERS_HELP ADMIN_ROUTERS_JSON_HELP
-        "  config      the stored settings, and where processes differ (`torc-admin config "
-        "--help`)\n"
+        "  config      version, stored, notes[], and processes[] with program, name, http\n"
+        "              and settings. `torc-admin config get --help` describes them\n"
         "  groups[]    the shards: group (its number), leader (a node, or null),\n"
         "              keys and estimated_bytes (of keys and values; null: not known),\n"
         "              consensus (paxos, raft or null), missing[] (node, replica, reason) and "

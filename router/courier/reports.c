@@ -3,6 +3,28 @@
  */
 #include "router/courier/courier_int.h"
 
+enum { OTHER_NODES_MAX = 3 };
+
+/* The other shards serve while all voters of shard 0 are down. An idle router would then hear no node and
+ * turn unready, and its load balancer would keep it idle. So a few other nodes are asked for an answer. */
+static void ask_other_nodes(struct router_courier *courier)
+{
+    const struct router_map *map = courier->map;
+    Torc__Wire__MapRequest request = TORC__WIRE__MAP_REQUEST__INIT;
+    request.known_version = UINT64_MAX;
+    for (size_t seen = 0, asked = 0; seen < map->node_count && asked < OTHER_NODES_MAX; seen++) {
+        const struct cluster_map_node *node = &map->nodes[courier->next_asked++ % map->node_count];
+        bool is_voter = false;
+        for (uint32_t i = 0; i < map->placement.voter_count; i++)
+            is_voter |= map->placement.voters[i] == node->id;
+        if (is_voter || node->lost)
+            continue;
+        router_courier_send(courier, router_courier_node_peer(courier, node), node->id,
+                            WIRE_TYPE_MAP_REQUEST, &request.base);
+        asked++;
+    }
+}
+
 size_t router_courier_report(struct router_courier *courier, Torc__Wire__RouterReport *report)
 {
     if (router_courier_trouble(courier) != NULL)
@@ -22,5 +44,8 @@ size_t router_courier_report(struct router_courier *courier, Torc__Wire__RouterR
                             WIRE_TYPE_MAP_REQUEST, &request.base);
         count++;
     }
+    if (courier->received_at_report == courier->counters.messages_received)
+        ask_other_nodes(courier);
+    courier->received_at_report = courier->counters.messages_received;
     return count;
 }

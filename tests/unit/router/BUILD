@@ -96,6 +96,7 @@ cc_library(
         "courier/claims_test",
         "courier/linger_test",
         "courier/outbox_test",
+        "courier/reports_test",
         "courier/voters_test",
     ]
 ]

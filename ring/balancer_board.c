@@ -221,7 +221,7 @@ unsigned ring_board_weigh(struct ring_board *board)
 
 uint64_t ring_price(uint64_t bytes, uint64_t amount)
 {
-    return amount == 0 ? UINT64_MAX : ((bytes + 1) << 20) / amount;
+    return amount == 0 ? UINT64_MAX : ((bytes + 1) << RING_PRICE_BITS) / amount;
 }
 
 void ring_board_list(struct ring_board *board)

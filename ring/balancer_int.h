@@ -15,7 +15,7 @@
 /* The amounts of a pass are scaled down to about this sum, so that an amount times a weight fits 64 bits. */
 #define RING_PASS_TOTAL_MAX (UINT64_C(1) << 40)
 
-enum { RING_BOARD_ARRAYS_MAX = 48 };
+enum { RING_BOARD_ARRAYS_MAX = 48, RING_PRICE_BITS = 20 };
 
 struct ring_layout {
     uint32_t *at;      /* The shard of each vnode. RING_NOWHERE: it is lifted. */
@@ -147,7 +147,7 @@ void ring_board_sort(struct ring_board *board, uint32_t *items, uint32_t count);
 unsigned ring_board_weigh(struct ring_board *board);
 /* Makes `by_amount`, `by_price` and each shard's `fixed`, from `amounts` and `is_movable`. */
 void ring_board_list(struct ring_board *board);
-/* Returns the bytes for one unit of the amount, times 2^20. */
+/* Returns the bytes for one unit of the amount, times 2^RING_PRICE_BITS. */
 uint64_t ring_price(uint64_t bytes, uint64_t amount);
 
 /* Sets a shard's key. With RING_NO_KEY the shard is left out. */

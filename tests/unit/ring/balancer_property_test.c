@@ -370,8 +370,8 @@ static int larger_first(const void *a, const void *b)
     return (first->amount < second->amount) - (first->amount > second->amount);
 }
 
-/* With some large vnodes among dozens, a plan may move more than 1.5 times the bytes that it must, but seldom. */
-Test(balancer_property, heavy_tails_seldom_move_much_more_than_they_must)
+/* With some large vnodes among dozens, no plan that is as even moves less than two thirds of the bytes. */
+Test(balancer_property, heavy_tails_move_little_more_than_by_a_search)
 {
     uint32_t count = 0, above = 0;
     double worst = 0;
@@ -391,7 +391,7 @@ Test(balancer_property, heavy_tails_seldom_move_much_more_than_they_must)
     }
     printf("heavy tails: %u of %u plans above 1.5 times the bytes, at most %.2f\n", above, count,
            worst);
-    cr_assert(count > 50 && above <= count / 30);
+    cr_assert(count > 50 && above == 0);
 }
 
 /* ---- The time ---- */

@@ -5,6 +5,7 @@
 #include "balancer/orders.h"
 #include "balancer/plan.h"
 #include "balancer/settings.h"
+#include "balancer/weekly.h"
 #include "base/assert.h"
 #include "base/deadline.h"
 
@@ -177,6 +178,11 @@ static void judge_time(const struct balancer_facts *facts, enum cluster_moved mo
     uint64_t throttle_ms = moves == CLUSTER_MOVES_REPLICAS ? throttle_wait_ms(facts) : 0;
     if (automatic->mode == CLUSTER_AUTO_RECOMMEND) {
         verdict->state = BALANCER_RECOMMENDS;
+        return;
+    }
+    verdict->left_ms = balancer_weekly_wait_ms(&facts->map->balancing, facts->unix_ms);
+    if (verdict->left_ms > 0) {
+        verdict->state = BALANCER_WEEKLY;
         return;
     }
     verdict->state = throttle_ms > window_ms ? BALANCER_THROTTLE

@@ -68,6 +68,11 @@ static bool format_balance(const struct balancer_verdict *verdict, char *text)
                  phrase);
     else if (verdict->state == BALANCER_WINDOW)
         snprintf(text, size, "%s; the daily window opens in %s", phrase, left);
+    else if (verdict->state == BALANCER_WEEKLY)
+        snprintf(text, size,
+                 "%s, but moves on these days of the week had to be made again every week; nothing "
+                 "moves for %s more, unless you run `torc-admin rebalance`",
+                 phrase, left);
     else if (verdict->state == BALANCER_THROTTLE)
         snprintf(text, size, "%s; the throttle allows the next copy of a replica in %s", phrase,
                  left);

@@ -18,6 +18,7 @@
     X(LEARNING, "learning")       /* The mean needs `left_ms` more of reports. */                  \
     X(NO_BETTER, "no_better")     /* The imbalance has lasted, but no plan is worth its moves. */  \
     X(WINDOW, "window")           /* The imbalance has lasted. The window opens in `left_ms`. */   \
+    X(WEEKLY, "weekly")           /* The same, but a weekly cycle is sat out for `left_ms`. */     \
     X(THROTTLE, "throttle")       /* The last replicas used up the throttle for `left_ms` more. */ \
     X(MOVING, "moving")           /* `count` vnodes or replicas of its own order still move. */    \
     X(OTHER_MOVES, "other_moves") /* The same for moves of an operator or a repair. */             \

@@ -13,6 +13,7 @@ WRAPPED = [
     "balancer_orders_hold",
     "balancer_plan_make",
     "balancer_reports_missing",
+    "balancer_weekly_wait_ms",
     "balancer_window_wait_ms",
     "cluster_spread_judge",
     "ring_balance",

@@ -5,6 +5,7 @@
 #include "balancer/orders.h"
 #include "balancer/plan.h"
 #include "balancer/settings.h"
+#include "balancer/weekly.h"
 #include "ring/balancer.h"
 #include "tests/planted/wrap.h"
 
@@ -86,6 +87,17 @@ uint64_t wrapped_balancer_horizon_ms(const struct cluster_balancing *balancing)
 {
     return active == BUG_CYCLE_CHASED ? balancer_settings(balancing).after_ms
                                       : real_balancer_horizon_ms(balancing);
+}
+
+WRAP(balancer_weekly_wait_ms);
+uint64_t wrapped_balancer_weekly_wait_ms(const struct cluster_balancing *balancing,
+                                         uint64_t unix_ms)
+{
+    /* A wait that was under way four days ago fills the rest of the week. */
+    if (active == BUG_WEEK_SAT_OUT &&
+        real_balancer_weekly_wait_ms(balancing, unix_ms - 4 * DAY_MS) > 0)
+        return DAY_MS;
+    return active == BUG_WEEKENDS_CHASED ? 0 : real_balancer_weekly_wait_ms(balancing, unix_ms);
 }
 
 WRAP(balancer_window_wait_ms);

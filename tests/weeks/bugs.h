@@ -14,6 +14,8 @@
     X(ANY_GAIN_TAKEN, "twins", STOP, "it passes one of two equally hot vnodes back and forth")     \
     X(NO_FLOOR, "empty", STOP, "it balances a cluster that is nearly empty")                       \
     X(CYCLE_CHASED, "daily", STOP, "its horizon does not grow")                                    \
+    X(WEEKENDS_CHASED, "weekly", STOP, "it follows a weekly cycle")                                \
+    X(WEEK_SAT_OUT, "weekly-shift", BOUNDS, "it orders nothing once it knows a weekly cycle")      \
     X(NEW_LEADER_HASTY, "daily", STOP, "a new leader acts before it knows the mean")               \
     X(SHARDS_IGNORED, "constant", BOUNDS, "it never moves a vnode")                                \
     X(NODES_IGNORED, "life-size", BOUNDS, "it never moves a replica")                              \

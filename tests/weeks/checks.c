@@ -261,7 +261,9 @@ void checks_hour(struct checks *checks, const struct world *world)
         checks->beyond_ms += HOUR_MS;
     if (checks->beyond_ms > checks->beyond_max_ms)
         checks->beyond_max_ms = checks->beyond_ms;
-    require(checks, world, CHECK_BOUNDS, checks->beyond_ms <= BEYOND_MAX_MS);
+    uint64_t allowed_ms =
+        scenario->beyond_hours_max == 0 ? BEYOND_MAX_MS : scenario->beyond_hours_max * HOUR_MS;
+    require(checks, world, CHECK_BOUNDS, checks->beyond_ms <= allowed_ms);
 }
 
 void checks_end(struct checks *checks, const struct world *world)

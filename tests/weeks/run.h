@@ -6,7 +6,7 @@
 
 #include "tests/weeks/bugs.h"
 
-enum { HOURS_MAX = 56 * 24 };
+enum { HOURS_MAX = 84 * 24 };
 
 struct run_options {
     const struct scenario *scenario;

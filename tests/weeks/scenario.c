@@ -23,6 +23,11 @@ const struct scenario scenarios[] = {
      .moved_max = 1.5, .is_long = true},
     {"window", 6, 18, 9, 14, LOAD, .traits = SKEWED | DAILY | RESTARTS, .settings = {NIGHT}, BOUNDS,
      .settled_day = 7, .moved_max = 1.5},
+    /* The 36 hours for an answer begin after the weekend, or after the four days that the balancer sits out. */
+    {"weekly", 3, 3, 8, 84, LOAD, .traits = SKEWED | DAILY | WEEKLY | RESTARTS, BOUNDS,
+     .beyond_hours_max = 48 + 36, .settled_day = 56, .moved_max = 3},
+    {"weekly-shift", 3, 3, 8, 56, LOAD, .traits = SKEWED | DAILY | WEEKLY | SHIFT | RESTARTS,
+     BOUNDS, .beyond_hours_max = 96 + 36, .settled_day = NEVER_SETTLES, .moved_max = 3},
     /* Four causes of churn: moves in flight, unsteady loads, equally hot vnodes, and a nearly empty cluster. */
     {"slow", 3, 6, 9, 14, LOAD, .traits = SKEWED | RESTARTS, .settings = {.bytes_max = 64 << 10},
      BOUNDS, .settled_day = 3, .moved_max = 0.4},

@@ -30,6 +30,8 @@ enum trait {
     OPERATOR = 1 << 10,   /* An operator cancels, sets weights, grows and shrinks. */
     SMALL_DISK = 1 << 11, /* One disk is too small for an equal share. */
     UNCHOSEN = 1 << 12,   /* The cluster has never chosen a measure. */
+    WEEKLY = 1 << 13,     /* At weekends, the busiest tenant is as busy as a shard and a half. */
+    SHIFT = 1 << 14, /* On the seventh Friday, a hot spot like the wandering one comes and stays. */
 };
 
 enum { NEVER_SETTLES = 1000 };
@@ -43,9 +45,10 @@ struct scenario {
     struct cluster_auto_balance settings; /* The run sets the mode. */
     /* The bounds. Shares are those of the true means over a day. */
     double shard_share_max, node_share_max; /* 0: it is not checked. */
-    uint32_t settled_day;                   /* No order may come from this day on. */
-    double moved_max; /* The bytes that may be copied, over those of all vnodes. */
-    bool is_long;     /* Only `./dev test --long` runs it. */
+    uint32_t beyond_hours_max; /* For so long a share may be above its bound. 0: 36 hours. */
+    uint32_t settled_day;      /* No order may come from this day on. */
+    double moved_max;          /* The bytes that may be copied, over those of all vnodes. */
+    bool is_long;              /* Only `./dev test --long` runs it. */
 };
 
 extern const struct scenario scenarios[];

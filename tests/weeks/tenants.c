@@ -6,7 +6,13 @@
 
 #define SHARD_BYTES (20 * GIB)
 #define SHARD_LOAD  (5000.0 * 60)
-enum { TENANTS_PER_SHARD = 10, HOT_VNODES = 12, HOT_DAYS = 4, STEPS_PER_DAY = DAY_MS / STEP_MS };
+enum {
+    TENANTS_PER_SHARD = 10,
+    HOT_VNODES = 12,
+    HOT_DAYS = 4,
+    SHIFT_DAY = 6 * 7 + 4,
+    STEPS_PER_DAY = DAY_MS / STEP_MS
+};
 
 static uint32_t draw(struct tenants *tenants, uint32_t count)
 {
@@ -94,6 +100,20 @@ static void scatter_keys(struct tenants *tenants)
     }
 }
 
+/* A run begins on a Monday. */
+static void follow_week(struct tenants *tenants, uint64_t now_ms)
+{
+    uint64_t week_ms = now_ms % (7 * DAY_MS);
+    if (week_ms != 5 * DAY_MS && week_ms != 0)
+        return;
+    struct vnode *busiest = tenants->vnodes;
+    for (struct vnode *vnode = busiest; vnode < tenants->vnodes + tenants->count; vnode++)
+        busiest = vnode->tenant_load > busiest->tenant_load ? vnode : busiest;
+    busiest->load -= busiest->weekend_load;
+    busiest->weekend_load = week_ms == 0 ? 0 : 1.5 * SHARD_LOAD - busiest->load;
+    busiest->load += busiest->weekend_load;
+}
+
 /* Returns by how much of its mean a tenant is above it, from -0.8 to 0.8. */
 static double swing(uint32_t peak_hour, uint64_t now_ms)
 {
@@ -108,7 +128,10 @@ void tenants_advance(struct tenants *tenants, const struct cluster_map *map, uin
     double swings[24];
     if ((traits & TINY) && now_ms % (6 * HOUR_MS) == 0)
         scatter_keys(tenants);
-    if ((traits & WANDERING) && now_ms % (HOT_DAYS * DAY_MS) == DAY_MS) {
+    if (traits & WEEKLY)
+        follow_week(tenants, now_ms);
+    if (((traits & WANDERING) && now_ms % (HOT_DAYS * DAY_MS) == DAY_MS) ||
+        ((traits & SHIFT) && now_ms == SHIFT_DAY * DAY_MS)) {
         (void)heat(tenants, map, HOT_VNODES, SHARD_LOAD * 2 / HOT_VNODES);
         tenants->shifted_ms = now_ms;
     }

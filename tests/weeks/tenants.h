@@ -13,7 +13,7 @@ struct vnode {
     double bytes, load;
     double present_bytes, present_load;
     /* The inputs of those amounts. */
-    double growth, hot_load;
+    double growth, hot_load, weekend_load;
     double tenant_bytes, tenant_load; /* The part that follows the tenant's day. */
     uint32_t peak_hour;
 };

@@ -34,7 +34,7 @@
 
 /* Fields of StatusReply from which tools only draw conclusions. */
 #define WIRE_NODE_UNNAMED_COUNTERS(X)                                                              \
-    X(processors, NULL, GAUGE, "processors", "CPUs that the node can use. 0: unknown.")            \
+    X(processors, NULL, GAUGE, "CPUs", "CPUs that the node can use. 0: unknown.")                  \
     X(processors_busy_percent, NULL, GAUGE, "percent", "How busy they were in the last seconds.")  \
     X(requesters, NULL, GAUGE, "requesters",                                                       \
       "Routers and libtorc programs that have a place on the node.")

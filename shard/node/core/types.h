@@ -56,7 +56,7 @@ struct shard_node_config {
 
 /* Why a node ends, in this process and in every later one, once it knows that it is lost. */
 #define SHARD_LOST_TEXT                                                                            \
-    "a recovery has left this node out: the cluster went on without it after `torc-admin "         \
+    "a recovery has left this node out: the cluster continued without it after `torc-admin "       \
     "recover`, so it never takes part again; nothing was deleted, and this data directory may "    \
     "have writes that the cluster has lost; to use this machine again, format a new directory, "   \
     "and run `torc-admin node add ADDRESS`"

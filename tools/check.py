@@ -19,6 +19,7 @@ import cycles
 import events
 import planted
 import versions
+import words
 
 Tree = dict[str, str]  # Path: text.
 
@@ -335,6 +336,16 @@ def rule_named_tests(tree: Tree) -> Iterator[str]:
 def rule_versions(tree: Tree) -> Iterator[str]:
     """Documents name versions by number, not by commit, and the changelog has a section for each version."""
     return versions.findings(tree)
+
+
+def rule_manual_length(tree: Tree) -> Iterator[str]:
+    """The pages of docs/run stay short enough to be read."""
+    return words.too_long(tree)
+
+
+def rule_words(tree: Tree) -> Iterator[str]:
+    """The manual and the programs' messages use the words that an engineer would search for."""
+    return words.unusual(tree)
 
 
 def rule_tables(tree: Tree) -> Iterator[str]:

@@ -65,6 +65,27 @@ SAMPLES = {
             released({}, sections="## 0.2.0\n"),
         ],
     ),
+    "manual-length": (
+        [
+            {"docs/run/a.md": "word " * 22000, "docs/use/b.md": "word"},
+            {"docs/run/a.md": "<!-- Made from the lists in the code. -->\n" + "word " * 22000},
+        ],
+        [{"docs/run/a.md": "word " * 22000, "docs/run/b.md": "word"}],
+    ),
+    "words": (
+        [
+            {"docs/run/a.md": "We recommend a certificate authority. `processors` and `is silent` are code.\n"},
+            {"docs/adr/a.md": "A silent node.\n", "tests/x.c": 'f("a silent node");\n'},
+            {"a/x.c": '/* It "goes on". */ f("successor", "cpus: processors=%u", "a node ends the handshake");\n'},
+        ],
+        [
+            {"docs/run/a.md": "Mend the network.\n"},
+            {"README.md": "It sends 2 MiB a second.\n"},
+            {"a/x.c": 'f("the node has been "\n  "silent");\n'},
+            {"a/x.c": 'f("the cluster goes\\n"\n  "on");\n'},
+            {"a/x.def": 'EVENT(up, "The node ends.")\n'},
+        ],
+    ),
     "guards": (
         [{"ring/ring.h": f"/* ring */\n{GUARD}int x;\n#endif /* TORC_RING_RING_H */\n"}],
         [

@@ -271,9 +271,9 @@ int admin_rehearse_main(int argc, char **argv)
     struct admin_view *view = &rehearsal.view;
     code = admin_view_open(view, &where);
     for (size_t i = 0; i < names.count + further && code == 0; i++)
-        code =
-            admin_names_mark_with_zones(&view->map, i < names.count ? names.items[i] : argv[1 + i - names.count],
-                           rehearsal.lost);
+        code = admin_names_mark_with_zones(
+            &view->map, i < names.count ? names.items[i] : argv[1 + i - names.count],
+            rehearsal.lost);
     if (code == 0) {
         for (uint32_t at = 0; at < view->map.node_count; at++)
             rehearsal.down[at] = view->replies[at] == NULL;

@@ -15,6 +15,7 @@
 #include "base/assert.h"
 
 enum { TXN_SHARDS_MAX = 16, TXNS_SHOWN_MAX = 50, HOT_SHOWN_MAX = 20, GAP_MS_MAX = 2500 };
+enum { NAMING_INTERVAL_MS = 60000 }; /* Naming reads thousands of keys. */
 
 /* ---- Transactions ---- */
 
@@ -110,8 +111,8 @@ int admin_watch_open(struct admin_watch *watch, const struct admin_target_option
 {
     admin_timeline_init(&watch->timeline);
     watch->series = admin_series_new();
-    watch->state = watch->activity = NULL;
-    watch->looked_ms = watch->usage_ms = 0;
+    watch->state = watch->activity = watch->names = NULL;
+    watch->looked_ms = watch->usage_ms = watch->named_ms = 0;
     snprintf(watch->address, sizeof(watch->address), "%s",
              where->nodes == NULL ? "" : where->nodes);
     return admin_view_open(&watch->view, where);
@@ -124,6 +125,7 @@ void admin_watch_close(struct admin_watch *watch)
     json_decref(watch->series);
     json_decref(watch->state);
     json_decref(watch->activity);
+    json_decref(watch->names);
 }
 
 static uint64_t wall_ms(void)
@@ -165,6 +167,28 @@ static uint64_t events_time(struct admin_watch *watch, uint64_t at_ms)
     return last_ms != 0 && at_ms > last_ms + GAP_MS_MAX ? last_ms + 1 : at_ms;
 }
 
+/* Gives the new state the shard that each vnode had before its present one. The map does not keep that, so only
+ * the moves that the console has seen are known. The zeroes at the end are left out. */
+static void origins_add(const json_t *before, json_t *state)
+{
+    const json_t *old_ring = json_object_get(before, "ring");
+    const json_t *old_owners = json_object_get(old_ring, "owners");
+    const json_t *old_origins = json_object_get(old_ring, "came_from");
+    json_t *ring = json_object_get(state, "ring"), *origins = json_array();
+    const json_t *owners = json_object_get(ring, "owners");
+    for (size_t v = 0; v < json_array_size(owners); v++) {
+        json_t *origin = json_array_get(old_owners, v);
+        if (json_equal(origin, json_array_get(owners, v)))
+            origin = json_array_get(old_origins, v);
+        if (json_integer_value(origin) == 0)
+            continue;
+        while (json_array_size(origins) < v)
+            json_array_append_new(origins, json_integer(0));
+        json_array_append(origins, origin);
+    }
+    json_object_set_new(ring, "came_from", origins);
+}
+
 char *admin_watch_look(struct admin_watch *watch)
 {
     uint64_t at_ms = wall_ms();
@@ -176,6 +200,7 @@ char *admin_watch_look(struct admin_watch *watch)
     admin_timeline_add(&watch->timeline, events_time(watch, at_ms), watch->state, state);
     admin_series_add(watch->series, at_ms, watch->state, state);
     if (state != NULL) {
+        origins_add(watch->state, state);
         json_decref(watch->state);
         watch->state = state;
         activity_gather(watch);
@@ -201,7 +226,12 @@ char *admin_watch_usage(struct admin_watch *watch)
     struct admin_figures figures;
     watch->usage_ms = at_ms;
     admin_figures_ask(status, status->map, &figures);
-    char *text = admin_console_usage(&figures);
+    if (figures.knows_any && at_ms - watch->named_ms >= NAMING_INTERVAL_MS) {
+        watch->named_ms = at_ms;
+        json_decref(watch->names);
+        watch->names = admin_console_usage_names(status, &figures);
+    }
+    char *text = admin_console_usage(&figures, watch->names);
     admin_figures_free(&figures);
     return text;
 }

@@ -13,6 +13,8 @@ struct admin_watch { /* It is large: keep it in static memory. */
     json_t *series;
     uint64_t looked_ms; /* Unix time at which the last look began. 0: none has. */
     uint64_t usage_ms;  /* The same for the last question for the usage. */
+    uint64_t named_ms;  /* The same for the names of the largest vnodes. */
+    json_t *names;
     char address
         [ADMIN_TARGET_ADDRESS_SIZE]; /* The --nodes of suggested commands. "": they have --dir. */
     json_t *state;    /* The last one in which a node has answered. NULL before the first. */

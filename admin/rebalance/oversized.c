@@ -159,38 +159,54 @@ static bool sizes_ask(struct search *search)
 
 /* The keys of a hash tag lie evenly in their vnode, so the first page shows a large tag. A single large key can be
  * on any page. If no key stands out by load, the tag with the most keys has it. */
-static void name_find(struct search *search, const struct admin_plan *plan,
+static bool name_find(struct search *search, const struct admin_name_question *question,
                       char ret_name[ADMIN_PLAN_NAME_SIZE])
 {
-    bool by_load = plan->by == CLUSTER_BY_LOAD;
-    struct admin_plan_data data = plan->data[search->vnode];
-    uint64_t weight_min = by_load ? (data.keys + 1) / 2 : data.bytes / VNODE_PARTS;
+    bool by_load = question->by == CLUSTER_BY_LOAD;
+    uint64_t weight_min = by_load ? (question->keys + 1) / 2 : question->bytes / VNODE_PARTS;
     unsigned bits = search->map->ring->vnode_bits;
     if (by_load && hot_name(search, ret_name))
-        return;
+        return true;
     search->token = bits == 0 ? 0 : (uint64_t)search->vnode << (64 - bits);
-    for (unsigned page = 0; page < PAGES_MAX; page++) {
-        if (!page_ask(search) || (!by_load && !sizes_ask(search)) ||
-            admin_oversized_pick(search->keys, search->count, weight_min, ret_name) ||
+    for (unsigned page = 0; page < question->pages_max; page++) {
+        if (!page_ask(search) || (!by_load && !sizes_ask(search)))
+            return false;
+        if (admin_oversized_pick(search->keys, search->count, weight_min, ret_name) ||
             !search->has_more)
-            return;
+            break;
     }
+    return true;
+}
+
+bool admin_vnode_name(const struct admin_status *status, const struct admin_name_question *question,
+                      char ret_name[ADMIN_PLAN_NAME_SIZE])
+{
+    static struct search search;
+    uint32_t node;
+    search =
+        (struct search){.address = admin_read_leader(status, status->map, question->shard, &node),
+                        .map = status->map,
+                        .shard = question->shard,
+                        .vnode = question->vnode};
+    if (search.address == NULL)
+        return false;
+    search.caller = admin_caller_new(&status->cluster);
+    bool has_answered = name_find(&search, question, ret_name);
+    admin_caller_free(search.caller);
+    free(search.memory);
+    return has_answered;
 }
 
 void admin_oversized_name(const struct admin_status *status, struct admin_plan *plan)
 {
-    static struct search search;
     for (uint32_t i = 0; i < plan->balance.oversized_count && i < RING_OVERSIZED_MAX; i++) {
-        uint32_t vnode = plan->balance.oversized[i], shard = plan->places[vnode].owner, node;
-        search = (struct search){.address = admin_read_leader(status, status->map, shard, &node),
-                                 .map = status->map,
-                                 .shard = shard,
-                                 .vnode = vnode};
-        if (search.address == NULL)
-            continue;
-        search.caller = admin_caller_new(&status->cluster);
-        name_find(&search, plan, plan->oversized_names[i]);
-        admin_caller_free(search.caller);
-        free(search.memory);
+        uint32_t vnode = plan->balance.oversized[i];
+        const struct admin_name_question question = {.vnode = vnode,
+                                                     .shard = plan->places[vnode].owner,
+                                                     .by = plan->by,
+                                                     .keys = plan->data[vnode].keys,
+                                                     .bytes = plan->data[vnode].bytes,
+                                                     .pages_max = PAGES_MAX};
+        (void)admin_vnode_name(status, &question, plan->oversized_names[i]);
     }
 }

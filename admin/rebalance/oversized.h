@@ -12,6 +12,18 @@
 /* Asks the leaders, and sets those of the plan's `oversized_names` that it finds. */
 void admin_oversized_name(const struct admin_status *status, struct admin_plan *plan);
 
+struct admin_name_question {
+    uint32_t vnode, shard;
+    enum cluster_measure by;
+    uint64_t keys, bytes; /* The figures of the whole vnode. */
+    unsigned pages_max;   /* A page has 500 keys. */
+};
+
+/* Names one vnode. Leaves `ret_name` alone if no hash tag or key stands out. Returns false if the leader has
+ * not answered. Only one thread may call these two. */
+bool admin_vnode_name(const struct admin_status *status, const struct admin_name_question *question,
+                      char ret_name[ADMIN_PLAN_NAME_SIZE]);
+
 struct admin_weighed_key {
     struct base_bytes name;
     uint64_t weight;

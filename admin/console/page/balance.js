@@ -5,7 +5,7 @@ import { byId, el, input, show } from "./dom.js";
 import { UNKNOWN, bytes, count, dayAndClock, duration, plural } from "./format.js";
 import { keyName, pill, remark, sentence, shardName, table } from "./parts.js";
 import { showRingCard, showRingChoice } from "./ring_card.js";
-import { LOAD_HEADS, amounts, currentUsage, loadCells, missingRemark, vnodeFigure } from "./usage.js";
+import { LOAD_HEADS, amounts, currentUsage, loadCells, missingRemark, vnodeFigure, vnodeName } from "./usage.js";
 
 /** @typedef {import("./types.js").Cluster} Cluster */
 /** @typedef {import("./types.js").Decision} Decision */
@@ -104,17 +104,20 @@ function reason({ ring, decisions }, vnode) {
  * @param {number} vnode
  */
 function vnodeFacts(cluster, vnode) {
-  const { owners, targets } = cluster.ring;
+  const { owners, targets, came_from: origins } = cluster.ring;
   const figure = vnodeFigure(vnode);
   const [load, reads, writes, read, written] = loadCells(figure);
   const goal = targets[vnode] === owners[vnode] ? [] : [", and moves to ", shardName(targets[vnode], `shard ${targets[vnode]}`)];
+  const origin = origins[vnode] ? [", came from ", shardName(origins[vnode], `shard ${origins[vnode]}`)] : [];
   /** @type {[string, import("./dom.js").Child | import("./dom.js").Child[]][]} */
   const facts = [
-    [`Vnode ${vnode}`, ["is in ", shardName(owners[vnode], `shard ${owners[vnode]}`), ...goal]],
+    [`Vnode ${vnode}`, ["is in ", shardName(owners[vnode], `shard ${owners[vnode]}`), ...origin, ...goal]],
     ["Size", figure === null || figure.bytes === null ? "not known" : `${bytes(figure.bytes)} in ${plural(Number(figure.keys), "key")}`],
     ["Load", load === UNKNOWN ? "not known" : `${load}/s, from ${reads} reads/s (${read}/s) and ${writes} writes/s (${written}/s)`],
     ["Why", reason(cluster, vnode)],
   ];
+  const name = vnodeName(vnode);
+  if (name !== null) facts.push(["Largest", name]);
   const hot = hotKeys.filter((key) => key.vnode === vnode).slice(0, HOT_KEYS_MAX);
   if (hot.length > 0) facts.push(["Hot keys", hot.flatMap((key) => [keyName(key), " "])]);
   return el("dl", facts.flatMap(([name, value]) => [el("dt", name), el("dd", value)]));
@@ -145,7 +148,7 @@ function showVnodes({ ring, decisions }) {
   const rows = found.slice(page * ROWS, (page + 1) * ROWS).map((v) => {
     const figure = vnodeFigure(v);
     return [
-      el("button", String(v), { type: "button", "data-vnode": String(v), "aria-label": `vnode ${v}` }),
+      [el("button", String(v), { type: "button", "data-vnode": String(v), "aria-label": `vnode ${v}` }), " ", vnodeName(v)],
       [shardName(ring.owners[v]), ...(ring.targets[v] === ring.owners[v] ? [] : [" to ", shardName(ring.targets[v])])],
       ring.decided_by[v] ? String(ring.decided_by[v]) : UNKNOWN,
       count(figure && figure.keys),

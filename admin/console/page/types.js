@@ -73,7 +73,8 @@
  * @typedef {{address: string, state: string, zone: string | null, version: string | null, clients: number | null,
  *   commands_per_s: number | null, certificate_expires_ms: number | null}} Router As in `torc-admin status --json`.
  * @typedef {{vnode: number, from: number, to: number, step: string, sent_bytes: number, obstacle: string}} Move
- * @typedef {{owners: number[], targets: number[], decided_by: Column, left: number, paused: boolean, moves: Move[]}} Ring
+ * @typedef {{owners: number[], targets: number[], decided_by: Column, came_from: number[], left: number, paused: boolean,
+ *   moves: Move[]}} Ring came_from has the previous shard of a vnode whose move the console has seen, and else 0 or nothing.
  *   decided_by has null for a vnode whose decision is not kept, and 0 or nothing for one that has never moved.
  * @typedef {{number: number, time_ms: number, moves: string, count: number, text: string}} Decision
  *   As in `torc-admin ring show --json`.
@@ -86,7 +87,8 @@
  *   | "written_bytes_per_minute"} FigureField
  * @typedef {Record<FigureField, number | null>} Figure As in `torc-admin ring show --json`.
  * @typedef {Figure & {shard: number, size_ratio: number | null, load_ratio: number | null}} ShardFigure
- * @typedef {{missing: string, shards: ShardFigure[], vnodes: Record<FigureField, Column> | null}} Usage
+ * @typedef {{missing: string, shards: ShardFigure[], vnodes: Record<FigureField, Column> | null,
+ *   names: Record<number, string> | null}} Usage `names` has the hash tag or key that fills a large vnode.
  *   Made by usage.c, and served at /usage. `missing` says why a figure is null.
  */
 

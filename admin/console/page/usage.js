@@ -1,5 +1,6 @@
 // The bytes and the load of vnodes and shards. main.js fetches them when a report says that there are newer ones.
 
+import { el } from "./dom.js";
 import { UNKNOWN, bytes, rate } from "./format.js";
 import { remark } from "./parts.js";
 
@@ -51,6 +52,15 @@ export function shardFigure(shard) {
 export function vnodeFigure(vnode) {
   if (usage === null || usage.vnodes === null) return null;
   return /** @type {Figure} */ (Object.fromEntries(Object.entries(usage.vnodes).map(([name, column]) => [name, column[vnode]])));
+}
+
+/**
+ * Returns the hash tag or key that fills one of the largest vnodes, or null.
+ * @param {number} vnode
+ */
+export function vnodeName(vnode) {
+  const name = usage && usage.names && usage.names[vnode];
+  return name ? el("code.key", name) : null;
 }
 
 export const LOAD_HEADS = ["#Load/s", "#Reads/s", "#Writes/s", "#Read/s", "#Written/s"];

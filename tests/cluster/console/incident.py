@@ -227,10 +227,10 @@ def many_shards_fit_a_narrow_screen(page):
     page.press("#shard-number", "999")
     page.wait_for("#shard-rows tbody", r"^\s*999\s")
     page.open("balance")
-    page.wait_for("#vnode-rows tbody tr:first-child", r"^\s*65535\s.*64\.0 GiB")
+    page.wait_for("#vnode-rows tbody tr:first-child", r"^\s*65535\s+\{<i>tenant</i>\}.*64\.0 GiB")
     page.press("#ring-colour", Keys.DOWN)
     page.point_at_ring(0, 0.9)  # The one large vnode has nearly all of the ring.
-    page.wait_for("#vnode", r"Vnode 65535.*64\.0 GiB.*Decision 1000.*<b>markup</b>")
+    page.wait_for("#vnode", r"Vnode 65535.*came from\s+shard 42.*64\.0 GiB.*Decision 1000.*<b>markup</b>.*<i>tenant")
     page.press("#vnode-number", "40000")
     page.wait_for("#vnode", r"Vnode 40000.*1\.0 KiB.*No decision has moved this vnode")
     for name in ("shards", "nodes", "balance", "timeline", "overview", "activity"):

@@ -7,9 +7,10 @@ const realFetch = window.fetch;
 const column = Array.from({ length: 65536 }, (_, vnode) => (vnode === 65535 ? 2 ** 36 : 1024));
 const rates = ["load", "reads", "writes", "read_bytes", "written_bytes"].map((name) => `${name}_per_minute`);
 const vnodes = Object.fromEntries(["bytes", "keys", ...rates].map((name) => [name, column]));
+const names = { 65535: "{<i>tenant</i>}" };
 
 window.fetch = async (...request) => {
-  if (request[0] === "usage") return new Response(JSON.stringify({ missing: "", shards: [], vnodes }));
+  if (request[0] === "usage") return new Response(JSON.stringify({ missing: "", shards: [], vnodes, names }));
   /** @type {import("../../../admin/console/page/types.js").Report} */
   const report = await (await realFetch(...request)).json();
   const { cluster, activity } = report;
@@ -22,6 +23,7 @@ window.fetch = async (...request) => {
   cluster.ring.owners = Array.from({ length: 65536 }, (_, vnode) => 1 + (vnode % 1000));
   cluster.ring.targets = cluster.ring.owners;
   cluster.ring.decided_by = column.map((size) => (size > 1024 ? 1000 : 0));
+  cluster.ring.came_from = column.map((size) => (size > 1024 ? 42 : 0));
   cluster.decisions = [{ number: 1000, time_ms: 1, moves: "vnodes", count: 1, text: "it has <b>markup</b>" }];
   report.usage_ms = 1;
   const lock = { key: "<img src=x onerror=alert(2)>", cut: false, mode: "write" };

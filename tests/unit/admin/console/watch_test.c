@@ -83,3 +83,35 @@ Test(watch, the_usage_is_asked_for_only_when_it_is_due)
     admin_watch_close(&watch);
     mock_stop(&mock);
 }
+
+/* Each vnode of the mock has one key. */
+Test(watch, the_largest_vnodes_are_named)
+{
+    static const uint64_t bytes[MOCK_VNODES] = {[9] = MOCK_VALUE_SIZE};
+    mock_start(&mock, &(struct mock_options){.shards = 2, .vnode_bytes = bytes});
+    cr_assert_eq(admin_watch_open(&watch, &(struct admin_target_options){.nodes = mock.address}),
+                 0);
+    char *usage = admin_watch_usage(&watch);
+    cr_assert(strstr(usage, "\"names\":{\"9\":\"a key\"}"), "%s", usage);
+    free(usage);
+    admin_watch_close(&watch);
+    mock_stop(&mock);
+}
+
+Test(watch, a_vnode_that_has_moved_keeps_its_origin)
+{
+    watch_start(2);
+    json_decref(look());
+    json_t *ring = json_object_get(watch.state, "ring");
+    cr_assert_eq(json_array_size(json_object_get(ring, "came_from")), 0);
+    json_array_set_new(json_object_get(ring, "owners"), 2, json_integer(7));
+    for (int i = 0; i < 2; i++) {
+        json_decref(look());
+        char *text = json_dumps(json_object_get(json_object_get(watch.state, "ring"), "came_from"),
+                                JSON_COMPACT);
+        cr_assert_str_eq(text, "[0,0,7]");
+        free(text);
+    }
+    admin_watch_close(&watch);
+    mock_stop(&mock);
+}

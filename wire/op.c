@@ -442,7 +442,7 @@ static bool result_fits(const struct wire_result *result)
         return false;
     if (result->kind == WIRE_RESULT_ERROR) {
         if ((unsigned)result->error < WIRE_ERROR_NOT_INTEGER ||
-            (unsigned)result->error > WIRE_ERROR_WRONG_TYPE)
+            (unsigned)result->error > WIRE_ERROR_HLL_DAMAGED)
             return false;
     } else if ((unsigned)result->error != 0) {
         return false;

@@ -281,6 +281,9 @@ enum wire_error {
     /* The key is a collection. number: its summary. Older routers know no further errors, so this one
      * travels as TOO_LARGE, with a version that no key has. */
     WIRE_ERROR_WRONG_TYPE,
+    /* Only for HLL_ADD, which older routers do not send. */
+    WIRE_ERROR_NOT_HLL,     /* The string is no HyperLogLog. */
+    WIRE_ERROR_HLL_DAMAGED, /* It begins as one, but its registers do not decode. */
 };
 
 struct wire_result {

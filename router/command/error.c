@@ -48,6 +48,12 @@ void router_key_error(const struct router_command *command, enum wire_error erro
     case WIRE_ERROR_WRONG_TYPE:
         base_builder_text(out, "WRONGTYPE Operation against a key holding the wrong kind of value");
         return;
+    case WIRE_ERROR_NOT_HLL:
+        base_builder_text(out, "WRONGTYPE Key is not a valid HyperLogLog string value.");
+        return;
+    case WIRE_ERROR_HLL_DAMAGED:
+        base_builder_text(out, "INVALIDOBJ Corrupted HLL object detected");
+        return;
     case WIRE_ERROR_NOT_DECIMAL:
         base_builder_text(out, "ERR value is not a valid float");
         return;

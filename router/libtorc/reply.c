@@ -69,6 +69,9 @@ static const char *error_text(enum wire_error error)
     case WIRE_ERROR_DAMAGED:
     case WIRE_ERROR_WRONG_TYPE:
         return "the key is a hash, list, set, sorted set or stream, and not a string";
+    case WIRE_ERROR_NOT_HLL:
+    case WIRE_ERROR_HLL_DAMAGED:
+        return "the value is no valid HyperLogLog";
     }
     return "";
 }

@@ -614,7 +614,7 @@ Test(op, results_fit_their_kind)
         {.kind = (enum wire_result_kind)0},
         {.kind = (enum wire_result_kind)(WIRE_RESULT_COLLECTION + 1)},
         {.kind = WIRE_RESULT_ERROR},
-        {.kind = WIRE_RESULT_ERROR, .error = (enum wire_error)(WIRE_ERROR_WRONG_TYPE + 1)},
+        {.kind = WIRE_RESULT_ERROR, .error = (enum wire_error)(WIRE_ERROR_HLL_DAMAGED + 1)},
         {.kind = WIRE_RESULT_ERROR, .error = WIRE_ERROR_OVERFLOW, .number = 1},
         {.kind = WIRE_RESULT_OK, .error = WIRE_ERROR_OVERFLOW},
         {.kind = WIRE_RESULT_OK, .number = 1},

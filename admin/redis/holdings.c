@@ -67,14 +67,11 @@ void admin_holdings_refuse_library(struct admin_holdings *holdings, struct base_
 
 static void key_add(struct admin_holdings *holdings, const struct rdb_entry *entry)
 {
-    static const char magic[] = "HYLL";
     holdings->keys++;
     holdings->types[entry->type]++;
     holdings->databases[entry->database]++;
     holdings->expiring += entry->expires;
     holdings->late += entry->expires && entry->expiry_ms > (int64_t)BASE_HLC_MS_MAX;
-    holdings->hyperloglogs += entry->string.size >= sizeof(magic) &&
-                              memcmp(entry->string.data, magic, sizeof(magic) - 1) == 0;
 }
 
 bool admin_holdings_add(struct admin_holdings *holdings, size_t file, const struct rdb_entry *entry,
@@ -212,10 +209,6 @@ static void keys_print(const struct admin_holdings *holdings, FILE *out)
     if (holdings->late > 0)
         fprintf(out, "note: torc's times end in the year 2527. Keys whose expiry moves there: %s\n",
                 admin_count(holdings->late, number));
-    if (holdings->hyperloglogs > 0)
-        fprintf(out,
-                "note: torc lacks PFADD and PFCOUNT. HyperLogLogs that become plain strings: %s\n",
-                admin_count(holdings->hyperloglogs, number));
     if (databases > DATABASES_DEFAULT)
         fprintf(out, "note: routers need the setting `databases: %u` to serve all these keys\n",
                 databases);

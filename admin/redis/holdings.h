@@ -31,7 +31,7 @@ struct admin_holdings {
     uint64_t now_ms;
     /* The next six fields count only keys that torc can take, and that have not expired. */
     uint64_t keys, types[BASE_TYPE_STREAM + 1], databases[BASE_DATABASES_MAX];
-    uint64_t expiring, late, hyperloglogs;
+    uint64_t expiring, late;
     uint64_t expired;
     uint64_t libraries; /* The caller counts those that torc can take, and adds only the others. */
     struct admin_lacking lacks[RDB_LACK_COUNT];

@@ -32,6 +32,7 @@ cc_library(
         "//router/courier",
         "//router/resp",
         "//router/script",
+        "//value",
         "//wire:op",
     ],
 )

@@ -2,7 +2,7 @@
  * router/command/computation -- the interface of commands for which the router reads whole
  * values, and computes a reply or a new value.
  *
- * transaction/run/execute.c gives them the values, and writes the result. The commands only compute: bitfield.c, bitop.c, lcs.c.
+ * transaction/run/execute.c gives them the values, and writes the result. The commands, in computed/, only compute.
  */
 #ifndef TORC_ROUTER_COMMAND_COMPUTATION_H
 #define TORC_ROUTER_COMMAND_COMPUTATION_H
@@ -16,10 +16,14 @@
 
 /* The data of one computation. The buffers are empty when it begins, but see `take`. */
 struct router_computing {
+    const struct router_command *command;
     const struct base_bytes *args;
     size_t arg_count;
     unsigned protocol;
     size_t value_size_max;
+    const struct wire_result *source; /* During `take`: what the GET of the source has found. */
+    bool any_dense;                   /* For HyperLogLogs: a source had the dense form. */
+    size_t work;                /* Bytes that the effort adds to the size of the transaction. */
     bool any_taken;             /* A source was taken before. */
     struct base_builder value;  /* The value to write, if the command writes. */
     struct base_builder second; /* Only the command uses it. */
@@ -37,8 +41,10 @@ struct router_computation {
     router_plan_function *plan;
     const char *type_error; /* For a source that is a collection. NULL: the usual WRONGTYPE. */
     bool only_writes_first; /* The first key is not among the sources. */
-    /* Takes the value of a source, which is empty for an absent key. Called in any order of
-     * sources. The written key loses its expiry, and an empty value deletes it.
+    bool takes_collections; /* `take` gets them too, and finds their error in computing->source. */
+    bool keeps_expiry;
+    /* Takes the value of a source, which is empty for an absent key. Called in the order of the
+     * sources. The written key loses its expiry unless `keeps_expiry`, and an empty value deletes it.
      *
      * NULL: the command has one key, which keeps its expiry. `compute` finds the key's own value in
      * `value`, and may change or lengthen it only if it returns WRITE. */

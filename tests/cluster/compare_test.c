@@ -100,7 +100,9 @@ static void compare_keys(struct peer *torc, struct peer *redis)
             *bar = ' ';
         for (; words < least + 2; words++) {
             size += snprintf(line + size, sizeof(line) - (size_t)size, " a%d", words);
-            compare(torc, redis, line);
+            /* Redis 7.0 runs a PFMERGE without sources, but cannot name its key. */
+            if (words > 1 || strcmp(command->name, "pfmerge") != 0)
+                compare(torc, redis, line);
         }
     }
 }

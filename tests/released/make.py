@@ -189,6 +189,16 @@ def write_collections(port: int) -> dict[str, str]:
     return {read: digest(client.run([read.encode().split()])[0]) for read in reads}
 
 
+def write_hyperloglogs(port: int) -> dict[str, str]:
+    """Leaves a sparse one, one in pieces and a dense one, and their operations in the logs. Returns as above."""
+    client, reads = Client(port), []
+    for size in (3, 1500, 5000):
+        key, names = f"hll:{size}", [b"element %d" % i for i in range(size)]
+        client.run([[b"PFADD", key.encode(), *names[i:i + 100]] for i in range(0, size, 100)])
+        reads += [f"GET {key}", f"PFCOUNT {key}"]
+    return {read: digest(client.run([read.encode().split()])[0]) for read in reads}
+
+
 def store_code(port: int) -> dict[str, str]:
     """Leaves a flushed script, a loaded one and a library. Returns commands with their replies."""
     client = Client(port)
@@ -346,6 +356,7 @@ def make(commit, port, directory):
     label_nodes(cluster)
     store_settings(cluster)
     added = add_shards(cluster)  # Before the load, because vnodes move slowly beside clients.
+    collections |= write_hyperloglogs(port)  # Late, so that the logs still have the entries.
     load = Load(port)
     remove_shards(cluster, added)
     choose_balancing(cluster)

@@ -220,6 +220,7 @@ static enum router_computed compute(struct router_computing *computing)
     router_lcs_reply(computing->args, computing->arg_count, base_builder_bytes(&computing->value),
                      base_builder_bytes(&computing->second), computing->protocol,
                      &computing->reply);
+    computing->work = computing->value.size * computing->second.size;
     return ROUTER_COMPUTED_REPLY;
 }
 

@@ -137,7 +137,8 @@ static void computation_run(const struct router_execution *execution,
     const struct router_computation *computation = statement->command->computation;
     struct router_batch *batch = execution->batch;
     struct base_builder empty = base_builder_empty(batch->router->allocator);
-    struct router_computing computing = {.args = statement->args,
+    struct router_computing computing = {.command = statement->command,
+                                         .args = statement->args,
                                          .arg_count = statement->arg_count,
                                          .protocol = execution->protocol,
                                          .value_size_max = batch->limits.value_size_max,
@@ -156,6 +157,7 @@ static void computation_run(const struct router_execution *execution,
         batch->overflows |= batch->space.copied > batch->router->config.transaction_size_max;
         if (batch->overflows) /* A source counts each time that it is named. */
             break;
+        computing.source = source;
         computation->take(&computing, step.key_index - computation->only_writes_first,
                           source->bytes);
         computing.any_taken = true;
@@ -168,16 +170,19 @@ static void computation_run(const struct router_execution *execution,
     } else if (computed == ROUTER_COMPUTED_WRITE && computing.value.size == 0) {
         router_workspace_erase(first_row(execution, plan));
     } else if (computed == ROUTER_COMPUTED_WRITE) {
-        (void)router_batch_run(
-            batch, first_row(execution, plan),
-            (struct wire_op){.type = WIRE_OP_PUT, .value = base_builder_bytes(&computing.value)});
+        (void)router_batch_run(batch, first_row(execution, plan),
+                               (struct wire_op){.type = WIRE_OP_PUT,
+                                                .expiry_mode = computation->keeps_expiry
+                                                                   ? WIRE_EXPIRY_KEEP
+                                                                   : WIRE_EXPIRY_NONE,
+                                                .value = base_builder_bytes(&computing.value)});
     }
     if (computed == ROUTER_COMPUTED_TOO_LARGE)
         router_reply_error(execution->out,
                            "ERR value would be larger than the limit value_size_max");
     else
         base_builder_append(execution->out, base_builder_bytes(&computing.reply));
-    batch->space.copied += computing.value.size * computing.second.size; /* The work of LCS. */
+    batch->space.copied += computing.work;
     base_builder_fini(&computing.value);
     base_builder_fini(&computing.second);
     base_builder_fini(&computing.reply);
@@ -250,7 +255,8 @@ static enum router_progress command_run(const struct router_execution *execution
         return ROUTER_WAITS;
     if (statement->command->computation == NULL)
         plan_run(execution, &plan);
-    else if (sources_are_strings(execution, &plan))
+    else if (statement->command->computation->takes_collections ||
+             sources_are_strings(execution, &plan))
         computation_run(execution, &plan);
     batch->work += plan.op_count - 1;
     return batch->overflows ? ROUTER_WAITS : ROUTER_DONE;

@@ -5,6 +5,7 @@
 #include "base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/key/call.h"
+#include "router/command/key/pfadd.h"
 #include "router/command/key/executor.h"
 #include "router/command/local/local.h"
 #include "router/command/users/users.h"
@@ -124,6 +125,8 @@ static unsigned traits_of(struct router *router, const struct router_statement *
                ((statement->command->flags & ROUTER_FLAG_READONLY) != 0 ? 0 : ROUTER_WRITES);
     if (!router_statement_plan(router, statement, router_limits(router), &plan))
         return 0;
+    if (router_plan_needs_router(router, &plan))
+        return ROUTER_WRITES | ROUTER_COMPUTES;
     if (plan.if_all_absent) /* A failed CHECK would stop the other commands too. */
         return ROUTER_WRITES | (in_exec ? ROUTER_COMPUTES : ROUTER_IS_CONDITIONAL);
     return (plan.writes ? ROUTER_WRITES : 0U) |

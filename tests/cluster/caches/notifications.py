@@ -11,6 +11,7 @@ COMMANDS = """
 SET s 1; SET s 2 NX; SET s 2 EX 100; SET s 3 KEEPTTL; SETEX s 100 4; PSETEX s 100000 5; SETNX s 1; SETNX n 1; GETSET s 6
 MSET a 1 b 2; MSETNX a 1 c 2; MSETNX c 1 d 2; INCR s; DECRBY fresh 2; INCRBYFLOAT s 0.5; APPEND s x; SETRANGE s 1 y
 INCR s; SETBIT bits 3 1; BITFIELD bits SET u4 8 5; BITFIELD bits GET u4 8; BITOP OR or a b; BITOP OR or none
+PFADD p; PFADD p a; PFADD p a; PFADD a a; PFCOUNT p; PFCOUNT none; PFCOUNT p none; PFMERGE q p; PFMERGE q p
 EXPIRE a 100; PERSIST a; PERSIST a; EXPIRE none 1; PEXPIREAT b 1; GETEX a EX 100; GETEX a PERSIST; GETEX a; GETDEL a
 DEL c d none; UNLINK n; RENAME s t; RENAME t t; RENAMENX t fresh; RENAME t fresh; COPY fresh copy; MOVE copy 1
 GET none; MGET fresh none; HGET none f; LRANGE none 0 -1; EXISTS none
@@ -43,7 +44,8 @@ def events_of(client, listener, setting):
     for command in COMMANDS.strip().replace("\n", "; ").split("; "):
         client(*command.split())
         messages = [" ".join(message[2:]) for message in listener.take()]
-        if "STORE" in command or "BITOP" in command:  # Only in Redis has an absent source of a write an event.
+        # Only in Redis has an absent source of a write an event.
+        if any(word in command for word in ("STORE", "BITOP", "PFMERGE")):
             messages = [message for message in messages if "keymiss" not in message]
         found.append((command, messages))
     return found

@@ -31,6 +31,9 @@
 #define WEIGHTED_KEYS                                                                              \
     "{" COUNTED_KEYS                                                                               \
     "|2 %k %k WEIGHTS %c %z|3 %k %k %k WEIGHTS -1 0.1 %h} ?{AGGREGATE {SUM|MIN|max|FOO}}"
+/* HyperLogLogs have keys of their own, since the servers notice damage at different moments. PFCOUNT gets
+ * several keys, since with one Redis changes the value. */
+#define HLL "{hll1|hll2|hll3}"
 /* No command may wait for ever. */
 #define TIMEOUT "{0.001|0.001|0.002|1e-3|-1|abc}"
 /* Only a scan that takes one step has the same elements in both servers. */
@@ -245,6 +248,9 @@ static const struct grammar grammars[] = {
     {"pexpire", "%k %m ?{NX|XX|GT|LT|GT XX|LT XX|NX GT|GT LT|FOO}", GRAMMAR_SAME, GRAMMAR_ANY},
     {"pexpireat", "%k %M ?{NX|XX|GT|LT|GT XX|LT XX|NX GT|GT LT|FOO}", GRAMMAR_SAME, GRAMMAR_ANY},
     {"pexpiretime", "%k", GRAMMAR_TIME, GRAMMAR_ANY},
+    {"pfadd", HLL " *{%v|%e}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"pfcount", HLL " +{" HLL "|" HLL "|%k}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"pfmerge", HLL " *{" HLL "|" HLL "|%k}", GRAMMAR_SAME, GRAMMAR_ANY},
     {"ping", "?{%v}", GRAMMAR_SAME, GRAMMAR_ANY},
     {"psetex", "%k %m %v", GRAMMAR_SAME, GRAMMAR_ANY},
     {"psubscribe", SUBSCRIBES, GRAMMAR_SAME, GRAMMAR_NEVER},

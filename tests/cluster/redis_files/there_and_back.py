@@ -37,7 +37,7 @@ def bad_files(cluster, torc, good, other):
     refused(cluster, torc, [cluster.dir / "backup", "--yes"], "is a directory")
     refused(cluster, torc, [other, good, other, "--yes"], f"is in {other} and again in {other}")
     refused(cluster, torc, [good, "--yes", "--temp-dir", bad], "Not a directory", "--temp-dir")
-    refused(cluster, torc, [good], "of type zset", "in database 19", "HyperLogLogs", "--yes", status=1)
+    refused(cluster, torc, [good], "of type zset", "in database 19", "--yes", status=1)
     assert admin_json(cluster, "import", good, "--check")["keys"] is None and torc("DBSIZE") == 0
 
 

@@ -322,6 +322,7 @@ cc_library(
         "cache/feed_test",
         "cache/tracking_test",
         "command/key/call_test",
+        "command/key/pfadd_test",
         "command/key/restore_test",
         "command/keyspace_test",
         "courier/withdraw_test",

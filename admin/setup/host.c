@@ -87,6 +87,11 @@ bool admin_setup_host_find(const struct net_cluster_file *cluster,
     return is_alone;
 }
 
+bool admin_setup_host_is_loopback(const char *host)
+{
+    return admin_setup_host_rank(host) == RANK_LOOPBACK;
+}
+
 bool admin_setup_host_is_six(const char *host)
 {
     struct addrinfo *found = look_up(host);

@@ -8,6 +8,7 @@
 #include "admin/cluster/hosts.h"
 #include "admin/setup/amend.h"
 #include "admin/setup/data.h"
+#include "admin/setup/host.h"
 #include "admin/setup/keys.h"
 #include "admin/setup/run.h"
 #include "admin/setup/trial.h"
@@ -53,6 +54,26 @@ static int check_host(const struct install *install)
                         "files, as network namespaces do, each need a --dir DIR of their own. If "
                         "the host was renamed, give --force",
                         install->machine->etc, before, host);
+}
+
+/* Such a node starts well, and no peer ever reaches it. */
+static int check_listen(const struct install *install)
+{
+    const struct net_cluster_file *cluster = &install->invite->cluster;
+    const char *listen = install->given.listen;
+    char host[NET_ADDRESS_HOST_SIZE];
+    if (listen == NULL || install->wishes->nodes == 0 || install->writer->force ||
+        !admin_setup_host_is_loopback(listen))
+        return 0;
+    for (size_t i = 0; i < cluster->seed_count; i++) {
+        admin_host_of(cluster->seeds[i], host);
+        if (admin_setup_host_rank(host) == 0)
+            return admin_refuse("--listen %s also applies to the nodes, and other machines such as "
+                                "%s could not reach them. Give the IP address of %s, or *. If a "
+                                "tunnel forwards to them, give --force",
+                                listen, host, install->wishes->host);
+    }
+    return 0;
 }
 
 static int check_count(const struct install *install, enum admin_setup_kind kind, uint64_t count)
@@ -107,6 +128,34 @@ static int check_data(const struct install *install, const struct admin_setup_pr
                         node->name, before.dir, node->dir);
 }
 
+/* Returns the port in the process's present settings, or 0. */
+static unsigned present_port(const struct admin_setup_process *process)
+{
+    char value[ADMIN_SETUP_VALUE_SIZE];
+    const char *name = process->kind == ADMIN_SETUP_NODE ? "listen" : "resp.tls_listen";
+    const char *colon = strrchr(admin_setup_setting(process, name, value), ':');
+    return colon != NULL ? (unsigned)strtoul(colon + 1, NULL, 10) : 0;
+}
+
+/* The cluster map keeps a node's address, so the node would be unreachable after its next restart. An invite with
+ * the new port shows that the operator means the move. */
+static int check_move(const struct install *install, const struct step *step)
+{
+    const struct admin_setup_wishes *wishes = install->wishes;
+    const struct admin_setup_process *node = &step->process;
+    const struct net_cluster_file *cluster = &install->invite->cluster;
+    unsigned before = present_port(node), port = admin_setup_port(wishes, node);
+    bool is_empty;
+    if (install->given.port == ADMIN_SETUP_UNSET || before == 0 || before == port ||
+        install->writer->force || admin_host_port(cluster, wishes->host) == wishes->port ||
+        (admin_setup_data_look(node, cluster, &is_empty) == 0 && is_empty))
+        return 0;
+    return admin_refuse("the cluster looks for %s at port %u, and would not find it at %u. For the "
+                        "port of Redis clients, give --resp-port. To move the node, give --force, "
+                        "restart it, and run `torc-admin node address`, one machine at a time",
+                        node->name, before, port);
+}
+
 /* Whether this machine's processes had the port before this run. */
 static bool had_port(const struct install *install, const struct step *step)
 {
@@ -116,11 +165,7 @@ static bool had_port(const struct install *install, const struct step *step)
         return admin_setup_runs(install->machine, &step->process);
     if (!changes(&step->settings) || earlier->port == ADMIN_SETUP_UNSET)
         return true;
-    char value[ADMIN_SETUP_VALUE_SIZE];
-    bool is_node = step->process.kind == ADMIN_SETUP_NODE;
-    const char *colon = strrchr(
-        admin_setup_setting(&step->process, is_node ? "listen" : "resp.tls_listen", value), ':');
-    return (colon != NULL && strtoul(colon + 1, NULL, 10) == port) || port == earlier->resp_port ||
+    return present_port(&step->process) == port || port == earlier->resp_port ||
            (port >= earlier->port && port - earlier->port < earlier->nodes);
 }
 
@@ -226,6 +271,8 @@ static int plan_step(const struct install *install, struct step *step)
     int code = plan_settings(install, step);
     if (code == 0 && is_node && !step->has_other_dir)
         code = check_data(install, process) != 0 ? 2 : plan_drop_in(install, step);
+    if (code == 0 && is_node)
+        code = check_move(install, step);
     if (code == 0 && (is_node || process->number == 1) && !had_port(install, step))
         code = check_port(install, process);
     return code;
@@ -447,7 +494,7 @@ int admin_setup_install(const struct admin_setup_machine *machine,
     if (admin_setup_keys_check_invite(machine, writer, invite) != 0 ||
         admin_setup_wishes_read(path, &install.earlier) != 0 ||
         admin_setup_wishes_complete(wishes, &install.earlier, invite) != 0 ||
-        check_host(&install) != 0)
+        check_host(&install) != 0 || check_listen(&install) != 0)
         return 2;
     int code = plan(&install);
     if (code == 0 && wishes->host != NULL)

@@ -1,6 +1,7 @@
 #include "admin/setup/install.h"
 
 #include "net/tcp.h"
+#include "store/driver/directory.h"
 #include "tests/unit/admin/setup/fixture.h"
 
 /* A dry run, without nodes unless the test wants some. */
@@ -70,4 +71,44 @@ Test(admin_setup_install, force_does_not_leave_data_behind_that_was_moved_by_han
     cr_assert_eq(install(wishes), 0);
     writer.force = true;
     cr_assert_eq(install(wishes), 2);
+}
+
+/* An operator who means --resp-port would lose one node after the other at the next rolling restart. */
+Test(admin_setup_install, a_node_does_not_leave_its_port_by_mistake)
+{
+    const struct store_directory_format_options options = {
+        .feature_level = 1, .block_size = 512, .segment_size = 20 << 20};
+    struct store_superblock superblock;
+    char text[STORE_DIRECTORY_TEXT_SIZE];
+    fixture_begin("");
+    close(port_take());
+    wishes.port = wishes.resp_port;
+    wishes.nodes = 1;
+    wishes.routers = 0;
+    scratch_write(dir, "node-1.yaml", "listen: 'tcp://127.0.0.1:22401'\n");
+    cr_assert_eq(install(wishes), 0, "a node without data is in no cluster");
+    cr_assert_eq(mkdir("node-1", S_IRWXU), 0);
+    cr_assert_eq(store_directory_format("node-1", &options, &superblock, text, sizeof(text)),
+                 TORC_OK);
+    cr_assert_eq(install(wishes), 2);
+    writer.force = true;
+    cr_assert_eq(install(wishes), 0);
+    writer.force = false;
+    snprintf(invite.cluster.seeds[0], sizeof(invite.cluster.seeds[0]), "tcp://127.0.0.1:%u",
+             (unsigned)wishes.port);
+    cr_assert_eq(install(wishes), 0, "the invite has the new port");
+}
+
+Test(admin_setup_install, nodes_do_not_hide_on_loopback_from_other_machines)
+{
+    fixture_begin("");
+    close(port_take());
+    strcpy(invite.cluster.seeds[invite.cluster.seed_count++], "tcp://192.0.2.1:22401");
+    cr_assert_eq(install(wishes), 0, "a router may serve only its own machine");
+    wishes.port = wishes.resp_port;
+    wishes.nodes = 1;
+    wishes.routers = 0;
+    cr_assert_eq(install(wishes), 2);
+    writer.force = true;
+    cr_assert_eq(install(wishes), 0);
 }

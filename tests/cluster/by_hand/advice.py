@@ -26,6 +26,9 @@ def nodes_are_away(cluster):
     wait_until(lambda: not any(group["leader"] for group in cluster.status()["groups"]), "node 1 gives up leading")
     text = cluster.admin("status")[1]
     assert "without a majority" in text and "node replace" not in text, text
+    cluster.start(5, 5)
+    text = cluster.admin("node", "replace", 2, "--with", cluster.at(5), "--yes", expect=1)[1]
+    assert "shard 0 has no majority" in text and "recover --lost" in text, text
 
 
 def a_replaced_node_returns(cluster):

@@ -145,7 +145,9 @@ static void table_join(struct admin_routers *routers, const Torc__Wire__RouterTa
     routers->is_complete |= table->is_complete;
     routers->is_expected |= table->expects_routers;
     routers->is_full |= table->is_full;
-    if (table->refused_peer[0] != '\0' && wire_router_text_fits(table->refused_peer))
+    /* Each node sees the router of its own machine come from loopback, which names no machine. */
+    if (table->refused_peer[0] != '\0' && wire_router_text_fits(table->refused_peer) &&
+        !is_remote(routers->refused_peer))
         routers->refused_peer = plain_ip(table->refused_peer);
 }
 
@@ -165,6 +167,30 @@ static void stopped_drop(struct admin_routers *routers)
             routers->list[kept++] = *router;
     }
     routers->count = kept;
+}
+
+/* Whether a router that reports has started on the machine of this silent one since that was last heard. */
+static bool has_successor(const struct admin_routers *routers, const struct admin_router *old)
+{
+    for (size_t i = 0; i < routers->count; i++) {
+        const struct admin_router *other = &routers->list[i];
+        if (other->report != NULL && other->state == WIRE_ROUTER_SERVING &&
+            is_remote(other->peer) && strcmp(other->peer, old->peer) == 0 &&
+            other->silent_ms < old->silent_ms &&
+            other->report->uptime_ms < old->silent_ms - other->silent_ms)
+            return true;
+    }
+    return false;
+}
+
+/* A router of 0.16 does not say that it stops, so after its upgrade it would seem to serve beside its successor. A
+ * second one on that machine that is only idle comes back with its next request. */
+static void upgraded_drop(struct admin_routers *routers)
+{
+    for (size_t i = routers->count; i-- > 0;) {
+        if (routers->list[i].report == NULL && has_successor(routers, &routers->list[i]))
+            routers->list[i] = routers->list[--routers->count];
+    }
 }
 
 static int router_compare(const void *a, const void *b)
@@ -195,6 +221,7 @@ void admin_routers_join(const struct admin_status *status, struct admin_routers 
             table_join(&routers, table_of(&status->nodes[i]));
     }
     stopped_drop(&routers);
+    upgraded_drop(&routers);
     for (size_t i = 0; i < routers.count; i++) {
         struct admin_router *router = &routers.list[i];
         address_choose(router);

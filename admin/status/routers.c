@@ -48,11 +48,13 @@ static void state_judge(const struct admin_router *router, struct admin_health *
 {
     char time[ADMIN_NUMBER_SIZE];
     if (router->state == WIRE_ROUTER_REFUSED)
-        admin_health_add(health, admin_about_cluster(ADMIN_ROUTER_REFUSED),
-                         "the router at %s serves no client, because its key '%s' was "
-                         "revoked: " ADMIN_ADVICE "stop the router, or restart it with a key from "
-                         "`torc-admin access add NAME --role router`",
-                         router->address, router->key);
+        admin_health_add(
+            health, admin_about_cluster(ADMIN_ROUTER_REFUSED),
+            "the router at %s serves no client, because its key '%s' was "
+            "revoked: " ADMIN_ADVICE "stop the router, or restart it with a key from "
+            "`torc-admin access add NAME --role router`. If the revocation was a mistake, "
+            "give that command the old key with --file",
+            router->address, router->key);
     if (router->state == WIRE_ROUTER_UNREACHABLE && router->silent_ms < WIRE_ROUTER_MISSED_MS)
         admin_health_add(
             health, admin_about_cluster(ADMIN_ROUTER_UNREACHABLE),

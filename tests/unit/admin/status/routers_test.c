@@ -176,3 +176,30 @@ Test(admin_routers, a_certificate_is_a_problem_before_it_expires)
     cr_assert_str_eq(judge(), "certificate_expiring ");
     cr_assert_eq(health.state, ADMIN_DEGRADED);
 }
+
+/* Otherwise `config set` fails right after an upgrade, because of a router that runs no more. */
+Test(admin_routers, an_upgraded_router_is_listed_once)
+{
+    Torc__Wire__KnownRouter *old = knows(0, 1, WIRE_ROUTER_SERVING, 3000);
+    report.uptime_ms = 2000;
+    Torc__Wire__KnownRouter *new = knows(0, 2, WIRE_ROUTER_SERVING, 500);
+    old->report.len = 0;
+    old->peer = text("10.0.0.1");
+    new->peer = text("10.0.0.2");
+    judge();
+    cr_assert_eq(routers.count, 2, "they are on different machines");
+    new->peer = old->peer;
+    judge();
+    cr_assert(routers.count == 1 && routers.list[0].instance == 2);
+    old->silent_ms = 2000;
+    judge();
+    cr_assert_eq(routers.count, 2, "the old one was heard after the new one had started");
+}
+
+Test(admin_routers, a_refused_key_is_named_by_a_remote_address)
+{
+    tables[0].refused_peer = text("10.0.0.1");
+    tables[1].refused_peer = text("127.0.0.1");
+    judge();
+    cr_assert_str_eq(routers.refused_peer, "10.0.0.1");
+}

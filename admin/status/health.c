@@ -421,7 +421,8 @@ static void down_judge(const struct admin_status *status, const struct admin_sta
     else
         admin_health_add(health, silent,
                          "node %u at %s %s: " ADMIN_ADVICE
-                         "%s; if it exits, its log says why. If it is gone for good, run "
+                         "%s; if it exits, its log says why. If it runs, check its address and the "
+                         "firewall. If it is gone for good, run "
                          "`torc-admin node replace %u --with ADDRESS`%s",
                          node->id, node->address, node->reason, start_help(node, start), node->id,
                          silence_text(status, node->id, more));
@@ -462,7 +463,8 @@ static void silent_judge(const struct admin_status *status, const struct admin_s
 bool admin_health_is_stray(const struct admin_status *status, const struct admin_status_node *node)
 {
     return status->map != NULL && node->reply == NULL && node->id == 0 && !node->younger &&
-           (begins(node->reason, "does not answer") || admin_failure_is_of_name(node->reason));
+           (begins(node->reason, "does not answer") || admin_failure_is_of_name(node->reason) ||
+            admin_failure_refusal(node->reason) == NET_REFUSAL_CLOSED);
 }
 
 /* Reports what the node has measured about itself and its peers. */
@@ -497,7 +499,12 @@ static void measures_judge(const struct admin_status *status, const Torc__Wire__
             "node %u is slow, and lets others lead: a sync takes %u ms, a round trip %u ms "
             "(docs/run/nodes.md#a-slow-disk-or-link)",
             reply->node, reply->disk_ms, reply->link_ms);
-    if (reply->no_time[0] != '\0')
+    if (reply->no_time[0] != '\0' && reply->uptime_ms <= ADMIN_STARTED_MS)
+        admin_health_add(health, admin_about_node(ADMIN_TIME_UNKNOWN, reply->node),
+                         "node %u sets no expiry: %s. " ADMIN_ADVICE
+                         "It has only just started, so look again in a few seconds",
+                         reply->node, reply->no_time);
+    else if (reply->no_time[0] != '\0')
         admin_health_add(health, admin_about_node(ADMIN_TIME_UNKNOWN, reply->node),
                          "node %u sets no expiry: %s (docs/run/clocks.md)", reply->node,
                          reply->no_time);
@@ -761,6 +768,39 @@ static void recovery_judge(const struct admin_status *status, struct admin_healt
             "`torc-admin recover --lost NODES` prints the plan that finishes it");
 }
 
+static bool has_refusal(const struct admin_status *status, enum net_refusal refusal)
+{
+    for (size_t i = 0; i < status->count; i++) {
+        if (admin_failure_refusal(status->nodes[i].reason) == refusal)
+            return true;
+    }
+    return false;
+}
+
+/* Reports that no node has given its status. A node that refuses the key runs, so it needs other advice. */
+static void unknown_judge(const struct admin_status *status, struct admin_health *health)
+{
+    const struct admin_about about =
+        admin_about_outage(admin_about_cluster(ADMIN_CLUSTER_UNREACHABLE));
+    if (has_refusal(status, NET_REFUSAL_STRANGER))
+        admin_health_add(health, about,
+                         "no node admits this key. " ADMIN_ADVICE
+                         "If the cluster is new, set up all its machines and run `torc-admin "
+                         "init`. Otherwise the key was revoked or never added, or the nodes' disks "
+                         "are empty: --key-file with the cluster key shows which");
+    else if (has_refusal(status, NET_REFUSAL_CLOSED))
+        admin_health_add(
+            health, about,
+            "no node completes the handshake, though the cluster may serve: " ADMIN_ADVICE
+            "check that the profile or cluster file is this cluster's, and not a copy "
+            "from before a rotation of keys");
+    else
+        admin_health_add(health, about,
+                         "no node answers at the addresses that were asked. The cluster may serve "
+                         "at others: " ADMIN_ADVICE
+                         "check the addresses, and whether the nodes run");
+}
+
 void admin_health_judge(const struct admin_status *status, struct admin_health *ret_health)
 {
     admin_health_clear(ret_health);
@@ -770,10 +810,7 @@ void admin_health_judge(const struct admin_status *status, struct admin_health *
     if (admin_health_is_known(status))
         groups_judge(status, ret_health);
     else
-        admin_health_add(
-            ret_health, admin_about_outage(admin_about_cluster(ADMIN_CLUSTER_UNREACHABLE)),
-            "no node answers at the addresses that were asked. The cluster may serve at "
-            "others: " ADMIN_ADVICE "check the addresses, and whether the nodes run");
+        unknown_judge(status, ret_health);
     for (size_t i = 0; i < status->count; i++)
         node_judge(status, &status->nodes[i], ret_health);
     voters_judge(status->map, ret_health);

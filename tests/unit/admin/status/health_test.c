@@ -126,6 +126,10 @@ Test(health, an_address_that_the_map_lacks_is_only_noted, .init = set_up)
     admin_health_judge(&status, &health);
     cr_assert(health.state == ADMIN_HEALTHY && health.note_count == 1);
     cr_assert_not_null(strstr(health.notes[0], "tcp://gone:7380 is no node of the cluster"));
+    /* The machine may even run again, with the keys from before a rotation. */
+    status.nodes[NODES].reason = net_refusal_text(NET_REFUSAL_CLOSED);
+    admin_health_judge(&status, &health);
+    cr_assert(health.state == ADMIN_HEALTHY && health.note_count == 1);
 }
 
 static void expect_advice(const char *part)
@@ -306,6 +310,38 @@ Test(health, silence_says_nothing_of_groups, .init = set_up)
     cr_assert_not_null(strstr(health.problems[0].text, "no node answers at the addresses"));
     for (size_t i = 0; i < health.count; i++)
         cr_assert_null(strstr(health.problems[i].text, "group"), "%s", health.problems[i].text);
+}
+
+/* Nodes that refuse the key do run. Before `init`, all refuse the admin key of a profile. */
+Test(health, refusals_are_not_blamed_on_the_addresses, .init = set_up)
+{
+    for (uint32_t id = 1; id <= NODES; id++)
+        silence(id);
+    status.map = NULL;
+    status.nodes[1].reason = net_refusal_text(NET_REFUSAL_CLOSED);
+    expect_code("cluster_unreachable", ADMIN_NO_NODE, NONE, ADMIN_UNAVAILABLE);
+    cr_assert_not_null(strstr(health.problems[0].text, "check that the profile"));
+    status.nodes[1].reason = net_refusal_text(NET_REFUSAL_STRANGER);
+    expect_code("cluster_unreachable", ADMIN_NO_NODE, NONE, ADMIN_UNAVAILABLE);
+    cr_assert_not_null(strstr(health.problems[0].text, "`torc-admin init`"));
+}
+
+/* Each restart has a moment in which the node has heard no peer. Its clock is not at fault. */
+Test(health, a_starting_node_gets_time_to_check_its_clock, .init = set_up)
+{
+    static char why[] = "it hears no other node";
+    replies[1].no_time = why;
+    expect_advice("only just started");
+    replies[1].uptime_ms = 60000;
+    expect_code("time_unknown", 2, NONE, ADMIN_DEGRADED);
+    cr_assert_null(strstr(health.problems[0].text, "only just started"));
+}
+
+Test(health, an_unreachable_node_may_run, .init = set_up)
+{
+    map_nodes(NODES);
+    silence(3);
+    expect_advice("If it runs, check its address and the firewall");
 }
 
 /* Paused moves are not a fault, but a note reminds the operator of them. */

@@ -81,7 +81,7 @@ Test(stop_verdict, one_of_three_may_stop_and_two_never)
 {
     expect("1", ADMIN_STOP_YES, "");
     expect("345", ADMIN_STOP_YES, "");
-    expect("23", ADMIN_STOP_NEVER, "would lose 2 of its 3 replicas");
+    expect("23", ADMIN_STOP_NEVER, "2 of its 3 replicas, and with that its majority. Stop fewer");
     cr_assert_eq(verdict.group_count, GROUPS);
 }
 

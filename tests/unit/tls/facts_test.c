@@ -22,7 +22,9 @@ Test(tls_facts, a_certificate_tells_its_issuer_names_and_expiry)
     cr_assert_str_eq(facts.names[0], "*.example.org");
     cr_assert_str_eq(facts.names[1], "10.0.0.1");
     cr_assert_str_eq(facts.names[2], "fd00::1");
-    cr_assert(facts.expiry_s > time(NULL) && facts.expiry_s <= time(NULL) + 86400);
+    struct timespec now;
+    clock_gettime(CLOCK_REALTIME, &now);
+    cr_assert(facts.expiry_s > now.tv_sec && facts.expiry_s <= now.tv_sec + 86400);
     cr_assert(tls_facts_read("company.crt", text, &facts) && facts.name_count == 0);
     cr_assert_not(tls_facts_read("server.key", text, &facts));
     scratch_remove(dir);

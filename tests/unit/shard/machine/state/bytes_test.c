@@ -169,9 +169,10 @@ Test(shard_bytes, every_write_keeps_them)
     cr_assert_gt(fixture_space_count(&fixture, 'b'), 0, "there are split values");
     cr_assert_gt(fixture_space_count(&fixture, SHARD_PAGE_SPACE), 0);
     cr_assert(segment_count() > VNODES / 32 && segment_count() < 30);
-    while (fixture_space_count(&fixture, 'd') > 0)
+    for (int round = 0; round < 10 && fixture_space_count(&fixture, 'd') > 0; round++) {
         (void)fixture_do_op(&fixture, op_walk(WIRE_OP_CLEAR, 0, 1000));
-    (void)on_machine_free_garbage(&fixture);
+        (void)on_machine_free_garbage(&fixture); /* CLEAR leaves the keys that have expired. */
+    }
     cr_assert_eq(expect_bytes_of_rows(), 0);
 }
 

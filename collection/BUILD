@@ -13,6 +13,7 @@ cc_library(
         "*/*.h",
     ]),
     copts = TORC_CORE_COPTS,
+    linkopts = ["-lm"],
     textual_hdrs = ["commands/commands.def"],
     visibility = [
         "//admin:__subpackages__",

@@ -11,6 +11,8 @@ static enum form form_of(enum collection_part_kind kind)
         return FORM_INTEGER;
     case COLLECTION_SCORE:
     case COLLECTION_SCORE_TEXT:
+    case COLLECTION_DEGREES:
+    case COLLECTION_DISTANCE:
         return FORM_SCORE;
     case COLLECTION_BULK:
     case COLLECTION_STATUS:

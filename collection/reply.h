@@ -18,6 +18,8 @@ enum collection_part_kind {
     COLLECTION_INTEGER = 'i',
     COLLECTION_SCORE = 'd',      /* A bulk string in RESP2, a double in RESP3. */
     COLLECTION_SCORE_TEXT = 'e', /* A bulk string in both. */
+    COLLECTION_DEGREES = 'g',    /* As a SCORE, with up to 17 decimal places. Shards send none. */
+    COLLECTION_DISTANCE = 'k',   /* As a SCORE_TEXT, with 4 decimal places. Shards send none. */
     /* Texts. */
     COLLECTION_BULK = 'b',
     COLLECTION_STATUS = '+',

@@ -1,5 +1,7 @@
 #include "collection/commands/call.h"
 
+#include "base/assert.h"
+#include "collection/commands/geo_int.h"
 #include "collection/words.h"
 
 enum { FIRST_WORD = 2, WORDS_USUAL_MAX = 16, FETCH_HEAD_SIZE = 12 };
@@ -9,6 +11,46 @@ void collection_call_words_write(const struct base_bytes *args, size_t arg_count
 {
     for (size_t i = FIRST_WORD; i < arg_count; i++)
         collection_word_append(out, args[i]);
+}
+
+static enum collection_command_id
+stand_in_write(struct collection_run *run, enum collection_command_id id, struct base_builder *out)
+{
+    switch (id) {
+    case COLLECTION_GEOADD:
+        (void)collection_geoadd_words(run, out);
+        return COLLECTION_ZADD;
+    case COLLECTION_GEOPOS:
+    case COLLECTION_GEOHASH:
+    case COLLECTION_GEODIST:
+        collection_call_words_write(run->args, id == COLLECTION_GEODIST ? 4 : run->arg_count, out);
+        return COLLECTION_ZMSCORE;
+    default:
+        return collection_search_stand_in(run, id, out);
+    }
+}
+
+enum collection_command_id collection_call_write(enum collection_command_id id,
+                                                 const struct base_bytes *args, size_t arg_count,
+                                                 struct base_builder *out)
+{
+    TORC_ASSERT(out->size == 0);
+    if (!collection_command_is(collection_command(id), COLLECTION_HAS_STAND_IN)) {
+        collection_call_words_write(args, arg_count, out);
+        return id;
+    }
+    struct base_builder reply = base_builder_empty(out->allocator);
+    struct collection_run run = {
+        .allocator = out->allocator, .args = args, .arg_count = arg_count, .reply = &reply};
+    struct collection_part error;
+    id = stand_in_write(&run, id, out);
+    if (collection_part_next(base_builder_bytes(&reply), &(size_t){0}, &error)) {
+        out->size = 0;
+        base_builder_append(out, error.text);
+        id = COLLECTION_NO_COMMAND;
+    }
+    base_builder_fini(&reply);
+    return id;
 }
 
 static struct collection *only_key(void *context, struct base_bytes name)
@@ -27,7 +69,8 @@ enum torc_status collection_call_run(const struct collection_call *call,
     while (collection_word_next(call->words, &at, &word))
         count++;
     if (command == NULL || !collection_command_is(command, COLLECTION_ONE_KEY) ||
-        at != call->words.size || !collection_command_takes(command, count))
+        collection_command_is(command, COLLECTION_HAS_STAND_IN) || at != call->words.size ||
+        !collection_command_takes(command, count))
         return TORC_MALFORMED;
 
     struct base_bytes *args =

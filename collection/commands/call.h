@@ -22,6 +22,14 @@ struct collection_call {
 void collection_call_words_write(const struct base_bytes *args, size_t arg_count,
                                  struct base_builder *out);
 
+/* Writes the words that a shard gets for a ONE_KEY command into the empty `out`, and returns the command that
+ * it gets. That is a *stand-in* if the command has one: for a BOUNDED command it has the same effect and
+ * reply, and for another it reads some of the same pages. Nodes of all versions know the stand-ins.
+ * NO_COMMAND: the words are wrong, and `out` has the text of the error. */
+enum collection_command_id collection_call_write(enum collection_command_id id,
+                                                 const struct base_bytes *args, size_t arg_count,
+                                                 struct base_builder *out);
+
 /*
  * Runs the command on the value of its key. Look at the collection's `trouble` first.
  * TORC_CONDITION: the reply is an error, so drop the changes.

@@ -11,6 +11,7 @@ enum {
     ELEMENTS = COLLECTION_ELEMENTS,
     BLOCKS = COLLECTION_BLOCKS,
     ANNOUNCES = COLLECTION_ANNOUNCES,
+    HAS_STAND_IN = COLLECTION_HAS_STAND_IN,
 };
 
 static const struct collection_command commands[] = {

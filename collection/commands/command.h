@@ -28,10 +28,11 @@ enum collection_traits {
     COLLECTION_ONE_KEY = 1,
     /* Its words bound the pages that it needs. So the key's shard may run it for a client. */
     COLLECTION_BOUNDED = 2 | COLLECTION_ONE_KEY,
-    COLLECTION_COUNTED = 4,    /* A third word says how many elements it takes. */
-    COLLECTION_ELEMENTS = 8,   /* It is BOUNDED, and its reply may have elements. */
-    COLLECTION_BLOCKS = 16,    /* It may wait for its keys. */
-    COLLECTION_ANNOUNCES = 32, /* It adds elements that tell a worker to read other keys. */
+    COLLECTION_COUNTED = 4,       /* A third word says how many elements it takes. */
+    COLLECTION_ELEMENTS = 8,      /* It is BOUNDED, and its reply may have elements. */
+    COLLECTION_BLOCKS = 16,       /* It may wait for its keys. */
+    COLLECTION_ANNOUNCES = 32,    /* It adds elements that tell a worker to read other keys. */
+    COLLECTION_HAS_STAND_IN = 64, /* Shards refuse it, and get another command instead (call.h). */
 };
 
 struct collection_run;

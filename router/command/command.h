@@ -241,6 +241,7 @@ struct base_bytes router_command_shown(struct base_bytes word, size_t max);
 router_keys_function router_keys_counted, router_keys_counted_later;
 router_keys_function router_keys_stored; /* A key, a number, and so many keys. */
 router_keys_function router_keys_of_sort, router_keys_of_streams;
+router_keys_function router_keys_of_georadius, router_keys_of_georadiusbymember;
 /* Whether the command may read keys that its words do not name, as SORT does by its patterns. */
 bool router_command_has_key_patterns(const struct router_command *command,
                                      const struct base_bytes *args, size_t arg_count);

@@ -43,7 +43,7 @@ static const char introduction[] =
     "\n"
     "| missing | in torc |\n"
     "|---|---|\n"
-    "| Geo commands, MIGRATE, PFDEBUG, PFSELFTEST | `ERR unknown command` |\n"
+    "| MIGRATE, PFDEBUG, PFSELFTEST | `ERR unknown command` |\n"
     "| BUSY while a script runs | other clients continue, and the router stops the script after "
     "`busy-reply-threshold` |\n"
     "| `maxmemory` and eviction | data is on the disks of the nodes, and no key is evicted |\n"
@@ -94,10 +94,10 @@ static bool is_documented(const struct router_command *command)
 
 void router_command_document(const struct router_command_table *table, struct base_builder *out)
 {
-    static const char *const groups[] = {"string",    "bitmap",       "hyperloglog", "hash",
-                                         "list",      "set",          "sorted-set",  "stream",
-                                         "generic",   "connection",   "server",      "cluster",
-                                         "scripting", "transactions", "pubsub"};
+    static const char *const groups[] = {"string",  "bitmap",    "hyperloglog",  "hash",
+                                         "list",    "set",       "sorted-set",   "geo",
+                                         "stream",  "generic",   "connection",   "server",
+                                         "cluster", "scripting", "transactions", "pubsub"};
     base_builder_text(out, introduction);
     for (size_t g = 0; g < sizeof(groups) / sizeof(groups[0]); g++) {
         base_builder_format(out, "\n## Group %s\n", groups[g]);

@@ -31,7 +31,7 @@ struct router_key_words router_keys_stored(const struct base_bytes *args, size_t
         .first = 1, .count = count == 0 ? 0 : 1 + count, .step = 1, .gap = 1};
 }
 
-/* These three pass over the options as the commands do, so a value that looks like an option is none. */
+/* The following pass over the options as the commands do, so a value that looks like an option is none. */
 
 struct router_key_words router_keys_of_sort(const struct base_bytes *args, size_t arg_count)
 {
@@ -78,4 +78,28 @@ struct router_key_words router_keys_of_streams(const struct base_bytes *args, si
             i++;
     }
     return (struct router_key_words){.step = 1};
+}
+
+static struct router_key_words searched(const struct base_bytes *args, size_t arg_count,
+                                        size_t first_option)
+{
+    struct router_key_words keys = {.first = 1, .count = 1, .step = 1};
+    for (size_t i = first_option; i + 1 < arg_count; i++) {
+        if (base_word_is(args[i], "STORE") || base_word_is(args[i], "STOREDIST"))
+            keys = (struct router_key_words){.first = 1, .count = 2, .step = 1, .gap = ++i - 2};
+        else if (base_word_is(args[i], "COUNT"))
+            i++;
+    }
+    return keys;
+}
+
+struct router_key_words router_keys_of_georadius(const struct base_bytes *args, size_t arg_count)
+{
+    return searched(args, arg_count, 6);
+}
+
+struct router_key_words router_keys_of_georadiusbymember(const struct base_bytes *args,
+                                                         size_t arg_count)
+{
+    return searched(args, arg_count, 5);
 }

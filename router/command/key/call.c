@@ -17,6 +17,9 @@
  * this runs on the router, where only transaction_size_max limits its reply. */
 enum { ELEMENTS_MAX = 128 };
 
+/* Bytes for each word. The score that stands for a position may be longer than the position. */
+enum { STAND_IN_GROWTH_MAX = 4 };
+
 bool router_command_has(const struct router_command *command, unsigned traits)
 {
     return command->collection != COLLECTION_NO_COMMAND &&
@@ -48,6 +51,8 @@ bool router_command_needs_router(const struct router_command *command,
     size_t size = 0;
     if (of == NULL || !collection_command_is(of, COLLECTION_BOUNDED))
         return of != NULL;
+    if (collection_command_is(of, COLLECTION_HAS_STAND_IN))
+        size = arg_count * STAND_IN_GROWTH_MAX;
     for (size_t i = 2; i < arg_count; i++)
         size += COLLECTION_WORD_HEAD_SIZE + args[i].size;
     return size > limits->value_size_max || args[1].size > limits->key_size_max ||
@@ -79,6 +84,18 @@ static struct base_bytes score_text(double score, char *text, size_t capacity)
     return base_bytes_of(text, (size_t)snprintf(text, capacity, "%.17g", score));
 }
 
+static struct base_bytes number_text(struct collection_part part, char *text, size_t capacity)
+{
+    bool is_degrees = part.kind == COLLECTION_DEGREES;
+    if (!is_degrees && part.kind != COLLECTION_DISTANCE)
+        return score_text(part.score, text, capacity);
+    size_t size = (size_t)snprintf(text, capacity, "%.*f", is_degrees ? 17 : 4, part.score);
+    size = size < capacity ? size : capacity - 1; /* Only a damaged answer has such a number. */
+    while (is_degrees && text[size - 1] == '0')
+        size--;
+    return base_bytes_of(text, size - (text[size - 1] == '.'));
+}
+
 static void line_write(struct base_builder *out, const char *start, struct base_bytes text)
 {
     base_builder_text(out, start);
@@ -97,10 +114,12 @@ static void part_write(struct collection_part part, unsigned protocol, struct ba
         break;
     case COLLECTION_SCORE:
     case COLLECTION_SCORE_TEXT:
-        if (is_three && part.kind == COLLECTION_SCORE)
-            line_write(out, ",", score_text(part.score, text, sizeof(text)));
+    case COLLECTION_DEGREES:
+    case COLLECTION_DISTANCE:
+        if (is_three && (part.kind == COLLECTION_SCORE || part.kind == COLLECTION_DEGREES))
+            line_write(out, ",", number_text(part, text, sizeof(text)));
         else
-            router_reply_bulk(out, score_text(part.score, text, sizeof(text)));
+            router_reply_bulk(out, number_text(part, text, sizeof(text)));
         break;
     case COLLECTION_BULK:
         router_reply_bulk(out, part.text);
@@ -151,7 +170,8 @@ void router_collection_reply_paced(struct collection_pace *pace, struct base_byt
     size_t at = 0, before = out->size;
     collection_pace_reserve(pace, out, reply.size + reply.size / 4); /* That is usually enough. */
     while (collection_part_next(reply, &at, &part)) {
-        bool is_score = part.kind == COLLECTION_SCORE || part.kind == COLLECTION_SCORE_TEXT;
+        bool is_score = part.kind == COLLECTION_SCORE || part.kind == COLLECTION_SCORE_TEXT ||
+                        part.kind == COLLECTION_DEGREES || part.kind == COLLECTION_DISTANCE;
         if (!collection_pace_spend(pace, is_score ? COLLECTION_WORK_NUMBER
                                                   : COLLECTION_WORK_ITEM + part.text.size))
             return;
@@ -184,10 +204,11 @@ bool router_plan_call(struct router_planning *planning)
         return router_planning_fail(planning,
                                     "ERR the limits of sizes have just changed, and nothing "
                                     "was done: try again");
-    TORC_ASSERT(planning->error->size == 0);
-    collection_call_words_write(planning->args, planning->arg_count, planning->error);
+    op->a = collection_call_write(planning->command->collection, planning->args,
+                                  planning->arg_count, planning->error);
+    if (op->a == COLLECTION_NO_COMMAND)
+        return false;
     op->value = base_builder_bytes(planning->error);
-    op->a = planning->command->collection;
     op->b = collection_command_weight(command, planning->args, planning->arg_count);
     op->flags = collection_command_is(command, COLLECTION_ELEMENTS) ? WIRE_OP_RETURN_OLD : 0;
     return router_planning_simple(planning, types[command->effect], reply_called);

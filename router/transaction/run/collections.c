@@ -257,9 +257,11 @@ static void trial_add(struct router_batch *batch, const struct router_statement 
     struct router_pages *pages = router_workspace_pages(&batch->space, row);
     if (pages->trial_id != 0)
         return;
-    pages->trial_id = statement->command->collection;
+    pages->trial_id = collection_call_write(statement->command->collection, statement->args,
+                                            statement->arg_count, &pages->trial_words);
     pages->trial_seed = seed_of(batch);
-    collection_call_words_write(statement->args, statement->arg_count, &pages->trial_words);
+    if (pages->trial_id == COLLECTION_NO_COMMAND)
+        pages->trial_words.size = 0;
 }
 
 void router_collections_want(struct router_batch *batch, const struct router_statement *statement)

@@ -45,6 +45,16 @@
     "1}"
 /* The order of equal weights is not defined with ALPHA. */
 #define SORT_WORDS "?{ALPHA|ALPHA|BY %w} *{DESC|ASC|LIMIT %h %h|GET #|GET %w}"
+/* Redis misses members at the edges of the map, and does not define the order of equal distances. So these
+ * searches stay inland and take all members. tests/cluster/geo compares orders and counts. */
+#define POSITION "{13.4 52.5|13.06 52.39|12.37 51.34|11.58 48.14|13.4 52.5|181 0|0 -86|abc 1}"
+#define TOWN     "{here|there|yonder}"
+#define UNIT     "{km|km|KM|mi|m|ft|FOO}"
+#define LENGTH   "{0|30|200|200|700.5|-1|abc}"
+#define FOUND    "*{ASC|DESC|WITHDIST|WITHHASH|WITHCOORD|COUNT 99999|COUNT 99999 ANY|COUNT 0|ANY}"
+#define AREA                                                                                       \
+    "{FROMMEMBER " TOWN "|FROMLONLAT " POSITION "} {BYRADIUS " LENGTH "|BYBOX " LENGTH " " LENGTH  \
+    "} " UNIT
 
 static const struct grammar grammars[] = {
     {"acl", "?{FOO|%v}", GRAMMAR_SAME, GRAMMAR_EXACT},
@@ -168,6 +178,19 @@ static const struct grammar grammars[] = {
     {"function|load", "?{REPLACE|FOO} {%l|#!lua}", GRAMMAR_SAME, GRAMMAR_ANY},
     {"function|restore", "FOO ?{APPEND|FLUSH|REPLACE|FOO}", GRAMMAR_SAME, GRAMMAR_ANY},
     {"function|stats", "", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"geoadd", "%k ?{NX|XX|CH|XX CH|NX XX} +{" POSITION " " TOWN "}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"geodist", "%k {%e|" TOWN "} {%e|" TOWN "} ?" UNIT, GRAMMAR_SAME, GRAMMAR_ANY},
+    {"geohash", "%k *{%e|" TOWN "}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"geopos", "%k *{%e|" TOWN "}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"georadius", "%k " POSITION " " LENGTH " " UNIT " {" FOUND "|STORE %k|STOREDIST %k}",
+     GRAMMAR_UNORDERED, GRAMMAR_ANY},
+    {"georadius_ro", "%k " POSITION " " LENGTH " " UNIT " " FOUND, GRAMMAR_UNORDERED, GRAMMAR_ANY},
+    {"georadiusbymember", "%k " TOWN " " LENGTH " " UNIT " {" FOUND "|STORE %k}", GRAMMAR_UNORDERED,
+     GRAMMAR_ANY},
+    {"georadiusbymember_ro", "%k " TOWN " " LENGTH " " UNIT " " FOUND, GRAMMAR_UNORDERED,
+     GRAMMAR_ANY},
+    {"geosearch", "%k " AREA " " FOUND, GRAMMAR_UNORDERED, GRAMMAR_ANY},
+    {"geosearchstore", "%k %k " AREA " ?{STOREDIST|DESC|WITHDIST}", GRAMMAR_SAME, GRAMMAR_ANY},
     {"get", "%k", GRAMMAR_SAME, GRAMMAR_ANY},
     {"getbit", "%k %o", GRAMMAR_SAME, GRAMMAR_ANY},
     {"getdel", "%k", GRAMMAR_SAME, GRAMMAR_ANY},

@@ -87,11 +87,11 @@ struct wire_op line_call(const char *text)
     static struct base_builder value;
     struct line line = line_read(text);
     const struct collection_command *command = collection_command(line.id);
-    collection_call_words_write(line.args, line.count, emptied(&value));
+    uint64_t id = collection_call_write(line.id, line.args, line.count, emptied(&value));
     return (struct wire_op){.type = types[command->effect],
                             .key = line.args[1],
                             .value = base_builder_bytes(&value),
-                            .a = line.id,
+                            .a = id,
                             .b = collection_command_weight(command, line.args, line.count)};
 }
 
@@ -105,7 +105,7 @@ const char *line_of_reply(struct base_bytes reply)
                             &(char){(char)part.kind});
         if (strchr("i*~%pm", (int)part.kind) != NULL)
             base_builder_format(&text, "%" PRId64, part.number);
-        if (strchr("de", (int)part.kind) != NULL)
+        if (strchr("degk", (int)part.kind) != NULL)
             base_builder_format(&text, "%.17g", part.score);
         base_builder_append(&text, part.text);
     }
@@ -144,6 +144,10 @@ static const char *const patterns[] = {
     "ZDIFF 2 %z %z", "ZINTERCARD 2 %z %z", "ZINTERSTORE %z 2 %z %z AGGREGATE MAX",
     "ZUNIONSTORE %z 2 %z %s WEIGHTS 0.5 %c", "ZDIFFSTORE %z 2 f g", "ZMPOP 2 %z %z MAX COUNT %c",
     "BZPOPMIN %z 0", "BZPOPMAX %z %z 0", "BZMPOP 0 1 %z MIN COUNT %c",
+    "GEOADD %z CH -179.9%n -85.0%c %m", "GEOPOS %z %r:#", "GEOHASH %z %m", "GEODIST %z %m %m ft",
+    "GEOSEARCH %z FROMLONLAT -180 -85.05 BYBOX %n %n km COUNT 1%c ANY", "GEORADIUS_RO %z -180 -85 %n km",
+    "GEOSEARCHSTORE %z %z FROMMEMBER %n BYRADIUS %n m", "GEORADIUS %z -180 -85 %n km STOREDIST %z",
+    "GEORADIUSBYMEMBER %z %n %c m DESC", "GEORADIUSBYMEMBER_RO %z %n %c m WITHDIST COUNT 9",
     "XADD %x %n-* f %m", "XADD %x MAXLEN ~ %n %n0-* f %m", "XDEL %x %r:1-#", "XTRIM %x MINID 1-%n",
     "XACK %x g %r:1-#", "XLEN %x", "XRANGE %x 1-%n + COUNT %n", "XREVRANGE %x (1-%n -",
     "XSETID %x %n-%n", "XPENDING %x g", "XPENDING %x g IDLE %c - + %n", "XPENDING %x g 1-%n + %n c0",

@@ -1,5 +1,7 @@
 #include "collection/commands/call.h"
 
+#include <string.h>
+
 #include "tests/lib/test_body.h"
 #include "tests/unit/collection/stored.h"
 
@@ -35,6 +37,26 @@ TEST_BODY(call, the_status_tells_the_outcome, set_up, tear_down)
     cr_assert_eq(status_of("RPUSH a", 0), TORC_MALFORMED);
     cr_assert_eq(status_of("LLEN a x", 0), TORC_MALFORMED);
     cr_assert_eq(status_of("RPOPLPUSH a b", 0), TORC_MALFORMED);
+}
+
+/* Older nodes know no geo command, and replicas must not depend on their machine's trigonometry. */
+TEST_BODY(call, a_shard_runs_only_the_stand_ins_of_geo_commands, set_up, tear_down)
+{
+    struct wire_op op = line_call("GEOADD a CH 0 0 m");
+    cr_assert_eq(op.a, COLLECTION_ZADD);
+    cr_assert_eq(status_of("GEOADD a CH 0 0 m", 0), TORC_OK);
+    cr_assert_eq(line_call("GEODIST a m n km").a, COLLECTION_ZMSCORE);
+    cr_assert_eq(line_call("GEOSEARCH a FROMMEMBER m BYBOX 1 1 m").a, COLLECTION_ZSCORE);
+    cr_assert_eq(line_call("GEORADIUS_RO a 1 2 3 m").a, COLLECTION_ZCOUNT);
+    op = line_call("GEOADD a 0 0 m 0 99 n");
+    cr_assert(op.a == COLLECTION_NO_COMMAND && memcmp(op.value.data, "ERR invalid", 11) == 0);
+
+    op = line_call("RPUSH a 1 2 3 m m");
+    for (uint64_t id = COLLECTION_GEOADD; id <= COLLECTION_GEORADIUSBYMEMBER_RO; id++) {
+        const struct collection_call call = {id, op.value, .reply_size_max = 40};
+        cr_assert_eq(collection_call_run(&call, stored_open(&stored, 'b'), &stored.reply),
+                     TORC_MALFORMED);
+    }
 }
 
 TEST_BODY(call, a_fetch_is_read_as_it_was_written, set_up, tear_down)

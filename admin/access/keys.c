@@ -193,7 +193,7 @@ static bool is_agreed(const struct job *job)
 {
     static struct admin_status status;
     struct admin_routers routers;
-    if (job->agreed || !admin_has_terminal())
+    if (job->agreed)
         return true;
     struct base_builder harm = base_builder_empty(base_allocator_system());
     admin_status_discover(&target, &status);

@@ -62,8 +62,9 @@ bool admin_agree(bool agreed, const char *question)
 
 bool admin_agree_to_harm(bool agreed, const char *question, const char *harm_format, ...)
 {
-    if (agreed || !admin_has_terminal())
+    if (agreed)
         return true;
+    bool asks = admin_has_terminal();
     char *harm;
     va_list arguments;
     va_start(arguments, harm_format);
@@ -71,7 +72,7 @@ bool admin_agree_to_harm(bool agreed, const char *question, const char *harm_for
     va_end(arguments);
     TORC_ASSERT(size >= 0);
     fflush(stdout);
-    admin_print(stderr, "%s\n", harm);
+    admin_print(stderr, "%s%s\n", asks ? "" : "warning: ", harm);
     free(harm);
-    return admin_agree(false /* agreed */, question);
+    return !asks || admin_agree(false /* agreed */, question);
 }

@@ -2,6 +2,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <netdb.h>
 #include <stdlib.h>
 #include <sys/file.h>
 #include <sys/random.h>
@@ -27,6 +28,8 @@ enum {
     DIR_SIZE = 1024,
     LOCAL_NAMES = 3,
 };
+
+#define HOST_SEPARATORS ", \t\r\n"
 
 struct profile {
     char dir[DIR_SIZE];
@@ -112,7 +115,7 @@ static int add_each(struct profile *profile, const char *list, unsigned port)
     char *copy = strdup(list != NULL ? list : ""), *rest = copy, *word;
     int code = 0;
     TORC_ASSERT(copy != NULL);
-    while (code == 0 && (word = strsep(&rest, ", \t\r\n")) != NULL) {
+    while (code == 0 && (word = strsep(&rest, HOST_SEPARATORS)) != NULL) {
         if (word[0] != '\0')
             code = port != 0 ? add_host(profile, word, port) : add_name(profile, word);
     }
@@ -456,7 +459,7 @@ int admin_cluster_new_main(int argc, char **argv)
         code = admin_refuse("--hosts must name the machines, such as --hosts a,b,c");
     if (code == 0 && profile.name_count > 0 && request.names == NULL)
         printf("note: only the first %d hosts are seeds; the others need `torc-setup --host`, and "
-               "`node add` after `init`\n",
+               "`grow` after `init`\n",
                NET_CLUSTER_SEEDS_MAX);
     sigset_t signals;
     admin_interrupts_hold(&signals); /* An unfinished directory would stay, with secrets in it. */
@@ -584,6 +587,27 @@ static bool has_matching_key(const struct profile *profile)
     return true;
 }
 
+/* A machine may get its name later, so this is no error. */
+static void warn_of_unresolved(const char *hosts)
+{
+    char *copy = strdup(hosts != NULL ? hosts : ""), *rest = copy, *host;
+    TORC_ASSERT(copy != NULL);
+    while ((host = strsep(&rest, HOST_SEPARATORS)) != NULL) {
+        struct addrinfo *found;
+        if (host[0] == '\0')
+            continue;
+        if (getaddrinfo(host, NULL, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &found) == 0)
+            freeaddrinfo(found);
+        else
+            admin_print(stderr,
+                        "warning: the host '%s' does not resolve on this machine. If it is a typo, "
+                        "delete it from the profile's cluster.yaml or names, and run this command "
+                        "with the right name.\n",
+                        host);
+    }
+    free(copy);
+}
+
 static int renew_certificate(struct profile *profile, struct request *request)
 {
     static struct net_cluster_file before;
@@ -604,7 +628,11 @@ static int renew_certificate(struct profile *profile, struct request *request)
     profile->has_new_names = profile->name_count > name_count;
     if (code == 0 && profile->cluster.seed_count > before.seed_count)
         code = put_cluster_file(profile, &before);
-    return code != 0 ? code : renew_invites(profile, request->agreed);
+    if (code == 0)
+        code = renew_invites(profile, request->agreed);
+    if (code == 0)
+        warn_of_unresolved(request->hosts);
+    return code;
 }
 
 int admin_cluster_cert_main(int argc, char **argv)

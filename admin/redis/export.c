@@ -139,8 +139,10 @@ static int check_files(struct exporting *export)
     if (admin_archive_owns(export->path))
         return admin_refuse("%s is a part of a backup; name a new file, such as dump.rdb",
                             export->path);
-    return admin_agree_to_harm(export->agreed, "Replace it?", "%s (%s, written %s) will be lost.",
-                               export->path, admin_bytes((uint64_t)facts.st_size, size),
+    /* A scheduled export replaces its file each time, which deserves no warning. */
+    return admin_agree_to_harm(export->agreed || !admin_has_terminal(), "Replace it?",
+                               "%s (%s, written %s) will be lost.", export->path,
+                               admin_bytes((uint64_t)facts.st_size, size),
                                admin_date((uint64_t)facts.st_mtime * 1000, "once", date))
                ? 0
                : 1;

@@ -22,13 +22,17 @@ bool admin_setup_data_storage(const char *dir, uint8_t *ret_id)
     return true;
 }
 
+bool admin_setup_data_is_empty(const char *dir)
+{
+    return store_directory_is_empty(dir) || (access(dir, F_OK) != 0 && errno == ENOENT);
+}
+
 int admin_setup_data_look(const struct admin_setup_process *node,
                           const struct net_cluster_file *cluster, bool *ret_is_empty)
 {
     char text[STORE_DIRECTORY_TEXT_SIZE], id[2 * NET_CLUSTER_ID_SIZE + 1];
     struct store_superblock superblock;
-    *ret_is_empty =
-        store_directory_is_empty(node->dir) || (access(node->dir, F_OK) != 0 && errno == ENOENT);
+    *ret_is_empty = admin_setup_data_is_empty(node->dir);
     if (*ret_is_empty)
         return 0;
     enum torc_status status =

@@ -8,6 +8,9 @@
 #include "admin/setup/files.h"
 #include "net/cluster_file.h"
 
+/* Whether the directory is empty or missing. */
+bool admin_setup_data_is_empty(const char *dir);
+
 /* Changes nothing. Refuses a directory that is neither empty nor a node of this cluster. One whose
  * formatting by an earlier run was cut off counts as empty. */
 int admin_setup_data_look(const struct admin_setup_process *node,

@@ -447,7 +447,7 @@ static void print_next_steps(const struct install *install, bool has_worked)
         printf(
             "New nodes wait for one of these commands, on the machine that has the profile:\n"
             "  torc-admin init --profile PROFILE  # for a new cluster, when all hosts are set up\n"
-            "  torc-admin node add %s --profile PROFILE  # to join a running cluster\n"
+            "  torc-admin grow %s --profile PROFILE  # to join a running cluster\n"
             "  torc-admin node replace NUMBER --with %s --profile PROFILE  # for a lost node\n",
             address, address);
     if (install->needs_restart && has_worked)

@@ -9,6 +9,7 @@
 #include "admin/cli/agree.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
+#include "admin/setup/data.h"
 #include "admin/setup/guard.h"
 #include "admin/setup/install.h"
 #include "admin/setup/run.h"
@@ -201,14 +202,34 @@ static int try_all(void)
                      : admin_refuse("nothing was stopped; fix that, and run this command again");
 }
 
+/* Fails for a node whose disk is empty. The node's own message advises a format by hand, which is wrong here. */
+static int check_disk(const struct admin_setup_process *process)
+{
+    char dir[ADMIN_SETUP_VALUE_SIZE];
+    if (process->kind != ADMIN_SETUP_NODE || admin_setup_setting(process, "dir", dir)[0] != '/' ||
+        !admin_setup_data_is_empty(dir))
+        return 0;
+    return admin_fail(
+        "%s cannot start, because %s is empty or missing. If its disk is not "
+        "mounted, mount it. If the data is lost, give this machine the invite again "
+        "with `torc-setup%s%s <INVITE`, which makes a new node and prints the next step",
+        process->name, dir, machine.own_dir ? " --dir " : "", machine.own_dir ? machine.etc : "");
+}
+
 static int change(enum verb verb, const struct admin_setup_process *process)
 {
     static const char *const done[] = {NULL, "runs", "is stopped", "has restarted"};
+    /* systemd may mount the disk when it starts the unit, so there the check follows a failure. */
+    bool starts = verb == RESTART || (verb == START && !admin_setup_runs(&machine, process));
+    if (starts && !machine.systemd && check_disk(process) != 0)
+        return 1;
     int code = verb == START  ? admin_setup_start(&machine, process, false /* at_boot */)
                : verb == STOP ? admin_setup_stop(&machine, process)
                               : admin_setup_restart(&machine, process);
     if (code == 0)
         printf("%s %s\n", process->name, done[verb]);
+    else if (starts && machine.systemd)
+        (void)check_disk(process);
     return code;
 }
 

@@ -16,6 +16,8 @@ cc_library(
         "//tests:__subpackages__",
     ],
     deps = [
+        "//access",
+        "//acl",
         "//admin/cli",
         "//admin/client",
         "//admin/config:survey",
@@ -26,6 +28,7 @@ cc_library(
         "//cluster",
         "//cluster:map",
         "//net:address",
+        "//net:key",
         "//ring",
         "//wire:op",
         "//wire:proto",

@@ -281,7 +281,7 @@ static void mapless_judge(const struct admin_status *status, const struct admin_
     else
         admin_health_add(health, about,
                          MAPLESS ", and the cluster's map does not have this node: " ADMIN_ADVICE
-                                 "`torc-admin node add %s` or `torc-admin node replace ID --with "
+                                 "`torc-admin grow %s` or `torc-admin node replace ID --with "
                                  "%s` takes it in",
                          id, node->address, node->address, node->address);
 #undef MAPLESS
@@ -358,11 +358,11 @@ static void numberless_judge(const struct admin_status *status,
     if (status->map == NULL)
         admin_health_add(health, about,
                          "the node at %s is new, and waits for `init` of a new cluster, or for "
-                         "`node add` or `node replace` of one that exists",
+                         "`grow` or `node replace` of one that exists",
                          node->address);
     else if (node->id == 0 || state_of(status->map, node->id) == CLUSTER_NODE_REMOVED)
         admin_health_add(health, about,
-                         "the node at %s %s new, and waits for `torc-admin node add %s` or "
+                         "the node at %s %s new, and waits for `torc-admin grow %s` or "
                          "`torc-admin node replace ID --with %s`",
                          node->address,
                          node->reply != NULL ? "is" : "does not admit this key, so it is probably",

@@ -5,6 +5,7 @@
 
 #include "admin/cli/protocols.h"
 #include "admin/cli/report.h"
+#include "admin/status/logins.h"
 #include "admin/status/places.h"
 #include "base/assert.h"
 #include "base/wording.h"
@@ -36,6 +37,8 @@ void admin_verdict_init(struct admin_verdict *verdict, const struct admin_status
     for (size_t i = 0; i < status->count; i++)
         has_unguarded_users |=
             status->nodes[i].reply != NULL && status->nodes[i].reply->has_unguarded_users;
+    if (admin_logins_are_locked(status))
+        json_array_append_new(verdict->warnings, json_string(ADMIN_LOCKOUT_WARNING));
     if (status->map != NULL && status->map->commit == CLUSTER_COMMIT_THREE_PHASE)
         json_array_append_new(verdict->warnings, json_string(ADMIN_THREE_PHASE_WARNING));
     if (has_unguarded_users)

@@ -22,7 +22,7 @@ enum { ADMIN_CLUSTER_TEXT_SIZE = 2 * WIRE_ID_SIZE + 1 };
 const char *admin_cluster_text(const struct admin_status *status,
                                char text[ADMIN_CLUSTER_TEXT_SIZE]);
 
-/* Borrows `status`. */
+/* Borrows `status`. May ask a node for the users (admin/status/logins.h). */
 void admin_verdict_init(struct admin_verdict *verdict, const struct admin_status *status);
 void admin_verdict_fini(struct admin_verdict *verdict);
 

@@ -33,7 +33,7 @@ void admin_users_set(struct admin_users *users, struct base_bytes name, struct b
 void admin_users_delete(struct admin_users *users, struct base_bytes name);
 /* Returns what the change does to clients (admin/user/harm.h). The caller frees it. */
 struct base_builder admin_users_harm(const struct admin_users *users);
-/* For a plan. On a terminal, asks the question if the change harms clients. */
+/* For a plan. If the change harms clients, asks the question on a terminal, and warns without one. */
 int admin_users_agree(const struct admin_users *users, const char *question);
 /* Makes the change from users->record. */
 typedef int admin_users_plan(struct admin_users *users, void *context);

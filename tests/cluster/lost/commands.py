@@ -37,6 +37,35 @@ def scripts_are_not_asked(site):
     assert "Deleted" in site.run("torc-admin user delete ops --profile prod")
 
 
+def a_lockout_is_warned_of(site):
+    def user_set(rules):
+        return site.run(f"torc-admin user set --profile prod -- {rules}")
+
+    def warns():
+        return any("no user can log in" in warning for warning in site.admin("status")["warnings"])
+
+    assert not warns()
+    assert "warning: Clients of the user 'default'" in user_set("default off")
+    wait_until(warns, "status warns of the lockout")
+    assert "warning: no user can log in" in site.run("torc-admin status --profile prod")
+
+    # A viewer may not read users, whatever the name of its file.
+    site.run("mkdir view; torc-admin access add view --role viewer --file view/admin.key --profile prod")
+    site.run("torc-admin status --profile prod --key-file view/admin.key")
+    assert "warning: Each operator" in site.run("torc-admin access revoke view --profile prod")
+
+    user_set("app on nopass '~*' +get")
+    wait_until(lambda: not warns(), "another user works")
+    for harm, cure in ("-@all", "+get"), ("resetpass", "nopass"):
+        user_set(f"app {harm}")
+        wait_until(warns, f"status warns after {harm}")
+        user_set(f"app {cure}")
+        wait_until(lambda: not warns(), f"status is quiet after {cure}")
+    assert "warning" not in user_set("default on")
+    site.run("torc-admin user delete app --profile prod")
+    wait_until(lambda: site.admits("a", **site.secrets()), "the router admits `default` again")
+
+
 def plant(site):
     """Has secrets and data pass through the routers in all ways that leave a line in a log."""
     site.run(f"echo {PASSWORD} | torc-admin user set shop --password-file - --profile prod -- on '~shop:*' +@all")
@@ -95,5 +124,5 @@ def a_report_is_made_without_a_majority(site):
     assert [node["answers"] for node in report["status"]["nodes"]].count(False) == 2
 
 
-machines.run(harm_is_asked_about_on_a_terminal, scripts_are_not_asked, a_report_has_no_secrets,
-             a_report_is_made_without_a_majority)
+machines.run(harm_is_asked_about_on_a_terminal, scripts_are_not_asked, a_lockout_is_warned_of,
+             a_report_has_no_secrets, a_report_is_made_without_a_majority)

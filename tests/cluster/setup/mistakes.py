@@ -128,6 +128,22 @@ def check_rotation_in_the_wrong_order():
     assert "restart" not in invite("a")
 
 
+def check_start_on_an_empty_disk():
+    setup("a", "stop")
+    data = next(path for path in Path("a").rglob("node-1") if path.is_dir())
+    data.rename("unmounted")
+    data.mkdir()
+    said = setup("a", "start", expect=1)
+    assert "<INVITE" in said and "torc-shard format" not in said
+    Path("unmounted").replace(data)
+    setup("a", "start")
+
+
+def check_unresolved_host():
+    assert "does not resolve" not in admin("cluster", "cert", "--hosts", HOSTS["b"])
+    assert "does not resolve" in admin("cluster", "cert", "--hosts", "x" * 64)  # Too long to ask a name server.
+
+
 def one_machine():
     set_up("a")
     check_refusals_change_nothing()
@@ -138,6 +154,8 @@ def one_machine():
     before = pids("a")
     assert "Waiting would not help" in setup("a", "restart", "--wait", expect=1) and pids("a") == before
     assert "warning" in setup("a", "restart") and not set(pids("a")) & set(before)
+    check_start_on_an_empty_disk()
+    check_unresolved_host()
 
 
 def router_addresses():

@@ -66,7 +66,7 @@ Test(agree, harm_does_not_stop_a_script)
     cr_redirect_stdin();
     cr_assert(admin_agree_to_harm(false, "Do it?", "It hurts."));
     fflush(stderr);
-    cr_assert_stderr_eq_str("");
+    cr_assert_stderr_eq_str("warning: It hurts.\n");
 }
 
 Test(agree, harm_and_cluster_come_before_the_question)

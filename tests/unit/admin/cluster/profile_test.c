@@ -1,7 +1,16 @@
+#include <netdb.h>
 #include <sys/stat.h>
 
 #include "tests/unit/admin/cluster/fixture.h"
 #include "tests/unit/tls/craft.h"
+
+/* Replaces the C library's function, so that the made-up hosts of these tests reach no name server. */
+int getaddrinfo(const char *host, const char *service, const struct addrinfo *hints,
+                struct addrinfo **ret_list)
+{
+    (void)host, (void)service, (void)hints, (void)ret_list;
+    return EAI_NONAME;
+}
 
 enum { NOBODY = 65534 };
 

@@ -60,6 +60,12 @@ struct router_audit {
     const char *outcome;      /* One word. */
 };
 
+/* The memory and CPU time of the router's process. */
+struct router_usage {
+    uint64_t resident_size;
+    uint64_t user_us, system_us;
+};
+
 enum { ROUTER_REPLIES_SIZE_MAX = 32 << 20 };
 
 struct router_config {
@@ -79,8 +85,10 @@ struct router_config {
     /* The clock of router_turn, to read within a turn. It ends slices of scripts, and tells the age of cached
      * results. NULL: counted work and the time of the turn do, which is repeatable. */
     uint64_t (*script_clock_us)(void);
-    /* Fills up to 256 bytes for ACL GENPASS, the only reply that is not repeatable. NULL: it is refused. */
+    /* Fills up to 256 bytes for ACL GENPASS, whose reply is not repeatable. NULL: it is refused. */
     void (*entropy)(void *at, size_t size);
+    /* For INFO. NULL: it leaves these fields out. */
+    struct router_usage (*usage)(void);
     /* Gets each record for the audit log, and must not call the router. NULL: there is no such log. */
     void (*audit)(const void *context, const struct router_audit *record);
     const void *audit_context;

@@ -53,6 +53,7 @@ cc_library(
         "confirm.h",
         "cover.h",
         "op.h",
+        "statistics.h",
         "waits.h",
     ],
     copts = TORC_CORE_COPTS,

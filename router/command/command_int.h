@@ -12,6 +12,7 @@
 #include "base/key.h"
 #include "base/prng.h"
 #include "monitor/histogram.h"
+#include "router/command/activity.h"
 #include "router/command/command.h"
 #include "router/command/latency.h"
 #include "router/command/slowlog.h"
@@ -33,6 +34,7 @@ struct router_command_state {
     const struct router_command_table *table;
     struct router_slowlog slowlog;
     struct router_latency latency;
+    struct router_activity activity;
     struct monitor_histogram call_times[ROUTER_CLASS_COUNT];
     struct router_scripts *scripts;
     struct router_transactions *transactions; /* Only router/transaction looks into it. */
@@ -50,6 +52,14 @@ struct router_command_state {
 static inline const struct router_command_table *router_table(const struct router *router)
 {
     return router->command_state->table;
+}
+
+/* `command` must be a row of the table. */
+static inline struct router_command_counts *router_counts_of(const struct router *router,
+                                                             const struct router_command *command)
+{
+    struct router_command_state *state = router->command_state;
+    return &state->activity.commands[router_command_place(state->table, command)];
 }
 
 #define ROUTER_COLLECTION_DAMAGED                                                                  \

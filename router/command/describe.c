@@ -6,6 +6,8 @@
 static void describe_flags(const struct router_connection *connection, struct base_builder *text)
 {
     size_t start = text->size;
+    if (connection->is_monitor)
+        base_builder_text(text, "O");
     if (router_subscriber_count(&connection->subscriber) > 0)
         base_builder_text(text, "P");
     if (connection->multi.open)

@@ -10,7 +10,7 @@
 
 enum router_begun router_fail(struct router *router, struct router_connection *connection)
 {
-    router->stats.errors++;
+    router_error_count(router, base_builder_bytes(&router->scratch));
     router_reply_error_bytes(router_reply_begin(router, connection),
                              base_builder_bytes(&router->scratch));
     return ROUTER_BEGUN_REPLIED;
@@ -19,7 +19,7 @@ enum router_begun router_fail(struct router *router, struct router_connection *c
 enum router_begun router_fail_text(struct router *router, struct router_connection *connection,
                                    const char *text)
 {
-    router->stats.errors++;
+    router_error_count(router, base_bytes_text(text));
     router_reply_error(router_reply_begin(router, connection), text);
     return ROUTER_BEGUN_REPLIED;
 }
@@ -148,7 +148,8 @@ void router_command_error(struct router *router, struct router_call *call, struc
     } else {
         router_key_error(call->command, call->tally.error, text);
     }
-    router->stats.errors++;
+    router_error_count(router, base_builder_bytes(text));
+    call->has_failed = true;
     router->stats.errors_timeout += begins_with(text, "TIMEOUT ");
     router->stats.errors_unknown += begins_with(text, "UNKNOWN ");
     router->stats.errors_misconf += begins_with(text, "MISCONF ");

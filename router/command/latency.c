@@ -39,3 +39,11 @@ void router_latency_add(struct router_latency *latency, const struct router_comm
         bucket++;
     latency->counts[router_command_place(latency->table, command)][bucket]++;
 }
+
+uint64_t router_latency_calls(const struct router_latency *latency, size_t place)
+{
+    uint64_t calls = 0;
+    for (size_t bucket = 0; bucket < ROUTER_LATENCY_BUCKETS; bucket++)
+        calls += latency->counts[place][bucket];
+    return calls;
+}

@@ -31,6 +31,8 @@ void router_latency_add(struct router_latency *latency, const struct router_comm
  * in 128, which is added.
  */
 uint64_t router_latency_bucket_us(size_t bucket);
+/* The number of times in the histogram of the row at this place of the table. */
+uint64_t router_latency_calls(const struct router_latency *latency, size_t place);
 /* Empties all histograms. */
 void router_latency_clear(struct router_latency *latency);
 

@@ -56,6 +56,9 @@ void router_call_ended(struct router *router, struct router_call *call, uint64_t
 {
     monitor_histogram_add(&router->command_state->call_times[class_of(call->command)], took_us);
     router_latency_add(&router->command_state->latency, call->command, took_us);
+    struct router_command_counts *counts = router_counts_of(router, call->command);
+    counts->took_us += took_us;
+    counts->failed += call->has_failed;
     if (router_slowlog_keeps(&router->command_state->slowlog, took_us))
         add_to_slowlog(router, call->connection, took_us, &call->words,
                        router_call_waits(router, call));

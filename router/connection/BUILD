@@ -22,6 +22,7 @@ cc_library(
         "call.h",
         "connection.h",
         "counters.h",
+        "errors.h",
         "subscriptions.h",
         "waits.h",
     ],

@@ -50,6 +50,7 @@ struct router_call {
     const struct router_call_type *type;
     unsigned protocol;
     bool finished;                /* `out` is its reply. */
+    bool has_failed;              /* Its reply is an error. */
     bool drops_reply;             /* After CLIENT REPLY OFF or SKIP, or the client is gone. */
     bool wants_reply;             /* The client has not switched it off with CLIENT REPLY. */
     bool alone;                   /* No command behind it begins before it has ended. */

@@ -129,6 +129,7 @@ void router_connection_free(struct router *router, struct router_connection *con
     router->under_way_size -= connection->under_way_size;
     router_subscriptions_end(&router->subscriptions, &connection->subscriber);
     router_tracker_end(router, connection);
+    router_monitor_end(router, connection);
     acl_user_release(connection->user);
     router_resp_fini(&connection->resp);
     base_builder_fini(&connection->input);
@@ -166,6 +167,7 @@ static void connection_close(struct router *router, struct router_connection *co
     }
     router_subscriptions_end(&router->subscriptions, &connection->subscriber);
     router_tracker_end(router, connection);
+    router_monitor_end(router, connection);
     base_builder_fini(&connection->input);
     router_backlog_clear(&connection->backlog);
     base_builder_fini(&connection->output);

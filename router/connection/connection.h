@@ -16,6 +16,7 @@
 #include "base/builder.h"
 #include "router/connection/backlog.h"
 #include "router/connection/counters.h"
+#include "router/connection/errors.h"
 #include "router/connection/subscriptions.h"
 #include "router/courier/courier.h"
 #include "router/courier/relay.h"
@@ -164,6 +165,8 @@ struct router_connection {
     bool write_lingers; /* A sweep has met the write that is under way. */
 
     struct router_subscriber subscriber;
+    bool is_monitor; /* MONITOR. */
+    struct router_link in_monitors;
 
     /* Caches: router/cache. */
     uint32_t staleness_ms; /* CLIENT READCACHE. 0: its reads are linearizable. */
@@ -251,6 +254,7 @@ struct router {
     struct router_subscriptions subscriptions;
     struct router_relay *relay;
     bool subscribers_wait, publishers_wait; /* Such connections may have ROUTER_WAIT_RELAY. */
+    struct router_list monitors;            /* Items: the connections that have sent MONITOR. */
 
     /* Caches: router/cache. */
     struct router_feed *feed;
@@ -267,7 +271,25 @@ struct router {
     struct router_action *actions;
     size_t action_count, action_capacity;
     struct router_stats stats;
+    struct router_errors errors;
 };
+
+/* Counts an error reply with this text. */
+static inline void router_error_count(struct router *router, struct base_bytes text)
+{
+    router->stats.errors++;
+    router_errors_add(&router->errors, text);
+}
+
+/* Counts the reply that begins at `at` if it is an error, and says whether it is. */
+static inline bool router_error_count_at(struct router *router, const struct base_builder *replies,
+                                         size_t at)
+{
+    bool is_error = at < replies->size && replies->data[at] == '-';
+    if (is_error)
+        router_error_count(router, base_bytes_of(replies->data + at, replies->size - at));
+    return is_error;
+}
 
 static inline bool router_is_closed(const struct router_connection *connection)
 {
@@ -345,6 +367,8 @@ void router_logins_look(struct router *router);
 
 /* Whether the client can take a message of this size that is no reply. One that has no room for it is closed. */
 bool router_push_fits(struct router *router, struct router_connection *connection, size_t size);
+/* Ends MONITOR, if the client has sent it. */
+void router_monitor_end(struct router *router, struct router_connection *connection);
 /* Switches tracking off. */
 void router_tracker_end(struct router *router, struct router_connection *connection);
 

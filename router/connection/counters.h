@@ -26,6 +26,10 @@
       "Closed because of clients_size_max.")                                                       \
     X(connections_http, "clients_closed_for_http", TOTAL, "connections",                           \
       "Closed because the client spoke HTTP.")                                                     \
+    X(hits, "keyspace_hits", TOTAL, "keys", "Keys that reads through this router have found.")     \
+    X(misses, "keyspace_misses", TOTAL, "keys", "Keys that they have not found.")                  \
+    X(expired, "expired_keys", TOTAL, "keys",                                                      \
+      "Keys that have expired in the whole cluster, as of the last INFO that counted keys.")       \
     X(errors, "total_error_replies", TOTAL, "replies", "Replies that were errors.")                \
     X(calls, "key_commands", TOTAL, "commands",                                                    \
       "Commands that waited for shards, and have ended.")                                          \

@@ -16,7 +16,8 @@ BASE_COUNTER(router_stats, connections_idle, "clients_closed_for_idleness", TOTA
 static bool is_waiting(const struct router_connection *connection)
 {
     return connection->first_call != NULL || connection->wait != ROUTER_WAIT_NOTHING ||
-           connection->resumes || router_subscriber_count(&connection->subscriber) > 0;
+           connection->resumes || connection->is_monitor ||
+           router_subscriber_count(&connection->subscriber) > 0;
 }
 
 static void sweep_one(struct router *router, struct router_connection *connection)

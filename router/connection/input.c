@@ -87,7 +87,7 @@ static void protocol_error(struct router *router, struct router_connection *conn
     base_builder_format(&router->scratch, "ERR %s", connection->resp.error);
     router_reply_error_bytes(router_reply_begin(router, connection),
                              base_builder_bytes(&router->scratch));
-    router->stats.errors++;
+    router_error_count(router, base_builder_bytes(&router->scratch));
     connection->state = ROUTER_CONNECTION_CLOSING;
 }
 

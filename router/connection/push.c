@@ -1,5 +1,6 @@
 /*
- * router/connection/push -- messages that a client gets without a command: published ones, and invalidations.
+ * router/connection/push -- messages that a client gets without a command: published ones, invalidations, and
+ * the lines of MONITOR.
  */
 #include "router/connection/connection.h"
 
@@ -18,7 +19,8 @@ bool router_push_fits(struct router *router, struct router_connection *connectio
     if (unread > UNREAD_MAX || unread > router->config.client_output_max) {
         router->stats.connections_killed++;
         connection->close_reason =
-            "it left more than 32 MiB, or client_output_max bytes, of published messages unread";
+            "it left more than 32 MiB, or client_output_max bytes, of published messages or "
+            "lines of MONITOR unread";
     } else if (router->clients_size + size > router->config.clients_size_max &&
                unread > ROUTER_EVICT_MIN && !connection->no_evict) {
         router->stats.connections_evicted++;
@@ -29,6 +31,13 @@ bool router_push_fits(struct router *router, struct router_connection *connectio
     }
     connection->state = ROUTER_CONNECTION_KILLED;
     return false;
+}
+
+void router_monitor_end(struct router *router, struct router_connection *connection)
+{
+    if (connection->is_monitor)
+        router_list_remove(&router->monitors, &connection->in_monitors);
+    connection->is_monitor = false;
 }
 
 void router_tracker_end(struct router *router, struct router_connection *connection)

@@ -118,7 +118,7 @@ void router_unread_ask(struct router *router, struct router_ready *ready)
 static void give_up(struct router *router, struct router_connection *connection)
 {
     router->stats.connections_killed++;
-    router->stats.errors++;
+    router_error_count(router, base_bytes_text("ERR"));
     router_reply_error(
         router_reply_begin(router, connection),
         "ERR more than client_input_max bytes of commands were sent while no reply "

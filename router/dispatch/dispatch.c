@@ -7,6 +7,7 @@
 #include "router/command/handlers.h"
 #include "router/command/key/call.h"
 #include "router/command/local/local.h"
+#include "router/command/local/monitor.h"
 #include "router/command/local/pubsub.h"
 #include "router/command/users/users.h"
 #include "router/dispatch/commands.h"
@@ -53,9 +54,16 @@ static bool waits_for_all(const struct router_connection *connection,
     if (is_exec(command))
         return connection->multi.runs_alone;
     return walks || command->begin != NULL || command->code != NULL ||
+           command->local == router_local_monitor ||
            router_command_has(command, COLLECTION_BLOCKS) ||
            (command->local != NULL && command->local != router_local_multi &&
             connection->key_sets[1].has_all && connection->transactions_size > 0);
+}
+
+static bool is_queued(const struct router_connection *connection,
+                      const struct router_command *command)
+{
+    return connection->multi.open && (command->flags & ROUTER_FLAG_NOT_QUEUED) == 0;
 }
 
 static enum router_begun wait_for(struct router_connection *connection, enum router_wait wait)
@@ -71,7 +79,7 @@ static enum router_begun begin(struct router *router, struct router_connection *
     bool walks = router_walk_is_needed(router, command, resp->args, resp->arg_count);
     if (is_paused(router, connection, command))
         return wait_for(connection, ROUTER_WAIT_PAUSE);
-    if (connection->multi.open && (command->flags & ROUTER_FLAG_NOT_QUEUED) == 0)
+    if (is_queued(connection, command))
         return router_multi_queue(router, connection, command);
     enum router_begun begun;
     if (router_pubsub_intercepts(router, connection, command, &begun))
@@ -120,6 +128,8 @@ static void reject(struct router *router, struct router_connection *connection,
     static const char aborted[] = "EXECABORT Transaction discarded because of: ";
     struct base_builder *text = &router->scratch;
     connection->multi.failed = true;
+    if (command != NULL)
+        router_counts_of(router, command)->rejected++;
     if (command != NULL && is_exec(command)) {
         size_t size = text->size;
         router_multi_discard(connection);
@@ -148,6 +158,30 @@ static void tracker_advance(struct router_connection *connection,
         connection->tracker.has_opted = false;
 }
 
+/* Begins a well-formed command, and tells INFO and MONITOR of it. False: it has to wait. */
+static bool start(struct router *router, struct router_connection *connection,
+                  const struct router_command *command)
+{
+    const struct router_resp *resp = &connection->resp;
+    uint64_t errors = router->stats.errors;
+    enum router_begun begun = begin(router, connection, command);
+    if (begun == ROUTER_BEGUN_LATER)
+        return false;
+    connection->last_command = command;
+    if (begun == ROUTER_BEGUN_REPLIED) {
+        struct router_command_counts *counts = router_counts_of(router, command);
+        counts->failed += router->stats.errors > errors;
+        counts->queued += is_queued(connection, command);
+        router_reply_end(connection);
+        router_replied_at_once(router, connection, command);
+    }
+    if (router_is_monitored(router) && !is_queued(connection, command)) /* EXEC shows those. */
+        router_monitor_show(
+            router, connection,
+            &(struct router_monitored){command, resp->args, resp->arg_count, connection->database});
+    return true;
+}
+
 static bool run(struct router *router, struct router_connection *connection)
 {
     const struct router_resp *resp = &connection->resp;
@@ -163,18 +197,10 @@ static bool run(struct router *router, struct router_connection *connection)
     if (command != NULL && !fits)
         base_builder_format(&router->scratch, "%swrong number of arguments for '%s' command",
                             is_exec(command) ? "" : "ERR ", command->name);
-    if (!fits || entry == ROUTER_TURNED_AWAY) {
+    if (!fits || entry == ROUTER_TURNED_AWAY)
         reject(router, connection, command);
-    } else {
-        enum router_begun begun = begin(router, connection, command);
-        if (begun == ROUTER_BEGUN_LATER)
-            return false;
-        connection->last_command = command;
-        if (begun == ROUTER_BEGUN_REPLIED) {
-            router_reply_end(connection);
-            router_replied_at_once(router, connection, command);
-        }
-    }
+    else if (!start(router, connection, command))
+        return false;
     if (connection->tracker.has_opted)
         tracker_advance(connection, command);
     count_command(router, connection);
@@ -205,6 +231,7 @@ struct router_command_state *router_command_state_new(const struct base_allocato
     state->transactions = router_transactions_new(allocator);
     state->key = base_builder_empty(allocator);
     router_latency_init(&state->latency, allocator, state->table);
+    router_activity_init(&state->activity, allocator, state->table);
     router_slowlog_init(&state->slowlog, allocator, config->slowlog_slower_than_us,
                         config->slowlog_entries_max);
     return state;
@@ -213,6 +240,7 @@ struct router_command_state *router_command_state_new(const struct base_allocato
 void router_command_state_free(struct router_command_state *state)
 {
     router_slowlog_fini(&state->slowlog);
+    router_activity_fini(&state->activity);
     router_latency_fini(&state->latency);
     for (size_t i = 0; i < BASE_DATABASES_MAX; i++)
         router_key_count_free(state->key_counts[i]);

@@ -75,10 +75,14 @@ static void answer_take(struct router *router, struct router_call *call, uint32_
     struct router_connection *connection = call->connection;
     connection->reply_size_mean = connection->reply_size_mean / 2 + outcome->result->bytes.size / 2;
     /* An error for one of several keys leaves the results incomplete, so the whole command fails. */
-    if (results->form == ROUTER_FORM_VALUES)
+    if (results->form == ROUTER_FORM_VALUES) {
         value_keep(router, call, part, outcome->result);
-    else if (call->part_count == 1 || outcome->result->kind != WIRE_RESULT_ERROR)
-        router_results_add(results, outcome->result, outcome->clock, router_call_out(call));
+    } else if (call->part_count == 1 || outcome->result->kind != WIRE_RESULT_ERROR) {
+        struct base_builder *out = router_call_out(call);
+        size_t at = out->size;
+        router_results_add(results, outcome->result, outcome->clock, out);
+        call->has_failed = router_error_count_at(router, out, at);
+    }
 }
 
 static void key_done(struct router *router, struct router_call *call, uint32_t part,
@@ -102,8 +106,9 @@ static void key_done(struct router *router, struct router_call *call, uint32_t p
     if (!router_results_are_complete(&state->results)) {
         base_builder_clear(&call->out); /* Drops the values that have arrived. */
         router_command_error(router, call, router_call_out(call));
-    } else if (call->tally.failed > 0) {
-        router->stats.errors++; /* The reply is the error of the command's only key. */
+    } else {
+        router->stats.hits += state->results.lookups.hits;
+        router->stats.misses += state->results.lookups.misses;
     }
     router_call_finish(router, call);
 }

@@ -16,9 +16,7 @@ static void write_commands(const struct router_command_state *state, struct moni
                                                                 "transaction",
                                                             [ROUTER_CLASS_OTHER] = "other"};
     for (size_t i = 0; i < state->table->count; i++) {
-        uint64_t count = 0;
-        for (size_t bucket = 0; bucket < ROUTER_LATENCY_BUCKETS; bucket++)
-            count += state->latency.counts[i][bucket];
+        uint64_t count = router_latency_calls(&state->latency, i);
         if (count > 0)
             monitor_page_add_by(page, MONITOR_commands_total, state->table->rows[i].name, count);
     }

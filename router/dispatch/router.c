@@ -163,6 +163,7 @@ void router_ready(struct router *router, struct router_ready *ret_ready)
     uint64_t transactions_at_us = router_transactions_start(router);
     router_changes_turn(router);
     uint64_t reports_at_us = router_reports_turn(router);
+    router_activity_sample(&router->command_state->activity, router);
     router_memory_evict(router);
     uint64_t pubsub_at_us = router_pubsub_send(router);
     ret_ready->message_count = router_courier_messages(router->courier, &ret_ready->messages);

@@ -366,6 +366,19 @@ static void entropy(void *at, size_t size)
     TORC_ASSERT(got == (ssize_t)size);
 }
 
+static struct router_usage usage(void)
+{
+    uv_rusage_t used = {0};
+    size_t resident_size = 0;
+    (void)uv_getrusage(&used);
+    (void)uv_resident_set_memory(&resident_size);
+    return (struct router_usage){
+        .resident_size = resident_size,
+        .user_us = (uint64_t)used.ru_utime.tv_sec * 1000000 + (uint64_t)used.ru_utime.tv_usec,
+        .system_us = (uint64_t)used.ru_stime.tv_sec * 1000000 + (uint64_t)used.ru_stime.tv_usec,
+    };
+}
+
 static bool open_net(struct host *host)
 {
     struct net_config config = {.keys = host->config->keys,
@@ -444,6 +457,7 @@ static void make_router(struct host *host)
         .process_id = (uint32_t)getpid(),
         .script_clock_us = now_us,
         .entropy = entropy,
+        .usage = usage,
         .audit = router_audit_log,
         .audit_context = config->id,
     };

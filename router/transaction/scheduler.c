@@ -80,7 +80,8 @@ static void transaction_free(struct router *router, void *work)
 static size_t transaction_size(const void *work)
 {
     const struct router_transaction *transaction = work;
-    return transaction->reply.capacity + transaction->deferred.capacity;
+    return transaction->reply.capacity + transaction->deferred.capacity +
+           transaction->monitored.capacity;
 }
 
 void router_transaction_begin(struct router *router, struct router_connection *connection,

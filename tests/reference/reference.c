@@ -127,7 +127,8 @@ static void print_counters(void)
     puts("A *total* only rises, from 0 when its process starts. A *gauge* tells a present amount, "
          "or the largest one so far.\n\n"
          "## A router: INFO\n\n"
-         "CONFIG RESETSTAT sets the counters of connections, commands and transactions to 0.");
+         "CONFIG RESETSTAT sets the counters of connections, commands and transactions to 0.\n"
+         "[statistics.md](../use/statistics.md) has the other fields.");
     print_router(true);
     print_head("##", "A node: torc-admin status --json");
     PRINT_LIST(WIRE_NODE_COUNTERS, true);

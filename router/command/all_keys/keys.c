@@ -51,7 +51,10 @@ static void reply(struct router *router, struct router_call *call, struct base_b
 {
     const struct router_walk *walk = call->work;
     if (walk->too_large) {
-        router->stats.errors++;
+        if (walk->host == NULL) { /* A transaction counts its errors itself, when it has ended. */
+            call->has_failed = true;
+            router_error_count(router, base_bytes_text("ERR"));
+        }
         router_reply_error(out,
                            "ERR the keys are longer than the limit client_output_max: use SCAN, "
                            "which gives them in parts");

@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "router/command/command_int.h"
 #include "router/resp/reply.h"
+#include "wire/statistics.h"
 
 static size_t check_count(const struct router_plan *plan)
 {
@@ -58,6 +59,14 @@ static enum router_reply_form form_of(const struct router_plan *plan)
     return plan->adds_up ? ROUTER_FORM_SUM : ROUTER_FORM_OK;
 }
 
+/* Operations on bits have the same result for an absent key as for some values. */
+static bool looks_up(const struct router_plan *plan)
+{
+    if (plan->writes)
+        return plan->reply == router_key_reply_value;
+    return plan->op.type != WIRE_OP_BIT_COUNT && plan->op.type != WIRE_OP_BIT_POSITION;
+}
+
 void router_results_init(struct router_results *results, const struct router_command *command,
                          const struct router_plan *plan, unsigned protocol)
 {
@@ -65,11 +74,24 @@ void router_results_init(struct router_results *results, const struct router_com
         .form = form_of(plan),
         .step_count = (uint32_t)(check_count(plan) + plan->op_count),
         .reply = plan->reply,
+        .looks_up = looks_up(plan),
         .context = {.command = command,
                     .protocol = protocol,
                     .key_size = plan->op.key.size,
                     .error = plan->error},
     };
+}
+
+static void lookup_count(struct router_results *results, const struct wire_result *result)
+{
+    if (results->context.command->collection != COLLECTION_NO_COMMAND) {
+        results->lookups.hits += result->number == WIRE_KEY_PRESENT;
+        results->lookups.misses += result->number == WIRE_KEY_ABSENT;
+    } else if (result->kind == WIRE_RESULT_NIL) {
+        results->lookups.misses++;
+    } else {
+        results->lookups.hits++;
+    }
 }
 
 void router_results_add(struct router_results *results, const struct wire_result *result,
@@ -79,6 +101,8 @@ void router_results_add(struct router_results *results, const struct wire_result
     bool is_last = ++results->count == results->step_count;
     results->context.result = result;
     results->context.clock = clock;
+    if (results->looks_up)
+        lookup_count(results, result);
     switch (results->form) {
     case ROUTER_FORM_ONE_KEY:
         router_key_reply_write(results->reply, &results->context, out);

@@ -54,11 +54,24 @@ enum router_reply_form {
     ROUTER_FORM_CONDITION, /* 1 if the CHECKs have held, else 0. */
 };
 
+/* The keys that reads have found, and those that they have not. */
+struct router_lookups {
+    uint32_t hits, misses;
+};
+
+static inline void router_lookups_add(struct router_lookups *to, struct router_lookups lookups)
+{
+    to->hits += lookups.hits;
+    to->misses += lookups.misses;
+}
+
 /* Borrows nothing from the plan or its words. */
 struct router_results {
     enum router_reply_form form;
     uint32_t count, step_count; /* The results so far, and all. */
     int64_t sum;
+    bool looks_up; /* The results tell whether the keys exist, and the client has asked for that. */
+    struct router_lookups lookups;
     router_key_reply *reply;
     struct router_key_result context; /* For `reply`; it lacks the result and the clock. */
 };

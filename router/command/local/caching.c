@@ -173,7 +173,7 @@ static bool are_apart(struct router_local *local, struct base_bytes prefix, stru
     base_builder_append(text, router_command_shown(other, ROUTER_PREFIX_SIZE_MAX));
     base_builder_text(text, "'. Prefixes for a single client must not overlap.");
     router_reply_error_bytes(local->out, base_builder_bytes(text));
-    local->router->stats.errors++;
+    router_error_count(local->router, base_builder_bytes(text));
     return false;
 }
 

@@ -254,6 +254,8 @@ void router_local_config_set(struct router_local *local)
 void router_local_config_resetstat(struct router_local *local)
 {
     local->router->stats = (struct router_stats){0};
+    local->router->errors = (struct router_errors){0};
+    router_activity_clear(&local->router->command_state->activity);
     router_latency_clear(&local->router->command_state->latency);
     router_local_ok(local);
 }

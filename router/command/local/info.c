@@ -6,6 +6,7 @@
 #include "base/word.h"
 #include "router/cache/cache.h"
 #include "router/command/handlers.h"
+#include "router/command/local/info_commands.h"
 #include "router/command/local/local.h"
 #include "router/resp/reply.h"
 #include "router/script/script.h"
@@ -24,6 +25,8 @@
     X(clients_size_max, "clients_size_max", GAUGE, "bytes", "The setting of this name.")           \
     X(memory, "used_memory", GAUGE, "bytes",                                                       \
       "Memory of all connections, and of the operations that wait for an answer.")                 \
+    X(memory_peak, "used_memory_peak", GAUGE, "bytes", "The highest used_memory so far.")          \
+    X(resident, "used_memory_rss", GAUGE, "bytes", "Resident memory of the router's process.")     \
     X(scripts_memory, "used_memory_lua", GAUGE, "bytes", "Memory of Lua.")                         \
     X(scripts, "number_of_cached_scripts", GAUGE, "scripts", "Scripts in the router's cache.")     \
     X(channels, "pubsub_channels", GAUGE, "channels",                                              \
@@ -33,6 +36,9 @@
       "Keys that clients of this router have read, and want to hear of.")                          \
     X(tracked_items, "tracking_total_items", GAUGE, "keys", "The same, counted for each client.")  \
     X(prefixes, "tracking_total_prefixes", GAUGE, "prefixes", "Prefixes that they have given to BCAST.") \
+    X(rate, "instantaneous_ops_per_sec", GAUGE, "commands",                                        \
+      "Commands in a second: the mean of the last one or two seconds.")                            \
+    X(evicted, "evicted_keys", TOTAL, "keys", "Always 0: torc evicts no keys.")                    \
     X(call_us_average, "key_command_us_average", GAUGE, "microseconds",                            \
       "The average time that the key_commands took.")                                              \
     X(map_version, "map_version", GAUGE, "version",                                                \
@@ -162,7 +168,9 @@ static void info_clients(const struct router *router, struct base_builder *text)
 static void info_stats(const struct router *router, struct base_builder *text)
 {
     const struct router_stats *stats = &router->stats;
+    struct router_traffic rates = router_activity_rates(&router->command_state->activity, router);
     struct gauges gauges = {
+        .rate = rates.commands,
         .channels = router->subscriptions.topics[ROUTER_CHANNEL].count,
         .patterns = router->subscriptions.topics[ROUTER_PATTERN].count,
         .call_us_average = stats->calls == 0 ? 0 : stats->call_us_total / stats->calls,
@@ -171,17 +179,39 @@ static void info_stats(const struct router *router, struct base_builder *text)
         .prefixes = router->tracked.topics[ROUTER_PATTERN].count,
     };
     write_counters(router, "Stats", &gauges, text);
+    base_builder_format(text, "instantaneous_input_kbps:%.2f\r\ninstantaneous_output_kbps:%.2f\r\n",
+                        (double)rates.bytes_in / 1024, (double)rates.bytes_out / 1024);
+}
+
+/* Writes a gauge of bytes, and the same for people: "1.50M". */
+static void write_size(size_t row, const struct gauges *gauges, struct base_builder *text)
+{
+    static const char units[] = "BKMGTPE";
+    double size = (double)base_counter_value(gauges, row);
+    size_t unit = 0;
+    for (; size >= 1024; size /= 1024)
+        unit++;
+    write_rows(gauge_rows, row, row + 1, gauges, text);
+    base_builder_format(text, "%s_human:%.*f%c\r\n", gauge_rows[row].name, unit == 0 ? 0 : 2, size,
+                        units[unit]);
 }
 
 static void info_memory(const struct router *router, struct base_builder *text)
 {
+    size_t memory = router_used_memory(router), peak = router->command_state->activity.memory_peak;
     struct gauges gauges = {
-        .memory = router_memory_clients(router) + router_courier_inflight_size(router->courier),
+        .memory = memory,
+        .memory_peak = peak > memory ? peak : memory,
         .scripts_memory = router_scripts_memory(router->command_state->scripts),
         .scripts = router_scripts_count(router->command_state->scripts),
     };
     base_builder_text(text, "# Memory\r\n");
-    write_rows(gauge_rows, GAUGE_AT(memory), GAUGE_AT(scripts_memory), &gauges, text);
+    write_size(GAUGE_AT(memory), &gauges, text);
+    write_size(GAUGE_AT(memory_peak), &gauges, text);
+    if (router->config.usage != NULL) {
+        gauges.resident = router->config.usage().resident_size;
+        write_size(GAUGE_AT(resident), &gauges, text);
+    }
     base_builder_text(text, "maxmemory:0\r\nmaxmemory_policy:noeviction\r\n");
     write_rows(gauge_rows, GAUGE_AT(scripts_memory), GAUGE_AT(channels), &gauges, text);
 }
@@ -197,6 +227,16 @@ static void info_replication(const struct router *router, struct base_builder *t
     (void)router;
     base_builder_text(text, "# Replication\r\nrole:master\r\nconnected_slaves:0\r\n"
                             "master_repl_offset:0\r\n");
+}
+
+static void info_cpu(const struct router *router, struct base_builder *text)
+{
+    base_builder_text(text, "# CPU\r\n");
+    if (router->config.usage == NULL)
+        return;
+    struct router_usage usage = router->config.usage();
+    base_builder_format(text, "used_cpu_sys:%.6f\r\nused_cpu_user:%.6f\r\n",
+                        (double)usage.system_us / 1e6, (double)usage.user_us / 1e6);
 }
 
 static void info_cluster(const struct router *router, struct base_builder *text)
@@ -250,12 +290,22 @@ static void info_keyspace(const struct router *router, struct base_builder *text
 static const struct {
     const char *name;
     void (*write)(const struct router *router, struct base_builder *text);
+    bool is_default; /* The others are long. A client gets them by name, or with `all`. */
 } sections[] = {
-    {"server", info_server},     {"clients", info_clients},
-    {"memory", info_memory},     {"persistence", info_persistence},
-    {"stats", info_stats},       {"replication", info_replication},
-    {"modules", info_modules},   {"cluster", info_cluster},
-    {"keyspace", info_keyspace}, {"torc", info_torc},
+    {"server", info_server, true},
+    {"clients", info_clients, true},
+    {"memory", info_memory, true},
+    {"persistence", info_persistence, true},
+    {"stats", info_stats, true},
+    {"replication", info_replication, true},
+    {"cpu", info_cpu, true},
+    {"modules", info_modules, true},
+    {"commandstats", router_info_commandstats, false},
+    {"errorstats", router_info_errorstats, true},
+    {"latencystats", router_info_latencystats, false},
+    {"cluster", info_cluster, true},
+    {"keyspace", info_keyspace, true},
+    {"torc", info_torc, true},
 };
 
 enum { SECTION_COUNT = sizeof(sections) / sizeof(sections[0]) };
@@ -263,11 +313,15 @@ enum { SECTION_COUNT = sizeof(sections) / sizeof(sections[0]) };
 uint32_t router_info_sections(const struct base_bytes *args, size_t arg_count)
 {
     const uint32_t all = (UINT32_C(1) << SECTION_COUNT) - 1;
-    uint32_t asked = arg_count == 1 ? all : 0;
+    uint32_t usual = 0;
+    for (size_t i = 0; i < SECTION_COUNT; i++)
+        usual |= (uint32_t)sections[i].is_default << i;
+    uint32_t asked = arg_count == 1 ? usual : 0;
     for (size_t i = 1; i < arg_count; i++) {
-        if (base_word_is(args[i], "all") || base_word_is(args[i], "default") ||
-            base_word_is(args[i], "everything"))
+        if (base_word_is(args[i], "all") || base_word_is(args[i], "everything"))
             return all;
+        if (base_word_is(args[i], "default"))
+            asked |= usual;
         for (size_t j = 0; j < SECTION_COUNT; j++) {
             if (base_word_is(args[i], sections[j].name))
                 asked |= UINT32_C(1) << j;

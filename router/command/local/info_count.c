@@ -1,6 +1,6 @@
 /*
  * router/command/local/info_count -- INFO has each group count some more keys before it replies
- * (key_count.h).
+ * (key_count.h), and tell how many keys have expired.
  *
  * Many clients send INFO when they connect, often all at once after an outage, and do not need the
  * number of keys. So a count is reused for a second, except when a client asks for the section
@@ -11,11 +11,14 @@
 #include "router/command/handlers.h"
 #include "router/command/local/key_count.h"
 #include "router/command/local/local.h"
+#include "router/courier/covered.h"
+#include "wire/statistics.h"
 
 enum {
     COUNT_FRESH_US = 1000000,
     COUNT_RETRY_US = 10000000, /* The pause after nodes have not answered a count. */
     DATABASE_SHIFT = 24,       /* The number of a part has the database above the group. */
+    EXPIRED_PART = (1 << DATABASE_SHIFT) - 1, /* The parts that ask for expired keys. */
 };
 
 /* Whether a count can begin and should succeed. INFO must also reply while nodes are away. */
@@ -80,6 +83,35 @@ static void ask_groups(struct router *router, struct router_call *call, uint8_t 
         ask_next(router, call, database, map->groups[i].id);
 }
 
+/* A count goes to the owner of its first token. From the end of the group's last vnode on it reads next to nothing. */
+static void ask_expired(struct router *router, struct router_call *call)
+{
+    const struct router_map *map = router_courier_map(router->courier);
+    const struct ring *ring = map->ring;
+    for (size_t i = 0; i < map->group_count; i++) {
+        uint32_t end = ring->vnode_count;
+        while (end > 0 && ring->groups[end - 1] != map->groups[i].id)
+            end--;
+        if (end == 0)
+            continue;
+        uint64_t next = end == ring->vnode_count ? 0 : router_vnode_token(ring, end);
+        const struct wire_op op = {
+            .type = WIRE_OP_COUNT, .flags = WIRE_OP_TELL_EXPIRED, .a = next - 2, .b = 1};
+        router_walk_ask(router, call, EXPIRED_PART, &op);
+    }
+}
+
+/* The result names its group, since the vnode may have moved to another one meanwhile. */
+static void take_expired(struct router *router, const struct wire_result *result)
+{
+    if (result->kind != WIRE_RESULT_KEYS || result->bytes.size != WIRE_TOLD_SIZE)
+        return;
+    router->stats.expired +=
+        router_activity_take_expired(&router->command_state->activity, router->courier,
+                                     base_get_le32(result->bytes.data + WIRE_TOLD_GROUP_AT),
+                                     base_get_le64(result->bytes.data + WIRE_TOLD_EXPIRED_AT));
+}
+
 static void ask(struct router *router, struct router_call *call)
 {
     struct router_command_state *state = router->command_state;
@@ -92,6 +124,9 @@ static void ask(struct router *router, struct router_call *call)
         if (i == 0 || (walk->lists_databases && state->key_counts[i] != NULL))
             ask_groups(router, call, (uint8_t)i);
     }
+    /* Below this level a node may be too old to tell. */
+    if (router_courier_map(router->courier)->feature_level >= CLUSTER_LEVEL_CONFIG)
+        ask_expired(router, call);
 }
 
 static void take(struct router *router, struct router_call *call, uint32_t part,
@@ -102,6 +137,10 @@ static void take(struct router *router, struct router_call *call, uint32_t part,
     uint8_t database = (uint8_t)(part >> DATABASE_SHIFT);
     uint32_t group = part & ((1 << DATABASE_SHIFT) - 1);
     struct wire_result rest = *result;
+    if (part == EXPIRED_PART) {
+        take_expired(router, result);
+        return;
+    }
     if (database == 0 && walk->lists_databases && rest.bytes.size >= WIRE_DATABASE_SET_SIZE) {
         for (size_t i = 1; i < BASE_DATABASES_MAX; i++) {
             if (counts[i] == NULL && (rest.bytes.data[i / 8] >> i % 8 & 1) != 0)

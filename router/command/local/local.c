@@ -15,7 +15,7 @@ void router_local_ok(struct router_local *local)
 
 void router_local_fail(struct router_local *local, const char *text)
 {
-    local->router->stats.errors++;
+    router_error_count(local->router, base_bytes_text(text));
     router_reply_error(local->out, text);
 }
 
@@ -27,7 +27,7 @@ void router_local_fail_word(struct router_local *local, const char *before, stru
     base_builder_text(text, before);
     base_builder_append(text, router_command_shown(word, word.size));
     base_builder_text(text, after);
-    local->router->stats.errors++;
+    router_error_count(local->router, base_builder_bytes(text));
     router_reply_error_bytes(local->out, base_builder_bytes(text));
 }
 

@@ -51,6 +51,7 @@ void router_local_reset(struct router_local *local)
     base_builder_clear(&connection->name);
     router_subscriptions_end(&local->router->subscriptions, &connection->subscriber);
     router_tracker_end(local->router, connection);
+    router_monitor_end(local->router, connection);
     connection->staleness_ms = 0;
     router_local_begin_reply(local);
     router_reply_simple(local->out, "RESET");

@@ -74,7 +74,9 @@ static void end(struct router *router, const char *outcome)
                                            .action = call->command->name,
                                            .object = change->list[i],
                                            .outcome = outcome != NULL ? outcome : "ok"});
-    router->stats.errors += outcome != NULL;
+    call->has_failed = outcome != NULL;
+    if (call->has_failed)
+        router_error_count(router, base_builder_bytes(&router->scratch));
     if (outcome != NULL)
         router_reply_error_bytes(router_call_out(call), base_builder_bytes(&router->scratch));
     else if (change->deletes)

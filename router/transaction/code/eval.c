@@ -4,6 +4,7 @@
 #include "base/number.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
+#include "router/command/local/monitor.h"
 #include "router/command/users/users.h"
 #include "router/courier/users.h"
 #include "router/resp/reply.h"
@@ -207,7 +208,10 @@ static enum router_progress call(struct router_batch *batch)
     const char *refusal = batch->slices != NULL ? NULL : refusal_of(batch, statement.command);
     if (refusal != NULL) {
         router_reply_error(&eval->reply, refusal);
-    } else if ((statement.command->flags & ROUTER_FLAG_AFTER_COMMIT) != 0) {
+        return ROUTER_DONE;
+    }
+    enum router_progress progress = ROUTER_DONE;
+    if ((statement.command->flags & ROUTER_FLAG_AFTER_COMMIT) != 0) {
         router_execute_later(
             &(struct router_execution){batch, &statement, eval->step.protocol, &eval->reply});
     } else if (router_command_is_local(statement.command)) {
@@ -215,9 +219,14 @@ static enum router_progress call(struct router_batch *batch)
     } else {
         const struct router_execution execution = {batch, &statement, eval->step.protocol,
                                                    &eval->reply};
-        return router_predictor_after_call(&execution, router_execute(&execution));
+        progress = router_predictor_after_call(&execution, router_execute(&execution));
     }
-    return ROUTER_DONE;
+    if (router_is_monitored(batch->router) && progress == ROUTER_DONE)
+        router_monitor_keep(batch->router,
+                            &(struct router_monitored){statement.command, statement.args,
+                                                       statement.arg_count, statement.database},
+                            &batch->current->monitored);
+    return progress;
 }
 
 /* ---- Running ---- */

@@ -123,6 +123,7 @@ static void statement_reply(struct router_batch *batch, struct router_transactio
                               statement->command->collection != COLLECTION_NO_COMMAND));
         router_results_add(&results, &result, reader->answer->clock, &transaction->reply);
     }
+    router_lookups_add(&transaction->lookups, results.lookups);
 }
 
 void router_direct_answered(struct router_batch *batch, const struct wire_answer *answer)

@@ -47,11 +47,12 @@ void router_key_by_key_send(struct router_batch *batch)
 
 void router_key_by_key_done(struct router_batch *batch, const struct router_outcome *outcome)
 {
-    if (outcome->type == ROUTER_ANSWERED)
+    if (outcome->type == ROUTER_ANSWERED) {
         router_results_add(&batch->results, outcome->result, outcome->clock, &batch->first->reply);
-    else if ((batch->traits & ROUTER_WRITES) == 0)
+        batch->first->lookups = batch->results.lookups;
+    } else if ((batch->traits & ROUTER_WRITES) == 0) {
         router_batch_fail(batch, *outcome);
-    else
+    } else {
         router_batch_fail(
             batch,
             (struct router_outcome){
@@ -59,5 +60,6 @@ void router_key_by_key_done(struct router_batch *batch, const struct router_outc
                 .reason =
                     "the values are so large that it went key by key, and not all keys were done",
                 .group = outcome->group});
+    }
     router_batch_settle(batch, NULL);
 }

@@ -96,6 +96,7 @@ static void plan_run(const struct router_execution *execution, const struct rout
         router_results_add(&results, result, step.known != NULL ? 0 : batch->space.run.clock,
                            execution->out);
     }
+    router_lookups_add(&batch->current->lookups, results.lookups);
 }
 
 /* ---- Commands that compute something of whole values ---- */
@@ -280,6 +281,35 @@ static void script_track(struct router_batch *batch, const struct router_stateme
     keys_track(batch, statement);
 }
 
+/* Whether the command reads keys without plan_run, which counts hits and misses itself. */
+static bool reads_rows(const struct router *router, const struct router_statement *statement)
+{
+    const struct router_command *command = statement->command;
+    return (command->flags & ROUTER_FLAG_READONLY) != 0 &&
+           (command->collection != COLLECTION_NO_COMMAND || command->computation != NULL ||
+            router_command_is_atomic(router, command, statement->args));
+}
+
+static void lookups_count(struct router_batch *batch, const struct router_statement *statement)
+{
+    struct router_lookups *lookups = &batch->current->lookups;
+    struct router_key_words keys =
+        router_command_keys(statement->command, statement->args, statement->arg_count);
+    for (size_t i = 0; i < keys.count; i++) {
+        struct base_bytes name = statement->args[router_key_word(keys, i)];
+        if (name.size > router_key_size_max(&batch->limits)) {
+            lookups->misses++;
+            continue;
+        }
+        const struct router_row *row = router_workspace_find(
+            &batch->space, router_key_in(batch->router, statement->database, name));
+        if (row == NULL || (!row->written && row->read == ROUTER_DEPTH_NONE))
+            continue; /* The command has ended before it came to this key. */
+        lookups->hits += row->now.live;
+        lookups->misses += !row->now.live;
+    }
+}
+
 enum router_progress router_execute(const struct router_execution *execution)
 {
     struct router_batch *batch = execution->batch;
@@ -287,6 +317,8 @@ enum router_progress router_execute(const struct router_execution *execution)
     if (progress != ROUTER_DONE)
         return progress;
     batch->command_count++;
+    if (reads_rows(batch->router, execution->statement))
+        lookups_count(batch, execution->statement);
     if (batch->space.noted != NULL && router_command_takes(execution->statement->command))
         batch->current->has_taken = true;
     else if (batch->space.noted != NULL)

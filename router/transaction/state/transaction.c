@@ -8,6 +8,7 @@
 #include "router/command/key/pfadd.h"
 #include "router/command/key/executor.h"
 #include "router/command/local/local.h"
+#include "router/command/local/monitor.h"
 #include "router/command/users/users.h"
 #include "router/resp/reply.h"
 #include "router/transaction/state/events.h"
@@ -167,9 +168,11 @@ static unsigned protocol_after_hello(struct router *router, const struct router_
     struct router_connection trial = {.protocol = hello->protocol,
                                       .name = base_builder_empty(router->allocator)};
     uint64_t errors = router->stats.errors;
+    const struct router_errors codes = router->errors;
     base_builder_clear(&router->discarded);
     router_statement_run_local(router, &trial, hello, &router->discarded);
     router->stats.errors = errors;
+    router->errors = codes;
     base_builder_fini(&trial.name);
     return trial.protocol;
 }
@@ -296,7 +299,18 @@ void router_transaction_free(struct router *router, struct router_transaction *t
     base_builder_fini(&transaction->stops);
     base_builder_fini(&transaction->reply);
     base_builder_fini(&transaction->deferred);
+    base_builder_fini(&transaction->monitored);
     base_free(router->allocator, transaction, sizeof(*transaction));
+}
+
+static void exec_show(struct router *router, const struct router_transaction *transaction)
+{
+    for (size_t i = 0; i < transaction->statements.count; i++) {
+        const struct router_statement *statement = &transaction->statements.list[i];
+        router_monitor_show(router, transaction->call->connection,
+                            &(struct router_monitored){statement->command, statement->args,
+                                                       statement->arg_count, statement->database});
+    }
 }
 
 void router_transaction_new(struct router *router, struct router_connection *connection,
@@ -319,6 +333,7 @@ void router_transaction_new(struct router *router, struct router_connection *con
         .stops = empty,
         .reply = empty,
         .deferred = empty,
+        .monitored = empty,
     };
     if (is_exec)
         connection->watches = empty;
@@ -332,6 +347,8 @@ void router_transaction_new(struct router *router, struct router_connection *con
     if (is_exec && transaction->user != NULL)
         exec_check(router, transaction);
     analyse(router, transaction);
+    if (is_exec && router_is_monitored(router))
+        exec_show(router, transaction);
 }
 
 void router_transaction_decline(struct router_transaction *transaction)
@@ -393,15 +410,20 @@ static void exec_complete(struct router *router, struct router_transaction *tran
         const struct router_statement *statement = &transaction->statements.list[i];
         size_t first = list.size;
         if (statement->reply_end > at) {
+            if (router_error_count_at(router, &transaction->reply, at))
+                router_counts_of(router, statement->command)->failed++;
             at = statement->reply_end;
             continue;
         }
         if (size > LOCAL_REPLIES_SIZE_MAX)
-            router_reply_error(&list,
-                               "ERR not run: replies to commands without keys have passed 16 MiB");
+            router_local_fail(&(struct router_local){.router = router, .out = &list},
+                              "ERR not run: replies to commands without keys have passed 16 MiB");
         else if (!router_is_closed(connection) ||
                  (statement->command->flags & ROUTER_FLAG_AFTER_COMMIT) != 0)
             router_statement_run_local(router, connection, statement, &list);
+        /* The stand-in of a denied command has no name, and no row in the table. */
+        if (list.size > first && list.data[first] == '-' && statement->command->name[0] != '\0')
+            router_counts_of(router, statement->command)->failed++;
         size += insertion_end(&list, first, at);
     }
     insertions_make(&transaction->reply, base_builder_bytes(&list), size);
@@ -435,7 +457,11 @@ void router_transaction_succeed(struct router *router, struct router_transaction
         exec_complete(router, transaction);
     connection->reply_size_mean = connection->reply_size_mean / 2 + transaction->reply.size / 2;
     connection->progress_us = router->now_us;
-    router->stats.errors += transaction->reply.data[0] == '-';
+    transaction->call->has_failed = router_error_count_at(router, &transaction->reply, 0 /* at */);
+    router->stats.hits += transaction->lookups.hits;
+    router->stats.misses += transaction->lookups.misses;
+    if (transaction->monitored.size > 0)
+        router_monitor_send(router, base_builder_bytes(&transaction->monitored));
     reply_give(&transaction->reply, router_call_out(transaction->call));
     finish(router, transaction);
 }

@@ -7,6 +7,7 @@
 
 #include "base/hash_table.h"
 #include "router/command/command_int.h"
+#include "router/command/key/executor.h"
 #include "router/command/key/plan.h"
 #include "router/transaction/state/statements.h"
 
@@ -115,10 +116,12 @@ struct router_transaction {
         audited_statements; /* Likewise, for commands that delete code: so many first statements. */
 
     /* The results of the present run. */
-    struct base_builder reply;    /* It lacks the statements that run after the commit. */
-    struct base_builder deferred; /* Statements of scripts that run after the commit. */
-    bool is_void;                 /* Nothing takes effect, and `reply` is all of the reply. */
-    bool has_taken, has_written;  /* A take has changed a key. Another command has. */
+    struct base_builder reply;     /* It lacks the statements that run after the commit. */
+    struct base_builder deferred;  /* Statements of scripts that run after the commit. */
+    struct base_builder monitored; /* The commands of its scripts, as lines of MONITOR. */
+    struct router_lookups lookups;
+    bool is_void;                /* Nothing takes effect, and `reply` is all of the reply. */
+    bool has_taken, has_written; /* A take has changed a key. Another command has. */
 
     /* For catalog.c. */
     unsigned code_needs;    /* enum router_code_needs. 0: it has all that it needs. */

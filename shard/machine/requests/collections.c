@@ -16,6 +16,7 @@
 #include "ring/token.h"
 #include "shard/machine/requests/requests_int.h"
 #include "shard/machine/rows/pages.h"
+#include "wire/statistics.h"
 
 /* Shares of an entry's work: pages of 2 KiB; a FETCH answers 4 MiB, and its trial reads 1 MiB. */
 enum { PAGE_SHARE = 16 << 10, FETCH_SHARE = 8, TRIAL_SHARE = 32, PAGE_SIZE_TESTS_MIN = 128 };
@@ -222,9 +223,11 @@ static void call_finish(struct opened *opened, const struct wire_op *op,
     change = change == COLLECTION_DELETED && !row->live ? COLLECTION_UNCHANGED : change;
     run->values_left -= reply.size < run->values_left ? reply.size : run->values_left;
     run->machine->work += reply.size;
+    enum wire_presence presence = row->live ? WIRE_KEY_PRESENT : WIRE_KEY_ABSENT;
     shard_answer_result(
         run,
         &(struct wire_result){.kind = WIRE_RESULT_BYTES,
+                              .number = run->batch == NULL ? presence : WIRE_PRESENCE_UNTOLD,
                               .version = change == COLLECTION_UNCHANGED ? row->version : run->clock,
                               .bytes = reply});
     if (change != COLLECTION_UNCHANGED)

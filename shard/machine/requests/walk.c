@@ -9,6 +9,7 @@
 #include "shard/machine/requests/requests_int.h"
 #include "shard/machine/rows/pages.h"
 #include "wire/cover.h"
+#include "wire/statistics.h"
 
 /*
  * SCAN, COUNT and CLEAR walk over the group's rows in the order of their tokens. One operation
@@ -377,9 +378,13 @@ static struct base_bytes cover_write(struct shard_walk *walk)
 static void result_add(struct shard_run *run, struct shard_walk *walk)
 {
     const struct walk_found *found = &walk->found;
-    uint8_t count[8];
-    base_put_le64(count, found->count);
-    struct base_bytes bytes = base_bytes_of(count, sizeof(count));
+    uint8_t counts[WIRE_TOLD_SIZE];
+    bool tells_expired = (walk->op.flags & WIRE_OP_TELL_EXPIRED) != 0 && run->batch == NULL;
+    base_put_le64(counts, found->count);
+    base_put_le64(counts + WIRE_TOLD_EXPIRED_AT, walk->machine->keys_expired);
+    base_put_le32(counts + WIRE_TOLD_GROUP_AT, walk->machine->config.group);
+    struct base_bytes bytes =
+        base_bytes_of(counts, tells_expired ? sizeof(counts) : sizeof(uint64_t));
     if ((walk->op.flags & WIRE_OP_COVER) != 0)
         bytes = cover_write(walk);
     else if (walk->op.type == WIRE_OP_SCAN)

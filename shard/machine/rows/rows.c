@@ -222,6 +222,15 @@ static void row_store(struct shard_run *run, struct base_bytes state_key, struct
         shard_split_put(run, state_key, row);
 }
 
+/* Counts a client's key whose expired row is removed or replaced. Rows of other vnodes are copies of a move. */
+static void expiry_count(struct shard_machine *machine, uint64_t token, struct base_bytes key,
+                         const struct shard_row *old)
+{
+    if (old != NULL && old->stored && !old->live && base_key_read(key).kind == BASE_KEY_NAMED &&
+        shard_vnode_owned(machine, ring_vnode(token, machine->config.vnode_bits)))
+        machine->keys_expired++;
+}
+
 /* Does all that goes with a write of a row, except to store it. */
 static void row_written(struct shard_run *run, uint64_t token, struct base_bytes key,
                         const struct shard_row *old, uint64_t expiry_ms)
@@ -229,6 +238,7 @@ static void row_written(struct shard_run *run, uint64_t token, struct base_bytes
     if (run->tentative != NULL)
         return;
     report_written(run, token, key);
+    expiry_count(run->machine, token, key, old);
     if (run->machine->changes != NULL)
         shard_changes_row(run->machine, token, key, old, false /* is_deleted */);
     if (old != NULL && old->stored && old->expiry_ms != 0 && old->expiry_ms != expiry_ms)
@@ -405,6 +415,7 @@ static void row_remove(struct shard_run *run, uint64_t token, struct base_bytes 
     shard_row_drop(run, token, key, old);
     if (base_key_is_page(key)) /* No client can watch it. */
         return;
+    expiry_count(run->machine, token, key, old);
     if (old != NULL && old->head.size > 0)
         collection_written(run, token);
     if (run->machine->changes != NULL)

@@ -158,6 +158,7 @@ struct shard_machine {
     uint32_t databases_vnode; /* The vnode from which it was read, */
     uint64_t databases_epoch; /* and the epoch of that vnode then. 0: none. */
     uint64_t rows_walked;
+    uint64_t keys_expired; /* Since the machine was opened, so replicas differ. Only for INFO. */
     uint32_t swaps_prepared;
     struct base_builder stored_ops; /* For shard_request_stored. */
 

@@ -14,6 +14,7 @@
 #include "tests/lib/simple_map.h"
 #include "tests/unit/router/small_router.h"
 #include "wire/body.h"
+#include "wire/statistics.h"
 
 enum { CLIENTS = 4, SILENT_CLIENTS_MAX = 1000, PAGE_SIZE = 128, CREDIT = 1000 };
 
@@ -100,7 +101,7 @@ static uint32_t request_answer(const struct wire_request *request, struct base_b
 {
     struct shard_outcome outcome;
     uint32_t count = 0;
-    struct wire_op first;
+    struct wire_op first = {0};
     if (wire_op_next(request, &(size_t){0}, &first) && first.type == WIRE_OP_SUBSCRIBE)
         return reports_append(request, answers);
     shard_outcomes_clear(fixture->outcomes);
@@ -121,6 +122,9 @@ static uint32_t request_answer(const struct wire_request *request, struct base_b
     for (size_t cursor = 0; shard_outcomes_next(fixture->outcomes, &cursor, &outcome); count++) {
         if (outcome.kind == SHARD_ANSWERED) {
             base_builder_append(answers, outcome.answer);
+            /* The answer ends with the fixture's group, which the router knows as group 1. */
+            if (first.type == WIRE_OP_COUNT && first.flags == WIRE_OP_TELL_EXPIRED)
+                base_put_le32(answers->data + answers->size - sizeof(uint32_t), 1);
             continue;
         }
         uint8_t *at = base_builder_grow(answers, WIRE_ANSWER_HEADER_SIZE);
@@ -241,17 +245,21 @@ void with_shard_send(size_t client, const char *lines)
                                 base_bytes_of(*at == '|' ? "\n" : at, 1));
 }
 
-void with_shard_expect(size_t client, const char *lines, const char *reply)
+const char *with_shard_ask(size_t client, const char *lines)
 {
     struct base_builder *got = &replies[client];
     with_shard_send(client, lines);
     with_shard_wait(0);
     *base_builder_grow(got, 1) = 0;
-    const char *dots = strstr(reply, "...");
-    cr_assert_eq(
-        strncmp((char *)got->data, reply, dots != NULL ? (size_t)(dots - reply) : got->size), 0,
-        "to %s: %s", lines, (char *)got->data);
     got->size = 0;
+    return (const char *)got->data;
+}
+
+void with_shard_expect(size_t client, const char *lines, const char *reply)
+{
+    const char *got = with_shard_ask(client, lines), *dots = strstr(reply, "...");
+    cr_assert_eq(strncmp(got, reply, dots != NULL ? (size_t)(dots - reply) : strlen(got) + 1), 0,
+                 "to %s: %s", lines, got);
 }
 
 void with_shard_add_silent_client(const char *lines)
@@ -299,6 +307,11 @@ void with_shard_begin_long(void)
 void with_shard_begin_code(void)
 {
     begin(CLUSTER_LEVEL_CACHES);
+}
+
+void with_shard_begin_config(void)
+{
+    begin(CLUSTER_LEVEL_CONFIG);
 }
 
 void with_shard_begin_events(const char *classes)

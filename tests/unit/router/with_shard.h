@@ -34,6 +34,8 @@ void with_shard_begin_long(void);
 
 /* The same at feature level 13, which stores scripts and functions. */
 void with_shard_begin_code(void);
+/* The same at feature level 17, from which INFO asks for the number of expired keys. */
+void with_shard_begin_config(void);
 /* The same with these letters for notify-keyspace-events. */
 void with_shard_begin_events(const char *classes);
 
@@ -47,6 +49,9 @@ void with_shard_end(void);
  * the last call. In both texts a bar stands for the end of a line. Empty `lines` send nothing. Three dots
  * stand for the rest of the reply. */
 void with_shard_expect(size_t client, const char *lines, const char *reply);
+
+/* The same, but returns the reply. It is valid until the next turn. */
+const char *with_shard_ask(size_t client, const char *lines);
 
 /* Sends lines, and runs no turn. */
 void with_shard_send(size_t client, const char *lines);

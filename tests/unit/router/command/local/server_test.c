@@ -8,16 +8,17 @@ static struct talk talk;
 /* The error says why, and INFO counts it. */
 Test(server, commands_that_a_router_cannot_run_are_refused)
 {
-    static const char *const lines[] = {"SAVE",        "BGSAVE",  "BGSAVE SCHEDULE", "BGREWRITEAOF",
-                                        "SHUTDOWN",    "MONITOR", "REPLICAOF a 1",   "SLAVEOF a 1",
-                                        "DEBUG SLEEP", "SYNC",    "SHUTDOWN NOSAVE", "CLUSTER FOO"};
+    static const char *const lines[] = {
+        "SAVE",     "BGSAVE",          "BGSAVE SCHEDULE", "BGREWRITEAOF",
+        "SHUTDOWN", "REPLICAOF a 1",   "SLAVEOF a 1",     "DEBUG SLEEP",
+        "SYNC",     "SHUTDOWN NOSAVE", "CLUSTER FOO"};
     talk_begin(&talk);
     for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
         const char *reply = talk_ask(&talk, 0, lines[i]);
         cr_assert_eq(strncmp(reply, "-ERR ", 5), 0, "%s: %s", lines[i], reply);
         cr_assert_null(strstr(reply, "unknown"), "%s: %s", lines[i], reply);
     }
-    cr_assert_not_null(strstr(talk_ask(&talk, 0, "INFO stats"), "total_error_replies:12\r\n"));
+    cr_assert_not_null(strstr(talk_ask(&talk, 0, "INFO stats"), "total_error_replies:11\r\n"));
     talk_end(&talk);
 }
 

@@ -24,7 +24,7 @@
     {"ACCEPT_KEEPS_PROMISE", "promises durable " VALUES, 2},
     {"OLD_ACCEPT_TAKEN", "promises " VALUES, 20}, {"LOWEST_BALLOT", VALUES, RARE(127)},
     {"ADOPTS_NOTHING", VALUES, 2}, {"PROMISE_FORGETS_CHOSEN", "durable " VALUES, 8},
-    {"ACK_CONTIGUOUS", "durable " VALUES, 2}, {"CHOSEN_BLIND", VALUES, 39},
+    {"ACK_CONTIGUOUS", "durable " VALUES, 2}, {"CHOSEN_BLIND", VALUES, 40},
     {"LEARNED_UNLOGGED", "durable recovery " VALUES, 2},
     {"APPLIED_UNLOGGED", "durable recovery " VALUES, 2},
     {"OLD_REPLIES_COUNTED", "durable " VALUES, RARE(1091)}, {"QUORUM_OFF_BY_ONE", VALUES, 2},
@@ -56,9 +56,9 @@
     {"INCARNATION_REUSED", "ballots delivery", 2}, {"NO_GREETING", "amnesiac durable promises", 6},
     {"USED_REPLICA_BUILT", "durable promises amnesiac", 0},
     {"SECOND_CLUSTER", "agreement birth map", 2}, {"REPEATED_TAKEN", "delivery", 2},
-    {"FORMER_LIFE_TAKEN", "delivery", 2}, {"GREETING_REFUSED", "amnesiac durable promises", 36},
+    {"FORMER_LIFE_TAKEN", "delivery", 2}, {"GREETING_REFUSED", "amnesiac durable promises", 39},
     {"WINDOW_OF_FORMER_LIFE", "delivery liveness", 90}, {"OLD_MAP_TAKEN", "map", RARE(375)},
-    {"ROUTER_OLD_MAP", "map", 6},
+    {"ROUTER_OLD_MAP", "map", 11},
 
     /* The state. */
     {"REFUSED_BATCH_FORGOTTEN", "agreement " EFFECTS, 5},
@@ -68,7 +68,7 @@
     {"CLOCK_NOT_MOVED", "expiry linearizability", 12},
     {"REMOVAL_BLIND", "expiry linearizability", RARE(216)}, {"RECORD_BY_SESSION", "expiry " EFFECTS, 44},
     {"RECORD_NOT_ASKED", EFFECTS, 72}, {"RECORDS_NOT_LOADED", "agreement " EFFECTS, 2},
-    {"REFUSAL_UNRECORDED", EFFECTS, 62}, {"LAST_TIME_UNCHECKED", EFFECTS, 72},
+    {"REFUSAL_UNRECORDED", EFFECTS, 63}, {"LAST_TIME_UNCHECKED", EFFECTS, 72},
     {"DELETE_IN_BATCH_UNSEEN", "agreement " EFFECTS, 11}, {"INDEX_ROW_MISSING", "agreement sums", 15},
     {"INDEX_ROW_KEPT", "agreement liveness", 8}, {"INDEX_VERSION_WRONG", "agreement liveness", 3},
     {"APPEND_REFUSED", "linearizability", RARE(153)}, {"TTL_TOO_LONG", "expiry", 6},
@@ -82,7 +82,7 @@
     {"DRAFT_ALWAYS_GROWS", "work", 211},
 
     /* Answers of leaders, and what routers make of them. */
-    {"FOLLOWER_READS", READS, 145}, {"OUTCOME_TO_WRONG_ROUTE", "routes answers", 2},
+    {"FOLLOWER_READS", READS, 162}, {"OUTCOME_TO_WRONG_ROUTE", "routes answers", 2},
     {"DEPOSED_SAYS_NOT_LEADER", EFFECTS, RARE(108)}, {"NOTHING_DONE_EARLY", EFFECTS, 15},
     {"ORDER_IGNORED", "order", 15}, {"REQUEST_TWICE", "delivery " EFFECTS, 2},
     {"READ_UNKNOWN", "resp answers", 49}, {"LIBRARY_UNKNOWN_DENIED", EFFECTS, 34},
@@ -96,7 +96,7 @@
     {"TXN_ABORT_SAID_EARLY", "own assertion liveness " EFFECTS, RARE(1096)},
     {"TXN_LOCKS_UNSEEN", "own " EFFECTS, RARE(3858)}, {"TXN_READS_UNLOCKED", "own " READS, RARE(740)},
     {"TXN_NOT_RECOVERED", "liveness", RARE(360)}, {"TXN_FORGOTTEN_EARLY", "own liveness " EFFECTS, 138},
-    {"TXN_UNRECORDED", "own effects " EFFECTS, RARE(320)}, {"TXN_HALF", "own " EFFECTS, 16},
+    {"TXN_UNRECORDED", "own effects " EFFECTS, RARE(320)}, {"TXN_HALF", "own " EFFECTS, 67},
     {"TXN_ROOM_UNHEARD", "idle", RARE(358)},
 
     /* A leader that wakes too late, or without work. */
@@ -113,7 +113,7 @@
     {"MOVE_ROW_LOST", "copies", 174}, {"MOVE_RECORDS_LEFT", MOVED, 300},
     {"MOVE_ON_REMAINS", MOVED, RARE(692)}, {"MOVE_CLOCK_LEFT", MOVED, 266},
     {"MOVE_CHANGE_FORGOTTEN", MOVED, 300}, {"MOVE_REFUSED_EARLY", MOVED, 47},
-    {"MOVE_SEALED_AMID_WRITES", MOVED, 62}, {"MOVE_SEALED_SERVES", MOVED, 28},
+    {"MOVE_SEALED_AMID_WRITES", MOVED, 81}, {"MOVE_SEALED_SERVES", MOVED, 28},
     {"MOVE_COPIES_ALIKE", MOVED, 180}, {"MOVE_FINALS_MIXED", MOVED, 47},
     {"MOVE_REFUSED_EPOCH_KEPT", MOVED, 62}, {"MOVE_OLD_OWNER_TAKEN", "map " MOVED, 31},
     {"MOVE_ANSWERS_FORGOTTEN", "map " MOVED, 35}, {"MOVE_TTL_LEFT", MOVED, 62},
@@ -127,7 +127,7 @@
 {"RESERVED_FOR_EVER", "progress liveness", 41},
 {"WALK_PASSES_PREPARED", ATOMIC, 25},
 {"READ_UNCONFIRMED", ATOMIC, 36},
-{"READ_CONFIRMS_ONE_GROUP", ATOMIC, 47},
+{"READ_CONFIRMS_ONE_GROUP", ATOMIC, RARE(91)},
 {"COMMIT_CHECKS_WRITTEN_ONLY", ATOMIC, 2},
 {"COMMIT_SKIPS_ABSENT", ATOMIC, 23},
 {"COMMIT_SKIPS_DELETES", ATOMIC, 7},
@@ -140,12 +140,12 @@
 {"WATCH_IGNORES_BATCH", ATOMIC, RARE(460)},
 {"WATCH_NOT_COMMITTED", ATOMIC, 60},
 {"WATCH_ABSENT_BY_STATE", ATOMIC, 12},
-{"WATCH_IGNORES_SWAPS", "swaps", 181},
+{"WATCH_IGNORES_SWAPS", "swaps", 222},
 {"DELETED_KEY_FORGOTTEN", "watch", 12},
 {"SECOND_READ_TRUSTED", "swaps", RARE(623)},
 {"OVERDUE_KEY_SHARED", "expiring", RARE(588)},
 {"CONNECTION_UNCLAIMED", ATOMIC, 48},
-{"SEVERAL_KEYS_ONE_BY_ONE", ATOMIC, 34},
+{"SEVERAL_KEYS_ONE_BY_ONE", ATOMIC, 36},
 {"DATABASE_IGNORED", ATOMIC, 2},
 
 /* The filter of new keys. */
@@ -154,7 +154,7 @@
 
 /* Collections. The seeds are those of runs with --collections. A damaged collection answers an error, which
  * `resp` notices. */
-{"FETCH_MISSES_WRITE", "agreement sums reads own expiry " EFFECTS, 88},
+{"FETCH_MISSES_WRITE", "agreement sums reads own expiry " EFFECTS, RARE(88)},
 {"CUT_MAKES_NO_GARBAGE", "pages", 7},
 {"SCORE_NOT_INDEXED", "trees types", 6},
 {"SET_LEAKS_PAGES", "pages", 10},
@@ -193,7 +193,7 @@
 /* The seeds of these are those of runs with --caches. */
 {"REPORT_GAP_IGNORED", "staleness tracking", 63},
 {"NEW_LEADER_TRUSTED", "staleness tracking", 6},
-{"NEW_CHAIN_UNTOLD", "tracking", 26},
+{"NEW_CHAIN_UNTOLD", "tracking", 28},
 {"SILENCE_UNTOLD", NULL, 0},
 {"PREPARE_UNREPORTED", "staleness tracking", 7},
 {"VNODE_UNREPORTED", NULL, 0},
@@ -229,8 +229,8 @@
 {"SNAPSHOT_WITHOUT_MEMBERS", "members recovery ballots chosen", 31},
 {"MEMBERS_UNSTORED", "members recovery ballots chosen", 1},
 {"MEMBERS_OF_OLD_MAP", "members recovery ballots chosen", RARE(2608)},
-{"MEMBERS_FROM_BIRTH", "members recovery ballots chosen", 69},
-{"INSTALL_KEEPS_MEMBERS", "members recovery ballots chosen", 164},
+{"MEMBERS_FROM_BIRTH", "members recovery ballots chosen", 83},
+{"INSTALL_KEEPS_MEMBERS", "members recovery ballots chosen", 177},
 {"LEARNER_COUNTED", "members ballots chosen durable", 24},
 {"CHANGE_AMID_UNCHOSEN", "members ballots chosen durable", 2},
 {"CHANGE_OVER_HOLE", "members ballots chosen durable", 1},
@@ -238,9 +238,9 @@
 {"LEASE_SURVIVES_CHANGE", "members ballots chosen durable", 1},
 {"SUCCESSOR_REUSES_ROUNDS", "members ballots chosen durable", 24},
 {"SNAPSHOT_OLD_LOG_SERVED", "snapshots", 83},
-{"TRIM_BY_OWN_STATE", "trimming", 7},
+{"TRIM_BY_OWN_STATE", "trimming", 9},
 {"INSTALLING_IS_DURABLE", "durable trimming", 7},
-{"FLOOR_WITHOUT_LEARNERS", "durable trimming", 1},
+{"FLOOR_WITHOUT_LEARNERS", "durable trimming", 2},
 {"MEMBER_DELETED_EARLY", "ownership", 1},
 
 /* Hosts and zones. The seeds are those of runs with --zones. */
@@ -253,7 +253,7 @@
 {"RECOVER_NOTE_FORGOTTEN", "recovery journal ownership map", RARE(150)},
 {"RECOVER_RETIRED_FORGOTTEN", "recover", 1},
 {"RECOVER_FORCE_UNFLUSHED", "recover recovery durable journal", 49},
-{"RECOVER_TIME_UNREPORTED", "journal", 21},
+{"RECOVER_TIME_UNREPORTED", "journal", 25},
 {"RECOVER_MOVES_GO_ON", "ownership handover journal recover", RARE(260)},
 {"RECOVER_UNACKNOWLEDGED", "recover", RARE(275)},
 {"RECOVER_UNDRAINED", "recover journal liveness", RARE(587)},
@@ -273,7 +273,7 @@
 {"QUEUED_CHUNK_REPEATED", "bandwidth", 24},
 
 /* Reads that routers confirm. The seeds are those of runs with --confirm. */
-{"CONFIRM_BY_NODE", "confirm " READS, 10},
+{"CONFIRM_BY_NODE", "confirm " READS, 12},
 {"CONFIRM_MAP_VOTERS", "confirm " READS, 1},
 {"CONFIRM_BEFORE_BARRIER", "confirm " READS, 1},
 {"CONFIRM_EARLY_QUESTION", "confirm " READS, 1},

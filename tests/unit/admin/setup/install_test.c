@@ -103,7 +103,8 @@ Test(admin_setup_install, nodes_do_not_hide_on_loopback_from_other_machines)
 {
     fixture_begin("");
     close(port_take());
-    strcpy(invite.cluster.seeds[invite.cluster.seed_count++], "tcp://192.0.2.1:22401");
+    snprintf(invite.cluster.seeds[invite.cluster.seed_count++], sizeof(invite.cluster.seeds[0]),
+             "tcp://192.0.2.1:22401");
     cr_assert_eq(install(wishes), 0, "a router may serve only its own machine");
     wishes.port = wishes.resp_port;
     wishes.nodes = 1;

@@ -103,7 +103,7 @@ int admin_status_main(int argc, char **argv)
         "              null), and the counters of docs/run/counters.md, such "
         "as\n" NODE_COUNTERS_HELP ADMIN_ROUTERS_JSON_HELP
         "  config      version, stored, notes[], and processes[] with program, name, http\n"
-        "              and settings. `torc-admin config get --help` describes them\n"
+        "              and settings (see `torc-admin config get --help`)\n"
         "  groups[]    the shards: group (its number), leader (a node, or null),\n"
         "              keys and estimated_bytes (of keys and values; null: not known),\n"
         "              consensus (paxos, raft or null), missing[] (node, replica, reason) and "

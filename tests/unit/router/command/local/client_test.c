@@ -99,9 +99,10 @@ Test(client_command, a_list_beyond_client_output_max_is_not_written)
     for (size_t i = 0; i < 120; i++, size += 2)
         memcpy(line + size, " 1", 3);
     talk_begin(&talk);
+    size_t before = talk.counting.bytes_peak;
     talk_expect(&talk, 0, line, "");
     cr_assert_not(talk.clients[0].open);
-    cr_assert_lt(talk.counting.bytes_peak, 200 * 1024);
+    cr_assert_lt(talk.counting.bytes_peak - before, 4 * TALK_REPLY_MAX);
     talk_end(&talk);
 }
 

@@ -1,4 +1,5 @@
 #include <criterion/criterion.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "router/command/local/monitor.h"
@@ -20,8 +21,10 @@ static void expect_shown(const char *lines, const char *shown)
     for (const char *at = with_shard_ask(MONITOR, ""); *at != '\0'; at = strchr(at, '|') + 1) {
         const char *source = strchr(at, '[') + 1, *words = strstr(source, "] ") + 1;
         cr_assert_eq(*at, '+');
-        strncat(got, source, strncmp(source + 1, " lua]", 5) == 0 ? 5 : 1);
-        strncat(got, words, strcspn(words, "|") + 1);
+        size_t size = strlen(got);
+        snprintf(got + size, sizeof(got) - size, "%.*s%.*s",
+                 strncmp(source + 1, " lua]", 5) == 0 ? 5 : 1, source, (int)strcspn(words, "|") + 1,
+                 words);
     }
     cr_assert_str_eq(got, shown, "to %s: %s", lines, got);
 }

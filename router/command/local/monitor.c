@@ -31,7 +31,9 @@ static char escape_of(uint8_t byte)
 {
     static const char letters[] = {['\a'] = 'a', ['\b'] = 'b', ['\t'] = 't', ['\n'] = 'n',
                                    ['\r'] = 'r', ['"'] = '"',  ['\\'] = '\\'};
-    return byte < sizeof(letters) ? letters[byte] : '\0';
+    if (byte >= sizeof(letters))
+        return '\0';
+    return letters[byte];
 }
 
 static void word_append(struct base_bytes word, struct base_builder *line)

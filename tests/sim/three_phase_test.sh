@@ -11,7 +11,7 @@ seeds=10
 # Groups with one replica lie on different sides of most partitions. About one seed in seventy splits.
 cut=(--nodes 5 --replicas 1 --groups 4 --clients 8 --faults "partitions,shapes")
 said=$("$sim" --commit 3pc "${cut[@]}" --seeds 1..1000 2>&1) || true
-if [[ ! $said =~ FAILED:\ seed\ ([0-9]+):\ (serial|swaps|model|expiring|linearizability): ]]; then
+if [[ ! $said =~ FAILED:\ seed\ ([0-9]+):\ (serial|swaps|model|expiring|linearizability|bank): ]]; then
     echo "no checker of what clients see has found a split: $said"
     exit 1
 fi

@@ -160,7 +160,7 @@ def the_bound_holds_over_moves_and_failovers(cluster):
         thread.start()
     try:
         cluster.grow()
-        for node in (1, 2):
+        for node in (1, 2, 3):  # Any one of them may lead all shards.
             cluster.stop(node)
             count = len(acknowledged)
             wait_until(lambda count=count: len(acknowledged) > count + 2, "writes go on")

@@ -67,7 +67,8 @@ def a_replica_is_rebuilt_on_its_own_node(cluster):
     cluster.settings = {"rebuild_rate_max": "64KiB"}  # The copy would take half a minute.
     cluster.create(shards=1)
     cluster.client().mset({f"key{i}": os.urandom(10000) for i in range(200)})
-    cluster.admin("replica", "replace", 1, 3, "--yes", "--detach", expect=0)
+    # The cluster serves with two nodes, so node 3 may not be ready yet.
+    wait_until(lambda: cluster.admin("replica", "replace", 1, 3, "--yes", "--detach")[0] == 0, "the rebuild begins")
     cluster.wait_logged(3, "event=snapshot_begins node=3 group=1")
     cluster.wait_problem("group_degraded")
     cluster.stop(1, 2)

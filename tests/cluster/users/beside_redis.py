@@ -91,6 +91,7 @@ def compare(cluster, addresses):
         assert set(ours("ACL", "CAT", category)) - NEWER == set(theirs("ACL", "CAT", category)) & set(
             commands), category
     arities = {info[0]: abs(info[1]) for info in ours("COMMAND", "INFO", *commands)}
+    arities["pfmerge"] = 3  # Without a source, Redis 7.0 checks no key at all.
     # torc has no subcommands of CLUSTER. A container without a subcommand has too few words.
     commands_to_try = [name for name in commands if name != "cluster" and name + "|help" not in commands]
     admin.all(["ACL", "SETUSER", "u", "on", "nopass"])

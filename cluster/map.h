@@ -71,6 +71,8 @@ enum {
     CLUSTER_LEVEL_BALANCE = 16,
     /* From this one on, the cluster stores settings for its nodes and routers (cluster/config.h). */
     CLUSTER_LEVEL_CONFIG = 17,
+    /* From this one on, fields of hashes can expire, and shards run the commands of Redis 8. */
+    CLUSTER_LEVEL_FIELDS = 18,
     CLUSTER_FORMER_NODES_MAX = 65536,
     /* The highest number of a recovery. With higher group ids, the owners of all vnodes might not
      * fit into one change. */

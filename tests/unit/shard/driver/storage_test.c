@@ -276,10 +276,10 @@ TEST_BODY(shard_driver_storage, a_newer_level_is_refused, set_up, tear_down)
 {
     struct store_superblock superblock;
     superblock_read(0, &superblock);
-    superblock.feature_level = 18;
+    superblock.feature_level = 19;
     superblock_write(0, &superblock);
     superblock_write(1, &superblock);
-    EXPECT_REFUSAL("feature level of at most 17, found 18");
+    EXPECT_REFUSAL("feature level of at most 18, found 19");
 }
 
 /* A directory that another process has open is refused. */

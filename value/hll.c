@@ -244,22 +244,65 @@ static inline bool run_next(struct reader *reader)
     return reader->end <= VALUE_HLL_REGISTERS;
 }
 
-/* Passes eight runs at a time while these have one byte each, and end before the register `bound`.
- * Nearly all runs of a large sparse value are such. Call run_next afterwards. */
+static const uint64_t each_byte = UINT64_MAX / 0xff;
+
+/* Has a 1 in each byte of the word that would be a run of zeros. */
+static inline uint64_t zeros_in(uint64_t word)
+{
+    return ~word >> 7 & each_byte;
+}
+
+/* The number of registers in the first `count` runs of the word, which have one byte each. Its other bytes
+ * must be 0. */
+static inline uint32_t registers_in(uint64_t word, uint32_t count)
+{
+    const uint64_t each_pair = UINT64_MAX / 0xffff;
+    uint64_t counts =
+        word & (zeros_in(word) * (SHORT_RUN_MAX - 1) | each_byte * (RANK_RUN_MAX - 1));
+    uint64_t sums = (counts + (counts >> 8)) & each_pair * 0xff;
+    return count + (uint32_t)(sums * each_pair >> 48);
+}
+
+/* Whether one of the bytes under the mask is a run of the same rank as the byte behind it. */
+static inline bool has_equal_neighbours(uint64_t word, uint64_t mask)
+{
+    uint64_t ranks = word & (zeros_in(word) ^ each_byte) * (0x100 - RANK_RUN_MAX);
+    uint64_t differences = (ranks ^ ranks >> 8) | ~mask;
+    return ((differences - each_byte) & ~differences & each_byte << 7) != 0;
+}
+
+/* Passes several runs at a time, while they end before the register `bound`. Call run_next afterwards.
+ *
+ * The caller copies these runs as they are, and joins equal neighbours among all others. So the stored
+ * bytes depend on where this function passes eight runs of one byte. It passes any other runs only if
+ * joining would leave them unchanged. */
 static inline void runs_skip(struct reader *reader, uint32_t bound)
 {
-    const uint64_t bytes = UINT64_MAX / 0xff, pairs = UINT64_MAX / 0xffff;
+    struct reader next = *reader;
+    bool joins_last = run_next(&next) && next.rank == reader->rank;
     while (reader->limit - reader->at >= 8) {
-        uint64_t word = base_get_le64(reader->at), of_zeros = ~word >> 7 & bytes;
-        if ((word >> 6 & of_zeros) != 0)
+        uint64_t word = base_get_le64(reader->at), long_runs = word >> 6 & zeros_in(word);
+        uint32_t size = 8, count;
+        if (long_runs == 0) {
+            count = registers_in(word, 8);
+        } else { /* Up to the end of the first long run. */
+            uint32_t shorts = (uint32_t)__builtin_ctzll(long_runs) / 8;
+            uint64_t mask = (UINT64_C(1) << 8 * shorts) - 1;
+            const uint8_t *run = reader->at + shorts;
+            if (reader->limit - run < 3 || joins_last)
+                return;
+            count = ((uint32_t)run[0] % SHORT_RUN_MAX << 8 | run[1]) + 1;
+            if (count <= SHORT_RUN_MAX || (run[2] & RUN_OF_RANK) == 0 ||
+                has_equal_neighbours(word, mask))
+                return;
+            count += registers_in(word & mask, shorts);
+            size = shorts + 2;
+        }
+        if (reader->end + count >= bound)
             return;
-        uint64_t counts = word & (of_zeros * (SHORT_RUN_MAX - 1) | bytes * (RANK_RUN_MAX - 1));
-        uint64_t sums = (counts + (counts >> 8)) & pairs * 0xff;
-        uint32_t end = reader->end + 8 + (uint32_t)(sums * pairs >> 48);
-        if (end >= bound)
-            return;
-        reader->at += 8;
-        reader->end = end;
+        reader->at += size;
+        reader->end += count;
+        joins_last = false;
     }
 }
 

@@ -3,6 +3,7 @@
 
 #include <criterion/criterion.h>
 
+#include "base/hash.h"
 #include "base/prng.h"
 
 struct stored {
@@ -48,6 +49,42 @@ Test(hll, runs_are_split_and_joined)
     cr_assert(base_bytes_equal(bytes_of(&value), bytes_of(&wanted)));
     cr_assert_eq(raise_one(&value, 0, 33), VALUE_HLL_REPLACED);
     cr_assert_eq(value_hll_form(bytes_of(&value)), VALUE_HLL_DENSE);
+}
+
+/* Valid runs that are not the shortest form: with equal neighbours, and long runs of few zeros. */
+static void set_odd_runs(struct stored *value, struct base_prng *prng)
+{
+    uint64_t gap_max = base_prng_range(prng, 40, 400), share_of_odd = base_prng_range(prng, 1, 40);
+    bool is_rank = false;
+    set_runs(value, "", 0);
+    for (uint64_t left = VALUE_HLL_REGISTERS, count; left > 0; left -= count) {
+        bool is_odd = base_prng_range(prng, 0, share_of_odd) == 0;
+        is_rank = is_odd ? base_prng_range(prng, 0, 1) == 1 : !is_rank;
+        count = base_prng_range(prng, 1, is_rank ? 4 : gap_max);
+        count = count < left ? count : left;
+        uint64_t last = count - 1;
+        if (is_rank)
+            last |= 0x80 | base_prng_range(prng, 0, 1) << 2;
+        else if (count > 64 || is_odd)
+            value->bytes[value->size++] = (uint8_t)(0x40 | last >> 8);
+        value->bytes[value->size++] = (uint8_t)last;
+    }
+}
+
+/* The checksum is that of version 0.17.0. */
+Test(hll, odd_runs_are_rewritten_as_by_all_versions)
+{
+    static struct stored value;
+    struct base_prng prng = base_prng_seeded(1);
+    uint64_t checksum = 0;
+    for (int i = 0; i < 20000; i++) {
+        if (i % 4 == 0)
+            set_odd_runs(&value, &prng);
+        uint64_t index = base_prng_range(&prng, 0, VALUE_HLL_REGISTERS - 1);
+        cr_assert_neq(raise_one(&value, index, 2), VALUE_HLL_DAMAGED);
+        checksum = base_hash_seeded(bytes_of(&value), checksum);
+    }
+    cr_assert_eq(checksum, UINT64_C(10980896627657949702));
 }
 
 Test(hll, registers_follow_an_array_from_sparse_to_dense)

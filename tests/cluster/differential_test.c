@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/prng.h"
 #include "router/dispatch/commands.h"
@@ -75,16 +76,20 @@ struct lane {
 };
 
 static struct lane lanes[LANES];
+static const char *server_path, *focus;
+static enum redis_kind server;
 static uint16_t torc_port, redis_port;
 static uint64_t seed, commands_done, commands_in_exec, commands_in_scripts, differences_known;
 static unsigned differences, differences_more;
 
-static const char usage[] = "Usage: ./dev compare [--seed N] [--commands N]\n\n"
-                            "Sends random commands to a cluster and to redis-server, and prints "
-                            "the replies that differ.\n\n"
-                            "  --seed N       choose the commands by this number (1)\n"
-                            "  --commands N   send at least this number of commands (10000)\n"
-                            "  -h, --help     print this text\n";
+static const char usage[] =
+    "Usage: differential_test [--server PATH] [--seed N] [--commands N] [--focus PATTERN]\n\n"
+    "Sends random commands to a cluster and to a server, and prints the replies that differ.\n\n"
+    "  --server PATH     the program of Redis 7.0, Redis 8 or Valkey 9 (Debian's Redis 7.0)\n"
+    "  --seed N          choose the commands by this number (1)\n"
+    "  --commands N      send at least this number of commands (10000)\n"
+    "  --focus PATTERN   take half of the commands from those that match, such as 'z*'\n"
+    "  -h, --help        print this text\n";
 
 static _Noreturn void refuse(const char *text, const char *what)
 {
@@ -110,13 +115,19 @@ static uint64_t read_options(int argc, char **argv)
             fputs(usage, stdout);
             exit(0);
         }
-        bool names_seed = strcmp(argv[i], "--seed") == 0;
-        if (!names_seed && strcmp(argv[i], "--commands") != 0)
+        const char **value = strcmp(argv[i], "--seed") == 0       ? &seed_text
+                             : strcmp(argv[i], "--commands") == 0 ? &text
+                             : strcmp(argv[i], "--server") == 0   ? &server_path
+                             : strcmp(argv[i], "--focus") == 0    ? &focus
+                                                                  : NULL;
+        if (value == NULL)
             refuse("there is no option ", argv[i]);
         if (i + 1 == argc)
-            refuse("a number is missing behind ", argv[i]);
-        *(names_seed ? &seed_text : &text) = argv[i + 1];
+            refuse("a value is missing behind ", argv[i]);
+        *value = argv[i + 1];
     }
+    if (server_path != NULL && access(server_path, X_OK) != 0)
+        refuse("--server needs the path of a program, not ", server_path);
     seed = seed_text == NULL ? 1 : number_of(seed_text);
     return text == NULL ? 10000 : number_of(text);
 }
@@ -272,6 +283,7 @@ static void send_words(struct lane *lane, unsigned connection, const char *name,
         return;
     struct entry *entry = add_entry(lane, connection);
     entry->command.grammar = grammar_of(name);
+    entry->command.theme = lane->theme;
     entry->command.count = entry->command.used = entry->command.series.word_count = 0;
     grammar_add(&entry->command, base_bytes_text(name));
     if (word != NULL)
@@ -530,6 +542,8 @@ static void run_epoch(uint64_t epoch, unsigned lane_count, bool alone)
         reset_lane(lane, lane->over, alone);
         lane->prng = base_prng_seeded(seed * 1000003 + epoch * LANES + i);
         lane->theme = grammar_theme(&lane->prng, i);
+        lane->theme.server = server;
+        lane->theme.focus = focus;
         lane->count = lane->compared = 0;
         lane->over = false;
         send_protocols(lane);
@@ -571,23 +585,24 @@ static void send_witness(struct lane *lane, const char *at, struct base_bytes *r
  * keys at a time of its choice. */
 static void check_known(struct lane *lane)
 {
-    size_t count;
-    const struct known *table = known_table(&count);
-    for (size_t i = 0; i < count; i++) {
+    const struct known *known;
+    for (size_t i = 0; (known = known_at(i)) != NULL; i++) {
+        if (grammar_for(known->command, server) == NULL)
+            continue;
         struct base_bytes torc = {0}, redis = {0};
         bool differs = false;
         for (unsigned tries = 0; tries < WITNESS_TRIES && !differs; tries++) {
             reset_lane(lane, true, true);
-            send_witness(lane, table[i].witness, &torc, &redis);
+            send_witness(lane, known->witness, &torc, &redis);
             CLUSTER_CHECK(torc.data != NULL && redis.data != NULL);
-            differs = !base_bytes_equal(torc, redis) &&
-                      known_explains(&table[i], table[i].command, table[i].number_min, torc, redis);
+            differs = !base_bytes_equal(torc, redis) && known_explains(known, torc, redis);
         }
         if (differs)
             continue;
         show_reply("torc: ", torc);
         show_reply("redis:", redis);
-        cluster_fail("no longer a known difference: %s", table[i].witness);
+        printf("no longer a known difference: %s\n", known->witness);
+        differences_more++;
     }
     reset_lane(lane, true, true);
 }
@@ -658,13 +673,14 @@ int main(int argc, char **argv)
     static struct cluster cluster;
     uint64_t wanted = read_options(argc, argv);
     if (grammar_missing() != NULL)
-        cluster_fail("no generator for %s: grammar_table.c and command.c differ",
+        cluster_fail("no generator for %s: the grammars and commands.def differ",
                      grammar_missing());
     cluster_start(&cluster, &(struct cluster_options){0});
     torc_port = cluster.port;
-    pid_t pid = redis_start(cluster.scratch, &redis_port);
+    pid_t pid = redis_start_program(server_path, cluster.scratch, &redis_port);
     for (unsigned i = 0; i < LANES; i++)
         dial(&lanes[i]);
+    server = redis_kind_of(&lanes[0].redis[0]);
     check_known(&lanes[0]);
     /* Redis notices the timeout of a blocked client only at its next tick. */
     redis_send(&lanes[0].redis[0], base_bytes_text("CONFIG SET hz 500\r\n"));
@@ -674,15 +690,15 @@ int main(int argc, char **argv)
         run_epoch(2 * epoch + 1, 1, true);
         compare_decimals(&lanes[1], epoch);
     }
-    printf("seed %llu: %llu commands (%llu run by EXEC, %llu called by scripts), %llu known "
+    printf("%s, seed %llu: %llu commands (%llu run by EXEC, %llu called by scripts), %llu known "
            "differences, %u others\n",
-           (unsigned long long)seed, (unsigned long long)commands_done,
+           redis_kind_name(server), (unsigned long long)seed, (unsigned long long)commands_done,
            (unsigned long long)commands_in_exec, (unsigned long long)commands_in_scripts,
            (unsigned long long)differences_known, differences);
     redis_stop(pid);
-    if (differences > 0)
-        cluster_fail("%u differences, and %u more of the same commands", differences,
-                     differences_more);
+    if (differences + differences_more > 0)
+        cluster_fail("%u differences, and %u more that were not shown or no longer exist",
+                     differences, differences_more);
     cluster_stop(&cluster);
     return 0;
 }

@@ -1,5 +1,6 @@
 #include "tests/cluster/lib/grammar.h"
 
+#include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -10,7 +11,7 @@
 #include "tests/cluster/lib/grammar_table.h"
 #include "router/dispatch/commands.h"
 
-enum { LONG_SIZE = 1300, HUNDREDTHS = 100 };
+enum { LONG_SIZE = 1300, HUNDREDTHS = 100, ALTERNATIVES_MAX = 32, FOCUS_TRIES = 2000 };
 
 struct maker {
     struct grammar_command *command;
@@ -328,24 +329,34 @@ static void add_class(struct maker *maker, char class)
 
 static void expand(struct maker *maker, const char *at, const char *end);
 
-/* Expands one of the alternatives between `at` and `end`. */
+const char *grammar_for(const char *text, enum redis_kind server)
+{
+    if (text[0] != '@')
+        return text;
+    size_t size = strspn(text + 1, "789");
+    CLUSTER_CHECK(size > 0);
+    if (memchr(text + 1, (int)server, size) == NULL)
+        return NULL;
+    return text + 1 + size + strspn(text + 1 + size, " ");
+}
+
+/* Expands one of the alternatives between `at` and `end` that the server has, if it has any. */
 static void choose(struct maker *maker, const char *at, const char *end)
 {
-    size_t count = 1, depth = 0;
-    for (const char *bar = at; bar < end; bar++) {
-        depth += *bar == '{' ? 1U : 0U;
-        depth -= *bar == '}' ? 1U : 0U;
-        count += *bar == '|' && depth == 0 ? 1U : 0U;
-    }
-    size_t chosen = pick(maker, count);
-    const char *stop = at;
-    for (;; at = ++stop) {
-        for (depth = 0; stop < end && (depth > 0 || *stop != '|'); stop++)
+    const char *begins[ALTERNATIVES_MAX], *ends[ALTERNATIVES_MAX];
+    size_t count = 0;
+    for (const char *stop = at; stop <= end; at = ++stop) {
+        for (size_t depth = 0; stop < end && (depth > 0 || *stop != '|'); stop++)
             depth += *stop == '{' ? 1U : *stop == '}' ? (size_t)-1 : 0U;
-        if (chosen-- == 0)
-            break;
+        CLUSTER_CHECK(count < ALTERNATIVES_MAX);
+        begins[count] = grammar_for(at, maker->command->theme.server);
+        ends[count] = stop;
+        count += begins[count] != NULL;
     }
-    expand(maker, at, stop);
+    if (count == 0)
+        return;
+    size_t chosen = pick(maker, count);
+    expand(maker, begins[chosen], ends[chosen]);
 }
 
 static void repeat(struct maker *maker, char sign, const char *at, const char *end)
@@ -415,29 +426,39 @@ static void change_words(struct maker *maker, size_t fixed)
     }
 }
 
-const struct grammar *grammar_of(const char *name)
+/* Returns grammar `i` of all parts, or NULL behind the last. */
+static const struct grammar *grammar_at(size_t i)
 {
-    size_t count;
-    const struct grammar *table = grammar_table(&count);
-    for (size_t i = 0; i < count; i++) {
-        if (strcmp(table[i].name, name) == 0)
-            return &table[i];
+    static const struct grammar_part *const parts[] = {&grammar_table, &grammar_fields,
+                                                       &grammar_streams, &grammar_newer};
+    for (size_t part = 0; part < sizeof(parts) / sizeof(parts[0]); i -= parts[part++]->count) {
+        if (i < parts[part]->count)
+            return &parts[part]->rows[i];
     }
     return NULL;
 }
 
+const struct grammar *grammar_of(const char *name)
+{
+    const struct grammar *grammar;
+    for (size_t i = 0; (grammar = grammar_at(i)) != NULL; i++) {
+        if (strcmp(grammar->name, name) == 0)
+            break;
+    }
+    return grammar;
+}
+
 const char *grammar_missing(void)
 {
-    size_t count;
-    const struct grammar *table = grammar_table(&count);
+    const struct grammar *grammar;
     for (size_t i = 0; i < router_commands.count; i++) {
         const char *name = router_commands.rows[i].name;
         if (grammar_of(name) == NULL)
             return name;
     }
-    for (size_t i = 0; i < count; i++) {
-        if (router_command_find_full(&router_commands, base_bytes_text(table[i].name)) == NULL)
-            return table[i].name;
+    for (size_t i = 0; (grammar = grammar_at(i)) != NULL; i++) {
+        if (router_command_find_full(&router_commands, base_bytes_text(grammar->name)) == NULL)
+            return grammar->name;
     }
     return NULL;
 }
@@ -461,8 +482,10 @@ static unsigned weight_of(const struct grammar *grammar, const struct grammar_th
         return HUNDREDTHS;
     if (is_collection_group(group))
         return theme->has_one_score && strcmp(group, "set") == 0 ? 0 : theme->group == NULL ? 6 : 1;
-    bool keys = strncmp(grammar->words, "%k", 2) == 0 || strstr(grammar->words, "{%k") != NULL ||
-                strncmp(grammar->words, "%l", 2) == 0 || strcmp(grammar->words, "%n") == 0;
+    const char *words = grammar_for(grammar->words, theme->server);
+    bool keys = strncmp(words, "%k", 2) == 0 || strstr(words, "{%k") != NULL ||
+                strncmp(words, "%l", 2) == 0 || strcmp(words, "%n") == 0 ||
+                (words != grammar->words && strstr(words, "%k") != NULL);
     if (theme->group != NULL)
         return strcmp(group, "generic") == 0 ? 20 : keys ? 3 : 1;
     return keys || grammar->use == GRAMMAR_ALONE ? HUNDREDTHS : 10;
@@ -471,11 +494,17 @@ static unsigned weight_of(const struct grammar *grammar, const struct grammar_th
 static const struct grammar *random_grammar(struct base_prng *prng,
                                             const struct grammar_theme *theme, bool alone)
 {
-    size_t count;
-    const struct grammar *table = grammar_table(&count);
-    for (;;) {
-        const struct grammar *grammar = &table[base_prng_range(prng, 0, count - 1)];
-        if (grammar->use == GRAMMAR_NEVER || (grammar->use == GRAMMAR_ALONE && !alone))
+    size_t count = 0;
+    while (grammar_at(count) != NULL)
+        count++;
+    bool focused = theme->focus != NULL && base_prng_chance(prng, 1, 2);
+    for (unsigned tries = 0;; tries++) {
+        const struct grammar *grammar = grammar_at(base_prng_range(prng, 0, count - 1));
+        if (grammar->use == GRAMMAR_NEVER || (grammar->use == GRAMMAR_ALONE && !alone) ||
+            grammar_for(grammar->words, theme->server) == NULL)
+            continue;
+        if (focused && tries < FOCUS_TRIES &&
+            fnmatch(theme->focus, grammar->name, FNM_EXTMATCH) != 0)
             continue;
         if (base_prng_chance(prng, weight_of(grammar, theme), HUNDREDTHS))
             return grammar;
@@ -507,7 +536,8 @@ void grammar_make(struct grammar_command *command, struct base_prng *prng,
     begin(&maker, grammar, theme);
     size_t fixed = command->count;
     maker.makes_errors = grammar->use != GRAMMAR_EXACT && chance(&maker, 20);
-    expand(&maker, grammar->words, grammar->words + strlen(grammar->words));
+    const char *words = grammar_for(grammar->words, theme->server);
+    expand(&maker, words, words + strlen(words));
     if (grammar->use != GRAMMAR_EXACT && command->series.word_count == 0 && chance(&maker, 4))
         change_words(&maker, fixed);
 }

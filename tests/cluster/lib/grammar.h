@@ -12,11 +12,12 @@
 #include "base/bytes.h"
 #include "base/prng.h"
 #include "router/command/command.h"
+#include "tests/cluster/lib/redis.h"
 
 /* How the replies of torc and Redis to a command are compared. */
 enum grammar_reply {
-    GRAMMAR_SAME,      /* Equal bytes. */
-    GRAMMAR_TIME,      /* Integers that depend on a clock may differ by a few seconds. */
+    GRAMMAR_SAME, /* Equal bytes. */
+    GRAMMAR_TIME, /* Integers that depend on a clock may differ by a few seconds, also in arrays. */
     GRAMMAR_UNORDERED, /* Arrays may have any order. */
     GRAMMAR_STREAM,    /* Times in the reply may differ by a few seconds, and sizes of trees. */
     GRAMMAR_ERRORS,    /* Errors must be equal. Other replies need only the same type. */
@@ -48,6 +49,9 @@ enum {
 /* A theme says what a lane mostly does in one epoch. */
 struct grammar_theme {
     unsigned lane;
+    enum redis_kind server;
+    const char
+        *focus; /* Half of the commands are from rows whose names match this pattern. NULL: none. */
     const char *group;  /* The group of commands on one type of collection. NULL: strings. */
     unsigned count;     /* Elements of a filled key. */
     unsigned width;     /* Least size of an element. 0: the elements are integers. */
@@ -69,7 +73,9 @@ struct grammar_command {
     uint8_t text[GRAMMAR_TEXT_MAX];
 };
 
-/* Returns the grammar of a row, or NULL if it has none. */
+/* Returns `text` without its mark of servers (grammar_table.h), or NULL if the mark leaves out `server`. */
+const char *grammar_for(const char *text, enum redis_kind server);
+/* Returns the first grammar of a row, or NULL if it has none. */
 const struct grammar *grammar_of(const char *name);
 /* Returns the name of a row without a grammar, or of a grammar without a row. NULL: none. */
 const char *grammar_missing(void);

@@ -7,7 +7,7 @@
 
 #include "tests/cluster/lib/grammar.h"
 
-/* Adds the words of a class of grammar_table.c. False: the class is not one of collections. */
+/* Adds the words of a class of grammar_table.h. False: the class is not one of collections. */
 bool grammar_elements_add(struct grammar_command *command, struct base_prng *prng, char class);
 
 /* Returns a word of the command's series. It is valid until the next call. */

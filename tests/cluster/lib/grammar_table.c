@@ -1,20 +1,5 @@
 #include "tests/cluster/lib/grammar_table.h"
 
-/*
- * The grammars, one per row. Words are literal, except for these:
- *
- *   %k key            %v value            %i integer          %f decimal number
- *   %o bit offset     %r index            %b a bit            %p pattern
- *   %s %m seconds, milliseconds from now  %S %M the same as Unix times
- *   %t %x type and offset of BITFIELD     %d payload of RESTORE
- *   %n database       %l Lua script
- *   %e element        %z score            %c %a bound of scores, of names
- *   %q position       %h count            %C the count of the theme
- *   %y stream id      %Y bound of ids     %N id of a new entry      %w pattern of SORT
- *   %E %H %Z a series of elements, of fields with values, of scores with members; it comes last
- *   {A|B} one of them   ?{A|B} none or one   *{A|B} none to three   +{A|B} one to four
- */
-#define TIMES        "EX %s|PX %m|EXAT %S|PXAT %M"
 #define EXPIRES      "%k %s ?{NX|XX|GT|LT|GT XX|LT XX|NX GT|GT LT|FOO}"
 #define SCRIPT_WORDS "{2 %k %k %v|2 %k %k %i|2 %k %k %v %v|3 %k %k %k %f|-1|9 %k|abc}"
 #define SHA          "{3fed5f8f0f6177b7248b5f6400068d88da6bf751|7785B4015AD2B4D94177FD1F7461FC9B741C5F7C|%v}"
@@ -22,27 +7,14 @@
 #define USERS        "needs users, with which tests/cluster/users/beside_redis.py compares it"
 #define SUBSCRIBES   "several replies to one command, which compare_test.c compares"
 
-#define ELEMENTS     "{%e|+{%e}|+{%e}|+{%e}|+{%e}|%E}"
-#define POSITIONS    "{%q %q|%h %q|%h -1|0 -2|%r %r}"
-#define END          "{LEFT|RIGHT|left|right|LEFT|RIGHT|FOO}"
-#define COUNTED_KEYS "{1 %k|2 %k %k|2 %k %k|3 %k %k %k|{0|9|abc|2} %k}"
-#define GROUP        "{g|g|g|h}"
-#define RANGE        "{" POSITIONS "|%c %c BYSCORE|%a %a BYLEX} ?{REV} ?{LIMIT %h %h|LIMIT 0 -1}"
+#define POSITIONS "{%q %q|%h %q|%h -1|0 -2|%r %r}"
+#define RANGE     "{" POSITIONS "|%c %c BYSCORE|%a %a BYLEX} ?{REV} ?{LIMIT %h %h|LIMIT 0 -1}"
 #define WEIGHTED_KEYS                                                                              \
     "{" COUNTED_KEYS                                                                               \
     "|2 %k %k WEIGHTS %c %z|3 %k %k %k WEIGHTS -1 0.1 %h} ?{AGGREGATE {SUM|MIN|max|FOO}}"
 /* HyperLogLogs have keys of their own, since the servers notice damage at different moments. PFCOUNT gets
  * several keys, since with one Redis changes the value. */
 #define HLL "{hll1|hll2|hll3}"
-/* No command may wait for ever. */
-#define TIMEOUT "{0.001|0.001|0.002|1e-3|-1|abc}"
-/* Only a scan that takes one step has the same elements in both servers. */
-#define SCAN_WORDS                                                                                 \
-    "%k {0|0|0|abc} COUNT 100000 ?{MATCH *1*|MATCH m?|MATCH %p|COUNT 0|TYPE set|MATCH}"
-/* With ~, the servers agree only if all entries go, or none. */
-#define TRIM                                                                                       \
-    "{MAXLEN %C|MAXLEN = %q|MINID %y|MINID = %y|MAXLEN ~ 0|MAXLEN ~ 9999 LIMIT %h|MAXLEN 9 LIMIT " \
-    "1}"
 /* The order of equal weights is not defined with ALPHA. */
 #define SORT_WORDS "?{ALPHA|ALPHA|BY %w} *{DESC|ASC|LIMIT %h %h|GET #|GET %w}"
 /* Redis misses members at the edges of the map, and does not define the order of equal distances. So these
@@ -436,8 +408,4 @@ static const struct grammar grammars[] = {
     {"zunionstore", "%k " WEIGHTED_KEYS, GRAMMAR_SAME, GRAMMAR_ANY},
 };
 
-const struct grammar *grammar_table(size_t *ret_count)
-{
-    *ret_count = sizeof(grammars) / sizeof(grammars[0]);
-    return grammars;
-}
+const struct grammar_part grammar_table = {grammars, sizeof(grammars) / sizeof(grammars[0])};

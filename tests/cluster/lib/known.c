@@ -66,10 +66,16 @@ static const struct known knowns[] = {
      "XADD k 1 f v\nWATCH k\nXGROUP CREATE k g 0\nMULTI\nEXEC"},
 };
 
-const struct known *known_table(size_t *ret_count)
+const struct known *known_at(size_t i)
 {
-    *ret_count = sizeof(knowns) / sizeof(knowns[0]);
-    return knowns;
+    static const struct known_part own = {knowns, sizeof(knowns) / sizeof(knowns[0])};
+    static const struct known_part *const parts[] = {&own, &known_fields, &known_streams,
+                                                     &known_newer};
+    for (size_t part = 0; part < sizeof(parts) / sizeof(parts[0]); i -= parts[part++]->count) {
+        if (i < parts[part]->count)
+            return &parts[part]->rows[i];
+    }
+    return NULL;
 }
 
 static bool matches(const char *pattern, struct base_bytes reply)
@@ -127,13 +133,8 @@ bool known_watch_differs(const struct grammar *grammar)
     return false;
 }
 
-bool known_explains(const struct known *known, const char *name, double number_max,
-                    struct base_bytes torc, struct base_bytes redis)
+bool known_explains(const struct known *known, struct base_bytes torc, struct base_bytes redis)
 {
-    if (name != known->command && fnmatch(known->command, name, 0) != 0)
-        return false;
-    if (number_max < known->number_min)
-        return false;
     if (strcmp(known->torc, "~") == 0)
         return known_nearly(torc, redis, 0);
     if (strcmp(known->torc, "<") == 0)
@@ -154,9 +155,12 @@ const struct known *known_of(const struct grammar_command *command, struct base_
         double number = strtod(text, NULL);
         number_max = number > number_max ? number : number_max;
     }
-    for (size_t i = 0; i < sizeof(knowns) / sizeof(knowns[0]); i++) {
-        if (known_explains(&knowns[i], command->grammar->name, number_max, torc, redis))
-            return &knowns[i];
+    const struct known *known;
+    for (size_t i = 0; (known = known_at(i)) != NULL; i++) {
+        const char *names = grammar_for(known->command, command->theme.server);
+        if (names != NULL && fnmatch(names, command->grammar->name, FNM_EXTMATCH) == 0 &&
+            number_max >= known->number_min && known_explains(known, torc, redis))
+            return known;
     }
     return NULL;
 }
@@ -204,10 +208,10 @@ static bool is_part_of_scan(struct base_bytes torc, struct base_bytes redis)
     return true;
 }
 
-static bool same_time(const char *name, struct base_bytes torc, struct base_bytes redis)
+static bool same_time(bool in_ms, struct base_bytes torc, struct base_bytes redis)
 {
     long long a = integer_of(torc), b = integer_of(redis);
-    long long apart_max = SECONDS_APART_MAX * (name[0] == 'p' ? 1000 : 1);
+    long long apart_max = SECONDS_APART_MAX * (in_ms ? 1000 : 1);
     return a >= 0 && b >= 0 && llabs(a - b) <= apart_max;
 }
 
@@ -221,6 +225,17 @@ static struct base_bytes line_take(struct base_bytes *rest)
     return line;
 }
 
+static bool same_times(const char *name, struct base_bytes torc, struct base_bytes redis)
+{
+    bool in_ms = name[0] == 'p' || strncmp(name, "hp", 2) == 0;
+    while (torc.size > 0 && redis.size > 0) {
+        struct base_bytes a = line_take(&torc), b = line_take(&redis);
+        if (!base_bytes_equal(a, b) && !same_time(in_ms, a, b))
+            return false;
+    }
+    return torc.size == redis.size;
+}
+
 /* A time follows its name, or stands before the number of deliveries. */
 static bool same_but_times(struct base_bytes torc, struct base_bytes redis)
 {
@@ -230,7 +245,7 @@ static bool same_but_times(struct base_bytes torc, struct base_bytes redis)
         if (!base_bytes_equal(a, b) && !matches("radix-tree-*", before)) {
             bool is_time = matches("idle\r\n", before) || matches("seen-time\r\n", before) ||
                            (redis.size > 0 && redis.data[0] == ':');
-            if (!is_time || !same_time("p", a, b))
+            if (!is_time || !same_time(true /* in_ms */, a, b))
                 return false;
         }
         before = b;
@@ -268,7 +283,7 @@ bool known_same(const struct grammar *grammar, struct base_bytes torc, struct ba
         return true;
     switch (grammar->reply) {
     case GRAMMAR_TIME:
-        return same_time(grammar->name, torc, redis);
+        return same_times(grammar->name, torc, redis);
     case GRAMMAR_UNORDERED:
         return same_lines(torc, redis) ||
                (strcmp(grammar->name, "scan") == 0 && is_part_of_scan(torc, redis));

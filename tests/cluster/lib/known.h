@@ -11,7 +11,8 @@
 #include "tests/cluster/lib/grammar.h"
 
 struct known {
-    const char *command; /* Pattern of the names of rows. */
+    const char *
+        command; /* Pattern of the names of rows. It may begin with a mark of servers (grammar_table.h). */
     /* Patterns of the replies, for fnmatch. "~": two nearly equal numbers. "<": torc's integer is
      * lower. "#": as many elements, or one each. */
     const char *torc, *redis;
@@ -20,12 +21,21 @@ struct known {
     const char *witness; /* Lines of commands. The replies to the last one nearly always differ. */
 };
 
-const struct known *known_table(size_t *ret_count);
+struct known_part {
+    const struct known *rows;
+    size_t count;
+};
+
+/* The differences of newer commands stand beside their grammars. */
+extern const struct known_part known_fields, known_streams, known_newer;
+
+/* Returns entry `i` of all parts, or NULL behind the last. */
+const struct known *known_at(size_t i);
 /* Returns the entry that explains the difference, or NULL. */
 const struct known *known_of(const struct grammar_command *command, struct base_bytes torc,
                              struct base_bytes redis);
-bool known_explains(const struct known *known, const char *name, double number_max,
-                    struct base_bytes torc, struct base_bytes redis);
+/* Returns true if the replies fit the entry's patterns. */
+bool known_explains(const struct known *known, struct base_bytes torc, struct base_bytes redis);
 /* Returns true if two bulk replies are numbers that differ only by rounding. `size` is the
  * magnitude of the operands. */
 bool known_nearly(struct base_bytes torc, struct base_bytes redis, long double size);

@@ -32,6 +32,11 @@ static uint16_t free_port(void)
 
 pid_t redis_start(const char *dir, uint16_t *ret_port)
 {
+    return redis_start_program(NULL, dir, ret_port);
+}
+
+pid_t redis_start_program(const char *path, const char *dir, uint16_t *ret_port)
+{
     char text[8];
     *ret_port = free_port();
     snprintf(text, sizeof(text), "%u", *ret_port);
@@ -41,8 +46,8 @@ pid_t redis_start(const char *dir, uint16_t *ret_port)
         prctl(PR_SET_PDEATHSIG, SIGKILL); /* Ends redis-server with the test, however that ends. */
         FILE *quiet = freopen("/dev/null", "w", stdout);
         if (quiet != NULL)
-            execl(REDIS_SERVER, "redis-server", "--port", text, "--bind", "127.0.0.1", "--save", "",
-                  "--appendonly", "no", "--dir", dir, (char *)NULL);
+            execl(path != NULL ? path : REDIS_SERVER, "redis-server", "--port", text, "--bind",
+                  "127.0.0.1", "--save", "", "--appendonly", "no", "--dir", dir, (char *)NULL);
         _exit(127);
     }
     return pid;
@@ -134,4 +139,28 @@ struct base_bytes redis_reply(struct redis_peer *peer)
         if (end == NULL && !read_more(peer))
             return base_bytes_of(NULL, 0);
     }
+}
+
+enum redis_kind redis_kind_of(struct redis_peer *peer)
+{
+    /* Valkey has a field redis_version too, so its own field comes first. */
+    static const struct {
+        const char *field;
+        enum redis_kind kind;
+    } kinds[] = {{"valkey_version:9.", REDIS_VALKEY_9},
+                 {"redis_version:8.", REDIS_8},
+                 {"redis_version:7.0.", REDIS_7}};
+    redis_send(peer, base_bytes_text("INFO server\r\n"));
+    struct base_bytes info = redis_reply(peer);
+    CLUSTER_CHECK(info.data != NULL);
+    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+        if (memmem(info.data, info.size, kinds[i].field, strlen(kinds[i].field)) != NULL)
+            return kinds[i].kind;
+    }
+    cluster_fail("the server is none of Redis 7.0, Redis 8 and Valkey 9");
+}
+
+const char *redis_kind_name(enum redis_kind kind)
+{
+    return kind == REDIS_7 ? "Redis 7.0" : kind == REDIS_8 ? "Redis 8" : "Valkey 9";
 }

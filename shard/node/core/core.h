@@ -419,6 +419,9 @@ struct cluster_map_birth node_cluster_birth(const struct node_core *node);
 Torc__Wire__Map *node_map_message(const struct node_core *node);
 /* Sends a MAP along the route. It has the map only if that is newer than `known_version`. */
 void node_send_map(struct node_core *node, uint64_t route, uint64_t known_version);
+/* The same with MapReply.roster, which may be NULL. */
+void node_send_map_with(struct node_core *node, uint64_t route, uint64_t known_version,
+                        Torc__Wire__Roster *roster);
 
 /* requesters.c */
 /* Finds or adds the sender of a message. NULL: the node has no place for it. The result is valid until

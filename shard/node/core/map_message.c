@@ -29,7 +29,14 @@ Torc__Wire__Map *node_map_message(const struct node_core *node)
 
 void node_send_map(struct node_core *node, uint64_t route, uint64_t known_version)
 {
+    node_send_map_with(node, route, known_version, NULL /* roster */);
+}
+
+void node_send_map_with(struct node_core *node, uint64_t route, uint64_t known_version,
+                        Torc__Wire__Roster *roster)
+{
     Torc__Wire__MapReply reply = TORC__WIRE__MAP_REPLY__INIT;
+    reply.roster = roster;
     struct cluster_map_birth birth = node_cluster_birth(node);
     reply.made_ms = birth.made_ms;
     reply.first_entry_hash = birth.hash;

@@ -248,6 +248,13 @@
     X(CONFIRM_MAP_VOTERS, "a claim names the voters of the map")                                   \
     X(CONFIRM_BEFORE_BARRIER, "a new leader answers with a claim before its barrier is applied")   \
     X(CONFIRM_EARLY_QUESTION, "the answer to a question from before a read confirms the read")     \
+    X(FIELD_EXPIRED_SEEN, "a lookup finds an expired field until it is removed")                   \
+    X(FIELD_EXPIRED_COUNTED, "HLEN counts expired fields until they are removed")                  \
+    X(FIELD_KEEPS_EXPIRY, "HSET leaves a field the expiry that is still to come")                  \
+    X(FIELD_CLOCK_NOT_MOVED, "a read shows a field that has expired by the leader's stamp")        \
+    X(FIELD_REMOVED_EARLY, "a removal takes the first field that has not expired too")             \
+    X(FIELD_COMMIT_UNTIMED, "a transaction commits although a field that it saw has expired")      \
+    X(FIELD_NOT_INDEXED, "a hash that a vnode brings has no index row for its fields")             \
     X(CONFIRM_AMNESIAC, "a replica that lost its log confirms reads")
 
 enum torc_mutant {

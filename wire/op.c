@@ -18,6 +18,7 @@ enum {
                 IF(WIRE_IF_EARLIER) | IF(WIRE_IF_EXPIRY_EARLIER),
     TIMED = MODE(WIRE_EXPIRY_RELATIVE) | MODE(WIRE_EXPIRY_ABSOLUTE),
     KEEP = MODE(WIRE_EXPIRY_KEEP),
+    FIELDS = FLAGS(WIRE_OP_FIELDS | WIRE_OP_SETS_EXPIRY),
     KEY = 1 << 24,
     VALUE = 1 << 25, /* It may be empty. Without this bit, only a condition may bring a value. */
     A = 1 << 26,     /* Without this bit, only WIRE_IF_VERSION may bring a. */
@@ -79,8 +80,8 @@ static bool check_is_valid(const struct wire_op *op)
 {
     if (op->flags == WIRE_OP_WATCH)
         return op->condition != WIRE_IF_PRESENT && op->condition != WIRE_IF_VALUE;
-    return op->condition != WIRE_IF_ALWAYS && op->b == 0 &&
-           (op->a == 0 || op->condition == WIRE_IF_VERSION);
+    return op->condition == WIRE_IF_VERSION ||
+           (op->condition != WIRE_IF_ALWAYS && op->a == 0 && op->b == 0);
 }
 
 static bool walk_is_valid(const struct wire_op *op)
@@ -327,6 +328,8 @@ bool wire_request_sets_expiry(const struct wire_request *request)
     for (size_t cursor = 0; wire_op_next(request, &cursor, &op);) {
         if (op.expiry_mode >= WIRE_EXPIRY_RELATIVE && op.b != 0 && op.b < BASE_HLC_NEVER_MS)
             return true;
+        if ((op.flags & WIRE_OP_SETS_EXPIRY) != 0 && info_of(op.type)->kind == WIRE_KIND_PAGES)
+            return true;
     }
     return false;
 }
@@ -340,7 +343,14 @@ bool wire_op_answers_value(const struct wire_op *op)
 /* ---- Feature levels ---- */
 
 enum { LEVEL_DATABASES = 5, LEVEL_WATCH = 7, LEVEL_TYPES = 11, LEVEL_DRAINS = 12 };
-enum { LEVEL_CODE = 13 };
+enum { LEVEL_CODE = 13, LEVEL_FIELDS = 18 };
+
+static bool knows_fields(const struct wire_op *op)
+{
+    return op->type == WIRE_OP_CHECK
+               ? op->flags == 0 && op->b != 0
+               : (op->flags & FIELDS) != 0 && info_of(op->type)->kind == WIRE_KIND_PAGES;
+}
 
 bool wire_request_ops_fit_level(const struct wire_request *request, uint32_t level)
 {
@@ -349,7 +359,8 @@ bool wire_request_ops_fit_level(const struct wire_request *request, uint32_t lev
         uint32_t needed = op.type == WIRE_OP_SCAN && op.value.size > 1 ? LEVEL_TYPES
                           : op_drains(&op)                             ? LEVEL_DRAINS
                                                                        : info_of(op.type)->level;
-        if (level < LEVEL_CODE && base_key_is_code(op.key))
+        if ((level < LEVEL_CODE && base_key_is_code(op.key)) ||
+            (level < LEVEL_FIELDS && knows_fields(&op)))
             return false;
         if (needed > TORC_LEVEL_MIN && needed > level) /* A node without a map has the level 0. */
             return false;

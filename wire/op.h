@@ -63,6 +63,7 @@ enum {
     WIRE_DATABASE_SET_SIZE = 32, /* A bit for each database, the lowest first. */
     WIRE_CALL_WEIGHT_MAX = 1024, /* Elements that one CALL may touch. */
     WIRE_CALL_WEIGHT_WORK = 32 << 10, /* The work that counts for each: a few paths of pages. */
+    WIRE_CALL_AHEAD_SHIFT = 16,       /* See WIRE_OP_SETS_EXPIRY. */
     WIRE_ENTRY_LEVEL_MIN = 7,         /* Entries of lower feature levels have 0 as their level. */
 };
 
@@ -154,6 +155,12 @@ enum wire_op_flags {
     /* BIT_POSITION: b is 0, and the range ends with the value. If all its bits are 1, the first 0
      * is right after the value. Not with BITS. */
     WIRE_OP_NO_END = 8,
+    /* Operations on a collection: it needs feature level 18, so nodes of older versions refuse it. Only a FETCH
+     * with this flag gets a hash with expiring fields. */
+    WIRE_OP_FIELDS = 4,
+    /* CALL, STORE, with WIRE_OP_FIELDS: it may give a field an expiry. The upper 48 bits of such a CALL's a are
+     * the milliseconds by which the group's clock is ahead. The leader sets them. */
+    WIRE_OP_SETS_EXPIRY = 8,
     /* SCAN, COUNT, CLEAR: all databases. SCAN then gives whole keys (base/key.h), not just names. */
     WIRE_OP_ALL_DATABASES = 32,
     /* COUNT with a cover: the result's bytes begin with the set of databases whose keys the walk has passed. */
@@ -378,7 +385,7 @@ static inline bool wire_request_is_staged(const struct wire_request *request)
 {
     return request->ops.data[0] == WIRE_OP_STAGE;
 }
-/* Returns true if an operation gives a key an expiry. Times up to 0 only delete the key, and those from
+/* Returns true if an operation gives a key or a field an expiry. Times up to 0 only delete the key, and those from
  * BASE_HLC_NEVER_MS on never come, so neither count. */
 bool wire_request_sets_expiry(const struct wire_request *request);
 /* Returns true if all nodes of a cluster at this feature level know the request's operations. */

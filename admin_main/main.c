@@ -124,7 +124,7 @@ static const struct command commands[] = {
     {"user delete", "NAME: delete a user", admin_user_delete_main, true},
     {"user load", "FILE: replace the users by those of an ACL file", admin_user_load_main, true},
     {"backup", "copy one instant of all keys into a directory", admin_backup_main, true},
-    {"restore", "fill an empty cluster from a backup", admin_restore_main, true},
+    {"restore", "fill a cluster from a backup, or bring lost keys back", admin_restore_main, true},
     {"import", "FILE...: fill an empty cluster from RDB files of Redis", admin_import_main, true},
     {"export", "BACKUP FILE: write a backup as an RDB file for Redis", admin_export_main, false},
     {"recover", "serve again after a majority is lost for good", admin_recover_main, true},

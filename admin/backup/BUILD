@@ -52,6 +52,7 @@ cc_library(
         "//net:key",
         "//ring",
         "//router/libtorc/driver:torc",
+        "//router/resp",
         "//shard/machine",
         "//wire:op",
     ],

@@ -5,8 +5,10 @@
 #include <string.h>
 
 #include "admin/backup/commands.h"
+#include "admin/backup/missing.h"
 #include "admin/backup/parts.h"
 #include "admin/backup/rotation.h"
+#include "admin/backup/shift.h"
 #include "admin/backup/users.h"
 #include "admin/backup/writer.h"
 #include "admin/cli/agree.h"
@@ -19,7 +21,10 @@
 
 struct restore {
     const char *dir;
-    bool overwrite, keeps_users, agreed, json;
+    bool overwrite, keeps_users, shifts, only_missing, agreed, json;
+    struct admin_missing_wish wish;
+    uint64_t shift_ms;
+    struct admin_writer *writer;
     struct admin_manifest manifest;
     struct admin_view view;
     char source[CLUSTER_SOURCE_SIZE]; /* Names the backup in the loading mark. */
@@ -58,6 +63,19 @@ static bool sets_users(const struct restore *restore)
     return restore->manifest.users > 0 && !restore->keeps_users;
 }
 
+/* Whether the cluster's feature level has all kinds of values that the backup has. */
+static int check_types(const struct restore *restore)
+{
+    const struct admin_manifest *manifest = &restore->manifest;
+    const struct cluster_map *map = &restore->view.map;
+    if (manifest->collections > 0 && map->feature_level < CLUSTER_LEVEL_COLLECTIONS)
+        return admin_fail(
+            "the backup has hashes, lists, sets, sorted sets or streams, which need "
+            "feature level %d, so nothing was restored. Run `torc-admin upgrade` first",
+            CLUSTER_LEVEL_COLLECTIONS);
+    return 0;
+}
+
 /* Whether this cluster may take the backup. `count` is the number of its keys. */
 static int check_target(const struct restore *restore, uint64_t count)
 {
@@ -71,7 +89,7 @@ static int check_target(const struct restore *restore, uint64_t count)
     if (count > 0 && must_be_empty && strcmp(cluster, manifest->cluster) == 0)
         return admin_fail("this cluster has keys, and the id of the one that the backup is from, "
                           "so nothing was restored. Name a new cluster with --profile or --nodes, "
-                          "or add --overwrite");
+                          "or add --overwrite. --missing brings back only the keys that it lacks");
     if (count > 0 && must_be_empty)
         return admin_fail("the cluster has %s keys, so nothing was restored. Restore into a new "
                           "cluster, or add --overwrite to write the backup's keys over them",
@@ -80,11 +98,8 @@ static int check_target(const struct restore *restore, uint64_t count)
         return admin_fail("the backup has users, which need feature level %d, so nothing was "
                           "restored. Run `torc-admin upgrade` first, or add --keep-users",
                           CLUSTER_LEVEL_ACCESS);
-    if (manifest->collections > 0 && map->feature_level < CLUSTER_LEVEL_COLLECTIONS)
-        return admin_fail(
-            "the backup has hashes, lists, sets, sorted sets or streams, which need "
-            "feature level %d, so nothing was restored. Run `torc-admin upgrade` first",
-            CLUSTER_LEVEL_COLLECTIONS);
+    if (check_types(restore) != 0)
+        return 1;
     if (manifest->code_rows > 0 && map->feature_level < CLUSTER_LEVEL_CACHES)
         return admin_fail("the backup has scripts or functions, which need feature level %d, so "
                           "nothing was restored. Run `torc-admin upgrade` first",
@@ -148,8 +163,16 @@ static int prepare(struct restore *restore, struct admin_writer *writer, uint64_
     return code;
 }
 
-static int fill(struct restore *restore, struct admin_writer *writer)
+static bool put_record(void *context, const struct admin_record *record)
 {
+    struct restore *restore = context;
+    const struct admin_record shifted = admin_record_shift(record, restore->shift_ms);
+    return admin_writer_put(restore->writer, &shifted);
+}
+
+static int fill(struct restore *restore)
+{
+    struct admin_writer *writer = restore->writer;
     char number[ADMIN_NUMBER_SIZE];
     const struct admin_manifest *manifest = &restore->manifest;
     const char *again = restore->marks ? "run it again" : "run it again with --overwrite";
@@ -164,7 +187,7 @@ static int fill(struct restore *restore, struct admin_writer *writer)
     /* Users come before the keys, so that those are never open to all. */
     if ((sets_users(restore) &&
          admin_backup_users_restore(restore->dir, manifest, restore->view.status.map) != 0) ||
-        !admin_archive_read(restore->dir, manifest, "restoring", admin_writer_put, writer) ||
+        !admin_archive_read(restore->dir, manifest, "restoring", put_record, restore) ||
         !admin_writer_count(writer, &count))
         return admin_fail("the restore is not complete; %s", again);
     if (count < restore->lasting)
@@ -183,55 +206,131 @@ static int fill(struct restore *restore, struct admin_writer *writer)
     return 0;
 }
 
+static int restore_all(struct restore *restore)
+{
+    snprintf(restore->source, sizeof(restore->source),
+             "backup %016" PRIx64 " of cluster %s (taken %s)", restore->manifest.checksum,
+             restore->manifest.cluster, restore->manifest.taken);
+    restore->marks = restore->view.map.feature_level >= CLUSTER_LEVEL_GUARDS;
+    restore->resumes = strcmp(restore->view.map.settings.loading, restore->source) == 0;
+    restore->writer = admin_writer_new(&restore->view.map);
+    if (restore->writer == NULL)
+        return 1;
+    int code = fill(restore);
+    admin_writer_free(restore->writer);
+    return code;
+}
+
+static int restore_missing(struct restore *restore)
+{
+    struct admin_missing_wish *wish = &restore->wish;
+    wish->dir = restore->dir;
+    wish->manifest = &restore->manifest;
+    wish->shift_ms = restore->shift_ms;
+    wish->agreed = restore->agreed;
+    wish->json = restore->json;
+    return check_types(restore) != 0 ? 1 : admin_missing_restore(wish, &restore->view);
+}
+
+static int check_options(const struct restore *restore)
+{
+    const struct admin_missing_wish *wish = &restore->wish;
+    if (restore->only_missing && restore->overwrite)
+        return admin_refuse("--missing keeps the keys that the cluster has, and --overwrite "
+                            "replaces them; give only one of them");
+    if (wish->into != ADMIN_NO_DATABASE && wish->database == ADMIN_NO_DATABASE)
+        return admin_refuse("--into needs --database, which names the database in the backup");
+    if (!restore->only_missing &&
+        (wish->patterns.count > 0 || wish->database != ADMIN_NO_DATABASE || wish->is_dry ||
+         wish->log != NULL || wish->keys_per_second != 0))
+        return admin_refuse("--match, --database, --dry-run, --log and --rate need --missing, "
+                            "which also works with an empty cluster");
+    return 0;
+}
+
+static int find_shift(struct restore *restore)
+{
+    uint64_t taken_ms = admin_manifest_taken_ms(&restore->manifest), now_ms = admin_unix_ms();
+    if (taken_ms == 0 || taken_ms > now_ms)
+        return admin_refuse("the backup's time, %s, is not in the past by this machine's clock, so "
+                            "--shift-expiries cannot tell its age; set the clock right",
+                            restore->manifest.taken);
+    restore->shift_ms = now_ms - taken_ms;
+    return 0;
+}
+
+static const struct admin_usage usage = {
+    "torc-admin restore DIRECTORY [OPTIONS]",
+    "Verifies a backup, and fills an empty cluster with it. The cluster may have any number of\n"
+    "nodes, shards and replicas: `torc-admin init` makes it. Clients get the error LOADING until\n"
+    "the end. If the command is interrupted, run it again. If the backup has users, they\n"
+    "replace those of the cluster. The password of a --profile stays valid beside them.\n"
+    "\n"
+    "With --missing, the cluster keeps serving, and gets only the keys that it lacks. Each key\n"
+    "appears whole. Keys that exist, and the users, stay as they are. The backup's functions\n"
+    "come back only if the cluster has none, and not with --match or --database.\n"
+    "\n"
+    "Exit status:\n"
+    "  0  all keys are restored; with --missing, all others exist or have expired\n"
+    "  1  something did not work, or the answer was not yes; it says what was done\n"
+    "  2  the command line is wrong or the backup is damaged, and nothing was written\n"
+    "  3  with --missing: the listed keys could not be restored, and all others are as for 0\n"
+    "\n"
+    "Fields of --json: restored (keys of the backup), keys (of the cluster now), taken (UTC)\n"
+    "With --missing: taken, dry_run, shifted_ms, error, exit_status, and\n"
+    "  selected   the sum of restored, exists, expired, too_large, busy (its transaction was\n"
+    "             aborted three times), earlier (skipped for --log) and not_reached\n"
+    "  left       the first 1,000 keys that are too_large or busy, as in the file of --log\n"
+    "  functions  none (in the backup), skipped, restored, same or differ\n",
+    "  torc-admin restore /backups/monday --nodes tcp://10.0.1.1:7380\n"
+    "  torc-admin restore /backups/monday --missing --match 'user:*' --dry-run\n"
+    "  torc-admin restore /backups/monday --missing --shift-expiries --log undo.log\n",
+    1, 1};
+
 int admin_restore_main(int argc, char **argv)
 {
     static struct restore restore;
+    struct admin_missing_wish *wish = &restore.wish;
     struct admin_target_options where = {NULL, NULL};
+    wish->database = wish->into = ADMIN_NO_DATABASE;
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(where),
         {"--overwrite", ADMIN_OPTION_FLAG, NULL,
          "also if the cluster has keys; those not in the backup stay", &restore.overwrite, 0, 0},
         {"--keep-users", ADMIN_OPTION_FLAG, NULL, "do not replace the users by those of the backup",
          &restore.keeps_users, 0, 0},
+        {"--shift-expiries", ADMIN_OPTION_FLAG, NULL,
+         "give each key the time to live that it had in the backup", &restore.shifts, 0, 0},
+        {"--missing", ADMIN_OPTION_FLAG, NULL, "only the keys that a running cluster lacks",
+         &restore.only_missing, 0, 0},
+        {"--match", ADMIN_OPTION_TEXTS, "PATTERN",
+         "only keys that match, as in KEYS; may be repeated", &wish->patterns, 0, 0},
+        {"--database", ADMIN_OPTION_NUMBER, "N", "only this database of the backup",
+         &wish->database, 0, BASE_DATABASES_MAX - 1},
+        {"--into", ADMIN_OPTION_NUMBER, "M", "put that database's keys into this one", &wish->into,
+         0, BASE_DATABASES_MAX - 1},
+        {"--dry-run", ADMIN_OPTION_FLAG, NULL, "only count what --missing would do", &wish->is_dry,
+         0, 0},
+        {"--log", ADMIN_OPTION_TEXT, "FILE",
+         "note each key's outcome; a repeat skips the keys that are done", &wish->log, 0, 0},
+        {"--rate", ADMIN_OPTION_NUMBER, "KEYS", "at most so many keys per second (no limit)",
+         &wish->keys_per_second, 1, 1000000000},
         ADMIN_YES_OPTION(restore.agreed),
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &restore.json, 0, 0},
     };
-    static const struct admin_usage usage = {
-        "torc-admin restore DIRECTORY [OPTIONS]",
-        "Verifies a backup, and fills an empty cluster with it. The cluster may have any number "
-        "of\n"
-        "nodes, shards and replicas: `torc-admin init` makes it. Clients get the error LOADING "
-        "until\n"
-        "the end. If the command is interrupted, run it again. If the backup has users, they\n"
-        "replace those of the cluster. The password of a --profile stays valid beside them.\n"
-        "\n"
-        "Exit status:\n"
-        "  0  all keys are restored\n"
-        "  1  something did not work, or the answer was not yes; it says what was done\n"
-        "  2  the command line is wrong or the backup is damaged, and nothing was written\n"
-        "\n"
-        "Fields of --json: restored (keys of the backup), keys (of the cluster now), taken (UTC)\n",
-        "  torc-admin restore /backups/monday --nodes tcp://10.0.1.1:7380\n", 1, 1};
     size_t count;
     int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
                                   &count);
     if (code >= 0)
         return code;
     restore.dir = argv[1];
-    if (!admin_rotation_named_backup(restore.dir, &restore.manifest))
+    if (check_options(&restore) != 0 ||
+        !admin_rotation_named_backup(restore.dir, &restore.manifest) ||
+        (restore.shifts && find_shift(&restore) != 0))
         return 2;
     code = admin_view_open(&restore.view, &where);
-    if (code == 0) {
-        snprintf(restore.source, sizeof(restore.source),
-                 "backup %016" PRIx64 " of cluster %s (taken %s)", restore.manifest.checksum,
-                 restore.manifest.cluster, restore.manifest.taken);
-        restore.marks = restore.view.map.feature_level >= CLUSTER_LEVEL_GUARDS;
-        restore.resumes = strcmp(restore.view.map.settings.loading, restore.source) == 0;
-        struct admin_writer *writer = admin_writer_new(&restore.view.map);
-        code = writer == NULL ? 1 : fill(&restore, writer);
-        if (writer != NULL)
-            admin_writer_free(writer);
-    }
+    if (code == 0)
+        code = restore.only_missing ? restore_missing(&restore) : restore_all(&restore);
     admin_view_close(&restore.view);
     return code;
 }

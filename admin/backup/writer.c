@@ -2,11 +2,10 @@
 
 #include <poll.h>
 
+#include "admin/backup/handle.h"
 #include "admin/backup/parts.h"
 #include "admin/cli/report.h"
-#include "admin/client/target.h"
 #include "ring/token.h"
-#include "router/libtorc/driver/all_databases.h"
 
 enum {
     BATCHES_MAX = 128,
@@ -44,31 +43,10 @@ struct admin_writer {
 
 struct admin_writer *admin_writer_new(const struct cluster_map *map)
 {
-    char cluster[33], text[TORC_TEXT_SIZE];
-    const char *seeds[CLUSTER_REPLICAS_MAX];
-    struct torc_options options = {.struct_size = sizeof(options),
-                                   .cluster =
-                                       admin_id_text(map->cluster.bytes, WIRE_ID_SIZE, cluster),
-                                   .seeds = seeds,
-                                   .completion = TORC_COMPLETE_BY_DISPATCH,
-                                   .timeout_ms = TIMEOUT_MS};
-    for (uint32_t i = 0; i < map->groups[0].replica_count; i++) {
-        const struct cluster_map_node *node =
-            cluster_map_find_node(map, map->groups[0].replicas[i].node);
-        if (cluster_node_has_address(node))
-            seeds[options.seed_count++] = node->address;
-    }
-    if (admin_keys() != NULL) {
-        options.key_file = admin_keys_path();
-        options.cluster_file = admin_keys()->cluster_path;
-        options.key_rollout = admin_keys()->rollout;
-    }
-    struct torc *torc;
-    if (libtorc_open(&options, map->feature_level >= CLUSTER_LEVEL_GUARDS, text, &torc) !=
-        TORC_OK) {
-        admin_fail("the cluster cannot be reached: %s", text);
+    struct torc *torc =
+        admin_handle_open(map, map->feature_level >= CLUSTER_LEVEL_GUARDS, TIMEOUT_MS);
+    if (torc == NULL)
         return NULL;
-    }
     struct admin_writer *writer = base_alloc_zero(base_allocator_system(), sizeof(*writer));
     writer->map = map;
     writer->torc = torc;

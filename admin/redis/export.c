@@ -8,10 +8,10 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "admin/backup/rotation.h"
+#include "admin/backup/shift.h"
 #include "admin/cli/agree.h"
 #include "admin/cli/json.h"
 #include "admin/cli/options.h"
@@ -30,14 +30,6 @@ struct exporting {
     struct admin_workspace space;
     char unfinished[PATH_MAX], dir[PATH_MAX];
 };
-
-static uint64_t taken_ms(const struct admin_manifest *manifest)
-{
-    struct tm date = {.tm_year = 0};
-    time_t seconds =
-        strptime(manifest->taken, "%Y-%m-%dT%H:%M:%SZ", &date) != NULL ? timegm(&date) : 0;
-    return seconds > 0 ? (uint64_t)seconds * 1000 : 0;
-}
 
 static int write_fail(const char *path)
 {
@@ -104,7 +96,7 @@ static int export_run(struct exporting *export)
     FILE *file = unfinished_open(export->unfinished);
     if (file == NULL)
         return 1;
-    admin_dump_init(&dump, &export->space, file, export->path, taken_ms(&export->manifest));
+    admin_dump_init(&dump, &export->space, file, export->path, admin_manifest_taken_ms(&export->manifest));
     dump.is_dialect_chosen = export->server != NULL;
     dump.dialect.is_newer = export->server != NULL && strcmp(export->server, "8.8") == 0;
     int code = 1;

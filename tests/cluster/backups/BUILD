@@ -48,3 +48,17 @@ sh_test(
         "process",
     ],
 )
+
+# `restore --missing` beside a running application.
+sh_test(
+    name = "missing_test",
+    size = "medium",
+    srcs = ["missing.py"],
+    data = CLUSTER_BINARIES + [
+        "//tests/cluster/by_hand:libnames.so",
+        "//tests/cluster/by_hand:processes.py",
+        "//tests/cluster/clocks:libwrong_clock.so",
+        "//tests/released:backups",
+    ],
+    tags = ["process"],
+)

@@ -1,0 +1,20 @@
+#include "admin/backup/shift.h"
+
+#include <time.h>
+
+#include "base/hlc.h"
+
+uint64_t admin_manifest_taken_ms(const struct admin_manifest *manifest)
+{
+    struct tm date = {.tm_year = 0};
+    time_t seconds =
+        strptime(manifest->taken, "%Y-%m-%dT%H:%M:%SZ", &date) != NULL ? timegm(&date) : 0;
+    return seconds > 0 ? (uint64_t)seconds * 1000 : 0;
+}
+
+struct admin_record admin_record_shift(const struct admin_record *record, uint64_t by_ms)
+{
+    struct admin_record shifted = *record;
+    shifted.expiry_ms = base_hlc_expiry_from_unix(record->expiry_ms, by_ms);
+    return shifted;
+}

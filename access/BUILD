@@ -12,5 +12,6 @@ cc_library(
         "//base",
         "//wire:envelope",
         "//wire:proto",
+        "//wire:relay",
     ],
 )

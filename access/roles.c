@@ -1,6 +1,7 @@
 #include "access/roles.h"
 
 #include "access/change.h"
+#include "wire/relay.h"
 
 enum {
     CLIENT = 1 << ACCESS_ROLE_CLIENT,
@@ -26,10 +27,18 @@ static struct right place_right(const Torc__Wire__Place *place)
     return (struct right){ROUTER | ADMIN, "change users"};
 }
 
-/* The table. A type without a row is for nodes only, so a new type is closed until it gets one. */
-static struct right right_of(enum wire_type type, const ProtobufCMessage *body)
+/* libtorc publishes the notifications of its writes. Its key could cause any of them by writing. */
+static struct right relay_right(const Torc__Wire__Relay *relay, struct base_bytes payload)
 {
-    switch (type) {
+    bool notifies = relay->step == TORC__WIRE__RELAY__STEP__PUBLISH &&
+                    wire_relay_batch_has_only_events(payload);
+    return (struct right){(notifies ? CLIENT : 0U) | ROUTER | ADMIN, "publish or subscribe"};
+}
+
+/* The table. A type without a row is for nodes only, so a new type is closed until it gets one. */
+static struct right right_of(const struct wire_envelope *envelope, const ProtobufCMessage *body)
+{
+    switch (envelope->type) {
     case WIRE_TYPE_MAP_REQUEST:
         return (struct right){CLIENT | READER | ROUTER | VIEWER | ADMIN, "read the cluster map"};
     case WIRE_TYPE_HELLO:
@@ -37,7 +46,7 @@ static struct right right_of(enum wire_type type, const ProtobufCMessage *body)
     case WIRE_TYPE_REQUESTS:
         return (struct right){CLIENT | READER | ROUTER | ADMIN, "read or write data"};
     case WIRE_TYPE_RELAY:
-        return (struct right){ROUTER | ADMIN, "publish or subscribe"};
+        return relay_right((const Torc__Wire__Relay *)body, envelope->payload);
     case WIRE_TYPE_ACCESS_REQUEST:
         if (((const Torc__Wire__AccessRequest *)body)->wants_keys)
             return (struct right){ADMIN, "list access keys"};
@@ -68,7 +77,7 @@ static struct right right_of(enum wire_type type, const ProtobufCMessage *body)
 bool access_needs_body(enum wire_type type)
 {
     return type == WIRE_TYPE_ACCESS_REQUEST || type == WIRE_TYPE_STATUS_REQUEST ||
-           type == WIRE_TYPE_PLACE;
+           type == WIRE_TYPE_PLACE || type == WIRE_TYPE_RELAY;
 }
 
 const char *access_denial(enum access_role role, const struct wire_envelope *envelope,
@@ -80,7 +89,7 @@ const char *access_denial(enum access_role role, const struct wire_envelope *env
         return "send anything";
     if (envelope->node != 0)
         return "send in the name of a node";
-    struct right right = right_of(envelope->type, body);
+    struct right right = right_of(envelope, body);
     return (right.roles & 1U << role) != 0 ? NULL : right.what;
 }
 

@@ -43,3 +43,46 @@ bool wire_relay_batch_is_valid(struct base_bytes batch)
         continue;
     return batch.size == 0;
 }
+
+static bool prefix_take(struct base_bytes *rest, const char *prefix)
+{
+    size_t size = strlen(prefix);
+    if (rest->size < size || memcmp(rest->data, prefix, size) != 0)
+        return false;
+    *rest = base_bytes_of(rest->data + size, rest->size - size);
+    return true;
+}
+
+static bool is_event_name(struct base_bytes name)
+{
+    enum { NAME_SIZE_MAX = 32 };
+    for (size_t i = 0; i < name.size; i++) {
+        if ((name.data[i] < 'a' || name.data[i] > 'z') && name.data[i] != '-' &&
+            name.data[i] != '_')
+            return false;
+    }
+    return name.size > 0 && name.size <= NAME_SIZE_MAX;
+}
+
+static bool is_event(const struct wire_published *message)
+{
+    struct base_bytes rest = message->channel;
+    size_t digits = 0;
+    bool is_by_key = prefix_take(&rest, "__keyspace@");
+    if (!is_by_key && !prefix_take(&rest, "__keyevent@"))
+        return false;
+    while (digits < rest.size && rest.data[digits] >= '0' && rest.data[digits] <= '9')
+        digits++;
+    rest = base_bytes_of(rest.data + digits, rest.size - digits);
+    return digits > 0 && prefix_take(&rest, "__:") &&
+           is_event_name(is_by_key ? message->text : rest);
+}
+
+bool wire_relay_batch_has_only_events(struct base_bytes batch)
+{
+    struct wire_published message;
+    bool is_valid = wire_relay_batch_is_valid(batch);
+    while (is_valid && wire_published_next(&batch, &message))
+        is_valid = is_event(&message);
+    return is_valid;
+}

@@ -29,5 +29,7 @@ void wire_published_write(const struct wire_published *message, uint8_t *at);
 bool wire_published_next(struct base_bytes *rest, struct wire_published *ret_message);
 /* Whether the bytes are one or more whole messages, and within the limit. */
 bool wire_relay_batch_is_valid(struct base_bytes batch);
+/* Whether the batch is valid, and each message has the channel and the text of a keyspace notification. */
+bool wire_relay_batch_has_only_events(struct base_bytes batch);
 
 #endif /* TORC_WIRE_RELAY_H */

@@ -2,6 +2,7 @@
 #include <criterion/criterion.h>
 
 #include "access/roles.h"
+#include "wire/relay.h"
 
 /* Only a key that the connection has proved is looked up. */
 Test(access_roles, a_caller_has_the_role_of_its_key)
@@ -24,4 +25,47 @@ Test(access_roles, a_new_type_is_closed)
     for (enum access_role role = ACCESS_ROLE_NONE; role <= ACCESS_ROLE_ADMIN; role++)
         cr_assert_not_null(access_denial(role, &envelope, NULL));
     cr_assert_null(access_denial(ACCESS_ROLE_CLUSTER, &envelope, NULL));
+}
+
+static bool may_relay(enum access_role role, Torc__Wire__Relay__Step step, const char *channel,
+                      const char *text)
+{
+    const struct wire_published first = {base_bytes_text("__keyevent@0__:set"),
+                                         base_bytes_text("key")},
+                                second = {base_bytes_text(channel), base_bytes_text(text)};
+    uint8_t batch[256];
+    size_t at = wire_published_size(&first);
+    Torc__Wire__Relay body = TORC__WIRE__RELAY__INIT;
+    body.step = step;
+    wire_published_write(&first, batch);
+    wire_published_write(&second, batch + at);
+    const struct wire_envelope envelope = {
+        .type = WIRE_TYPE_RELAY,
+        .payload = base_bytes_of(batch, at + wire_published_size(&second))};
+    return access_denial(role, &envelope, &body.base) == NULL;
+}
+
+/* A client key publishes batches of notifications. It publishes nothing else, and hears nothing. */
+Test(access_roles, a_client_publishes_only_notifications)
+{
+    const Torc__Wire__Relay__Step publish = TORC__WIRE__RELAY__STEP__PUBLISH;
+    static const char *const others[][2] = {
+        {"news", "set"},
+        {"", ""},
+        {"__keyspace@0__:key", "Any text"},
+        {"__keyspace@0__:key", ""},
+        {"__keyspace@__:key", "set"},
+        {"__keyspace@0", "set"},
+        {"__keyevent@0__:", "key"},
+        {"__keyevent@0__:a.channel", "key"},
+    };
+    cr_assert(may_relay(ACCESS_ROLE_CLIENT, publish, "__keyspace@12__:Any key", "rename_to"));
+    cr_assert(may_relay(ACCESS_ROLE_CLIENT, publish, "__keyevent@0__:xgroup-create", "Any key"));
+    cr_assert(!may_relay(ACCESS_ROLE_READER, publish, "__keyspace@0__:key", "set"));
+    cr_assert(!may_relay(ACCESS_ROLE_CLIENT, TORC__WIRE__RELAY__STEP__LISTEN, "__keyspace@0__:key",
+                         "set"));
+    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
+        cr_assert(!may_relay(ACCESS_ROLE_CLIENT, publish, others[i][0], others[i][1]), "%zu", i);
+        cr_assert(may_relay(ACCESS_ROLE_ROUTER, publish, others[i][0], others[i][1]));
+    }
 }

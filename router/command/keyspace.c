@@ -40,18 +40,8 @@ void router_keyspace_text(const struct router *router, char text[ROUTER_KEYSPACE
 void router_keyspace_messages(struct router *router, const struct router_keyspace_event *event,
                               router_keyspace_sink *sink, void *context)
 {
-    struct base_builder *channel = &router->scratch;
-    struct base_bytes key = router_key_given(event->key), name = base_bytes_text(event->name);
-    if (!router_keyspace_wants(router, event->class))
-        return;
-    for (int by_key = 1; by_key >= 0; by_key--) {
-        if (!router_keyspace_wants(router,
-                                   by_key ? ROUTER_KEYSPACE_BY_KEY : ROUTER_KEYSPACE_BY_EVENT))
-            continue;
-        channel->size = 0;
-        base_builder_format(channel, "__key%s@%u__:", by_key ? "space" : "event",
-                            (unsigned)event->database);
-        base_builder_append(channel, by_key ? key : name);
-        sink(context, &(struct wire_published){base_builder_bytes(channel), by_key ? name : key});
-    }
+    struct router_keyspace_event given = *event;
+    given.key = router_key_given(event->key);
+    router_notifications_make(router_courier_map(router->courier), &given, &router->scratch, sink,
+                              context);
 }

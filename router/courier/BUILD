@@ -23,6 +23,7 @@ cc_library(
         "covered.h",
         "map.h",
         "cluster_choice.h",
+        "notifications.h",
         "relay.h",
         "seed_answers.h",
         "sweep.h",

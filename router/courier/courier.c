@@ -7,6 +7,7 @@
 #include "base/search.h"
 #include "router/courier/courier_int.h"
 #include "router/courier/claims.h"
+#include "router/courier/notifications.h"
 #include "router/courier/outbox.h"
 #include "router/courier/voters.h"
 #include "wire/bundle.h"
@@ -352,6 +353,7 @@ static void map_take(struct router_courier *courier, const Torc__Wire__Map *mess
         courier->counters.messages_rejected++;
         return;
     }
+    router_notifications_restrict(map, courier->config.notifies);
     if (courier->map != NULL) {
         map_adopt(courier, map);
         return;

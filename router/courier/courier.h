@@ -121,6 +121,9 @@ struct router_confirmed {
     struct base_bytes answers;
 };
 
+/* Which keyspace notifications the process publishes, of those that the cluster has turned on. */
+enum router_notifies { ROUTER_NOTIFIES_ALL = 0, ROUTER_NOTIFIES_WRITES, ROUTER_NOTIFIES_NOTHING };
+
 struct router_courier_config {
     struct wire_id cluster;
     struct wire_client_id client; /* Random, for each start of a process. */
@@ -129,6 +132,7 @@ struct router_courier_config {
     size_t seed_count;
     bool fetches_users; /* For a router: router/courier/users.h. Without it no users are known. */
     bool sends_reports; /* The owner calls router_courier_report every second. */
+    enum router_notifies notifies;
     ROUTER_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_SKIP, BASE_SETTING_FIELD)
     /* The first pause between two rounds in which all replicas are asked for the leader. It grows to
      * probe_max_ms. */

@@ -10,10 +10,12 @@ cc_library(
     hdrs = [
         "commands.h",
         "dispatch.h",
+        "embedded.h",
     ],
     copts = TORC_CORE_COPTS,
     visibility = [
         "//router:__pkg__",
+        "//router/libtorc:__pkg__",
         "//tests:__subpackages__",
     ],
     deps = [

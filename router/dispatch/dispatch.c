@@ -223,11 +223,13 @@ struct router_command_state *router_command_state_new(const struct base_allocato
     state->allocator = allocator;
     state->prng = base_prng_seeded(config->courier.client.high ^ config->courier.client.low);
     state->table = &router_commands;
-    state->scripts = router_scripts_new(
-        allocator, &(struct router_scripts_config){.memory_max = config->script_memory_max,
-                                                   .cache_size_max = config->script_memory_max / 4,
-                                                   .is_command = is_command,
-                                                   .now_us = config->script_clock_us});
+    if (config->script_memory_max > 0) /* libtorc has no Lua: embedded.h. */
+        state->scripts = router_scripts_new(
+            allocator,
+            &(struct router_scripts_config){.memory_max = config->script_memory_max,
+                                            .cache_size_max = config->script_memory_max / 4,
+                                            .is_command = is_command,
+                                            .now_us = config->script_clock_us});
     state->transactions = router_transactions_new(allocator);
     state->key = base_builder_empty(allocator);
     router_latency_init(&state->latency, allocator, state->table);
@@ -245,7 +247,8 @@ void router_command_state_free(struct router_command_state *state)
     for (size_t i = 0; i < BASE_DATABASES_MAX; i++)
         router_key_count_free(state->key_counts[i]);
     router_transactions_free(state->allocator, state->transactions);
-    router_scripts_free(state->scripts);
+    if (state->scripts != NULL)
+        router_scripts_free(state->scripts);
     base_builder_fini(&state->key);
     base_free(state->allocator, state, sizeof(*state));
 }

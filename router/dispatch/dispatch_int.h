@@ -6,6 +6,14 @@
 
 #include "router/command/command_int.h"
 
+/* ---- router.c ---- */
+
+struct router_courier_sink router_sink(struct router *router);
+/* All of router_new and router_free but the courier and the relay, which the caller sets first and frees. */
+void router_init(struct router *router, const struct base_allocator *allocator,
+                 const struct router_config *config);
+void router_fini(struct router *router);
+
 /* keys.c: begins an OPERATION, KEY or COMPUTED command. */
 router_begin_function router_key_begin;
 

@@ -25,7 +25,7 @@ static void check_config(const struct router_config *config)
     TORC_ASSERT(config->client_output_pause <= config->client_output_max);
     TORC_ASSERT(config->atomic_keys_max > 0 && config->databases > 0);
     TORC_ASSERT(config->transaction_size_max > 0);
-    TORC_ASSERT(config->script_time_max_ms > 0 && config->script_memory_max > 0);
+    TORC_ASSERT(config->script_time_max_ms > 0);
 }
 
 /* Makes room for the limits on connections. New slots go below the free ones, so low numbers come first. */
@@ -53,11 +53,23 @@ static void fit_limits(struct router *router)
     router->slot_count = count;
 }
 
-struct router *router_new(const struct base_allocator *allocator,
-                          const struct router_config *config, uint64_t now_us)
+struct router_courier_sink router_sink(struct router *router)
 {
+    return (struct router_courier_sink){.done = router_call_done,
+                                        .context = router,
+                                        .wake = router_transactions_wake,
+                                        .report = router_report_take,
+                                        .wrote = router_cache_wrote,
+                                        .expect = router_call_expect,
+                                        .is_unwanted = router_call_is_unwanted,
+                                        .waited = router_call_waited};
+}
+
+void router_init(struct router *router, const struct base_allocator *allocator,
+                 const struct router_config *config)
+{
+    const uint64_t now_us = router_courier_now_us(router->courier);
     check_config(config);
-    struct router *router = base_alloc_zero(allocator, sizeof(*router));
     router->allocator = allocator;
     router->config = *config;
     router->now_us = now_us;
@@ -69,34 +81,18 @@ struct router *router_new(const struct base_allocator *allocator,
     router->discarded = base_builder_empty(allocator);
     router->by_id = base_hash_table_empty(allocator);
     fit_limits(router);
-    struct router_courier_sink sink = {.done = router_call_done,
-                                       .context = router,
-                                       .wake = router_transactions_wake,
-                                       .report = router_report_take,
-                                       .wrote = router_cache_wrote,
-                                       .expect = router_call_expect,
-                                       .is_unwanted = router_call_is_unwanted,
-                                       .waited = router_call_waited};
-    router->courier = router_courier_new(allocator, &config->courier, sink);
-    router_courier_turn(router->courier, now_us);
     router_timing_follow_slowlog(router);
-    router->relay = router_relay_new(router->courier);
     router->subscriptions = router_subscriptions_empty(allocator, config->courier.seed);
     router->tracked = router->subscriptions;
     router->feed = router_feed_new(allocator);
     router->cache = router_cache_new(allocator, config->courier.seed);
     router->tracking = router_tracking_new(allocator, router_guard_may_read);
     router_users_init(router);
-    return router;
 }
 
-void router_free(struct router *router)
+void router_fini(struct router *router)
 {
-    if (router == NULL)
-        return;
     const struct base_allocator *allocator = router->allocator;
-    router_relay_free(router->relay);
-    router_courier_free(router->courier);
     router->courier = NULL;
     while (router->connections != NULL)
         router_connection_free(router, router->connections);
@@ -118,7 +114,27 @@ void router_free(struct router *router)
     router_command_state_free(router->command_state);
     base_builder_fini(&router->scratch);
     base_builder_fini(&router->discarded);
-    base_free(allocator, router, sizeof(*router));
+}
+
+struct router *router_new(const struct base_allocator *allocator,
+                          const struct router_config *config, uint64_t now_us)
+{
+    struct router *router = base_alloc_zero(allocator, sizeof(*router));
+    router->courier = router_courier_new(allocator, &config->courier, router_sink(router));
+    router_courier_turn(router->courier, now_us);
+    router->relay = router_relay_new(router->courier);
+    router_init(router, allocator, config);
+    return router;
+}
+
+void router_free(struct router *router)
+{
+    if (router == NULL)
+        return;
+    router_relay_free(router->relay);
+    router_courier_free(router->courier);
+    router_fini(router);
+    base_free(router->allocator, router, sizeof(*router));
 }
 
 const struct router_config *router_config_of(const struct router *router)

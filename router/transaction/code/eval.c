@@ -27,8 +27,11 @@ void router_eval_end(struct router_batch *batch)
     struct router_eval *eval = &batch->eval;
     router_slices_stop(batch); /* A paused command borrows its words from the script. */
     router_transactions_of(batch->router)->run_count -= eval->run != NULL;
-    router_script_run_free(eval->run);
-    router_script_release(eval->script);
+    if (eval->run !=
+        NULL) /* libtorc lacks both functions, so it must not even call them with NULL. */
+        router_script_run_free(eval->run);
+    if (eval->script != NULL)
+        router_script_release(eval->script);
     base_builder_clear(&eval->reply);
     for (size_t i = 0; i < ROUTER_SAMPLES_MAX && eval->samples[i].command != NULL; i++)
         base_builder_fini(&eval->samples[i].reply);

@@ -8,15 +8,18 @@ cc_library(
     srcs = ["lzf_c.c", "lzf_d.c", "lzfP.h"],
     copts = ["-w"],
     local_defines = ["INIT_HTAB=1", "AVOID_ERRNO=1", "STRICT_ALIGN=1"],
-    visibility = ["@//rdb:__pkg__"],
+    visibility = ["//visibility:public"],  # In another workspace, torc is not the main repository.
 )
 """
+
+def _liblzf():
+    native.new_local_repository(name = "liblzf", path = "/usr/src/liblzf", build_file_content = _LIBLZF_BUILD)
 
 def torc_deps():
     native.local_repository(name = "rules_cc", path = "build/rules_cc")
     native.local_repository(name = "rules_java", path = "build/rules_java")
     native.local_repository(name = "remote_coverage_tools", path = "build/remote_coverage_tools")
-    native.new_local_repository(name = "liblzf", path = "/usr/src/liblzf", build_file_content = _LIBLZF_BUILD)
+    _liblzf()
 
 def _folder_impl(ctx):
     folder = ctx.path(Label("//:deps.bzl")).dirname.get_child("build").get_child(ctx.name)
@@ -32,3 +35,5 @@ def libtorc_deps():
     for name in ["rules_cc", "rules_java", "remote_coverage_tools"]:
         if not native.existing_rule(name):
             _folder(name = name)
+    if not native.existing_rule("liblzf"):
+        _liblzf()

@@ -107,7 +107,7 @@ libraries_of() {
 # Prints the packages that a program needs to link with libtorc.a.
 static_needs() {
     sed -n 's/^Libs.private://p' "debian/libtorc-dev/$lib/pkgconfig/torc.pc" | tr ' ' '\n' |
-        sed -n "/^-lpthread$/d; s|^-l\(.*\)|/$lib/lib\1.so|p" | xargs dpkg-query --search |
+        sed -n "/^-lpthread$/d; /^-lm$/d; s|^-l\(.*\)|/$lib/lib\1.so|p" | xargs dpkg-query --search |
         cut -d: -f1 | sort -u | paste -sd, | sed 's/,/, /g'
 }
 

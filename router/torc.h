@@ -9,6 +9,8 @@
  *     call       sends a request: synchronously (torc_call), or asynchronously with a completion
  *                function (torc_submit)
  *     reply      the outcome of a call, with a result for each operation
+ *     command    the words of a Redis command on keys of any type. A call sends one, or several that
+ *                take effect together, in place of a request (torc_command, torc_exec)
  *
  * Outcomes. Every accepted call has exactly one of three outcomes:
  *
@@ -156,9 +158,11 @@ enum torc_status torc_open(const struct torc_options *options, char *text,
 
 /*
  * Closes a handle and frees it. First every call under way ends with TORC_CLOSED and a true
- * outcome: unknown for a write that was sent, and did not happen for any other call. In dispatch
- * mode the completion functions run within torc_close. Meanwhile no other thread may use the
- * handle. A call of torc_close from a completion function ends the process. NULL is a no-op.
+ * outcome: unknown for a write that was sent, and did not happen for any other call. But commands
+ * that have begun run to their end, as after torc_unblock_all, so no pop loses its element. Keyspace
+ * notifications get up to a second to leave. In dispatch mode the completion functions run within
+ * torc_close. Meanwhile no other thread may use the handle. A call of torc_close from a completion
+ * function ends the process. NULL is a no-op.
  */
 void torc_close(struct torc *torc);
 
@@ -421,6 +425,88 @@ const struct torc_result *torc_reply_result(const struct torc_reply *reply, size
  * several, it is the first one. But if the keys belong to several shards, it may be the first one
  * of any shard. After any other status: SIZE_MAX. */
 size_t torc_reply_failed_check(const struct torc_reply *reply);
+
+/* ---- Commands ---- */
+
+/* The words of a command, beginning with its name: HSET, key, field, value. */
+struct torc_words {
+    const struct torc_bytes *words;
+    size_t count;
+};
+
+/* NULL stands for the defaults. A command has the timeout of the handle. */
+struct torc_command_options {
+    size_t struct_size;
+    uint32_t database; /* Below 256. Requests and scans always use database 0. */
+    uint64_t tag;      /* For torc_unblock. Several calls may have the same. */
+    /* Only for torc_exec: the reply of a successful WATCH on this cluster, or NULL. If one of its keys has
+     * changed since, nothing is done, and the status is TORC_CONDITION. */
+    const struct torc_reply *watch;
+};
+
+/*
+ * Runs a command on keys as a router would, and waits for its reply. Never NULL; the caller frees it.
+ * A blocking command holds up no other call. The reply has a value (torc_reply_value) and no results.
+ *
+ *     TORC_OK            the command ran. Its value may be null, as after the timeout of BLPOP
+ *     TORC_INVALID       nothing was done, and the text is the error: "WRONGTYPE ...", "ERR ..."
+ *     TORC_UNSUPPORTED   it is no command on keys, such as EVAL, SUBSCRIBE, MULTI or CONFIG
+ *     TORC_TOO_LARGE     the words have more than 64 MiB, or the reply of a read is larger than
+ *                        inflight_size_max
+ *     TORC_CLOSED        torc_unblock or torc_close has ended it, and nothing was done
+ *
+ * Other statuses are as in torc_reply_status.
+ */
+struct torc_reply *torc_command(struct torc *torc, struct torc_words command,
+                                const struct torc_command_options *options);
+/*
+ * The same for several commands that take effect together, as between MULTI and EXEC. None of them
+ * blocks. The value is an array of their replies. As in Redis, one of these may be an error although
+ * the others took effect: the status is then TORC_OK, and the text is the first such error.
+ */
+struct torc_reply *torc_exec(struct torc *torc, const struct torc_words *commands, size_t count,
+                             const struct torc_command_options *options);
+/* These two return at once, and have the rules of torc_submit. They also return TORC_UNSUPPORTED. */
+enum torc_status torc_command_submit(struct torc *torc, struct torc_words command,
+                                     const struct torc_command_options *options, torc_done done,
+                                     void *context) TORC_MUST_CHECK;
+enum torc_status torc_exec_submit(struct torc *torc, const struct torc_words *commands,
+                                  size_t count, const struct torc_command_options *options,
+                                  torc_done done, void *context) TORC_MUST_CHECK;
+
+/* Ends the waits of the blocking commands with this tag that the handle has accepted so far. Each ends
+ * with TORC_CLOSED, or with its elements if it gets some first. Returns at once. */
+void torc_unblock(struct torc *torc, uint64_t tag);
+/* The same for all blocking commands, also for all later ones. Other calls go on working. So a program
+ * can stop its workers, join them, and then close the handle. */
+void torc_unblock_all(struct torc *torc);
+
+/* The types of RESP3. Later versions may add some. */
+enum torc_value_kind {
+    TORC_VALUE_NULL = 0,
+    TORC_VALUE_INTEGER = 1, /* `integer`. */
+    TORC_VALUE_DOUBLE = 2,  /* `real`, and its text in `bytes`. */
+    TORC_VALUE_BYTES = 3,   /* `bytes`. */
+    TORC_VALUE_STATUS = 4,  /* `bytes`: a word such as OK. */
+    TORC_VALUE_ERROR = 5,   /* `bytes`: a text that begins with the error's code. */
+    TORC_VALUE_ARRAY = 6,   /* `count` items. */
+    TORC_VALUE_SET = 7,     /* `count` items. */
+    TORC_VALUE_MAP = 8      /* `count` items: a key, its value, the next key, and so on. */
+};
+
+/* Members that the kind does not name are zero. */
+struct torc_value {
+    enum torc_value_kind kind;
+    int64_t integer;
+    double real;
+    struct torc_bytes bytes; /* A NUL follows them. */
+    const struct torc_value *items;
+    size_t count;
+};
+
+/* The value of a command's reply, which is valid as long as the reply. Never NULL: after any status but
+ * TORC_OK it is an error with the reply's text. A reply that has results has a null value. */
+const struct torc_value *torc_reply_value(const struct torc_reply *reply);
 
 /* ---- All keys ---- */
 

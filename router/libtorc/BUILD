@@ -29,6 +29,7 @@ cc_library(
     srcs = [
         "call.c",
         "client.c",
+        "events.c",
         "queue.c",
         "reply.c",
         "request.c",
@@ -36,6 +37,8 @@ cc_library(
     hdrs = [
         "call.h",
         "client.h",
+        "engine.h",
+        "events.h",
         "queue.h",
         "reply.h",
         "request.h",
@@ -51,6 +54,40 @@ cc_library(
     ],
 )
 
+# Commands, by an embedded router. Pure.
+cc_library(
+    name = "commands",
+    srcs = [
+        "commands.c",
+        "engine.c",
+        "value.c",
+    ],
+    hdrs = [
+        "commands.h",
+        "value.h",
+    ],
+    copts = TORC_CORE_COPTS,
+    visibility = [":users"],
+    deps = [
+        ":client",
+        "//base",
+        "//router/courier",
+        "//router/dispatch",
+        "//router/resp",
+        "//router:torc_h",
+    ],
+)
+
+# All that libtorc links with. torc.pc.in has the same list.
+LIBRARIES = [
+    "-lzmq",
+    "-luv",
+    "-lprotobuf-c",
+    "-lxxhash",
+    "-lm",
+    "-lpthread",
+]
+
 exports_files(
     [
         "install.sh",
@@ -63,7 +100,8 @@ exports_files(
 # Programs link with a static library, or with a shared one of the same objects.
 torc_archives(
     name = "archives",
-    dep = "//router/libtorc/driver:torc",
+    dep = "//router/libtorc/driver:commands",
+    without = "//router/script",
 )
 
 genrule(
@@ -79,9 +117,16 @@ genrule(
 )
 
 cc_import(
-    name = "whole",
+    name = "imported",
     alwayslink = True,
     static_library = "libtorc.a",
+)
+
+cc_library(
+    name = "whole",
+    linkopts = LIBRARIES,
+    visibility = [":users"],
+    deps = [":imported"],
 )
 
 # Stays loaded after dlclose: a thread that looks up a host name may outlast torc_close.
@@ -92,11 +137,7 @@ cc_binary(
         "-Wl,--version-script=$(location libtorc.map)",
         "-Wl,-soname,libtorc.so.0",
         "-Wl,-z,nodelete",
-        "-lzmq",
-        "-luv",
-        "-lprotobuf-c",
-        "-lxxhash",
-        "-lpthread",
+        "-Wl,-z,defs",
     ],
     linkshared = True,
     visibility = ["//tests:__subpackages__"],
@@ -108,7 +149,7 @@ torc_for_workspaces(
     name = "for_workspaces",
     archive = ":static",
     header = "//router:installed_h",
-    libraries_of = "//router/libtorc/driver:torc",
+    libraries = LIBRARIES,
     tags = ["manual"],
     visibility = ["//:__pkg__"],
 )

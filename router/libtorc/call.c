@@ -23,6 +23,7 @@ void libtorc_call_free(struct libtorc_call *call)
     TORC_ASSERT(call->next == NULL);
     torc_reply_free(call->reply);
     base_free(allocator, call->ops, call->ops_size);
+    base_free(allocator, call->commands, sizeof(*call->commands));
     base_free(allocator, call, sizeof(*call));
 }
 

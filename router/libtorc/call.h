@@ -41,15 +41,36 @@ struct libtorc_walk {
     bool unknown;             /* CLEAR: the outcome of a step is unknown. */
 };
 
+struct libtorc_engine_type;
+
+/* What a call with commands has beside their words. */
+struct libtorc_commands {
+    /* The client makes its engine of this (engine.h). So a program without commands links no router. */
+    const struct libtorc_engine_type *engine_type;
+    size_t watches_size; /* The call's `ops` begin with what a WATCH has noted. The rest is RESP. */
+    uint8_t database;
+    bool is_exec, is_watch, blocks;
+    uint64_t tag;
+    bool is_unblocked; /* It ends as soon as it would wait. */
+};
+
+/* A call that only carries an order to the library's thread, behind the earlier calls. It has no reply. */
+enum libtorc_order { LIBTORC_NO_ORDER, LIBTORC_UNBLOCK, LIBTORC_UNBLOCK_ALL };
+
 struct libtorc_call {
-    uint8_t *ops; /* Encoded operations. libtorc_call_free frees them. */
+    uint8_t *ops; /* Encoded operations or commands. libtorc_call_free frees them. */
     size_t ops_size;
     uint16_t op_count;
     uint8_t flags; /* WIRE_REQUEST_*. */
+    bool writes;
+    uint8_t probes; /* enum libtorc_probes (events.h). */
     uint32_t staleness_ms;
     uint64_t deadline_us;
     /* For scans, counts and clears, which have no operations. Else NULL. */
     struct libtorc_walk *walk;
+    struct libtorc_commands *commands; /* NULL: it has none. libtorc_call_free frees this. */
+    enum libtorc_order order;
+    uint64_t order_tag;
 
     torc_done done; /* NULL: there is no completion function. */
     void *context;
@@ -62,7 +83,7 @@ struct libtorc_list { /* First in, first out. */
     struct libtorc_call *first, *last;
 };
 
-/* Makes a call with a copy of the operations. */
+/* Makes a call with a copy of the operations, if there are some. */
 struct libtorc_call *libtorc_call_new(struct base_bytes ops, uint16_t op_count);
 /* Frees the call and its reply. */
 void libtorc_call_free(struct libtorc_call *call);

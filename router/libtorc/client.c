@@ -1,15 +1,31 @@
 #include "router/libtorc/client.h"
 
 #include "base/assert.h"
+#include "router/libtorc/engine.h"
+#include "router/libtorc/events.h"
 #include "router/libtorc/reply.h"
+
+enum { DRAIN_EVENTS_US = 1000000 }; /* Enough to try each relay. */
 
 struct libtorc_client {
     const struct base_allocator *allocator;
     struct router_courier *courier;
-    struct libtorc_list unbegun; /* Walks that wait for the map, which names the groups. */
-    uint64_t unbegun_at_us;      /* Their first deadline; BASE_NEVER: there are none. */
+    struct router_courier_config config;
+    struct router_relay *relay;
+    /* All three are unset until the first command begins. */
+    struct libtorc_engine *engine;
+    const struct libtorc_engine_type *engine_type;
+    struct router_courier_sink engine_sink;
+    uint64_t unix_us, wake_at_us;
+    /* Calls that wait for the map. It names the groups for a walk, and the notifications for a write. */
+    struct libtorc_list unbegun;
+    uint64_t unbegun_at_us; /* Their first deadline; BASE_NEVER: there are none. */
     struct libtorc_list done;
-    size_t count; /* Calls that libtorc_client_done has not returned yet. */
+    size_t count;         /* Calls that libtorc_client_done has not returned yet. */
+    size_t command_count; /* Those among them that have commands. */
+    bool never_blocks;
+    uint64_t
+        drained_at_us; /* Notifications hold up the end until then. BASE_NEVER: it has not begun. */
     bool closing;
 };
 
@@ -19,6 +35,17 @@ static void finish(struct libtorc_client *client, struct libtorc_call *call,
     TORC_ASSERT(call->reply == NULL);
     call->reply = reply;
     libtorc_list_append(&client->done, call);
+}
+
+/* The courier has the requests of the engine too. Its calls have even addresses, so the client's get odd ones. */
+static void *tag_of(struct libtorc_call *call)
+{
+    return (char *)call + 1;
+}
+
+static bool is_own(const void *tag)
+{
+    return (uintptr_t)tag % 2 == 1;
 }
 
 /* ---- Walks ---- */
@@ -37,7 +64,7 @@ static void walk_ask(struct libtorc_client *client, struct libtorc_call *call, u
         .op_count = 1,
         .flags = wire_op_writes(walk->type) ? 0 : WIRE_REQUEST_QUORUM,
         .deadline_us = router_courier_now_us(client->courier) + walk->timeout_us,
-        .call = call,
+        .call = tag_of(call),
         .part = group};
     walk->pending++;
     router_courier_add_request(client->courier, &request);
@@ -125,6 +152,64 @@ static void walk_done(struct libtorc_client *client, struct libtorc_call *call, 
         walk_finish(client, call, outcome->reason == NULL ? "" : outcome->reason);
 }
 
+/* ---- Requests and commands ---- */
+
+static void request_begin(struct libtorc_client *client, struct libtorc_call *call)
+{
+    struct base_builder probed = base_builder_empty(client->allocator);
+    struct router_courier_request request = {
+        .ops = base_bytes_of(call->ops, call->ops_size),
+        .op_count = call->op_count,
+        .flags = call->flags,
+        .staleness_ms = call->staleness_ms,
+        .deadline_us = call->deadline_us,
+        .call = tag_of(call),
+    };
+    if (libtorc_events_are_on(router_courier_map(client->courier), call))
+        libtorc_events_probe(router_courier_map(client->courier), call, &probed, &request);
+    router_courier_add_request(client->courier, &request);
+    base_builder_fini(&probed);
+}
+
+static struct torc_reply *request_reply(struct libtorc_client *client,
+                                        const struct libtorc_call *call,
+                                        const struct router_outcome *outcome)
+{
+    const struct router_map *map = router_courier_map(client->courier);
+    if (outcome->type == ROUTER_ANSWERED && (call->probes != 0 || libtorc_events_are_on(map, call)))
+        return libtorc_events_reply(client->allocator, map, call, outcome, client->relay);
+    return libtorc_reply_of(base_bytes_of(call->ops, call->ops_size), call->op_count, outcome,
+                            client->closing);
+}
+
+static void commands_begin(struct libtorc_client *client, struct libtorc_call *call)
+{
+    if (client->engine == NULL) {
+        const struct libtorc_engine_config config = {.allocator = client->allocator,
+                                                     .courier_config = &client->config,
+                                                     .courier = client->courier,
+                                                     .relay = client->relay,
+                                                     .unix_us = client->unix_us,
+                                                     .done = &client->done};
+        client->engine_type = call->commands->engine_type;
+        client->engine = client->engine_type->make(&config, &client->engine_sink);
+    }
+    call->commands->is_unblocked = client->never_blocks;
+    client->engine_type->add(client->engine, call);
+}
+
+static void begin(struct libtorc_client *client, struct libtorc_call *call)
+{
+    if (call->walk != NULL)
+        walk_begin(client, call);
+    else if (call->commands != NULL)
+        commands_begin(client, call);
+    else
+        request_begin(client, call);
+}
+
+/* ---- Calls that wait for the map ---- */
+
 static void unbegun_add(struct libtorc_client *client, struct libtorc_call *call)
 {
     libtorc_list_append(&client->unbegun, call);
@@ -132,88 +217,189 @@ static void unbegun_add(struct libtorc_client *client, struct libtorc_call *call
         client->unbegun_at_us = call->deadline_us;
 }
 
-/* Begins the waiting walks if there is a map, and ends those whose deadline has passed. */
+static void unbegun_end(struct libtorc_client *client, struct libtorc_call *call,
+                        enum torc_status status)
+{
+    const char *trouble = router_courier_trouble(client->courier);
+    const char *text = trouble == NULL ? "the time was over" : trouble;
+    if (call->walk == NULL) {
+        finish(client, call, libtorc_reply_failed(TORC_DID_NOT_HAPPEN, status, text));
+        return;
+    }
+    call->walk->status = status;
+    walk_finish(client, call, text);
+}
+
+/* Begins the waiting calls if there is a map, and ends those whose deadline has passed. */
 static void unbegun_turn(struct libtorc_client *client)
 {
     struct libtorc_list waiting = client->unbegun;
     bool has_map = router_courier_map(client->courier) != NULL;
     uint64_t now_us = router_courier_now_us(client->courier);
+    if (!has_map && !client->closing && now_us < client->unbegun_at_us)
+        return;
     client->unbegun = (struct libtorc_list){NULL, NULL};
     client->unbegun_at_us = BASE_NEVER;
     for (struct libtorc_call *call; (call = libtorc_list_take(&waiting)) != NULL;) {
-        if (client->closing || call->deadline_us <= now_us) {
-            call->walk->status = client->closing ? TORC_CLOSED : TORC_TIMEOUT;
-            const char *trouble = router_courier_trouble(client->courier);
-            walk_finish(client, call, trouble == NULL ? "the time was over" : trouble);
-        } else if (has_map) {
-            walk_begin(client, call);
-        } else {
+        if (client->closing || call->deadline_us <= now_us)
+            unbegun_end(client, call, client->closing ? TORC_CLOSED : TORC_TIMEOUT);
+        else if (has_map)
+            begin(client, call);
+        else
             unbegun_add(client, call);
-        }
     }
 }
 
-/* ---- Calls ---- */
+/* Ends the waiting commands: all, or the blocking ones with the tag. `tag` NULL: any. */
+static void unbegun_cancel(struct libtorc_client *client, bool only_blocking, const uint64_t *tag)
+{
+    struct libtorc_list waiting = client->unbegun;
+    client->unbegun = (struct libtorc_list){NULL, NULL};
+    client->unbegun_at_us = BASE_NEVER;
+    for (struct libtorc_call *call; (call = libtorc_list_take(&waiting)) != NULL;) {
+        const struct libtorc_commands *commands = call->commands;
+        if (commands != NULL && (commands->blocks || !only_blocking) &&
+            (tag == NULL || *tag == commands->tag))
+            unbegun_end(client, call, TORC_CLOSED);
+        else
+            unbegun_add(client, call);
+    }
+}
+
+/* ---- The courier's sink ---- */
 
 static void on_outcome(void *context, void *tag, uint32_t part,
                        const struct router_outcome *outcome)
 {
     struct libtorc_client *client = context;
-    struct libtorc_call *call = tag;
+    if (!is_own(tag)) {
+        if (client->engine !=
+            NULL) /* NULL: it has been freed, and the courier is ending the rest. */
+            client->engine_sink.done(client->engine_sink.context, tag, part, outcome);
+        return;
+    }
+    struct libtorc_call *call = (struct libtorc_call *)(void *)((char *)tag - 1);
     if (call->walk != NULL)
         walk_done(client, call, part, outcome);
     else
-        finish(client, call,
-               libtorc_reply_of(base_bytes_of(call->ops, call->ops_size), call->op_count, outcome,
-                                client->closing));
+        finish(client, call, request_reply(client, call, outcome));
+}
+
+static void on_wake(void *context, uint64_t token)
+{
+    const struct libtorc_client *client = context;
+    if (client->engine != NULL)
+        client->engine_sink.wake(client->engine_sink.context, token);
+}
+
+static bool on_is_unwanted(void *context, const void *tag, bool may_have_run)
+{
+    const struct libtorc_client *client = context;
+    return client->engine != NULL && !is_own(tag) &&
+           client->engine_sink.is_unwanted(client->engine_sink.context, tag, may_have_run);
+}
+
+/* ---- Calls ---- */
+
+/* `tag` NULL: all commands, and for good. */
+static void unblock(struct libtorc_client *client, const uint64_t *tag)
+{
+    client->never_blocks |= tag == NULL;
+    unbegun_cancel(client, true /* only_blocking */, tag);
+    if (client->engine != NULL)
+        client->engine_type->unblock(client->engine, tag);
 }
 
 void libtorc_client_add(struct libtorc_client *client, struct libtorc_call *call)
 {
     TORC_ASSERT(!client->closing);
-    client->count++;
-    if (call->walk != NULL) {
-        unbegun_add(client, call); /* libtorc_client_messages begins it. */
+    if (call->order != LIBTORC_NO_ORDER) {
+        unblock(client, call->order == LIBTORC_UNBLOCK ? &call->order_tag : NULL);
+        libtorc_call_free(call);
         return;
     }
-    struct router_courier_request request = {
-        .ops = base_bytes_of(call->ops, call->ops_size),
-        .op_count = call->op_count,
-        .flags = call->flags,
-        .staleness_ms = call->staleness_ms,
-        .deadline_us = call->deadline_us,
-        .call = call,
-    };
-    router_courier_add_request(client->courier, &request);
+    bool needs_map = call->writes || call->commands != NULL;
+    client->count++;
+    client->command_count += call->commands != NULL;
+    if (call->walk != NULL || (needs_map && router_courier_map(client->courier) == NULL))
+        unbegun_add(client, call); /* libtorc_client_messages begins it. */
+    else
+        begin(client, call);
 }
 
 struct libtorc_call *libtorc_client_done(struct libtorc_client *client)
 {
     struct libtorc_call *call = libtorc_list_take(&client->done);
-    if (call != NULL)
+    if (call != NULL) {
         client->count--;
+        client->command_count -= call->commands != NULL;
+    }
     return call;
 }
 
 /* ---- Turns ---- */
 
+void libtorc_client_turn(struct libtorc_client *client, uint64_t now_us, uint64_t unix_us)
+{
+    client->unix_us = unix_us;
+    if (client->engine != NULL)
+        client->engine_type->turn(client->engine, now_us, unix_us);
+    else
+        router_courier_turn(client->courier, now_us);
+}
+
+void libtorc_client_receive(struct libtorc_client *client, const struct wire_envelope *envelope)
+{
+    if (envelope->type == WIRE_TYPE_RELAY) /* Only answers: the library never listens. */
+        (void)router_relay_receive(client->relay, envelope);
+    else
+        router_courier_receive(client->courier, envelope);
+}
+
 size_t libtorc_client_messages(struct libtorc_client *client,
                                const struct router_message **ret_messages)
 {
     unbegun_turn(client);
-    return router_courier_messages(client->courier, ret_messages);
+    if (client->engine != NULL)
+        return client->engine_type->messages(client->engine, ret_messages, &client->wake_at_us);
+    uint64_t relay_at_us = router_relay_send(client->relay);
+    size_t count = router_courier_messages(client->courier, ret_messages);
+    client->wake_at_us = base_earlier(relay_at_us, router_courier_wake_at_us(client->courier));
+    return count;
 }
 
 uint64_t libtorc_client_wake_at_us(const struct libtorc_client *client)
 {
-    uint64_t courier_us = router_courier_wake_at_us(client->courier);
-    return courier_us < client->unbegun_at_us ? courier_us : client->unbegun_at_us;
+    return base_earlier(base_earlier(client->wake_at_us, client->unbegun_at_us),
+                        client->drained_at_us);
+}
+
+bool libtorc_client_drain(struct libtorc_client *client)
+{
+    uint64_t now_us = router_courier_now_us(client->courier);
+    if (client->drained_at_us == BASE_NEVER) {
+        unbegun_cancel(client, false /* only_blocking */, NULL /* tag */);
+        unblock(client, NULL /* tag */);
+    }
+    if (client->drained_at_us == BASE_NEVER || client->command_count > 0)
+        client->drained_at_us = now_us + DRAIN_EVENTS_US;
+    return client->command_count == 0 &&
+           (router_relay_is_drained(client->relay) || now_us >= client->drained_at_us);
+}
+
+static void engine_free(struct libtorc_client *client)
+{
+    if (client->engine != NULL)
+        client->engine_type->free(client->engine);
+    client->engine = NULL;
 }
 
 void libtorc_client_close(struct libtorc_client *client)
 {
+    TORC_ASSERT(client->command_count == 0);
     client->closing = true;
     unbegun_turn(client);
+    engine_free(client);
     router_courier_abandon(client->courier);
 }
 
@@ -224,9 +410,13 @@ struct libtorc_client *libtorc_client_new(const struct base_allocator *allocator
 {
     struct libtorc_client *client = base_alloc_zero(allocator, sizeof(*client));
     client->allocator = allocator;
-    client->unbegun_at_us = BASE_NEVER;
+    client->config = *config;
+    client->unbegun_at_us = client->drained_at_us = BASE_NEVER;
     client->courier = router_courier_new(
-        allocator, config, (struct router_courier_sink){.done = on_outcome, .context = client});
+        allocator, config,
+        (struct router_courier_sink){
+            .done = on_outcome, .context = client, .wake = on_wake, .is_unwanted = on_is_unwanted});
+    client->relay = router_relay_new(client->courier);
     return client;
 }
 
@@ -235,6 +425,8 @@ void libtorc_client_free(struct libtorc_client *client)
     if (client == NULL)
         return;
     TORC_ASSERT(client->count == 0);
+    engine_free(client);
+    router_relay_free(client->relay);
     router_courier_free(client->courier);
     base_free(client->allocator, client, sizeof(*client));
 }

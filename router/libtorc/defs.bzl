@@ -3,16 +3,22 @@
 def _archives_impl(ctx):
     archives = []
     for linker_input in ctx.attr.dep[CcInfo].linking_context.linker_inputs.to_list():
+        if linker_input.owner == ctx.attr.without.label:
+            continue
         for library in linker_input.libraries:
             archive = library.pic_static_library or library.static_library
             if archive:
                 archives.append(archive)
     return [DefaultInfo(files = depset(archives))]
 
-# The archives of a cc_library and of all that it depends on, with position-independent code.
+# The archives of a cc_library and of all that it depends on, with position-independent code. The archive
+# of `without` is left out.
 torc_archives = rule(
     implementation = _archives_impl,
-    attrs = {"dep": attr.label(providers = [CcInfo])},
+    attrs = {
+        "dep": attr.label(providers = [CcInfo]),
+        "without": attr.label(providers = [CcInfo]),
+    },
 )
 
 def _own_options_impl(settings, _attr):
@@ -33,12 +39,9 @@ _own_options = transition(
 
 def _for_workspaces_impl(ctx):
     archive = ctx.files.archive[0]
-    flags = []
-    for linker_input in ctx.attr.libraries_of[0][CcInfo].linking_context.linker_inputs.to_list():
-        flags += linker_input.user_link_flags
     linker_input = cc_common.create_linker_input(
         owner = ctx.label,
-        user_link_flags = depset([archive.path] + flags),
+        user_link_flags = depset([archive.path] + ctx.attr.libraries),
         additional_inputs = depset([archive]),
     )
     return [
@@ -49,14 +52,14 @@ def _for_workspaces_impl(ctx):
         ),
     ]
 
-# A C library of `header` and `archive`, with the system libraries that `libraries_of` links with. The
-# archive hides torc's inner names, which a dependency on `libraries_of` itself would put into the program.
+# A C library of `header` and `archive`, with these system libraries. The archive hides torc's inner names,
+# which a dependency on the library's own targets would put into the program.
 torc_for_workspaces = rule(
     implementation = _for_workspaces_impl,
     attrs = {
         "archive": attr.label(allow_files = True, cfg = _own_options),
         "header": attr.label(providers = [CcInfo]),
-        "libraries_of": attr.label(providers = [CcInfo], cfg = _own_options),
+        "libraries": attr.string_list(),
         "_allowlist_function_transition": attr.label(
             default = "@bazel_tools//tools/allowlists/function_transition_allowlist",
         ),

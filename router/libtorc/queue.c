@@ -24,6 +24,18 @@ enum torc_status libtorc_queue_push(struct libtorc_queue *queue, struct libtorc_
     return TORC_OK;
 }
 
+bool libtorc_queue_order(struct libtorc_queue *queue, enum libtorc_order order, uint64_t tag)
+{
+    const struct libtorc_call *last = queue->calls.last;
+    if (queue->closed || (last != NULL && last->order == order && last->order_tag == tag))
+        return false;
+    struct libtorc_call *call = libtorc_call_new(base_bytes_of(NULL, 0), 0 /* operations */);
+    call->order = order;
+    call->order_tag = tag;
+    libtorc_list_append(&queue->calls, call);
+    return last == NULL;
+}
+
 struct libtorc_list libtorc_queue_take(struct libtorc_queue *queue)
 {
     struct libtorc_list list = queue->calls;
@@ -78,7 +90,7 @@ void libtorc_queue_check(const struct libtorc_queue *queue)
     const struct libtorc_call *lists[] = {queue->calls.first, queue->replies.first};
     for (size_t i = 0; i < 2; i++) {
         for (const struct libtorc_call *call = lists[i]; call != NULL; call = call->next) {
-            count++;
+            count += call->order == LIBTORC_NO_ORDER;
             size += call->ops_size;
         }
     }

@@ -26,6 +26,8 @@ struct libtorc_queue {
  */
 enum torc_status libtorc_queue_push(struct libtorc_queue *queue, struct libtorc_call *call,
                                     bool *ret_wake) TORC_MUST_CHECK;
+/* Adds an order, which no bound refuses. The library's thread frees it in its next turn. True: as *ret_wake. */
+bool libtorc_queue_order(struct libtorc_queue *queue, enum libtorc_order order, uint64_t tag);
 /* Removes all calls for the library's thread, and returns them in their order. */
 struct libtorc_list libtorc_queue_take(struct libtorc_queue *queue);
 /* Refuses all calls from now on. */

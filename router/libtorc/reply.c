@@ -6,18 +6,7 @@
 #include "base/assert.h"
 #include "base/type.h"
 
-struct torc_reply {
-    enum torc_outcome outcome;
-    enum torc_status status;
-    const char *text; /* A constant of the library, or behind the results. */
-    bool own_text;    /* It is behind the results. */
-    size_t failed_check;
-    size_t count;
-    size_t size;                  /* Bytes of the whole reply. */
-    struct torc_result results[]; /* Behind them are the bytes to which they point. */
-};
-
-static struct torc_reply *reply_new(size_t count, size_t bytes_size)
+struct torc_reply *libtorc_reply_new(size_t count, size_t bytes_size)
 {
     size_t size = sizeof(struct torc_reply) + count * sizeof(struct torc_result) + bytes_size;
     struct torc_reply *reply = base_alloc_zero(base_allocator_system(), size);
@@ -34,18 +23,28 @@ void torc_reply_free(struct torc_reply *reply)
         base_free(base_allocator_system(), reply, reply->size);
 }
 
+/* The place in the copy that corresponds to `at` in the reply. */
+static const void *moved(const void *at, const struct torc_reply *reply,
+                         const struct torc_reply *copy)
+{
+    return at == NULL ? NULL
+                      : (const uint8_t *)copy + ((const uint8_t *)at - (const uint8_t *)reply);
+}
+
 struct torc_reply *torc_reply_copy(const struct torc_reply *reply)
 {
     struct torc_reply *copy = base_alloc(base_allocator_system(), reply->size);
+    struct torc_value *values = libtorc_reply_values(copy);
     memcpy(copy, reply, reply->size);
-    for (size_t i = 0; i < copy->count; i++) {
-        if (copy->results[i].bytes.data != NULL)
-            copy->results[i].bytes.data =
-                (uint8_t *)copy +
-                ((const uint8_t *)reply->results[i].bytes.data - (const uint8_t *)reply);
+    for (size_t i = 0; i < copy->count; i++)
+        copy->results[i].bytes.data = moved(reply->results[i].bytes.data, reply, copy);
+    for (size_t i = 0; i < copy->value_count; i++) {
+        values[i].bytes.data = moved(values[i].bytes.data, reply, copy);
+        values[i].items = moved(values[i].items, reply, copy);
     }
+    copy->watches.data = moved(reply->watches.data, reply, copy);
     if (reply->own_text)
-        copy->text = (const char *)&copy->results[copy->count];
+        copy->text = moved(reply->text, reply, copy);
     return copy;
 }
 
@@ -159,11 +158,14 @@ struct torc_reply *libtorc_reply_failed(enum torc_outcome outcome, enum torc_sta
 {
     /* Copied, since the text may belong to the courier, and the reply may live longer. */
     size_t text_size = strlen(text) + 1;
-    struct torc_reply *reply = reply_new(0, text_size);
+    struct torc_reply *reply = libtorc_reply_new(0, sizeof(struct torc_value) + text_size);
+    struct torc_value *value = libtorc_reply_values(reply);
     reply->outcome = outcome;
     reply->status = status;
-    reply->text = memcpy(&reply->results[0], text, text_size);
+    reply->text = memcpy(value + 1, text, text_size);
     reply->own_text = true;
+    reply->value_count = status != TORC_OK;
+    *value = (struct torc_value){.kind = TORC_VALUE_ERROR, .bytes = {reply->text, text_size - 1}};
     return reply;
 }
 
@@ -194,7 +196,7 @@ static struct torc_reply *reply_of_answer(struct base_bytes ops, uint16_t op_cou
     struct wire_op op;
     struct wire_result result;
     size_t at_op = 0, at_result = 0;
-    struct torc_reply *reply = reply_new(op_count, answer->results.size);
+    struct torc_reply *reply = libtorc_reply_new(op_count, answer->results.size);
     uint8_t *at = (uint8_t *)&reply->results[op_count];
     reply->outcome = TORC_HAPPENED;
     for (uint16_t i = 0; i < op_count; i++) {
@@ -210,8 +212,7 @@ static struct torc_reply *reply_of_answer(struct base_bytes ops, uint16_t op_cou
     return reply;
 }
 
-/* Replaces a status that no refusal can have. It comes from a node, so it may be any number. */
-static enum torc_status checked_status(enum torc_status status)
+enum torc_status libtorc_refusal_status(enum torc_status status)
 {
     return (unsigned)status == TORC_OK || (unsigned)status > TORC_DENIED ? TORC_MALFORMED : status;
 }
@@ -232,7 +233,8 @@ struct torc_reply *libtorc_reply_of(struct base_bytes ops, uint16_t op_count,
         return libtorc_reply_failed(TORC_OUTCOME_UNKNOWN, closing ? TORC_CLOSED : TORC_UNKNOWN,
                                     text);
     case ROUTER_REFUSED:
-        return libtorc_reply_failed(TORC_DID_NOT_HAPPEN, checked_status(outcome->status), text);
+        return libtorc_reply_failed(TORC_DID_NOT_HAPPEN, libtorc_refusal_status(outcome->status),
+                                    text);
     }
     TORC_ASSERT(!"an outcome");
     return NULL;
@@ -268,4 +270,10 @@ const struct torc_result *torc_reply_result(const struct torc_reply *reply, size
 size_t torc_reply_failed_check(const struct torc_reply *reply)
 {
     return reply->failed_check;
+}
+
+const struct torc_value *torc_reply_value(const struct torc_reply *reply)
+{
+    static const struct torc_value null = {.kind = TORC_VALUE_NULL};
+    return reply->value_count > 0 ? (const struct torc_value *)(const void *)reply->results : &null;
 }

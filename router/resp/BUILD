@@ -24,6 +24,7 @@ cc_library(
         "//router/cache:__pkg__",
         "//router/command:__pkg__",
         "//router/connection:__pkg__",
+        "//router/libtorc:__pkg__",
         "//router/transaction:__pkg__",
         "//tests:__subpackages__",
     ],

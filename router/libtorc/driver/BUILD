@@ -19,17 +19,19 @@ cc_library(
     ],
 )
 
-# libtorc: the functions of router/torc.h.
+# The functions of router/torc.h, without commands. So the tools that use them link no router.
 cc_library(
     name = "torc",
     srcs = [
         "handle.c",
-        "handle.h",
         "scan.c",
         "single.c",
         "transact.c",
     ],
-    hdrs = ["all_databases.h"],
+    hdrs = [
+        "all_databases.h",
+        "handle.h",
+    ],
     linkopts = ["-lpthread"],
     visibility = [
         "//admin/backup:__pkg__",
@@ -47,5 +49,23 @@ cc_library(
         "//router/libtorc:client",
         "//router:torc_h",
         "//wire:op",
+    ],
+)
+
+# All functions of router/torc.h.
+cc_library(
+    name = "commands",
+    srcs = ["commands.c"],
+    visibility = [
+        "//router/libtorc:__subpackages__",
+        "//tests:__subpackages__",
+    ],
+    deps = [
+        ":io",
+        ":torc",
+        "//base",
+        "//router/libtorc:client",
+        "//router/libtorc:commands",
+        "//router:torc_h",
     ],
 )

@@ -1,6 +1,6 @@
 /*
- * router/libtorc/driver/all_databases -- what torc-admin needs to restore a backup. For programs,
- * libtorc knows only database 0, and only strings.
+ * router/libtorc/driver/all_databases -- what torc-admin needs to restore a backup. The requests of programs
+ * know only database 0, and only strings.
  */
 #ifndef TORC_ROUTER_LIBTORC_DRIVER_ALL_DATABASES_H
 #define TORC_ROUTER_LIBTORC_DRIVER_ALL_DATABASES_H

@@ -373,7 +373,7 @@ bool libtorc_handle_timeout(const struct torc *torc, uint32_t timeout_ms, uint64
     return true;
 }
 
-static enum torc_status refuse(struct torc *torc, enum torc_status status)
+enum torc_status libtorc_handle_refuse(struct torc *torc, enum torc_status status)
 {
     lock(torc);
     torc->queue.counters.refused++;
@@ -415,6 +415,7 @@ static enum torc_status call_make(struct torc *torc, const struct torc_request *
         return TORC_INVALID;
     *ret_call = libtorc_call_new(base_builder_bytes(&request->ops), request->op_count);
     (*ret_call)->deadline_us = libtorc_io_now_us() + timeout_us;
+    (*ret_call)->writes = request->writes;
     (*ret_call)->flags = request->writes ? 0 : flags;
     (*ret_call)->staleness_ms = request->writes ? 0 : read.staleness_ms;
     return TORC_OK;
@@ -430,21 +431,35 @@ static enum torc_status push(struct torc *torc, struct libtorc_call *call)
     return status;
 }
 
+enum torc_status libtorc_handle_submit(struct torc *torc, struct libtorc_call *call, torc_done done,
+                                       void *context)
+{
+    call->done = done;
+    call->context = context;
+    lock(torc);
+    enum torc_status status = push(torc, call);
+    unlock(torc);
+    if (status != TORC_OK)
+        libtorc_call_free(call);
+    return status;
+}
+
+void libtorc_handle_order(struct torc *torc, enum libtorc_order order, uint64_t tag)
+{
+    lock(torc);
+    if (libtorc_queue_order(&torc->queue, order, tag))
+        libtorc_io_wake(torc->io);
+    unlock(torc);
+}
+
 enum torc_status torc_submit(struct torc *torc, const struct torc_request *request,
                              const struct torc_call_options *options, torc_done done, void *context)
 {
     struct libtorc_call *call;
     enum torc_status status = call_make(torc, request, options, &call);
     if (status != TORC_OK)
-        return refuse(torc, status);
-    call->done = done;
-    call->context = context;
-    lock(torc);
-    status = push(torc, call);
-    unlock(torc);
-    if (status != TORC_OK)
-        libtorc_call_free(call);
-    return status;
+        return libtorc_handle_refuse(torc, status);
+    return libtorc_handle_submit(torc, call, done, context);
 }
 
 static struct torc_reply *not_taken(enum torc_status status)
@@ -457,7 +472,7 @@ struct torc_reply *libtorc_handle_wait(struct torc *torc, struct libtorc_call *c
     struct waiter waiter = {.reply = NULL};
     if (on_own_thread(torc)) {
         libtorc_call_free(call);
-        return not_taken(refuse(torc, TORC_INVALID));
+        return not_taken(libtorc_handle_refuse(torc, TORC_INVALID));
     }
     pthread_cond_init(&waiter.cond, NULL);
     call->waiter = &waiter;
@@ -479,7 +494,7 @@ struct torc_reply *torc_call(struct torc *torc, const struct torc_request *reque
     struct libtorc_call *call;
     enum torc_status status = call_make(torc, request, options, &call);
     if (status != TORC_OK)
-        return not_taken(refuse(torc, status));
+        return not_taken(libtorc_handle_refuse(torc, status));
     return libtorc_handle_wait(torc, call);
 }
 

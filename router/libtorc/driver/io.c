@@ -1,5 +1,6 @@
 #include "router/libtorc/driver/io.h"
 
+#include <locale.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -42,6 +43,8 @@ struct libtorc_io {
     uint32_t incarnation; /* Random, since a client has no storage to count its starts. */
     uint64_t number;      /* The number of the last message that was sent. */
     bool turn_wanted;
+    /* Commands read and write numbers with the C library, whatever locale the program has set. */
+    locale_t locale;
 };
 
 uint64_t libtorc_io_now_us(void)
@@ -51,13 +54,20 @@ uint64_t libtorc_io_now_us(void)
     return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
 }
 
+static uint64_t unix_now_us(void)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_REALTIME, &now);
+    return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
+}
+
 /* The first event of a turn sets the time for the whole turn. */
 static void on_event(struct libtorc_io *io)
 {
     if (io->turn_wanted)
         return;
     io->turn_wanted = true;
-    router_courier_turn(libtorc_client_courier(io->client), libtorc_io_now_us());
+    libtorc_client_turn(io->client, libtorc_io_now_us(), unix_now_us());
 }
 
 static void on_async(uv_async_t *async)
@@ -127,7 +137,7 @@ static void on_answer(void *context, struct net_peer *net_peer, struct base_byte
         !wire_address_window_take(&io->peers[i].window, &envelope))
         return;
     on_event(io);
-    router_courier_receive(libtorc_client_courier(io->client), &envelope);
+    libtorc_client_receive(io->client, &envelope);
 }
 
 /* ---- The turn ---- */
@@ -150,24 +160,47 @@ static void explain_timeout(const struct libtorc_io *io, struct libtorc_call *ca
     }
 }
 
+/* Completion functions are the program's code, so they get its locale. */
+static void call_end(const struct libtorc_io *io, struct libtorc_call *call)
+{
+    bool runs_program = call->done != NULL;
+    if (runs_program)
+        uselocale(LC_GLOBAL_LOCALE);
+    io->config.done(io->config.context, call);
+    if (runs_program)
+        uselocale(io->locale);
+}
+
 static void tell_done(struct libtorc_io *io)
 {
     for (struct libtorc_call *call; (call = libtorc_client_done(io->client)) != NULL;) {
         if (call->reply != NULL && torc_reply_status(call->reply) == TORC_TIMEOUT)
             explain_timeout(io, call);
-        io->config.done(io->config.context, call);
+        call_end(io, call);
     }
 }
 
-static void close_calls(struct libtorc_io *io, struct libtorc_list *calls)
+static void close_calls(const struct libtorc_io *io, struct libtorc_list *calls)
 {
     for (struct libtorc_call *call; (call = libtorc_list_take(calls)) != NULL;) {
+        if (call->order != LIBTORC_NO_ORDER) {
+            libtorc_call_free(call);
+            continue;
+        }
         call->reply = libtorc_reply_failed(TORC_DID_NOT_HAPPEN, TORC_CLOSED, "it was never sent");
-        io->config.done(io->config.context, call);
+        call_end(io, call);
     }
+}
+
+/* False: the client is not drained, and needs more turns. */
+static bool stop(struct libtorc_io *io)
+{
+    if (!libtorc_client_drain(io->client))
+        return false;
     libtorc_client_close(io->client);
     tell_done(io);
     uv_stop(&io->loop);
+    return true;
 }
 
 static void take_turn(struct libtorc_io *io)
@@ -175,10 +208,11 @@ static void take_turn(struct libtorc_io *io)
     struct libtorc_list calls;
     const struct router_message *messages;
     io->turn_wanted = false;
-    if (!io->config.take(io->config.context, &calls)) {
+    bool is_closed = !io->config.take(io->config.context, &calls);
+    if (is_closed)
         close_calls(io, &calls);
+    if (is_closed && stop(io))
         return;
-    }
     for (struct libtorc_call *call; (call = libtorc_list_take(&calls)) != NULL;)
         libtorc_client_add(io->client, call);
     size_t count = libtorc_client_messages(io->client, &messages);
@@ -186,6 +220,8 @@ static void take_turn(struct libtorc_io *io)
     for (size_t i = 0; i < count; i++)
         send_message(io, &messages[i]);
     tell_done(io);
+    if (is_closed && stop(io))
+        return;
     const struct router_courier_counters *counters =
         router_courier_counters(libtorc_client_courier(io->client));
     io->config.turned(io->config.context, counters->copies, counters->leader_changes);
@@ -206,7 +242,12 @@ static void on_prepare(uv_prepare_t *prepare)
 
 void libtorc_io_run(struct libtorc_io *io)
 {
+    io->locale = newlocale(LC_ALL_MASK, "C", (locale_t)0);
+    TORC_ASSERT(io->locale != (locale_t)0);
+    locale_t before = uselocale(io->locale);
     uv_run(&io->loop, UV_RUN_DEFAULT);
+    uselocale(before);
+    freelocale(io->locale);
 }
 
 void libtorc_io_wake(struct libtorc_io *io)
@@ -242,6 +283,7 @@ static void make_client(struct libtorc_io *io)
         .seeds = io->config.seeds,
         .seed_count = io->config.seed_count,
         .request_timeout_ms = io->config.timeout_ms,
+        .notifies = io->config.is_loader ? ROUTER_NOTIFIES_NOTHING : ROUTER_NOTIFIES_WRITES,
         .silence_ms = SILENCE_MS,
         .confirm_reads = ROUTER_CONFIRM_AUTO,
         .probe_ms = PROBE_MS,

@@ -23,7 +23,7 @@ struct libtorc_io_config {
     const struct net_keys *keys; /* NULL: none. Borrowed only for libtorc_io_new. */
     bool is_loader;              /* See wire_client_is_loader. */
     /* All three functions run on the loop's thread. `take` returns the new calls, in every turn.
-     * False ends the loop. */
+     * False ends the loop, once the client is drained; it must then stay false. */
     bool (*take)(void *context, struct libtorc_list *ret_calls);
     /* Gets each call that has ended, and frees it. */
     void (*done)(void *context, struct libtorc_call *call);

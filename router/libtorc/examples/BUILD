@@ -27,6 +27,21 @@ package(default_visibility = ["//visibility:private"])
     ]
 ]
 
+# With the library that is installed, which has no Lua.
+cc_binary(
+    name = "jobs",
+    srcs = [
+        "example.h",
+        "jobs.c",
+    ],
+    copts = ["-Irouter/libtorc/examples"],
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        "//router/libtorc:whole",
+        "//router:installed_h",
+    ],
+)
+
 filegroup(
     name = "sources",
     srcs = glob([

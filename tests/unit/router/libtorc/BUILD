@@ -34,9 +34,26 @@ sh_test(
     ]
 ]
 
+[
+    torc_unit_test(
+        name = name,
+        deps = [
+            "//router/command",
+            "//router/dispatch",
+            "//router/libtorc:client",
+            "//router/libtorc:commands",
+        ],
+    )
+    for name in [
+        "commands_test",
+        "value_test",
+    ]
+]
+
 torc_purity_test(
     name = "client_purity_test",
     core = "//router/libtorc:client",
+    parts = ["//router/libtorc:commands"],
 )
 
 torc_program_test(
@@ -64,6 +81,21 @@ sh_test(
         "//router:torc.h",
         "//router/libtorc:libtorc.a",
         "//router/libtorc:libtorc.map",
+        "//router/libtorc:libtorc.so.0",
+    ],
+    tags = ["purity"],
+)
+
+sh_test(
+    name = "released_test",
+    size = "small",
+    srcs = ["released_test.sh"],
+    args = [
+        "$(location released_symbols.txt)",
+        "$(location //router/libtorc:libtorc.so.0)",
+    ],
+    data = [
+        "released_symbols.txt",
         "//router/libtorc:libtorc.so.0",
     ],
     tags = ["purity"],

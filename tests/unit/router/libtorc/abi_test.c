@@ -66,6 +66,25 @@ AT(torc_scan_options, struct_size, 0);
 AT(torc_scan_options, start, 8);
 AT(torc_scan_options, page, 16);
 AT(torc_scan_options, timeout_ms, 20);
+
+SIZE(torc_words, 16);
+AT(torc_words, words, 0);
+AT(torc_words, count, 8);
+
+SIZE(torc_command_options, 32);
+AT(torc_command_options, struct_size, 0);
+AT(torc_command_options, database, 8);
+AT(torc_command_options, tag, 16);
+AT(torc_command_options, watch, 24);
+
+/* Programs index arrays of these, so the struct cannot even grow. */
+SIZE(torc_value, 56);
+AT(torc_value, kind, 0);
+AT(torc_value, integer, 8);
+AT(torc_value, real, 16);
+AT(torc_value, bytes, 24);
+AT(torc_value, items, 40);
+AT(torc_value, count, 48);
 #endif
 
 IS(TORC_OK, 0);
@@ -111,6 +130,15 @@ IS(TORC_READ_STALE, 2);
 IS(TORC_RESULT_NONE, 0);
 IS(TORC_RESULT_NUMBER, 1);
 IS(TORC_RESULT_BYTES, 2);
+IS(TORC_VALUE_NULL, 0);
+IS(TORC_VALUE_INTEGER, 1);
+IS(TORC_VALUE_DOUBLE, 2);
+IS(TORC_VALUE_BYTES, 3);
+IS(TORC_VALUE_STATUS, 4);
+IS(TORC_VALUE_ERROR, 5);
+IS(TORC_VALUE_ARRAY, 6);
+IS(TORC_VALUE_SET, 7);
+IS(TORC_VALUE_MAP, 8);
 
 int main(void)
 {

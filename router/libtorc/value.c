@@ -1,0 +1,195 @@
+#include "router/libtorc/value.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/number.h"
+#include "router/libtorc/reply.h"
+
+enum {
+    DEPTH_MAX = 32,
+    VERBATIM_HEAD_SIZE = 4, /* "txt:" */
+};
+
+/* ---- Reading RESP3 ---- */
+
+static struct base_bytes bytes_take(struct base_bytes *rest, size_t size)
+{
+    struct base_bytes taken = base_bytes_of(rest->data, size);
+    *rest = base_bytes_of(rest->data + size + 2, rest->size - size - 2); /* With the line end. */
+    return taken;
+}
+
+static struct torc_value with_bytes(enum torc_value_kind kind, struct base_bytes bytes)
+{
+    return (struct torc_value){.kind = kind, .bytes = {bytes.data, bytes.size}};
+}
+
+static bool sized_read(struct base_bytes *rest, uint8_t type, int64_t number,
+                       struct torc_value *ret_value)
+{
+    size_t skipped = type == '=' ? VERBATIM_HEAD_SIZE : 0;
+    if (number < 0 || (uint64_t)number > rest->size) /* An item has at least one byte. */
+        return false;
+    size_t size = (size_t)number;
+    if (type == '*' || type == '~' || type == '%') {
+        *ret_value = (struct torc_value){.kind = type == '*'   ? TORC_VALUE_ARRAY
+                                                 : type == '~' ? TORC_VALUE_SET
+                                                               : TORC_VALUE_MAP,
+                                         .count = type == '%' ? 2 * size : size};
+        return true;
+    }
+    if ((type != '$' && type != '=') || size < skipped || rest->size - size < 2)
+        return false;
+    struct base_bytes bytes = bytes_take(rest, size);
+    *ret_value = with_bytes(TORC_VALUE_BYTES, base_bytes_of(bytes.data + skipped, size - skipped));
+    return true;
+}
+
+/* Reads one value without its items, and borrows its bytes. */
+static bool head_read(struct base_bytes *rest, struct torc_value *ret_value)
+{
+    const uint8_t *end = rest->size > 1 ? memchr(rest->data + 1, '\r', rest->size - 2) : NULL;
+    int64_t number;
+    if (end == NULL)
+        return false;
+    struct base_bytes line = bytes_take(rest, (size_t)(end - rest->data));
+    uint8_t type = line.data[0];
+    line = base_bytes_of(line.data + 1, line.size - 1);
+    if (type == '_')
+        *ret_value = (struct torc_value){.kind = TORC_VALUE_NULL};
+    else if (type == '+' || type == '-')
+        *ret_value = with_bytes(type == '+' ? TORC_VALUE_STATUS : TORC_VALUE_ERROR, line);
+    else if (type == ',')
+        *ret_value = with_bytes(TORC_VALUE_DOUBLE, line);
+    else if (!base_number_read(line, &number))
+        return false;
+    else if (type == ':')
+        *ret_value = (struct torc_value){.kind = TORC_VALUE_INTEGER, .integer = number};
+    else
+        return sized_read(rest, type, number, ret_value);
+    return true;
+}
+
+struct measure {
+    size_t value_count;
+    size_t bytes_size; /* With a NUL for each value that has bytes. */
+};
+
+/* Skips one value with its items. Parts of a reply come from nodes, so it may be malformed. */
+static bool value_measure(struct base_bytes *rest, unsigned depth, struct measure *measure)
+{
+    struct torc_value value;
+    if (depth > DEPTH_MAX || !head_read(rest, &value))
+        return false;
+    measure->value_count++;
+    measure->bytes_size += value.bytes.data != NULL ? value.bytes.size + 1 : 0;
+    for (size_t i = 0; i < value.count; i++) {
+        if (!value_measure(rest, depth + 1, measure))
+            return false;
+    }
+    return true;
+}
+
+struct room { /* What is left of a reply. */
+    struct torc_value *values;
+    char *bytes;
+};
+
+/* Copies a value that value_measure has accepted. */
+static void value_copy(struct base_bytes *rest, struct room *room, struct torc_value *value)
+{
+    bool is_read = head_read(rest, value);
+    TORC_ASSERT(is_read);
+    if (value->bytes.data != NULL) {
+        value->bytes.data = memcpy(room->bytes, value->bytes.data, value->bytes.size);
+        room->bytes[value->bytes.size] = '\0';
+        room->bytes += value->bytes.size + 1;
+    }
+    if (value->kind == TORC_VALUE_DOUBLE)
+        value->real = strtod(value->bytes.data, NULL);
+    if (value->count == 0)
+        return;
+    struct torc_value *items = room->values;
+    room->values += value->count;
+    value->items = items;
+    for (size_t i = 0; i < value->count; i++)
+        value_copy(rest, room, &items[i]);
+}
+
+/* ---- Outcomes ---- */
+
+static bool has_code(const struct torc_value *error, const char *code)
+{
+    return strncmp(error->bytes.data, code, strlen(code)) == 0;
+}
+
+/* router/command/error.c begins an error with UNKNOWN whenever the command may have changed something. */
+static enum torc_status status_of(const struct torc_value *error, enum torc_status refusal)
+{
+    if (has_code(error, "UNKNOWN "))
+        return TORC_UNKNOWN;
+    if (refusal != TORC_OK)
+        return libtorc_refusal_status(refusal);
+    if (has_code(error, "TIMEOUT "))
+        return TORC_TIMEOUT;
+    return has_code(error, "UNBLOCKED ") ? TORC_CLOSED : TORC_INVALID;
+}
+
+static void outcome_set(struct torc_reply *reply, const struct libtorc_replied *replied)
+{
+    const struct torc_value *root = libtorc_reply_values(reply), *error = root;
+    for (size_t i = 0; replied->is_exec && i < root->count && error->kind != TORC_VALUE_ERROR; i++)
+        error = &root->items[i];
+    if (error->kind == TORC_VALUE_ERROR) {
+        reply->text = error->bytes.data;
+        reply->own_text = true;
+    }
+    reply->status = root->kind == TORC_VALUE_ERROR ? status_of(root, replied->refusal) : TORC_OK;
+    reply->outcome = reply->status == TORC_OK        ? TORC_HAPPENED
+                     : reply->status == TORC_UNKNOWN ? TORC_OUTCOME_UNKNOWN
+                                                     : TORC_DID_NOT_HAPPEN;
+}
+
+/* Skips the replies to MULTI and to the queued commands. An error among them says more than EXECABORT. */
+static struct base_bytes exec_find(struct base_bytes resp)
+{
+    struct torc_value value;
+    for (struct base_bytes rest = resp;
+         head_read(&rest, &value) && value.kind == TORC_VALUE_STATUS;)
+        resp = rest;
+    return resp;
+}
+
+struct torc_reply *libtorc_reply_of_resp(const struct libtorc_replied *replied)
+{
+    struct base_bytes resp = replied->is_exec ? exec_find(replied->resp) : replied->resp,
+                      rest = resp;
+    struct base_bytes watches = replied->is_watch ? replied->watches : base_bytes_of(NULL, 0);
+    struct measure measure = {0};
+    if (!value_measure(&rest, 0 /* depth */, &measure))
+        return libtorc_reply_failed(replied->writes ? TORC_OUTCOME_UNKNOWN : TORC_DID_NOT_HAPPEN,
+                                    TORC_MALFORMED,
+                                    "ERR the library does not understand the reply");
+    if (replied->is_exec && resp.data[0] == '_')
+        return libtorc_reply_failed(TORC_DID_NOT_HAPPEN, TORC_CONDITION,
+                                    "a watched key has changed");
+    size_t size =
+        measure.value_count * sizeof(struct torc_value) + measure.bytes_size + watches.size;
+    if (size > replied->size_max && !replied->writes)
+        return libtorc_reply_failed(
+            TORC_DID_NOT_HAPPEN, TORC_TOO_LARGE,
+            "ERR the reply is larger than inflight_size_max: read it in parts");
+    struct torc_reply *reply = libtorc_reply_new(0 /* results */, size);
+    struct torc_value *values = libtorc_reply_values(reply);
+    struct room room = {values + 1, (char *)(values + measure.value_count)};
+    reply->value_count = measure.value_count;
+    value_copy(&resp, &room, values);
+    outcome_set(reply, replied);
+    reply->is_watch = replied->is_watch && reply->status == TORC_OK;
+    if (watches.size > 0)
+        reply->watches =
+            base_bytes_of(memcpy(room.bytes, watches.data, watches.size), watches.size);
+    return reply;
+}

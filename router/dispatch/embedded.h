@@ -50,7 +50,7 @@ void router_embedded_begin(struct router *router, uint32_t slot,
                            const struct router_embedded_session *session);
 /* Whether the connection's commands have ended, and ROUTER_WRITE has had all their replies. */
 bool router_embedded_is_idle(const struct router *router, uint32_t slot);
-/* What WATCH has noted. Valid until the next call that changes the router. */
+/* Returns the versions that WATCH has noted. Valid until the next call that changes the router. */
 struct base_bytes router_embedded_watches(const struct router *router, uint32_t slot);
 /* Why nodes have refused the connection's last command. TORC_OK: they have not. */
 enum torc_status router_embedded_refusal(const struct router *router, uint32_t slot);

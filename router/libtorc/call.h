@@ -43,7 +43,7 @@ struct libtorc_walk {
 
 struct libtorc_engine_type;
 
-/* What a call with commands has beside their words. */
+/* The options and the state of a call with commands. */
 struct libtorc_commands {
     /* The client makes its engine of this (engine.h). So a program without commands links no router. */
     const struct libtorc_engine_type *engine_type;

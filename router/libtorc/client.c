@@ -22,7 +22,7 @@ struct libtorc_client {
     uint64_t unbegun_at_us; /* Their first deadline; BASE_NEVER: there are none. */
     struct libtorc_list done;
     size_t count;         /* Calls that libtorc_client_done has not returned yet. */
-    size_t command_count; /* Those among them that have commands. */
+    size_t command_count; /* The part of `count` that has commands. */
     bool never_blocks;
     uint64_t
         drained_at_us; /* Notifications hold up the end until then. BASE_NEVER: it has not begun. */

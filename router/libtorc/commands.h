@@ -7,7 +7,9 @@
 
 #include "router/libtorc/call.h"
 
-enum { LIBTORC_COMMANDS_SIZE_MAX = 64 << 20 }; /* Of all words of a call, as they are encoded. */
+enum {
+    LIBTORC_COMMANDS_SIZE_MAX = 64 << 20
+}; /* Bytes of all words of a call, as they are encoded. */
 
 /* The call has no deadline yet. TORC_INVALID, TORC_UNSUPPORTED, TORC_TOO_LARGE: the text of the error was
  * appended to `error`. */

@@ -19,7 +19,7 @@ enum {
 
 struct slot {                    /* One connection. */
     struct libtorc_call *call;   /* NULL: it is idle, or closed. */
-    struct base_builder replies; /* Those that the router has written before the call's last one. */
+    struct base_builder replies; /* The call's output, if it comes in several writes. */
 };
 
 struct libtorc_engine {

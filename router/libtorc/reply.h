@@ -17,7 +17,7 @@ struct torc_reply {
     const char *text; /* A constant of the library, or within the reply. */
     bool own_text;    /* It is within the reply. */
     bool is_watch;
-    struct base_bytes watches; /* What a WATCH has noted, within the reply. */
+    struct base_bytes watches; /* The versions that a WATCH has noted, within the reply. */
     size_t failed_check;
     size_t count;
     size_t value_count;           /* They are in the place of the results. The first is the root. */

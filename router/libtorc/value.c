@@ -92,7 +92,7 @@ static bool value_measure(struct base_bytes *rest, unsigned depth, struct measur
     return true;
 }
 
-struct room { /* What is left of a reply. */
+struct room { /* The unused memory of a reply. */
     struct torc_value *values;
     char *bytes;
 };

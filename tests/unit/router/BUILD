@@ -36,6 +36,7 @@ package(default_visibility = ["//visibility:private"])
         "courier/covered_test",
         "courier/full_disk_test",
         "courier/map_test",
+        "courier/notifications_test",
         "courier/seed_answers_test",
         "courier/sweep_test",
         "resp/empty_key_test",
@@ -169,6 +170,7 @@ cc_library(
         "command/local/command_test",
         "command/local/help_test",
         "dispatch/commands_test",
+        "dispatch/embedded_test",
     ]
 ]
 

@@ -28,6 +28,7 @@ sh_test(
     for name in [
         "call_test",
         "client_test",
+        "events_test",
         "queue_test",
         "reply_test",
         "request_test",
@@ -42,10 +43,14 @@ sh_test(
             "//router/dispatch",
             "//router/libtorc:client",
             "//router/libtorc:commands",
+            "//tests/lib:counting",
+            "//tests/lib:simple_map",
+            "//wire:body",
         ],
     )
     for name in [
         "commands_test",
+        "engine_test",
         "value_test",
     ]
 ]

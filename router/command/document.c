@@ -5,12 +5,13 @@
 
 #include <string.h>
 
+#include "router/command/absent.h"
+
 static const char introduction[] =
     "# Commands\n"
     "\n"
-    "The commands of `torc-router`, in RESP2 and RESP3. Replies and errors are those of Redis "
-    "7.0,\n"
-    "unless a difference is named. This page is made from the table in\n"
+    "The commands of `torc-router`, in RESP2 and RESP3. Replies and errors are those of\n"
+    "[Redis](compatibility.md), unless a difference is named. This page is made from the table in\n"
     "`router/command/commands.def`, and a test compares the two. To make it again:\n"
     "\n"
     "    bazel run //tests/unit/router:commands_document > docs/use/commands.md\n"
@@ -39,26 +40,44 @@ static const char introduction[] =
     "  128 MiB and an inline command 64 KiB. Past that the client gets an error, and its\n"
     "  connection is closed.\n"
     "\n"
-    "## What Redis has and torc does not\n"
+    "## Present and absent commands\n"
+    "\n"
+    "These are all commands of Redis 8.8 and Valkey 9.1, and torc's CLIENT READCACHE. An absent "
+    "command gets\n"
+    "`ERR unknown command` with its reason, and so do those of modules, such as JSON.GET. COMMAND "
+    "lists\n"
+    "a refused command, but its reply is always an error.\n"
+    "\n"
+    "| commands | in torc | group, or reason |\n"
+    "|---|---|---|\n";
+
+static const char other_differences[] =
+    "\n"
+    "## What else Redis has and torc does not\n"
     "\n"
     "| missing | in torc |\n"
     "|---|---|\n"
-    "| MIGRATE, PFDEBUG, PFSELFTEST | `ERR unknown command` |\n"
     "| BUSY while a script runs | other clients continue, and the router stops the script after "
     "`busy-reply-threshold` |\n"
     "| `maxmemory` and eviction | data is on the disks of the nodes, and no key is evicted |\n"
     "| RDB snapshots and the append-only file | every write is synced; `torc-admin backup` "
     "[takes backups](../run/backups.md) |\n"
     "| Redis replicas and the replication stream | shards replicate by consensus |\n"
-    "| DEBUG | an error |\n"
-    "| the Lua debugger, `lua-enable-deprecated-api` | an error |\n"
+    "| `lua-enable-deprecated-api` | an error |\n"
+    "| Valkey's ACL rules for databases | an error, since older routers could not enforce them; "
+    "use patterns of keys |\n"
     "| `rdb_changes_since_last_save` and other fields of INFO about forks and files | left out |\n"
     "\n"
     "Sizes and times have [other limits](limits.md) than in Redis. `./dev compare --suite` runs\n"
     "Redis's own tests against a cluster. `tests/suite/suite.def` lists those that do not pass,\n"
     "with their reasons.\n";
 
-/* "client|id" as "CLIENT ID" */
+/* These subcommands are no rows (cluster/cluster.c). */
+static const char cluster_port_names[] =
+    "cluster|help cluster|info cluster|keyslot cluster|myid cluster|myshardid cluster|nodes "
+    "cluster|replicas cluster|shards cluster|slaves cluster|slots";
+
+/* "client|id ping" as "CLIENT ID, PING" */
 static void document_name(const char *name, struct base_builder *out)
 {
     for (; *name != '\0'; name++) {
@@ -67,6 +86,8 @@ static void document_name(const char *name, struct base_builder *out)
             byte = (char)(byte - 'a' + 'A');
         else if (byte == '|')
             byte = ' ';
+        else if (byte == ' ')
+            base_builder_text(out, ",");
         base_builder_append(out, base_bytes_of(&byte, 1));
     }
 }
@@ -92,6 +113,56 @@ static bool is_documented(const struct router_command *command)
     return !router_command_is_container(command) || command->arity == -1;
 }
 
+/* The rows of the group `cluster` are refused only on the ordinary port. */
+static bool is_refused(const struct router_command *command)
+{
+    static const char word[] = "Refused";
+    if (command->refusal != NULL)
+        return strcmp(command->group, "cluster") != 0;
+    return command->differs != NULL && strlen(command->differs) >= strlen(word) &&
+           memcmp(command->differs, word, strlen(word)) == 0;
+}
+
+static void document_present(const struct router_command_table *table, const char *group,
+                             struct base_builder *out)
+{
+    const char *separator = "| ";
+    for (size_t i = 0; i < table->count; i++) {
+        const struct router_command *command = &table->rows[i];
+        if (strcmp(command->group, group) != 0 || is_refused(command))
+            continue;
+        base_builder_text(out, separator);
+        document_name(command->name, out);
+        separator = ", ";
+    }
+    bool is_cluster = strcmp(group, "cluster") == 0;
+    if (is_cluster) {
+        base_builder_text(out, separator);
+        document_name(cluster_port_names, out);
+    }
+    base_builder_format(out, " | present | [%s](#group-%s)%s |\n", group, group,
+                        is_cluster ? ", only on the cluster port" : "");
+}
+
+static void document_lacking(const struct router_command_table *table, struct base_builder *out)
+{
+    const struct router_absent *absent;
+    for (size_t i = 0; i < table->count; i++) {
+        const struct router_command *command = &table->rows[i];
+        if (!is_refused(command))
+            continue;
+        base_builder_text(out, "| ");
+        document_name(command->name, out);
+        base_builder_format(out, " | refused | %s |\n",
+                            command->differs != NULL ? command->differs : command->refusal);
+    }
+    for (size_t i = 0; (absent = router_absent_at(i)) != NULL; i++) {
+        base_builder_text(out, "| ");
+        document_name(absent->names, out);
+        base_builder_format(out, " | absent | %s. |\n", absent->reason);
+    }
+}
+
 void router_command_document(const struct router_command_table *table, struct base_builder *out)
 {
     static const char *const groups[] = {"string",  "bitmap",    "hyperloglog",  "hash",
@@ -99,6 +170,10 @@ void router_command_document(const struct router_command_table *table, struct ba
                                          "stream",  "generic",   "connection",   "server",
                                          "cluster", "scripting", "transactions", "pubsub"};
     base_builder_text(out, introduction);
+    for (size_t g = 0; g < sizeof(groups) / sizeof(groups[0]); g++)
+        document_present(table, groups[g], out);
+    document_lacking(table, out);
+    base_builder_text(out, other_differences);
     for (size_t g = 0; g < sizeof(groups) / sizeof(groups[0]); g++) {
         base_builder_format(out, "\n## Group %s\n", groups[g]);
         for (size_t i = 0; i < table->count; i++) {

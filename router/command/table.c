@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "router/command/absent.h"
 
 /* ---- By name ---- */
 
@@ -187,14 +188,15 @@ const struct router_command *router_command_find_words(const struct router_comma
     TORC_ASSERT(arg_count > 0);
     const struct router_command *command = router_command_find(table, args[0]);
     if (command == NULL) {
-        error_unknown(args, arg_count, error);
+        if (!router_absent_error(args, arg_count, error))
+            error_unknown(args, arg_count, error);
         return NULL;
     }
     /* Commands on keys are the most frequent, and have no subcommands. */
     if (command->plan != NULL || arg_count == 1 || !router_command_is_container(command))
         return command;
     const struct router_command *sub = find_sub(command, args[1]);
-    if (sub == NULL)
+    if (sub == NULL && !router_absent_error(args, arg_count, error))
         error_unknown_sub(command, args[1], error);
     return sub;
 }

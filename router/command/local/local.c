@@ -4,6 +4,7 @@
 
 #include "base/number.h"
 #include "router/command/users/users.h"
+#include "router/command/absent.h"
 #include "router/resp/reply.h"
 
 enum { NAMES_MAX = 4096 };
@@ -40,6 +41,14 @@ void router_local_fail_arity(struct router_local *local)
 void router_local_fail_subcommand(struct router_local *local, const char *container)
 {
     char after[64];
+    struct base_builder error = base_builder_empty(local->router->allocator);
+    bool is_absent = router_absent_error(local->args, local->arg_count, &error);
+    base_builder_append(&error, base_bytes_of("", 1));
+    if (is_absent)
+        router_local_fail(local, (const char *)error.data);
+    base_builder_fini(&error);
+    if (is_absent)
+        return;
     (void)snprintf(after, sizeof(after), "'. Try %s HELP.", container);
     router_local_fail_word(local, "ERR unknown subcommand or wrong number of arguments for '",
                            local->args[1], after);

@@ -78,7 +78,7 @@ struct router_config {
     /* Tests make transactions long from so many keys on, and give parts this size. 0: as in the product. */
     uint32_t long_key_count, part_size;
     const char *version;       /* The version of torc. The router borrows all texts for its life. */
-    const char *redis_version; /* NULL: ROUTER_REDIS_VERSION. */
+    const char *redis_version; /* NULL or empty: the feature level decides. */
     const char *run_id;        /* 40 hexadecimal digits. */
     const char *resp_address;  /* Where clients connect, for INFO. */
     uint32_t process_id;       /* For INFO. */

@@ -63,7 +63,7 @@ static const char *check_version(const char *text)
 {
     int end = 0;
     (void)sscanf(text, "%*3[0-9].%*3[0-9].%*3[0-9]%n", &end);
-    return end > 0 && text[end] == '\0' ? NULL : "three numbers such as 7.4.0";
+    return text[end] == '\0' ? NULL : "three numbers such as 7.4.0";
 }
 
 struct tls_context_config router_driver_tls(const struct router_driver_config *config)

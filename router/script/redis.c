@@ -203,6 +203,18 @@ static int set_replication(lua_State *lua)
     return 0;
 }
 
+/* "7.0.15" as 0x07000f */
+static lua_Integer version_number(const char *version)
+{
+    lua_Integer number = 0, part = 0;
+    for (; *version != '\0'; version++) {
+        if (*version == '.')
+            number = (number + part) * 256;
+        part = *version == '.' ? 0 : part * 10 + (*version - '0');
+    }
+    return number + part;
+}
+
 void router_lua_open_redis(lua_State *lua)
 {
     const luaL_Reg functions[] = {
@@ -224,15 +236,17 @@ void router_lua_open_redis(lua_State *lua)
         char name[20];
         int value;
     } constants[] = {
-        {"LOG_DEBUG", LOG_DEBUG},        {"LOG_VERBOSE", LOG_VERBOSE},   {"LOG_NOTICE", LOG_NOTICE},
-        {"LOG_WARNING", LOG_WARNING},    {"REPL_NONE", REPL_NONE},       {"REPL_AOF", REPL_AOF},
-        {"REPL_SLAVE", REPL_REPLICA},    {"REPL_REPLICA", REPL_REPLICA}, {"REPL_ALL", REPL_ALL},
-        {"REDIS_VERSION_NUM", 0x07000f},
+        {"LOG_DEBUG", LOG_DEBUG},     {"LOG_VERBOSE", LOG_VERBOSE},   {"LOG_NOTICE", LOG_NOTICE},
+        {"LOG_WARNING", LOG_WARNING}, {"REPL_NONE", REPL_NONE},       {"REPL_AOF", REPL_AOF},
+        {"REPL_SLAVE", REPL_REPLICA}, {"REPL_REPLICA", REPL_REPLICA}, {"REPL_ALL", REPL_ALL},
     };
     luaL_register(lua, NULL, functions);
     for (size_t i = 0; i < sizeof(constants) / sizeof(constants[0]); i++) {
         lua_pushinteger(lua, constants[i].value);
         lua_setfield(lua, -2, constants[i].name);
     }
-    router_lua_set_text(lua, "REDIS_VERSION", "7.0.15");
+    const char *version = router_vm_of(lua)->scripts->version;
+    router_lua_set_text(lua, "REDIS_VERSION", version);
+    lua_pushinteger(lua, version_number(version));
+    lua_setfield(lua, -2, "REDIS_VERSION_NUM");
 }

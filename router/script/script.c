@@ -13,8 +13,10 @@ struct router_scripts *router_scripts_new(const struct base_allocator *allocator
                                           const struct router_scripts_config *config)
 {
     struct router_scripts *scripts = base_alloc(allocator, sizeof(*scripts));
-    *scripts = (struct router_scripts){
-        .allocator = allocator, .config = *config, .by_sha = base_hash_table_empty(allocator)};
+    *scripts = (struct router_scripts){.allocator = allocator,
+                                       .config = *config,
+                                       .version = "7.0.15",
+                                       .by_sha = base_hash_table_empty(allocator)};
     return scripts;
 }
 
@@ -28,6 +30,15 @@ void router_scripts_free(struct router_scripts *scripts)
     TORC_ASSERT(scripts->heap_size == 0);
     TORC_ASSERT(scripts->charged_size == 0);
     base_free(scripts->allocator, scripts, sizeof(*scripts));
+}
+
+void router_scripts_set_version(struct router_scripts *scripts, const char *version)
+{
+    if (strcmp(scripts->version, version) == 0)
+        return;
+    TORC_ASSERT(strlen(version) < sizeof(scripts->version));
+    memcpy(scripts->version, version, strlen(version) + 1);
+    scripts->version_changes++;
 }
 
 static size_t size_of(const struct router_script *script)

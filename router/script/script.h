@@ -44,6 +44,10 @@ struct router_scripts *router_scripts_new(const struct base_allocator *allocator
 /* All runs must be freed, and all scripts released. NULL is a no-op. */
 void router_scripts_free(struct router_scripts *scripts);
 
+/* Sets redis.REDIS_VERSION for the runs that begin from now on. It is three numbers of up to three digits, and
+ * 7.0.15 at first. */
+void router_scripts_set_version(struct router_scripts *scripts, const char *version);
+
 /* ---- The cache ---- */
 
 /* Compiles and caches a script, unless it is cached. The caller releases it. NULL: it does not

@@ -32,6 +32,8 @@ struct router_scripts {
     size_t cache_size;
     struct router_script *libraries; /* The list holds no references. */
     uint64_t serial_last;
+    char version[sizeof("999.999.999")];
+    uint32_t version_changes;
     struct router_vm *busy, *spare;
     size_t spare_count;
     size_t heap_size;    /* Bytes of all interpreters. */
@@ -56,6 +58,7 @@ struct router_vm {
     struct router_vm *prev, *next;
     struct router_fiber *fiber;
     struct router_script_run *run; /* NULL: it is spare. */
+    uint32_t version_changes;      /* Those of `scripts` when `lua` was started. */
     bool is_running;
     bool is_registering; /* Its globals are those for the top level of a library. */
 

@@ -46,6 +46,9 @@ struct router_vm *router_vm_take(struct router_script_run *run, void (*body)(voi
     struct router_vm *vm = scripts->spare != NULL ? take_spare(scripts) : vm_new(scripts, body);
     if (vm == NULL)
         return NULL;
+    if (vm->version_changes != scripts->version_changes) /* Its table `redis` is read-only. */
+        router_vm_wipe(vm);
+    vm->version_changes = scripts->version_changes;
     DL_APPEND(scripts->busy, vm);
     vm->run = run;
     vm->json = router_json_defaults();

@@ -7,3 +7,9 @@ cc_library(
     visibility = ["//router:__subpackages__"],
     deps = ["//base"],
 )
+
+# A test compares the reported version of Redis with the commands of the real server.
+exports_files(
+    ["list.h"],
+    visibility = ["//tests/cluster/servers:__pkg__"],
+)

@@ -17,7 +17,9 @@
 
 #include "base/settings_list.h"
 
-#define ROUTER_REDIS_VERSION "7.0.15"
+/* The versions of Redis that routers report from feature level 18 on, and before (docs/adr/0071-the-reported-version.md). */
+#define ROUTER_REDIS_VERSION       "8.6.0"
+#define ROUTER_REDIS_VERSION_EARLY "7.0.15"
 
 /* clang-format off */
 #define ROUTER_SETTINGS(DRIVER, ROUTER, COURIER)                                                   \
@@ -59,9 +61,10 @@
         "Whether a TLS client needs a certificate. optional: it needs none, but one that it "      \
         "shows must be valid.",                                                                    \
         .names = auth_clients)                                                                     \
-    DRIVER(char *, redis_version, "redis_version", STRING, 0, 0, ROUTER_REDIS_VERSION,             \
-        "The version of Redis that HELLO and INFO name. Some libraries ask for a later one "       \
-        "before they cache. The commands stay those of Redis 7.0.",                                \
+    DRIVER(char *, redis_version, "redis_version", STRING, 0, 0, "",                               \
+        "The version of Redis that HELLO, INFO and scripts name. It changes no command. Empty: "   \
+        ROUTER_REDIS_VERSION " from feature level 18 on, and " ROUTER_REDIS_VERSION_EARLY          \
+        " before.",                                                                                \
         .check = check_version,                                                                    \
         BASE_STORED_AT_ONCE)                                                                       \
     DRIVER(char *, http_listen, "http.listen", STRING, 0, 0, "",                                   \

@@ -99,7 +99,7 @@ static void start_up(redisContext *redis)
     CHECK(reply->type == REDIS_REPLY_ARRAY && is_text(reply->element[0], "server"));
     freeReplyObject(reply);
     reply = ask(redis, "INFO");
-    CHECK(reply->type == REDIS_REPLY_STRING && strstr(reply->str, "redis_version:7.") != NULL);
+    CHECK(reply->type == REDIS_REPLY_STRING && strstr(reply->str, "redis_version:8.") != NULL);
     freeReplyObject(reply);
     reply = ask(redis, "COMMAND");
     CHECK(reply->type == REDIS_REPLY_ARRAY);

@@ -37,7 +37,7 @@ same() {
 start_up() {
     same 2 "$(cli -2 HELLO 2 | grep -A1 -x proto | tail -1)"
     same 3 "$(cli -3 HELLO | grep -x 'proto.*' | cut -d' ' -f2)"
-    cli INFO | grep -q '^redis_version:7\.' || fail "INFO does not tell a version"
+    cli INFO | grep -q '^redis_version:8\.' || fail "INFO does not tell a version"
     same "$(cli COMMAND COUNT)" "$(cli COMMAND LIST | grep -cv '|')"
     cli COMMAND DOCS GET | grep -q '^summary' || fail "COMMAND DOCS does not tell of GET"
     [[ $(cli CLUSTER INFO) == *"cluster support disabled"* ]] || fail "CLUSTER INFO: not the error"

@@ -29,7 +29,7 @@ def connect(**options):
 
 def start_up(db):
     assert db.ping()
-    assert db.info()["redis_version"].startswith("7.")
+    assert db.info()["redis_version"].startswith("8.")
     hello = db.execute_command("HELLO", 2)
     assert hello[hello.index("proto") + 1] == 2
     assert "get" in db.command()

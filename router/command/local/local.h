@@ -20,8 +20,12 @@
 /* The version of Redis that the router claims to be. Tools choose commands by it. */
 static inline const char *router_redis_version(const struct router *router)
 {
-    return router->config.redis_version != NULL ? router->config.redis_version
-                                                : ROUTER_REDIS_VERSION;
+    const char *chosen = router->config.redis_version;
+    if (chosen != NULL && chosen[0] != '\0')
+        return chosen;
+    const struct router_map *map = router_courier_map(router->courier);
+    return map != NULL && map->feature_level >= CLUSTER_LEVEL_FIELDS ? ROUTER_REDIS_VERSION
+                                                                     : ROUTER_REDIS_VERSION_EARLY;
 }
 
 struct router_local {

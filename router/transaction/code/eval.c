@@ -109,6 +109,7 @@ static bool begin(const struct router_execution *execution)
     int64_t key_count;
     TORC_ASSERT(eval->run == NULL && execution->batch->slices == NULL);
     router->scratch.size = 0;
+    router_scripts_set_version(router->command_state->scripts, router_redis_version(router));
     if (statement->command->script == ROUTER_SCRIPT_BY_FUNCTION) {
         function = router_function_find(execution->batch, statement->args[1], &router->scratch);
         if (function == NULL)

@@ -161,6 +161,8 @@ void router_function_load(const struct router_execution *execution)
     struct router_libraries *libraries = libraries_get_to_add(execution);
     if (libraries == NULL)
         return;
+    router_scripts_set_version(batch->router->command_state->scripts,
+                               router_redis_version(batch->router));
     struct router_script *script = router_scripts_load_library(
         batch->router->command_state->scripts, statement->args[statement->arg_count - 1]);
     batch->space.copied += router_script_library(script)->work;
@@ -190,6 +192,7 @@ static bool payload_read(struct router *router, struct base_bytes payload,
     struct rdb_input input = rdb_libraries_input(content);
     struct base_builder text = base_builder_empty(router->allocator);
     bool good = true;
+    router_scripts_set_version(router->command_state->scripts, router_redis_version(router));
     while (good && rdb_library_next(&input, &text)) {
         struct router_script *script =
             router_scripts_load_library(router->command_state->scripts, base_builder_bytes(&text));

@@ -27,7 +27,7 @@ async function startUp(db, protocol) {
     const hello = await db.call(["HELLO"]);
     const map = Array.isArray(hello) ? hello : Object.entries(hello).flat();
     assert.equal(map[map.indexOf("proto") + 1], protocol);
-    assert.match(await db.call(["INFO"]), /redis_version:7\./);
+    assert.match(await db.call(["INFO"]), /redis_version:8\./);
     assert((await db.call(["COMMAND"])).some((command) => command[0] === "get"));
     assert.equal(await db.call(["COMMAND", "COUNT"]), (await db.call(["COMMAND"])).length);
     assert.equal(await db.call(["CLIENT", "SETNAME", "matrix"]), "OK");

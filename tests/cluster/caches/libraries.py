@@ -63,5 +63,4 @@ def redis_py(cluster):
     check(cluster, [prefix / "bin/python", "tests/cluster/caches/redis_py.py"])
 
 
-Cluster.SETTINGS = {"redis_version": "7.4.0"}  # redis-py does not cache with an earlier version.
 run(node_redis, redis_py)

@@ -57,10 +57,11 @@ def torc_unit_test(name, srcs = None, deps = [], size = "small", tags = [], data
         deps = deps + ["//base", "//base:criterion", "//tests/lib:no_certificates", "//tests/lib:test_body"],
     )
 
-def torc_program_test(name, srcs = None, deps = [], size = "medium", tags = [], data = [], args = []):
+def torc_program_test(name, srcs = None, deps = [], size = "medium", tags = [], data = [], args = [], visibility = None):
     """A test with a main() of its own: exit 0 passes. For threads, simulation and harnesses."""
     cc_test(
         name = name,
+        visibility = visibility,
         srcs = srcs or [name + ".c"],
         args = args,
         data = data,

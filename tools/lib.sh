@@ -127,3 +127,27 @@ unpack_prometheus() {
     fi
     rm -rf "$folder"
 }
+
+# later_server NAME -- prints the path that redis8 or valkey9 has once it is there. Debian 12 has neither.
+later_server() {
+    echo "build/unpacked-$1/bin/${1%[0-9]}-server"
+}
+
+# Gets Redis 8.8 and Valkey 9.1 from conda-forge, if micromamba is installed. Says what is missing, and does not fail.
+get_later_servers() {
+    local name version log
+    for version in 8.8 9.1; do
+        name=$([[ $version == 8.8 ]] && echo redis8 || echo valkey9)
+        [[ ! -x $(later_server "$name") ]] || continue
+        local create=(micromamba create --yes --prefix "$PWD/build/unpacked-$name" --override-channels
+            --channel conda-forge "${name%[0-9]}-server=$version")
+        if command -v micromamba >/dev/null; then
+            say "getting ${name%[0-9]}-server $version from conda-forge into build/unpacked-$name"
+            log=$(timeout 300 "${create[@]}" 2>&1 </dev/null) && continue
+            tail -5 <<<"$log" >&2
+            rm -rf "build/unpacked-$name"
+        fi
+        say "torc is not compared with ${name%[0-9]}-server $version, which Debian lacks. To get it, install micromamba, and run:"
+        echo "    ${create[*]}"
+    done
+}

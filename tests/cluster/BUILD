@@ -37,12 +37,14 @@ torc_cluster_test(
 
 torc_cluster_test(
     name = "differential_test",
+    visibility = ["//tests/cluster/servers:__pkg__"],
     deps = [
         "//router/command",
         "//router/dispatch",
         "//router/resp",
         "//tests/cluster/lib:grammar",
         "//tests/cluster/lib:redis",
+        "//tests/lib:scratch",
     ],
 )
 

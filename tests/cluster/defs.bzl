@@ -8,7 +8,7 @@ CLUSTER_BINARIES = [
     "//shard/driver:torc-shard",
 ]
 
-def torc_cluster_test(name, srcs = None, deps = [], data = [], size = "medium", tags = [], args = [], alone = False):
+def torc_cluster_test(name, srcs = None, deps = [], data = [], size = "medium", tags = [], args = [], alone = False, visibility = None):
     """A program that starts clusters through //tests/cluster/lib.
 
     It runs beside other tests. Set `alone` only if it fails when something takes too long: see tests/README.md.
@@ -17,6 +17,7 @@ def torc_cluster_test(name, srcs = None, deps = [], data = [], size = "medium", 
         name = name,
         srcs = srcs,
         args = args,
+        visibility = visibility,
         data = CLUSTER_BINARIES + data,
         size = size,
         tags = ["process"] + (["exclusive"] if alone else []) + tags,

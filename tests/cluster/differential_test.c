@@ -1,6 +1,6 @@
 /*
- * Sends random commands to a cluster and to redis-server. Each reply must be the same, or differ in
- * a way that tests/cluster/lib/known.c allows. The commands come from every row of the router's
+ * Sends random commands to a cluster and to Redis 7.0, Redis 8 or Valkey 9. Each reply must be the same, or differ in
+ * a way that tests/cluster/lib/known.c or known_later.c allows. The commands come from every row of the router's
  * table. They use RESP2 and RESP3, pipelines, inline commands, MULTI, EVAL, three databases and many connections. --seed and
  * --commands, or TORC_DIFFER_SEED and TORC_DIFFER_COMMANDS, set which commands are sent and how
  * many.
@@ -19,8 +19,9 @@
 #include "router/dispatch/commands.h"
 #include "tests/cluster/lib/cluster.h"
 #include "tests/cluster/lib/grammar.h"
-#include "tests/cluster/lib/known.h"
+#include "tests/cluster/lib/known_later.h"
 #include "tests/cluster/lib/redis.h"
+#include "tests/lib/scratch.h"
 
 enum {
     LANES = 16,
@@ -28,10 +29,11 @@ enum {
     ROUNDS = 12, /* In an epoch, a lane sends one pipeline per round. */
     PIPELINE_MAX = 24,
     QUEUED_MAX = 8,
-    LOG_MAX = CONNECTIONS + ROUNDS * (PIPELINE_MAX + 3 /* WATCH, MULTI, EXEC */) + 1 /* RESET */ +
-              GRAMMAR_FILLED_KEYS + GRAMMAR_DATABASES * (1 + 3 * GRAMMAR_KEYS),
+    LOG_MAX = CONNECTIONS + ROUNDS * (2 * PIPELINE_MAX + 3 /* WATCH, MULTI, EXEC */) +
+              1 /* RESET */ + GRAMMAR_FILLED_KEYS + GRAMMAR_DATABASES * (1 + 3 * GRAMMAR_KEYS),
     ENCODED_MAX = 1 << 20,
-    SHOWN_MAX = 20, /* The test ends after this number of reported differences. */
+    SHRUNK_MAX = 4, /* Shrinking takes seconds. */
+    SHOWN_MAX = 40, /* The test ends after this number of reported differences. */
     SHOWN_OF_COMMAND_MAX = 2,
     INLINE_PERCENT = 15,
     SCRIPT_PERCENT = 15,
@@ -44,11 +46,12 @@ enum {
 enum { CALLER_WORDS = 3 };
 static const struct caller {
     const char *words[CALLER_WORDS];
+    bool is_resp3;
 } callers[] = {
-    {{"EVAL", "return redis.call(unpack(ARGV))", "0"}},
-    {{"EVAL", "return redis.pcall(unpack(ARGV))", "0"}},
-    {{"EVAL", "redis.setresp(3) return redis.call(unpack(ARGV))", "0"}},
-    {{"EVAL_RO", "return redis.call(unpack(ARGV))", "0"}},
+    {{"EVAL", "return redis.call(unpack(ARGV))", "0"}, false},
+    {{"EVAL", "return redis.pcall(unpack(ARGV))", "0"}, false},
+    {{"EVAL", "redis.setresp(3) return redis.call(unpack(ARGV))", "0"}, true},
+    {{"EVAL_RO", "return redis.call(unpack(ARGV))", "0"}, false},
 };
 
 struct entry {
@@ -78,6 +81,7 @@ struct lane {
 static struct lane lanes[LANES];
 static const char *server_path, *focus;
 static enum redis_kind server;
+static struct base_builder spelled_torc, spelled_redis;
 static uint16_t torc_port, redis_port;
 static uint64_t seed, commands_done, commands_in_exec, commands_in_scripts, differences_known;
 static unsigned differences, differences_more;
@@ -263,15 +267,47 @@ static struct entry *add_entry(struct lane *lane, unsigned connection)
     return entry;
 }
 
+/* torc creates a consumer only when it gets an entry, and the later servers do so at its first request. So both get
+ * the consumer beforehand, in all streams of the lane. Puts a script for that in the place of the last entry, and returns
+ * the new place of that entry. */
+static struct entry *send_consumer(struct lane *lane, struct entry *entry)
+{
+    static const char script[] = "for _, key in ipairs(KEYS) do "
+                                 "redis.pcall('xgroup', 'createconsumer', key, unpack(ARGV)) end";
+    struct entry *moved = add_entry(lane, entry->connection);
+    char text[24];
+    *moved = *entry;
+    entry->command.grammar = grammar_of("eval");
+    entry->command.count = entry->command.used = entry->command.series.word_count = 0;
+    grammar_add(&entry->command, base_bytes_text("eval"));
+    grammar_add(&entry->command, base_bytes_text(script));
+    snprintf(text, sizeof(text), "%d", GRAMMAR_KEYS);
+    grammar_add(&entry->command, base_bytes_text(text));
+    for (unsigned i = 0; i < GRAMMAR_KEYS; i++) {
+        grammar_key(text, lane->theme.lane, i);
+        grammar_add(&entry->command, base_bytes_text(text));
+    }
+    grammar_add(&entry->command, grammar_word(&moved->command, 2));
+    grammar_add(&entry->command, grammar_word(&moved->command, 3));
+    send_both(lane, entry);
+    return moved;
+}
+
 static void send_random(struct lane *lane, unsigned connection, uint64_t count, bool alone)
 {
     for (uint64_t i = 0; i < count && !lane->over; i++) {
         struct entry *entry = add_entry(lane, connection);
-        grammar_make(&entry->command, &lane->prng, &lane->theme, alone);
-        lane->over = entry->command.grammar->reply == GRAMMAR_CLOSES;
-        if (!lane->over && base_prng_chance(&lane->prng, SCRIPT_PERCENT, 100))
-            entry->caller =
+        const struct caller *caller = NULL;
+        if (base_prng_chance(&lane->prng, SCRIPT_PERCENT, 100))
+            caller =
                 &callers[base_prng_range(&lane->prng, 0, sizeof(callers) / sizeof(callers[0]) - 1)];
+        do
+            grammar_make(&entry->command, &lane->prng, &lane->theme, alone);
+        while (known_later_differs(&entry->command, caller != NULL && caller->is_resp3));
+        if (known_later_makes_consumer(&entry->command))
+            entry = send_consumer(lane, entry);
+        lane->over = entry->command.grammar->reply == GRAMMAR_CLOSES;
+        entry->caller = lane->over ? NULL : caller;
         send_both(lane, entry);
     }
 }
@@ -356,6 +392,7 @@ _Noreturn static void no_reply(const struct lane *lane, const struct entry *entr
 {
     for (const struct entry *before = lane->log; before <= entry; before++)
         show(before);
+    fflush(stdout);
     cluster_fail("seed %llu: %s does not reply to the last of these", (unsigned long long)seed,
                  whose);
 }
@@ -373,6 +410,8 @@ static bool is_command(const struct entry *entry, const char *name)
 static enum outcome compare_replies(const struct entry *entry, struct base_bytes torc,
                                     struct base_bytes redis)
 {
+    torc = known_later_spelled(&entry->command, torc, &spelled_torc);
+    redis = known_later_spelled(&entry->command, redis, &spelled_redis);
     if (known_same(entry->command.grammar, torc, redis))
         return SAME;
     const struct known *known = known_of(&entry->command, torc, redis);
@@ -391,20 +430,23 @@ static struct base_bytes take_reply(struct base_bytes *replies)
     return base_bytes_of(at, (size_t)(end - at));
 }
 
-/* Compares each element of the replies by the rules of the command that was queued for it. */
+/* Compares each element of the replies by the rules of the command that was queued for it. Narrows the replies to the elements that differ. */
 static enum outcome compare_exec(const struct entry *exec, const struct queue *queue,
-                                 struct base_bytes torc, struct base_bytes redis)
+                                 struct base_bytes *torc, struct base_bytes *redis)
 {
     char head[24];
     size_t size = (size_t)snprintf(head, sizeof(head), "*%zu\r\n", queue->count);
-    if (torc.size < size || redis.size < size || memcmp(torc.data, head, size) != 0 ||
-        memcmp(redis.data, head, size) != 0)
-        return compare_replies(exec, torc, redis);
-    torc = base_bytes_of(torc.data + size, torc.size - size);
-    redis = base_bytes_of(redis.data + size, redis.size - size);
+    if (torc->size < size || redis->size < size || memcmp(torc->data, head, size) != 0 ||
+        memcmp(redis->data, head, size) != 0)
+        return compare_replies(exec, *torc, *redis);
+    struct base_bytes torc_rest = base_bytes_of(torc->data + size, torc->size - size);
+    struct base_bytes redis_rest = base_bytes_of(redis->data + size, redis->size - size);
     enum outcome outcome = SAME;
-    for (size_t i = 0; i < queue->count && outcome == SAME; i++, commands_in_exec++)
-        outcome = compare_replies(queue->entries[i], take_reply(&torc), take_reply(&redis));
+    for (size_t i = 0; i < queue->count && outcome == SAME; i++, commands_in_exec++) {
+        *torc = take_reply(&torc_rest);
+        *redis = take_reply(&redis_rest);
+        outcome = compare_replies(queue->entries[i], *torc, *redis);
+    }
     return outcome;
 }
 
@@ -432,7 +474,7 @@ static enum outcome compare(struct lane *lane, const struct entry *entry,
         queue->entries[queue->count++] = entry;
     if (is_command(entry, "exec") && is_watch_difference(lane, entry, *ret_torc, *ret_redis))
         return EXPLAINED;
-    return is_command(entry, "exec") ? compare_exec(entry, queue, *ret_torc, *ret_redis)
+    return is_command(entry, "exec") ? compare_exec(entry, queue, ret_torc, ret_redis)
                                      : compare_replies(entry, *ret_torc, *ret_redis);
 }
 
@@ -492,9 +534,11 @@ static void report(struct lane *lane, const struct entry *entry, struct base_byt
     show(entry);
     show_reply("torc: ", torc);
     show_reply("redis:", redis);
-    printf(" the fewest commands that show it:\n");
     lane->count = lane->compared = (size_t)(entry - lane->log) + 1;
-    shrink(lane, alone);
+    if (differences <= SHRUNK_MAX) {
+        printf(" the fewest commands that show it:\n");
+        shrink(lane, alone);
+    }
     fflush(stdout);
     if (differences == SHOWN_MAX)
         cluster_fail("%u differences", differences);
@@ -595,6 +639,10 @@ static void check_known(struct lane *lane)
             reset_lane(lane, true, true);
             send_witness(lane, known->witness, &torc, &redis);
             CLUSTER_CHECK(torc.data != NULL && redis.data != NULL);
+            const struct grammar_command command = {.grammar = grammar_of("ping"),
+                                                    .theme.server = server};
+            torc = known_later_spelled(&command, torc, &spelled_torc);
+            redis = known_later_spelled(&command, redis, &spelled_redis);
             differs = !base_bytes_equal(torc, redis) && known_explains(known, torc, redis);
         }
         if (differs)
@@ -675,12 +723,15 @@ int main(int argc, char **argv)
     if (grammar_missing() != NULL)
         cluster_fail("no generator for %s: the grammars and commands.def differ",
                      grammar_missing());
+    spelled_torc = spelled_redis = base_builder_empty(base_allocator_system());
+    char dir[SCRATCH_PATH_SIZE];
+    pid_t pid = redis_start_program(server_path, scratch_make(dir), &redis_port);
+    redis_dial(&lanes[0].redis[0], redis_port);
+    server = redis_kind_of(&lanes[0].redis[0]);
     cluster_start(&cluster, &(struct cluster_options){0});
     torc_port = cluster.port;
-    pid_t pid = redis_start_program(server_path, cluster.scratch, &redis_port);
     for (unsigned i = 0; i < LANES; i++)
         dial(&lanes[i]);
-    server = redis_kind_of(&lanes[0].redis[0]);
     check_known(&lanes[0]);
     /* Redis notices the timeout of a blocked client only at its next tick. */
     redis_send(&lanes[0].redis[0], base_bytes_text("CONFIG SET hz 500\r\n"));
@@ -696,6 +747,7 @@ int main(int argc, char **argv)
            (unsigned long long)commands_in_exec, (unsigned long long)commands_in_scripts,
            (unsigned long long)differences_known, differences);
     redis_stop(pid);
+    scratch_remove(dir);
     if (differences + differences_more > 0)
         cluster_fail("%u differences, and %u more that were not shown or no longer exist",
                      differences, differences_more);

@@ -104,10 +104,12 @@ cc_library(
         "grammar_table.c",
         "grammar_table.h",
         "known.c",
+        "known_later.c",
     ],
     hdrs = [
         "grammar.h",
         "known.h",
+        "known_later.h",
     ],
     linkopts = ["-lm"],
     deps = [

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tests/cluster/lib/known_later.h"
 #include "tests/cluster/lib/redis.h"
 
 enum { PREFIX_SIZE = 6144, LINES_MAX = 1 << 16, SECONDS_APART_MAX = 5 };
@@ -15,10 +16,10 @@ enum { PREFIX_SIZE = 6144, LINES_MAX = 1 << 16, SECONDS_APART_MAX = 5 };
 
 static const struct known knowns[] = {
     {"*", "-ERR invalid expire time in*", "*", YEAR_2527_MS, false, "SET k v PXAT 100000000000000"},
-    {"bitcount", "-ERR *", ":0*", 0, true, "BITCOUNT nope abc 1"},
-    {"bitpos", "-ERR *", ":*", 0, true, "BITPOS nope 0 abc"},
-    {"getex", "-ERR *", "[$_]*", 0, true, "GETEX nope EX abc"},
-    {"restore", "+OK*", "-ERR DUMP payload version*", 0, true,
+    {"@7 bitcount", "-ERR *", ":0*", 0, true, "BITCOUNT nope abc 1"},
+    {"@7 bitpos", "-ERR *", ":*", 0, true, "BITPOS nope 0 abc"},
+    {"@78 getex", "-ERR *", "[$_]*", 0, true, "GETEX nope EX abc"},
+    {"@7 restore", "+OK*", "-ERR DUMP payload version*", 0, true,
      "RESTORE k 0 \"\\x00\\x05hello\\x0b\\x00\\x0a\\xadb\\x05\\x98\\xab\\xc9\\x83\""},
     {"*incrbyfloat", "~", "~", 0, false, "SET k 200\nINCRBYFLOAT k 5.6"},
     {"*incrbyfloat", "-ERR * float*", "$*", 0, false, "INCRBYFLOAT nope 0x1p3"},
@@ -27,26 +28,29 @@ static const struct known knowns[] = {
     {"incrbyfloat", "-ERR value is not a valid float*", "-ERR increment would *", 0, true,
      "SET k inf\nINCRBYFLOAT k 1"},
     {"object|encoding", "$*", "$*", 0, true, "SET k v\nAPPEND k w\nOBJECT ENCODING k"},
-    {"object|refcount", ":1*", ":*", 0, true, "SET k 1\nOBJECT REFCOUNT k"},
+    {"@7 object|refcount", ":1*", ":*", 0, true, "SET k 1\nOBJECT REFCOUNT k"},
     {"lcs", "-ERR the values are too long for LCS: *", "*", 0, true,
      "SETRANGE k 2000 x\nSETRANGE j 2000 x\nLCS k j LEN"},
     {"setrange", "-ERR value would be larger*", ":*", 0, false, "SETRANGE big 9000000 x"},
     {"setbit", "-ERR value would be larger*", ":*", 0, false, "SETBIT big 80000000 1"},
     {"bitfield", "-ERR value would be larger*", "[*]*", 0, false, "BITFIELD big SET u8 80000000 1"},
-    {"memory|usage", "[$_]*", ":*", 0, true, "SET k v PXAT 1\nMEMORY USAGE k"},
-    {"dbsize", "<", "<", 0, true, "SET k v PXAT 1\nDBSIZE"},
+    {"@7 memory|usage", "[$_]*", ":*", 0, true, "SET k v PXAT 1\nMEMORY USAGE k"},
+    {"@7 dbsize", "<", "<", 0, true, "SET k v PXAT 1\nDBSIZE"},
     {"swapdb", "-ERR Command not allowed inside a*", "+QUEUED*", 0, false, "MULTI\nSWAPDB 0 1"},
-    {"swapdb", "-ERR This Redis command is not allowed from script*", "*", 0, false,
+    {"swapdb", "-ERR This *command is not allowed from script*", "*", 0, false,
      "EVAL \"return redis.call('swapdb', 0, 1)\" 0"},
-    {"client|reply", "-ERR Command not allowed inside a*", "+QUEUED*", 0, false,
+    {"@78 client|reply", "-ERR Command not allowed inside a*", "+QUEUED*", 0, false,
      "MULTI\nCLIENT REPLY ON"},
-    {"client|setinfo", "*", "-ERR *", 0, true, "CLIENT SETINFO LIB-NAME x"},
+    {"@7 client|setinfo", "*", "-ERR *", 0, true, "CLIENT SETINFO LIB-NAME x"},
     {"client|readcache", "*", "-ERR *", 0, true, "CLIENT READCACHE OFF"},
     {"client|tracking", "*-ERR CLIENT TRACKING ON must come before*", "*", 0, false,
      "MULTI\nCLIENT TRACKING ON PREFIX a\nEXEC"},
+    {"@7 @(b[lr]pop|brpoplpush|blmove|bzpopm??|wait)", "*",
+     "-ERR This Redis command is not allowed from script*", 0, false,
+     "EVAL \"return redis.call('blpop', 'k', 1)\" 0"},
     {"wait", ":1*", ":0*", 0, true, "WAIT 0 0"},
-    {"bit[cp]*", "-ERR *", "-WRONGTYPE *", 0, true, "SADD k 1\nBITCOUNT k abc 1"},
-    {"getex", "-ERR *", "-WRONGTYPE *", 0, true, "SADD k 1\nGETEX k EX abc"},
+    {"@7 bit[cp]*", "-ERR *", "-WRONGTYPE *", 0, true, "SADD k 1\nBITCOUNT k abc 1"},
+    {"@78 getex", "-ERR *", "-WRONGTYPE *", 0, true, "SADD k 1\nGETEX k EX abc"},
     {"*incrbyfloat", "-ERR *", "-WRONGTYPE *", 0, true, "SADD k 1\nINCRBYFLOAT k abc"},
     {"lcs", "-ERR *", "-ERR The specified keys must *", 0, true, "SADD k 1\nLCS k k FOO"},
     {"setrange", "-ERR *", "-WRONGTYPE *", 0, true, "SADD k 1\nSETRANGE k 4294967296 x"},
@@ -61,7 +65,7 @@ static const struct known knowns[] = {
     {"sort*", "*", "-ERR One or more scores *", 0, false, "RPUSH k 1e400\nSORT k"},
     /* These are only witnesses, for without_minus_zero and known_watch_differs. */
     {"zincrby", "$1\r\n0\r\n", "$2\r\n-0\r\n", 0, true, "ZINCRBY k -0 a"},
-    {"watch", "[*]0*", "[*]-1*", 0, false, "RPUSH k a\nWATCH k\nLTRIM k 0 -1\nMULTI\nEXEC"},
+    {"@78 watch", "[*]0*", "[*]-1*", 0, false, "RPUSH k a\nWATCH k\nLTRIM k 0 -1\nMULTI\nEXEC"},
     {"watch", "[*]-1*", "[*]0*", 0, false,
      "XADD k 1 f v\nWATCH k\nXGROUP CREATE k g 0\nMULTI\nEXEC"},
 };
@@ -69,8 +73,8 @@ static const struct known knowns[] = {
 const struct known *known_at(size_t i)
 {
     static const struct known_part own = {knowns, sizeof(knowns) / sizeof(knowns[0])};
-    static const struct known_part *const parts[] = {&own, &known_fields, &known_streams,
-                                                     &known_newer};
+    static const struct known_part *const parts[] = {&own, &known_later, &known_fields,
+                                                     &known_streams, &known_newer};
     for (size_t part = 0; part < sizeof(parts) / sizeof(parts[0]); i -= parts[part++]->count) {
         if (i < parts[part]->count)
             return &parts[part]->rows[i];
@@ -152,7 +156,7 @@ const struct known *known_of(const struct grammar_command *command, struct base_
         char text[32];
         struct base_bytes word = grammar_word(command, i);
         snprintf(text, sizeof(text), "%.*s", (int)word.size, (const char *)word.data);
-        double number = strtod(text, NULL);
+        double number = fabs(strtod(text, NULL));
         number_max = number > number_max ? number : number_max;
     }
     const struct known *known;

@@ -16,7 +16,7 @@ struct known {
     /* Patterns of the replies, for fnmatch. "~": two nearly equal numbers. "<": torc's integer is
      * lower. "#": as many elements, or one each. */
     const char *torc, *redis;
-    double number_min;   /* Only if a word of the command is at least this number. */
+    double number_min;   /* Only if a word of the command is at least so far from 0. */
     bool harmless;       /* The keys and the connection are in the same state afterwards. */
     const char *witness; /* Lines of commands. The replies to the last one nearly always differ. */
 };

@@ -239,7 +239,7 @@ static void reset_lane(struct lane *lane, bool redial, bool alone)
         dial(lane);
     for (unsigned i = 0; i < CONNECTIONS; i++)
         send_unchecked(lane, i, "RESET\r\n");
-    for (unsigned i = 0; i < GRAMMAR_KEYS; i++) {
+    for (unsigned i = 0; i < GRAMMAR_ALL_KEYS; i++) {
         grammar_key(key, lane->theme.lane, i);
         size += (size_t)snprintf(line + size, sizeof(line) - size, " %s", key);
     }

@@ -5,6 +5,7 @@
 #include "rdb/library.h"
 #include "router/command/handlers.h"
 #include "router/command/key/dump.h"
+#include "router/command/local/local.h"
 #include "router/resp/reply.h"
 #include "router/transaction/code/catalog.h"
 

@@ -234,13 +234,16 @@ static void add_dump(struct maker *maker)
     base_builder_fini(&dump);
 }
 
-static void add_key(struct maker *maker)
+static void add_key(struct maker *maker, char class)
 {
     char key[24];
     const struct grammar_theme *theme = &maker->command->theme;
     unsigned count = theme->group != NULL && chance(maker, 70) ? GRAMMAR_FILLED_KEYS : GRAMMAR_KEYS;
-    grammar_key(key, theme->lane,
-                maker->key >= 0 ? (unsigned)maker->key : (unsigned)pick(maker, count));
+    uint64_t i = maker->key >= 0 ? (unsigned)maker->key : pick(maker, count);
+    if (class != 'k')
+        i = GRAMMAR_KEYS +
+            (class == 'F' ? 0 : 1 + pick(maker, GRAMMAR_ALL_KEYS - GRAMMAR_KEYS - 1));
+    grammar_key(key, theme->lane, (unsigned)i);
     add_text(maker, key);
 }
 
@@ -276,7 +279,7 @@ static void add_script(struct maker *maker)
 static void add_class(struct maker *maker, char class)
 {
     bool stays_right =
-        strchr("kdpw", class) != NULL || (class == 'z' && maker->command->theme.has_one_score);
+        strchr("kKFdpw", class) != NULL || (class == 'z' && maker->command->theme.has_one_score);
     if (maker->makes_errors && !stays_right && chance(maker, 20)) {
         add_text(maker, PICK(maker, wrong_words));
         return;
@@ -285,7 +288,9 @@ static void add_class(struct maker *maker, char class)
         return;
     switch (class) {
     case 'k':
-        add_key(maker);
+    case 'K':
+    case 'F':
+        add_key(maker, class);
         break;
     case 'v':
         add_value(maker);
@@ -484,7 +489,8 @@ static unsigned weight_of(const struct grammar *grammar, const struct grammar_th
         return theme->has_one_score && strcmp(group, "set") == 0 ? 0 : theme->group == NULL ? 6 : 1;
     const char *words = grammar_for(grammar->words, theme->server);
     bool keys = strncmp(words, "%k", 2) == 0 || strstr(words, "{%k") != NULL ||
-                strncmp(words, "%l", 2) == 0 || strcmp(words, "%n") == 0 ||
+                strncmp(words, "%l", 2) == 0 || strncmp(words, "%K", 2) == 0 ||
+                strncmp(words, "%F", 2) == 0 || strcmp(words, "%n") == 0 ||
                 (words != grammar->words && strstr(words, "%k") != NULL);
     if (theme->group != NULL)
         return strcmp(group, "generic") == 0 ? 20 : keys ? 3 : 1;

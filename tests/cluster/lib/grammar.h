@@ -42,6 +42,7 @@ enum {
     GRAMMAR_WORDS_MAX = 40,
     GRAMMAR_TEXT_MAX = 6144,
     GRAMMAR_KEYS = 6,
+    GRAMMAR_ALL_KEYS = GRAMMAR_KEYS + 4, /* With those of %F and %K. */
     GRAMMAR_FILLED_KEYS = 3,
     GRAMMAR_DATABASES = 3
 };

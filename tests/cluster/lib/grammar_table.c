@@ -14,7 +14,7 @@
     "|2 %k %k WEIGHTS %c %z|3 %k %k %k WEIGHTS -1 0.1 %h} ?{AGGREGATE {SUM|MIN|max|FOO}}"
 /* HyperLogLogs have keys of their own, since the servers notice damage at different moments. PFCOUNT gets
  * several keys, since with one Redis changes the value. */
-#define HLL "{hll1|hll2|hll3}"
+#define HLL "%K"
 /* The order of equal weights is not defined with ALPHA. */
 #define SORT_WORDS "?{ALPHA|ALPHA|BY %w} *{DESC|ASC|LIMIT %h %h|GET #|GET %w}"
 /* Redis misses members at the edges of the map, and does not define the order of equal distances. So these

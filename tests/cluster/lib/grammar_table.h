@@ -6,7 +6,7 @@
  *   %o bit offset     %r index            %b a bit            %p pattern
  *   %s %m seconds, milliseconds from now  %S %M the same as Unix times
  *   %t %x type and offset of BITFIELD     %d payload of RESTORE
- *   %n database       %l Lua script
+ *   %n database       %l Lua script       %K %F keys of the lane that no %k names: for HyperLogLogs, for floats
  *   %e element        %z score            %c %a bound of scores, of names
  *   %q position       %h count            %C the count of the theme
  *   %y stream id      %Y bound of ids     %N id of a new entry      %w pattern of SORT

@@ -48,6 +48,8 @@ static const struct known knowns[] = {
     {"@7 @(b[lr]pop|brpoplpush|blmove|bzpopm??|wait)", "*",
      "-ERR This Redis command is not allowed from script*", 0, false,
      "EVAL \"return redis.call('blpop', 'k', 1)\" 0"},
+    {"pfcount", "*", "-ERR Write commands are not allowed*", 0, true,
+     "EVAL_RO \"return redis.call('pfcount', 'k')\" 0"},
     {"wait", ":1*", ":0*", 0, true, "WAIT 0 0"},
     {"@7 bit[cp]*", "-ERR *", "-WRONGTYPE *", 0, true, "SADD k 1\nBITCOUNT k abc 1"},
     {"@78 getex", "-ERR *", "-WRONGTYPE *", 0, true, "SADD k 1\nGETEX k EX abc"},

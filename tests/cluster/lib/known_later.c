@@ -17,18 +17,23 @@ static const struct known knowns[] = {
     {"@9 @(multi|watch)", "-ERR *", "-ERR Command '*' not allowed inside a transaction*", 0, false,
      "MULTI\nWATCH k"},
     {"@9 read@(only|write)", "-ERR This instance has cluster*", "+OK*", 0, true, "READONLY"},
-    {"@89 pfcount", "*", "-ERR Write commands are not allowed*", 0, true,
-     "EVAL_RO \"return redis.call('pfcount', 'k')\" 0"},
     {"@89 xread*", "-ERR Unbalanced XREAD*", "-ERR Unbalanced '*", 0, true, "XREAD STREAMS a b 0"},
-    {"@9 @(client\\|reply|swapdb)", "-ERR Command not allowed inside*", "-ERR Command '*", 0, false,
+    {"@9 @(client?reply|swapdb)", "-ERR Command not allowed inside*", "-ERR Command '*", 0, false,
      "MULTI\nCLIENT REPLY ON"},
+    {"@89 xsetid", "-ERR The ID specified in XSETID is smaller*",
+     "*smaller than current max_deleted*", 0, true,
+     "XADD k 5 f v\nXADD k 6 f v\nXDEL k 5\nXSETID k 1"},
+    {"@89 bitcount", ":0*", "-ERR *", 0, true, "SET k v\nBITCOUNT k -1 -16 FOO"},
+    {"@9 scan", "*", "-ERR unknown type name*", 0, true, "SCAN 0 TYPE foo"},
+    {"@9 client|list", "-ERR Invalid client ID*", "-ERR syntax error*", 0, true,
+     "CLIENT LIST ID abc"},
     {"@9 geo*", "-ERR could not decode requested zset*", "-ERR member * does not exist*", 0, true,
      "GEOADD k 1 1 a\nGEORADIUSBYMEMBER k b 1 m"},
     {"@9 client|kill", "-ERR client-id should be*", "-ERR syntax error*", 0, true,
      "CLIENT KILL ID abc"},
     {"@9 client|unblock", "-ERR unknown subcommand or wrong*", "*", 0, true,
      "CLIENT UNBLOCK 99999999 TIMEOUT x"},
-    {"@9 lset", "-ERR index out of range*", "+OK*", 9e18, false,
+    {"@89 lset", "-ERR index out of range*", "+OK*", 9e18, false,
      "RPUSH k a b\nLSET k -9223372036854775808 c"},
 };
 
@@ -173,6 +178,10 @@ static bool has_word(const struct grammar_command *command, const char *pattern,
 bool known_later_differs(const struct grammar_command *command, bool is_in_script)
 {
     size_t place;
+    /* After MULTI, Redis 8.8 leaves a failed login out of the reply to EXEC, which then never ends. */
+    if (command->theme.server == REDIS_8)
+        return (has_name(command, "auth") && command->count == 3) ||
+               (has_name(command, "hello") && has_word(command, "AUTH", &place));
     if (command->theme.server != REDIS_VALKEY_9)
         return false;
     /* Valkey's Lua has another order in its tables, which shows in these maps. */

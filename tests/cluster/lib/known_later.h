@@ -15,7 +15,7 @@ extern const struct known_part known_later;
 struct base_bytes known_later_spelled(const struct grammar_command *command,
                                       struct base_bytes reply, struct base_builder *out);
 
-/* Whether the server reads the command's words otherwise than Redis 7.0 does, so that the command is not worth sending.
+/* Whether the server reads the command's words otherwise than Redis 7.0 does, or may hang, so that the command is not worth sending.
  * `is_in_script`: a script calls it in RESP3. */
 bool known_later_differs(const struct grammar_command *command, bool is_in_script);
 

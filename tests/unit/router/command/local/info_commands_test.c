@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "router/connection/connection.h"
 #include "tests/unit/router/with_shard.h"
 
 /* Client 3 only asks for INFO. */

@@ -154,6 +154,7 @@ cc_library(
     srcs = ["descriptors.c"],
     hdrs = ["descriptors.h"],
     visibility = [
+        "//admin/cut:__pkg__",
         "//router/driver:__pkg__",
         "//shard/driver:__pkg__",
         "//tests:__subpackages__",

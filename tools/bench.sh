@@ -1,5 +1,5 @@
 #!/bin/bash
-# bench.sh all|redis|torc|capacity|micro|layout|instructions DIR [PART...] -- installs and builds the programs that
+# bench.sh all|redis|torc|capacity|cuts|micro|layout|instructions DIR [PART...] -- installs and builds the programs that
 # ./dev bench measures. The PARTs are those of `capacity`.
 set -euo pipefail
 
@@ -35,6 +35,7 @@ instructions)
     exit
     ;;
 torc) ;; # No other peer.
+cuts) bazel_build "//benchmarks/cuts:series //tests/traffic:cuts" ;;
 capacity)
     for part in "${@:3}"; do
         case $part in

@@ -43,6 +43,8 @@ cc_library(
         "//admin/access:record",
         "//admin/cli",
         "//admin/client",
+        "//admin/cut",
+        "//admin/cut:instant",
         "//admin/settings",
         "//base",
         "//base:jansson",

@@ -8,12 +8,14 @@
 
 #include "admin/access/record.h"
 #include "admin/backup/commands.h"
-#include "admin/backup/cut.h"
+#include "admin/backup/extract.h"
 #include "admin/backup/metrics.h"
 #include "admin/backup/rotation.h"
 #include "admin/backup/spread.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
+#include "admin/client/view.h"
+#include "admin/cut/cut.h"
 
 enum { TRIES_MAX = 8, BUSY_TRIES_MAX = 240, RETRY_PAUSE_MS = 500, TRY_AGAIN = -1, EXIT_UNTIDY = 3 };
 
@@ -27,7 +29,11 @@ struct backup {
     struct admin_rotation rotation;
     json_t *deleted, *spared; /* Names of older backups. */
     struct admin_view view;
-    struct admin_cut cut;
+    struct admin_cut *cut; /* Only during a try. */
+    /* These describe the last try. */
+    char failure[ADMIN_CUT_TEXT_SIZE];
+    uint64_t held_ms; /* 0: it has taken no cut. */
+    bool is_busy, lacks_sums;
     struct admin_archive archive;
     struct admin_spread spread; /* Only with --check. */
 };
@@ -67,18 +73,18 @@ static bool read_range(void *context, const struct admin_row_range *range)
     struct reading reading = {context, range};
     const struct admin_row_range paced = {range->shard_at, range->first, range->end, take_row,
                                           &reading};
-    return admin_cut_read(&reading.backup->cut, &paced);
+    return admin_cut_read(reading.backup->cut, &paced);
 }
 
 /* The parts of a large collection come from the spool, so the nodes get no other question meanwhile. */
 static bool take_record(void *context, const struct admin_record *record)
 {
     struct backup *backup = context;
-    return !is_interrupted && (!record->is_collection || admin_cut_keep(&backup->cut)) &&
+    return !is_interrupted && (!record->is_collection || admin_cut_keep(backup->cut)) &&
            admin_archive_add(&backup->archive, record);
 }
 
-/* Returns the exit status, or TRY_AGAIN with the reason in the cut. */
+/* Returns the exit status, or TRY_AGAIN with the reason in `failure`. */
 static int copy_users(struct backup *backup)
 {
     char text[ADMIN_PLACE_TEXT_SIZE];
@@ -91,53 +97,70 @@ static int copy_users(struct backup *backup)
     if (map != NULL && admin_access_read(map, &record, text) == TORC_OK)
         code = admin_archive_set_users(&backup->archive, &record) ? 0 : 1;
     else
-        snprintf(backup->cut.failure, sizeof(backup->cut.failure), "no node has sent the users");
+        snprintf(backup->failure, sizeof(backup->failure), "no node has sent the users");
     access_record_fini(&record);
     return code;
 }
 
-/* The same for the keys. */
+/* The same for the keys of a cut. */
+static int copy_keys(struct backup *backup, const struct admin_cut_result *taken)
+{
+    const struct cluster_map *map = admin_cut_map(backup->cut);
+    const char *flaw;
+    backup->held_ms = taken->span_us / 1000 + 1;
+    backup->lacks_sums = taken->lacks_sums;
+    backup->began_ms = admin_now_ms();
+    backup->read_size = 0;
+    struct admin_spool spool = {.dir = backup->dir};
+    const struct admin_states states = {
+        .shards = taken->shards,
+        .shard_count = taken->shard_count,
+        .vnode_bits = map->vnode_bits,
+        .read = read_range,
+        .context = backup,
+        .clocks = taken->clocks,
+        .spool = map->feature_level >= CLUSTER_LEVEL_COLLECTIONS ? &spool : NULL};
+    if (admin_extract(&states, take_record, backup, &flaw))
+        return 0;
+    snprintf(backup->failure, sizeof(backup->failure), "%s",
+             flaw != NULL ? flaw : admin_cut_failure(backup->cut));
+    return backup->failure[0] != '\0' ? TRY_AGAIN : 1;
+}
+
+/* A backup is rare and should not fail, so its cut may hold for as long as nodes allow. */
 static int copy(struct backup *backup)
 {
-    struct admin_cut *cut = &backup->cut;
     struct admin_manifest *manifest = &backup->archive.manifest;
     struct timespec now;
     struct tm utc;
-    const char *flaw;
     clock_gettime(CLOCK_REALTIME, &now);
     backup->taken_s = now.tv_sec;
     strftime(manifest->taken, sizeof(manifest->taken), "%Y-%m-%dT%H:%M:%SZ",
              gmtime_r(&now.tv_sec, &utc));
     admin_id_text(backup->view.map.cluster.bytes, WIRE_ID_SIZE, manifest->cluster);
-    if (!admin_cut_take(cut, &backup->view))
-        return TRY_AGAIN;
-    backup->began_ms = admin_now_ms();
-    backup->read_size = 0;
-    struct admin_spool spool = {.dir = backup->dir};
-    const struct admin_states states = {
-        .shards = cut->shards,
-        .shard_count = cut->shard_count,
-        .vnode_bits = backup->view.map.vnode_bits,
-        .read = read_range,
-        .context = backup,
-        .clocks = cut->clocks,
-        .spool = backup->view.map.feature_level >= CLUSTER_LEVEL_COLLECTIONS ? &spool : NULL};
-    if (admin_extract(&states, take_record, backup, &flaw))
-        return 0;
-    if (flaw != NULL)
-        snprintf(cut->failure, sizeof(cut->failure), "%s", flaw);
-    return cut->failure[0] != '\0' ? TRY_AGAIN : 1;
+    backup->cut = admin_cut_new(&backup->view.map);
+    if (backup->cut == NULL)
+        return 1;
+    const struct admin_cut_result *result =
+        admin_cut_take(backup->cut, (struct admin_cut_wish){.hold_ms = ADMIN_HOLD_MS_MAX});
+    backup->is_busy = result->outcome == ADMIN_CUT_LONG_COMMIT;
+    snprintf(backup->failure, sizeof(backup->failure), "%s", result->failure);
+    int code = result->outcome == ADMIN_CUT_TAKEN    ? copy_keys(backup, result)
+               : result->outcome == ADMIN_CUT_DENIED ? admin_fail("%s", result->failure)
+                                                     : TRY_AGAIN;
+    admin_cut_free(backup->cut);
+    backup->cut = NULL;
+    return code;
 }
 
 static int try_once(struct backup *backup)
 {
     int code = 2;
+    backup->is_busy = false;
     if (admin_archive_create(&backup->archive, backup->dir)) {
         code = copy_users(backup);
-        if (code == 0) {
+        if (code == 0)
             code = copy(backup);
-            admin_cut_end(&backup->cut);
-        }
     }
     if (code == 0 && !admin_archive_finish(&backup->archive))
         code = 1;
@@ -161,13 +184,13 @@ static int make(struct backup *backup)
             return admin_fail("interrupted: no backup was made");
         if (code != TRY_AGAIN)
             return code;
-        busy_tries += backup->cut.is_busy;
+        busy_tries += backup->is_busy;
         if (tries - busy_tries == TRIES_MAX || busy_tries == BUSY_TRIES_MAX)
             return admin_fail(
                 "no backup was made in %d tries: %s. `torc-admin status` may say more", tries,
-                backup->cut.failure);
-        if (!backup->cut.is_busy || busy_tries == 1)
-            fprintf(stderr, "beginning again: %s\n", backup->cut.failure);
+                backup->failure);
+        if (!backup->is_busy || busy_tries == 1)
+            fprintf(stderr, "beginning again: %s\n", backup->failure);
         admin_sleep_ms(RETRY_PAUSE_MS);
         admin_view_refresh(&backup->view);
     }
@@ -236,9 +259,9 @@ static void report(const struct backup *backup, bool json)
     uint64_t missing = admin_spread_missing(&backup->spread);
     if (json) {
         json_t *result = admin_manifest_json(manifest);
-        json_object_set_new(result, "held_ms", json_integer((json_int_t)backup->cut.held_ms));
-        if (backup->cut.shard_count > 0)
-            json_object_set_new(result, "summed", json_boolean(!backup->cut.lacks_sums));
+        json_object_set_new(result, "held_ms", json_integer((json_int_t)backup->held_ms));
+        if (backup->held_ms > 0)
+            json_object_set_new(result, "summed", json_boolean(!backup->lacks_sums));
         if (missing > 0)
             json_object_set_new(result, "missing", json_integer((json_int_t)missing));
         if (backup->keep > 0) {
@@ -263,9 +286,9 @@ static void report(const struct backup *backup, bool json)
         printf("WARNING: its keys are spread unevenly over the ring, as if about %s were missing "
                "(docs/run/old-versions.md#missing-keys-from-earlier-versions).\n",
                admin_count(missing, keys));
-    if (backup->cut.held_ms > 0)
-        printf("Requests waited at most %" PRIu64 " ms for the cut.\n", backup->cut.held_ms);
-    if (backup->cut.lacks_sums)
+    if (backup->held_ms > 0)
+        printf("Requests waited at most %" PRIu64 " ms for the cut.\n", backup->held_ms);
+    if (backup->lacks_sums)
         printf("Not all shards keep checksums of their rows yet, so a key that a leader has lost "
                "would "
                "be missing unnoticed. `torc-admin upgrade` turns them on.\n");

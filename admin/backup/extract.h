@@ -7,17 +7,7 @@
 
 #include "admin/backup/archive.h"
 #include "admin/backup/spool.h"
-
-struct admin_row_range {
-    size_t shard_at;              /* The position of the shard in `shards`. */
-    struct base_bytes first, end; /* Keys of the state; `end` is not in the range. */
-    bool (*take)(void *context, struct base_bytes key, struct base_bytes value);
-    void *context;
-};
-
-struct admin_shard_clock { /* As in ReplicaStatus. */
-    uint64_t clock, ahead_ms, behind_ms;
-};
+#include "admin/cut/rows.h"
 
 struct admin_states {
     const uint32_t *shards; /* Ascending. */

@@ -35,7 +35,7 @@ bool admin_numbers_have(const struct base_builder *numbers, uint64_t number);
 enum { ADMIN_LEFT_MAX = 1000 };
 
 struct admin_ledger {
-    uint64_t counts[ADMIN_FATES]; /* Of this run. */
+    uint64_t counts[ADMIN_FATES]; /* These count only this run. */
     json_t *left;                 /* The first keys that are too large or busy, as in the log. */
     struct base_builder settled; /* The keys that have a fate, or need none after an earlier run. */
     bool is_dry;

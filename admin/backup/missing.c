@@ -28,7 +28,7 @@ struct missing {
     char cluster[33];
     struct admin_ledger ledger;
     struct admin_refill *refill;
-    /* What the verification has found: */
+    /* The verification fills these in. */
     uint64_t selected, earlier; /* The log of an earlier run has settled so many selected keys. */
     bool has_databases;
     struct base_builder too_large, functions;
@@ -157,7 +157,7 @@ static void describe(const struct missing *run, FILE *out)
             admin_count(run->selected, selected), admin_count(wish->manifest->keys, keys),
             wish->manifest->taken, is_own ? "this cluster" : "ANOTHER cluster, ",
             is_own ? "" : wish->manifest->cluster);
-    fputs("Those that the cluster lacks come back, also if they were deleted on purpose.\n", out);
+    fputs("Missing keys come back, also if they were deleted on purpose.\n", out);
     if (wish->shift_ms > 0)
         fprintf(out, "They expire %s later than in the backup.\n",
                 admin_duration(wish->shift_ms, shift));

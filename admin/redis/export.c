@@ -96,7 +96,8 @@ static int export_run(struct exporting *export)
     FILE *file = unfinished_open(export->unfinished);
     if (file == NULL)
         return 1;
-    admin_dump_init(&dump, &export->space, file, export->path, admin_manifest_taken_ms(&export->manifest));
+    admin_dump_init(&dump, &export->space, file, export->path,
+                    admin_manifest_taken_ms(&export->manifest));
     dump.is_dialect_chosen = export->server != NULL;
     dump.dialect.is_newer = export->server != NULL && strcmp(export->server, "8.8") == 0;
     int code = 1;

@@ -60,6 +60,7 @@ MODES = {
     "elements": Mode("redis", "quick rounds"),
     "layout": Mode("layout", "size", size=16),
     "tail": Mode("all", "quick keys seconds value rate", value=1000),
+    "cuts": Mode("cuts", "quick rounds seconds value rate"),
     "cold": Mode("torc", "quick keys seconds value", value=1000),
     "protocols": Mode("redis", "value"),
     "transactions": Mode("redis", "seconds value"),
@@ -169,7 +170,9 @@ def make_parser() -> Parser:
     parser.add_argument("--quota", type=positive, metavar="PERCENT", help=quota)
     tail = "only compare the slowest SETs with those of etcd and Kvrocks at one rate, and show their causes"
     parser.add_argument("--tail", action="store_true", help=tail)
-    parser.add_argument("--rate", type=positive, help="--tail: SETs per second (2000)")
+    cuts = "only measure what a cut per second does to clients, at 3 and 12 nodes, and at 256 simulated ones"
+    parser.add_argument("--cuts", nargs="?", const="all", choices=["all", "3", "12", "simulated"], help=cuts)
+    parser.add_argument("--rate", type=positive, help="SETs per second for --tail (2000) and --cuts (500)")
     bulk = "only measure how fast one connection loads keys of 1,000 bytes"
     parser.add_argument("--bulk", action="store_true", help=bulk)
     values = "only measure values of 2 to 100 KB: hot GETs, deep pipelines, and overwriting --size of them (800)"
@@ -229,8 +232,8 @@ def read_options(arguments: list[str]) -> argparse.Namespace:
     limited = {*MODES, *COMPARISON.takes.split(), "size", "big_size"} - {options.mode, *mode.takes.split()}
     if options.renew is not None and options.mode != "instructions":
         parser.error("--renew goes with --instructions")
-    if options.rate and options.mode != "tail":
-        parser.error("--rate goes with --tail")
+    if options.rate and options.mode not in ("tail", "cuts"):
+        parser.error("--rate goes with --tail or --cuts")
     if options.micro and options.json:
         parser.error("--micro writes no file: leave --json away")
     for option in (f"--{name.replace('_', '-')}" for name in sorted(limited) if getattr(options, name)):
@@ -242,6 +245,9 @@ def read_options(arguments: list[str]) -> argparse.Namespace:
                      " --dir and --port")
     if options.tail:
         options.rate, options.seconds = options.rate or 2000, options.seconds or (10 if options.quick else 60)
+    if options.cuts:
+        options.rate, options.rounds = options.rate or 500, options.rounds or (1 if options.quick else 4)
+        options.seconds = options.seconds or (2 if options.quick else 20)
     if options.move:
         options.size = options.size or (mode.size // 2 if options.quick else mode.size)
         options.rounds = options.rounds or (1 if options.quick else 2)

@@ -155,15 +155,12 @@ void node_audit_message(struct node_core *core, const struct node_sender *sender
                         const struct wire_envelope *envelope, const ProtobufCMessage *body)
 {
     const Torc__Wire__Place *place = (const Torc__Wire__Place *)body;
-    const Torc__Wire__Backup *backup = (const Torc__Wire__Backup *)body;
     const Torc__Wire__Init *init = (const Torc__Wire__Init *)body;
     if (envelope->node != 0)
         return;
     if (envelope->type == WIRE_TYPE_INIT && init->running_hash == 0 && init->renewal == NULL)
         node_audit_begin(core, sender->route, 0, sender->caller,
                          init->give_number == NULL ? "init" : "give_number");
-    if (envelope->type == WIRE_TYPE_BACKUP && backup->step == TORC__WIRE__BACKUP__STEP__HOLD)
-        node_audit_begin(core, sender->route, backup->id, sender->caller, "backup");
     if (envelope->type != WIRE_TYPE_PLACE ||
         (place->change_case == TORC__WIRE__PLACE__CHANGE_ANNOUNCE_ADDRESSES && place->id == 0))
         return; /* The second has no answer, and only passes on what nodes have announced. */

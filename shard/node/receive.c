@@ -367,7 +367,7 @@ static enum torc_status dispatch(struct shard_node *node, struct node_peer *peer
         receive_place(node, route, (const Torc__Wire__Place *)body);
         return TORC_OK;
     case WIRE_TYPE_BACKUP:
-        node_handle_backup(node->backups, route, (const Torc__Wire__Backup *)body);
+        node_handle_backup(node->backups, route, sender->caller, (const Torc__Wire__Backup *)body);
         return TORC_OK;
     case WIRE_TYPE_RECOVER:
         receive_recover(node, sender, (const Torc__Wire__Recover *)body);

@@ -5,6 +5,8 @@
 #include "shard/snapshot/old_tables.h"
 #include "shard/snapshot/rows.h"
 
+enum { KNOWN_MAX = 4096 };
+
 /* An iteration that lasts from one request to the next, so that the store reads ahead meanwhile. */
 struct reading {
     struct store_iterator *iterator; /* NULL: there is none. */
@@ -14,13 +16,20 @@ struct reading {
     struct base_bytes key, value;
 };
 
+struct group_sums {
+    uint32_t group;
+    struct shard_sums *sums;
+};
+
 struct snapshot_range {
     const struct base_allocator *allocator;
     struct store_kv *kv;
     const struct store_snapshot *view;
     struct reading main, pieces;
-    struct shard_sums *sums; /* NULL: no sum describes the range. */
-    struct shard_sum unread; /* The sum of the range, minus the rows that were returned. */
+    struct group_sums *known;
+    size_t known_count, known_capacity;
+    const struct shard_sums *sums; /* One of the known ones. NULL: no sum describes the range. */
+    struct shard_sum unread;       /* The sum of the range, minus the rows that were returned. */
     uint8_t *rows;
     size_t size, capacity;
 };
@@ -81,7 +90,9 @@ void snapshot_range_free(struct snapshot_range *range)
         return;
     reading_fini(&range->main, range->allocator);
     reading_fini(&range->pieces, range->allocator);
-    shard_sums_free(range->sums);
+    for (size_t i = 0; i < range->known_count; i++)
+        shard_sums_free(range->known[i].sums);
+    base_array_free(range->allocator, range->known, &range->known_capacity, sizeof(*range->known));
     base_array_free(range->allocator, range->rows, &range->capacity, 1);
     base_free(range->allocator, range, sizeof(*range));
 }
@@ -109,15 +120,43 @@ static bool find_parts(struct base_bytes first, struct base_bytes end, uint32_t 
            base_bytes_equal(end, base_bytes_of(wanted, first.size));
 }
 
-static enum torc_status load_sums(struct snapshot_range *range,
+static void sums_keep(struct snapshot_range *range, uint32_t group, struct shard_sums *sums)
+{
+    range->known = base_array_reserve(range->allocator, range->known, &range->known_capacity,
+                                      range->known_count + 1, sizeof(*range->known));
+    range->known[range->known_count++] = (struct group_sums){group, sums};
+}
+
+void snapshot_range_know_sums(struct snapshot_range *range, uint32_t group,
+                              const struct shard_sums *sums)
+{
+    sums_keep(range, group, shard_sums_copy(sums));
+}
+
+/* NULL: the stored sums are damaged. */
+static const struct shard_sums *sums_of(struct snapshot_range *range, uint32_t group)
+{
+    struct shard_sums *sums;
+    for (size_t i = 0; i < range->known_count; i++) {
+        if (range->known[i].group == group)
+            return range->known[i].sums;
+    }
+    if (shard_sums_load(range->allocator, range->kv, range->view, group, &sums) != TORC_OK)
+        return NULL;
+    if (range->known_count >= KNOWN_MAX) /* The reader chooses the groups. */
+        shard_sums_free(range->known[--range->known_count].sums);
+    sums_keep(range, group, sums);
+    return sums;
+}
+
+static enum torc_status find_sums(struct snapshot_range *range,
                                   const struct snapshot_range_request *request)
 {
     uint32_t first, end;
-    shard_sums_free(range->sums);
     range->sums = NULL;
     if (find_parts(request->first, request->end, &first, &end)) {
-        if (shard_sums_load(range->allocator, range->kv, range->view,
-                            base_get_be32(request->first.data + 1), &range->sums) != TORC_OK)
+        range->sums = sums_of(range, base_get_be32(request->first.data + 1));
+        if (range->sums == NULL)
             return TORC_DAMAGED;
         uint32_t pages = shard_sums_first_page_part(range->sums);
         range->unread = shard_sums_of_parts(
@@ -175,7 +214,7 @@ enum torc_status snapshot_range_read(struct snapshot_range *range,
         base_bytes_equal(request->first, base_bytes_of(reading->next.data, reading->next.size)) &&
         base_bytes_equal(request->end, base_bytes_of(reading->end.data, reading->end.size));
     if (!goes_on) {
-        if (!is_of_pieces(request) && load_sums(range, request) != TORC_OK)
+        if (!is_of_pieces(request) && find_sums(range, request) != TORC_OK)
             return TORC_DAMAGED;
         reading_close(reading);
         snapshot_key_set(&reading->next, range->allocator, request->first);

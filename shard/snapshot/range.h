@@ -8,11 +8,17 @@
 #include "store/state/kv.h"
 
 struct snapshot_range; /* Opaque. */
+struct shard_sums;
 
 /* Borrows allocator, kv and view. */
 struct snapshot_range *snapshot_range_new(const struct base_allocator *allocator,
                                           struct store_kv *kv, const struct store_snapshot *view);
 void snapshot_range_free(struct snapshot_range *range); /* NULL is a no-op. */
+
+/* Copies the sums of a group, which must describe the view. Call it at most once for a group, before any read. The
+ * sums of any other group are loaded from the view when they are first needed, by gets that wait for the disk. */
+void snapshot_range_know_sums(struct snapshot_range *range, uint32_t group,
+                              const struct shard_sums *sums);
 
 struct snapshot_range_request {
     /* `first` is below `end`. To go on with a range, give the same `end`, and as `first` the last key that

@@ -52,3 +52,32 @@ torc_unit_test(
     name = "reads_test",
     deps = [":cluster"],
 )
+
+cc_library(
+    name = "measure_cuts",
+    testonly = True,
+    srcs = ["cuts.c"],
+    hdrs = ["cuts.h"],
+    deps = [
+        ":cluster",
+        "//admin/cut:instant",
+        "//base",
+    ],
+)
+
+# benchmarks/cuts runs it.
+cc_binary(
+    name = "cuts",
+    testonly = True,
+    srcs = ["cuts_main.c"],
+    deps = [
+        ":cluster",
+        ":measure_cuts",
+        "//admin/cut:instant",
+    ],
+)
+
+torc_unit_test(
+    name = "cuts_test",
+    deps = [":measure_cuts"],
+)

@@ -92,6 +92,10 @@ static uint8_t *post(struct traffic_cluster *cluster, struct message message)
     cluster->counts.bytes += message.size;
     cluster->counts.peer_messages += is_node(cluster, message.from) && is_node(cluster, message.to);
     cluster->counts.router_messages += message.from > cluster->node_count;
+    if (message.from == 0 || message.to == 0) {
+        cluster->counts.tool_messages++;
+        cluster->counts.tool_bytes += message.size;
+    }
     return queue->bytes + message.offset;
 }
 
@@ -112,8 +116,12 @@ static void deliver(struct traffic_cluster *cluster, const struct message *messa
     struct wire_envelope envelope;
     struct base_bytes bytes =
         base_bytes_of(cluster->arriving.bytes + message->offset, message->size);
-    if (message->to == 0)
+    if (message->to == 0) {
+        const struct traffic_tool *tool = &cluster->setup.tool;
+        if (tool->receive != NULL && wire_envelope_read(bytes, &envelope) == TORC_OK)
+            tool->receive(tool->context, &envelope);
         return;
+    }
     party_runs(cluster, is_node(cluster, message->to) ? TRAFFIC_NODES : TRAFFIC_ROUTERS);
     enum torc_status status = wire_envelope_read(bytes, &envelope);
     TORC_ASSERT(status == TORC_OK);
@@ -232,6 +240,14 @@ static void tool_post(struct traffic_cluster *cluster, uint32_t to, enum wire_ty
                       .type = type, .number = ++cluster->tool_message_number, .body = body});
 }
 
+void traffic_cluster_ask(struct traffic_cluster *cluster, uint32_t node, enum wire_type type,
+                         const ProtobufCMessage *body)
+{
+    uint8_t packed[64];
+    TORC_ASSERT(protobuf_c_message_get_packed_size(body) <= sizeof(packed));
+    tool_post(cluster, node, type, base_bytes_of(packed, protobuf_c_message_pack(body, packed)));
+}
+
 static void send_first_map(struct traffic_cluster *cluster)
 {
     struct admin_map_spec spec = {.cluster = cluster_id,
@@ -264,15 +280,12 @@ static void ask_for_transfer(struct traffic_cluster *cluster, uint32_t from, uin
 {
     Torc__Wire__TransferLeaders transfer = TORC__WIRE__TRANSFER_LEADERS__INIT;
     Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
-    uint8_t body[64];
     transfer.n_groups = transfer.n_nodes = 1;
     transfer.groups = &shard;
     transfer.nodes = &to;
     place.change_case = TORC__WIRE__PLACE__CHANGE_TRANSFER_LEADERS;
     place.transfer_leaders = &transfer;
-    TORC_ASSERT(protobuf_c_message_get_packed_size(&place.base) <= sizeof(body));
-    tool_post(cluster, from, WIRE_TYPE_PLACE,
-              base_bytes_of(body, protobuf_c_message_pack(&place.base, body)));
+    traffic_cluster_ask(cluster, from, WIRE_TYPE_PLACE, &place.base);
 }
 
 /* Returns true if each shard has the leader that the setup wants, and asks for transfers otherwise. Shards with
@@ -441,6 +454,11 @@ uint32_t traffic_cluster_shard_of(const struct traffic_cluster *cluster, struct 
 {
     const struct cluster_map *map = shard_node_map(cluster->nodes[0].node);
     return map->owners[ring_vnode(ring_token(key, map->vnode_bits), map->vnode_bits)];
+}
+
+const struct cluster_map *traffic_cluster_map(const struct traffic_cluster *cluster)
+{
+    return shard_node_map(cluster->nodes[0].node);
 }
 
 uint64_t traffic_cluster_now_ms(const struct traffic_cluster *cluster)

@@ -13,6 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "cluster/map.h"
 #include "router/router.h"
 #include "store/state/kv.h"
 
@@ -21,15 +22,22 @@ enum { TRAFFIC_NODES_MIN = 3, TRAFFIC_NODES_PER_ROUTER = 3 };
 struct traffic_cluster; /* Opaque. */
 
 struct traffic_counts {
-    uint64_t messages, bytes; /* Whole messages, without the framing of ZeroMQ and TCP. */
-    uint64_t peer_messages;   /* The messages that went from a node to a node. */
-    uint64_t router_messages; /* The messages that routers sent. */
-    uint64_t syncs;           /* Syncs of all nodes' logs. */
+    uint64_t messages, bytes;           /* Whole messages, without the framing of ZeroMQ and TCP. */
+    uint64_t peer_messages;             /* The messages that went from a node to a node. */
+    uint64_t router_messages;           /* The messages that routers sent. */
+    uint64_t tool_messages, tool_bytes; /* To a tool, and from it. */
+    uint64_t syncs;                     /* Syncs of all nodes' logs. */
 };
 
 /* Receives the bytes that a router writes to one of its clients. */
 struct traffic_sink {
     void (*write)(void *context, uint32_t client, struct base_bytes bytes);
+    void *context;
+};
+
+/* Receives the answers to traffic_cluster_ask, and may ask again. */
+struct traffic_tool {
+    void (*receive)(void *context, const struct wire_envelope *envelope);
     void *context;
 };
 
@@ -39,6 +47,7 @@ struct traffic_setup {
     uint32_t node_count, shard_count, clients_per_router;
     bool spreads_leaders; /* False: the first elections choose the leaders. */
     struct traffic_sink sink;
+    struct traffic_tool tool; /* All zero: answers are dropped. */
     /* Makes a store that stands for a node's RocksDB. The node then has all layers of torc-shard in front of it,
      * from the fetcher to the gathered writes. NULL: a node uses the simulator's store, and saves that memory. */
     struct store_kv *(*disk_new)(const struct base_allocator *allocator, uint64_t seed);
@@ -52,11 +61,15 @@ void traffic_cluster_free(struct traffic_cluster *cluster);
 
 uint32_t traffic_cluster_client_count(const struct traffic_cluster *cluster);
 uint32_t traffic_cluster_shard_of(const struct traffic_cluster *cluster, struct base_bytes key);
+const struct cluster_map *traffic_cluster_map(const struct traffic_cluster *cluster);
 uint64_t traffic_cluster_now_ms(const struct traffic_cluster *cluster);
 
 /* Hands a client's bytes to its router. Not allowed within the sink. */
 void traffic_cluster_send(struct traffic_cluster *cluster, uint32_t client,
                           struct base_bytes bytes);
+/* Sends a message to a node, as torc-admin does. */
+void traffic_cluster_ask(struct traffic_cluster *cluster, uint32_t node, enum wire_type type,
+                         const ProtobufCMessage *body);
 /* Lets one millisecond pass. */
 void traffic_cluster_step(struct traffic_cluster *cluster);
 /* Has each node hand its gathered writes to its disk, as torc-shard does once a second. */

@@ -270,6 +270,22 @@ enum torc_status shard_sums_load(const struct base_allocator *allocator, struct 
     return status;
 }
 
+struct shard_sums *shard_sums_copy(const struct shard_sums *sums)
+{
+    struct shard_sums *copy = base_alloc_zero(sums->allocator, sizeof(*copy));
+    copy->allocator = sums->allocator;
+    copy->group = sums->group;
+    if (sums->head != NULL)
+        head_take(copy,
+                  memcpy(base_alloc(sums->allocator, sums->head_size), sums->head, sums->head_size),
+                  sums->head_size);
+    for (uint32_t page = 0; page < sums->page_count; page++) {
+        if (sums->pages[page] != NULL)
+            *page_of(copy, page) = *sums->pages[page];
+    }
+    return copy;
+}
+
 void shard_sums_free(struct shard_sums *sums)
 {
     if (sums == NULL)

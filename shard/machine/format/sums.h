@@ -79,6 +79,8 @@ struct shard_sums; /* Opaque. */
 enum torc_status shard_sums_load(const struct base_allocator *allocator, struct store_kv *kv,
                                  const struct store_snapshot *view, uint32_t group,
                                  struct shard_sums **ret_sums) TORC_MUST_CHECK;
+/* Returns a copy that later changes do not reach. It has the sums of the parts, and must not be changed itself. */
+struct shard_sums *shard_sums_copy(const struct shard_sums *sums);
 void shard_sums_free(struct shard_sums *sums); /* NULL is a no-op. */
 
 /* Returns true if the sums include the row with this key. During the first count they include only the rows

@@ -1,16 +1,18 @@
 /*
- * Keeps views of the store for backups, and sends their rows. admin/backup/README.md has the protocol.
+ * Keeps views of the store for backups, and sends their rows. admin/cut/README.md has the protocol.
  */
 #include "shard/node/backup/backups.h"
 
 #include "base/mutant.h"
 #include "shard/machine/format/keys.h"
 #include "shard/machine/locks/stages.h"
+#include "shard/machine/state/first_count.h"
 #include "shard/node/backup/backups_int.h"
 
 enum {
     HOLD_MS_MAX = 1000,
     UNUSED_MS_MAX = 60000,
+    SERIES_AUDIT_MS = 3600000,
     ROWS_SIZE = 256 << 10,
     PIECE_SIZE = 4 << 20,
 };
@@ -20,6 +22,7 @@ static void end_hold(struct node_core *node, struct node_backup *backup)
     if (backup->holds_until_ms == BASE_NEVER)
         return;
     backup->holds_until_ms = BASE_NEVER;
+    backup->held_ms = (uint32_t)(node->now_ms - backup->began_ms);
     node_resume_applying(node);
 }
 
@@ -56,14 +59,27 @@ static void answer(struct node_core *node, uint64_t route, uint64_t id, const ch
 }
 
 /* A backup reads only leaders. So a follower that lags does not hold it up. */
-static bool leads_long_commit(const struct node_replica *replica)
+static bool leads(const struct node_replica *replica)
 {
     struct consensus_info info;
     if (replica->consensus == NULL || replica->service == NULL)
         return false;
     shard_group_info(replica->consensus, &info);
-    return info.role == CONSENSUS_LEADER &&
-           shard_stages_are_committing(shard_service_machine(replica->service));
+    return info.role == CONSENSUS_LEADER;
+}
+
+/* No group is stalled, so the sums in memory are those of the view. Loading them from the view would take
+ * hundreds of gets for each shard. An iteration could skip the same damaged file as that of the rows. */
+static struct snapshot_range *range_new(struct node_core *node, const struct store_snapshot *view)
+{
+    struct snapshot_range *range = snapshot_range_new(node->allocator, node->kv, view);
+    for (size_t i = 0; i < node->replica_count; i++) {
+        const struct node_replica *replica = node->replicas[i];
+        if (leads(replica))
+            snapshot_range_know_sums(range, replica->group,
+                                     shard_machine_sums(shard_service_machine(replica->service)));
+    }
+    return range;
 }
 
 /* The tool needs an instant at which no node commits a long transaction, and a steady stream of them would
@@ -85,7 +101,7 @@ static void admit_stages(struct node_core *node)
 }
 
 /* Returns a refusal. */
-static const char *hold(struct node_backups *backups, uint64_t cut)
+static const char *hold(struct node_backups *backups, const Torc__Wire__Backup *request)
 {
     struct node_core *node = backups->node;
     if (cluster_map_is_loading(&node->map)) /* Older tools do not know the mark. */
@@ -94,20 +110,28 @@ static const char *hold(struct node_backups *backups, uint64_t cut)
         return "takes part in a recovery from a lost majority, which has not ended";
     if (backups->count == NODE_BACKUPS_MAX || node->turn.is_held)
         return "is busy with other backups; it drops one that was interrupted after a minute";
-    drain_stages(node);
+    if (!request->yields)
+        drain_stages(node);
     for (size_t i = 0; i < node->replica_count; i++) {
         const struct shard_group *group = node->replicas[i]->consensus;
         /* The state machine of a stalled group is ahead of the store. */
         if (group != NULL && shard_group_is_stalled(group))
             return "waits for its disk";
-        if (leads_long_commit(node->replicas[i]) && !TORC_MUTANT(BACKUP_CUTS_STAGES))
+        if (leads(node->replicas[i]) &&
+            shard_stages_are_committing(shard_service_machine(node->replicas[i]->service)) &&
+            !TORC_MUTANT(BACKUP_CUTS_STAGES))
             return committing;
     }
-    backups->list[backups->count++] =
-        (struct node_backup){.cut = cut,
-                             .view = store_kv_snapshot(node->kv),
-                             .holds_until_ms = node->now_ms + HOLD_MS_MAX,
-                             .used_ms = node->now_ms};
+    struct store_snapshot *view = store_kv_snapshot(node->kv);
+    uint32_t hold_ms =
+        request->hold_ms == 0 || request->hold_ms > HOLD_MS_MAX ? HOLD_MS_MAX : request->hold_ms;
+    backups->list[backups->count++] = (struct node_backup){.cut = request->cut,
+                                                           .view = view,
+                                                           .range = range_new(node, view),
+                                                           .began_ms = node->now_ms,
+                                                           .holds_until_ms = node->now_ms + hold_ms,
+                                                           .drains_stages = !request->yields,
+                                                           .used_ms = node->now_ms};
     node_hold_applying(node);
     return NULL;
 }
@@ -130,8 +154,6 @@ static bool take_read(struct node_core *node, struct node_backup *backup,
         .row_offset = request->takes_pieces ? request->row_offset : 0,
         /* Tools that take pieces are younger than the tables of level 7. */
         .wants_old_tables = !request->takes_pieces};
-    if (backup->range == NULL)
-        backup->range = snapshot_range_new(node->allocator, node->kv, backup->view);
     return true;
 }
 
@@ -151,18 +173,25 @@ static void read_rows(struct node_core *node, struct node_backup *backup)
     answer(node, backup->parked.route, backup->parked.id, refusal, rows);
 }
 
+static struct node_backup *find(struct node_backups *backups, uint64_t cut)
+{
+    for (size_t i = 0; i < backups->count; i++) {
+        if (backups->list[i].cut == cut)
+            return &backups->list[i];
+    }
+    return NULL;
+}
+
 /* Returns a refusal. A READ that is not refused sets *ret_reader, and is answered by read_rows. */
 static const char *take_step(struct node_backups *backups, const Torc__Wire__Backup *request,
                              struct node_backup **ret_reader)
 {
     struct node_core *node = backups->node;
-    struct node_backup *backup = NULL;
+    struct node_backup *backup = find(backups, request->cut);
     if (node->map.feature_level < CLUSTER_LEVEL_MEMBERS || node->greeting)
         return "is not ready for backups";
-    for (size_t i = 0; i < backups->count; i++)
-        backup = backups->list[i].cut == request->cut ? &backups->list[i] : backup;
     if (backup == NULL && request->step == TORC__WIRE__BACKUP__STEP__HOLD)
-        return hold(backups, request->cut);
+        return hold(backups, request);
     if (backup == NULL)
         return request->step == TORC__WIRE__BACKUP__STEP__END
                    ? NULL
@@ -171,7 +200,9 @@ static const char *take_step(struct node_backups *backups, const Torc__Wire__Bac
     switch (request->step) {
     case TORC__WIRE__BACKUP__STEP__RELEASE:
         end_hold(node, backup);
-        admit_stages(node); /* All nodes have held. */
+        /* All nodes have held. But a cut that yields must not end the wait of another cut or of a CLEAR. */
+        if (backup->drains_stages)
+            admit_stages(node);
         return NULL;
     case TORC__WIRE__BACKUP__STEP__READ:
         if (!take_read(node, backup, request))
@@ -186,8 +217,24 @@ static const char *take_step(struct node_backups *backups, const Torc__Wire__Bac
     }
 }
 
+/* A line for each cut of a series would bury all others. So one connection gets a line per hour. */
+static void audit_hold(struct node_backups *backups, uint64_t route,
+                       const struct access_caller *caller, const Torc__Wire__Backup *request,
+                       bool is_held)
+{
+    struct node_core *node = backups->node;
+    if (request->yields && route == backups->series_route &&
+        node->now_ms - backups->series_audited_ms < SERIES_AUDIT_MS)
+        return;
+    if (request->yields && is_held) {
+        backups->series_route = route;
+        backups->series_audited_ms = node->now_ms;
+    }
+    node_audit_begin(node, route, request->id, caller, "backup");
+}
+
 void node_handle_backup(struct node_backups *backups, uint64_t route,
-                        const Torc__Wire__Backup *request)
+                        const struct access_caller *caller, const Torc__Wire__Backup *request)
 {
     if (request->step >= TORC__WIRE__BACKUP__STEP__PAUSE &&
         request->step <= TORC__WIRE__BACKUP__STEP__DROP) {
@@ -196,8 +243,15 @@ void node_handle_backup(struct node_backups *backups, uint64_t route,
     }
     struct node_backup *reader = NULL;
     const char *refusal = take_step(backups, request, &reader);
+    if (request->step == TORC__WIRE__BACKUP__STEP__HOLD)
+        audit_hold(backups, route, caller, request, refusal == NULL);
     if (reader == NULL) {
-        answer(backups->node, route, request->id, refusal, base_bytes_of(NULL, 0));
+        uint8_t held[4] = {0};
+        bool is_released = request->step == TORC__WIRE__BACKUP__STEP__RELEASE && refusal == NULL;
+        if (is_released)
+            base_put_le32(held, find(backups, request->cut)->held_ms);
+        answer(backups->node, route, request->id, refusal,
+               base_bytes_of(held, is_released ? sizeof(held) : 0));
         return;
     }
     reader->parked = (struct node_parked){.is_set = true, .route = route, .id = request->id};

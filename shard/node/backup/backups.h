@@ -14,7 +14,7 @@ struct node_backups *node_backups_new(struct node_core *node);
 void node_backups_free(struct node_backups *backups);
 /* Takes a step of either tool, and answers it. */
 void node_handle_backup(struct node_backups *backups, uint64_t route,
-                        const Torc__Wire__Backup *request);
+                        const struct access_caller *caller, const Torc__Wire__Backup *request);
 /* Drops the views that no tool uses any more. Returns when it is due again. */
 uint64_t node_backups_turn(struct node_backups *backups);
 

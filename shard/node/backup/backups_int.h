@@ -20,8 +20,11 @@ struct node_parked {
 struct node_backup {
     uint64_t cut; /* The tool's id for it. */
     struct store_snapshot *view;
-    struct snapshot_range *range; /* Checks the rows that the tool reads now, or NULL. */
-    uint64_t holds_until_ms;      /* No group applies entries, unless it is BASE_NEVER. */
+    struct snapshot_range *range; /* Reads and checks the rows of the view. */
+    uint64_t began_ms;
+    uint64_t holds_until_ms; /* No group applies entries, unless it is BASE_NEVER. */
+    uint32_t held_ms; /* Once the hold has ended. The answer to RELEASE has it as its payload. */
+    bool drains_stages;
     uint64_t used_ms;
     struct node_parked parked;
     struct snapshot_range_request reading; /* The newest READ. Its keys are the next two fields. */
@@ -41,6 +44,8 @@ struct node_backups {
     struct node_backup list[NODE_BACKUPS_MAX];
     size_t count;
     struct node_audit audits[NODE_BACKUPS_MAX];
+    /* The tool that takes one cut after the other, and when the audit log last got a HOLD of it. */
+    uint64_t series_route, series_audited_ms;
 };
 
 /* verify.c */

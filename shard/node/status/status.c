@@ -6,6 +6,7 @@
 #include "base/troubles.h"
 #include "base/version.h"
 #include "shard/leader/moves.h"
+#include "shard/machine/locks/stages.h"
 #include "shard/machine/vnodes/vnodes.h"
 #include "shard/node/status/status_int.h"
 #include "wire/status_counters.h"
@@ -189,6 +190,7 @@ struct status_message {
     struct status_moves *moves;
     struct node_repair_status *repairs;
     size_t count, capacity;
+    bool is_brief;
 };
 
 static void fill_replicas(const struct node_core *node, struct status_message *message)
@@ -204,8 +206,13 @@ static void fill_replicas(const struct node_core *node, struct status_message *m
             fill_consensus(replica, status, &message->generations[message->count]);
             node_status_of_repair(node, replica, &message->repairs[message->count], status);
         }
-        if (replica->state == NODE_REPLICA_RUNNING) {
+        if (replica->state == NODE_REPLICA_RUNNING)
             fill_state(node, replica, status);
+        if (replica->state == NODE_REPLICA_RUNNING && message->is_brief) {
+            status->commits_long =
+                status->role == CONSENSUS_LEADER && replica->service != NULL &&
+                shard_stages_are_committing(shard_service_machine(replica->service));
+        } else if (replica->state == NODE_REPLICA_RUNNING) {
             node_status_of_size(replica, status);
             node_status_of_locks(node, replica, status);
             fill_moves(node, replica, &message->moves[message->count], status);
@@ -221,6 +228,10 @@ static void fill_replicas(const struct node_core *node, struct status_message *m
         }
         message->count++;
     }
+}
+
+static void fill_lost_replicas(const struct node_core *node, struct status_message *message)
+{
     for (uint32_t g = 0; g < node->map.group_count && message->count < message->capacity; g++) {
         Torc__Wire__ReplicaStatus *status = &message->list[message->count];
         torc__wire__replica_status__init(status);
@@ -323,14 +334,14 @@ struct status_extras { /* The parts that a reply has only if they were asked for
     bool hot, usage;
 };
 
-static void reply_send(const struct node_status *facts, uint64_t route, uint64_t id,
-                       struct status_extras extras)
+/* Returns a reply with the node and its replicas, which points into *ret_message. */
+static Torc__Wire__StatusReply reply_begin(struct node_core *node, uint64_t id, bool is_brief,
+                                           struct status_message *ret_message)
 {
-    struct node_core *node = facts->node;
-    size_t capacity = node->replica_count + node->map.group_count;
+    size_t capacity = node->replica_count + (is_brief ? 0 : node->map.group_count);
     if (capacity > STATUS_REPLICAS_MAX)
         capacity = STATUS_REPLICAS_MAX;
-    struct status_message message = {.capacity = capacity};
+    struct status_message message = {.capacity = capacity, .is_brief = is_brief};
     const struct base_allocator *allocator = node->allocator;
     if (capacity > 0) {
         message.list = base_alloc(allocator, capacity * sizeof(*message.list));
@@ -340,6 +351,8 @@ static void reply_send(const struct node_status *facts, uint64_t route, uint64_t
         message.moves = base_alloc_zero(allocator, capacity * sizeof(*message.moves));
     }
     fill_replicas(node, &message);
+    if (!is_brief)
+        fill_lost_replicas(node, &message);
     for (size_t i = 0; i < message.count; i++)
         message.pointers[i] = &message.list[i];
     Torc__Wire__StatusReply reply = TORC__WIRE__STATUS_REPLY__INIT;
@@ -348,13 +361,47 @@ static void reply_send(const struct node_status *facts, uint64_t route, uint64_t
     reply.map_version = node->map.version;
     reply.n_replicas = message.count;
     reply.replicas = message.pointers;
+    reply.initialised = node->map.version > 0;
+    *ret_message = message;
+    return reply;
+}
+
+static void message_free(const struct node_core *node, const struct status_message *message)
+{
+    const struct base_allocator *allocator = node->allocator;
+    size_t capacity = message->capacity;
+    for (size_t i = 0; i < message->count; i++)
+        free_moves(node, &message->moves[i]);
+    base_free(allocator, message->repairs, capacity * sizeof(*message->repairs));
+    base_free(allocator, message->moves, capacity * sizeof(*message->moves));
+    base_free(allocator, message->list, capacity * sizeof(*message->list));
+    base_free(allocator, message->pointers, capacity * sizeof(Torc__Wire__ReplicaStatus *));
+    base_free(allocator, message->generations, capacity * sizeof(*message->generations));
+}
+
+/* A HOLD follows, whose view first hands all gathered writes to RocksDB. That takes milliseconds. A view that is
+ * taken now does most of this work while the other nodes still serve. */
+static void brief_send(struct node_core *node, uint64_t route, uint64_t id)
+{
+    struct status_message message;
+    store_snapshot_release(node->kv, store_kv_snapshot(node->kv));
+    Torc__Wire__StatusReply reply = reply_begin(node, id, true /* is_brief */, &message);
+    node_send(node, 0, route, WIRE_TYPE_STATUS, &reply.base, base_bytes_of(NULL, 0));
+    message_free(node, &message);
+}
+
+static void reply_send(const struct node_status *facts, uint64_t route, uint64_t id,
+                       struct status_extras extras)
+{
+    struct node_core *node = facts->node;
+    struct status_message message;
+    Torc__Wire__StatusReply reply = reply_begin(node, id, false /* is_brief */, &message);
     fill_files(facts, &reply);
     fill_process(facts, &reply);
     reply.n_commit_counts = MONITOR_BUCKETS;
     reply.commit_counts = node->turn.commit_times.counts;
     reply.commit_us = node->turn.commit_times.sum_us;
     reply.version = (char *)(uintptr_t)TORC_VERSION;
-    reply.initialised = node->map.version > 0;
     fill_disk(facts->health, &reply);
     reply.processors = node->turn.processors.count;
     reply.processors_busy_percent = node->turn.processors.busy_percent;
@@ -387,13 +434,7 @@ static void reply_send(const struct node_status *facts, uint64_t route, uint64_t
     node_hot_report_free(facts->hot, reply.hot);
     node_routers_message_free(facts->routers, reply.routers);
     node_status_txns_free(node, reply.txns);
-    for (size_t i = 0; i < message.count; i++)
-        free_moves(node, &message.moves[i]);
-    base_free(allocator, message.repairs, capacity * sizeof(*message.repairs));
-    base_free(allocator, message.moves, capacity * sizeof(*message.moves));
-    base_free(allocator, message.list, capacity * sizeof(*message.list));
-    base_free(allocator, message.pointers, capacity * sizeof(Torc__Wire__ReplicaStatus *));
-    base_free(allocator, message.generations, capacity * sizeof(*message.generations));
+    message_free(node, &message);
 }
 
 /* Answers the parked request, unless its rows are on their way and it may not wait for them. */
@@ -416,6 +457,10 @@ void node_handle_status(struct node_status *facts, uint64_t route,
         facts->stop_reserved_until_ms = 0;
     else if (request->reserve_stop_ms != 0)
         facts->stop_reserved_until_ms = facts->node->now_ms + request->reserve_stop_ms;
+    if (request->brief) {
+        brief_send(facts->node, route, request->id);
+        return;
+    }
     struct node_status_rows *rows = node_status_rows_new(facts->node, request->vnode_rows);
     if (rows == NULL) {
         reply_send(facts, route, request->id,

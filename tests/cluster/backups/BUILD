@@ -62,3 +62,19 @@ sh_test(
     ],
     tags = ["process"],
 )
+
+# Cuts in a series, over the same connections.
+sh_test(
+    name = "series_test",
+    size = "medium",
+    srcs = ["series.py"],
+    data = CLUSTER_BINARIES + [
+        "//benchmarks/cuts:series",
+        "//tests/cluster/by_hand:libnames.so",
+        "//tests/cluster/by_hand:processes.py",
+    ],
+    tags = [
+        "long",
+        "process",
+    ],
+)

@@ -14,7 +14,7 @@ sys.path.insert(0, "tests/cluster/by_hand")
 import processes  # noqa: E402
 from processes import wait_until  # noqa: E402
 
-USERS, ELEMENTS = 1500, 15000  # So many elements take several parts.
+USERS, RACES, ELEMENTS = 1500, 2000, 15000  # So many elements take several parts.
 LARGE = os.urandom(1500_000)
 HOUR_MS = 3600_000
 WRONG_CLOCK = os.path.abspath("tests/cluster/clocks/libwrong_clock.so")
@@ -89,6 +89,10 @@ def fill(cluster):
     call("SET", b"kept:\xff\n", "binary")
     call("SET", "", "empty")
     cluster.database(1)("SET", "kept:other", "one")
+    pipeline = cluster.client().pipeline(transaction=False)
+    for i in range(RACES):
+        pipeline.execute_command("SADD" if i % 2 else "SET", f"race:{i}", "old")
+    pipeline.execute()
     call("SET", "counter", 1)
     call("HSET", "profile", "old", 1)
     push(call, "queue", ELEMENTS)
@@ -123,7 +127,8 @@ def undoes_flushall(cluster):
     stop.set()
     thread.join()
     assert {**dry, "dry_run": False} == done
-    assert (done["restored"], done["exists"], done["functions"]) == (USERS + len(expected), 3, "restored"), done
+    assert done["restored"] == USERS + RACES + len(expected), done
+    assert (done["exists"], done["functions"]) == (3, "restored"), done
     assert seen["error"] is None and seen["ends"] == {None, element(ELEMENTS - 1)}, seen
     assert seen["counts"] == list(range(1, int(call("GET", "counter")) + 1))
     assert contents(cluster) == expected
@@ -134,6 +139,22 @@ def undoes_flushall(cluster):
     call("FUNCTION", "LOAD", "REPLACE", LIBRARY % 43)
     again = cluster.restore()
     assert (again["restored"], again["functions"], call("FCALL", "answer", 0)) == (0, "differ", 43), again
+
+
+def loses_races(cluster):
+    """The application replaces each key once during the restore, so some appear between their STAT and their write."""
+    call, keys = cluster.database(), [f"race:{i}" for i in range(RACES)]
+    call("FLUSHALL")
+    process = cluster.begin_restore("--match", "race:*")
+    while call("DBSIZE") == 0 and process.poll() is None:
+        pass
+    pipeline = cluster.client().pipeline(transaction=False)
+    for first in range(0, RACES, 20):
+        for key in keys[first:first + 20]:
+            pipeline.set(key, "newer")
+        pipeline.execute()
+    result_of(process, 0)
+    assert call("MGET", *keys) == [b"newer"] * RACES
 
 
 def selects(cluster):
@@ -218,7 +239,8 @@ def lost_keys(cluster):
     fill(cluster)
     cluster.expected = contents(cluster)
     cluster.admin("backup", cluster.backup, expect=0)
-    for step in (undoes_flushall, selects, resumes, shifts, lists_large_keys, asks_after_swapdb, old_backups):
+    for step in (undoes_flushall, loses_races, selects, resumes, shifts, lists_large_keys, asks_after_swapdb,
+                 old_backups):
         step(cluster)
     cluster.admin("verify", expect=0)
 

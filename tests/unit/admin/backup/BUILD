@@ -74,3 +74,8 @@ torc_unit_test(
         "//tests/lib:scratch",
     ],
 )
+
+torc_unit_test(
+    name = "ledger_test",
+    deps = ["//admin/backup"],
+)

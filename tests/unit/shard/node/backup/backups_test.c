@@ -23,9 +23,14 @@ static void finish(void)
 
 TestSuite(node_backups, .init = start, .fini = finish);
 
+static uint32_t hold_ms;
+static bool yields;
+
 static bool take_step(uint64_t cut, Torc__Wire__Backup__Step step)
 {
     Torc__Wire__Backup request = TORC__WIRE__BACKUP__INIT;
+    request.hold_ms = hold_ms;
+    request.yields = yields;
     request.id = trio_result(trio)->count + 1;
     request.cut = cut;
     request.step = step;
@@ -62,6 +67,34 @@ Test(node_backups, a_hold_ends_by_itself)
     trio_run(trio, 210);
     cr_assert_eq(trio_done(trio), 1);
     cr_assert_not(STEP(1, RELEASE));
+}
+
+/* No tool can stop a node for more than a second. */
+Test(node_backups, a_hold_has_the_limit_that_it_names)
+{
+    struct trio_answer answer;
+    const struct wire_op op = {.type = WIRE_OP_PUT, .key = base_bytes_text("key")};
+    hold_ms = 50;
+    cr_assert(STEP(1, HOLD));
+    cr_assert_not(trio_request(trio, leader, 1, &op, 40, &answer));
+    trio_run(trio, 10);
+    cr_assert(trio_done(trio) == 1 && !STEP(1, RELEASE));
+    hold_ms = UINT32_MAX;
+    cr_assert(STEP(2, HOLD));
+    cr_assert(trio_request(trio, leader, 2, &op, 1010, &answer));
+}
+
+/* The audit log names each backup, and a series of cuts when it begins. */
+Test(node_backups, a_series_of_cuts_is_audited_once)
+{
+    struct shard_audit newest;
+    uint64_t before = trio_audits(trio, &newest);
+    for (uint64_t cut = 1; cut <= 6; cut++) {
+        yields = cut > 2;
+        cr_assert(STEP(cut, HOLD) && STEP(cut, END));
+    }
+    cr_assert_eq(trio_audits(trio, &newest), before + 3);
+    cr_assert_str_eq(newest.what, "backup");
 }
 
 /* Views keep old data on the disk, so they are few, and go when nobody asks for them. */
@@ -127,4 +160,19 @@ Test(node_backups, new_long_transactions_wait_for_a_cut)
     cr_assert(opens_stage(4, future, 300));
     cr_assert(STEP(2, HOLD) && STEP(2, RELEASE));
     cr_assert(opens_stage(5, future, 300));
+}
+
+/* Otherwise a cut per second would keep long transactions out for good, or take a backup's pause away. */
+Test(node_backups, a_cut_that_yields_leaves_long_transactions_alone)
+{
+    const uint64_t future = UINT64_MAX / 2;
+    trio_raise_level(trio, CLUSTER_LEVEL_STAGES);
+    yields = true;
+    cr_assert(STEP(1, HOLD) && STEP(1, END));
+    cr_assert(opens_stage(1, future, 300));
+    yields = false;
+    cr_assert(STEP(2, HOLD) && STEP(2, END));
+    yields = true;
+    cr_assert(STEP(3, HOLD) && STEP(3, RELEASE));
+    cr_assert(!opens_stage(2, future, 300));
 }

@@ -1,0 +1,31 @@
+/*
+ * admin/cut/lines -- lasting connections to the nodes of a cluster, all served by the calling thread.
+ *
+ * admin/client/call dials anew for most questions, and waits for one answer at a time. A cut can afford neither
+ * while nodes hold.
+ */
+#ifndef TORC_ADMIN_CUT_LINES_H
+#define TORC_ADMIN_CUT_LINES_H
+
+#include "cluster/map.h"
+#include "wire/body.h"
+
+struct admin_lines; /* Opaque. */
+
+/* Borrows envelope and body. It may send. */
+typedef void admin_lines_receiver(void *context, const struct wire_envelope *envelope,
+                                  const ProtobufCMessage *body);
+
+/* Dials with the keys of this process. NULL: it has printed what is wrong. */
+struct admin_lines *admin_lines_new(const struct wire_id *cluster, admin_lines_receiver *receive,
+                                    void *context);
+/* Drops what is not sent yet. */
+void admin_lines_free(struct admin_lines *lines);
+
+/* The first message for a node opens its connection. False: there is none at present, and nothing was sent. */
+bool admin_lines_send(struct admin_lines *lines, const struct cluster_map_node *node,
+                      enum wire_type type, const ProtobufCMessage *body);
+/* Delivers the messages that have come. Without any, it waits for some for at most this time. */
+void admin_lines_wait(struct admin_lines *lines, uint64_t wait_us);
+
+#endif /* TORC_ADMIN_CUT_LINES_H */

@@ -36,6 +36,48 @@ void router_activity_clear(struct router_activity *activity)
     activity->memory_peak = 0;
 }
 
+/* ---- The commands of scripts ---- */
+
+struct note {
+    const struct router_command *command;
+    enum router_noted outcome;
+    uint64_t count;
+};
+
+void router_activity_note(struct base_builder *notes, const struct router_command *command,
+                          enum router_noted outcome)
+{
+    struct note note;
+    for (size_t at = 0; at < notes->size; at += sizeof(note)) {
+        memcpy(&note, notes->data + at, sizeof(note));
+        if (note.command == command && note.outcome == outcome) {
+            note.count++;
+            memcpy(notes->data + at, &note, sizeof(note));
+            return;
+        }
+    }
+    note = (struct note){command, outcome, 1};
+    base_builder_append(notes, base_bytes_of(&note, sizeof(note)));
+}
+
+void router_activity_count_notes(struct router_activity *activity, struct router_latency *latency,
+                                 struct base_bytes notes)
+{
+    struct note note;
+    for (size_t at = 0; at < notes.size; at += sizeof(note)) {
+        memcpy(&note, notes.data + at, sizeof(note));
+        size_t place = router_command_place(activity->table, note.command);
+        struct router_command_counts *counts = &activity->commands[place];
+        if (note.outcome == ROUTER_NOTED_REJECTED) {
+            counts->rejected += note.count;
+            continue;
+        }
+        latency->counts[place][0] += note.count;
+        counts->queued += note.count;
+        counts->failed += note.outcome == ROUTER_NOTED_FAILED ? note.count : 0;
+    }
+}
+
 /* ---- Memory and rates ---- */
 
 size_t router_used_memory(const struct router *router)

@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "router/command/command.h"
+#include "router/command/latency.h"
 #include "router/connection/connection.h"
 
 enum { ROUTER_RATE_SAMPLES = 16 };
@@ -16,7 +17,7 @@ enum { ROUTER_RATE_SAMPLES = 16 };
 /* The number of a command's calls is in its histogram (latency.h). */
 struct router_command_counts {
     uint64_t took_us;
-    uint64_t queued;   /* Calls after MULTI. They have no time of their own. */
+    uint64_t queued;   /* Calls after MULTI and in scripts. They have no time of their own. */
     uint64_t rejected; /* It has not begun, and is no call. */
     uint64_t failed;   /* Calls whose reply was an error. */
 };
@@ -45,6 +46,14 @@ void router_activity_init(struct router_activity *activity, const struct base_al
 void router_activity_fini(struct router_activity *activity);
 /* For CONFIG RESETSTAT. */
 void router_activity_clear(struct router_activity *activity);
+
+/* A script may run again after a conflict, and only its last run counts. So its commands are first noted in `notes`,
+ * which has at most one entry for each row and outcome. */
+enum router_noted { ROUTER_NOTED_DONE, ROUTER_NOTED_FAILED, ROUTER_NOTED_REJECTED };
+void router_activity_note(struct base_builder *notes, const struct router_command *command,
+                          enum router_noted outcome);
+void router_activity_count_notes(struct router_activity *activity, struct router_latency *latency,
+                                 struct base_bytes notes);
 
 /* INFO's used_memory. */
 size_t router_used_memory(const struct router *router);

@@ -192,7 +192,7 @@ static void begin(struct router_batch *batch)
         at->is_void = at->has_taken = at->has_written = false;
         if (!TORC_MUTANT(RERUN_KEEPS_REPLY))
             at->reply.size = 0;
-        at->deferred.size = at->monitored.size = 0;
+        at->deferred.size = at->monitored.size = at->called.size = 0;
         at->lookups = (struct router_lookups){0};
         batch->traits |= at->traits;
         batch->deadline_us =

@@ -81,7 +81,7 @@ static size_t transaction_size(const void *work)
 {
     const struct router_transaction *transaction = work;
     return transaction->reply.capacity + transaction->deferred.capacity +
-           transaction->monitored.capacity;
+           transaction->monitored.capacity + transaction->called.capacity;
 }
 
 void router_transaction_begin(struct router *router, struct router_connection *connection,

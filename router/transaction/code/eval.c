@@ -212,6 +212,8 @@ static enum router_progress call(struct router_batch *batch)
     const char *refusal = batch->slices != NULL ? NULL : refusal_of(batch, statement.command);
     if (refusal != NULL) {
         router_reply_error(&eval->reply, refusal);
+        if (statement.command != NULL)
+            router_activity_note(&batch->current->called, statement.command, ROUTER_NOTED_REJECTED);
         return ROUTER_DONE;
     }
     enum router_progress progress = ROUTER_DONE;
@@ -225,7 +227,12 @@ static enum router_progress call(struct router_batch *batch)
                                                    &eval->reply};
         progress = router_predictor_after_call(&execution, router_execute(&execution));
     }
-    if (router_is_monitored(batch->router) && progress == ROUTER_DONE)
+    if (progress != ROUTER_DONE)
+        return progress;
+    bool has_failed = eval->reply.size > 0 && eval->reply.data[0] == '-';
+    router_activity_note(&batch->current->called, statement.command,
+                         has_failed ? ROUTER_NOTED_FAILED : ROUTER_NOTED_DONE);
+    if (router_is_monitored(batch->router))
         router_monitor_keep(batch->router,
                             &(struct router_monitored){statement.command, statement.args,
                                                        statement.arg_count, statement.database},

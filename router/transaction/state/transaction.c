@@ -300,6 +300,7 @@ void router_transaction_free(struct router *router, struct router_transaction *t
     base_builder_fini(&transaction->reply);
     base_builder_fini(&transaction->deferred);
     base_builder_fini(&transaction->monitored);
+    base_builder_fini(&transaction->called);
     base_free(router->allocator, transaction, sizeof(*transaction));
 }
 
@@ -334,6 +335,7 @@ void router_transaction_new(struct router *router, struct router_connection *con
         .reply = empty,
         .deferred = empty,
         .monitored = empty,
+        .called = empty,
     };
     if (is_exec)
         connection->watches = empty;
@@ -460,6 +462,10 @@ void router_transaction_succeed(struct router *router, struct router_transaction
     transaction->call->has_failed = router_error_count_at(router, &transaction->reply, 0 /* at */);
     router->stats.hits += transaction->lookups.hits;
     router->stats.misses += transaction->lookups.misses;
+    if (transaction->called.size > 0)
+        router_activity_count_notes(&router->command_state->activity,
+                                    &router->command_state->latency,
+                                    base_builder_bytes(&transaction->called));
     if (transaction->monitored.size > 0)
         router_monitor_send(router, base_builder_bytes(&transaction->monitored));
     reply_give(&transaction->reply, router_call_out(transaction->call));

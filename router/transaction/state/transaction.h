@@ -119,6 +119,7 @@ struct router_transaction {
     struct base_builder reply;     /* It lacks the statements that run after the commit. */
     struct base_builder deferred;  /* Statements of scripts that run after the commit. */
     struct base_builder monitored; /* The commands of its scripts, as lines of MONITOR. */
+    struct base_builder called;    /* The same as notes for INFO (activity.h). */
     struct router_lookups lookups;
     bool is_void;                /* Nothing takes effect, and `reply` is all of the reply. */
     bool has_taken, has_written; /* A take has changed a key. Another command has. */

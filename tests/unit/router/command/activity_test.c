@@ -53,6 +53,7 @@ Test(activity, a_script_that_runs_again_counts_once)
     with_shard.before_write = write_once;
     expect_lookups("EVAL \"redis.call('set','b',redis.call('get','a'))\" 0|", 1, 0);
     info_has("torc", "|transaction_conflicts:1|");
+    info_has("commandstats", "|cmdstat_get:calls=1,");
     with_shard_end();
 }
 

@@ -36,6 +36,19 @@ Test(info_commands, commands_and_errors_are_counted_by_name)
     with_shard_end();
 }
 
+Test(info_commands, the_commands_of_scripts_count)
+{
+    with_shard_begin_code();
+    with_shard_expect(0,
+                      "EVAL \"redis.call('set','a','x') for i=1,3 do redis.pcall('incr','a') end "
+                      "redis.call('incr','b') redis.pcall('incr')\" 0|",
+                      "$-1|");
+    info_has("commandstats",
+             "|cmdstat_incr:calls=4,usec=0,usec_per_call=0.00,rejected_calls=1,failed_calls=3|");
+    cr_assert_null(strstr(with_shard_ask(3, "INFO latencystats|"), "usec_incr"));
+    with_shard_end();
+}
+
 static void expect_version(const char *text, unsigned number)
 {
     char part[64];

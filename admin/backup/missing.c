@@ -257,8 +257,7 @@ static void report_text(const struct missing *run)
     static const char *const functions[] = {
         [ADMIN_FUNCTIONS_NONE] = "",
         [ADMIN_FUNCTIONS_SKIPPED] = "The backup's functions were left out.\n",
-        [ADMIN_FUNCTIONS_RESTORED] =
-            "The cluster had no functions, so those of the backup count too.\n",
+        [ADMIN_FUNCTIONS_RESTORED] = "The backup's functions are restored too.\n",
         [ADMIN_FUNCTIONS_SAME] = "",
         [ADMIN_FUNCTIONS_DIFFER] =
             "The cluster keeps its functions, which differ from the backup's.\n",
@@ -277,7 +276,10 @@ static void report_text(const struct missing *run)
     count_print(counts[ADMIN_FATE_BUSY],
                 "NOT restored: their transactions were aborted; try again");
     count_print(unsettled_count(run), "NOT reached");
-    fputs(functions[run->functions_fate], stdout);
+    if (run->wish->is_dry && run->functions_fate == ADMIN_FUNCTIONS_RESTORED)
+        puts("The backup's functions would be restored too.");
+    else
+        fputs(functions[run->functions_fate], stdout);
     for (size_t i = 0; i < json_array_size(run->ledger.left) && i < LEFT_SHOWN_MAX; i++) {
         const json_t *left = json_array_get(run->ledger.left, i);
         printf("%s: \"%s\" in database %d\n", json_string_value(json_object_get(left, "outcome")),

@@ -4,15 +4,15 @@
 
 static const char commands[] =
     "arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget "
-    "armset arnext arop arring arscan arseek arset client|capa client|import-source "
-    "client|no-touch clusterscan cluster|cancelslotmigrations cluster|flushslot "
+    "armset arnext arop arring arscan arseek arset client|import-source "
+    "clusterscan cluster|cancelslotmigrations cluster|flushslot "
     "cluster|getslotmigrations cluster|migrateslots cluster|migration cluster|myshardid "
-    "cluster|slot-stats cluster|syncslots commandlog commandlog|get commandlog|help "
-    "commandlog|len commandlog|reset delex delifeq digest hexpire hexpireat hexpiretime hgetdel "
+    "cluster|slot-stats cluster|syncslots "
+    "hexpire hexpireat hexpiretime hgetdel "
     "hgetex hotkeys hotkeys|get hotkeys|help hotkeys|reset hotkeys|start hotkeys|stop hpersist "
-    "hpexpire hpexpireat hpexpiretime hpttl hsetex httl increx msetex script|show trimslots "
+    "hpexpire hpexpireat hpexpiretime hpttl hsetex httl trimslots "
     "vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim "
-    "waitaof xackdel xcfgset xdelex xidmprecord xnack ";
+    "xackdel xcfgset xdelex xidmprecord xnack ";
 
 /* All but the first belong to modules, which Redis 8 and Valkey's bundle load by default. */
 static const char categories[] = "array bloom cms cuckoo json search tdigest timeseries topk";

@@ -1,6 +1,7 @@
 #include "base/decimal.h"
 
 #include "base/assert.h"
+#include "base/word.h"
 
 enum {
     LIMB_DIGITS = 9,
@@ -87,7 +88,14 @@ bool base_decimal_read(struct base_bytes text, struct base_decimal *ret_decimal)
     return true;
 }
 
-/* ---- Adding ---- */
+bool base_decimal_is_infinite(struct base_bytes text)
+{
+    if (text.size > 0 && (text.data[0] == '-' || text.data[0] == '+'))
+        text = base_bytes_of(text.data + 1, text.size - 1);
+    return base_word_is(text, "INF") || base_word_is(text, "INFINITY");
+}
+
+/* ---- Comparing and adding ---- */
 
 static uint32_t limb_at(const struct base_decimal *decimal, size_t i)
 {
@@ -101,6 +109,23 @@ static bool is_less(const struct base_decimal *a, const struct base_decimal *b)
             return limb_at(a, i) < limb_at(b, i);
     }
     return false;
+}
+
+static int sign_of(const struct base_decimal *decimal)
+{
+    for (size_t i = 0; i < decimal->count; i++) {
+        if (decimal->limbs[i] != 0)
+            return decimal->negative ? -1 : 1;
+    }
+    return 0;
+}
+
+int base_decimal_compare(const struct base_decimal *a, const struct base_decimal *b)
+{
+    int sign = sign_of(a), other = sign_of(b);
+    if (sign != other)
+        return sign < other ? -1 : 1;
+    return is_less(a, b) ? -sign : is_less(b, a) ? sign : 0;
 }
 
 bool base_decimal_add(const struct base_decimal *a, const struct base_decimal *b,

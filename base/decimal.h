@@ -29,6 +29,10 @@ struct base_decimal {
 /* Reads digits with an optional sign, point and exponent, such as "-1.5e3", and nothing else.
  * Returns false for any other text and for a number that is too large. */
 bool base_decimal_read(struct base_bytes text, struct base_decimal *ret_decimal);
+/* Returns -1, 0 or 1 if `a` is less than, equal to or greater than `b`. */
+int base_decimal_compare(const struct base_decimal *a, const struct base_decimal *b);
+/* Whether the text is "inf", "-Infinity" or the like, which base_decimal_read refuses and Redis does not. */
+bool base_decimal_is_infinite(struct base_bytes text);
 /* Returns false if the sum is too large. */
 bool base_decimal_add(const struct base_decimal *a, const struct base_decimal *b,
                       struct base_decimal *ret_sum);

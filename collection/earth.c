@@ -118,6 +118,36 @@ double collection_distance(struct collection_position from, struct collection_po
     return 2 * EARTH_RADIUS * asin(sqrt(clamped(haversine, 1)));
 }
 
+struct collection_position collection_polygon_centre(const struct collection_area *polygon)
+{
+    double x = 0, y = 0, z = 0;
+    for (size_t i = 0; i < polygon->corner_count; i++) {
+        double longitude = radians(polygon->corners[i].longitude);
+        double latitude = radians(polygon->corners[i].latitude);
+        x += cos(latitude) * cos(longitude);
+        y += cos(latitude) * sin(longitude);
+        z += sin(latitude);
+    }
+    return (struct collection_position){atan2(y, x) / RADIANS_PER_DEGREE,
+                                        atan2(z, sqrt(x * x + y * y)) / RADIANS_PER_DEGREE};
+}
+
+/* A position is inside if a line from it to the east crosses an odd number of edges. */
+static bool polygon_holds(const struct collection_area *polygon,
+                          struct collection_position position)
+{
+    struct collection_position from = polygon->corners[polygon->corner_count - 1];
+    bool is_inside = false;
+    for (size_t i = 0; i < polygon->corner_count; from = polygon->corners[i++]) {
+        const struct collection_position to = polygon->corners[i];
+        if ((from.latitude > position.latitude) == (to.latitude > position.latitude))
+            continue;
+        double share = (position.latitude - from.latitude) / (to.latitude - from.latitude);
+        is_inside ^= position.longitude < from.longitude + share * (to.longitude - from.longitude);
+    }
+    return is_inside;
+}
+
 bool collection_area_holds(const struct collection_area *area, struct collection_position position,
                            double *ret_distance)
 {
@@ -126,8 +156,10 @@ bool collection_area_holds(const struct collection_area *area, struct collection
         (meridian_distance(position.latitude, area->centre.latitude) > area->height / 2 ||
          collection_distance(position, abreast) > area->width / 2))
         return false;
+    if (area->corner_count > 0 && !polygon_holds(area, position))
+        return false;
     *ret_distance = collection_distance(area->centre, position);
-    return area->is_box || *ret_distance <= area->radius;
+    return area->is_box || area->corner_count > 0 || *ret_distance <= area->radius;
 }
 
 /* ---- Covers ---- */
@@ -183,6 +215,21 @@ static struct frame frame_of(const struct collection_area *area)
     return frame;
 }
 
+static struct frame polygon_frame(const struct collection_area *polygon)
+{
+    struct collection_position low = polygon->corners[0], high = low;
+    for (size_t i = 1; i < polygon->corner_count; i++) {
+        const struct collection_position corner = polygon->corners[i];
+        low.longitude = corner.longitude < low.longitude ? corner.longitude : low.longitude;
+        low.latitude = corner.latitude < low.latitude ? corner.latitude : low.latitude;
+        high.longitude = corner.longitude > high.longitude ? corner.longitude : high.longitude;
+        high.latitude = corner.latitude > high.latitude ? corner.latitude : high.latitude;
+    }
+    return (struct frame){.rows = span_of(low.latitude, high.latitude, LATITUDE_MAX),
+                          .columns = {span_of(low.longitude, high.longitude, LONGITUDE_MAX)},
+                          .column_span_count = 1};
+}
+
 /* A square of a level has 2^level columns and rows. */
 static uint64_t squares_along(struct span span, unsigned level)
 {
@@ -211,7 +258,7 @@ static void square_insert(struct collection_scores *ranges, size_t count, uint64
 size_t collection_area_cover(const struct collection_area *area,
                              struct collection_scores ret_ranges[COLLECTION_COVER_MAX])
 {
-    const struct frame frame = frame_of(area);
+    const struct frame frame = area->corner_count > 0 ? polygon_frame(area) : frame_of(area);
     unsigned level = 0;
     size_t count = 0, last = 0;
     while (squares_in(&frame, level) > COLLECTION_COVER_MAX)

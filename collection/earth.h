@@ -22,11 +22,14 @@ struct collection_position {
     double longitude, latitude;
 };
 
-/* A circle, or a box whose sides follow the parallels. Sizes are metres, and may be infinite. */
+/* A circle, a box whose sides follow the parallels, or a polygon. Sizes are metres, and may be infinite. */
 struct collection_area {
     struct collection_position centre;
     bool is_box;
     double radius, width, height;
+    /* Borrowed. The edges are straight on a map of degrees, so none crosses the date line. */
+    const struct collection_position *corners;
+    size_t corner_count; /* 0: the area is no polygon. */
 };
 
 /* The scores from `first` on that are below `end`. */
@@ -49,6 +52,9 @@ void collection_position_geohash(struct collection_position position,
 
 /* Returns the metres along a great circle. */
 double collection_distance(struct collection_position from, struct collection_position to);
+
+/* Returns the point of the surface above the mean of the corners. It may lie beyond the map. */
+struct collection_position collection_polygon_centre(const struct collection_area *polygon);
 
 /* If the position is in the area, *ret_distance is its distance from the centre. */
 bool collection_area_holds(const struct collection_area *area, struct collection_position position,

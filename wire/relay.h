@@ -2,6 +2,9 @@
  * wire/relay -- a batch of published messages, as the payload of RELAY (docs/use/pubsub.md).
  *
  * Each message is: u32 size of the channel, u32 size of the text, channel, text. Little-endian.
+ *
+ * From feature level 18 on, the top bit of the first size marks a message of SPUBLISH. To older versions that
+ * size is too large, so they drop the whole batch. Therefore routers never mix the two kinds in a batch.
  */
 #ifndef TORC_WIRE_RELAY_H
 #define TORC_WIRE_RELAY_H
@@ -20,6 +23,7 @@ enum {
 
 struct wire_published {
     struct base_bytes channel, text;
+    bool is_sharded; /* The channel is a shard channel. */
 };
 
 size_t wire_published_size(const struct wire_published *message);

@@ -7,7 +7,7 @@
 #include "collection/commands/commands_int.h"
 
 enum operation { INTERSECTION, UNION, DIFFERENCE };
-enum aggregate { AGGREGATE_SUM, AGGREGATE_MIN, AGGREGATE_MAX };
+enum aggregate { AGGREGATE_SUM, AGGREGATE_MIN, AGGREGATE_MAX, AGGREGATE_COUNT };
 enum output { OUTPUT_ELEMENTS, OUTPUT_COUNT, OUTPUT_STORE };
 
 struct source {
@@ -31,14 +31,20 @@ struct algebra {
 
 /* ---- Sources and the result ---- */
 
-static double weighted(const struct source *source, double score)
+/* COUNT is the sum of the weights. */
+static double product(const struct algebra *algebra, const struct source *source, double score)
 {
-    return isnan(score * source->weight) ? 0 : score * source->weight;
+    return (algebra->aggregate == AGGREGATE_COUNT ? 1 : score) * source->weight;
+}
+
+static double weighted(const struct algebra *algebra, const struct source *source, double score)
+{
+    return isnan(product(algebra, source, score)) ? 0 : product(algebra, source, score);
 }
 
 static double aggregated(const struct algebra *algebra, double a, double b)
 {
-    if (algebra->aggregate == AGGREGATE_SUM)
+    if (algebra->aggregate == AGGREGATE_SUM || algebra->aggregate == AGGREGATE_COUNT)
         return isnan(a + b) ? 0 : a + b;
     return (algebra->aggregate == AGGREGATE_MIN ? b < a : b > a) ? b : a;
 }
@@ -108,7 +114,7 @@ static void union_make(struct algebra *algebra)
     for (size_t i = 0; i < algebra->count && is_there; i++) {
         const struct source *source = &algebra->sources[i];
         for (uint64_t rank = 0; source_get(algebra, source, rank, &element); rank++) {
-            element.score = weighted(source, element.score);
+            element.score = weighted(algebra, source, element.score);
             if (collection_element_find(&algebra->result, element.name, &old))
                 element.score = aggregated(algebra, old.score, element.score);
             result_put(algebra, element);
@@ -124,12 +130,13 @@ static bool element_intersect(struct algebra *algebra, struct collection_element
 {
     struct collection_element other;
     bool is_there = true;
-    element.score = weighted(&algebra->sources[0], element.score);
+    element.score = weighted(algebra, &algebra->sources[0], element.score);
     for (size_t i = 1; i < algebra->count && collection_goes_on(algebra->run, COLLECTION_WORK_ITEM);
          i++) {
         const struct source *source = &algebra->sources[i];
         if (collection_element_find(source->collection, element.name, &other))
-            element.score = aggregated(algebra, element.score, other.score * source->weight);
+            element.score =
+                aggregated(algebra, element.score, product(algebra, source, other.score));
         else if (source->collection->trouble == TORC_OK)
             return is_there;
         else
@@ -266,9 +273,10 @@ static bool weights_read(struct algebra *algebra, size_t word)
 static bool aggregate_read(struct algebra *algebra, size_t word)
 {
     struct collection_run *run = algebra->run;
-    algebra->aggregate = collection_word_is(run, word, "MIN")   ? AGGREGATE_MIN
-                         : collection_word_is(run, word, "MAX") ? AGGREGATE_MAX
-                                                                : AGGREGATE_SUM;
+    algebra->aggregate = collection_word_is(run, word, "MIN")     ? AGGREGATE_MIN
+                         : collection_word_is(run, word, "MAX")   ? AGGREGATE_MAX
+                         : collection_word_is(run, word, "COUNT") ? AGGREGATE_COUNT
+                                                                  : AGGREGATE_SUM;
     return algebra->aggregate != AGGREGATE_SUM || collection_word_is(run, word, "SUM") ||
            collection_fail(run, COLLECTION_SYNTAX_ERROR);
 }

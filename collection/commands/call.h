@@ -22,6 +22,14 @@ struct collection_call {
 void collection_call_words_write(const struct base_bytes *args, size_t arg_count,
                                  struct base_builder *out);
 
+/* Whether a BOUNDED command has an option that only changes its reply, and that older nodes refuse. The router
+ * then runs the command, and the shard tries it without the option. */
+static inline bool collection_call_has_router_option(enum collection_command_id id,
+                                                     size_t arg_count)
+{
+    return (id == COLLECTION_ZRANK || id == COLLECTION_ZREVRANK) && arg_count > 3;
+}
+
 /* Writes the words that a shard gets for a ONE_KEY command into the empty `out`, and returns the command that
  * it gets. That is a *stand-in* if the command has one: for a BOUNDED command it has the same effect and
  * reply, and for another it reads some of the same pages. Nodes of all versions know the stand-ins.

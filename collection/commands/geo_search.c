@@ -15,6 +15,9 @@ enum form {
 
 enum { ANY_CANDIDATES_MIN = 256 };
 
+/* A pass over the corners cannot pause. */
+enum { CORNERS_MAX = 65536 };
+
 struct hit {
     const uint8_t *name;
     uint32_t name_size, rank;
@@ -26,8 +29,9 @@ struct search {
     unsigned form;
     struct collection *set; /* NULL: only the words are read. */
     struct collection_area area;
-    double unit;           /* In metres. */
-    size_t member, target; /* Words. 0: none. */
+    struct base_builder corners; /* Those of `area`. */
+    double unit;                 /* In metres. */
+    size_t member, target;       /* Words. 0: none. */
     bool has_position, has_radius;
     bool shows_distance, shows_score, shows_position, stores_distance, takes_any;
     int order;     /* 1: the nearest first. -1: the farthest first. 0: by scores. */
@@ -109,6 +113,33 @@ static bool box_read(struct search *search, size_t word)
     return area->is_box = true;
 }
 
+/* Returns the number of words with the count of the corners. */
+static size_t polygon_read(struct search *search, size_t word)
+{
+    struct collection_run *run = search->run;
+    int64_t count;
+    if (!base_number_read(run->args[word], &count) || count < INT32_MIN || count > INT32_MAX)
+        (void)collection_fail(run, "ERR invalid number of vertices");
+    else if (count < 3 || (uint64_t)count > (run->arg_count - word - 1) / 2)
+        (void)collection_fail(run, "ERR GEOSEARCH BYPOLYGON must have at least 3 vertices");
+    else if (count > CORNERS_MAX)
+        (void)collection_fail(run, "ERR too many vertices: the limit is 65536");
+    if (run->has_failed)
+        return 1;
+    struct collection_position *corners =
+        (void *)base_builder_resize(&search->corners, (size_t)count * sizeof(*corners));
+    for (size_t i = 0; i < (size_t)count; i++) {
+        if (!collection_position_read(run, word + 1 + 2 * i, &corners[i]) ||
+            !collection_goes_on(run, COLLECTION_WORK_NUMBER))
+            return 1;
+    }
+    search->area.corners = corners;
+    search->area.corner_count = (size_t)count;
+    search->area.centre = collection_polygon_centre(&search->area);
+    search->unit = 1;
+    return 1 + 2 * (size_t)count;
+}
+
 /* Whether the word is this option, and has so many words behind it. */
 static bool option_is(const struct search *search, size_t word, const char *name, size_t count)
 {
@@ -119,6 +150,11 @@ static bool option_is(const struct search *search, size_t word, const char *name
 
 static size_t area_option_read(struct search *search, size_t word)
 {
+    if (option_is(search, word, "BYPOLYGON", 2) && search->member == 0 && !search->has_position &&
+        !search->has_radius && !search->area.is_box)
+        return 1 + polygon_read(search, word + 1);
+    if (search->area.corner_count > 0) /* A polygon has its own centre. */
+        return 0;
     if (option_is(search, word, "FROMMEMBER", 1) && !search->has_position) {
         (void)member_read(search, word + 1);
         return 2;
@@ -184,15 +220,16 @@ static bool options_check(const struct search *search)
     struct collection_run *run = search->run;
     const struct base_bytes none = {NULL, 0};
     bool is_fixed = (search->form & FIXED) != 0;
+    bool has_area = is_fixed || search->area.corner_count > 0;
     if (search->target != 0 && shown_count(search) > 0)
         return collection_fail_with(
             run, "ERR % is not compatible with WITHDIST, WITHHASH and WITHCOORD options",
             base_bytes_text(is_fixed ? "STORE option in GEORADIUS" : "GEOSEARCHSTORE"), none);
-    if (!is_fixed && search->member == 0 && !search->has_position)
+    if (!has_area && search->member == 0 && !search->has_position)
         return collection_fail_with(
             run, "ERR exactly one of FROMMEMBER or FROMLONLAT can be specified for %", run->args[0],
             none);
-    if (!is_fixed && !search->has_radius && !search->area.is_box)
+    if (!has_area && !search->has_radius && !search->area.is_box)
         return collection_fail_with(run,
                                     "ERR exactly one of BYRADIUS and BYBOX can be specified for %",
                                     run->args[0], none);
@@ -282,7 +319,7 @@ static bool candidate_measure(struct search *search, uint64_t rank)
     struct collection_run *run = search->run;
     struct collection_element member;
     double distance;
-    if (!collection_goes_on(run, COLLECTION_WORK_PAGE) ||
+    if (!collection_goes_on(run, COLLECTION_WORK_PAGE + 4 * search->area.corner_count) ||
         !collection_element_at(search->set, rank, &member))
         return false;
     if (!collection_area_holds(&search->area, collection_position_of(member.score), &distance))
@@ -394,37 +431,53 @@ static void hits_store(struct search *search, size_t count)
     collection_store(search->run, search->target, &result);
 }
 
+static void search_answer(struct search *search)
+{
+    if (has_set(search))
+        hits_find(search);
+    size_t count = hit_count(search);
+    if (search->limit != 0 && (uint64_t)search->limit < count)
+        count = (size_t)search->limit;
+    if (search->set->trouble == TORC_OK)
+        (search->target != 0 ? hits_store : hits_reply)(search, count);
+}
+
 static void search_run(struct collection_run *run, enum collection_command_id id)
 {
-    struct search search = {
-        .run = run, .form = form_of(id), .hits = base_builder_empty(run->allocator)};
+    const struct base_builder empty = base_builder_empty(run->allocator);
+    struct search search = {.run = run, .form = form_of(id), .corners = empty, .hits = empty};
     search.set = collection_key(run, (search.form & STORES) != 0 ? 2 : 1, BASE_TYPE_ZSET);
-    if (search.set == NULL || !words_read(&search))
-        return;
-    if (has_set(&search))
-        hits_find(&search);
-    size_t count = hit_count(&search);
-    if (search.limit != 0 && (uint64_t)search.limit < count)
-        count = (size_t)search.limit;
-    if (search.set->trouble == TORC_OK)
-        (search.target != 0 ? hits_store : hits_reply)(&search, count);
+    if (search.set != NULL && words_read(&search))
+        search_answer(&search);
+    base_builder_fini(&search.corners);
     base_builder_fini(&search.hits);
+}
+
+static enum collection_command_id stand_in_write(const struct search *search,
+                                                 struct base_builder *words)
+{
+    const struct collection_area *area = &search->area;
+    if (search->member != 0) {
+        collection_word_append(words, search->run->args[search->member]);
+        return COLLECTION_ZSCORE;
+    }
+    /* The centre of a polygon may have no score. */
+    const struct collection_position position =
+        area->corner_count > 0 ? area->corners[0] : area->centre;
+    collection_position_word_append(words, position);
+    collection_position_word_append(words, position);
+    return COLLECTION_ZCOUNT;
 }
 
 enum collection_command_id collection_search_stand_in(struct collection_run *run,
                                                       enum collection_command_id id,
                                                       struct base_builder *words)
 {
-    struct search search = {.run = run, .form = form_of(id)};
-    if (!words_read(&search))
-        return COLLECTION_NO_COMMAND;
-    if (search.member != 0) {
-        collection_word_append(words, run->args[search.member]);
-        return COLLECTION_ZSCORE;
-    }
-    collection_position_word_append(words, search.area.centre);
-    collection_position_word_append(words, search.area.centre);
-    return COLLECTION_ZCOUNT;
+    struct search search = {
+        .run = run, .form = form_of(id), .corners = base_builder_empty(run->allocator)};
+    id = words_read(&search) ? stand_in_write(&search, words) : COLLECTION_NO_COMMAND;
+    base_builder_fini(&search.corners);
+    return id;
 }
 
 void collection_geosearch(struct collection_run *run)

@@ -154,6 +154,7 @@ struct scan {
     enum base_type type;
     const struct base_bytes *pattern; /* NULL: all match. */
     int64_t count;
+    bool shows_only_names;
     uint64_t replied;
 };
 
@@ -175,24 +176,32 @@ static void scan_take(void *context, struct collection_element element)
     if (scan->run->is_trial || !scan_matches(scan, element.name))
         return;
     collection_reply_bulk(scan->run, element.name);
+    scan->replied += scan->shows_only_names ? 1 : 2;
+    if (scan->shows_only_names)
+        return;
     if (scan->type == BASE_TYPE_HASH)
         collection_reply_bulk(scan->run, element.value);
     if (scan->type == BASE_TYPE_ZSET)
         collection_reply_part(scan->run, (struct collection_part){.kind = COLLECTION_SCORE_TEXT,
                                                                   .score = element.score});
-    scan->replied += scan->type == BASE_TYPE_SET ? 1 : 2;
 }
 
 static bool scan_options_read(struct scan *scan)
 {
     struct collection_run *run = scan->run;
-    for (size_t i = 3; i < run->arg_count; i += 2) {
+    for (size_t i = 3; i < run->arg_count; i++) {
         bool has_next = i + 1 < run->arg_count;
-        if (has_next && collection_word_is(run, i, "MATCH")) {
-            bool takes_all = base_bytes_equal(run->args[i + 1], base_bytes_text("*"));
-            scan->pattern = takes_all ? NULL : &run->args[i + 1];
+        if (collection_word_is(run, i, "NOVALUES")) {
+            if (scan->type != BASE_TYPE_HASH)
+                return collection_fail(run, "ERR NOVALUES option can only be used in HSCAN");
+            scan->shows_only_names = true;
+        } else if (scan->type == BASE_TYPE_ZSET && collection_word_is(run, i, "NOSCORES")) {
+            scan->shows_only_names = true;
+        } else if (has_next && collection_word_is(run, i, "MATCH")) {
+            bool takes_all = base_bytes_equal(run->args[++i], base_bytes_text("*"));
+            scan->pattern = takes_all ? NULL : &run->args[i];
         } else if (!has_next || !collection_word_is(run, i, "COUNT") ||
-                   !collection_integer(run, i + 1, &scan->count) || scan->count < 1) {
+                   !collection_integer(run, ++i, &scan->count) || scan->count < 1) {
             return collection_fail(run, COLLECTION_SYNTAX_ERROR);
         }
     }
@@ -215,7 +224,8 @@ static bool cursor_read(struct base_bytes text, uint64_t *ret_cursor)
 
 static void scan_run(struct collection_run *run, enum base_type type)
 {
-    struct scan scan = {.run = run, .type = type, .count = 10};
+    struct scan scan = {
+        .run = run, .type = type, .count = 10, .shows_only_names = type == BASE_TYPE_SET};
     char text[BASE_NUMBER_SIZE_MAX];
     uint64_t cursor;
     if (!cursor_read(run->args[2], &cursor)) {

@@ -104,14 +104,23 @@ void collection_zincrby(struct collection_run *run)
 
 static void rank_run(struct collection_run *run, bool is_reverse)
 {
-    struct collection *set = collection_key(run, 1, BASE_TYPE_ZSET);
+    bool shows_score = run->arg_count > 3;
     struct collection_element member;
+    if (run->arg_count > 4)
+        (void)collection_fail_arity(run, is_reverse ? "zrevrank" : "zrank");
+    else if (shows_score && !collection_word_is(run, 3, "WITHSCORE"))
+        (void)collection_fail(run, COLLECTION_SYNTAX_ERROR);
+    struct collection *set = run->has_failed ? NULL : collection_key(run, 1, BASE_TYPE_ZSET);
     if (set == NULL || !collection_element_find(set, run->args[2], &member)) {
-        collection_reply(run, COLLECTION_NULL);
+        collection_reply(run, shows_score ? COLLECTION_NULL_ARRAY : COLLECTION_NULL);
         return;
     }
     uint64_t rank = collection_element_rank(set, member.score, member.name);
+    if (shows_score)
+        (void)collection_reply_list(run, COLLECTION_ARRAY, 2);
     collection_reply_count(run, is_reverse ? collection_count(set) - 1 - rank : rank);
+    if (shows_score)
+        collection_reply_score(run, member.score);
 }
 
 void collection_zrank(struct collection_run *run)

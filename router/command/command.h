@@ -239,6 +239,8 @@ struct base_bytes router_command_shown(struct base_bytes word, size_t max);
 
 /* The second word is the number of the keys that follow; or the third is. */
 router_keys_function router_keys_counted, router_keys_counted_later;
+router_keys_function
+    router_keys_counted_pairs;           /* The same as the first, with a value behind each key. */
 router_keys_function router_keys_stored; /* A key, a number, and so many keys. */
 router_keys_function router_keys_of_sort, router_keys_of_streams;
 router_keys_function router_keys_of_georadius, router_keys_of_georadiusbymember;

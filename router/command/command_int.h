@@ -126,6 +126,10 @@ static inline bool router_is_too_large(const struct router_outcome *outcome)
 void router_client_describe(const struct router *router, const struct router_connection *connection,
                             struct base_builder *text);
 
+/* Appends the letters of its field `flags`. */
+void router_client_describe_flags(const struct router_connection *connection,
+                                  struct base_builder *text);
+
 /* ---- database.c ---- */
 
 /* A client's key as nodes know it. Valid as long as `name`, and until the next call. */

@@ -24,6 +24,13 @@ struct router_key_words router_keys_counted_later(const struct base_bytes *args,
     return counted(args, arg_count, 2);
 }
 
+struct router_key_words router_keys_counted_pairs(const struct base_bytes *args, size_t arg_count)
+{
+    size_t count = counted(args, arg_count, 1).count;
+    return (struct router_key_words){
+        .first = 2, .count = 2 * count <= arg_count - 2 ? count : 0, .step = 2};
+}
+
 struct router_key_words router_keys_stored(const struct base_bytes *args, size_t arg_count)
 {
     size_t count = counted(args, arg_count, 2).count;

@@ -17,12 +17,14 @@ static int lower(uint8_t byte)
     return byte >= 'A' && byte <= 'Z' ? byte - 'A' + 'a' : byte;
 }
 
-/* Below 0 when `name` (case ignored) comes before a row's name, 0 when it is the same. */
+/* Below 0 when `name` (case ignored) comes before a row's name, 0 when it is the same. A bar
+ * counts as the end of the row's name, so COMMANDLOG follows all subcommands of COMMAND, and no name finds
+ * a subcommand. */
 static int name_compare(struct base_bytes name, const char *row)
 {
     for (size_t i = 0; i < name.size; i++) {
         int order = lower(name.data[i]) - (uint8_t)row[i];
-        if (row[i] == '\0')
+        if (row[i] == '\0' || row[i] == '|')
             return 1;
         if (order != 0)
             return order;
@@ -43,7 +45,7 @@ const struct router_command *router_command_find(const struct router_command_tab
         int order =
             initial != (uint8_t)row[0] ? initial - (uint8_t)row[0] : name_compare(name, row);
         if (order == 0)
-            return memchr(name.data, '|', name.size) == NULL ? &table->rows[middle] : NULL;
+            return &table->rows[middle];
         if (order < 0)
             high = middle;
         else

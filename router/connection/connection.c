@@ -87,7 +87,8 @@ static struct router_connection *connection_new(struct router *router,
     connection->backlog.allocator = allocator;
     connection->output = base_builder_empty(allocator);
     connection->writing = base_builder_empty(allocator);
-    connection->name = base_builder_empty(allocator);
+    connection->name = connection->lib_name = connection->lib_version =
+        base_builder_empty(allocator);
     connection->queued = connection->watches = base_builder_empty(allocator);
     return connection;
 }
@@ -137,6 +138,8 @@ void router_connection_free(struct router *router, struct router_connection *con
     base_builder_fini(&connection->output);
     base_builder_fini(&connection->writing);
     base_builder_fini(&connection->name);
+    base_builder_fini(&connection->lib_name);
+    base_builder_fini(&connection->lib_version);
     base_builder_fini(&connection->queued);
     base_builder_fini(&connection->watches);
     base_free(router->allocator, connection, sizeof(*connection));

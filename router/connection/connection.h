@@ -132,10 +132,13 @@ struct router_connection {
     /* Settings and state that commands have changed. */
     unsigned protocol;
     struct base_builder name;
-    bool replies_off; /* CLIENT REPLY OFF. */
+    struct base_builder lib_name, lib_version; /* CLIENT SETINFO. */
+    bool replies_off;                          /* CLIENT REPLY OFF. */
     /* The number of next commands without a reply: CLIENT REPLY SKIP. */
     uint8_t replies_skipped;
     bool no_evict; /* CLIENT NO-EVICT. */
+    bool no_touch,
+        takes_redirects; /* CLIENT NO-TOUCH and CAPA. Only CLIENT LIST and KILL look at them. */
     uint8_t database;
     const struct router_command *last_command; /* The last well-formed one; NULL: none yet. */
 

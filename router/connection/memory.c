@@ -13,9 +13,11 @@ static size_t held_size(const struct router_connection *connection)
 {
     const struct router_call *first = connection->first_call;
     size_t size = connection->input.size + connection->backlog.size + connection->output.capacity +
-                  connection->writing.capacity + connection->name.capacity + connection->held_size +
-                  connection->queued.capacity + connection->watches.capacity +
-                  connection->transactions_size + router_resp_size(&connection->resp);
+                  connection->writing.capacity + connection->name.capacity +
+                  connection->lib_name.capacity + connection->lib_version.capacity +
+                  connection->held_size + connection->queued.capacity +
+                  connection->watches.capacity + connection->transactions_size +
+                  router_resp_size(&connection->resp);
     if (first != NULL && first->work != NULL)
         size += first->type->work_size(first->work);
     return size + connection->subscriber.size + connection->tracker.keys.size +

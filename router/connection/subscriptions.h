@@ -1,6 +1,6 @@
 /*
  * router/connection/subscriptions -- which connections have subscribed to which channels and
- * patterns. A topic is a channel or a pattern with at least one subscriber.
+ * patterns. A topic is a channel, a pattern or a shard channel with at least one subscriber.
  *
  * Adding, removing and finding take constant time. All lists are in the order of arrival. The
  * structs are open so that callers can walk the lists; only subscriptions.c changes them.
@@ -14,7 +14,7 @@
 
 struct router_connection;
 
-enum router_topic_kind { ROUTER_CHANNEL, ROUTER_PATTERN, ROUTER_TOPIC_KINDS };
+enum router_topic_kind { ROUTER_CHANNEL, ROUTER_PATTERN, ROUTER_SHARD_CHANNEL, ROUTER_TOPIC_KINDS };
 
 struct router_link {
     struct router_link *previous, *next;
@@ -61,7 +61,8 @@ router_subscriptions_empty(const struct base_allocator *allocator, uint64_t seed
 
 static inline size_t router_subscriber_count(const struct router_subscriber *subscriber)
 {
-    return subscriber->topics[ROUTER_CHANNEL].count + subscriber->topics[ROUTER_PATTERN].count;
+    return subscriber->topics[ROUTER_CHANNEL].count + subscriber->topics[ROUTER_PATTERN].count +
+           subscriber->topics[ROUTER_SHARD_CHANNEL].count;
 }
 
 /* Copies the name. A no-op if the subscription exists. */

@@ -42,8 +42,11 @@ struct router_relay {
 
     /* Publishing. */
     struct base_builder batch; /* Waits for its answer. Its bytes never change. */
-    struct base_builder queue; /* Later messages. */
-    uint64_t number;           /* The number of the batch. */
+    /* Later messages: [0] of PUBLISH, [1] of SPUBLISH. A batch has one kind, since older routers drop a
+     * batch that has the second. With one queue, kinds that alternate would get a batch for each message. */
+    struct base_builder queues[2];
+    bool is_sharded; /* The kind of the last batch. */
+    uint64_t number; /* The number of the batch. */
     uint64_t deadline_us;
     uint64_t resend_at_us;
     bool unanswered; /* The last copy of the batch has had no answer. */
@@ -63,7 +66,7 @@ struct router_relay *router_relay_new(struct router_courier *courier)
     relay->courier = courier;
     relay->leave_at_us = BASE_NEVER;
     relay->batch = base_builder_empty(courier->allocator);
-    relay->queue = base_builder_empty(courier->allocator);
+    relay->queues[0] = relay->queues[1] = base_builder_empty(courier->allocator);
     return relay;
 }
 
@@ -71,7 +74,8 @@ void router_relay_free(struct router_relay *relay)
 {
     const struct base_allocator *allocator = relay->courier->allocator;
     base_builder_fini(&relay->batch);
-    base_builder_fini(&relay->queue);
+    base_builder_fini(&relay->queues[0]);
+    base_builder_fini(&relay->queues[1]);
     base_array_free(allocator, relay->publishers, &relay->publisher_capacity,
                     sizeof(*relay->publishers));
     base_free(allocator, relay, sizeof(*relay));
@@ -116,23 +120,34 @@ static void link_send(struct router_relay *relay, size_t index, Torc__Wire__Rela
 
 /* ---- Publishing ---- */
 
+static size_t queued_size(const struct router_relay *relay)
+{
+    return relay->queues[0].size + relay->queues[1].size;
+}
+
+bool router_relay_takes_sharded(const struct router_relay *relay)
+{
+    const struct router_map *map = relay->courier->map;
+    return map == NULL || map->feature_level >= CLUSTER_LEVEL_FIELDS;
+}
+
 bool router_relay_has_room(const struct router_relay *relay)
 {
-    return relay->queue.size < QUEUE_SIZE_PAUSE;
+    return queued_size(relay) < QUEUE_SIZE_PAUSE;
 }
 
 bool router_relay_is_drained(const struct router_relay *relay)
 {
-    return relay->batch.size == 0 && relay->queue.size == 0;
+    return relay->batch.size == 0 && queued_size(relay) == 0;
 }
 
 void router_relay_publish(struct router_relay *relay, const struct wire_published *message)
 {
     size_t size = wire_published_size(message);
-    if (relay->queue.size + size > QUEUE_SIZE_MAX)
+    if (queued_size(relay) + size > QUEUE_SIZE_MAX)
         relay->counters.messages_dropped++;
     else
-        wire_published_write(message, base_builder_grow(&relay->queue, size));
+        wire_published_write(message, base_builder_grow(&relay->queues[message->is_sharded], size));
 }
 
 static void messages_drop(struct router_relay *relay, struct base_builder *messages)
@@ -144,17 +159,21 @@ static void messages_drop(struct router_relay *relay, struct base_builder *messa
     base_builder_clear(messages);
 }
 
+/* The kinds take turns. */
 static void batch_begin(struct router_relay *relay)
 {
     struct wire_published message;
-    struct base_bytes rest = base_builder_bytes(&relay->queue);
+    if (relay->queues[!relay->is_sharded].size > 0)
+        relay->is_sharded = !relay->is_sharded;
+    struct base_builder *queue = &relay->queues[relay->is_sharded];
+    struct base_bytes rest = base_builder_bytes(queue);
     size_t size = 0;
     while (wire_published_next(&rest, &message) &&
            (size == 0 || size + wire_published_size(&message) <= BATCH_SIZE))
         size += wire_published_size(&message);
     TORC_ASSERT(size > 0);
-    base_builder_append(&relay->batch, base_bytes_of(relay->queue.data, size));
-    base_builder_consume(&relay->queue, size);
+    base_builder_append(&relay->batch, base_bytes_of(queue->data, size));
+    base_builder_consume(queue, size);
     relay->number++;
     relay->deadline_us = deadline_of(relay->courier);
     relay->resend_at_us = 0;
@@ -166,7 +185,13 @@ static uint64_t send_batch(struct router_relay *relay)
     const struct router_courier *courier = relay->courier;
     if (relay->batch.size > 0 && courier->now_us >= relay->deadline_us) {
         messages_drop(relay, &relay->batch);
-        messages_drop(relay, &relay->queue);
+        messages_drop(relay, &relay->queues[0]);
+        messages_drop(relay, &relay->queues[1]);
+    }
+    if (!router_relay_takes_sharded(relay)) { /* They came before the first map. */
+        messages_drop(relay, &relay->queues[1]);
+        if (relay->is_sharded)
+            messages_drop(relay, &relay->batch);
     }
     if (router_relay_is_drained(relay))
         return BASE_NEVER;

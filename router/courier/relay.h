@@ -34,6 +34,8 @@ struct router_relay_counters {
 struct router_relay *router_relay_new(struct router_courier *courier);
 void router_relay_free(struct router_relay *relay);
 
+/* False: the feature level is too low for the messages of SPUBLISH, so the relay drops them. */
+bool router_relay_takes_sharded(const struct router_relay *relay);
 /* Whether the queue is short. If not, publishers that can wait should do so. */
 bool router_relay_has_room(const struct router_relay *relay);
 /* Queues a copy of the message for the other routers. Drops it if the queue is far too long. */

@@ -8,7 +8,6 @@
 #include "router/cache/cache.h"
 #include "router/command/key/call.h"
 #include "router/command/key/executor.h"
-#include "router/command/key/pfadd.h"
 #include "router/transaction/scheduler.h"
 
 enum { CACHED_WORDS_SIZE_MAX = 4096 };
@@ -165,7 +164,7 @@ static bool is_atomic(const struct router *router, const struct router_command *
                       const struct router_plan *plan)
 {
     const struct router_map *map = router_courier_map(router->courier);
-    if (command->computation != NULL || plan->if_all_absent ||
+    if (command->computation != NULL || plan->if_all != WIRE_IF_ALWAYS ||
         router_plan_needs_router(router, plan))
         return true;
     if (plan->op_count == 1 || plan->op_count > router->config.atomic_keys_max ||

@@ -99,6 +99,7 @@ struct router_script *router_scripts_load_library(struct router_scripts *scripts
                                      .reference_count = 1,
                                      .serial = ++scripts->serial_last,
                                      .bytecode = empty,
+                                     .text = empty,
                                      .library = library};
     DL_APPEND(scripts->libraries, script);
     if (router_library_read_shebang(&text, &library->failure, &library->name) &&

@@ -87,6 +87,11 @@ static int decode_invalid_numbers(lua_State *lua)
     return switch_setting(lua, &settings_of(lua, 1)->decode_invalid_numbers, ROUTER_JSON_ON);
 }
 
+static int decode_array_with_array_mt(lua_State *lua)
+{
+    return switch_setting(lua, &settings_of(lua, 1)->marks_arrays, ROUTER_JSON_ON);
+}
+
 static int encode(lua_State *lua)
 {
     luaL_argcheck(lua, lua_gettop(lua) == 1, 1, "expected 1 argument");
@@ -115,6 +120,7 @@ static void set_functions(lua_State *lua)
 {
     const luaL_Reg functions[] = {
         {"decode", decode},
+        {"decode_array_with_array_mt", decode_array_with_array_mt},
         {"decode_invalid_numbers", decode_invalid_numbers},
         {"decode_max_depth", decode_max_depth},
         {"encode", encode},

@@ -198,6 +198,12 @@ static void read_table(struct decoder *decoder, enum token close, int depth)
         luaL_error(lua, "Found too many nested data structures (%d) at character %d", depth,
                    (int)(decoder->at - decoder->text));
     lua_newtable(lua);
+    if (close == ARRAY_END && decoder->settings->marks_arrays) {
+        lua_createtable(lua, 0, 1);
+        lua_pushboolean(lua, true);
+        lua_setfield(lua, -2, ROUTER_JSON_ARRAY_MARK);
+        lua_setmetatable(lua, -2);
+    }
     if (advance(decoder) == close)
         return;
     for (int index = 1;; index++) {

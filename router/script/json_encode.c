@@ -111,18 +111,30 @@ static void write_object(const struct encoder *encoder, int depth)
     base_builder_text(encoder->out, "}");
 }
 
+static bool is_marked_array(lua_State *lua)
+{
+    if (!luaL_getmetafield(lua, -1, ROUTER_JSON_ARRAY_MARK))
+        return false;
+    bool is_marked = lua_toboolean(lua, -1);
+    lua_pop(lua, 1);
+    return is_marked;
+}
+
 static void write_table(const struct encoder *encoder, int depth)
 {
     if (depth > encoder->settings->encode_depth_max || depth > ROUTER_JSON_DEPTH_MAX ||
         !lua_checkstack(encoder->lua, 8))
         luaL_error(encoder->lua, "Cannot serialise, excessive nesting (%d)", depth);
-    int length = array_length(encoder);
-    if (length == 0) {
+    bool is_marked = is_marked_array(encoder->lua);
+    int length = is_marked ? (int)lua_objlen(encoder->lua, -1) : array_length(encoder);
+    if (length == 0 && !is_marked) {
         write_object(encoder, depth);
         return;
     }
+    base_builder_text(encoder->out, "[");
     for (int i = 0; i < length; i++) {
-        base_builder_text(encoder->out, i == 0 ? "[" : ",");
+        if (i > 0)
+            base_builder_text(encoder->out, ",");
         lua_rawgeti(encoder->lua, -1, i + 1);
         write_value(encoder, depth);
     }

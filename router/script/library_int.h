@@ -71,12 +71,16 @@ void router_lua_check_writable(lua_State *lua, int index);
 enum { ROUTER_JSON_DEPTH_MAX = 2000 }; /* Protects the C stack, whatever the settings say. */
 enum { ROUTER_JSON_OFF, ROUTER_JSON_ON, ROUTER_JSON_AS_NULL };
 
+/* A table whose metatable has this field is encoded as an array, even if it is empty. */
+#define ROUTER_JSON_ARRAY_MARK "__is_cjson_array"
+
 struct router_json_settings {
     int sparse_convert, sparse_ratio, sparse_safe;
     int encode_depth_max, decode_depth_max;
     int encode_invalid_numbers, decode_invalid_numbers;
     int precision;
-    int keep_buffer; /* Has no effect. */
+    int marks_arrays; /* Decoded arrays get a metatable with ROUTER_JSON_ARRAY_MARK. */
+    int keep_buffer;  /* Has no effect. */
 };
 
 struct router_json_settings router_json_defaults(void);

@@ -103,6 +103,7 @@ void router_lua_open_sandbox(lua_State *lua)
     open_library(lua, "cmsgpack", router_lua_open_msgpack);
     open_library(lua, "coroutine", router_lua_open_coroutine);
     open_library(lua, "math", router_lua_open_math);
+    open_library(lua, "os", router_lua_open_os);
     open_library(lua, "redis", router_lua_open_redis);
     lua_getglobal(lua, "redis");
     lua_setglobal(lua, VALKEY_NAME);

@@ -43,7 +43,7 @@ void router_scripts_set_version(struct router_scripts *scripts, const char *vers
 
 static size_t size_of(const struct router_script *script)
 {
-    return sizeof(*script) + script->bytecode.capacity;
+    return sizeof(*script) + script->bytecode.capacity + script->text.capacity;
 }
 
 static void drop_oldest(struct router_scripts *scripts)
@@ -66,16 +66,19 @@ struct router_script *router_scripts_load(struct router_scripts *scripts, struct
                                           struct base_builder *error)
 {
     struct router_script made = {.scripts = scripts,
-                                 .bytecode = base_builder_empty(scripts->allocator)};
+                                 .bytecode = base_builder_empty(scripts->allocator),
+                                 .text = base_builder_empty(scripts->allocator)};
     if (text.size == 0)
         text = base_bytes_text("");
     router_script_sha_write(text, made.sha);
     struct router_script *script = router_scripts_find(scripts, router_script_sha(&made));
     if (script != NULL)
         return script;
-    if (!router_script_read_shebang(&text, error, &made.access) ||
-        !router_script_compile(text, false /* is_library */, &made.bytecode, error))
+    struct base_bytes body = text;
+    if (!router_script_read_shebang(&body, error, &made.access) ||
+        !router_script_compile(body, false /* is_library */, &made.bytecode, error))
         return NULL;
+    base_builder_append(&made.text, text);
 
     scripts->cache_size += size_of(&made);
     while (scripts->cache_size > scripts->config.cache_size_max && scripts->by_use != NULL)
@@ -147,7 +150,13 @@ void router_script_release(struct router_script *script)
     if (script->library != NULL)
         router_library_free(script);
     base_builder_fini(&script->bytecode);
+    base_builder_fini(&script->text);
     base_free(script->scripts->allocator, script, sizeof(*script));
+}
+
+struct base_bytes router_script_text(const struct router_script *script)
+{
+    return base_builder_bytes(&script->text);
 }
 
 struct base_bytes router_script_sha(const struct router_script *script)

@@ -47,6 +47,7 @@ struct router_script {
     char sha[ROUTER_SCRIPT_SHA_SIZE + 1];
     enum router_script_access access;
     struct base_builder bytecode;
+    struct base_builder text; /* For SCRIPT SHOW. A library has its own. */
     struct router_script_note note;
     struct router_library *library;
     struct router_script *prev, *next;
@@ -89,6 +90,7 @@ struct router_script_run {
     size_t instruction_cost; /* Units. */
     uint64_t busy_us;        /* Running time since the slice began, if there is a clock. */
     uint64_t clock_us;       /* Its last reading. */
+    uint64_t total_us;       /* Running time until that reading, for os.clock. */
 
     size_t checked_size; /* The heap's smallest size since the last check of the limit. */
     bool is_collected;   /* It has not run since its garbage was collected. */
@@ -132,6 +134,8 @@ void router_vm_enforce_limit(struct router_vm *vm);
 
 /* ---- slice.c ---- */
 
+/* Fills the table on top of the stack. Of the library `os`, scripts have only `clock`. */
+void router_lua_open_os(lua_State *lua);
 /* Runs the fiber to its next stop. */
 void router_vm_resume(struct router_vm *vm);
 /* Counts the work of an allocation. Never stops the run. */

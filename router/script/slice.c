@@ -22,6 +22,28 @@ static uint64_t read_clock(struct router_vm *vm)
     return vm->run->clock_us - last_us;
 }
 
+static void time_count(struct router_vm *vm)
+{
+    uint64_t passed_us = read_clock(vm);
+    vm->run->busy_us += passed_us;
+    vm->run->total_us += passed_us;
+}
+
+/* Other runs and waits for keys do not count, so this is close to the run's own CPU time. */
+static int running_seconds(lua_State *lua)
+{
+    struct router_vm *vm = router_vm_of(lua);
+    time_count(vm);
+    lua_pushnumber(lua, (lua_Number)vm->run->total_us / 1e6);
+    return 1;
+}
+
+void router_lua_open_os(lua_State *lua)
+{
+    lua_pushcfunction(lua, running_seconds);
+    lua_setfield(lua, -2, "clock");
+}
+
 void router_vm_resume(struct router_vm *vm)
 {
     read_clock(vm);
@@ -29,7 +51,7 @@ void router_vm_resume(struct router_vm *vm)
     router_fiber_enter(vm->fiber);
     vm->is_running = false;
     if (vm->run->step.state == ROUTER_SCRIPT_CALLS)
-        vm->run->busy_us += read_clock(vm);
+        time_count(vm);
 }
 
 static void add_work(struct router_vm *vm, size_t units)
@@ -58,7 +80,7 @@ void router_lua_spend_period(lua_State *lua)
     struct router_vm *vm = router_vm_of(lua);
     bool only_counts = vm->scripts->config.now_us == NULL || vm->is_registering;
     size_t cost = only_counts ? vm->run->instruction_cost : 1;
-    vm->run->busy_us += read_clock(vm);
+    time_count(vm);
     router_lua_spend(lua, (size_t)lua_gethookcount(lua) * cost);
 }
 

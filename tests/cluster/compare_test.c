@@ -96,6 +96,8 @@ static void compare_keys(struct peer *torc, struct peer *redis)
         int words = bar == NULL ? 1 : 2, least = abs(command->arity);
         if (command->first_key == 0 && command->keys_of == NULL)
             continue;
+        if (strtod(command->since, NULL) > 7.0) /* The other server is Redis 7.0. */
+            continue;
         if (bar != NULL)
             *bar = ' ';
         for (; words < least + 2; words++) {

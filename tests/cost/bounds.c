@@ -38,7 +38,7 @@ static const struct meaning {
     {"O(N) for N entries returned", .elements = CONSTANT},
     {"O(N) for N keys visited*", .elements = CONSTANT},
     {"O(N) for N *scripts", .elements = CONSTANT},
-    {"O(N+M) for N receivers*", .elements = CONSTANT},
+    {"O(N*) for N receivers*", .elements = CONSTANT},
     {"O(N) for N given *", .elements = CONSTANT},
     {"O(N) for N * commands", .elements = CONSTANT},
     {"O(N) for N paused clients", .elements = CONSTANT},

@@ -41,6 +41,8 @@ static bool begin(struct router *router, const struct base_bytes *args, size_t a
     if (!router_cursor_read(args[1], &walk->origin))
         return fail(router, "ERR invalid cursor");
     for (size_t i = 2; i < arg_count; i += 2) {
+        if (base_word_is(args[i], "NOVALUES"))
+            return fail(router, "ERR NOVALUES option can only be used in HSCAN");
         if (i + 1 == arg_count)
             return fail(router, "ERR syntax error");
         if (base_word_is(args[i], "COUNT")) {

@@ -9,9 +9,15 @@
 #include "router/resp/reply.h"
 #include "wire/op.h"
 
+static const char names[][6] = {"AND", "OR", "XOR", "NOT", "DIFF", "DIFF1", "ANDOR", "ONE"};
+
+static bool sets_first_apart(enum router_bitop bitop)
+{
+    return bitop == ROUTER_BITOP_DIFF || bitop == ROUTER_BITOP_DIFF1 || bitop == ROUTER_BITOP_ANDOR;
+}
+
 static enum router_bitop bitop_read(struct base_bytes word)
 {
-    static const char *const names[] = {"AND", "OR", "XOR", "NOT"};
     for (unsigned i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
         if (base_word_is(word, names[i]))
             return (enum router_bitop)(ROUTER_BITOP_AND + i);
@@ -26,6 +32,9 @@ bool router_bitop_check(const struct base_bytes *args, size_t arg_count, struct 
         base_builder_text(error, "ERR syntax error");
     else if (bitop == ROUTER_BITOP_NOT && arg_count != 4)
         base_builder_text(error, "ERR BITOP NOT must be called with a single source key.");
+    else if (sets_first_apart(bitop) && arg_count < 5)
+        base_builder_format(error, "ERR BITOP %s must be called with at least two source keys.",
+                            names[bitop - ROUTER_BITOP_AND]);
     else if (arg_count - 3 >= WIRE_OPS_BASIC_MAX)
         base_builder_format(error, "ERR too many keys: the limit is %u sources",
                             (unsigned)WIRE_OPS_BASIC_MAX - 1);
@@ -43,26 +52,35 @@ static uint64_t combine(enum router_bitop bitop, uint64_t a, uint64_t b)
 {
     switch (bitop) {
     case ROUTER_BITOP_AND:
+    case ROUTER_BITOP_ANDOR:
         return a & b;
     case ROUTER_BITOP_OR:
         return a | b;
     case ROUTER_BITOP_XOR:
         return a ^ b;
+    case ROUTER_BITOP_DIFF:
+        return b & ~a;
+    case ROUTER_BITOP_DIFF1:
+        return a & ~b;
     case ROUTER_BITOP_NOT:
+    case ROUTER_BITOP_ONE:
         break;
     }
     return ~b;
 }
 
+static void pad(struct base_builder *result, size_t size)
+{
+    size_t had = result->size;
+    if (size > had)
+        memset(base_builder_grow(result, size - had), 0, size - had);
+}
+
 void router_bitop_combine(enum router_bitop bitop, bool is_first, struct base_bytes value,
                           struct base_builder *result)
 {
-    size_t had = result->size;
-    if (value.size > had) {
-        size_t more = value.size - had;
-        uint8_t *at = base_builder_grow(result, more);
-        memset(at, 0, more);
-    }
+    TORC_ASSERT(bitop != ROUTER_BITOP_ONE);
+    pad(result, value.size);
     /* AND with ones leaves the first value as it is; OR and XOR with zeros do too. */
     if (is_first && bitop == ROUTER_BITOP_AND && result->size > 0)
         memset(result->data, 0xff, result->size);
@@ -72,7 +90,7 @@ void router_bitop_combine(enum router_bitop bitop, bool is_first, struct base_by
         base_put_le64(to + i, combine(bitop, base_get_le64(to + i), base_get_le64(value.data + i)));
     for (; i < value.size; i++)
         to[i] = (uint8_t)combine(bitop, to[i], value.data[i]);
-    if (bitop == ROUTER_BITOP_AND && result->size > value.size)
+    if (combine(bitop, 1, 0) == 0 && result->size > value.size)
         memset(result->data + value.size, 0, result->size - value.size);
 }
 
@@ -85,15 +103,39 @@ static bool plan(struct router_planning *planning)
            router_planning_simple(planning, WIRE_OP_GET, NULL);
 }
 
+/* Adds the bits that both values have to `common`. */
+static void common_add(struct base_bytes a, struct base_bytes b, struct base_builder *common)
+{
+    size_t size = a.size < b.size ? a.size : b.size, i = 0;
+    pad(common, size);
+    uint8_t *to = common->data;
+    for (; i + 8 <= size; i += 8)
+        base_put_le64(to + i, base_get_le64(to + i) |
+                                  (base_get_le64(a.data + i) & base_get_le64(b.data + i)));
+    for (; i < size; i++)
+        to[i] |= a.data[i] & b.data[i];
+}
+
+/* From DIFF on, `value` is an OR. `second` has the first source, or for ONE the bits that came twice. */
 static void take(struct router_computing *computing, size_t source, struct base_bytes value)
 {
-    (void)source; /* Their order does not matter. */
-    router_bitop_combine(router_bitop_of(computing->args), !computing->any_taken, value,
-                         &computing->value);
+    enum router_bitop bitop = router_bitop_of(computing->args);
+    if (bitop == ROUTER_BITOP_ONE)
+        common_add(base_builder_bytes(&computing->value), value, &computing->second);
+    if (source == 0 && sets_first_apart(bitop))
+        base_builder_append(&computing->second, value);
+    else
+        router_bitop_combine(bitop >= ROUTER_BITOP_DIFF ? ROUTER_BITOP_OR : bitop,
+                             !computing->any_taken, value, &computing->value);
 }
 
 static enum router_computed compute(struct router_computing *computing)
 {
+    enum router_bitop bitop = router_bitop_of(computing->args);
+    if (bitop >= ROUTER_BITOP_DIFF)
+        router_bitop_combine(bitop == ROUTER_BITOP_ONE ? ROUTER_BITOP_DIFF1 : bitop,
+                             false /* is_first */, base_builder_bytes(&computing->second),
+                             &computing->value);
     router_reply_integer(&computing->reply, (int64_t)computing->value.size);
     return ROUTER_COMPUTED_WRITE;
 }

@@ -69,9 +69,10 @@ bool router_plan_bitcount(struct router_planning *planning)
     size_t count = planning->arg_count;
     op->b = (uint64_t)-1;
     plan_bits(planning, WIRE_OP_BIT_COUNT);
-    if (count == 3 || count > 5)
+    if (count > 5)
         return router_planning_fail(planning, "ERR syntax error");
-    if (count > 3 && (!read_position(planning, 2, &op->a) || !read_position(planning, 3, &op->b)))
+    if ((count > 2 && !read_position(planning, 2, &op->a)) ||
+        (count > 3 && !read_position(planning, 3, &op->b)))
         return false;
     /* As in Redis, a wrong unit is no error if the range is empty for values of every size. */
     int64_t start = (int64_t)op->a, end = (int64_t)op->b;

@@ -7,7 +7,7 @@
 
 static size_t check_count(const struct router_plan *plan)
 {
-    return plan->if_all_absent ? plan->op_count : 0;
+    return plan->if_all != WIRE_IF_ALWAYS ? plan->op_count : 0;
 }
 
 /* ---- From the plan to operations ---- */
@@ -38,7 +38,8 @@ bool router_steps_next(struct router_steps *steps, struct router_step *ret_step)
     steps->next++;
     *op = router_plan_op(plan, steps->args, index);
     if (is_check)
-        *op = (struct wire_op){.type = WIRE_OP_CHECK, .condition = WIRE_IF_ABSENT, .key = op->key};
+        *op = (struct wire_op){
+            .type = WIRE_OP_CHECK, .condition = (enum wire_condition)plan->if_all, .key = op->key};
     ret_step->key_index = (uint32_t)index;
     ret_step->known = op->key.size > plan->key_size_max ? absent_result(op) : NULL;
     if (ret_step->known == NULL)
@@ -50,7 +51,7 @@ bool router_steps_next(struct router_steps *steps, struct router_step *ret_step)
 
 static enum router_reply_form form_of(const struct router_plan *plan)
 {
-    if (plan->if_all_absent)
+    if (plan->replies_one)
         return ROUTER_FORM_CONDITION;
     if (plan->op_count == 1)
         return ROUTER_FORM_ONE_KEY;

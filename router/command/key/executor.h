@@ -16,9 +16,19 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "router/command/key/comparison.h"
+#include "router/command/key/pfadd.h"
 #include "router/command/key/plan.h"
 
 /* ---- From the plan to operations ---- */
+
+/* Whether the router must run the plan's operation itself, in a transaction. */
+static inline bool router_plan_needs_router(const struct router *router,
+                                            const struct router_plan *plan)
+{
+    return plan->comparison != ROUTER_NO_COMPARISON ||
+           (plan->op.type == WIRE_OP_HLL_ADD && !router_pfadd_runs_on_shards(router));
+}
 
 /* Borrows the plan and its words. */
 struct router_steps {

@@ -11,11 +11,4 @@
 /* Whether all nodes are known to have PFADD's operation. */
 bool router_pfadd_runs_on_shards(const struct router *router);
 
-/* Whether the router must run the plan's operation itself, in a transaction. */
-static inline bool router_plan_needs_router(const struct router *router,
-                                            const struct router_plan *plan)
-{
-    return plan->op.type == WIRE_OP_HLL_ADD && !router_pfadd_runs_on_shards(router);
-}
-
 #endif /* TORC_ROUTER_COMMAND_KEY_PFADD_H */

@@ -86,10 +86,14 @@ bool router_planning_fits(struct router_planning *planning)
                                 op.key.size, (unsigned)limits->key_size_max);
             return false;
         }
-        if (op.value.size > limits->value_size_max) {
+        /* Such a PUT has two values, and the limit holds for each. */
+        size_t value_size = op.value.size;
+        if (value_size > limits->value_size_max && op.condition == WIRE_IF_VALUE)
+            value_size = op.a > value_size - op.a ? op.a : value_size - op.a;
+        if (value_size > limits->value_size_max) {
             base_builder_format(planning->error,
                                 "ERR value is too large: %zu bytes, the limit value_size_max is %u",
-                                op.value.size, (unsigned)limits->value_size_max);
+                                value_size, (unsigned)limits->value_size_max);
             return false;
         }
         if (op.key.size <= planning->plan->key_size_max)

@@ -4,7 +4,7 @@
  *
  * The row of an OPERATION command says all that its plan needs. A KEY command has a function
  * (router_plan_function). That gets a router_planning, and fills in planning->plan: the operation,
- * and the function that makes the reply of its result. These functions are in string.c, number.c,
+ * and the function that makes the reply of its result. These functions are in string.c, comparison.c, number.c,
  * bitmap.c, expiry.c, object.c and restore.c. executor.h carries a plan out.
  */
 #ifndef TORC_ROUTER_COMMAND_KEY_PLAN_H
@@ -29,11 +29,14 @@ struct router_plan {
     /* The reply for several keys is an array of their values, or the sum of their numbers, or else
      * OK. */
     bool lists_values, adds_up;
-    bool
-        if_all_absent; /* The command does nothing if one of its keys exists, and replies 0 or 1. */
-    bool writes_first; /* COMPUTED: the command writes the first key. */
+    bool replies_one; /* The reply is 1, or 0 if `if_all` does not hold. */
+    uint8_t
+        if_all; /* enum wire_condition. The command does nothing unless that holds for all its keys. */
+    uint8_t comparison; /* enum router_comparison. The router checks it before the one operation. */
+    bool writes_first;  /* COMPUTED: the command writes the first key. */
+    uint32_t compared_word; /* For `comparison`: the index of its value or digest. */
 
-    /* Set by router_plan_make. */
+    /* Set by router_plan_make. The function of a command whose words say where the keys are corrects them. */
     bool writes;
     size_t op_count;     /* One for each key. */
     size_t first_key;    /* The index of its word. */
@@ -97,6 +100,12 @@ bool router_planning_fail_expiry(struct router_planning *planning);
 /* False: the word is no integer; the error was appended. */
 bool router_planning_integer(struct router_planning *planning, struct base_bytes word,
                              int64_t *ret_number);
+/* Reads the time of an option such as EX into `op`. `unit` is what router_expiry_unit has returned. False: the
+ * time is wrong; the error was appended. In string.c. */
+bool router_planning_expiry(struct router_planning *planning, int unit, struct base_bytes word,
+                            struct wire_op *op);
+/* Numbers EX, PX, EXAT and PXAT from 0 on. -1: the word is none of them. */
+int router_expiry_unit(struct base_bytes word);
 /* Whether keys and values are within the limits. If not, appends the error. router_plan_make calls
  * this after the function. A function that does something costly calls it before that. */
 bool router_planning_fits(struct router_planning *planning);

@@ -203,7 +203,7 @@ static void reply_denial(struct router_local *local, const struct router_denial 
 {
     static const char *const contexts[] = {"toplevel", "multi", "lua"};
     struct base_builder *out = local->out;
-    router_reply_map(out, local->connection->protocol, 7);
+    router_reply_map(out, local->connection->protocol, 10);
     router_reply_bulk_text(out, "count");
     router_reply_integer(out, (int64_t)denial->count);
     router_reply_bulk_text(out, "reason");
@@ -218,6 +218,12 @@ static void reply_denial(struct router_local *local, const struct router_denial 
     reply_seconds(local, local->router->now_us - denial->last_us);
     router_reply_bulk_text(out, "client-info");
     router_reply_bulk(out, base_builder_bytes(&denial->client));
+    router_reply_bulk_text(out, "entry-id");
+    router_reply_integer(out, (int64_t)denial->id);
+    router_reply_bulk_text(out, "timestamp-created");
+    router_reply_integer(out, (int64_t)denial->first_unix_ms);
+    router_reply_bulk_text(out, "timestamp-last-updated");
+    router_reply_integer(out, (int64_t)denial->last_unix_ms);
 }
 
 void router_local_acl_log(struct router_local *local)

@@ -2,32 +2,38 @@
  * router/command/local/client -- CLIENT: lists, names, closes and pauses the connections of this
  * router.
  */
-#include "base/assert.h"
 #include "base/number.h"
 #include "base/word.h"
 #include "router/command/handlers.h"
+#include "router/command/local/client_filter.h"
 #include "router/command/local/local.h"
-#include "router/command/users/users.h"
 #include "router/resp/reply.h"
 
 enum { NAME_SIZE_MAX = 64 * 1024 };
 
-bool router_client_set_name(struct router_local *local, struct base_bytes name)
+/* Sets a field of CLIENT LIST, which errors call `title`. False: the error was replied. */
+static bool text_set(struct router_local *local, struct base_bytes title, struct base_bytes text,
+                     struct base_builder *field)
 {
-    if (name.size > NAME_SIZE_MAX) {
-        router_local_fail(local, "ERR Client names cannot be longer than 65536 bytes.");
+    if (text.size > NAME_SIZE_MAX) {
+        router_local_fail_word(local, "ERR ", title, " cannot be longer than 65536 bytes.");
         return false;
     }
-    for (size_t i = 0; i < name.size; i++) {
-        if (name.data[i] < '!' || name.data[i] > '~') {
-            router_local_fail(
-                local, "ERR Client names cannot contain spaces, newlines or special characters.");
+    for (size_t i = 0; i < text.size; i++) {
+        if (text.data[i] < '!' || text.data[i] > '~') {
+            router_local_fail_word(local, "ERR ", title,
+                                   " cannot contain spaces, newlines or special characters.");
             return false;
         }
     }
-    base_builder_clear(&local->connection->name);
-    base_builder_append(&local->connection->name, name);
+    base_builder_clear(field);
+    base_builder_append(field, text);
     return true;
+}
+
+bool router_client_set_name(struct router_local *local, struct base_bytes name)
+{
+    return text_set(local, base_bytes_text("Client names"), name, &local->connection->name);
 }
 
 void router_local_client_getname(struct router_local *local)
@@ -50,52 +56,35 @@ void router_local_client_id(struct router_local *local)
     router_reply_integer(local->out, (int64_t)local->connection->id);
 }
 
-/* Accepts the name and version of a client's library, and ignores them. */
 void router_local_client_setinfo(struct router_local *local)
 {
-    if (base_word_is(local->args[2], "lib-name") || base_word_is(local->args[2], "lib-ver"))
-        router_local_ok(local);
-    else
+    struct router_connection *connection = local->connection;
+    bool is_name = base_word_is(local->args[2], "lib-name");
+    if (!is_name && !base_word_is(local->args[2], "lib-ver"))
         router_local_fail_word(local, "ERR Unrecognized option '", local->args[2], "'");
+    else if (text_set(local, local->args[2], local->args[3],
+                      is_name ? &connection->lib_name : &connection->lib_version))
+        router_local_ok(local);
 }
 
-/* The types of clients in Redis. A router has no masters and replicas among its clients. */
-enum client_type { TYPE_ANY, TYPE_NORMAL, TYPE_PUBSUB, TYPE_OTHER };
-
-static bool has_type(const struct router_connection *connection, enum client_type type)
+/* Unknown capabilities are no error, so that a client can send the same words to any version. */
+void router_local_client_capa(struct router_local *local)
 {
-    bool subscribes = router_subscriber_count(&connection->subscriber) > 0;
-    return type == TYPE_ANY || type == (subscribes ? TYPE_PUBSUB : TYPE_NORMAL);
-}
-
-static bool read_type(struct router_local *local, struct base_bytes word,
-                      enum client_type *ret_type)
-{
-    bool normal = base_word_is(word, "normal"), pubsub = base_word_is(word, "pubsub");
-    if (!normal && !base_word_is(word, "slave") && !base_word_is(word, "replica") && !pubsub &&
-        !base_word_is(word, "master")) {
-        router_local_fail_word(local, "ERR Unknown client type '", word, "'");
-        return false;
-    }
-    *ret_type = normal ? TYPE_NORMAL : pubsub ? TYPE_PUBSUB : TYPE_OTHER;
-    return true;
+    for (size_t i = 2; i < local->arg_count; i++)
+        local->connection->takes_redirects |= base_word_is(local->args[i], "redirect");
+    router_local_ok(local);
 }
 
 /* ---- LIST, INFO ---- */
 
-/* The connections that are not closed, by rising id. The caller frees the list, which has
- * router->connection_count entries. */
-static struct router_connection **connections_sorted(const struct router *router)
+/* Walks over the result of router_filters_choose, from *cursor = 0 on. NULL: the end. */
+static struct router_connection *chosen_next(const struct base_builder *chosen, size_t *cursor)
 {
-    struct router_connection **list =
-        base_alloc(router->allocator, router->connection_count * sizeof(*list));
-    uint32_t left = router->connection_count;
-    for (struct router_connection *at = router->connections; at != NULL; at = at->next) {
-        if (!router_is_closed(at))
-            list[--left] = at; /* router->connections begins with the newest. */
-    }
-    TORC_ASSERT(left == 0);
-    return list;
+    void *connection = NULL;
+    if (*cursor < chosen->size)
+        memcpy(&connection, chosen->data + *cursor, sizeof(connection));
+    *cursor += sizeof(connection);
+    return connection;
 }
 
 /* Whether the reply is already so long that the client will be closed instead of getting it. */
@@ -121,36 +110,39 @@ static bool list_ids(struct router_local *local, struct base_builder *text)
     return true;
 }
 
-/* Describes the clients that the words ask for. False: the error was replied. */
-static bool list_text(struct router_local *local, struct base_builder *text)
+/* Whether the words have Redis's form with ID, which keeps their order and has its own errors. */
+static bool has_only_ids(const struct router_local *local)
 {
-    const struct router *router = local->router;
-    enum client_type type = TYPE_ANY;
-    if (local->arg_count > 3 && base_word_is(local->args[2], "id"))
-        return list_ids(local, text);
-    if (local->arg_count == 4 && base_word_is(local->args[2], "type")) {
-        if (!read_type(local, local->args[3], &type))
+    for (size_t i = 4; i < local->arg_count; i++) {
+        if (router_filters_have(local->args[i]))
             return false;
-    } else if (local->arg_count != 2) {
-        router_local_fail(local, "ERR syntax error");
-        return false;
     }
-    struct router_connection **list = connections_sorted(router);
-    for (uint32_t i = 0; i < router->connection_count; i++) {
-        if (is_too_long(router, text))
-            break;
-        if (has_type(list[i], type))
-            router_client_describe(router, list[i], text);
+    return local->arg_count > 3 && base_word_is(local->args[2], "id");
+}
+
+/* Describes the clients that pass the filters. False: the error was replied. */
+static bool list_filtered(struct router_local *local, struct base_builder *text)
+{
+    struct router_filters filters = router_filters_empty(local->router);
+    bool is_read = router_filters_read(local, &filters);
+    if (is_read) {
+        struct base_builder chosen = router_filters_choose(local, &filters);
+        const struct router_connection *at;
+        text->size = 0; /* It is the router's scratch buffer, which the filters have used. */
+        for (size_t cursor = 0;
+             !is_too_long(local->router, text) && (at = chosen_next(&chosen, &cursor)) != NULL;)
+            router_client_describe(local->router, at, text);
+        base_builder_fini(&chosen);
     }
-    base_free(router->allocator, list, router->connection_count * sizeof(*list));
-    return true;
+    router_filters_fini(&filters);
+    return is_read;
 }
 
 void router_local_client_list(struct router_local *local)
 {
     struct router *router = local->router;
     router->scratch.size = 0;
-    if (list_text(local, &router->scratch))
+    if ((has_only_ids(local) ? list_ids : list_filtered)(local, &router->scratch))
         router_reply_verbatim(local->out, local->connection->protocol,
                               base_builder_bytes(&router->scratch));
     base_builder_clear(&router->scratch);
@@ -166,106 +158,39 @@ void router_local_client_info(struct router_local *local)
 
 /* ---- KILL ---- */
 
-/* Conditions of CLIENT KILL. It closes the connections that fit all of them. */
-struct kill_filter {
-    int64_t id;                                      /* 0: any. */
-    const struct base_bytes *address, *local, *user; /* NULL: any. */
-    enum client_type type;
-    bool skips_self;
-};
-
-/* Reads an option and its value. False: the error was replied. */
-static bool kill_option(struct router_local *local, const struct base_bytes *words,
-                        struct kill_filter *filter)
-{
-    if (base_word_is(words[0], "id")) {
-        bool fits = base_number_read(words[1], &filter->id) && filter->id > 0;
-        if (!fits)
-            router_local_fail(local, "ERR client-id should be greater than 0");
-        return fits;
-    }
-    if (base_word_is(words[0], "type")) {
-        return read_type(local, words[1], &filter->type);
-    }
-    if (base_word_is(words[0], "user")) {
-        bool known = router_users_find(local->router, words[1]) != NULL;
-        filter->user = &words[1];
-        if (!known)
-            router_local_fail_word(local, "ERR No such user '", words[1], "'");
-        return known;
-    }
-    if (base_word_is(words[0], "skipme") &&
-        (base_word_is(words[1], "yes") || base_word_is(words[1], "no"))) {
-        filter->skips_self = base_word_is(words[1], "yes");
-    } else if (base_word_is(words[0], "addr")) {
-        filter->address = &words[1];
-    } else if (base_word_is(words[0], "laddr")) {
-        filter->local = &words[1];
-    } else {
-        router_local_fail(local, "ERR syntax error");
-        return false;
-    }
-    return true;
-}
-
-static bool kill_options(struct router_local *local, struct kill_filter *filter)
-{
-    for (size_t i = 2; i < local->arg_count; i += 2) {
-        if (i + 1 == local->arg_count) {
-            router_local_fail(local, "ERR syntax error");
-            return false;
-        }
-        if (!kill_option(local, local->args + i, filter))
-            return false;
-    }
-    return true;
-}
-
-static bool filter_fits(const struct kill_filter *filter,
-                        const struct router_connection *connection)
-{
-    return connection->state < ROUTER_CONNECTION_KILLED && has_type(connection, filter->type) &&
-           (filter->user == NULL ||
-            base_bytes_equal(*filter->user, router_user_name(connection))) &&
-           (filter->address == NULL ||
-            base_bytes_equal(*filter->address, base_bytes_text(connection->address))) &&
-           (filter->local == NULL ||
-            base_bytes_equal(*filter->local, base_bytes_text(connection->local)));
-}
-
-/* Closes the matching connections, and returns their number. The connection that sent the command
+/* Closes the connections that pass, and returns their number. The connection that sent the command
  * closes after its reply. */
-static uint32_t kill_matching(struct router_local *local, const struct kill_filter *filter)
+static uint32_t kill_chosen(struct router_local *local, const struct router_filters *filters)
 {
-    struct router_connection *at = filter->id != 0
-                                       ? router_connection_find(local->router, (uint64_t)filter->id)
-                                       : local->router->connections;
+    struct base_builder chosen = router_filters_choose(local, filters);
+    struct router_connection *at;
     uint32_t count = 0;
-    for (; at != NULL; at = filter->id != 0 ? NULL : at->next) {
-        bool self = at == local->connection;
-        if (!filter_fits(filter, at) || (self && filter->skips_self))
+    for (size_t cursor = 0; (at = chosen_next(&chosen, &cursor)) != NULL;) {
+        if (at->state >= ROUTER_CONNECTION_KILLED)
             continue;
-        at->state = self ? ROUTER_CONNECTION_CLOSING : ROUTER_CONNECTION_KILLED;
+        at->state = at == local->connection ? ROUTER_CONNECTION_CLOSING : ROUTER_CONNECTION_KILLED;
         router_connection_touch(local->router, at);
         count++;
     }
+    base_builder_fini(&chosen);
     return count;
 }
 
 void router_local_client_kill(struct router_local *local)
 {
-    struct kill_filter filter = {.type = TYPE_ANY, .skips_self = true};
+    struct router_filters filters = router_filters_empty(local->router);
     if (local->arg_count > 3) {
-        if (kill_options(local, &filter))
-            router_reply_integer(local->out, kill_matching(local, &filter));
-        return;
+        filters.skips_self = true;
+        if (router_filters_read(local, &filters))
+            router_reply_integer(local->out, kill_chosen(local, &filters));
+    } else {
+        filters.given[0][ROUTER_FILTER_ADDR].word = &local->args[2];
+        if (kill_chosen(local, &filters) > 0)
+            router_local_ok(local);
+        else
+            router_local_fail(local, "ERR No such client");
     }
-    filter.address = &local->args[2];
-    filter.skips_self = false;
-    if (kill_matching(local, &filter) > 0)
-        router_local_ok(local);
-    else
-        router_local_fail(local, "ERR No such client");
+    router_filters_fini(&filters);
 }
 
 /* ---- PAUSE ---- */
@@ -326,15 +251,25 @@ void router_local_client_reply(struct router_local *local)
 
 /* ---- Other subcommands ---- */
 
-void router_local_client_no_evict(struct router_local *local)
+static void switch_set(struct router_local *local, bool *setting)
 {
     bool on = base_word_is(local->args[2], "on");
     if (!on && !base_word_is(local->args[2], "off")) {
         router_local_fail(local, "ERR syntax error");
         return;
     }
-    local->connection->no_evict = on;
+    *setting = on;
     router_local_ok(local);
+}
+
+void router_local_client_no_evict(struct router_local *local)
+{
+    switch_set(local, &local->connection->no_evict);
+}
+
+void router_local_client_no_touch(struct router_local *local)
+{
+    switch_set(local, &local->connection->no_touch);
 }
 
 /* Returns true if the client was blocked. Its reply follows in this turn, or when its try has ended. */

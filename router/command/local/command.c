@@ -59,6 +59,17 @@ static void reply_flags(const struct router_command *command, unsigned protocol,
     }
 }
 
+/* Cluster clients choose a router for a shard channel as for a key, so Redis shows these channels as keys. */
+static void reply_key_places(const struct router_command *command, struct base_builder *out)
+{
+    bool has_one = command->local == router_local_spublish;
+    bool has_channels = has_one || command->local == router_local_ssubscribe ||
+                        command->local == router_local_sunsubscribe;
+    router_reply_integer(out, has_channels ? 1 : command->first_key);
+    router_reply_integer(out, has_one ? 1 : has_channels ? -1 : command->last_key);
+    router_reply_integer(out, has_channels ? 1 : command->key_step);
+}
+
 /* Replies the ten fields of COMMAND INFO. The last one has the subcommands. */
 static void reply_info(const struct router_command *command, unsigned protocol,
                        struct base_builder *out)
@@ -68,9 +79,7 @@ static void reply_info(const struct router_command *command, unsigned protocol,
     router_reply_bulk_text(out, command->name);
     router_reply_integer(out, command->arity);
     reply_flags(command, protocol, out);
-    router_reply_integer(out, command->first_key);
-    router_reply_integer(out, command->last_key);
-    router_reply_integer(out, command->key_step);
+    reply_key_places(command, out);
     router_reply_set(out, protocol, 0);
     router_reply_array(out, 0);
     router_reply_array(out, 0);

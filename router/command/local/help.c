@@ -38,6 +38,8 @@ static const char *const acl[] = {
 static const char *const client[] = {
     "CACHING (YES|NO)",
     "    With OPTIN or OPTOUT, decide whether the next command's keys are tracked.",
+    "CAPA <capability> [<capability> ...]",
+    "    Tell what this client can handle, for LIST.",
     "GETREDIR",
     "    Tell which connection gets the invalidations of this one.",
     "GETNAME",
@@ -50,10 +52,11 @@ static const char *const client[] = {
     "    Close the connection that comes from this address.",
     "KILL <filter> <value> [<filter> <value> ...]",
     "    Close the connections of this router that pass all filters:",
-    "    ID <id>, ADDR <ip:port> of the client, LADDR <ip:port> of the router,",
-    "    TYPE (NORMAL|PUBSUB) and USER <username>. This connection stays without SKIPME NO.",
-    "LIST [TYPE (NORMAL|PUBSUB)] [ID <id> ...]",
-    "    Show a line for each connection of this router, or for the chosen ones.",
+    "    ID <id> ..., ADDR <ip:port> and IP <ip> of the client, LADDR <ip:port> of the router,",
+    "    TYPE (NORMAL|PUBSUB), USER, NAME, LIB-NAME, LIB-VER, DB, FLAGS and CAPA, each also with",
+    "    NOT- before it; MAXAGE and IDLE <seconds>. This connection stays without SKIPME NO.",
+    "LIST [<filter> <value> ...]",
+    "    Show a line for each connection of this router that passes the filters of KILL.",
     "UNPAUSE",
     "    End a PAUSE early.",
     "PAUSE <milliseconds> [WRITE|ALL]",
@@ -62,6 +65,8 @@ static const char *const client[] = {
     "    Accept replies from the router's cache that are at most so old.",
     "REPLY (ON|OFF|SKIP)",
     "    Switch the replies of this connection on or off, or skip one.",
+    "SETINFO (LIB-NAME|LIB-VER) <value>",
+    "    Name the library of this client, or its version, for LIST.",
     "SETNAME <name>",
     "    Give this connection a name, for LIST.",
     "UNBLOCK <id> [TIMEOUT|ERROR]",
@@ -72,6 +77,8 @@ static const char *const client[] = {
     "    Show the options of TRACKING that this connection has.",
     "NO-EVICT (ON|OFF)",
     "    Keep this connection open when clients hold too much memory.",
+    "NO-TOUCH (ON|OFF)",
+    "    Only sets a flag for LIST: no command records when a key was used.",
     NULL,
 };
 
@@ -90,6 +97,16 @@ static const char *const command_lines[] = {
     "    Tell which words of a command line are keys.",
     "GETKEYSANDFLAGS <command> [<arg> ...]",
     "    Also tell how the command uses each key.",
+    NULL,
+};
+
+static const char *const commandlog[] = {
+    "GET <count> <type>",
+    "    With the type SLOW, the same as SLOWLOG GET. LARGE-REQUEST and LARGE-REPLY are empty.",
+    "LEN <type>",
+    "    Tell how many commands the log has.",
+    "RESET <type>",
+    "    Forget them.",
     NULL,
 };
 
@@ -165,6 +182,10 @@ static const char *const pubsub[] = {
     "    Tell how many different patterns have subscribers there.",
     "NUMSUB [<channel> ...]",
     "    Tell how many subscribers each channel has there. Patterns do not count.",
+    "SHARDCHANNELS [<pattern>]",
+    "    The same as CHANNELS, for shard channels.",
+    "SHARDNUMSUB [<shardchannel> ...]",
+    "    The same as NUMSUB, for shard channels.",
     NULL,
 };
 
@@ -213,6 +234,8 @@ static const char *const script[] = {
     "    Stop the scripts that run for long. They take no effect.",
     "LOAD <script>",
     "    Store a script in the cluster, and return its SHA-1.",
+    "SHOW <sha1>",
+    "    Return the text of a script.",
     NULL,
 };
 
@@ -255,6 +278,11 @@ void router_local_client_help(struct router_local *local)
 void router_local_command_help(struct router_local *local)
 {
     reply_lines(local, "COMMAND", command_lines);
+}
+
+void router_local_commandlog_help(struct router_local *local)
+{
+    reply_lines(local, "COMMANDLOG", commandlog);
 }
 
 void router_local_config_help(struct router_local *local)

@@ -32,6 +32,8 @@
     X(channels, "pubsub_channels", GAUGE, "channels",                                              \
       "Channels to which clients of this router subscribe.")                                       \
     X(patterns, "pubsub_patterns", GAUGE, "patterns", "Patterns to which they subscribe.")         \
+    X(shard_channels, "pubsubshard_channels", GAUGE, "channels",                                   \
+      "Shard channels to which they subscribe.")                                                   \
     X(tracked_keys, "tracking_total_keys", GAUGE, "keys",                                          \
       "Keys that clients of this router have read, and want to hear of.")                          \
     X(tracked_items, "tracking_total_items", GAUGE, "keys", "The same, counted for each client.")  \
@@ -172,6 +174,7 @@ static void info_stats(const struct router *router, struct base_builder *text)
     struct gauges gauges = {
         .rate = rates.commands,
         .channels = router->subscriptions.topics[ROUTER_CHANNEL].count,
+        .shard_channels = router->subscriptions.topics[ROUTER_SHARD_CHANNEL].count,
         .patterns = router->subscriptions.topics[ROUTER_PATTERN].count,
         .call_us_average = stats->calls == 0 ? 0 : stats->call_us_total / stats->calls,
         .tracked_keys = router->tracked.topics[ROUTER_CHANNEL].count,

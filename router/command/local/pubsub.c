@@ -15,15 +15,17 @@ bool router_pubsub_is_restricted(const struct router_connection *connection)
 
 static bool subscribes(const struct router_command *command)
 {
-    return command->local == router_local_subscribe || command->local == router_local_psubscribe;
+    return command->local == router_local_subscribe || command->local == router_local_psubscribe ||
+           command->local == router_local_ssubscribe;
 }
 
 static bool is_for_subscribers(const struct router_command *command)
 {
     router_local_function *function = command->local;
     return subscribes(command) || function == router_local_unsubscribe ||
-           function == router_local_punsubscribe || function == router_local_ping ||
-           function == router_local_quit || function == router_local_reset;
+           function == router_local_punsubscribe || function == router_local_sunsubscribe ||
+           function == router_local_ping || function == router_local_quit ||
+           function == router_local_reset;
 }
 
 static enum router_wait wait_of(struct router *router, const struct router_connection *connection,
@@ -33,7 +35,7 @@ static enum router_wait wait_of(struct router *router, const struct router_conne
      * the replies to SUBSCRIBE and HELLO must not be among those. */
     if (command->local != NULL && connection->first_call != NULL)
         return ROUTER_WAIT_REPLIES;
-    if (command->local == router_local_publish) {
+    if (command->local == router_local_publish || command->local == router_local_spublish) {
         if (router->pause != ROUTER_PAUSE_NOTHING)
             return ROUTER_WAIT_PAUSE;
         if (!router_relay_has_room(router->relay)) {
@@ -83,7 +85,9 @@ static void topic_deliver(struct router *router, const struct router_topic *topi
         if (!router_push_fits(router, connection, size))
             continue;
         router_reply_push(out, connection->protocol, by_pattern ? 4 : 3);
-        router_reply_bulk_text(out, by_pattern ? "pmessage" : "message");
+        router_reply_bulk_text(out, by_pattern            ? "pmessage"
+                                    : message->is_sharded ? "smessage"
+                                                          : "message");
         if (by_pattern)
             router_reply_bulk(out, topic->name);
         router_reply_bulk(out, message->channel);
@@ -105,25 +109,37 @@ static const struct router_topic *pattern_next(const struct router_link **cursor
     return NULL;
 }
 
-size_t router_pubsub_receivers(const struct router *router, struct base_bytes channel)
+static enum router_topic_kind kind_of(const struct wire_published *message)
 {
-    const struct router_link *cursor = router->subscriptions.topics[ROUTER_PATTERN].first;
+    return message->is_sharded ? ROUTER_SHARD_CHANNEL : ROUTER_CHANNEL;
+}
+
+/* No pattern matches a shard channel. */
+static const struct router_link *patterns_of(const struct router *router,
+                                             const struct wire_published *message)
+{
+    return message->is_sharded ? NULL : router->subscriptions.topics[ROUTER_PATTERN].first;
+}
+
+size_t router_pubsub_receivers(const struct router *router, const struct wire_published *message)
+{
+    const struct router_link *cursor = patterns_of(router, message);
     const struct router_topic *topic =
-        router_subscriptions_find(&router->subscriptions, ROUTER_CHANNEL, channel);
+        router_subscriptions_find(&router->subscriptions, kind_of(message), message->channel);
     size_t count = topic == NULL ? 0 : topic->subscribers.count;
-    while ((topic = pattern_next(&cursor, channel)) != NULL)
+    while ((topic = pattern_next(&cursor, message->channel)) != NULL)
         count += topic->subscribers.count;
     return count;
 }
 
 size_t router_pubsub_deliver(struct router *router, const struct wire_published *message)
 {
-    const struct router_link *cursor = router->subscriptions.topics[ROUTER_PATTERN].first;
+    const struct router_link *cursor = patterns_of(router, message);
     const struct router_topic *topic =
-        router_subscriptions_find(&router->subscriptions, ROUTER_CHANNEL, message->channel);
+        router_subscriptions_find(&router->subscriptions, kind_of(message), message->channel);
     size_t count = 0;
     if (topic != NULL) {
-        topic_deliver(router, topic, ROUTER_CHANNEL, message);
+        topic_deliver(router, topic, kind_of(message), message);
         count = topic->subscribers.count;
     }
     while ((topic = pattern_next(&cursor, message->channel)) != NULL) {
@@ -133,20 +149,38 @@ size_t router_pubsub_deliver(struct router *router, const struct wire_published 
     return count;
 }
 
-bool router_pubsub_fits(struct base_bytes channel, struct base_bytes text)
+/* ---- Publishing ---- */
+
+struct wire_published router_pubsub_message(const struct router_command *command,
+                                            const struct base_bytes *args)
 {
-    return channel.size + text.size <= WIRE_PUBLISHED_SIZE_MAX;
+    return (struct wire_published){args[1], args[2], command->local == router_local_spublish};
+}
+
+const char *router_pubsub_refusal(const struct router *router, const struct wire_published *message)
+{
+    if (message->channel.size + message->text.size > WIRE_PUBLISHED_SIZE_MAX)
+        return "ERR channel and message are longer than 9 MiB together";
+    if (message->is_sharded && !router_relay_takes_sharded(router->relay))
+        return "ERR SPUBLISH needs feature level 18: run `torc-admin upgrade`";
+    return NULL;
 }
 
 void router_local_publish(struct router_local *local)
 {
-    const struct wire_published message = {.channel = local->args[1], .text = local->args[2]};
-    if (!router_pubsub_fits(message.channel, message.text)) {
-        router_local_fail(local, "ERR channel and message are longer than 9 MiB together");
+    const struct wire_published message = router_pubsub_message(local->command, local->args);
+    const char *refusal = router_pubsub_refusal(local->router, &message);
+    if (refusal != NULL) {
+        router_local_fail(local, refusal);
         return;
     }
     router_relay_publish(local->router->relay, &message);
     router_reply_integer(local->out, (int64_t)router_pubsub_deliver(local->router, &message));
+}
+
+void router_local_spublish(struct router_local *local)
+{
+    router_local_publish(local);
 }
 
 /* ---- Other routers ---- */

@@ -18,10 +18,14 @@ bool router_pubsub_is_restricted(const struct router_connection *connection);
 bool router_pubsub_intercepts(struct router *router, struct router_connection *connection,
                               const struct router_command *command, enum router_begun *ret_begun);
 
-/* Whether PUBLISH takes a message of this size. */
-bool router_pubsub_fits(struct base_bytes channel, struct base_bytes text);
-/* The reply that PUBLISH would have now: the subscriptions of this router that match. */
-size_t router_pubsub_receivers(const struct router *router, struct base_bytes channel);
+/* The message of a PUBLISH or SPUBLISH. It borrows the words. */
+struct wire_published router_pubsub_message(const struct router_command *command,
+                                            const struct base_bytes *args);
+/* The error with which that command would fail now, or NULL. */
+const char *router_pubsub_refusal(const struct router *router,
+                                  const struct wire_published *message);
+/* The reply that it would have now: the subscriptions of this router that match. */
+size_t router_pubsub_receivers(const struct router *router, const struct wire_published *message);
 /* Gives the message to those subscriptions, and returns their number. */
 size_t router_pubsub_deliver(struct router *router, const struct wire_published *message);
 

@@ -63,6 +63,24 @@ void router_local_wait(struct router_local *local)
         router_reply_integer(local->out, sure_copies(local->router));
 }
 
+/* The copies that WAIT counts are on disks, and so is one more. */
+void router_local_waitaof(struct router_local *local)
+{
+    int64_t own, replicas;
+    uint64_t timeout_ms;
+    if (!base_number_read(local->args[1], &own)) {
+        router_local_fail(local, "ERR value is not an integer or out of range");
+    } else if (own < 0 || own > 1) {
+        router_local_fail(local, "ERR value is out of range, value must between 0 and 1");
+    } else if (!base_number_read(local->args[2], &replicas) || replicas < 0) {
+        router_local_fail(local, "ERR value is out of range, must be positive");
+    } else if (router_local_timeout(local, local->args[3], &timeout_ms)) {
+        router_reply_array(local->out, 2);
+        router_reply_integer(local->out, 1);
+        router_reply_integer(local->out, sure_copies(local->router));
+    }
+}
+
 void router_local_replicaof(struct router_local *local)
 {
     if (base_word_is(local->args[1], "no") && base_word_is(local->args[2], "one"))
@@ -80,6 +98,24 @@ void router_local_module_list(struct router_local *local)
 }
 
 /* ---- The process ---- */
+
+/* The picture is a torc, a neck ring. Scripts read the version from the last line. */
+void router_local_lolwut(struct router_local *local)
+{
+    struct base_builder *text = &local->router->scratch;
+    bool has_version = local->arg_count > 2 && base_word_is(local->args[1], "version");
+    int64_t version;
+    if (has_version && !base_number_read(local->args[2], &version)) {
+        router_local_fail(local, "ERR value is not an integer or out of range");
+        return;
+    }
+    text->size = 0;
+    if (!has_version)
+        base_builder_text(
+            text, "  .-=====-.\n //       \\\\\n((         ))\n \\\\       //\n  '=O   O='\n\n");
+    base_builder_format(text, "Redis ver. %s\n", router_redis_version(local->router));
+    router_reply_verbatim(local->out, local->connection->protocol, base_builder_bytes(text));
+}
 
 void router_local_shutdown(struct router_local *local)
 {

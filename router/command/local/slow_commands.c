@@ -1,5 +1,5 @@
 /*
- * router/command/local/slow_commands -- SLOWLOG and LATENCY show how long commands have taken.
+ * router/command/local/slow_commands -- SLOWLOG, COMMANDLOG and LATENCY show how long commands have taken.
  */
 #include "base/number.h"
 #include "base/word.h"
@@ -38,6 +38,49 @@ void router_local_slowlog_reset(struct router_local *local)
 {
     router_slowlog_clear(&local->router->command_state->slowlog);
     router_local_ok(local);
+}
+
+/* ---- COMMANDLOG. Its type SLOW is the SLOWLOG, and its other logs are always empty. ---- */
+
+/* Reads the last word. False: the error was replied. */
+static bool type_read(struct router_local *local, bool *ret_is_slow)
+{
+    struct base_bytes word = local->args[local->arg_count - 1];
+    *ret_is_slow = base_word_is(word, "slow");
+    if (*ret_is_slow || base_word_is(word, "large-request") || base_word_is(word, "large-reply"))
+        return true;
+    router_local_fail(local,
+                      "ERR type should be one of the following: slow, large-request, large-reply");
+    return false;
+}
+
+void router_local_commandlog_get(struct router_local *local)
+{
+    int64_t count;
+    bool is_slow;
+    if (!base_number_read(local->args[2], &count) || count < -1)
+        router_local_fail(local, "ERR count should be greater than or equal to -1");
+    else if (type_read(local, &is_slow))
+        router_slowlog_reply(&local->router->command_state->slowlog,
+                             !is_slow      ? 0
+                             : count == -1 ? SIZE_MAX
+                                           : (size_t)count,
+                             local->out);
+}
+
+void router_local_commandlog_len(struct router_local *local)
+{
+    bool is_slow;
+    if (type_read(local, &is_slow))
+        router_reply_integer(local->out,
+                             is_slow ? (int64_t)local->router->command_state->slowlog.count : 0);
+}
+
+void router_local_commandlog_reset(struct router_local *local)
+{
+    bool is_slow;
+    if (type_read(local, &is_slow))
+        (is_slow ? router_local_slowlog_reset : router_local_ok)(local);
 }
 
 /* ---- LATENCY HISTOGRAM ---- */

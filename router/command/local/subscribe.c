@@ -22,12 +22,19 @@ static void confirm(struct router_local *local, const struct base_bytes *name, s
     router_reply_integer(out, (int64_t)count);
 }
 
+/* The number in a confirmation. Shard channels are counted apart from the two other kinds. */
+static size_t count_of(const struct router_subscriber *subscriber, enum router_topic_kind kind)
+{
+    size_t sharded = subscriber->topics[ROUTER_SHARD_CHANNEL].count;
+    return kind == ROUTER_SHARD_CHANNEL ? sharded : router_subscriber_count(subscriber) - sharded;
+}
+
 static void subscribe(struct router_local *local, enum router_topic_kind kind)
 {
     struct router_subscriber *subscriber = &local->connection->subscriber;
     for (size_t i = 1; i < local->arg_count; i++) {
         router_subscriptions_add(&local->router->subscriptions, subscriber, kind, local->args[i]);
-        confirm(local, &local->args[i], router_subscriber_count(subscriber));
+        confirm(local, &local->args[i], count_of(subscriber, kind));
     }
 }
 
@@ -35,10 +42,10 @@ static void unsubscribe_all(struct router_local *local, enum router_topic_kind k
 {
     struct router_subscriber *subscriber = &local->connection->subscriber;
     if (subscriber->topics[kind].count == 0)
-        confirm(local, NULL, router_subscriber_count(subscriber));
+        confirm(local, NULL, count_of(subscriber, kind));
     while (subscriber->topics[kind].count > 0) {
         const struct router_topic *topic = subscriber->topics[kind].first->item;
-        confirm(local, &topic->name, router_subscriber_count(subscriber) - 1);
+        confirm(local, &topic->name, count_of(subscriber, kind) - 1);
         router_subscriptions_remove(&local->router->subscriptions, subscriber, kind, topic->name);
     }
 }
@@ -51,7 +58,7 @@ static void unsubscribe(struct router_local *local, enum router_topic_kind kind)
     for (size_t i = 1; i < local->arg_count; i++) {
         router_subscriptions_remove(&local->router->subscriptions, subscriber, kind,
                                     local->args[i]);
-        confirm(local, &local->args[i], router_subscriber_count(subscriber));
+        confirm(local, &local->args[i], count_of(subscriber, kind));
     }
 }
 
@@ -75,16 +82,26 @@ void router_local_punsubscribe(struct router_local *local)
     unsubscribe(local, ROUTER_PATTERN);
 }
 
+void router_local_ssubscribe(struct router_local *local)
+{
+    subscribe(local, ROUTER_SHARD_CHANNEL);
+}
+
+void router_local_sunsubscribe(struct router_local *local)
+{
+    unsubscribe(local, ROUTER_SHARD_CHANNEL);
+}
+
 /* ---- PUBSUB ---- */
 
-void router_local_pubsub_channels(struct router_local *local)
+static void channels_list(struct router_local *local, enum router_topic_kind kind)
 {
     if (local->arg_count > 3) {
         router_local_fail_subcommand(local, "PUBSUB");
         return;
     }
     struct base_builder names = base_builder_empty(local->router->allocator);
-    const struct router_link *at = local->router->subscriptions.topics[ROUTER_CHANNEL].first;
+    const struct router_link *at = local->router->subscriptions.topics[kind].first;
     size_t count = 0;
     for (; at != NULL; at = at->next) {
         const struct router_topic *channel = at->item;
@@ -98,15 +115,35 @@ void router_local_pubsub_channels(struct router_local *local)
     base_builder_fini(&names);
 }
 
-void router_local_pubsub_numsub(struct router_local *local)
+static void subscribers_count(struct router_local *local, enum router_topic_kind kind)
 {
     router_reply_array(local->out, 2 * (local->arg_count - 2));
     for (size_t i = 2; i < local->arg_count; i++) {
-        const struct router_topic *channel = router_subscriptions_find(
-            &local->router->subscriptions, ROUTER_CHANNEL, local->args[i]);
+        const struct router_topic *channel =
+            router_subscriptions_find(&local->router->subscriptions, kind, local->args[i]);
         router_reply_bulk(local->out, local->args[i]);
         router_reply_integer(local->out, channel == NULL ? 0 : (int64_t)channel->subscribers.count);
     }
+}
+
+void router_local_pubsub_channels(struct router_local *local)
+{
+    channels_list(local, ROUTER_CHANNEL);
+}
+
+void router_local_pubsub_shardchannels(struct router_local *local)
+{
+    channels_list(local, ROUTER_SHARD_CHANNEL);
+}
+
+void router_local_pubsub_numsub(struct router_local *local)
+{
+    subscribers_count(local, ROUTER_CHANNEL);
+}
+
+void router_local_pubsub_shardnumsub(struct router_local *local)
+{
+    subscribers_count(local, ROUTER_SHARD_CHANNEL);
 }
 
 void router_local_pubsub_numpat(struct router_local *local)

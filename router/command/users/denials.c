@@ -46,7 +46,9 @@ static size_t place_of(struct router *router, const struct router_denied *denied
     }
     struct base_builder empty = base_builder_empty(router->allocator);
     struct router_denial *denial = base_alloc(router->allocator, sizeof(*denial));
-    *denial = (struct router_denial){.reason = denied->reason,
+    *denial = (struct router_denial){.id = users->next_denial_id++,
+                                     .first_unix_ms = router->unix_us / 1000,
+                                     .reason = denied->reason,
                                      .context = denied->context,
                                      .object = empty,
                                      .user = empty,
@@ -70,6 +72,7 @@ void router_denials_add(struct router *router, const struct router_connection *c
     users->denials[0] = denial;
     denial->count++;
     denial->last_us = router->now_us;
+    denial->last_unix_ms = router->unix_us / 1000;
     router_client_describe(router, connection, &client);
     denial->client.size = 0;
     base_builder_append(&denial->client,

@@ -34,6 +34,7 @@ struct router_users {
 
     struct router_denial **denials; /* denials.c. The newest first. */
     size_t denial_count, denial_capacity, denials_max;
+    uint64_t next_denial_id;
 };
 
 static inline struct router_users *router_users_of(const struct router *router)
@@ -132,6 +133,7 @@ bool router_change_is_of(const struct router *router, const struct router_connec
 /* An entry of ACL LOG. */
 struct router_denial {
     uint64_t count, last_us;
+    uint64_t id, first_unix_ms, last_unix_ms;
     const char *reason;
     enum router_context context;
     struct base_builder object, user, client;

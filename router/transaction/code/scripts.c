@@ -133,9 +133,9 @@ static void later_rows_want(struct router_batch *batch)
             router_script_sha_write(later->args[2], sha);
             (void)script_row(batch, base_bytes_of(sha, ROUTER_SCRIPT_SHA_SIZE));
         }
-        for (size_t k = 2; later->command->code == router_script_exists && k < later->arg_count &&
-                           !router_batch_overflows(batch);
-             k++)
+        bool seeks = later->command->code == router_script_exists ||
+                     later->command->code == router_script_show;
+        for (size_t k = 2; seeks && k < later->arg_count && !router_batch_overflows(batch); k++)
             (void)exists(batch, later->args[k]);
     }
 }
@@ -154,6 +154,26 @@ void router_script_exists(const struct router_execution *execution)
         return;
     execution->out->size = begin;
     later_rows_want(batch);
+}
+
+/* ---- SCRIPT SHOW ---- */
+
+void router_script_show(const struct router_execution *execution)
+{
+    struct router_batch *batch = execution->batch;
+    struct base_bytes sha = execution->statement->args[2];
+    if (router_catalog_exists(batch->router))
+        (void)generation_row(batch);
+    struct router_script *script = cached(batch, sha);
+    if (script == NULL)
+        script = fetched(batch, sha);
+    if (batch->space.wanted != NULL)
+        later_rows_want(batch);
+    else if (script != NULL)
+        router_reply_bulk(execution->out, router_script_text(script));
+    else
+        router_reply_error(execution->out, "NOSCRIPT No matching script.");
+    router_script_release(script);
 }
 
 /* ---- SCRIPT LOAD ---- */

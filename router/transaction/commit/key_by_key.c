@@ -16,7 +16,7 @@ bool router_key_by_key_takes(const struct router_batch *batch)
     struct router_plan plan;
     TORC_ASSERT(batch->count == 1);
     return plan_of(batch, &plan) && plan.op_count > 1 && !plan.lists_values &&
-           !plan.if_all_absent && (plan.writes || batch->phase != ROUTER_PHASE_DIRECT);
+           plan.if_all == WIRE_IF_ALWAYS && (plan.writes || batch->phase != ROUTER_PHASE_DIRECT);
 }
 
 void router_key_by_key_send(struct router_batch *batch)

@@ -63,6 +63,9 @@ static void plan_want(struct router_batch *batch, const struct router_statement 
             continue;
         if (step.op.expiry_mode >= WIRE_EXPIRY_RELATIVE)
             clock_borrow(batch, step.op.key);
+        if (plan->comparison != ROUTER_NO_COMPARISON)
+            router_workspace_want_for(&batch->space,
+                                      &(struct wire_op){.type = WIRE_OP_GET, .key = step.op.key});
         router_workspace_want_for(&batch->space, &step.op);
     }
 }
@@ -79,6 +82,18 @@ static const struct wire_result *step_run(struct router_batch *batch,
     return result;
 }
 
+/* False: the step must not run, and the reply was written. */
+static bool comparison_holds(const struct router_execution *execution,
+                             const struct router_plan *plan, struct router_step step)
+{
+    step.op = (struct wire_op){.type = WIRE_OP_GET, .key = step.op.key};
+    const struct router_key_result found = {.command = execution->statement->command,
+                                            .protocol = execution->protocol,
+                                            .result = step_run(execution->batch, &step)};
+    execution->batch->space.copied += found.result->bytes.size;
+    return router_comparison_holds(plan, execution->statement->args, &found, execution->out);
+}
+
 static void plan_run(const struct router_execution *execution, const struct router_plan *plan)
 {
     struct router_batch *batch = execution->batch;
@@ -92,10 +107,13 @@ static void plan_run(const struct router_execution *execution, const struct rout
             router_results_decline(execution->out);
             return;
         }
+        if (plan->comparison != ROUTER_NO_COMPARISON && !comparison_holds(execution, plan, step))
+            return;
         const struct wire_result *result = step_run(batch, &step);
         router_results_add(&results, result, step.known != NULL ? 0 : batch->space.run.clock,
                            execution->out);
     }
+    batch->has_set_expiry = plan->op.expiry_mode >= WIRE_EXPIRY_RELATIVE;
     router_lookups_add(&batch->current->lookups, results.lookups);
 }
 
@@ -238,6 +256,7 @@ static enum router_progress command_run(const struct router_execution *execution
         return router_slices_resume(batch);
     router_workspace_forget_writes(&batch->space);
     batch->has_trimmed = batch->has_made_consumer = false;
+    batch->has_set_expiry = batch->has_removed_expiry = false;
     if ((statement->command->flags & ROUTER_FLAG_WRITE) != 0 && !batch->fills &&
         !batch->eval.has_removed)
         router_batch_note_write(batch, may_add(execution));
@@ -335,12 +354,13 @@ void router_execute_later(const struct router_execution *execution)
 {
     const struct router_statement *statement = execution->statement;
     struct router_batch *batch = execution->batch;
-    if (!router_pubsub_fits(statement->args[1], statement->args[2])) { /* It only fails. */
+    const struct wire_published message =
+        router_pubsub_message(statement->command, statement->args);
+    if (router_pubsub_refusal(batch->router, &message) != NULL) { /* It only fails. */
         router_statement_run_local(batch->router, batch->current->call->connection, statement,
                                    execution->out);
         return;
     }
     router_statement_append(router_table(batch->router), &batch->current->deferred, statement);
-    router_reply_integer(execution->out,
-                         (int64_t)router_pubsub_receivers(batch->router, statement->args[1]));
+    router_reply_integer(execution->out, (int64_t)router_pubsub_receivers(batch->router, &message));
 }

@@ -69,6 +69,16 @@ static const char *name_of_getex(const struct router_statement *statement, size_
                                                                               : "expire";
 }
 
+static const char *name_of_increx(const struct router_statement *statement, size_t index)
+{
+    (void)index;
+    for (size_t i = 2; i < statement->arg_count; i++) {
+        if (base_word_is(statement->args[i], "byfloat"))
+            return "incrbyfloat";
+    }
+    return "incrby";
+}
+
 /* In the order of the commands' names. */
 static const struct row {
     const char *command;
@@ -171,14 +181,6 @@ static const char *name_at(const struct row *row, const struct router_statement 
                                 : row->second_name;
 }
 
-static bool sets_expiry(const struct router_statement *statement, const struct router_row *key)
-{
-    bool keeps = false;
-    for (size_t i = 3; i < statement->arg_count; i++)
-        keeps |= statement->command->arity < 0 && base_word_is(statement->args[i], "keepttl");
-    return key->now.expiry_ms != 0 && !keeps;
-}
-
 static void key_events_add(const struct router_execution *execution, const struct row *row,
                            const struct router_row *key)
 {
@@ -192,8 +194,10 @@ static void key_events_add(const struct router_execution *execution, const struc
         add(batch, key, row->class, name_at(row, execution->statement, 0));
     if (batch->has_trimmed)
         add(batch, key, STREAM, "xtrim");
-    if (key->now.live && (row->traits & EXPIRES) != 0 && sets_expiry(execution->statement, key))
+    if (key->now.live && (row->traits & EXPIRES) != 0 && batch->has_set_expiry)
         add(batch, key, GENERIC, "expire");
+    if (batch->has_removed_expiry)
+        add(batch, key, GENERIC, "persist");
     if (is_gone)
         add(batch, key, GENERIC, "del");
 }

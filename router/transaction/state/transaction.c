@@ -5,7 +5,6 @@
 #include "base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/key/call.h"
-#include "router/command/key/pfadd.h"
 #include "router/command/key/executor.h"
 #include "router/command/local/local.h"
 #include "router/command/local/monitor.h"
@@ -128,7 +127,7 @@ static unsigned traits_of(struct router *router, const struct router_statement *
         return 0;
     if (router_plan_needs_router(router, &plan))
         return ROUTER_WRITES | ROUTER_COMPUTES;
-    if (plan.if_all_absent) /* A failed CHECK would stop the other commands too. */
+    if (plan.if_all != WIRE_IF_ALWAYS) /* A failed CHECK would stop the other commands too. */
         return ROUTER_WRITES | (in_exec ? ROUTER_COMPUTES : ROUTER_IS_CONDITIONAL);
     return (plan.writes ? ROUTER_WRITES : 0U) |
            (wire_op_answers_value(&plan.op) ? ROUTER_RETURNS_VALUES : 0U);

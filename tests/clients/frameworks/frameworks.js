@@ -123,6 +123,21 @@ async function socketIo() {
     assert.deepEqual(await once(client, "news"), ["hello"]);
 }
 
+async function socketIoSharded() {
+    const { Server } = require("socket.io");
+    const { createShardedAdapter } = require("@socket.io/redis-adapter");
+    const subscribers = [new Redis(url), new Redis(url)];
+    const [near, far] = subscribers.map((subscriber) =>
+        new Server(http.createServer(), { adapter: createShardedAdapter(new Redis(url), subscriber) }));
+    const client = require("socket.io-client").io(await listen(near.httpServer));
+    await once(client, "connect");
+    near.socketsJoin("room");
+    await Promise.all(subscribers.map((subscriber) => subscriber.ping()));
+    assert.deepEqual((await far.fetchSockets()).map(({ id }) => id), [client.id]);
+    far.to("room").emit("news", "hello");
+    assert.deepEqual(await once(client, "news"), ["hello"]);
+}
+
 async function bullmq() {
     const { Queue, Worker } = require("bullmq");
     const queue = new Queue("jobs", { connection: new Redis(url) }).on("error", () => {});
@@ -136,7 +151,7 @@ async function bullmq() {
 async function main() {
     const redis = new Redis(url);
     const limiters = [rateLimiterFlexible, rateLimitRedis];
-    for (const test of [...limiters, connectRedis, redlock, mutex, semaphore, keyv, socketIo, bullmq]) {
+    for (const test of [...limiters, connectRedis, redlock, mutex, semaphore, keyv, socketIo, socketIoSharded, bullmq]) {
         await redis.flushall();
         await test();
         console.log(`${test.name}: works`);

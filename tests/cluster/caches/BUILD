@@ -18,6 +18,7 @@ load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
         ("readcache", [], []),
         ("tracking", ["//router/libtorc/examples:put_get"], []),
         ("notifications", [], []),
+        ("later_commands", [], []),
         (
             "libraries",
             [

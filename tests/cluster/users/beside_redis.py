@@ -24,7 +24,6 @@ RUN = ["get K", "set K 1", "set K 2 get", "mget K K", "mset K 1 K 2", "del K K",
        "rename K K", "strlen K", "getdel K", "bitop or K K K", "publish K m", "select 0", "select 1", "ping",
        "acl whoami", "client getname", "ttl K", "setnx K 3", "bitfield K get u8 0"]
 TRY = ["eval s 2 K K", "eval_ro s 1 K", "subscribe K K", "bitfield K set u8 0 1"]
-NEWER = {"client|setinfo", "client|readcache"}  # Redis 7.0 lacks these.
 CALL = "return redis.pcall(unpack(ARGV))"
 ASK = "return redis.acl_check_cmd(unpack(ARGV))"
 
@@ -87,8 +86,9 @@ def compare(cluster, addresses):
     ours, theirs = admin.clients
     categories = admin.all(["ACL", "CAT"])[0]
     commands = sorted(set(ours("COMMAND", "LIST")) & set(theirs("COMMAND", "LIST")))
+    newer = set(ours("COMMAND", "LIST")) - set(commands)
     for category in categories:
-        assert set(ours("ACL", "CAT", category)) - NEWER == set(theirs("ACL", "CAT", category)) & set(
+        assert set(ours("ACL", "CAT", category)) - newer == set(theirs("ACL", "CAT", category)) & set(
             commands), category
     arities = {info[0]: abs(info[1]) for info in ours("COMMAND", "INFO", *commands)}
     arities["pfmerge"] = 3  # Without a source, Redis 7.0 checks no key at all.

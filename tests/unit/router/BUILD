@@ -275,6 +275,7 @@ cc_library(
     )
     for name in [
         "command/computed/compute_test",
+        "command/local/client_filter_test",
         "command/local/client_test",
         "command/local/config_test",
         "command/local/info_test",
@@ -325,6 +326,8 @@ cc_library(
         "cache/feed_test",
         "cache/tracking_test",
         "command/key/call_test",
+        "command/key/comparison_test",
+        "command/key/msetex_test",
         "command/key/pfadd_test",
         "command/key/restore_test",
         "command/activity_test",
@@ -347,6 +350,7 @@ cc_library(
         "transaction/blocking/timers_test",
         "transaction/blocking/waiters_test",
         "transaction/commit/withdrawal_test",
+        "transaction/run/increx_test",
     ]
 ]
 

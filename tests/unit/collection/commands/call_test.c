@@ -74,3 +74,24 @@ TEST_BODY(call, a_fetch_is_read_as_it_was_written, set_up, tear_down)
     for (size_t size = 0; size < stored.reply.size - 1; size++)
         cr_assert(!collection_fetch_read(base_bytes_of(stored.reply.data, size), &read));
 }
+
+/* Older nodes refuse a fourth word. */
+TEST_BODY(call, a_shard_gets_zrank_without_its_option, set_up, tear_down)
+{
+    size_t size = line_call("ZRANK a m").value.size;
+    cr_assert_eq(line_call("ZRANK a m WITHSCORE").value.size, size);
+}
+
+/* The replies are those of Redis 8.8, and for NOSCORES of Valkey 9.1. */
+TEST_BODY(call, later_options_change_the_replies, set_up, tear_down)
+{
+    (void)stored_run(&stored, "HSET a f v");
+    (void)stored_run(&stored, "ZADD f 5 m");
+    (void)stored_run(&stored, "ZADD g 7 m 8 n");
+    cr_assert_str_eq(stored_run(&stored, "HSCAN a 0 NOVALUES COUNT 5"), "*2 0 *1 f");
+    cr_assert_str_eq(stored_run(&stored, "ZSCAN f 0 NOSCORES"), "*2 0 *1 m");
+    cr_assert_str_eq(stored_run(&stored, "ZREVRANK g m WITHSCORE"), "*2 i1 d7");
+    cr_assert_str_eq(stored_run(&stored, "ZRANK g x WITHSCORE"), "N");
+    cr_assert_str_eq(stored_run(&stored, "ZUNIONSTORE h 2 f g WEIGHTS 2 3 AGGREGATE COUNT"), "i2");
+    cr_assert_str_eq(stored_run(&stored, "ZMSCORE h m n"), "*2 d5 d3");
+}

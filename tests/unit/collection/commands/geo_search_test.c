@@ -82,8 +82,11 @@ static bool search_check(struct collection_position home, double reach)
     static const char *const orders[] = {"DESC", "ANY", "ASC"};
     char line[LINE_SIZE_MAX];
     double metres = base_prng_chance(&prng, 1, 30) ? INFINITY : reach * pow(10, between(3.5, 6));
-    const struct collection_area area = {position_near(home, reach), base_prng_chance(&prng, 1, 2),
-                                         metres, metres, metres * pow(10, between(-2, 2))};
+    const struct collection_area area = {.centre = position_near(home, reach),
+                                         .is_box = base_prng_chance(&prng, 1, 2),
+                                         .radius = metres,
+                                         .width = metres,
+                                         .height = metres * pow(10, between(-2, 2))};
     size_t order = base_prng_range(&prng, 0, 2), limit = base_prng_range(&prng, 1, 2 * MEMBERS);
     size_t size =
         (size_t)snprintf(line, sizeof(line), "GEOSEARCH f FROMLONLAT %.17g %.17g COUNT %zu %s",
@@ -144,4 +147,15 @@ Test(geo_search, reads_only_the_pages_around_its_area)
 {
     cr_assert_leq(pages_read(200, "GEORADIUS f 11 11 2.3 km", "*13 "), 12);
     cr_assert_leq(pages_read(200, "GEORADIUS f 11 11 9000 km COUNT 5 ANY", "*5 "), 20);
+}
+
+/* The square has 5 by 5 members, and the notch in its northern side leaves out 3 by 2. */
+Test(geo_search, a_polygon_may_be_concave)
+{
+    cr_assert_leq(
+        pages_read(200,
+                   "GEOSEARCH f BYPOLYGON 8 10.995 10.995 11.045 10.995 11.045 11.045 "
+                   "11.035 11.045 11.035 11.025 11.005 11.025 11.005 11.045 10.995 11.045",
+                   "*19 "),
+        16);
 }

@@ -25,7 +25,8 @@ static struct router_relay *relays[2];
 static struct shard_relay nodes[NODES];
 static struct base_prng prng;
 static bool dead[NODES], listens, faults, first_is_busy;
-static uint64_t now_ms, packet_count, published, received, newest;
+static uint64_t now_ms, packet_count, published, received, newest[2];
+static uint32_t level; /* 0: that of simple_map. */
 
 static void post(struct packet *packet, struct base_bytes payload)
 {
@@ -83,9 +84,11 @@ static void arrive(const struct packet *packet)
     struct wire_published message;
     envelope.payload = payload;
     struct base_bytes batch = router_relay_receive(relays[packet->router], &envelope);
-    for (; wire_published_next(&batch, &message); received++) {
-        cr_assert_gt(base_get_le64(message.text.data), newest);
-        newest = base_get_le64(message.text.data);
+    for (unsigned kinds = 0; wire_published_next(&batch, &message); received++) {
+        kinds |= 1U << message.is_sharded;
+        cr_assert_neq(kinds, 3, "an older router would lose the ordinary messages of this batch");
+        cr_assert_gt(base_get_le64(message.text.data), newest[message.is_sharded]);
+        newest[message.is_sharded] = base_get_le64(message.text.data);
     }
 }
 
@@ -145,6 +148,8 @@ static void begin(void)
     struct cluster_map map;
     Torc__Wire__MapReply reply = TORC__WIRE__MAP_REPLY__INIT;
     simple_map_init(&map, NODES, 1 /* shard */, 4 /* vnode bits */);
+    if (level != 0)
+        map.feature_level = level;
     reply.map = simple_map_message(&map);
     struct wire_envelope envelope = envelope_of(0, WIRE_TYPE_MAP, &reply.base);
     for (size_t i = 0; i < 2; i++) {
@@ -235,5 +240,40 @@ Test(router_relay, faults_bring_no_duplicates)
     publish(10000);
     cr_assert_gt(received, published / 4);
     cr_assert_gt(router_relay_counters(relays[LISTENER])->batches_missed, 0);
+    end();
+}
+
+static void publish_both_kinds(size_t count)
+{
+    begin();
+    run(100);
+    packet_count = 0;
+    for (size_t i = 0; i < count; i++) {
+        uint8_t text[8];
+        base_put_le64(text, ++published);
+        router_relay_publish(
+            relays[PUBLISHER],
+            &(struct wire_published){.text = {text, sizeof(text)}, .is_sharded = i % 2 == 0});
+    }
+    run(100);
+}
+
+/* Kinds that alternate take two batches, and not one for each message. */
+Test(relay, each_kind_has_its_own_batches)
+{
+    level = CLUSTER_LEVEL_FIELDS;
+    publish_both_kinds(100);
+    cr_assert_eq(received, 100);
+    cr_assert_eq(packet_count, 2 * 3);
+    end();
+}
+
+/* An older node would not answer the batch, and so hold up the ordinary messages. */
+Test(relay, sharded_messages_need_their_feature_level)
+{
+    level = CLUSTER_LEVEL_FIELDS - 1;
+    publish_both_kinds(100);
+    cr_assert(received == 50 && newest[1] == 0);
+    cr_assert_eq(router_relay_counters(relays[PUBLISHER])->messages_dropped, 50);
     end();
 }

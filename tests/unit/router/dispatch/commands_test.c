@@ -7,12 +7,15 @@
 #include "router/command/absent.h"
 #include "tests/unit/router/command/plans.h"
 
-/* Binary search and the search for subcommands need this order. */
+/* Binary search and the search for subcommands need this order. A bar comes before all letters. */
 Test(command_table, is_sorted_by_name)
 {
-    for (size_t i = 1; i < router_commands.count; i++)
-        cr_assert_lt(strcmp(router_commands.rows[i - 1].name, router_commands.rows[i].name), 0,
-                     "%s", router_commands.rows[i].name);
+    for (size_t i = 1; i < router_commands.count; i++) {
+        const char *a = router_commands.rows[i - 1].name, *b = router_commands.rows[i].name;
+        for (; *a != '\0' && *a == *b; a++)
+            b++;
+        cr_assert_lt(*a == '|' ? 1 : *a, *b == '|' ? 1 : *b, "%s", router_commands.rows[i].name);
+    }
 }
 
 /* Case is ignored, and a part of the name is not enough. */
@@ -93,7 +96,7 @@ Test(command_table, rows_are_consistent)
         cr_assert_eq(command->first_key == 0, command->key_step == 0);
         cr_assert_neq(access, ROUTER_FLAG_WRITE | ROUTER_FLAG_READONLY);
         if (on_keys) {
-            cr_assert_gt(command->first_key, 0, "%s", command->name);
+            cr_assert(command->first_key > 0 || command->keys_of != NULL, "%s", command->name);
             cr_assert_neq(access, 0, "%s", command->name);
         }
         cr_assert_not_null(command->group, "%s", command->name);

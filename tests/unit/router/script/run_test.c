@@ -96,7 +96,7 @@ ENGINE_TEST(run, shared_tables_are_read_only)
             "  for _, v in pairs(t) do visit(v) visit(getmetatable(v)) end "
             "end "
             "visit(_G) return count",
-            ":12\r\n");
+            ":13\r\n");
 }
 
 /* Recursion in C ends with an error before the stack does. */
@@ -111,4 +111,13 @@ ENGINE_TEST(run, deep_recursion_is_an_error)
     expect_part("cjson.decode_max_depth(1e9) cjson.decode(('['):rep(1e5))", "too many nested");
     expect_part("local t = {} t[1] = t cjson.encode_max_depth(1e9) cjson.encode(t)", "nesting");
     expect_part("local t = {} t[1] = t return t", "*1\r\n-ERR reached lua stack limit\r\n");
+}
+
+/* The replies are those of Redis 8.8. The setting ends with the run. */
+ENGINE_TEST(run, marked_arrays_stay_arrays)
+{
+    REPLIES(
+        "cjson.decode_array_with_array_mt(true) return cjson.encode(cjson.decode('[[],{},[1]]'))",
+        "$11\r\n[[],{},[1]]\r\n");
+    REPLIES("return cjson.encode(cjson.decode('[]'))", "$2\r\n{}\r\n");
 }

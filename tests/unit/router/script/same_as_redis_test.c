@@ -123,7 +123,7 @@ ENGINE_TEST(same_as_redis, sandbox)
     REPLIES("local n = 0 for _ in pairs(string) do n = n + 1 end return n", ":15\r\n");
     REPLIES("return {type(getmetatable(math)), type(rawget(_G, 'redis')), rawget(_G, 'x')}",
             "*2\r\n$3\r\nnil\r\n$5\r\ntable\r\n");
-    REPLIES("for n in ('os io debug require dofile loadfile print'):gmatch('%a+') do assert(not "
+    REPLIES("for n in ('io debug require dofile loadfile print'):gmatch('%a+') do assert(not "
             "rawget(_G, n)) end",
             "$-1\r\n");
     REPLIES("return rawget(_G, 'setfenv') or rawget(_G, 'getfenv') or rawget(_G, 'newproxy')",

@@ -44,3 +44,13 @@ TEST_BODY(slice, slow_instructions_yield_by_the_clock, engine_open_with_clock, e
 {
     expect_slices("for i = 1, 9000 do end");
 }
+
+/* Each run begins at 0, so a script learns nothing of earlier ones. */
+TEST_BODY(slice, os_has_only_the_clock_of_the_run, engine_open_with_clock, engine_close,
+          .timeout = 30)
+{
+    REPLIES("local start = os.clock() while os.clock() - start < 1 do end return 1", ":1\r\n");
+    REPLIES("return os.clock() < 0.5", ":1\r\n");
+    REPLIES("local names = {} for name in pairs(os) do names[#names + 1] = name end return names",
+            "*1\r\n$5\r\nclock\r\n");
+}

@@ -16,7 +16,7 @@ Test(bitmap, operations)
     plans_expect("bitcount a 1 -2", "BIT_COUNT a a=1 b=-2");
     plans_expect("bitcount a 1 2 byte", "BIT_COUNT a a=1 b=2");
     plans_expect("bitcount a 1 2 BIT", "BIT_COUNT a a=1 b=2 flags=bits");
-    plans_expect("bitcount a 1", "ERR syntax error");
+    plans_expect("bitcount a 1", "BIT_COUNT a a=1 b=-1");
     plans_expect("bitcount a 1 2 FOO", "ERR syntax error");
     plans_expect("bitcount a -1 -2 FOO", "BIT_COUNT a a=-1 b=-2");
     plans_expect("bitcount a 1 2 BIT 3", "ERR syntax error");

@@ -21,7 +21,8 @@ Test(client_command, list_describes_clients)
     const char *third = strchr(second, '\n') + 1;
     cr_assert_eq(strncmp(first, "id=2 addr=10.0.0.2:1024 laddr=127.0.0.1:7379 fd=", 48), 0);
     cr_assert_not_null(strstr(first, " name= age=3 idle=0 flags=N db=0 "));
-    cr_assert_not_null(strstr(first, " cmd=ping user=default redir=-1 resp=2\n"));
+    cr_assert_not_null(
+        strstr(first, " cmd=ping user=default redir=-1 resp=2 lib-name= lib-ver= capa=\n"));
     cr_assert_eq(strncmp(second, "id=1 addr=10.0.0.1:1024 ", 24), 0);
     cr_assert_not_null(strstr(second, " name=me age=3 idle=0 "));
     cr_assert_not_null(strstr(second, " cmd=client|list "));

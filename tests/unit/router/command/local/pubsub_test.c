@@ -29,7 +29,9 @@ Test(pubsub, each_subscription_gets_the_message)
     talk_expect(&talk, PUBLISHER, "PUBLISH a x", ":2\r\n");
     cr_assert_str_eq(talk.clients[SUBSCRIBER].reply,
                      "*" MESSAGE "*4\r\n$8\r\npmessage\r\n$1\r\n?\r\n$1\r\na\r\n$1\r\nx\r\n");
-    cr_assert_eq(router_pubsub_receivers(talk.router, base_bytes_text("a")), 2);
+    cr_assert_eq(router_pubsub_receivers(talk.router,
+                                         &(struct wire_published){.channel = base_bytes_text("a")}),
+                 2);
     talk_expect(&talk, PUBLISHER, "PUBSUB NUMPAT", ":2\r\n");
     talk_expect(&talk, PUBLISHER, "PUBSUB NUMSUB a", "*2\r\n$1\r\na\r\n:1\r\n");
     talk_expect(&talk, PUBLISHER, "PUBSUB CHANNELS", "*1\r\n$1\r\na\r\n");
@@ -80,5 +82,27 @@ Test(pubsub, memory_is_bounded)
     talk_wait(&talk, TIMEOUT_US);
     talk_wait(&talk, 0);
     cr_assert_str_eq(talk.clients[PUBLISHER].reply, ":0\r\n");
+    talk_end(&talk);
+}
+
+/* A shard channel and a channel of the same name have nothing in common, and no pattern matches the first. */
+Test(pubsub, shard_channels_are_apart)
+{
+    begin();
+    talk_ask(&talk, SUBSCRIBER, "PSUBSCRIBE *");
+    talk_expect(&talk, SUBSCRIBER, "SSUBSCRIBE a", "*3\r\n$10\r\nssubscribe\r\n$1\r\na\r\n:1\r\n");
+    talk_expect(&talk, PUBLISHER, "SPUBLISH a x", ":1\r\n");
+    cr_assert_str_eq(talk.clients[SUBSCRIBER].reply,
+                     "*3\r\n$8\r\nsmessage\r\n$1\r\na\r\n$1\r\nx\r\n");
+    talk_expect(&talk, PUBLISHER, "PUBLISH a x", ":2\r\n");
+    cr_assert_null(strstr(talk.clients[SUBSCRIBER].reply, "smessage"));
+    talk_ask(&talk, SUBSCRIBER, "UNSUBSCRIBE\r\nPUNSUBSCRIBE");
+    cr_assert(strstr(talk_ask(&talk, SUBSCRIBER, "ECHO a"), "-ERR Can't execute"));
+    talk_expect(&talk, PUBLISHER, "PUBSUB CHANNELS", "*0\r\n");
+    talk_expect(&talk, PUBLISHER, "PUBSUB SHARDCHANNELS", "*1\r\n$1\r\na\r\n");
+    talk_expect(&talk, PUBLISHER, "PUBSUB SHARDNUMSUB a", "*2\r\n$1\r\na\r\n:1\r\n");
+    talk_expect(&talk, SUBSCRIBER, "SUNSUBSCRIBE",
+                "*3\r\n$12\r\nsunsubscribe\r\n$1\r\na\r\n:0\r\n");
+    talk_expect(&talk, PUBLISHER, "SPUBLISH a x", ":0\r\n");
     talk_end(&talk);
 }

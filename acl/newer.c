@@ -8,9 +8,8 @@ static const char commands[] =
     "clusterscan cluster|cancelslotmigrations cluster|flushslot "
     "cluster|getslotmigrations cluster|migrateslots cluster|migration cluster|myshardid "
     "cluster|slot-stats cluster|syncslots "
-    "hexpire hexpireat hexpiretime hgetdel "
-    "hgetex hotkeys hotkeys|get hotkeys|help hotkeys|reset hotkeys|start hotkeys|stop hpersist "
-    "hpexpire hpexpireat hpexpiretime hpttl hsetex httl trimslots "
+    "hotkeys hotkeys|get hotkeys|help hotkeys|reset hotkeys|start hotkeys|stop "
+    "trimslots "
     "vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim "
     "xackdel xcfgset xdelex xidmprecord xnack ";
 

@@ -21,6 +21,18 @@
 #include "collection/pace.h"
 #include "collection/page.h"
 
+/* The time of a hash's fields while commands work on it (fields.h), by the clock of its shard. */
+struct collection_clock {
+    uint64_t now_ms;    /* Times to live count from here. */
+    uint64_t judged_ms; /* A field has expired if its expiry is not later. At most now_ms. */
+    uint64_t ahead_ms;  /* How far the shard's clock is ahead of Unix time. */
+
+    /* Set by commands. */
+    uint64_t until_ms;      /* Their results hold only before this time. 0: for ever. */
+    uint64_t dropped_count; /* They have removed or overwritten so many expired fields. */
+    bool has_set_expiry;
+};
+
 struct collection_config {
     const struct base_allocator *allocator;
     /* Gets a stored page, which is borrowed until the next call, and has about `size` bytes. TORC_IO: it
@@ -32,7 +44,8 @@ struct collection_config {
     uint32_t value_size_max; /* A page may be only a little larger. */
     uint32_t page_size;      /* For a collection that begins now. */
     uint64_t now_ms;
-    struct collection_pace *pace; /* May be NULL. */
+    struct collection_clock *clock; /* NULL: no field has expired. */
+    struct collection_pace *pace;   /* May be NULL. */
     /* The source keeps all pages in memory until the command ends. So they are not copied for reading, and a
      * range that must pass read_size_max is refused before its first page is asked for. */
     bool keeps_pages;

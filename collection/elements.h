@@ -8,7 +8,7 @@
  *
  * The hash has 40 bits, and is the cursor of a scan. A flat hash has its names without hashes, in the order
  * of their arrival. A flat set has only integers, in their order. So both list their elements as Redis does.
- * stream.h has the trees of a stream.
+ * stream.h has the trees of a stream, and fields.h the second tree of a hash.
  */
 #ifndef TORC_COLLECTION_ELEMENTS_H
 #define TORC_COLLECTION_ELEMENTS_H

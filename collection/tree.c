@@ -279,7 +279,8 @@ static void root_fit(struct collection_tree tree, enum end end)
 {
     struct collection *collection = tree.collection;
     struct collection_node *root = root_of(tree);
-    bool stays = collection->head.is_flat && collection->head.type != BASE_TYPE_ZSET;
+    bool stays =
+        collection->head.is_flat && collection->head.type != BASE_TYPE_ZSET && tree.index == 0;
     while (!stays && root->page.bytes.size > collection->head.page_size && !is_broken(collection)) {
         struct collection_node *child =
             collection_node_new(collection, (uint8_t)(level_of(root) + 1));
@@ -572,6 +573,7 @@ void collection_copy(struct collection *to, struct collection *from)
     collection_start(to, from->head.type);
     to->head.is_flat = from->head.is_flat;
     to->head.page_size = from->head.page_size;
+    to->head.times = from->head.times;
     for (int i = 0; i < COLLECTION_TREES; i++) {
         if (collection_size(from) > REPACKED_SIZE_MAX) {
             node_copy(to, &to->roots[i], from, &from->roots[i]);

@@ -9,7 +9,7 @@ static bool has_numbers(enum wire_change_kind kind)
     return kind == WIRE_CHANGE_VNODE || kind == WIRE_CHANGE_ORIGIN;
 }
 
-void wire_change_append(struct base_builder *changes, const struct wire_change *change)
+static void change_append(struct base_builder *changes, const struct wire_change *change)
 {
     TORC_ASSERT(change->name.size <= UINT16_MAX);
     bool is_numbers = has_numbers(change->kind);
@@ -23,6 +23,19 @@ void wire_change_append(struct base_builder *changes, const struct wire_change *
     } else {
         base_builder_append(changes, change->name);
     }
+}
+
+void wire_change_append(struct base_builder *changes, const struct wire_change *change)
+{
+    if (change->kind <= WIRE_CHANGE_ORIGIN) {
+        change_append(changes, change);
+        return;
+    }
+    change_append(changes, &(struct wire_change){.kind = WIRE_CHANGE_ORIGIN,
+                                                 .b = 0 - (uint64_t)change->kind});
+    change_append(changes, &(struct wire_change){.kind = WIRE_CHANGE_WRITTEN,
+                                                 .database = change->database,
+                                                 .name = change->name});
 }
 
 /* Returns the size of the change at the beginning of `bytes`. 0: there is none. */
@@ -48,6 +61,22 @@ static size_t change_read(struct base_bytes bytes, struct wire_change *ret_chang
     return HEAD_SIZE + body.size;
 }
 
+/* If `change` is the ORIGIN with which an expiry of fields begins, makes it that expiry. Returns the size of its
+ * rest in `bytes`. */
+static size_t fields_read(struct base_bytes bytes, struct wire_change *change)
+{
+    uint64_t kind = 0 - change->b;
+    struct wire_change written;
+    if (kind != WIRE_CHANGE_FIELDS_EXPIRED && kind != WIRE_CHANGE_ALL_FIELDS_EXPIRED)
+        return 0;
+    size_t size = change_read(bytes, &written);
+    if (size == 0 || written.kind != WIRE_CHANGE_WRITTEN)
+        return 0;
+    *change = written;
+    change->kind = (enum wire_change_kind)kind;
+    return size;
+}
+
 bool wire_change_next(struct base_bytes *rest, struct wire_change *ret_change)
 {
     if (rest->size == 0)
@@ -56,6 +85,8 @@ bool wire_change_next(struct base_bytes *rest, struct wire_change *ret_change)
     if (size == 0) {
         *ret_change = (struct wire_change){.kind = WIRE_CHANGE_ALL};
         size = rest->size;
+    } else if (ret_change->kind == WIRE_CHANGE_ORIGIN && ret_change->a == 0) {
+        size += fields_read(base_bytes_of(rest->data + size, rest->size - size), ret_change);
     }
     *rest = base_bytes_of(rest->data + size, rest->size - size);
     return true;

@@ -25,12 +25,21 @@ enum wire_change_kind {
     WIRE_CHANGE_ALL,   /* Any key may have changed. */
     WIRE_CHANGE_VNODE, /* The group has given the vnode `a` to the group `b`. */
     WIRE_CHANGE_ORIGIN, /* The next changes are of the request `b` of the client whose id ends with `a`. */
+    /* Older routers would stop at an unknown kind. So these two travel as an ORIGIN that no request has, with
+     * a = 0 and b = minus the kind, and then a WRITTEN. */
+    WIRE_CHANGE_FIELDS_EXPIRED,
+    WIRE_CHANGE_ALL_FIELDS_EXPIRED, /* The hash has ended with them. */
 };
+
+static inline bool wire_change_is_expiry(enum wire_change_kind kind)
+{
+    return kind == WIRE_CHANGE_EXPIRED || kind >= WIRE_CHANGE_FIELDS_EXPIRED;
+}
 
 struct wire_change {
     enum wire_change_kind kind;
     uint8_t database;       /* As clients know it. */
-    struct base_bytes name; /* Borrowed. Only WRITTEN and EXPIRED have database and name. */
+    struct base_bytes name; /* Borrowed. Only WRITTEN and the expiries have database and name. */
     uint64_t a, b;
 };
 

@@ -19,6 +19,9 @@ enum {
     WIRE_TOLD_EXPIRED_AT = 8,
     WIRE_TOLD_GROUP_AT = 16,
     WIRE_TOLD_SIZE = 20,
+    /* With this b, u64 the expired fields follow. Older routers take no longer result, and older nodes give none. */
+    WIRE_TELL_FIELDS = 2,
+    WIRE_TOLD_LONG_SIZE = 28,
 };
 
 #endif /* TORC_WIRE_STATISTICS_H */

@@ -57,4 +57,8 @@ struct collection_fetch {
 void collection_fetch_write(const struct collection_fetch *fetch, struct base_builder *out);
 bool collection_fetch_read(struct base_bytes value, struct collection_fetch *ret_fetch);
 
+/* The answer to a FETCH has no garbage. For a timed head it has this in its place: u64 the time by which the shard
+ * has judged the fields, and 8 zeros. A lock may hold that time behind the clock of the answer. */
+enum { COLLECTION_FETCH_TIME_SIZE = COLLECTION_REFERENCE_SIZE };
+
 #endif /* TORC_COLLECTION_COMMANDS_CALL_H */

@@ -12,6 +12,8 @@ enum {
     BLOCKS = COLLECTION_BLOCKS,
     ANNOUNCES = COLLECTION_ANNOUNCES,
     HAS_STAND_IN = COLLECTION_HAS_STAND_IN,
+    LEVEL_18 = COLLECTION_LEVEL_18,
+    SETS_EXPIRY = COLLECTION_SETS_EXPIRY,
 };
 
 static const struct collection_command commands[] = {

@@ -33,6 +33,17 @@ enum collection_traits {
     COLLECTION_BLOCKS = 16,       /* It may wait for its keys. */
     COLLECTION_ANNOUNCES = 32,    /* It adds elements that tell a worker to read other keys. */
     COLLECTION_HAS_STAND_IN = 64, /* Shards refuse it, and get another command instead (call.h). */
+    COLLECTION_LEVEL_18 =
+        128, /* Shards know it from that feature level on. Below it, routers run it. */
+    COLLECTION_SETS_EXPIRY = 256, /* It may give a field an expiry, so it needs the time. */
+};
+
+/* What a command with the word FIELDS has done, in the order of its notifications. */
+enum collection_field_events {
+    COLLECTION_FIELD_SET = 1,
+    COLLECTION_FIELD_PERSISTED = 2,
+    COLLECTION_FIELD_TIMED = 4,
+    COLLECTION_FIELD_DELETED = 8,
 };
 
 struct collection_run;
@@ -95,6 +106,7 @@ struct collection_run {
     struct base_prng prng;
     bool has_trimmed,
         has_made_consumer; /* XADD has removed entries; a group has got a new consumer. */
+    uint8_t field_events;
 };
 
 /* The number of words must fit. If a collection is in trouble afterwards, the reply means nothing. */

@@ -12,7 +12,7 @@
 #include "base/number.h"
 #include "base/word.h"
 #include "collection/commands/command.h"
-#include "collection/elements.h"
+#include "collection/fields.h"
 #include "collection/reply.h"
 #include "collection/words.h"
 
@@ -87,6 +87,9 @@ void collection_reply_elements(struct collection_run *run, uint64_t count, unsig
 /* Replies the elements of a range, without the beginning of their list. */
 void collection_reply_range(struct collection_run *run, struct collection *collection,
                             struct collection_range range, unsigned shown);
+
+/* Replies all fields of a timed hash that have not expired, without the beginning of their list. */
+void collection_reply_live(struct collection_run *run, struct collection *hash, unsigned shown);
 
 /* ---- arguments.c. False or NULL: the run has failed. ---- */
 

@@ -4,11 +4,6 @@
 #include "base/decimal.h"
 #include "collection/commands/commands_int.h"
 
-static bool field_put(struct collection *hash, struct base_bytes name, struct base_bytes value)
-{
-    return collection_element_put(hash, (struct collection_element){.name = name, .value = value});
-}
-
 /* Returns the number of new fields. */
 static uint64_t fields_put(struct collection_run *run, const char *name)
 {
@@ -17,7 +12,7 @@ static uint64_t fields_put(struct collection_run *run, const char *name)
         return collection_fail_arity(run, name);
     struct collection *hash = collection_key_to_fill(run, 1, BASE_TYPE_HASH);
     for (size_t i = 2; hash != NULL && i < run->arg_count; i += 2)
-        count += field_put(hash, run->args[i], run->args[i + 1]);
+        count += collection_field_put(hash, run->args[i], run->args[i + 1]);
     return count;
 }
 
@@ -37,8 +32,8 @@ void collection_hsetnx(struct collection_run *run)
     struct collection *hash = collection_key_to_fill(run, 1, BASE_TYPE_HASH);
     struct collection_element old;
     if (hash != NULL)
-        collection_reply_integer(run, !collection_element_find(hash, run->args[2], &old) &&
-                                          field_put(hash, run->args[2], run->args[3]));
+        collection_reply_integer(run, !collection_live_element_find(hash, run->args[2], &old) &&
+                                          collection_field_put(hash, run->args[2], run->args[3]));
 }
 
 void collection_hstrlen(struct collection_run *run)
@@ -47,14 +42,14 @@ void collection_hstrlen(struct collection_run *run)
     struct collection_element field;
     if (hash != NULL)
         collection_reply_count(
-            run, collection_element_find(hash, run->args[2], &field) ? field.value.size : 0);
+            run, collection_live_element_find(hash, run->args[2], &field) ? field.value.size : 0);
 }
 
 /* An absent field counts as 0. */
 static struct base_bytes number_of(struct collection *hash, struct base_bytes name)
 {
     struct collection_element field;
-    return collection_element_find(hash, name, &field) ? field.value : base_bytes_text("0");
+    return collection_live_element_find(hash, name, &field) ? field.value : base_bytes_text("0");
 }
 
 void collection_hincrby(struct collection_run *run)
@@ -72,7 +67,8 @@ void collection_hincrby(struct collection_run *run)
         (void)collection_fail(run, "ERR increment or decrement would overflow");
     } else {
         number += increment;
-        (void)field_put(hash, run->args[2], base_bytes_of(text, base_number_write(number, text)));
+        (void)collection_field_update(hash, run->args[2],
+                                      base_bytes_of(text, base_number_write(number, text)));
         collection_reply_integer(run, number);
     }
 }
@@ -108,6 +104,6 @@ void collection_hincrbyfloat(struct collection_run *run)
                                        : "ERR hash value is not a float");
         return;
     }
-    (void)field_put(hash, run->args[2], base_bytes_of(text, size));
+    (void)collection_field_update(hash, run->args[2], base_bytes_of(text, size));
     collection_reply_bulk(run, base_bytes_of(text, size));
 }

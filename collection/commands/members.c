@@ -15,7 +15,11 @@ static void count_run(struct collection_run *run, enum base_type type)
 
 void collection_hlen(struct collection_run *run)
 {
-    count_run(run, BASE_TYPE_HASH);
+    struct collection *hash = collection_key(run, 1, BASE_TYPE_HASH);
+    if (hash != NULL)
+        collection_reply_count(run, collection_is_timed(hash) && !TORC_MUTANT(FIELD_EXPIRED_COUNTED)
+                                        ? collection_count(hash) - collection_fields_expired(hash)
+                                        : collection_count(hash));
 }
 
 void collection_llen(struct collection_run *run)
@@ -47,8 +51,12 @@ static void list_run(struct collection_run *run, enum base_type type,
     if (collection == NULL)
         return;
     struct collection_range all = {.count = collection_count(collection)};
-    (void)collection_reply_list(run, kind, all.count);
-    collection_reply_range(run, collection, all, shown);
+    uint64_t expired = collection_is_timed(collection) ? collection_fields_expired(collection) : 0;
+    (void)collection_reply_list(run, kind, all.count - expired);
+    if (expired > 0)
+        collection_reply_live(run, collection, shown);
+    else
+        collection_reply_range(run, collection, all, shown);
 }
 
 void collection_hgetall(struct collection_run *run)
@@ -83,7 +91,7 @@ static void find_run(struct collection_run *run, enum base_type type, unsigned s
     if (is_list)
         (void)collection_reply_list(run, COLLECTION_ARRAY, run->arg_count - 2);
     for (size_t i = 2; i < run->arg_count; i++) {
-        bool exists = collection_element_find(collection, run->args[i], &element);
+        bool exists = collection_live_element_find(collection, run->args[i], &element);
         if (shown == 0)
             collection_reply_integer(run, exists);
         else if (exists)
@@ -135,7 +143,9 @@ static void remove_run(struct collection_run *run, enum base_type type)
     struct collection *collection = collection_key(run, 1, type);
     uint64_t count = 0;
     for (size_t i = 2; collection != NULL && i < run->arg_count; i++)
-        count += collection_element_remove(collection, run->args[i]);
+        count +=
+            (collection_is_timed(collection) ? collection_field_remove
+                                             : collection_element_remove)(collection, run->args[i]);
     collection_reply_count(run, count);
 }
 

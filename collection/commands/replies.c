@@ -137,3 +137,15 @@ void collection_reply_range(struct collection_run *run, struct collection *colle
          i++)
         collection_reply_element(run, element, shown);
 }
+
+void collection_reply_live(struct collection_run *run, struct collection *hash, unsigned shown)
+{
+    struct collection_element field;
+    if (!collection_fields_want(hash))
+        return;
+    for (uint64_t i = 0;
+         !run->is_too_large && !run->is_trial && collection_element_at(hash, i, &field); i++) {
+        if (!collection_field_has_expired(hash, field.name))
+            collection_reply_element(run, field, shown);
+    }
+}

@@ -7,6 +7,11 @@
 #include "base/glob.h"
 #include "collection/commands/commands_int.h"
 
+enum {
+    DRAWS_PER_HIT = 16, /* If fewer draws would hit a field that has not expired, all are listed. */
+    TRIAL_DRAWS_MAX = 16 << 10,
+};
+
 /* ---- Random elements ---- */
 
 /* The ranks that were drawn. A table grows in one piece, so a large sample has a bit for each element. */
@@ -97,6 +102,73 @@ static void draws_reply(struct collection_run *run, struct collection *collectio
     }
 }
 
+/* ---- Random fields of a hash that has expired ones ---- */
+
+/* Draws until it has enough fields that have not expired. A draw that lacks a page counts as a small part of a hit.
+ * So one run names all pages that the next one will probably need. */
+static void live_draws_reply(struct collection_run *run, struct collection *hash, uint64_t count,
+                             bool repeats, unsigned shown)
+{
+    uint64_t total = collection_count(hash), draws_max = DRAWS_PER_HIT * (count + DRAWS_PER_HIT);
+    struct ranks ranks = ranks_make(run, repeats ? 0 : count, total);
+    struct collection_element field;
+    for (uint64_t draws = 0; count > 0 && collection_goes_on(run, COLLECTION_WORK_ITEM); draws++) {
+        uint64_t rank = base_prng_range(&run->prng, 0, total - 1);
+        if (collection_element_at(hash, rank, &field) &&
+            !collection_field_has_expired(hash, field.name) && hash->trouble == TORC_OK &&
+            (repeats || rank_add(&ranks, rank))) {
+            collection_reply_element(run, field, shown);
+            count--;
+        }
+        /* Chance cannot explain so many misses, so the two trees disagree. */
+        if (hash->trouble == TORC_OK && draws > DRAWS_PER_HIT * draws_max)
+            collection_trouble(hash, TORC_DAMAGED);
+        if ((hash->trouble != TORC_OK && draws > draws_max / 4) ||
+            (run->is_trial && draws > TRIAL_DRAWS_MAX))
+            break;
+    }
+    base_hash_table_fini(&ranks.table);
+    base_builder_fini(&ranks.bits);
+}
+
+/* Lists the ranks of all fields that have not expired, and draws from those. */
+static void live_ranks_reply(struct collection_run *run, struct collection *hash, uint64_t count,
+                             bool repeats, unsigned shown)
+{
+    struct base_builder ranks = base_builder_empty(run->allocator);
+    struct collection_element field;
+    uint8_t bytes[sizeof(uint32_t)];
+    bool is_there = collection_fields_want(hash);
+    for (uint64_t i = 0; is_there && collection_element_at(hash, i, &field); i++) {
+        base_put_le32(bytes, (uint32_t)i);
+        if (!collection_field_has_expired(hash, field.name))
+            collection_pace_append(run->pace, &ranks, base_bytes_of(bytes, sizeof(bytes)));
+    }
+    uint64_t left = ranks.size / sizeof(bytes);
+    for (; count > 0 && left > 0 && collection_goes_on(run, COLLECTION_WORK_ITEM); count--) {
+        uint8_t *drawn = ranks.data + sizeof(bytes) * base_prng_range(&run->prng, 0, left - 1);
+        if (collection_element_at(hash, base_get_le32(drawn), &field))
+            collection_reply_element(run, field, shown);
+        if (!repeats)
+            memmove(drawn, ranks.data + sizeof(bytes) * --left, sizeof(bytes));
+    }
+    base_builder_fini(&ranks);
+}
+
+static void live_sample_reply(struct collection_run *run, struct collection *hash, uint64_t count,
+                              uint64_t live, bool repeats, unsigned shown)
+{
+    run->is_too_large |= count > run->reply_size_max / (1 + COLLECTION_WORD_HEAD_SIZE);
+    if (!repeats && count == live)
+        collection_reply_live(run, hash, shown);
+    else if ((live - (repeats ? 0 : count)) * DRAWS_PER_HIT >= collection_count(hash))
+        live_draws_reply(run, hash, count, repeats, shown);
+    else
+        live_ranks_reply(run, hash, count, repeats, shown);
+}
+
+/* ---- The commands ---- */
+
 /* `option` asks for the pairs that `paired` describes. NULL: there is none. */
 static void random_run(struct collection_run *run, enum base_type type, const char *option,
                        unsigned paired)
@@ -117,14 +189,18 @@ static void random_run(struct collection_run *run, enum base_type type, const ch
     if (collection == NULL)
         return;
 
-    uint64_t total = collection_count(collection), wanted = (uint64_t)(count < 0 ? -count : count);
+    uint64_t expired = collection_is_timed(collection) ? collection_fields_expired(collection) : 0;
+    uint64_t total = collection_count(collection) - expired;
+    uint64_t wanted = (uint64_t)(count < 0 ? -count : count);
     if (total == 0 || (count > 0 && wanted > total))
         wanted = total;
     if (run->arg_count > 2)
         collection_reply_elements(run, wanted, shown);
     else if (total == 0)
         collection_reply(run, COLLECTION_NULL);
-    if (count < 0)
+    if (expired > 0 && wanted > 0)
+        live_sample_reply(run, collection, wanted, total, count < 0 /* repeats */, shown);
+    else if (count < 0)
         draws_reply(run, collection, wanted, shown);
     else if (wanted == total)
         collection_reply_range(run, collection, (struct collection_range){.count = total}, shown);
@@ -151,6 +227,7 @@ void collection_zrandmember(struct collection_run *run)
 
 struct scan {
     struct collection_run *run;
+    struct collection *timed; /* Not NULL: a hash that has expired fields. */
     enum base_type type;
     const struct base_bytes *pattern; /* NULL: all match. */
     int64_t count;
@@ -173,7 +250,8 @@ static bool scan_matches(const struct scan *scan, struct base_bytes name)
 static void scan_take(void *context, struct collection_element element)
 {
     struct scan *scan = context;
-    if (scan->run->is_trial || !scan_matches(scan, element.name))
+    if ((scan->timed != NULL && collection_field_has_expired(scan->timed, element.name)) ||
+        scan->run->is_trial || !scan_matches(scan, element.name))
         return;
     collection_reply_bulk(scan->run, element.name);
     scan->replied += scan->shows_only_names ? 1 : 2;
@@ -235,6 +313,8 @@ static void scan_run(struct collection_run *run, enum base_type type)
     struct collection *collection = collection_key(run, 1, type);
     if (collection == NULL || (collection_exists(collection) && !scan_options_read(&scan)))
         return;
+    if (collection_is_timed(collection) && collection_fields_expired(collection) > 0)
+        scan.timed = collection;
 
     /* The reply begins with the cursor, which is known last. So the elements wait in a buffer. */
     struct base_builder *reply = run->reply, elements = base_builder_empty(run->allocator);

@@ -60,7 +60,8 @@ static bool pattern_find(struct sort *sort, struct base_bytes pattern, struct ba
         return key->head.type == BASE_TYPE_STRING;
     }
     if (key->head.type != BASE_TYPE_HASH ||
-        !collection_element_find(key, base_bytes_of(arrow + 2, (size_t)(end - arrow - 2)), &field))
+        !collection_live_element_find(key, base_bytes_of(arrow + 2, (size_t)(end - arrow - 2)),
+                                      &field))
         return false;
     *ret_value = field.value;
     return true;

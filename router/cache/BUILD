@@ -15,6 +15,7 @@ cc_library(
     ],
     deps = [
         "//base",
+        "//collection",
         "//ring",
         "//router/connection",
         "//router/courier",

@@ -7,6 +7,7 @@
 #include "base/hlc.h"
 #include "base/key.h"
 #include "base/mutant.h"
+#include "collection/head.h"
 #include "ring/token.h"
 #include "router/cache/feed.h"
 #include "router/connection/waits.h"
@@ -271,12 +272,21 @@ static void fill_send(struct router *router, struct fill *fill)
     router_courier_add_request(router->courier, &request);
 }
 
+/* The STAT of a hash does not tell when its next field expires. So no result of such a hash is kept. */
+static bool has_expiring_fields(const struct wire_result *stat)
+{
+    return stat->kind == WIRE_RESULT_STAT && stat->bytes.size == sizeof(uint64_t) &&
+           (base_get_le64(stat->bytes.data) & COLLECTION_SUMMARY_TIMED) != 0;
+}
+
 /* For the answer to a stale read. If it will do, gives the outcome the present clock, as a linearizable read has it. */
 static bool stale_answer_take(const struct router *router, const struct fill *fill,
                               struct router_outcome *outcome, const struct wire_result *stat)
 {
     if ((outcome->group != fill->group || outcome->clock < fill->least_clock) &&
         !TORC_MUTANT(ANY_STATE_CACHED))
+        return false;
+    if (has_expiring_fields(stat))
         return false;
     outcome->clock = router_courier_group_clock(router->courier, outcome->group);
     return stat->kind == WIRE_RESULT_NIL || stat->number == 0 ||
@@ -309,6 +319,7 @@ static void fill_done(struct router *router, struct router_call *call, uint32_t 
         return;
     }
     if (fill->item != NULL && result.kind != WIRE_RESULT_ERROR && stat.kind != WIRE_RESULT_ERROR &&
+        !has_expiring_fields(&stat) &&
         result.bytes.size <= router->config.cache_size_max / VALUE_SHARE)
         item_fill(cache, fill->item, &outcome, &stat);
     else if (fill->item != NULL)

@@ -6,7 +6,7 @@ enum { SECOND_US = 1000000, SAMPLE_PAUSE_US = 100000, RATE_SPAN_US = 2 * SECOND_
 
 struct router_expired_report {
     uint32_t group, node;
-    uint64_t count;
+    struct router_expired count;
 };
 
 static size_t commands_size(const struct router_activity *activity)
@@ -151,24 +151,29 @@ static struct router_expired_report *report_add(struct router_activity *activity
     activity->reports =
         base_array_reserve(activity->allocator, activity->reports, &activity->report_capacity,
                            activity->report_count, sizeof(*activity->reports));
-    activity->reports[kept] = (struct router_expired_report){info->group, info->leader_node, 0};
+    activity->reports[kept] =
+        (struct router_expired_report){info->group, info->leader_node, {0, 0}};
     return &activity->reports[kept];
 }
 
 /* Each replica counts from its own start, so only two numbers of the same node can be compared. */
-uint64_t router_activity_take_expired(struct router_activity *activity,
-                                      const struct router_courier *courier, uint32_t group,
-                                      uint64_t count)
+struct router_expired router_activity_take_expired(struct router_activity *activity,
+                                                   const struct router_courier *courier,
+                                                   uint32_t group, struct router_expired count)
 {
+    struct router_expired rise = {0, 0};
     struct router_expired_report *last = NULL;
     struct router_group_info info;
     if (!group_find(courier, group, &info))
-        return 0;
+        return rise;
     for (size_t i = 0; i < activity->report_count && last == NULL; i++)
         last = activity->reports[i].group == group ? &activity->reports[i] : NULL;
     if (last == NULL)
         last = report_add(activity, courier, &info);
-    uint64_t rise = last->node == info.leader_node && count > last->count ? count - last->count : 0;
+    if (last->node == info.leader_node && count.keys >= last->count.keys &&
+        count.fields >= last->count.fields)
+        rise = (struct router_expired){count.keys - last->count.keys,
+                                       count.fields - last->count.fields};
     *last = (struct router_expired_report){group, info.leader_node, count};
     return rise;
 }

@@ -63,9 +63,13 @@ void router_activity_sample(struct router_activity *activity, const struct route
 struct router_traffic router_activity_rates(const struct router_activity *activity,
                                             const struct router *router);
 
-/* Takes the number of expired keys that a group's leader has told, and returns by how much it has risen. */
-uint64_t router_activity_take_expired(struct router_activity *activity,
-                                      const struct router_courier *courier, uint32_t group,
-                                      uint64_t count);
+struct router_expired {
+    uint64_t keys, fields;
+};
+
+/* Takes the numbers that a group's leader has told, and returns by how much they have risen. */
+struct router_expired router_activity_take_expired(struct router_activity *activity,
+                                                   const struct router_courier *courier,
+                                                   uint32_t group, struct router_expired count);
 
 #endif /* TORC_ROUTER_COMMAND_ACTIVITY_H */

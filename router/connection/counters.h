@@ -30,6 +30,7 @@
     X(misses, "keyspace_misses", TOTAL, "keys", "Keys that they have not found.")                  \
     X(expired, "expired_keys", TOTAL, "keys",                                                      \
       "Keys that have expired in the whole cluster, as of the last INFO that counted keys.")       \
+    X(expired_fields, "expired_subkeys", TOTAL, "fields", "The same for the fields of hashes.")    \
     X(errors, "total_error_replies", TOTAL, "replies", "Replies that were errors.")                \
     X(calls, "key_commands", TOTAL, "commands",                                                    \
       "Commands that waited for shards, and have ended.")                                          \

@@ -18,9 +18,16 @@ static void deliver(void *router, const struct wire_published *message)
 /* Tells only the subscribers of this router. Other routers hear of the expiry from the shard too. */
 static void expiry_publish(struct router *router, const struct wire_change *change)
 {
-    const struct router_keyspace_event event = {ROUTER_KEYSPACE_EXPIRED, "expired",
-                                                change->database, change->name};
-    if (!router->draining && router->subscriptions.entries.count > 0)
+    bool is_of_key = change->kind == WIRE_CHANGE_EXPIRED;
+    struct router_keyspace_event event = {
+        is_of_key ? ROUTER_KEYSPACE_EXPIRED : ROUTER_KEYSPACE_HASH,
+        is_of_key ? "expired" : "hexpired", change->database, change->name};
+    if (router->draining || router->subscriptions.entries.count == 0)
+        return;
+    router_keyspace_messages(router, &event, deliver, router);
+    event = (struct router_keyspace_event){ROUTER_KEYSPACE_GENERIC, "del", change->database,
+                                           change->name};
+    if (change->kind == WIRE_CHANGE_ALL_FIELDS_EXPIRED)
         router_keyspace_messages(router, &event, deliver, router);
 }
 
@@ -38,7 +45,7 @@ void router_report_take(void *context, uint32_t group, const struct wire_answer 
         forgets |=
             change.kind == WIRE_CHANGE_ALL ||
             (change.kind == WIRE_CHANGE_VNODE && !router_feed_follows(router, (uint32_t)change.b));
-        if (change.kind == WIRE_CHANGE_EXPIRED && is_new)
+        if (wire_change_is_expiry(change.kind) && is_new)
             expiry_publish(router, &change);
     }
     if (router->draining) /* It waits until all output is written. */
@@ -75,7 +82,8 @@ uint64_t router_reports_turn(struct router *router)
     if (router->tracker_count > 0 || router->trackers_wait || router_cache_is_used(router->cache))
         want = ROUTER_FEED_ALL;
     else if (router->subscriptions.entries.count > 0 &&
-             router_keyspace_wants(router, ROUTER_KEYSPACE_EXPIRED))
+             router_keyspace_wants(router, ROUTER_KEYSPACE_EXPIRED | ROUTER_KEYSPACE_HASH |
+                                               ROUTER_KEYSPACE_GENERIC))
         want = ROUTER_FEED_EXPIRED;
     at_us = base_earlier(at_us, router_feed_turn(router, want));
     router_connections_settle(router); /* Clients may have got invalidations. */

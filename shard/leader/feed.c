@@ -117,7 +117,7 @@ void shard_feed_report(struct shard_feed *feed, struct shard_turn *turn)
     feed->reported = applied_slot(feed);
 
     for (struct wire_change change; wire_change_next(&rest, &change);) {
-        if (change.kind == WIRE_CHANGE_EXPIRED)
+        if (wire_change_is_expiry(change.kind))
             wire_change_append(&feed->expired, &change);
     }
     if (feed->expired.size > 0) { /* This report lacks other changes, so it covers no slot. */

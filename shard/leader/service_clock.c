@@ -8,7 +8,7 @@
 #include "shard/leader/service_int.h"
 #include "txn/entry.h"
 
-enum { OP_EXPIRY_AT = 20 }; /* Where `b` is in an encoded operation. */
+enum { OP_CALL_AT = 12, OP_EXPIRY_AT = 20 }; /* Where `a` and `b` are in an encoded operation. */
 
 uint64_t service_machine_clock(const struct shard_service *service)
 {
@@ -104,5 +104,10 @@ void service_convert_expiries(const struct shard_service *service, struct shard_
         if (op.expiry_mode == WIRE_EXPIRY_ABSOLUTE)
             base_put_le64(ops + at + OP_EXPIRY_AT,
                           base_hlc_expiry_from_unix(op.b, service->clock_ahead_ms));
+        if ((op.flags & WIRE_OP_SETS_EXPIRY) != 0 &&
+            wire_op_info(op.type)->answers == WIRE_ANSWERS_REPLY)
+            base_put_le64(ops + at + OP_CALL_AT,
+                          (op.a & ((1 << WIRE_CALL_AHEAD_SHIFT) - 1)) |
+                              service->clock_ahead_ms << WIRE_CALL_AHEAD_SHIFT);
     }
 }

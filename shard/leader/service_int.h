@@ -45,6 +45,9 @@ struct service_reads {
     struct shard_wait wait;
     uint64_t
         confirmed_clock; /* The group's clock after the first consensus read. 0: none has ended. */
+    /* Not 0: the stamp by which one of them has met an expiry. They keep it: by each newer stamp, another field of
+     * a hash might have expired. */
+    uint64_t stamp;
 };
 
 /* Counts requests that wait for a lock, a reservation or a vnode. Each pass of service_unblock

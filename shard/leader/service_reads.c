@@ -75,7 +75,7 @@ static void free_reads(struct shard_service *service, uint32_t slot)
     store_hold_release(&reads->hold);
     base_buffer_unref(reads->requests);
     reads->requests = NULL;
-    reads->confirmed_clock = 0;
+    reads->confirmed_clock = reads->stamp = 0;
     reads->use_count++;
     reads->next_free = service->reads_free;
     service->reads_free = slot;
@@ -240,8 +240,11 @@ static enum torc_status evaluate_read(struct shard_service *service, struct serv
     if (is_walk(request) &&
         service_walks_begin(service, request, service->stamp.last, reads->route, turn))
         return TORC_OK;
-    enum torc_status status = shard_machine_read(service->machine, request, service->stamp.last,
-                                                 &reads->hold, service->answers);
+    uint64_t stamp = reads->stamp != 0 ? reads->stamp : service->stamp.last;
+    enum torc_status status =
+        shard_machine_read(service->machine, request, stamp, &reads->hold, service->answers);
+    if (status == TORC_STALE)
+        reads->stamp = stamp;
     shard_turn_add_work(turn, shard_machine_take_work(service->machine));
     struct wire_op op;
     for (size_t cursor = 0; status == TORC_OK && request->ops.data[0] == WIRE_OP_LISTEN &&

@@ -69,7 +69,7 @@ static void key_op_name(struct shard_needs *needs, const struct wire_op *op)
         return;
     shard_sums_expect(needs->machine->sums,
                       ring_vnode(named.token, needs->machine->config.vnode_bits));
-    shard_needs_index(needs, &named, named.stored.expiry_ms);
+    shard_needs_index(needs, &named, named.due_ms);
     shard_needs_index(needs, &named, new_expiry_ms(needs, op));
     if (op->type == WIRE_OP_DELETE && named.stored.version != 0)
         shard_needs_deletion_rows(needs, &named);
@@ -140,11 +140,11 @@ static void change_name(struct shard_needs *needs, const struct shard_change *ch
             shard_needs_row(needs, shard_piece_key(&keys, index));
         shard_piece_keys_free(&keys);
     }
-    shard_needs_index(needs, &named, named.stored.expiry_ms);
+    shard_needs_index(needs, &named, named.due_ms);
     if (change->deleted)
         shard_needs_deletion_rows(needs, &named);
     else
-        shard_needs_index(needs, &named, change->data.expiry_ms);
+        shard_needs_index(needs, &named, shard_data_due_ms(&change->data));
 }
 
 static void prepared_name(struct shard_needs *needs, struct base_bytes state_key, bool commits)
@@ -232,6 +232,9 @@ static void removal_name(struct shard_needs *needs, const struct wire_op *op)
             shard_garbage_name(needs, item.key);
         else if (op->b == 0)
             shard_needs_deletion_rows(needs, &named);
+        if (op->b == 0 && named.stored.is_head && named.due_ms == item.expiry_ms &&
+            named.due_ms != named.stored.expiry_ms)
+            shard_fields_name(needs, item.key);
     }
 }
 
@@ -281,8 +284,10 @@ static void move_name(struct shard_needs *needs, struct base_bytes value)
             .key = row.key, .token = ring_token(row.key, needs->machine->config.vnode_bits)};
         if (!shard_arrival_is_new(&arrival, named.token))
             named = shard_needs_key(needs, row.key);
-        shard_needs_index(needs, &named, named.stored.expiry_ms);
-        shard_needs_index(needs, &named, row.expiry_ms);
+        shard_needs_index(needs, &named, named.due_ms);
+        const struct shard_data data = {
+            .expiry_ms = row.expiry_ms, .value = row.value, .is_head = row.is_head};
+        shard_needs_index(needs, &named, shard_data_due_ms(&data));
     }
 }
 

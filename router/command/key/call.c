@@ -31,6 +31,7 @@ bool router_command_takes(const struct router_command *command)
     switch (command->collection) {
     case COLLECTION_NO_COMMAND: /* GETDEL. */
         return command->op.type == WIRE_OP_DELETE && (command->op.flags & WIRE_OP_RETURN_OLD) != 0;
+    case COLLECTION_HGETDEL:
     case COLLECTION_LMOVE:
     case COLLECTION_RPOPLPUSH:
     case COLLECTION_LMPOP:
@@ -61,6 +62,13 @@ bool router_command_needs_router(const struct router_command *command,
            collection_command_weight(of, args, arg_count) >
                (collection_command_is(of, COLLECTION_ELEMENTS) ? ELEMENTS_MAX
                                                                : WIRE_CALL_WEIGHT_MAX);
+}
+
+bool router_call_needs_level(const struct router *router, const struct wire_op *op)
+{
+    const struct router_map *map = router_courier_map(router->courier);
+    return wire_op_info(op->type)->kind == WIRE_KIND_PAGES &&
+           (map == NULL || map->feature_level < CLUSTER_LEVEL_FIELDS);
 }
 
 bool router_command_is_atomic(const struct router *router, const struct router_command *command,
@@ -213,5 +221,9 @@ bool router_plan_call(struct router_planning *planning)
     op->value = base_builder_bytes(planning->error);
     op->b = collection_command_weight(command, planning->args, planning->arg_count);
     op->flags = collection_command_is(command, COLLECTION_ELEMENTS) ? WIRE_OP_RETURN_OLD : 0;
+    if (collection_command_is(command, COLLECTION_LEVEL_18))
+        op->flags |=
+            WIRE_OP_FIELDS |
+            (collection_command_is(command, COLLECTION_SETS_EXPIRY) ? WIRE_OP_SETS_EXPIRY : 0);
     return router_planning_simple(planning, types[command->effect], reply_called);
 }

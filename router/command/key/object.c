@@ -4,6 +4,7 @@
 #include "base/number.h"
 #include "base/type.h"
 #include "base/word.h"
+#include "collection/head.h"
 #include "router/command/handlers.h"
 #include "router/command/key/plan.h"
 #include "router/resp/reply.h"
@@ -32,6 +33,8 @@ static const char *collection_encoding(uint64_t summary)
     enum base_type type = base_summary_type(summary);
     if (type == BASE_TYPE_LIST || type == BASE_TYPE_STREAM)
         return type == BASE_TYPE_LIST ? "quicklist" : "stream";
+    if (is_flat && (summary & COLLECTION_SUMMARY_TIMED) != 0)
+        return "listpackex";
     if (is_flat)
         return type == BASE_TYPE_SET ? "intset" : "listpack";
     return type == BASE_TYPE_ZSET ? "skiplist" : "hashtable";

@@ -95,8 +95,10 @@ static void ask_expired(struct router *router, struct router_call *call)
         if (end == 0)
             continue;
         uint64_t next = end == ring->vnode_count ? 0 : router_vnode_token(ring, end);
-        const struct wire_op op = {
-            .type = WIRE_OP_COUNT, .flags = WIRE_OP_TELL_EXPIRED, .a = next - 2, .b = 1};
+        const struct wire_op op = {.type = WIRE_OP_COUNT,
+                                   .flags = WIRE_OP_TELL_EXPIRED,
+                                   .a = next - 2,
+                                   .b = WIRE_TELL_FIELDS};
         router_walk_ask(router, call, EXPIRED_PART, &op);
     }
 }
@@ -104,12 +106,16 @@ static void ask_expired(struct router *router, struct router_call *call)
 /* The result names its group, since the vnode may have moved to another one meanwhile. */
 static void take_expired(struct router *router, const struct wire_result *result)
 {
-    if (result->kind != WIRE_RESULT_KEYS || result->bytes.size != WIRE_TOLD_SIZE)
+    if (result->kind != WIRE_RESULT_KEYS || result->bytes.size < WIRE_TOLD_SIZE)
         return;
-    router->stats.expired +=
-        router_activity_take_expired(&router->command_state->activity, router->courier,
-                                     base_get_le32(result->bytes.data + WIRE_TOLD_GROUP_AT),
-                                     base_get_le64(result->bytes.data + WIRE_TOLD_EXPIRED_AT));
+    const uint8_t *told = result->bytes.data;
+    struct router_expired rise = router_activity_take_expired(
+        &router->command_state->activity, router->courier, base_get_le32(told + WIRE_TOLD_GROUP_AT),
+        (struct router_expired){
+            base_get_le64(told + WIRE_TOLD_EXPIRED_AT),
+            result->bytes.size >= WIRE_TOLD_LONG_SIZE ? base_get_le64(told + WIRE_TOLD_SIZE) : 0});
+    router->stats.expired += rise.keys;
+    router->stats.expired_fields += rise.fields;
 }
 
 static void ask(struct router *router, struct router_call *call)

@@ -2,6 +2,7 @@
 
 #include "base/hlc.h"
 #include "base/mutant.h"
+#include "collection/head.h"
 #include "router/courier/courier.h"
 
 void router_commit_add(struct router_commit *commit, const struct wire_op *op)
@@ -20,6 +21,10 @@ void router_commit_check(struct router_commit *commit, const struct router_row *
     if (!row->observed || (TORC_MUTANT(COMMIT_CHECKS_WRITTEN_ONLY) && !row->written) ||
         (TORC_MUTANT(COMMIT_SKIPS_ABSENT) && !row->was_live && row->watch.size == 0))
         return;
+    /* An earlier time than the first stored expiry is that of a field which the transaction has set itself. */
+    if (row->fields.first_ms != 0 && row->fields.until_ms != 0)
+        check.b = row->fields.until_ms > row->fields.first_ms ? row->fields.until_ms
+                                                              : row->fields.first_ms;
     if (row->watch.size > 0)
         (void)wire_op_next(&(struct wire_request){.ops = row->watch}, &(size_t){0}, &check);
     router_commit_add(commit, &check);
@@ -61,6 +66,8 @@ static struct wire_op store_op(const struct router_commit *commit, const struct 
     struct wire_op op = {.type = adds ? WIRE_OP_STORE_ADD : WIRE_OP_STORE,
                          .flags = adds ? commit->adding_flags : 0,
                          .key = row->key};
+    if (collection_head_is_timed(row->now.value))
+        op.flags |= WIRE_OP_FIELDS | (row->has_timed_field ? WIRE_OP_SETS_EXPIRY : 0);
     if (!row->pages->replaces) {
         op.condition = WIRE_IF_VERSION;
         op.a = row->version;

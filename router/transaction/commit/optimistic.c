@@ -16,9 +16,10 @@ enum {
     READS_MAX = 1024, /* Under way at once. */
     RESERVE_MS_MAX = 1000,
     RESERVE_MS_MIN = 50,
-    LONG_FROM_STOPS = 64,   /* See router_optimistic_remember. */
-    WAITING_MIN = 8,        /* See router_optimistic_makes_room. */
-    CONTENDED_US = 1000000, /* How long the router remembers that a collection had a conflict. */
+    LONG_FROM_STOPS = 64,    /* See router_optimistic_remember. */
+    LONG_FROM_CONFLICTS = 3, /* The same. */
+    WAITING_MIN = 8,         /* See router_optimistic_makes_room. */
+    CONTENDED_US = 1000000,  /* How long the router remembers that a collection had a conflict. */
 };
 
 /* Only a value from before the limits were lowered can be so large. */
@@ -126,6 +127,7 @@ static void read_append(struct router_batch *batch, struct router_row *row)
         if (row->pages != NULL)
             router_pages_ask(row->pages, &value);
         op.type = WIRE_OP_FETCH;
+        op.flags = map != NULL && map->feature_level >= CLUSTER_LEVEL_FIELDS ? WIRE_OP_FIELDS : 0;
         op.a = row->wanted == ROUTER_DEPTH_PAGES ? row->version : 0;
         op.value = base_builder_bytes(&value);
     }
@@ -313,6 +315,8 @@ static bool row_fill(struct router_batch *batch, struct router_row *row, struct 
     uint64_t ahead_ms = router_courier_clock_ahead_ms(batch->router->courier, row->key);
     uint64_t ahead = base_hlc_from_ms(ahead_ms);
     router_predictor_after_read(batch, row, result.bytes.size);
+    if (row->read == ROUTER_DEPTH_NONE && !(row->written && row->clock != 0))
+        row->fields.ahead_ms = ahead_ms;
     result.number = base_hlc_expiry_to_unix(result.number, ahead_ms);
     if (router_workspace_fill(&batch->space, row, &result, ahead < clock ? clock - ahead : clock))
         return true;
@@ -331,7 +335,8 @@ void router_optimistic_read_answered(struct router_batch *batch, uint32_t index,
     bool has_result = wire_result_next(answer, &(size_t){0}, &result);
     if (has_result && result.kind != WIRE_RESULT_ERROR)
         batch->conflicts |= !row_fill(batch, batch->space.rows[index], result, answer->clock);
-    else if (has_result && result.error == WIRE_ERROR_WRONG_TYPE)
+    else if (has_result &&
+             (result.error == WIRE_ERROR_WRONG_TYPE || result.error == WIRE_ERROR_DAMAGED))
         batch->conflicts = true; /* It was asked before the router knew the feature level. */
     else if (has_result && result.error == WIRE_ERROR_TOO_LARGE)
         router_batch_fail(batch, value_too_large);
@@ -424,6 +429,15 @@ void router_optimistic_commit_answered(struct router_batch *batch, const struct 
                               .reason = "a shard has refused one of the transaction's writes"});
 }
 
+static bool has_timed_row(const struct router_batch *batch)
+{
+    for (size_t i = 0; i < batch->space.count; i++) {
+        if (batch->space.rows[i]->fields.first_ms != 0)
+            return true;
+    }
+    return false;
+}
+
 void router_optimistic_remember(struct router_batch *batch)
 {
     TORC_ASSERT(batch->conflicts);
@@ -431,7 +445,13 @@ void router_optimistic_remember(struct router_batch *batch)
     /* A run with so many rounds may outlast every reservation. A long transaction locks its keys instead. */
     if (batch->page_stop_count >= LONG_FROM_STOPS && (batch->traits & ROUTER_WRITES) != 0)
         (void)router_batch_go_long(batch);
+    /* No reservation stops the clock, or the removal of fields. A lock does both, but only a transaction that
+     * is alone in its batch can take one. */
+    bool needs_lock = batch->first->conflicts + 1 >= LONG_FROM_CONFLICTS && has_timed_row(batch);
+    if (needs_lock)
+        (void)router_batch_go_long(batch);
     for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
+        at->batch_count_max = needs_lock ? 1 : at->batch_count_max;
         at->takes_turns = true;
         at->conflicts++;
         at->long_conflicts += router_batch_is_long(batch);

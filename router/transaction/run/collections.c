@@ -5,6 +5,7 @@
 #include "base/word.h"
 #include "base/number.h"
 #include "collection/commands/call.h"
+#include "collection/fields.h"
 #include "router/command/key/call.h"
 #include "router/command/key/plan.h"
 #include "router/command/users/users.h"
@@ -27,6 +28,7 @@ enum {
 
 struct router_opened {
     struct collection collection;
+    struct collection_clock clock;
     struct router_workspace *space;
     struct router_row *row; /* NULL: the key is too long. */
     enum collection_change change;
@@ -66,6 +68,7 @@ static struct router_opened *opened_new(struct router_opening *opening, struct r
     const struct collection_config config = {
         .allocator = opening->allocator,
         .pace = opening->pace,
+        .clock = &opened->clock,
         .keeps_pages = true,
         .get = page_get,
         .context = opened,
@@ -77,6 +80,13 @@ static struct router_opened *opened_new(struct router_opening *opening, struct r
             row != NULL && row->clock != 0 ? base_hlc_to_ms(row->clock) : router->unix_us / 1000,
     };
     *opened = (struct router_opened){.space = &batch->space, .row = row};
+    if (row != NULL) {
+        const struct router_fields *fields = &row->fields;
+        uint64_t now_ms = config.now_ms + fields->ahead_ms;
+        opened->clock.now_ms = now_ms > fields->judged_ms ? now_ms : fields->judged_ms;
+        opened->clock.judged_ms = fields->judged_ms;
+        opened->clock.ahead_ms = fields->ahead_ms;
+    }
     collection_init(&opened->collection, &config);
     *(opening->first != NULL ? &opening->last->next : &opening->first) = opened;
     return opening->last = opened;
@@ -172,13 +182,19 @@ static void opening_free(struct router_opening *opening)
     opening->first = opening->last = opening->too_long = NULL;
 }
 
+static bool nodes_expire_fields(const struct router_batch *batch)
+{
+    const struct router_map *map = router_courier_map(batch->router->courier);
+    return map != NULL && map->feature_level >= CLUSTER_LEVEL_FIELDS;
+}
+
 /* Returns the error of a command that has had all its pages. NULL: there is none. */
 static const char *changes_check(struct router_opening *opening, enum router_keeping keeping)
 {
     const char *error = NULL;
     for (struct router_opened *at = opening->first; at != NULL; at = at->next) {
         if (keeping != ROUTER_KEEPS_NOTHING)
-            at->change = collection_end(&at->collection);
+            at->change = collection_fields_end(&at->collection);
         if (at->row == NULL && at->change == COLLECTION_DELETED)
             at->change = COLLECTION_UNCHANGED;
         if (at->collection.trouble == TORC_TOO_LARGE)
@@ -188,6 +204,9 @@ static const char *changes_check(struct router_opening *opening, enum router_kee
             error = ROUTER_COLLECTION_DAMAGED;
         else if (at->row == NULL && at->change != COLLECTION_UNCHANGED)
             error = "ERR key is too large: it is longer than the limit key_size_max";
+        else if (at->change != COLLECTION_UNCHANGED && collection_is_timed(&at->collection) &&
+                 !nodes_expire_fields(opening->batch))
+            error = "ERR the expiry of fields needs feature level 18: run `torc-admin upgrade`";
     }
     return error;
 }
@@ -205,10 +224,25 @@ static void size_check(const struct router_opening *opening)
     batch->overflows |= batch->has_too_many_bytes;
 }
 
+/* Notes what the commit must know of the fields. */
+static void clock_keep(const struct router_opened *opened, bool has_failed)
+{
+    struct router_row *row = opened->row;
+    uint64_t until_ms = opened->clock.until_ms;
+    if (until_ms != 0 && (row->fields.until_ms == 0 || until_ms < row->fields.until_ms))
+        row->fields.until_ms = until_ms;
+    row->has_timed_field |= opened->clock.has_set_expiry && !has_failed;
+}
+
 bool router_opening_end(struct router_opening *opening, enum router_keeping keeping,
                         struct base_builder *out)
 {
     struct router_batch *batch = opening->batch;
+    /* This may want pages too. */
+    for (struct router_opened *at = opening->first; at != NULL; at = at->next) {
+        if (collection_is_timed(&at->collection) && keeping != ROUTER_KEEPS_NOTHING)
+            (void)collection_fields_settle(&at->collection);
+    }
     if (!opening->pace->is_stopped)
         size_check(opening);
     bool waits = batch->space.wanted != NULL || batch->overflows || opening->pace->is_stopped;
@@ -216,8 +250,10 @@ bool router_opening_end(struct router_opening *opening, enum router_keeping keep
     if (!waits && error == NULL)
         sources_forget(opening);
     for (struct router_opened *at = opening->first; at != NULL && !waits; at = at->next) {
-        if (at->row != NULL)
+        if (at->row != NULL) {
             at->row->observed |= !at->row->written;
+            clock_keep(at, error != NULL);
+        }
         if (error == NULL)
             opened_keep(opening, at, keeping == ROUTER_KEEPS_ADDITIONS);
     }
@@ -335,6 +371,15 @@ static void keys_await(struct router_waiter *waiter, const struct router_opening
     }
 }
 
+/* Only a read brings the clock of the key's group, and a key that the batch has replaced may have had none. */
+static void clock_want(struct router_batch *batch, const struct router_statement *statement)
+{
+    struct router_row *row =
+        router_batch_row(batch, statement->database, statement->args[1], ROUTER_DEPTH_VALUE);
+    if (row != NULL && row->clock == 0)
+        router_workspace_want(&batch->space, row, ROUTER_DEPTH_STAT);
+}
+
 void router_collections_run(const struct router_execution *execution)
 {
     const struct router_statement *statement = execution->statement;
@@ -346,6 +391,8 @@ void router_collections_run(const struct router_execution *execution)
     struct collection_run run = run_of(&running, statement, &reply);
     if ((waiter != NULL && router_waiter_skips(waiter, execution->out)) || !words_fit(execution))
         return;
+    if (collection_command_is(command, COLLECTION_SETS_EXPIRY))
+        clock_want(batch, statement);
     run.wait = waiter == NULL ? NULL : router_waiter_wait(waiter);
     run.is_in_script = batch->eval.script != NULL;
     run.hides_keys = router_guard_hides_keys(
@@ -371,6 +418,7 @@ void router_collections_run(const struct router_execution *execution)
                                       : command->effect == COLLECTION_ADDS ? ROUTER_KEEPS_ADDITIONS
                                                                            : ROUTER_KEEPS_CHANGES,
                                       execution->out);
+    batch->field_events = has_run ? run.field_events : 0;
     if (has_run)
         router_collection_reply_paced(run.pace, base_builder_bytes(&reply), execution->protocol,
                                       execution->out);

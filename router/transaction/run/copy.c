@@ -3,7 +3,7 @@
  * one key to another.
  */
 #include "base/word.h"
-#include "collection/tree.h"
+#include "collection/fields.h"
 #include "router/command/handlers.h"
 #include "router/resp/reply.h"
 #include "router/transaction/state/batch.h"
@@ -43,7 +43,10 @@ static bool collection_copy_run(const struct router_execution *execution, struct
     struct router_opening opening = router_opening_begin(execution->batch);
     struct collection *source =
         router_opening_open(&opening, statement->database, statement->args[1]);
-    collection_copy(router_opening_open(&opening, copy->database, copy->name), source);
+    struct collection *target = router_opening_open(&opening, copy->database, copy->name);
+    collection_copy(target, source);
+    if (collection_is_timed(source) && source->trouble == TORC_OK)
+        collection_fields_adopt(target, source);
     if (!router_opening_end(&opening, ROUTER_KEEPS_ADDITIONS, execution->out))
         return false;
     to->now.expiry_ms = from->now.expiry_ms;

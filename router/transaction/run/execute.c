@@ -25,9 +25,11 @@ static void clock_borrow(struct router_batch *batch, struct base_bytes key)
          i <= ROWS_MAX && i <= row->index && row->clock == 0 && router_courier_map(courier) != NULL;
          i++) {
         const struct router_row *other = batch->space.rows[row->index - i];
-        if (other->clock != 0 &&
-            router_courier_key_group(courier, other->key) == router_courier_key_group(courier, key))
+        if (other->clock != 0 && router_courier_key_group(courier, other->key) ==
+                                     router_courier_key_group(courier, key)) {
             row->clock = other->clock;
+            row->fields.ahead_ms = other->fields.ahead_ms;
+        }
     }
 }
 
@@ -257,6 +259,7 @@ static enum router_progress command_run(const struct router_execution *execution
     router_workspace_forget_writes(&batch->space);
     batch->has_trimmed = batch->has_made_consumer = false;
     batch->has_set_expiry = batch->has_removed_expiry = false;
+    batch->field_events = 0;
     if ((statement->command->flags & ROUTER_FLAG_WRITE) != 0 && !batch->fills &&
         !batch->eval.has_removed)
         router_batch_note_write(batch, may_add(execution));

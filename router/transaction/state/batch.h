@@ -100,6 +100,7 @@ struct router_batch {
     bool has_trimmed,
         has_made_consumer; /* Effects of the last command on a stream, for events.c. */
     bool has_set_expiry, has_removed_expiry; /* The same for a string. */
+    uint8_t field_events;                    /* The same for the fields of a hash. */
     struct router_transaction *current;
     size_t statement; /* The next one of `current`. */
     size_t work;      /* Commands that it has run since it last stopped. */

@@ -202,6 +202,22 @@ static void key_events_add(const struct router_execution *execution, const struc
         add(batch, key, GENERIC, "del");
 }
 
+/* For a command with the word FIELDS. It may have made a hash and deleted it, so that no key was written. */
+static void field_events_add(const struct router_execution *execution)
+{
+    static const char *const names[] = {"hset", "hpersist", "hexpire", "hdel"};
+    struct router_batch *batch = execution->batch;
+    const struct router_row *key = key_at(execution, 1);
+    if (key == NULL)
+        return;
+    if (!key->is_noted || !key->lived)
+        add(batch, key, ROUTER_KEYSPACE_NEW, "new");
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+        add(batch, key, HASH, (batch->field_events >> i & 1) != 0 ? names[i] : NULL);
+    if (!key->now.live)
+        add(batch, key, GENERIC, "del");
+}
+
 /* For a command that moves something from its first key to another, which may be the same. The order is Redis's. */
 static void move_events_add(const struct router_execution *execution, const struct row *row)
 {
@@ -234,6 +250,10 @@ void router_events_add(const struct router_execution *execution)
     if (reads_keys(command) &&
         router_keyspace_wants(execution->batch->router, ROUTER_KEYSPACE_MISS))
         misses_add(execution);
+    if (execution->batch->field_events != 0) {
+        field_events_add(execution);
+        return;
+    }
     if (row == NULL)
         return;
     if (row->second_name != NULL) {

@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "base/mutant.h"
 #include "base/type.h"
+#include "collection/commands/call.h"
 #include "collection/head.h"
 #include "router/transaction/state/pages.h"
 
@@ -159,6 +160,10 @@ static bool collection_fill(struct router_workspace *space, struct router_row *r
         return false;
     if (!has_head)
         head_set(space, row, bundle.head);
+    if (!has_head && bundle.garbage.size == COLLECTION_FETCH_TIME_SIZE) {
+        row->fields.first_ms = collection_head_times(bundle.head).first_ms;
+        row->fields.judged_ms = base_get_le64(bundle.garbage.data);
+    }
     if (bundle.pages.size == 0 && !has_head)
         return true;
     struct router_pages *pages = router_workspace_pages(space, row);

@@ -24,6 +24,14 @@ enum router_depth {
     ROUTER_DEPTH_PAGES, /* Only wanted, and never read: a collection lacks some pages. */
 };
 
+/* The time of a key's fields (collection/fields.h), by the clock of its shard. */
+struct router_fields {
+    uint64_t ahead_ms; /* How far that clock was ahead of the row's `clock`. */
+    /* Not 0: the stored value has expiring fields. The first of their expiries, and the time by which they count. */
+    uint64_t first_ms, judged_ms;
+    uint64_t until_ms; /* Commands have seen a field that expires then. 0: none. */
+};
+
 struct router_row {
     uint32_t index;
     enum router_depth wanted, read;
@@ -39,6 +47,7 @@ struct router_row {
     bool was_put;              /* It got a value here, whether it still has one or not. */
     struct value_row now;      /* If only STAT was read, the value has a size and no bytes. */
     struct base_builder value;
+    struct router_fields fields;
     struct router_pages *pages;   /* NULL: none. They count only while `now` is a collection. */
     struct router_opened *opened; /* For collections.c. */
     struct router_suffixes
@@ -50,6 +59,7 @@ struct router_row {
     struct router_workspace *space;
     /* For the list `noted`: whether the row is in it, and whether its key existed before. */
     bool is_noted, lived;
+    bool has_timed_field; /* A command has given a field an expiry. */
     struct router_row *next_noted;
 };
 

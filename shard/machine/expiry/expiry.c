@@ -5,7 +5,7 @@
 #include "shard/machine/rows/pages.h"
 
 /*
- * Removes expired keys.
+ * Removes expired keys, and the expired fields of hashes.
  *
  * The leader searches the expiry index (removal.c) and proposes REMOVE_EXPIRED, whose value lists the index
  * rows that it found: u64 version, u64 expiry, u16 key size, key for each. Every replica checks them again
@@ -64,16 +64,19 @@ static enum torc_status removal_run(struct shard_run *run, const struct shard_in
      * written again with the same expiry, the index row belongs to the new row, and both stay until
      * an entry names the new version. */
     bool is_outdated =
-        !row.stored || (row.expiry_ms != item->expiry_ms && !TORC_MUTANT(REMOVAL_BLIND));
+        !row.stored || (shard_row_due_ms(&row) != item->expiry_ms && !TORC_MUTANT(REMOVAL_BLIND));
     if (is_outdated && !TORC_MUTANT(INDEX_ROW_KEPT)) {
         shard_index_delete(run, item->expiry_ms, token, item->key);
+    } else if (row.live && shard_expired(row.fields_ms, run->clock)) {
+        /* The version does not matter, or a hash that clients keep writing would never get its turn. */
+        status = shard_fields_remove(run, item->key, token, &row);
     } else if ((!row.live && row.stored_version == item->version) || TORC_MUTANT(REMOVAL_BLIND)) {
         struct shard_discard discard = shard_discard_note(run, token, &row);
         shard_row_expire(run, token, item->key, &row);
         shard_discard_end(run, &discard, true /* is_replaced */);
     }
     shard_row_release(&row);
-    return TORC_OK;
+    return status;
 }
 
 static enum torc_status items_run(struct shard_run *run, const struct wire_op *op)

@@ -1,5 +1,6 @@
 #include "shard/machine/expiry/removal.h"
 
+#include "base/deadline.h"
 #include "base/mutant.h"
 #include "shard/machine/expiry/expiry_int.h"
 
@@ -286,8 +287,9 @@ static enum torc_status due_write(struct shard_machine *machine, enum shard_remo
 enum torc_status shard_removal_write(struct shard_machine *machine, uint32_t keys_max, uint8_t *at,
                                      size_t capacity, size_t *ret_size)
 {
-    return due_write(machine, SHARD_REMOVAL_KEYS, keys_max, (struct wire_op){0}, at, capacity,
-                     ret_size);
+    uint64_t shares = base_earlier((keys_max - 1) / SHARD_SHARE_LOAD + 1, SHARD_SHARES_MAX);
+    const struct wire_op op = {.a = machine->state.level >= SHARD_LEVEL_FIELDS ? shares - 1 : 0};
+    return due_write(machine, SHARD_REMOVAL_KEYS, keys_max, op, at, capacity, ret_size);
 }
 
 /* Only a version that knows `a` makes such garbage, and only when all nodes run that version. */

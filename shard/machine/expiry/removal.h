@@ -11,7 +11,7 @@
 #include "shard/machine/state/state.h"
 
 enum {
-    /* The load that one share of an entry removes. A key with an expiry or a page is one unit of load, and
+    /* The load that one share of an entry removes. A key or a field with an expiry, or a page, is one unit of load, and
      * more if it is large. */
     SHARD_SHARE_LOAD = 256,
     SHARD_SHARES_MAX = 16,
@@ -24,7 +24,8 @@ enum {
  * TORC_DAMAGED: the stored state does not decode.
  */
 
-/* Names up to `keys_max` keys that have expired by the group's clock. */
+/* Names up to `keys_max` keys that have expired by the group's clock, or whose fields have. The entry removes about
+ * as many fields. */
 enum torc_status shard_removal_write(struct shard_machine *machine, uint32_t keys_max, uint8_t *at,
                                      size_t capacity, size_t *ret_size) TORC_MUST_CHECK;
 /* Names the oldest garbage. The entry frees up to `shares` shares of it. Needs feature level 14. */

@@ -85,7 +85,7 @@ static enum torc_status row_check(struct shard_run *run, const struct shard_inde
     enum torc_status status = shard_row_read(run, token, item->key, &row);
     if (status != TORC_OK)
         return status;
-    bool is_outdated = !row.stored || row.expiry_ms != item->expiry_ms;
+    bool is_outdated = !row.stored || shard_row_due_ms(&row) != item->expiry_ms;
     shard_row_release(&row);
     if (is_outdated)
         shard_index_delete(run, item->expiry_ms, token, item->key);

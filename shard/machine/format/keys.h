@@ -34,6 +34,7 @@ enum {
     SHARD_LEVEL_COLLECTIONS = 11,
     SHARD_LEVEL_STEADY = 14,
     SHARD_LEVEL_BYTES = 16,
+    SHARD_LEVEL_FIELDS = 18,
     SHARD_BYTES_LETTER = 'b', /* The rows of shard/machine/state/bytes.h. */
     SHARD_INDEX_SIZE = 8,
     SHARD_STATE_SIZE = 48,

@@ -11,7 +11,7 @@
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "collection/commands/call.h"
-#include "collection/tree.h"
+#include "collection/fields.h"
 #include "collection/words.h"
 #include "ring/token.h"
 #include "shard/machine/requests/requests_int.h"
@@ -31,6 +31,7 @@ struct opened {
     struct shard_needs *needs;
     struct shard_pages pages;
     struct collection collection;
+    struct collection_clock clock;
     struct store_value held;     /* The page that was got last. */
     struct base_builder *bundle; /* Not NULL: gets each page that is read. */
     enum torc_status status;     /* TORC_IO or TORC_DAMAGED, of the store. */
@@ -99,6 +100,7 @@ static void opened_begin(struct opened *opened, bool is_live, struct base_bytes 
                      : page_size > COLLECTION_PAGE_SIZE ? COLLECTION_PAGE_SIZE
                                                         : (uint32_t)page_size,
         .now_ms = base_hlc_to_ms(clock),
+        .clock = &opened->clock,
         .cuts_in_order = opened->machine->state.level < SHARD_LEVEL_STEADY,
     };
     collection_init(&opened->collection, &config);
@@ -107,6 +109,23 @@ static void opened_begin(struct opened *opened, bool is_live, struct base_bytes 
     else if (is_live)
         collection_load_string(&opened->collection, base_bytes_of(NULL, 0));
     opened->pages.id = opened->collection.head.id;
+}
+
+/* For a hash with expiring fields. Between two entries the group's clock stands still, so a read takes the time
+ * to live from the leader's stamp. */
+static void clock_set(struct opened *opened, struct base_bytes key)
+{
+    const struct shard_run *run = opened->run;
+    opened->clock.judged_ms = base_hlc_to_ms(shard_expiry_clock(run, key, run->clock));
+    opened->clock.now_ms = base_hlc_to_ms(run->stamp);
+}
+
+/* Whether a read must wait for an entry that moves the group's clock, since a field has expired by the leader's
+ * stamp that it would show. */
+static bool is_behind(const struct shard_run *run, struct base_bytes key, uint64_t expiry_ms)
+{
+    return shard_expired(expiry_ms, shard_expiry_clock(run, key, run->stamp)) &&
+           !TORC_MUTANT(FIELD_CLOCK_NOT_MOVED);
 }
 
 static void opened_end(struct opened *opened)
@@ -169,6 +188,8 @@ static void collection_keep(struct opened *opened, struct base_bytes key,
         bool is_read = collection_bundle_read(base_builder_bytes(&bytes), &bundle);
         TORC_ASSERT(is_read);
     }
+    if (opened->clock.dropped_count != 0 && opened->run->tentative == NULL)
+        opened->machine->fields_expired += opened->clock.dropped_count;
     changes_make(opened->run, key, opened->pages.token, row, change, &bundle,
                  change == COLLECTION_PATCHED ? row->expiry_ms : 0);
     if (shard_wait_runs_whole(opened->run)) {
@@ -199,20 +220,28 @@ static uint64_t weight_of(const struct collection_command *command, struct base_
 
 /* False: the operation has no command that it may run, or is heavier than it says. The seed is the key's
  * version, which is known before the entry is applied. So SPOP draws from the pages that were named. */
-static bool call_read(const struct wire_op *op, uint64_t version, struct collection_call *call)
+static bool call_read(struct opened *opened, const struct wire_op *op, uint64_t version,
+                      struct collection_call *call)
 {
-    const struct collection_command *command = collection_command(op->a);
+    unsigned refused =
+        COLLECTION_LEVEL_18; /* Without the flag, older replicas may have the entry too. */
     *call = (struct collection_call){.id = op->a, .words = op->value, .seed = version};
-    return command != NULL && collection_command_is(command, COLLECTION_BOUNDED) &&
+    if ((op->flags & WIRE_OP_FIELDS) != 0) {
+        refused = 0;
+        opened->clock.ahead_ms = (op->a >> WIRE_CALL_AHEAD_SHIFT) & BASE_HLC_MS_MAX;
+        call->id = op->a & ((1 << WIRE_CALL_AHEAD_SHIFT) - 1);
+    }
+    const struct collection_command *command = collection_command(call->id);
+    return command != NULL &&
+           (command->traits & (COLLECTION_BOUNDED | refused)) == COLLECTION_BOUNDED &&
            command->effect == effect_of(op) && weight_of(command, op->value) <= op->b;
 }
 
 static void call_finish(struct opened *opened, const struct wire_op *op,
-                        const struct shard_row *row, enum torc_status ran, struct base_bytes reply)
+                        const struct shard_row *row, enum torc_status ran,
+                        enum collection_change change, struct base_bytes reply)
 {
     struct shard_run *run = opened->run;
-    enum collection_change change =
-        ran == TORC_OK ? collection_end(&opened->collection) : COLLECTION_UNCHANGED;
     enum torc_status trouble =
         opened->collection.trouble != TORC_OK ? opened->collection.trouble : ran;
     if (trouble != TORC_OK && trouble != TORC_CONDITION) {
@@ -243,12 +272,20 @@ static enum torc_status call_run(struct opened *opened, const struct wire_op *op
     struct collection_call call;
     enum torc_status ran = TORC_MALFORMED;
     opened_begin(opened, row->live, row->head, run->clock, call_read_max(opened->machine));
-    if (call_read(op, row->version, &call)) {
+    if (collection_is_timed(&opened->collection))
+        clock_set(opened, op->key);
+    if (call_read(opened, op, row->version, &call)) {
         call.reply_size_max = run->values_left > REPLY_SIZE_MIN ? run->values_left : REPLY_SIZE_MIN;
         ran = collection_call_run(&call, &opened->collection, &reply);
     }
+    enum collection_change change =
+        ran == TORC_OK ? collection_fields_end(&opened->collection) : COLLECTION_UNCHANGED;
+    if (opened->clock.until_ms != 0 && opened->status == TORC_OK &&
+        is_behind(run, op->key, opened->clock.until_ms))
+        opened->status = TORC_STALE;
     if (opened->status == TORC_OK)
-        call_finish(opened, op, row, ran, base_builder_bytes(&reply));
+        call_finish(opened, op, row, ran, change, base_builder_bytes(&reply));
+    run->read_overdue |= shard_expired(opened->clock.until_ms, run->clock);
     opened_end(opened);
     base_builder_fini(&reply);
     return opened->status;
@@ -282,14 +319,35 @@ static void named_add(struct opened *opened, struct base_bytes numbers, struct b
     }
 }
 
+/* A router judges the fields by the time in the answer. The shard does not know which of them the router will
+ * look at, so the group's clock must have reached the stamp as soon as any may have expired. */
+static bool fetch_is_behind(const struct shard_run *run, const struct wire_op *op,
+                            const struct shard_row *row)
+{
+    return op->a == 0 && is_behind(run, op->key, row->fields_ms) &&
+           is_behind(run, op->key, base_hlc_to_ms(run->clock) + 1);
+}
+
 static enum torc_status fetch_run(struct opened *opened, const struct wire_op *op,
                                   const struct shard_row *row)
 {
     struct shard_run *run = opened->run;
     struct base_builder bundle = base_builder_empty(opened->machine->allocator), reply = bundle;
     struct collection_fetch fetch = {.numbers = {NULL, 0}};
+    uint8_t time[COLLECTION_FETCH_TIME_SIZE] = {0};
+    bool is_timed = collection_head_is_timed(row->head);
+    if (is_timed && (op->flags & WIRE_OP_FIELDS) == 0) {
+        error_answer(run, WIRE_ERROR_DAMAGED, row->version);
+        return TORC_OK;
+    }
+    if (is_timed && fetch_is_behind(run, op, row))
+        return TORC_STALE;
+    if (is_timed) {
+        clock_set(opened, op->key);
+        base_put_le64(time, opened->clock.judged_ms);
+    }
     (void)collection_fetch_read(op->value, &fetch);
-    collection_bundle_begin(&bundle, row->head, base_bytes_of(NULL, 0));
+    collection_bundle_begin(&bundle, row->head, base_bytes_of(time, is_timed ? sizeof(time) : 0));
     opened_begin(opened, row->live, row->head, run->clock,
                  work_share(opened->machine, TRIAL_SHARE));
     if (op->a == 0 || op->a == row->version || TORC_MUTANT(FETCH_MIXES_VERSIONS)) {
@@ -300,6 +358,7 @@ static enum torc_status fetch_run(struct opened *opened, const struct wire_op *o
             (void)collection_call_run(&fetch.trial, &opened->collection, &reply);
         else if (op->a == 0)
             ends_want(&opened->collection);
+        (void)collection_fields_settle(&opened->collection);
     }
     run->machine->work += reply.size;
     if (opened->status == TORC_OK) {
@@ -354,6 +413,63 @@ static void more_run(struct shard_run *run, const struct wire_op *op, uint64_t t
     run->machine->work += op->value.size;
     if (run->stored_tree.id != 0)
         shard_pages_write(run, run->stored_tree, &bundle);
+}
+
+/* ---- Expired fields ---- */
+
+/* Returns false if the entry has no room for all of them. */
+static bool expired_remove(struct opened *opened, struct shard_freed *freed)
+{
+    struct collection *hash = &opened->collection;
+    struct shard_freed room = shard_freed_room(opened->machine, freed);
+    uint64_t expired = collection_fields_expired(hash);
+    uint64_t count = collection_fields_remove_expired(hash, room.count, room.size);
+    freed->count += count;
+    freed->size +=
+        hash->read_size + hash->roots[0].page.bytes.size + hash->roots[1].page.bytes.size;
+    return count >= expired;
+}
+
+enum torc_status shard_fields_remove(struct shard_run *run, struct base_bytes key, uint64_t token,
+                                     const struct shard_row *row)
+{
+    struct opened opened = {.machine = run->machine, .run = run, .pages.token = token};
+    if (shard_freed_is_spent(run->machine, &run->freed)) {
+        run->machine->queues[SHARD_REMOVAL_KEYS].is_behind = true;
+        return TORC_OK;
+    }
+    opened_begin(&opened, true /* is_live */, row->head, run->clock, UINT64_MAX);
+    clock_set(&opened, key);
+    run->machine->queues[SHARD_REMOVAL_KEYS].is_behind |= !expired_remove(&opened, &run->freed);
+    enum collection_change change = collection_fields_end(&opened.collection);
+    /* The leader would try a damaged hash again and again. The next write gives it its index row back. */
+    if (opened.collection.trouble != TORC_OK || change == COLLECTION_UNCHANGED)
+        shard_index_delete(run, shard_row_due_ms(row), token, key);
+    else
+        collection_keep(&opened, key, row, change);
+    opened_end(&opened);
+    return opened.status;
+}
+
+void shard_fields_name(struct shard_needs *needs, struct base_bytes key)
+{
+    struct shard_named_key named = shard_key_locate(needs->machine, key);
+    struct opened opened = {.machine = needs->machine,
+                            .needs = needs,
+                            .pages.token = named.token,
+                            .clock.judged_ms = base_hlc_to_ms(needs->clock)};
+    struct store_value row;
+    if (shard_freed_is_spent(needs->machine, &needs->freed) ||
+        !shard_needs_key_find(needs, &named, &row))
+        return;
+    if (named.stored.is_head && !shard_expired(shard_data_end_ms(&named.stored), needs->clock)) {
+        opened_begin(&opened, true /* is_live */, named.stored.value, needs->clock, UINT64_MAX);
+        (void)expired_remove(&opened, &needs->freed);
+        (void)collection_fields_settle(&opened.collection);
+        shard_needs_index(needs, &named, opened.collection.head.times.first_ms);
+        opened_end(&opened);
+    }
+    shard_needs_release(&row);
 }
 
 /* ---- All operations ---- */
@@ -413,13 +529,16 @@ void shard_collection_name(struct shard_needs *needs, const struct wire_op *op, 
         return;
     opened_begin(&opened, true /* is_live */, row->value, needs->clock,
                  call_read_max(needs->machine));
+    opened.clock.judged_ms = opened.collection.config.now_ms;
     if (op->condition == WIRE_IF_VERSION) {
         bundle_name(&opened, op->value);
     } else if (op->type != WIRE_OP_STORE && op->type != WIRE_OP_STORE_ADD &&
-               call_read(op, row->version, &call)) {
+               call_read(&opened, op, row->version, &call)) {
         call.is_trial = true;
         call.reply_size_max = SHARD_WORK_MAX;
         (void)collection_call_run(&call, &opened.collection, &reply);
+        if (collection_is_timed(&opened.collection))
+            (void)collection_fields_settle(&opened.collection);
         /* The write of a new page looks for an old row too, for the sums. */
         for (uint64_t number = read.next_page; number < opened.collection.head.next_page; number++)
             (void)page_get(&opened, number, 0 /* size */, &(struct base_bytes){NULL, 0});

@@ -72,6 +72,12 @@ enum torc_status shard_collection_run(struct shard_run *run, const struct wire_o
 void shard_collection_name(struct shard_needs *needs, const struct wire_op *op, uint64_t token,
                            const struct shard_data *row);
 
+/* Removes expired fields of a hash that stays, as many as run->freed allows. TORC_OK, TORC_DAMAGED. */
+enum torc_status shard_fields_remove(struct shard_run *run, struct base_bytes key, uint64_t token,
+                                     const struct shard_row *row) TORC_MUST_CHECK;
+/* Names the pages that it will read. */
+void shard_fields_name(struct shard_needs *needs, struct base_bytes key);
+
 /* SCAN, COUNT and CLEAR. */
 shard_run_function shard_walk_run;
 /* Runs the trial of a CLEAR (iterations.c), and names the other rows that it will read. */

@@ -272,10 +272,10 @@ static enum torc_status row_take(struct shard_walk *walk, uint64_t token, struct
         return status;
     if (walk->op.type == WIRE_OP_CLEAR)
         walk->values_size += shard_pieces_deletion_work(&data, SHARD_KEY_DATA_SIZE + key.size);
-    uint64_t clock = walk->clock;
-    if (shard_expired(data.expiry_ms, clock))
+    uint64_t clock = walk->clock, end_ms = shard_data_end_ms(&data);
+    if (shard_expired(end_ms, clock))
         clock = expiry_clock(walk, key);
-    if (!shard_expired(data.expiry_ms, clock) && found_add(walk, token, key, &data) &&
+    if (!shard_expired(end_ms, clock) && found_add(walk, token, key, &data) &&
         data.expiry_ms != 0) {
         uint64_t ttl_ms = data.expiry_ms - base_hlc_to_ms(clock);
         walk->found.expiring++;
@@ -378,13 +378,14 @@ static struct base_bytes cover_write(struct shard_walk *walk)
 static void result_add(struct shard_run *run, struct shard_walk *walk)
 {
     const struct walk_found *found = &walk->found;
-    uint8_t counts[WIRE_TOLD_SIZE];
+    uint8_t counts[WIRE_TOLD_LONG_SIZE];
     bool tells_expired = (walk->op.flags & WIRE_OP_TELL_EXPIRED) != 0 && run->batch == NULL;
     base_put_le64(counts, found->count);
     base_put_le64(counts + WIRE_TOLD_EXPIRED_AT, walk->machine->keys_expired);
     base_put_le32(counts + WIRE_TOLD_GROUP_AT, walk->machine->config.group);
-    struct base_bytes bytes =
-        base_bytes_of(counts, tells_expired ? sizeof(counts) : sizeof(uint64_t));
+    base_put_le64(counts + WIRE_TOLD_SIZE, walk->machine->fields_expired);
+    size_t told_size = walk->op.b == WIRE_TELL_FIELDS ? WIRE_TOLD_LONG_SIZE : WIRE_TOLD_SIZE;
+    struct base_bytes bytes = base_bytes_of(counts, tells_expired ? told_size : sizeof(uint64_t));
     if ((walk->op.flags & WIRE_OP_COVER) != 0)
         bytes = cover_write(walk);
     else if (walk->op.type == WIRE_OP_SCAN)

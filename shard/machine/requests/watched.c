@@ -11,7 +11,7 @@
 static bool is_absent_since(const struct shard_machine *machine, uint64_t token,
                             struct base_bytes key, const struct shard_row *row, uint64_t clock)
 {
-    if (row->live || (row->stored && base_hlc_from_ms(row->expiry_ms) > clock))
+    if (row->live || (row->stored && shard_row_ended(row) > clock))
         return false;
     uint32_t vnode = ring_vnode(token, machine->config.vnode_bits);
     return shard_deleted_keys_last(machine, vnode, key) <= clock;
@@ -74,10 +74,24 @@ static enum torc_status condition_check(struct shard_run *run, const struct wire
     return status;
 }
 
+/* The expiry of a field gives its key no new version. So a transaction says from which time on it would have seen
+ * something else. A WATCH knows no such time, and fails as it would after the removal that is due. */
+static bool fields_hold(struct shard_run *run, const struct wire_op *op,
+                        const struct shard_row *row)
+{
+    uint64_t until_ms = (op->flags & WIRE_OP_WATCH) != 0 ? row->fields_ms : op->b;
+    uint64_t clock = run->stamp > run->clock ? run->stamp : run->clock;
+    run->read_overdue |= shard_expired(until_ms, run->clock);
+    return !shard_expired(until_ms, shard_expiry_clock(run, op->key, clock)) ||
+           TORC_MUTANT(FIELD_COMMIT_UNTIMED);
+}
+
 enum torc_status shard_check_run(struct shard_run *run, const struct wire_op *op, uint64_t token,
                                  const struct shard_row *row)
 {
     TORC_ASSERT(op->type == WIRE_OP_CHECK);
+    if (row->fields_ms != 0 && op->condition == WIRE_IF_VERSION && !fields_hold(run, op, row))
+        return TORC_CONDITION;
     if ((op->flags & WIRE_OP_WATCH) == 0)
         return condition_check(run, op, token, *row);
     if (op->condition == WIRE_IF_ALWAYS)

@@ -56,6 +56,25 @@ static void key_written(const struct shard_machine *machine, struct base_key key
     key_append(machine, WIRE_CHANGE_WRITTEN, key);
 }
 
+static void expiry_append(const struct shard_machine *machine, enum wire_change_kind kind,
+                          struct base_key key)
+{
+    struct shard_changes *changes = machine->changes;
+    if (changes->list.size >= 2 * (size_t)SHARD_CHANGES_SIZE_MAX) {
+        shard_changes_all(machine);
+        return;
+    }
+    key_append(machine, kind, key);
+    if (kind != WIRE_CHANGE_EXPIRED) /* Older routers see another origin (wire/changes.h). */
+        changes->listed_a = changes->listed_b = UINT64_MAX;
+}
+
+void shard_changes_fields(const struct shard_machine *machine, struct base_bytes key)
+{
+    if (machine->changes != NULL)
+        expiry_append(machine, WIRE_CHANGE_FIELDS_EXPIRED, base_key_read(key));
+}
+
 void shard_changes_row(const struct shard_machine *machine, uint64_t token, struct base_bytes key,
                        const struct shard_row *old, bool is_deleted)
 {
@@ -65,10 +84,10 @@ void shard_changes_row(const struct shard_machine *machine, uint64_t token, stru
     if (!shard_vnode_owned(machine, ring_vnode(token, machine->config.vnode_bits)))
         return;
     bool has_expired = old != NULL && old->stored && !old->live && read.kind == BASE_KEY_NAMED;
-    if (has_expired && changes->list.size < 2 * (size_t)SHARD_CHANGES_SIZE_MAX)
-        key_append(machine, WIRE_CHANGE_EXPIRED, read);
-    else if (has_expired)
-        shard_changes_all(machine);
+    if (has_expired)
+        expiry_append(machine,
+                      old->ended_by_fields ? WIRE_CHANGE_ALL_FIELDS_EXPIRED : WIRE_CHANGE_EXPIRED,
+                      read);
     if (!changes->is_commit && !(has_expired && is_deleted))
         key_written(machine, read);
 }

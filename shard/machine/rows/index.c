@@ -1,6 +1,7 @@
 /*
  * Keeps the expiry index, and the places in it at which the searches of removals begin. The index has a row for
- * each key with an expiry, in the order of the expiries. The row holds the version of the key's row.
+ * each key with an expiry, in the order of the expiries. The row holds the version of the key's row. A hash with
+ * expiring fields stands at the first of these expiries, unless its own is earlier.
  *
  * Below feature level 14, a blind write replaces a row without reading it. So it cannot delete the index row
  * of the old expiry. That outdated row stays until its time comes, or until the sweep meets it (sweep.c).

@@ -22,6 +22,7 @@ bool shard_needs_key_find(struct shard_needs *needs, struct shard_named_key *nam
         return false;
     if (shard_data_read(ret_row->bytes, &named->stored) != TORC_OK) /* The run will report it. */
         named->stored = (struct shard_data){0};
+    named->due_ms = shard_data_due_ms(&named->stored);
     return true;
 }
 
@@ -59,6 +60,6 @@ void shard_needs_deletion_rows(struct shard_needs *needs, const struct shard_nam
 void shard_needs_deletion(struct shard_needs *needs, struct base_bytes key)
 {
     struct shard_named_key named = shard_needs_key(needs, key);
-    shard_needs_index(needs, &named, named.stored.expiry_ms);
+    shard_needs_index(needs, &named, named.due_ms);
     shard_needs_deletion_rows(needs, &named);
 }

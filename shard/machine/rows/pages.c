@@ -197,11 +197,20 @@ void shard_discard_end(struct shard_run *run, struct shard_discard *discard, boo
 
 /* ---- Freeing ---- */
 
-bool shard_freed_is_spent(const struct shard_machine *machine, const struct shard_freed *freed)
+struct shard_freed shard_freed_room(const struct shard_machine *machine,
+                                    const struct shard_freed *freed)
 {
     uint64_t work_max = shard_work_max(machine->config.work_max) * (1 + freed->more_shares);
-    return (freed->count >= FREED_MIN && freed->count >= work_max / FREED_COUNT_SHARE) ||
-           freed->size >= work_max / FREED_SIZE_SHARE;
+    uint64_t count = work_max / FREED_COUNT_SHARE, size = work_max / FREED_SIZE_SHARE;
+    count = count > FREED_MIN ? count : FREED_MIN;
+    return (struct shard_freed){.count = count > freed->count ? count - freed->count : 0,
+                                .size = size > freed->size ? size - freed->size : 0};
+}
+
+bool shard_freed_is_spent(const struct shard_machine *machine, const struct shard_freed *freed)
+{
+    struct shard_freed room = shard_freed_room(machine, freed);
+    return room.count == 0 || room.size == 0;
 }
 
 /* Returns where the references begin that this entry frees now: the last ones of the list. Since their

@@ -52,7 +52,10 @@ void shard_discard_end(struct shard_run *run, struct shard_discard *discard, boo
 enum torc_status shard_garbage_free(struct shard_run *run, struct base_bytes key,
                                     uint64_t expiry_ms) TORC_MUST_CHECK;
 
-/* Returns true if the entry has freed all the pages that it may. */
+/* Returns how many more pages or expired fields the entry may free, and how many more bytes it may read for that. */
+struct shard_freed shard_freed_room(const struct shard_machine *machine,
+                                    const struct shard_freed *freed);
+/* Returns true if the entry has freed all that it may. */
 bool shard_freed_is_spent(const struct shard_machine *machine, const struct shard_freed *freed);
 
 /* Names the rows that shard_garbage_free will read. */

@@ -18,7 +18,7 @@ static void row_set_absent(const struct shard_run *run, uint64_t token, struct s
     const struct shard_machine *machine = run->machine;
     uint32_t vnode = ring_vnode(token, machine->config.vnode_bits);
     uint64_t deleted = shard_vnode_state(machine, vnode)->deleted;
-    uint64_t expired = row->stored ? base_hlc_from_ms(row->expiry_ms) : 0;
+    uint64_t expired = row->stored ? shard_row_ended(row) : 0;
     row->live = false;
     row->version = deleted > expired ? deleted : expired;
     row->value = base_bytes_of(NULL, 0);
@@ -114,6 +114,15 @@ static enum torc_status data_get(struct shard_run *run, struct base_bytes state_
     return TORC_OK;
 }
 
+/* For the row of a hash with expiring fields. Returns the time from which on the key is absent, or 0. */
+static uint64_t fields_note(struct shard_row *row)
+{
+    struct collection_times times = collection_head_times(row->head);
+    row->fields_count = (uint32_t)times.count;
+    row->fields_ms = times.first_ms;
+    return shard_earlier_ms(row->expiry_ms, times.last_ms);
+}
+
 enum torc_status shard_row_read(struct shard_run *run, uint64_t token, struct base_bytes key,
                                 struct shard_row *ret_row)
 {
@@ -142,15 +151,17 @@ enum torc_status shard_row_read_for(struct shard_run *run, uint64_t token, struc
         row.split = data;
     if (data.is_head)
         row.head = data.value;
-    if (shard_expired(data.expiry_ms, shard_expiry_clock(run, key, run->clock))) {
+    uint64_t end_ms = collection_head_is_timed(row.head) ? fields_note(&row) : data.expiry_ms;
+    if (end_ms != 0 && shard_expired(end_ms, shard_expiry_clock(run, key, run->clock))) {
+        row.ended_by_fields = end_ms != data.expiry_ms;
+        row.expiry_ms = end_ms;
         row_set_absent(run, token, &row);
     } else {
-        uint64_t stamp = shard_expiry_clock(run, key, run->stamp);
-        run->read_overdue |= shard_expired(data.expiry_ms, run->clock);
+        run->read_overdue |= shard_expired(end_ms, run->clock);
         row.live = true;
         row.version = data.version;
         row.value = data.value;
-        if (shard_expired(data.expiry_ms, stamp)) {
+        if (end_ms != 0 && shard_expired(end_ms, shard_expiry_clock(run, key, run->stamp))) {
             status = TORC_STALE;
             goto fail_decode;
         }
@@ -222,29 +233,66 @@ static void row_store(struct shard_run *run, struct base_bytes state_key, struct
         shard_split_put(run, state_key, row);
 }
 
-/* Counts a client's key whose expired row is removed or replaced. Rows of other vnodes are copies of a move. */
+/* Rows of other vnodes are copies of a move. */
+static bool is_owned(const struct shard_machine *machine, uint64_t token)
+{
+    return shard_vnode_owned(machine, ring_vnode(token, machine->config.vnode_bits));
+}
+
+/* Counts a client's key whose expired row is removed or replaced. */
 static void expiry_count(struct shard_machine *machine, uint64_t token, struct base_bytes key,
                          const struct shard_row *old)
 {
-    if (old != NULL && old->stored && !old->live && base_key_read(key).kind == BASE_KEY_NAMED &&
-        shard_vnode_owned(machine, ring_vnode(token, machine->config.vnode_bits)))
+    if (old->live || base_key_read(key).kind != BASE_KEY_NAMED || !is_owned(machine, token))
+        return;
+    if (old->ended_by_fields)
+        machine->fields_expired += old->fields_count;
+    else
         machine->keys_expired++;
 }
 
-/* Does all that goes with a write of a row, except to store it. */
+/* Each field with an expiry is a unit of load (removal.h). */
+static void fields_load_add(struct shard_machine *machine, uint64_t token, int64_t count)
+{
+    if (is_owned(machine, token))
+        machine->queues[SHARD_REMOVAL_KEYS].load += (uint64_t)count;
+}
+
+/* Does all that goes with a write of a row, except to store it. `due_ms` is its place in the index, or 0. */
 static void row_written(struct shard_run *run, uint64_t token, struct base_bytes key,
-                        const struct shard_row *old, uint64_t expiry_ms)
+                        const struct shard_row *old, uint64_t due_ms)
 {
     if (run->tentative != NULL)
         return;
     report_written(run, token, key);
-    expiry_count(run->machine, token, key, old);
     if (run->machine->changes != NULL)
         shard_changes_row(run->machine, token, key, old, false /* is_deleted */);
-    if (old != NULL && old->stored && old->expiry_ms != 0 && old->expiry_ms != expiry_ms)
-        shard_index_delete(run, old->expiry_ms, token, key);
-    if (expiry_ms != 0)
-        shard_index_put(run, expiry_ms, token, key);
+    if (old != NULL && (old->expiry_ms | old->fields_ms) != 0 && old->stored) {
+        expiry_count(run->machine, token, key, old);
+        if (old->fields_count != 0)
+            fields_load_add(run->machine, token, -(int64_t)old->fields_count);
+        if (shard_row_due_ms(old) != due_ms)
+            shard_index_delete(run, shard_row_due_ms(old), token, key);
+    }
+    if (due_ms != 0)
+        shard_index_put(run, due_ms, token, key);
+}
+
+/* For a head that is timed, or that replaces a timed one. Returns its place in the index. Whoever has removed or
+ * overwritten the fields that expired first, the first expiry has changed. */
+static uint64_t fields_written(struct shard_run *run, uint64_t token, struct base_bytes key,
+                               const struct shard_row *old, uint64_t expiry_ms,
+                               struct base_bytes head)
+{
+    struct collection_times times = collection_head_times(head);
+    if (run->tentative != NULL ||
+        (TORC_MUTANT(FIELD_NOT_INDEXED) && !is_owned(run->machine, token)))
+        return expiry_ms;
+    fields_load_add(run->machine, token, (int64_t)times.count);
+    if (old != NULL && old->live && shard_expired(old->fields_ms, run->clock) &&
+        times.first_ms != old->fields_ms && is_owned(run->machine, token))
+        shard_changes_fields(run->machine, key);
+    return shard_earlier_ms(expiry_ms, times.first_ms);
 }
 
 /* Lets the leader wake the routers whose clients wait for the key. */
@@ -269,7 +317,11 @@ static void row_put(struct shard_run *run, uint64_t token, struct base_bytes key
     }
     TORC_ASSERT(expiry_ms == 0 || !shard_expired(expiry_ms, run->clock));
     shard_data_head_write(machine->value.data, run->clock, expiry_ms);
+    uint64_t due_ms = expiry_ms;
     if (is_head) {
+        struct base_bytes head = {machine->value.data + SHARD_DATA_HEAD_SIZE, value_size};
+        if (collection_head_is_timed(head) || (old != NULL && old->fields_ms != 0))
+            due_ms = fields_written(run, token, key, old, expiry_ms, head);
         shard_data_mark_head(machine->value.data, value_size);
         value_size += SHARD_HEAD_TAIL_SIZE;
     }
@@ -279,7 +331,7 @@ static void row_put(struct shard_run *run, uint64_t token, struct base_bytes key
     draft_drop(run, state_key);
     row_store(run, state_key,
               base_bytes_of(machine->value.data, SHARD_DATA_HEAD_SIZE + value_size));
-    row_written(run, token, key, old, expiry_ms);
+    row_written(run, token, key, old, due_ms);
 }
 
 void shard_row_put(struct shard_run *run, uint64_t token, struct base_bytes key,
@@ -395,8 +447,8 @@ void shard_row_drop(struct shard_run *run, uint64_t token, struct base_bytes key
         deletion_count(run->machine);
     report_written(run, token, key);
     shard_run_delete(run, data_key(run->machine, token, key));
-    if (old != NULL && old->stored && old->expiry_ms != 0)
-        shard_index_delete(run, old->expiry_ms, token, key);
+    if (old != NULL && old->stored && shard_row_due_ms(old) != 0)
+        shard_index_delete(run, shard_row_due_ms(old), token, key);
 }
 
 /* Deletes a row, and notes the deletion in its vnode. In a PREPARE, only notes it as tentative. */
@@ -415,7 +467,10 @@ static void row_remove(struct shard_run *run, uint64_t token, struct base_bytes 
     shard_row_drop(run, token, key, old);
     if (base_key_is_page(key)) /* No client can watch it. */
         return;
-    expiry_count(run->machine, token, key, old);
+    if (old != NULL && old->stored)
+        expiry_count(run->machine, token, key, old);
+    if (old != NULL && old->fields_count != 0)
+        fields_load_add(run->machine, token, -(int64_t)old->fields_count);
     if (old != NULL && old->head.size > 0)
         collection_written(run, token);
     if (run->machine->changes != NULL)
@@ -434,5 +489,5 @@ void shard_row_expire(struct shard_run *run, uint64_t token, struct base_bytes k
                       const struct shard_row *old)
 {
     TORC_ASSERT(old->stored && (!old->live || TORC_MUTANT(REMOVAL_BLIND)));
-    row_remove(run, token, key, old, base_hlc_from_ms(old->expiry_ms));
+    row_remove(run, token, key, old, shard_row_ended(old));
 }

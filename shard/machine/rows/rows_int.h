@@ -5,6 +5,7 @@
 #ifndef TORC_SHARD_MACHINE_ROWS_ROWS_INT_H
 #define TORC_SHARD_MACHINE_ROWS_ROWS_INT_H
 
+#include "collection/head.h"
 #include "shard/machine/state/state_int.h"
 #include "value/cost.h"
 #include "value/op.h"
@@ -13,8 +14,11 @@
 
 /* A key's row, as an operation sees it. */
 struct shard_row {
-    bool stored; /* A row is stored. It may have expired. */
-    bool live;   /* A row is stored and has not expired: the key exists. */
+    bool stored;           /* A row is stored. It may have expired. */
+    bool live;             /* A row is stored and has not expired: the key exists. */
+    bool ended_by_fields;  /* It has expired with its last field, and `expiry_ms` is that time. */
+    uint32_t fields_count; /* The stored fields with an expiry, if the key is a hash. */
+    uint64_t fields_ms;    /* The first of these expiries, or 0. */
     /* Version of the key. If the key does not exist: the newest deletion or expiry in its vnode. */
     uint64_t version;
     uint64_t stored_version, expiry_ms; /* As stored, even if the row has expired. */
@@ -63,7 +67,7 @@ void shard_rows_settle(struct shard_run *run);
 /* Deletes a row at the operation's tick. `old` as above. */
 void shard_row_delete(struct shard_run *run, uint64_t token, struct base_bytes key,
                       const struct shard_row *old);
-/* Deletes an expired row. The deletion counts as of old->expiry_ms. */
+/* Deletes an expired row. The deletion counts as of shard_row_ended. */
 void shard_row_expire(struct shard_run *run, uint64_t token, struct base_bytes key,
                       const struct shard_row *old);
 /* Removes a row of a vnode that this group does not own. This is no deletion by a client, so the
@@ -102,6 +106,35 @@ bool shard_removal_item_next(struct base_bytes value, size_t *cursor,
 static inline uint64_t shard_earlier_ms(uint64_t a_ms, uint64_t b_ms)
 {
     return a_ms == 0 || (b_ms != 0 && b_ms < a_ms) ? b_ms : a_ms;
+}
+
+/* Returns the time of the row's place in the index. 0: it has none. */
+static inline uint64_t shard_row_due_ms(const struct shard_row *row)
+{
+    return row->fields_ms == 0 ? row->expiry_ms : shard_earlier_ms(row->expiry_ms, row->fields_ms);
+}
+
+/* The same for a stored row, and the time from which on its key is absent. Both need the bytes of a head. */
+static inline uint64_t shard_data_due_ms(const struct shard_data *data)
+{
+    return data->is_head && collection_head_is_timed(data->value)
+               ? shard_earlier_ms(data->expiry_ms, collection_head_times(data->value).first_ms)
+               : data->expiry_ms;
+}
+
+static inline uint64_t shard_data_end_ms(const struct shard_data *data)
+{
+    return data->is_head && collection_head_is_timed(data->value)
+               ? shard_earlier_ms(data->expiry_ms, collection_head_times(data->value).last_ms)
+               : data->expiry_ms;
+}
+
+/* Returns the clock at which a stored row has expired. A commit or a restore may write a hash after the
+ * expiry of its last field. */
+static inline uint64_t shard_row_ended(const struct shard_row *row)
+{
+    uint64_t expired = base_hlc_from_ms(row->expiry_ms);
+    return expired > row->stored_version ? expired : row->stored_version;
 }
 
 /* The first bytes of a key of the index, up to its expiry. */
@@ -145,6 +178,8 @@ void shard_changes_origin(const struct shard_machine *machine, const struct wire
 /* A row is written or deleted. `old` may be NULL. */
 void shard_changes_row(const struct shard_machine *machine, uint64_t token, struct base_bytes key,
                        const struct shard_row *old, bool is_deleted);
+/* Fields of a hash that stays have expired, and are no longer stored. */
+void shard_changes_fields(const struct shard_machine *machine, struct base_bytes key);
 /* The request has locked the keys of machine->tentative. */
 void shard_changes_prepared(const struct shard_machine *machine,
                             const struct wire_request *request);
@@ -166,6 +201,7 @@ struct shard_named_key {
     /* The key in the state. Valid until another row of a key is named. */
     struct base_bytes state_key;
     struct shard_data stored; /* Without the bytes. All zero if the row is missing or absent. */
+    uint64_t due_ms;          /* The place of the stored row in the index. */
 };
 
 /* Names no row, and leaves `stored` zero. */

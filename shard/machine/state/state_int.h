@@ -158,7 +158,8 @@ struct shard_machine {
     uint32_t databases_vnode; /* The vnode from which it was read, */
     uint64_t databases_epoch; /* and the epoch of that vnode then. 0: none. */
     uint64_t rows_walked;
-    uint64_t keys_expired; /* Since the machine was opened, so replicas differ. Only for INFO. */
+    /* Since the machine was opened, so replicas differ. Only for INFO. */
+    uint64_t keys_expired, fields_expired;
     uint32_t swaps_prepared;
     struct base_builder stored_ops; /* For shard_request_stored. */
 
@@ -229,7 +230,7 @@ struct shard_run {
     uint64_t stamp;     /* For reads: the clock that an entry would get now. Otherwise 0. */
     size_t values_left; /* Bytes of values that the answer may still take. */
     bool is_bounded;    /* WIRE_REQUEST_BOUNDED. */
-    bool read_overdue;  /* It has read a key that only a lock keeps from expiring. */
+    bool read_overdue;  /* It has read a key or a field that only a lock keeps from expiring. */
     bool has_written_pages;
     bool is_cut_short; /* A limit of the request has kept one of its operations from running. */
     struct shard_pages stored_tree; /* The collection of the last STORE. Id 0: none. */

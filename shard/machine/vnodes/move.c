@@ -205,7 +205,7 @@ static enum torc_status gone_collect(struct shard_machine *machine, struct shard
         }
         uint8_t *at = base_builder_resize(&machine->value, size + GONE_HEAD_SIZE + key.size) + size;
         base_put_le64(at, token);
-        base_put_le64(at + 8, data.expiry_ms);
+        base_put_le64(at + 8, shard_data_due_ms(&data));
         base_put_le16(at + 16, (uint16_t)key.size);
         memcpy(at + GONE_HEAD_SIZE, key.data, key.size);
         size += GONE_HEAD_SIZE + key.size;

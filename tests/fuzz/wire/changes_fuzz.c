@@ -10,15 +10,16 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 /* `taken` are the bytes that wire_change_next has consumed for the change. */
 static void change_verify(const struct wire_change *change, struct base_bytes taken, bool is_last)
 {
-    TORC_ASSERT(change->kind >= WIRE_CHANGE_WRITTEN && change->kind <= WIRE_CHANGE_ORIGIN);
-    bool has_name = change->kind == WIRE_CHANGE_WRITTEN || change->kind == WIRE_CHANGE_EXPIRED;
+    TORC_ASSERT(change->kind >= WIRE_CHANGE_WRITTEN &&
+                change->kind <= WIRE_CHANGE_ALL_FIELDS_EXPIRED);
+    bool has_name = change->kind == WIRE_CHANGE_WRITTEN || wire_change_is_expiry(change->kind);
     TORC_ASSERT(has_name == (change->name.size > 0));
     if (change->kind == WIRE_CHANGE_ALL && is_last)
         return; /* It may stand for bytes that are no change. */
     struct base_builder again = base_builder_empty(base_allocator_system());
     wire_change_append(&again, change);
     TORC_ASSERT(again.size == taken.size);
-    if (change->kind == WIRE_CHANGE_VNODE || change->kind == WIRE_CHANGE_ORIGIN)
+    if (change->kind >= WIRE_CHANGE_VNODE)
         again.data[1] = taken.data[1]; /* The reader ignores their database. */
     TORC_ASSERT(base_bytes_equal(base_builder_bytes(&again), taken));
     base_builder_fini(&again);

@@ -44,9 +44,9 @@ Test(acl_file, an_error_names_its_line_and_no_password)
 /* The first two lines are from ACL LIST of Valkey 9.1 and Redis 8.8, without their passwords. */
 Test(acl_file, rules_of_newer_servers_are_taken)
 {
-    expect("user u on sanitize-payload ~a* resetchannels &c alldbs -@all +@read -hgetdel "
+    expect("user u on sanitize-payload ~a* resetchannels &c alldbs -@all +@read -vemb "
            "(~z resetchannels alldbs -@all +get)",
-           "u=on sanitize-payload ~a* resetchannels &c -@all +@read -hgetdel "
+           "u=on sanitize-payload ~a* resetchannels &c -@all +@read -vemb "
            "(~z resetchannels -@all +get);");
     expect("user u on ~* &* +@all -@array -client|no-touch", "u=on ~* &* +@all -client|no-touch;");
     expect("user u +@json +JSON.GET (+@search +ft.search)",

@@ -88,11 +88,13 @@ struct wire_op line_call(const char *text)
     struct line line = line_read(text);
     const struct collection_command *command = collection_command(line.id);
     uint64_t id = collection_call_write(line.id, line.args, line.count, emptied(&value));
-    return (struct wire_op){.type = types[command->effect],
-                            .key = line.args[1],
-                            .value = base_builder_bytes(&value),
-                            .a = id,
-                            .b = collection_command_weight(command, line.args, line.count)};
+    return (struct wire_op){
+        .type = types[command->effect],
+        .flags = collection_command_is(command, COLLECTION_LEVEL_18) ? WIRE_OP_FIELDS : 0,
+        .key = line.args[1],
+        .value = base_builder_bytes(&value),
+        .a = id,
+        .b = collection_command_weight(command, line.args, line.count)};
 }
 
 const char *line_of_reply(struct base_bytes reply)
@@ -124,6 +126,11 @@ static const char *const patterns[] = {
     "HINCRBYFLOAT %h %m 0.5", "HDEL %h %m %r:#", "HGET %h %m", "HMGET %h %r:#", "HEXISTS %h %m",
     "HSTRLEN %h %m", "HLEN %h", "HGETALL %h", "HKEYS %h", "HVALS %h", "HRANDFIELD %h %i WITHVALUES",
     "HSCAN %h %n00000000 COUNT %n MATCH *1",
+    "HEXPIRE %h 0 XX FIELDS 2 %m %m", "HPEXPIRE %h 0 FIELDS 1 %n", "HEXPIREAT %h 900000%n FIELDS 30 0..29:#",
+    "HPEXPIREAT %h 900000000%n LT FIELDS 3 %m %m %n", "HPERSIST %h FIELDS 2 %m %n", "HTTL %h FIELDS 1 none",
+    "HPTTL %h FIELDS 1 none", "HEXPIRETIME %h FIELDS 2 %m %n", "HPEXPIRETIME %h FIELDS 9 1..9:#",
+    "HGETDEL %h FIELDS 2 %m %n", "HGETEX %h EXAT 900000%n FIELDS 2 %m %n",
+    "HSETEX %h PXAT 900000000%n FIELDS 2 %m %m %n %m",
     "LPUSH %l %r:#", "RPUSH %l %m %r:#", "LPUSHX %l %m", "RPUSHX %l %m", "LPOP %l", "RPOP %l %c",
     "LLEN %l", "LINDEX %l %i", "LSET %l %i %m", "LTRIM %l %c -%c", "LTRIM %l %c %n", "LRANGE %l %i %i",
     "LINSERT %l AFTER %m %m", "LREM %l %i %m", "LREM %l 0 %m", "LPOS %l %m RANK -1 COUNT %c",

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "collection/bundle.h"
+#include "collection/fields.h"
 
 enum {
     NUMBER_MAX = 1 << 16
@@ -152,7 +153,7 @@ void stored_close(struct stored *stored, bool keeps)
     for (size_t i = 0; i < STORED_KEYS; i++) {
         struct stored_key *key = &stored->keys[i];
         if (key->is_open && keeps)
-            changes[i] = collection_end(&key->collection);
+            changes[i] = collection_fields_end(&key->collection);
         if (key->is_open && key->collection.trouble != TORC_OK &&
             (stored->trouble == TORC_OK || stored->trouble == TORC_IO))
             stored->trouble = key->collection.trouble;
@@ -197,6 +198,9 @@ const char *stored_run(struct stored *stored, const char *text)
         collection_command_run(collection_command(line.id), &run);
         stored->has_ended = collection_pace_spend(run.pace, 0);
         stored_close(stored, !run.has_failed && !run.is_too_large && stored->has_ended);
+        /* The end of a timed hash reads pages too. */
+        stored->has_ended &=
+            stored->trouble != TORC_TOO_LARGE || collection_pace_spend(run.pace, 0);
     } while (stored->trouble == TORC_IO);
     if (stored->trouble == TORC_OK && run.is_too_large)
         stored->trouble = TORC_TOO_LARGE;

@@ -339,6 +339,7 @@ cc_library(
         "transaction/check_test",
         "transaction/code/catalog_test",
         "transaction/run/collections_test",
+        "transaction/run/fields_test",
         "transaction/commit/direct_test",
         "transaction/state/events_test",
         "transaction/code/functions_test",

@@ -122,9 +122,10 @@ static uint32_t request_answer(const struct wire_request *request, struct base_b
     for (size_t cursor = 0; shard_outcomes_next(fixture->outcomes, &cursor, &outcome); count++) {
         if (outcome.kind == SHARD_ANSWERED) {
             base_builder_append(answers, outcome.answer);
-            /* The answer ends with the fixture's group, which the router knows as group 1. */
+            /* The answer names the fixture's group, which the router knows as group 1. */
             if (first.type == WIRE_OP_COUNT && first.flags == WIRE_OP_TELL_EXPIRED)
-                base_put_le32(answers->data + answers->size - sizeof(uint32_t), 1);
+                base_put_le32(
+                    answers->data + answers->size - WIRE_TOLD_LONG_SIZE + WIRE_TOLD_GROUP_AT, 1);
             continue;
         }
         uint8_t *at = base_builder_grow(answers, WIRE_ANSWER_HEADER_SIZE);
@@ -318,6 +319,12 @@ void with_shard_begin_events(const char *classes)
 {
     cr_assert(router_keyspace_read(base_bytes_text(classes), &keyspace_events));
     begin(CLUSTER_LEVEL_CACHES);
+}
+
+void with_shard_begin_fields(const char *classes)
+{
+    cr_assert(router_keyspace_read(base_bytes_text(classes), &keyspace_events));
+    begin(CLUSTER_LEVEL_FIELDS);
 }
 
 void with_shard_end(void)

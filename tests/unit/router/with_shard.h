@@ -38,6 +38,8 @@ void with_shard_begin_code(void);
 void with_shard_begin_config(void);
 /* The same with these letters for notify-keyspace-events. */
 void with_shard_begin_events(const char *classes);
+/* The same at feature level 18, from which fields expire. */
+void with_shard_begin_fields(const char *classes);
 
 /* Applies STAGE_STEPs until none is due, and frees garbage between them as a leader does. */
 void with_shard_finish_stages(uint64_t abandoned);

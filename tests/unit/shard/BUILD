@@ -501,6 +501,7 @@ torc_unit_test(
     for name in [
         "leader/pace_test",
         "leader/remover_test",
+        "machine/expiry/fields_test",
         "machine/expiry/removal_test",
     ]
 ]

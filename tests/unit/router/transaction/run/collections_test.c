@@ -124,7 +124,7 @@ TEST_BODY(collections, transactions_equal_their_commands, with_shard_begin, with
             const char *text = line_filling(filled++, SIZE);
             text = text != NULL ? text : line_random(&prng, "hlszx"[round % 5], SIZE);
             if (strstr(text, "RAND") != NULL || strstr(text, "SPOP") != NULL ||
-                strstr(text, "->") != NULL)
+                strstr(text, "->") != NULL || strstr(text, "FIELDS") != NULL)
                 continue;
             model_run(&model, text, &lines, &replies);
             count--;

@@ -20,7 +20,6 @@ enum rdb_status {
     RDB_OK,
     RDB_MALFORMED,
     RDB_TOO_LARGE,
-    RDB_FIELDS_EXPIRE, /* A hash has expiry times for its fields, which torc cannot keep. */
 };
 
 struct rdb_window;

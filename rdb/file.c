@@ -1,5 +1,6 @@
 #include "rdb/file.h"
 
+#include "base/assert.h"
 #include "base/key.h"
 #include "base/number.h"
 #include "rdb/crc64.h"
@@ -8,7 +9,6 @@
 
 enum {
     FORM_MODULE = 7,
-    FORM_VALKEY_HASH = 22, /* From this form on, Valkey and Redis differ. */
     FORM_ARRAY = 28,
     CODE_KEY_DATA = 243, /* In Valkey: a slot that is being imported. */
     CODE_SLOT_SIZES,
@@ -169,11 +169,6 @@ static void key_data_skip(struct rdb_input *input)
     }
 }
 
-static bool has_valkey_forms(const struct rdb_file *file)
-{
-    return file->facts.version >= RDB_VERSION_VALKEY_MIN;
-}
-
 /* Sets entry->lack if the caller must hear of it. */
 static void code_read(struct rdb_file *file, struct rdb_entry *entry)
 {
@@ -218,7 +213,7 @@ static void code_read(struct rdb_file *file, struct rdb_entry *entry)
         break;
     case CODE_KEY_DATA:
         entry->lack = RDB_LACK_MODULE_DATA;
-        if (has_valkey_forms(file))
+        if (file->facts.version >= RDB_VERSION_VALKEY_MIN)
             file->flaw = RDB_FLAW_SLOT_IMPORT;
         else
             key_data_skip(input);
@@ -232,7 +227,7 @@ static void code_read(struct rdb_file *file, struct rdb_entry *entry)
 
 /* Reads a value in a form of value.c. If that fails, it passes over the value again, since only a value
  * that can be skipped is whole. */
-static enum rdb_lack value_read(struct rdb_file *file, struct collection *collection,
+static enum rdb_lack value_read(struct rdb_file *file, unsigned form, struct collection *collection,
                                 struct rdb_entry *entry)
 {
     struct rdb_input *input = &file->input;
@@ -242,30 +237,26 @@ static enum rdb_lack value_read(struct rdb_file *file, struct collection *collec
         (void)rdb_input_require(input, entry->string.size <= file->config.value_size_max,
                                 RDB_TOO_LARGE);
     } else {
-        rdb_value_read_spilling(input, file->form, collection, file->config.spill);
+        rdb_value_read_spilling(input, form, collection, file->config.spill);
     }
     enum rdb_status status = input->status;
     if (status == RDB_OK || file->window.is_overrun)
         return RDB_LACK_NONE;
     rdb_window_rewind(input, offset);
-    if (rdb_value_skip(input, file->form))
+    if (rdb_value_skip(input, form))
         return RDB_LACK_STREAM_EXTRAS;
     (void)rdb_input_expect(input, status != RDB_MALFORMED);
-    return status == RDB_TOO_LARGE ? RDB_LACK_VALUE_SIZE : RDB_LACK_FIELDS_EXPIRE;
+    return RDB_LACK_VALUE_SIZE;
 }
 
 static void key_read(struct rdb_file *file, struct collection *collection, struct rdb_entry *entry)
 {
     struct rdb_input *input = &file->input;
-    uint8_t form = file->form;
+    unsigned form = rdb_form_of(file->form, file->facts.version);
     *entry = file->next;
     file->next.expires = false;
     entry->type = rdb_form_type(form);
-    bool is_known =
-        has_valkey_forms(file) && form > FORM_VALKEY_HASH
-            ? false
-            : entry->type != BASE_TYPE_NONE || form == FORM_MODULE || form == FORM_ARRAY;
-    if (!is_known) {
+    if (entry->type == BASE_TYPE_NONE && form != FORM_MODULE && form != FORM_ARRAY) {
         file->flaw = RDB_FLAW_UNKNOWN_FORM;
         return;
     }
@@ -281,14 +272,11 @@ static void key_read(struct rdb_file *file, struct collection *collection, struc
     } else if (form == FORM_ARRAY) {
         entry->lack = RDB_LACK_ARRAY;
         rdb_array_skip(input);
-    } else if (form == FORM_VALKEY_HASH && has_valkey_forms(file)) {
-        entry->lack = RDB_LACK_FIELDS_EXPIRE;
-        rdb_valkey_hash_skip(input);
     } else if (!fits || entry->database >= BASE_DATABASES_MAX) {
         entry->lack = fits ? RDB_LACK_DATABASE : RDB_LACK_KEY_SIZE;
         (void)rdb_value_skip(input, form);
     } else {
-        entry->lack = value_read(file, collection, entry);
+        entry->lack = value_read(file, form, collection, entry);
     }
 }
 
@@ -368,11 +356,13 @@ enum rdb_flaw rdb_file_judge(struct rdb_file *file)
 
 /* ---- Writing ---- */
 
-void rdb_file_write_start(struct base_builder *out, uint64_t saved_ms)
+void rdb_file_write_start(struct base_builder *out, unsigned version, uint64_t saved_ms)
 {
     char seconds[BASE_NUMBER_SIZE_MAX];
-    _Static_assert(RDB_VERSION_WRITTEN == 10, "the magic has the version");
-    base_builder_text(out, "REDIS0010");
+    TORC_ASSERT(version >= 10 && version <= 99);
+    base_builder_text(out, version >= RDB_VERSION_VALKEY_MIN ? "VALKEY0" : "REDIS00");
+    rdb_byte_write(out, '0' + version / 10);
+    rdb_byte_write(out, '0' + version % 10);
     rdb_byte_write(out, CODE_FACT);
     rdb_string_write(out, base_bytes_text("ctime"));
     rdb_string_write(
@@ -385,14 +375,14 @@ void rdb_file_write_database(struct base_builder *out, uint64_t database)
     rdb_number_write(out, database);
 }
 
-void rdb_file_write_key(struct base_builder *out, enum base_type type, struct base_bytes name,
+void rdb_file_write_key(struct base_builder *out, unsigned form, struct base_bytes name,
                         uint64_t expiry_ms)
 {
     if (expiry_ms != 0) {
         rdb_byte_write(out, CODE_EXPIRY_MS);
         base_put_le64(base_builder_grow(out, RDB_TIME_SIZE), expiry_ms);
     }
-    rdb_byte_write(out, rdb_form_written(type));
+    rdb_byte_write(out, (uint8_t)form);
     rdb_string_write(out, name);
 }
 

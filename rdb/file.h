@@ -15,14 +15,7 @@
 #include "rdb/value.h"
 #include "rdb/window.h"
 
-enum {
-    RDB_VERSION_MIN = 6,         /* Redis 2.6. */
-    RDB_VERSION_WRITTEN = 10,    /* Redis 7.0. Every later server reads it. */
-    RDB_VERSION_MAX = 14,        /* Redis 8.8. */
-    RDB_VERSION_VALKEY_MIN = 80, /* Valkey 9.0. Earlier ones write the files of Redis 7.2. */
-    RDB_VERSION_VALKEY_MAX = 81,
-    RDB_MAGIC_SIZE = 9,
-};
+enum { RDB_MAGIC_SIZE = 9 };
 
 /* The reason why torc cannot hold an entry. */
 enum rdb_lack {
@@ -30,7 +23,7 @@ enum rdb_lack {
     RDB_LACK_KEY_SIZE,
     RDB_LACK_VALUE_SIZE,
     RDB_LACK_DATABASE,
-    RDB_LACK_FIELDS_EXPIRE,
+    RDB_LACK_FIELDS_EXPIRE, /* Only a caller sets it, for a cluster below feature level 18. */
     RDB_LACK_STREAM_EXTRAS, /* Idempotent producers, or pending entries without a consumer. */
     RDB_LACK_ARRAY,
     RDB_LACK_MODULE_VALUE,
@@ -63,6 +56,7 @@ struct rdb_entry {
     struct base_bytes string;
     bool expires;
     int64_t expiry_ms;
+    bool has_timed_fields; /* Only a caller sets it, since the spill may have taken those fields. */
 };
 
 struct rdb_file_config {
@@ -111,11 +105,12 @@ enum rdb_flaw rdb_file_judge(struct rdb_file *file);
 
 /* ---- Writing ---- */
 
-void rdb_file_write_start(struct base_builder *out, uint64_t saved_ms);
+/* The version is RDB_VERSION_WRITTEN, RDB_VERSION_TIMED or RDB_VERSION_VALKEY_MIN. */
+void rdb_file_write_start(struct base_builder *out, unsigned version, uint64_t saved_ms);
 /* The keys that follow are in this database. A database may come several times. */
 void rdb_file_write_database(struct base_builder *out, uint64_t database);
 /* Writes all that stands before the value. An expiry of 0 is none. */
-void rdb_file_write_key(struct base_builder *out, enum base_type type, struct base_bytes name,
+void rdb_file_write_key(struct base_builder *out, unsigned form, struct base_bytes name,
                         uint64_t expiry_ms);
 /* `checksum` covers all bytes of the file before those in `out`. */
 void rdb_file_write_end(struct base_builder *out, uint64_t checksum);

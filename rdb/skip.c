@@ -4,15 +4,12 @@
  *
  *     a module's value   the module's id, then numbers that say what follows, each with that, up to a 0
  *     an array           count, 1 and a cursor or else 0, then for each element its index, a tag, its value
- *     expiring fields    Redis: [the earliest time], then a listpack, or a count and so many times a number,
- *                        a field and a value. Valkey: a count, and so many fields, values and times
  *     the producers      count, then for each its name, a count, and so many strings, each with an id
  */
 #include "rdb/value_int.h"
 
 enum { MODULE_END, MODULE_SIGNED, MODULE_UNSIGNED, MODULE_FLOAT, MODULE_DOUBLE, MODULE_STRING };
 enum { TAG_STRING, TAG_INTEGER, TAG_DOUBLE, TAG_SHORT_STRING };
-enum { FORM_EARLY_TABLE = 22, FORM_EARLY_PACKED, FORM_TIMED_TABLE };
 
 /* Each letter stands for one thing: n a number, s a string, t a time or a double, i a raw id. */
 static void things_skip(struct rdb_input *input, const char *letters)
@@ -58,11 +55,6 @@ void rdb_array_skip(struct rdb_input *input)
     }
 }
 
-void rdb_valkey_hash_skip(struct rdb_input *input)
-{
-    (void)rows_skip(input, "sst");
-}
-
 /* Returns whether it has producers, or pending entries without a consumer. */
 static bool stream_skip(struct rdb_input *input, unsigned version)
 {
@@ -90,24 +82,16 @@ static bool stream_skip(struct rdb_input *input, unsigned version)
     return has_extras;
 }
 
-static void timed_hash_skip(struct rdb_input *input, uint8_t form)
-{
-    things_skip(input, form >= FORM_TIMED_TABLE ? "t" : "");
-    if (form == FORM_EARLY_TABLE || form == FORM_TIMED_TABLE)
-        (void)rows_skip(input, "nss");
-    else
-        rdb_string_skip(input);
-}
-
-bool rdb_value_skip(struct rdb_input *input, uint8_t number)
+bool rdb_value_skip(struct rdb_input *input, unsigned number)
 {
     const struct rdb_form *form = rdb_form_find(number);
     if (form->layout == RDB_STREAM)
         return stream_skip(input, form->version);
-    if (form->layout == RDB_TIMED_FIELDS) {
-        timed_hash_skip(input, number);
-    } else if (form->layout == RDB_PACKED || form->type == BASE_TYPE_STRING) {
+    things_skip(input, form->has_first_time ? "t" : "");
+    if (form->layout == RDB_PACKED || form->type == BASE_TYPE_STRING) {
         rdb_string_skip(input);
+    } else if (form->times != RDB_UNTIMED) {
+        (void)rows_skip(input, form->times == RDB_TIMES_BEHIND ? "sst" : "nss");
     } else if (form->layout == RDB_TEXT_SCORES) {
         for (uint64_t left = rdb_number_read(input); left > 0 && rdb_input_is_ok(input); left--) {
             rdb_string_skip(input);

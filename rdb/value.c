@@ -3,13 +3,15 @@
 #include <math.h>
 
 #include "base/assert.h"
-#include "collection/elements.h"
+#include "collection/fields.h"
 #include "collection/words.h"
 #include "rdb/packed.h"
 #include "rdb/value_int.h"
 
 enum { FORM_LIST = 1, FORM_SET = 2, FORM_HASH = 4, FORM_ZSET = 5, FORM_STREAM = 19 };
-enum { FORM_TIMED_PACKED = 25 }; /* A small hash keeps it after the last HPERSIST. */
+enum { FORM_TIMED_HASH = 24 }; /* Only previews of Redis 7.4 wrote the forms 22 and 23. */
+/* From this form on, Valkey and Redis differ. */
+enum { FORM_FIRST_DISPUTED = 22, OF_VALKEY = 256, FORM_VALKEY_HASH = OF_VALKEY + 22 };
 enum { NODE_SINGLE = 1, NODE_PACKED = 2 };
 enum { SIZE_OF_NAN = 253, SIZE_OF_INFINITY, SIZE_OF_MINUS_INFINITY };
 
@@ -32,37 +34,53 @@ static const struct rdb_form forms[] = {
     [FORM_STREAM] = {.type = BASE_TYPE_STREAM, .layout = RDB_STREAM, .version = 2},
     [20] = {.type = BASE_TYPE_SET, .layout = RDB_PACKED, .container = RDB_LISTPACK},
     [21] = {.type = BASE_TYPE_STREAM, .layout = RDB_STREAM, .version = 3},
-    [22] = {.type = BASE_TYPE_HASH, .layout = RDB_TIMED_FIELDS},
-    [23] = {.type = BASE_TYPE_HASH, .layout = RDB_TIMED_FIELDS},
-    [24] = {.type = BASE_TYPE_HASH, .layout = RDB_TIMED_FIELDS},
-    [FORM_TIMED_PACKED] = {.type = BASE_TYPE_HASH,
-                           .layout = RDB_TIMED_FIELDS,
-                           .container = RDB_LISTPACK},
+    [22] = {.type = BASE_TYPE_HASH, .layout = RDB_PLAIN, .times = RDB_TIMES_BEFORE},
+    [23] = {.type = BASE_TYPE_HASH,
+            .layout = RDB_PACKED,
+            .container = RDB_LISTPACK,
+            .times = RDB_TIMES_BEHIND},
+    [FORM_TIMED_HASH] = {.type = BASE_TYPE_HASH,
+                         .layout = RDB_PLAIN,
+                         .times = RDB_TIMES_RELATIVE,
+                         .has_first_time = true},
+    [25] = {.type = BASE_TYPE_HASH,
+            .layout = RDB_PACKED,
+            .container = RDB_LISTPACK,
+            .times = RDB_TIMES_BEHIND,
+            .has_first_time = true},
     [26] = {.type = BASE_TYPE_STREAM, .layout = RDB_STREAM, .version = 4},
     [27] = {.type = BASE_TYPE_STREAM, .layout = RDB_STREAM, .version = 5},
 };
 
-enum base_type rdb_form_type(uint8_t form)
+static const struct rdb_form valkey_hash = {
+    .type = BASE_TYPE_HASH, .layout = RDB_PLAIN, .times = RDB_TIMES_BEHIND};
+
+unsigned rdb_form_of(uint8_t byte, unsigned version)
 {
+    return version >= RDB_VERSION_VALKEY_MIN && byte >= FORM_FIRST_DISPUTED ? OF_VALKEY + byte
+                                                                            : byte;
+}
+
+/* NULL: the form is unknown. */
+static const struct rdb_form *form_search(unsigned form)
+{
+    if (form == FORM_VALKEY_HASH)
+        return &valkey_hash;
     return form < sizeof(forms) / sizeof(forms[0]) && forms[form].layout != RDB_UNKNOWN
-               ? forms[form].type
-               : BASE_TYPE_NONE;
+               ? &forms[form]
+               : NULL;
 }
 
-const struct rdb_form *rdb_form_find(uint8_t form)
+enum base_type rdb_form_type(unsigned form)
 {
-    TORC_ASSERT(rdb_form_type(form) != BASE_TYPE_NONE);
-    return &forms[form];
+    return form_search(form) != NULL ? form_search(form)->type : BASE_TYPE_NONE;
 }
 
-uint8_t rdb_form_written(enum base_type type)
+const struct rdb_form *rdb_form_find(unsigned form)
 {
-    static const uint8_t form_of[] = {
-        [BASE_TYPE_STRING] = RDB_FORM_STRING, [BASE_TYPE_LIST] = FORM_LIST,
-        [BASE_TYPE_SET] = FORM_SET,           [BASE_TYPE_ZSET] = FORM_ZSET,
-        [BASE_TYPE_HASH] = FORM_HASH,         [BASE_TYPE_STREAM] = FORM_STREAM};
-    TORC_ASSERT(type <= BASE_TYPE_STREAM);
-    return form_of[type];
+    const struct rdb_form *found = form_search(form);
+    TORC_ASSERT(found != NULL);
+    return found;
 }
 
 /* ---- Reading ---- */
@@ -84,13 +102,33 @@ bool rdb_reader_has_room(struct rdb_reader *reader, size_t word_size)
                              RDB_TOO_LARGE);
 }
 
-static void element_add(struct rdb_reader *reader, struct collection_element element)
+static uint64_t within_limit(uint64_t expiry_ms)
 {
+    return expiry_ms < COLLECTION_EXPIRY_MS_MAX ? expiry_ms : COLLECTION_EXPIRY_MS_MAX;
+}
+
+static uint64_t ahead_ms_of(const struct collection *hash)
+{
+    return hash->config.clock != NULL ? hash->config.clock->ahead_ms : 0;
+}
+
+/* `unix_ms` is the expiry of a field, or 0. */
+static void element_add(struct rdb_reader *reader, struct collection_element element,
+                        uint64_t unix_ms)
+{
+    struct collection *collection = reader->collection;
+    const struct collection_clock *clock = collection->config.clock;
+    uint64_t expiry_ms = within_limit(unix_ms) + ahead_ms_of(collection);
     size_t size = element.name.size > element.value.size ? element.name.size : element.value.size;
     if (!rdb_input_expect(reader->input, !isnan(element.score)) ||
         !rdb_reader_has_room(reader, size))
         return;
-    bool is_new = collection_element_put(reader->collection, element);
+    reader->has_elements = true;
+    if (unix_ms != 0 && clock != NULL && expiry_ms <= clock->now_ms)
+        return;
+    bool is_new = collection_element_put(collection, element);
+    if (unix_ms != 0)
+        (void)collection_field_set_expiry(collection, element.name, expiry_ms);
     if (rdb_reader_has_room(reader, 0))
         (void)rdb_input_expect(reader->input, is_new);
 }
@@ -116,14 +154,34 @@ double rdb_score_read(struct rdb_input *input, enum rdb_layout layout)
     return size == SIZE_OF_INFINITY ? INFINITY : size == SIZE_OF_MINUS_INFINITY ? -INFINITY : NAN;
 }
 
+/* These two return 0 if the field has no expiry. A field that expired at the time 0 gets the time 1. */
+static uint64_t time_before_read(struct rdb_reader *reader, enum rdb_times times)
+{
+    uint64_t number = within_limit(rdb_number_read(reader->input));
+    if (number == 0 || times != RDB_TIMES_RELATIVE)
+        return number;
+    return reader->first_ms + number > 1 ? reader->first_ms + number - 1 : 1;
+}
+
+static uint64_t time_behind_read(struct rdb_input *input)
+{
+    int64_t time = rdb_signed_read(input, RDB_TIME_SIZE);
+    (void)rdb_input_expect(input, time >= -1);
+    return time < 0 ? 0 : time == 0 ? 1 : (uint64_t)time;
+}
+
 static void element_read(struct rdb_reader *reader, const struct rdb_form *form)
 {
+    bool is_before = form->times == RDB_TIMES_BEFORE || form->times == RDB_TIMES_RELATIVE;
+    uint64_t unix_ms = is_before ? time_before_read(reader, form->times) : 0;
     struct collection_element element = {.name = rdb_string_read(reader->input, &reader->first)};
     if (form->type == BASE_TYPE_HASH)
         element.value = rdb_string_read(reader->input, &reader->second);
     else if (form->type == BASE_TYPE_ZSET)
         element.score = rdb_score_read(reader->input, form->layout);
-    element_add(reader, element);
+    if (form->times == RDB_TIMES_BEHIND)
+        unix_ms = time_behind_read(reader->input);
+    element_add(reader, element, unix_ms);
 }
 
 static void container_read(struct rdb_reader *reader, const struct rdb_form *form)
@@ -133,18 +191,17 @@ static void container_read(struct rdb_reader *reader, const struct rdb_form *for
     struct rdb_item name, second;
     while (rdb_input_is_ok(reader->input) && rdb_packed_next(&packed, &name)) {
         struct collection_element element = {.name = rdb_item_text(&name)};
+        int64_t unix_ms = 0;
         if (form->type == BASE_TYPE_HASH) {
             second = rdb_packed_take(&packed);
             element.value = rdb_item_text(&second);
-            (void)rdb_input_require(reader->input,
-                                    form->layout != RDB_TIMED_FIELDS ||
-                                        rdb_packed_take_integer(&packed) == 0,
-                                    RDB_FIELDS_EXPIRE);
+            unix_ms = form->times == RDB_UNTIMED ? 0 : rdb_packed_take_integer(&packed);
         } else if (form->type == BASE_TYPE_ZSET) {
             second = rdb_packed_take(&packed);
             element.score = score_of(rdb_item_text(&second));
         }
-        element_add(reader, element);
+        if (rdb_input_expect(reader->input, unix_ms >= 0))
+            element_add(reader, element, (uint64_t)unix_ms);
     }
     (void)rdb_input_expect(reader->input, rdb_input_is_ok(&packed.input));
 }
@@ -162,84 +219,138 @@ static void elements_read(struct rdb_reader *reader, const struct rdb_form *form
         else if (rdb_input_expect(input, node == NODE_PACKED))
             container_read(reader, form);
     }
-    (void)rdb_input_expect(input,
-                           reader->spill != NULL || collection_count(reader->collection) > 0);
+    (void)rdb_input_expect(input, reader->spill != NULL || reader->has_elements);
 }
 
-void rdb_value_read_spilling(struct rdb_input *input, uint8_t form, struct collection *collection,
-                             const struct rdb_spill *spill)
+void rdb_value_read_spilling(struct rdb_input *input, unsigned number,
+                             struct collection *collection, const struct rdb_spill *spill)
 {
-    enum base_type type = rdb_form_type(form);
-    bool may_persist = form == FORM_TIMED_PACKED && spill != NULL;
-    if (!rdb_input_expect(input, type != BASE_TYPE_NONE && type != BASE_TYPE_STRING) ||
-        !rdb_input_require(input, forms[form].layout != RDB_TIMED_FIELDS || may_persist,
-                           RDB_FIELDS_EXPIRE))
+    enum base_type type = rdb_form_type(number);
+    if (!rdb_input_expect(input, type != BASE_TYPE_NONE && type != BASE_TYPE_STRING))
         return;
+    const struct rdb_form *form = rdb_form_find(number);
     struct base_builder empty = base_builder_empty(collection->config.allocator);
-    struct rdb_reader reader = {input, collection, spill, input->room, empty, empty};
+    struct rdb_reader reader = {.input = input,
+                                .collection = collection,
+                                .spill = spill,
+                                .size_max = input->room,
+                                .first = empty,
+                                .second = empty};
     collection_start(collection, type);
-    if (type == BASE_TYPE_STREAM) {
-        rdb_stream_read(&reader, forms[form].version);
-    } else if (may_persist) {
-        rdb_bytes_skip(input, RDB_TIME_SIZE);
-        container_read(&reader, &forms[form]);
-    } else {
-        elements_read(&reader, &forms[form]);
-    }
+    if (form->has_first_time)
+        reader.first_ms = within_limit(rdb_little_endian_read(input, RDB_TIME_SIZE));
+    if (type == BASE_TYPE_STREAM)
+        rdb_stream_read(&reader, form->version);
+    else
+        elements_read(&reader, form);
     (void)rdb_reader_has_room(&reader, 0);
     base_builder_fini(&reader.first);
     base_builder_fini(&reader.second);
 }
 
-void rdb_value_read(struct rdb_input *input, uint8_t form, struct collection *collection)
+void rdb_value_read(struct rdb_input *input, unsigned form, struct collection *collection)
 {
     rdb_value_read_spilling(input, form, collection, NULL);
 }
 
 /* ---- Writing ---- */
 
-/* Redis chooses a compact encoding by itself when it loads a plain form. */
-static void elements_write(const struct rdb_writer *writer)
+unsigned rdb_form_written(struct collection *collection, unsigned version)
+{
+    static const uint8_t form_of[] = {[BASE_TYPE_LIST] = FORM_LIST,
+                                      [BASE_TYPE_SET] = FORM_SET,
+                                      [BASE_TYPE_ZSET] = FORM_ZSET,
+                                      [BASE_TYPE_HASH] = FORM_HASH,
+                                      [BASE_TYPE_STREAM] = FORM_STREAM};
+    enum base_type type = collection->head.type;
+    TORC_ASSERT(type >= BASE_TYPE_LIST && type <= BASE_TYPE_STREAM);
+    if (collection->head.times.count <= collection_fields_expired(collection))
+        return form_of[type];
+    TORC_ASSERT(version >= RDB_VERSION_TIMED);
+    return version >= RDB_VERSION_VALKEY_MIN ? FORM_VALKEY_HASH : FORM_TIMED_HASH;
+}
+
+static uint64_t unix_ms_of(const struct collection *hash, uint64_t expiry_ms)
+{
+    return within_limit(expiry_ms > ahead_ms_of(hash) ? expiry_ms - ahead_ms_of(hash) : 1);
+}
+
+static void time_write(struct base_builder *out, uint64_t time)
+{
+    base_put_le64(base_builder_grow(out, RDB_TIME_SIZE), time);
+}
+
+static void element_write(const struct rdb_writer *writer, enum rdb_times times,
+                          struct collection_element element, uint64_t expiry_ms)
 {
     struct collection *collection = writer->collection;
     struct base_builder *out = writer->out;
-    enum base_type type = collection->head.type;
+    uint64_t unix_ms = unix_ms_of(collection, expiry_ms);
+    if (times == RDB_TIMES_RELATIVE)
+        rdb_number_write(out, expiry_ms == 0
+                                  ? 0
+                                  : unix_ms + 1 -
+                                        unix_ms_of(collection, collection->head.times.first_ms));
+    rdb_string_write(out, element.name);
+    if (collection->head.type == BASE_TYPE_HASH) {
+        rdb_string_write(out, element.value);
+    } else if (collection->head.type == BASE_TYPE_ZSET) {
+        uint64_t bits;
+        memcpy(&bits, &element.score, sizeof(bits));
+        base_put_le64(base_builder_grow(out, sizeof(bits)), bits);
+    }
+    if (times == RDB_TIMES_BEHIND)
+        time_write(out, expiry_ms == 0 ? UINT64_MAX : unix_ms);
+}
+
+/* Redis chooses a compact encoding by itself when it loads a plain form. */
+static void elements_write(const struct rdb_writer *writer, const struct rdb_form *form)
+{
+    struct collection *collection = writer->collection;
     struct collection_element element;
-    rdb_number_write(out, collection_count(collection));
+    uint64_t count = collection_count(collection) - collection_fields_expired(collection);
+    if (form->has_first_time)
+        time_write(writer->out, unix_ms_of(collection, collection->head.times.first_ms));
+    rdb_number_write(writer->out, count);
     for (uint64_t i = 0; collection_element_at(collection, i, &element); i++) {
+        uint64_t expiry_ms =
+            collection_is_timed(collection) ? collection_field_expiry(collection, element.name) : 0;
         collection_spend(collection,
                          rdb_string_work(element.name.size) + rdb_string_work(element.value.size));
-        rdb_string_write(out, element.name);
-        if (type == BASE_TYPE_HASH) {
-            rdb_string_write(out, element.value);
-        } else if (type == BASE_TYPE_ZSET) {
-            uint64_t bits;
-            memcpy(&bits, &element.score, sizeof(bits));
-            base_put_le64(base_builder_grow(out, sizeof(bits)), bits);
+        if (expiry_ms != 0 && expiry_ms < collection->head.times.first_ms)
+            collection_trouble(collection, TORC_DAMAGED);
+        if (expiry_ms == 0 || !collection_expiry_has_passed(collection, expiry_ms)) {
+            element_write(writer, form->times, element, expiry_ms);
+            count--;
         }
         rdb_writer_drain(writer);
     }
+    if (count != 0 && collection->trouble == TORC_OK)
+        collection_trouble(collection, TORC_DAMAGED);
 }
 
-void rdb_value_write_draining(struct collection *collection, struct base_builder *out,
-                              const struct rdb_drain *drain, struct rdb_dialect *dialect)
+void rdb_value_write_draining(struct collection *collection, unsigned form,
+                              struct base_builder *out, const struct rdb_drain *drain,
+                              struct rdb_dialect *dialect)
 {
     const struct rdb_writer writer = {collection, out, drain, dialect};
     if (collection->head.type == BASE_TYPE_STREAM)
         rdb_stream_write(&writer);
     else
-        elements_write(&writer);
+        elements_write(&writer, rdb_form_find(form));
 }
 
-void rdb_value_write(struct collection *collection, struct base_builder *out)
+unsigned rdb_value_write(struct collection *collection, struct base_builder *out)
 {
-    enum base_type type = collection->head.type;
-    TORC_ASSERT(type >= BASE_TYPE_LIST && type <= BASE_TYPE_STREAM);
+    unsigned form = rdb_form_written(collection, RDB_VERSION_TIMED);
     (void)collection_tree_want(collection_first_tree(collection), 0, UINT64_MAX);
-    if (type == BASE_TYPE_STREAM)
-        (void)collection_tree_want(collection_second_tree(collection), 0, UINT64_MAX);
-    if (collection->trouble != TORC_OK)
-        return;
-    rdb_byte_write(out, rdb_form_written(type));
-    rdb_value_write_draining(collection, out, NULL /* drain */, NULL /* dialect */);
+    /* Of a hash's second tree, only the half that is ordered by name is needed. */
+    if (collection->head.type == BASE_TYPE_STREAM || collection_is_timed(collection))
+        (void)collection_tree_want(collection_second_tree(collection), collection->head.times.count,
+                                   collection_tree_count(collection_second_tree(collection)));
+    if (collection->trouble == TORC_OK) {
+        rdb_byte_write(out, form);
+        rdb_value_write_draining(collection, form, out, NULL /* drain */, NULL /* dialect */);
+    }
+    return form == FORM_TIMED_HASH ? RDB_VERSION_TIMED : RDB_VERSION_WRITTEN;
 }

@@ -8,19 +8,35 @@
 #include "collection/collection.h"
 #include "rdb/packed.h"
 
+enum {
+    RDB_VERSION_MIN = 6,         /* Redis 2.6. */
+    RDB_VERSION_WRITTEN = 10,    /* Redis 7.0. Every later server reads it. */
+    RDB_VERSION_TIMED = 12,      /* Redis 7.4, whose fields can expire. Valkey does not read it. */
+    RDB_VERSION_MAX = 14,        /* Redis 8.8. */
+    RDB_VERSION_VALKEY_MIN = 80, /* Valkey 9.0. Earlier ones write the files of Redis 7.2. */
+    RDB_VERSION_VALKEY_MAX = 81,
+};
+
 enum { RDB_FORM_STRING = 0 };
 
+/* Returns the form for which the byte stands in a file or payload of this version. The forms that only Valkey
+ * has get numbers above 255. */
+unsigned rdb_form_of(uint8_t byte, unsigned version);
+
 /* BASE_TYPE_NONE: the form is unknown, or is that of a module's value. */
-enum base_type rdb_form_type(uint8_t form);
+enum base_type rdb_form_type(unsigned form);
 
 /* Replaces the collection by the value at the front of the input. If the input notes a failure, the
  * caller must drop the collection. Duplicates, a NaN, and a collection without elements (except a stream)
- * are MALFORMED. An element past config.value_size_max, or pages past input->room, are TOO_LARGE. */
-void rdb_value_read(struct rdb_input *input, uint8_t form, struct collection *collection);
+ * are MALFORMED. An element past config.value_size_max, or pages past input->room, are TOO_LARGE.
+ * With config.clock, the expiries of fields are converted to that clock, and those that have passed are left out
+ * with their fields. The caller ends the collection with collection_fields_end. */
+void rdb_value_read(struct rdb_input *input, unsigned form, struct collection *collection);
 
-/* Appends the form and the value, as Redis 7.0 and all later servers read them. It asks for all pages. If
- * the collection is in trouble afterwards, the output means nothing. */
-void rdb_value_write(struct collection *collection, struct base_builder *out);
+/* Appends the form and the value, without expired fields. Returns the lowest version that has the form:
+ * RDB_VERSION_TIMED if a field has an expiry, else RDB_VERSION_WRITTEN. It asks for all pages. If the collection
+ * is in trouble afterwards, the output means nothing. */
+unsigned rdb_value_write(struct collection *collection, struct base_builder *out);
 
 /* ---- Collections that are larger than memory ---- */
 
@@ -38,9 +54,9 @@ struct rdb_spill {
     void *context;
 };
 
-/* Like rdb_value_read, for an input with a window. The collection keeps the last portion. It also reads two
- * kinds of values that Redis loads from files: empty ones, and hashes whose fields expire no longer. */
-void rdb_value_read_spilling(struct rdb_input *input, uint8_t form, struct collection *collection,
+/* Like rdb_value_read, for an input with a window. The collection keeps the last portion. It also reads
+ * empty values, as Redis does in files. */
+void rdb_value_read_spilling(struct rdb_input *input, unsigned form, struct collection *collection,
                              const struct rdb_spill *spill);
 
 /* The writer calls it between two elements, when it has borrowed nothing. So it may empty the output, and
@@ -50,8 +66,13 @@ struct rdb_drain {
     void *context;
 };
 
-/* Like rdb_value_write, but without the form, and it asks for each page only when it needs it. */
-void rdb_value_write_draining(struct collection *collection, struct base_builder *out,
-                              const struct rdb_drain *drain, struct rdb_dialect *dialect);
+/* Returns the form that a collection has in a file of this version. A hash with expiring fields needs
+ * RDB_VERSION_TIMED or later. */
+unsigned rdb_form_written(struct collection *collection, unsigned version);
+
+/* Like rdb_value_write, but without the byte of that form, and it asks for each page only when it needs it. */
+void rdb_value_write_draining(struct collection *collection, unsigned form,
+                              struct base_builder *out, const struct rdb_drain *drain,
+                              struct rdb_dialect *dialect);
 
 #endif /* TORC_RDB_VALUE_H */

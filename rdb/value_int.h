@@ -16,7 +16,14 @@ enum rdb_layout {
     RDB_QUICKLIST,   /* A count, and so many containers. */
     RDB_QUICKLIST_2, /* The same, but a number before each says if it is a single element instead. */
     RDB_STREAM,
-    RDB_TIMED_FIELDS, /* A hash with an expiry time for each field. skip.c has the layouts. */
+};
+
+/* Where a form of hashes has the expiry of each field, in Unix ms. */
+enum rdb_times {
+    RDB_UNTIMED,
+    RDB_TIMES_BEFORE,   /* A number before the field. 0: none. */
+    RDB_TIMES_RELATIVE, /* The same, but 1 stands for the time before the count. */
+    RDB_TIMES_BEHIND, /* Behind the value: an item of the container (0: none), or 8 bytes (-1: none). */
 };
 
 struct rdb_form {
@@ -24,6 +31,8 @@ struct rdb_form {
     enum rdb_layout layout;
     enum rdb_container container;
     unsigned version;
+    enum rdb_times times;
+    bool has_first_time; /* The value begins with 8 bytes: a time before which no field expires. */
 };
 
 struct rdb_reader {
@@ -32,6 +41,8 @@ struct rdb_reader {
     const struct rdb_spill *spill;     /* May be NULL. */
     size_t size_max;                   /* The limit for all items of the collection. */
     struct base_builder first, second; /* Memory for strings. */
+    uint64_t first_ms;                 /* See rdb_form.has_first_time. */
+    bool has_elements;                 /* Expired fields count too. */
 };
 
 struct rdb_writer {
@@ -50,8 +61,7 @@ static inline void rdb_writer_drain(const struct rdb_writer *writer)
 /* ---- value.c ---- */
 
 /* The form must have a type (rdb_form_type). */
-const struct rdb_form *rdb_form_find(uint8_t form);
-uint8_t rdb_form_written(enum base_type type);
+const struct rdb_form *rdb_form_find(unsigned form);
 double rdb_score_read(struct rdb_input *input, enum rdb_layout layout);
 
 /* To be called before each addition, with the size of its largest word. A few bytes of input can stand for
@@ -68,9 +78,8 @@ void rdb_stream_write(const struct rdb_writer *writer);
 /* ---- skip.c ---- */
 
 /* The form must have a type. Returns true for a stream with parts that torc's streams lack. */
-bool rdb_value_skip(struct rdb_input *input, uint8_t number);
+bool rdb_value_skip(struct rdb_input *input, unsigned number);
 void rdb_module_fields_skip(struct rdb_input *input);
 void rdb_array_skip(struct rdb_input *input);
-void rdb_valkey_hash_skip(struct rdb_input *input);
 
 #endif /* TORC_RDB_VALUE_INT_H */

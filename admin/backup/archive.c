@@ -20,12 +20,14 @@
 #include "base/key.h"
 #include "base/whole_file.h"
 #include "collection/bundle.h"
+#include "collection/head.h"
 
 enum {
     FORMAT_OF_KEYS = 1,
     FORMAT_WITH_USERS = 2, /* An older tool would restore the keys, and leave them open to all. */
     FORMAT_WITH_COLLECTIONS = 3,
     FORMAT_WITH_CODE = 4,
+    FORMAT_WITH_TIMED_FIELDS = 5, /* An older tool would call their heads damaged. */
     BLOCK_HEAD_SIZE = 12,
     RECORD_HEAD_SIZE = 16,
     BLOCK_SIZE_WANTED = 1 << 20,
@@ -59,7 +61,8 @@ static uint64_t chain_start(const struct admin_manifest *manifest)
 
 json_t *admin_manifest_json(const struct admin_manifest *manifest)
 {
-    int format = manifest->code_rows > 0     ? FORMAT_WITH_CODE
+    int format = manifest->timed_hashes > 0  ? FORMAT_WITH_TIMED_FIELDS
+                 : manifest->code_rows > 0   ? FORMAT_WITH_CODE
                  : manifest->collections > 0 ? FORMAT_WITH_COLLECTIONS
                  : manifest->users > 0       ? FORMAT_WITH_USERS
                                              : FORMAT_OF_KEYS;
@@ -76,15 +79,22 @@ json_t *admin_manifest_json(const struct admin_manifest *manifest)
         json_object_set_new(json, "collections", json_integer((json_int_t)manifest->collections));
     if (manifest->code_rows > 0)
         json_object_set_new(json, "code_rows", json_integer((json_int_t)manifest->code_rows));
+    if (manifest->timed_hashes > 0)
+        json_object_set_new(json, "timed_hashes", json_integer((json_int_t)manifest->timed_hashes));
     return json;
 }
 
 static void count_record(struct admin_manifest *manifest, const struct admin_record *record)
 {
+    struct collection_bundle bundle;
     bool is_code = base_key_is_code(record->key);
     manifest->code_rows += is_code;
     manifest->keys += !record->has_more && !is_code;
-    manifest->collections += record->is_collection && !record->has_more;
+    if (!record->is_collection || record->has_more)
+        return;
+    manifest->collections++;
+    manifest->timed_hashes +=
+        collection_bundle_read(record->value, &bundle) && collection_head_is_timed(bundle.head);
 }
 
 /* ---- Writing ---- */
@@ -291,18 +301,18 @@ bool admin_archive_manifest(const char *dir, struct admin_manifest *ret_manifest
     char path[PATH_MAX];
     json_error_t error;
     const char *cluster, *taken, *checksum, *users_checksum = "0";
-    json_int_t keys, bytes, users = 0, collections = 0, code_rows = 0;
+    json_int_t keys, bytes, users = 0, collections = 0, code_rows = 0, timed_hashes = 0;
     snprintf(path, sizeof(path), "%s/" MANIFEST, dir);
     json_t *json = json_load_file(path, JSON_REJECT_DUPLICATES, &error);
     bool good = false;
-    if (json_integer_value(json_object_get(json, "format")) > FORMAT_WITH_CODE) {
+    if (json_integer_value(json_object_get(json, "format")) > FORMAT_WITH_TIMED_FIELDS) {
         admin_fail("a newer torc has made the backup in %s; restore it with that version", dir);
     } else if (json == NULL ||
-               json_unpack_ex(json, &error, 0, "{s:s, s:s, s:I, s:I, s:s, s?I, s?s, s?I, s?I}",
+               json_unpack_ex(json, &error, 0, "{s:s, s:s, s:I, s:I, s:s, s?I, s?s, s?I, s?I, s?I}",
                               "cluster", &cluster, "taken", &taken, "keys", &keys, "bytes", &bytes,
                               "checksum", &checksum, "users", &users, "users_checksum",
-                              &users_checksum, "collections", &collections, "code_rows",
-                              &code_rows) != 0) {
+                              &users_checksum, "collections", &collections, "code_rows", &code_rows,
+                              "timed_hashes", &timed_hashes) != 0) {
         admin_fail("%s holds no finished backup (" MANIFEST ": %s)", dir, error.text);
     } else {
         *ret_manifest = (struct admin_manifest){
@@ -311,6 +321,7 @@ bool admin_archive_manifest(const char *dir, struct admin_manifest *ret_manifest
             .checksum = strtoull(checksum, NULL, 16),
             .collections = (uint64_t)collections,
             .code_rows = (uint64_t)code_rows,
+            .timed_hashes = (uint64_t)timed_hashes,
             .users = (uint64_t)users,
             .users_checksum = users == 0 ? 0 : strtoull(users_checksum, NULL, 16)};
         snprintf(ret_manifest->cluster, sizeof(ret_manifest->cluster), "%.*s",
@@ -461,7 +472,8 @@ bool admin_archive_read(const char *dir, const struct admin_manifest *manifest, 
         (reader.at != reader.block.size || fgetc(reader.file) != EOF ||
          reader.seen.bytes != manifest->bytes || reader.seen.checksum != manifest->checksum ||
          reader.seen.keys != manifest->keys || reader.seen.code_rows != manifest->code_rows ||
-         reader.seen.collections != manifest->collections))
+         reader.seen.collections != manifest->collections ||
+         reader.seen.timed_hashes != manifest->timed_hashes))
         flaw = "it is not the file that " MANIFEST " describes";
     if (flaw != NULL)
         admin_fail("%s is damaged after byte %" PRIu64 ": %s; use another copy of the backup", path,

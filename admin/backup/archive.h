@@ -32,6 +32,7 @@ struct admin_manifest {
     uint64_t keys, bytes, checksum; /* These describe the file of keys. */
     uint64_t users, users_checksum; /* These describe the file of users. 0 users: there is none. */
     uint64_t collections;           /* So many of the keys are no strings. */
+    uint64_t timed_hashes;          /* So many of those have fields with an expiry. */
     uint64_t code_rows;             /* Rows of scripts and functions. They are no keys. */
 };
 

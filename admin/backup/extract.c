@@ -52,7 +52,9 @@ struct extraction {
     size_t committed_count, committed_capacity;
     /* The keys that these attempts have still to change in the shard. Those of pages have the new page. */
     struct store_batch *changed;
-    uint64_t pages_token; /* The token of the pages of the collection being taken. */
+    uint64_t pages_token;    /* The token of the pages of the collection being taken. */
+    int64_t fields_shift_ms; /* It converts the expiries of its fields to Unix time. */
+    struct base_builder shifted;
     struct shard_database_table databases;
     bool has_databases; /* Until then, prepared rows are read only for that table. */
     uint8_t key[BASE_KEY_HEAD_SIZE + UINT16_MAX];
@@ -114,13 +116,19 @@ static uint64_t to_unix(const struct admin_shard_clock *clock, uint64_t expiry_m
 
 /* A key that was written before the shard's clock went ahead has its expiry in Unix time already. It
  * keeps that expiry, unless clients may have seen the key gone. */
-static uint64_t unix_expiry_ms(const struct extraction *run, uint64_t expiry_ms, uint64_t version)
+static bool is_unix(const struct extraction *run, uint64_t expiry_ms, uint64_t version)
 {
     uint64_t clock_ms = base_hlc_to_ms(run->clock.clock);
     uint64_t ahead_ms = run->clock.ahead_ms;
-    if (ahead_ms > 0 && base_hlc_to_ms(version) + ahead_ms <= clock_ms && expiry_ms > clock_ms)
-        return expiry_ms;
-    return to_unix(&run->clock, expiry_ms);
+    return ahead_ms > 0 && base_hlc_to_ms(version) + ahead_ms <= clock_ms && expiry_ms > clock_ms;
+}
+
+/* All fields of a hash share one shift, so its first expiry decides for all. */
+static int64_t fields_shift_ms(const struct extraction *run, const struct shard_data *data)
+{
+    uint64_t first_ms = data->is_head ? collection_head_times(data->value).first_ms : 0;
+    return first_ms == 0 || is_unix(run, first_ms, data->version) ? 0
+                                                                  : -(int64_t)run->clock.ahead_ms;
 }
 
 /* A backup has the numbers of databases as clients use them, and so needs no table. */
@@ -287,7 +295,10 @@ static enum torc_status page_get(void *context, uint64_t id, uint64_t number,
 
 static bool take_part(void *context, const struct admin_record *part)
 {
-    return take_record(context, *part);
+    struct extraction *run = context;
+    struct admin_record record = *part;
+    record.value = admin_part_shift(part->value, run->fields_shift_ms, &run->shifted);
+    return take_record(run, record);
 }
 
 static bool take_collection(struct extraction *run, const struct admin_record *record)
@@ -326,6 +337,7 @@ static bool take_unsplit(struct extraction *run, struct base_bytes key,
 static bool take_change(struct extraction *run, struct shard_change *change)
 {
     change->data.expiry_ms = to_unix(&run->clock, change->data.expiry_ms);
+    run->fields_shift_ms = -(int64_t)run->clock.ahead_ms;
     if (change->data.piece_size == 0)
         return take_unsplit(run, change->key, &change->data);
     if (!run->has_databases) /* A table is never split. */
@@ -375,7 +387,9 @@ static bool take_data(void *context, struct base_bytes state_key, struct base_by
     run->vnodes_done += vnode != run->vnode;
     run->vnode = vnode;
     admin_progress_show(&run->progress, run->vnodes_done);
-    data.expiry_ms = unix_expiry_ms(run, data.expiry_ms, data.version);
+    if (!is_unix(run, data.expiry_ms, data.version))
+        data.expiry_ms = to_unix(&run->clock, data.expiry_ms);
+    run->fields_shift_ms = fields_shift_ms(run, &data);
     if (data.piece_size == 0)
         return take_unsplit(run, key, &data);
     head_add(run, key, &data, base_bytes_of(NULL, 0));
@@ -466,11 +480,13 @@ bool admin_extract(const struct admin_states *states, admin_record_taker take, v
                              .owners =
                                  base_alloc_zero(allocator, vnode_count * sizeof(struct owner)),
                              .joining.heads = store_batch_new(allocator),
-                             .changed = store_batch_new(allocator)};
+                             .changed = store_batch_new(allocator),
+                             .shifted = base_builder_empty(allocator)};
     admin_progress_start(&run.progress, stderr, "copying", "vnodes", vnode_count);
     bool good = extract(&run, vnode_count);
     admin_progress_end(&run.progress, good ? vnode_count : run.vnodes_done);
     store_batch_free(run.changed);
+    base_builder_fini(&run.shifted);
     store_batch_free(run.joining.heads);
     base_array_free(allocator, run.joining.value, &run.joining.capacity, 1);
     base_array_free(allocator, run.committed, &run.committed_capacity, sizeof(*run.committed));

@@ -205,12 +205,15 @@ static bool offer_record(void *context, const struct admin_record *record)
     }
     if (!run->is_wanted)
         return true;
-    struct admin_offer offer = {.record = admin_record_shift(record, run->wish->shift_ms),
+    struct base_builder scratch = base_builder_empty(base_allocator_system());
+    struct admin_offer offer = {.record = admin_record_shift(record, run->wish->shift_ms, &scratch),
                                 .number = run->number,
                                 .is_too_large = admin_numbers_have(&run->too_large, run->number),
                                 .is_last_try = run->pass == PASSES_MAX};
     offer.record.key = key;
-    return admin_refill_offer(run->refill, &offer);
+    bool good = admin_refill_offer(run->refill, &offer);
+    base_builder_fini(&scratch);
+    return good;
 }
 
 static uint64_t unsettled_count(const struct missing *run)
@@ -225,7 +228,7 @@ static uint64_t unsettled_count(const struct missing *run)
 static bool fill(struct missing *run)
 {
     const struct admin_missing_wish *wish = run->wish;
-    run->refill = admin_refill_new(&run->view->map, &run->ledger, wish->keys_per_second);
+    run->refill = admin_refill_new(run->view, &run->ledger, wish->keys_per_second);
     bool good = run->refill != NULL;
     signal(SIGINT, interrupt);
     signal(SIGTERM, interrupt);

@@ -2,7 +2,6 @@
 
 #include "base/assert.h"
 #include "collection/bundle.h"
-#include "collection/head.h"
 #include "collection/page.h"
 
 /* ---- Making parts ---- */
@@ -109,6 +108,25 @@ size_t admin_part_largest_page(struct base_bytes value)
     for (size_t at = 0; collection_bundle_next(&bundle, &at, &number, &page);)
         size = page.size > size ? page.size : size;
     return size;
+}
+
+struct collection_times admin_part_times(struct base_bytes value)
+{
+    return collection_head_times(bundle_of(value).head);
+}
+
+struct base_bytes admin_part_shift(struct base_bytes value, int64_t shift_ms,
+                                   struct base_builder *scratch)
+{
+    if (shift_ms == 0)
+        return value;
+    struct base_bytes head = bundle_of(value).head;
+    if (!collection_head_is_timed(head))
+        return value;
+    scratch->size = 0;
+    base_builder_append(scratch, value);
+    collection_head_shift(scratch->data + (head.data - value.data), head.size, shift_ms);
+    return base_builder_bytes(scratch);
 }
 
 /* The head has children, but says that it has never made a page. collection_load refuses that. */

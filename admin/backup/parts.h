@@ -10,6 +10,7 @@
 
 #include "admin/backup/archive.h"
 #include "base/status.h"
+#include "collection/head.h"
 
 /* Bytes of pages in a part, unless it has only one page. With a head and a key they stay below
  * CLUSTER_REQUEST_ROOM, by which every cluster's request_size_max is above its value_size_max. */
@@ -27,9 +28,14 @@ struct admin_parts_source {
 enum torc_status admin_parts_make(const struct admin_record *record,
                                   const struct admin_parts_source *source) TORC_MUST_CHECK;
 
-/* The next two functions take the value of a part that admin_archive_read has given. */
+/* The next functions take the value of a part that admin_parts_make or admin_archive_read has given. */
 
 size_t admin_part_largest_page(struct base_bytes value);
+/* Returns the expiries of a hash's fields. They are all 0 if no field has one. */
+struct collection_times admin_part_times(struct base_bytes value);
+/* Adds to those expiries. Returns the value itself if that changes nothing, and else a copy in `scratch`. */
+struct base_bytes admin_part_shift(struct base_bytes value, int64_t shift_ms,
+                                   struct base_builder *scratch);
 /* Appends the value with a head that marks the collection as unfinished: commands answer that it is
  * damaged, and do not show a part of its elements. */
 void admin_part_write_unfinished(struct base_bytes value, struct base_builder *out);

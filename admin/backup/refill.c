@@ -3,6 +3,8 @@
 #include <sys/random.h>
 
 #include "admin/backup/handle.h"
+#include "admin/backup/parts.h"
+#include "admin/backup/writer.h"
 #include "admin/cli/report.h"
 #include "base/assert.h"
 #include "base/key.h"
@@ -23,7 +25,7 @@ enum {
 };
 
 struct entry {
-    uint64_t number, expiry_ms;
+    uint64_t number, expiry_ms, end_ms;
     size_t at, key_size, value_size; /* In the bytes of its batch. */
     bool is_collection, is_too_large;
     size_t first_op, last_op; /* In the write that is under way. */
@@ -36,6 +38,7 @@ struct batch {
 };
 
 struct admin_refill {
+    const struct admin_view *view;
     const struct cluster_map *map;
     struct admin_ledger *ledger;
     struct torc *torc;
@@ -114,7 +117,21 @@ static void record_add(struct admin_refill *refill, const struct admin_record *r
     if (record->is_collection && !record->continues)
         op_add(refill, (struct wire_op){
                            .type = WIRE_OP_CHECK, .condition = WIRE_IF_ABSENT, .key = record->key});
-    op_add(refill, write_of(record));
+    struct base_builder shifted = base_builder_empty(base_allocator_system());
+    struct wire_op write = write_of(record);
+    if (write.type == WIRE_OP_STORE_ADD)
+        admin_writer_convert_fields(refill->view, &write, &shifted);
+    op_add(refill, write);
+    base_builder_fini(&shifted);
+}
+
+/* Returns when the key or its last field expires. 0: never. */
+static uint64_t end_ms_of(const struct admin_record *record)
+{
+    uint64_t last_ms = record->is_collection ? admin_part_times(record->value).last_ms : 0;
+    return last_ms != 0 && (record->expiry_ms == 0 || last_ms < record->expiry_ms)
+               ? last_ms
+               : record->expiry_ms;
 }
 
 /* Returns the fate of a key after a STAT. ADMIN_FATES: the key has to be written. */
@@ -177,7 +194,7 @@ static bool batch_settle(struct admin_refill *refill, struct batch *batch, entry
 static enum admin_fate judge_stat(const struct admin_refill *refill, const struct entry *entry,
                                   size_t index)
 {
-    return fate_of(refill, result_status(refill, index), entry->expiry_ms, entry->is_too_large);
+    return fate_of(refill, result_status(refill, index), entry->end_ms, entry->is_too_large);
 }
 
 static enum admin_fate judge_write(const struct admin_refill *refill, const struct entry *entry,
@@ -249,6 +266,7 @@ static bool batch_add(struct admin_refill *refill, const struct admin_offer *off
                                         batch->count + 1, sizeof(*batch->entries));
     batch->entries[batch->count++] = (struct entry){.number = offer->number,
                                                     .expiry_ms = record->expiry_ms,
+                                                    .end_ms = end_ms_of(record),
                                                     .at = batch->bytes.size,
                                                     .key_size = record->key.size,
                                                     .value_size = value.size,
@@ -313,7 +331,7 @@ static bool stage_open(struct admin_refill *refill, const struct admin_offer *of
     if (!has_results(refill))
         return fail(refill);
     enum admin_fate fate =
-        fate_of(refill, result_status(refill, 0), record->expiry_ms, offer->is_too_large);
+        fate_of(refill, result_status(refill, 0), end_ms_of(record), offer->is_too_large);
     if (fate != ADMIN_FATES)
         return settle(refill, offer, fate);
     ssize_t drawn = getrandom(&id.number, sizeof(id.number), 0);
@@ -414,13 +432,15 @@ bool admin_refill_functions(struct admin_refill *refill, struct base_bytes row,
     return true;
 }
 
-struct admin_refill *admin_refill_new(const struct cluster_map *map, struct admin_ledger *ledger,
+struct admin_refill *admin_refill_new(const struct admin_view *view, struct admin_ledger *ledger,
                                       uint64_t keys_per_second)
 {
+    const struct cluster_map *map = &view->map;
     struct torc *torc = admin_handle_open(map, false /* is_loader */, TIMEOUT_MS);
     if (torc == NULL)
         return NULL;
     struct admin_refill *refill = base_alloc_zero(base_allocator_system(), sizeof(*refill));
+    refill->view = view;
     refill->map = map;
     refill->ledger = ledger;
     refill->torc = torc;

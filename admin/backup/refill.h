@@ -13,12 +13,12 @@
 
 #include "admin/backup/archive.h"
 #include "admin/backup/ledger.h"
-#include "cluster/map.h"
+#include "admin/client/view.h"
 
 struct admin_refill; /* Opaque. */
 
-/* Borrows map and ledger. Writes nothing if the ledger is dry. `keys_per_second` 0: no limit. */
-struct admin_refill *admin_refill_new(const struct cluster_map *map, struct admin_ledger *ledger,
+/* Borrows view and ledger. Writes nothing if the ledger is dry. `keys_per_second` 0: no limit. */
+struct admin_refill *admin_refill_new(const struct admin_view *view, struct admin_ledger *ledger,
                                       uint64_t keys_per_second);
 /* Drops the keys that wait, and aborts an unfinished collection. NULL is a no-op. */
 void admin_refill_free(struct admin_refill *refill);

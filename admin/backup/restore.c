@@ -37,8 +37,9 @@ static bool check_record(void *context, const struct admin_record *record)
 {
     struct restore *restore = context;
     const struct wire_limits *limits = &restore->view.map.limits;
-    restore->lasting +=
-        record->expiry_ms == 0 && !record->continues && !base_key_is_code(record->key);
+    restore->lasting += record->expiry_ms == 0 && !record->continues &&
+                        !base_key_is_code(record->key) &&
+                        (!record->is_collection || admin_part_times(record->value).last_ms == 0);
     if (base_key_is_marked(record->key) &&
         restore->view.map.feature_level < CLUSTER_LEVEL_DATABASES) {
         admin_fail("the backup has several databases, and this cluster only one; run `torc-admin "
@@ -73,6 +74,10 @@ static int check_types(const struct restore *restore)
             "the backup has hashes, lists, sets, sorted sets or streams, which need "
             "feature level %d, so nothing was restored. Run `torc-admin upgrade` first",
             CLUSTER_LEVEL_COLLECTIONS);
+    if (manifest->timed_hashes > 0 && map->feature_level < CLUSTER_LEVEL_FIELDS)
+        return admin_fail("the backup has hashes whose fields expire, which need feature level %d, "
+                          "so nothing was restored. Run `torc-admin upgrade` first",
+                          CLUSTER_LEVEL_FIELDS);
     return 0;
 }
 
@@ -166,8 +171,11 @@ static int prepare(struct restore *restore, struct admin_writer *writer, uint64_
 static bool put_record(void *context, const struct admin_record *record)
 {
     struct restore *restore = context;
-    const struct admin_record shifted = admin_record_shift(record, restore->shift_ms);
-    return admin_writer_put(restore->writer, &shifted);
+    struct base_builder scratch = base_builder_empty(base_allocator_system());
+    const struct admin_record shifted = admin_record_shift(record, restore->shift_ms, &scratch);
+    bool good = admin_writer_put(restore->writer, &shifted);
+    base_builder_fini(&scratch);
+    return good;
 }
 
 static int fill(struct restore *restore)
@@ -213,7 +221,7 @@ static int restore_all(struct restore *restore)
              restore->manifest.cluster, restore->manifest.taken);
     restore->marks = restore->view.map.feature_level >= CLUSTER_LEVEL_GUARDS;
     restore->resumes = strcmp(restore->view.map.settings.loading, restore->source) == 0;
-    restore->writer = admin_writer_new(&restore->view.map);
+    restore->writer = admin_writer_new(&restore->view);
     if (restore->writer == NULL)
         return 1;
     int code = fill(restore);

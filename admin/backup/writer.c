@@ -32,7 +32,7 @@ struct batch {
 };
 
 struct admin_writer {
-    const struct cluster_map *map;
+    const struct admin_view *view;
     struct torc *torc;
     struct batch batches[BATCHES_MAX], *open;
     size_t count, size; /* These sum up the batches that are not free. */
@@ -41,14 +41,14 @@ struct admin_writer {
     bool has_failed;
 };
 
-struct admin_writer *admin_writer_new(const struct cluster_map *map)
+struct admin_writer *admin_writer_new(const struct admin_view *view)
 {
     struct torc *torc =
-        admin_handle_open(map, map->feature_level >= CLUSTER_LEVEL_GUARDS, TIMEOUT_MS);
+        admin_handle_open(&view->map, view->map.feature_level >= CLUSTER_LEVEL_GUARDS, TIMEOUT_MS);
     if (torc == NULL)
         return NULL;
     struct admin_writer *writer = base_alloc_zero(base_allocator_system(), sizeof(*writer));
-    writer->map = map;
+    writer->view = view;
     writer->torc = torc;
     return writer;
 }
@@ -136,19 +136,44 @@ static void string_add(struct torc_request *request, const struct admin_record *
                            record->expiry_ms == 0 ? NULL : &expiry);
 }
 
+static uint32_t shard_of(const struct cluster_map *map, struct base_bytes key)
+{
+    return map->owners[ring_vnode(ring_token(key, map->vnode_bits), map->vnode_bits)];
+}
+
+/* The shard's lead only shrinks after the view was taken, so no field expires early. */
+void admin_writer_convert_fields(const struct admin_view *view, struct wire_op *store,
+                                 struct base_builder *scratch)
+{
+    uint64_t ahead_ms = 0;
+    if (admin_part_times(store->value).count == 0)
+        return;
+    const struct cluster_map_group *shard =
+        cluster_map_find_group(&view->map, shard_of(&view->map, store->key));
+    for (uint32_t i = 0; shard != NULL && i < shard->replica_count; i++) {
+        const Torc__Wire__ReplicaStatus *replica = admin_view_replica(view, &shard->replicas[i]);
+        if (replica != NULL && replica->clock_ahead_ms > ahead_ms)
+            ahead_ms = replica->clock_ahead_ms;
+    }
+    store->flags |= WIRE_OP_FIELDS | WIRE_OP_SETS_EXPIRY;
+    store->value = admin_part_shift(store->value, (int64_t)ahead_ms, scratch);
+}
+
 /* The first part replaces the key, and each other one patches the version that the part before has made.
  * Only the last one sets the expiry, so that the key cannot go between two parts. */
-static void part_add(struct torc_request *request, const struct admin_record *record,
-                     uint64_t version)
+static void part_add(const struct admin_writer *writer, struct torc_request *request,
+                     const struct admin_record *record)
 {
     struct base_builder unfinished = base_builder_empty(base_allocator_system());
+    struct base_builder shifted = base_builder_empty(base_allocator_system());
     struct wire_op op = {.type = WIRE_OP_STORE_ADD, .key = record->key, .value = record->value};
+    admin_writer_convert_fields(writer->view, &op, &shifted);
     if (record->continues) {
         op.condition = WIRE_IF_VERSION;
-        op.a = version;
+        op.a = writer->version;
     }
     if (record->has_more) {
-        admin_part_write_unfinished(record->value, &unfinished);
+        admin_part_write_unfinished(op.value, &unfinished);
         op.value = base_builder_bytes(&unfinished);
     } else if (record->expiry_ms != 0) {
         op.expiry_mode = WIRE_EXPIRY_ABSOLUTE;
@@ -156,14 +181,13 @@ static void part_add(struct torc_request *request, const struct admin_record *re
     }
     libtorc_request_add_op(request, &op);
     base_builder_fini(&unfinished);
+    base_builder_fini(&shifted);
 }
 
 bool admin_writer_put(void *context, const struct admin_record *record)
 {
     struct admin_writer *writer = context;
-    const struct cluster_map *map = writer->map;
-    uint32_t shard =
-        map->owners[ring_vnode(ring_token(record->key, map->vnode_bits), map->vnode_bits)];
+    uint32_t shard = shard_of(&writer->view->map, record->key);
     size_t size = OP_OVERHEAD + record->key.size + record->value.size;
     struct batch *batch = writer->open;
     bool is_part = record->continues || record->has_more;
@@ -181,7 +205,7 @@ bool admin_writer_put(void *context, const struct admin_record *record)
         writer->count++;
     }
     if (record->is_collection)
-        part_add(batch->request, record, writer->version);
+        part_add(writer, batch->request, record);
     else
         string_add(batch->request, record);
     batch->size += size;

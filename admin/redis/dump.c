@@ -9,6 +9,7 @@
 #include "base/assert.h"
 #include "base/key.h"
 #include "collection/bundle.h"
+#include "collection/fields.h"
 #include "rdb/crc64.h"
 #include "rdb/file.h"
 #include "router/resp/empty_key.h"
@@ -113,8 +114,8 @@ static bool value_judge(const struct value *value, struct base_bytes name)
     json_t *text = admin_json_escaped(name);
     if (is_whole)
         admin_fail("the stream \"%s\" has a field or value of 16,378 or 2,097,146 bytes, which "
-                   "versions of Redis store differently. Add --for 7.0 for Redis 7.0, or --for 8.8 "
-                   "for Redis 8.8 and Valkey 9.1",
+                   "versions of Redis store differently. Add --for 7.0 for Redis 7.0, --for 8.8 "
+                   "for Redis 8.8, or --for valkey for Valkey 9.1",
                    json_string_value(text));
     else
         admin_fail("the backup is damaged: the pages of the key \"%s\" do not fit together",
@@ -156,10 +157,15 @@ static bool collection_write(struct admin_dump *dump, const struct admin_record 
         return !dump->has_failed;
     dump->has_failed = !admin_sorter_drain(&dump->pages, page_spool, &value.spool);
     value_load(&value);
-    rdb_file_write_key(&dump->out, value.collection.head.type, name, record->expiry_ms);
-    if (value.collection.trouble == TORC_OK)
-        rdb_value_write_draining(&value.collection, &dump->out,
+    /* The version comes from the manifest, which is compared with the records only at the end. */
+    if (collection_is_timed(&value.collection) && dump->version < RDB_VERSION_TIMED)
+        collection_trouble(&value.collection, TORC_DAMAGED);
+    if (value.collection.trouble == TORC_OK) {
+        unsigned form = rdb_form_written(&value.collection, dump->version);
+        rdb_file_write_key(&dump->out, form, name, record->expiry_ms);
+        rdb_value_write_draining(&value.collection, form, &dump->out,
                                  &(struct rdb_drain){value_drain, &value}, &dump->dialect);
+    }
     bool good = !dump->has_failed && value_judge(&value, name);
     collection_fini(&value.collection);
     admin_spool_clear(&value.spool);
@@ -170,15 +176,16 @@ static bool collection_write(struct admin_dump *dump, const struct admin_record 
 /* ---- The file ---- */
 
 void admin_dump_init(struct admin_dump *dump, const struct admin_workspace *space, FILE *file,
-                     const char *path, uint64_t saved_ms)
+                     const char *path, unsigned version, uint64_t saved_ms)
 {
     *dump = (struct admin_dump){.space = space,
                                 .file = file,
                                 .path = path,
+                                .version = version,
                                 .out = base_builder_empty(space->allocator),
                                 .pages.space = space,
                                 .database = -1};
-    rdb_file_write_start(&dump->out, saved_ms);
+    rdb_file_write_start(&dump->out, version, saved_ms);
 }
 
 void admin_dump_fini(struct admin_dump *dump)
@@ -220,7 +227,7 @@ bool admin_dump_put(void *context, const struct admin_record *record)
         dump->database_count = key.database + 1U;
     if (record->is_collection)
         return collection_write(dump, record, name) && out_drain(dump);
-    rdb_file_write_key(&dump->out, BASE_TYPE_STRING, name, record->expiry_ms);
+    rdb_file_write_key(&dump->out, RDB_FORM_STRING, name, record->expiry_ms);
     rdb_string_write(&dump->out, record->value);
     return out_drain(dump);
 }

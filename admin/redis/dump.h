@@ -11,12 +11,13 @@
 
 #include "admin/backup/archive.h"
 #include "admin/redis/sorter.h"
-#include "rdb/packed.h"
+#include "rdb/value.h"
 
 struct admin_dump {
     const struct admin_workspace *space;
     FILE *file;
     const char *path; /* For messages. */
+    unsigned version; /* Of the file. Fields with an expiry need RDB_VERSION_TIMED or later. */
     struct base_builder out;
     struct admin_sorter pages;
     uint64_t checksum, size; /* These describe the bytes that `file` has got. */
@@ -29,7 +30,7 @@ struct admin_dump {
 };
 
 void admin_dump_init(struct admin_dump *dump, const struct admin_workspace *space, FILE *file,
-                     const char *path, uint64_t saved_ms);
+                     const char *path, unsigned version, uint64_t saved_ms);
 void admin_dump_fini(struct admin_dump *dump);
 /* Is an admin_record_taker, with the dump as its context. The record is from admin_archive_read. */
 bool admin_dump_put(void *context, const struct admin_record *record);

@@ -23,8 +23,17 @@
 
 enum { DATABASES_DEFAULT = 16 };
 
+/* A value of --for. */
+static const struct server {
+    const char *name;
+    bool is_newer;          /* See struct rdb_dialect. */
+    unsigned timed_version; /* Of a file with expiring fields. 0: the server has none. */
+} servers[] = {
+    {"7.0", false, 0}, {"8.8", true, RDB_VERSION_TIMED}, {"valkey", true, RDB_VERSION_VALKEY_MIN}};
+
 struct exporting {
-    const char *backup, *path, *server;
+    const char *backup, *path, *server_name;
+    const struct server *server; /* NULL: none was named. */
     bool overwrite, agreed, json;
     struct admin_manifest manifest;
     struct admin_workspace space;
@@ -79,11 +88,13 @@ static void result_print(const struct exporting *export, const struct admin_dump
     if (export->json)
         admin_json_print(json_pack("{s:I, s:I, s:i, s:s}", "keys", (json_int_t)manifest->keys,
                                    "bytes", (json_int_t)dump->size, "rdb_version",
-                                   RDB_VERSION_WRITTEN, "taken", manifest->taken));
+                                   (int)dump->version, "taken", manifest->taken));
     else
-        printf("%s has %s keys (%s), as of %s. Redis 7.0 or later, and Valkey, load it.\n",
-               export->path, admin_count(manifest->keys, keys), admin_bytes(dump->size, size),
-               manifest->taken);
+        printf("%s has %s keys (%s), as of %s. %s.\n", export->path,
+               admin_count(manifest->keys, keys), admin_bytes(dump->size, size), manifest->taken,
+               dump->version == RDB_VERSION_WRITTEN ? "Redis 7.0 or later, and Valkey, load it"
+               : dump->version == RDB_VERSION_TIMED ? "Redis 7.4 or later loads it"
+                                                    : "Valkey 9 or later loads it");
     if (dump->database_count > DATABASES_DEFAULT)
         fprintf(out, "note: the server needs the setting `databases %u`\n", dump->database_count);
     if (manifest->users > 0)
@@ -96,10 +107,12 @@ static int export_run(struct exporting *export)
     FILE *file = unfinished_open(export->unfinished);
     if (file == NULL)
         return 1;
-    admin_dump_init(&dump, &export->space, file, export->path,
+    unsigned version =
+        export->manifest.timed_hashes > 0 ? export->server->timed_version : RDB_VERSION_WRITTEN;
+    admin_dump_init(&dump, &export->space, file, export->path, version,
                     admin_manifest_taken_ms(&export->manifest));
     dump.is_dialect_chosen = export->server != NULL;
-    dump.dialect.is_newer = export->server != NULL && strcmp(export->server, "8.8") == 0;
+    dump.dialect.is_newer = export->server != NULL && export->server->is_newer;
     int code = 1;
     if (!admin_archive_read(export->backup, &export->manifest, "exporting", admin_dump_put, &dump))
         code = dump.has_failed ? 1 : 2;
@@ -127,6 +140,14 @@ static int check_files(struct exporting *export)
         return admin_refuse("%s exists; name a new file, or add --overwrite", export->path);
     if (!admin_rotation_named_backup(export->backup, &export->manifest))
         return 2;
+    if (export->manifest.timed_hashes > 0 &&
+        (export->server == NULL || export->server->timed_version == 0))
+        return admin_refuse(
+            "the backup has hashes whose fields expire (%s), which Redis 7.0 lacks, "
+            "and which Redis and Valkey store differently. Use --for 8.8 for Redis "
+            "7.4 or later, or --for valkey for Valkey 9. For older servers, remove "
+            "the expiries with HPERSIST and take a new backup",
+            admin_count(export->manifest.timed_hashes, size));
     if (!exists)
         return 0;
     if (admin_archive_owns(export->path))
@@ -141,6 +162,15 @@ static int check_files(struct exporting *export)
                : 1;
 }
 
+static const struct server *server_find(const char *name)
+{
+    for (size_t i = 0; name != NULL && i < sizeof(servers) / sizeof(servers[0]); i++) {
+        if (strcmp(name, servers[i].name) == 0)
+            return &servers[i];
+    }
+    return NULL;
+}
+
 int admin_export_main(int argc, char **argv)
 {
     static struct exporting export;
@@ -148,9 +178,8 @@ int admin_export_main(int argc, char **argv)
     const struct admin_option options[] = {
         {"--overwrite", ADMIN_OPTION_FLAG, NULL, "replace FILE if it exists", &export.overwrite, 0,
          0},
-        {"--for", ADMIN_OPTION_TEXT, "VERSION",
-         "7.0 or 8.8; only a few streams need it, and the command then says so", &export.server, 0,
-         0},
+        {"--for", ADMIN_OPTION_TEXT, "SERVER",
+         "7.0, 8.8 or valkey; the command says when the data needs it", &export.server_name, 0, 0},
         {"--temp-dir", ADMIN_OPTION_TEXT, "DIR", "for large collections (the directory of FILE)",
          &export.space.dir, 0, 0},
         ADMIN_YES_OPTION(export.agreed),
@@ -159,7 +188,8 @@ int admin_export_main(int argc, char **argv)
     static const struct admin_usage usage = {
         "torc-admin export BACKUP FILE [OPTIONS]",
         "Writes a backup as an RDB file, with all types, databases, expiries and functions.\n"
-        "Redis 7.0 or later, and Valkey, load it. The command needs no cluster:\n"
+        "Redis 7.0 or later, and Valkey, load it. Hash fields with an expiry need Redis 7.4\n"
+        "(--for 8.8) or Valkey 9 (--for valkey). The command needs no cluster:\n"
         "`torc-admin backup` makes the backup. Only its owner may read the file.\n"
         "\n"
         "Exit status:\n"
@@ -175,9 +205,10 @@ int admin_export_main(int argc, char **argv)
                                   &count);
     if (code >= 0)
         return code;
-    if (export.server != NULL && strcmp(export.server, "7.0") != 0 &&
-        strcmp(export.server, "8.8") != 0)
-        return admin_refuse("--for must be 7.0 (Redis 7.0) or 8.8 (Redis 8.8 and Valkey 9.1)");
+    export.server = server_find(export.server_name);
+    if (export.server_name != NULL && export.server == NULL)
+        return admin_refuse(
+            "--for must be 7.0 (Redis 7.0), 8.8 (Redis 8.8) or valkey (Valkey 9.1)");
     export.backup = argv[1];
     export.path = argv[2];
     if (snprintf(export.unfinished, PATH_MAX, "%s.unfinished", export.path) >= PATH_MAX)

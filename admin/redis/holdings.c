@@ -19,7 +19,7 @@ static const struct {
                              "`torc-admin limits --value-size-max SIZE` raises it"},
     [RDB_LACK_DATABASE] = {"database", "keys in a database above 255", "MOVE them to a lower one"},
     [RDB_LACK_FIELDS_EXPIRE] = {"fields_expire", "hashes whose fields expire",
-                                "HPERSIST removes these times"},
+                                "they need feature level 18; run `torc-admin upgrade` first"},
     [RDB_LACK_STREAM_EXTRAS] = {"stream_extras",
                                 "streams with idempotent producers, or with entries that XNACK "
                                 "has released",
@@ -71,6 +71,8 @@ static void key_add(struct admin_holdings *holdings, const struct rdb_entry *ent
     holdings->types[entry->type]++;
     holdings->databases[entry->database]++;
     holdings->expiring += entry->expires;
+    holdings->timed_hashes += entry->has_timed_fields;
+    holdings->lasting += !entry->expires && !entry->has_timed_fields;
     holdings->late += entry->expires && entry->expiry_ms > (int64_t)BASE_HLC_MS_MAX;
 }
 
@@ -201,6 +203,9 @@ static void keys_print(const struct admin_holdings *holdings, FILE *out)
     }
     if (holdings->expiring > 0)
         fprintf(out, "  %13s  with an expiry\n", admin_count(holdings->expiring, number));
+    if (holdings->timed_hashes > 0)
+        fprintf(out, "  %13s  with fields that expire\n",
+                admin_count(holdings->timed_hashes, number));
     if (holdings->libraries > 0)
         fprintf(out, "Libraries of functions: %s\n", admin_count(holdings->libraries, number));
     if (holdings->expired > 0)
@@ -299,8 +304,9 @@ json_t *admin_holdings_json(const struct admin_holdings *holdings)
         if (holdings->lacks[lack].count > 0)
             json_array_append_new(unsupported, lack_json(&holdings->lacks[lack], lack));
     }
-    return json_pack("{s:o, s:I, s:o, s:o, s:I, s:I, s:I, s:o}", "files", files, "importable",
+    return json_pack("{s:o, s:I, s:o, s:o, s:I, s:I, s:I, s:I, s:o}", "files", files, "importable",
                      (json_int_t)holdings->keys, "types", types, "databases", databases, "expiring",
                      (json_int_t)holdings->expiring, "expired", (json_int_t)holdings->expired,
-                     "libraries", (json_int_t)holdings->libraries, "unsupported", unsupported);
+                     "libraries", (json_int_t)holdings->libraries, "hashes_with_expiring_fields",
+                     (json_int_t)holdings->timed_hashes, "unsupported", unsupported);
 }

@@ -67,6 +67,7 @@ static enum torc_status files_read(struct import *import, const char *label,
     reading.key_size_max = import->holdings.key_size_max;
     reading.value_size_max = import->holdings.value_size_max;
     reading.page_size = COLLECTION_PAGE_SIZE;
+    reading.lacks_timed_fields = import->view.map.feature_level < CLUSTER_LEVEL_FIELDS;
     reading.advance = advance;
     reading.interrupt = interrupt;
     reading.context = import;
@@ -229,7 +230,7 @@ static int target_check(struct import *import, uint64_t *ret_count)
                           CLUSTER_LEVEL_COLLECTIONS);
     if (cluster_map_is_loading(map) && !admin_mark_is_of_import(map->settings.loading))
         return admin_loading_refuse(map->settings.loading, "imported");
-    import->writer = admin_writer_new(map);
+    import->writer = admin_writer_new(&import->view);
     if (import->writer == NULL || !admin_writer_count(import->writer, ret_count))
         return 1;
     if (*ret_count > 0 && !import->overwrite && !cluster_map_is_loading(map))
@@ -287,7 +288,7 @@ static int fill(struct import *import, uint64_t *count)
     if (!libraries_write(import) || !keys_write(import) ||
         !admin_writer_count(import->writer, count))
         return admin_fail("the import is not complete; run it again");
-    if (*count < holdings->keys - holdings->expiring)
+    if (*count < holdings->lasting)
         return admin_fail("all keys were acknowledged, but the cluster has only %s; run it again",
                           admin_count(*count, number));
     if (admin_loading_set(&import->view, import->source, false /* begins */) != 0)
@@ -347,7 +348,8 @@ static const struct admin_usage usage = {
     "\n"
     "Fields of --json: files (path, bytes, rdb_version, server, server_version, saved,\n"
     "has_checksum), importable (keys), types, databases, expiring, expired, libraries,\n"
-    "unsupported (kind, count, examples), keys (of the cluster now), error\n",
+    "hashes_with_expiring_fields, unsupported (kind, count, examples), keys (of the cluster now),\n"
+    "error\n",
     "  redis-cli -h old-redis --rdb dump.rdb\n"
     "  torc-admin import dump.rdb --nodes tcp://10.0.1.1:7380\n"
     "  torc-admin import primary1.rdb primary2.rdb primary3.rdb --check\n",

@@ -10,6 +10,7 @@
 #include "admin/redis/trees.h"
 #include "base/hlc.h"
 #include "base/key.h"
+#include "collection/fields.h"
 #include "router/resp/empty_key.h"
 
 enum { PIECE_SHARE = 32 }; /* One read of the file takes this share of the workspace's memory. */
@@ -166,6 +167,10 @@ static bool entry_give(struct run *run, struct rdb_entry *entry)
     const struct admin_reading *reading = run->reading;
     struct admin_record record = {.expiry_ms = 0};
     enum torc_status status = run->trees.has_failed ? TORC_IO : TORC_OK;
+    entry->has_timed_fields = entry->lack == RDB_LACK_NONE && entry->type == BASE_TYPE_HASH &&
+                              (run->trees.timed_count > 0 || collection_is_timed(&run->collection));
+    if (entry->has_timed_fields && reading->lacks_timed_fields)
+        entry->lack = RDB_LACK_FIELDS_EXPIRE;
     if (status == TORC_OK && entry->lack == RDB_LACK_NONE) {
         record = record_of(run, entry);
         if (entry->type != BASE_TYPE_STRING)

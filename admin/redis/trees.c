@@ -5,7 +5,7 @@
 #include "admin/backup/parts.h"
 #include "admin/backup/spool.h"
 #include "base/assert.h"
-#include "collection/tree.h"
+#include "collection/fields.h"
 
 /* Shares of the workspace's memory. The first portion decides whether a collection is one record. Later
  * ones are smaller, since an insert into a shallow tree is cheaper. */
@@ -22,6 +22,7 @@ static bool portion_take(void *context, struct collection *collection)
     struct admin_trees *trees = context;
     struct collection_item item;
     trees->has_portions = true;
+    trees->timed_count += collection->head.times.count;
     trees->spill.size_max = trees->space->memory_max / PORTION_SHARE;
     for (int i = 0; i < COLLECTION_TREES; i++) {
         const struct collection_tree tree = {collection, i};
@@ -91,6 +92,7 @@ void admin_trees_clear(struct admin_trees *trees)
         fclose(trees->backlog.file);
     trees->backlog.file = NULL;
     trees->has_portions = false;
+    trees->timed_count = 0;
     trees->spill.size_max = trees->space->memory_max / FIRST_PORTION_SHARE;
 }
 
@@ -115,6 +117,9 @@ struct build {
     struct level levels[COLLECTION_LEVEL_MAX + 1];
     size_t height;
     uint64_t count;
+    /* The second tree of a hash begins with so many items by time. These are the keys at both ends. */
+    uint64_t timed_count;
+    struct base_builder first_time, last_time;
     enum torc_status status;
     struct admin_spool spool;
     admin_record_taker take;
@@ -183,6 +188,10 @@ static bool item_add(void *context, struct collection_item item)
     struct collection_page *leaf = &build->levels[0].page;
     if (!build_require(build, ++build->count <= UINT32_MAX, TORC_TOO_LARGE))
         return false;
+    if (build->count == 1 && build->timed_count > 0)
+        base_builder_append(&build->first_time, item.key);
+    if (build->count == build->timed_count)
+        base_builder_append(&build->last_time, item.key);
     if (leaf->count > 0) {
         struct base_bytes last = collection_page_item(leaf, leaf->count - 1).key;
         if (!build_require(build, !build->has_keys || !base_bytes_equal(last, item.key),
@@ -201,7 +210,8 @@ static bool item_add(void *context, struct collection_item item)
     return build->status == TORC_OK;
 }
 
-static void tree_build(struct build *build, struct admin_sorter *sorter, int tree)
+/* Returns the number of items. */
+static uint64_t tree_build(struct build *build, struct admin_sorter *sorter, int tree)
 {
     build->height = build->count = 0;
     level_add(build);
@@ -218,6 +228,7 @@ static void tree_build(struct build *build, struct admin_sorter *sorter, int tre
         collection_page_fini(&build->levels[i].page);
         base_builder_fini(&build->levels[i].separator);
     }
+    return build->count;
 }
 
 /* ---- Records ---- */
@@ -246,14 +257,23 @@ static enum torc_status portions_give(struct admin_trees *trees, struct collecti
                                    .page_size = collection->head.page_size,
                                    .next_page = 1},
                           .roots = {empty, empty},
+                          .first_time = empty,
+                          .last_time = empty,
                           .has_keys = collection->head.type != BASE_TYPE_LIST,
                           .status = portion_take(trees, collection) ? TORC_OK : TORC_IO,
                           .spool.dir = trees->space->dir,
                           .take = take,
                           .context = context};
-    for (int i = 0; i < COLLECTION_TREES && build.status == TORC_OK; i++)
-        tree_build(&build, &trees->sorters[i], i);
+    uint64_t counts[COLLECTION_TREES] = {0};
+    for (int i = 0; i < COLLECTION_TREES && build.status == TORC_OK; i++) {
+        build.timed_count = i == 1 ? trees->timed_count : 0;
+        counts[i] = tree_build(&build, &trees->sorters[i], i);
+    }
     if (build.status == TORC_OK && take != NULL) {
+        if (trees->timed_count > 0)
+            build.head.times =
+                collection_times_of(counts[0], counts[1], base_builder_bytes(&build.first_time),
+                                    base_builder_bytes(&build.last_time));
         collection_head_write(&build.head, &trees->bundle);
         record.value = base_builder_bytes(&trees->bundle);
         build.status =
@@ -263,6 +283,8 @@ static enum torc_status portions_give(struct admin_trees *trees, struct collecti
     admin_spool_clear(&build.spool);
     for (int i = 0; i < COLLECTION_TREES; i++)
         base_builder_fini(&build.roots[i]);
+    base_builder_fini(&build.first_time);
+    base_builder_fini(&build.last_time);
     return build.status;
 }
 
@@ -273,7 +295,7 @@ enum torc_status admin_trees_give(struct admin_trees *trees, struct collection *
     trees->bundle.size = 0;
     if (trees->has_portions)
         return portions_give(trees, collection, record, take, context);
-    if (collection_end(collection) == COLLECTION_DELETED)
+    if (collection_fields_end(collection) == COLLECTION_DELETED)
         return TORC_NOT_FOUND;
     if (collection->trouble != TORC_OK)
         return TORC_TOO_LARGE;

@@ -28,7 +28,8 @@ struct admin_trees {
     } backlog;
     struct base_builder bundle;
     bool has_portions;
-    bool has_failed; /* A temporary file has failed, and that was printed. */
+    uint64_t timed_count; /* The portions have so many fields with an expiry. */
+    bool has_failed;      /* A temporary file has failed, and that was printed. */
 };
 
 void admin_trees_init(struct admin_trees *trees, const struct admin_workspace *space);

@@ -19,9 +19,10 @@ static uint64_t checksum_of(struct base_bytes bytes, struct collection_pace *pac
 
 /* ---- Writing ---- */
 
-static void footer_write(struct base_builder *out, size_t begin, struct collection_pace *pace)
+static void footer_write(struct base_builder *out, size_t begin, unsigned version,
+                         struct collection_pace *pace)
 {
-    base_put_le16(base_builder_grow(out, 2), RDB_VERSION_WRITTEN);
+    base_put_le16(base_builder_grow(out, 2), (uint16_t)version);
     uint64_t crc = checksum_of(base_bytes_of(out->data + begin, out->size - begin), pace);
     base_put_le64(base_builder_grow(out, 8), crc);
 }
@@ -31,24 +32,23 @@ void router_dump_write(struct base_bytes value, struct base_builder *out)
     size_t begin = out->size;
     rdb_byte_write(out, RDB_FORM_STRING);
     rdb_string_write(out, value);
-    footer_write(out, begin, NULL);
+    footer_write(out, begin, RDB_VERSION_WRITTEN, NULL);
 }
 
 void router_dump_write_collection(struct collection *collection, struct base_builder *out)
 {
     size_t begin = out->size;
-    rdb_value_write(collection, out);
-    footer_write(out, begin, collection->config.pace);
+    unsigned version = rdb_value_write(collection, out);
+    footer_write(out, begin, version, collection->config.pace);
 }
 
 void router_dump_seal(struct base_builder *out)
 {
-    footer_write(out, 0 /* begin */, NULL);
+    footer_write(out, 0 /* begin */, RDB_VERSION_WRITTEN, NULL);
 }
 
 /* ---- Reading ---- */
 
-/* A form that torc reads means the same in all known versions. */
 static bool is_known(uint16_t version)
 {
     return version <= RDB_VERSION_MAX ||
@@ -85,7 +85,6 @@ static enum router_dump_status status_of(const struct rdb_input *input)
         [RDB_OK] = ROUTER_DUMP_OK,
         [RDB_MALFORMED] = ROUTER_DUMP_FORMAT,
         [RDB_TOO_LARGE] = ROUTER_DUMP_TOO_LARGE,
-        [RDB_FIELDS_EXPIRE] = ROUTER_DUMP_FIELDS_EXPIRE,
     };
     return statuses[input->status];
 }
@@ -113,6 +112,7 @@ enum router_dump_status router_dump_read_collection(struct base_bytes dump, size
     if (!footer_holds(dump, collection->config.pace))
         return ROUTER_DUMP_CHECKSUM;
     struct rdb_input input = input_of(dump, size_max);
-    rdb_value_read(&input, dump.data[0], collection);
+    uint16_t version = base_get_le16(dump.data + dump.size - FOOTER_SIZE);
+    rdb_value_read(&input, rdb_form_of(dump.data[0], version), collection);
     return status_of(&input);
 }

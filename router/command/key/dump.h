@@ -1,7 +1,7 @@
 /*
  * router/command/key/dump -- the payload of DUMP and RESTORE: one value in the format of Redis's RDB
  * files (rdb/). Redis 7.0 loads the payloads that are written here, and those of strings are exactly its
- * own. Those of every Redis up to 8, and of Valkey up to 9, can be read.
+ * own. Only a hash with expiring fields needs Redis 7.4. Those of every Redis up to 8, and of Valkey up to 9, can be read.
  *
  *     0   u8 form of the value (rdb/value.h)
  *     1   the value
@@ -24,7 +24,6 @@ enum router_dump_status {
     ROUTER_DUMP_CHECKSUM,  /* It is too short, of an unknown version, or has a wrong checksum. */
     ROUTER_DUMP_FORMAT,    /* Its value is damaged, or of another type. */
     ROUTER_DUMP_TOO_LARGE, /* Its value is larger than allowed. */
-    ROUTER_DUMP_FIELDS_EXPIRE, /* It is a hash whose fields have expiry times. */
 };
 
 void router_dump_write(struct base_bytes value, struct base_builder *out);

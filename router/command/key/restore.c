@@ -94,9 +94,6 @@ const char *router_restore_error(enum router_dump_status status)
         [ROUTER_DUMP_CHECKSUM] = "ERR DUMP payload version or checksum are wrong",
         [ROUTER_DUMP_FORMAT] = "ERR Bad data format",
         [ROUTER_DUMP_TOO_LARGE] = "ERR value would be larger than the limit value_size_max",
-        [ROUTER_DUMP_FIELDS_EXPIRE] =
-            "ERR Bad data format: fields of this hash have expiry times, which torc does not keep; "
-            "remove them at the source with HPERSIST, or copy the hash with HGETALL and HSET",
     };
     return errors[status];
 }

@@ -2,6 +2,7 @@
  * router/transaction/run/restore -- DUMP of a key that may be a collection, and RESTORE of a collection.
  */
 #include "base/hlc.h"
+#include "rdb/value.h"
 #include "router/command/handlers.h"
 #include "router/command/key/restore.h"
 #include "router/resp/reply.h"
@@ -78,6 +79,10 @@ void router_atomic_restore(const struct router_execution *execution)
         expire.key = row->key;
         router_workspace_want_for(&batch->space, &expire);
     }
+    /* The fields of a hash need the clock of the key's shard, which only a read brings. */
+    if (row != NULL && row->clock == 0 && statement->args[3].size > 0 &&
+        rdb_form_type(statement->args[3].data[0]) == BASE_TYPE_HASH)
+        router_workspace_want(&batch->space, row, ROUTER_DEPTH_STAT);
     if (batch->space.wanted != NULL)
         return;
 

@@ -17,7 +17,19 @@ sh_test(
     tags = ["process"],
 )
 
-# The same with the servers that TORC_REDIS_SERVERS names.
+# The expiries of hash fields in payloads, backups and files.
+sh_test(
+    name = "timed_fields_test",
+    size = "medium",
+    srcs = ["timed_fields.py"],
+    data = DATA + [
+        "//tests/cluster/clocks:libwrong_clock.so",
+        "//tests/released:backups",
+    ],
+    tags = ["process"],
+)
+
+# `import` and `export` with the servers that TORC_REDIS_SERVERS names.
 sh_test(
     name = "newer_test",
     size = "large",

@@ -11,8 +11,6 @@ from servers import Server, admin_json, create, do, fill, primaries, there_and_b
 PROGRAMS = [path for path in os.environ.get("TORC_REDIS_SERVERS", "").split(":") if path]
 # Each row makes one key that torc lacks, on a server that knows its last command.
 LACKS = [
-    ("fields_expire", [["HSET", "small", "a", 1, "b", 2], ["HEXPIRE", "small", 9999, "FIELDS", 1, "a"]]),
-    ("fields_expire", [["HSET", "large", "a", 99 * "x", "b", 2], ["HEXPIRE", "large", 9999, "FIELDS", 1, "a"]]),
     ("array", [["ARSET", "array", 3, "a longer string", 7, 1.5, "ab"]]),
     ("module_value", [["VADD", "vectors", "VALUES", 2, 1, 2, "element"]]),
     ("stream_extras", [["XADD", "produced", "IDMP", "producer", "id", "*", "f", "v"]]),

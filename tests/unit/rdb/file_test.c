@@ -78,9 +78,9 @@ Test(rdb_file, lacks_of_real_servers_are_named_and_passed_over)
     cr_assert_eq(file_read(sample("tests/fuzz/admin/corpus/rdb/redis-7.0-lacks")), RDB_FLAW_NONE);
     expect_told((const char *[]){ALL_SERVERS, NULL});
     cr_assert_eq(file_read(sample("tests/fuzz/admin/corpus/rdb/valkey-9.1-lacks")), RDB_FLAW_NONE);
-    expect_told((const char *[]){ALL_SERVERS, " small:fields,", " large:fields,", NULL});
+    expect_told((const char *[]){ALL_SERVERS, " small,", " large,", NULL});
     cr_assert_eq(file_read(sample("tests/fuzz/admin/corpus/rdb/redis-8.8-lacks")), RDB_FLAW_NONE);
-    expect_told((const char *[]){ALL_SERVERS, " small:fields,", " large:fields,", " array:array,",
+    expect_told((const char *[]){ALL_SERVERS, " small,", " large,", " array:array,",
                                  " vectors:module,", " produced:extras,", " released:extras,",
                                  NULL});
 }
@@ -105,13 +105,14 @@ Test(rdb_file, skipping_ends_where_the_value_does)
         char path[64];
         snprintf(path, sizeof(path), "tests/fuzz/rdb/corpus/form%u", form);
         struct rdb_input input = {.rest = sample(path)};
-        if (input.rest.size == 0 || form == 22 /* This sample is of Valkey. */)
+        if (input.rest.size == 0)
             continue;
-        (void)rdb_value_skip(&input, (uint8_t)rdb_big_endian_read(&input, 1));
+        unsigned version = form == 22 ? RDB_VERSION_VALKEY_MIN : RDB_VERSION_MAX;
+        (void)rdb_value_skip(&input, rdb_form_of((uint8_t)rdb_big_endian_read(&input, 1), version));
         cr_assert(rdb_input_is_ok(&input) && input.rest.size == 0, "form %u", form);
         count++;
     }
-    cr_assert_eq(count, 20);
+    cr_assert_eq(count, 23);
 }
 
 Test(rdb_file, each_flaw_has_its_name)
@@ -152,9 +153,9 @@ Test(rdb_file, claimed_sizes_take_no_memory)
 Test(rdb_file, a_written_file_has_its_checksum)
 {
     struct base_builder out = base_builder_empty(base_allocator_system());
-    rdb_file_write_start(&out, 5000);
+    rdb_file_write_start(&out, RDB_VERSION_WRITTEN, 5000);
     rdb_file_write_database(&out, 3);
-    rdb_file_write_key(&out, BASE_TYPE_STRING, base_bytes_text("k"), 9);
+    rdb_file_write_key(&out, RDB_FORM_STRING, base_bytes_text("k"), 9);
     rdb_string_write(&out, base_bytes_text("v"));
     rdb_file_write_end(&out, 0);
     struct base_bytes expected =

@@ -171,8 +171,6 @@ Test(rdb_value, refuses_what_no_command_can_make)
     for (size_t i = 0; i < sizeof(values) / sizeof(values[0]); i++)
         cr_assert_eq(status_of(values[i]), RDB_MALFORMED, "%zu", i);
     cr_assert_eq(status_of(BYTES("\x12\2\2\7\7\0\0\0\0\0\xff\1\1x")), RDB_OK);
-    cr_assert_eq(status_of(sample(22, (uint8_t[512]){0})), RDB_FIELDS_EXPIRE);
-    cr_assert_eq(status_of(sample(25, (uint8_t[512]){0})), RDB_FIELDS_EXPIRE);
 }
 
 /* One changed byte makes a stream contradict itself. */

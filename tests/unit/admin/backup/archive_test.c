@@ -156,6 +156,16 @@ Test(admin_archive, the_fourth_format_stays_readable)
     cr_assert_not(admin_archive_read(released, &manifest, "reading", NULL, NULL));
 }
 
+/* tests/cluster/redis_files/timed_fields.py restores this backup, and looks at its expiries. */
+Test(admin_archive, the_fifth_format_stays_readable)
+{
+    static const char released[] = "tests/released/backup-5";
+    cr_assert(admin_archive_manifest(released, &manifest) &&
+              admin_archive_read(released, &manifest, "reading", NULL, NULL));
+    cr_assert(manifest.keys == 3 && manifest.timed_hashes-- == 3);
+    cr_assert_not(admin_archive_read(released, &manifest, "reading", NULL, NULL));
+}
+
 /* `parts` has a word for each record: its key, and its flags as a digit. */
 static bool accepts(const char *parts, size_t cut_size)
 {

@@ -45,10 +45,11 @@ TEST(admin_dump, memory_does_not_grow_with_pending_entries)
         collection_pending_put(&stream, consumer,
                                (struct collection_pending){{i, 1}, i, i % 5, {0}});
     }
-    rdb_file_write_start(&in, 0);
+    rdb_file_write_start(&in, RDB_VERSION_TIMED, 0);
     rdb_file_write_database(&in, 0);
-    rdb_file_write_key(&in, BASE_TYPE_STREAM, base_bytes_text("key"), 0);
-    rdb_value_write_draining(&stream, &in, NULL, NULL);
+    unsigned form = rdb_form_written(&stream, RDB_VERSION_TIMED);
+    rdb_file_write_key(&in, form, base_bytes_text("key"), 0);
+    rdb_value_write_draining(&stream, form, &in, NULL, NULL);
     rdb_file_write_end(&in, 0);
     collection_fini(&stream);
     space.memory_max = 16 << 10;
@@ -62,7 +63,7 @@ static bool bundle_export(const char *path, bool is_dialect_chosen)
 {
     struct admin_dump dump;
     FILE *file = fopen(path, "w");
-    admin_dump_init(&dump, &space, file, path, 0);
+    admin_dump_init(&dump, &space, file, path, RDB_VERSION_WRITTEN, 0);
     dump.is_dialect_chosen = is_dialect_chosen;
     bool good = admin_dump_put(&dump, &(struct admin_record){.key = base_bytes_text("key"),
                                                              .value = base_builder_bytes(&in),

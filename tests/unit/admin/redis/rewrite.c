@@ -20,10 +20,12 @@ enum torc_status rewrite(const struct admin_workspace *space, struct base_bytes 
 {
     struct admin_rdb rdb = rewrite_file(file);
     struct admin_dump dump;
+    unsigned version =
+        file.size > 0 && file.data[0] == 'V' ? RDB_VERSION_VALKEY_MIN : RDB_VERSION_TIMED;
     char *bytes;
     size_t size;
     FILE *memory = open_memstream(&bytes, &size);
-    admin_dump_init(&dump, space, memory, "out.rdb", 0 /* saved_ms */);
+    admin_dump_init(&dump, space, memory, "out.rdb", version, 0 /* saved_ms */);
     enum torc_status status =
         admin_rdb_read(&rdb, &(struct admin_reading){.space = space,
                                                      .key_size_max = REWRITE_KEY_SIZE_MAX,

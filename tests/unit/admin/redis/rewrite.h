@@ -15,7 +15,8 @@ enum {
 /* Returns a file in memory with these bytes. Close it with admin_rdb_close. */
 struct admin_rdb rewrite_file(struct base_bytes bytes);
 
-/* Appends the export to `out`, if the file is accepted. Returns the status of admin_rdb_read. */
+/* Appends the export to `out`, if the file is accepted. It is for Valkey 9 if the file is, and else for Redis 7.4.
+ * Returns the status of admin_rdb_read. */
 enum torc_status rewrite(const struct admin_workspace *space, struct base_bytes file,
                          struct base_builder *out);
 

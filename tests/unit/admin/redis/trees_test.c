@@ -1,7 +1,7 @@
 #include "admin/redis/trees.h"
 
 #include "collection/bundle.h"
-#include "collection/elements.h"
+#include "collection/fields.h"
 #include "tests/unit/admin/redis/fixture.h"
 
 enum { PAGES_MAX = 8192 };
@@ -18,11 +18,13 @@ static struct base_bytes name_of(uint64_t i, char text[static 256])
 /* The element with the number `repeated` comes again at the end. */
 static void value_write(enum base_type type, uint64_t count, uint64_t repeated)
 {
+    static const unsigned forms[] = {
+        [BASE_TYPE_LIST] = 1, [BASE_TYPE_SET] = 2, [BASE_TYPE_HASH] = 4, [BASE_TYPE_ZSET] = 5};
     char text[256];
     in.size = 0;
-    rdb_file_write_start(&in, 0);
+    rdb_file_write_start(&in, RDB_VERSION_TIMED, 0);
     rdb_file_write_database(&in, 0);
-    rdb_file_write_key(&in, type, base_bytes_text("key"), 0);
+    rdb_file_write_key(&in, forms[type], base_bytes_text("key"), 0);
     rdb_number_write(&in, count + (repeated < count));
     for (uint64_t i = 0; i < count + (repeated < count); i++) {
         rdb_string_write(&in, name_of(i < count ? i : repeated, text));
@@ -74,6 +76,13 @@ static enum torc_status value_read(admin_record_taker take)
     return status;
 }
 
+static void pages_drop(void)
+{
+    base_builder_fini(&head);
+    for (size_t i = 1; i < PAGES_MAX && pages[i].allocator != NULL; i++)
+        base_builder_fini(&pages[i]);
+}
+
 static void elements_check(enum base_type type, uint64_t count)
 {
     char text[256], next[256];
@@ -108,9 +117,64 @@ TEST(admin_trees, built_trees_have_all_elements)
             value_write(type, count, UINT64_MAX);
             cr_assert_eq(value_read(part_keep), TORC_OK);
             elements_check(type, count);
-            base_builder_fini(&head);
-            for (size_t i = 1; i < PAGES_MAX && pages[i].allocator != NULL; i++)
-                base_builder_fini(&pages[i]);
+            pages_drop();
+        }
+    }
+}
+
+/* Only the fields up to `timed_count` expire, so the last portions may have none that does. */
+static uint64_t expiry_of(uint64_t i, uint64_t timed_count)
+{
+    return i < timed_count ? 5000 + (i + 1) * 7919 % 1000 : 0;
+}
+
+static void timed_hash_write(uint64_t count, uint64_t timed_count)
+{
+    char text[256];
+    in.size = 0;
+    rdb_file_write_start(&in, RDB_VERSION_VALKEY_MIN, 0);
+    rdb_file_write_database(&in, 0);
+    rdb_file_write_key(&in, 22, base_bytes_text("key"), 0);
+    rdb_number_write(&in, count);
+    for (uint64_t i = 0; i < count; i++) {
+        rdb_string_write(&in, name_of(i, text));
+        rdb_string_write(&in, base_bytes_text("value"));
+        base_put_le64(base_builder_grow(&in, 8),
+                      i < timed_count ? expiry_of(i, timed_count) : UINT64_MAX);
+    }
+    rdb_file_write_end(&in, 0);
+}
+
+static void times_check(uint64_t count, uint64_t timed_count)
+{
+    char text[256];
+    struct collection hash;
+    uint64_t first_ms = UINT64_MAX, last_ms = 0;
+    collection_init(&hash, &(struct collection_config){.allocator = base_allocator_system(),
+                                                       .get = page_get,
+                                                       .read_size_max = UINT64_MAX});
+    collection_load(&hash, base_builder_bytes(&head));
+    for (uint64_t i = 0; i < count; i++) {
+        uint64_t expiry_ms = expiry_of(i, timed_count);
+        cr_assert_eq(collection_field_expiry(&hash, name_of(i, text)), expiry_ms);
+        first_ms = expiry_ms != 0 && expiry_ms < first_ms ? expiry_ms : first_ms;
+        last_ms = expiry_ms > last_ms ? expiry_ms : last_ms;
+    }
+    cr_assert(hash.head.times.count == timed_count && hash.head.times.first_ms == first_ms);
+    cr_assert_eq(hash.head.times.last_ms, timed_count == count ? last_ms : 0);
+    cr_assert(hash.trouble == TORC_OK && hash.head.size == collection_size(&hash));
+    collection_fini(&hash);
+}
+
+TEST(admin_trees, the_head_of_a_hash_has_the_times_of_all_portions)
+{
+    for (uint64_t count = 1; count < 700; count *= 5) {
+        const uint64_t timed_counts[] = {1, (count + 1) / 2, count};
+        for (size_t i = 0; i < 3; i++) {
+            timed_hash_write(count, timed_counts[i]);
+            cr_assert_eq(value_read(part_keep), TORC_OK);
+            times_check(count, timed_counts[i]);
+            pages_drop();
         }
     }
 }
@@ -135,5 +199,9 @@ TEST(admin_trees, memory_does_not_grow_with_a_collection)
         cr_assert_eq(rewrite(&space, base_builder_bytes(&in), &out), TORC_OK);
         cr_assert_eq(out.size, in.size);
     }
+    timed_hash_write(10000, 10000);
+    out.size = 0;
+    cr_assert_eq(rewrite(&space, base_builder_bytes(&in), &out), TORC_OK);
+    cr_assert_eq(out.size, in.size);
     cr_assert_leq(counting.bytes_peak, 128 << 10);
 }

@@ -48,14 +48,35 @@ TEST(a_collection_of_many_pages_comes_back)
     with_shard_expect(0, "ZCARD b|ZRANK b 250|TTL b|", ":300|:249|:5|");
 }
 
+static void begin_with_fields(void)
+{
+    with_shard_begin_fields("" /* classes */);
+}
+
+/* The payloads are Valkey's. A field expires in the year 2109, at the time 1, or never. */
+TEST_BODY(restore, expired_fields_are_left_out, begin_with_fields, with_shard_end)
+{
+#define LATE  "\1a\1x\0\0\0\0\0\4\0\0"
+#define PAST  "\1b\1x\1\0\0\0\0\0\0\0"
+#define NEVER "\1c\1x\xff\xff\xff\xff\xff\xff\xff\xff"
+    restore_expect("k 0", BYTES("\x16\3" LATE PAST NEVER), 80, "", "+OK|");
+    with_shard_expect(
+        0, "EVAL \"return redis.call('RESTORE', 'l', 0, redis.call('DUMP', 'k'))\" 0|", "+OK|");
+    with_shard_expect(0, "HLEN l|HPEXPIRETIME l FIELDS 3 a b c|", ":2|*3|:4398046511104|:-2|:-1|");
+    restore_expect("k 5000", BYTES("\x16\1" PAST), 80, "REPLACE", "+OK|");
+    restore_expect("m 0", BYTES("\x16\1" PAST), 80, "", "+OK|");
+    with_shard_expect(0, "EXISTS k m|", ":0|");
+}
+
 TEST(a_refused_payload_changes_nothing)
 {
-    char expires[256];
-    snprintf(expires, sizeof(expires), "-%s|", router_restore_error(ROUTER_DUMP_FIELDS_EXPIRE));
     restore_expect("k 0", BYTES("\2\1\1x"), 14, "", "+OK|");
     restore_expect("k 0", BYTES("\2\2\1y\1y"), 10, "", "-" ROUTER_RESTORE_BUSY "|");
     restore_expect("k 0", BYTES("\2\2\1y\1y"), 10, "REPLACE", "-ERR Bad data format|");
-    restore_expect("k 0", BYTES("\x16\1\1y\1z\0\0\0\0\0\0\0\0"), 80, "REPLACE", expires);
+    restore_expect("k 0", BYTES("\x18\1\1y\1z\0\0\0\0\0\0\0\0"), 80, "REPLACE",
+                   "-ERR Bad data format|");
+    restore_expect("k 0", BYTES("\x16\1" LATE), 80, "REPLACE",
+                   "-ERR the expiry of fields needs feature level 18: run `torc-admin upgrade`|");
     restore_expect("k 0", BYTES("\2\1\1y"), 15, "REPLACE",
                    "-ERR DUMP payload version or checksum are wrong|");
     cr_assert_eq(with_shard.writes, 0);

@@ -77,6 +77,7 @@ cc_library(
         "jobs/bulk.c",
         "jobs/cursors.c",
         "jobs/expiring.c",
+        "jobs/fields.c",
         "jobs/flash.c",
         "jobs/hot.c",
         "jobs/jobs.c",

@@ -13,7 +13,7 @@ enum {
     CLOCK_LATE_SLACK_MS = 2500, /* With faults that delay messages, which make clocks look slow. */
 };
 
-static bool is_judged(const struct sim *sim)
+bool check_clock_is_judged(const struct sim *sim)
 {
     bool has_errors = sim_has(sim, SIM_FAULT_clocks) || sim_has(sim, SIM_FAULT_jumps);
     return (!has_errors || sim->options.wrong_clock_node != 0) && !sim_has(sim, SIM_FAULT_drift);
@@ -21,7 +21,7 @@ static bool is_judged(const struct sim *sim)
 
 void check_clock(struct sim *sim, uint32_t group, uint64_t clock)
 {
-    if (group == CLUSTER_PLACEMENT_GROUP || !is_judged(sim) || clock == 0)
+    if (group == CLUSTER_PLACEMENT_GROUP || !check_clock_is_judged(sim) || clock == 0)
         return;
     uint64_t clock_ms = base_hlc_to_ms(clock);
     sim->coverage->clocks_judged++;
@@ -44,7 +44,7 @@ static uint64_t slack_ms_of(const struct sim *sim)
 
 void check_clock_gone(struct sim *sim, const char *key, uint64_t end_us)
 {
-    if (is_judged(sim) && sim->now_us + 1000 * slack_ms_of(sim) < end_us)
+    if (check_clock_is_judged(sim) && sim->now_us + 1000 * slack_ms_of(sim) < end_us)
         sim_fail(sim, "clock", "key %s is gone %llu ms before its time to live ends", key,
                  (unsigned long long)((end_us - sim->now_us) / 1000));
 }
@@ -52,7 +52,7 @@ void check_clock_gone(struct sim *sim, const char *key, uint64_t end_us)
 void check_clock_ttl(struct sim *sim, const char *key, uint64_t clock, uint64_t asked_us)
 {
     uint64_t asked_ms = host_true_ms(sim) - (sim->now_us - asked_us) / 1000;
-    if (is_judged(sim) && base_hlc_to_ms(clock) + slack_ms_of(sim) < asked_ms)
+    if (check_clock_is_judged(sim) && base_hlc_to_ms(clock) + slack_ms_of(sim) < asked_ms)
         sim_fail(sim, "clock", "the time to live of key %s counts from %llu ms before its write",
                  key, (unsigned long long)(asked_ms - base_hlc_to_ms(clock)));
 }

@@ -187,9 +187,7 @@ static void check_value(struct sim *sim, struct sim_key *key, const struct sim_t
 
 /* ---- A read found nothing ---- */
 
-/* Returns the highest clock of any state of a group. UINT64_MAX: a node that may have a higher one
- * is down. */
-static uint64_t state_clock(struct sim *sim, uint32_t group)
+uint64_t check_expiry_clock(struct sim *sim, uint32_t group)
 {
     uint64_t clock = sim->clocks[group];
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
@@ -244,7 +242,7 @@ static void check_absence(struct sim *sim, struct sim_key *key, const struct sim
         return; /* Nothing had been written yet. */
     uint64_t end_ms = earliest_expiry_ms(&key->expiry, task);
     uint32_t group = check_moves_owner(sim, base_bytes_text(key->name));
-    if (base_hlc_to_ms(state_clock(sim, group)) < end_ms)
+    if (base_hlc_to_ms(check_expiry_clock(sim, group)) < end_ms)
         sim_fail(sim, "expiry",
                  "key %s is gone before the clock of group %u has reached its expiry", key->name,
                  group);

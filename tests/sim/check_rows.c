@@ -1,8 +1,9 @@
 /* Checks at rest that replicas with the same applied slot have the same rows, byte for byte (S7),
- * and that each key with an expiry is in the index of expiries. Replicas that differ would answer
+ * and that each key with an expiry or an expiring field is in the index of expiries. Replicas that differ would answer
  * differently after the next election; a key without an index row would never be removed.
  * shard/machine/ keeps this rule. */
 #include "base/hlc.h"
+#include "collection/head.h"
 #include "shard/machine/format/keys.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/sim.h"
@@ -51,6 +52,14 @@ static void compare_space(struct sim *sim, const struct sim_host *one, const str
     store_iterator_free(of_other);
 }
 
+/* Returns when the key or its first field expires. 0: never. */
+static uint64_t due_ms(const struct shard_data *data)
+{
+    uint64_t first_ms = data->is_head ? collection_head_times(data->value).first_ms : 0;
+    return first_ms != 0 && (data->expiry_ms == 0 || first_ms < data->expiry_ms) ? first_ms
+                                                                                 : data->expiry_ms;
+}
+
 static bool is_indexed(const struct sim_host *host, uint32_t group, struct base_bytes row,
                        const struct shard_data *data)
 {
@@ -61,7 +70,7 @@ static bool is_indexed(const struct sim_host *host, uint32_t group, struct base_
     if (shard_key_data_read(row, &token, &key) != TORC_OK ||
         key.size > sizeof(at) - SHARD_KEY_INDEX_SIZE)
         return false;
-    shard_key_index_write(at, group, data->expiry_ms, token, key);
+    shard_key_index_write(at, group, due_ms(data), token, key);
     if (store_kv_get(host->gather, NULL, base_bytes_of(at, SHARD_KEY_INDEX_SIZE + key.size),
                      &found) != TORC_OK)
         return false;
@@ -78,7 +87,7 @@ static void check_index(struct sim *sim, const struct sim_host *host, char lette
         if (shard_data_read(value, &data) != TORC_OK)
             sim_fail(sim, "agreement", "group %u: node %u has a row that does not decode", group,
                      host->id);
-        if (data.expiry_ms != 0 && !is_indexed(host, group, key, &data))
+        if (due_ms(&data) != 0 && !is_indexed(host, group, key, &data))
             sim_fail(sim, "agreement",
                      "group %u: node %u has a key with an expiry, and no index row for it", group,
                      host->id);
@@ -126,7 +135,7 @@ static void check_index_row(struct sim *sim, const struct sim_host *host, uint32
     bool same = store_kv_get(host->gather, NULL, base_bytes_of(at, SHARD_KEY_DATA_SIZE + key.size),
                              &stored) == TORC_OK;
     if (same) {
-        same = shard_data_read(stored.bytes, &data) == TORC_OK && data.expiry_ms == expiry_ms;
+        same = shard_data_read(stored.bytes, &data) == TORC_OK && due_ms(&data) == expiry_ms;
         store_value_release(&stored);
     }
     if (!same && is_swept(host, group))

@@ -2,22 +2,26 @@
  * Checks the stored collections of a replica.
  *
  * `trees`: keys ascend and lie between their separators, each reference has the count and size of its
- * subtree, and the two trees of a sorted set or stream agree. collection/ keeps these rules.
+ * subtree, and the two trees of a sorted set, stream or hash agree. The head of a hash has the right times.
+ * collection/ keeps these rules.
  *
  * `pages`: each page has exactly one owner, a head or a garbage row. Otherwise elements are lost, or disk
  * space is. shard/machine/rows/pages.c keeps this rule.
  */
 #include <stdlib.h>
 
+#include "base/hlc.h"
 #include "base/key.h"
+#include "base/hash_table.h"
 #include "collection/head.h"
 #include "collection/page.h"
 #include "shard/machine/format/keys.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/sim.h"
 
-/* collection/elements.h and collection/stream.h have the layout of items. */
-enum { NAME_HASH_SIZE = 5, SCORE_SIZE = 8, STREAM_OWNER_SIZE = 9 };
+/* elements.h, fields.h and stream.h in collection/ have the layout of items. */
+enum { NAME_HASH_SIZE = 5, SCORE_SIZE = 8, STREAM_OWNER_SIZE = 9, TIME_SIZE = 6, BY_NAME = 0xff };
+#define TIME_BIAS_MS (INT64_C(1) << 46)
 
 struct stored_page {
     uint8_t key[BASE_KEY_PAGE_SIZE]; /* Comes first, for bsearch. */
@@ -40,6 +44,9 @@ struct walk {
     bool is_ordered;
     /* Items that must have a twin add their hash to this sum, and the twins subtract it. */
     uint64_t balance;
+    /* A hash's fields by the hashes of their names, and the times in its second tree. */
+    struct base_hash_table fields;
+    struct collection_times times;
 };
 
 /* All keys of a subtree are at least `low`, and below `high` unless that is empty. */
@@ -104,9 +111,38 @@ static struct base_bytes behind(const struct walk *walk, struct base_bytes key, 
     return base_bytes_of(key.data + size, key.size - size);
 }
 
+static void field_note(struct walk *walk, struct collection_item item)
+{
+    uint64_t name = base_hash(behind(walk, item.key, walk->head.is_flat ? 0 : NAME_HASH_SIZE));
+    base_hash_table_add(&walk->fields, name, base_hash_number(name));
+}
+
+/* An item by time and one by name are twins, and their field must exist. */
+static void time_note(struct walk *walk, struct collection_item item)
+{
+    bool is_by_name = item.key.size > 0 && item.key.data[0] == BY_NAME;
+    uint64_t name =
+        base_hash(behind(walk, item.key, (is_by_name ? 1 : TIME_SIZE) + NAME_HASH_SIZE));
+    struct base_hash_search field = base_hash_table_search(&walk->fields, name);
+    require(walk, base_hash_search_next(&field), "trees", "has an expiry without a field");
+    if (is_by_name) {
+        walk->balance -= base_hash_seeded(item.value, name);
+        return;
+    }
+    int64_t stored = 0;
+    for (int i = 0; i < TIME_SIZE; i++)
+        stored = stored << 8 | item.key.data[i];
+    walk->balance += base_hash_seeded(base_bytes_of(item.key.data, TIME_SIZE), name);
+    walk->times.last_ms = (uint64_t)(stored - TIME_BIAS_MS + walk->head.times.shift_ms);
+    if (walk->times.count++ == 0)
+        walk->times.first_ms = walk->times.last_ms;
+}
+
 static void twin_note(struct walk *walk, struct collection_item item)
 {
-    if (walk->head.type == BASE_TYPE_ZSET && walk->tree == 0) {
+    if (walk->head.type == BASE_TYPE_HASH && walk->tree == 1) {
+        time_note(walk, item);
+    } else if (walk->head.type == BASE_TYPE_ZSET && walk->tree == 0) {
         uint64_t name = base_hash(behind(walk, item.key, SCORE_SIZE));
         walk->balance += base_hash_seeded(base_bytes_of(item.key.data, SCORE_SIZE), name);
     } else if (walk->head.type == BASE_TYPE_ZSET) {
@@ -124,6 +160,8 @@ static void twin_note(struct walk *walk, struct collection_item item)
 
 static void leaf_visit(struct walk *walk, const struct collection_page *leaf, struct bounds bounds)
 {
+    for (size_t i = 0; i < leaf->count && walk->head.times.count > 0 && walk->tree == 0; i++)
+        field_note(walk, collection_page_item(leaf, i));
     for (size_t i = 0; i < leaf->count && walk->is_ordered; i++) {
         struct collection_item item = collection_page_item(leaf, i);
         int order = base_bytes_compare(bounds.low, item.key);
@@ -171,19 +209,29 @@ static void head_visit(struct walk *walk, struct base_bytes bytes)
 {
     struct collection_head *head = &walk->head;
     require(walk, collection_head_read(bytes, head), "trees", "has a head that does not decode");
-    uint64_t size = 0;
+    uint64_t size = 0, count = 0;
     walk->balance = 0;
-    walk->is_ordered =
-        head->type != BASE_TYPE_LIST && (!head->is_flat || head->type == BASE_TYPE_ZSET);
+    walk->fields = base_hash_table_empty(walk->sim->allocator);
+    walk->times = (struct collection_times){0};
     for (walk->tree = 0; walk->tree < COLLECTION_TREES; walk->tree++) {
+        walk->is_ordered = head->type != BASE_TYPE_LIST &&
+                           (!head->is_flat || head->type == BASE_TYPE_ZSET || walk->tree == 1);
         struct collection_reference total =
             page_visit(walk, head->roots[walk->tree], -1 /* any level */, (struct bounds){0});
         require(walk, total.count > 0 || walk->tree > 0 || head->type == BASE_TYPE_STREAM, "trees",
                 "exists without elements");
         size += total.size;
+        count = walk->tree == 0 ? total.count : count;
     }
     require(walk, size == head->size, "trees", "has a wrong size in its head");
     require(walk, walk->balance == 0, "trees", "has two trees that disagree");
+    require(walk,
+            head->times.count == walk->times.count &&
+                head->times.first_ms == walk->times.first_ms &&
+                head->times.last_ms == (walk->times.count == count ? walk->times.last_ms : 0),
+            "trees", "has other times in its head than in its second tree");
+    walk->sim->coverage->field_times_checked += walk->times.count;
+    base_hash_table_fini(&walk->fields);
 }
 
 static void heads_visit(struct walk *walk)
@@ -240,6 +288,8 @@ void check_trees(struct sim *sim, const struct sim_host *host, uint32_t group)
 
 /* ---- At rest ---- */
 
+enum { STEP_US = 200000, GARBAGE_US_MAX = 30000000 };
+
 static bool has_garbage(const struct sim_host *host, uint32_t group)
 {
     struct store_iterator *rows = check_rows_iterate(host, SHARD_PAGE_SPACE, group);
@@ -252,9 +302,38 @@ static bool has_garbage(const struct sim_host *host, uint32_t group)
     return data.expiry_ms != 0;
 }
 
+static bool has_expired_field(const struct sim_host *host, uint32_t group, uint64_t now_ms)
+{
+    struct store_iterator *rows = check_rows_iterate(host, 'd', group);
+    struct base_bytes state_key, row;
+    struct shard_data data;
+    bool has_one = false;
+    while (!has_one && store_iterator_next(rows, &state_key, &row) == TORC_OK &&
+           shard_data_read(row, &data) == TORC_OK) {
+        uint64_t first_ms = data.is_head ? collection_head_times(data.value).first_ms : 0;
+        has_one = first_ms != 0 && first_ms <= now_ms;
+    }
+    store_iterator_free(rows);
+    return has_one;
+}
+
+void check_expired_fields_go(struct sim *sim)
+{
+    uint64_t deadline_us = sim->now_us + GARBAGE_US_MAX;
+    for (uint32_t g = 1; g <= sim->group_last; g++) {
+        uint64_t now_ms = base_hlc_to_ms(sim->clocks[g]);
+        for (const struct sim_host *leader;
+             (leader = host_leader(sim, g)) != NULL && has_expired_field(leader, g, now_ms);) {
+            if (sim->now_us > deadline_us)
+                sim_fail(sim, "removal", "group %u still has an expired field after %d us at rest",
+                         g, GARBAGE_US_MAX);
+            sim_run_until(sim, sim->now_us + STEP_US);
+        }
+    }
+}
+
 void check_garbage_goes(struct sim *sim)
 {
-    enum { STEP_US = 200000, GARBAGE_US_MAX = 30000000 };
     uint64_t deadline_us = sim->now_us + GARBAGE_US_MAX;
     for (uint32_t g = 1; g <= sim->group_last; g++) {
         for (const struct sim_host *leader;

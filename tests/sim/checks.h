@@ -144,6 +144,8 @@ void check_confirm_used(void *context, struct wire_client_id client,
 void check_clock(struct sim *sim, uint32_t group, uint64_t clock);
 /* The time to live of a key counts from `clock`. The client asked for the write at `asked_us`. */
 void check_clock_ttl(struct sim *sim, const char *key, uint64_t clock, uint64_t asked_us);
+/* Returns true if the run has at most one wrong clock. Then no group is ahead of the true time. */
+bool check_clock_is_judged(const struct sim *sim);
 /* A read has found a key gone that should live until `end_us` of the true time. */
 void check_clock_gone(struct sim *sim, const char *key, uint64_t end_us);
 /* An operation was refused because a node does not know the time. */
@@ -161,6 +163,9 @@ void check_expiry_asked(struct sim *sim, struct sim_key *key, struct sim_task *t
 void check_expiry(struct sim *sim, const struct sim_task *task,
                   const struct router_outcome *outcome);
 void check_expiry_free(struct sim *sim, struct sim_key *key);
+/* Returns the highest clock of any state of a group. UINT64_MAX: a node that may have a higher one
+ * is down. */
+uint64_t check_expiry_clock(struct sim *sim, uint32_t group);
 
 /* check_history.c: at rest. */
 void check_histories(struct sim *sim);
@@ -224,6 +229,8 @@ struct store_iterator *check_rows_iterate(const struct sim_host *host, char lett
 /* check_trees.c */
 /* The collections of a group on the host are whole, and each page has one owner. */
 void check_trees(struct sim *sim, const struct sim_host *host, uint32_t group);
+/* At rest: lets time pass until no leader stores a field that has expired by now. */
+void check_expired_fields_go(struct sim *sim);
 /* At rest: lets time pass until no leader has a garbage row. */
 void check_garbage_goes(struct sim *sim);
 

@@ -228,10 +228,12 @@ enum sim_need {
     X(collection_steps, SIM_COLLECTIONS)                                                           \
     X(families_judged, SIM_COLLECTIONS)                                                            \
     X(families_undecided, false)                                                                   \
+    X(field_expiries_judged, SIM_COLLECTIONS) /* Readers found a batch of jobs/fields.c gone. */   \
     X(items_delivered, SIM_COLLECTIONS)                                                            \
     X(waiters_woken, SIM_COLLECTIONS)                                                              \
     X(pages_checked, SIM_COLLECTIONS)                                                              \
     X(deep_pages_checked, SIM_COLLECTIONS) /* Two levels above the leaves, or more. */             \
+    X(field_times_checked, SIM_COLLECTIONS)                                                        \
     X(pages_moved, SIM_COLLECTIONS)                                                                \
     /* Runs with --caches. */                                                                      \
     X(stale_reads_judged, SIM_OF_CACHES) /* They have missed an acknowledged write. */             \

@@ -76,7 +76,7 @@ static const char all_checkers[] =
     "linearizability liveness log map members order own ownership promises reads recovery resp "
     "room routes scan snapshots pieces spread sums trimming words work "
     "pages queues trees types wakes stages backup walks cursors bulk staleness tracking "
-    "bank expiring hot journal model progress recover serial skew swaps watch";
+    "bank expiring hot journal model progress recover serial skew swaps watch fields removal";
 
 static const struct known_bug *find(const struct known_bug *bugs, size_t count, const char *name)
 {
@@ -188,6 +188,7 @@ static bool is_of_long(const struct mutant *mutant)
 static bool is_of_collections(const struct mutant *mutant)
 {
     return mutant->other == TORC_MUTANT_FETCH_MISSES_WRITE || is_of_long(mutant) ||
+           strncmp(mutant->name, "FIELD_", strlen("FIELD_")) == 0 ||
            (mutant->other >= TORC_MUTANT_CUT_MAKES_NO_GARBAGE &&
             mutant->other <= TORC_MUTANT_LISTEN_IGNORES_VERSION);
 }
@@ -206,8 +207,7 @@ static bool is_of_bandwidth(const struct mutant *mutant)
 
 static bool is_of_confirm(const struct mutant *mutant)
 {
-    return mutant->other >= TORC_MUTANT_CONFIRM_BY_NODE &&
-           mutant->other <= TORC_MUTANT_CONFIRM_AMNESIAC;
+    return strncmp(mutant->name, "CONFIRM_", strlen("CONFIRM_")) == 0;
 }
 
 /* Returns true if a seed belongs to the first half of the search. For bugs of repairs and of moves these

@@ -35,6 +35,9 @@ uint32_t upgrade_first_level(const struct sim *sim)
                        sim->options.seed % OLDER_SEEDS == 0;
     if (!upgrade_is_wanted(sim) && !stays_older)
         return TORC_LEVEL_MAX;
+    /* Hashes exist before their fields can expire, and routers learn of that one by one. */
+    if (sim->options.narrowing.collections && lower)
+        return CLUSTER_LEVEL_FIELDS - 1;
     /* Values that were stored whole are split from the middle of the run on. */
     if (upgrade_is_wanted(sim) && !lower && sim->options.node.work_max != 0)
         return CLUSTER_LEVEL_GUARDS;

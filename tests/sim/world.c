@@ -409,6 +409,7 @@ uint64_t sim_run(struct sim *sim)
     reach_rest_without_stages(sim);
     if (sim->options.narrowing.collections) {
         jobs_run_collections(sim);
+        check_expired_fields_go(sim);
         check_garbage_goes(sim);
         reach_rest(sim);
     }

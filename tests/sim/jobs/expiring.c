@@ -5,18 +5,38 @@
  * generation 1 with the key, generation 1 without it, generation 2 with it, and so on. Other
  * transactions read the phase, and increment or read a counter. The counter orders them, and so does
  * real time. In neither order may the phase go back.
+ *
+ * With --collections a field of a hash expires in the place of the key. Every other generation leaves a
+ * lasting field beside it, so that the hash stays.
  */
 #include "tests/sim/jobs/jobs_int.h"
 
 #include "tests/sim/operator.h"
 
-#define EXPIRING_PHASE "t:{e}generation t:{e}key"
 enum {
     EXPIRING_LIFE_MS_MAX = 150,
     EXPIRING_RUSH_MS = 300, /* Clients go on reading for so long after the key should expire. */
     EXPIRING_OTHER_KEYS = 4,
     EXPIRING_GENERATIONS = 60,
 };
+
+static bool is_of_field(const struct job *job)
+{
+    return job->sim->options.narrowing.collections;
+}
+
+/* Adds the reads of the phase, and those of further keys behind them. */
+static void phase_add(struct job *job, const char *keys)
+{
+    if (!is_of_field(job)) {
+        job_add(job, "MGET t:{e}generation t:{e}key%s", keys);
+        return;
+    }
+    job_add(job, "GET t:{e}generation");
+    job_add(job, sim_chance(job->sim, 500) ? "HGET t:{e}hash f" : "HEXISTS t:{e}hash f");
+    if (keys[0] != '\0')
+        job_add(job, "MGET%s", keys);
+}
 
 /* Returns the phase in the first two values, and checks it against real time. */
 static uint64_t phase_take(struct job *job)
@@ -71,7 +91,13 @@ static void renew(struct job *job)
     expiring->renewed_phase = expiring->phase;
     job_rush(job, (life_ms + EXPIRING_RUSH_MS) * UINT64_C(1000));
     job_add(job, "INCR t:{e}generation");
-    job_add(job, "SET t:{e}key 1 PX %u", life_ms);
+    if (is_of_field(job)) {
+        job->writes_pages = true;
+        job_add(job, expiring->renewals % 2 == 0 ? "HSET t:{e}hash g 1" : "HDEL t:{e}hash g");
+        job_add(job, "HSETEX t:{e}hash PX %u FIELDS 1 f 1", life_ms);
+    } else {
+        job_add(job, "SET t:{e}key 1 PX %u", life_ms);
+    }
     job_send(job, 0, renewed);
 }
 
@@ -81,8 +107,10 @@ static bool wants_next_generation(struct job *job)
 {
     const struct sim_options *options = &job->sim->options;
     const struct sim_expiring *expiring = &job->sim->jobs->expiring;
+    /* Runs with --collections are short, and need their time for other workloads. */
+    uint64_t generations = is_of_field(job) ? EXPIRING_GENERATIONS / 6 : EXPIRING_GENERATIONS;
     return options->groups >= 3 && options->clients >= 8 && options->seed % 2 == 1 &&
-           expiring->renewals < EXPIRING_GENERATIONS && expiring->phase % 2 == 1 &&
+           expiring->renewals < generations && expiring->phase % 2 == 1 &&
            expiring->phase > expiring->renewed_phase && sim_chance(job->sim, 400);
 }
 
@@ -116,12 +144,13 @@ static void step_send(struct job *job)
     }
     job->expiring.least_phase = expiring->phase;
     if (job->client->index % 3 == 0) {
-        job_add(job, "MGET " EXPIRING_PHASE " t:ec0 t:ec1 t:ec2");
-        job_send(job, sim_chance(job->sim, 800) ? JOB_PLAIN : JOB_READS, counters_read);
+        phase_add(job, " t:ec0 t:ec1 t:ec2");
+        job_send(job, !is_of_field(job) && sim_chance(job->sim, 800) ? JOB_PLAIN : JOB_READS,
+                 counters_read);
         return;
     }
     job->expiring.counter = job_draw(job, EXPIRING_COUNTERS);
-    job_add(job, "MGET " EXPIRING_PHASE);
+    phase_add(job, "");
     job_add(job, "INCR t:ec%u", job->expiring.counter);
     /* Writers queue for this key. Meanwhile each has locked the phase, but not yet its counter. */
     job_add(job, "SET t:ex%u 1", (uint32_t)(expiring->renewals % EXPIRING_OTHER_KEYS));
@@ -131,7 +160,8 @@ static void step_send(struct job *job)
 bool expiring_begin(struct job *job)
 {
     /* Below that level, a key may expire under the second of two transactions that read it. */
-    if (upgrade_first_level(job->sim) < CLUSTER_LEVEL_GUARDS)
+    if (upgrade_first_level(job->sim) < CLUSTER_LEVEL_GUARDS ||
+        (is_of_field(job) && !job_has_expiring_fields(job)))
         return false;
     if (job_rushes(job) || sim_chance(job->sim, 500)) {
         step_send(job);

@@ -15,6 +15,8 @@ static const struct workload {
 };
 static const struct workload journal = {"journal", journal_begin};
 static const struct workload types = {"types", types_begin}, queues = {"queues", queues_begin};
+static const struct workload fields = {"fields", fields_begin};
+static const struct workload phases = {"expiring", expiring_begin};
 /* Each run with --long adds one of these. The last two need --collections. */
 static const struct workload long_workloads[] = {{"walks", walks_begin},
                                                  {"swaps", swaps_begin},
@@ -44,6 +46,7 @@ void jobs_fini(struct sim *sim)
     struct sim_jobs *jobs = sim->jobs;
     lists_fini(sim);
     journal_fini(sim);
+    fields_fini(sim);
     if (sim->options.narrowing.collections) {
         types_fini(sim);
         queues_fini(sim);
@@ -94,6 +97,17 @@ bool job_has_collections(const struct job *job)
     return has_level(job, CLUSTER_LEVEL_COLLECTIONS);
 }
 
+bool job_has_expiring_fields(const struct job *job)
+{
+    return has_level(job, CLUSTER_LEVEL_FIELDS);
+}
+
+static const struct workload *collections_workload_draw(struct sim *sim)
+{
+    uint64_t share = sim_draw(sim, 1, 1000);
+    return share <= 550 ? &types : share <= 830 ? &queues : share <= 996 ? &fields : &phases;
+}
+
 static struct job *job_new(struct sim *sim, struct sim_client *client, uint32_t place,
                            const char *checker)
 {
@@ -124,7 +138,7 @@ bool jobs_ask(struct sim *sim, struct sim_client *client)
         else if (sim->options.narrowing.long_transactions && sim_chance(sim, 150))
             workload = sim->jobs->added;
         else if (sim_chance(sim, sim->options.collections_share))
-            workload = sim_chance(sim, 650) ? &types : &queues;
+            workload = collections_workload_draw(sim);
         rushes = false; /* That workload may have nothing to send. */
         struct job *job = job_new(sim, client, i, workload->checker);
         job->workload = workload;
@@ -156,6 +170,8 @@ void jobs_run_collections(struct sim *sim)
     if (!job_has_collections(job_new(sim, first, 0, "types")))
         return;
     types_final(job_new(sim, first, 0, "types"));
+    jobs_await(sim, first);
+    fields_final(job_new(sim, first, 0, "fields"));
     jobs_await(sim, first);
     queues_final(job_new(sim, first, 0, "queues"));
     jobs_await(sim, first);

@@ -53,6 +53,7 @@ struct job {
     const struct workload *workload; /* NULL for the final jobs. */
     bool is_last;                    /* Only the last job of a pipeline may have several steps. */
     bool watches, watch_failed;
+    bool writes_pages; /* So a commit may pass any limit on requests. */
 
     /* The next step. */
     uint32_t database;
@@ -98,6 +99,10 @@ struct job {
             uint64_t least_phase; /* The latest one in any reply before the step was sent. */
             uint32_t counter;
         } expiring;
+        struct {
+            uint32_t hash, batch;
+            uint64_t asked, clock_ms; /* The tick and the hash's clock when the read was sent. */
+        } fields;
         struct {
             uint32_t key, count;
             uint64_t asked_us;
@@ -159,6 +164,10 @@ struct sim_jobs {
         struct expiring_span *spans; /* By phase, then by counter. */
         size_t count, capacity;
     } expiring;
+    struct sim_fields {
+        struct fields_batch *batches;
+        size_t count, capacity;
+    } fields;
     struct sim_journal {
         struct journal_key *keys;
         size_t count, capacity;
@@ -196,6 +205,7 @@ bool job_rushes(const struct job *job);
 /* Returns true if the job's router knows that the cluster has databases and reservations. */
 bool job_has_databases(const struct job *job);
 bool job_has_collections(const struct job *job);
+bool job_has_expiring_fields(const struct job *job);
 /* At rest: lets time pass until the client has ended its jobs. */
 void jobs_await(struct sim *sim, const struct sim_client *client);
 
@@ -222,6 +232,7 @@ bool bank_begin(struct job *job);
 bool bulk_begin(struct job *job);
 bool cursors_begin(struct job *job);
 bool expiring_begin(struct job *job);
+bool fields_begin(struct job *job);
 bool flash_begin(struct job *job);
 bool hot_begin(struct job *job);
 bool journal_begin(struct job *job);
@@ -234,6 +245,7 @@ bool types_begin(struct job *job);
 bool walks_begin(struct job *job);
 
 void bank_final(struct job *job);
+void fields_final(struct job *job);
 void hot_final(struct job *job);
 void lists_final(struct job *job);
 void queues_final(struct job *job);
@@ -241,6 +253,8 @@ void types_final(struct job *job);
 
 /* Returns true if the limit on requests allows SWAPDB. */
 bool swaps_fit(const struct sim_options *options);
+
+void fields_fini(struct sim *sim);
 
 void journal_check(struct sim *sim);
 void journal_fini(struct sim *sim);

@@ -231,8 +231,8 @@ static void value_get(struct run *run)
 static struct naive_element pair_at(const struct run *run, int32_t index)
 {
     bool is_hash = run->words[0][0] == 'H';
-    return (struct naive_element){number_at(run, index + !is_hash),
-                                  number_at(run, index + is_hash)};
+    return (struct naive_element){.name = number_at(run, index + !is_hash),
+                                  .value = number_at(run, index + is_hash)};
 }
 
 static void pairs_put(struct run *run)
@@ -248,6 +248,7 @@ static void increment(struct run *run)
     struct naive_element element = pair_at(run, 2);
     int32_t at = find(run->key, element.name);
     element.value += at < 0 ? 0 : run->key->elements[at].value;
+    element.ticket = at < 0 ? 0 : run->key->elements[at].ticket;
     (void)put(run->key, run->words[0][0] == 'H' ? NAIVE_HASH : NAIVE_ZSET, element);
     reply_number(run, element.value);
 }
@@ -332,6 +333,101 @@ static void blpop(struct run *run)
     reply_name(run, take(key, 0).name);
 }
 
+/* ---- Fields that expire ---- */
+
+static bool has_word(const struct run *run, const char *text)
+{
+    for (int32_t i = 2; i < run->count; i++) {
+        if (is(run->words[i], text))
+            return true;
+    }
+    return false;
+}
+
+/* Returns the index of the word behind FIELDS and the count. */
+static int32_t first_field(const struct run *run)
+{
+    int32_t index = 2;
+    while (!is(run->words[index], "FIELDS"))
+        index++;
+    return index + 2;
+}
+
+static struct naive_element *field_at(const struct run *run, int32_t index)
+{
+    int32_t at = find(run->key, number_at(run, index));
+    return at < 0 ? NULL : &run->key->elements[at];
+}
+
+/* HPEXPIRE key milliseconds [NX | XX] FIELDS count field... */
+static void hpexpire(struct run *run)
+{
+    for (int32_t i = first_field(run); i < run->count; i++) {
+        struct naive_element *field = field_at(run, i);
+        bool sets = field != NULL && !has_word(run, field->ticket != 0 ? "NX" : "XX");
+        if (sets)
+            field->ticket = run->step->ticket;
+        reply_number(run, field == NULL ? -2 : sets);
+    }
+}
+
+static void hpersist(struct run *run)
+{
+    for (int32_t i = first_field(run); i < run->count; i++) {
+        struct naive_element *field = field_at(run, i);
+        reply_number(run, field == NULL ? -2 : field->ticket == 0 ? -1 : 1);
+        if (field != NULL)
+            field->ticket = 0;
+    }
+}
+
+/* HGETDEL, and HGETEX with PX or PERSIST. */
+static void hget_changing(struct run *run)
+{
+    for (int32_t i = first_field(run); i < run->count; i++) {
+        struct naive_element *field = field_at(run, i);
+        if (field == NULL)
+            continue;
+        reply_number(run, field->value);
+        field->ticket = has_word(run, "PX") ? run->step->ticket : 0;
+        if (is(run->words[0], "HGETDEL"))
+            (void)drop(run->key, field->name);
+    }
+}
+
+/* HSETEX key [FNX | FXX] [PX milliseconds | KEEPTTL] FIELDS count field value... */
+static void hsetex(struct run *run)
+{
+    bool sets = true;
+    for (int32_t i = first_field(run); i < run->count; i += 2)
+        sets &= !has_word(run, field_at(run, i) != NULL ? "FNX" : "FXX");
+    for (int32_t i = first_field(run); i < run->count && sets; i += 2) {
+        const struct naive_element *old = field_at(run, i);
+        struct naive_element field = pair_at(run, i);
+        if (has_word(run, "PX"))
+            field.ticket = run->step->ticket;
+        else if (has_word(run, "KEEPTTL") && old != NULL)
+            field.ticket = old->ticket;
+        (void)put(run->key, NAIVE_HASH, field);
+    }
+    reply_number(run, sets);
+}
+
+static void hsetnx(struct run *run)
+{
+    reply_number(run, field_at(run, 2) == NULL && put(run->key, NAIVE_HASH, pair_at(run, 2)));
+}
+
+/* ---- HyperLogLogs ---- */
+
+static void pfadd(struct run *run)
+{
+    bool has_changed = false;
+    for (int32_t i = 2; i < run->count; i++)
+        has_changed |= put(run->key, NAIVE_LOG, (struct naive_element){.name = number_at(run, i)});
+    reply_number(run, has_changed);
+}
+
 /* ---- Sets and sorted sets ---- */
 
 static void sadd(struct run *run)
@@ -393,7 +489,7 @@ static void xadd(struct run *run)
     TORC_ASSERT(key->next_id < NAIVE_ELEMENTS_MAX);
     reply_format(run, "1-", key->next_id);
     insert(key, NAIVE_STREAM, key->count,
-           (struct naive_element){key->next_id++, number_at(run, 4)});
+           (struct naive_element){.name = key->next_id++, .value = number_at(run, 4)});
 }
 
 static void reply_entry(struct run *run, struct naive_element entry)
@@ -537,7 +633,8 @@ static void persist(struct run *run)
 
 static void type_of(struct run *run)
 {
-    static const char *const names[] = {"none", "list", "set", "hash", "zset", "stream", "string"};
+    static const char *const names[] = {"none", "list",   "set",    "hash",
+                                        "zset", "stream", "string", "string"};
     reply_text(run, names[run->key->type]);
 }
 
@@ -575,6 +672,14 @@ static const struct command {
     {"HINCRBY", increment, NAIVE_HASH, 1},
     {"HLEN", length, NAIVE_HASH, 1},
     {"HGETALL", list_all, NAIVE_HASH, 1},
+    {"HSETNX", hsetnx, NAIVE_HASH, 1},
+    {"HSETEX", hsetex, NAIVE_HASH, 1},
+    {"HPEXPIRE", hpexpire, NAIVE_HASH, 1},
+    {"HPERSIST", hpersist, NAIVE_HASH, 1},
+    {"HGETEX", hget_changing, NAIVE_HASH, 1},
+    {"HGETDEL", hget_changing, NAIVE_HASH, 1},
+    {"PFADD", pfadd, NAIVE_LOG, 1},
+    {"PFCOUNT", length, NAIVE_LOG, 1},
     {"ZADD", pairs_put, NAIVE_ZSET, 1},
     {"ZINCRBY", increment, NAIVE_ZSET, 1},
     {"ZREM", remove_named, NAIVE_ZSET, 1},
@@ -616,13 +721,21 @@ static void command_run(struct run *run)
     }
 }
 
+static void expire(struct naive_key *key, uint32_t ticket)
+{
+    for (int32_t i = key->count - 1; i >= 0; i--) {
+        if (key->elements[i].ticket == ticket)
+            (void)take(key, i);
+    }
+    if (key->ticket == ticket || (key->type == NAIVE_HASH && key->count == 0))
+        clear(key);
+}
+
 bool naive_run(struct naive *model, const struct naive_step *step)
 {
     struct run run = {.model = model, .step = step, .reply = step->reply};
-    for (int i = 0; step->commands == NULL && i < NAIVE_KEYS; i++) {
-        if (model->keys[i].ticket == step->ticket)
-            clear(&model->keys[i]);
-    }
+    for (int i = 0; step->commands == NULL && i < NAIVE_KEYS; i++)
+        expire(&model->keys[i], step->ticket);
     for (const char *at = step->commands; at != NULL && *at != '\0' && !run.differs;
          at = strchr(at, ' ') + 1) {
         TORC_ASSERT(run.count < WORDS_MAX);

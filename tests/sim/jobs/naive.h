@@ -13,6 +13,9 @@
 
 enum { NAIVE_KEYS = 3, NAIVE_ELEMENTS_MAX = 512, NAIVE_NAME_FIRST = 1000, NAIVE_WORD_SIZE = 160 };
 
+/* The first so many elements have different registers in a HyperLogLog, so PFCOUNT of them is exact. */
+enum { NAIVE_LOG_NAMES = 64 };
+
 enum naive_type {
     NAIVE_NONE,
     NAIVE_LIST,
@@ -20,12 +23,14 @@ enum naive_type {
     NAIVE_HASH,
     NAIVE_ZSET,
     NAIVE_STREAM,
+    NAIVE_LOG, /* A HyperLogLog. */
     NAIVE_STRING,
 };
 
 struct naive_element {
-    int32_t name;  /* In a stream: the sequence number of the id. */
-    int32_t value; /* A score, a field's value, or an entry's element. */
+    int32_t name;    /* In a stream: the sequence number of the id. */
+    int32_t value;   /* A score, a field's value, or an entry's element. */
+    uint32_t ticket; /* The step that has set a field's expiry. 0: it has none. */
 };
 
 struct naive_key {
@@ -43,7 +48,7 @@ struct naive {
 };
 
 struct naive_step {
-    const char *commands; /* As in struct job. NULL: the key with this ticket expires. */
+    const char *commands; /* As in struct job. NULL: the keys and fields with this ticket expire. */
     const char *reply;    /* As in struct job. NULL: nobody has heard it. */
     uint32_t ticket;
     uint32_t choice; /* Without a reply: the rank of the member that SPOP takes. */

@@ -290,7 +290,7 @@ static void values_take(struct job *job, const struct resp_reply *reply)
 static bool says_nothing_done(const struct job *job, const struct resp_reply *reply)
 {
     if (says(reply, "ERR refused: the transaction is too large"))
-        return job->takes_words ||
+        return job->takes_words || job->writes_pages ||
                job->sim->options.limits.request_size_max < STEP_REQUEST_SIZE_MAX;
     if (says(reply, "ERR command is too large"))
         return job->sim->options.inflight_max < STEP_COMMAND_KEYS_MAX;

@@ -14,8 +14,10 @@ enum {
     FAMILIES_OPEN = 2,
     FAMILY_STEPS_MAX = 200,
     FAMILY_UNKNOWN_MAX = 3,
-    FAMILY_BUSY_MAX = 5, /* Steps under way. */
-    NAMES = 160,         /* Different elements. */
+    FAMILY_EXPIRIES_MAX = 12, /* Each may come at any place, which makes the search longer. */
+    FAMILY_BUSY_MAX = 5,      /* Steps under way. */
+    NAMES = 160,              /* Different elements. */
+    TIMED_NAMES = 24,         /* In a family whose fields expire, so that commands meet them. */
     REPEATS_MAX = 7,
     STEP_COMMANDS_MAX = 3,
     /* More than a step has, with its repeated words. */
@@ -26,7 +28,8 @@ struct family {
     enum naive_type types[NAIVE_KEYS];
     struct orders_step *steps;
     size_t count, capacity;
-    uint32_t busy, unknown;
+    bool has_timed_fields;
+    uint32_t busy, unknown, expiries;
     uint32_t elements; /* In all its commands. No key can have more. */
     uint32_t entries;  /* Its XADDs. */
     uint32_t misfit;   /* A key that may have another type than it should, plus 1. */
@@ -42,7 +45,7 @@ struct sim_types {
  * The commands of each type, the frequent ones several times. Words that begin with $ are drawn:
  *
  *     $k the key       $e an element   $n 1 to 9           $i a rank from the start    $x a stream's id
- *     $o another key   $v a value      $m milliseconds     $j a rank from the end
+ *     $o another key   $v a value      $m milliseconds     $j a rank from the end    $c the count of repeats
  *
  * The words behind a * are repeated.
  */
@@ -81,6 +84,23 @@ static const char *const set_forms[] = {"SADD $k * $e",
 static const char *const hash_forms[] = {"HSET $k * $e $v", "HSET $k * $e $v", "HSET $k * $e $v",
                                          "HDEL $k * $e",    "HGET $k $e",      "HINCRBY $k $e $v",
                                          "HLEN $k",         "HGETALL $k",      NULL};
+static const char *const timed_forms[] = {"HSETEX $k PX $m FIELDS $c * $e $v",
+                                          "HSETEX $k PX $m FIELDS $c * $e $v",
+                                          "HSETEX $k KEEPTTL FIELDS $c * $e $v",
+                                          "HSETEX $k FNX PX $m FIELDS 1 $e $v",
+                                          "HSETEX $k FXX FIELDS 1 $e $v",
+                                          "HPEXPIRE $k $m FIELDS $c * $e",
+                                          "HPEXPIRE $k $m NX FIELDS $c * $e",
+                                          "HPEXPIRE $k $m XX FIELDS $c * $e",
+                                          "HPERSIST $k FIELDS $c * $e",
+                                          "HGETEX $k PX $m FIELDS $c * $e",
+                                          "HGETEX $k PERSIST FIELDS $c * $e",
+                                          "HGETDEL $k FIELDS $c * $e",
+                                          "HSET $k * $e $v",
+                                          "HSETNX $k $e $v",
+                                          "RENAME $k $o",
+                                          NULL};
+static const char *const log_forms[] = {"PFADD $k * $e", "PFADD $k $e", "PFCOUNT $k", NULL};
 static const char *const zset_forms[] = {"ZADD $k * $v $e",
                                          "ZADD $k * $v $e",
                                          "ZADD $k * $v $e",
@@ -116,7 +136,8 @@ static const char *const key_forms[] = {"DEL $k",       "SET $k $e",     "RENAME
                                         "PERSIST $k",   "TYPE $k",       NULL};
 static const char *const *const forms[] = {
     [NAIVE_NONE] = key_forms,  [NAIVE_LIST] = list_forms, [NAIVE_SET] = set_forms,
-    [NAIVE_HASH] = hash_forms, [NAIVE_ZSET] = zset_forms, [NAIVE_STREAM] = stream_forms};
+    [NAIVE_HASH] = hash_forms, [NAIVE_ZSET] = zset_forms, [NAIVE_STREAM] = stream_forms,
+    [NAIVE_LOG] = log_forms};
 
 /* ---- Families ---- */
 
@@ -128,10 +149,13 @@ static enum naive_type type_draw(struct sim *sim)
 static uint32_t family_new(struct sim *sim)
 {
     struct sim_types *all = sim->jobs->types;
-    enum naive_type type = type_draw(sim);
+    bool has_timed_fields = sim_chance(sim, 300);
+    enum naive_type type = has_timed_fields ? NAIVE_HASH : type_draw(sim);
     all->families = base_array_reserve(sim->allocator, all->families, &all->capacity,
                                        all->count + 1, sizeof(*all->families));
-    all->families[all->count] = (struct family){.types = {type, type, type_draw(sim)}};
+    all->families[all->count] =
+        (struct family){.types = {type, type, sim_chance(sim, 200) ? NAIVE_LOG : type_draw(sim)},
+                        .has_timed_fields = has_timed_fields};
     return (uint32_t)all->count++;
 }
 
@@ -203,12 +227,19 @@ static void ended(struct job *job)
     job->sim->coverage->collection_steps++;
 }
 
+static bool sets_expiry(const char *commands)
+{
+    return strstr(commands, "PEXPIRE") != NULL || strstr(commands, " PX ") != NULL;
+}
+
 static void step_send(struct job *job, unsigned flags, void (*then)(struct job *job))
 {
     job->types.step = (uint32_t)family_of(job)->count;
     text_keep(&step_new(job)->commands, job->commands);
-    if (strstr(job->commands, "PEXPIRE") != NULL)
+    if (sets_expiry(job->commands)) {
         (void)step_new(job); /* The expiry itself. */
+        family_of(job)->expiries++;
+    }
     family_of(job)->busy++;
     job_send(job, flags | JOB_WORDS, then);
 }
@@ -221,6 +252,14 @@ static void key_write(struct job *job, uint32_t key, struct base_builder *out)
     job->types.keys |= 1u << key;
     base_builder_format(out, job->types.family % 4 == 3 ? "t:{c%u}.%u" : "t:c%u.%u",
                         job->types.family, key);
+}
+
+static uint32_t name_count(const struct family *family)
+{
+    _Static_assert((int)TIMED_NAMES <= NAIVE_LOG_NAMES, "PFCOUNT is exact");
+    return family->has_timed_fields        ? TIMED_NAMES
+           : family->types[2] == NAIVE_LOG ? NAIVE_LOG_NAMES
+                                           : NAMES;
 }
 
 static void word_draw(struct job *job, char letter, struct base_builder *out)
@@ -236,7 +275,7 @@ static void word_draw(struct job *job, char letter, struct base_builder *out)
         key_write(job, key == 2 ? 0 : sim_chance(job->sim, 900) ? 1 - key : 2, out);
         return;
     case 'e':
-        naive_word(NAIVE_NAME_FIRST + (int32_t)job_draw(job, NAMES), word);
+        naive_word(NAIVE_NAME_FIRST + (int32_t)job_draw(job, name_count(family)), word);
         base_builder_text(out, word);
         family->elements++;
         return;
@@ -262,10 +301,14 @@ static void form_add(struct job *job, const char *form)
     for (const char *at = form; *at != '\0';) {
         if (at == repeated)
             at += strlen(" *");
-        if (*at == '$')
+        if (*at == '$' && at[1] == 'c') {
+            base_builder_format(&text, "%u", repeats + 1);
+            at++;
+        } else if (*at == '$') {
             word_draw(job, *++at, &text);
-        else
+        } else {
             base_builder_append(&text, base_bytes_of(at, 1));
+        }
         if (*++at == '\0' && repeats-- > 0)
             at = repeated;
     }
@@ -278,10 +321,12 @@ static void form_add(struct job *job, const char *form)
     base_builder_fini(&text);
 }
 
-/* The model takes one SPOP and one PEXPIRE in a step. */
-static bool is_second(const struct job *job, const char *form, const char *command)
+/* The model takes one SPOP and one expiry in a step. */
+static bool is_allowed(const struct job *job, const char *form)
 {
-    return strstr(form, command) != NULL && strstr(job->commands, command) != NULL;
+    if (sets_expiry(form))
+        return !sets_expiry(job->commands) && family_of(job)->expiries < FAMILY_EXPIRIES_MAX;
+    return strstr(form, "SPOP") == NULL || strstr(job->commands, "SPOP") == NULL;
 }
 
 static void command_draw(struct job *job)
@@ -291,11 +336,14 @@ static void command_draw(struct job *job)
     enum naive_type type = sim_chance(job->sim, 50)   ? NAIVE_NONE
                            : sim_chance(job->sim, 10) ? type_draw(job->sim)
                                                       : family->types[job->types.key];
+    bool is_timed = type == NAIVE_HASH && family->has_timed_fields &&
+                    job_has_expiring_fields(job) && sim_chance(job->sim, 450);
+    const char *const *choices = is_timed ? timed_forms : forms[type];
     uint32_t count = 0;
-    while (forms[type][count] != NULL)
+    while (choices[count] != NULL)
         count++;
-    const char *form = forms[type][job_draw(job, count)];
-    if (!is_second(job, form, "SPOP") && !is_second(job, form, "PEXPIRE"))
+    const char *form = choices[job_draw(job, count)];
+    if (is_allowed(job, form))
         form_add(job, form);
 }
 
@@ -345,9 +393,9 @@ static void final_read(struct job *job)
 /* Reads each key of each family, as whatever type it has. */
 void types_final(struct job *job)
 {
-    static const char *const reads[] = {"LRANGE $k 0 -1", "SMEMBERS $k",
-                                        "HGETALL $k",     "ZRANGE $k 0 -1 WITHSCORES",
-                                        "XRANGE $k - +",  "XPENDING $k g"};
+    static const char *const reads[] = {
+        "LRANGE $k 0 -1", "SMEMBERS $k",   "HGETALL $k", "ZRANGE $k 0 -1 WITHSCORES",
+        "XRANGE $k - +",  "XPENDING $k g", "PFCOUNT $k"};
     job->types.family += job->types.key / NAIVE_KEYS;
     job->types.key %= NAIVE_KEYS;
     job->types.keys = 0;

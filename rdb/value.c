@@ -344,7 +344,7 @@ unsigned rdb_value_write(struct collection *collection, struct base_builder *out
 {
     unsigned form = rdb_form_written(collection, RDB_VERSION_TIMED);
     (void)collection_tree_want(collection_first_tree(collection), 0, UINT64_MAX);
-    /* Of a hash's second tree, only the half that is ordered by name is needed. */
+    /* A hash needs only the half of its second tree that is ordered by name. */
     if (collection->head.type == BASE_TYPE_STREAM || collection_is_timed(collection))
         (void)collection_tree_want(collection_second_tree(collection), collection->head.times.count,
                                    collection_tree_count(collection_second_tree(collection)));

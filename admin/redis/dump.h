@@ -17,7 +17,7 @@ struct admin_dump {
     const struct admin_workspace *space;
     FILE *file;
     const char *path; /* For messages. */
-    unsigned version; /* Of the file. Fields with an expiry need RDB_VERSION_TIMED or later. */
+    unsigned version; /* Fields with an expiry need RDB_VERSION_TIMED or later. */
     struct base_builder out;
     struct admin_sorter pages;
     uint64_t checksum, size; /* These describe the bytes that `file` has got. */

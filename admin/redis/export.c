@@ -27,7 +27,7 @@ enum { DATABASES_DEFAULT = 16 };
 static const struct server {
     const char *name;
     bool is_newer;          /* See struct rdb_dialect. */
-    unsigned timed_version; /* Of a file with expiring fields. 0: the server has none. */
+    unsigned timed_version; /* A file with expiring fields has it. 0: the server has none. */
 } servers[] = {
     {"7.0", false, 0}, {"8.8", true, RDB_VERSION_TIMED}, {"valkey", true, RDB_VERSION_VALKEY_MIN}};
 

@@ -10,8 +10,7 @@ static const char commands[] =
     "cluster|slot-stats cluster|syncslots "
     "hotkeys hotkeys|get hotkeys|help hotkeys|reset hotkeys|start hotkeys|stop "
     "trimslots "
-    "vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim "
-    "xackdel xcfgset xdelex xidmprecord xnack ";
+    "vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim ";
 
 /* All but the first belong to modules, which Redis 8 and Valkey's bundle load by default. */
 static const char categories[] = "array bloom cms cuckoo json search tdigest timeseries topk";

@@ -16,7 +16,6 @@ static void times_write(uint8_t at[TIMES_SIZE], const struct collection_times *t
     base_put_le64(at + 24, (uint64_t)times->shift_ms);
 }
 
-/* Reads the rest of a head whose second byte is more than FLAT. */
 static bool times_read(struct base_bytes head, size_t at, struct collection_times *ret_times)
 {
     if (head.size - at != TIMES_SIZE || head.data[0] != BASE_TYPE_HASH ||
@@ -31,6 +30,14 @@ static bool times_read(struct base_bytes head, size_t at, struct collection_time
            (times.first_ms | times.last_ms) >> 50 == 0 &&
            (times.last_ms == 0 || times.last_ms >= times.first_ms) &&
            times.shift_ms >= -SHIFT_MS_MAX && times.shift_ms <= SHIFT_MS_MAX;
+}
+
+/* Reads the rest of a head whose second byte is more than FLAT. */
+static bool newer_read(struct base_bytes bytes, size_t at, struct collection_head *head)
+{
+    head->is_extended = bytes.data[1] == COLLECTION_HEAD_EXTENDED;
+    return head->is_extended ? head->type == BASE_TYPE_STREAM && at == bytes.size
+                             : times_read(bytes, at, &head->times);
 }
 
 bool collection_head_read(struct base_bytes bytes, struct collection_head *ret_head)
@@ -50,7 +57,7 @@ bool collection_head_read(struct base_bytes bytes, struct collection_head *ret_h
         if (!collection_word_next(bytes, &at, &head.roots[i]))
             return false;
     }
-    if ((bytes.data[1] > FLAT ? !times_read(bytes, at, &head.times) : at != bytes.size) ||
+    if ((bytes.data[1] > FLAT ? !newer_read(bytes, at, &head) : at != bytes.size) ||
         head.type < BASE_TYPE_LIST || head.type > BASE_TYPE_STREAM ||
         head.page_size < COLLECTION_PAGE_SIZE_MIN || head.page_size > COLLECTION_PAGE_SIZE_MAX ||
         head.next_page == 0 || head.next_page > COLLECTION_PAGE_NUMBER_MAX)
@@ -63,7 +70,8 @@ void collection_head_write(const struct collection_head *head, struct base_build
 {
     uint8_t *at = base_builder_grow(out, FIXED_SIZE);
     at[0] = (uint8_t)head->type;
-    at[1] = (uint8_t)(head->is_flat | (head->times.count > 0 ? COLLECTION_HEAD_TIMED : 0));
+    at[1] = (uint8_t)(head->is_flat | head->is_extended * COLLECTION_HEAD_EXTENDED |
+                      (head->times.count > 0 ? COLLECTION_HEAD_TIMED : 0));
     base_put_le16(at + 2, (uint16_t)head->page_size);
     base_put_le64(at + ID_AT, head->id);
     base_put_le64(at + 12, head->next_page);

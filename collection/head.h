@@ -3,9 +3,12 @@
  * small collection is one row.
  *
  *      0  u8   type                 4  u64  id
- *      1  u8   1: flat, 2: timed   12  u64  number of the next new page
+ *      1  u8   flags               12  u64  number of the next new page
  *      2  u16  page size           20  u64  size of all items
  *     28  for both trees: u32 size, the root page
+ *
+ * The flags are 1 for flat, 2 for timed, and 4 for extended. An *extended* stream has had records that only
+ * feature level 18 knows (stream.h). Older versions would lose or spoil them, so they refuse its head.
  *
  * A *timed* head is that of a hash with expiring fields (fields.h). It ends with the four numbers of struct
  * collection_times, 8 bytes each. Versions below feature level 18 refuse it.
@@ -28,6 +31,7 @@ enum {
     COLLECTION_FLAT_PAGES = 4,
     COLLECTION_HEAD_SIZE_MAX = 64 << 10,
     COLLECTION_HEAD_TIMED = 2, /* In the second byte. */
+    COLLECTION_HEAD_EXTENDED = 4,
 };
 
 /* Redis's limit for the expiry of a field, in the year 4199. A shift may lead a little beyond it. */
@@ -49,6 +53,7 @@ struct collection_times {
 struct collection_head {
     enum base_type type;
     bool is_flat; /* It is so small that Redis would have a compact encoding for it. */
+    bool is_extended;
     uint32_t page_size;
     /* Part of the key of each page. The shard sets it: the version with which the collection began. */
     uint64_t id;
@@ -79,6 +84,11 @@ struct collection_times collection_head_times(struct base_bytes head);
 
 /* In the summary of a timed head. Older versions do not look at this bit. */
 #define COLLECTION_SUMMARY_TIMED (UINT64_C(1) << 57)
+
+static inline bool collection_head_is_extended(struct base_bytes head)
+{
+    return head.size > 1 && (head.data[1] & COLLECTION_HEAD_EXTENDED) != 0;
+}
 
 /* Returns the summary (base/type.h) of a stored head. A damaged one counts as an empty list. */
 uint64_t collection_head_summary(struct base_bytes head);

@@ -1,122 +1,9 @@
 #include "collection/stream.h"
 
-#include "base/assert.h"
+#include "collection/stream_int.h"
 
-enum { NUMBER_SIZE = 8, ID_SIZE = 16, OWNED_SIZE = 1 + NUMBER_SIZE, FIELDS_MAX = 6 };
-
-/* ---- Keys and values ---- */
-
-/* Each tree has memory for one key, which is valid until the next one is made. */
-static struct base_bytes key_make(struct collection *stream, char letter, uint64_t owner,
-                                  struct base_bytes name)
-{
-    struct base_builder *key = &stream->keys[1];
-    *base_builder_resize(key, 1) = (uint8_t)letter;
-    if (letter != 'a' && letter != 'g')
-        base_put_be64(base_builder_grow(key, NUMBER_SIZE), owner);
-    base_builder_append(key, name);
-    return base_builder_bytes(key);
-}
-
-static struct base_bytes id_write(uint8_t at[ID_SIZE], struct collection_id id)
-{
-    base_put_be64(at, id.ms);
-    base_put_be64(at + NUMBER_SIZE, id.sequence);
-    return base_bytes_of(at, ID_SIZE);
-}
-
-static struct collection_id id_read(const uint8_t *at)
-{
-    return (struct collection_id){base_get_be64(at), base_get_be64(at + NUMBER_SIZE)};
-}
-
-static struct base_bytes id_key(struct collection *stream, char letter, uint64_t owner,
-                                struct collection_id id)
-{
-    uint8_t bytes[ID_SIZE];
-    return key_make(stream, letter, owner, id_write(bytes, id));
-}
-
-static struct base_bytes behind(struct base_bytes bytes, size_t size)
-{
-    return base_bytes_of(bytes.data + size, bytes.size - size);
-}
-
-static bool is_sound(struct collection *stream, bool holds)
-{
-    if (!holds)
-        collection_trouble(stream, TORC_DAMAGED);
-    return holds;
-}
-
-/* An item of the second tree: numbers, and then perhaps a name. */
-struct record {
-    struct base_bytes key, rest;
-    uint64_t numbers[FIELDS_MAX];
-};
-
-static bool record_read(struct collection *stream, struct collection_item item, size_t count,
-                        struct record *ret_record)
-{
-    if (!is_sound(stream, item.key.size > 0 && item.value.size >= count * NUMBER_SIZE))
-        return false;
-    *ret_record = (struct record){.key = item.key, .rest = behind(item.value, count * NUMBER_SIZE)};
-    for (size_t i = 0; i < count; i++)
-        ret_record->numbers[i] = base_get_be64(item.value.data + i * NUMBER_SIZE);
-    return true;
-}
-
-static bool record_find(struct collection *stream, struct base_bytes key, size_t count,
-                        struct record *ret_record)
-{
-    struct collection_item item = {.key = key};
-    return collection_tree_find(collection_second_tree(stream), key, NULL /* rank */,
-                                &item.value) &&
-           record_read(stream, item, count, ret_record);
-}
-
-static bool record_at(struct collection *stream, uint64_t rank, size_t count,
-                      struct record *ret_record)
-{
-    struct collection_item item;
-    return collection_tree_get(collection_second_tree(stream), rank, &item) &&
-           record_read(stream, item, count, ret_record);
-}
-
-static void record_put(struct collection *stream, const struct record *record, size_t count)
-{
-    struct base_builder value = base_builder_empty(stream->config.allocator);
-    TORC_ASSERT(count <= FIELDS_MAX);
-    for (size_t i = 0; i < count; i++)
-        base_put_be64(base_builder_grow(&value, NUMBER_SIZE), record->numbers[i]);
-    base_builder_append(&value, record->rest);
-    (void)collection_tree_put(collection_second_tree(stream),
-                              (struct collection_item){record->key, base_builder_bytes(&value)});
-    base_builder_fini(&value);
-}
-
-static struct collection_span span_of(const struct collection *stream, uint64_t first, uint64_t end)
-{
-    return (struct collection_span){first,
-                                    end > first && stream->trouble == TORC_OK ? end - first : 0};
-}
-
-static uint64_t owner_rank(struct collection *stream, char letter, uint64_t owner)
-{
-    return collection_tree_rank(collection_second_tree(stream),
-                                key_make(stream, letter, owner, base_bytes_of(NULL, 0)));
-}
-
-static struct collection_span owner_span(struct collection *stream, char letter, uint64_t owner)
-{
-    uint64_t first = owner_rank(stream, letter, owner);
-    return span_of(stream, first, owner_rank(stream, letter, owner + 1));
-}
-
-static void span_remove(struct collection *stream, struct collection_span span)
-{
-    collection_tree_remove(collection_second_tree(stream), span.first, span.count);
-}
+/* Marks the number that a released entry has in the place of its time. */
+#define RELEASED (UINT64_C(1) << 63)
 
 /* ---- Entries ---- */
 
@@ -245,7 +132,8 @@ void collection_group_remove(struct collection *stream, const struct collection_
         if (collection_consumer_at(stream, consumers.first + i, &consumer))
             span_remove(stream, owner_span(stream, 'q', consumer.number));
     }
-    span_remove(stream, owner_span(stream, 'p', group->number));
+    for (const char *letter = stream->head.is_extended ? "utrp" : "p"; *letter != '\0'; letter++)
+        span_remove(stream, owner_span(stream, *letter, group->number));
     span_remove(stream, consumers);
     (void)collection_tree_delete(collection_second_tree(stream),
                                  key_make(stream, 'g', 0, group->name));
@@ -257,13 +145,21 @@ struct collection_span collection_groups(struct collection *stream)
     return span_of(stream, first, owner_rank(stream, 'p', 0));
 }
 
+static struct collection_consumer consumer_of(const struct record *record, uint64_t group,
+                                              struct base_bytes name)
+{
+    const uint64_t *n = record->numbers;
+    uint64_t active_ms = record->rest.size >= NUMBER_SIZE ? base_get_be64(record->rest.data) : n[1];
+    return (struct collection_consumer){name, group, n[0], n[1], (int64_t)active_ms};
+}
+
 bool collection_consumer_find(struct collection *stream, uint64_t group, struct base_bytes name,
                               struct collection_consumer *ret_consumer)
 {
     struct record record;
     if (!record_find(stream, key_make(stream, 'c', group, name), 2, &record))
         return false;
-    *ret_consumer = (struct collection_consumer){name, group, record.numbers[0], record.numbers[1]};
+    *ret_consumer = consumer_of(&record, group, name);
     return true;
 }
 
@@ -273,9 +169,8 @@ bool collection_consumer_at(struct collection *stream, uint64_t rank,
     struct record record;
     if (!record_at(stream, rank, 2, &record) || !is_sound(stream, record.key.size >= OWNED_SIZE))
         return false;
-    *ret_consumer = (struct collection_consumer){behind(record.key, OWNED_SIZE),
-                                                 base_get_be64(record.key.data + 1),
-                                                 record.numbers[0], record.numbers[1]};
+    *ret_consumer =
+        consumer_of(&record, base_get_be64(record.key.data + 1), behind(record.key, OWNED_SIZE));
     return true;
 }
 
@@ -283,9 +178,10 @@ void collection_consumer_put(struct collection *stream, struct collection_consum
 {
     if (consumer->number == 0)
         consumer->number = number_take(stream);
-    const struct record record = {.key = key_make(stream, 'c', consumer->group, consumer->name),
-                                  .numbers = {consumer->number, consumer->seen_ms}};
-    record_put(stream, &record, 2);
+    const struct record record = {
+        .key = key_make(stream, 'c', consumer->group, consumer->name),
+        .numbers = {consumer->number, consumer->seen_ms, (uint64_t)consumer->active_ms}};
+    record_put(stream, &record, record.numbers[2] == record.numbers[1] ? 2 : 3);
 }
 
 uint64_t collection_consumer_remove(struct collection *stream,
@@ -294,9 +190,13 @@ uint64_t collection_consumer_remove(struct collection *stream,
     struct collection_tree tree = collection_second_tree(stream);
     struct collection_span own = owner_span(stream, 'q', consumer->number);
     struct collection_pending pending;
-    uint64_t count = collection_tree_count(tree);
     if (!collection_tree_want(tree, own.first, own.count))
         return 0;
+    for (uint64_t i = 0; i < own.count && stream->head.is_extended; i++) {
+        if (collection_pending_at(stream, consumer->group, own.first + i, &pending))
+            collection_queue_leave(stream, consumer->group, &pending);
+    }
+    uint64_t count = collection_tree_count(tree);
     /* Each deletion comes before the span, and lowers its ranks. */
     for (uint64_t i = 0; i < own.count; i++) {
         uint64_t rank = own.first + i - (count - collection_tree_count(tree));
@@ -322,7 +222,11 @@ bool collection_pending_find(struct collection *stream, uint64_t group, struct c
     if (!record_find(stream, id_key(stream, 'p', group, id), 2, &record))
         return false;
     *ret_pending =
-        (struct collection_pending){id, record.numbers[0], record.numbers[1], record.rest};
+        (struct collection_pending){id, record.numbers[0], record.numbers[1], record.rest, 0};
+    if (record.numbers[0] > RELEASED && record.rest.size == 0 && stream->head.is_extended) {
+        ret_pending->release = record.numbers[0] - RELEASED;
+        ret_pending->delivered_ms = 0;
+    }
     return true;
 }
 
@@ -336,33 +240,68 @@ bool collection_pending_at(struct collection *stream, uint64_t group, uint64_t r
                                    ret_pending);
 }
 
-/* Takes a pending entry from its consumer. False: it is not pending. */
-static bool pending_release(struct collection *stream, uint64_t group, struct collection_id id)
+static struct base_bytes queue_key(struct collection *stream, uint64_t group,
+                                   const struct collection_pending *pending)
+{
+    uint8_t bytes[NUMBER_SIZE + ID_SIZE];
+    base_put_be64(bytes, pending->release != 0 ? pending->release : pending->delivered_ms);
+    (void)id_write(bytes + NUMBER_SIZE, pending->id);
+    return key_make(stream, pending->release != 0 ? 'r' : 't', group,
+                    base_bytes_of(bytes, sizeof(bytes)));
+}
+
+static void queue_join(struct collection *stream, uint64_t group,
+                       const struct collection_pending *pending)
+{
+    record_put(stream, &(struct record){.key = queue_key(stream, group, pending)}, 0);
+}
+
+/* Takes a pending entry from its consumer and out of its queue. False: it is not pending. */
+static bool pending_detach(struct collection *stream, uint64_t group, struct collection_id id)
 {
     struct collection_pending pending;
     struct collection_consumer consumer;
     if (!collection_pending_find(stream, group, id, &pending))
         return false;
-    if (collection_consumer_find(stream, group, pending.consumer, &consumer))
+    if (pending.release == 0 &&
+        collection_consumer_find(stream, group, pending.consumer, &consumer))
         (void)collection_tree_delete(collection_second_tree(stream),
                                      id_key(stream, 'q', consumer.number, id));
+    if (stream->head.is_extended)
+        collection_queue_leave(stream, group, &pending);
     return true;
 }
 
 void collection_pending_put(struct collection *stream, const struct collection_consumer *consumer,
                             struct collection_pending pending)
 {
-    (void)pending_release(stream, consumer->group, pending.id);
+    struct collection_queues queues;
+    (void)pending_detach(stream, consumer->group, pending.id);
     const struct record record = {id_key(stream, 'p', consumer->group, pending.id), consumer->name,
                                   .numbers = {pending.delivered_ms, pending.deliveries}};
     record_put(stream, &record, 2);
     record_put(stream, &(struct record){.key = id_key(stream, 'q', consumer->number, pending.id)},
                0);
+    pending.release = 0;
+    if (collection_queues_find(stream, consumer->group, &queues) &&
+        collection_id_compare(pending.id, queues.indexed) <= 0)
+        queue_join(stream, consumer->group, &pending);
+}
+
+void collection_pending_release(struct collection *stream, uint64_t group,
+                                struct collection_pending pending)
+{
+    stream->head.is_extended = true;
+    (void)pending_detach(stream, group, pending.id);
+    const struct record record = {.key = id_key(stream, 'p', group, pending.id),
+                                  .numbers = {RELEASED | pending.release, pending.deliveries}};
+    record_put(stream, &record, 2);
+    queue_join(stream, group, &pending);
 }
 
 bool collection_pending_remove(struct collection *stream, uint64_t group, struct collection_id id)
 {
-    return pending_release(stream, group, id) &&
+    return pending_detach(stream, group, id) &&
            collection_tree_delete(collection_second_tree(stream), id_key(stream, 'p', group, id));
 }
 
@@ -389,4 +328,92 @@ struct collection_span collection_pending_of_consumer(struct collection *stream,
                                                       struct collection_id high)
 {
     return pending_span(stream, 'q', consumer, low, high);
+}
+
+/* ---- The queues of a group ---- */
+
+bool collection_queues_find(struct collection *stream, uint64_t group,
+                            struct collection_queues *ret_queues)
+{
+    struct record record;
+    if (!stream->head.is_extended ||
+        !record_find(stream, key_make(stream, 'u', group, base_bytes_of(NULL, 0)), 3, &record))
+        return false;
+    const uint64_t *n = record.numbers;
+    *ret_queues = (struct collection_queues){{n[0], n[1]}, n[2]};
+    return true;
+}
+
+void collection_queues_put(struct collection *stream, uint64_t group,
+                           struct collection_queues queues)
+{
+    const struct record record = {
+        .key = key_make(stream, 'u', group, base_bytes_of(NULL, 0)),
+        .numbers = {queues.indexed.ms, queues.indexed.sequence, queues.first_release}};
+    stream->head.is_extended = true;
+    record_put(stream, &record, 3);
+}
+
+struct collection_queues collection_queues_build(struct collection *stream, uint64_t group,
+                                                 uint64_t most)
+{
+    struct collection_queues queues = {.indexed = COLLECTION_ID_MIN};
+    struct collection_pending pending = {.id = COLLECTION_ID_MIN};
+    (void)collection_queues_find(stream, group, &queues);
+    if (collection_id_compare(queues.indexed, COLLECTION_ID_MAX) == 0)
+        return queues;
+    /* The span begins with the last entry of the step before, which does no harm. */
+    struct collection_span rest =
+        pending_span(stream, 'p', group, queues.indexed, COLLECTION_ID_MAX);
+    uint64_t count = rest.count < most ? rest.count : most;
+    if (!collection_tree_want(collection_second_tree(stream), rest.first, count))
+        return queues;
+    for (uint64_t i = 0; i < count; i++) {
+        if (collection_pending_at(stream, group, rest.first + i, &pending) && pending.release == 0)
+            queue_join(stream, group, &pending);
+    }
+    queues.indexed = count < rest.count ? pending.id : COLLECTION_ID_MAX;
+    collection_queues_put(stream, group, queues);
+    return queues;
+}
+
+struct collection_span collection_queue_released(struct collection *stream, uint64_t group,
+                                                 uint64_t first_release)
+{
+    if (!stream->head.is_extended)
+        return (struct collection_span){0, 0};
+    uint64_t first = number_rank(stream, 'r', group, first_release);
+    return span_of(stream, first, owner_rank(stream, 'r', group + 1));
+}
+
+struct collection_span collection_queue_delivered(struct collection *stream, uint64_t group,
+                                                  uint64_t before_ms)
+{
+    uint64_t first = owner_rank(stream, 't', group);
+    return span_of(stream, first, number_rank(stream, 't', group, before_ms));
+}
+
+bool collection_stream_has_released(struct collection *stream)
+{
+    return stream->head.is_extended && owner_rank(stream, 'r', 0) < owner_rank(stream, 's', 0);
+}
+
+bool collection_queue_at(struct collection *stream, uint64_t rank,
+                         struct collection_pending *ret_pending)
+{
+    struct record record;
+    if (!record_at(stream, rank, 0, &record) ||
+        !is_sound(stream, record.key.size == OWNED_SIZE + NUMBER_SIZE + ID_SIZE))
+        return false;
+    const uint8_t *at = record.key.data + OWNED_SIZE;
+    *ret_pending = (struct collection_pending){.id = id_read(at + NUMBER_SIZE)};
+    *(record.key.data[0] == 'r' ? &ret_pending->release : &ret_pending->delivered_ms) =
+        base_get_be64(at);
+    return true;
+}
+
+void collection_queue_leave(struct collection *stream, uint64_t group,
+                            const struct collection_pending *pending)
+{
+    (void)collection_tree_delete(collection_second_tree(stream), queue_key(stream, group, pending));
 }

@@ -571,6 +571,7 @@ void collection_copy(struct collection *to, struct collection *from)
     if (!collection_tree_want(collection_second_tree(from), 0, UINT64_MAX) || !is_there)
         return;
     collection_start(to, from->head.type);
+    to->head.is_extended = from->head.is_extended;
     to->head.is_flat = from->head.is_flat;
     to->head.page_size = from->head.page_size;
     to->head.times = from->head.times;

@@ -243,8 +243,7 @@ static enum rdb_lack value_read(struct rdb_file *file, unsigned form, struct col
     if (status == RDB_OK || file->window.is_overrun)
         return RDB_LACK_NONE;
     rdb_window_rewind(input, offset);
-    if (rdb_value_skip(input, form))
-        return RDB_LACK_STREAM_EXTRAS;
+    rdb_value_skip(input, form);
     (void)rdb_input_expect(input, status != RDB_MALFORMED);
     return RDB_LACK_VALUE_SIZE;
 }
@@ -274,7 +273,7 @@ static void key_read(struct rdb_file *file, struct collection *collection, struc
         rdb_array_skip(input);
     } else if (!fits || entry->database >= BASE_DATABASES_MAX) {
         entry->lack = fits ? RDB_LACK_DATABASE : RDB_LACK_KEY_SIZE;
-        (void)rdb_value_skip(input, form);
+        rdb_value_skip(input, form);
     } else {
         entry->lack = value_read(file, form, collection, entry);
     }

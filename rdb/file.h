@@ -24,7 +24,7 @@ enum rdb_lack {
     RDB_LACK_VALUE_SIZE,
     RDB_LACK_DATABASE,
     RDB_LACK_FIELDS_EXPIRE, /* Only a caller sets it, for a cluster below feature level 18. */
-    RDB_LACK_STREAM_EXTRAS, /* Idempotent producers, or pending entries without a consumer. */
+    RDB_LACK_STREAM_EXTRAS, /* The same, for an extended stream. */
     RDB_LACK_ARRAY,
     RDB_LACK_MODULE_VALUE,
     /* The next two entries are no keys. */
@@ -105,7 +105,7 @@ enum rdb_flaw rdb_file_judge(struct rdb_file *file);
 
 /* ---- Writing ---- */
 
-/* The version is RDB_VERSION_WRITTEN, RDB_VERSION_TIMED or RDB_VERSION_VALKEY_MIN. */
+/* The version is RDB_VERSION_WRITTEN, RDB_VERSION_TIMED, RDB_VERSION_STREAMS or RDB_VERSION_VALKEY_MIN. */
 void rdb_file_write_start(struct base_builder *out, unsigned version, uint64_t saved_ms);
 /* The keys that follow are in this database. A database may come several times. */
 void rdb_file_write_database(struct base_builder *out, uint64_t database);

@@ -4,7 +4,6 @@
  *
  *     a module's value   the module's id, then numbers that say what follows, each with that, up to a 0
  *     an array           count, 1 and a cursor or else 0, then for each element its index, a tag, its value
- *     the producers      count, then for each its name, a count, and so many strings, each with an id
  */
 #include "rdb/value_int.h"
 
@@ -24,13 +23,11 @@ static void things_skip(struct rdb_input *input, const char *letters)
     }
 }
 
-/* Skips a count, and so many times the things. Returns the count. */
-static uint64_t rows_skip(struct rdb_input *input, const char *letters)
+/* Skips a count, and so many times the things. */
+static void rows_skip(struct rdb_input *input, const char *letters)
 {
-    uint64_t count = rdb_number_read(input);
-    for (uint64_t left = count; left > 0 && rdb_input_is_ok(input); left--)
+    for (uint64_t left = rdb_number_read(input); left > 0 && rdb_input_is_ok(input); left--)
         things_skip(input, letters);
-    return count;
 }
 
 void rdb_module_fields_skip(struct rdb_input *input)
@@ -55,53 +52,49 @@ void rdb_array_skip(struct rdb_input *input)
     }
 }
 
-/* Returns whether it has producers, or pending entries without a consumer. */
-static bool stream_skip(struct rdb_input *input, unsigned version)
+static void stream_skip(struct rdb_input *input, unsigned version)
 {
-    bool has_extras = false;
-    (void)rows_skip(input, "ss");
+    rows_skip(input, "ss");
     things_skip(input, version >= 2 ? "nnnnnnnn" : "nnn");
     for (uint64_t groups = rdb_number_read(input); groups > 0 && rdb_input_is_ok(input); groups--) {
         things_skip(input, version >= 2 ? "snnn" : "snn");
-        (void)rows_skip(input, "itn");
+        rows_skip(input, "itn");
         for (uint64_t left = rdb_number_read(input); left > 0 && rdb_input_is_ok(input); left--) {
             things_skip(input, version >= 3 ? "stt" : "st");
-            (void)rows_skip(input, "i");
+            rows_skip(input, "i");
         }
-        has_extras |= version >= 5 && rows_skip(input, "i") > 0;
+        if (version >= 5)
+            rows_skip(input, "i");
     }
     if (version < 4)
-        return false;
+        return;
     things_skip(input, "nn");
     for (uint64_t left = rdb_number_read(input); left > 0 && rdb_input_is_ok(input); left--) {
         things_skip(input, "s");
-        (void)rows_skip(input, "snn");
-        has_extras = true;
+        rows_skip(input, "snn");
     }
     things_skip(input, "nn");
-    return has_extras;
 }
 
-bool rdb_value_skip(struct rdb_input *input, unsigned number)
+void rdb_value_skip(struct rdb_input *input, unsigned number)
 {
     const struct rdb_form *form = rdb_form_find(number);
-    if (form->layout == RDB_STREAM)
-        return stream_skip(input, form->version);
     things_skip(input, form->has_first_time ? "t" : "");
-    if (form->layout == RDB_PACKED || form->type == BASE_TYPE_STRING) {
+    if (form->layout == RDB_STREAM) {
+        stream_skip(input, form->version);
+    } else if (form->layout == RDB_PACKED || form->type == BASE_TYPE_STRING) {
         rdb_string_skip(input);
     } else if (form->times != RDB_UNTIMED) {
-        (void)rows_skip(input, form->times == RDB_TIMES_BEHIND ? "sst" : "nss");
+        rows_skip(input, form->times == RDB_TIMES_BEHIND ? "sst" : "nss");
     } else if (form->layout == RDB_TEXT_SCORES) {
         for (uint64_t left = rdb_number_read(input); left > 0 && rdb_input_is_ok(input); left--) {
             rdb_string_skip(input);
             (void)rdb_score_read(input, form->layout);
         }
     } else {
-        (void)rows_skip(input, form->layout == RDB_QUICKLIST_2 ? "ns"
-                               : form->type == BASE_TYPE_HASH  ? "ss"
-                               : form->type == BASE_TYPE_ZSET  ? "st"
-                                                               : "s");
+        rows_skip(input, form->layout == RDB_QUICKLIST_2 ? "ns"
+                         : form->type == BASE_TYPE_HASH  ? "ss"
+                         : form->type == BASE_TYPE_ZSET  ? "st"
+                                                         : "s");
     }
-    return false;
 }

@@ -2,20 +2,20 @@
  * rdb/stream -- streams in the RDB format. Brackets have what later versions add.
  *
  *     a stream     count, nodes, length, last id, [2: first id, highest deleted id, entries ever added],
- *                  count, groups, [4: two settings, a count of idempotent producers, two counters]
+ *                  count, groups, [4: duration, most messages, count, producers, added, duplicates]
  *     a node       a string with its base id, and a string with a listpack: the counts of live and of
  *                  deleted entries, count, the node's fields, 0, entries
  *     an entry     flags, both parts of the id minus those of the base id, values for the node's fields
  *                  or else a count and so many fields with values, the number of the entry's items so far
  *     a group      name, last delivered id, [2: entries read], count, pending entries, count, consumers,
- *                  [5: a count of pending entries without a consumer]
+ *                  [5: count, raw ids of the released entries in the order of their release]
  *     pending      raw id, time of the last delivery, number of deliveries
  *     a consumer   name, time when last seen, [3: time when last active], count, raw ids that are pending
+ *     a producer   name, count, messages from the oldest on: each has a name and an id
  *
  * An id is two numbers. A raw id or a base id is two big-endian u64. A time is a little-endian u64.
- * torc has neither such producers nor such pending entries, so both counts must be 0.
  */
-#include "collection/stream.h"
+#include "collection/producers.h"
 #include "collection/words.h"
 #include "rdb/packed.h"
 #include "rdb/value_int.h"
@@ -134,7 +134,7 @@ static void node_read(struct rdb_reader *reader, struct node *node)
 struct backlog {
     struct collection_pending *entries; /* The spill has the first `spilled_count` ones. */
     size_t capacity;
-    uint64_t count, spilled_count, owned_count;
+    uint64_t count, spilled_count, taken_count;
     uint64_t found_end;            /* The index behind the entry that was found last. */
     struct collection_id found_id; /* The id of that entry. */
 };
@@ -210,6 +210,17 @@ static bool backlog_find(struct rdb_reader *reader, struct backlog *backlog,
     return false;
 }
 
+/* Reads the id of a pending entry that has no place yet. */
+static bool backlog_take(struct rdb_reader *reader, struct backlog *backlog, uint64_t group,
+                         struct collection_pending *pending)
+{
+    struct collection_pending twin;
+    backlog->taken_count++;
+    return rdb_input_expect(
+        reader->input, backlog_find(reader, backlog, raw_id_read(reader->input), pending) &&
+                           !collection_pending_find(reader->collection, group, pending->id, &twin));
+}
+
 static void consumer_read(struct rdb_reader *reader, unsigned version, uint64_t group,
                           struct backlog *backlog, struct collection_stream *state)
 {
@@ -219,22 +230,34 @@ static void consumer_read(struct rdb_reader *reader, unsigned version, uint64_t 
                                            .group = group,
                                            .number = state->next_number++};
     struct collection_consumer twin;
-    struct collection_pending pending, owned;
+    struct collection_pending pending;
     consumer.seen_ms = rdb_little_endian_read(input, RDB_TIME_SIZE);
-    if (version >= 3)
-        (void)rdb_bytes_read(input, RDB_TIME_SIZE);
+    consumer.active_ms =
+        version >= 3 ? rdb_signed_read(input, RDB_TIME_SIZE) : (int64_t)consumer.seen_ms;
     if (!rdb_reader_has_room(reader, consumer.name.size) ||
         !rdb_input_expect(input, !collection_consumer_find(stream, group, consumer.name, &twin)))
         return;
     collection_consumer_put(stream, &consumer);
     for (uint64_t left = rdb_number_read(input); left > 0 && rdb_reader_has_room(reader, 0);
          left--) {
-        bool is_free = backlog_find(reader, backlog, raw_id_read(input), &pending) &&
-                       !collection_pending_find(stream, group, pending.id, &owned);
-        if (!rdb_input_expect(input, is_free))
+        if (!backlog_take(reader, backlog, group, &pending))
             return;
+        if (consumer.name.size == 0 && pending.delivered_ms > INT64_MAX)
+            pending.delivered_ms = 0; /* It would look like a released entry. */
         collection_pending_put(stream, &consumer, pending);
-        backlog->owned_count++;
+    }
+}
+
+static void released_read(struct rdb_reader *reader, uint64_t group, struct backlog *backlog,
+                          struct collection_stream *state)
+{
+    struct collection_pending pending;
+    for (uint64_t left = rdb_number_read(reader->input);
+         left > 0 && rdb_reader_has_room(reader, 0) &&
+         backlog_take(reader, backlog, group, &pending);
+         left--) {
+        pending.release = state->next_number++;
+        collection_pending_release(reader->collection, group, pending);
     }
 }
 
@@ -254,10 +277,67 @@ static void group_read(struct rdb_reader *reader, unsigned version, struct colle
     backlog_read(reader, &backlog);
     for (uint64_t left = rdb_number_read(input); left > 0 && rdb_input_is_ok(input); left--)
         consumer_read(reader, version, group.number, &backlog, state);
-    (void)rdb_input_expect(input, backlog.owned_count == backlog.count);
-    (void)rdb_input_expect(input, version < 5 || rdb_number_read(input) == 0);
+    if (version >= 5)
+        released_read(reader, group.number, &backlog, state);
+    (void)rdb_input_expect(input, backlog.taken_count == backlog.count);
     base_array_free(reader->first.allocator, backlog.entries, &backlog.capacity,
                     sizeof(*backlog.entries));
+}
+
+/* ---- Reading producers ---- */
+
+static bool name_has_room(struct rdb_reader *reader, struct base_bytes name)
+{
+    return rdb_input_require(reader->input, name.size <= COLLECTION_IDMP_NAME_SIZE_MAX,
+                             RDB_TOO_LARGE) &&
+           rdb_reader_has_room(reader, name.size);
+}
+
+/* A message is as old as its id says, but not from the future. */
+static void producer_read(struct rdb_reader *reader, struct collection_producers *all)
+{
+    struct rdb_input *input = reader->input;
+    struct collection *stream = reader->collection;
+    struct collection_producer producer = {.name = rdb_string_read(input, &reader->first),
+                                           .number = all->last_number + 1};
+    uint64_t now_ms = stream->config.now_ms != 0 ? stream->config.now_ms : INT64_MAX;
+    for (uint64_t left = rdb_number_read(input); left > 0 && rdb_input_is_ok(input); left--) {
+        struct collection_message message = {.name = rdb_string_read(input, &reader->second)};
+        message.id = id_read(input);
+        if (!name_has_room(reader, message.name))
+            return;
+        bool is_new = collection_message_append(stream, &producer, message,
+                                                message.id.ms < now_ms ? message.id.ms : now_ms);
+        (void)rdb_input_expect(input, is_new || stream->trouble != TORC_OK);
+    }
+    if (producer.count == 0 || !name_has_room(reader, producer.name))
+        return;
+    all->last_number++;
+    (void)rdb_input_expect(input, collection_producer_put(stream, &producer) ||
+                                      stream->trouble != TORC_OK);
+}
+
+static uint64_t setting_read(struct rdb_input *input, uint64_t usual, uint64_t most)
+{
+    uint64_t number = rdb_number_read(input);
+    return number >= 1 && number <= most ? number : usual;
+}
+
+/* Counters alone do not extend a stream, so that every cluster and router can use it. */
+static void producers_read(struct rdb_reader *reader)
+{
+    struct rdb_input *input = reader->input;
+    struct collection_producers all = {.last_number = 0};
+    all.duration_s =
+        setting_read(input, COLLECTION_IDMP_DURATION_S, COLLECTION_IDMP_DURATION_S_MAX);
+    all.message_count_max = setting_read(input, COLLECTION_IDMP_COUNT, COLLECTION_IDMP_COUNT_MAX);
+    for (uint64_t left = rdb_number_read(input); left > 0 && rdb_input_is_ok(input); left--)
+        producer_read(reader, &all);
+    all.added = rdb_number_read(input);
+    all.duplicates = rdb_number_read(input);
+    if (all.last_number > 0 || !collection_producers_have_defaults(&all) ||
+        (reader->collection->head.is_extended && all.added > 0))
+        collection_producers_put(reader->collection, all);
 }
 
 void rdb_stream_read(struct rdb_reader *reader, unsigned version)
@@ -281,10 +361,8 @@ void rdb_stream_read(struct rdb_reader *reader, unsigned version)
         group_read(reader, version, &state);
     /* It comes last and only once, since two portions of a spill must not have the same key. */
     collection_stream_put(reader->collection, state);
-    for (int i = 0; i < 5 && version >= 4; i++) {
-        uint64_t number = rdb_number_read(input);
-        (void)rdb_input_expect(input, i != 2 /* the producers */ || number == 0);
-    }
+    if (version >= 4)
+        producers_read(reader);
 }
 
 /* ---- Writing entries ---- */
@@ -413,7 +491,20 @@ static void pending_write(const struct rdb_writer *writer, uint64_t group,
     rdb_writer_drain(writer); /* There may be many groups or consumers without pending entries. */
 }
 
-static void group_write(const struct rdb_writer *writer, const struct collection_group *group)
+static void released_write(const struct rdb_writer *writer, uint64_t group)
+{
+    struct collection_span span = collection_queue_released(writer->collection, group, 0);
+    struct collection_pending pending;
+    rdb_number_write(writer->out, span.count);
+    for (uint64_t i = 0;
+         i < span.count && collection_queue_at(writer->collection, span.first + i, &pending); i++) {
+        raw_id_write(writer->out, pending.id);
+        rdb_writer_drain(writer);
+    }
+}
+
+static void group_write(const struct rdb_writer *writer, unsigned version,
+                        const struct collection_group *group)
 {
     struct collection *stream = writer->collection;
     struct base_builder *out = writer->out;
@@ -432,13 +523,61 @@ static void group_write(const struct rdb_writer *writer, const struct collection
          i++) {
         rdb_string_write(out, consumer.name);
         base_put_le64(base_builder_grow(out, RDB_TIME_SIZE), consumer.seen_ms);
+        if (version >= 3)
+            base_put_le64(base_builder_grow(out, RDB_TIME_SIZE), (uint64_t)consumer.active_ms);
         pending_write(writer, group->number,
                       collection_pending_of_consumer(stream, consumer.number, low, high),
                       false /* has_deliveries */);
     }
+    if (version >= 5)
+        released_write(writer, group->number);
 }
 
-void rdb_stream_write(const struct rdb_writer *writer)
+/* ---- Writing producers ---- */
+
+static void messages_write(const struct rdb_writer *writer, struct collection_span span)
+{
+    struct collection_message message;
+    rdb_number_write(writer->out, span.count);
+    for (uint64_t i = 0; i < span.count; i++) {
+        if (!collection_message_at(writer->collection, span.first + i, &message)) {
+            collection_trouble(writer->collection, TORC_DAMAGED);
+            return;
+        }
+        rdb_string_write(writer->out, message.name);
+        id_write(writer->out, message.id);
+        rdb_writer_drain(writer);
+    }
+}
+
+static void producers_write(const struct rdb_writer *writer)
+{
+    struct collection *stream = writer->collection;
+    struct base_builder *out = writer->out;
+    const struct collection_producers all = collection_producers_get(stream);
+    struct collection_span live = collection_producers_live(stream, &all);
+    struct collection_producer producer;
+    rdb_number_write(out, all.duration_s);
+    rdb_number_write(out, all.message_count_max);
+    rdb_number_write(out, live.count);
+    for (uint64_t i = 0;
+         i < live.count && collection_producer_at(stream, live.first + i, &producer); i++) {
+        rdb_string_write(out, producer.name);
+        messages_write(writer, collection_messages_live(stream, &all, producer.number));
+    }
+    rdb_number_write(out, all.added);
+    rdb_number_write(out, all.duplicates);
+}
+
+bool rdb_stream_has_extras(struct collection *stream)
+{
+    const struct collection_producers all = collection_producers_get(stream);
+    return !collection_producers_have_defaults(&all) ||
+           collection_producers_live(stream, &all).count > 0 ||
+           collection_stream_has_released(stream);
+}
+
+void rdb_stream_write(const struct rdb_writer *writer, unsigned version)
 {
     struct collection *stream = writer->collection;
     struct base_builder *out = writer->out;
@@ -455,5 +594,7 @@ void rdb_stream_write(const struct rdb_writer *writer)
     rdb_number_write(out, groups.count);
     for (uint64_t i = 0; i < groups.count && collection_group_at(stream, groups.first + i, &group);
          i++)
-        group_write(writer, &group);
+        group_write(writer, version, &group);
+    if (version >= 4)
+        producers_write(writer);
 }

@@ -12,6 +12,7 @@ enum { FORM_LIST = 1, FORM_SET = 2, FORM_HASH = 4, FORM_ZSET = 5, FORM_STREAM = 
 enum { FORM_TIMED_HASH = 24 }; /* Only previews of Redis 7.4 wrote the forms 22 and 23. */
 /* From this form on, Valkey and Redis differ. */
 enum { FORM_FIRST_DISPUTED = 22, OF_VALKEY = 256, FORM_VALKEY_HASH = OF_VALKEY + 22 };
+enum { FORM_NEWEST_STREAM = 27 };
 enum { NODE_SINGLE = 1, NODE_PACKED = 2 };
 enum { SIZE_OF_NAN = 253, SIZE_OF_INFINITY, SIZE_OF_MINUS_INFINITY };
 
@@ -49,7 +50,7 @@ static const struct rdb_form forms[] = {
             .times = RDB_TIMES_BEHIND,
             .has_first_time = true},
     [26] = {.type = BASE_TYPE_STREAM, .layout = RDB_STREAM, .version = 4},
-    [27] = {.type = BASE_TYPE_STREAM, .layout = RDB_STREAM, .version = 5},
+    [FORM_NEWEST_STREAM] = {.type = BASE_TYPE_STREAM, .layout = RDB_STREAM, .version = 5},
 };
 
 static const struct rdb_form valkey_hash = {
@@ -92,7 +93,9 @@ bool rdb_reader_has_room(struct rdb_reader *reader, size_t word_size)
     if (spill != NULL && collection_size(collection) > spill->size_max &&
         !collection->head.is_flat && rdb_input_is_ok(reader->input) &&
         rdb_input_require(reader->input, spill->take(spill->context, collection), RDB_TOO_LARGE)) {
+        bool is_extended = collection->head.is_extended;
         collection_start(collection, collection->head.type);
+        collection->head.is_extended = is_extended;
         collection->head.is_flat = false; /* A flat portion would have other keys. */
     }
     return rdb_input_require(reader->input,
@@ -264,6 +267,8 @@ unsigned rdb_form_written(struct collection *collection, unsigned version)
                                       [BASE_TYPE_STREAM] = FORM_STREAM};
     enum base_type type = collection->head.type;
     TORC_ASSERT(type >= BASE_TYPE_LIST && type <= BASE_TYPE_STREAM);
+    if (type == BASE_TYPE_STREAM && version == RDB_VERSION_STREAMS)
+        return FORM_NEWEST_STREAM;
     if (collection->head.times.count <= collection_fields_expired(collection))
         return form_of[type];
     TORC_ASSERT(version >= RDB_VERSION_TIMED);
@@ -335,14 +340,17 @@ void rdb_value_write_draining(struct collection *collection, unsigned form,
 {
     const struct rdb_writer writer = {collection, out, drain, dialect};
     if (collection->head.type == BASE_TYPE_STREAM)
-        rdb_stream_write(&writer);
+        rdb_stream_write(&writer, rdb_form_find(form)->version);
     else
         elements_write(&writer, rdb_form_find(form));
 }
 
 unsigned rdb_value_write(struct collection *collection, struct base_builder *out)
 {
-    unsigned form = rdb_form_written(collection, RDB_VERSION_TIMED);
+    struct rdb_dialect dialect = {.is_newer = collection->head.is_extended &&
+                                              rdb_stream_has_extras(collection)};
+    unsigned version = dialect.is_newer ? RDB_VERSION_STREAMS : RDB_VERSION_TIMED;
+    unsigned form = rdb_form_written(collection, version);
     (void)collection_tree_want(collection_first_tree(collection), 0, UINT64_MAX);
     /* A hash needs only the half of its second tree that is ordered by name. */
     if (collection->head.type == BASE_TYPE_STREAM || collection_is_timed(collection))
@@ -350,7 +358,7 @@ unsigned rdb_value_write(struct collection *collection, struct base_builder *out
                                    collection_tree_count(collection_second_tree(collection)));
     if (collection->trouble == TORC_OK) {
         rdb_byte_write(out, form);
-        rdb_value_write_draining(collection, form, out, NULL /* drain */, NULL /* dialect */);
+        rdb_value_write_draining(collection, form, out, NULL /* drain */, &dialect);
     }
-    return form == FORM_TIMED_HASH ? RDB_VERSION_TIMED : RDB_VERSION_WRITTEN;
+    return form == FORM_TIMED_HASH || form == FORM_NEWEST_STREAM ? version : RDB_VERSION_WRITTEN;
 }

@@ -12,6 +12,7 @@ enum {
     RDB_VERSION_MIN = 6,         /* Redis 2.6. */
     RDB_VERSION_WRITTEN = 10,    /* Redis 7.0. Every later server reads it. */
     RDB_VERSION_TIMED = 12,      /* Redis 7.4, whose fields can expire. Valkey does not read it. */
+    RDB_VERSION_STREAMS = 14,    /* Redis 8.8, whose streams have all that torc's have. */
     RDB_VERSION_MAX = 14,        /* Redis 8.8. */
     RDB_VERSION_VALKEY_MIN = 80, /* Valkey 9.0. Earlier ones write the files of Redis 7.2. */
     RDB_VERSION_VALKEY_MAX = 81,
@@ -34,7 +35,8 @@ enum base_type rdb_form_type(unsigned form);
 void rdb_value_read(struct rdb_input *input, unsigned form, struct collection *collection);
 
 /* Appends the form and the value, without expired fields. Returns the lowest version that has the form:
- * RDB_VERSION_TIMED if a field has an expiry, else RDB_VERSION_WRITTEN. It asks for all pages. If the collection
+ * RDB_VERSION_TIMED if a field has an expiry, RDB_VERSION_STREAMS for a stream with more than Redis 7.0 has,
+ * else RDB_VERSION_WRITTEN. It asks for all pages. If the collection
  * is in trouble afterwards, the output means nothing. */
 unsigned rdb_value_write(struct collection *collection, struct base_builder *out);
 
@@ -67,7 +69,8 @@ struct rdb_drain {
 };
 
 /* Returns the form that a collection has in a file of this version. A hash with expiring fields needs
- * RDB_VERSION_TIMED or later. */
+ * RDB_VERSION_TIMED or later. Only RDB_VERSION_STREAMS keeps a stream's producers and active times, and no
+ * other version can hold a released entry. */
 unsigned rdb_form_written(struct collection *collection, unsigned version);
 
 /* Like rdb_value_write, but without the byte of that form, and it asks for each page only when it needs it. */

@@ -71,14 +71,17 @@ bool rdb_reader_has_room(struct rdb_reader *reader, size_t word_size);
 
 /* ---- stream.c ---- */
 
-/* `version` is from 1 to 5. The writer writes version 2. */
+/* `version` is from 1 to 5. */
 void rdb_stream_read(struct rdb_reader *reader, unsigned version);
-void rdb_stream_write(const struct rdb_writer *writer);
+void rdb_stream_write(const struct rdb_writer *writer, unsigned version);
+
+/* Whether it has known messages, settings of its own or released entries, which need version 5. */
+bool rdb_stream_has_extras(struct collection *stream);
 
 /* ---- skip.c ---- */
 
-/* The form must have a type. Returns true for a stream with parts that torc's streams lack. */
-bool rdb_value_skip(struct rdb_input *input, unsigned number);
+/* The form must have a type. */
+void rdb_value_skip(struct rdb_input *input, unsigned number);
 void rdb_module_fields_skip(struct rdb_input *input);
 void rdb_array_skip(struct rdb_input *input);
 

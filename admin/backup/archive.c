@@ -27,7 +27,7 @@ enum {
     FORMAT_WITH_USERS = 2, /* An older tool would restore the keys, and leave them open to all. */
     FORMAT_WITH_COLLECTIONS = 3,
     FORMAT_WITH_CODE = 4,
-    FORMAT_WITH_TIMED_FIELDS = 5, /* An older tool would call their heads damaged. */
+    FORMAT_WITH_NEW_HEADS = 5, /* An older tool would call timed or extended heads damaged. */
     BLOCK_HEAD_SIZE = 12,
     RECORD_HEAD_SIZE = 16,
     BLOCK_SIZE_WANTED = 1 << 20,
@@ -61,11 +61,11 @@ static uint64_t chain_start(const struct admin_manifest *manifest)
 
 json_t *admin_manifest_json(const struct admin_manifest *manifest)
 {
-    int format = manifest->timed_hashes > 0  ? FORMAT_WITH_TIMED_FIELDS
-                 : manifest->code_rows > 0   ? FORMAT_WITH_CODE
-                 : manifest->collections > 0 ? FORMAT_WITH_COLLECTIONS
-                 : manifest->users > 0       ? FORMAT_WITH_USERS
-                                             : FORMAT_OF_KEYS;
+    int format = manifest->timed_hashes + manifest->extended_streams > 0 ? FORMAT_WITH_NEW_HEADS
+                 : manifest->code_rows > 0                               ? FORMAT_WITH_CODE
+                 : manifest->collections > 0                             ? FORMAT_WITH_COLLECTIONS
+                 : manifest->users > 0                                   ? FORMAT_WITH_USERS
+                                                                         : FORMAT_OF_KEYS;
     json_t *json = json_pack("{s:i, s:s, s:s, s:I, s:I, s:o}", "format", format, "cluster",
                              manifest->cluster, "taken", manifest->taken, "keys",
                              (json_int_t)manifest->keys, "bytes", (json_int_t)manifest->bytes,
@@ -81,6 +81,9 @@ json_t *admin_manifest_json(const struct admin_manifest *manifest)
         json_object_set_new(json, "code_rows", json_integer((json_int_t)manifest->code_rows));
     if (manifest->timed_hashes > 0)
         json_object_set_new(json, "timed_hashes", json_integer((json_int_t)manifest->timed_hashes));
+    if (manifest->extended_streams > 0)
+        json_object_set_new(json, "extended_streams",
+                            json_integer((json_int_t)manifest->extended_streams));
     return json;
 }
 
@@ -93,8 +96,10 @@ static void count_record(struct admin_manifest *manifest, const struct admin_rec
     if (!record->is_collection || record->has_more)
         return;
     manifest->collections++;
-    manifest->timed_hashes +=
-        collection_bundle_read(record->value, &bundle) && collection_head_is_timed(bundle.head);
+    if (!collection_bundle_read(record->value, &bundle))
+        return;
+    manifest->timed_hashes += collection_head_is_timed(bundle.head);
+    manifest->extended_streams += collection_head_is_extended(bundle.head);
 }
 
 /* ---- Writing ---- */
@@ -301,18 +306,20 @@ bool admin_archive_manifest(const char *dir, struct admin_manifest *ret_manifest
     char path[PATH_MAX];
     json_error_t error;
     const char *cluster, *taken, *checksum, *users_checksum = "0";
-    json_int_t keys, bytes, users = 0, collections = 0, code_rows = 0, timed_hashes = 0;
+    json_int_t keys, bytes, users = 0, collections = 0, code_rows = 0, timed_hashes = 0,
+                            extended = 0;
     snprintf(path, sizeof(path), "%s/" MANIFEST, dir);
     json_t *json = json_load_file(path, JSON_REJECT_DUPLICATES, &error);
     bool good = false;
-    if (json_integer_value(json_object_get(json, "format")) > FORMAT_WITH_TIMED_FIELDS) {
+    if (json_integer_value(json_object_get(json, "format")) > FORMAT_WITH_NEW_HEADS) {
         admin_fail("a newer torc has made the backup in %s; restore it with that version", dir);
     } else if (json == NULL ||
-               json_unpack_ex(json, &error, 0, "{s:s, s:s, s:I, s:I, s:s, s?I, s?s, s?I, s?I, s?I}",
-                              "cluster", &cluster, "taken", &taken, "keys", &keys, "bytes", &bytes,
-                              "checksum", &checksum, "users", &users, "users_checksum",
-                              &users_checksum, "collections", &collections, "code_rows", &code_rows,
-                              "timed_hashes", &timed_hashes) != 0) {
+               json_unpack_ex(json, &error, 0,
+                              "{s:s, s:s, s:I, s:I, s:s, s?I, s?s, s?I, s?I, s?I, s?I}", "cluster",
+                              &cluster, "taken", &taken, "keys", &keys, "bytes", &bytes, "checksum",
+                              &checksum, "users", &users, "users_checksum", &users_checksum,
+                              "collections", &collections, "code_rows", &code_rows, "timed_hashes",
+                              &timed_hashes, "extended_streams", &extended) != 0) {
         admin_fail("%s holds no finished backup (" MANIFEST ": %s)", dir, error.text);
     } else {
         *ret_manifest = (struct admin_manifest){
@@ -322,6 +329,7 @@ bool admin_archive_manifest(const char *dir, struct admin_manifest *ret_manifest
             .collections = (uint64_t)collections,
             .code_rows = (uint64_t)code_rows,
             .timed_hashes = (uint64_t)timed_hashes,
+            .extended_streams = (uint64_t)extended,
             .users = (uint64_t)users,
             .users_checksum = users == 0 ? 0 : strtoull(users_checksum, NULL, 16)};
         snprintf(ret_manifest->cluster, sizeof(ret_manifest->cluster), "%.*s",
@@ -473,6 +481,7 @@ bool admin_archive_read(const char *dir, const struct admin_manifest *manifest, 
          reader.seen.bytes != manifest->bytes || reader.seen.checksum != manifest->checksum ||
          reader.seen.keys != manifest->keys || reader.seen.code_rows != manifest->code_rows ||
          reader.seen.collections != manifest->collections ||
+         reader.seen.extended_streams != manifest->extended_streams ||
          reader.seen.timed_hashes != manifest->timed_hashes))
         flaw = "it is not the file that " MANIFEST " describes";
     if (flaw != NULL)

@@ -33,6 +33,7 @@ struct admin_manifest {
     uint64_t users, users_checksum; /* These describe the file of users. 0 users: there is none. */
     uint64_t collections;           /* So many of the keys are no strings. */
     uint64_t timed_hashes;          /* So many of those have fields with an expiry. */
+    uint64_t extended_streams;      /* So many of those are extended streams (collection/head.h). */
     uint64_t code_rows;             /* Rows of scripts and functions. They are no keys. */
 };
 

@@ -78,6 +78,11 @@ static int check_types(const struct restore *restore)
         return admin_fail("the backup has hashes whose fields expire, which need feature level %d, "
                           "so nothing was restored. Run `torc-admin upgrade` first",
                           CLUSTER_LEVEL_FIELDS);
+    if (manifest->extended_streams > 0 && map->feature_level < CLUSTER_LEVEL_FIELDS)
+        return admin_fail(
+            "the backup has streams that have used idempotent producers, XNACK or CLAIM, "
+            "which need feature level %d, so nothing was restored. Run `torc-admin upgrade` first",
+            CLUSTER_LEVEL_FIELDS);
     return 0;
 }
 

@@ -10,6 +10,7 @@
 #include "base/key.h"
 #include "collection/bundle.h"
 #include "collection/fields.h"
+#include "collection/stream.h"
 #include "rdb/crc64.h"
 #include "rdb/file.h"
 #include "router/resp/empty_key.h"
@@ -124,6 +125,20 @@ static bool value_judge(const struct value *value, struct base_bytes name)
     return false;
 }
 
+/* False: the file has no form for the collection. */
+static bool version_judge(struct value *value, struct base_bytes name)
+{
+    if (value->dump->version == RDB_VERSION_STREAMS ||
+        !collection_stream_has_released(&value->collection) || value->collection.trouble != TORC_OK)
+        return true;
+    json_t *text = admin_json_escaped(name);
+    admin_fail("the stream \"%s\" has entries that XNACK has released, which only Redis 8.8 can "
+               "hold. Use --for 8.8, or claim them with XAUTOCLAIM and take a new backup",
+               json_string_value(text));
+    json_decref(text);
+    return false;
+}
+
 static bool pages_add(struct admin_dump *dump, const struct collection_bundle *bundle)
 {
     uint8_t key[sizeof(uint64_t)];
@@ -160,13 +175,14 @@ static bool collection_write(struct admin_dump *dump, const struct admin_record 
     /* The version comes from the manifest, which is compared with the records only at the end. */
     if (collection_is_timed(&value.collection) && dump->version < RDB_VERSION_TIMED)
         collection_trouble(&value.collection, TORC_DAMAGED);
-    if (value.collection.trouble == TORC_OK) {
+    bool fits = version_judge(&value, name);
+    if (fits && value.collection.trouble == TORC_OK) {
         unsigned form = rdb_form_written(&value.collection, dump->version);
         rdb_file_write_key(&dump->out, form, name, record->expiry_ms);
         rdb_value_write_draining(&value.collection, form, &dump->out,
                                  &(struct rdb_drain){value_drain, &value}, &dump->dialect);
     }
-    bool good = !dump->has_failed && value_judge(&value, name);
+    bool good = fits && !dump->has_failed && value_judge(&value, name);
     collection_fini(&value.collection);
     admin_spool_clear(&value.spool);
     base_builder_fini(&value.page);

@@ -28,8 +28,10 @@ static const struct server {
     const char *name;
     bool is_newer;          /* See struct rdb_dialect. */
     unsigned timed_version; /* A file with expiring fields has it. 0: the server has none. */
-} servers[] = {
-    {"7.0", false, 0}, {"8.8", true, RDB_VERSION_TIMED}, {"valkey", true, RDB_VERSION_VALKEY_MIN}};
+    bool has_producers;     /* It has all that extended streams have. */
+} servers[] = {{"7.0", false, 0, false},
+               {"8.8", true, RDB_VERSION_TIMED, true},
+               {"valkey", true, RDB_VERSION_VALKEY_MIN, false}};
 
 struct exporting {
     const char *backup, *path, *server_name;
@@ -92,9 +94,13 @@ static void result_print(const struct exporting *export, const struct admin_dump
     else
         printf("%s has %s keys (%s), as of %s. %s.\n", export->path,
                admin_count(manifest->keys, keys), admin_bytes(dump->size, size), manifest->taken,
-               dump->version == RDB_VERSION_WRITTEN ? "Redis 7.0 or later, and Valkey, load it"
-               : dump->version == RDB_VERSION_TIMED ? "Redis 7.4 or later loads it"
-                                                    : "Valkey 9 or later loads it");
+               dump->version == RDB_VERSION_WRITTEN   ? "Redis 7.0 or later, and Valkey, load it"
+               : dump->version == RDB_VERSION_TIMED   ? "Redis 7.4 or later loads it"
+               : dump->version == RDB_VERSION_STREAMS ? "Redis 8.8 or later loads it"
+                                                      : "Valkey 9 or later loads it");
+    if (manifest->extended_streams > 0 && dump->version != RDB_VERSION_STREAMS)
+        fputs("note: only Redis 8.8 has idempotent producers, so streams are without theirs\n",
+              out);
     if (dump->database_count > DATABASES_DEFAULT)
         fprintf(out, "note: the server needs the setting `databases %u`\n", dump->database_count);
     if (manifest->users > 0)
@@ -109,6 +115,8 @@ static int export_run(struct exporting *export)
         return 1;
     unsigned version =
         export->manifest.timed_hashes > 0 ? export->server->timed_version : RDB_VERSION_WRITTEN;
+    if (export->manifest.extended_streams > 0 && export->server->has_producers)
+        version = RDB_VERSION_STREAMS;
     admin_dump_init(&dump, &export->space, file, export->path, version,
                     admin_manifest_taken_ms(&export->manifest));
     dump.is_dialect_chosen = export->server != NULL;
@@ -148,6 +156,11 @@ static int check_files(struct exporting *export)
             "7.4 or later, or --for valkey for Valkey 9. For older servers, remove "
             "the expiries with HPERSIST and take a new backup",
             admin_count(export->manifest.timed_hashes, size));
+    if (export->manifest.extended_streams > 0 && export->server == NULL)
+        return admin_refuse("the backup has streams that have used idempotent producers, XNACK or "
+                            "CLAIM (%s). Add --for 8.8 to keep all of that for Redis 8.8. With "
+                            "--for 7.0 or --for valkey the producers are left out",
+                            admin_count(export->manifest.extended_streams, size));
     if (!exists)
         return 0;
     if (admin_archive_owns(export->path))
@@ -189,7 +202,8 @@ int admin_export_main(int argc, char **argv)
         "torc-admin export BACKUP FILE [OPTIONS]",
         "Writes a backup as an RDB file, with all types, databases, expiries and functions.\n"
         "Redis 7.0 or later, and Valkey, load it. Hash fields with an expiry need Redis 7.4\n"
-        "(--for 8.8) or Valkey 9 (--for valkey). The command needs no cluster:\n"
+        "(--for 8.8) or Valkey 9 (--for valkey). Idempotent producers of streams need\n"
+        "Redis 8.8. The command needs no cluster:\n"
         "`torc-admin backup` makes the backup. Only its owner may read the file.\n"
         "\n"
         "Exit status:\n"

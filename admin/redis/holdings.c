@@ -23,8 +23,7 @@ static const struct {
     [RDB_LACK_STREAM_EXTRAS] = {"stream_extras",
                                 "streams with idempotent producers, or with entries that XNACK "
                                 "has released",
-                                "claim such entries with XAUTOCLAIM, and let the producers' ids "
-                                "expire"},
+                                "they need feature level 18; run `torc-admin upgrade` first"},
     [RDB_LACK_ARRAY] = {"array", "arrays", NULL},
     [RDB_LACK_MODULE_VALUE] = {"module_value", "keys with a module's type", NULL},
     [RDB_LACK_MODULE_DATA] = {"module_data", "other data of modules", NULL},

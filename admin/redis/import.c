@@ -67,7 +67,7 @@ static enum torc_status files_read(struct import *import, const char *label,
     reading.key_size_max = import->holdings.key_size_max;
     reading.value_size_max = import->holdings.value_size_max;
     reading.page_size = COLLECTION_PAGE_SIZE;
-    reading.lacks_timed_fields = import->view.map.feature_level < CLUSTER_LEVEL_FIELDS;
+    reading.lacks_level_18 = import->view.map.feature_level < CLUSTER_LEVEL_FIELDS;
     reading.advance = advance;
     reading.interrupt = interrupt;
     reading.context = import;

@@ -38,7 +38,10 @@ enum collection_command_id collection_call_write(enum collection_command_id id,
     if (!collection_command_is(collection_command(id), COLLECTION_HAS_STAND_IN)) {
         collection_call_words_write(
             args, collection_call_has_router_option(id, arg_count) ? 3 : arg_count, out);
-        return id;
+        return id == COLLECTION_XADD &&
+                       collection_stream_call(id, args, arg_count) == COLLECTION_XADD_IDMP
+                   ? COLLECTION_XADD_IDMP
+                   : id;
     }
     struct base_builder reply = base_builder_empty(out->allocator);
     struct collection_run run = {
@@ -87,6 +90,7 @@ enum torc_status collection_call_run(const struct collection_call *call,
                                  .context = collection,
                                  .seed = call->seed,
                                  .is_trial = call->is_trial,
+                                 .is_call = true,
                                  .reply = reply,
                                  .reply_size_max = call->reply_size_max};
     collection_command_run(command, &run);

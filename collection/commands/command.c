@@ -51,7 +51,7 @@ void collection_command_run(const struct collection_command *command, struct col
     run->prng = base_prng_seeded(run->seed);
     if (run->wait != NULL) {
         run->wait->blocks = run->wait->is_shared = false;
-        run->wait->demand = 0;
+        run->wait->demand = run->wait->retry_ms = 0;
     }
     command->function(run);
 }

@@ -46,6 +46,9 @@ enum collection_field_events {
     COLLECTION_FIELD_DELETED = 8,
 };
 
+/* The version of Redis whose fields XINFO has. */
+enum collection_xinfo_version { COLLECTION_XINFO_7_0, COLLECTION_XINFO_7_2, COLLECTION_XINFO_8_8 };
+
 struct collection_run;
 
 struct collection_command {
@@ -69,6 +72,11 @@ bool collection_command_takes(const struct collection_command *command, size_t a
 uint64_t collection_command_weight(const struct collection_command *command,
                                    const struct base_bytes *args, size_t arg_count);
 
+/* For XADD and XTRIM, whose newer options their numbers do not take on a shard: returns the command that a shard
+ * runs for these words. NO_COMMAND: only a router can run them. */
+enum collection_command_id collection_stream_call(enum collection_command_id id,
+                                                  const struct base_bytes *args, size_t arg_count);
+
 /* Whether a command may wait, and what it keeps between its tries. */
 struct collection_wait {
     bool has_waited;
@@ -80,6 +88,8 @@ struct collection_wait {
     uint64_t demand;
     bool is_shared; /* It takes nothing, so one element may serve all commands with its demand. */
     uint64_t timeout_ms; /* 0: for ever. */
+    uint64_t
+        retry_ms; /* After so long it may find something although no key has changed. 0: never. */
 };
 
 struct collection_run {
@@ -94,7 +104,9 @@ struct collection_run {
     uint64_t seed;
     struct collection_wait *wait; /* NULL: the command is in a transaction or a script. */
     bool is_trial;                /* Only the pages that it asks for count. */
+    bool is_call;                 /* A shard runs or tries it (call.h). */
     bool is_in_script;
+    enum collection_xinfo_version xinfo_version;
     bool hides_keys;            /* The client may not read all keys, so SORT takes no patterns. */
     struct base_builder *reply; /* Empty at first. See reply.h. */
     size_t reply_size_max;
@@ -103,6 +115,7 @@ struct collection_run {
     /* Set by collection_command_run. In both cases the caller must drop all changes. */
     bool has_failed;   /* The reply is an error. */
     bool is_too_large; /* The reply is incomplete. */
+    bool is_quiet; /* It may have written its key, but has not done what its notification says. */
     struct base_prng prng;
     bool has_trimmed,
         has_made_consumer; /* XADD has removed entries; a group has got a new consumer. */

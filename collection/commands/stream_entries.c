@@ -14,7 +14,52 @@ struct trim {
     bool is_rough, has_limit, needs_stream;
     int64_t length, limit;
     struct collection_id least;
+    enum collection_policy policy;
+    size_t producer, message; /* The words behind IDMP. IDMPAUTO has no second one. */
 };
+
+/* The sets of options that a command may take. */
+enum {
+    ADDING = 1,     /* NOMKSTREAM. */
+    KEEPING = 2,    /* KEEPREF. */
+    PRODUCING = 4,  /* IDMP and IDMPAUTO. */
+    REFERENCES = 8, /* DELREF and ACKED. */
+};
+
+/* An entry of a log must do the same on nodes of all versions. So on a shard the numbers of XADD and XTRIM keep
+ * the options of Redis 7.0. A trial changes nothing. */
+static unsigned newer_options(const struct collection_run *run, unsigned options)
+{
+    return run->is_call && !run->is_trial ? 0 : options;
+}
+
+/* Every option begins with a letter, and no id does. */
+static bool may_be_option(struct base_bytes word)
+{
+    return word.size > 0 && word.data[0] >= 'A';
+}
+
+enum collection_command_id collection_stream_call(enum collection_command_id id,
+                                                  const struct base_bytes *args, size_t arg_count)
+{
+    enum collection_command_id call = id;
+    for (size_t i = 2; i < arg_count && may_be_option(args[i]); i++) {
+        if (base_word_is(args[i], "MAXLEN") || base_word_is(args[i], "MINID")) {
+            i += i + 1 < arg_count &&
+                         (base_word_is(args[i + 1], "~") || base_word_is(args[i + 1], "="))
+                     ? 2
+                     : 1;
+        } else if (base_word_is(args[i], "LIMIT")) {
+            i++;
+        } else if (id == COLLECTION_XTRIM || collection_policy_of(args[i]) > COLLECTION_KEEPREF) {
+            return COLLECTION_NO_COMMAND;
+        } else if (!base_word_is(args[i], "NOMKSTREAM")) {
+            i += base_word_is(args[i], "IDMP") ? 2 : base_word_is(args[i], "IDMPAUTO");
+            call = COLLECTION_XADD_IDMP;
+        }
+    }
+    return call;
+}
 
 /* ---- Trimming ---- */
 
@@ -34,11 +79,41 @@ static size_t strategy_read(struct collection_run *run, size_t word, struct trim
     return word;
 }
 
+/* Reads IDMP or IDMPAUTO with what follows. Returns the last word that it has read. */
+static size_t producer_read(struct collection_run *run, size_t word, struct trim *trim)
+{
+    bool has_message = collection_word_is(run, word, "IDMP");
+    if (trim->producer != 0)
+        (void)collection_fail(run, "ERR syntax error, IDMP/IDMPAUTO specified multiple times");
+    trim->producer = ++word;
+    if (run->args[word].size == 0)
+        (void)collection_fail(
+            run, has_message ? "ERR syntax error, IDMP requires a non-empty producer ID"
+                             : "ERR syntax error, IDMPAUTO requires a non-empty producer ID");
+    if (!collection_name_check(run, word) || !has_message)
+        return word;
+    trim->message = ++word;
+    if (run->args[word].size == 0)
+        (void)collection_fail(run, "ERR syntax error, IDMP requires a non-empty idempotent ID");
+    (void)collection_name_check(run, word);
+    return word;
+}
+
+static bool policy_read(struct base_bytes word, unsigned options, struct trim *trim)
+{
+    enum collection_policy policy = collection_policy_of(word);
+    if (policy == COLLECTION_NO_POLICY || trim->policy != COLLECTION_NO_POLICY ||
+        (options & (policy == COLLECTION_KEEPREF ? KEEPING : REFERENCES)) == 0)
+        return false;
+    trim->policy = policy;
+    return true;
+}
+
 /* Returns the first word that is no option. */
-static size_t options_read(struct collection_run *run, bool adds, struct trim *trim)
+static size_t options_read(struct collection_run *run, unsigned options, struct trim *trim)
 {
     size_t word = 2;
-    for (; word < run->arg_count && !run->has_failed; word++) {
+    for (; word < run->arg_count && !run->has_failed && may_be_option(run->args[word]); word++) {
         bool has_next = word + 1 < run->arg_count;
         if (has_next &&
             (collection_word_is(run, word, "MAXLEN") || collection_word_is(run, word, "MINID"))) {
@@ -47,9 +122,13 @@ static size_t options_read(struct collection_run *run, bool adds, struct trim *t
             trim->has_limit = collection_integer(run, ++word, &trim->limit);
             if (trim->has_limit && trim->limit < 0)
                 (void)collection_fail(run, "ERR The LIMIT argument must be >= 0.");
-        } else if (adds && collection_word_is(run, word, "NOMKSTREAM")) {
+        } else if ((options & ADDING) != 0 && collection_word_is(run, word, "NOMKSTREAM")) {
             trim->needs_stream = true;
-        } else {
+        } else if ((options & PRODUCING) != 0 &&
+                   ((has_next && collection_word_is(run, word, "IDMPAUTO")) ||
+                    (word + 2 < run->arg_count && collection_word_is(run, word, "IDMP")))) {
+            word = producer_read(run, word, trim);
+        } else if (!policy_read(run->args[word], options, trim)) {
             break;
         }
     }
@@ -78,7 +157,8 @@ static uint64_t block_count(const struct collection *stream)
     return count < BLOCK_COUNT_MAX ? count : BLOCK_COUNT_MAX;
 }
 
-static uint64_t trim_run(struct collection *stream, const struct trim *trim)
+static uint64_t trim_run(struct collection_run *run, struct collection *stream,
+                         const struct trim *trim)
 {
     uint64_t total = collection_count(stream), count = 0;
     uint64_t limit = trim->has_limit ? (uint64_t)trim->limit : TRIM_LIMIT;
@@ -86,12 +166,17 @@ static uint64_t trim_run(struct collection *stream, const struct trim *trim)
         count = total - (uint64_t)trim->length;
     if (trim->strategy == TRIM_BY_ID)
         count = collection_entries(stream, trim->least, COLLECTION_ID_MAX).first;
+    uint64_t end = trim->strategy == TRIM_BY_ID ? count : total;
     if (trim->is_rough && limit != 0 && count > limit)
         count = limit;
     if (trim->is_rough && count < total) { /* The blocks begin at the first entry ever added. */
         uint64_t rest = (collection_stream_get(stream).added - total + count) % block_count(stream);
         count -= rest < count ? rest : count;
     }
+    if (count > 0 && trim->policy == COLLECTION_DELREF)
+        return collection_trim_with_references(run, stream, count);
+    if (count > 0 && trim->policy == COLLECTION_ACKED)
+        return collection_trim_acknowledged(run, stream, count, end);
     collection_tree_remove(collection_first_tree(stream), 0, count);
     return count;
 }
@@ -99,13 +184,13 @@ static uint64_t trim_run(struct collection *stream, const struct trim *trim)
 void collection_xtrim(struct collection_run *run)
 {
     struct trim trim = {.strategy = TRIM_NONE};
-    if (options_read(run, false /* adds */, &trim) < run->arg_count)
+    if (options_read(run, newer_options(run, KEEPING | REFERENCES), &trim) < run->arg_count)
         (void)collection_fail(run, COLLECTION_SYNTAX_ERROR);
     struct collection *stream = options_check(run, false /* adds */, &trim)
                                     ? collection_key(run, 1, BASE_TYPE_STREAM)
                                     : NULL;
     if (stream != NULL)
-        collection_reply_count(run, trim_run(stream, &trim));
+        collection_reply_count(run, trim_run(run, stream, &trim));
 }
 
 /* ---- Adding ---- */
@@ -147,13 +232,36 @@ static bool id_choose(struct collection_run *run, struct wanted_id wanted, uint6
     return true;
 }
 
-void collection_xadd(struct collection_run *run)
+/* Looks for the message among those that its producer has sent. False: the stream has got it before, and the
+ * reply is written. Otherwise the message is noted with the id that its entry gets. */
+static bool message_admit(struct collection_run *run, struct collection *stream,
+                          const struct trim *trim, size_t first_field, struct collection_id id)
+{
+    uint8_t bytes[COLLECTION_CONTENT_ID_SIZE];
+    struct collection_producers all = collection_producers_get(stream);
+    struct collection_message message = {trim->message != 0
+                                             ? run->args[trim->message]
+                                             : collection_content_id(run, first_field, bytes),
+                                         id};
+    bool is_new = collection_message_note(stream, &all, run->args[trim->producer], &message);
+    all.duplicates += !is_new;
+    collection_producers_put(stream, all);
+    run->is_quiet = !is_new;
+    if (!is_new)
+        collection_reply_id(run, message.id);
+    return is_new;
+}
+
+static void add_run(struct collection_run *run, unsigned options)
 {
     struct trim trim = {.strategy = TRIM_NONE};
     struct wanted_id wanted = {.has_ms = false};
-    size_t word = options_read(run, true /* adds */, &trim);
-    if ((word < run->arg_count && !wanted_read(run, word, &wanted)) ||
-        !options_check(run, true /* adds */, &trim))
+    size_t word = options_read(run, ADDING | options, &trim);
+    if (word < run->arg_count && wanted_read(run, word, &wanted) && wanted.has_ms &&
+        trim.producer != 0)
+        (void)collection_fail(
+            run, "ERR syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs");
+    if (!options_check(run, true /* adds */, &trim))
         return;
     if (word + 3 > run->arg_count || (run->arg_count - word) % 2 == 0)
         (void)collection_fail_arity(run, "xadd");
@@ -170,6 +278,10 @@ void collection_xadd(struct collection_run *run)
     struct collection_stream state = collection_stream_get(stream);
     if (!id_choose(run, wanted, stream->config.now_ms, &state.last))
         return;
+    if (stream->head.is_extended)
+        collection_producers_sweep(stream);
+    if (trim.producer != 0 && !message_admit(run, stream, &trim, word + 1, state.last))
+        return;
 
     struct base_builder fields = base_builder_empty(run->allocator);
     while (++word < run->arg_count)
@@ -179,8 +291,18 @@ void collection_xadd(struct collection_run *run)
     base_builder_fini(&fields);
     state.added++;
     collection_stream_put(stream, state);
-    run->has_trimmed = trim_run(stream, &trim) > 0;
+    run->has_trimmed = trim_run(run, stream, &trim) > 0;
     collection_reply_id(run, state.last);
+}
+
+void collection_xadd(struct collection_run *run)
+{
+    add_run(run, newer_options(run, KEEPING | PRODUCING | REFERENCES));
+}
+
+void collection_xadd_idmp(struct collection_run *run)
+{
+    add_run(run, KEEPING | PRODUCING);
 }
 
 /* ---- Listing and deleting ---- */

@@ -107,7 +107,8 @@ void collection_xgroup_createconsumer(struct collection_run *run)
         return;
     bool exists = collection_consumer_find(stream, group.number, run->args[SUBJECT], &consumer);
     if (!exists)
-        (void)collection_consumer_greet(run, stream, group.number, run->args[SUBJECT]);
+        (void)collection_consumer_greet(run, stream, group.number, run->args[SUBJECT],
+                                        false /* is_active */);
     collection_reply_integer(run, !exists);
 }
 
@@ -132,10 +133,23 @@ static struct collection *info_open(struct collection_run *run)
                : NULL;
 }
 
-static void count_field(struct collection_run *run, const char *name, uint64_t count)
+/* Some clients refuse a reply with a field that they do not know. So newer fields come only if the operator asks
+ * for them, or if the stream uses what they describe. */
+static bool shows(const struct collection_run *run, const struct collection *stream,
+                  enum collection_xinfo_version version)
+{
+    return run->xinfo_version >= version || stream->head.is_extended;
+}
+
+static void integer_field(struct collection_run *run, const char *name, int64_t number)
 {
     collection_reply_text(run, name);
-    collection_reply_count(run, count);
+    collection_reply_integer(run, number);
+}
+
+static void count_field(struct collection_run *run, const char *name, uint64_t count)
+{
+    integer_field(run, name, (int64_t)count);
 }
 
 static void id_field(struct collection_run *run, const char *name, struct collection_id id)
@@ -195,14 +209,20 @@ void collection_xinfo_consumers(struct collection_run *run)
     struct collection_consumer consumer;
     if (stream == NULL || !group_find(run, stream, &group))
         return;
+    bool has_activity = shows(run, stream, COLLECTION_XINFO_7_2);
     struct collection_span all =
         span_begin(run, stream, collection_consumers(stream, group.number));
     for (uint64_t i = 0; i < all.count && collection_consumer_at(stream, all.first + i, &consumer);
          i++) {
-        name_field(run, 3, consumer.name);
+        name_field(run, 3U + has_activity, consumer.name);
         count_field(run, "pending",
                     pending_of(stream, false /* is_group */, consumer.number).count);
         count_field(run, "idle", collection_idle_ms(stream, consumer.seen_ms));
+        if (has_activity)
+            integer_field(run, "inactive",
+                          consumer.active_ms < 0
+                              ? -1
+                              : (int64_t)collection_idle_ms(stream, (uint64_t)consumer.active_ms));
     }
 }
 
@@ -234,6 +254,8 @@ static void pending_fields(const struct full *full, uint64_t group, struct colle
     struct collection_run *run = full->run;
     struct collection_pending pending;
     count_field(run, "pel-count", span.count);
+    if (has_consumers && shows(run, full->stream, COLLECTION_XINFO_8_8))
+        count_field(run, "nacked-count", collection_queue_released(full->stream, group, 0).count);
     collection_reply_text(run, "pending");
     span.count = full->most != 0 && full->most < span.count ? full->most : span.count;
     span = span_begin(run, full->stream, span);
@@ -253,7 +275,8 @@ static void full_group_reply(const struct full *full, const struct collection_gr
 {
     struct collection *stream = full->stream;
     struct collection_consumer consumer;
-    name_field(full->run, 7, group->name);
+    bool has_activity = shows(full->run, stream, COLLECTION_XINFO_7_2);
+    name_field(full->run, 7U + shows(full->run, stream, COLLECTION_XINFO_8_8), group->name);
     progress_fields(full->run, stream, group);
     pending_fields(full, group->number, pending_of(stream, true /* is_group */, group->number),
                    true /* has_consumers */);
@@ -262,8 +285,10 @@ static void full_group_reply(const struct full *full, const struct collection_gr
         span_begin(full->run, stream, collection_consumers(stream, group->number));
     for (uint64_t i = 0; i < all.count && collection_consumer_at(stream, all.first + i, &consumer);
          i++) {
-        name_field(full->run, 4, consumer.name);
+        name_field(full->run, 4U + has_activity, consumer.name);
         count_field(full->run, "seen-time", consumer.seen_ms);
+        if (has_activity)
+            integer_field(full->run, "active-time", consumer.active_ms);
         pending_fields(full, group->number,
                        pending_of(stream, false /* is_group */, consumer.number),
                        false /* has_consumers */);
@@ -295,6 +320,19 @@ static void entry_field(struct collection_run *run, const char *name, struct col
         collection_reply(run, COLLECTION_NULL);
 }
 
+enum { PRODUCER_FIELD_COUNT = 6 };
+
+static void producer_fields(struct collection_run *run, struct collection *stream)
+{
+    struct collection_producers all = collection_producers_get(stream);
+    count_field(run, "idmp-duration", all.duration_s);
+    count_field(run, "idmp-maxsize", all.message_count_max);
+    count_field(run, "pids-tracked", collection_producers_live(stream, &all).count);
+    count_field(run, "iids-tracked", collection_messages_count(stream, &all));
+    count_field(run, "iids-added", all.added);
+    count_field(run, "iids-duplicates", all.duplicates);
+}
+
 /* The two fields about Redis's radix tree have the pages that the entries would fill, and the levels. */
 void collection_xinfo_stream(struct collection_run *run)
 {
@@ -312,7 +350,9 @@ void collection_xinfo_stream(struct collection_run *run)
 
     struct collection_stream state = collection_stream_get(stream);
     const struct collection_page *root = &stream->roots[0].page;
-    (void)collection_reply_list(run, COLLECTION_MAP, is_full ? 9 : 10);
+    bool has_producers = shows(run, stream, COLLECTION_XINFO_8_8);
+    (void)collection_reply_list(run, COLLECTION_MAP,
+                                (is_full ? 9U : 10U) + (has_producers ? PRODUCER_FIELD_COUNT : 0U));
     count_field(run, "length", collection_count(stream));
     count_field(run, "radix-tree-keys",
                 (root->total_size + stream->head.page_size - 1) / stream->head.page_size);
@@ -321,6 +361,8 @@ void collection_xinfo_stream(struct collection_run *run)
     id_field(run, "max-deleted-entry-id", state.deleted);
     count_field(run, "entries-added", state.added);
     id_field(run, "recorded-first-entry-id", collection_first_id(stream));
+    if (has_producers)
+        producer_fields(run, stream);
     if (is_full) {
         full_fields(&(struct full){run, stream, most < 0 ? 10 : (uint64_t)most});
         return;

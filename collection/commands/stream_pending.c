@@ -18,7 +18,93 @@ void collection_xack(struct collection_run *run)
     collection_reply_count(run, count);
 }
 
+/* ---- XNACK ---- */
+
+struct release {
+    enum { RELEASE_SILENT, RELEASE_FAIL, RELEASE_FATAL } mode;
+    size_t first_id, id_count;
+    int64_t deliveries; /* Below 0: the mode decides. */
+    bool forces;
+};
+
+static bool release_read(struct collection_run *run, struct release *release)
+{
+    int64_t count = 0;
+    if (collection_word_is(run, 3, "FAIL"))
+        release->mode = RELEASE_FAIL;
+    else if (collection_word_is(run, 3, "FATAL"))
+        release->mode = RELEASE_FATAL;
+    else if (!collection_word_is(run, 3, "SILENT"))
+        return collection_fail(run, "ERR mode must be SILENT, FAIL, or FATAL");
+    for (size_t i = 4; i < run->arg_count && !run->has_failed; i++) {
+        bool has_next = i + 1 < run->arg_count;
+        if (has_next && collection_word_is(run, i, "IDS")) {
+            if (!collection_at_least(run, ++i, 1, "ERR numids must be a positive integer", &count))
+                return false;
+            if ((uint64_t)count >= run->arg_count - i)
+                return collection_fail(run, "ERR number of IDs doesn't match numids");
+            release->first_id = i + 1;
+            release->id_count = (size_t)count;
+            i += release->id_count;
+        } else if (collection_word_is(run, i, "FORCE")) {
+            release->forces = true;
+        } else if (!has_next || !collection_word_is(run, i, "RETRYCOUNT")) {
+            (void)collection_fail_with(run, "ERR Unrecognized XNACK option '%'", run->args[i],
+                                       base_bytes_of(NULL, 0));
+        } else if (collection_integer(run, ++i, &release->deliveries) && release->deliveries < 0) {
+            (void)collection_fail(run, "ERR Invalid RETRYCOUNT value, must be >= 0");
+        }
+    }
+    if (release->first_id == 0)
+        return collection_fail(run, "ERR syntax error, expected IDS keyword");
+    return !run->has_failed;
+}
+
+static uint64_t release_deliveries(const struct release *release, uint64_t before)
+{
+    if (release->deliveries >= 0)
+        return (uint64_t)release->deliveries;
+    if (release->mode == RELEASE_FATAL)
+        return INT64_MAX;
+    return before - (release->mode == RELEASE_SILENT && before > 0);
+}
+
+void collection_xnack(struct collection_run *run)
+{
+    struct release release = {.mode = RELEASE_SILENT, .deliveries = -1};
+    struct collection_group group;
+    struct collection_entry entry;
+    struct collection_id id;
+    uint64_t count = 0;
+    struct collection *stream = collection_group_key(run, &group);
+    if (stream == NULL || !release_read(run, &release))
+        return;
+    struct collection_stream state = collection_stream_get(stream);
+    for (size_t i = 0; i < release.id_count && collection_id_read(run, release.first_id + i, &id);
+         i++) {
+        struct collection_pending pending = {.id = id};
+        if (!collection_pending_find(stream, group.number, id, &pending) &&
+            !(release.forces && collection_entry_find(stream, id, &entry)))
+            continue;
+        pending.deliveries = release_deliveries(&release, pending.deliveries);
+        pending.release = state.next_number++;
+        collection_pending_release(stream, group.number, pending);
+        count++;
+    }
+    if (count > 0)
+        collection_stream_put(stream, state);
+    collection_reply_count(run, count);
+}
+
 /* ---- XPENDING ---- */
+
+/* A released entry counts as idle for any time. */
+static bool is_idle(const struct collection *stream, const struct collection_pending *pending,
+                    int64_t least_ms)
+{
+    return pending->release != 0 ||
+           (int64_t)collection_idle_ms(stream, pending->delivered_ms) >= least_ms;
+}
 
 static void summary_reply(struct collection_run *run, struct collection *stream, uint64_t group)
 {
@@ -110,12 +196,14 @@ static void listing_reply(struct collection_run *run, struct collection *stream,
             break;
         }
         if (!collection_pending_at(stream, group, span.first + i, &pending) ||
-            (int64_t)collection_idle_ms(stream, pending.delivered_ms) < listing->idle_ms)
+            !is_idle(stream, &pending, listing->idle_ms))
             continue;
         (void)collection_reply_list(run, COLLECTION_ARRAY, 4);
         collection_reply_id(run, pending.id);
         collection_reply_bulk(run, pending.consumer);
-        collection_reply_count(run, collection_idle_ms(stream, pending.delivered_ms));
+        collection_reply_integer(
+            run,
+            pending.release != 0 ? -1 : (int64_t)collection_idle_ms(stream, pending.delivered_ms));
         collection_reply_count(run, pending.deliveries);
         listed++;
     }
@@ -158,16 +246,16 @@ static enum claimed entry_claim(struct claim *claim, struct collection_id id)
     if (!collection_entry_find(stream, id, &entry))
         return collection_pending_remove(stream, claim->group.number, id) ? CLAIM_DELETED
                                                                           : CLAIM_LEFT;
-    if (is_pending ? (int64_t)collection_idle_ms(stream, pending.delivered_ms) < claim->idle_ms
-                   : !claim->forces)
+    if (is_pending ? !is_idle(stream, &pending, claim->idle_ms) : !claim->forces)
         return CLAIM_LEFT;
 
     if (claim->consumer.number == 0)
-        claim->consumer =
-            collection_consumer_greet(claim->run, stream, claim->group.number, claim->run->args[3]);
+        claim->consumer = collection_consumer_greet(claim->run, stream, claim->group.number,
+                                                    claim->run->args[3], true /* is_active */);
     pending.delivered_ms = (uint64_t)claim->delivered_ms;
     pending.deliveries = claim->deliveries >= 0 ? (uint64_t)claim->deliveries
-                                                : pending.deliveries + !claim->has_only_ids;
+                         : claim->has_only_ids  ? pending.deliveries
+                                                : collection_deliveries_next(pending.deliveries);
     collection_pending_put(stream, &claim->consumer, pending);
     if (claim->has_only_ids)
         collection_reply_id(claim->run, id);

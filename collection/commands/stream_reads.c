@@ -10,7 +10,8 @@ enum { WOKEN_COUNT_MAX = 1000 }; /* As in Redis, for a client that has waited an
 
 struct reading {
     struct collection_run *run;
-    bool is_grouped, blocks, needs_no_ack;
+    bool is_grouped, blocks, needs_no_ack, claims;
+    uint64_t idle_ms;                   /* The argument of CLAIM. */
     size_t group, first_key, key_count; /* `group` is its word, and the consumer's is the next. */
     uint64_t most;                      /* 0: all. */
 };
@@ -35,10 +36,6 @@ static void timeout_read(struct reading *reading, size_t word)
     struct collection_run *run = reading->run;
     int64_t ms;
     reading->blocks = true;
-    if (run->is_in_script)
-        (void)collection_fail_with(run,
-                                   "ERR % command is not allowed with BLOCK option from scripts",
-                                   run->args[0], base_bytes_of(NULL, 0));
     if (!collection_at_least(run, word, INT64_MIN, "ERR timeout is not an integer or out of range",
                              &ms))
         return;
@@ -57,6 +54,19 @@ static void option_check(const struct reading *reading, const char *option)
             base_bytes_text(option), base_bytes_of(NULL, 0));
 }
 
+static void claim_read(struct reading *reading, size_t word)
+{
+    int64_t ms;
+    option_check(reading, "CLAIM");
+    reading->claims = true;
+    if (!collection_at_least(reading->run, word, INT64_MIN,
+                             "ERR min-idle-time is not an integer or out of range", &ms))
+        return;
+    if (ms < 0)
+        (void)collection_fail(reading->run, "ERR min-idle-time must be a positive integer");
+    reading->idle_ms = (uint64_t)ms;
+}
+
 static bool options_read(struct reading *reading)
 {
     struct collection_run *run = reading->run;
@@ -67,6 +77,8 @@ static bool options_read(struct reading *reading)
             timeout_read(reading, ++i);
         } else if (rest > 0 && collection_word_is(run, i, "COUNT")) {
             (void)collection_integer(run, ++i, &count);
+        } else if (rest > 0 && collection_word_is(run, i, "CLAIM")) {
+            claim_read(reading, ++i);
         } else if (rest > 0 && collection_word_is(run, i, "STREAMS")) {
             reading->first_key = i + 1;
             reading->key_count = rest / 2;
@@ -122,6 +134,26 @@ static struct collection_id last_id_of(struct collection_run *run, size_t index,
     return id;
 }
 
+/* "+" stands for the id right before the last entry, at each try anew. */
+static struct collection_id id_before_last(struct collection *stream)
+{
+    struct collection_entry last = {.id = COLLECTION_ID_MIN};
+    if (stream == NULL || !collection_entry_at(stream, collection_count(stream) - 1, &last))
+        return COLLECTION_ID_MIN;
+    last.id.ms -= last.id.sequence-- == 0;
+    return last.id;
+}
+
+static bool fail_meaningless(struct collection_run *run, struct base_bytes id)
+{
+    return collection_fail_with(run,
+                                "ERR The % ID is meaningless in the context of XREADGROUP: you "
+                                "want to read the history of this consumer by specifying a "
+                                "proper ID, or use the > ID to get new messages. The % ID would "
+                                "just return an empty result set.",
+                                id, id);
+}
+
 static bool source_open(const struct reading *reading, size_t index, struct source *source)
 {
     struct collection_run *run = reading->run;
@@ -131,12 +163,11 @@ static bool source_open(const struct reading *reading, size_t index, struct sour
         return false;
     if (collection_word_is(run, word, "$")) {
         source->after = last_id_of(run, index, source->stream);
-        return !reading->is_grouped ||
-               collection_fail(run,
-                               "ERR The $ ID is meaningless in the context of XREADGROUP: you "
-                               "want to read the history of this consumer by specifying a "
-                               "proper ID, or use the > ID to get new messages. The $ ID would "
-                               "just return an empty result set.");
+        return !reading->is_grouped || fail_meaningless(run, run->args[word]);
+    }
+    if (collection_word_is(run, word, "+")) {
+        source->after = id_before_last(source->stream);
+        return !reading->is_grouped || fail_meaningless(run, run->args[word]);
     }
     if (collection_word_is(run, word, ">")) {
         source->after = source->group.last;
@@ -151,17 +182,17 @@ static bool source_open(const struct reading *reading, size_t index, struct sour
 /* ---- Delivering ---- */
 
 static struct collection_consumer consumer_greet(const struct reading *reading,
-                                                 const struct source *source)
+                                                 const struct source *source, bool is_active)
 {
     return collection_consumer_greet(reading->run, source->stream, source->group.number,
-                                     reading->run->args[reading->group + 1]);
+                                     reading->run->args[reading->group + 1], is_active);
 }
 
 static void history_reply(const struct reading *reading, const struct source *source)
 {
     struct collection_run *run = reading->run;
     struct collection *stream = source->stream;
-    struct collection_consumer consumer = consumer_greet(reading, source);
+    struct collection_consumer consumer = consumer_greet(reading, source, false /* is_active */);
     struct collection_id low = source->after;
     struct collection_span span = {0, 0};
     struct collection_pending pending;
@@ -183,7 +214,7 @@ static void history_reply(const struct reading *reading, const struct source *so
         }
         collection_reply_entry(run, entry);
         pending.delivered_ms = stream->config.now_ms;
-        pending.deliveries++;
+        pending.deliveries = collection_deliveries_next(pending.deliveries);
         if (stream->trouble == TORC_OK) /* A change that half fails would shift the ranks. */
             collection_pending_put(stream, &consumer, pending);
     }
@@ -194,7 +225,7 @@ static void entries_deliver(const struct reading *reading, struct source *source
 {
     struct collection *stream = source->stream;
     struct collection_group *group = &source->group;
-    struct collection_consumer consumer = consumer_greet(reading, source);
+    struct collection_consumer consumer = consumer_greet(reading, source, !reading->needs_no_ack);
     struct collection_entry entry;
     for (uint64_t i = 0; i < span.count && (reading->most == 0 || i < reading->most) &&
                          collection_entry_at(stream, span.first + i, &entry);
@@ -212,7 +243,73 @@ static void entries_deliver(const struct reading *reading, struct source *source
     collection_group_put(stream, group);
 }
 
-/* The consumers of a group wait for the same entries. Other readers do if their streams and ids are the same. */
+/* Gives the consumer the pending entries with these ids, and replies them. */
+static void entries_claim(const struct reading *reading, const struct source *source,
+                          struct base_bytes ids)
+{
+    struct collection *stream = source->stream;
+    struct collection_consumer consumer = consumer_greet(reading, source, true /* is_active */);
+    struct collection_pending pending;
+    struct collection_entry entry;
+    struct collection_id id;
+    for (size_t at = 0; at < ids.size && !reading->run->is_too_large; at += sizeof(id)) {
+        memcpy(&id, ids.data + at, sizeof(id));
+        if (!collection_pending_find(stream, consumer.group, id, &pending))
+            continue;
+        if (collection_entry_find(stream, id, &entry))
+            collection_reply_claimed(reading->run, entry,
+                                     collection_idle_ms(stream, pending.delivered_ms),
+                                     pending.deliveries);
+        pending.delivered_ms = stream->config.now_ms;
+        pending.deliveries = collection_deliveries_next(pending.deliveries);
+        collection_pending_put(stream, &consumer, pending);
+    }
+}
+
+static void retry_note(const struct reading *reading, const struct source *source)
+{
+    struct collection_wait *wait = reading->run->wait;
+    if (wait == NULL || !reading->blocks)
+        return;
+    uint64_t ms = collection_idle_next_ms(source->stream, source->group.number, reading->idle_ms);
+    if (ms != 0 && (wait->retry_ms == 0 || ms < wait->retry_ms))
+        wait->retry_ms = ms;
+}
+
+/* Serves idle entries, and then the new ones of the span. Returns true if there were any. */
+static bool claim_serve(const struct reading *reading, size_t index, struct source *source,
+                        struct collection_span span)
+{
+    struct collection_run *run = reading->run;
+    struct collection *stream = source->stream;
+    struct base_builder ids = base_builder_empty(run->allocator);
+    struct collection_entry entry;
+    uint64_t most = reading->most != 0 ? reading->most : INT64_MAX;
+    collection_idle_find(stream, source->group.number, reading->idle_ms, most, &ids);
+    uint64_t count = collection_least(ids.size / sizeof(entry.id), most);
+    span.count = collection_least(span.count, most - count);
+    if (count + span.count == 0) {
+        retry_note(reading, source);
+        return false;
+    }
+    collection_reply(run, COLLECTION_STREAM);
+    collection_reply_bulk(run, run->args[reading->first_key + index]);
+    (void)collection_reply_list(run, COLLECTION_ARRAY, count + span.count);
+    if (count > 0)
+        entries_claim(reading, source, base_builder_bytes(&ids));
+    base_builder_fini(&ids);
+    if (span.count == 0 ||
+        !collection_tree_want(collection_first_tree(stream), span.first, span.count))
+        return true;
+    for (uint64_t i = 0; i < span.count && !run->is_too_large &&
+                         collection_entry_at(stream, span.first + i, &entry);
+         i++)
+        collection_reply_claimed(run, entry, 0 /* idle_ms */, 0 /* deliveries */);
+    entries_deliver(reading, source, span);
+    return true;
+}
+
+/* The consumers of a group wait for the same entries if they claim alike. Other readers do if their streams and ids are the same. */
 static void demand_note(const struct reading *reading, size_t index, const struct source *source)
 {
     struct collection_run *run = reading->run;
@@ -222,6 +319,7 @@ static void demand_note(const struct reading *reading, size_t index, const struc
                               source->after.ms, source->after.sequence};
     run->wait->demand = base_hash(reading->is_grouped ? run->args[reading->group]
                                                       : base_bytes_of(parts, sizeof(parts)));
+    run->wait->demand += reading->claims ? reading->idle_ms + 1 : 0;
 }
 
 /* Returns true if the reply has got a part for this stream. */
@@ -232,6 +330,8 @@ static bool source_serve(const struct reading *reading, size_t index, struct sou
     struct collection_span span = {0, 0};
     if (source->stream != NULL && !source->is_history && collection_id_step(&low))
         span = collection_entries(source->stream, low, COLLECTION_ID_MAX);
+    if (reading->claims && !source->is_history)
+        return claim_serve(reading, index, source, span);
     if (span.count == 0 && !source->is_history)
         return false;
     collection_reply(run, COLLECTION_STREAM);

@@ -85,16 +85,29 @@ void collection_reply_id(struct collection_run *run, struct collection_id id)
     collection_reply_bulk(run, base_bytes_of(at, (size_t)(end - at)));
 }
 
-void collection_reply_entry(struct collection_run *run, struct collection_entry entry)
+static void entry_reply(struct collection_run *run, struct collection_entry entry, uint64_t length)
 {
     struct base_bytes word;
     uint64_t count = 0;
-    (void)collection_reply_list(run, COLLECTION_ARRAY, 2);
+    (void)collection_reply_list(run, COLLECTION_ARRAY, length);
     collection_reply_id(run, entry.id);
     size_t place = collection_reply_list(run, COLLECTION_ARRAY, 0);
     for (size_t at = 0; collection_word_next(entry.fields, &at, &word); count++)
         collection_reply_bulk(run, word);
     collection_reply_recount(run, place, count);
+}
+
+void collection_reply_entry(struct collection_run *run, struct collection_entry entry)
+{
+    entry_reply(run, entry, 2);
+}
+
+void collection_reply_claimed(struct collection_run *run, struct collection_entry entry,
+                              uint64_t idle_ms, uint64_t deliveries)
+{
+    entry_reply(run, entry, 4);
+    collection_reply_count(run, idle_ms);
+    collection_reply_count(run, deliveries);
 }
 
 void collection_reply_entries(struct collection_run *run, struct collection *stream,
@@ -128,11 +141,13 @@ struct collection *collection_group_key(struct collection_run *run,
 
 struct collection_consumer collection_consumer_greet(struct collection_run *run,
                                                      struct collection *stream, uint64_t group,
-                                                     struct base_bytes name)
+                                                     struct base_bytes name, bool is_active)
 {
-    struct collection_consumer consumer = {.name = name, .group = group};
+    struct collection_consumer consumer = {.name = name, .group = group, .active_ms = -1};
     run->has_made_consumer |= !collection_consumer_find(stream, group, name, &consumer);
     consumer.seen_ms = stream->config.now_ms;
+    if (is_active)
+        consumer.active_ms = (int64_t)consumer.seen_ms;
     collection_consumer_put(stream, &consumer);
     return consumer;
 }

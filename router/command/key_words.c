@@ -81,7 +81,8 @@ struct router_key_words router_keys_of_streams(const struct base_bytes *args, si
                 .first = i + 1, .count = (arg_count - i - 1) / 2, .step = 1};
         if (base_word_is(args[i], "GROUP"))
             i += 2;
-        else if (base_word_is(args[i], "BLOCK") || base_word_is(args[i], "COUNT"))
+        else if (base_word_is(args[i], "BLOCK") || base_word_is(args[i], "COUNT") ||
+                 base_word_is(args[i], "CLAIM"))
             i++;
     }
     return (struct router_key_words){.step = 1};

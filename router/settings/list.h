@@ -67,6 +67,10 @@
         " before.",                                                                                \
         .check = check_version,                                                                    \
         BASE_STORED_AT_ONCE)                                                                       \
+    ROUTER(int, xinfo_version, "xinfo_version", ENUM, 0, 0, "7.0",                                 \
+        "The version of Redis whose fields XINFO shows. Older clients refuse newer fields.",       \
+        .names = xinfo_versions,                                                                   \
+        BASE_STORED_AT_ONCE)                                                                       \
     DRIVER(char *, http_listen, "http.listen", STRING, 0, 0, "",                                   \
         "The IP address and port of /metrics, /healthz and /readyz, such as 127.0.0.1:9379. If "   \
         "the port is *, the system chooses one. Empty: they are not served.")                      \

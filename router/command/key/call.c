@@ -52,6 +52,9 @@ bool router_command_needs_router(const struct router_command *command,
     size_t size = 0;
     if (of == NULL || !collection_command_is(of, COLLECTION_BOUNDED))
         return of != NULL;
+    if ((command->collection == COLLECTION_XADD || command->collection == COLLECTION_XTRIM) &&
+        collection_stream_call(command->collection, args, arg_count) == COLLECTION_NO_COMMAND)
+        return true;
     if (collection_call_has_router_option(command->collection, arg_count))
         return true;
     if (collection_command_is(of, COLLECTION_HAS_STAND_IN))
@@ -221,7 +224,7 @@ bool router_plan_call(struct router_planning *planning)
     op->value = base_builder_bytes(planning->error);
     op->b = collection_command_weight(command, planning->args, planning->arg_count);
     op->flags = collection_command_is(command, COLLECTION_ELEMENTS) ? WIRE_OP_RETURN_OLD : 0;
-    if (collection_command_is(command, COLLECTION_LEVEL_18))
+    if (op->a == COLLECTION_XADD_IDMP || collection_command_is(command, COLLECTION_LEVEL_18))
         op->flags |=
             WIRE_OP_FIELDS |
             (collection_command_is(command, COLLECTION_SETS_EXPIRY) ? WIRE_OP_SETS_EXPIRY : 0);

@@ -29,8 +29,9 @@ struct awaited;
 struct line {
     struct awaited *key;
     uint64_t demand;
-    uint64_t version;    /* The key has nothing for them at this version. */
-    size_t served_count; /* Waiters that have ended by a try since the last wave. */
+    uint64_t version;     /* The key has nothing for them at this version, */
+    uint64_t retry_at_us; /* until this time, when a pending entry has been idle for long enough. */
+    size_t served_count;  /* Waiters that have ended by a try since the last wave. */
     struct interest *first, *last;
     struct line *previous, *next;
 };
@@ -173,9 +174,25 @@ static void line_wake(struct router *router, struct line *line)
 static void key_wake(struct router *router, struct awaited *key, uint64_t version)
 {
     for (struct line *line = key->first; line != NULL; line = line->next) {
-        if (line->version == version && version != ROUTER_VERSION_UNKNOWN)
+        if (line->version == version && version != ROUTER_VERSION_UNKNOWN &&
+            line->retry_at_us > router->now_us)
             continue;
         key->is_heard = false;
+        line_wake(router, line);
+    }
+}
+
+/* Only a waiter that has tried has a timer for the time of its line. If that waiter has left, the next LISTEN
+ * wakes the line. */
+static void lines_retry(struct router *router, const struct router_waiter *waiter)
+{
+    for (size_t i = 0; i < waiter->count; i++) {
+        struct line *line = waiter->interests[i]->line;
+        if (line->retry_at_us > router->now_us)
+            continue;
+        line->retry_at_us = BASE_NEVER;
+        line->version = ROUTER_VERSION_UNKNOWN;
+        line->key->is_heard = false;
         line_wake(router, line);
     }
 }
@@ -265,7 +282,8 @@ static struct line *line_of(struct router_waiters *all, struct awaited *key, uin
             return line;
     }
     struct line *line = base_alloc(all->allocator, sizeof(*line));
-    *line = (struct line){.key = key, .demand = demand, .next = key->first};
+    *line =
+        (struct line){.key = key, .demand = demand, .retry_at_us = BASE_NEVER, .next = key->first};
     if (key->first != NULL)
         key->first->previous = line;
     base_hash_table_add(&all->lines, line_hash(key, demand), base_hash_pointer(line));
@@ -471,6 +489,17 @@ void router_waiter_saw(struct router_waiter *waiter, size_t index, struct base_b
         interest_free(waiters_of(router), old);
     }
     waiter->interests[index]->line->version = version;
+    waiter->interests[index]->line->retry_at_us =
+        waiter->wait.retry_ms != 0 ? router->now_us + 1000 * waiter->wait.retry_ms : BASE_NEVER;
+}
+
+/* The end of the wait, or the next time of one of the waiter's lines. */
+static void timer_set(struct router *router, struct router_waiter *waiter)
+{
+    uint64_t at_us = is_released(waiter) || router->draining ? 0 : until_us_of(waiter);
+    for (size_t i = 0; i < waiter->count; i++)
+        at_us = base_earlier(at_us, waiter->interests[i]->line->retry_at_us);
+    router_timers_set(&waiters_of(router)->timers, &waiter->timer, at_us);
 }
 
 bool router_waiter_parks(struct router *router, struct router_transaction *transaction,
@@ -496,8 +525,7 @@ bool router_waiter_parks(struct router *router, struct router_transaction *trans
             waiter->interests[i]->line->version = ROUTER_VERSION_UNKNOWN;
         key_listen_soon(all, waiter->interests[i]->line->key);
     }
-    router_timers_set(&all->timers, &waiter->timer,
-                      is_released(waiter) || router->draining ? 0 : until_us_of(waiter));
+    timer_set(router, waiter);
     return true;
 }
 
@@ -511,12 +539,23 @@ void router_waiter_release(struct router *router, const struct router_call *call
         router_timers_set(&waiters_of(router)->timers, &waiter->timer, 0 /* at once */);
 }
 
+static void timer_fire(struct router *router, struct router_waiter *waiter)
+{
+    if (waiter->timer.at_us == 0 || until_us_of(waiter) <= router->now_us) {
+        wait_end(router, waiter->transaction);
+        return;
+    }
+    lines_retry(router, waiter);
+    if (waiter->is_parked)
+        timer_set(router, waiter);
+}
+
 void router_waiters_turn(struct router *router)
 {
     struct router_waiters *all = waiters_of(router);
     for (struct router_timer *timer;
          (timer = router_timers_first(&all->timers)) != NULL && timer->at_us <= router->now_us;)
-        wait_end(router, ((struct router_waiter *)timer)->transaction);
+        timer_fire(router, (struct router_waiter *)timer);
     while (all->queue_first != NULL && all->listen_count < LISTENS_MAX &&
            all->queue_first->listen_at_us <= router->now_us)
         key_listen(router, all->queue_first);

@@ -7,6 +7,8 @@
  * try again, the oldest first. Of those that wait for the same thing only a few do, since a try that finds
  * nothing speaks for the others. The router repeats each LISTEN every second, so a new leader, a move or a lost
  * message delays a client by about that long. No shard stores anything about a waiter.
+ *
+ * XREADGROUP CLAIM also waits for a time, which its try names.
  */
 #ifndef TORC_ROUTER_TRANSACTION_BLOCKING_WAITERS_H
 #define TORC_ROUTER_TRANSACTION_BLOCKING_WAITERS_H

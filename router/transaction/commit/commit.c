@@ -66,7 +66,7 @@ static struct wire_op store_op(const struct router_commit *commit, const struct 
     struct wire_op op = {.type = adds ? WIRE_OP_STORE_ADD : WIRE_OP_STORE,
                          .flags = adds ? commit->adding_flags : 0,
                          .key = row->key};
-    if (collection_head_is_timed(row->now.value))
+    if (collection_head_is_timed(row->now.value) || collection_head_is_extended(row->now.value))
         op.flags |= WIRE_OP_FIELDS | (row->has_timed_field ? WIRE_OP_SETS_EXPIRY : 0);
     if (!row->pages->replaces) {
         op.condition = WIRE_IF_VERSION;

@@ -182,7 +182,7 @@ static void opening_free(struct router_opening *opening)
     opening->first = opening->last = opening->too_long = NULL;
 }
 
-static bool nodes_expire_fields(const struct router_batch *batch)
+static bool nodes_have_level_18(const struct router_batch *batch)
 {
     const struct router_map *map = router_courier_map(batch->router->courier);
     return map != NULL && map->feature_level >= CLUSTER_LEVEL_FIELDS;
@@ -205,8 +205,12 @@ static const char *changes_check(struct router_opening *opening, enum router_kee
         else if (at->row == NULL && at->change != COLLECTION_UNCHANGED)
             error = "ERR key is too large: it is longer than the limit key_size_max";
         else if (at->change != COLLECTION_UNCHANGED && collection_is_timed(&at->collection) &&
-                 !nodes_expire_fields(opening->batch))
+                 !nodes_have_level_18(opening->batch))
             error = "ERR the expiry of fields needs feature level 18: run `torc-admin upgrade`";
+        else if (at->change != COLLECTION_UNCHANGED && at->collection.head.is_extended &&
+                 !nodes_have_level_18(opening->batch))
+            error = "ERR idempotent producers, XNACK and XREADGROUP CLAIM need feature level 18: "
+                    "run `torc-admin upgrade`";
     }
     return error;
 }
@@ -395,6 +399,7 @@ void router_collections_run(const struct router_execution *execution)
         clock_want(batch, statement);
     run.wait = waiter == NULL ? NULL : router_waiter_wait(waiter);
     run.is_in_script = batch->eval.script != NULL;
+    run.xinfo_version = (enum collection_xinfo_version)batch->router->config.xinfo_version;
     run.hides_keys = router_guard_hides_keys(
         batch->router, batch->current->user,
         &(struct router_words){statement->command, statement->args, statement->arg_count});
@@ -406,6 +411,7 @@ void router_collections_run(const struct router_execution *execution)
     }
 
     batch->has_trimmed = run.has_trimmed;
+    batch->is_quiet = run.is_quiet;
     batch->has_made_consumer = run.has_made_consumer;
     batch->has_too_many_bytes |= run.is_too_large;
     batch->overflows |= run.is_too_large;

@@ -257,7 +257,7 @@ static enum router_progress command_run(const struct router_execution *execution
     if (batch->slices != NULL)
         return router_slices_resume(batch);
     router_workspace_forget_writes(&batch->space);
-    batch->has_trimmed = batch->has_made_consumer = false;
+    batch->has_trimmed = batch->has_made_consumer = batch->is_quiet = false;
     batch->has_set_expiry = batch->has_removed_expiry = false;
     batch->field_events = 0;
     if ((statement->command->flags & ROUTER_FLAG_WRITE) != 0 && !batch->fills &&

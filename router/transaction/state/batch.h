@@ -97,7 +97,7 @@ struct router_batch {
     /* A command has added data, and no removal of the same script came before it. If not, the commit
      * has WIRE_OP_DRAINS. */
     bool fills;
-    bool has_trimmed,
+    bool has_trimmed, is_quiet,
         has_made_consumer; /* Effects of the last command on a stream, for events.c. */
     bool has_set_expiry, has_removed_expiry; /* The same for a string. */
     uint8_t field_events;                    /* The same for the fields of a hash. */

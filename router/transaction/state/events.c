@@ -254,7 +254,7 @@ void router_events_add(const struct router_execution *execution)
         field_events_add(execution);
         return;
     }
-    if (row == NULL)
+    if (row == NULL || execution->batch->is_quiet)
         return;
     if (row->second_name != NULL) {
         move_events_add(execution, row);

@@ -336,7 +336,8 @@ static enum torc_status fetch_run(struct opened *opened, const struct wire_op *o
     struct collection_fetch fetch = {.numbers = {NULL, 0}};
     uint8_t time[COLLECTION_FETCH_TIME_SIZE] = {0};
     bool is_timed = collection_head_is_timed(row->head);
-    if (is_timed && (op->flags & WIRE_OP_FIELDS) == 0) {
+    /* An older router would drop the whole answer for a head that it cannot read. */
+    if ((is_timed || collection_head_is_extended(row->head)) && (op->flags & WIRE_OP_FIELDS) == 0) {
         error_answer(run, WIRE_ERROR_DAMAGED, row->version);
         return TORC_OK;
     }

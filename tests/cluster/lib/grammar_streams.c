@@ -2,7 +2,35 @@
 #include "tests/cluster/lib/grammar_table.h"
 #include "tests/cluster/lib/known.h"
 
-static const struct grammar grammars[] = {};
+#define IDS    "{IDS 1 %y|IDS 2 %y %y|ids 4 %y %y %y %y|IDS 3 %y %y %y|IDS {0|abc|2} %y}"
+#define POLICY "{KEEPREF|DELREF|DELREF|ACKED|acked}"
+/* With ~, Redis looks at whole nodes for acknowledged entries. */
+#define EXACT_TRIM "{MAXLEN %C|MAXLEN = %q|MAXLEN %h|MINID %y|MINID = %y}"
+/* An idempotent producer needs an id from the clock, which differs between servers. So only errors are compared
+ * here, and tests/cluster/streams compares the rest. */
+#define BAD_IDMP "{IDMP p i %y|IDMPAUTO p %N|IDMP p i IDMPAUTO p %y|IDMP %v %v 1}"
+
+static const struct grammar grammars[] = {
+    {"xackdel", "@8 %k " GROUP " ?" POLICY " " IDS " ?{?" POLICY "}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"xadd",
+     "@8 %k {" POLICY " ?{" EXACT_TRIM "} %N|" EXACT_TRIM " " POLICY " %N|" BAD_IDMP "} %e %v",
+     GRAMMAR_SAME, GRAMMAR_ANY},
+    {"xcfgset", "@8 %k *{IDMP-DURATION {%h|86400|86401}|IDMP-MAXSIZE {%h|10000|10001}}",
+     GRAMMAR_SAME, GRAMMAR_ANY},
+    {"xdelex", "@8 %k ?" POLICY " " IDS " ?{?" POLICY "}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"xidmprecord", "@8 %k %v %v {99999999|abc}", GRAMMAR_SAME, GRAMMAR_EXACT},
+    {"xnack", "@8 %k " GROUP " {SILENT|FAIL|fail|FATAL} ?{FORCE} " IDS " *{FORCE|RETRYCOUNT %h}",
+     GRAMMAR_SAME, GRAMMAR_ANY},
+    {"xread", "@89 ?{COUNT %h|BLOCK 1} STREAMS {%k +|%k %k + %y}", GRAMMAR_SAME, GRAMMAR_ANY},
+    /* Only released entries are so idle. The order of others depends on the clock. */
+    {"xreadgroup",
+     "@8 GROUP " GROUP
+     " {u|v|w} CLAIM {9999999999999|9999999999999|1000000000000|-1|abc} ?{COUNT %h|COUNT %h NOACK} "
+     "STREAMS {%k >|%k >|%k >|%k %y|%k %k > >|%k +}",
+     GRAMMAR_STREAM, GRAMMAR_ANY},
+    {"xtrim", "@8 %k {" EXACT_TRIM " " POLICY "|" POLICY " " EXACT_TRIM " ?{?" POLICY "}}",
+     GRAMMAR_SAME, GRAMMAR_ANY},
+};
 
 static const struct known knowns[] = {};
 

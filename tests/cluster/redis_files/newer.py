@@ -13,10 +13,6 @@ PROGRAMS = [path for path in os.environ.get("TORC_REDIS_SERVERS", "").split(":")
 LACKS = [
     ("array", [["ARSET", "array", 3, "a longer string", 7, 1.5, "ab"]]),
     ("module_value", [["VADD", "vectors", "VALUES", 2, 1, 2, "element"]]),
-    ("stream_extras", [["XADD", "produced", "IDMP", "producer", "id", "*", "f", "v"]]),
-    ("stream_extras", [["XADD", "released", "1-1", "f", "v"], ["XGROUP", "CREATE", "released", "g", 0],
-                       ["XREADGROUP", "GROUP", "g", "c", "STREAMS", "released", ">"],
-                       ["XNACK", "released", "g", "FAIL", "IDS", 1, "1-1"]]),
 ]
 
 

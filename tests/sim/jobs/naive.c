@@ -561,6 +561,27 @@ static void xack(struct run *run)
     reply_number(run, count);
 }
 
+/* XDELEX key ACKED IDS 1 id */
+static void xdelex(struct run *run)
+{
+    struct naive_key *key = run->key;
+    int32_t id = id_at(run, 5);
+    if (key->has_group && (id >= key->next_to_deliver || key->consumers[id] != 0))
+        reply_number(run, 2);
+    else
+        reply_number(run, drop(key, id) ? 1 : -1);
+}
+
+/* XACKDEL key g DELREF IDS 1 id */
+static void xackdel(struct run *run)
+{
+    int32_t id = id_at(run, 6);
+    reply_number(run, run->key->consumers[id] != 0 ? 1 : -1);
+    if (run->key->consumers[id] != 0)
+        (void)drop(run->key, id);
+    run->key->consumers[id] = 0;
+}
+
 /* XCLAIM key g consumer 0 id JUSTID. A deleted entry stops being pending. */
 static void xclaim(struct run *run)
 {
@@ -695,6 +716,8 @@ static const struct command {
     {"XGROUP", xgroup_create, NAIVE_STREAM, 2},
     {"XREADGROUP", xreadgroup, NAIVE_STREAM, 7},
     {"XACK", xack, NAIVE_STREAM, 1},
+    {"XACKDEL", xackdel, NAIVE_STREAM, 1},
+    {"XDELEX", xdelex, NAIVE_STREAM, 1},
     {"XCLAIM", xclaim, NAIVE_STREAM, 1},
     {"XPENDING", xpending, NAIVE_STREAM, 1},
     {"DEL", del, NAIVE_NONE, 1},

@@ -128,6 +128,8 @@ static const char *const stream_forms[] = {"XADD $k 1-* f $e",
                                            "XREADGROUP GROUP g $n COUNT $n STREAMS $k >",
                                            "XREADGROUP GROUP g $n COUNT $n STREAMS $k >",
                                            "XACK $k g * $x",
+                                           "XACKDEL $k g DELREF IDS 1 $x",
+                                           "XDELEX $k ACKED IDS 1 $x",
                                            "XCLAIM $k g $n 0 $x JUSTID",
                                            "XPENDING $k g",
                                            NULL};

@@ -65,7 +65,9 @@ struct line line_read(const char *text)
     static struct base_builder words;
     static struct base_bytes args[LINE_WORDS_MAX];
     struct line line = {.id = 1, .args = args};
-    size_t size = strcspn(text, " "), first = text[0] == 'X' ? strcspn(text, "_ ") : size;
+    size_t size = strcspn(text, " "), first = size;
+    if (text[0] == 'X' && strncmp(text, "XADD", 4) != 0)
+        first = strcspn(text, "_ ");
     while (strlen(names[line.id]) != size || memcmp(names[line.id], text, size) != 0) {
         line.id++;
         TORC_ASSERT(line.id < COUNT_OF(names));
@@ -88,13 +90,15 @@ struct wire_op line_call(const char *text)
     struct line line = line_read(text);
     const struct collection_command *command = collection_command(line.id);
     uint64_t id = collection_call_write(line.id, line.args, line.count, emptied(&value));
-    return (struct wire_op){
-        .type = types[command->effect],
-        .flags = collection_command_is(command, COLLECTION_LEVEL_18) ? WIRE_OP_FIELDS : 0,
-        .key = line.args[1],
-        .value = base_builder_bytes(&value),
-        .a = id,
-        .b = collection_command_weight(command, line.args, line.count)};
+    return (struct wire_op){.type = types[command->effect],
+                            .flags = id == COLLECTION_XADD_IDMP ||
+                                             collection_command_is(command, COLLECTION_LEVEL_18)
+                                         ? WIRE_OP_FIELDS
+                                         : 0,
+                            .key = line.args[1],
+                            .value = base_builder_bytes(&value),
+                            .a = id,
+                            .b = collection_command_weight(command, line.args, line.count)};
 }
 
 const char *line_of_reply(struct base_bytes reply)
@@ -163,6 +167,10 @@ static const char *const patterns[] = {
     "XGROUP_CREATE %x g%c 0 MKSTREAM", "XGROUP_SETID %x g 1-%n", "XGROUP_DESTROY %x g",
     "XGROUP_CREATECONSUMER %x g %m", "XGROUP_DELCONSUMER %x g c%c", "XINFO_STREAM %x",
     "XINFO_STREAM %x FULL COUNT %n", "XINFO_GROUPS %x", "XINFO_CONSUMERS %x g",
+    "XDELEX %x DELREF IDS 2 1-%n 1-%n", "XACKDEL %x g ACKED IDS 2 1-%n 1-%n", "XTRIM %x MAXLEN %n ACKED",
+    "XADD %x DELREF MINID 1-%n %n-* f v", "XNACK %x g FAIL IDS 3 1-%n 1-%n 1-%n FORCE",
+    "XREADGROUP GROUP g c%c COUNT %n CLAIM %c STREAMS %x >", "XADD_IDMP %x IDMP %c %m * f v",
+    "XCFGSET %x IDMP-MAXSIZE 1%c", "XIDMPRECORD %x p %m 1-%n",
 };
 /* clang-format on */
 

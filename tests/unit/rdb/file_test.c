@@ -81,8 +81,7 @@ Test(rdb_file, lacks_of_real_servers_are_named_and_passed_over)
     expect_told((const char *[]){ALL_SERVERS, " small,", " large,", NULL});
     cr_assert_eq(file_read(sample("tests/fuzz/admin/corpus/rdb/redis-8.8-lacks")), RDB_FLAW_NONE);
     expect_told((const char *[]){ALL_SERVERS, " small,", " large,", " array:array,",
-                                 " vectors:module,", " produced:extras,", " released:extras,",
-                                 NULL});
+                                 " vectors:module,", " produced,", " released,", NULL});
 }
 
 /* No server wrote these bytes: they need modules, or a slot that moves. */
@@ -108,7 +107,7 @@ Test(rdb_file, skipping_ends_where_the_value_does)
         if (input.rest.size == 0)
             continue;
         unsigned version = form == 22 ? RDB_VERSION_VALKEY_MIN : RDB_VERSION_MAX;
-        (void)rdb_value_skip(&input, rdb_form_of((uint8_t)rdb_big_endian_read(&input, 1), version));
+        rdb_value_skip(&input, rdb_form_of((uint8_t)rdb_big_endian_read(&input, 1), version));
         cr_assert(rdb_input_is_ok(&input) && input.rest.size == 0, "form %u", form);
         count++;
     }

@@ -43,7 +43,7 @@ TEST(admin_dump, memory_does_not_grow_with_pending_entries)
         consumer->group = group.number;
         collection_consumer_put(&stream, consumer);
         collection_pending_put(&stream, consumer,
-                               (struct collection_pending){{i, 1}, i, i % 5, {0}});
+                               (struct collection_pending){{i, 1}, i, i % 5, {0}, 0});
     }
     rdb_file_write_start(&in, RDB_VERSION_TIMED, 0);
     rdb_file_write_database(&in, 0);

@@ -15,13 +15,11 @@ struct admin_rdb rewrite_file(struct base_bytes bytes)
     return rdb;
 }
 
-enum torc_status rewrite(const struct admin_workspace *space, struct base_bytes file,
-                         struct base_builder *out)
+static enum torc_status rewrite_as(const struct admin_workspace *space, unsigned version,
+                                   struct base_bytes file, struct base_builder *out)
 {
     struct admin_rdb rdb = rewrite_file(file);
     struct admin_dump dump;
-    unsigned version =
-        file.size > 0 && file.data[0] == 'V' ? RDB_VERSION_VALKEY_MIN : RDB_VERSION_TIMED;
     char *bytes;
     size_t size;
     FILE *memory = open_memstream(&bytes, &size);
@@ -40,4 +38,14 @@ enum torc_status rewrite(const struct admin_workspace *space, struct base_bytes 
     admin_dump_fini(&dump);
     admin_rdb_close(&rdb);
     return status;
+}
+
+enum torc_status rewrite(const struct admin_workspace *space, struct base_bytes file,
+                         struct base_builder *out)
+{
+    bool is_valkey = file.size > 0 && file.data[0] == 'V';
+    enum torc_status status =
+        rewrite_as(space, is_valkey ? RDB_VERSION_VALKEY_MIN : RDB_VERSION_TIMED, file, out);
+    /* The export refuses a stream with released entries. */
+    return status == TORC_IO ? rewrite_as(space, RDB_VERSION_STREAMS, file, out) : status;
 }

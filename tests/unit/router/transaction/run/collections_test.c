@@ -101,6 +101,28 @@ static void model_run(struct stored *model, const char *text, struct base_builde
     replies->size = size;
 }
 
+TEST_BODY(collections, no_stream_is_extended_below_level_18, with_shard_begin, with_shard_end)
+{
+    static const char *const lines[] = {"XADD s IDMP p i * f v|", "XCFGSET s IDMP-MAXSIZE 5|",
+                                        "XNACK s g FAIL IDS 1 1 FORCE|",
+                                        "XREADGROUP GROUP g c CLAIM 0 STREAMS s >|"};
+    with_shard_expect(0, "XADD s KEEPREF 1 f v|", "$3|1-0|");
+    with_shard_expect(0, "XGROUP CREATE s g 0|", "+OK|");
+    for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++)
+        with_shard_expect(
+            0, lines[i],
+            "-ERR idempotent producers, XNACK and XREADGROUP CLAIM need feature level "
+            "18: run `torc-admin upgrade`|");
+    with_shard_expect(0, "XDELEX s DELREF IDS 1 1|", "*1|:1|");
+    with_shard_expect(0, "XLEN s|", ":0|");
+}
+
+static bool extends_stream(const char *text)
+{
+    return strstr(text, "IDMP") != NULL || strstr(text, "XNACK") != NULL ||
+           strstr(text, " CLAIM") != NULL;
+}
+
 /* Random transactions reply as their commands do one after another on pages in memory. Commands that draw
  * elements are left out, and so are patterns, for which the model has too few keys. */
 TEST_BODY(collections, transactions_equal_their_commands, with_shard_begin, with_shard_end)
@@ -123,6 +145,8 @@ TEST_BODY(collections, transactions_equal_their_commands, with_shard_begin, with
         while (count > 0) {
             const char *text = line_filling(filled++, SIZE);
             text = text != NULL ? text : line_random(&prng, "hlszx"[round % 5], SIZE);
+            if (extends_stream(text)) /* The shard's feature level is too low. */
+                continue;
             if (strstr(text, "RAND") != NULL || strstr(text, "SPOP") != NULL ||
                 strstr(text, "->") != NULL || strstr(text, "FIELDS") != NULL)
                 continue;

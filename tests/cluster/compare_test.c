@@ -100,7 +100,10 @@ static void compare_keys(struct peer *torc, struct peer *redis)
             continue;
         if (bar != NULL)
             *bar = ' ';
-        for (; words < least + 2; words++) {
+        /* In Redis 7.0 these two have no option. */
+        bool is_rank =
+            command->collection == COLLECTION_ZRANK || command->collection == COLLECTION_ZREVRANK;
+        for (; words < (is_rank ? least : least + 2); words++) {
             size += snprintf(line + size, sizeof(line) - (size_t)size, " a%d", words);
             /* Redis 7.0 runs a PFMERGE without sources, but cannot name its key. */
             if (words > 1 || strcmp(command->name, "pfmerge") != 0)

@@ -24,7 +24,8 @@ ROOT = Path(__file__).resolve().parents[2]
 LIST = "tests/suite/suite.def"
 TYPE_UNITS = ("string", "incr", "hash", "list", "list-3", "set", "zset", "stream", "stream-cgroups")
 UNITS = (*TYPE_UNITS, "sort", "expire", "keyspace", "scan", "bitops", "bitfield", "dump", "protocol", "multi",
-         "hyperloglog", "scripting", "functions", "pubsub", "pubsubshard", "tracking", "other", "auth", "acl", "acl-v2", "geo")
+         "hyperloglog", "scripting", "functions", "pubsub", "pubsubshard", "tracking", "other", "auth", "acl",
+         "acl-v2", "geo")
 UNIT_TIME_MAX_S = 600
 COLUMNS = ("tests", "passed", "listed", "unexpected")
 

@@ -14,7 +14,8 @@ set ::skipped_names [lassign $argv router_port unit_file]
 set ::skipped_tags {external:skip needs:repl large-memory}
 # The tests of users want a server of their own only for its users. load_users gives them that.
 set ::has_users [regexp {/(auth|acl|acl-v2)$} $unit_file]
-if {$::has_users} {set ::skipped_tags {needs:repl large-memory}}
+# The tests of shard channels have that tag too, but only two of them need a second server.
+if {$::has_users || [string match */pubsubshard $unit_file]} {set ::skipped_tags {needs:repl large-memory}}
 # These tests have such a tag from their block, and do not need it.
 set ::included_names {{Test * availability *} {Redis.*repl*} {PRNG is seeded randomly *} {BITFIELD_RO *}
     {*XREADGROUP: swapped DB*}}
@@ -87,7 +88,7 @@ proc load_users {overrides} {
     exec $::env(TORC_ADMIN) user load - --yes --dir $::env(TORC_DIR) << [join $lines \n]
     set client [redis $::host $::port]
     while {[catch {$client auth $marker any}]} {}
-    exec $::env(TORC_ADMIN) user delete $marker --dir $::env(TORC_DIR)
+    exec -ignorestderr $::env(TORC_ADMIN) user delete $marker --dir $::env(TORC_DIR)
     while {![catch {$client hello}]} {after 10}
     $client close
 }

@@ -66,9 +66,11 @@ static const struct grammar grammars[] = {
 };
 
 static const struct known knowns[] = {
+    {"@89 bitcount", "-WRONGTYPE *", "-ERR syntax error*", 0, true,
+     "SADD k 1\nBITCOUNT k -1 -16 FOO"},
     {"@78 bitcount", "*", "-ERR syntax error*", 0, true, "SET k v\nBITCOUNT k 0"},
     {"@7 z?(rev)rank", "*", "-ERR *rong number of arg*", 0, false, "ZRANK k m FOO"},
-    {"@9 msetex", "-ERR invalid numkeys value\r*", "-ERR invalid numkeys value or*", 0, true,
+    {"@9 msetex", "-ERR invalid numkeys value*", "-ERR invalid numkeys value or*", 0, true,
      "MSETEX 0 k v"},
     {"@9 msetex", "-ERR wrong number of key-value*", "-ERR syntax error*", 0, true, "MSETEX 2 k v"},
 };

@@ -29,7 +29,7 @@ struct search {
     unsigned form;
     struct collection *set; /* NULL: only the words are read. */
     struct collection_area area;
-    struct base_builder corners; /* Those of `area`. */
+    struct base_builder corners; /* `area` borrows them. */
     double unit;                 /* In metres. */
     size_t member, target;       /* Words. 0: none. */
     bool has_position, has_radius;

@@ -68,7 +68,7 @@ struct router_script *router_script_hold(struct router_script *script);
 void router_script_release(struct router_script *script); /* NULL is a no-op. */
 /* In lower case. Valid as long as the script. */
 struct base_bytes router_script_sha(const struct router_script *script);
-/* Of a plain script. Valid as long as the script. */
+/* Returns the text of a plain script. It is valid as long as the script. */
 struct base_bytes router_script_text(const struct router_script *script);
 
 /* The access that a first line such as "#!lua flags=no-writes" declares. */

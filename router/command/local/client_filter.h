@@ -29,7 +29,7 @@ enum router_filter_kind {
 
 struct router_filter {
     const struct base_bytes *word; /* Borrowed. NULL: the command does not have the filter. */
-    int64_t number;                /* What the word means, unless it is compared as text. */
+    int64_t number;                /* The word's meaning, unless it is compared as text. */
 };
 
 /* A connection must pass all filters. If a command repeats one, the last counts. */

@@ -35,3 +35,17 @@ Test(wire_relay, a_sharded_message_has_the_top_bit)
     cr_assert(wire_published_next(&(struct base_bytes){bytes, sizeof(bytes)}, &message));
     cr_assert(message.is_sharded && message.channel.size == 2 && message.text.size == 1);
 }
+
+/* A client key may publish keyspace events, but not on the shard channel of the same name. */
+Test(wire_relay, a_sharded_message_is_no_event)
+{
+    struct wire_published message = {base_bytes_text("__keyspace@0__:k"), base_bytes_text("set"),
+                                     false};
+    uint8_t bytes[64];
+    const struct base_bytes batch = base_bytes_of(bytes, wire_published_size(&message));
+    wire_published_write(&message, bytes);
+    cr_assert(wire_relay_batch_has_only_events(batch));
+    message.is_sharded = true;
+    wire_published_write(&message, bytes);
+    cr_assert_not(wire_relay_batch_has_only_events(batch));
+}

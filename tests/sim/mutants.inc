@@ -167,13 +167,13 @@
 {"PREPARE_WRITES_PAGES", "pages trees types resp", 7},
 {"STORE_LOSES_GARBAGE", "pages", 7},
 {"LISTEN_IGNORES_VERSION", "wakes", 3},
-{"FIELD_EXPIRED_SEEN", "types fields expiring", 0},
-{"FIELD_EXPIRED_COUNTED", "types fields", 0},
-{"FIELD_KEEPS_EXPIRY", "types", 0},
-{"FIELD_CLOCK_NOT_MOVED", "fields types expiring", 0},
-{"FIELD_REMOVED_EARLY", "fields", 0},
-{"FIELD_COMMIT_UNTIMED", "types fields expiring", 0},
-{"FIELD_NOT_INDEXED", "agreement removal", 0},
+{"FIELD_EXPIRED_SEEN", "types fields expiring", RARE(62)},
+{"FIELD_EXPIRED_COUNTED", "types fields", 12},
+{"FIELD_KEEPS_EXPIRY", "types", 1},
+{"FIELD_CLOCK_NOT_MOVED", "fields types expiring", 2},
+{"FIELD_REMOVED_EARLY", "fields", 2},
+{"FIELD_COMMIT_UNTIMED", "types fields expiring", RARE(116)},
+{"FIELD_NOT_INDEXED", "agreement removal", 1},
 
 /* The seeds of these are those of runs with --collections and --long. */
 #define WHOLE "types queues serial bank model swaps walks bulk"

@@ -52,3 +52,13 @@ bool collection_bundle_read(struct base_bytes bytes, struct collection_bundle *r
     *ret_bundle = bundle;
     return true;
 }
+
+struct collection_bundle collection_bundle_reread(struct base_bytes bytes)
+{
+    struct collection_bundle bundle = {.head = {NULL, 0}};
+    size_t at = 0;
+    (void)collection_word_next(bytes, &at, &bundle.head);
+    (void)collection_word_next(bytes, &at, &bundle.garbage);
+    bundle.pages = base_bytes_of(bytes.data + at, bytes.size - at);
+    return bundle;
+}

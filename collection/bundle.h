@@ -30,6 +30,9 @@ void collection_bundle_add(struct base_builder *out, uint64_t number, struct bas
 /* Checks all sizes and numbers, and the fixed fields of the head. Does not look into pages. */
 bool collection_bundle_read(struct base_bytes bytes, struct collection_bundle *ret_bundle);
 
+/* The same without checks, for a bundle that this process has just written. */
+struct collection_bundle collection_bundle_reread(struct base_bytes bytes);
+
 /* Walks over the pages of a bundle that was read, from *cursor = 0 on. False: the end. */
 bool collection_bundle_next(const struct collection_bundle *bundle, size_t *cursor,
                             uint64_t *ret_number, struct base_bytes *ret_page);

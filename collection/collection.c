@@ -131,17 +131,28 @@ void collection_fini(struct collection *collection)
     }
 }
 
-void collection_load(struct collection *collection, struct base_bytes head)
+static inline void head_load(struct collection *collection, struct base_bytes head, bool borrows)
 {
     bool is_whole = collection_head_read(head, &collection->head);
     /* A root has no children if no page was ever made. A restore marks an unfinished collection so. */
     for (int i = 0; i < COLLECTION_TREES && is_whole; i++)
-        is_whole = collection_page_read(&collection->roots[i].page, collection->head.roots[i]) &&
+        is_whole = (borrows ? collection_page_borrow : collection_page_read)(
+                       &collection->roots[i].page, collection->head.roots[i]) &&
                    (collection->head.next_page > 1 ||
                     collection_page_level(&collection->roots[i].page) == 0);
     collection->first_new_page = collection->head.next_page;
     if (!is_whole)
         collection_trouble(collection, TORC_DAMAGED);
+}
+
+void collection_load(struct collection *collection, struct base_bytes head)
+{
+    head_load(collection, head, false /* borrows */);
+}
+
+void collection_borrow(struct collection *collection, struct base_bytes head)
+{
+    head_load(collection, head, true /* borrows */);
 }
 
 void collection_load_string(struct collection *collection, struct base_bytes value)

@@ -112,6 +112,8 @@ void collection_fini(struct collection *collection);
 /* Give the key its stored value, right after collection_init. The head is copied. */
 void collection_load(struct collection *collection, struct base_bytes head);
 void collection_load_string(struct collection *collection, struct base_bytes value);
+/* As collection_load, for a head that stays where it is until collection_fini. */
+void collection_borrow(struct collection *collection, struct base_bytes head);
 
 /* Drops the value, and begins an empty collection. Items that were borrowed are gone. */
 void collection_start(struct collection *collection, enum base_type type);

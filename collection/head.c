@@ -82,6 +82,11 @@ void collection_head_write(const struct collection_head *head, struct base_build
         times_write(base_builder_grow(out, TIMES_SIZE), &head->times);
 }
 
+bool collection_head_may_have_pages(struct base_bytes head)
+{
+    return head.size >= FIXED_SIZE && base_get_le64(head.data + 12) > 1;
+}
+
 void collection_head_set_id(uint8_t *head, uint64_t id)
 {
     base_put_le64(head + ID_AT, id);

@@ -40,10 +40,10 @@ enum {
 /* Room in a page for what an element brings with it: a field's name, a score, a few small neighbours. */
 enum { COLLECTION_PAGE_SLACK = 32 << 10 };
 
-/* What a shard must know of the expiring fields without reading a page. All times are by the shard's clock. */
+/* These facts of the expiring fields spare a shard the read of a page. All times are by the shard's clock. */
 struct collection_times {
     uint64_t
-        count; /* Of the fields with an expiry, also if it has passed. 0: the head is not timed. */
+        count; /* The fields with an expiry, also if it has passed. 0: the head is not timed. */
     uint64_t first_ms; /* The earliest expiry. */
     uint64_t
         last_ms; /* The latest one if all fields have an expiry, so that the key ends then. Else 0. */
@@ -65,6 +65,9 @@ struct collection_head {
 /* Does not look into the roots. False: the bytes are no head. */
 bool collection_head_read(struct base_bytes bytes, struct collection_head *ret_head);
 void collection_head_write(const struct collection_head *head, struct base_builder *out);
+
+/* Takes any bytes, and is much faster than a read. False: no page was ever made, or they are no head. */
+bool collection_head_may_have_pages(struct base_bytes head);
 
 /* Changes a head that was read. */
 void collection_head_set_id(uint8_t *head, uint64_t id);

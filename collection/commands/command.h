@@ -38,7 +38,7 @@ enum collection_traits {
     COLLECTION_SETS_EXPIRY = 256, /* It may give a field an expiry, so it needs the time. */
 };
 
-/* What a command with the word FIELDS has done, in the order of its notifications. */
+/* The effects of a command with the word FIELDS, in the order of its notifications. */
 enum collection_field_events {
     COLLECTION_FIELD_SET = 1,
     COLLECTION_FIELD_PERSISTED = 2,

@@ -4,7 +4,7 @@
  */
 #include "collection/commands/commands_int.h"
 
-/* What the commands reply for one field. */
+/* The replies for one field. */
 enum { ABSENT = -2, PERSISTENT = -1, UNMET = 0, CHANGED = 1, DELETED = 2 };
 
 /* The units in which a word gives a time. */

@@ -104,7 +104,10 @@ static void opened_begin(struct opened *opened, bool is_live, struct base_bytes 
         .cuts_in_order = opened->machine->state.level < SHARD_LEVEL_STEADY,
     };
     collection_init(&opened->collection, &config);
-    if (is_live && head.size > 0)
+    /* Outside the log nothing is written, so the row does not move. */
+    if (is_live && head.size > 0 && opened->run != NULL && opened->run->batch == NULL)
+        collection_borrow(&opened->collection, head);
+    else if (is_live && head.size > 0)
         collection_load(&opened->collection, head);
     else if (is_live)
         collection_load_string(&opened->collection, base_bytes_of(NULL, 0));
@@ -185,8 +188,7 @@ static void collection_keep(struct opened *opened, struct base_bytes key,
     struct collection_bundle bundle = {.head = {NULL, 0}};
     if (change != COLLECTION_DELETED) {
         collection_changes_write(&opened->collection, &bytes);
-        bool is_read = collection_bundle_read(base_builder_bytes(&bytes), &bundle);
-        TORC_ASSERT(is_read);
+        bundle = collection_bundle_reread(base_builder_bytes(&bytes));
     }
     if (opened->clock.dropped_count != 0 && opened->run->tentative == NULL)
         opened->machine->fields_expired += opened->clock.dropped_count;
@@ -524,7 +526,7 @@ void shard_collection_name(struct shard_needs *needs, const struct wire_op *op, 
     struct base_builder reply = base_builder_empty(needs->machine->allocator);
     struct collection_head read;
     struct collection_call call;
-    if (!collection_head_read(row->value, &read) || read.next_page == 1 ||
+    if (!collection_head_may_have_pages(row->value) || !collection_head_read(row->value, &read) ||
         op->type == WIRE_OP_FETCH || !shard_needs_have_room(needs) ||
         needs->reply_size > needs->machine->settings.limits.request_size_max)
         return;

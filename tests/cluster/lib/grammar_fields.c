@@ -28,6 +28,9 @@ static const struct grammar grammars[] = {
     {"hpttl", "@8 %k " FIELDS, GRAMMAR_TIME, GRAMMAR_ANY},
     {"hsetex", "@8 %k ?{FNX|FXX|FNX FXX} ?{" LIFETIME "|KEEPTTL} " PAIRS, GRAMMAR_SAME,
      GRAMMAR_ANY},
+    {"hsetex",
+     "@9 %k ?{NX|XX} ?{FNX|FXX} ?{EX 100000|KEEPTTL} {FIELDS 1 %e %v|FIELDS 2 %e %e %e %i}",
+     GRAMMAR_SAME, GRAMMAR_EXACT},
     {"httl", "@8 %k " FIELDS, GRAMMAR_TIME, GRAMMAR_ANY},
 };
 

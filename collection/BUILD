@@ -21,6 +21,7 @@ cc_library(
         "//rdb:__pkg__",
         "//router:__subpackages__",
         "//shard/machine:__subpackages__",
+        "//shard/snapshot:__pkg__",
         "//tests:__subpackages__",
     ],
     deps = ["//base"],

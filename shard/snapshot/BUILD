@@ -13,6 +13,7 @@ cc_library(
     ],
     deps = [
         "//base",
+        "//collection",
         "//paxos",
         "//shard/machine",
         "//store/state:kv",

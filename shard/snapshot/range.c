@@ -1,5 +1,6 @@
 #include "shard/snapshot/range.h"
 
+#include "collection/head.h"
 #include "shard/machine/format/pieces.h"
 #include "shard/machine/format/sums.h"
 #include "shard/snapshot/old_tables.h"
@@ -205,6 +206,22 @@ static bool is_stored(const struct snapshot_range *range, struct base_bytes key)
     return true;
 }
 
+/* Such a reader would advise the operator to delete the key. */
+static bool has_unknown_head(const struct snapshot_range *range,
+                             const struct snapshot_range_request *request)
+{
+    struct base_bytes rest = base_bytes_of(range->rows, range->size), key, value;
+    struct shard_data data;
+    if (!request->is_before_fields || request->first.data[0] != 'd' || request->row_offset != 0)
+        return false;
+    while (store_rows_next(&rest, &key, &value)) {
+        if (shard_data_read(value, &data) == TORC_OK && data.is_head &&
+            (collection_head_is_timed(data.value) || collection_head_is_extended(data.value)))
+            return true;
+    }
+    return false;
+}
+
 enum torc_status snapshot_range_read(struct snapshot_range *range,
                                      const struct snapshot_range_request *request,
                                      struct base_bytes *ret_rows)
@@ -237,6 +254,8 @@ enum torc_status snapshot_range_read(struct snapshot_range *range,
                               : range->size == 0 && is_stored(range, request->first);
         status = lacks_rows ? TORC_DAMAGED : TORC_OK;
     }
+    if (status == TORC_OK && has_unknown_head(range, request))
+        status = TORC_NEWER;
     if (status == TORC_OK && request->wants_old_tables && range->size > 0)
         range->size = snapshot_old_tables_convert(range->rows, range->size);
     if (status == TORC_OK)

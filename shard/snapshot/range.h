@@ -31,11 +31,14 @@ struct snapshot_range_request {
     /* The reader gets the rows as shard/snapshot/old_tables.h converts them. Needs `piece_size` SIZE_MAX and
      * `row_offset` 0. */
     bool wants_old_tables;
+    bool
+        is_before_fields; /* The reader would take a timed or extended head (collection/head.h) for damage. */
 };
 
 /* Gets the next packed rows (store/state/kv.h), which are valid until the next call. They are empty only at the end.
  * TORC_DAMAGED: the rows do not read back, or do not match their sums. TORC_MALFORMED: `row_offset` is not in
- * the first row. TORC_IO: the first row is on its way from the disk; ask again in a later turn. */
+ * the first row. TORC_IO: the first row is on its way from the disk; ask again in a later turn. TORC_NEWER: see
+ * `is_before_fields`. */
 enum torc_status snapshot_range_read(struct snapshot_range *range,
                                      const struct snapshot_range_request *request,
                                      struct base_bytes *ret_rows) TORC_MUST_CHECK;

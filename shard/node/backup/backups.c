@@ -125,13 +125,15 @@ static const char *hold(struct node_backups *backups, const Torc__Wire__Backup *
     struct store_snapshot *view = store_kv_snapshot(node->kv);
     uint32_t hold_ms =
         request->hold_ms == 0 || request->hold_ms > HOLD_MS_MAX ? HOLD_MS_MAX : request->hold_ms;
-    backups->list[backups->count++] = (struct node_backup){.cut = request->cut,
-                                                           .view = view,
-                                                           .range = range_new(node, view),
-                                                           .began_ms = node->now_ms,
-                                                           .holds_until_ms = node->now_ms + hold_ms,
-                                                           .drains_stages = !request->yields,
-                                                           .used_ms = node->now_ms};
+    backups->list[backups->count++] =
+        (struct node_backup){.cut = request->cut,
+                             .view = view,
+                             .range = range_new(node, view),
+                             .began_ms = node->now_ms,
+                             .holds_until_ms = node->now_ms + hold_ms,
+                             .drains_stages = !request->yields,
+                             .is_before_fields = request->hold_ms == 0,
+                             .used_ms = node->now_ms};
     node_hold_applying(node);
     return NULL;
 }
@@ -153,7 +155,8 @@ static bool take_read(struct node_core *node, struct node_backup *backup,
         .piece_size = request->takes_pieces ? PIECE_SIZE : SIZE_MAX,
         .row_offset = request->takes_pieces ? request->row_offset : 0,
         /* Tools that take pieces are younger than the tables of level 7. */
-        .wants_old_tables = !request->takes_pieces};
+        .wants_old_tables = !request->takes_pieces,
+        .is_before_fields = backup->is_before_fields};
     return true;
 }
 
@@ -166,7 +169,9 @@ static void read_rows(struct node_core *node, struct node_backup *backup)
         return;
     const char *refusal = status == TORC_OK        ? NULL
                           : status == TORC_DAMAGED ? "has damaged rows"
-                                                   : "was asked for a piece beyond its row";
+                          : status == TORC_NEWER
+                              ? "has keys that only torc-admin 0.18.0 or later can read"
+                              : "was asked for a piece beyond its row";
     if (status == TORC_DAMAGED && first.size >= SHARD_KEY_SPACE_SIZE)
         node_mark_damaged(node, base_get_be32(first.data + 1));
     backup->parked.is_set = false;

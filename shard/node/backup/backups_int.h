@@ -25,6 +25,7 @@ struct node_backup {
     uint64_t holds_until_ms; /* No group applies entries, unless it is BASE_NEVER. */
     uint32_t held_ms; /* Once the hold has ended. The answer to RELEASE has it as its payload. */
     bool drains_stages;
+    bool is_before_fields; /* The tool is older than feature level 18: its HOLD named no limit. */
     uint64_t used_ms;
     struct node_parked parked;
     struct snapshot_range_request reading; /* The newest READ. Its keys are the next two fields. */

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "collection/head.h"
 #include "tests/unit/shard/snapshot/fixture.h"
 
 enum { PIECE_SIZE = 100 };
@@ -59,9 +60,38 @@ Test(snapshot_range, a_piece_beyond_its_row_is_refused)
     struct base_bytes answer;
     open_stores();
     struct snapshot_range *range = snapshot_range_new(allocator, source, NULL);
-    const struct snapshot_range_request request = {
-        base_bytes_text("d"), base_bytes_text("e"), 50, PIECE_SIZE, 999 /* row offset */, false};
+    const struct snapshot_range_request request = {.first = base_bytes_text("d"),
+                                                   .end = base_bytes_text("e"),
+                                                   .size = 50,
+                                                   .piece_size = PIECE_SIZE,
+                                                   .row_offset = 999};
     cr_assert_eq(snapshot_range_read(range, &request, &answer), TORC_MALFORMED);
     snapshot_range_free(range);
+    close_stores();
+}
+
+Test(snapshot_range, an_older_reader_gets_no_head_that_it_would_call_damaged)
+{
+    const uint8_t flags[] = {0, COLLECTION_HEAD_TIMED, COLLECTION_HEAD_EXTENDED};
+    open_stores();
+    for (size_t i = 0; i < 2 * sizeof(flags); i++) {
+        uint8_t row[SHARD_DATA_HEAD_SIZE + 2 + SHARD_HEAD_TAIL_SIZE] = {0};
+        shard_data_head_write(row, 1, 0);
+        row[SHARD_DATA_HEAD_SIZE + 1] = flags[i / 2];
+        shard_data_mark_head(row, 2);
+        struct store_batch *batch = store_batch_new(allocator);
+        store_batch_put(batch, base_bytes_text("dkey"), base_bytes_of(row, sizeof(row)));
+        write_source(batch);
+        const struct snapshot_range_request request = {.first = base_bytes_text("dk"),
+                                                       .end = base_bytes_text("dl"),
+                                                       .size = 50,
+                                                       .piece_size = PIECE_SIZE,
+                                                       .is_before_fields = i % 2 == 1};
+        struct snapshot_range *range = snapshot_range_new(allocator, source, NULL);
+        struct base_bytes answer;
+        cr_assert_eq(snapshot_range_read(range, &request, &answer),
+                     request.is_before_fields && flags[i / 2] != 0 ? TORC_NEWER : TORC_OK);
+        snapshot_range_free(range);
+    }
     close_stores();
 }

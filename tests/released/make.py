@@ -199,6 +199,26 @@ def write_hyperloglogs(port: int) -> dict[str, str]:
     return {read: digest(client.run([read.encode().split()])[0]) for read in reads}
 
 
+def write_fields_and_producers(port: int) -> dict[str, str]:
+    """Leaves hashes with expiring fields and extended streams, flat and in pages. Returns as above."""
+    client, reads = Client(port), []
+    for size in (3, 700):
+        pairs = " ".join(f"field{i} value{i}" for i in range(size))
+        writes = [f"HSETEX timed:{size} PXAT {EXPIRY_MS} FIELDS {size} {pairs}", f"HSET timed:{size} stays value"]
+        writes += [f"HSETEX ending:{size} PXAT {EXPIRY_MS} FIELDS {size} {pairs}"]
+        writes += [f"HPEXPIRE ending:{size} 1 FIELDS 1 field0"]
+        writes += [f"XADD fed:{size} IDMP producer id{i} * name {i}" for i in range(size)]
+        writes += [f"XGROUP CREATE fed:{size} group 0", f"XREADGROUP GROUP group worker CLAIM 0 STREAMS fed:{size} >"]
+        client.run([write.encode().split() for write in writes])
+        first = client.run([[b"XRANGE", b"fed:%d" % size, b"-", b"+", b"COUNT", b"1"]])[0][0][0]
+        assert client.run([[b"XNACK", b"fed:%d" % size, b"group", b"FAIL", b"IDS", b"1", first]]) == [1]
+        wait("a field to expire", lambda n=size: client.run([[b"HLEN", b"ending:%d" % n]]) == [n - 1])
+        reads += [f"HGETALL timed:{size}", f"HPEXPIRETIME timed:{size} FIELDS 2 field1 stays", f"HLEN ending:{size}"]
+        reads += [f"HPEXPIRETIME ending:{size} FIELDS 2 field0 field1", f"XRANGE fed:{size} - +"]
+        reads += [f"XPENDING fed:{size} group"]
+    return {read: digest(client.run([read.encode().split()])[0]) for read in reads}
+
+
 def store_code(port: int) -> dict[str, str]:
     """Leaves a flushed script, a loaded one and a library. Returns commands with their replies."""
     client = Client(port)
@@ -357,6 +377,7 @@ def make(commit, port, directory):
     store_settings(cluster)
     added = add_shards(cluster)  # Before the load, because vnodes move slowly beside clients.
     collections |= write_hyperloglogs(port)  # Late, so that the logs still have the entries.
+    collections |= write_fields_and_producers(port)
     load = Load(port)
     remove_shards(cluster, added)
     choose_balancing(cluster)

@@ -25,9 +25,19 @@ struct call {
     struct torc_words commands[EXEC_MAX];
     size_t count;
     bool is_exec;
-    bool has_popped; /* SPOP leaves other members in each cluster, so the keys are made again. */
+    bool diverges; /* The clusters differ afterwards, so the keys are made again. */
     enum grammar_reply how;
 };
+
+/* SPOP takes random members, and XADD may take an id from the clock. */
+static bool diverges(const struct grammar_command *command)
+{
+    bool has_star = false;
+    for (size_t i = 0; i < command->count; i++)
+        has_star |= base_bytes_equal(grammar_word(command, i), base_bytes_text("*"));
+    return strcmp(command->grammar->name, "spop") == 0 ||
+           (has_star && strcmp(command->grammar->name, "xadd") == 0);
+}
 
 static void call_add(struct call *call, const struct grammar_command *command)
 {
@@ -42,10 +52,12 @@ static void call_add(struct call *call, const struct grammar_command *command)
     for (size_t i = 0, offset = 0; i < count; offset += words[i++].size)
         words[i].data = words[i].size > 0 ? bytes->data + offset : NULL;
     call->commands[at] = (struct torc_words){words, count};
-    call->has_popped |= strcmp(command->grammar->name, "spop") == 0;
-    enum grammar_reply how = call->has_popped || strstr(command->grammar->name, "rand") != NULL
-                                 ? GRAMMAR_ERRORS
-                                 : command->grammar->reply;
+    call->diverges |= diverges(command);
+    enum grammar_reply how =
+        call->diverges || strstr(command->grammar->name, "rand") != NULL ||
+                strcmp(command->grammar->name, "dump") == 0 /* A payload may have times. */
+            ? GRAMMAR_ERRORS
+            : command->grammar->reply;
     if (how != GRAMMAR_SAME)
         call->how = call->how == GRAMMAR_SAME || call->how == how ? how : GRAMMAR_ERRORS;
 }
@@ -120,7 +132,9 @@ static void call_compare(struct call *call)
     struct base_builder encoded = base_builder_empty(base_allocator_system()), got = encoded;
     struct torc_reply *reply = library_run(call);
     call_encode(call, &encoded);
-    if (torc_reply_status(reply) == TORC_UNSUPPORTED) {
+    /* libtorc names only the first wrong command of several, and a later one may be QUIT. */
+    if (torc_reply_status(reply) == TORC_UNSUPPORTED ||
+        (call->count > 1 && torc_reply_status(reply) == TORC_INVALID)) {
         test.refused++;
     } else {
         struct base_bytes wanted = router_run(call, base_builder_bytes(&encoded));
@@ -183,7 +197,7 @@ static void epoch_run(unsigned epoch)
     for (unsigned i = 0; i < CALLS; i++) {
         struct call call = {.is_exec = base_prng_range(&test.prng, 0, 4) == 0};
         for (uint64_t left = call.is_exec ? base_prng_range(&test.prng, 1, EXEC_MAX) : 1;
-             left > 0 && !call.has_popped;) {
+             left > 0 && !call.diverges;) {
             grammar_make(&command, &test.prng, &theme, true /* alone */);
             if (strcmp(command.grammar->name, "watch") ==
                 0) /* It would stay on the router's connection. */
@@ -192,7 +206,7 @@ static void epoch_run(unsigned epoch)
             left--;
         }
         call_compare(&call);
-        if (call.has_popped)
+        if (call.diverges)
             keys_make(&theme);
     }
 }

@@ -168,11 +168,12 @@ static bool value_put(struct collection *hash, struct base_bytes name, struct ba
 
 bool collection_field_put(struct collection *hash, struct base_bytes name, struct base_bytes value)
 {
-    if (!collection_is_timed(hash) ||
-        (TORC_MUTANT(FIELD_KEEPS_EXPIRY) && !collection_field_has_expired(hash, name)))
+    if (!collection_is_timed(hash))
         return value_put(hash, name, value);
-    bool had_expired =
-        collection_expiry_has_passed(hash, collection_field_set_expiry(hash, name, 0));
+    uint64_t old_ms = collection_field_expiry(hash, name);
+    bool had_expired = collection_expiry_has_passed(hash, old_ms);
+    if (old_ms != 0 && (had_expired || !TORC_MUTANT(FIELD_KEEPS_EXPIRY)))
+        (void)collection_field_set_expiry(hash, name, 0);
     if (had_expired)
         hash->config.clock->dropped_count++;
     return value_put(hash, name, value) || had_expired;
@@ -201,10 +202,11 @@ uint64_t collection_fields_remove_expired(struct collection *hash, uint64_t coun
     struct collection_tree tree = collection_second_tree(hash);
     struct base_builder name = base_builder_empty(hash->config.allocator);
     uint64_t expired = collection_fields_expired(hash), count = 0;
-    expired += TORC_MUTANT(FIELD_REMOVED_EARLY) && expired < hash->head.times.count;
-    for (;
-         count < expired && (count == 0 || (count < count_max && hash->read_size < read_size_max));
+    for (; count < hash->head.times.count &&
+           (count < expired || (count == expired && TORC_MUTANT(FIELD_REMOVED_EARLY)));
          count++) {
+        if (count > 0 && (count >= count_max || hash->read_size >= read_size_max))
+            break;
         struct collection_item item;
         if (!timed_item_at(hash, count, &item))
             continue;

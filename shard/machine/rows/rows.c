@@ -285,12 +285,12 @@ static uint64_t fields_written(struct shard_run *run, uint64_t token, struct bas
                                struct base_bytes head)
 {
     struct collection_times times = collection_head_times(head);
-    if (run->tentative != NULL ||
-        (TORC_MUTANT(FIELD_NOT_INDEXED) && !is_owned(run->machine, token)))
+    bool owns = is_owned(run->machine, token);
+    if (run->tentative != NULL || (TORC_MUTANT(FIELD_NOT_INDEXED) && !owns))
         return expiry_ms;
     fields_load_add(run->machine, token, (int64_t)times.count);
     if (old != NULL && old->live && shard_expired(old->fields_ms, run->clock) &&
-        times.first_ms != old->fields_ms && is_owned(run->machine, token))
+        times.first_ms != old->fields_ms && owns)
         shard_changes_fields(run->machine, key);
     return shard_earlier_ms(expiry_ms, times.first_ms);
 }

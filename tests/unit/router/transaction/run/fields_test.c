@@ -144,7 +144,8 @@ static void events_expect(const char *lines, const char *names)
     (void)with_shard_ask(0, lines);
     for (const char *at = with_shard_ask(1, ""); (at = strstr(at, channel)) != NULL;) {
         at = strchr(at + strlen(channel), '|') + 1;
-        strncat(found, at, strcspn(at, "|") + 1);
+        size_t size = strlen(found);
+        snprintf(found + size, sizeof(found) - size, "%.*s", (int)strcspn(at, "|") + 1, at);
     }
     cr_assert_str_eq(found, names, "%s", lines);
 }

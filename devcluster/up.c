@@ -32,7 +32,7 @@ enum {
 struct up {
     const char *dir, *load_file;
     bool detach, no_load, respawn, keep_level, secure;
-    uint64_t port, nodes, shards, zones, lease_ms, segment_size; /* 0: not given. */
+    uint64_t port, cluster_port, nodes, shards, zones, lease_ms, segment_size; /* 0: not given. */
     struct admin_protocol_options protocol_options;
     struct admin_protocols protocols;
     struct admin_texts sets;
@@ -183,6 +183,17 @@ static bool is_set(const struct admin_texts *sets, const char *prefix)
     return false;
 }
 
+static int cluster_port_set(const struct up *up, struct admin_texts *router_sets)
+{
+    static char set[64];
+    if (router_sets->count == ADMIN_TEXTS_MAX)
+        return admin_refuse("--cluster-port counts as a --set, and there are too many");
+    (void)snprintf(set, sizeof(set), "resp.cluster_listen=127.0.0.1:%u",
+                   (unsigned)up->cluster_port);
+    router_sets->items[router_sets->count++] = set;
+    return 0;
+}
+
 /* Prepares the directory and starts the supervisor with all processes. */
 static int processes_start(struct up *up)
 {
@@ -206,6 +217,8 @@ static int processes_start(struct up *up)
     if (code == 0)
         code = admin_dev_sort_sets(&up->dev, &binaries, &up->sets, &plan.shard_sets,
                                    &plan.router_sets);
+    if (code == 0 && up->cluster_port != 0)
+        code = cluster_port_set(up, &plan.router_sets);
     if (code != 0) {
         close(lock_fd);
         return code;
@@ -373,6 +386,9 @@ static void hints_print(const struct up *up)
         "%s\n",
         up->dev.node_count, up->dev.shard_count, admin_dev_replica_count(&up->dev), port,
         up->dev.dir);
+    if (up->cluster_port != 0)
+        printf("cluster and Sentinel clients connect to 127.0.0.1:%u\n",
+               (unsigned)up->cluster_port);
     if (up->dev.zone_count > 1)
         printf("its nodes are in the zones z1 to z%u\n", up->dev.zone_count);
     if (up->dev.lease_ms > 0)
@@ -502,6 +518,9 @@ int admin_dev_up_main(int argc, char **argv)
          "make the cluster with keys, TLS and a password; it keeps them", &up.secure, 0, 0},
         {"--port", ADMIN_OPTION_NUMBER, "P", "RESP port (7379); node i has port P + i", &up.port,
          1024, 65535 - ADMIN_DEV_NODES_MAX},
+        {"--cluster-port", ADMIN_OPTION_NUMBER, "P",
+         "a port for cluster and Sentinel clients, for this run (none)", &up.cluster_port, 1024,
+         65535},
         {"--nodes", ADMIN_OPTION_NUMBER, "N", "nodes: torc-shard processes (3)", &up.nodes, 1,
          ADMIN_DEV_NODES_MAX},
         {"--shards", ADMIN_OPTION_NUMBER, "S", "shards, of 3 replicas each (3)", &up.shards, 1,

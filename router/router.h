@@ -81,7 +81,11 @@ struct router_config {
     const char *redis_version; /* NULL or empty: the feature level decides. */
     const char *run_id;        /* 40 hexadecimal digits. */
     const char *resp_address;  /* Where clients connect, for INFO. */
-    uint32_t process_id;       /* For INFO. */
+    /* The cluster port and the ordinary port, as clients reach them: "host:port". NULL: there is no cluster port. */
+    const char *cluster_address, *master_address;
+    bool cluster_port_has_tls;
+    const char *master_name; /* For Sentinel clients. NULL: ROUTER_MASTER_NAME. */
+    uint32_t process_id;     /* For INFO. */
     /* The clock of router_turn, to read within a turn. It ends slices of scripts, and tells the age of cached
      * results. NULL: counted work and the time of the turn do, which is repeatable. */
     uint64_t (*script_clock_us)(void);
@@ -156,6 +160,10 @@ void router_was_busy(struct router *router, uint64_t from_us, uint64_t until_us)
  * clients. Then write router_refusal() to the client, and close it. */
 enum torc_status router_connection_opened(struct router *router, const struct router_peer *peer,
                                           uint32_t *ret_connection) TORC_MUST_CHECK;
+/* Tells that the client that was just added has come to the cluster port. */
+void router_connection_use_cluster_port(struct router *router, uint32_t slot);
+/* While the router is not ready, it closes the clients of the cluster port. It begins as ready. */
+void router_set_ready(struct router *router, bool is_ready);
 struct base_bytes router_refusal(void);
 /* Returns the error for a new client that may come in only with a password, if the router would ask it
  * for none. Size 0: it would have to log in. */
@@ -188,6 +196,9 @@ void router_connection_gone(struct router *router, uint32_t slot);
 /* Tells that the driver has closed the socket. Commands that have begun are still carried out. The number
  * is free again, and the bytes of a ROUTER_WRITE are freed. */
 void router_connection_closed(struct router *router, uint32_t slot);
+/* May precede router_drain. The router leaves the list of live routers. Blocked clients get null, and no further
+ * blocking command begins. All other commands still run, so a worker can record the job that it has just popped. */
+void router_leave(struct router *router);
 /* Prepares for the end of the process. No further command begins, and those under way are
  * answered. */
 void router_drain(struct router *router);

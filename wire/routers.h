@@ -7,6 +7,7 @@
 
 #include <stdbool.h>
 
+#include "base/bytes.h"
 #include "wire/routers.pb-c.h"
 
 enum {
@@ -17,6 +18,7 @@ enum {
     /* An unreachable router is a problem for so long. A pod that was replaced never comes back, and must not
      * keep the cluster degraded. */
     WIRE_ROUTER_MISSED_MS = 15 * 60 * 1000,
+    WIRE_ROSTER_SILENT_MS = 3000, /* A router that sends nothing for so long leaves the roster. */
 };
 
 /* The values travel in KnownRouter.state. */
@@ -38,5 +40,15 @@ bool wire_router_text_fits(const char *text);
 char *wire_router_text_copy(const char *text, char copy[WIRE_ROUTER_TEXT_SIZE]);
 /* Whether a report from outside may be used: its size and all its texts fit, and it names a port. */
 bool wire_router_report_fits(const Torc__Wire__RouterReport *report);
+
+struct wire_router_address {
+    struct base_bytes host; /* Without the brackets of an IPv6 address. Borrowed from the text. */
+    uint16_t port;          /* 0: the text is no address. */
+};
+
+/* Reads "host:port" or "[::1]:port". */
+struct wire_router_address wire_router_address_of(const char *text);
+/* Whether an entry from outside may be used. */
+bool wire_roster_entry_fits(const Torc__Wire__RosterEntry *entry);
 
 #endif /* TORC_WIRE_ROUTERS_H */

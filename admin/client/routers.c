@@ -281,6 +281,7 @@ json_t *admin_router_json(const struct admin_router *router)
     json_object_set_new(json, "key", admin_json_label(router->key));
     json_object_set_new(json, "listen", admin_json_label(report->listen));
     json_object_set_new(json, "tls_listen", admin_json_label(report->tls_listen));
+    json_object_set_new(json, "cluster_address", admin_json_label(report->cluster_address));
     json_object_set_new(json, "version", admin_json_label(report->version));
     json_object_set_new(json, "uptime_ms", admin_json_number(is_current, report->uptime_ms));
     json_object_set_new(json, "clients", admin_json_number(is_current, report->clients));

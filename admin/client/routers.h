@@ -63,7 +63,8 @@ json_t *admin_router_json(const struct admin_router *router);
     "  routers[]   address (where clients connect), tls (whether that port has TLS), state\n"      \
     "              (serving, refused, unreachable or stopped), silent_ms, id, instance (new at\n"  \
     "              each start), host, peer (its IP address as nodes see it), zone, key, listen,\n" \
-    "              tls_listen, version, uptime_ms, clients, commands_per_s and\n"                  \
-    "              certificate_expires_ms (Unix time). What is not known is null\n"
+    "              tls_listen, cluster_address (for cluster and Sentinel clients), version,\n"     \
+    "              uptime_ms, clients, commands_per_s and certificate_expires_ms (Unix time).\n"   \
+    "              What is not known is null\n"
 
 #endif /* TORC_ADMIN_CLIENT_ROUTERS_H */

@@ -39,6 +39,7 @@ bool admin_setup_amend(const struct admin_setup_amendment *amendment, struct bas
     const struct admin_setup_wishes *given = amendment->given;
     bool has_port = given->port != ADMIN_SETUP_UNSET;
     bool has_resp_port = given->resp_port != ADMIN_SETUP_UNSET;
+    bool has_cluster_port = given->cluster_port != ADMIN_SETUP_UNSET;
     bool has_zone = admin_setup_lines_find(amendment->wanted, "zone").size > 0;
     const struct rule rules[] = {
         {"dir", given->data.count > 0, false},
@@ -49,6 +50,8 @@ bool admin_setup_amend(const struct admin_setup_amendment *amendment, struct bas
         {"host_ports", false, has_port},
         {"resp.tls_listen", given->listen != NULL || has_resp_port, false},
         {"resp.advertise", false, given->host != NULL || has_resp_port},
+        {"resp.cluster_listen", has_cluster_port, given->listen != NULL},
+        {"resp.cluster_advertise", false, given->host != NULL || has_cluster_port},
         {"memory", given->memory != ADMIN_SETUP_UNSET, false},
         {"http.listen", false, false},
         {"metrics", given->metrics != NULL, false},

@@ -90,15 +90,14 @@ static int check_count(const struct install *install, enum admin_setup_kind kind
 }
 
 /* A router would share its port with a router of another cluster, and not notice. */
-static int check_port(const struct install *install, const struct admin_setup_process *process)
+static int check_port(const struct install *install, const struct admin_setup_process *process,
+                      unsigned port, const char *option)
 {
     char address[NET_TCP_ADDRESS_SIZE] = "", text[NET_TCP_TEXT_SIZE];
     struct net_tcp_listener listener;
-    admin_text_add(address, sizeof(address), "%s:%u", install->wishes->listen,
-                   admin_setup_port(install->wishes, process));
+    admin_text_add(address, sizeof(address), "%s:%u", install->wishes->listen, port);
     if (net_tcp_listen(address, 1 /* backlog */, text, &listener) != TORC_OK)
-        return admin_refuse("%s %s; give another %s or --listen", process->name, text,
-                            process->kind == ADMIN_SETUP_NODE ? "--port" : "--resp-port");
+        return admin_refuse("%s %s; give another %s or --listen", process->name, text, option);
     close(listener.fd);
     return 0;
 }
@@ -167,6 +166,16 @@ static bool had_port(const struct install *install, const struct step *step)
         return true;
     return present_port(&step->process) == port || port == earlier->resp_port ||
            (port >= earlier->port && port - earlier->port < earlier->nodes);
+}
+
+static bool had_cluster_port(const struct install *install,
+                             const struct admin_setup_process *process, unsigned port)
+{
+    const struct admin_setup_wishes *earlier = &install->earlier;
+    char value[ADMIN_SETUP_VALUE_SIZE];
+    const char *colon = strrchr(admin_setup_setting(process, "resp.cluster_listen", value), ':');
+    return (colon != NULL && strtoul(colon + 1, NULL, 10) == port) ||
+           (port >= earlier->cluster_port && port - earlier->cluster_port < earlier->routers);
 }
 
 /* ---- The plan ---- */
@@ -274,7 +283,11 @@ static int plan_step(const struct install *install, struct step *step)
     if (code == 0 && is_node)
         code = check_move(install, step);
     if (code == 0 && (is_node || process->number == 1) && !had_port(install, step))
-        code = check_port(install, process);
+        code = check_port(install, process, admin_setup_port(install->wishes, process),
+                          is_node ? "--port" : "--resp-port");
+    unsigned cluster_port = admin_setup_cluster_port(install->wishes, process);
+    if (code == 0 && cluster_port != 0 && !had_cluster_port(install, process, cluster_port))
+        code = check_port(install, process, cluster_port, "--cluster-port");
     return code;
 }
 

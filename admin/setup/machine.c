@@ -131,6 +131,14 @@ unsigned admin_setup_port(const struct admin_setup_wishes *wishes,
                                              : (unsigned)wishes->resp_port;
 }
 
+unsigned admin_setup_cluster_port(const struct admin_setup_wishes *wishes,
+                                  const struct admin_setup_process *process)
+{
+    bool has_port = process->kind == ADMIN_SETUP_ROUTER && wishes->host != NULL &&
+                    wishes->cluster_port != ADMIN_SETUP_UNSET;
+    return has_port ? (unsigned)wishes->cluster_port + process->number - 1 : 0;
+}
+
 uint64_t admin_setup_memory(const struct admin_setup_wishes *wishes, enum admin_setup_kind kind)
 {
     uint64_t all = wishes->memory != ADMIN_SETUP_UNSET ? wishes->memory : base_cgroup_budget("", 1);
@@ -176,6 +184,10 @@ static void router_settings(const struct admin_setup_machine *machine,
     if (process->advertises && wishes->host != NULL &&
         admin_host_address(wishes->host, admin_setup_port(wishes, process), address))
         base_builder_format(out, "resp.advertise: '%s'\n", address + strlen("tcp://"));
+    unsigned cluster_port = admin_setup_cluster_port(wishes, process);
+    if (cluster_port != 0 && admin_host_address(wishes->host, cluster_port, address))
+        base_builder_format(out, "resp.cluster_listen: '%s:%u'\nresp.cluster_advertise: '%s'\n",
+                            wishes->listen, cluster_port, address + strlen("tcp://"));
     /* Beside a node, a router has that node's zone. */
     if (process->advertises && wishes->zone != NULL && wishes->nodes == 0)
         base_builder_format(out, "zone: '%s'\n", wishes->zone);

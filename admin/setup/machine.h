@@ -61,6 +61,9 @@ const char *admin_setup_setting(const struct admin_setup_process *process, const
 /* For these three, the wishes must be complete. */
 unsigned admin_setup_port(const struct admin_setup_wishes *wishes,
                           const struct admin_setup_process *process);
+/* 0: the process has no cluster port. */
+unsigned admin_setup_cluster_port(const struct admin_setup_wishes *wishes,
+                                  const struct admin_setup_process *process);
 uint64_t admin_setup_memory(const struct admin_setup_wishes *wishes, enum admin_setup_kind kind);
 /* Appends the content of the process's settings file. */
 void admin_setup_settings(const struct admin_setup_machine *machine,

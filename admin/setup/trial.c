@@ -57,7 +57,7 @@ bool admin_setup_trial(const struct admin_setup_machine *machine,
                        char text[ADMIN_SETUP_TRIAL_TEXT_SIZE])
 {
     static const char *const addresses[] = {"listen", "resp.listen", "resp.tls_listen",
-                                            "http.listen"};
+                                            "resp.cluster_listen", "http.listen"};
     const char *const words[] = {admin_setup_program(machine, process), "--config", settings,
                                  "--check-config", NULL};
     struct base_builder said = base_builder_empty(base_allocator_system());

@@ -45,6 +45,10 @@ void admin_setup_wishes_init(struct admin_setup_wishes *wishes,
          &wishes->port, 1024, ADMIN_HOST_PORT_MAX},
         {"--resp-port", ADMIN_OPTION_NUMBER, "PORT", "for Redis clients, with TLS (7379)",
          &wishes->resp_port, 1024, ADMIN_HOST_PORT_MAX},
+        {"--cluster-port", ADMIN_OPTION_NUMBER, "PORT",
+         "for cluster and Sentinel clients, with TLS; further routers take the next ports (0: "
+         "none)",
+         &wishes->cluster_port, 0, ADMIN_HOST_PORT_MAX},
         {"--metrics", ADMIN_OPTION_TEXT, "WHEN",
          "on: other machines may read /metrics, without a login; off: only this one; cluster: as "
          "`torc-admin config` says (cluster)",
@@ -53,8 +57,8 @@ void admin_setup_wishes_init(struct admin_setup_wishes *wishes,
     _Static_assert(sizeof(options) == ADMIN_SETUP_OPTIONS * sizeof(options[0]), "all are counted");
     memcpy(ret_options, options, sizeof(options));
     *wishes = (struct admin_setup_wishes){0};
-    wishes->nodes = wishes->routers = wishes->port = wishes->resp_port = wishes->memory =
-        ADMIN_SETUP_UNSET;
+    wishes->nodes = wishes->routers = wishes->port = wishes->resp_port = wishes->cluster_port =
+        wishes->memory = ADMIN_SETUP_UNSET;
 }
 
 /* ---- The file has one option in each line. ---- */
@@ -209,6 +213,31 @@ static int settle_metrics(struct admin_setup_wishes *wishes, const char *earlier
     return 0;
 }
 
+static bool overlap(uint64_t first, uint64_t count, uint64_t other_first, uint64_t other_count)
+{
+    return count > 0 && other_count > 0 && first < other_first + other_count &&
+           other_first < first + count;
+}
+
+static int check_cluster_port(const struct admin_setup_wishes *wishes)
+{
+    uint64_t first = wishes->cluster_port, count = wishes->routers;
+    if (first == ADMIN_SETUP_UNSET || count == 0)
+        return 0;
+    if (wishes->host == NULL)
+        return admin_refuse("--cluster-port needs --host NAME, with the name or IP address by "
+                            "which clients reach this machine");
+    if (first < 1024 || overlap(first, count, wishes->resp_port, 1) ||
+        overlap(first, count, wishes->port, wishes->nodes) ||
+        overlap(first, count, wishes->resp_port + ADMIN_HOST_HTTP_OFFSET, count) ||
+        overlap(first, count, wishes->port + ADMIN_HOST_HTTP_OFFSET, wishes->nodes))
+        return admin_refuse("the routers' cluster ports, %" PRIu64 " to %" PRIu64
+                            ", are below 1024, or "
+                            "overlap other ports of torc; give another --cluster-port",
+                            first, first + count - 1);
+    return 0;
+}
+
 static int check(struct admin_setup_wishes *wishes, bool has_cluster_key)
 {
     uint64_t count = wishes->nodes + wishes->routers;
@@ -223,9 +252,7 @@ static int check(struct admin_setup_wishes *wishes, bool has_cluster_key)
     if (wishes->zone != NULL && !cluster_label_fits(wishes->zone, CLUSTER_ZONE_SIZE))
         return admin_refuse("--zone must have at most %d letters, digits, '.', '-' and '_'",
                             CLUSTER_ZONE_SIZE - 1);
-    if (wishes->nodes > 0 && wishes->routers > 0 &&
-        wishes->port < wishes->resp_port + wishes->routers &&
-        wishes->resp_port < wishes->port + wishes->nodes)
+    if (overlap(wishes->port, wishes->nodes, wishes->resp_port, wishes->routers))
         return admin_refuse("the nodes' ports, from %" PRIu64 " on, are too near to the routers' "
                             "port %" PRIu64 "; give another --resp-port",
                             wishes->port, wishes->resp_port);
@@ -236,7 +263,7 @@ static int check(struct admin_setup_wishes *wishes, bool has_cluster_key)
         if (admin_setup_absolute("--data", &wishes->data.items[i]) != 0)
             return 2;
     }
-    return 0;
+    return check_cluster_port(wishes);
 }
 
 int admin_setup_wishes_complete(struct admin_setup_wishes *wishes,
@@ -248,6 +275,10 @@ int admin_setup_wishes_complete(struct admin_setup_wishes *wishes,
     settle(&wishes->nodes, earlier->nodes, has_cluster_key ? 1 : 0);
     settle(&wishes->routers, earlier->routers, 1);
     settle(&wishes->resp_port, earlier->resp_port, RESP_PORT);
+    settle(&wishes->cluster_port, earlier->cluster_port, ADMIN_SETUP_UNSET);
+    if (wishes->cluster_port ==
+        0) /* Earlier versions refuse a stored option that they do not know. */
+        wishes->cluster_port = ADMIN_SETUP_UNSET;
     settle(&wishes->memory, earlier->memory, ADMIN_SETUP_UNSET);
     wishes->zone = wishes->zone != NULL ? wishes->zone : earlier->zone;
     wishes->listen = wishes->listen != NULL ? wishes->listen : earlier->listen;

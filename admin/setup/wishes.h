@@ -8,13 +8,13 @@
 #include "admin/cli/options.h"
 #include "admin/cluster/invite.h"
 
-enum { ADMIN_SETUP_NODES_MAX = 64, ADMIN_SETUP_ROUTERS_MAX = 16, ADMIN_SETUP_OPTIONS = 10 };
+enum { ADMIN_SETUP_NODES_MAX = 64, ADMIN_SETUP_ROUTERS_MAX = 16, ADMIN_SETUP_OPTIONS = 11 };
 enum { ADMIN_SETUP_PROCESSES_MAX = ADMIN_SETUP_NODES_MAX + ADMIN_SETUP_ROUTERS_MAX };
 #define ADMIN_SETUP_UNSET UINT64_MAX
 
 /* A value that was not given is ADMIN_SETUP_UNSET or NULL. Texts live as long as the process. */
 struct admin_setup_wishes {
-    uint64_t nodes, routers, port, resp_port, memory;
+    uint64_t nodes, routers, port, resp_port, cluster_port, memory;
     const char *host, *zone, *listen;
     const char
         *metrics; /* "on" or "off". Once complete, NULL leaves it to the cluster's settings. */
@@ -31,7 +31,7 @@ int admin_setup_wishes_read(const char *path, struct admin_setup_wishes *ret_wis
 void admin_setup_wishes_write(const struct admin_setup_wishes *wishes, struct base_builder *out);
 
 /* Fills in what is unset, from `earlier` or with the default, and checks the result. Afterwards only the
- * zone, the memory and the metrics may be unset, and the host if there are no nodes. */
+ * zone, the cluster port, the memory and the metrics may be unset, and the host if there are no nodes. */
 int admin_setup_wishes_complete(struct admin_setup_wishes *wishes,
                                 const struct admin_setup_wishes *earlier,
                                 const struct admin_invite *invite);

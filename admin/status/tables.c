@@ -208,6 +208,28 @@ static void router_print(const struct admin_router *router, int address_width, i
                      has_figures ? admin_count(report->commands_per_s, rate) : "-", date);
 }
 
+/* A client needs only a few addresses, and learns the others from them. */
+static void cluster_ports_print(const struct admin_routers *routers, struct admin_screen *screen)
+{
+    const char *shown[2] = {"", ""};
+    size_t count = 0;
+    for (size_t i = 0; i < routers->count; i++) {
+        const struct admin_router *router = &routers->list[i];
+        if (router->state != WIRE_ROUTER_SERVING || router->report == NULL ||
+            router->report->cluster_address[0] == '\0')
+            continue;
+        if (count < 2)
+            shown[count] = router->report->cluster_address;
+        count++;
+    }
+    if (count > 2)
+        admin_screen_row(screen, "cluster ports: %s, %s and %zu more", shown[0], shown[1],
+                         count - 2);
+    else if (count > 0)
+        admin_screen_row(screen, "cluster ports: %s%s%s", shown[0], count > 1 ? ", " : "",
+                         shown[1]);
+}
+
 void admin_routers_table_print(const struct admin_routers *routers, size_t rows_max,
                                struct admin_screen *screen)
 {
@@ -236,4 +258,6 @@ void admin_routers_table_print(const struct admin_routers *routers, size_t rows_
     }
     if (!all_fit)
         admin_screen_row(screen, "and %zu more routers", routers->count - shown);
+    if (routers->count < rows_max)
+        cluster_ports_print(routers, screen);
 }

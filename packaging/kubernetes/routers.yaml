@@ -9,6 +9,8 @@ data:
     key_file: /keys/router.key
     resp.listen: ""
     resp.tls_listen: 0.0.0.0:7379
+    # For cluster and Sentinel clients. They begin at the Service, and are then sent to the pods' IP addresses.
+    resp.cluster_listen: 0.0.0.0:7380
     # The router reads these two from the Secret itself, so that it notices a new certificate.
     tls-cert-file: /secrets/tls.crt
     tls-key-file: /secrets/tls.key
@@ -24,6 +26,7 @@ spec:
   selector: {app.kubernetes.io/name: torc, app.kubernetes.io/component: router}
   ports:
     - {name: resp, port: 7379}
+    - {name: cluster, port: 7380}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -75,11 +78,13 @@ spec:
         - name: router
           image: torc
           command: [sh, -ec, 'install -m 600 /secrets/router.key /keys; exec torc-router "$@"', sh]
-          args: [--config, /etc/torc/router.yaml, --set, id=$(POD)]
+          args: [--config, /etc/torc/router.yaml, --set, id=$(POD), --set, "resp.cluster_advertise=$(POD_IP):7380"]
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
           ports:
             - {name: resp, containerPort: 7379}
+            - {name: cluster, containerPort: 7380}
             - {name: http, containerPort: 9379}
           readinessProbe:
             httpGet: {path: /readyz, port: http}

@@ -34,6 +34,7 @@ cc_library(
         "//router/script",
         "//value",
         "//wire:op",
+        "//wire:routers",
     ],
 )
 

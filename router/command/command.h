@@ -137,7 +137,8 @@ struct router_command {
     const struct router_walk_type *walk;
     router_local_function *local;
     const char *refusal;
-    enum collection_command_id collection; /* A CALL has a plan too. */
+    router_local_function *on_cluster_port; /* It replies there in place of `refusal`. */
+    enum collection_command_id collection;  /* A CALL has a plan too. */
     /* For a row with `plan` for strings and `atomic` for collections: whether the words need `atomic`. */
     bool (*needs_atomic)(const struct base_bytes *args);
 

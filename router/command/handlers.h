@@ -42,6 +42,9 @@
 /* INFO: counts keys before it replies, when the last count is too old. */
 extern const struct router_walk_type router_info_count;
 
+/* For the cluster port. The first also answers SENTINEL, which has no row. */
+router_local_function router_cluster_command, router_local_ok;
+
 router_atomic_function router_atomic_dump, router_atomic_restore;
 bool router_dump_needs_atomic(const struct base_bytes *args);
 bool router_restore_needs_atomic(const struct base_bytes *args);

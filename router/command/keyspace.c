@@ -1,6 +1,7 @@
 #include "router/command/keyspace.h"
 
 #include "router/resp/empty_key.h"
+#include "router/courier/roster.h"
 
 /* In the order of the bits. */
 static const char letters[] = "g$lshzxetdnKEm";
@@ -44,4 +45,17 @@ void router_keyspace_messages(struct router *router, const struct router_keyspac
     given.key = router_key_given(event->key);
     router_notifications_make(router_courier_map(router->courier), &given, &router->scratch, sink,
                               context);
+}
+
+bool router_keyspace_is_channel(struct base_bytes channel)
+{
+    const size_t size = strlen("__keyspace@");
+    return channel.size > size && (memcmp(channel.data, "__keyspace@", size) == 0 ||
+                                   memcmp(channel.data, "__keyevent@", size) == 0);
+}
+
+bool router_keyspace_is_hidden(const struct router *router,
+                               const struct router_connection *connection)
+{
+    return connection->is_on_cluster_port && !router_roster_is_first(router->roster);
 }

@@ -326,7 +326,7 @@ static void connection_settle(struct router *router, struct router_connection *c
     }
     if (connection->blocking > ROUTER_BLOCKED ||
         (connection->blocking == ROUTER_BLOCKED &&
-         (router_has_left(connection) || router->draining)))
+         (router_has_left(connection) || router->is_leaving)))
         connection->first_call->type->release(router, connection->first_call);
     router_memory_count(router, connection);
     if (router_is_closed(connection) && connection->first_call == NULL && !connection->touched &&

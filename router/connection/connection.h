@@ -45,6 +45,7 @@ enum router_wait {
     ROUTER_WAIT_REPORTS, /* CLIENT TRACKING waits until the shards report changed keys. */
     ROUTER_WAIT_REPLIES, /* It runs alone, so all earlier calls must end first. */
     ROUTER_WAIT_LOGIN,   /* A login has just failed, or the router does not know the users yet. */
+    ROUTER_WAIT_ROSTER, /* It needs the list of live routers, or would block a router that leaves. */
 };
 
 /* A connection in a blocking command (router/transaction/blocking/waiters.h). */
@@ -98,6 +99,7 @@ struct router_connection {
     const char *close_reason; /* For the log: which limit the client broke. NULL: none. */
     char address[ROUTER_PEER_ADDRESS_SIZE], local[ROUTER_PEER_ADDRESS_SIZE];
     uint64_t opened_us, heard_us; /* When the client came, and when it last sent something. */
+    bool is_on_cluster_port;
 
     /* Its user: login.c. */
     enum router_login login;
@@ -213,6 +215,7 @@ struct router {
     struct router_command_state *command_state; /* router/command/command_int.h */
     uint64_t now_us, started_us;
     uint64_t unix_us; /* The wall clock of this turn; 0 before the first. */
+    bool is_leaving;  /* No command blocks any more. */
     bool draining;    /* No further command is run. */
     enum router_pause pause;
     uint64_t pause_until_us;   /* BASE_NEVER: until CLIENT UNPAUSE. */
@@ -266,6 +269,11 @@ struct router {
     struct router_subscriptions tracked;
     uint32_t tracker_count; /* Connections that have tracking on. */
     bool trackers_wait;     /* Connections may have ROUTER_WAIT_REPORTS. */
+
+    /* router/command/cluster/port.h. NULL: the router has no such port. */
+    struct router_cluster_port *cluster_port;
+    struct router_roster *roster;
+    bool tells_of_master; /* The message that is being delivered is +switch-master. */
 
     struct router_call *spare_calls;
     size_t spare_call_count, call_count;

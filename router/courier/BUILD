@@ -25,6 +25,7 @@ cc_library(
         "cluster_choice.h",
         "notifications.h",
         "relay.h",
+        "roster.h",
         "seed_answers.h",
         "sweep.h",
         "users.h",
@@ -48,5 +49,6 @@ cc_library(
         "//wire:op",
         "//wire:proto",
         "//wire:relay",
+        "//wire:routers",
     ],
 )

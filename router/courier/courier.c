@@ -6,6 +6,7 @@
 #include "router/courier/withdraw.h"
 #include "base/search.h"
 #include "router/courier/courier_int.h"
+#include "router/courier/roster.h"
 #include "router/courier/claims.h"
 #include "router/courier/notifications.h"
 #include "router/courier/outbox.h"
@@ -376,8 +377,8 @@ static void addresses_take(struct router_courier *courier, const Torc__Wire__Map
         router_group_update(courier, courier->groups[i], &map->groups[i]);
 }
 
-static void map_reply_take(struct router_courier *courier, const Torc__Wire__MapReply *reply,
-                           bool known_storage)
+static void map_reply_take(struct router_courier *courier, uint32_t node,
+                           const Torc__Wire__MapReply *reply, bool known_storage)
 {
     struct router_birth birth = {.made_ms = reply->made_ms, .hash = reply->first_entry_hash};
     enum router_cluster_verdict verdict = router_cluster_choice_judge(
@@ -393,6 +394,9 @@ static void map_reply_take(struct router_courier *courier, const Torc__Wire__Map
     if (reply->map != NULL) /* NULL: the node has no newer map. */
         map_take(courier, reply->map);
     addresses_take(courier, reply);
+    if (reply->roster != NULL && courier->roster != NULL &&
+        !router_roster_take(courier->roster, node, reply->roster))
+        courier->counters.messages_rejected++;
 }
 
 /* ---- Receiving ---- */
@@ -502,7 +506,7 @@ void router_courier_receive(struct router_courier *courier, const struct wire_en
     if (router_users_receive(courier, envelope, body))
         return;
     if (envelope->type == WIRE_TYPE_MAP) {
-        map_reply_take(courier, (const Torc__Wire__MapReply *)body, known);
+        map_reply_take(courier, envelope->node, (const Torc__Wire__MapReply *)body, known);
         router_courier_adopt_first_map(courier);
     } else if (envelope->type == WIRE_TYPE_WELCOME) {
         welcome_take(courier, envelope, (const Torc__Wire__Welcome *)body);

@@ -330,8 +330,9 @@ struct router_courier {
     size_t claimed_size; /* Bytes that all groups keep in `claimed`. */
     struct router_message *messages;
     size_t message_count, message_capacity;
-    uint64_t received_at_report; /* counters.messages_received at the last report. */
-    size_t next_asked;           /* reports.c asks the map's nodes in turn, from this index on. */
+    uint64_t received_at_report;  /* counters.messages_received at the last report. */
+    size_t next_asked;            /* reports.c asks the map's nodes in turn, from this index on. */
+    struct router_roster *roster; /* Borrowed. NULL: the owner has no cluster port. */
     struct router_courier_counters counters;
     struct router_explainer waits;
 };

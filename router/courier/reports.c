@@ -2,6 +2,7 @@
  * Sends the router's report to the nodes that keep the list of routers (docs/understand/routers.md).
  */
 #include "router/courier/courier_int.h"
+#include "router/courier/roster.h"
 
 enum { OTHER_NODES_MAX = 3 };
 
@@ -25,14 +26,16 @@ static void ask_other_nodes(struct router_courier *courier)
     }
 }
 
-size_t router_courier_report(struct router_courier *courier, Torc__Wire__RouterReport *report)
+/* `report` may be NULL. Returns the number of voters. */
+static size_t ask_voters(struct router_courier *courier, Torc__Wire__RouterReport *report)
 {
-    if (router_courier_trouble(courier) != NULL)
-        return 0;
-    /* Nodes of earlier versions skip the unknown field, and answer as they answer a probe. */
+    Torc__Wire__RosterEntry self;
+    Torc__Wire__RosterRequest roster;
+    /* Nodes of earlier versions skip the unknown fields, and answer as they answer a probe. */
     Torc__Wire__MapRequest request = TORC__WIRE__MAP_REQUEST__INIT;
     request.known_version = UINT64_MAX; /* Leaves the map out of the answer. */
     request.report = report;
+    request.roster = courier->roster != NULL ? &roster : NULL;
     const struct router_map_group *placement = &courier->map->placement;
     size_t count = 0;
     for (uint32_t i = 0; i < placement->voter_count; i++) {
@@ -40,12 +43,37 @@ size_t router_courier_report(struct router_courier *courier, Torc__Wire__RouterR
             router_map_node_find(courier->map, placement->voters[i]);
         if (node == NULL || node->lost)
             continue;
+        if (courier->roster != NULL)
+            router_roster_request(courier->roster, node->id, &self, &roster);
         router_courier_send(courier, router_courier_node_peer(courier, node), node->id,
                             WIRE_TYPE_MAP_REQUEST, &request.base);
         count++;
     }
+    return count;
+}
+
+size_t router_courier_report(struct router_courier *courier, Torc__Wire__RouterReport *report)
+{
+    if (router_courier_trouble(courier) != NULL)
+        return 0;
+    size_t count = ask_voters(courier, report);
     if (courier->received_at_report == courier->counters.messages_received)
         ask_other_nodes(courier);
     courier->received_at_report = courier->counters.messages_received;
     return count;
+}
+
+void router_courier_keep_roster(struct router_courier *courier, struct router_roster *roster)
+{
+    courier->roster = roster;
+}
+
+uint64_t router_courier_ask_roster(struct router_courier *courier)
+{
+    uint64_t at_us = router_roster_ask_at_us(courier->roster);
+    if (at_us > courier->now_us)
+        return at_us;
+    if (router_courier_trouble(courier) == NULL)
+        (void)ask_voters(courier, NULL /* report */);
+    return BASE_NEVER;
 }

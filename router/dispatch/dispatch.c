@@ -4,6 +4,7 @@
 #include "base/word.h"
 #include "router/cache/feed.h"
 #include "router/command/all_keys/walk.h"
+#include "router/command/cluster/port.h"
 #include "router/command/handlers.h"
 #include "router/command/key/call.h"
 #include "router/command/local/local.h"
@@ -86,6 +87,9 @@ static enum router_begun begin(struct router *router, struct router_connection *
         return begun;
     if (connection->first_call != NULL && waits_for_all(connection, command, walks))
         return wait_for(connection, ROUTER_WAIT_REPLIES);
+    if ((command->refusal != NULL || walks) && connection->is_on_cluster_port &&
+        router_cluster_port_intercepts(router, connection, command, &begun))
+        return begun;
     if (command->refusal != NULL)
         return router_fail_text(router, connection, command->refusal);
     if (is_kept_out(router, command)) {
@@ -109,6 +113,8 @@ static enum router_begun begin(struct router *router, struct router_connection *
         !router_command_is_atomic(router, command, resp->args) &&
         !router_command_needs_router(command, resp->args, resp->arg_count, router_limits(router)))
         return router_key_begin(router, connection, command);
+    if (router->is_leaving && router_command_has(command, COLLECTION_BLOCKS))
+        return wait_for(connection, ROUTER_WAIT_ROSTER);
     if ((command->begin == NULL || is_exec(command)) &&
         !router_order_admit(connection, command, true /* is_transaction */))
         return ROUTER_BEGUN_LATER;
@@ -182,12 +188,27 @@ static bool start(struct router *router, struct router_connection *connection,
     return true;
 }
 
+/* The ordinary port must not know SENTINEL, so it shares the row of CLUSTER. NULL: the words are something else. */
+static const struct router_command *find_sentinel(struct router *router,
+                                                  const struct router_resp *resp)
+{
+    if (!base_word_is(resp->args[0], "sentinel"))
+        return NULL;
+    router->scratch.size = 0;
+    if (resp->arg_count > 1)
+        return router_command_find(&router_commands, base_bytes_text("cluster"));
+    base_builder_text(&router->scratch, "ERR wrong number of arguments for 'sentinel' command");
+    return NULL;
+}
+
 static bool run(struct router *router, struct router_connection *connection)
 {
     const struct router_resp *resp = &connection->resp;
     router->scratch.size = 0;
     const struct router_command *command =
         router_command_find_words(&router_commands, resp->args, resp->arg_count, &router->scratch);
+    if (command == NULL && connection->is_on_cluster_port)
+        command = find_sentinel(router, resp);
     bool fits = command != NULL && router_command_arity_fits(command, resp->arg_count);
     enum router_entry entry = router->is_guarded
                                   ? router_guard_enter(router, connection, fits ? command : NULL)

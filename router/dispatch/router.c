@@ -9,6 +9,7 @@
 #include "router/cache/cache.h"
 #include "router/cache/feed.h"
 #include "router/cache/tracking.h"
+#include "router/command/cluster/port.h"
 #include "router/command/local/local.h"
 #include "router/command/users/users.h"
 #include "router/connection/call.h"
@@ -88,6 +89,7 @@ void router_init(struct router *router, const struct base_allocator *allocator,
     router->cache = router_cache_new(allocator, config->courier.seed);
     router->tracking = router_tracking_new(allocator, router_guard_may_read);
     router_users_init(router);
+    router_cluster_port_init(router);
 }
 
 void router_fini(struct router *router)
@@ -111,6 +113,7 @@ void router_fini(struct router *router)
     router_cache_free(router->cache);
     router_feed_free(router->feed);
     router_users_fini(router);
+    router_cluster_port_fini(router);
     router_command_state_free(router->command_state);
     base_builder_fini(&router->scratch);
     base_builder_fini(&router->discarded);
@@ -161,6 +164,8 @@ void router_turn(struct router *router, uint64_t now_us, uint64_t unix_us)
     router->turn_large = 0;
     router->turn_large_delayed = false;
     router_courier_turn(router->courier, now_us);
+    if (router->cluster_port != NULL)
+        router_roster_turn(router->roster, now_us, unix_us);
     if (router->pause != ROUTER_PAUSE_NOTHING && now_us >= router->pause_until_us)
         router_pause_end(router);
     router_input_resume(router);
@@ -174,6 +179,8 @@ void router_ready(struct router *router, struct router_ready *ret_ready)
     router_departures_look(router);
     router_transactions_resume(router);
     router_reports_resume(router);
+    if (router->cluster_port != NULL)
+        router_cluster_port_resume(router);
     router_connections_settle(router);
     router_admit_waiting(router);
     uint64_t transactions_at_us = router_transactions_start(router);
@@ -182,10 +189,12 @@ void router_ready(struct router *router, struct router_ready *ret_ready)
     router_activity_sample(&router->command_state->activity, router);
     router_memory_evict(router);
     uint64_t pubsub_at_us = router_pubsub_send(router);
+    uint64_t roster_at_us =
+        router->cluster_port != NULL ? router_cluster_port_send(router) : BASE_NEVER;
     ret_ready->message_count = router_courier_messages(router->courier, &ret_ready->messages);
     ret_ready->actions = router->actions;
     ret_ready->action_count = router->action_count;
-    ret_ready->wake_at_us = router_courier_wake_at_us(router->courier);
+    ret_ready->wake_at_us = base_earlier(router_courier_wake_at_us(router->courier), roster_at_us);
     if (transactions_at_us < ret_ready->wake_at_us)
         ret_ready->wake_at_us = transactions_at_us;
     if (reports_at_us < ret_ready->wake_at_us)
@@ -210,12 +219,20 @@ void router_was_busy(struct router *router, uint64_t from_us, uint64_t until_us)
     router_courier_note_busy(router->courier, from_us, until_us);
 }
 
+void router_leave(struct router *router)
+{
+    router->is_leaving = true;
+    if (router->cluster_port != NULL)
+        router_roster_leave(router->roster);
+    for (struct router_connection *at = router->connections; at != NULL; at = at->next)
+        router_connection_touch(router, at);
+}
+
 void router_drain(struct router *router)
 {
     router_tracking_forget(router); /* No invalidation goes out from now on. */
     router->draining = true;
-    for (struct router_connection *at = router->connections; at != NULL; at = at->next)
-        router_connection_touch(router, at);
+    router_leave(router);
 }
 
 bool router_drained(const struct router *router)
@@ -231,6 +248,8 @@ bool router_drained(const struct router *router)
 
 void router_receive(struct router *router, const struct wire_envelope *envelope)
 {
+    if (envelope->type == WIRE_TYPE_MAP && router->cluster_port != NULL)
+        router->cluster_port->has_news = true;
     if (envelope->type == WIRE_TYPE_RELAY)
         router_pubsub_receive(router, envelope);
     else

@@ -23,6 +23,15 @@ cc_library(
     ],
 )
 
+# The addresses that cluster and Sentinel clients get.
+cc_library(
+    name = "announced",
+    srcs = ["announced.c"],
+    hdrs = ["announced.h"],
+    visibility = ["//tests:__subpackages__"],
+    deps = ["//wire:routers"],
+)
+
 # The socket to which clients connect.
 cc_library(
     name = "listener",
@@ -146,6 +155,7 @@ cc_library(
     hdrs = ["host.h"],
     visibility = ["//tests:__subpackages__"],
     deps = [
+        ":announced",
         ":audit",
         ":config",
         ":clients",
@@ -173,6 +183,7 @@ cc_binary(
         "//tests:__subpackages__",
     ],
     deps = [
+        ":announced",
         ":config",
         ":host",
         ":stored",

@@ -26,8 +26,6 @@ enum {
     HANDSHAKES_SPARE = 8,
 };
 
-enum port { PORT_PLAIN, PORT_TLS, PORT_COUNT };
-
 struct client {
     uv_tcp_t tcp;
     uv_write_t write;
@@ -44,9 +42,10 @@ struct client {
 struct router_clients {
     struct router_clients_config config;
     uv_loop_t *loop;
-    struct router_listener *listeners[PORT_COUNT]; /* NULL: the port is not open, or no longer. */
-    struct router_certificate *certificate;        /* NULL without TLS. */
-    struct router_handshakes *handshakes;          /* NULL unless the TLS port is open. */
+    struct router_listener
+        *listeners[ROUTER_PORT_COUNT];      /* NULL: the port is not open, or no longer. */
+    struct router_certificate *certificate; /* NULL without TLS. */
+    struct router_handshakes *handshakes;   /* NULL unless the TLS port is open. */
     struct router_handshakes_counts handshake_counts; /* The last ones, once it is closed. */
     uint32_t count, tls_count;                        /* Clients that the core knows. */
     struct router *router;
@@ -272,7 +271,7 @@ static bool client_open(struct client *client)
 }
 
 /* Takes over the socket, and the stream if it is not NULL. */
-static void client_add(void *context, int fd, struct tls_stream *tls)
+static void client_add(void *context, int fd, struct tls_stream *tls, unsigned port)
 {
     struct router_clients *clients = context;
     struct client *client = calloc(1, sizeof(*client));
@@ -298,20 +297,33 @@ static void client_add(void *context, int fd, struct tls_stream *tls)
     clients->tls_count += tls != NULL;
     if (tls != NULL)
         count_memory(client);
+    if (port == ROUTER_PORT_CLUSTER)
+        router_connection_use_cluster_port(clients->router, client->connection);
     uv_read_start((uv_stream_t *)&client->tcp, on_alloc, on_read);
 }
 
-static void on_client(void *context, int fd)
+static void accepted(struct router_clients *clients, int fd, enum router_port port)
 {
-    client_add(context, fd, NULL);
-    limit_handshakes(context);
+    if (port != ROUTER_PORT_PLAIN && clients->handshakes != NULL)
+        router_handshakes_add(clients->handshakes, fd, port);
+    else
+        client_add(clients, fd, NULL /* tls */, port);
+    limit_handshakes(clients);
+}
+
+static void on_plain_client(void *context, int fd)
+{
+    accepted(context, fd, ROUTER_PORT_PLAIN);
 }
 
 static void on_tls_client(void *context, int fd)
 {
-    struct router_clients *clients = context;
-    router_handshakes_add(clients->handshakes, fd);
-    limit_handshakes(clients);
+    accepted(context, fd, ROUTER_PORT_TLS);
+}
+
+static void on_cluster_client(void *context, int fd)
+{
+    accepted(context, fd, ROUTER_PORT_CLUSTER);
 }
 
 static struct base_bytes on_refusal(void *context)
@@ -482,13 +494,17 @@ static size_t handshakes_size_max(const struct router_clients *clients)
     return clients->certificate != NULL ? clients->config.clients_size_max / 8 : 0;
 }
 
-static enum torc_status open_port(struct router_clients *clients, enum port port,
+static enum torc_status open_port(struct router_clients *clients, enum router_port port,
                                   const char *address, char text[ROUTER_CLIENTS_TEXT_SIZE])
 {
+    /* Cluster clients must reach the very router that an address names. */
+    bool is_shared = clients->config.reuse_port && port != ROUTER_PORT_CLUSTER;
     struct router_listener_config listener = {.address = address,
-                                              .reuse_port = clients->config.reuse_port,
+                                              .reuse_port = is_shared,
                                               .on_client =
-                                                  port == PORT_TLS ? on_tls_client : on_client,
+                                                  port == ROUTER_PORT_PLAIN ? on_plain_client
+                                                  : port == ROUTER_PORT_TLS ? on_tls_client
+                                                                            : on_cluster_client,
                                               .on_refusal = on_refusal,
                                               .context = clients};
     return router_listener_new(clients->loop, &listener, text, &clients->listeners[port]);
@@ -500,7 +516,7 @@ static enum torc_status open_tls(struct router_clients *clients,
     enum torc_status status =
         router_certificate_new(clients->loop, &clients->config.tls, text, &clients->certificate);
     if (status == TORC_OK)
-        status = open_port(clients, PORT_TLS, clients->config.tls_listen, text);
+        status = open_port(clients, ROUTER_PORT_TLS, clients->config.tls_listen, text);
     if (status != TORC_OK)
         return status;
     size_t running_max = handshakes_size_max(clients) / TLS_HANDSHAKE_MEMORY;
@@ -514,7 +530,7 @@ static enum torc_status open_tls(struct router_clients *clients,
     clients->plain_buffer = malloc(PLAIN_SIZE);
     TORC_ASSERT(clients->plain_buffer != NULL);
     base_log(BASE_LOG_INFO, "tls_started", "tls=%s",
-             router_listener_address(clients->listeners[PORT_TLS]));
+             router_listener_address(clients->listeners[ROUTER_PORT_TLS]));
     return TORC_OK;
 }
 
@@ -537,16 +553,19 @@ enum torc_status router_clients_new(uv_loop_t *loop, const struct router_clients
     bool has_plain = is_set(config->listen) || !is_set(config->tls_listen);
     enum torc_status status = TORC_OK;
     if (has_plain)
-        status = open_port(clients, PORT_PLAIN, config->listen, text);
+        status = open_port(clients, ROUTER_PORT_PLAIN, config->listen, text);
     if (status == TORC_OK && is_set(config->tls_listen))
         status = open_tls(clients, text);
+    if (status == TORC_OK && is_set(config->cluster_listen))
+        status = open_port(clients, ROUTER_PORT_CLUSTER, config->cluster_listen, text);
     if (status != TORC_OK) {
         close_ports(clients);
         free(clients);
         return status;
     }
     memcpy(clients->address,
-           router_listener_address(clients->listeners[has_plain ? PORT_PLAIN : PORT_TLS]),
+           router_listener_address(
+               clients->listeners[has_plain ? ROUTER_PORT_PLAIN : ROUTER_PORT_TLS]),
            sizeof(clients->address));
     clients->by_connection = calloc(config->clients_max, sizeof(struct client *));
     clients->connections_max = config->clients_max;
@@ -561,9 +580,9 @@ const char *router_clients_address(const struct router_clients *clients)
     return clients->address;
 }
 
-const char *router_clients_port(const struct router_clients *clients, bool tls)
+const char *router_clients_port(const struct router_clients *clients, enum router_port port)
 {
-    const struct router_listener *listener = clients->listeners[tls ? PORT_TLS : PORT_PLAIN];
+    const struct router_listener *listener = clients->listeners[port];
     return listener != NULL ? router_listener_address(listener) : "";
 }
 
@@ -613,7 +632,7 @@ void router_clients_set_max(struct router_clients *clients, uint32_t clients_max
 
 void router_clients_stop_accepting(struct router_clients *clients)
 {
-    for (size_t port = 0; port < PORT_COUNT; port++) {
+    for (size_t port = 0; port < ROUTER_PORT_COUNT; port++) {
         if (clients->listeners[port] != NULL)
             router_listener_close(clients->listeners[port]);
         clients->listeners[port] = NULL;

@@ -20,10 +20,13 @@ struct router_clients; /* Opaque. */
 
 enum { ROUTER_CLIENTS_TEXT_SIZE = TLS_TEXT_SIZE };
 
+enum router_port { ROUTER_PORT_PLAIN, ROUTER_PORT_TLS, ROUTER_PORT_CLUSTER, ROUTER_PORT_COUNT };
+
 struct router_clients_config {
     /* "127.0.0.1:7379". One of the two may be NULL or empty, and then has no port. */
     const char *listen, *tls_listen;
-    bool reuse_port;               /* Other routers may listen on both too. */
+    const char *cluster_listen;    /* May be NULL or empty. It has TLS if tls_listen is set. */
+    bool reuse_port;               /* Other routers may listen on the first two too. */
     struct tls_context_config tls; /* Its texts are borrowed until router_clients_close. */
     bool insecure; /* TLS clients of other machines need neither a certificate nor a password. */
     uint32_t clients_max;
@@ -44,8 +47,8 @@ enum torc_status router_clients_new(uv_loop_t *loop, const struct router_clients
 /* "127.0.0.1:7379", with the real port: the plain one if there is one, else that of TLS. Valid until
  * router_clients_free. */
 const char *router_clients_address(const struct router_clients *clients);
-/* The same for one of the two ports, until router_clients_stop_accepting. "": there is no such port. */
-const char *router_clients_port(const struct router_clients *clients, bool tls);
+/* The same for one of the ports, until router_clients_stop_accepting. "": there is no such port. */
+const char *router_clients_port(const struct router_clients *clients, enum router_port port);
 /* The Unix time at which the certificate in force expires. 0: there is no TLS port. */
 uint64_t router_clients_expiry_s(const struct router_clients *clients);
 /* The part of clients_size_max that is left for the core when handshakes have theirs. */

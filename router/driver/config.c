@@ -46,12 +46,14 @@ static const char *check_listen(const char *text)
 
 static const char *check_advertise(const char *text)
 {
-    const char *colon = strrchr(text, ':');
-    char *end = NULL;
-    unsigned long port = colon == NULL ? 0 : strtoul(colon + 1, &end, 10);
-    bool fits = port >= 1 && port <= UINT16_MAX && *end == '\0' && colon > text &&
-                strchr(text, '/') == NULL && wire_router_text_fits(text);
-    return fits || text[0] == '\0' ? NULL : "a host and a port, such as redis.example.com:7379";
+    return text[0] == '\0' || wire_router_address_of(text).port != 0
+               ? NULL
+               : "a host and a port, such as redis.example.com:7379";
+}
+
+static const char *check_master_name(const char *text)
+{
+    return text[0] != '\0' && wire_router_text_fits(text) ? NULL : "a name such as mymaster";
 }
 
 static const char *check_zone(const char *text)

@@ -22,6 +22,7 @@ struct handshake {
     uv_poll_t poll;
     struct router_handshakes *owner;
     int fd;
+    unsigned port;
     char address[NET_TCP_ADDRESS_SIZE];
     struct tls_stream *stream; /* NULL until it is in `running`. */
     uint64_t accepted_ms, began_ms;
@@ -142,7 +143,8 @@ static void step(struct handshake *handshake)
     } else if (next == TLS_DONE) {
         handshakes->counts.done++;
         forget(handshake);
-        handshakes->config.on_done(handshakes->config.context, handshake->fd, handshake->stream);
+        handshakes->config.on_done(handshakes->config.context, handshake->fd, handshake->stream,
+                                   handshake->port);
     } else {
         uv_poll_start(&handshake->poll, next == TLS_WANTS_READ ? UV_READABLE : UV_WRITABLE,
                       on_socket);
@@ -211,7 +213,7 @@ struct router_handshakes *router_handshakes_new(uv_loop_t *loop,
     return handshakes;
 }
 
-void router_handshakes_add(struct router_handshakes *handshakes, int fd)
+void router_handshakes_add(struct router_handshakes *handshakes, int fd, unsigned port)
 {
     struct handshake *handshake = calloc(1, sizeof(*handshake));
     struct sockaddr_storage address;
@@ -220,6 +222,7 @@ void router_handshakes_add(struct router_handshakes *handshakes, int fd)
     TORC_ASSERT(handshake != NULL);
     handshake->owner = handshakes;
     handshake->fd = fd;
+    handshake->port = port;
     handshake->accepted_ms = uv_now(handshakes->idle.loop);
     if (getpeername(fd, (struct sockaddr *)&address, &size) == 0)
         net_tcp_address_write(&address, handshake->address);

@@ -28,7 +28,7 @@ struct router_handshakes_config {
     /* While other handshakes wait for memory, one that has had it for so long is closed. */
     uint64_t patience_ms;
     /* A handshake has succeeded. on_done has to free the stream and close the socket. */
-    void (*on_done)(void *context, int fd, struct tls_stream *stream);
+    void (*on_done)(void *context, int fd, struct tls_stream *stream, unsigned port);
     void *context;
 };
 
@@ -39,8 +39,8 @@ struct router_handshakes_counts {
 
 struct router_handshakes *router_handshakes_new(uv_loop_t *loop,
                                                 const struct router_handshakes_config *config);
-/* Takes over the socket of a new client, which does not block. */
-void router_handshakes_add(struct router_handshakes *handshakes, int fd);
+/* Takes over the socket of a new client, which does not block. `port` is only handed to on_done. */
+void router_handshakes_add(struct router_handshakes *handshakes, int fd, unsigned port);
 /* Closes the oldest clients until at most `count` are left. */
 void router_handshakes_limit(struct router_handshakes *handshakes, size_t count);
 struct router_handshakes_counts

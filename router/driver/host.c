@@ -18,6 +18,7 @@
 #include "monitor/driver/endpoint.h"
 #include "net/address.h"
 #include "net/net.h"
+#include "router/driver/announced.h"
 #include "router/driver/audit.h"
 #include "router/driver/clients.h"
 #include "router/driver/events.h"
@@ -36,6 +37,7 @@ enum {
     PROBE_MAX_MS = 1000, /* The longest such pause. */
     RESEND_MS = 500,
     FAREWELL_MS = 300, /* A router that stops waits so long for nodes to answer its last report. */
+    LEAVE_MS = 500,    /* With a cluster port, it first serves on for so long (router_leave). */
     RUN_ID_SIZE = 41,
     SETTING_SIZE_MAX = 1024,
 };
@@ -49,7 +51,7 @@ struct host_peer { /* A node. The core's peer number is the index. */
 struct host {
     const struct router_driver_config *config;
     uv_loop_t loop;
-    uv_timer_t wake, drain, look, farewell;
+    uv_timer_t wake, drain, look, farewell, leave;
     uv_prepare_t prepare;
     uv_signal_t terminate, interrupt;
     struct net *net;
@@ -64,6 +66,7 @@ struct host {
     uint32_t incarnation; /* Random, since a router has no storage to count its starts. */
     uint64_t number;      /* The number of the last message that was sent. */
     char run_id[RUN_ID_SIZE];
+    struct router_announced announced;
     struct router_stored *stored;
     uint64_t map_version;
     size_t map_nodes, map_groups; /* In the map that was logged last. */
@@ -207,11 +210,22 @@ static void log_second_cluster(const struct host *host, const char *warning)
              host->config->id, base_log_quote(quoted, sizeof(quoted), warning, strlen(warning)));
 }
 
+static const char *why_not_ready(void *context)
+{
+    const struct host *host = context;
+    if (host->draining)
+        return "the router is stopping";
+    const char *trouble = router_courier_trouble(router_courier(host->router));
+    return trouble != NULL ? trouble : router_reporter_trouble(host->reporter);
+}
+
 static size_t report(struct host *host)
 {
     on_event(host);
     router_reporter_set_config(host->reporter, router_stored_report(host->stored, host->router));
-    return router_reporter_send(host->reporter, host->draining, now_us() / 1000);
+    size_t count = router_reporter_send(host->reporter, host->draining, now_us() / 1000);
+    router_set_ready(host->router, why_not_ready(host) == NULL);
+    return count;
 }
 
 static void log_map(struct host *host)
@@ -304,6 +318,14 @@ static void on_drain_timeout(uv_timer_t *timer)
     stop(host);
 }
 
+static void on_left(uv_timer_t *timer)
+{
+    struct host *host = timer->data;
+    on_event(host);
+    router_drain(host->router);
+    uv_timer_start(&host->drain, on_drain_timeout, host->config->drain_timeout_ms, 0);
+}
+
 static void on_signal(uv_signal_t *handle, int number)
 {
     struct host *host = handle->data;
@@ -315,23 +337,18 @@ static void on_signal(uv_signal_t *handle, int number)
     host->draining = true;
     router_clients_stop_accepting(host->clients);
     on_event(host);
-    router_drain(host->router);
+    if (host->config->resp_cluster_listen[0] != '\0') {
+        router_leave(host->router);
+        uv_timer_start(&host->leave, on_left, LEAVE_MS, 0);
+    } else {
+        on_left(&host->leave);
+    }
     /* Closing a socket drops its unsent messages, and the nodes would then take the stop for a crash. */
     host->farewells_awaited = report(host);
     uv_timer_start(&host->farewell, on_farewell_timeout, FAREWELL_MS, 0);
-    uv_timer_start(&host->drain, on_drain_timeout, host->config->drain_timeout_ms, 0);
 }
 
 /* ---- Metrics and health ---- */
-
-static const char *why_not_ready(void *context)
-{
-    const struct host *host = context;
-    if (host->draining)
-        return "the router is stopping";
-    const char *trouble = router_courier_trouble(router_courier(host->router));
-    return trouble != NULL ? trouble : router_reporter_trouble(host->reporter);
-}
 
 static void write_metrics(void *context, struct monitor_page *page)
 {
@@ -415,10 +432,26 @@ static bool listen_allowed(const struct host *host)
     return flaw == NULL;
 }
 
+static bool announce(struct host *host, char text[ROUTER_CLIENTS_TEXT_SIZE])
+{
+    const struct router_driver_config *config = host->config;
+    const char *tls = router_clients_port(host->clients, ROUTER_PORT_TLS);
+    const struct router_announced_from from = {
+        .ordinary = tls[0] != '\0' ? tls : router_clients_address(host->clients),
+        .cluster = router_clients_port(host->clients, ROUTER_PORT_CLUSTER),
+        .advertise = config->resp_advertise,
+        .cluster_advertise = config->resp_cluster_advertise};
+    if (from.cluster[0] == '\0' || router_announced_choose(&from, &host->announced))
+        return true;
+    (void)snprintf(text, ROUTER_CLIENTS_TEXT_SIZE, "the advertised host name is too long");
+    return false;
+}
+
 static bool open_clients(struct host *host)
 {
     struct router_clients_config config = {.listen = host->config->resp_listen,
                                            .tls_listen = host->config->resp_tls_listen,
+                                           .cluster_listen = host->config->resp_cluster_listen,
                                            .reuse_port = host->config->resp_reuse_port,
                                            .tls = router_driver_tls(host->config),
                                            .insecure = host->config->insecure,
@@ -429,7 +462,8 @@ static bool open_clients(struct host *host)
     char text[ROUTER_CLIENTS_TEXT_SIZE];
     if (!listen_allowed(host))
         return false;
-    if (router_clients_new(&host->loop, &config, text, &host->clients) == TORC_OK)
+    if (router_clients_new(&host->loop, &config, text, &host->clients) == TORC_OK &&
+        announce(host, text))
         return true;
     base_log(BASE_LOG_ERROR, "listen_failed", "id=%s why=\"%s\"", host->config->id, text);
     return false;
@@ -461,6 +495,11 @@ static void make_router(struct host *host)
         .audit = router_audit_log,
         .audit_context = config->id,
     };
+    if (config->resp_cluster_listen[0] != '\0') {
+        router.cluster_address = host->announced.cluster;
+        router.master_address = host->announced.master;
+        router.cluster_port_has_tls = config->resp_tls_listen[0] != '\0';
+    }
     router_stored_give(host->stored, &router);
     router.courier.has_key = config->keys != NULL;
     if (router.courier.has_key)
@@ -490,11 +529,12 @@ static void open_handles(struct host *host)
     uv_timer_init(loop, &host->drain);
     uv_timer_init(loop, &host->look);
     uv_timer_init(loop, &host->farewell);
+    uv_timer_init(loop, &host->leave);
     uv_prepare_init(loop, &host->prepare);
     uv_signal_init(loop, &host->terminate);
     uv_signal_init(loop, &host->interrupt);
     host->wake.data = host->drain.data = host->look.data = host->prepare.data = host;
-    host->farewell.data = host->terminate.data = host->interrupt.data = host;
+    host->farewell.data = host->leave.data = host->terminate.data = host->interrupt.data = host;
     /* libuv runs the newest prepare handle first, so net's, which is older, sends what a turn has
      * queued. */
     uv_prepare_start(&host->prepare, on_prepare);
@@ -526,6 +566,7 @@ static void close_all(struct host *host)
         uv_timer_stop(&host->wake);
         uv_timer_stop(&host->look);
         uv_timer_stop(&host->farewell);
+        uv_timer_stop(&host->leave);
     }
     if (host->net != NULL) {
         net_close(host->net, on_net_closed, host);

@@ -11,6 +11,7 @@
 #include "monitor/driver/endpoint.h"
 #include "net/address.h"
 #include "net/process_id.h"
+#include "router/driver/announced.h"
 #include "router/driver/config.h"
 #include "router/driver/host.h"
 #include "router/driver/stored.h"
@@ -48,6 +49,26 @@ static void check_listen(const struct base_settings *settings,
     /* router/driver/clients.c checks each client of another machine. */
     if (config->resp_tls_listen[0] != '\0')
         check_address(settings, "resp.tls_listen", config->resp_tls_listen, true, flaws);
+}
+
+static void check_cluster_port(const struct base_settings *settings,
+                               const struct router_driver_config *config,
+                               struct base_settings_error *flaws, struct base_settings_error *notes)
+{
+    const char *listen = config->resp_cluster_listen;
+    bool advertises = config->resp_cluster_advertise[0] != '\0';
+    if (listen[0] == '\0') {
+        if (advertises)
+            base_settings_flaw(settings, notes, "resp.cluster_advertise", NULL,
+                               "has no effect without resp.cluster_listen");
+        return;
+    }
+    check_address(settings, "resp.cluster_listen", listen,
+                  config->insecure || config->resp_tls_listen[0] != '\0', flaws);
+    if (router_announced_is_wildcard(listen) && !advertises && config->resp_advertise[0] == '\0')
+        base_settings_flaw(settings, flaws, "resp.cluster_listen", NULL,
+                           "names no address that clients could be sent to: set "
+                           "resp.cluster_advertise to this router's own host and port");
 }
 
 static void check_tls_files(const struct base_settings *settings,
@@ -118,6 +139,7 @@ static void check(const struct base_settings *settings, const void *target,
 {
     const struct router_driver_config *config = target;
     check_listen(settings, config, flaws);
+    check_cluster_port(settings, config, flaws, notes);
     check_tls(settings, config, flaws, notes);
     monitor_endpoint_check(settings, config->http_listen, config->http_remote || config->insecure,
                            flaws);

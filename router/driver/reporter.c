@@ -21,6 +21,7 @@ struct router_reporter {
     char id[WIRE_ROUTER_TEXT_SIZE], zone[WIRE_ROUTER_TEXT_SIZE], advertise[WIRE_ROUTER_TEXT_SIZE];
     char listen[WIRE_ROUTER_TEXT_SIZE], tls_listen[WIRE_ROUTER_TEXT_SIZE];
     char host[WIRE_ROUTER_TEXT_SIZE], version[WIRE_ROUTER_TEXT_SIZE];
+    char cluster_address[WIRE_ROUTER_TEXT_SIZE];
     uint8_t config[ROUTER_REPORTER_CONFIG_SIZE_MAX];
     uint64_t started_ms;
     uint64_t rated_ms, rated_commands; /* The next rate counts from here. */
@@ -48,11 +49,14 @@ struct router_reporter *router_reporter_new(const struct router_driver_config *c
     report->zone = wire_router_text_copy(config->zone, reporter->zone);
     report->advertise = wire_router_text_copy(config->resp_advertise, reporter->advertise);
     report->listen =
-        wire_router_text_copy(router_clients_port(clients, false /* tls */), reporter->listen);
+        wire_router_text_copy(router_clients_port(clients, ROUTER_PORT_PLAIN), reporter->listen);
     report->tls_listen =
-        wire_router_text_copy(router_clients_port(clients, true /* tls */), reporter->tls_listen);
+        wire_router_text_copy(router_clients_port(clients, ROUTER_PORT_TLS), reporter->tls_listen);
     report->host = wire_router_text_copy(host, reporter->host);
     report->version = wire_router_text_copy(TORC_VERSION, reporter->version);
+    const char *cluster_address = router_config_of(router)->cluster_address;
+    if (cluster_address != NULL)
+        report->cluster_address = wire_router_text_copy(cluster_address, reporter->cluster_address);
     report->shares_port = config->resp_reuse_port;
     return reporter;
 }

@@ -80,6 +80,7 @@ void router_stored_give(struct router_stored *stored, struct router_config *to)
     ROUTER_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_COPY, BASE_SETTING_SKIP)
     give_courier_settings(from, &to->courier);
     to->redis_version = from->redis_version;
+    to->master_name = from->master_name;
     to->clients_size_max = router_clients_core_size_max(stored->clients);
     if (to->client_output_max < to->client_output_pause)
         to->client_output_max = to->client_output_pause;

@@ -21,6 +21,8 @@
 #define ROUTER_REDIS_VERSION       "8.6.0"
 #define ROUTER_REDIS_VERSION_EARLY "7.0.15"
 
+#define ROUTER_MASTER_NAME "mymaster"
+
 /* clang-format off */
 #define ROUTER_SETTINGS(DRIVER, ROUTER, COURIER)                                                   \
     DRIVER(char *, id, "id", STRING, 0, 0, "r1",                                                   \
@@ -45,8 +47,20 @@
     DRIVER(char *, resp_advertise, "resp.advertise", STRING, 0, 0, "",                             \
         "The address that `torc-admin status` shows for this router, if clients reach it by a "    \
         "name, through NAT or through a load balancer. Empty: its TLS port, or else its plain "    \
-        "port.",                                                                                   \
+        "port. Sentinel clients get this address as that of the master.",                          \
         .check = check_advertise)                                                                  \
+    DRIVER(char *, resp_cluster_listen, "resp.cluster_listen", STRING, 0, 0, "",                   \
+        "The address to which clients for Redis Cluster and Sentinel connect. It has TLS if "      \
+        "resp.tls_listen is set. No other router may share it. Empty: there is no such port.",     \
+        .check = check_listen)                                                                     \
+    DRIVER(char *, resp_cluster_advertise, "resp.cluster_advertise", STRING, 0, 0, "",             \
+        "The host and port at which those clients reach this very router. Empty: the host of "     \
+        "resp.advertise or else of resp.cluster_listen, with the port of the latter.",             \
+        .check = check_advertise)                                                                  \
+    DRIVER(char *, master_name, "sentinel.master_name", STRING, 0, 0, ROUTER_MASTER_NAME,          \
+        "The name by which Sentinel clients ask for the master.",                                  \
+        .check = check_master_name,                                                                \
+        BASE_STORED_AT_ONCE)                                                                       \
     DRIVER(bool, resp_reuse_port, "resp.reuse_port", BOOL, 0, 0, "false",                          \
         "Routers of one user that all have this setting may listen on the same ports, and the "    \
         "system deals new clients out to them (SO_REUSEPORT).")                                    \

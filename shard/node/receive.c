@@ -150,10 +150,11 @@ static void refuse_request(struct node_core *core, uint64_t route, uint32_t grou
 }
 
 /* A requester without a place gets the map too. It needs the map to learn why it is refused. */
-static void receive_map_request(struct node_core *core, const struct node_sender *sender,
-                                const Torc__Wire__MapRequest *request)
+static void receive_map_request(struct shard_node *node, const struct node_sender *sender,
+                                uint32_t incarnation, const Torc__Wire__MapRequest *request)
 {
-    node_send_map(core, sender->route, request->known_version);
+    struct node_core *core = &node->core;
+    node_routers_answer(node->routers, sender->caller, sender->route, incarnation, request);
     if (request->subscribe && note_requester(core, sender, request->key))
         node_subscribe(core, sender->route);
 }
@@ -358,7 +359,8 @@ static enum torc_status dispatch(struct shard_node *node, struct node_peer *peer
         if (envelope->node == 0)
             node_routers_map_request(node->routers, sender->caller, route, envelope->incarnation,
                                      (const Torc__Wire__MapRequest *)body);
-        receive_map_request(&node->core, sender, (const Torc__Wire__MapRequest *)body);
+        receive_map_request(node, sender, envelope->incarnation,
+                            (const Torc__Wire__MapRequest *)body);
         return TORC_OK;
     case WIRE_TYPE_INIT:
         node_handle_init(node->lifecycle, route, envelope, (const Torc__Wire__Init *)body);

@@ -15,7 +15,10 @@ NODE = glob([
 filegroup(
     name = "node_packages",
     srcs = NODE,
-    visibility = ["//tests/cluster/caches:__pkg__"],
+    visibility = [
+        "//tests/clients/routers:__pkg__",
+        "//tests/cluster/caches:__pkg__",
+    ],
 )
 
 cc_binary(

@@ -6,6 +6,7 @@
 #include "base/word.h"
 #include "router/cache/cache.h"
 #include "router/command/handlers.h"
+#include "router/command/keyspace.h"
 #include "router/command/local/info_commands.h"
 #include "router/command/local/local.h"
 #include "router/resp/reply.h"
@@ -141,19 +142,24 @@ static const char *port_of(const char *address)
     return address + at;
 }
 
-static void info_server(const struct router *router, struct base_builder *text)
+static void write_server(const struct router *router, const char *mode, struct base_builder *text)
 {
     const struct router_config *config = &router->config;
     uint64_t uptime_s = (router->now_us - router->started_us) / 1000000;
     struct gauges gauges = {.uptime_s = uptime_s, .uptime_days = uptime_s / 86400};
     base_builder_format(text, "# Server\r\nredis_version:%s\r\n", router_redis_version(router));
-    base_builder_format(text, "torc_version:%s\r\nredis_mode:standalone\r\n", config->version);
+    base_builder_format(text, "torc_version:%s\r\nredis_mode:%s\r\n", config->version, mode);
     base_builder_format(text, "process_id:%u\r\nrun_id:%s\r\n", (unsigned)config->process_id,
                         config->run_id);
     base_builder_format(text, "resp_address:%s\r\ntcp_port:%s\r\nserver_time_usec:%llu\r\n",
                         config->resp_address, port_of(config->resp_address),
                         (unsigned long long)router->unix_us);
     write_rows(gauge_rows, 0, GAUGE_AT(clients), &gauges, text);
+}
+
+static void info_server(const struct router *router, struct base_builder *text)
+{
+    write_server(router, "standalone", text);
 }
 
 static void info_clients(const struct router *router, struct base_builder *text)
@@ -342,8 +348,21 @@ bool router_info_has_keyspace(uint32_t asked)
     return false;
 }
 
-void router_info_reply(struct router *router, uint32_t asked, unsigned protocol,
-                       struct base_builder *out)
+static void write_section(const struct router *router, const struct router_connection *connection,
+                          size_t i, struct base_builder *text)
+{
+    if (connection->is_on_cluster_port && sections[i].write == info_server)
+        write_server(router, "cluster", text);
+    else if (connection->is_on_cluster_port && sections[i].write == info_cluster)
+        base_builder_text(text, "# Cluster\r\ncluster_enabled:1\r\n");
+    else if (router_keyspace_is_hidden(router, connection) && sections[i].write == info_keyspace)
+        base_builder_text(text, "# Keyspace\r\n");
+    else
+        sections[i].write(router, text);
+}
+
+void router_info_reply(struct router *router, const struct router_connection *connection,
+                       uint32_t asked, unsigned protocol, struct base_builder *out)
 {
     struct base_builder *text = &router->scratch;
     text->size = 0;
@@ -352,13 +371,14 @@ void router_info_reply(struct router *router, uint32_t asked, unsigned protocol,
             continue;
         if (text->size > 0)
             base_builder_text(text, "\r\n");
-        sections[i].write(router, text);
+        write_section(router, connection, i, text);
     }
     router_reply_verbatim(out, protocol, base_builder_bytes(text));
 }
 
 void router_local_info(struct router_local *local)
 {
-    router_info_reply(local->router, router_info_sections(local->args, local->arg_count),
+    router_info_reply(local->router, local->connection,
+                      router_info_sections(local->args, local->arg_count),
                       local->connection->protocol, local->out);
 }

@@ -165,7 +165,7 @@ static void reply(struct router *router, struct router_call *call, struct base_b
     bool answered = call->tally.answered == call->part_count;
     router->command_state->counting = false;
     router->command_state->count_failed_us = answered ? 0 : router->now_us;
-    router_info_reply(router, walk->info_sections, call->protocol, out);
+    router_info_reply(router, call->connection, walk->info_sections, call->protocol, out);
 }
 
 const struct router_walk_type router_info_count = {

@@ -96,7 +96,7 @@ void router_local_run(struct router_local *local)
     const struct router_command *command = local->command;
     struct router *router = local->router;
     uint64_t errors = router->stats.errors;
-    command->local(local);
+    (command->local != NULL ? command->local : command->on_cluster_port)(local);
     if ((command->flags & ROUTER_FLAG_ADMIN) == 0 || !router_users_are_stored(router))
         return;
     bool has_failed = router->stats.errors > errors;

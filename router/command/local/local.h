@@ -77,7 +77,7 @@ const struct base_counter *router_info_counter(size_t index, const char **ret_se
 uint32_t router_info_sections(const struct base_bytes *args, size_t arg_count);
 /* Whether the section with the number of keys is among them. */
 bool router_info_has_keyspace(uint32_t sections);
-void router_info_reply(struct router *router, uint32_t asked, unsigned protocol,
-                       struct base_builder *out);
+void router_info_reply(struct router *router, const struct router_connection *connection,
+                       uint32_t asked, unsigned protocol, struct base_builder *out);
 
 #endif /* TORC_ROUTER_COMMAND_LOCAL_LOCAL_H */

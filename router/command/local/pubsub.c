@@ -2,6 +2,7 @@
 
 #include "base/glob.h"
 #include "router/command/handlers.h"
+#include "router/command/keyspace.h"
 #include "router/command/local/local.h"
 #include "router/resp/reply.h"
 
@@ -73,6 +74,14 @@ bool router_pubsub_intercepts(struct router *router, struct router_connection *c
 
 /* ---- Delivering ---- */
 
+static bool is_for_port(const struct router *router, const struct router_connection *connection,
+                        struct base_bytes channel)
+{
+    if (router->tells_of_master)
+        return connection->is_on_cluster_port;
+    return !router_keyspace_is_hidden(router, connection) || !router_keyspace_is_channel(channel);
+}
+
 static void topic_deliver(struct router *router, const struct router_topic *topic,
                           enum router_topic_kind kind, const struct wire_published *message)
 {
@@ -82,6 +91,8 @@ static void topic_deliver(struct router *router, const struct router_topic *topi
         const struct router_subscriber *subscriber = at->item;
         struct router_connection *connection = subscriber->connection;
         struct base_builder *out = &connection->output;
+        if (router->cluster_port != NULL && !is_for_port(router, connection, message->channel))
+            continue;
         if (!router_push_fits(router, connection, size))
             continue;
         router_reply_push(out, connection->protocol, by_pattern ? 4 : 3);

@@ -90,7 +90,7 @@ static void reply_hello(struct router_local *local)
     router_reply_bulk_text(out, "id");
     router_reply_integer(out, (int64_t)local->connection->id);
     router_reply_bulk_text(out, "mode");
-    router_reply_bulk_text(out, "standalone");
+    router_reply_bulk_text(out, local->connection->is_on_cluster_port ? "cluster" : "standalone");
     router_reply_bulk_text(out, "role");
     router_reply_bulk_text(out, "master");
     router_reply_bulk_text(out, "modules");

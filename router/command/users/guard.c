@@ -1,6 +1,8 @@
 /*
  * router/command/users/guard -- decides whether a client may run a command.
  */
+#include <string.h>
+
 #include "acl/words.h"
 #include "base/word.h"
 #include "router/command/users/users.h"
@@ -63,12 +65,26 @@ bool router_guard_may_read(const struct router *router, const struct router_conn
     return user == NULL;
 }
 
+/* Rules name the subcommands of CLUSTER, which are no rows. SENTINEL tells the same as CLUSTER SLOTS. */
+static size_t cluster_rule_of(const struct router *router, const struct router_words *words)
+{
+    size_t container = router_users_command(router, words->command);
+    if (base_word_is(words->args[0], "sentinel"))
+        return acl_command_find(base_bytes_text("cluster|slots"));
+    for (size_t i = 1; words->arg_count > 1 && i <= acl_command_sub_count(container); i++) {
+        if (base_word_is(words->args[1], acl_command_name(container + i) + strlen("cluster|")))
+            return container + i;
+    }
+    return container;
+}
+
 static struct acl_request request_of(const struct router *router, const struct router_words *words)
 {
     const struct router_command *command = words->command;
     struct router_key_words keys = router_command_keys(command, words->args, words->arg_count);
     return (struct acl_request){
-        .command = router_users_command(router, command),
+        .command = command->on_cluster_port != NULL ? cluster_rule_of(router, words)
+                                                    : router_users_command(router, command),
         .is_free = (command->flags & ROUTER_FLAG_NO_AUTH) != 0,
         .args = words->args,
         .arg_count = words->arg_count,

@@ -496,7 +496,7 @@ void router_waiter_saw(struct router_waiter *waiter, size_t index, struct base_b
 /* The end of the wait, or the next time of one of the waiter's lines. */
 static void timer_set(struct router *router, struct router_waiter *waiter)
 {
-    uint64_t at_us = is_released(waiter) || router->draining ? 0 : until_us_of(waiter);
+    uint64_t at_us = is_released(waiter) || router->is_leaving ? 0 : until_us_of(waiter);
     for (size_t i = 0; i < waiter->count; i++)
         at_us = base_earlier(at_us, waiter->interests[i]->line->retry_at_us);
     router_timers_set(&waiters_of(router)->timers, &waiter->timer, at_us);

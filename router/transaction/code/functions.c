@@ -110,7 +110,26 @@ static bool libraries_put(struct router_batch *batch, const struct router_librar
     return fits;
 }
 
+/* Cluster clients send each change to all masters, but the first router has made it for the whole cluster. */
+static bool may_repeat(const struct router_execution *execution)
+{
+    return execution->batch->current->call->connection->is_on_cluster_port;
+}
+
 /* ---- Adding ---- */
+
+/* Removes the library if it has the same text as `script`. */
+static void remove_same(struct router_libraries *libraries, const struct router_script *script)
+{
+    struct base_bytes text = base_builder_bytes(&router_script_library(script)->text);
+    for (size_t i = 0; i < libraries->count; i++) {
+        if (base_bytes_equal(base_builder_bytes(&router_script_library(libraries->list[i])->text),
+                             text)) {
+            (void)router_libraries_remove(libraries, name_of(script));
+            return;
+        }
+    }
+}
 
 /* Returns what libraries_get does, or NULL after it has replied an error. */
 static struct router_libraries *libraries_get_to_add(const struct router_execution *execution)
@@ -169,6 +188,8 @@ void router_function_load(const struct router_execution *execution)
     batch->space.copied += router_script_library(script)->work;
     if (statement->arg_count > 3)
         (void)router_libraries_remove(libraries, name_of(script));
+    else if (may_repeat(execution))
+        remove_same(libraries, script);
     if (router_script_library(script)->failure.size == 0 &&
         router_libraries_have(libraries, name_of(script))) {
         fail_word(execution, "ERR Library '", name_of(script), "' already exists");
@@ -235,6 +256,8 @@ void router_function_restore(const struct router_execution *execution)
         router_libraries_clear(libraries);
     for (size_t i = 0; i < given.count && replaces; i++)
         (void)router_libraries_remove(libraries, name_of(given.list[i]));
+    for (size_t i = 0; i < given.count && may_repeat(execution); i++)
+        remove_same(libraries, given.list[i]);
     for (size_t i = 0; i < given.count && good; i++)
         good = add(libraries, given.list[i], error);
     if (good && libraries_put(batch, libraries, error)) {
@@ -255,7 +278,8 @@ void router_function_delete(const struct router_execution *execution)
     error->size = 0;
     if (libraries == NULL)
         return;
-    if (!router_libraries_remove(libraries, execution->statement->args[2]))
+    if (!router_libraries_remove(libraries, execution->statement->args[2]) &&
+        !may_repeat(execution))
         router_reply_error(execution->out, "ERR Library not found");
     else if (libraries_put(execution->batch, libraries, error))
         router_reply_simple(execution->out, "OK");

@@ -30,7 +30,8 @@ void router_statement_run_local(struct router *router, struct router_connection 
 {
     struct router_local local = {router,          connection,           statement->command,
                                  statement->args, statement->arg_count, out};
-    if (statement->command->refusal != NULL)
+    bool is_served = connection->is_on_cluster_port && statement->command->on_cluster_port != NULL;
+    if (statement->command->refusal != NULL && !is_served)
         router_local_fail(&local, statement->command->refusal);
     else
         router_local_run(&local);

@@ -2,8 +2,12 @@
 
 #include <stdio.h>
 
+#include "shard/node/routers/roster.h"
+
 /* After a node's start, a router needs a moment to connect again, and then up to a second to report. */
 enum { SETTLE_MS = 5000 };
+
+_Static_assert((int)SETTLE_MS >= (int)WIRE_ROSTER_SILENT_MS, "the roster is complete first");
 
 /* The row exists while the node expects routers. Earlier versions ignore it. */
 static const uint8_t expected_key[] = {'m', 'r', 'o', 'u', 't'};
@@ -11,6 +15,7 @@ static const uint8_t expected_key[] = {'m', 'r', 'o', 'u', 't'};
 struct node_routers {
     struct node_core *node;
     struct node_router_table table;
+    struct node_roster roster;
     bool takes_reports;      /* The map has a replica of the placement group here. */
     uint64_t complete_at_ms; /* BASE_NEVER: that replica does not vote, so no router reports. */
     bool expects, row_expects;
@@ -23,8 +28,10 @@ struct node_routers {
 struct node_routers *node_routers_new(struct node_core *node)
 {
     struct node_routers *routers = base_alloc(node->allocator, sizeof(*routers));
-    *routers = (struct node_routers){
-        .node = node, .table.allocator = node->allocator, .complete_at_ms = BASE_NEVER};
+    *routers = (struct node_routers){.node = node,
+                                     .table.allocator = node->allocator,
+                                     .roster.allocator = node->allocator,
+                                     .complete_at_ms = BASE_NEVER};
     struct store_value row;
     if (store_kv_get(node->kv, NULL, base_bytes_of(expected_key, sizeof(expected_key)), &row) ==
         TORC_OK) {
@@ -38,6 +45,7 @@ struct node_routers *node_routers_new(struct node_core *node)
 void node_routers_free(struct node_routers *routers)
 {
     node_router_table_fini(&routers->table);
+    node_roster_fini(&routers->roster);
     base_free(routers->node->allocator, routers, sizeof(*routers));
 }
 
@@ -121,6 +129,41 @@ void node_routers_map_request(struct node_routers *routers, const struct access_
     if (!node_router_table_report(&routers->table, origin_of(node, caller, route, instance),
                                   request->report, node->now_ms))
         routers->full_until_ms = node->now_ms + WIRE_ROUTER_SILENT_MS;
+}
+
+static void tell_departure(struct node_routers *routers, uint32_t instance)
+{
+    Torc__Wire__Roster news = TORC__WIRE__ROSTER__INIT;
+    news.left = instance;
+    for (size_t i = 0; i < routers->roster.count; i++)
+        node_send_map_with(routers->node, routers->roster.members[i].route,
+                           UINT64_MAX /* known version */, &news);
+}
+
+/* A new voter sends no roster until each live router has had the time to ask it, or to give up its rank. */
+static bool has_complete_roster(const struct node_routers *routers)
+{
+    return routers->node->now_ms + (SETTLE_MS - WIRE_ROSTER_SILENT_MS) >= routers->complete_at_ms;
+}
+
+void node_routers_answer(struct node_routers *routers, const struct access_caller *caller,
+                         uint64_t route, uint32_t instance, const Torc__Wire__MapRequest *request)
+{
+    struct node_core *node = routers->node;
+    Torc__Wire__Roster *answer = NULL;
+    bool asks = request->roster != NULL && routers->takes_reports && may_be_router(node, caller);
+    if (asks && !wire_roster_entry_fits(request->roster->self)) {
+        node->counters.refused_malformed++;
+    } else if (asks) {
+        if (node_roster_hear(&routers->roster, instance, route, request->roster->self,
+                             node->now_ms))
+            tell_departure(routers, instance);
+        if (has_complete_roster(routers))
+            answer = node_roster_answer_new(&routers->roster, request->roster);
+    }
+    node_send_map_with(node, route, request->known_version, answer);
+    if (answer != NULL)
+        node_roster_answer_free(&routers->roster, answer);
 }
 
 /* Only routers ask for explanations of slow requests, and libtorc programs have keys of other roles. */

@@ -26,6 +26,9 @@ void node_routers_map_request(struct node_routers *routers, const struct access_
                               const Torc__Wire__MapRequest *request);
 void node_routers_hello(struct node_routers *routers, const struct access_caller *caller,
                         uint64_t route, uint32_t instance, const Torc__Wire__Hello *hello);
+/* Answers any MAP_REQUEST, with the roster if a router asks for it. */
+void node_routers_answer(struct node_routers *routers, const struct access_caller *caller,
+                         uint64_t route, uint32_t instance, const Torc__Wire__MapRequest *request);
 /* See shard_node_key_refused. */
 void node_routers_key_refused(struct node_routers *routers, const uint8_t key[ACCESS_KEY_SIZE],
                               const char *peer);

@@ -69,6 +69,8 @@ class Pod:
         label = re.fullmatch(r"metadata.labels\['(.*)'\]", path)
         if label:
             return self.item["metadata"]["labels"].get(label[1], "")
+        if path == "status.podIP":
+            return self.ip
         part, name = path.split(".")
         return self.item[part][name]
 

@@ -23,6 +23,7 @@ package(default_visibility = ["//visibility:private"])
     for name in [
         "command/all_keys/cursor_test",
         "command/all_keys/walk_test",
+        "command/cluster/slots_test",
         "command/computed/bitfield_test",
         "command/computed/bitop_test",
         "command/computed/lcs_test",
@@ -37,6 +38,7 @@ package(default_visibility = ["//visibility:private"])
         "courier/full_disk_test",
         "courier/map_test",
         "courier/notifications_test",
+        "courier/roster_test",
         "courier/seed_answers_test",
         "courier/sweep_test",
         "resp/empty_key_test",
@@ -428,3 +430,11 @@ sh_test(
         "transaction",
     ]
 ]
+
+torc_unit_test(
+    name = "command/cluster/port_test",
+    deps = [
+        ":talk",
+        "//router/command",
+    ],
+)

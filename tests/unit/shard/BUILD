@@ -9,6 +9,14 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "node/routers/roster_test",
+    deps = [
+        "//shard/node/routers",
+        "//tests/lib:counting",
+    ],
+)
+
+torc_unit_test(
     name = "node/routers/table_test",
     deps = [
         "//shard/node/routers",

@@ -31,3 +31,14 @@ Test(wire_routers, a_report_needs_a_port_and_has_limits)
     report.config = (ProtobufCBinaryData){.len = sizeof(config), .data = config};
     cr_assert_not(wire_router_report_fits(&report));
 }
+
+/* Cluster clients take an IPv6 address without its brackets. */
+Test(wire_routers, an_address_has_a_host_and_a_port)
+{
+    const char *const wrong[] = {"",      "a",        ":1", "a:", "a:0", "a:65536", "a:4294967297",
+                                 "a b:1", "tcp://a:1"};
+    struct wire_router_address address = wire_router_address_of("[::1]:65535");
+    cr_assert(base_bytes_equal(address.host, base_bytes_text("::1")) && address.port == 65535);
+    for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++)
+        cr_assert_eq(wire_router_address_of(wrong[i]).port, 0, "%s", wrong[i]);
+}

@@ -49,3 +49,26 @@ Test(admin_setup_wishes, wrong_ones_are_refused)
     wishes.nodes = 1;
     cr_assert_eq(admin_setup_wishes_complete(&wishes, &earlier, &invite), 2);
 }
+
+/* A cluster client must reach one certain router, so routers do not share that port. */
+Test(admin_setup_wishes, each_router_gets_a_cluster_port_of_its_own)
+{
+    struct admin_setup_process second = {.kind = ADMIN_SETUP_ROUTER, .number = 2};
+    struct base_builder text = base_builder_empty(base_allocator_system());
+    fixture_begin("");
+    struct admin_setup_wishes next = wishes;
+    wishes.routers = 2;
+    wishes.cluster_port = 7378;
+    cr_assert_eq(admin_setup_wishes_complete(&wishes, &earlier, &invite), 2);
+    wishes.cluster_port = 7380;
+    cr_assert_eq(admin_setup_wishes_complete(&wishes, &earlier, &invite), 0);
+    admin_setup_settings(&machine, &wishes, &second, &text);
+    base_builder_append(&text, base_bytes_of("", 1));
+    cr_assert_not_null(strstr(
+        (const char *)text.data,
+        "resp.cluster_listen: '127.0.0.1:7381'\nresp.cluster_advertise: '127.0.0.1:7381'\n"));
+    base_builder_fini(&text);
+    next.cluster_port = 0;
+    cr_assert_eq(admin_setup_wishes_complete(&next, &wishes, &invite), 0);
+    cr_assert_eq(admin_setup_cluster_port(&next, &second), 0);
+}

@@ -3,6 +3,11 @@ load("//tests:defs.bzl", "torc_unit_test")
 package(default_visibility = ["//visibility:private"])
 
 torc_unit_test(
+    name = "announced_test",
+    deps = ["//router/driver:announced"],
+)
+
+torc_unit_test(
     name = "config_test",
     deps = [
         "//base:settings",

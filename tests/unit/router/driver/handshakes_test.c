@@ -16,8 +16,9 @@ static SSL_CTX *client_context;
 static SSL *clients[CLIENTS_MAX];
 static size_t client_count;
 
-static void on_done(void *context, int fd, struct tls_stream *stream)
+static void on_done(void *context, int fd, struct tls_stream *stream, unsigned port)
 {
+    (void)port;
     (void)context;
     tls_stream_free(stream);
     close(fd);
@@ -60,7 +61,7 @@ static SSL *add_client(void)
     SSL *client = clients[client_count++] = SSL_new(client_context);
     SSL_set_fd(client, fds[0]);
     SSL_set_connect_state(client);
-    router_handshakes_add(handshakes, fds[1]);
+    router_handshakes_add(handshakes, fds[1], 0 /* port */);
     return client;
 }
 

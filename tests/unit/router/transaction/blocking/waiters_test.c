@@ -145,3 +145,16 @@ TEST(waiters_for_another_type_or_id_hold_up_nobody)
     with_shard_expect(0, "XADD x 1 f v|", "$3|1-0|");
     with_shard_expect(1, "", "*1|...");
 }
+
+/* A worker that has just got a job must be able to record it, and must get no further one. */
+TEST(a_router_that_leaves_runs_all_but_blocking_commands)
+{
+    with_shard_expect(1, "BLPOP k 0|", "");
+    router_leave(with_shard.router);
+    with_shard_expect(1, "", "*-1|");
+    with_shard_expect(0, "RPUSH k a|", ":1|");
+    with_shard_expect(1, "BLPOP k 0|", "");
+    with_shard_expect(0, "LLEN k|", ":1|");
+    router_drain(with_shard.router);
+    cr_assert(router_drained(with_shard.router));
+}

@@ -1,0 +1,183 @@
+#include "router/command/cluster/port.h"
+
+#include <stdio.h>
+
+#include "base/assert.h"
+#include "base/deadline.h"
+#include "base/word.h"
+#include "router/command/all_keys/cursor.h"
+#include "router/command/all_keys/walk.h"
+#include "router/command/handlers.h"
+#include "router/resp/reply.h"
+
+enum { RETRY_US = 100 * 1000 };
+
+void router_cluster_port_init(struct router *router)
+{
+    const struct router_config *config = &router->config;
+    if (config->cluster_address == NULL)
+        return;
+    struct router_cluster_port *port = base_alloc_zero(router->allocator, sizeof(*port));
+    router->roster =
+        router_roster_new(router->allocator, config->cluster_address, config->master_address);
+    (void)snprintf(port->master_address, sizeof(port->master_address), "%s",
+                   config->master_address);
+    router_roster_turn(router->roster, router->now_us, router->unix_us);
+    router_courier_keep_roster(router->courier, router->roster);
+    router->cluster_port = port;
+}
+
+void router_cluster_port_fini(struct router *router)
+{
+    if (router->cluster_port == NULL)
+        return;
+    router_roster_free(router->roster);
+    base_free(router->allocator, router->cluster_port, sizeof(*router->cluster_port));
+}
+
+/* ---- A router that is not ready ---- */
+
+void router_connection_use_cluster_port(struct router *router, uint32_t slot)
+{
+    struct router_connection *connection = router_connection_at(router, slot);
+    TORC_ASSERT(router->cluster_port != NULL);
+    connection->is_on_cluster_port = true;
+    if (!router->cluster_port->is_closed)
+        return;
+    router_reply_error(&connection->output,
+                       "CLUSTERDOWN this router is not ready: it reaches no node. Use another one");
+    connection->state = ROUTER_CONNECTION_CLOSING;
+    router_connection_touch(router, connection);
+}
+
+/* Clients turn to other routers only when their connections break. */
+void router_set_ready(struct router *router, bool is_ready)
+{
+    struct router_cluster_port *port = router->cluster_port;
+    if (port == NULL || router->is_leaving || port->is_closed == !is_ready)
+        return;
+    port->is_closed = !is_ready;
+    for (struct router_connection *at = router->connections; at != NULL; at = at->next) {
+        if (!is_ready && at->is_on_cluster_port && at->state < ROUTER_CONNECTION_KILLED) {
+            at->state = ROUTER_CONNECTION_KILLED;
+            router_connection_touch(router, at);
+        }
+    }
+}
+
+/* ---- Commands that wait for the roster ---- */
+
+static uint64_t waiting_since_us(const struct router *router,
+                                 const struct router_connection *connection)
+{
+    return connection->waiting_us != 0 ? connection->waiting_us : router->now_us;
+}
+
+/* False: the command has waited for request_timeout_ms. */
+static bool wait_for_roster(struct router *router, struct router_connection *connection)
+{
+    struct router_cluster_port *port = router->cluster_port;
+    uint64_t since_us = waiting_since_us(router, connection);
+    if (router->now_us - since_us >= (uint64_t)router->config.courier.request_timeout_ms * 1000)
+        return false;
+    if (!port->has_waiters)
+        port->retry_at_us = router->now_us + RETRY_US;
+    port->has_waiters = true;
+    connection->wait = ROUTER_WAIT_ROSTER;
+    router_roster_want(router->roster, since_us);
+    return true;
+}
+
+void router_cluster_port_resume(struct router *router)
+{
+    struct router_cluster_port *port = router->cluster_port;
+    if (!router->draining) /* It waits until all output is written. */
+        router_sentinel_follow(router);
+    bool is_due = port->has_waiters && (port->has_news || router->now_us >= port->retry_at_us);
+    port->has_news = false;
+    if (!is_due)
+        return;
+    port->has_waiters = false;
+    for (struct router_connection *at = router->connections; at != NULL; at = at->next) {
+        if (at->wait != ROUTER_WAIT_ROSTER)
+            continue;
+        at->wait = ROUTER_WAIT_NOTHING;
+        router_connection_touch(router, at);
+    }
+}
+
+uint64_t router_cluster_port_send(struct router *router)
+{
+    const struct router_cluster_port *port = router->cluster_port;
+    return base_earlier(router_courier_ask_roster(router->courier),
+                        port->has_waiters ? port->retry_at_us : BASE_NEVER);
+}
+
+/* ---- Commands that clients send to all masters ---- */
+
+/* A scan that has begun here goes on here, whichever router is the oldest by now. */
+static bool is_for_oldest(const struct router_command *command, const struct base_bytes *args)
+{
+    uint64_t token;
+    return command->walk == &router_keys || command->walk == &router_dbsize ||
+           (command->walk == &router_scan && router_cursor_read(args[1], &token) && token == 0);
+}
+
+static enum router_begun reply_no_keys(struct router *router, struct router_connection *connection,
+                                       const struct router_command *command)
+{
+    const struct router_resp *resp = &connection->resp;
+    struct router_walk *walk = /* Only checks the words. */
+        router_walk_new(router, command, resp->args, resp->arg_count, connection->database);
+    if (walk == NULL)
+        return router_fail(router, connection);
+    router_walk_call.work_free(router, walk);
+    struct base_builder *out = router_reply_begin(router, connection);
+    if (command->walk == &router_scan) {
+        router_reply_array(out, 2);
+        router_reply_bulk_text(out, "0");
+    }
+    if (command->walk == &router_dbsize)
+        router_reply_integer(out, 0);
+    else
+        router_reply_array(out, 0);
+    return ROUTER_BEGUN_REPLIED;
+}
+
+/* An empty reply is right only if an older router gives the keys. The client may know of that router's death before
+ * this one does. So the reply waits for lists that the voters have made after the command arrived. */
+static enum router_begun leave_to_oldest(struct router *router,
+                                         struct router_connection *connection,
+                                         const struct router_command *command)
+{
+    const struct router_roster *roster = router->roster;
+    bool is_settled = router_roster_is_current(roster) && router_roster_is_settled(roster);
+    if (is_settled && router_roster_is_confirmed(roster, waiting_since_us(router, connection)))
+        return reply_no_keys(router, connection, command);
+    if (is_settled && wait_for_roster(router, connection))
+        return ROUTER_BEGUN_LATER;
+    return router_fail_text(router, connection,
+                            "TRYAGAIN this router cannot tell which router lists the keys: it has "
+                            "just started, or the nodes of shard 0 do not answer. Repeat the "
+                            "command on all masters, or use the ordinary port");
+}
+
+bool router_cluster_port_intercepts(struct router *router, struct router_connection *connection,
+                                    const struct router_command *command,
+                                    enum router_begun *ret_begun)
+{
+    const struct router_resp *resp = &connection->resp;
+    const struct router_roster *roster = router->roster;
+    if (command->on_cluster_port != NULL) {
+        bool waits = router_roster_members(roster).count == 0 &&
+                     base_word_is(resp->args[0], "cluster") &&
+                     router_cluster_needs_members(resp->args, resp->arg_count) &&
+                     wait_for_roster(router, connection);
+        *ret_begun = waits ? ROUTER_BEGUN_LATER : router_local_begin(router, connection, command);
+        return true;
+    }
+    if (!is_for_oldest(command, resp->args) || router_roster_is_first(roster))
+        return false;
+    *ret_begun = leave_to_oldest(router, connection, command);
+    return true;
+}

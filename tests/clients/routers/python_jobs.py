@@ -1,0 +1,120 @@
+#!/usr/bin/python3
+"""The jobs of routers.py with redis-py's cluster client, with `redis-cli -c`, or with Celery through Sentinels."""
+
+import itertools
+import logging
+import os
+import ssl
+import subprocess
+import sys
+import time
+
+import redis
+from redis.cluster import ClusterNode, RedisCluster
+
+NAME, WORD = sys.argv[1:3]
+HOSTS, PORT = os.environ.get("JOBS_HOSTS", "").split(","), int(os.environ.get("JOBS_PORT", 0))
+CA, PASSWORD = os.environ.get("JOBS_CA"), os.environ.get("JOBS_PASSWORD")
+SECURE = {"ssl": True, "ssl_ca_certs": CA, "password": PASSWORD} if CA else {}
+WAITING, WORKING = f"{{{NAME}}}:waiting", f"{{{NAME}}}:working"
+
+
+def note(event, number):
+    with open(os.environ["JOBS_JOURNAL"], "a") as journal:
+        journal.write(f"{event} {number} {time.time()}\n")
+
+
+def repeat(step, *arguments):
+    while True:
+        try:
+            return step(*arguments)
+        except Exception as error:  # Each library has errors of its own.
+            print(repr(error), file=sys.stderr)
+            time.sleep(0.1)
+
+
+def add_all(add):
+    for number in itertools.count(1):
+        repeat(add, number)
+        note("acknowledged", number)
+        time.sleep(0.1)
+
+
+def run_queue(call):
+    """The keys of the jobs have slots of all routers. A job stays in a list until it is done."""
+    def add(number):
+        call("SET", f"{NAME}:{number}", number)
+        call("LPUSH", WAITING, number)
+
+    def work():
+        number = call("LINDEX", WORKING, -1) or call("BLMOVE", WAITING, WORKING, "RIGHT", "LEFT", 1)
+        if number:
+            note("done", int(call("GET", f"{NAME}:{number}")))
+            call("LREM", WORKING, 0, number)
+
+    if WORD == "add":
+        add_all(add)
+    while True:
+        repeat(work)
+
+
+def with_redis_py():
+    logging.disable()  # It logs each retry.
+    clients = []
+
+    def call(*words):
+        if not clients:
+            nodes = [ClusterNode(host, PORT) for host in HOSTS]
+            clients.append(RedisCluster(startup_nodes=nodes, decode_responses=True, **SECURE))
+        try:
+            return clients[0].execute_command(*words)
+        except redis.exceptions.RedisClusterException as error:
+            if "cannot pickle" in str(error):  # Version 4.3 cannot fetch the slots once a startup node has failed.
+                clients.clear()
+            raise
+
+    run_queue(call)
+
+
+def with_redis_cli():
+    """It knows one address, so the caller turns to the next."""
+    def call(*words):
+        secure = ["--tls", "--cacert", CA, "--no-auth-warning", "-a", PASSWORD] if CA else []
+        done = subprocess.run(["redis-cli", "-c", "-e", "-h", HOSTS[0], "-p", str(PORT), *secure, *map(str, words)],
+                              stdout=subprocess.PIPE, text=True)
+        if done.returncode != 0:
+            HOSTS.append(HOSTS.pop(0))
+        done.check_returncode()
+        return done.stdout.strip()
+
+    run_queue(call)
+
+
+def with_celery():
+    import celery
+    login = f":{PASSWORD}@" if CA else ""
+    app = celery.Celery("jobs", broker=";".join(f"sentinel://{login}{host}:{PORT}" for host in HOSTS))
+    app.conf.broker_transport_options = {"master_name": "mymaster", "sentinel_kwargs": SECURE}
+    if CA:
+        app.conf.broker_use_ssl = {"ssl_ca_certs": CA, "ssl_cert_reqs": ssl.CERT_REQUIRED}
+
+    @app.task(name="job")
+    def job(number):
+        note("done", number)
+
+    if WORD == "add":
+        add_all(job.delay)
+    app.worker_main(["worker", "--concurrency", "2"])
+
+
+if WORD != "check":
+    {"redis-py": with_redis_py, "redis-cli": with_redis_cli, "celery": with_celery}[NAME]()
+elif NAME == "redis-py":
+    print("redis-py", redis.__version__)
+elif NAME == "redis-cli":
+    subprocess.run(["redis-cli", "--version"], check=True)
+else:
+    try:
+        print("Celery", __import__("celery").__version__)
+    except ImportError:
+        print("SKIPPED: it needs the Debian package python3-celery")

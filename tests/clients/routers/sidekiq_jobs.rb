@@ -1,0 +1,46 @@
+# The jobs of routers.py with Sidekiq, through Sentinels.
+
+begin
+  require "sidekiq"
+rescue LoadError
+  puts "SKIPPED: it needs the Debian package ruby-sidekiq"
+  exit
+end
+
+password = ENV["JOBS_PASSWORD"]
+sentinels = ENV.fetch("JOBS_HOSTS", "").split(",").map { |host| { host: host, port: ENV["JOBS_PORT"], password: password } }
+options = { url: "redis://mymaster", sentinels: sentinels, role: :master }
+options.update(url: "rediss://mymaster", password: password, ssl_params: { ca_file: ENV["JOBS_CA"] }) if password
+Sidekiq.configure_client { |config| config.redis = options }
+Sidekiq.configure_server { |config| config.redis = options }
+
+def note(event, number)
+  File.write(ENV["JOBS_JOURNAL"], "#{event} #{number} #{Time.now.to_f}\n", mode: "a")
+end
+
+class Job
+  include Sidekiq::Worker
+
+  def perform(number)
+    note("done", number)
+  end
+end
+
+def add(number)
+  Job.perform_async(number)
+  note("acknowledged", number)
+  sleep 0.1
+rescue Redis::BaseError => error
+  warn error.message
+  sleep 0.1
+  retry
+end
+
+# The worker loads this file for the class Job.
+return if Sidekiq.server?
+
+case ARGV[0]
+when "check" then puts "Sidekiq #{Sidekiq::VERSION}"
+when "add" then 1.step { |number| add(number) }
+when "work" then exec "sidekiq", "--concurrency", "2", "--require", File.expand_path(__FILE__)
+end

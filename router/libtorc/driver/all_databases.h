@@ -11,7 +11,8 @@
 #include "router/torc.h"
 #include "wire/op.h"
 
-/* Like torc_open. A loader may use a cluster that has the loading mark, and writes to no other. */
+/* Like torc_open, but the handle publishes no keyspace notifications. A loader may use a cluster that has the
+ * loading mark, and writes to no other. */
 enum torc_status libtorc_open(const struct torc_options *options, bool is_loader, char *text,
                               struct torc **ret_torc) TORC_MUST_CHECK;
 /* Like torc_request_new, for keys that name their databases (base/key.h). */

@@ -283,7 +283,8 @@ static void make_client(struct libtorc_io *io)
         .seeds = io->config.seeds,
         .seed_count = io->config.seed_count,
         .request_timeout_ms = io->config.timeout_ms,
-        .notifies = io->config.is_loader ? ROUTER_NOTIFIES_NOTHING : ROUTER_NOTIFIES_WRITES,
+        .notifies =
+            io->config.opener == LIBTORC_PROGRAM ? ROUTER_NOTIFIES_WRITES : ROUTER_NOTIFIES_NOTHING,
         .silence_ms = SILENCE_MS,
         .confirm_reads = ROUTER_CONFIRM_AUTO,
         .probe_ms = PROBE_MS,
@@ -297,7 +298,7 @@ static void make_client(struct libtorc_io *io)
     if (config.has_key)
         memcpy(config.public_key, io->config.keys->own.public_half.bytes, NET_KEY_SIZE);
     entropy(&config.client, sizeof(config.client));
-    if (io->config.is_loader)
+    if (io->config.opener == LIBTORC_LOADER)
         config.client.high = WIRE_LOADER_HIGH;
     entropy(&config.seed, sizeof(config.seed));
     while (io->incarnation == 0)

@@ -14,6 +14,12 @@
 
 struct libtorc_io; /* Opaque. */
 
+enum libtorc_opener {
+    LIBTORC_PROGRAM,
+    LIBTORC_TOOL,   /* torc-admin. router/libtorc/events knows only the operations of programs. */
+    LIBTORC_LOADER, /* A tool too. See wire_client_is_loader. */
+};
+
 struct libtorc_io_config {
     struct wire_id cluster;
     const char *const *seeds; /* The io borrows them for its life. */
@@ -21,7 +27,7 @@ struct libtorc_io_config {
     uint32_t timeout_ms, inflight_max;
     size_t inflight_size_max;
     const struct net_keys *keys; /* NULL: none. Borrowed only for libtorc_io_new. */
-    bool is_loader;              /* See wire_client_is_loader. */
+    enum libtorc_opener opener;
     /* All three functions run on the loop's thread. `take` returns the new calls, in every turn.
      * False ends the loop, once the client is drained; it must then stay false. */
     bool (*take)(void *context, struct libtorc_list *ret_calls);

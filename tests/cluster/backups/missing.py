@@ -141,6 +141,22 @@ def undoes_flushall(cluster):
     assert (again["restored"], again["functions"], call("FCALL", "answer", 0)) == (0, "differ", 43), again
 
 
+def publishes_nothing(cluster):
+    """For the event `new` libtorc would add operations to a request, and the shard refuses those in a stage."""
+    call, subscriber = cluster.database(), cluster.client().pubsub()
+    call("FLUSHALL")
+    call("FUNCTION", "FLUSH")
+    call("CONFIG", "SET", "notify-keyspace-events", "KAn")
+    subscriber.psubscribe("__keyspace@*")
+    assert subscriber.get_message(timeout=45)["type"] == "psubscribe"
+    assert cluster.restore()["functions"] == "restored"
+    assert contents(cluster) == cluster.expected
+    call("SET", "last", 1)
+    assert subscriber.get_message(timeout=45)["channel"] == b"__keyspace@0__:last"
+    subscriber.close()
+    call("CONFIG", "SET", "notify-keyspace-events", "")
+
+
 def loses_races(cluster):
     """The application replaces each key once during the restore, so some appear between their STAT and their write."""
     call, keys = cluster.database(), [f"race:{i}" for i in range(RACES)]
@@ -239,8 +255,8 @@ def lost_keys(cluster):
     fill(cluster)
     cluster.expected = contents(cluster)
     cluster.admin("backup", cluster.backup, expect=0)
-    for step in (undoes_flushall, loses_races, selects, resumes, shifts, lists_large_keys, asks_after_swapdb,
-                 old_backups):
+    for step in (undoes_flushall, publishes_nothing, loses_races, selects, resumes, shifts, lists_large_keys,
+                 asks_after_swapdb, old_backups):
         step(cluster)
     cluster.admin("verify", expect=0)
 

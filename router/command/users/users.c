@@ -112,6 +112,16 @@ static bool keeps_subscriptions(const struct router_connection *connection)
     return true;
 }
 
+/* A monitor sends no further command that could be denied, and sees the keys and values of all users. */
+static bool may_monitor(const struct router *router, const struct router_connection *connection)
+{
+    const struct base_bytes name = base_bytes_text("monitor");
+    const struct router_words words = {router_command_find(router_table(router), name), &name, 1};
+    return connection->login != ROUTER_LOGIN_MISSING &&
+           (connection->user == NULL ||
+            router_guard_judge(router, connection->user, &words).denial == ACL_ALLOWED);
+}
+
 /* The client whose own command has taken its rights still gets the reply. */
 static void expel(struct router *router, struct router_connection *connection, const char *why)
 {
@@ -146,6 +156,8 @@ static void connection_renew(struct router *router, struct router_connection *co
     if ((connection->user != old || connection->login == ROUTER_LOGIN_MISSING) &&
         !keeps_subscriptions(connection))
         expel(router, connection, "channel_lost");
+    if (connection->is_monitor && !may_monitor(router, connection))
+        expel(router, connection, "monitor_lost");
     if (connection->wait == ROUTER_WAIT_LOGIN) {
         connection->wait = ROUTER_WAIT_NOTHING;
         router_connection_touch(router, connection);

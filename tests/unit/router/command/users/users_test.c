@@ -323,6 +323,23 @@ static void expect_stored(const char *name, const char *text)
     cr_assert(user != NULL && base_bytes_equal(user->rules, base_bytes_text(text)));
 }
 
+Test(router_users, a_monitor_is_closed_when_its_user_loses_the_command)
+{
+    store("u", "born=1 on nopass +monitor +get");
+    start();
+    uint32_t monitor = small_open(world.router), other = small_open(world.router);
+    say(other, "AUTH u x\r\n");
+    say(monitor, "AUTH u x\r\nMONITOR\r\n");
+    pass(10);
+    expect(monitor, "+OK\r\n+OK\r\n");
+    store("u", "born=1 on nopass +monitor");
+    start();
+    cr_assert_not(world.closed[monitor]);
+    store("u", "born=1 on nopass +get");
+    start();
+    cr_assert(world.closed[monitor] && !world.closed[other]);
+}
+
 Test(router_users, a_change_starts_again_from_a_newer_record)
 {
     start();

@@ -1,5 +1,6 @@
 /* Tests expiring fields in the transactions of a router. Its shard removes nothing by itself. */
 #include <criterion/criterion.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "tests/unit/router/with_shard.h"

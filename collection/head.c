@@ -35,7 +35,7 @@ static bool times_read(struct base_bytes head, size_t at, struct collection_time
 /* Reads the rest of a head whose second byte is more than FLAT. */
 static bool newer_read(struct base_bytes bytes, size_t at, struct collection_head *head)
 {
-    head->is_extended = bytes.data[1] == COLLECTION_HEAD_EXTENDED;
+    head->is_extended = (bytes.data[1] & ~FLAT) == COLLECTION_HEAD_EXTENDED;
     return head->is_extended ? head->type == BASE_TYPE_STREAM && at == bytes.size
                              : times_read(bytes, at, &head->times);
 }

@@ -59,7 +59,7 @@ struct router_vm {
     struct router_vm *prev, *next;
     struct router_fiber *fiber;
     struct router_script_run *run; /* NULL: it is spare. */
-    uint32_t version_changes;      /* Those of `scripts` when `lua` was started. */
+    uint32_t version_changes;      /* The count of `scripts` when `lua` started. */
     bool is_running;
     bool is_registering; /* Its globals are those for the top level of a library. */
 

@@ -728,7 +728,10 @@ int main(int argc, char **argv)
     pid_t pid = redis_start_program(server_path, scratch_make(dir), &redis_port);
     redis_dial(&lanes[0].redis[0], redis_port);
     server = redis_kind_of(&lanes[0].redis[0]);
-    cluster_start(&cluster, &(struct cluster_options){0});
+    const char *xinfo = server == REDIS_8   ? "xinfo_version=8.8"
+                        : server == REDIS_7 ? NULL
+                                            : "xinfo_version=7.2";
+    cluster_start(&cluster, &(struct cluster_options){.sets = {xinfo}});
     torc_port = cluster.port;
     for (unsigned i = 0; i < LANES; i++)
         dial(&lanes[i]);

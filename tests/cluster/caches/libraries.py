@@ -9,7 +9,7 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from two_routers import Cluster, expect, run, talk, wait_until
+from two_routers import expect, run, talk, wait_until
 
 
 def check(cluster, command):

@@ -18,10 +18,11 @@ static const struct grammar grammars[] = {
     {"xcfgset", "@8 %k *{IDMP-DURATION {%h|86400|86401}|IDMP-MAXSIZE {%h|10000|10001}}",
      GRAMMAR_SAME, GRAMMAR_ANY},
     {"xdelex", "@8 %k ?" POLICY " " IDS " ?{?" POLICY "}", GRAMMAR_SAME, GRAMMAR_ANY},
-    {"xidmprecord", "@8 %k %v %v {99999999|abc}", GRAMMAR_SAME, GRAMMAR_EXACT},
+    {"xidmprecord", "@8 %k p i {99999999|abc}", GRAMMAR_SAME, GRAMMAR_EXACT},
     {"xnack", "@8 %k " GROUP " {SILENT|FAIL|fail|FATAL} ?{FORCE} " IDS " *{FORCE|RETRYCOUNT %h}",
      GRAMMAR_SAME, GRAMMAR_ANY},
-    {"xread", "@89 ?{COUNT %h|BLOCK 1} STREAMS {%k +|%k %k + %y}", GRAMMAR_SAME, GRAMMAR_ANY},
+    /* Valkey finds nothing for + if the last id belongs to no entry. */
+    {"xread", "@8 ?{COUNT %h|BLOCK 1} STREAMS {%k +|%k %k + %y}", GRAMMAR_SAME, GRAMMAR_ANY},
     /* Only released entries are so idle. The order of others depends on the clock. */
     {"xreadgroup",
      "@8 GROUP " GROUP

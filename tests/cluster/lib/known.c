@@ -50,6 +50,8 @@ static const struct known knowns[] = {
      "EVAL \"return redis.call('blpop', 'k', 1)\" 0"},
     {"pfcount", "*", "-ERR Write commands are not allowed*", 0, true,
      "EVAL_RO \"return redis.call('pfcount', 'k')\" 0"},
+    {"@7 xread*", "*", "-ERR xread* command is not allowed with BLOCK*", 0, false,
+     "EVAL \"return redis.call('xread', 'block', 1, 'streams', 'k', 0)\" 0"},
     {"wait", ":1*", ":0*", 0, true, "WAIT 0 0"},
     {"@7 bit[cp]*", "-ERR *", "-WRONGTYPE *", 0, true, "SADD k 1\nBITCOUNT k abc 1"},
     {"@78 getex", "-ERR *", "-WRONGTYPE *", 0, true, "SADD k 1\nGETEX k EX abc"},
@@ -130,8 +132,8 @@ static bool same_count(struct base_bytes torc, struct base_bytes redis)
 
 bool known_watch_differs(const struct grammar *grammar)
 {
-    static const char *const names[] = {"ltrim", "xgroup*", "xreadgroup",
-                                        "xack",  "x*claim", "xsetid"};
+    static const char *const names[] = {"ltrim",      "setbit", "bitfield", "xgroup*",
+                                        "xreadgroup", "xack",   "x*claim",  "xsetid"};
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
         if (fnmatch(names[i], grammar->name, 0) == 0)
             return true;
@@ -249,7 +251,8 @@ static bool same_but_times(struct base_bytes torc, struct base_bytes redis)
     while (torc.size > 0 && redis.size > 0) {
         struct base_bytes a = line_take(&torc), b = line_take(&redis);
         if (!base_bytes_equal(a, b) && !matches("radix-tree-*", before)) {
-            bool is_time = matches("idle\r\n", before) || matches("seen-time\r\n", before) ||
+            bool is_time = matches("idle\r\n", before) || matches("inactive\r\n", before) ||
+                           matches("active-time\r\n", before) || matches("seen-time\r\n", before) ||
                            (redis.size > 0 && redis.data[0] == ':');
             if (!is_time || !same_time(true /* in_ms */, a, b))
                 return false;

@@ -23,6 +23,8 @@ static const struct known knowns[] = {
     {"@89 xsetid", "-ERR The ID specified in XSETID is smaller*",
      "*smaller than current max_deleted*", 0, true,
      "XADD k 5 f v\nXADD k 6 f v\nXDEL k 5\nXSETID k 1"},
+    {"@89 xsetid", "+OK*", "*smaller than current max_deleted*", 0, false,
+     "XADD k 5 f v\nXDEL k 5\nXSETID k 1"},
     {"@89 bitcount", ":0*", "-ERR *", 0, true, "SET k v\nBITCOUNT k -1 -16 FOO"},
     {"@9 scan", "*", "-ERR unknown type name*", 0, true, "SCAN 0 TYPE foo"},
     {"@9 client|list", "-ERR Invalid client ID*", "-ERR syntax error*", 0, true,

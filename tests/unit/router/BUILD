@@ -168,6 +168,7 @@ cc_library(
         "command/key/plan_test",
         "command/key/reply_test",
         "command/key/string_test",
+        "command/absent_test",
         "command/latency_test",
         "command/local/command_test",
         "command/local/help_test",

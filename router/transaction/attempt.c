@@ -233,6 +233,18 @@ static void long_deadline_renew(struct router_batch *batch)
     batch->yielded_us = 0;
 }
 
+/* The batches of all routers get their locks in turn, with a gap after each. That wait does not count. */
+static void locking_deadline_renew(struct router_batch *batch)
+{
+    const struct router *router = batch->router;
+    if (router->unix_us >=
+        batch->locks_since_unix_us + (uint64_t)router->config.long_timeout_ms * 1000)
+        return;
+    batch->deadline_us = router_deadline_us(router);
+    for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch)
+        at->deadline_us = batch->deadline_us;
+}
+
 /* A client that has closed its socket still gets its writes done, since it may have sent them and left. After
  * CLIENT KILL even a write is given up if it is slow, unless a later command may rely on it. */
 static bool is_unwanted(const struct router_transaction *transaction)
@@ -307,6 +319,8 @@ void router_attempt_advance(struct router_batch *batch)
         router_batch_time_out(batch, "the router did not finish computing it");
     if (router_batch_is_long(batch) && batch->failure.type == 0)
         long_deadline_renew(batch);
+    else if (batch->phase == ROUTER_PHASE_LOCKING && batch->failure.type == 0)
+        locking_deadline_renew(batch);
     if (router_batch_setback(batch) != ROUTER_SETBACK_NONE)
         repeat_or_end(batch);
     else if (!router_batch_is_in_last_phase(batch))

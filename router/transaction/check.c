@@ -77,7 +77,7 @@ static void phase_check(const struct router_batch *batch)
 {
     bool is_long = router_batch_is_long(batch);
     TORC_ASSERT(!is_long || batch->first->is_slow);
-    TORC_ASSERT(is_long || batch->staging == NULL);
+    TORC_ASSERT(router_batch_takes_locks(batch) || batch->staging == NULL);
     TORC_ASSERT((batch->traits & ROUTER_KEY_BY_KEY) == 0 ||
                 (batch->count == 1 && batch->phase == ROUTER_PHASE_DIRECT));
     /* A batch begins in the turn in which it is formed. */
@@ -97,7 +97,8 @@ static void phase_check(const struct router_batch *batch)
         unrun_check(batch);
         break;
     case ROUTER_PHASE_LOCKING:
-        TORC_ASSERT(batch->staging != NULL && batch->first->conflicts > 0);
+        TORC_ASSERT(batch->staging != NULL);
+        TORC_ASSERT(batch->first->conflicts > 0 || batch->locks_since_unix_us != 0);
         unrun_check(batch);
         break;
     case ROUTER_PHASE_RUNNING:

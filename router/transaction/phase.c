@@ -46,7 +46,8 @@ void router_phase_begin(struct router_batch *batch)
         return;
     }
     router_optimistic_begin(batch);
-    if (router_batch_is_long(batch) && batch->first->conflicts > 0) {
+    if (batch->locks_since_unix_us != 0 ||
+        (router_batch_is_long(batch) && batch->first->conflicts > 0)) {
         enter(batch, ROUTER_PHASE_LOCKING);
         router_staging_begin(batch);
     } else if (batch->reserve_ms > 0 && !router_batch_is_long(batch)) {

@@ -17,7 +17,8 @@ enum {
     RESERVE_MS_MAX = 1000,
     RESERVE_MS_MIN = 50,
     LONG_FROM_STOPS = 64,    /* See router_optimistic_remember. */
-    LONG_FROM_CONFLICTS = 3, /* The same. */
+    LOCK_FROM_CONFLICTS = 3, /* The same. */
+    LONG_FROM_CONFLICTS = 6, /* See shares_locks. */
     WAITING_MIN = 8,         /* See router_optimistic_makes_room. */
     CONTENDED_US = 1000000,  /* How long the router remembers that a collection had a conflict. */
 };
@@ -73,6 +74,9 @@ void router_optimistic_begin(struct router_batch *batch)
         want_all(batch, &at->last_keys);
         for (size_t i = 0; i < at->statements.count && !router_batch_overflows(batch); i++)
             router_execute_want(batch, &at->statements.list[i]);
+        if (at->locks_since_unix_us != 0 && (batch->locks_since_unix_us == 0 ||
+                                             at->locks_since_unix_us < batch->locks_since_unix_us))
+            batch->locks_since_unix_us = at->locks_since_unix_us;
         uint32_t ms = RESERVE_MS_MIN + (uint32_t)(2 * at->last_us / 1000);
         if (at->conflicts >= ROUTER_RESERVE_FROM_CONFLICTS && ms > batch->reserve_ms)
             batch->reserve_ms = ms < RESERVE_MS_MAX ? ms : RESERVE_MS_MAX;
@@ -262,7 +266,7 @@ static enum router_progress transaction_run(struct router_batch *batch)
 
 static bool writes_too_large_value(const struct router_batch *batch)
 {
-    if (batch->limits.request_size_max == 0 || (batch->count == 1 && batch->first->is_void))
+    if (batch->limits.request_size_max == 0 || router_batch_is_void(batch))
         return false;
     for (size_t i = 0; i < batch->space.count; i++) {
         const struct router_row *row = batch->space.rows[i];
@@ -363,11 +367,11 @@ static void checks_add(const struct router_batch *batch, struct router_commit *c
 bool router_optimistic_commits_in_parts(const struct router_batch *batch)
 {
     size_t count = 0, size = 0;
-    if (!router_batch_is_long(batch))
+    if (!router_batch_takes_locks(batch))
         return false;
     for (size_t i = 0; i < batch->space.count; i++) {
         const struct router_row *row = batch->space.rows[i];
-        if (row->written && !batch->first->is_void)
+        if (row->written && !router_batch_is_void(batch))
             return true;
         count += row->observed;
         size += row->observed ? WIRE_OP_HEADER_SIZE + row->key.size : 0;
@@ -385,7 +389,7 @@ void router_optimistic_commit(struct router_batch *batch)
     TORC_ASSERT(batch->phase == ROUTER_PHASE_COMMITTING);
     checks_add(batch, &commit);
     size_t checks = commit.op_count;
-    for (size_t i = 0; i < batch->space.count && (batch->count > 1 || !batch->first->is_void); i++)
+    for (size_t i = 0; i < batch->space.count && !router_batch_is_void(batch); i++)
         router_commit_write(&commit, batch->space.rows[i]);
     if (commit.op_count == checks &&
         batch->reserved_group != 0) { /* Only a write ends reservations. */
@@ -438,6 +442,17 @@ static bool has_timed_row(const struct router_batch *batch)
     return false;
 }
 
+/* Long transactions run one by one, so the clients of a busy hash would wait for seconds. They take their locks
+ * as one batch instead. A single transaction that is short of time becomes long, which gives it more. */
+static bool shares_locks(const struct router_batch *batch)
+{
+    const struct router *router = batch->router;
+    uint64_t timeout_us = (uint64_t)router->config.courier.request_timeout_ms * 1000;
+    return router_batch_may_be_long(batch) && !batch->first->is_slow &&
+           batch->first->conflicts + 1 < LONG_FROM_CONFLICTS &&
+           (batch->count > 1 || router->now_us + timeout_us / 2 < batch->deadline_us);
+}
+
 void router_optimistic_remember(struct router_batch *batch)
 {
     TORC_ASSERT(batch->conflicts);
@@ -445,13 +460,15 @@ void router_optimistic_remember(struct router_batch *batch)
     /* A run with so many rounds may outlast every reservation. A long transaction locks its keys instead. */
     if (batch->page_stop_count >= LONG_FROM_STOPS && (batch->traits & ROUTER_WRITES) != 0)
         (void)router_batch_go_long(batch);
-    /* No reservation stops the clock, or the removal of fields. A lock does both, but only a transaction that
-     * is alone in its batch can take one. */
-    bool needs_lock = batch->first->conflicts + 1 >= LONG_FROM_CONFLICTS && has_timed_row(batch);
-    if (needs_lock)
+    /* No reservation stops the clock, or the removal of fields. A lock does both. */
+    bool needs_lock = batch->first->conflicts + 1 >= LOCK_FROM_CONFLICTS && has_timed_row(batch);
+    bool goes_alone = needs_lock && !shares_locks(batch);
+    if (goes_alone)
         (void)router_batch_go_long(batch);
     for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
-        at->batch_count_max = needs_lock ? 1 : at->batch_count_max;
+        at->batch_count_max = goes_alone ? 1 : at->batch_count_max;
+        if (needs_lock && !goes_alone && at->locks_since_unix_us == 0)
+            at->locks_since_unix_us = batch->router->unix_us + 1; /* The clock may begin at 0. */
         at->takes_turns = true;
         at->conflicts++;
         at->long_conflicts += router_batch_is_long(batch);
@@ -461,7 +478,8 @@ void router_optimistic_remember(struct router_batch *batch)
     for (size_t i = 0; i < batch->space.count; i++) {
         const struct router_row *row = batch->space.rows[i];
         struct wire_op op = read_op(row);
-        if (row->observed || (router_batch_is_long(batch) && row->wanted != ROUTER_DEPTH_NONE) ||
+        if (row->observed ||
+            (router_batch_takes_locks(batch) && row->wanted != ROUTER_DEPTH_NONE) ||
             (row->written && batch->first->conflicts >= ROUTER_RESERVE_FROM_CONFLICTS))
             router_ops_append(&batch->first->last_keys, &op);
     }

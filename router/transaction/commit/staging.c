@@ -144,10 +144,12 @@ static void pause_for(struct router_staging *staging, uint64_t pause_us)
 /* The time stays, so a transaction that gives way becomes the oldest in the end. */
 static void id_draw(struct router_staging *staging)
 {
-    staging->id =
-        (struct base_stage_id){staging->batch->first->long_since_unix_us,
-                               base_prng_next(&staging->batch->router->command_state->prng) ^
-                                   staging->batch->router->config.courier.client.low};
+    const struct router_batch *batch = staging->batch;
+    uint64_t since_us = batch->locks_since_unix_us != 0 ? batch->locks_since_unix_us
+                                                        : batch->first->long_since_unix_us;
+    staging->id = (struct base_stage_id){
+        since_us, base_prng_next(&staging->batch->router->command_state->prng) ^
+                      staging->batch->router->config.courier.client.low};
 }
 
 static void begin_again(struct router_staging *staging)
@@ -165,12 +167,13 @@ static void begin_again(struct router_staging *staging)
 /* ---- Sorting rows by their shards ---- */
 
 /* Most keys of a long transaction have no other user. So it first locks only those that it has declared,
- * and those that had conflicts. */
+ * and those that had conflicts. Other batches have few keys, and lock all. */
 static bool is_staged(const struct router_batch *batch, const struct router_row *row)
 {
     if (batch->phase == ROUTER_PHASE_STAGING)
-        return row->observed || (row->written && !batch->first->is_void);
-    return batch->first->long_conflicts >= LOCK_ALL_FROM_CONFLICTS ||
+        return row->observed || (row->written && !router_batch_is_void(batch));
+    return batch->locks_since_unix_us != 0 ||
+           batch->first->long_conflicts >= LOCK_ALL_FROM_CONFLICTS ||
            router_transaction_has_claimed(batch->first, base_hash(row->key));
 }
 
@@ -217,7 +220,7 @@ static void row_add(const struct router_batch *batch, const struct router_row *r
     }
     if (!router_commit_is_in_row(commit))
         router_commit_check(commit, row);
-    if (!batch->first->is_void)
+    if (!router_batch_is_void(batch))
         router_commit_write(commit, row);
 }
 
@@ -368,7 +371,7 @@ void router_staging_begin(struct router_batch *batch)
 {
     struct router_transactions *all = router_transactions_of(batch->router);
     TORC_ASSERT(batch->phase == ROUTER_PHASE_LOCKING || batch->phase == ROUTER_PHASE_STAGING);
-    TORC_ASSERT(batch->count == 1 && router_batch_is_long(batch));
+    TORC_ASSERT(router_batch_takes_locks(batch));
     if (batch->staging == NULL) {
         batch->staging = base_alloc(batch->router->allocator, sizeof(*batch->staging));
         *batch->staging = (struct router_staging){.batch = batch,

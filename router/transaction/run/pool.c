@@ -51,7 +51,7 @@ bool router_pool_holds(struct router_batch *batch)
         return true;
     count(batch, size);
     /* A script that was stopped must not run again. */
-    if (has_room(batch->router, 0) || (batch->count == 1 && batch->first->is_void))
+    if (has_room(batch->router, 0) || router_batch_is_void(batch))
         return true;
     if (!router_batch_overflows(batch))
         batch->lacked_room = size;

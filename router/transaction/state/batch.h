@@ -15,7 +15,7 @@ enum router_phase {
     ROUTER_PHASE_FORMING, /* Transactions may still join. */
     ROUTER_PHASE_DIRECT,  /* Nodes run its operations. The later phases are for other batches. */
     ROUTER_PHASE_RESERVING,
-    ROUTER_PHASE_LOCKING, /* A long transaction does this instead of reserving, */
+    ROUTER_PHASE_LOCKING, /* A batch that takes locks does this instead of reserving, */
     ROUTER_PHASE_RUNNING,
     ROUTER_PHASE_COMMITTING,
     ROUTER_PHASE_STAGING, /* and this instead of committing by one request. */
@@ -94,6 +94,7 @@ struct router_batch {
     bool has_fetched_ahead; /* It has asked for values that its scripts may not need. */
     uint32_t reserve_ms, reserved_group; /* Groups up to that one were asked. */
     struct router_staging *staging;      /* NULL: it has no stages. */
+    uint64_t locks_since_unix_us;        /* The earliest of its transactions. 0: none has one. */
     /* A command has added data, and no removal of the same script came before it. If not, the commit
      * has WIRE_OP_DRAINS. */
     bool fills;
@@ -206,6 +207,19 @@ bool router_batch_may_be_long(const struct router_batch *batch);
 static inline bool router_batch_is_long(const struct router_batch *batch)
 {
     return batch->first->long_since_us != 0;
+}
+
+/* Whether it locks its keys after a conflict, and commits in parts. A batch on a hash with steady expiries does
+ * so without being long, so that its transactions stay together. */
+static inline bool router_batch_takes_locks(const struct router_batch *batch)
+{
+    return router_batch_is_long(batch) || batch->locks_since_unix_us != 0;
+}
+
+/* Whether none of its writes take effect. A transaction that must take back writes is alone in its batch. */
+static inline bool router_batch_is_void(const struct router_batch *batch)
+{
+    return batch->count == 1 && batch->first->is_void;
 }
 
 /* Many scripts are under way at any time. Only those that have been slow for a while are shown or killed. */

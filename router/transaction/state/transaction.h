@@ -109,6 +109,8 @@ struct router_transaction {
     /* When it has become long (batch.h), by both clocks of the router. 0: it is not long. */
     uint64_t long_since_us, long_since_unix_us;
     uint32_t long_conflicts; /* Its conflicts since then. */
+    uint64_t
+        locks_since_unix_us; /* Not 0: since then its batches take locks, though it is not long. */
 
     /* The audit log has these flushes already: a bit for each database, then one for FLUSHALL. */
     uint8_t audited_flushes[(UINT8_MAX + 1) / 8 + 1];

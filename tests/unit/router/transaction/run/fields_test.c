@@ -92,6 +92,28 @@ Test(router_fields, a_script_on_a_hash_with_steady_expiries_takes_a_lock)
     with_shard_end();
 }
 
+/* The first transaction is declined, which must not cost the others their writes. */
+Test(router_fields, scripts_on_such_a_hash_share_their_lock)
+{
+    static const char script[] =
+        "EVAL \"redis.call('hlen',KEYS[1]) return redis.call('hincrby',KEYS[1],'n',1)\" 1 h|";
+    with_shard_begin_fields("");
+    with_shard_expect(
+        0, "EVAL \"for i=1,50 do redis.call('hsetex','h','px',10*i,'fields',1,i,i) end\" 0|",
+        "$-1|");
+    with_shard_expect(0, "WATCH w|SET w 1|MULTI|HGETALL h|", "+OK|+OK|+OK|+QUEUED|");
+    with_shard.before_write = expire_before_commit;
+    with_shard_send(0, "EXEC|");
+    for (size_t client = 1; client <= 3; client++)
+        with_shard_send(client, script);
+    with_shard_expect(0, "", "*-1|");
+    cr_assert_eq(commits, 4);
+    with_shard_expect(1, "", ":1|");
+    with_shard_expect(2, "", ":2|");
+    with_shard_expect(3, "HGET h n|", ":3|$1|3|");
+    with_shard_end();
+}
+
 Test(router_fields, an_expiry_breaks_a_watch)
 {
     begin_with_hash("");

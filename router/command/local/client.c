@@ -11,29 +11,28 @@
 
 enum { NAME_SIZE_MAX = 64 * 1024 };
 
-/* Sets a field of CLIENT LIST, which errors call `title`. False: the error was replied. */
-static bool text_set(struct router_local *local, struct base_bytes title, struct base_bytes text,
-                     struct base_builder *field)
+/* Other bytes would break the lines of CLIENT LIST. */
+static bool is_listable(uint8_t byte)
 {
-    if (text.size > NAME_SIZE_MAX) {
-        router_local_fail_word(local, "ERR ", title, " cannot be longer than 65536 bytes.");
-        return false;
-    }
-    for (size_t i = 0; i < text.size; i++) {
-        if (text.data[i] < '!' || text.data[i] > '~') {
-            router_local_fail_word(local, "ERR ", title,
-                                   " cannot contain spaces, newlines or special characters.");
-            return false;
-        }
-    }
-    base_builder_clear(field);
-    base_builder_append(field, text);
-    return true;
+    return byte >= '!' && byte <= '~';
 }
 
 bool router_client_set_name(struct router_local *local, struct base_bytes name)
 {
-    return text_set(local, base_bytes_text("Client names"), name, &local->connection->name);
+    if (name.size > NAME_SIZE_MAX) {
+        router_local_fail(local, "ERR Client names cannot be longer than 65536 bytes.");
+        return false;
+    }
+    for (size_t i = 0; i < name.size; i++) {
+        if (!is_listable(name.data[i])) {
+            router_local_fail(
+                local, "ERR Client names cannot contain spaces, newlines or special characters.");
+            return false;
+        }
+    }
+    base_builder_clear(&local->connection->name);
+    base_builder_append(&local->connection->name, name);
+    return true;
 }
 
 void router_local_client_getname(struct router_local *local)
@@ -56,15 +55,21 @@ void router_local_client_id(struct router_local *local)
     router_reply_integer(local->out, (int64_t)local->connection->id);
 }
 
+/* Redis refuses a text that CLIENT LIST cannot show. Released routers take any text, so it is changed to fit. */
 void router_local_client_setinfo(struct router_local *local)
 {
-    struct router_connection *connection = local->connection;
     bool is_name = base_word_is(local->args[2], "lib-name");
-    if (!is_name && !base_word_is(local->args[2], "lib-ver"))
+    if (!is_name && !base_word_is(local->args[2], "lib-ver")) {
         router_local_fail_word(local, "ERR Unrecognized option '", local->args[2], "'");
-    else if (text_set(local, local->args[2], local->args[3],
-                      is_name ? &connection->lib_name : &connection->lib_version))
-        router_local_ok(local);
+        return;
+    }
+    struct base_builder *field =
+        is_name ? &local->connection->lib_name : &local->connection->lib_version;
+    struct base_bytes text = local->args[3];
+    base_builder_clear(field);
+    for (size_t i = 0; i < text.size && i < NAME_SIZE_MAX; i++)
+        *base_builder_grow(field, 1) = is_listable(text.data[i]) ? text.data[i] : '_';
+    router_local_ok(local);
 }
 
 /* Unknown capabilities are no error, so that a client can send the same words to any version. */

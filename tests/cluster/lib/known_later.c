@@ -9,6 +9,8 @@ enum { NUMBER_SIZE = 48, SHA_SIZE = 40 };
 
 static const struct known knowns[] = {
     {"@89 module|list", "[*]0*", "[*]1*", 0, true, "MODULE LIST"},
+    {"@89 client|setinfo", "+OK*", "-ERR * cannot contain*", 0, true,
+     "CLIENT SETINFO LIB-NAME \"a b\""},
     {"@89 function|dump", "$10\r\n*", "$10\r\n*", 0, true, "FUNCTION DUMP"},
     {"@89 acl|@(list|getuser)", "[*%]*", "*sanitize-payload*", 0, true, "ACL LIST"},
     {"@89 command|getkeys*", "-ERR [wW]rong number of arg*", "*", 0, true, "COMMAND GETKEYS GET"},

@@ -25,7 +25,7 @@ static void begin(void)
     talk_begin(&talk);
     talk_open(&talk);
     talk_ask(&talk, 1,
-             "CLIENT SETINFO LIB-NAME py\r\nCLIENT SETINFO lib-ver 5\r\nCLIENT NO-TOUCH ON");
+             "CLIENT SETINFO LIB-NAME py\r\nCLIENT SETINFO lib-ver \"5 b\"\r\nCLIENT NO-TOUCH ON");
     talk_wait(&talk, 5000000);
     talk_open(&talk);
     talk_ask(&talk, 2, "CLIENT SETNAME job\r\nCLIENT CAPA later redirect\r\nSELECT 1");
@@ -37,7 +37,7 @@ Test(client_filter, a_client_must_pass_all_filters)
         {"", "123"},
         {"LIB-NAME py", "2"},
         {"NOT-LIB-NAME py", "13"},
-        {"LIB-VER 5", "2"},
+        {"LIB-VER 5_b", "2"},
         {"NAME job", "3"},
         {"NAME \"\"", ""},
         {"FLAGS T", "2"},

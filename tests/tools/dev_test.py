@@ -84,6 +84,7 @@ class DevTest(unittest.TestCase):
         self.script("bin/dpkg-query", FAKE_DPKG_QUERY)
         self.script("bin/apt-get", FAKE_APT_GET)
         self.script("bin/sudo", FAKE_SUDO)
+        self.script("bin/micromamba", "#!/bin/bash\nexit 1\n")
         self.script("tools/check.py", "#!/bin/bash\necho PASSED a-rule\n")
         self.script("tools/tidy.py", "#!/bin/bash\n")
         self.script("tests/tools/a_test.py", "#!/bin/bash\necho 'Ran 2 tests in 0.1s' >&2\n")
@@ -240,7 +241,17 @@ class DevTest(unittest.TestCase):
         self.assertEqual(self.run_in([".ci/run"], good).returncode, 0)
         self.assertEqual(self.run_in([".ci/run"], bad).returncode, 1)
 
+    def test_deps_say_how_to_get_the_later_servers(self):
+        done = self.run_in(["dev", "deps"])
+        self.assertEqual(done.returncode, 0)
+        self.assertIn("torc is not compared with redis-server 8.8", done.stdout)
+        self.assertIn("--channel conda-forge valkey-server=9.1", done.stdout)
+
     def test_deps_do_nothing_when_all_is_there(self):
+        for server in ("redis8/bin/redis-server", "valkey9/bin/valkey-server"):
+            path = self.at("build/unpacked-" + server)
+            os.makedirs(os.path.dirname(path))
+            os.symlink("/bin/true", path)
         done = self.run_in(["dev", "deps"])
         self.assertEqual((done.returncode, done.stdout), (0, ""))
         self.assertFalse(os.path.exists(self.at("apt.log")))

@@ -54,7 +54,8 @@ void collection_idle_find(struct collection *stream, uint64_t group, uint64_t id
         .stream = stream, .most = most, .ids = ids, .deleted = base_builder_empty(ids->allocator)};
     struct collection_pending pending;
     uint64_t now_ms = stream->config.now_ms, first_release = queues.first_release;
-    span_search(&search, collection_queue_released(stream, group, first_release));
+    if (idle_ms <= now_ms) /* A released entry counts as idle since the time 0. */
+        span_search(&search, collection_queue_released(stream, group, first_release));
     if (idle_ms <= now_ms && search.found < most)
         span_search(&search, collection_queue_delivered(stream, group, now_ms - idle_ms + 1));
     for (size_t at = 0; at < search.deleted.size; at += sizeof(pending)) {

@@ -46,6 +46,14 @@ TEST_BODY(stream_idle, claim_takes_released_then_idle_then_new_entries, set_up, 
     cr_assert_null(strchr(stored_run(&stored, "XREADGROUP GROUP g b CLAIM 40 STREAMS h >"), '*'));
 }
 
+TEST_BODY(stream_idle, a_released_entry_has_been_idle_since_the_time_0, set_up, tear_down)
+{
+    stored_run(&stored, "XREADGROUP GROUP g a STREAMS h >");
+    EXPECT("XNACK h g SILENT IDS 1 1-4", "i1");
+    cr_assert_null(strchr(stored_run(&stored, "XREADGROUP GROUP g b CLAIM 1001 STREAMS h >"), '*'));
+    cr_assert(strstr(stored_run(&stored, "XREADGROUP GROUP g b CLAIM 1000 STREAMS h >"), "1-4"));
+}
+
 TEST_BODY(stream_idle, xnack_sets_the_count_of_deliveries, set_up, tear_down)
 {
     entries_add(4);

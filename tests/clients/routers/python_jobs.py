@@ -2,17 +2,23 @@
 """The jobs of routers.py with redis-py's cluster client, with `redis-cli -c`, or with Celery through Sentinels."""
 
 import itertools
+import json
 import logging
 import os
+import shutil
 import ssl
 import subprocess
 import sys
 import time
 
-import redis
-from redis.cluster import ClusterNode, RedisCluster
-
 NAME, WORD = sys.argv[1:3]
+NEWER = os.path.join(os.environ["TEST_TMPDIR"], "redis-py-7")
+if NAME == "redis-py-7":
+    sys.path.insert(0, NEWER)
+
+import redis  # noqa: E402
+from redis.cluster import ClusterNode, RedisCluster  # noqa: E402
+
 HOSTS, PORT = os.environ.get("JOBS_HOSTS", "").split(","), int(os.environ.get("JOBS_PORT", 0))
 CA, PASSWORD = os.environ.get("JOBS_CA"), os.environ.get("JOBS_PASSWORD")
 SECURE = {"ssl": True, "ssl_ca_certs": CA, "password": PASSWORD} if CA else {}
@@ -69,7 +75,8 @@ def with_redis_py():
         try:
             return clients[0].execute_command(*words)
         except redis.exceptions.RedisClusterException as error:
-            if "cannot pickle" in str(error):  # Version 4.3 cannot fetch the slots once a startup node has failed.
+            # Version 4.3 cannot fetch the slots once a startup node has failed.
+            if NAME == "redis-py" and "cannot pickle" in str(error):
                 clients.clear()
             raise
 
@@ -90,11 +97,29 @@ def with_redis_cli():
     run_queue(call)
 
 
+def repeat_celerys_copy():
+    """After a BRPOP the worker stores a copy of the job. It drops the job if that write fails, and has no option."""
+    from kombu.transport.redis import QoS
+    append = QoS.append
+
+    def store(self, message, tag):
+        while True:
+            try:
+                return append(self, message, tag)
+            except redis.ConnectionError:
+                note("uncopied", json.loads(message.body)[0][0])
+                time.sleep(0.1)
+
+    QoS.append = store
+
+
 def with_celery():
     import celery
+    import pops
     login = f":{PASSWORD}@" if CA else ""
     app = celery.Celery("jobs", broker=";".join(f"sentinel://{login}{host}:{PORT}" for host in HOSTS))
-    app.conf.broker_transport_options = {"master_name": "mymaster", "sentinel_kwargs": SECURE}
+    app.conf.broker_transport_options = {"master_name": "mymaster", "sentinel_kwargs": SECURE, "visibility_timeout": 5}
+    app.conf.task_acks_late = True
     if CA:
         app.conf.broker_use_ssl = {"ssl_ca_certs": CA, "ssl_cert_reqs": ssl.CERT_REQUIRED}
 
@@ -104,11 +129,28 @@ def with_celery():
 
     if WORD == "add":
         add_all(job.delay)
+    pops.trace_celery()
+    repeat_celerys_copy()
     app.worker_main(["worker", "--concurrency", "2"])
 
 
-if WORD != "check":
-    {"redis-py": with_redis_py, "redis-cli": with_redis_cli, "celery": with_celery}[NAME]()
+def install_newer():
+    micromamba = shutil.which("micromamba", path=f"{os.environ['PATH']}:/usr/local/bin")
+    install = ["create", "--yes", "--quiet", "--no-deps", "--prefix", NEWER, "--root-prefix", f"{NEWER}-root",
+               "--override-channels", "--channel", "conda-forge", "redis-py=7"]
+    if micromamba is None or subprocess.run([micromamba, *install]).returncode != 0:
+        print("SKIPPED: redis-py 7 comes from conda-forge, and needs micromamba")
+    else:
+        subprocess.run([sys.argv[0], NAME, "version"], check=True)
+
+
+if WORD == "version":
+    assert redis.VERSION[0] == 7, "Python has found another redis-py"
+    print("redis-py", redis.__version__)
+elif WORD != "check":
+    {"redis-py": with_redis_py, "redis-py-7": with_redis_py, "redis-cli": with_redis_cli, "celery": with_celery}[NAME]()
+elif NAME == "redis-py-7":
+    install_newer()
 elif NAME == "redis-py":
     print("redis-py", redis.__version__)
 elif NAME == "redis-cli":

@@ -1,9 +1,13 @@
-# The jobs of routers.py with Sidekiq, through Sentinels.
+# The jobs of routers.py with Sidekiq, through Sentinels. It fetches with BRPOP, or with GitLab's reliable fetch.
+
+# The worker gets other arguments, so the mode reaches it through the environment.
+RELIABLE = (ENV["JOBS_FETCH"] ||= ARGV[0]) == "reliable"
 
 begin
   require "sidekiq"
+  require "sidekiq-reliable-fetch" if RELIABLE
 rescue LoadError
-  puts "SKIPPED: it needs the Debian package ruby-sidekiq"
+  puts "SKIPPED: it needs the Debian package #{RELIABLE ? "ruby-gitlab-sidekiq-fetcher" : "ruby-sidekiq"}"
   exit
 end
 
@@ -11,8 +15,48 @@ password = ENV["JOBS_PASSWORD"]
 sentinels = ENV.fetch("JOBS_HOSTS", "").split(",").map { |host| { host: host, port: ENV["JOBS_PORT"], password: password } }
 options = { url: "redis://mymaster", sentinels: sentinels, role: :master }
 options.update(url: "rediss://mymaster", password: password, ssl_params: { ca_file: ENV["JOBS_CA"] }) if password
+options.update(db: 1) if RELIABLE
 Sidekiq.configure_client { |config| config.redis = options }
-Sidekiq.configure_server { |config| config.redis = options }
+Sidekiq.configure_server do |config|
+  config.redis = options
+  if RELIABLE
+    # By default it looks for the jobs of dead workers once an hour.
+    config.options.update(cleanup_interval: 5, lease_interval: 5)
+    Sidekiq::ReliableFetch.setup_reliable_fetch!(config)
+  end
+end
+
+# Writes the trace that pops.py describes. redis-rb repeats a BRPOP silently, so this sits below its retries.
+module TracePops
+  def write(command)
+    began = Time.now
+    super.tap do
+      @pop = command[0] == :brpop ? SecureRandom.hex(8) : nil
+      trace("sent", host, began)
+    end
+  end
+
+  def read
+    reply = super
+    return reply unless @pop
+
+    case reply
+    when nil then trace("null", "-")
+    when Redis::CommandError then trace("refused", reply.message)
+    else trace("job", JSON.parse(reply[1])["args"][0])
+    end
+    reply
+  rescue StandardError => error
+    trace("broken", error.message)
+    raise
+  end
+
+  def trace(event, detail, time = Time.now)
+    File.write(ENV["JOBS_POPS"], "#{@pop} #{event} #{detail.to_s.split.join("_")} #{time.to_f}\n", mode: "a") if @pop
+    @pop = nil unless event == "sent"
+  end
+end
+Redis::Client.prepend(TracePops)
 
 def note(event, number)
   File.write(ENV["JOBS_JOURNAL"], "#{event} #{number} #{Time.now.to_f}\n", mode: "a")
@@ -39,8 +83,8 @@ end
 # The worker loads this file for the class Job.
 return if Sidekiq.server?
 
-case ARGV[0]
-when "check" then puts "Sidekiq #{Sidekiq::VERSION}"
+case ARGV[1]
+when "check" then puts "Sidekiq #{Sidekiq::VERSION}, #{ARGV[0]} fetch"
 when "add" then 1.step { |number| add(number) }
 when "work" then exec "sidekiq", "--concurrency", "2", "--require", File.expand_path(__FILE__)
 end

@@ -73,7 +73,7 @@ def check_one_router(cluster):
     shards = run("CLUSTER", "SHARDS")
     assert sum(sum(shard[1][1::2]) - sum(shard[1][::2]) + len(shard[1]) // 2 for shard in shards) == 16384
     assert client.pipeline().execute_command("CLUSTER", "KEYSLOT", "").execute_command("DBSIZE").execute() == [0, 300]
-    fails(client, "Try CLUSTER HELP", "CLUSTER", "MEET", "a", "1")
+    fails(client, "which torc does not have", "CLUSTER", "MEET", "a", "1")
     fails(client, "wrong number", "SENTINEL")
     fails(client, "syntax error", "SCAN", "0", "COUNT")
     assert run("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "other") is None

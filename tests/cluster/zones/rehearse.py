@@ -45,13 +45,13 @@ def places(cluster):
 
 
 def names_are_checked(cluster):
-    versions = [node["map_version"] for node in cluster.status()["nodes"]]
+    before = places(cluster)
     assert "write host:b or zone:b" in cluster.admin("rehearse", "--lose", "b", expect=2)[1]
     assert "no node, host or zone '8'" in cluster.admin("rehearse", "--lose", 1, 8, expect=2)[1]
     assert "--lose" in cluster.admin("rehearse", expect=2)[1]
     assert rehearse(cluster, "host:b", "--lose", "db2", expect=None)["lost"] == [2, 7]
     assert rehearse(cluster, "a,c", expect=4)["stopped"] == list(range(SHARDS + 1))
-    assert [node["map_version"] for node in cluster.status()["nodes"]] == versions
+    assert places(cluster) == before
 
 
 def a_node_is_replaced(cluster):

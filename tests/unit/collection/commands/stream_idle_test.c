@@ -48,6 +48,7 @@ TEST_BODY(stream_idle, claim_takes_released_then_idle_then_new_entries, set_up, 
 
 TEST_BODY(stream_idle, a_released_entry_has_been_idle_since_the_time_0, set_up, tear_down)
 {
+    entries_add(5);
     stored_run(&stored, "XREADGROUP GROUP g a STREAMS h >");
     EXPECT("XNACK h g SILENT IDS 1 1-4", "i1");
     cr_assert_null(strchr(stored_run(&stored, "XREADGROUP GROUP g b CLAIM 1001 STREAMS h >"), '*'));

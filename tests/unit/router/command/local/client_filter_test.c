@@ -62,7 +62,7 @@ Test(client_filter, a_client_must_pass_all_filters)
     begin();
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
         expect_listed(cases[i][0], cases[i][1]);
-    cr_assert(strstr(talk_ask(&talk, 1, "CLIENT INFO"), " lib-name=py lib-ver=5 capa=\n"));
+    cr_assert(strstr(talk_ask(&talk, 1, "CLIENT INFO"), " lib-name=py lib-ver=5_b capa=\n"));
     talk_end(&talk);
 }
 

@@ -479,6 +479,8 @@ const char *cluster_change_unknown(const Torc__Wire__Place *place)
 /* The lowest feature level at which a change does something. */
 static uint32_t level_of(Torc__Wire__Place__ChangeCase change)
 {
+    if (change == TORC__WIRE__PLACE__CHANGE_SET_HISTORY)
+        return CLUSTER_LEVEL_HISTORY;
     if (change >= TORC__WIRE__PLACE__CHANGE_SET_CONFIG)
         return CLUSTER_LEVEL_CONFIG;
     if (change >= TORC__WIRE__PLACE__CHANGE_SET_AUTO_BALANCE)
@@ -530,6 +532,8 @@ enum torc_status cluster_change_apply(struct cluster_map *map, const Torc__Wire_
         return cluster_settings_set_limits(map, place->set_limits, ret_text);
     case TORC__WIRE__PLACE__CHANGE_SET_LOADING:
         return cluster_settings_set_loading(map, place->set_loading, ret_text);
+    case TORC__WIRE__PLACE__CHANGE_SET_HISTORY:
+        return cluster_settings_set_history(map, place->set_history, ret_text);
     case TORC__WIRE__PLACE__CHANGE_ADD_GROUP:
         return add_group(map, place->add_group, ret_text);
     case TORC__WIRE__PLACE__CHANGE_REMOVE_GROUP:

@@ -73,6 +73,8 @@ enum {
     CLUSTER_LEVEL_CONFIG = 17,
     /* From this one on, fields of hashes can expire, and shards run the commands of Redis 8. */
     CLUSTER_LEVEL_FIELDS = 18,
+    /* From this one on, shards can keep a journal of changed keys, and the loading mark has kinds. */
+    CLUSTER_LEVEL_HISTORY = 19,
     CLUSTER_FORMER_NODES_MAX = 65536,
     /* The highest number of a recovery. With higher group ids, the owners of all vnodes might not
      * fit into one change. */
@@ -170,11 +172,14 @@ struct cluster_map_moves {
 
 /* Every shard copies these into its log, together with the limits of the map. */
 struct cluster_map_settings {
-    uint64_t version; /* Rises when the limits or the mark change. 0: they never have. */
+    uint64_t version; /* Rises with each change of the limits or of these fields. 0: none so far. */
     struct wire_limits first_limits; /* See cluster_map_first_limits. */
     /* The loading mark: names the source of an unfinished restore, which keeps clients out and
      * shards and vnodes as they are. "": there is none. */
     char loading[CLUSTER_SOURCE_SIZE];
+    enum wire_mark mark; /* The kind of that mark. 0 if there is none. */
+    struct wire_history history;
+    char archive[CLUSTER_SOURCE_SIZE]; /* Names the history's archive for people. "": no history. */
 };
 #define CLUSTER_LOADING_TEXT                                                                       \
     "a restore or an import has not ended; `torc-admin status` says how to finish it"

@@ -19,6 +19,10 @@ const char *cluster_limits_flaw(const struct wire_limits *limits)
     return NULL;
 }
 
+static const char stale_text[] =
+    "another command has changed the limits or the state of a restore meanwhile; look at "
+    "`torc-admin status`, and try again";
+
 /* Call it before the map gets other settings. */
 static void begin_change(struct cluster_map *map)
 {
@@ -58,21 +62,63 @@ enum torc_status cluster_settings_set_loading(struct cluster_map *map,
         *ret_text = "the source of a load has 1 to 127 printable ASCII characters";
         return TORC_INVALID;
     }
+    if ((change->mark != 0 || change->renews) &&
+        (map->feature_level < CLUSTER_LEVEL_HISTORY || change->mark >= WIRE_MARK_COUNT)) {
+        *ret_text = "this needs a higher feature level; see `torc-admin upgrade`";
+        return TORC_UNSUPPORTED;
+    }
     bool is_loading = cluster_map_is_loading(map);
     if (is_loading && strcmp(map->settings.loading, change->source) != 0) {
         *ret_text = "the cluster is being loaded from another source; `torc-admin status` names it";
         return TORC_EXISTS;
     }
-    if (is_loading == (change->begins != 0))
+    if (change->begins ? is_loading && change->mark == map->settings.mark && !change->renews
+                       : !is_loading)
         return TORC_OK;
     if (change->settings_version != map->settings.version) {
-        *ret_text = "another command has changed the limits or the state of a restore meanwhile; "
-                    "look at `torc-admin status`, and try again";
+        *ret_text = stale_text;
         return TORC_STALE;
     }
     begin_change(map);
     memset(map->settings.loading, 0, sizeof(map->settings.loading));
+    map->settings.mark = change->begins ? (enum wire_mark)change->mark : WIRE_MARK_RESTORE;
     if (change->begins)
         memcpy(map->settings.loading, change->source, strlen(change->source));
+    return TORC_OK;
+}
+
+/* A cluster has one history, because a recorder trims the journals that another one would need. */
+enum torc_status cluster_settings_set_history(struct cluster_map *map,
+                                              const Torc__Wire__SetHistory *change,
+                                              const char **ret_text)
+{
+    struct cluster_map_settings *settings = &map->settings;
+    if (change->id == 0 ||
+        (!change->ends && (change->journal_size_max < CLUSTER_JOURNAL_LIMIT_MIN ||
+                           !cluster_source_fits(change->archive) || change->archive[0] == '\0'))) {
+        *ret_text =
+            "a history needs an id, journals of at least 4 KiB, and the name of its archive "
+            "in 1 to 127 printable ASCII characters";
+        return TORC_INVALID;
+    }
+    if (settings->history.id != 0 && settings->history.id != change->id) {
+        *ret_text = "the cluster has another history; `torc-admin status` names its archive";
+        return TORC_EXISTS;
+    }
+    if (change->ends ? settings->history.id == 0
+                     : settings->history.journal_size_max == change->journal_size_max &&
+                           strcmp(settings->archive, change->archive) == 0)
+        return TORC_OK;
+    if (change->settings_version != settings->version) {
+        *ret_text = stale_text;
+        return TORC_STALE;
+    }
+    begin_change(map);
+    memset(settings->archive, 0, sizeof(settings->archive));
+    settings->history = (struct wire_history){0};
+    if (!change->ends) {
+        settings->history = (struct wire_history){change->id, change->journal_size_max};
+        memcpy(settings->archive, change->archive, strlen(change->archive));
+    }
     return TORC_OK;
 }

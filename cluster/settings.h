@@ -1,6 +1,6 @@
 /*
  * cluster/settings -- the changes of the cluster map that every shard copies into its log: the
- * limits of sizes, and the loading mark. They are changes of cluster/change.h, which has the
+ * limits of sizes, the loading mark, and the history. They are changes of cluster/change.h, which has the
  * statuses, and need CLUSTER_LEVEL_GUARDS.
  */
 #ifndef TORC_CLUSTER_SETTINGS_H
@@ -20,6 +20,7 @@ enum {
     CLUSTER_REQUEST_ROOM = 1 << 20,
     /* An entry has 16 MiB, and a transaction's entry has more in it than the request. */
     CLUSTER_REQUEST_LIMIT_MAX = CLUSTER_VALUE_LIMIT_MAX + CLUSTER_REQUEST_ROOM,
+    CLUSTER_JOURNAL_LIMIT_MIN = 4 << 10,
 };
 
 /* Returns NULL if an operator may set these limits. Else says which are possible (static memory). */
@@ -30,6 +31,10 @@ enum torc_status cluster_settings_set_limits(struct cluster_map *map,
                                              const char **ret_text) TORC_MUST_CHECK;
 enum torc_status cluster_settings_set_loading(struct cluster_map *map,
                                               const Torc__Wire__SetLoading *change,
+                                              const char **ret_text) TORC_MUST_CHECK;
+/* Needs CLUSTER_LEVEL_HISTORY. */
+enum torc_status cluster_settings_set_history(struct cluster_map *map,
+                                              const Torc__Wire__SetHistory *change,
                                               const char **ret_text) TORC_MUST_CHECK;
 
 #endif /* TORC_CLUSTER_SETTINGS_H */

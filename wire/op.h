@@ -57,7 +57,10 @@ enum {
     WIRE_RESULT_HEADER_SIZE = 24,
     WIRE_KEY_HEADER_SIZE = 10, /* Before each key in the answer to a SCAN: u64 token, u16 size. */
     WIRE_LIMITS_SIZE = 12, /* Size of the value of SETTINGS: the fields of struct wire_limits. */
-    WIRE_OPS_MAX = 32768,  /* Limit of operations in one request. */
+    /* That size with a history, or with a mark other than that of a restore. The limits are followed by the
+     * u32 mark and the fields of struct wire_history. */
+    WIRE_LONG_SETTINGS_SIZE = 32,
+    WIRE_OPS_MAX = 32768,        /* Limit of operations in one request. */
     WIRE_OPS_BASIC_MAX = 4096,   /* That limit below feature level 5. */
     WIRE_GROUPS_MAX = 256,       /* Limit of groups whose keys a request that writes may have. */
     WIRE_DATABASE_SET_SIZE = 32, /* A bit for each database, the lowest first. */
@@ -189,6 +192,21 @@ enum wire_request_flags {
 /* Each router and each libtorc handle has its own random id. */
 struct wire_client_id {
     uint64_t high, low;
+};
+
+/* The kinds of the loading mark. All but the first need feature level 19. Logs store these numbers. */
+enum wire_mark {
+    WIRE_MARK_RESTORE = 0,
+    WIRE_MARK_STANDBY, /* The cluster follows the history of another one. */
+    WIRE_MARK_PAUSED,  /* A standby that clients may read. */
+    WIRE_MARK_FOLLOWS, /* The cluster follows a live Redis. */
+    WIRE_MARK_COUNT,
+};
+
+/* While a history is on, each shard keeps a journal of the keys that change. All zero: no history is on. */
+struct wire_history {
+    uint64_t id;
+    uint64_t journal_size_max; /* In bytes, for each replica. */
 };
 
 /* The high half of the id of a *loader*: a tool that may use a cluster that has the loading mark.

@@ -66,9 +66,10 @@ static void propose_settings(struct shard_upkeep *upkeep, const struct shard_lea
     uint8_t request[SHARD_SETTINGS_REQUEST_SIZE];
     const struct shard_settings settings = {.version = upkeep->map->settings.version,
                                             .limits = upkeep->map->limits,
-                                            .is_loading = cluster_map_is_loading(upkeep->map)};
-    shard_settings_request_write(request, &settings);
-    (void)propose(upkeep, request, sizeof(request), sink);
+                                            .is_loading = cluster_map_is_loading(upkeep->map),
+                                            .mark = upkeep->map->settings.mark,
+                                            .history = upkeep->map->settings.history};
+    (void)propose(upkeep, request, shard_settings_request_write(request, &settings), sink);
 }
 
 static void propose_close(struct shard_upkeep *upkeep, const struct shard_leader_sink *sink)

@@ -352,30 +352,43 @@ enum torc_status shard_state_read(struct base_bytes bytes, struct shard_state *r
     return TORC_OK;
 }
 
-void shard_settings_write(uint8_t at[SHARD_SETTINGS_SIZE], const struct shard_settings *settings)
+size_t shard_settings_write(uint8_t at[SHARD_LONG_SETTINGS_SIZE],
+                            const struct shard_settings *settings)
 {
     memset(at, 0, SHARD_SETTINGS_SIZE);
     at[0] = SHARD_STATE_VERSION;
     at[1] = settings->is_loading;
+    at[2] = (uint8_t)settings->mark;
     base_put_le32(at + 4, settings->limits.key_size_max);
     base_put_le32(at + 8, settings->limits.value_size_max);
     base_put_le32(at + 12, settings->limits.request_size_max);
     base_put_le64(at + 16, settings->version);
+    if (settings->history.id == 0)
+        return SHARD_SETTINGS_SIZE;
+    base_put_le64(at + 24, settings->history.id);
+    base_put_le64(at + 32, settings->history.journal_size_max);
+    return SHARD_LONG_SETTINGS_SIZE;
 }
 
 enum torc_status shard_settings_read(struct base_bytes bytes, struct shard_settings *ret_settings)
 {
-    enum torc_status status = value_check(bytes, SHARD_SETTINGS_SIZE);
+    bool is_long = bytes.size == SHARD_LONG_SETTINGS_SIZE;
+    enum torc_status status = value_check(bytes, is_long ? bytes.size : SHARD_SETTINGS_SIZE);
     if (status != TORC_OK)
         return status;
     const uint8_t *at = bytes.data;
-    if (at[1] > 1 || base_get_le16(at + 2) != 0)
+    if (at[1] > 1 || base_get_le16(at + 2) >= (at[1] == 1 ? WIRE_MARK_COUNT : 1) ||
+        (is_long && base_get_le64(at + 24) == 0))
         return TORC_DAMAGED;
     *ret_settings = (struct shard_settings){
         .version = base_get_le64(at + 16),
         .limits = {base_get_le32(at + 4), base_get_le32(at + 8), base_get_le32(at + 12)},
         .is_loading = at[1] == 1,
+        .mark = (enum wire_mark)at[2],
     };
+    if (is_long)
+        ret_settings->history =
+            (struct wire_history){base_get_le64(at + 24), base_get_le64(at + 32)};
     return TORC_OK;
 }
 

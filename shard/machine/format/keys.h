@@ -35,10 +35,12 @@ enum {
     SHARD_LEVEL_STEADY = 14,
     SHARD_LEVEL_BYTES = 16,
     SHARD_LEVEL_FIELDS = 18,
+    SHARD_LEVEL_HISTORY = 19,
     SHARD_BYTES_LETTER = 'b', /* The rows of shard/machine/state/bytes.h. */
     SHARD_INDEX_SIZE = 8,
     SHARD_STATE_SIZE = 48,
     SHARD_SETTINGS_SIZE = 24,
+    SHARD_LONG_SETTINGS_SIZE = 40, /* With a history. */
     SHARD_VNODE_SIZE = 24,
     SHARD_VNODE_MOVED_VERSION = 2,
     SHARD_VNODE_MOVED_SIZE = 144, /* Value of a vnode that has moved or is moving. */
@@ -152,9 +154,13 @@ enum torc_status shard_state_read(struct base_bytes bytes,
 struct shard_settings {
     uint64_t version; /* As in the map. 0: the group has the limits that it was born with. */
     struct wire_limits limits;
-    bool is_loading; /* Only a loader may read and write (wire_client_is_loader). */
+    bool is_loading;     /* Only a loader may read and write (wire_client_is_loader). */
+    enum wire_mark mark; /* The kind of that mark. 0 if there is none. */
+    struct wire_history history;
 };
-void shard_settings_write(uint8_t at[SHARD_SETTINGS_SIZE], const struct shard_settings *settings);
+/* Returns the size. */
+size_t shard_settings_write(uint8_t at[SHARD_LONG_SETTINGS_SIZE],
+                            const struct shard_settings *settings);
 enum torc_status shard_settings_read(struct base_bytes bytes,
                                      struct shard_settings *ret_settings) TORC_MUST_CHECK;
 

@@ -18,34 +18,52 @@ enum torc_status shard_settings_open(struct shard_machine *machine)
     return status;
 }
 
-void shard_settings_request_write(uint8_t at[SHARD_SETTINGS_REQUEST_SIZE],
-                                  const struct shard_settings *settings)
+size_t shard_settings_request_write(uint8_t at[SHARD_SETTINGS_REQUEST_SIZE],
+                                    const struct shard_settings *settings)
 {
-    uint8_t value[WIRE_LIMITS_SIZE];
+    uint8_t value[WIRE_LONG_SETTINGS_SIZE];
     base_put_le32(value, settings->limits.key_size_max);
     base_put_le32(value + 4, settings->limits.value_size_max);
     base_put_le32(value + 8, settings->limits.request_size_max);
-    const struct wire_op op = {.type = WIRE_OP_SETTINGS,
-                               .a = settings->version,
-                               .b = settings->is_loading,
-                               .value = base_bytes_of(value, sizeof(value))};
+    base_put_le32(value + 12, settings->mark);
+    base_put_le64(value + 16, settings->history.id);
+    base_put_le64(value + 24, settings->history.journal_size_max);
+    /* Nodes below feature level 19 know only the short form. */
+    bool is_long = settings->mark != WIRE_MARK_RESTORE || settings->history.id != 0;
+    const struct wire_op op = {
+        .type = WIRE_OP_SETTINGS,
+        .a = settings->version,
+        .b = settings->is_loading,
+        .value = base_bytes_of(value, is_long ? sizeof(value) : WIRE_LIMITS_SIZE)};
     size_t size = shard_internal_write(&op, at, SHARD_SETTINGS_REQUEST_SIZE);
-    TORC_ASSERT(size == SHARD_SETTINGS_REQUEST_SIZE);
+    TORC_ASSERT(size > 0);
+    return size;
 }
 
-static struct wire_limits limits_of(const struct wire_op *op)
+static struct shard_settings settings_of(const struct wire_op *op)
 {
-    TORC_ASSERT(op->value.size == WIRE_LIMITS_SIZE);
+    TORC_ASSERT(op->value.size >= WIRE_LIMITS_SIZE);
     const uint8_t *at = op->value.data;
-    return (struct wire_limits){base_get_le32(at), base_get_le32(at + 4), base_get_le32(at + 8)};
+    struct shard_settings settings = {
+        .version = op->a,
+        .limits = {base_get_le32(at), base_get_le32(at + 4), base_get_le32(at + 8)},
+        .is_loading = op->b != 0};
+    if (op->value.size == WIRE_LONG_SETTINGS_SIZE) {
+        settings.mark = (enum wire_mark)base_get_le32(at + 12);
+        settings.history = (struct wire_history){base_get_le64(at + 16), base_get_le64(at + 24)};
+    }
+    return settings;
 }
 
 bool shard_settings_fit(const struct shard_machine *machine, const struct wire_op *op)
 {
     (void)machine;
-    struct wire_limits limits = limits_of(op);
+    const struct shard_settings settings = settings_of(op);
+    const struct wire_limits limits = settings.limits;
     return limits.key_size_max > 0 && limits.key_size_max <= UINT16_MAX &&
-           limits.value_size_max > 0 && limits.request_size_max > limits.value_size_max;
+           limits.value_size_max > 0 && limits.request_size_max > limits.value_size_max &&
+           (uint32_t)settings.mark < (settings.is_loading ? WIRE_MARK_COUNT : 1U) &&
+           (settings.history.id == 0) == (settings.history.journal_size_max == 0);
 }
 
 enum torc_status shard_settings_run(struct shard_run *run, const struct wire_op *op)
@@ -53,11 +71,10 @@ enum torc_status shard_settings_run(struct shard_run *run, const struct wire_op 
     struct shard_machine *machine = run->machine;
     if (op->a <= machine->settings.version)
         return TORC_OK;
-    machine->settings = (struct shard_settings){
-        .version = op->a, .limits = limits_of(op), .is_loading = op->b != 0};
-    uint8_t key[SHARD_KEY_STATE_SIZE], value[SHARD_SETTINGS_SIZE];
+    machine->settings = settings_of(op);
+    uint8_t key[SHARD_KEY_STATE_SIZE], value[SHARD_LONG_SETTINGS_SIZE];
     shard_key_settings_write(key, machine->config.group);
-    shard_settings_write(value, &machine->settings);
-    shard_run_put(run, base_bytes_of(key, sizeof(key)), base_bytes_of(value, sizeof(value)));
+    size_t size = shard_settings_write(value, &machine->settings);
+    shard_run_put(run, base_bytes_of(key, sizeof(key)), base_bytes_of(value, size));
     return TORC_OK;
 }

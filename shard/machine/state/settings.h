@@ -1,6 +1,6 @@
 /*
  * shard/machine/state/settings -- the part of the cluster map that decides what a group's entries do: the
- * limits of sizes, and the loading mark.
+ * limits of sizes, the loading mark, and the history.
  *
  * Replicas get a new map at different times, so the machine never looks at one. The leader copies
  * the settings from its map into a SETTINGS entry, and they hold from that slot on.
@@ -16,13 +16,14 @@
 #include "wire/op.h"
 
 enum {
-    SHARD_SETTINGS_REQUEST_SIZE = WIRE_REQUEST_HEADER_SIZE + WIRE_OP_HEADER_SIZE + WIRE_LIMITS_SIZE
+    SHARD_SETTINGS_REQUEST_SIZE =
+        WIRE_REQUEST_HEADER_SIZE + WIRE_OP_HEADER_SIZE + WIRE_LONG_SETTINGS_SIZE
 };
 
 /* Writes the leader's request SETTINGS. The request does nothing unless its version is higher than
- * the group's, so a leader with an old map undoes nothing. */
-void shard_settings_request_write(uint8_t at[SHARD_SETTINGS_REQUEST_SIZE],
-                                  const struct shard_settings *settings);
+ * the group's, so a leader with an old map undoes nothing. Returns the size. */
+size_t shard_settings_request_write(uint8_t at[SHARD_SETTINGS_REQUEST_SIZE],
+                                    const struct shard_settings *settings);
 
 /* Returns true if the loading mark keeps the request out. Without the mark, a loader's writes are
  * kept out: a late copy of one could replace what a client has written since. */

@@ -165,7 +165,8 @@ Test(keys, values_are_validated)
     memset(at, 0, sizeof(at)); /* No version. */
     cr_assert_eq(shard_data_read(base_bytes_of(at, SHARD_DATA_HEAD_SIZE), &data), TORC_DAMAGED);
 
-    struct shard_settings settings = {4, {1, 2, 3}, true}, settings_read;
+    struct shard_settings settings = {.version = 4, .limits = {1, 2, 3}, .is_loading = true},
+                          settings_read;
     shard_settings_write(at, &settings);
     struct base_bytes bytes = base_bytes_of(at, SHARD_SETTINGS_SIZE);
     cr_assert_eq(shard_settings_read(bytes, &settings_read), TORC_OK);

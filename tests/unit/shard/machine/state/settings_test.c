@@ -10,9 +10,10 @@ static struct fixture fixture;
 static void set_loading(uint64_t version, bool is_loading)
 {
     uint8_t request[SHARD_SETTINGS_REQUEST_SIZE];
-    const struct shard_settings settings = {version, fixture.config.limits, is_loading};
-    shard_settings_request_write(request, &settings);
-    fixture_request_encoded(&fixture, base_bytes_of(request, sizeof(request)));
+    const struct shard_settings settings = {
+        .version = version, .limits = fixture.config.limits, .is_loading = is_loading};
+    size_t size = shard_settings_request_write(request, &settings);
+    fixture_request_encoded(&fixture, base_bytes_of(request, size));
     fixture_apply(&fixture);
     fixture_write(&fixture);
 }

@@ -1,0 +1,4 @@
+exports_files(
+    ["workload.py"],
+    visibility = ["//tests/cluster:__subpackages__"],
+)

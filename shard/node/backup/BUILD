@@ -5,10 +5,14 @@ load("//:torc.bzl", "TORC_CORE_COPTS")
 cc_library(
     name = "backup",
     srcs = glob(["*.c"]) + ["backups_int.h"],
-    hdrs = ["backups.h"],
+    hdrs = [
+        "backups.h",
+        "reports.h",
+    ],
     copts = TORC_CORE_COPTS,
     visibility = [
         "//shard/node:__pkg__",
+        "//shard/node/status:__pkg__",
         "//tests/unit/shard:__pkg__",
     ],
     deps = [

@@ -104,7 +104,9 @@ static void admit_stages(struct node_core *node)
 static const char *hold(struct node_backups *backups, const Torc__Wire__Backup *request)
 {
     struct node_core *node = backups->node;
-    if (cluster_map_is_loading(&node->map)) /* Older tools do not know the mark. */
+    /* Older tools do not know the mark. A standby must be readable, for its own history and for checks. */
+    if (cluster_map_is_loading(&node->map) && node->map.settings.mark != WIRE_MARK_STANDBY &&
+        node->map.settings.mark != WIRE_MARK_PAUSED)
         return "has only a part of the keys: a restore or an import has not ended";
     if (node_holds(node))
         return "takes part in a recovery from a lost majority, which has not ended";
@@ -246,6 +248,12 @@ void node_handle_backup(struct node_backups *backups, uint64_t route,
         node_handle_verify(backups, route, request);
         return;
     }
+    if (request->step == TORC__WIRE__BACKUP__STEP__REPORT) {
+        bool is_kept = node_reports_keep(&backups->reports, request->report, backups->node->now_ms);
+        answer(backups->node, route, request->id,
+               is_kept ? NULL : "does not know this kind of report", base_bytes_of(NULL, 0));
+        return;
+    }
     struct node_backup *reader = NULL;
     const char *refusal = take_step(backups, request, &reader);
     if (request->step == TORC__WIRE__BACKUP__STEP__HOLD)
@@ -287,6 +295,11 @@ struct node_backups *node_backups_new(struct node_core *node)
     struct node_backups *backups = base_alloc_zero(node->allocator, sizeof(*backups));
     backups->node = node;
     return backups;
+}
+
+const struct node_reports *node_backups_reports(const struct node_backups *backups)
+{
+    return &backups->reports;
 }
 
 void node_backups_free(struct node_backups *backups)

@@ -1,0 +1,43 @@
+#include "shard/node/backup/reports.h"
+
+/* Operators read these texts in terminals, so they must not have escape sequences. */
+static char *text_copy(char *to, size_t to_size, const char *from)
+{
+    size_t size = 0;
+    for (; size + 1 < to_size && from[size] != '\0'; size++) {
+        to[size] = from[size];
+        if (from[size] < ' ' || from[size] > '~')
+            to[size] = '?';
+    }
+    to[size] = '\0';
+    return to;
+}
+
+bool node_reports_keep(struct node_reports *reports, const Torc__Wire__ToolReport *report,
+                       uint64_t now_ms)
+{
+    if (report == NULL || (uint32_t)report->kind >= NODE_REPORT_KINDS)
+        return false;
+    struct node_report *kept = &reports->kinds[report->kind];
+    *kept = (struct node_report){.is_set = true, .came_ms = now_ms, .message = *report};
+    /* The unknown fields are in the memory of the received message. */
+    kept->message.base.n_unknown_fields = 0;
+    kept->message.base.unknown_fields = NULL;
+    kept->message.phase = text_copy(kept->phase, sizeof(kept->phase), report->phase);
+    kept->message.trouble = text_copy(kept->trouble, sizeof(kept->trouble), report->trouble);
+    return true;
+}
+
+void node_reports_show(const struct node_reports *reports, uint64_t now_ms,
+                       struct node_reports_status *memory, Torc__Wire__StatusReply *reply)
+{
+    reply->tools = memory->pointers;
+    reply->n_tools = 0;
+    for (size_t kind = 0; kind < NODE_REPORT_KINDS; kind++) {
+        if (!reports->kinds[kind].is_set)
+            continue;
+        memory->list[kind] = reports->kinds[kind].message;
+        memory->list[kind].age_ms = now_ms - reports->kinds[kind].came_ms;
+        memory->pointers[reply->n_tools++] = &memory->list[kind];
+    }
+}

@@ -63,6 +63,7 @@ enum torc_status shard_node_new(const struct shard_node_config *config,
                                         .hot = node->hot,
                                         .balancer = node->balancer,
                                         .routers = node->routers,
+                                        .reports = node_backups_reports(node->backups),
                                         .started_ms = now_ms};
     node->relay =
         (struct shard_relay){.allocator = allocator, .send = send_relayed, .context = core};

@@ -16,6 +16,7 @@ cc_library(
         "//ring",
         "//shard/leader",
         "//shard/machine",
+        "//shard/node/backup",
         "//shard/node/balancer",
         "//shard/node/core",
         "//shard/node/health",

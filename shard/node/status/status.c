@@ -423,6 +423,8 @@ static void reply_send(const struct node_status *facts, uint64_t route, uint64_t
     node_status_of_peers(facts, &peers, &reply);
     struct node_balancer_status balancer;
     reply.balancer = node_balancer_format_status(facts->balancer, &balancer);
+    struct node_reports_status reports;
+    node_reports_show(facts->reports, node->now_ms, &reports, &reply);
     reply.routers = node_routers_message_new(facts->routers);
     reply.vnode_rows = extras.rows;
     reply.txns = node_status_txns_new(node, extras.txns);

@@ -4,6 +4,7 @@
 #ifndef TORC_SHARD_NODE_STATUS_STATUS_H
 #define TORC_SHARD_NODE_STATUS_STATUS_H
 
+#include "shard/node/backup/reports.h"
 #include "shard/node/balancer/balancer.h"
 #include "shard/node/core/core.h"
 #include "shard/node/health/health.h"
@@ -23,6 +24,7 @@ struct node_status {
     const struct node_hot *hot;
     const struct node_balancer *balancer;
     struct node_routers *routers;
+    const struct node_reports *reports;
     uint64_t started_ms;
     uint64_t log_bytes, log_batches, log_syncs;
     struct shard_scrub_facts scrub;

@@ -1,0 +1,19 @@
+#include "admin/objects/open.h"
+
+#include <stdio.h>
+#include <string.h>
+
+bool admin_objects_is_remote(const char *location)
+{
+    size_t scheme_size = strcspn(location, ":/");
+    return scheme_size > 0 && strncmp(location + scheme_size, "://", 3) == 0;
+}
+
+struct admin_objects *admin_objects_open(const char *location, bool may_create,
+                                         char failure[ADMIN_OBJECTS_FAILURE_SIZE])
+{
+    if (!admin_objects_is_remote(location))
+        return admin_objects_directory(location, may_create, failure);
+    snprintf(failure, ADMIN_OBJECTS_FAILURE_SIZE, "the location must be a directory");
+    return NULL;
+}

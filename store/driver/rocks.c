@@ -48,18 +48,9 @@ static struct store_snapshot *rocks_snapshot(struct store_kv *store)
     snapshot->snapshot = rocksdb_create_snapshot(kv->db);
     snapshot->options = store_read_options_new();
     rocksdb_readoptions_set_snapshot(snapshot->options, snapshot->snapshot);
+    snapshot->users = 1;
     kv->snapshots_out++;
     return snapshot;
-}
-
-static void rocks_snapshot_release(struct store_kv *store, struct store_snapshot *snapshot)
-{
-    struct rocks_kv *kv = rocks_of(store);
-    TORC_ASSERT(kv->snapshots_out > 0);
-    kv->snapshots_out--;
-    rocksdb_readoptions_destroy(snapshot->options);
-    rocksdb_release_snapshot(kv->db, snapshot->snapshot);
-    free(snapshot);
 }
 
 /* ---- Writing ---- */
@@ -454,6 +445,7 @@ static const struct store_kv_table rocks_table = {.get = rocks_get,
                                                   .snapshot = rocks_snapshot,
                                                   .snapshot_release = rocks_snapshot_release,
                                                   .iterate = rocks_iterate,
+                                                  .iterator_select = rocks_iterator_select,
                                                   .iterator_is_ready = rocks_iterator_is_ready,
                                                   .iterator_next = rocks_iterator_next,
                                                   .iterator_free = rocks_iterator_free,

@@ -26,6 +26,7 @@ enum {
 struct store_snapshot {
     const rocksdb_snapshot_t *snapshot;
     rocksdb_readoptions_t *options;
+    size_t users; /* Its owner, and the iterators whose threads may still look keys up in it. */
 };
 
 struct rocks_kv {
@@ -104,6 +105,8 @@ enum torc_status rocks_get_flushed(struct store_kv *kv, struct base_bytes key,
                                    struct store_value *ret_value);
 struct store_iterator *rocks_iterate(struct store_kv *store, const struct store_snapshot *snapshot,
                                      struct base_bytes first, struct base_bytes end);
+void rocks_iterator_select(struct store_iterator *handle, struct base_bytes keys);
+void rocks_snapshot_release(struct store_kv *store, struct store_snapshot *snapshot);
 bool rocks_iterator_is_ready(struct store_iterator *handle);
 enum torc_status rocks_iterator_next(struct store_iterator *handle, struct base_bytes *ret_key,
                                      struct base_bytes *ret_value);

@@ -33,8 +33,20 @@ enum {
     CHUNK_ROWS_MAX = 8192,
 };
 
+/* The keys of store_iterator_select. A lookup uses the files' filters, so it costs less than a seek. */
+struct selection {
+    rocksdb_t *db;
+    struct store_snapshot *snapshot;
+    struct base_bytes keys;       /* Those that were not looked up yet. */
+    struct base_bytes key;        /* The last one that was, */
+    rocksdb_pinnableslice_t *row; /* and its row, or NULL. */
+    char *error;
+    uint8_t copy[];
+};
+
 /* RocksDB's iterator, and what it points to. */
 struct cursor {
+    struct selection *selection; /* Not NULL: it takes the place of `position`. */
     rocksdb_iterator_t *position;
     rocksdb_iterator_t *replaced; /* Not NULL: `position` has yet to seek this iterator's key. */
     struct base_bytes first;
@@ -59,6 +71,7 @@ struct rocks_iterator {
     struct store_iterator iterator; /* First. */
     struct store_read_job job;
     struct rocks_kv *kv;
+    const struct store_snapshot *snapshot;
     rocksdb_readoptions_t *options;
     struct cursor cursor;
     struct chunk current, ahead;
@@ -72,11 +85,42 @@ struct rocks_iterator {
 
 /* ---- The cursor ---- */
 
+static void selection_drop_row(struct selection *selection)
+{
+    if (selection->row != NULL)
+        rocksdb_pinnableslice_destroy(selection->row);
+    selection->row = NULL;
+}
+
+static bool selection_peek(struct cursor *cursor, struct base_bytes *ret_key,
+                           struct base_bytes *ret_value)
+{
+    struct selection *selection = cursor->selection;
+    struct base_bytes none;
+    size_t size;
+    if (!cursor->is_on_unread_row)
+        selection_drop_row(selection);
+    while (selection->row == NULL && selection->error == NULL &&
+           store_rows_next(&selection->keys, &selection->key, &none))
+        selection->row = rocksdb_get_pinned(selection->db, selection->snapshot->options,
+                                            (const char *)selection->key.data, selection->key.size,
+                                            &selection->error);
+    cursor->is_on_unread_row = selection->row != NULL;
+    if (!cursor->is_on_unread_row)
+        return false;
+    const char *value = rocksdb_pinnableslice_value(selection->row, &size);
+    *ret_key = selection->key;
+    *ret_value = base_bytes_of(value, size);
+    return true;
+}
+
 /* Gets the first row that was not taken yet, and may wait for the disk. False: there is none. */
 static bool cursor_peek(struct cursor *cursor, struct base_bytes *ret_key,
                         struct base_bytes *ret_value)
 {
     size_t size;
+    if (cursor->selection != NULL)
+        return selection_peek(cursor, ret_key, ret_value);
     if (cursor->replaced != NULL) {
         const char *key = rocksdb_iter_key(cursor->replaced, &size);
         rocksdb_iter_seek(cursor->position, key, size);
@@ -108,7 +152,11 @@ static void cursor_take(struct cursor *cursor, struct base_bytes key, struct bas
 static enum torc_status iterator_end(const struct rocks_iterator *iterator)
 {
     char *error = NULL;
-    rocksdb_iter_get_error(iterator->cursor.position, &error);
+    const struct selection *selection = iterator->cursor.selection;
+    if (selection == NULL)
+        rocksdb_iter_get_error(iterator->cursor.position, &error);
+    else if (selection->error != NULL)
+        error = assert_allocated(strdup(selection->error));
     if (error == NULL)
         return TORC_NOT_FOUND;
     const struct rocks_kv *kv = iterator->kv;
@@ -145,8 +193,27 @@ static struct rocks_iterator *iterator_of(struct store_read_job *job)
     return (struct rocks_iterator *)(void *)((char *)job - offsetof(struct rocks_iterator, job));
 }
 
+void rocks_snapshot_release(struct store_kv *store, struct store_snapshot *snapshot)
+{
+    struct rocks_kv *kv = rocks_of(store);
+    TORC_ASSERT(kv->snapshots_out > 0);
+    if (--snapshot->users > 0)
+        return;
+    kv->snapshots_out--;
+    rocksdb_readoptions_destroy(snapshot->options);
+    rocksdb_release_snapshot(kv->db, snapshot->snapshot);
+    free(snapshot);
+}
+
 static void destroy(struct rocks_iterator *iterator)
 {
+    struct selection *selection = iterator->cursor.selection;
+    if (selection != NULL) {
+        selection_drop_row(selection);
+        rocksdb_free(selection->error);
+        rocks_snapshot_release(&iterator->kv->kv, selection->snapshot);
+        free(selection);
+    }
     if (iterator->cursor.replaced != NULL)
         rocksdb_iter_destroy(iterator->cursor.replaced);
     rocksdb_iter_destroy(iterator->cursor.position);
@@ -241,6 +308,7 @@ struct store_iterator *rocks_iterate(struct store_kv *store, const struct store_
     iterator->iterator.table = store->table;
     iterator->job = (struct store_read_job){.run = fill, .done = filled};
     iterator->kv = kv;
+    iterator->snapshot = snapshot;
     iterator->may_reopen = snapshot != NULL;
     iterator->chunk_rows_max = snapshot != NULL ? CHUNK_ROWS_MAX : FIRST_CHUNK_ROWS;
     iterator->cursor.first = base_bytes_of(iterator->bounds, first.size);
@@ -260,6 +328,22 @@ struct store_iterator *rocks_iterate(struct store_kv *store, const struct store_
     iterator->cursor.position = rocksdb_create_iterator(kv->db, iterator->options);
     kv->iterators_out++;
     return &iterator->iterator;
+}
+
+void rocks_iterator_select(struct store_iterator *handle, struct base_bytes keys)
+{
+    struct rocks_iterator *iterator = (struct rocks_iterator *)handle;
+    TORC_ASSERT(iterator->snapshot != NULL && iterator->cursor.selection == NULL);
+    TORC_ASSERT(iterator->ahead_state == AHEAD_EMPTY && !iterator->cursor.started);
+    struct selection *selection = assert_allocated(malloc(sizeof(*selection) + keys.size));
+    *selection =
+        (struct selection){.db = iterator->kv->db,
+                           .snapshot = (struct store_snapshot *)(uintptr_t)iterator->snapshot,
+                           .keys = base_bytes_of(selection->copy, keys.size)};
+    memcpy(selection->copy, keys.data, keys.size);
+    selection->snapshot->users++;
+    iterator->cursor.selection = selection;
+    iterator->may_reopen = false;
 }
 
 bool rocks_iterator_is_ready(struct store_iterator *handle)

@@ -208,6 +208,14 @@ static void gather_snapshot_release(struct store_kv *kv, struct store_snapshot *
     base_free(gather->allocator, snapshot, sizeof(*snapshot));
 }
 
+static void gathered_begin(struct gather_iterator *iterator)
+{
+    store_batch_sort(iterator->batch);
+    iterator->cursor = 0;
+    if (!store_batch_next(iterator->batch, &iterator->cursor, &iterator->key, &iterator->value))
+        iterator->key = base_bytes_of(NULL, 0);
+}
+
 static struct store_iterator *gather_iterate(struct store_kv *kv,
                                              const struct store_snapshot *snapshot,
                                              struct base_bytes first, struct base_bytes end)
@@ -223,11 +231,26 @@ static struct store_iterator *gather_iterate(struct store_kv *kv,
             store_kv_iterate(gather->below, snapshot == NULL ? NULL : snapshot->below, first, end),
         .below_advance = true,
     };
-    store_batch_sort(iterator->batch);
-    if (!store_batch_next(iterator->batch, &iterator->cursor, &iterator->key, &iterator->value))
-        iterator->key = base_bytes_of(NULL, 0);
+    gathered_begin(iterator);
     gather->handles_out++;
     return &iterator->iterator;
+}
+
+static void gather_iterator_select(struct store_iterator *handle, struct base_bytes keys)
+{
+    struct gather_iterator *iterator = (struct gather_iterator *)handle;
+    store_iterator_select(iterator->below, keys);
+    if (store_batch_count(iterator->batch) == 0)
+        return;
+    struct store_batch *selected = store_batch_new(iterator->gather->allocator);
+    for (struct base_bytes key, value; store_rows_next(&keys, &key, &value);) {
+        enum torc_status status = store_batch_find(iterator->batch, key, &value);
+        if (status != TORC_STALE)
+            batch_add(selected, key, status == TORC_OK ? value : base_bytes_of(NULL, 0));
+    }
+    store_batch_free(iterator->batch);
+    iterator->batch = selected;
+    gathered_begin(iterator);
 }
 
 /* True if the next row comes from the collected writes. If both sides have the key, advances
@@ -379,6 +402,7 @@ static const struct store_kv_table gather_table = {
     .snapshot = gather_snapshot,
     .snapshot_release = gather_snapshot_release,
     .iterate = gather_iterate,
+    .iterator_select = gather_iterator_select,
     .iterator_is_ready = gather_iterator_is_ready,
     .iterator_next = gather_iterator_next,
     .iterator_free = gather_iterator_free,

@@ -69,6 +69,12 @@ struct store_iterator *store_kv_iterate(struct store_kv *kv, const struct store_
     return kv->table->iterate(kv, snapshot, first, end);
 }
 
+void store_iterator_select(struct store_iterator *iterator, struct base_bytes keys)
+{
+    TORC_ASSERT(keys.size > STORE_ROW_HEAD_SIZE);
+    iterator->table->iterator_select(iterator, keys);
+}
+
 bool store_iterator_is_ready(struct store_iterator *iterator)
 {
     return iterator->table->iterator_is_ready(iterator);

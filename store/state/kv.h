@@ -93,6 +93,9 @@ void store_snapshot_release(struct store_kv *kv, struct store_snapshot *snapshot
  * snapshot is released and the store is closed. */
 struct store_iterator *store_kv_iterate(struct store_kv *kv, const struct store_snapshot *snapshot,
                                         struct base_bytes first, struct base_bytes end);
+/* Makes a new iterator over a snapshot return only the rows with these keys, which it looks up one by one. Copies
+ * `keys`: packed rows (see below) without values, which ascend strictly and are in the iterator's range. */
+void store_iterator_select(struct store_iterator *iterator, struct base_bytes keys);
 /* True: the next store_iterator_next will not wait for the disk. False: a thread reads ahead, and the
  * loop gets a turn when the thread has rows. The call ends the life of the last key and value.
  * A caller that may wait need not ask. */

@@ -41,6 +41,7 @@ struct store_kv_table {
     void (*snapshot_release)(struct store_kv *kv, struct store_snapshot *snapshot);
     struct store_iterator *(*iterate)(struct store_kv *kv, const struct store_snapshot *snapshot,
                                       struct base_bytes first, struct base_bytes end);
+    void (*iterator_select)(struct store_iterator *iterator, struct base_bytes keys);
     bool (*iterator_is_ready)(struct store_iterator *iterator);
     enum torc_status (*iterator_next)(struct store_iterator *iterator, struct base_bytes *ret_key,
                                       struct base_bytes *ret_value);

@@ -71,6 +71,7 @@ struct sim_iterator {
     uint64_t batch;
     struct base_bytes first, end; /* Copies behind the struct. */
     struct sim_node *at;          /* The last node returned. NULL before the first. */
+    struct store_batch *selected; /* NULL: it returns all keys. */
     bool ended_early;
     bool has_drawn;       /* It is decided when the next row is in memory: ... */
     uint64_t ready_round; /* ... when read_rounds has reached this number. */
@@ -417,6 +418,25 @@ static struct store_iterator *sim_iterate(struct store_kv *store,
     return &iterator->iterator;
 }
 
+static void sim_iterator_select(struct store_iterator *handle, struct base_bytes keys)
+{
+    struct sim_iterator *iterator = (struct sim_iterator *)handle;
+    TORC_ASSERT(iterator->own == NULL && iterator->at == NULL && iterator->selected == NULL);
+    iterator->selected = store_batch_new(iterator->kv->allocator);
+    for (struct base_bytes key, none; store_rows_next(&keys, &key, &none);)
+        store_batch_delete(iterator->selected, key);
+}
+
+static bool is_passed_over(const struct sim_iterator *iterator, struct sim_node *node)
+{
+    struct base_bytes none;
+    if (version_at(node, iterator->batch) == NULL)
+        return true;
+    return iterator->selected != NULL &&
+           (iterator->end.size == 0 || base_bytes_compare(node->key, iterator->end) < 0) &&
+           store_batch_find(iterator->selected, node->key, &none) == TORC_STALE;
+}
+
 static bool sim_iterator_is_ready(struct store_iterator *handle)
 {
     struct sim_iterator *iterator = (struct sim_iterator *)handle;
@@ -443,7 +463,7 @@ static enum torc_status sim_iterator_next(struct store_iterator *handle, struct 
     /* The last node still exists, because the iterator's snapshot sees it. */
     struct sim_node *node =
         iterator->at != NULL ? iterator->at->next[0] : list_seek(kv, iterator->first, NULL);
-    while (node != NULL && version_at(node, iterator->batch) == NULL)
+    while (node != NULL && is_passed_over(iterator, node))
         node = node->next[0];
     if (node == NULL ||
         (iterator->end.size > 0 && base_bytes_compare(node->key, iterator->end) >= 0))
@@ -464,6 +484,7 @@ static void sim_iterator_free(struct store_iterator *handle)
 {
     struct sim_iterator *iterator = (struct sim_iterator *)handle;
     struct sim_kv *kv = iterator->kv;
+    store_batch_free(iterator->selected);
     if (iterator->own != NULL)
         sim_snapshot_release(&kv->kv, iterator->own);
     TORC_ASSERT(kv->iterators_out > 0);
@@ -628,6 +649,7 @@ static const struct store_kv_table sim_table = {.get = sim_get,
                                                 .snapshot = sim_snapshot,
                                                 .snapshot_release = sim_snapshot_release,
                                                 .iterate = sim_iterate,
+                                                .iterator_select = sim_iterator_select,
                                                 .iterator_is_ready = sim_iterator_is_ready,
                                                 .iterator_next = sim_iterator_next,
                                                 .iterator_free = sim_iterator_free,

@@ -61,7 +61,7 @@ cc_library(
     copts = TORC_CORE_COPTS,
     visibility = [
         ":users",
-        "//admin/recover:__pkg__",
+        "//admin:__subpackages__",
     ],
     deps = [
         ":pace",

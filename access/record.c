@@ -149,7 +149,7 @@ bool access_key_name_fits(const char *name)
 
 bool access_role_is_of_key(uint32_t role)
 {
-    return role >= ACCESS_ROLE_CLIENT && role <= ACCESS_ROLE_ADMIN;
+    return role >= ACCESS_ROLE_CLIENT && role <= ACCESS_ROLE_BACKUP;
 }
 
 const char *access_role_name(enum access_role role)
@@ -165,6 +165,8 @@ const char *access_role_name(enum access_role role)
         return "viewer";
     case ACCESS_ROLE_ADMIN:
         return "admin";
+    case ACCESS_ROLE_BACKUP:
+        return "backup";
     case ACCESS_ROLE_CLUSTER:
         return "cluster";
     case ACCESS_ROLE_NONE:

@@ -32,6 +32,7 @@ enum access_role {
     ACCESS_ROLE_ROUTER = 3,
     ACCESS_ROLE_VIEWER = 4,
     ACCESS_ROLE_ADMIN = 5,
+    ACCESS_ROLE_BACKUP = 6, /* From feature level 19 on. */
     /* No key of a record has this role. It belongs to the cluster key, and to every caller of a node that
      * listens without keys. */
     ACCESS_ROLE_CLUSTER = 100,
@@ -83,6 +84,6 @@ bool access_role_is_of_key(uint32_t role);
 const char *access_role_name(enum access_role role); /* Such as "reader". Never NULL. */
 /* ACCESS_ROLE_NONE: no key can have a role of this name. */
 enum access_role access_role_parse(const char *name);
-#define ACCESS_ROLE_NAMES "client, reader, router, viewer or admin"
+#define ACCESS_ROLE_NAMES "client, reader, router, viewer, backup or admin"
 
 #endif /* TORC_ACCESS_RECORD_H */

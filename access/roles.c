@@ -9,6 +9,7 @@ enum {
     ROUTER = 1 << ACCESS_ROLE_ROUTER,
     VIEWER = 1 << ACCESS_ROLE_VIEWER,
     ADMIN = 1 << ACCESS_ROLE_ADMIN,
+    BACKUP = 1 << ACCESS_ROLE_BACKUP,
 };
 
 struct right {
@@ -20,6 +21,8 @@ static struct right place_right(const Torc__Wire__Place *place)
 {
     if (place->change_case == TORC__WIRE__PLACE__CHANGE_SET_KEYSPACE_EVENTS)
         return (struct right){ROUTER | ADMIN, "choose keyspace notifications"};
+    if (place->change_case == TORC__WIRE__PLACE__CHANGE_SET_HISTORY)
+        return (struct right){BACKUP | ADMIN, "begin or end a history"};
     if (place->change_case != TORC__WIRE__PLACE__CHANGE_CHANGE_ACCESS)
         return (struct right){ADMIN, "change the cluster"};
     if (access_change_has_keys(place->change_access))
@@ -35,12 +38,36 @@ static struct right relay_right(const Torc__Wire__Relay *relay, struct base_byte
     return (struct right){(notifies ? CLIENT : 0U) | ROUTER | ADMIN, "publish or subscribe"};
 }
 
+/* A forged report of a standby or an import could hide that it has stopped. `verify` pauses single replicas. */
+static struct right backup_right(const Torc__Wire__Backup *backup)
+{
+    switch (backup->step) {
+    case TORC__WIRE__BACKUP__STEP__KEEP:
+    case TORC__WIRE__BACKUP__STEP__HOLD:
+    case TORC__WIRE__BACKUP__STEP__RELEASE:
+    case TORC__WIRE__BACKUP__STEP__READ:
+    case TORC__WIRE__BACKUP__STEP__END:
+    case TORC__WIRE__BACKUP__STEP__SUMMARY:
+    case TORC__WIRE__BACKUP__STEP__GET:
+    case TORC__WIRE__BACKUP__STEP__TRIM:
+        return (struct right){BACKUP | ADMIN, "back up data"};
+    case TORC__WIRE__BACKUP__STEP__REPORT:
+        if (backup->report != NULL &&
+            backup->report->kind == TORC__WIRE__TOOL_REPORT__KIND__RECORDER)
+            return (struct right){BACKUP | ADMIN, "report for a recorder"};
+        return (struct right){ADMIN, "report for a standby or an import"};
+    default:
+        return (struct right){ADMIN, "verify data"};
+    }
+}
+
 /* The table. A type without a row is for nodes only, so a new type is closed until it gets one. */
 static struct right right_of(const struct wire_envelope *envelope, const ProtobufCMessage *body)
 {
     switch (envelope->type) {
     case WIRE_TYPE_MAP_REQUEST:
-        return (struct right){CLIENT | READER | ROUTER | VIEWER | ADMIN, "read the cluster map"};
+        return (struct right){CLIENT | READER | ROUTER | VIEWER | BACKUP | ADMIN,
+                              "read the cluster map"};
     case WIRE_TYPE_HELLO:
     case WIRE_TYPE_REQUEST:
     case WIRE_TYPE_REQUESTS:
@@ -50,20 +77,20 @@ static struct right right_of(const struct wire_envelope *envelope, const Protobu
     case WIRE_TYPE_ACCESS_REQUEST:
         if (((const Torc__Wire__AccessRequest *)body)->wants_keys)
             return (struct right){ADMIN, "list access keys"};
-        return (struct right){ROUTER | ADMIN, "read users"};
+        return (struct right){ROUTER | BACKUP | ADMIN, "read users"};
     case WIRE_TYPE_STATUS_REQUEST:
         if (((const Torc__Wire__StatusRequest *)body)->vnode_rows != NULL)
-            return (struct right){ADMIN, "read the rows of a vnode"};
+            return (struct right){BACKUP | ADMIN, "read the rows of a vnode"};
         if (((const Torc__Wire__StatusRequest *)body)->reserve_stop_ms != 0 ||
             ((const Torc__Wire__StatusRequest *)body)->withdraw_stop)
             return (struct right){ADMIN, "reserve the stop of a node"};
-        return (struct right){VIEWER | ADMIN, "read the status of nodes"};
+        return (struct right){VIEWER | BACKUP | ADMIN, "read the status of nodes"};
     case WIRE_TYPE_PLACE:
         return place_right((const Torc__Wire__Place *)body);
     case WIRE_TYPE_INIT:
         return (struct right){ADMIN, "initialise nodes"};
     case WIRE_TYPE_BACKUP:
-        return (struct right){ADMIN, "back up or verify data"};
+        return backup_right((const Torc__Wire__Backup *)body);
     case WIRE_TYPE_RECOVER:
         return (struct right){ADMIN, "recover from a lost majority"};
     case WIRE_TYPE_DIAGNOSE: /* The log names access keys and users. */
@@ -77,7 +104,7 @@ static struct right right_of(const struct wire_envelope *envelope, const Protobu
 bool access_needs_body(enum wire_type type)
 {
     return type == WIRE_TYPE_ACCESS_REQUEST || type == WIRE_TYPE_STATUS_REQUEST ||
-           type == WIRE_TYPE_PLACE || type == WIRE_TYPE_RELAY;
+           type == WIRE_TYPE_PLACE || type == WIRE_TYPE_RELAY || type == WIRE_TYPE_BACKUP;
 }
 
 const char *access_denial(enum access_role role, const struct wire_envelope *envelope,

@@ -576,6 +576,14 @@ enum torc_status cluster_change_access(struct cluster_map *map, struct access_re
         *ret_text = level_text;
         return TORC_UNSUPPORTED;
     }
+    for (size_t i = 0; i < change->n_add_keys; i++) {
+        /* An older node could not read a record that has this role. */
+        if (change->add_keys[i]->role == ACCESS_ROLE_BACKUP &&
+            map->feature_level < CLUSTER_LEVEL_HISTORY) {
+            *ret_text = level_text;
+            return TORC_UNSUPPORTED;
+        }
+    }
     enum torc_status status = access_change_apply(record, change, ret_text);
     map->version += record->version != map->access_version;
     map->access_version = record->version;

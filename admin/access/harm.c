@@ -9,6 +9,8 @@ static const char *holders_of(enum access_role role)
 {
     if (role == ACCESS_ROLE_ROUTER)
         return "Each router";
+    if (role == ACCESS_ROLE_BACKUP)
+        return "Each recorder and backup job";
     return role == ACCESS_ROLE_CLIENT || role == ACCESS_ROLE_READER
                ? "Each libtorc program"
                : "Each operator, console and scheduled job";

@@ -159,6 +159,7 @@ int admin_access_add_main(int argc, char **argv)
         "  reader  only reads through libtorc\n"
         "  router  runs torc-router\n"
         "  viewer  runs status, console, hot and other commands that read no data\n"
+        "  backup  runs backup and history record, and so reads all data\n"
         "  admin   runs all commands\n"
         "\n"
         "Exit status:\n"

@@ -23,8 +23,6 @@
 #include "shard/machine/format/sums.h"
 
 enum {
-    SHARD_JOURNAL_HEAD_LETTER = 'j',
-    SHARD_JOURNAL_ROW_LETTER = 'k',
     SHARD_JOURNAL_ROW_SIZE = 1024,
     SHARD_JOURNAL_ROW_KEY_SIZE = SHARD_KEY_STATE_SIZE + 8,
     SHARD_JOURNAL_SPAN_SIZE = 40, /* The head without the open row. */

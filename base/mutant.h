@@ -255,7 +255,19 @@
     X(FIELD_REMOVED_EARLY, "a removal takes the first field that has not expired too")             \
     X(FIELD_COMMIT_UNTIMED, "a transaction commits although a field that it saw has expired")      \
     X(FIELD_NOT_INDEXED, "a hash that a vnode brings has no index row for its fields")             \
-    X(CONFIRM_AMNESIAC, "a replica that lost its log confirms reads")
+    X(CONFIRM_AMNESIAC, "a replica that lost its log confirms reads")                              \
+    X(HISTORY_NO_HOLD, "a node goes on applying after it has taken its view of a point")           \
+    X(HISTORY_LAPSED_HOLD_COUNTS, "a cut counts although a node's hold has run out")               \
+    X(HISTORY_NO_OVERLAY, "a point lacks changes that are committed but not yet applied")          \
+    X(HISTORY_OWNERS_JOURNAL_ONLY, "a recorder takes a vnode's names only from its present owner") \
+    X(HISTORY_OVERFLOW_IGNORED, "a moved vnode has no gap when its old owner's journal overflows") \
+    X(HISTORY_NO_GAP_AFTER_RECOVER, "a history goes on over a recovery without new images")        \
+    X(HISTORY_JOURNAL_MISSES_WRITE, "the key journal does not note deletions")                     \
+    X(STANDBY_LATE_LOAD_COUNTS, "a shard applies the LOAD of an earlier loader")                   \
+    X(STANDBY_REMOVES_EXPIRED, "a standby removes expired keys by itself")                         \
+    X(STANDBY_PROMOTED_MID_LOAD, "a standby is promoted before it has reached its target")         \
+    X(STANDBY_ID_REUSED, "a standby is promoted before its clocks have passed the point's")        \
+    X(STANDBY_VERSION_REUSED, "a loaded row keeps the version that it has in the source")
 
 enum torc_mutant {
     TORC_MUTANT_NONE = 0,

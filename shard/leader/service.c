@@ -9,6 +9,7 @@
 #include "cluster/codec.h"
 #include "ring/token.h"
 #include "shard/leader/service_int.h"
+#include "shard/machine/state/journal.h"
 #include "shard/machine/state/bytes.h"
 #include "shard/machine/state/traffic.h"
 #include "shard/machine/vnodes/vnodes.h"
@@ -206,12 +207,32 @@ void shard_service_set_shortage(struct shard_service *service,
                                 const struct shard_shortage *shortage)
 {
     service->shortage = *shortage;
+    service->upkeep.is_short_of_space = shortage->any_full;
     shard_transactions_limit_growth(service->txns, growth_max(shortage));
 }
 
 const struct shard_shortage *shard_service_shortage(const struct shard_service *service)
 {
     return &service->shortage;
+}
+
+bool shard_service_has_to_trim(const struct shard_service *service)
+{
+    return shard_service_leads(service) && shard_upkeep_has_to_trim(&service->upkeep);
+}
+
+enum torc_status shard_service_trim_journal(struct shard_service *service, uint64_t history,
+                                            uint64_t position)
+{
+    const struct shard_journal_span *span = shard_machine_journal(service->machine);
+    if (!shard_service_leads(service))
+        return TORC_NOT_LEADER;
+    if (history == 0 || history != span->history || position > span->end)
+        return TORC_STALE;
+    if (service->upkeep.trim_history != history || position > service->upkeep.trim_position)
+        service->upkeep.trim_position = position;
+    service->upkeep.trim_history = history;
+    return shard_service_has_to_trim(service) ? TORC_BUSY : TORC_OK;
 }
 
 /* Whether the request needs a transaction over several groups. Then `groups` has the group of each

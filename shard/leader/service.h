@@ -94,6 +94,14 @@ void shard_service_set_shortage(struct shard_service *service,
                                 const struct shard_shortage *shortage);
 const struct shard_shortage *shard_service_shortage(const struct shard_service *service);
 
+/* Has the leader drop the whole rows of its key journal before `position`. TORC_OK: there are none, and the group
+ * may stay idle. TORC_BUSY: give the group a turn; it then proposes the steps by itself, for as long as this replica
+ * leads. TORC_STALE: the journal is that of another history, or ends earlier. TORC_NOT_LEADER. */
+enum torc_status shard_service_trim_journal(struct shard_service *service, uint64_t history,
+                                            uint64_t position) TORC_MUST_CHECK;
+/* Whether this replica leads, and rows of its key journal wait for such steps. */
+bool shard_service_has_to_trim(const struct shard_service *service);
+
 /* Call it in each turn before shard_service_run_group. On the leader it proposes the waiting writes and
  * gives a turn to upkeep, transactions and moves. If the leadership is lost, it answers all pending
  * requests. */

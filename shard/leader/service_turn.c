@@ -419,6 +419,8 @@ uint64_t shard_service_wake_at(const struct shard_service *service,
     if (shard_upkeep_is_waiting(&service->upkeep) || shard_moves_wants_quiet(service->moves) ||
         service->pool_full || service->window_full)
         return wake_at;
+    if (shard_upkeep_has_to_trim(&service->upkeep))
+        return base_earlier(wake_at, now_ms);
     uint64_t stages_at = shard_upkeep_stages_at(&service->upkeep);
     wake_at = base_earlier(wake_at, stages_at > now_ms ? stages_at : now_ms);
     uint64_t stamp = service_peek_stamp(service, clocks, now_ms);

@@ -4,6 +4,7 @@
 #include "base/hlc.h"
 #include "shard/machine/locks/stages.h"
 #include "shard/machine/state/first_count.h"
+#include "shard/machine/state/journal.h"
 
 enum {
     COUNT_INTERVAL_MS = 20, /* Leaves most of the time to clients' writes. */
@@ -19,6 +20,7 @@ void shard_upkeep_reset(struct shard_upkeep *upkeep)
 {
     upkeep->tick_wanted = false;
     upkeep->slot = upkeep->abandon_at_ms = upkeep->abandoned = 0;
+    upkeep->trim_history = upkeep->trim_position = 0;
     shard_remover_reset(&upkeep->remover);
 }
 
@@ -160,6 +162,49 @@ static bool propose_step(struct shard_upkeep *upkeep, const struct shard_leader_
     return upkeep->has_stepped;
 }
 
+/* On a nearly full disk, deleted keys must free space, and not fill the journal. A trim then leaves room for a
+ * whole step, or each new row would cost an entry. */
+static uint64_t trim_position(const struct shard_upkeep *upkeep)
+{
+    enum {
+        KEPT_SIZE = SHARD_JOURNAL_SHORTAGE_SIZE - SHARD_JOURNAL_TRIM_ROWS * SHARD_JOURNAL_ROW_SIZE
+    };
+    const struct shard_journal_span *span = shard_machine_journal(upkeep->machine);
+    uint64_t position = upkeep->trim_history == span->history ? upkeep->trim_position : 0;
+    if (upkeep->is_short_of_space && span->end - span->first > SHARD_JOURNAL_SHORTAGE_SIZE &&
+        span->end - KEPT_SIZE > position)
+        position = span->end - KEPT_SIZE;
+    return position;
+}
+
+bool shard_upkeep_has_to_trim(const struct shard_upkeep *upkeep)
+{
+    return shard_machine_journal(upkeep->machine)->end != 0 &&
+           shard_journal_needs_trim(upkeep->machine, trim_position(upkeep));
+}
+
+static bool propose_trim(struct shard_upkeep *upkeep, const struct shard_leader_sink *sink)
+{
+    uint8_t request[256];
+    return shard_upkeep_has_to_trim(upkeep) &&
+           propose(upkeep, request,
+                   shard_journal_trim_write(upkeep->machine, trim_position(upkeep), request,
+                                            sizeof(request)),
+                   sink);
+}
+
+/* Trims take turns with removals, since both may be due for a long time. */
+static bool propose_deletion(struct shard_upkeep *upkeep, uint64_t stamp,
+                             const struct shard_leader_sink *sink)
+{
+    bool removes_first = upkeep->has_trimmed;
+    upkeep->has_trimmed = false;
+    if (removes_first && propose_removal(upkeep, stamp, sink))
+        return true;
+    upkeep->has_trimmed = propose_trim(upkeep, sink);
+    return upkeep->has_trimmed || (!removes_first && propose_removal(upkeep, stamp, sink));
+}
+
 /* Proposes the entries that can wait until nothing else is due. */
 static void propose_at_leisure(struct shard_upkeep *upkeep,
                                const struct shard_machine_info *machine, uint64_t stamp,
@@ -192,7 +237,7 @@ void shard_upkeep_turn(struct shard_upkeep *upkeep, uint64_t stamp,
         propose_tick(upkeep, sink);
     else if (has_to_count(upkeep) && upkeep->now_ms >= upkeep->count_at_ms)
         propose_count(upkeep, sink);
-    else if (!propose_removal(upkeep, stamp, sink))
+    else if (!propose_deletion(upkeep, stamp, sink))
         propose_at_leisure(upkeep, &machine, stamp, sink);
     if (!shard_upkeep_is_waiting(upkeep))
         (void)propose_step(upkeep, sink);

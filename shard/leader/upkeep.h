@@ -2,7 +2,7 @@
  * shard/leader/upkeep -- proposes the entries that a group needs besides clients' writes: GENESIS,
  * which gives a new group its vnodes; TICK, which moves the group's clock; the removal of expired
  * keys and garbage (remover.h); SETTINGS, which copies the limits and the loading mark from the map; the steps of the first
- * count of the rows; the steps that finish long transactions; and CLOSE, which ends a group before it
+ * count of the rows; the steps that finish long transactions; TRIM, which drops rows of the key journal; and CLOSE, which ends a group before it
  * is removed. Has at most one such entry under way.
  */
 #ifndef TORC_SHARD_LEADER_UPKEEP_H
@@ -33,6 +33,10 @@ struct shard_upkeep {
     uint64_t count_at_ms; /* The next step of the first count is not proposed earlier. */
     /* At abandon_at_ms (0: not set), `abandoned` takes the value of `watched`. Both are clocks of the group. */
     uint64_t abandon_at_ms, watched, abandoned;
+    bool is_short_of_space; /* The disk of a voter is nearly full. */
+    /* The recorder of `trim_history` no longer needs the key journal before `trim_position`. */
+    uint64_t trim_history, trim_position;
+    bool has_trimmed; /* The last entry that was not urgent was a TRIM. */
     bool has_stepped; /* The last entry was a step of a long transaction. */
 };
 
@@ -48,6 +52,8 @@ uint64_t shard_upkeep_wake_at(const struct shard_upkeep *upkeep, uint64_t now_ms
 /* Returns when the request records of an idle group need a turn, which may be `now_ms`. */
 uint64_t shard_upkeep_records_at(const struct shard_upkeep *upkeep, uint64_t now_ms,
                                  uint64_t stamp);
+/* Whether rows of the key journal wait for a TRIM. */
+bool shard_upkeep_has_to_trim(const struct shard_upkeep *upkeep);
 /* Returns when long transactions need a turn, which may be at once. */
 uint64_t shard_upkeep_stages_at(const struct shard_upkeep *upkeep);
 

@@ -215,6 +215,8 @@ static enum torc_status entry_apply(struct shard_run *run, const struct wire_ent
     }
     shard_rows_settle(run);
     records_put(run, slot);
+    if (shard_journal_is_used(machine))
+        shard_journal_store(run);
     return status;
 }
 

@@ -51,7 +51,7 @@ static enum torc_status records_load(struct shard_machine *machine)
  * of torc knows: this one would ignore what they say. Reads one row of each kind. */
 static enum torc_status letters_check(struct shard_machine *machine)
 {
-    static const char known[] = "abcfilmnopqrstuvwxy"; /* shard/machine/machine.h has the list. */
+    static const char known[] = "abcfijklmnopqrstuvwxy"; /* shard/machine/machine.h has the list. */
     uint8_t first[SHARD_KEY_STATE_SIZE], end[SHARD_KEY_SPACE_SIZE];
     shard_key_state_write(first, machine->config.group);
     shard_key_space_end_write(end, 'g', machine->config.group);
@@ -86,6 +86,8 @@ static enum torc_status machine_load(struct shard_machine *machine)
     if (status == TORC_OK)
         status = shard_settings_open(machine);
     if (status == TORC_OK)
+        status = shard_journal_open(machine);
+    if (status == TORC_OK)
         status = shard_loss_open(machine);
     if (status == TORC_OK)
         status = shard_vnodes_open(machine);
@@ -117,6 +119,7 @@ enum torc_status shard_machine_open(const struct shard_machine_config *config, s
     machine->settings.limits = config->limits;
     machine->key = machine->value = machine->tokens = base_builder_empty(allocator);
     machine->stored_ops = machine->locks = machine->prepared = base_builder_empty(allocator);
+    machine->journal.records = base_builder_empty(allocator);
     shard_removal_init(machine);
     shard_vnode_pages_init(machine);
     machine->vnodes_version = 1;
@@ -141,8 +144,9 @@ enum torc_status shard_machine_open(const struct shard_machine_config *config, s
 
 void shard_machine_trim(struct shard_machine *machine, size_t keep_max)
 {
-    struct base_builder *buffers[] = {&machine->key,        &machine->value, &machine->tokens,
-                                      &machine->stored_ops, &machine->locks, &machine->prepared};
+    struct base_builder *buffers[] = {
+        &machine->key,   &machine->value,    &machine->tokens,         &machine->stored_ops,
+        &machine->locks, &machine->prepared, &machine->journal.records};
     for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)
         base_builder_trim(buffers[i], keep_max);
     store_batch_clear(machine->costs);
@@ -170,6 +174,7 @@ void shard_machine_close(struct shard_machine *machine)
     shard_deleted_keys_close(machine);
     shard_vnodes_close(machine);
     shard_loss_close(machine);
+    shard_journal_close(machine);
     shard_sums_free(machine->sums);
     shard_machine_drop_lookahead(machine);
     shard_removal_close(machine);

@@ -36,7 +36,9 @@ enum {
     SHARD_LEVEL_BYTES = 16,
     SHARD_LEVEL_FIELDS = 18,
     SHARD_LEVEL_HISTORY = 19,
-    SHARD_BYTES_LETTER = 'b', /* The rows of shard/machine/state/bytes.h. */
+    SHARD_BYTES_LETTER = 'b',        /* The rows of shard/machine/state/bytes.h. */
+    SHARD_JOURNAL_HEAD_LETTER = 'j', /* The rows of journal.h. */
+    SHARD_JOURNAL_ROW_LETTER = 'k',
     SHARD_INDEX_SIZE = 8,
     SHARD_STATE_SIZE = 48,
     SHARD_SETTINGS_SIZE = 24,

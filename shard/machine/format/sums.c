@@ -63,7 +63,8 @@ struct shard_sums {
 bool shard_sum_ignores_value(struct base_bytes key)
 {
     return key.data[0] == 'g' && key.size > SHARD_KEY_SPACE_SIZE &&
-           key.data[SHARD_KEY_SPACE_SIZE] == 'r';
+           (key.data[SHARD_KEY_SPACE_SIZE] == 'r' ||
+            key.data[SHARD_KEY_SPACE_SIZE] == SHARD_JOURNAL_ROW_LETTER);
 }
 
 struct shard_sum shard_sum_of_row(struct base_bytes key, struct base_bytes value)

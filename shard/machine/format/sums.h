@@ -32,7 +32,8 @@ struct shard_sum { /* All zero: no rows. The order in which rows are added makes
 
 /* Returns the sum of one row, from its key and value in the store. */
 struct shard_sum shard_sum_of_row(struct base_bytes key, struct base_bytes value);
-/* Returns true if the key is that of a row of request records. The sum of such a row ignores the value. */
+/* Returns true if the key is that of a row of request records, or of a full row of the key journal. The sum of such
+ * a row ignores the value. */
 bool shard_sum_ignores_value(struct base_bytes key);
 
 static inline void shard_sum_add(struct shard_sum *sum, struct shard_sum other)

@@ -1,4 +1,5 @@
-/* Reads and writes the state while an entry is applied, and keeps the running hash, the sums and the bytes. */
+/* Reads and writes the state while an entry is applied, and keeps the running hash, the sums, the bytes
+ * and the records of the key journal. */
 #include "base/hash.h"
 #include "base/mutant.h"
 #include "shard/machine/format/pieces.h"
@@ -44,7 +45,7 @@ static struct shard_sum replaced_sum(struct shard_run *run, struct base_bytes ke
                                      uint64_t *growth, struct shard_data *ret_head)
 {
     struct store_value old;
-    /* A row of request records is written once and deleted once. So the store need not be asked. */
+    /* A row of request records or of the key journal is written once and deleted once. So the store need not be asked. */
     if (shard_sum_ignores_value(key))
         return deletes ? shard_sum_of_row(key, base_bytes_of(NULL, 0)) : (struct shard_sum){0};
     if (run->key_is_new && key.data[0] == 'd')
@@ -62,6 +63,24 @@ static struct shard_sum replaced_sum(struct shard_run *run, struct base_bytes ke
     return sum;
 }
 
+/* Notes a change of a key or page for the key journal (journal.h). Rows that arrive or leave with their vnode do
+ * not change for clients. A piece needs no record, since its head changes too. */
+static void journal_note(struct shard_run *run, struct base_bytes key, bool deletes,
+                         struct shard_sum replaced)
+{
+    struct shard_machine *machine = run->machine;
+    if ((key.data[0] != 'd' && key.data[0] != SHARD_PAGE_SPACE) ||
+        !shard_vnode_owned(machine, shard_vnode_of_row(machine, key)) ||
+        (deletes && (replaced.rows == 0 || TORC_MUTANT(HISTORY_JOURNAL_MISSES_WRITE))))
+        return;
+    const struct shard_journal_record record = {
+        .name = base_bytes_of(key.data + SHARD_KEY_DATA_SIZE, key.size - SHARD_KEY_DATA_SIZE),
+        .replaced = replaced};
+    shard_journal_record_write(base_builder_grow(&machine->journal.records,
+                                                 SHARD_JOURNAL_RECORD_HEAD_SIZE + record.name.size),
+                               &record);
+}
+
 /* Call it before the batch gets the write. `value` NULL: the row is deleted. Returns the change of the
  * sums' hash. */
 static uint64_t sums_update(struct shard_run *run, struct base_bytes key,
@@ -73,7 +92,10 @@ static uint64_t sums_update(struct shard_run *run, struct base_bytes key,
     uint64_t growth = value == NULL ? 0 : shard_data_size(key, *value);
     if (value != NULL)
         load_count(run->machine, key, value->size, 1);
-    shard_sum_subtract(&change, replaced_sum(run, key, value == NULL, &growth, ret_head));
+    struct shard_sum replaced = replaced_sum(run, key, value == NULL, &growth, ret_head);
+    shard_sum_subtract(&change, replaced);
+    if (run->machine->journal.span.history != 0)
+        journal_note(run, key, value == NULL, replaced);
     shard_sums_change(run->machine->sums, run->batch, key, change);
     if (growth != 0)
         shard_bytes_change(run, key, growth);
@@ -128,6 +150,17 @@ uint64_t shard_run_put_split(struct shard_run *run, struct base_bytes key, struc
     }
     batch_put(run, key, value);
     return change.hash;
+}
+
+void shard_run_replace(struct shard_run *run, struct base_bytes key, struct base_bytes value,
+                       struct shard_sum *sum)
+{
+    TORC_ASSERT(key.data[0] == 'g' && shard_sums_cover(run->machine->sums, key));
+    struct shard_sum change = shard_sum_of_row(key, value), replaced = *sum;
+    *sum = change;
+    shard_sum_subtract(&change, replaced);
+    shard_sums_change(run->machine->sums, run->batch, key, change);
+    batch_put(run, key, value);
 }
 
 static enum torc_status state_get(struct shard_run *run, struct base_bytes key,

@@ -12,6 +12,7 @@
 #include "base/mutant.h"
 #include "ring/token.h"
 #include "shard/machine/format/database_table.h"
+#include "shard/machine/format/journal.h"
 #include "shard/machine/format/keys.h"
 #include "shard/machine/memory/arrivals.h"
 #include "shard/machine/memory/drafts.h"
@@ -59,6 +60,14 @@ struct shard_bytes {
     bool is_changed;               /* The batch lacks `segment` as it is now. */
     uint32_t segment_number, segments_max, item_count;
     uint8_t segment[SHARD_BYTES_SEGMENT_SIZE]; /* The last one. */
+};
+
+struct shard_journal { /* See journal.h. */
+    struct shard_journal_span span;
+    struct base_builder records; /* Those of the entry that is being applied. */
+    uint8_t *head;               /* SHARD_JOURNAL_HEAD_SIZE bytes. NULL: there is no such row. */
+    struct shard_sum head_sum;   /* The sum of the stored head, which so need not be read. */
+    bool is_trimmed;             /* A TRIM of the entry has changed `span`. */
 };
 
 /* The vnodes whose writes are reported to the leader, which copies them to another group. */
@@ -173,6 +182,8 @@ struct shard_machine {
     struct store_batch *tentative;
     struct shard_outcomes *tentative_outcomes; /* ... its answer, ... */
     struct base_builder locks, prepared;       /* ... its locks, and the row that is stored. */
+
+    struct shard_journal journal;
 };
 
 /* Returns true if the rules of feature level 7 hold. They change what entries do, so all replicas
@@ -259,7 +270,7 @@ static inline bool shard_key_takes_operations(struct base_bytes key)
  * TORC_IO if the run has a hold. Release the value only if it has a handle: a value from the batch has none. */
 enum torc_status shard_run_get(struct shard_run *run, struct base_bytes key,
                                struct store_value *ret_value) TORC_MUST_CHECK;
-/* Every write of an apply must go through these three, because they update the running hash. If the
+/* Every write of an apply must go through these four, because they update the running hash. If the
  * first two replace or delete the head of a split value, they delete its pieces. */
 void shard_run_put(struct shard_run *run, struct base_bytes key, struct base_bytes value);
 void shard_run_delete(struct shard_run *run, struct base_bytes key);
@@ -267,6 +278,10 @@ void shard_run_delete(struct shard_run *run, struct base_bytes key);
  * the rows' hash (sums.h). */
 uint64_t shard_run_put_split(struct shard_run *run, struct base_bytes key, struct base_bytes value,
                              bool is_new);
+/* Writes one of the group's own rows without reading it. *sum is the sum of the stored row, or zero, and becomes that
+ * of the new one. */
+void shard_run_replace(struct shard_run *run, struct base_bytes key, struct base_bytes value,
+                       struct shard_sum *sum);
 /* Writes slot, barrier, clock and hash. Every apply ends with it. */
 void shard_state_put(struct shard_run *run);
 
@@ -466,6 +481,21 @@ shard_run_function shard_first_count_run;
 void shard_first_count_at_birth(struct shard_run *run);
 /* Runs the trial of COUNT_ROWS (iterations.c), and names the other rows that it will read. */
 void shard_first_count_name(struct shard_needs *needs);
+
+/* ---- journal.c ---- */
+
+/* TORC_OK, TORC_DAMAGED, TORC_NEWER. */
+enum torc_status shard_journal_open(struct shard_machine *machine) TORC_MUST_CHECK;
+void shard_journal_close(struct shard_machine *machine);
+/* Stores the entry's records, and follows the settings. Call it after the entry's last change of a key. */
+void shard_journal_store(struct shard_run *run);
+shard_run_function shard_journal_trim_run;
+
+/* Returns false if shard_journal_store would do nothing. */
+static inline bool shard_journal_is_used(const struct shard_machine *machine)
+{
+    return machine->settings.history.id != 0 || machine->journal.head != NULL;
+}
 
 /* ---- settings.c ---- */
 

@@ -7,6 +7,7 @@
 #include "base/version.h"
 #include "shard/leader/moves.h"
 #include "shard/machine/locks/stages.h"
+#include "shard/machine/state/journal.h"
 #include "shard/machine/vnodes/vnodes.h"
 #include "shard/node/status/status_int.h"
 #include "wire/status_counters.h"
@@ -47,6 +48,8 @@ static void fill_state(const struct node_core *node, const struct node_replica *
         shard_service_clock_ahead_ms(replica->service, &node->clocks, node->now_ms);
     status->state_hash = info.hash;
     status->records_bytes = info.records_bytes;
+    status->journal_bytes =
+        shard_journal_size(shard_machine_journal(shard_service_machine(replica->service)));
     status->settings_version = info.settings.version;
     status->serving = status->serving && info.genesis;
 }

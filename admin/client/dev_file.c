@@ -21,12 +21,17 @@ static const char *const phase_names[] = {"formatting", "formatted", "ready"};
 
 size_t admin_dev_process_count(const struct admin_dev *dev)
 {
-    return dev->node_count + 1;
+    return dev->node_count + 1 + dev->history;
 }
 
 bool admin_dev_is_router(const struct admin_dev *dev, size_t index)
 {
     return index == dev->node_count;
+}
+
+bool admin_dev_is_recorder(const struct admin_dev *dev, size_t index)
+{
+    return index == dev->node_count + 1;
 }
 
 uint32_t admin_dev_node_id(const struct admin_dev *dev, size_t index)
@@ -38,8 +43,8 @@ const char *admin_dev_name(const struct admin_dev *dev, size_t index,
                            char buffer[ADMIN_DEV_NAME_SIZE])
 {
     TORC_ASSERT(index < admin_dev_process_count(dev));
-    if (admin_dev_is_router(dev, index))
-        snprintf(buffer, ADMIN_DEV_NAME_SIZE, "r1");
+    if (index >= dev->node_count)
+        (void)snprintf(buffer, ADMIN_DEV_NAME_SIZE, admin_dev_is_router(dev, index) ? "r1" : "h1");
     else
         snprintf(buffer, ADMIN_DEV_NAME_SIZE, "s%u", (unsigned)(index + 1) % 1000);
     return buffer;
@@ -67,7 +72,7 @@ const char *admin_dev_address(const struct admin_dev *dev, size_t index,
 const char *admin_dev_zone(const struct admin_dev *dev, size_t index,
                            char buffer[ADMIN_DEV_NAME_SIZE])
 {
-    if (dev->zone_count == 0 || admin_dev_is_router(dev, index))
+    if (dev->zone_count == 0 || index >= dev->node_count)
         return NULL;
     (void)snprintf(buffer, ADMIN_DEV_NAME_SIZE, "z%u", (uint8_t)(index % dev->zone_count + 1));
     return buffer;
@@ -124,6 +129,8 @@ int admin_dev_store(const struct admin_dev *dev)
                   admin_commit_name(dev->protocols.commit), "nodes", nodes);
     if (dev->zone_count > 0)
         json_object_set_new(json, "zones", json_integer(dev->zone_count));
+    if (dev->history)
+        json_object_set_new(json, "history", json_true());
     if (dev->secure) {
         json_object_set_new(json, "version", json_integer(DEV_FILE_VERSION_SECURE));
         json_object_set_new(json, "secure", json_true());
@@ -152,6 +159,7 @@ static const char *dev_read(json_t *json, struct admin_dev *dev)
                     &nodes, "zones", &zones) != 0)
         return "a field is missing or of another type";
     dev->secure = json_is_true(json_object_get(json, "secure"));
+    dev->history = json_is_true(json_object_get(json, "history"));
     if (version != (dev->secure ? DEV_FILE_VERSION_SECURE : DEV_FILE_VERSION))
         return "it was written by another version";
     size_t node_count = json_array_size(nodes);

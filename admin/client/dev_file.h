@@ -5,6 +5,7 @@
  *   DIR/cluster.json  run.json  lock  control  supervisor.log  load.digest
  *   DIR/s1/           the data directory of node 1. Only torc-shard writes there.
  *   DIR/s1.yaml       its settings       DIR/s1.log   its log
+ *   DIR/history/      the archive of `dev up --history`
  */
 #ifndef TORC_ADMIN_CLIENT_DEV_FILE_H
 #define TORC_ADMIN_CLIENT_DEV_FILE_H
@@ -20,10 +21,12 @@
 enum {
     ADMIN_DEV_NODES_MAX = 16,
     ADMIN_DEV_SHARDS_MAX = 64,
-    ADMIN_DEV_PROCESSES_MAX = ADMIN_DEV_NODES_MAX + 1, /* All nodes and one router. */
+    ADMIN_DEV_PROCESSES_MAX = ADMIN_DEV_NODES_MAX + 2, /* The nodes, a router and a recorder. */
     ADMIN_DEV_PORT_DEFAULT = 7379,
     ADMIN_ID_TEXT_SIZE = 33, /* 32 hexadecimal digits and a NUL. */
 };
+
+#define ADMIN_DEV_ARCHIVE "history"
 
 enum admin_dev_phase {
     ADMIN_DEV_FORMATTING, /* Some data directories may be missing. No process was ever started. */
@@ -42,6 +45,7 @@ struct admin_dev {
     uint32_t lease_ms;   /* Duration of leader leases. 0: no leases. */
     struct admin_protocols protocols;
     bool secure;           /* It was made with --secure: devcluster/secure.h. */
+    bool history;          /* It has a recorder. */
     uint64_t segment_size; /* For a first start. 0: the default. Not in the file. */
     /* Index i is about process s(i + 1). */
     char storage[ADMIN_DEV_NODES_MAX][ADMIN_ID_TEXT_SIZE];
@@ -52,20 +56,21 @@ struct admin_dev {
 enum { ADMIN_DEV_NAME_SIZE = 8, ADMIN_DEV_ADDRESS_SIZE = 40 };
 
 /* Writes the name of a process into buffer, and returns buffer: "s1" and so on for a node, "r1" for
- * the router. */
+ * the router, "h1" for the recorder. */
 const char *admin_dev_name(const struct admin_dev *dev, size_t index,
                            char buffer[ADMIN_DEV_NAME_SIZE]);
 /* Returns the index of the process with this name, or SIZE_MAX if there is none. */
 size_t admin_dev_find(const struct admin_dev *dev, const char *name);
-/* Returns the number of processes: all nodes and the router. */
+/* Returns the number of processes: all nodes, the router, and perhaps the recorder, in this order. */
 size_t admin_dev_process_count(const struct admin_dev *dev);
 bool admin_dev_is_router(const struct admin_dev *dev, size_t index);
+bool admin_dev_is_recorder(const struct admin_dev *dev, size_t index);
 uint32_t admin_dev_node_id(const struct admin_dev *dev, size_t index);
 /* Writes the address of a node, such as "tcp://127.0.0.1:7380". Returns buffer. */
 const char *admin_dev_address(const struct admin_dev *dev, size_t index,
                               char buffer[ADMIN_DEV_ADDRESS_SIZE]);
 /* Writes the zone of a node, "z1" and so on, and returns buffer. The nodes take the zones in turn. Returns NULL
- * for the router, and in a cluster without zones. */
+ * for other processes, and in a cluster without zones. */
 const char *admin_dev_zone(const struct admin_dev *dev, size_t index,
                            char buffer[ADMIN_DEV_NAME_SIZE]);
 /* Writes the path DIR/NAME and the suffix: ".log", ".yaml", or "" for the data directory. */

@@ -12,6 +12,7 @@
 #include "admin/console/fields.h"
 #include "admin/rebalance/moves.h"
 #include "admin/status/balancer.h"
+#include "admin/status/history.h"
 #include "admin/status/verdict.h"
 #include "base/assert.h"
 
@@ -300,5 +301,6 @@ json_t *admin_console_state(const struct admin_view *view, uint64_t at_ms)
     routers_add(state, &view->status);
     settings_add(state, &view->status);
     balancing_add(state, view);
+    admin_history_json_add(state, &view->status, at_ms);
     return state;
 }

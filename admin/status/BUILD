@@ -13,6 +13,7 @@ cc_library(
         "//admin/report:__pkg__",
         "//admin/verify:__pkg__",
         "//admin_main:__pkg__",
+        "//devcluster:__pkg__",
         "//tests:__subpackages__",
     ],
     deps = [

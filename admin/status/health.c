@@ -9,8 +9,10 @@
 #include "admin/client/target.h"
 #include "admin/status/blocked.h"
 #include "admin/status/rebuilds.h"
+#include "admin/status/history.h"
 #include "admin/status/routers.h"
 #include "base/troubles.h"
+#include "wire/op.h"
 #include "cluster/map.h"
 
 enum {
@@ -738,8 +740,15 @@ static void notes_add(const struct admin_status *status, struct admin_health *he
 
 const char *admin_loading_text(const Torc__Wire__Map *map, char text[ADMIN_LOADING_TEXT_SIZE])
 {
-    if (map == NULL || map->settings == NULL || map->settings->loading[0] == '\0')
+    if (map == NULL || map->settings == NULL || map->settings->loading[0] == '\0' ||
+        map->settings->mark == WIRE_MARK_PAUSED)
         return NULL;
+    if (admin_map_is_standby(map)) {
+        (void)snprintf(text, ADMIN_LOADING_TEXT_SIZE,
+                       "the cluster is a standby, which may be between two points, and clients get "
+                       "LOADING. `torc-admin standby pause` lets them read");
+        return text;
+    }
     const struct admin_mark_words words = admin_mark_words(map->settings->loading);
     snprintf(text, ADMIN_LOADING_TEXT_SIZE,
              "the %s of %s has not ended, so keys may be missing, and clients get LOADING. If "
@@ -752,7 +761,7 @@ const char *admin_loading_text(const Torc__Wire__Map *map, char text[ADMIN_LOADI
 static void loading_judge(const struct admin_status *status, struct admin_health *health)
 {
     char text[ADMIN_LOADING_TEXT_SIZE];
-    if (admin_loading_text(status->map, text) != NULL)
+    if (!admin_map_is_standby(status->map) && admin_loading_text(status->map, text) != NULL)
         admin_health_add(health, admin_about_outage(admin_about_cluster(ADMIN_RESTORE_UNFINISHED)),
                          "%s", text);
 }
@@ -816,5 +825,6 @@ void admin_health_judge(const struct admin_status *status, struct admin_health *
     voters_judge(status->map, ret_health);
     replacements_judge(status, ret_health);
     admin_routers_judge(status, ret_health);
+    admin_history_judge(status, admin_unix_ms(), ret_health);
     notes_add(status, ret_health);
 }

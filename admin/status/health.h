@@ -20,7 +20,7 @@ bool admin_health_group_starts(const struct admin_status *status, uint32_t id);
 /* Whether nothing of the cluster is at an address that was asked, such as the seed of a removed machine. That is
  * no problem either: the map says which nodes the cluster has. */
 bool admin_health_is_stray(const struct admin_status *status, const struct admin_status_node *node);
-/* Describes the unfinished restore or import that the map records, and returns `text`. NULL: there is no map, or nothing is unfinished. */
+/* Says why clients get LOADING, and returns `text`. NULL: they do not, or there is no map. */
 enum { ADMIN_LOADING_TEXT_SIZE = 512 };
 const char *admin_loading_text(const Torc__Wire__Map *map, char text[ADMIN_LOADING_TEXT_SIZE]);
 /* Returns "healthy", "degraded" or "unavailable". */

@@ -8,6 +8,7 @@
 #include "admin/cli/report.h"
 #include "admin/config/survey.h"
 #include "admin/status/balancer.h"
+#include "admin/status/history.h"
 #include "admin/status/places.h"
 #include "admin/status/rebuilds.h"
 #include "admin/status/show.h"
@@ -276,6 +277,8 @@ void admin_status_print(const struct admin_status *status, FILE *out)
         fprintf(out, "feature level: %u\n", feature_level_of(status->map));
         moves_print(status->map, out);
         admin_balancer_print(status, out);
+        admin_history_show(status, admin_unix_ms(),
+                           &(struct admin_screen){.out = out, .columns = ADMIN_SCREEN_COLUMNS});
     }
     settings_print(status, out);
     admin_verdict_print_all(&verdict, out);
@@ -482,6 +485,7 @@ void admin_status_print_json(const struct admin_status *status, FILE *out)
                         status->map == NULL ? json_null()
                                             : json_integer(feature_level_of(status->map)));
     json_object_set_new(json, "balancer", admin_balancer_json(status));
+    admin_history_json_add(json, status, admin_unix_ms());
     json_object_update(json, verdict.places);
     struct admin_routers routers;
     admin_routers_join(status, &routers);

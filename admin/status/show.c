@@ -5,6 +5,7 @@
 #include "admin/cli/report.h"
 #include "admin/client/routers.h"
 #include "admin/status/health.h"
+#include "admin/status/history.h"
 #include "admin/status/rebuilds.h"
 #include "admin/status/summary.h"
 #include "wire/status_counters.h"
@@ -93,7 +94,7 @@ int admin_status_main(int argc, char **argv)
         "  feature_level       the cluster's (docs/run/upgrading.md), or null\n"
         "  balancer    automatic balancing, or null. `torc-admin balance --help` explains its\n"
         "              mode, by, tolerance_percent, after_ms, bytes_max, window, state, text,\n"
-        "              left_ms, most and recommendation\n"
+        "              left_ms, most and recommendation\n" ADMIN_HISTORY_JSON_HELP
         "  nodes[]     address, node (its id), host and zone (as in the map, or null), answers;\n"
         "              reason, when it does not. Else storage,\n"
         "              incarnation, epoch and map_version (both: of its map), version,\n"

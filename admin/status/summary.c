@@ -5,6 +5,7 @@
 #include "admin/cli/report.h"
 #include "admin/config/survey.h"
 #include "admin/status/balancer.h"
+#include "admin/status/history.h"
 #include "admin/status/rebuilds.h"
 #include "admin/status/tables.h"
 #include "admin/status/verdict.h"
@@ -167,6 +168,7 @@ static void top_print(const struct summary *summary, const struct layout *layout
     shards_print(status, screen);
     if (status->map->preferred_zone[0] != '\0')
         admin_screen_row(screen, "leaders:  prefer zone %s", status->map->preferred_zone);
+    admin_history_show(status, admin_unix_ms(), screen);
     work_print(status, screen);
     settings_print(&summary->settings, layout->settings, screen);
 }

@@ -112,6 +112,7 @@ static enum rank rank_of(const struct admin_problem *problem)
     case ADMIN_ROUTER_UNREACHABLE:
         return PART_MISSING;
     case ADMIN_GROUP_MISPLACED:
+    case ADMIN_HISTORY_INCOMPLETE:
     case ADMIN_NODE_COPYING:
         return PASSING;
     default:

@@ -4,6 +4,7 @@ import { linkTo } from "./address.js";
 import { Chart } from "./chart.js";
 import { el, input, show } from "./dom.js";
 import { count, latency, plural, short } from "./format.js";
+import { showHistory } from "./history.js";
 import { nodeTable } from "./nodes.js";
 import { showProblems } from "./problems.js";
 import { showRingCard } from "./ring_card.js";
@@ -67,6 +68,7 @@ export function showOverview({ series, events }, cluster) {
   const spanS = Number(input("span").value);
   showProblems(cluster);
   showTiles(series, cluster);
+  showHistory(cluster);
   showRingCard(cluster, "overview-ring");
   rates.show(series, spanS);
   latencies.show(series, spanS);

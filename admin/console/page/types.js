@@ -32,6 +32,16 @@
  * @property {boolean} keeps_decisions The feature level is high enough for that.
  * @property {string} balanced_by vnodes, size or load.
  * @property {Balancer | null} balancer
+ * @property {(Progress & {archive: string, oldest_ms: number | null, journal_bytes: number, journal_size_max: number}) | null} history
+ * @property {(Progress & {paused: boolean}) | null} standby
+ */
+
+/**
+ * @typedef {object} Progress What the recorder or the standby's loader has last reported. null: not known.
+ * @property {number | null} point
+ * @property {number | null} point_ms
+ * @property {number | null} lag_ms
+ * @property {number | null} vnodes_missing
  */
 
 /**

@@ -21,6 +21,7 @@ cc_library(
         "//admin/nodes",
         "//admin/process",
         "//admin/settings",
+        "//admin/status",
         "//base",
         "//base:cgroup",
         "//base:hiredis",

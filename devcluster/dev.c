@@ -46,18 +46,28 @@ static int dev_open(const struct admin_usage *usage, int argc, char **argv,
 
 /* ---- ps ---- */
 
+static const char *role_of(const struct admin_dev *dev, size_t index, const char *of_node)
+{
+    return admin_dev_is_recorder(dev, index) ? "recorder"
+           : admin_dev_is_router(dev, index) ? "router"
+                                             : of_node;
+}
+
 static json_t *process_json(const struct admin_dev *dev, const struct admin_run *run, size_t index)
 {
     char name[ADMIN_DEV_NAME_SIZE], address[ADMIN_DEV_ADDRESS_SIZE], dir[PATH_MAX], log[PATH_MAX];
     bool router = admin_dev_is_router(dev, index), alive = admin_run_alive(dev, run, index);
     admin_dev_path(dev, index, ".log", log);
     json_t *json =
-        json_pack("{s:s, s:s, s:s, s:o, s:s}", "role", router ? "router" : "shard", "id",
+        json_pack("{s:s, s:s, s:s, s:o, s:s}", "role", role_of(dev, index, "shard"), "id",
                   admin_dev_name(dev, index, name), "state", alive ? "running" : "down", "pid",
                   alive ? json_integer(run->processes[index].pid) : json_null(), "log", log);
     if (router) {
         json_object_set_new(json, "resp", json_sprintf("127.0.0.1:%u", dev->port));
         json_object_set_new(json, "dir", json_string(dev->dir));
+    } else if (admin_dev_is_recorder(dev, index)) {
+        admin_dev_file_path(dev, ADMIN_DEV_ARCHIVE, dir);
+        json_object_set_new(json, "dir", json_string(dir));
     } else {
         admin_dev_path(dev, index, "", dir);
         json_object_set_new(json, "addr", json_string(admin_dev_address(dev, index, address)));
@@ -72,25 +82,26 @@ static json_t *process_json(const struct admin_dev *dev, const struct admin_run 
 
 static void ps_print(const struct admin_dev *dev, const struct admin_run *run)
 {
-    printf("%-4s %-7s %-8s %8s  %-24s %-16s %slog\n", "id", "role", "state", "pid", "address",
+    printf("%-4s %-8s %-8s %8s  %-24s %-16s %slog\n", "id", "role", "state", "pid", "address",
            "http", dev->zone_count > 0 ? "zone " : "");
     for (size_t i = 0; i < admin_dev_process_count(dev); i++) {
-        char name[ADMIN_DEV_NAME_SIZE], address[ADMIN_DEV_ADDRESS_SIZE], log[PATH_MAX], pid[16];
+        char name[ADMIN_DEV_NAME_SIZE], address[ADMIN_DEV_ADDRESS_SIZE] = "-", log[PATH_MAX],
+                                        pid[16];
         bool router = admin_dev_is_router(dev, i), alive = admin_run_alive(dev, run, i);
         if (router)
             snprintf(address, sizeof(address), "127.0.0.1:%u (%s)", dev->port,
                      dev->secure ? "TLS" : "RESP");
-        else
+        else if (i < dev->node_count)
             admin_dev_address(dev, i, address);
         char http[16] = "-";
         if (run->http_ports[i] != 0)
             snprintf(http, sizeof(http), "127.0.0.1:%u", run->http_ports[i]);
         snprintf(pid, sizeof(pid), alive ? "%d" : "-", (int)run->processes[i].pid);
         admin_dev_path(dev, i, ".log", log);
-        printf("%-4s %-7s %-8s %8s  %-24s %-16s ", admin_dev_name(dev, i, name),
-               router ? "router" : "node", alive ? "running" : "down", pid, address, http);
+        printf("%-4s %-8s %-8s %8s  %-24s %-16s ", admin_dev_name(dev, i, name),
+               role_of(dev, i, "node"), alive ? "running" : "down", pid, address, http);
         if (dev->zone_count > 0)
-            printf("%-4s ", router ? "-" : admin_dev_zone(dev, i, name));
+            printf("%-4s ", i >= dev->node_count ? "-" : admin_dev_zone(dev, i, name));
         printf("%s\n", log);
     }
     if (!admin_process_runs(run->supervisor, NULL))
@@ -142,7 +153,7 @@ int admin_dev_restart_main(int argc, char **argv)
 {
     static const struct admin_usage usage = {
         "torc-admin dev restart ID [--dir DIR]",
-        "Stops process ID (s1, s2, ..., r1) if it runs, starts it, and waits until it answers.\n",
+        "Stops process ID (s1, s2, ..., r1, h1) if it runs, starts it, and waits until it works.\n",
         "  torc-admin dev restart s2\n"
         "  torc-admin dev restart r1 --dir ../cluster\n",
         1, 1};
@@ -154,8 +165,9 @@ int admin_dev_restart_main(int argc, char **argv)
     size_t index = admin_dev_find(&dev, argv[1]);
     if (index == SIZE_MAX)
         return admin_refuse("there is no process '%s' in %s; the nodes are s1 to s%u, the router "
-                            "is r1",
-                            argv[1], dev.dir, dev.node_count);
+                            "is r1%s",
+                            argv[1], dev.dir, dev.node_count,
+                            dev.history ? ", the recorder is h1" : "");
     snprintf(request, sizeof(request), "restart %s", argv[1]);
     code = admin_keys_load(dev.dir);
     if (code != 0)

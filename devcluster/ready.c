@@ -8,6 +8,7 @@
 #include "admin/client/target.h"
 #include "admin/init/init.h"
 #include "admin/settings/upgrade.h"
+#include "admin/status/history.h"
 #include "base/assert.h"
 #include "devcluster/ping.h"
 #include "devcluster/run_file.h"
@@ -58,7 +59,7 @@ static bool process_ended(const struct admin_dev *dev, size_t index)
 
 static bool any_ended(const struct admin_dev *dev, bool with_router)
 {
-    for (size_t i = 0; i < (with_router ? admin_dev_process_count(dev) : dev->node_count); i++) {
+    for (size_t i = 0; i < dev->node_count + with_router; i++) {
         if (process_ended(dev, i))
             return true;
     }
@@ -204,11 +205,47 @@ void admin_dev_raise_level(const struct admin_dev *dev, uint64_t deadline_ms)
     admin_status_free(&status);
 }
 
+bool admin_dev_has_history(const struct admin_dev *dev)
+{
+    static struct admin_target target;
+    static struct admin_status status;
+    target_make(dev, &target);
+    admin_status_discover(&target, &status);
+    bool is_on = admin_map_has_history(status.map);
+    admin_status_free(&status);
+    return is_on;
+}
+
+/* The first point of a large cluster takes as long as a backup, so a recorder without one has not failed. */
+static int recorder_wait(const struct admin_dev *dev, size_t index, uint64_t deadline_ms)
+{
+    static struct admin_target target;
+    static struct admin_status status;
+    const uint64_t began_ms = admin_unix_ms();
+    target_make(dev, &target);
+    while (!process_ended(dev, index)) {
+        admin_status_gather(&target, &status);
+        bool has_point = admin_history_point_ms(&status) >= began_ms;
+        admin_status_free(&status);
+        if (has_point)
+            return 0;
+        if (admin_now_ms() >= deadline_ms) {
+            admin_print(stdout, "the recorder has no new point yet; `torc-admin dev status` shows "
+                                "its progress\n");
+            return 0;
+        }
+        admin_sleep_ms(PAUSE_MS);
+    }
+    return 1;
+}
+
 int admin_dev_wait_process(const struct admin_dev *dev, size_t index, uint64_t deadline_ms)
 {
     static struct admin_target target;
     static struct admin_status status;
     char name[ADMIN_DEV_NAME_SIZE];
+    if (admin_dev_is_recorder(dev, index))
+        return recorder_wait(dev, index, deadline_ms);
     target_make(dev, &target);
     if (!admin_dev_is_router(dev, index)) {
         memmove(target.addresses[0], target.addresses[index], sizeof(target.addresses[0]));

@@ -26,7 +26,10 @@ int admin_dev_wait_all(const struct admin_dev *dev, uint64_t deadline_ms,
  * machine, all nodes run the same version, so no older node needs the lower level. */
 void admin_dev_raise_level(const struct admin_dev *dev, uint64_t deadline_ms);
 
-/* Waits until the process at `index` answers. Returns 0, or 1 after it has printed that the process
+/* Whether the map of the running cluster has a history. */
+bool admin_dev_has_history(const struct admin_dev *dev);
+
+/* Waits until the process at `index` answers, or the recorder has stored a point. Returns 0, or 1 after it has printed that the process
  * ended or the deadline passed. */
 int admin_dev_wait_process(const struct admin_dev *dev, size_t index, uint64_t deadline_ms);
 

@@ -55,6 +55,9 @@ void admin_run_load(const struct admin_dev *dev, struct admin_run *ret_run)
 bool admin_run_alive(const struct admin_dev *dev, const struct admin_run *run, size_t index)
 {
     char mark[PATH_MAX];
-    admin_dev_path(dev, index, ".yaml", mark);
+    if (admin_dev_is_recorder(dev, index))
+        admin_dev_file_path(dev, ADMIN_DEV_ARCHIVE, mark);
+    else
+        admin_dev_path(dev, index, ".yaml", mark);
     return admin_process_runs(run->processes[index], mark);
 }

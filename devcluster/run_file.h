@@ -8,7 +8,7 @@
 #include "admin/client/dev_file.h"
 #include "admin/process/process.h"
 
-/* The content of run.json. Index i < node_count is node i + 1, index node_count is the router. */
+/* The content of run.json. The indexes are those of admin/client/dev_file.h. */
 struct admin_run {
     struct admin_process supervisor;
     struct admin_process processes[ADMIN_DEV_PROCESSES_MAX];

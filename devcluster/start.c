@@ -277,8 +277,7 @@ static void settings_write(const struct admin_dev *dev, size_t index, FILE *out)
     fputs("# Written anew by every `torc-admin dev up`.\n", out);
     quoted_write(out, "cluster", dev->cluster);
     /* With `auto`, each process would take half of the machine. */
-    fprintf(out, "memory: %" PRIu64 "MiB\n",
-            base_cgroup_budget("", (uint32_t)admin_dev_process_count(dev)) >> 20);
+    fprintf(out, "memory: %" PRIu64 "MiB\n", base_cgroup_budget("", dev->node_count + 1) >> 20);
     if (admin_dev_is_router(dev, index)) {
         (void)fprintf(out, "id: r1\nresp.%s: '127.0.0.1:%u'\n",
                       dev->secure ? "tls_listen" : "listen", dev->port);
@@ -298,7 +297,7 @@ static void settings_write(const struct admin_dev *dev, size_t index, FILE *out)
 
 int admin_dev_write_settings(const struct admin_dev *dev)
 {
-    for (size_t i = 0; i < admin_dev_process_count(dev); i++) {
+    for (size_t i = 0; i <= dev->node_count; i++) { /* The nodes and the router. */
         char path[PATH_MAX];
         admin_dev_path(dev, i, ".yaml", path);
         FILE *out = fopen(path, "we");

@@ -125,18 +125,26 @@ __attribute__((format(printf, 1, 2))) static void say(const char *format, ...)
     admin_print(stderr, "%s %s\n", stamp, text);
 }
 
-/* Starts process `index`. Returns false and writes the reason if that fails. */
-static bool process_start(struct supervisor *supervisor, size_t index, char *ret_error,
-                          size_t error_size)
+static struct admin_process recorder_start(const struct admin_supervisor_plan *plan,
+                                           const char *log, char *ret_error, size_t error_size)
+{
+    char archive[PATH_MAX];
+    admin_dev_file_path(plan->dev, ADMIN_DEV_ARCHIVE, archive);
+    const char *argv[] = {plan->admin_binary, "history", "record", archive,        "--every", "1s",
+                          "--keep",           "1d",      "--dir",  plan->dev->dir, NULL};
+    return admin_process_start((char *const *)(uintptr_t)argv, log, ret_error, error_size);
+}
+
+static struct admin_process server_start(struct supervisor *supervisor, size_t index,
+                                         const char *log, char *ret_error, size_t error_size)
 {
     const struct admin_supervisor_plan *plan = supervisor->plan;
     bool router = admin_dev_is_router(supervisor->dev, index);
     const struct admin_texts *sets = router ? &plan->router_sets : &plan->shard_sets;
-    char config[PATH_MAX], log[PATH_MAX], http[32];
+    char config[PATH_MAX], http[32];
     char *argv[6 + 2 * ADMIN_TEXTS_MAX];
     size_t argc = 0;
     admin_dev_path(supervisor->dev, index, ".yaml", config);
-    admin_dev_path(supervisor->dev, index, ".log", log);
     argv[argc++] = (char *)(uintptr_t)(router ? plan->router_binary : plan->shard_binary);
     argv[argc++] = (char *)(uintptr_t) "--config";
     argv[argc++] = config;
@@ -155,9 +163,21 @@ static bool process_start(struct supervisor *supervisor, size_t index, char *ret
     }
     argv[argc] = NULL;
     supervisor->run.http_ports[index] = port;
+    return admin_process_start(argv, log, ret_error, error_size);
+}
+
+/* Starts process `index`. Returns false and writes the reason if that fails. */
+static bool process_start(struct supervisor *supervisor, size_t index, char *ret_error,
+                          size_t error_size)
+{
+    char log[PATH_MAX];
+    admin_dev_path(supervisor->dev, index, ".log", log);
     supervisor->has_run[index] = true;
     supervisor->respawn_at_ms[index] = BASE_NEVER;
-    supervisor->run.processes[index] = admin_process_start(argv, log, ret_error, error_size);
+    supervisor->run.processes[index] =
+        admin_dev_is_recorder(supervisor->dev, index)
+            ? recorder_start(supervisor->plan, log, ret_error, error_size)
+            : server_start(supervisor, index, log, ret_error, error_size);
     admin_run_store(supervisor->dev, &supervisor->run);
     return supervisor->run.processes[index].pid != 0;
 }
@@ -173,7 +193,9 @@ static void process_ended(struct supervisor *supervisor, size_t index, int wait_
     admin_process_print_tail(log, TAIL_LINES, "    ", stderr);
     supervisor->run.processes[index] = (struct admin_process){0, 0};
     admin_run_store(supervisor->dev, &supervisor->run);
-    if (supervisor->plan->respawn) {
+    /* The recorder exits with 0 after `history stop`. A new one would turn the history on again. */
+    bool is_done = admin_dev_is_recorder(supervisor->dev, index) && wait_status == 0;
+    if (supervisor->plan->respawn && !is_done) {
         supervisor->respawn_at_ms[index] = admin_now_ms() + RESPAWN_PAUSE_MS;
         say("%s is started again in %d s", name, RESPAWN_PAUSE_MS / 1000);
     } else {
@@ -296,8 +318,7 @@ static void supervise(struct supervisor *supervisor)
 static bool processes_start(struct supervisor *supervisor, int report_fd)
 {
     char error[PATH_MAX + 128] = "";
-    size_t count = supervisor->plan->router_waits ? supervisor->dev->node_count
-                                                  : admin_dev_process_count(supervisor->dev);
+    size_t count = supervisor->dev->node_count + !supervisor->plan->router_waits;
     for (size_t i = 0; i < count; i++) {
         if (!process_start(supervisor, i, error, sizeof(error))) {
             admin_supervisor_stop(supervisor->dev, &supervisor->run, SIZE_MAX, stderr);
@@ -326,7 +347,7 @@ static _Noreturn void supervisor_main(const struct admin_supervisor_plan *plan, 
     supervisor.dev = plan->dev;
     for (size_t i = 0; i < ADMIN_DEV_PROCESSES_MAX; i++)
         supervisor.respawn_at_ms[i] = BASE_NEVER;
-    for (size_t i = 0; plan->http && i < admin_dev_process_count(plan->dev); i++)
+    for (size_t i = 0; plan->http && i <= plan->dev->node_count; i++)
         supervisor.http_ports[i] = admin_http_port_reserve();
     supervisor.signal_fd = signalfd(-1, &signals, SFD_CLOEXEC);
     supervisor.control_fd = control_fd;

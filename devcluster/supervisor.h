@@ -24,6 +24,7 @@ enum { ADMIN_STOP_MS_MAX = 10000, ADMIN_CONTROL_TEXT_SIZE = 512 };
 struct admin_supervisor_plan {
     const struct admin_dev *dev;
     const char *shard_binary, *router_binary;
+    const char *admin_binary; /* For the recorder, which starts only on the request "restart h1". */
     struct admin_texts shard_sets, router_sets; /* "--set" values for each kind of process. */
     bool respawn;
     bool router_waits; /* The router starts only on the request "restart r1". */
@@ -49,7 +50,7 @@ int admin_supervisor_ask(const struct admin_dev *dev, const char *request, unsig
 
 /*
  * Ends the process at `index`, or all processes if it is SIZE_MAX: first the router, so that it
- * answers no more clients, then the shards. Sends SIGTERM, and SIGKILL after ADMIN_STOP_MS_MAX,
+ * answers no more clients, and the recorder, then the shards. Sends SIGTERM, and SIGKILL after ADMIN_STOP_MS_MAX,
  * which it reports on `out`. Works on children, and on processes that a dead supervisor left
  * behind. Removes the ended processes from *run.
  */

@@ -24,6 +24,7 @@
 
 enum {
     READY_MS_MAX = 50000,
+    FIRST_POINT_MS_MAX = 30000,
     SAMPLE_COUNT = 100,
     SAMPLE_KEY_SIZE = 40,
     STOP_ASK_MS = 2 * ADMIN_STOP_MS_MAX + 10000
@@ -31,7 +32,7 @@ enum {
 
 struct up {
     const char *dir, *load_file;
-    bool detach, no_load, respawn, keep_level, secure;
+    bool detach, no_load, respawn, keep_level, secure, history;
     uint64_t port, cluster_port, nodes, shards, zones, lease_ms, segment_size; /* 0: not given. */
     struct admin_protocol_options protocol_options;
     struct admin_protocols protocols;
@@ -194,14 +195,26 @@ static int cluster_port_set(const struct up *up, struct admin_texts *router_sets
     return 0;
 }
 
+/* Notes in cluster.json whether the cluster has a recorder, so that `ps` and `down` know it. */
+static int recorder_note(struct admin_dev *dev, bool has_recorder)
+{
+    if (dev->history == has_recorder)
+        return 0;
+    dev->history = has_recorder;
+    return admin_dev_store(dev);
+}
+
 /* Prepares the directory and starts the supervisor with all processes. */
 static int processes_start(struct up *up)
 {
     static struct admin_binaries binaries;
     static struct admin_supervisor_plan plan;
+    static char own_binary[PATH_MAX];
     int code = admin_dev_find_binaries(&binaries);
     if (code != 0)
         return code;
+    if (realpath("/proc/self/exe", own_binary) == NULL)
+        return admin_fail("/proc/self/exe: %s", strerror(errno));
     int lock_fd = dir_take(up);
     if (lock_fd < 0)
         return -lock_fd;
@@ -219,6 +232,8 @@ static int processes_start(struct up *up)
                                    &plan.router_sets);
     if (code == 0 && up->cluster_port != 0)
         code = cluster_port_set(up, &plan.router_sets);
+    if (code == 0 && up->history)
+        code = recorder_note(&up->dev, true);
     if (code != 0) {
         close(lock_fd);
         return code;
@@ -226,6 +241,7 @@ static int processes_start(struct up *up)
     plan.dev = &up->dev;
     plan.shard_binary = binaries.shard;
     plan.router_binary = binaries.router;
+    plan.admin_binary = own_binary;
     plan.respawn = up->respawn;
     plan.router_waits = up->dev.secure;
     plan.http = !is_set(&up->sets, "http.listen=");
@@ -401,6 +417,8 @@ static void hints_print(const struct up *up)
     if (up->dev.secure)
         printf("its processes use keys; clients need TLS with " ADMIN_SECURE_CA_CERT
                ", and the password in the file `" ADMIN_SECURE_PASSWORD "`\n");
+    if (up->dev.history)
+        printf("its history of the last day is in %s/" ADMIN_DEV_ARCHIVE "\n", up->dev.dir);
     printf("\nto try:\n");
     if (up->sample_key[0] != '\0')
         client_hint_print(&up->dev, "get", up->sample_key);
@@ -484,6 +502,18 @@ static void signals_prepare(void)
     signal(SIGPIPE, SIG_IGN);
 }
 
+/* A history stays on from one start to the next, until `history stop` has ended it. */
+static int recorder_start(struct up *up)
+{
+    char reason[ADMIN_CONTROL_TEXT_SIZE];
+    if (!up->history && !admin_dev_has_history(&up->dev))
+        return recorder_note(&up->dev, false);
+    if (admin_supervisor_ask(&up->dev, "restart h1", STOP_ASK_MS, reason) != 0)
+        return admin_fail("the supervisor does not start the recorder: %s", reason);
+    return admin_dev_wait_process(&up->dev, admin_dev_find(&up->dev, "h1"),
+                                  admin_now_ms() + FIRST_POINT_MS_MAX);
+}
+
 static int up_run(struct up *up)
 {
     signals_prepare();
@@ -499,6 +529,8 @@ static int up_run(struct up *up)
         code = data_load(up);
     if (code == 0 && !up->keep_level) /* Last, when the data was checked: there is no way back. */
         admin_dev_raise_level(&up->dev, admin_now_ms() + READY_MS_MAX);
+    if (code == 0 && up->dev.history) /* After that, since a history needs the level. */
+        code = recorder_start(up);
     if (code != 0) {
         all_end(up);
         return code;
@@ -516,6 +548,8 @@ int admin_dev_up_main(int argc, char **argv)
         {"--detach", ADMIN_OPTION_FLAG, NULL, "return when the cluster serves", &up.detach, 0, 0},
         {"--secure", ADMIN_OPTION_FLAG, NULL,
          "make the cluster with keys, TLS and a password; it keeps them", &up.secure, 0, 0},
+        {"--history", ADMIN_OPTION_FLAG, NULL,
+         "record a history into DIR/history; it stays on until `history stop`", &up.history, 0, 0},
         {"--port", ADMIN_OPTION_NUMBER, "P", "RESP port (7379); node i has port P + i", &up.port,
          1024, 65535 - ADMIN_DEV_NODES_MAX},
         {"--cluster-port", ADMIN_OPTION_NUMBER, "P",
@@ -557,6 +591,7 @@ int admin_dev_up_main(int argc, char **argv)
         "  torc-admin dev up\n"
         "  torc-admin dev up --detach --no-load --dir ../cluster --port 8379\n"
         "  torc-admin dev up --secure --dir ../secure --port 8379\n"
+        "  torc-admin dev up --detach --history\n"
         "  torc-admin dev up --load pairs.tsv --shards 6\n"
         "  torc-admin dev up --nodes 6 --zones 3 --dir ../zones --port 8379\n"
         "  torc-admin dev up --consensus raft --dir ../raft --port 8379\n"

@@ -19,13 +19,13 @@ install -D -m 755 -t "$prefix/bin" \
     "$built/shard/driver/torc-shard" "$built/router/driver/torc-router" "$built"/admin/torc-{admin,setup}
 "$root/packaging/from_help.py" "$prefix"
 install -D -m 644 -t "$prefix/share/torc" \
-    "$root"/packaging/{node,router}.yaml "$root"/monitor/{alerts.yml,dashboard.json}
+    "$root"/packaging/{{node,router}.yaml,{recorder,standby}.env} "$root"/monitor/{alerts.yml,dashboard.json}
 install -D -m 644 -t "$prefix/share/torc/kubernetes" "$root"/packaging/kubernetes/*.yaml
 install -D -m 644 -t "$prefix/lib/cmake/torc" "$root/packaging/torc-config.cmake"
 
 # systemd needs quotes around blanks and a second % for each one, and sed a backslash before & and |.
 quoted=$(sed -e 's/%/%%/g' -e 's/[&|\\]/\\&/g' <<<"$prefix")
 install -d "$prefix/lib/systemd/system"
-for unit in torc-node@.service torc-router@.service torc-backup.{service,timer}; do
+for unit in torc-node@.service torc-router@.service torc-backup.{service,timer} torc-{recorder,standby}.service; do
     sed -E "s|^ExecStart=/usr(\S+)|ExecStart=\"$quoted\1\"|" "$root/packaging/$unit" >"$prefix/lib/systemd/system/$unit"
 done

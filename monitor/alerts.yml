@@ -178,13 +178,47 @@ groups:
           summary: "The last good backup in {{ $labels.directory }} on {{ $labels.instance }} is {{ $value | humanizeDuration }} old"
           runbook_url: docs/run/alerts.md#torcbackupold
 
-      # The metric comes from node_exporter, so it lacks the cluster's job.
+      # The metric comes from node_exporter, so it lacks the cluster's job. A history or a standby needs no backups.
       - alert: TorcBackupMissing
         expr: >-
           torc_backup_timestamp_seconds == 0
-          or (count by (job) (torc_groups) unless on () torc_backup_timestamp_seconds)
+          or (count by (job) (torc_groups) unless on () torc_backup_timestamp_seconds
+          unless on (job) (torc_history_on + torc_standby_on > 0))
         for: 1h
         labels: {severity: ticket}
         annotations:
           summary: "No good backup is known ({{ $labels.job }})"
           runbook_url: docs/run/alerts.md#torcbackupmissing
+
+      # Nodes keep the last report of a recorder that has died, so this rule notices that too. Without any report
+      # the time is 0. A time in the future, from a wrong clock, would hide that later points fail.
+      - alert: TorcHistoryBehind
+        expr: >-
+          abs(time() - max by (job) (torc_history_point_timestamp_seconds))
+          > 3 * max by (job) (torc_history_interval_seconds) + 60
+          and max by (job) (torc_history_on) == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The history of {{ $labels.job }} has no recent complete point"
+          runbook_url: docs/run/alerts.md#torchistorybehind
+
+      - alert: TorcJournalFillsUp
+        expr: max by (job) (torc_journal_fill_percent) > 50
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "A journal of {{ $labels.job }} is at {{ $value }} % of its limit"
+          runbook_url: docs/run/alerts.md#torcjournalfillsup
+
+      # A pause may last an hour, so that a test of the standby raises no alert, and a forgotten pause does.
+      - alert: TorcStandbyBehind
+        expr: >-
+          abs(time() - max by (job) (torc_standby_point_timestamp_seconds))
+          > 3 * max by (job) (torc_standby_interval_seconds) + 60 + 3600 * max by (job) (torc_standby_paused)
+          and max by (job) (torc_standby_on) == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The standby {{ $labels.job }} has no recent point of its source"
+          runbook_url: docs/run/alerts.md#torcstandbybehind

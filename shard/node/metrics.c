@@ -7,6 +7,7 @@
 #include "shard/leader/moves.h"
 #include "shard/leader/transactions.h"
 #include "shard/machine/state/first_count.h"
+#include "shard/machine/state/journal.h"
 #include "shard/node/node_int.h"
 #include "txn/view.h"
 
@@ -16,6 +17,7 @@ struct tally {
     uint64_t replicas[STATE_COUNT];
     uint64_t led, leaderless, degraded, misplaced, differing;
     uint64_t elections, moved_bytes, committed, aborted, transaction_oldest_ms;
+    uint64_t journal_bytes, led_journal_bytes_max;
     struct shard_backlog backlog;
     bool is_damaged;
     uint32_t silent[CLUSTER_MAP_NODES_MAX]; /* Ids of nodes. */
@@ -161,6 +163,18 @@ static void tally_group(const struct shard_node *whole, const struct cluster_map
     tally->misplaced += is_misplaced(&node->map, group);
 }
 
+/* A replica that lags has not applied the latest trims, so only a leader's journal says how near a gap is. */
+static void tally_journal(const struct node_replica *replica, struct tally *tally)
+{
+    struct consensus_info info;
+    uint64_t size =
+        shard_journal_size(shard_machine_journal(shard_service_machine(replica->service)));
+    shard_group_info(replica->consensus, &info);
+    tally->journal_bytes += size;
+    if (info.role == CONSENSUS_LEADER && size > tally->led_journal_bytes_max)
+        tally->led_journal_bytes_max = size;
+}
+
 static void tally_replica(const struct node_core *node, const struct node_replica *replica,
                           struct tally *tally)
 {
@@ -177,6 +191,7 @@ static void tally_replica(const struct node_core *node, const struct node_replic
     if (node->map.feature_level >= CLUSTER_LEVEL_GUARDS)
         tally->differing += shard_first_count_differs(shard_service_machine(replica->service));
     tally_transactions(node, replica->service, tally);
+    tally_journal(replica, tally);
     shard_service_add_backlog(replica->service, &node->clocks, node->now_ms, &tally->backlog);
 }
 
@@ -246,6 +261,10 @@ static void write_groups(struct shard_node *node, struct monitor_page *page)
     monitor_page_add_time(page, MONITOR_transaction_oldest_seconds,
                           (int64_t)(tally.transaction_oldest_ms * 1000));
     write_backlog(node, &tally.backlog, page);
+    const uint64_t limit = core->map.settings.history.journal_size_max;
+    monitor_page_add(page, MONITOR_journal_bytes, tally.journal_bytes);
+    monitor_page_add(page, MONITOR_journal_fill_percent,
+                     limit == 0 ? 0 : tally.led_journal_bytes_max * 100 / limit);
 }
 
 static void write_counters(const struct node_core *node, struct monitor_page *page)
@@ -288,6 +307,40 @@ static void write_routers(struct shard_node *node, struct monitor_page *page)
     monitor_page_add(page, MONITOR_routers_expected, node_routers_are_expected(node->routers));
 }
 
+/* A report stays after its history or standby has ended, and then counts no more. */
+static const Torc__Wire__ToolReport *report_of(const struct shard_node *node,
+                                               Torc__Wire__ToolReport__Kind kind, bool is_on)
+{
+    static const Torc__Wire__ToolReport none;
+    const struct node_report *report = &node_backups_reports(node->backups)->kinds[kind];
+    return is_on && report->is_set ? &report->message : &none;
+}
+
+/* Tools choose these numbers, so the product may overflow. Unsigned numbers may. */
+static void write_ms(struct monitor_page *page, enum monitor_metric metric, uint64_t ms)
+{
+    monitor_page_add_time(page, metric, (int64_t)(ms * 1000));
+}
+
+static void write_history(const struct shard_node *node, struct monitor_page *page)
+{
+    const struct cluster_map_settings *settings = &node->core.map.settings;
+    const bool is_on = settings->history.id != 0, is_paused = settings->mark == WIRE_MARK_PAUSED;
+    const bool is_standby = is_paused || settings->mark == WIRE_MARK_STANDBY;
+    const Torc__Wire__ToolReport *recorder =
+        report_of(node, TORC__WIRE__TOOL_REPORT__KIND__RECORDER, is_on);
+    const Torc__Wire__ToolReport *loader =
+        report_of(node, TORC__WIRE__TOOL_REPORT__KIND__STANDBY, is_standby);
+    monitor_page_add(page, MONITOR_history_on, is_on);
+    write_ms(page, MONITOR_history_point_timestamp_seconds, recorder->point_ms);
+    write_ms(page, MONITOR_history_oldest_timestamp_seconds, recorder->oldest_ms);
+    write_ms(page, MONITOR_history_interval_seconds, recorder->interval_ms);
+    monitor_page_add(page, MONITOR_standby_on, is_standby);
+    monitor_page_add(page, MONITOR_standby_paused, is_paused);
+    write_ms(page, MONITOR_standby_point_timestamp_seconds, loader->point_ms);
+    write_ms(page, MONITOR_standby_interval_seconds, loader->interval_ms);
+}
+
 void shard_node_metrics(struct shard_node *node, struct monitor_page *page)
 {
     const struct node_core *core = &node->core;
@@ -297,6 +350,7 @@ void shard_node_metrics(struct shard_node *node, struct monitor_page *page)
     write_counters(core, page);
     write_balancer(node, page);
     write_routers(node, page);
+    write_history(node, page);
     monitor_page_add(page, MONITOR_map_version, core->map.version);
     monitor_page_add(page, MONITOR_groups, core->map.group_count);
     monitor_page_add(page, MONITOR_vnodes_moving, vnodes_moving(&core->map));

@@ -96,7 +96,7 @@ def dashboard_finds_data(prometheus, since):
     dashboard = json.loads(Path("monitor/dashboard.json").read_text())
     queries = [target["expr"] for panel in dashboard["panels"] for target in panel.get("targets", [])]
     assert len(queries) == json.dumps(dashboard).count('"expr"') > 0
-    for query in queries:
+    for query in (query for query in queries if "timestamp" not in query):  # points/watching.py runs the others.
         query = query.replace("$job", "torc").replace("$__rate_interval", "2s")
         found = prometheus.ask("query_range", query=query, start=since, end=time.time(), step=1)["result"]
         assert any(value != "NaN" for series in found for _, value in series["values"]), query

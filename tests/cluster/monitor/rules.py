@@ -46,6 +46,17 @@ def vanishing(value):
     return f"{steps((value, 600))} stale _x59 {steps((value, 1200))}"
 
 
+def lag(good_s, bad_s):
+    """A time that is so far behind the clock, outside the fault and during it."""
+    return " ".join(str(at - (bad_s if 600 <= at < 2400 else good_s)) for at in range(0, 3600, STEP_S))
+
+
+def following(name, point):
+    """The series of a history or a standby with a point every 10 seconds."""
+    return {f"torc_{name}_on": steady(1), f"torc_{name}_interval_seconds": steady(10),
+            f"torc_{name}_point_timestamp_seconds": point}
+
+
 NEVER = list(range(0, 3600, 60)), []
 
 # The alert, its series, the times in seconds at which it is silent, and those at which it fires.
@@ -113,6 +124,15 @@ CASES = [
      {"torc_tls_expiry_timestamp_seconds": steps((14 * 86400 + 599, 2400), (90 * 86400, 1200))}, *around(0)),
     ("TorcCertificateExpires", {"torc_tls_expiry_timestamp_seconds": steady(0)}, *NEVER),
     ("TorcCertificateNotLoaded", {"torc_tls_reload_ok": fault(1, 0)}, *around(120)),
+    ("TorcHistoryBehind", following("history", lag(90, 91)), *around(300)),
+    ("TorcHistoryBehind", following("history", lag(-90, -91)), *around(300)),
+    # The history is on, and the node has no report.
+    ("TorcHistoryBehind", {**following("history", steady(0)), "torc_history_on": fault(0, 1)}, *around(300)),
+    ("TorcJournalFillsUp", {"torc_journal_fill_percent": fault(50, 51)}, *around(60)),
+    ("TorcStandbyBehind", {**following("standby", lag(90, 91)), "torc_standby_paused": steady(0)}, *around(300)),
+    ("TorcStandbyBehind", {**following("standby", lag(3690, 3691)), "torc_standby_paused": steady(1)}, *around(300)),
+    ("TorcStandbyBehind",
+     {**following("standby", steady(0)), "torc_standby_paused": steady(0), "torc_standby_on": steady(0)}, *NEVER),
 ]
 
 # The times of these cases are in minutes, so that promtool needs few steps for a day.
@@ -126,6 +146,9 @@ SLOW_CASES = [
     ("TorcBackupMissing", {BACKUP: steps((0, 120), (7200, 120))}, [30, 120, 210], [60, 90]),
     # Prometheus gets the metric only after two hours.
     ("TorcBackupMissing", {"torc_groups": steps((4, 240)), BACKUP: "_ _ _ _ 1 1 1 1"}, [30, 120, 210], [60, 90]),
+    # A history is turned on after two hours.
+    ("TorcBackupMissing", {"torc_groups": steps((4, 240)), "torc_history_on": steps((0, 120), (1, 120)),
+                           "torc_standby_on": steps((0, 240))}, [30, 120, 210], [60, 90]),
 ]
 
 

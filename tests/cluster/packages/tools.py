@@ -28,7 +28,8 @@ def systemd_analyze(folder):
     prefix = packaged.install(folder / "a 100% prefix")
     units = shutil.copytree(prefix / "lib/systemd/system", folder / "units")
     words = ["systemd-analyze", "verify", units / "torc-node@1.service", units / "torc-router@1.service",
-             units / "torc-backup.service", units / "torc-backup.timer"]
+             units / "torc-backup.service", units / "torc-backup.timer", units / "torc-recorder.service",
+             units / "torc-standby.service"]
     manual = {"MANPATH": str(prefix / "share/man")}
     said = run(*words, env=manual)
     assert "torc" not in said, said

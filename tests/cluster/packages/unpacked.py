@@ -29,6 +29,7 @@ def check_packages(packages):
     assert f"libtorc0 (= {version})" in depends["libtorc-dev"], depends
     contents = run("dpkg-deb", "--contents", packages["torc-admin"])
     assert all(name in contents for name in ("torc-backup.service", "torc-backup.timer", "kubernetes/nodes.yaml"))
+    assert all(f"torc-{name}.service" in contents and f"{name}.env" in contents for name in ("recorder", "standby"))
     for path in packages.values():
         for line in run("dpkg-deb", "--contents", path).splitlines():
             assert re.match(r"(drwxr-xr-x|-rwxr-xr-x|-rw-r--r--|lrwxrwxrwx) root/root ", line), line

@@ -24,17 +24,19 @@ Test(problems, released_codes_stay)
         cr_assert_str_eq(row->manual + strlen("docs/run/problems.md#"), row->code);
         cr_assert_null(strstr(row->advice, "]("), "advice is plain text: %s", row->advice);
     }
-    cr_assert_str_eq(all,
-                     "certificate_expiring "
-                     "clock_wrong cluster_id_shared cluster_unreachable copy_differs disk_full "
-                     "disk_low group_clock_wrong group_degraded group_leaderless "
-                     "group_misplaced link_down no_router "
-                     "node_address_wrong node_copying node_inactive "
-                     "node_mapless node_removed node_silent node_slow recovery_unfinished "
-                     "replacement_blocked "
-                     "replica_differs replica_lost requesters_refused restore_unfinished "
-                     "router_refused router_unreachable "
-                     "state_damaged time_unknown transaction_old writes_refused ");
+    cr_assert_str_eq(
+        all,
+        "certificate_expiring "
+        "clock_wrong cluster_id_shared cluster_unreachable copy_differs disk_full "
+        "disk_low group_clock_wrong group_degraded group_leaderless "
+        "group_misplaced history_behind history_incomplete journal_full link_down no_router "
+        "node_address_wrong node_copying node_inactive "
+        "node_mapless node_removed node_silent node_slow recorder_missing recorder_stuck "
+        "recovery_unfinished "
+        "replacement_blocked "
+        "replica_differs replica_lost requesters_refused restore_unfinished "
+        "router_refused router_unreachable standby_behind standby_loader_missing standby_stuck "
+        "state_damaged time_unknown transaction_old writes_refused ");
 }
 
 /* The causes of an outage come after its thousand effects, and are still listed. The order stays. */

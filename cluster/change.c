@@ -524,7 +524,7 @@ enum torc_status cluster_change_apply(struct cluster_map *map, const Torc__Wire_
         return TORC_UNSUPPORTED;
     }
     if (cluster_map_is_loading(map) && reshapes(place->change_case)) {
-        *ret_text = CLUSTER_LOADING_TEXT;
+        *ret_text = cluster_loading_text(map);
         return TORC_CONDITION;
     }
     switch (place->change_case) {

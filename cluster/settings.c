@@ -19,6 +19,20 @@ const char *cluster_limits_flaw(const struct wire_limits *limits)
     return NULL;
 }
 
+bool cluster_limits_cover(const struct wire_limits *limits, const struct wire_limits *others)
+{
+    return limits->key_size_max >= others->key_size_max &&
+           limits->value_size_max >= others->value_size_max &&
+           limits->request_size_max >= others->request_size_max;
+}
+
+const char *cluster_loading_text(const struct cluster_map *map)
+{
+    return cluster_map_is_standby(map)
+               ? "the cluster is a standby; `torc-admin standby promote` makes it an ordinary one"
+               : CLUSTER_LOADING_TEXT;
+}
+
 static const char stale_text[] =
     "another command has changed the limits or the state of a restore meanwhile; look at "
     "`torc-admin status`, and try again";
@@ -43,8 +57,11 @@ enum torc_status cluster_settings_set_limits(struct cluster_map *map,
     }
     if (memcmp(&limits, &map->limits, sizeof(limits)) == 0)
         return TORC_OK;
-    if (cluster_map_is_loading(map)) { /* The loader has checked its data against the limits. */
-        *ret_text = CLUSTER_LOADING_TEXT;
+    /* A loader has checked its data against the limits. A standby must keep up with those of its source. */
+    if (cluster_map_is_loading(map) &&
+        !(cluster_map_is_standby(map) && cluster_limits_cover(&limits, &map->limits))) {
+        *ret_text = cluster_map_is_standby(map) ? "the limits of a standby may only rise"
+                                                : CLUSTER_LOADING_TEXT;
         return TORC_CONDITION;
     }
     begin_change(map);

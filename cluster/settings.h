@@ -26,6 +26,18 @@ enum {
 /* Returns NULL if an operator may set these limits. Else says which are possible (static memory). */
 const char *cluster_limits_flaw(const struct wire_limits *limits);
 
+/* Whether no limit is below the same one of `others`. */
+bool cluster_limits_cover(const struct wire_limits *limits, const struct wire_limits *others);
+
+/* Paused or not. */
+static inline bool cluster_map_is_standby(const struct cluster_map *map)
+{
+    return map->settings.mark == WIRE_MARK_STANDBY || map->settings.mark == WIRE_MARK_PAUSED;
+}
+
+/* Says why the map's loading mark is in the way, and what helps (static memory). */
+const char *cluster_loading_text(const struct cluster_map *map);
+
 enum torc_status cluster_settings_set_limits(struct cluster_map *map,
                                              const Torc__Wire__Limits *change,
                                              const char **ret_text) TORC_MUST_CHECK;

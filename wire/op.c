@@ -156,7 +156,7 @@ static bool op_within(const struct wire_op *op, const struct wire_limits *limits
         base_key_read(op->key).name.size > limits->key_size_max)
         return false;
     /* Only the size of the request limits these. They are not values of a client. */
-    if (is_leaders(op) || info_of(op->type)->kind == WIRE_KIND_PAGES)
+    if (is_leaders(op) || info_of(op->type)->kind == WIRE_KIND_PAGES || op->type == WIRE_OP_LOAD)
         return true;
     if (op->condition == WIRE_IF_VALUE && (rows[op->type].shape & VALUE) != 0)
         return op->a <= limits->value_size_max && op->value.size - op->a <= limits->value_size_max;
@@ -316,7 +316,7 @@ enum wire_growth wire_request_growth(const struct wire_request *request)
     enum wire_growth growth = WIRE_GROWTH_NONE;
     struct wire_op op;
     for (size_t cursor = 0; growth != WIRE_GROWTH_ANY && wire_op_next(request, &cursor, &op);) {
-        if (info_of(op.type)->effect == WIRE_ADDS)
+        if (info_of(op.type)->effect == WIRE_ADDS || (op.type == WIRE_OP_LOAD && op.b != 0))
             growth = op_drains(&op) ? WIRE_GROWTH_DRAINING : WIRE_GROWTH_ANY;
     }
     return growth;

@@ -103,11 +103,11 @@ static inline const struct wire_limits *router_limits(const struct router *route
     const struct router_map *map = router_courier_map(router->courier);
     return map == NULL ? &guess : &map->limits;
 }
-/* Whether the router's map has the loading mark. */
+/* Whether the router's map has a loading mark that keeps all clients out. */
 static inline bool router_is_loading(const struct router *router)
 {
     const struct router_map *map = router_courier_map(router->courier);
-    return map != NULL && map->is_loading;
+    return map != NULL && map->is_loading && map->mark != WIRE_MARK_PAUSED;
 }
 /* The deadline of a command that begins now. */
 static inline uint64_t router_deadline_us(const struct router *router)

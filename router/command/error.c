@@ -93,8 +93,23 @@ static void append_partial(const struct router_call *call, struct base_builder *
                         (unsigned)tally->unknown);
 }
 
+/* A shard gives one status for all kinds of the loading mark. It refuses a read only if it is no longer paused. */
+static bool is_read_only(const struct router_map *map, const struct router_call *call)
+{
+    return map != NULL && map->mark == WIRE_MARK_PAUSED &&
+           (call->command->flags & ROUTER_FLAG_READONLY) == 0;
+}
+
+static const char *refusal_text(const struct router_map *map, const struct router_outcome *outcome)
+{
+    if (outcome->status == TORC_LOADING && router_map_standby_text(map) != NULL)
+        return router_map_standby_text(map);
+    return outcome->reason != NULL ? outcome->reason : torc_status_text(outcome->status);
+}
+
 /* Appends the beginning of the error. Returns whether the command may have changed something. */
-static bool append_outcome(const struct router_call *call, struct base_builder *text)
+static bool append_outcome(const struct router_map *map, const struct router_call *call,
+                           struct base_builder *text)
 {
     const struct router_tally *tally = &call->tally;
     bool writes = (call->command->flags & (ROUTER_FLAG_WRITE | ROUTER_FLAG_MAY_WRITE)) != 0;
@@ -109,7 +124,7 @@ static bool append_outcome(const struct router_call *call, struct base_builder *
     else if (tally->refused > 0 && tally->worst.status == TORC_FULL)
         base_builder_text(text, "MISCONF "); /* As Redis says when its disk is full. */
     else if (tally->refused > 0 && tally->worst.status == TORC_LOADING)
-        base_builder_text(text, "LOADING ");
+        base_builder_text(text, is_read_only(map, call) ? "READONLY " : "LOADING ");
     else if (tally->refused > 0)
         base_builder_text(text, "ERR refused: ");
     else if (tally->nothing_done > 0)
@@ -134,10 +149,10 @@ void router_command_error(struct router *router, struct router_call *call, struc
     const struct router_outcome *worst = &call->tally.worst;
     struct base_builder *text = &router->scratch;
     text->size = 0;
-    bool unknown = append_outcome(call, text);
+    const struct router_map *map = router_courier_map(router->courier);
+    bool unknown = append_outcome(map, call, text);
     if (worst->type == ROUTER_REFUSED) {
-        base_builder_text(text,
-                          worst->reason != NULL ? worst->reason : torc_status_text(worst->status));
+        base_builder_text(text, refusal_text(map, worst));
         if (worst->status == TORC_FULL)
             base_builder_text(text, "; delete keys, or free space on that disk");
     } else if (worst->type != 0) {

@@ -89,6 +89,7 @@ static struct router_map *make_tables(const struct cluster_map *from)
     map->access_version = from->access_version;
     map->keyspace_events = from->keyspace_events;
     map->is_loading = cluster_map_is_loading(from);
+    map->mark = from->settings.mark;
     take_nodes(map, from);
     take_groups(map, from);
     take_ring(map, from);
@@ -160,4 +161,13 @@ const struct cluster_map_node *router_map_node_find(const struct router_map *map
 {
     size_t at = BASE_LOWER_BOUND(i, map->node_count, map->nodes[i].id < id);
     return at < map->node_count && map->nodes[at].id == id ? &map->nodes[at] : NULL;
+}
+
+const char *router_map_standby_text(const struct router_map *map)
+{
+    if (map != NULL && map->mark == WIRE_MARK_PAUSED)
+        return "this cluster is a paused standby, and serves only reads";
+    if (map != NULL && map->mark == WIRE_MARK_STANDBY)
+        return "this cluster is a standby, and serves no clients until it is promoted";
+    return NULL;
 }

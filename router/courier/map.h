@@ -41,6 +41,7 @@ struct router_map {
     struct ring *ring;
     struct wire_limits limits;
     bool is_loading;              /* The map has the loading mark. */
+    enum wire_mark mark;          /* Its kind. */
     bool has_leases;              /* Leaders answer reads without a round anyway. */
     uint32_t keyspace_events;     /* enum router_keyspace_class. */
     struct cluster_config config; /* Empty if this version cannot read the stored settings. */
@@ -67,6 +68,9 @@ void router_map_free(struct router_map *map); /* NULL is a no-op. */
  */
 enum torc_status router_map_take_owner(struct router_map *map, uint32_t vnode,
                                        struct ring_owner owner) TORC_MUST_CHECK;
+
+/* Says what clients of a standby may do (static memory). NULL: the cluster is none, or `map` is NULL. */
+const char *router_map_standby_text(const struct router_map *map);
 
 /* NULL: the map has no node with this id. */
 const struct cluster_map_node *router_map_node_find(const struct router_map *map, uint32_t id);

@@ -94,7 +94,9 @@ static enum router_begun begin(struct router *router, struct router_connection *
         return router_fail_text(router, connection, command->refusal);
     if (is_kept_out(router, command)) {
         router->scratch.size = 0;
-        base_builder_format(&router->scratch, "LOADING %s", torc_status_text(TORC_LOADING));
+        const char *standby = router_map_standby_text(router_courier_map(router->courier));
+        base_builder_format(&router->scratch, "LOADING %s",
+                            standby != NULL ? standby : torc_status_text(TORC_LOADING));
         return router_fail(router, connection);
     }
     if (command->local == router_local_client_tracking && base_word_is(resp->args[2], "on") &&

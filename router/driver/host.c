@@ -210,13 +210,21 @@ static void log_second_cluster(const struct host *host, const char *warning)
              host->config->id, base_log_quote(quoted, sizeof(quoted), warning, strlen(warning)));
 }
 
-static const char *why_not_ready(void *context)
+static const char *why_out_of_service(const struct host *host)
 {
-    const struct host *host = context;
     if (host->draining)
         return "the router is stopping";
     const char *trouble = router_courier_trouble(router_courier(host->router));
     return trouble != NULL ? trouble : router_reporter_trouble(host->reporter);
+}
+
+/* A load balancer in front of two sites must send clients only to the open cluster. */
+static const char *why_not_ready(void *context)
+{
+    const struct host *host = context;
+    const char *why = why_out_of_service(host);
+    return why != NULL ? why
+                       : router_map_standby_text(router_courier_map(router_courier(host->router)));
 }
 
 static size_t report(struct host *host)
@@ -224,7 +232,7 @@ static size_t report(struct host *host)
     on_event(host);
     router_reporter_set_config(host->reporter, router_stored_report(host->stored, host->router));
     size_t count = router_reporter_send(host->reporter, host->draining, now_us() / 1000);
-    router_set_ready(host->router, why_not_ready(host) == NULL);
+    router_set_ready(host->router, why_out_of_service(host) == NULL);
     return count;
 }
 

@@ -1,6 +1,7 @@
 /* Hands each of the leader's own operations to the function that its row in wire/ops.def names. */
 #include "shard/machine/expiry/expiry_int.h"
 #include "shard/machine/machine_int.h"
+#include "shard/machine/requests/load.h"
 #include "shard/machine/txn/txn_int.h"
 #include "shard/machine/vnodes/vnodes_int.h"
 
@@ -22,6 +23,14 @@ static enum torc_status tick_run(struct shard_run *run, const struct wire_op *op
     (void)run;
     (void)op;
     return TORC_OK;
+}
+
+static enum torc_status settings_run(struct shard_run *run, const struct wire_op *op)
+{
+    const struct shard_settings before = run->machine->settings;
+    enum torc_status status = shard_settings_run(run, op);
+    shard_load_settings_changed(run, &before);
+    return status;
 }
 
 struct functions {

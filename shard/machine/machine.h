@@ -30,6 +30,7 @@
  *     'g' group32 'u' stage index32      one of its parts: locks and changes
  *     'g' group32 'x'                    the last recovery: see shard/machine/vnodes/recover.h
  *     'g' group32 'y'                    how far the sweep of the index has come: see sweep.c
+ *     'g' group32 'z'                    a standby's position in its source's history: see load.c
  *     'g' group32 'j', 'g' group32 'k'   the key journal: see shard/machine/format/journal.h
  *     'g' group32 's' ...                the sums of the other rows: see shard/machine/format/sums.h
  *     'g' group32 'b' segment32          this replica's count of bytes: see shard/machine/state/bytes.h

@@ -2,6 +2,7 @@
 #include "shard/machine/expiry/expiry_int.h"
 #include "shard/machine/format/sums.h"
 #include "shard/machine/machine_int.h"
+#include "shard/machine/requests/load.h"
 #include "shard/machine/rows/pages.h"
 #include "shard/machine/rows/split_rows.h"
 #include "shard/machine/txn/txn_int.h"
@@ -102,6 +103,8 @@ void shard_needs_request(struct shard_needs *needs, const struct wire_request *s
             key_op_name(needs, &op);
         else if (op.type == WIRE_OP_CLEAR)
             shard_walk_name(needs, &op);
+        else if (op.type == WIRE_OP_LOAD)
+            shard_load_name(needs, &op);
     }
 }
 

@@ -82,6 +82,8 @@ static enum torc_status removal_run(struct shard_run *run, const struct shard_in
 static enum torc_status items_run(struct shard_run *run, const struct wire_op *op)
 {
     struct shard_index_row item;
+    if (shard_removals_are_off(run->machine))
+        return TORC_OK;
     run->freed.more_shares = op->a;
     /* The leader finds the rows that a full entry leaves, and names them in its next one. */
     for (size_t cursor = 0;

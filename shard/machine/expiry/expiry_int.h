@@ -6,6 +6,7 @@
 
 #include "shard/machine/expiry/removal.h"
 #include "shard/machine/rows/rows_int.h"
+#include "shard/machine/state/settings.h"
 
 /* ---- expiry.c ---- */
 
@@ -34,5 +35,12 @@ void shard_sweep_begin(struct shard_run *run);
 /* Names the row that the beginning and each step write. */
 void shard_sweep_name(struct shard_needs *needs);
 shard_run_function shard_sweep_run;
+
+/* On a standby, only the source's deletions remove expired keys and garbage. Otherwise a key that the source has
+ * extended in time would lose its pages. */
+static inline bool shard_removals_are_off(const struct shard_machine *machine)
+{
+    return shard_settings_are_standby(&machine->settings) && !TORC_MUTANT(STANDBY_REMOVES_EXPIRED);
+}
 
 #endif /* TORC_SHARD_MACHINE_EXPIRY_EXPIRY_INT_H */

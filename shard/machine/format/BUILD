@@ -8,6 +8,7 @@ cc_library(
     hdrs = glob(["*.h"]),
     copts = TORC_CORE_COPTS,
     visibility = [
+        "//admin/standby:__pkg__",
         "//shard/machine:__pkg__",
         "//shard/machine/locks:__pkg__",
         "//shard/machine/memory:__pkg__",

@@ -10,6 +10,7 @@ cc_library(
     visibility = [
         "//shard/machine:__pkg__",
         "//shard/machine/requests:__pkg__",
+        "//shard/machine/rows:__pkg__",
         "//shard/machine/state:__pkg__",
         "//shard/machine/vnodes:__pkg__",
         "//tests/unit/shard:__pkg__",

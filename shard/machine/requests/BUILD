@@ -22,6 +22,7 @@ cc_library(
     deps = [
         "//base",
         "//collection",
+        "//move",
         "//ring",
         "//shard/machine/format",
         "//shard/machine/locks",

@@ -15,6 +15,7 @@
  */
 #include "base/mutant.h"
 #include "shard/machine/locks/stages_int.h"
+#include "shard/machine/requests/load.h"
 #include "shard/machine/requests/requests_int.h"
 #include "wire/cover.h"
 
@@ -128,7 +129,7 @@ static bool answer_if_kept_out(struct shard_run *run, const struct wire_request 
                                const struct shard_request_plan *plan, struct base_bytes *ret_answer)
 {
     uint32_t moved;
-    if (shard_settings_refuse(&run->machine->settings, request->client, plan->writes)) {
+    if (shard_settings_refuse(&run->machine->settings, request, plan->writes)) {
         *ret_answer =
             shard_answer_refusal(run, request->client, request->number, WIRE_REFUSED, TORC_LOADING);
         return true;

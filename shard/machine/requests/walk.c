@@ -467,7 +467,7 @@ struct shard_walk *shard_walk_new(struct shard_machine *machine, const struct wi
     bool has_op = wire_op_next(request, &cursor, &op);
     TORC_ASSERT(has_op && (op.type == WIRE_OP_SCAN || op.type == WIRE_OP_COUNT));
     TORC_ASSERT(!machine->unwritten);
-    if (shard_settings_refuse(&machine->settings, request->client, false /* writes */) ||
+    if (shard_settings_refuse(&machine->settings, request, false /* writes */) ||
         ((op.flags & WIRE_OP_COVER) != 0 &&
          !shard_vnode_owned(machine, ring_vnode(op.a, machine->config.vnode_bits))) ||
         shard_txn_has_locked(machine, request))

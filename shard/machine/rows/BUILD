@@ -25,6 +25,7 @@ cc_library(
         "//collection",
         "//ring",
         "//shard/machine/format",
+        "//shard/machine/memory",
         "//shard/machine/state",
         "//value",
         "//wire:op",

@@ -78,3 +78,25 @@ enum torc_status shard_settings_run(struct shard_run *run, const struct wire_op 
     shard_run_put(run, base_bytes_of(key, sizeof(key)), base_bytes_of(value, size));
     return TORC_OK;
 }
+
+/* A router sends these writes to hold keys still for a transaction that only reads. */
+static bool only_locks(const struct wire_op *op)
+{
+    const struct wire_op empty = wire_op_empty_write(op->key);
+    return op->type == WIRE_OP_RESERVE || wire_op_info(op->type)->kind == WIRE_KIND_STAGE ||
+           (op->type == empty.type && op->condition == empty.condition && op->a == empty.a);
+}
+
+bool shard_standby_refuses(const struct shard_settings *settings,
+                           const struct wire_request *request)
+{
+    bool is_loader = wire_client_is_loader(request->client);
+    if (!is_loader && settings->mark != WIRE_MARK_PAUSED)
+        return true;
+    struct wire_op op;
+    for (size_t cursor = 0; wire_op_next(request, &cursor, &op);) {
+        if (wire_op_writes(op.type) && !(is_loader ? op.type == WIRE_OP_LOAD : only_locks(&op)))
+            return true;
+    }
+    return false;
+}

@@ -25,12 +25,25 @@ enum {
 size_t shard_settings_request_write(uint8_t at[SHARD_SETTINGS_REQUEST_SIZE],
                                     const struct shard_settings *settings);
 
+/* Whether the group is part of a standby, paused or not. Only LOAD changes its keys and pages then. */
+static inline bool shard_settings_are_standby(const struct shard_settings *settings)
+{
+    return settings->mark == WIRE_MARK_STANDBY || settings->mark == WIRE_MARK_PAUSED;
+}
+
+/* For shard_settings_refuse. */
+bool shard_standby_refuses(const struct shard_settings *settings,
+                           const struct wire_request *request);
+
 /* Returns true if the loading mark keeps the request out. Without the mark, a loader's writes are
  * kept out: a late copy of one could replace what a client has written since. */
 static inline bool shard_settings_refuse(const struct shard_settings *settings,
-                                         struct wire_client_id client, bool writes)
+                                         const struct wire_request *request, bool writes)
 {
-    return wire_client_is_loader(client) ? writes && !settings->is_loading : settings->is_loading;
+    if (!settings->is_loading)
+        return wire_client_is_loader(request->client) && writes;
+    return shard_settings_are_standby(settings) ? shard_standby_refuses(settings, request)
+                                                : !wire_client_is_loader(request->client);
 }
 
 #endif /* TORC_SHARD_MACHINE_STATE_SETTINGS_H */

@@ -37,7 +37,7 @@ static void op_verify(const struct wire_request *request, const struct wire_op *
         TORC_ASSERT(op->a <= op->value.size);
     if (op->condition > WIRE_IF_VALUE)
         TORC_ASSERT(op->type == WIRE_OP_EXPIRE);
-    if (!internal)
+    if (!internal && op->type != WIRE_OP_LOAD)
         TORC_ASSERT(op->value.size <= 2 * limits.value_size_max);
 }
 

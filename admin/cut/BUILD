@@ -2,6 +2,8 @@ load("@rules_cc//cc:defs.bzl", "cc_library")
 
 package(default_visibility = [
     "//admin/backup:__pkg__",
+    "//admin/history:__subpackages__",
+    "//admin/standby:__pkg__",
     "//benchmarks/cuts:__pkg__",
     "//tests:__subpackages__",
 ])
@@ -35,9 +37,11 @@ cc_library(
     srcs = [
         "cut.c",
         "lines.c",
+    ],
+    hdrs = [
+        "cut.h",
         "lines.h",
     ],
-    hdrs = ["cut.h"],
     deps = [
         ":instant",
         "//admin/cli",

@@ -5,6 +5,7 @@
 enum {
     TIME_PER_PAUSE = 100,
     SAVED_INTERVALS_MAX = 5,
+    TRIES_PER_INTERVAL = 4,
     PAUSE_US_MAX = ADMIN_CUT_PAUSE_MS_MAX * 1000,
     YIELD_US_MAX = 60000000,
     INSIST_US = 500000, /* Nodes keep new long transactions waiting for twice as long. */
@@ -54,6 +55,13 @@ struct admin_cut_wish admin_budget_begin(struct admin_budget *budget, uint64_t n
     return budget->wish;
 }
 
+static void due_set(struct admin_budget *budget, uint64_t wait_us)
+{
+    if (budget->needed_us > budget->saved_us)
+        wait_us = larger(wait_us, (budget->needed_us - budget->saved_us) * TIME_PER_PAUSE);
+    budget->due_us = budget->began_us + wait_us;
+}
+
 void admin_budget_end(struct admin_budget *budget, enum admin_cut_outcome outcome,
                       uint64_t paused_us)
 {
@@ -70,7 +78,11 @@ void admin_budget_end(struct admin_budget *budget, enum admin_cut_outcome outcom
     }
     if (outcome == ADMIN_CUT_LONG_COMMIT && !budget->wish.yields)
         wait_us = smaller(wait_us, INSIST_US);
-    if (budget->needed_us > budget->saved_us)
-        wait_us = larger(wait_us, (budget->needed_us - budget->saved_us) * TIME_PER_PAUSE);
-    budget->due_us = budget->began_us + wait_us;
+    due_set(budget, wait_us);
+}
+
+void admin_budget_hurry(struct admin_budget *budget)
+{
+    due_set(budget,
+            smaller(budget->interval_us / TRIES_PER_INTERVAL, budget->due_us - budget->began_us));
 }

@@ -30,5 +30,7 @@ struct admin_cut_wish admin_budget_begin(struct admin_budget *budget, uint64_t n
 /* Pays for the try, and sets `due_us`. */
 void admin_budget_end(struct admin_budget *budget, enum admin_cut_outcome outcome,
                       uint64_t paused_us);
+/* After a try that has brought nothing: makes the next one due sooner, as far as the savings allow. */
+void admin_budget_hurry(struct admin_budget *budget);
 
 #endif /* TORC_ADMIN_CUT_BUDGET_H */

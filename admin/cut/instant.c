@@ -6,6 +6,7 @@
 
 #include "admin/cut/survey.h"
 #include "base/assert.h"
+#include "base/mutant.h"
 #include "cluster/codec.h"
 
 enum {
@@ -63,6 +64,11 @@ static bool has_failed(const struct admin_instant *instant)
     return instant->result.outcome != ADMIN_CUT_TAKEN;
 }
 
+static bool will_hold(const struct admin_instant *instant)
+{
+    return !has_failed(instant) && instant->wish.hold_ms != 0;
+}
+
 static struct peer *peer_of(struct admin_instant *instant, uint32_t id)
 {
     const struct cluster_map_node *node = cluster_map_find_node(&instant->map, id);
@@ -104,6 +110,10 @@ static bool question_send(const struct admin_instant *instant, const struct clus
                                             : TORC__WIRE__BACKUP__STEP__END;
     step.hold_ms = instant->round == HOLD ? instant->wish.hold_ms : 0;
     step.yields = instant->round == HOLD && instant->wish.yields;
+    uint8_t history[8];
+    base_put_le64(history, instant->wish.history);
+    if (instant->round == HOLD && instant->wish.history != 0)
+        step.arguments = (ProtobufCBinaryData){sizeof(history), history};
     return config->send(config->context, node, WIRE_TYPE_BACKUP, &step.base);
 }
 
@@ -136,6 +146,8 @@ static void round_begin(struct admin_instant *instant, enum round round, uint64_
         instant->survey.count = instant->newest_version = 0;
     if (round == HOLD)
         instant->held_at_us = now_us;
+    if (round == RELEASE)
+        instant->result.instant_us = now_us;
     for (uint32_t i = 0; i < instant->map.node_count; i++) {
         struct peer *peer = &instant->peers[i];
         peer->send_at_us = now_us;
@@ -191,7 +203,7 @@ static void leaders_note(struct admin_instant *instant)
     result->lacks_sums = instant->map.feature_level < CLUSTER_LEVEL_GUARDS;
     for (uint32_t g = 1; g < instant->map.group_count; g++)
         leader_note(instant, &instant->map.groups[g]);
-    for (size_t i = 0; i < result->shard_count && !has_failed(instant); i++)
+    for (size_t i = 0; i < result->shard_count && will_hold(instant); i++)
         peer_of(instant, result->leaders[i])->has_view = true;
 }
 
@@ -228,7 +240,7 @@ static enum round round_after(struct admin_instant *instant)
     case LOOK:
     case LOOK_MAP:
         leaders_note(instant);
-        return has_failed(instant) ? NONE : HOLD;
+        return will_hold(instant) ? HOLD : NONE;
     case HOLD:
         return RELEASE;
     case RELEASE:
@@ -333,7 +345,8 @@ static void step_take(struct admin_instant *instant, struct peer *peer,
         payload.size == 4 ? base_get_le32(payload.data) * UINT64_C(1000) : BASE_NEVER;
     if (instant->round == RELEASE && told_us > instant->told_us)
         instant->told_us = told_us;
-    if (result->status != TORC_OK && instant->round != END)
+    if (result->status != TORC_OK && instant->round != END &&
+        !(TORC_MUTANT(HISTORY_LAPSED_HOLD_COUNTS) && instant->round == RELEASE))
         fail(instant,
              result->status == TORC_BUSY ? ADMIN_CUT_LONG_COMMIT
              : instant->round == RELEASE ? ADMIN_CUT_LAPSED
@@ -370,20 +383,37 @@ uint64_t admin_instant_tick(struct admin_instant *instant, uint64_t now_us)
     return base_earlier(questions_send(instant, now_us), instant->deadline_us);
 }
 
-void admin_instant_begin(struct admin_instant *instant, uint64_t id, struct admin_cut_wish wish,
-                         uint64_t now_us)
+static void look_begin(struct admin_instant *instant, struct admin_cut_wish wish, uint64_t now_us)
 {
     TORC_ASSERT(instant->round == NONE);
-    TORC_ASSERT(wish.hold_ms >= 1 && wish.hold_ms <= ADMIN_HOLD_MS_MAX);
     for (uint32_t i = 0; i < instant->map.node_count; i++)
         TORC_ASSERT(!instant->peers[i].has_view);
-    instant->id = id;
     instant->wish = wish;
     instant->result.outcome = ADMIN_CUT_TAKEN;
     instant->result.failure[0] = '\0';
     instant->result.span_us = instant->result.paused_us = instant->told_us = 0;
     instant->result.shard_count = 0;
     round_begin(instant, LOOK, now_us);
+}
+
+void admin_instant_begin(struct admin_instant *instant, uint64_t id, struct admin_cut_wish wish,
+                         uint64_t now_us)
+{
+    TORC_ASSERT(wish.hold_ms >= 1 && wish.hold_ms <= ADMIN_HOLD_MS_MAX);
+    instant->id = id;
+    look_begin(instant, wish, now_us);
+}
+
+void admin_instant_look(struct admin_instant *instant, uint64_t now_us)
+{
+    look_begin(instant, (struct admin_cut_wish){0}, now_us);
+}
+
+void admin_instant_hand_over(struct admin_instant *instant)
+{
+    TORC_ASSERT(instant->round == NONE);
+    for (uint32_t i = 0; i < instant->map.node_count; i++)
+        instant->peers[i].has_view = false;
 }
 
 void admin_instant_keep(struct admin_instant *instant, uint64_t now_us)

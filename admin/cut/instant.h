@@ -19,6 +19,7 @@ struct admin_cut_wish {
     /* True: a long transaction that commits only skips the try. False: new long transactions also wait for a
      * second, so that a try within that time can succeed. */
     bool yields;
+    uint64_t history; /* Not 0: the cut is a recorder's (shard/node/backup/steps.h). */
 };
 
 enum admin_cut_outcome {
@@ -37,7 +38,8 @@ struct admin_cut_result {
     /* The longest hold of any node, to the millisecond. Unless all nodes have told theirs, it is the span. */
     uint64_t paused_us;
     /* Only if it is taken: */
-    bool lacks_sums; /* A leader cannot compare all its rows with sums. */
+    uint64_t instant_us; /* All nodes held at this time. */
+    bool lacks_sums;     /* A leader cannot compare all its rows with sums. */
     size_t shard_count;
     uint32_t shards[CLUSTER_GROUPS_MAX]; /* Ascending. The next two have the same order. */
     uint32_t leaders[CLUSTER_GROUPS_MAX];
@@ -63,10 +65,15 @@ void admin_instant_free(struct admin_instant *instant); /* NULL is a no-op. */
 /* Tries a cut, whose `id` is random. A failed try ends its views itself; after any other, begin an end. */
 void admin_instant_begin(struct admin_instant *instant, uint64_t id, struct admin_cut_wish wish,
                          uint64_t now_us);
+/* Only fetches the newest map. The result is a failure if a shard has no leader. */
+void admin_instant_look(struct admin_instant *instant, uint64_t now_us);
 /* Tells the nodes that the views are still needed. If a node has lost its view, the result becomes a failure. */
 void admin_instant_keep(struct admin_instant *instant, uint64_t now_us);
 /* Has the nodes drop the views, if there are any. */
 void admin_instant_end(struct admin_instant *instant, uint64_t now_us);
+
+/* Leaves the views to the caller, who keeps and ends them. So they may outlast the next cuts. */
+void admin_instant_hand_over(struct admin_instant *instant);
 
 /* ---- Driving ---- */
 

@@ -27,6 +27,7 @@ struct line {
 struct admin_lines {
     uv_loop_t loop;
     uv_timer_t timer;
+    uv_async_t waker;
     struct net *net;
     struct wire_id cluster;
     uint32_t incarnation;
@@ -54,6 +55,16 @@ static void on_answer(void *context, struct net_peer *peer, struct base_bytes me
 static void on_timer(uv_timer_t *timer)
 {
     uv_stop(timer->loop);
+}
+
+static void on_wake(uv_async_t *waker)
+{
+    uv_stop(waker->loop);
+}
+
+void admin_lines_wake(struct admin_lines *lines)
+{
+    uv_async_send(&lines->waker);
 }
 
 /* If all lines are taken, the one that was unused for longest goes. */
@@ -123,6 +134,8 @@ struct admin_lines *admin_lines_new(const struct wire_id *cluster, admin_lines_r
         return NULL;
     }
     uv_timer_init(&lines->loop, &lines->timer);
+    int error = uv_async_init(&lines->loop, &lines->waker, on_wake);
+    TORC_ASSERT(error == 0); /* The loop has the descriptor already. */
     ssize_t drawn = getrandom(&lines->incarnation, sizeof(lines->incarnation), 0);
     TORC_ASSERT(drawn == sizeof(lines->incarnation));
     lines->incarnation |= 1;
@@ -149,6 +162,7 @@ void admin_lines_free(struct admin_lines *lines)
     if (lines->net != NULL)
         net_close(lines->net, on_net_closed, lines);
     uv_close((uv_handle_t *)&lines->timer, NULL);
+    uv_close((uv_handle_t *)&lines->waker, NULL);
     do
         uv_run(&lines->loop, UV_RUN_NOWAIT);
     while (lines->net != NULL);

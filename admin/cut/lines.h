@@ -27,5 +27,7 @@ bool admin_lines_send(struct admin_lines *lines, const struct cluster_map_node *
                       enum wire_type type, const ProtobufCMessage *body);
 /* Delivers the messages that have come. Without any, it waits for some for at most this time. */
 void admin_lines_wait(struct admin_lines *lines, uint64_t wait_us);
+/* Ends the present wait, or else the next one. Other threads and signal handlers may call it. */
+void admin_lines_wake(struct admin_lines *lines);
 
 #endif /* TORC_ADMIN_CUT_LINES_H */

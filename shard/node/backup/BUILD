@@ -1,10 +1,29 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 load("//:torc.bzl", "TORC_CORE_COPTS")
 
-# Views of the store for backup and verify. Pure.
+# The bytes of a recorder's steps. Pure.
+cc_library(
+    name = "steps",
+    srcs = ["steps.c"],
+    hdrs = ["steps.h"],
+    copts = TORC_CORE_COPTS,
+    visibility = [
+        "//admin/history/record:__pkg__",
+        "//tests:__subpackages__",
+    ],
+    deps = [
+        "//base",
+        "//shard/machine",
+    ],
+)
+
+# Views of the store for backups, the recorder and verify. Pure.
 cc_library(
     name = "backup",
-    srcs = glob(["*.c"]) + ["backups_int.h"],
+    srcs = glob(
+        ["*.c"],
+        exclude = ["steps.c"],
+    ) + ["backups_int.h"],
     hdrs = [
         "backups.h",
         "reports.h",
@@ -16,6 +35,7 @@ cc_library(
         "//tests/unit/shard:__pkg__",
     ],
     deps = [
+        ":steps",
         "//shard/machine",
         "//shard/node/core",
         "//shard/snapshot",

@@ -12,9 +12,9 @@
 enum {
     HOLD_MS_MAX = 1000,
     UNUSED_MS_MAX = 60000,
+    RECORDER_UNUSED_MS_MAX = 20000,
     SERIES_AUDIT_MS = 3600000,
     ROWS_SIZE = 256 << 10,
-    PIECE_SIZE = 4 << 20,
 };
 
 static void end_hold(struct node_core *node, struct node_backup *backup)
@@ -28,6 +28,8 @@ static void end_hold(struct node_core *node, struct node_backup *backup)
 
 static void release(struct node_core *node, struct node_backup *backup)
 {
+    node_get_end(&backup->get);
+    base_builder_fini(&backup->summaries);
     snapshot_range_free(backup->range);
     store_snapshot_release(node->kv, backup->view);
     snapshot_key_fini(&backup->first, node->allocator);
@@ -42,8 +44,11 @@ static void end_backup(struct node_backups *backups, struct node_backup *backup)
     *backup = backups->list[--backups->count];
 }
 
-/* The only refusal with TORC_BUSY, for which the tool waits longer. */
+/* The only refusals with TORC_BUSY, for which the tool waits longer. */
 static const char committing[] = "is committing a long transaction";
+static const char still_reading[] = "is still reading the rows";
+
+static const char malformed[] = "cannot read the request; use the torc-admin of the nodes' version";
 
 /* A refusal is NULL, or the end of a sentence that begins with "node N". */
 static void answer(struct node_core *node, uint64_t route, uint64_t id, const char *refusal,
@@ -52,7 +57,8 @@ static void answer(struct node_core *node, uint64_t route, uint64_t id, const ch
     Torc__Wire__Result result = TORC__WIRE__RESULT__INIT;
     result.id = id;
     if (refusal != NULL) {
-        result.status = refusal == committing ? TORC_BUSY : TORC_CONDITION;
+        result.status =
+            refusal == committing || refusal == still_reading ? TORC_BUSY : TORC_CONDITION;
         result.text = (char *)(uintptr_t)refusal;
     }
     node_send(node, 0, route, WIRE_TYPE_BACKUP_REPLY, &result.base, rows);
@@ -100,17 +106,45 @@ static void admit_stages(struct node_core *node)
     }
 }
 
+/* A recorder uses at most two views. So its others are left over, from a lost END or from a recorder that has died,
+ * and the next point must not wait until they expire. False: backups have all their views. */
+static bool make_room(struct node_backups *backups, bool is_of_recorder)
+{
+    struct node_backup *oldest = NULL;
+    size_t count = 0;
+    for (struct node_backup *backup = backups->list; backup < backups->list + backups->count;
+         backup++) {
+        if (backup->is_of_recorder != is_of_recorder)
+            continue;
+        count++;
+        oldest = oldest == NULL || backup->used_ms < oldest->used_ms ? backup : oldest;
+    }
+    if (count == NODE_BACKUPS_MAX && is_of_recorder)
+        end_backup(backups, oldest);
+    return count < NODE_BACKUPS_MAX || is_of_recorder;
+}
+
+static struct base_builder summaries_note(struct node_core *node, bool is_of_recorder)
+{
+    struct base_builder summaries = base_builder_empty(node->allocator);
+    for (size_t i = 0; is_of_recorder && i < node->replica_count; i++) {
+        if (leads(node->replicas[i]))
+            node_summary_note(node->replicas[i], &summaries);
+    }
+    return summaries;
+}
+
 /* Returns a refusal. */
 static const char *hold(struct node_backups *backups, const Torc__Wire__Backup *request)
 {
     struct node_core *node = backups->node;
-    /* Older tools do not know the mark. A standby must be readable, for its own history and for checks. */
-    if (cluster_map_is_loading(&node->map) && node->map.settings.mark != WIRE_MARK_STANDBY &&
-        node->map.settings.mark != WIRE_MARK_PAUSED)
+    bool is_of_recorder = request->arguments.len > 0;
+    /* Older tools do not know the mark. */
+    if (cluster_map_is_loading(&node->map) && !node_mark_allows_holds(node->map.settings.mark))
         return "has only a part of the keys: a restore or an import has not ended";
     if (node_holds(node))
         return "takes part in a recovery from a lost majority, which has not ended";
-    if (backups->count == NODE_BACKUPS_MAX || node->turn.is_held)
+    if (node->turn.is_held || !make_room(backups, is_of_recorder))
         return "is busy with other backups; it drops one that was interrupted after a minute";
     if (!request->yields)
         drain_stages(node);
@@ -135,8 +169,11 @@ static const char *hold(struct node_backups *backups, const Torc__Wire__Backup *
                              .holds_until_ms = node->now_ms + hold_ms,
                              .drains_stages = !request->yields,
                              .is_before_fields = request->hold_ms == 0,
+                             .is_of_recorder = is_of_recorder,
+                             .summaries = summaries_note(node, is_of_recorder),
                              .used_ms = node->now_ms};
-    node_hold_applying(node);
+    if (!TORC_MUTANT(HISTORY_NO_HOLD))
+        node_hold_applying(node);
     return NULL;
 }
 
@@ -148,13 +185,14 @@ static bool take_read(struct node_core *node, struct node_backup *backup,
     struct base_bytes end = base_bytes_of(request->end.data, request->end.len);
     if (first.size == 0 || base_bytes_compare(first, end) >= 0)
         return false;
+    node_get_end(&backup->get);
     snapshot_key_set(&backup->first, node->allocator, first);
     snapshot_key_set(&backup->end, node->allocator, end);
     backup->reading = (struct snapshot_range_request){
         .first = base_bytes_of(backup->first.data, first.size),
         .end = base_bytes_of(backup->end.data, end.size),
         .size = ROWS_SIZE,
-        .piece_size = request->takes_pieces ? PIECE_SIZE : SIZE_MAX,
+        .piece_size = request->takes_pieces ? NODE_PIECE_SIZE : SIZE_MAX,
         .row_offset = request->takes_pieces ? request->row_offset : 0,
         /* Tools that take pieces are younger than the tables of level 7. */
         .wants_old_tables = !request->takes_pieces,
@@ -162,11 +200,13 @@ static bool take_read(struct node_core *node, struct node_backup *backup,
     return true;
 }
 
-/* Answers the parked READ, unless its rows are still on their way. */
+/* Answers the parked READ or GET, unless its rows are still on their way. */
 static void read_rows(struct node_core *node, struct node_backup *backup)
 {
     struct base_bytes rows = {0}, first = backup->reading.first;
-    enum torc_status status = snapshot_range_read(backup->range, &backup->reading, &rows);
+    bool gets = backup->get.iterator != NULL;
+    enum torc_status status = gets ? node_get_continue(&backup->get, &rows)
+                                   : snapshot_range_read(backup->range, &backup->reading, &rows);
     if (status == TORC_IO)
         return;
     const char *refusal = status == TORC_OK        ? NULL
@@ -174,10 +214,12 @@ static void read_rows(struct node_core *node, struct node_backup *backup)
                           : status == TORC_NEWER
                               ? "has keys that only torc-admin 0.18.0 or later can read"
                               : "was asked for a piece beyond its row";
-    if (status == TORC_DAMAGED && first.size >= SHARD_KEY_SPACE_SIZE)
+    /* A GET may span shards, so it does not tell which one is damaged. */
+    if (status == TORC_DAMAGED && !gets && first.size >= SHARD_KEY_SPACE_SIZE)
         node_mark_damaged(node, base_get_be32(first.data + 1));
     backup->parked.is_set = false;
     answer(node, backup->parked.route, backup->parked.id, refusal, rows);
+    node_get_end(&backup->get);
 }
 
 static struct node_backup *find(struct node_backups *backups, uint64_t cut)
@@ -189,14 +231,20 @@ static struct node_backup *find(struct node_backups *backups, uint64_t cut)
     return NULL;
 }
 
-/* Returns a refusal. A READ that is not refused sets *ret_reader, and is answered by read_rows. */
+/* Returns a refusal. A READ or GET that is not refused sets *ret_reader, and is answered by read_rows. */
 static const char *take_step(struct node_backups *backups, const Torc__Wire__Backup *request,
-                             struct node_backup **ret_reader)
+                             struct base_builder *payload, struct node_backup **ret_reader)
 {
     struct node_core *node = backups->node;
     struct node_backup *backup = find(backups, request->cut);
+    struct base_bytes arguments = base_bytes_of(request->arguments.data, request->arguments.len);
+    if (request->step == TORC__WIRE__BACKUP__STEP__REPORT)
+        return node_reports_keep(&backups->reports, request->report, node->now_ms) ? NULL
+                                                                                   : malformed;
     if (node->map.feature_level < CLUSTER_LEVEL_MEMBERS || node->greeting)
         return "is not ready for backups";
+    if (request->step == TORC__WIRE__BACKUP__STEP__TRIM)
+        return node_trim_journals(node, arguments) ? NULL : malformed;
     if (backup == NULL && request->step == TORC__WIRE__BACKUP__STEP__HOLD)
         return hold(backups, request);
     if (backup == NULL)
@@ -210,6 +258,18 @@ static const char *take_step(struct node_backups *backups, const Torc__Wire__Bac
         /* All nodes have held. But a cut that yields must not end the wait of another cut or of a CLEAR. */
         if (backup->drains_stages)
             admit_stages(node);
+        base_put_le32(base_builder_grow(payload, 4), backup->held_ms);
+        return NULL;
+    case TORC__WIRE__BACKUP__STEP__SUMMARY:
+        node_summary_answer(base_builder_bytes(&backup->summaries), arguments, payload);
+        return backup->is_of_recorder ? NULL : "does not expect this step";
+    case TORC__WIRE__BACKUP__STEP__GET:
+        if (backup->get.iterator != NULL && backup->parked.id == request->id)
+            return still_reading;
+        backup->parked.is_set = false;
+        if (!node_get_begin(&backup->get, node, backup->view, arguments, request->row_offset))
+            return malformed;
+        *ret_reader = backup;
         return NULL;
     case TORC__WIRE__BACKUP__STEP__READ:
         if (!take_read(node, backup, request))
@@ -248,23 +308,14 @@ void node_handle_backup(struct node_backups *backups, uint64_t route,
         node_handle_verify(backups, route, request);
         return;
     }
-    if (request->step == TORC__WIRE__BACKUP__STEP__REPORT) {
-        bool is_kept = node_reports_keep(&backups->reports, request->report, backups->node->now_ms);
-        answer(backups->node, route, request->id,
-               is_kept ? NULL : "does not know this kind of report", base_bytes_of(NULL, 0));
-        return;
-    }
     struct node_backup *reader = NULL;
-    const char *refusal = take_step(backups, request, &reader);
+    struct base_builder payload = base_builder_empty(backups->node->allocator);
+    const char *refusal = take_step(backups, request, &payload, &reader);
     if (request->step == TORC__WIRE__BACKUP__STEP__HOLD)
         audit_hold(backups, route, caller, request, refusal == NULL);
     if (reader == NULL) {
-        uint8_t held[4] = {0};
-        bool is_released = request->step == TORC__WIRE__BACKUP__STEP__RELEASE && refusal == NULL;
-        if (is_released)
-            base_put_le32(held, find(backups, request->cut)->held_ms);
-        answer(backups->node, route, request->id, refusal,
-               base_bytes_of(held, is_released ? sizeof(held) : 0));
+        answer(backups->node, route, request->id, refusal, base_builder_bytes(&payload));
+        base_builder_fini(&payload);
         return;
     }
     reader->parked = (struct node_parked){.is_set = true, .route = route, .id = request->id};
@@ -280,8 +331,9 @@ uint64_t node_backups_turn(struct node_backups *backups)
         struct node_backup *backup = &backups->list[i];
         if (backup->parked.is_set)
             read_rows(backups->node, backup);
+        uint64_t unused_ms = backup->is_of_recorder ? RECORDER_UNUSED_MS_MAX : UNUSED_MS_MAX;
         uint64_t end_ms = backup->holds_until_ms != BASE_NEVER ? backup->holds_until_ms
-                                                               : backup->used_ms + UNUSED_MS_MAX;
+                                                               : backup->used_ms + unused_ms;
         if (end_ms <= backups->node->now_ms)
             end_backup(backups, backup);
         else if (end_ms < at_ms)

@@ -1,0 +1,65 @@
+/*
+ * shard/node/backup/steps -- the arguments and the answers of the steps of Backup (wire/torc.proto) that a recorder
+ * takes. Nodes and recorder share this file. Numbers are little-endian.
+ *
+ * HOLD     Arguments: the u64 id of the history. The node then keeps a summary with the view.
+ * SUMMARY  Arguments: for each shard whose vnodes the recorder knows, ascending, u32 shard and u64 digest.
+ *          Answer: for each shard that the node led at the HOLD, ascending:
+ *              u32 shard, u32 flags, u32 vnodes, u32 prepared, u32 committed, u64 digest, u64 clock,
+ *              u64 history, u64 first, u64 end of the journal; then these vnodes and attempts
+ *          a vnode: u32 number, u64 epoch, and u64 rows and u64 hash of its keys, then of its pages
+ * GET      Arguments: keys of the state, strictly ascending, as packed rows without values (store/state/kv.h).
+ *          Answer: u32 n, then the packed rows that exist among the first n keys. A row of more than 4 MiB comes
+ *          alone and in pieces from `row_offset` on, and n then counts only the keys before it. While a GET waits
+ *          for the disk, the node answers each copy of it with TORC_BUSY.
+ * TRIM     Arguments: u64 history, then for each shard u32 shard and u64 position. The node passes over shards that
+ *          it does not lead, since the next TRIM makes up for that.
+ */
+#ifndef TORC_SHARD_NODE_BACKUP_STEPS_H
+#define TORC_SHARD_NODE_BACKUP_STEPS_H
+
+#include "base/builder.h"
+#include "shard/machine/format/journal.h"
+
+enum {
+    NODE_STEP_PAIR_SIZE = 12, /* A shard and its digest or position. */
+    NODE_SUMMARY_VNODE_SIZE = 44,
+    NODE_GET_KEYS_SIZE_MAX = 512 << 10,
+    NODE_GET_HEAD_SIZE = 4,
+};
+
+struct node_step_pair {
+    uint32_t shard;
+    uint64_t number;
+};
+
+void node_step_pair_add(struct base_builder *arguments, struct node_step_pair pair);
+/* Takes the first pair off *rest. False: there is none. */
+bool node_step_pair_next(struct base_bytes *rest, struct node_step_pair *ret_pair);
+
+struct node_summary_vnode { /* The shard owns it, or has sealed it. */
+    uint32_t vnode;
+    uint64_t epoch;
+    struct shard_sum keys, pages;
+};
+
+void node_summary_vnode_add(struct base_builder *vnodes, const struct node_summary_vnode *vnode);
+bool node_summary_vnode_next(struct base_bytes *rest, struct node_summary_vnode *ret_vnode);
+
+struct node_summary { /* One shard. */
+    uint32_t shard;
+    bool is_loading; /* A restore or an import has not ended. */
+    bool is_known;   /* The recorder has named this digest, so `vnodes` is empty. */
+    uint64_t digest; /* The hash of all vnodes. */
+    uint64_t clock;
+    struct shard_journal_span journal; /* Without `oldest_row`. */
+    struct base_bytes vnodes;
+    /* Attempts as txn_attempt_write writes them. A committed one may still be prepared in other shards. */
+    struct base_bytes prepared, committed;
+};
+
+void node_summary_add(struct base_builder *answer, const struct node_summary *summary);
+/* Takes the first summary off *rest, and borrows from it. False: *rest is empty, or is no summary. */
+bool node_summary_next(struct base_bytes *rest, struct node_summary *ret_summary);
+
+#endif /* TORC_SHARD_NODE_BACKUP_STEPS_H */

@@ -16,6 +16,7 @@ cc_library(
         "//admin/console:__pkg__",
         "//admin/cut:__pkg__",
         "//admin/grow:__pkg__",
+        "//admin/history:__subpackages__",
         "//admin/hot:__pkg__",
         "//admin/init:__pkg__",
         "//admin/nodes:__pkg__",

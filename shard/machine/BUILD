@@ -9,6 +9,7 @@ cc_library(
     copts = TORC_CORE_COPTS,
     visibility = [
         "//admin/backup:__pkg__",
+        "//admin/history:__subpackages__",
         "//benchmarks:__subpackages__",
         "//shard:__subpackages__",
         "//tests:__subpackages__",

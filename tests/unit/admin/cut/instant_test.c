@@ -100,7 +100,8 @@ static bool step(void)
 static void begin(bool yields)
 {
     memset(sent, 0, sizeof(sent));
-    admin_instant_begin(instant, ++cuts, (struct admin_cut_wish){HOLD_MS, yields}, now_us);
+    admin_instant_begin(instant, ++cuts,
+                        (struct admin_cut_wish){.hold_ms = HOLD_MS, .yields = yields}, now_us);
 }
 
 static enum admin_cut_outcome conclude(void)

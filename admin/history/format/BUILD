@@ -12,7 +12,9 @@ cc_library(
         "//tests:__subpackages__",
     ],
     deps = [
+        "//admin/cut:instant",
         "//base",
+        "//collection",
         "//move",
         "//ring",
         "//wire:op",

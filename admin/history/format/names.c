@@ -107,3 +107,13 @@ bool admin_history_kept_name_read(const char *name, struct admin_history_kept *r
     *ret_kept = kept;
     return true;
 }
+
+bool admin_history_folder_name_read(const char *name, uint64_t *ret_first)
+{
+    uint64_t folder;
+    if (!take(&name, ADMIN_HISTORY_POINTS, &folder, FOLDER_DIGITS) || name[0] != '/' ||
+        name[1] != '\0')
+        return false;
+    *ret_first = folder * FOLDER_POINTS;
+    return true;
+}

@@ -17,6 +17,9 @@
 #define ADMIN_HISTORY_KEPT       "kept/"
 #define ADMIN_HISTORY_NUMBER_MAX UINT64_C(999999999999)
 
+/* A point whose number is a multiple of this is whole: it has all of the state. */
+enum { ADMIN_HISTORY_WHOLE_EVERY = 200 };
+
 struct admin_history_name {
     char text[96];
 };
@@ -27,6 +30,13 @@ struct admin_history_kept {
     uint64_t floor;  /* All objects of this point and of later ones stay. At most `oldest`. */
 };
 
+/* Points stay from the floor on, and from the whole point that the oldest one's state needs. */
+static inline uint64_t admin_history_first_point(struct admin_history_kept kept)
+{
+    uint64_t whole = kept.oldest - kept.oldest % ADMIN_HISTORY_WHOLE_EVERY;
+    return kept.floor < whole ? kept.floor : whole > 0 ? whole : 1;
+}
+
 struct admin_history_name admin_history_point_name(uint64_t number);
 struct admin_history_name admin_history_object_name(const struct admin_history_object *object);
 struct admin_history_name admin_history_kept_name(struct admin_history_kept kept);
@@ -35,5 +45,7 @@ struct admin_history_name admin_history_kept_name(struct admin_history_kept kept
 bool admin_history_point_name_read(const char *name, uint64_t *ret_number);
 bool admin_history_object_name_read(const char *name, struct admin_history_object *ret_object);
 bool admin_history_kept_name_read(const char *name, struct admin_history_kept *ret_kept);
+/* Takes a folder of points with its last slash, and gets the lowest number that it could have. */
+bool admin_history_folder_name_read(const char *name, uint64_t *ret_first);
 
 #endif /* TORC_ADMIN_HISTORY_FORMAT_NAMES_H */

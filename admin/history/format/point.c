@@ -35,8 +35,6 @@ static const struct {
     FIELD(limits.key_size_max),
     FIELD(limits.value_size_max),
     FIELD(limits.request_size_max),
-    FIELD(parent_history),
-    FIELD(parent_point),
     FIELD(changed_keys),
     FIELD(deleted_keys),
     FIELD(keys),

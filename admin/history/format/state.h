@@ -5,11 +5,8 @@
 #ifndef TORC_ADMIN_HISTORY_FORMAT_STATE_H
 #define TORC_ADMIN_HISTORY_FORMAT_STATE_H
 
-#include "admin/history/format/stream.h"
+#include "admin/history/format/names.h"
 #include "wire/op.h"
-
-/* A point whose number is a multiple of this is whole. */
-enum { ADMIN_HISTORY_WHOLE_EVERY = 200 };
 
 /* ---- The head of a point ---- */
 
@@ -25,8 +22,6 @@ struct admin_history_head {
     uint64_t recovery; /* The number of the cluster's last recovery. */
     uint32_t feature_level, vnode_bits;
     struct wire_limits limits;
-    /* Not 0: before point 1, the cluster had exactly the rows of this point of another history. */
-    uint64_t parent_history, parent_point;
     /* The clients' keys among the changes, without pages, tables and code. The first number includes the
      * second. A packer counts them. */
     uint64_t changed_keys, deleted_keys;

@@ -19,12 +19,21 @@ struct admin_history_reader;
 
 enum { ADMIN_HISTORY_THREADS = 8 };
 
+/* Whether the status says that the archive itself is at fault, so that another try would not help. */
+static inline bool admin_history_is_damage(enum torc_status status)
+{
+    return status == TORC_NOT_FOUND || status == TORC_DAMAGED;
+}
+
 /* Borrows `objects`. So many threads fetch objects ahead, within a fixed amount of memory. 0: none does. */
 struct admin_history_reader *admin_history_reader_new(struct admin_objects *objects,
                                                       unsigned threads);
 void admin_history_reader_free(struct admin_history_reader *reader); /* NULL is a no-op. */
 /* Valid until the next call. */
 const char *admin_history_reader_failure(const struct admin_history_reader *reader);
+
+/* After TORC_NOT_FOUND, TORC_DAMAGED or TORC_NEWER: the object at fault. If that is a point, only `point` is set. */
+struct admin_history_object admin_history_reader_culprit(const struct admin_history_reader *reader);
 
 /* ---- Finding points ---- */
 
@@ -42,6 +51,23 @@ enum torc_status admin_history_read_newest(struct admin_history_reader *reader, 
 enum torc_status admin_history_read_head(struct admin_history_reader *reader, uint64_t number,
                                          struct admin_history_head *ret_head) TORC_MUST_CHECK;
 
+/* Gets the heads of the last point at or before the time, and of the point after it. A head has the number 0 if the
+ * span has no such point. Damage matters only if it hides the answer. */
+enum torc_status admin_history_find_time(struct admin_history_reader *reader,
+                                         const struct admin_history_span *span, uint64_t time_ms,
+                                         struct admin_history_head *ret_before,
+                                         struct admin_history_head *ret_after) TORC_MUST_CHECK;
+
+/* False ends the walk. `summary` is NULL if the point is missing or damaged; the reader's failure then says so. */
+typedef bool (*admin_history_summary_taker)(void *context, uint64_t number,
+                                            const struct admin_history_summary *summary);
+/* Walks over the points from `first` to `last`, with one request for ADMIN_HISTORY_WHOLE_EVERY of them. Only the
+ * points behind the span's last whole one take a request each. So it does not notice most damage. */
+enum torc_status admin_history_read_summaries(struct admin_history_reader *reader,
+                                              const struct admin_history_span *span, uint64_t first,
+                                              uint64_t last, admin_history_summary_taker take,
+                                              void *context) TORC_MUST_CHECK;
+
 /* ---- Reading ---- */
 
 /* Makes `state` that of the point. It goes on from the given state if that saves requests, and reads at most
@@ -49,13 +75,19 @@ enum torc_status admin_history_read_head(struct admin_history_reader *reader, ui
 enum torc_status admin_history_read_state(struct admin_history_reader *reader, uint64_t number,
                                           struct admin_history_state *state) TORC_MUST_CHECK;
 
-/* All is borrowed for the call. Each function may be NULL, and ends the walk by returning false. It must not use
- * the same reader. */
+/* Does what admin_history_state_apply does, and sets the failure. It returns TORC_DAMAGED for TORC_FOREIGN. */
+enum torc_status admin_history_read_apply(struct admin_history_reader *reader,
+                                          struct admin_history_state *state,
+                                          const struct admin_history_point *point) TORC_MUST_CHECK;
+
+/* All is borrowed for the call. Each function may be NULL, and ends the walk by returning false. It may use the
+ * same reader. */
 struct admin_history_visitor {
     bool (*begin)(void *context, const struct admin_history_point *point); /* Only for changes. */
     bool (*row)(void *context, uint32_t vnode, const struct move_row *row);
     bool (*end)(void *context, const struct admin_history_point *point); /* Only for changes. */
     void *context;
+    bool (*image_end)(void *context, uint32_t vnode); /* Also for an empty image. */
 };
 
 /* Walks over the changes of the points from `first` to `last`, and checks that each point follows the one before.

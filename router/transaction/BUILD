@@ -17,7 +17,7 @@ cc_library(
             "*/*.c",
             "*/*.h",
         ],
-        exclude = INTERFACE,
+        exclude = INTERFACE + ["receipts/*"],
     ),
     hdrs = INTERFACE,
     copts = TORC_CORE_COPTS,

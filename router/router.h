@@ -202,7 +202,7 @@ void router_leave(struct router *router);
 /* Prepares for the end of the process. No further command begins, and those under way are
  * answered. */
 void router_drain(struct router *router);
-/* Whether, after router_drain, all replies are written and all published messages sent. */
+/* Whether, after router_drain, all replies are written, all published messages sent, and no receipt is held. */
 bool router_drained(const struct router *router);
 
 /* ---- Nodes ---- */

@@ -191,6 +191,16 @@ void router_call_finish(struct router *router, struct router_call *call)
     router_connection_touch(router, connection);
 }
 
+void router_call_discard(struct router *router, struct router_call *call)
+{
+    struct router_connection *connection = call->connection;
+    TORC_ASSERT(router_is_closed(connection) && connection->call_count == 1);
+    call->pending = 0;
+    call->finished = true;
+    calls_flush(router, connection);
+    router_connection_touch(router, connection);
+}
+
 struct base_builder *router_reply_begin(struct router *router, struct router_connection *connection)
 {
     router_connection_touch(router, connection);

@@ -93,6 +93,8 @@ void router_call_run_alone(struct router_call *call);
 struct base_builder *router_call_out(struct router_call *call);
 /* Ends a call whose reply is in router_call_out. The caller must not use the call afterwards. */
 void router_call_finish(struct router *router, struct router_call *call);
+/* Ends the call of a connection without a client. No statistic of commands counts it. */
+void router_call_discard(struct router *router, struct router_call *call);
 /* Updates connection->held_size after call->out or call->pushes has changed. */
 void router_call_held(struct router_call *call);
 void router_call_free(struct router *router, struct router_call *call);

@@ -90,6 +90,18 @@ static struct router_connection *connection_new(struct router *router,
     connection->name = connection->lib_name = connection->lib_version =
         base_builder_empty(allocator);
     connection->queued = connection->watches = base_builder_empty(allocator);
+    connection->next = router->connections;
+    if (router->connections != NULL)
+        router->connections->previous = connection;
+    router->connections = connection;
+    return connection;
+}
+
+struct router_connection *router_connection_without_client(struct router *router)
+{
+    struct router_connection *connection = connection_new(router, &(struct router_peer){"", ""});
+    connection->state = ROUTER_CONNECTION_CLOSED;
+    router_login_set(router, connection, ROUTER_LOGIN_DONE, NULL);
     return connection;
 }
 
@@ -102,10 +114,6 @@ enum torc_status router_connection_opened(struct router *router, const struct ro
     }
     struct router_connection *connection = connection_new(router, peer);
     connection->slot = router->slots_free[--router->slots_free_count];
-    connection->next = router->connections;
-    if (router->connections != NULL)
-        router->connections->previous = connection;
-    router->connections = connection;
     router->slots[connection->slot] = connection;
     router->connection_count++;
     base_hash_table_add(&router->by_id, id_hash(connection->id), base_hash_pointer(connection));
@@ -203,6 +211,7 @@ bool router_connection_written(struct router *router, uint32_t slot)
     struct router_connection *connection = router_connection_at(router, slot);
     TORC_ASSERT(connection->is_writing);
     connection->is_writing = false;
+    connection->write_count++;
     connection->write_lingers = false;
     connection->served_us = router->now_us;
     router->stats.bytes_out += connection->writing.size;
@@ -328,6 +337,8 @@ static void connection_settle(struct router *router, struct router_connection *c
         (connection->blocking == ROUTER_BLOCKED &&
          (router_has_left(connection) || router->is_leaving)))
         connection->first_call->type->release(router, connection->first_call);
+    if (connection->receipts.count > 0)
+        router->dispatcher->look(router, connection);
     router_memory_count(router, connection);
     if (router_is_closed(connection) && connection->first_call == NULL && !connection->touched &&
         connection->wait != ROUTER_WAIT_ROOM && !connection->resumes)

@@ -126,6 +126,7 @@ struct router_connection {
     struct base_builder output;  /* Replies for the next write. */
     struct base_builder writing; /* Replies that the driver is writing, while is_writing. */
     bool is_writing;
+    uint64_t write_count; /* Writes that have ended. */
     bool
         is_gone; /* The client has closed its socket. Its commands are run, their replies dropped. */
     size_t held_size;       /* Bytes of replies that wait in calls for an earlier call to end. */
@@ -153,6 +154,7 @@ struct router_connection {
     struct router_key_set key_sets[2]; /* 0: single operations. 1: transactions. */
 
     enum router_blocking blocking; /* Only router_blocking_set changes it. */
+    struct router_list receipts;   /* Of its pops: router/transaction/receipts/keeper.h. */
     /* router/dispatch/order.c: the hash of the one key that its calls write, and whether its writes go as
      * transactions to keep their order. */
     uint64_t written_hash;
@@ -205,6 +207,8 @@ struct router_dispatcher {
     bool (*run)(struct router *router, struct router_connection *connection);
     /* Called when a call has ended, with the time that it took. */
     void (*ended)(struct router *router, struct router_call *call, uint64_t took_us);
+    /* Called for a touched connection that has receipts. If it is closed, it has none afterwards. */
+    void (*look)(struct router *router, struct router_connection *connection);
 };
 
 struct router {
@@ -327,6 +331,8 @@ void router_connection_touch(struct router *router, struct router_connection *co
 /* Runs waiting commands of the touched connections, and then makes the driver's actions for
  * them. */
 void router_connections_settle(struct router *router);
+/* Makes a CLOSED connection for a call of the router's own. It is freed once that call has ended. */
+struct router_connection *router_connection_without_client(struct router *router);
 /* Frees a connection and its calls. */
 void router_connection_free(struct router *router, struct router_connection *connection);
 /* Aborts on the first broken invariant. */

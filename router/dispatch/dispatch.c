@@ -230,7 +230,8 @@ static bool run(struct router *router, struct router_connection *connection)
     return true;
 }
 
-const struct router_dispatcher router_command_dispatcher = {run, router_call_ended};
+const struct router_dispatcher router_command_dispatcher = {run, router_call_ended,
+                                                            router_transactions_look};
 
 /* ---- State ---- */
 

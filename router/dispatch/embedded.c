@@ -82,8 +82,8 @@ struct router *router_embedded_new(const struct base_allocator *allocator,
     router->unix_us = unix_us;
     router_init(router, allocator, config);
     router_courier_reconfigure(courier, &config->courier);
-    embedded->dispatcher =
-        (struct router_dispatcher){.run = router->dispatcher->run, .ended = call_ended};
+    embedded->dispatcher = *router->dispatcher;
+    embedded->dispatcher.ended = call_ended;
     embedded->refusals = base_builder_empty(allocator);
     router->dispatcher = &embedded->dispatcher;
     *ret_sink = router_sink(router);

@@ -55,6 +55,7 @@ static void write_transactions(const struct router *router, struct monitor_page 
     uint64_t count;
     for (size_t i = 0; (reason = router_transactions_retries(router, i, &count)) != NULL; i++)
         monitor_page_add_by(page, MONITOR_transaction_retries_total, reason, count);
+    monitor_page_add(page, MONITOR_returned_elements_total, router->stats.elements_returned);
 }
 
 static void write_caches(const struct router *router, struct monitor_page *page)

@@ -241,7 +241,8 @@ bool router_drained(const struct router *router)
         if (at->first_call != NULL || at->output.size > 0 || at->is_writing)
             return false;
     }
-    return router->draining && router_relay_is_drained(router->relay);
+    return router->draining && router_relay_is_drained(router->relay) &&
+           router_transactions_are_drained(router);
 }
 
 /* ---- Nodes ---- */

@@ -37,7 +37,8 @@ enum {
     PROBE_MAX_MS = 1000, /* The longest such pause. */
     RESEND_MS = 500,
     FAREWELL_MS = 300, /* A router that stops waits so long for nodes to answer its last report. */
-    LEAVE_MS = 500,    /* With a cluster port, it first serves on for so long (router_leave). */
+    LEAVE_MS =
+        500, /* With a cluster port or receipts, it first serves on for so long (router_leave). */
     RUN_ID_SIZE = 41,
     SETTING_SIZE_MAX = 1024,
 };
@@ -345,7 +346,8 @@ static void on_signal(uv_signal_t *handle, int number)
     host->draining = true;
     router_clients_stop_accepting(host->clients);
     on_event(host);
-    if (host->config->resp_cluster_listen[0] != '\0') {
+    if (host->config->resp_cluster_listen[0] != '\0' ||
+        router_config_of(host->router)->pop_receipts) {
         router_leave(host->router);
         uv_timer_start(&host->leave, on_left, LEAVE_MS, 0);
     } else {

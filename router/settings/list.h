@@ -206,6 +206,10 @@
         "The router closes a client that has sent and read nothing for so many seconds, unless "   \
         "it is subscribed or waits for a command. 0: never.",                                      \
         BASE_STORED_AT_ONCE)                                                                       \
+    ROUTER(bool, pop_receipts, "pop_receipts", BOOL, 0, 0, "false",                                \
+        "Blocking pops deliver at least once: if a router dies before its client has taken an "    \
+        "element over, the element goes back to its key. It needs feature level 19.",              \
+        BASE_STORED_AT_ONCE)                                                                       \
     ROUTER(uint32_t, script_time_max_ms, "busy-reply-threshold", INTEGER, 1, 3600000, "5000",      \
         "A script is stopped after so many milliseconds, and then has done nothing. A long "       \
         "transaction has long_timeout_ms instead.",                                                \

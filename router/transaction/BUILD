@@ -17,7 +17,7 @@ cc_library(
             "*/*.c",
             "*/*.h",
         ],
-        exclude = INTERFACE + ["receipts/*"],
+        exclude = INTERFACE,
     ),
     hdrs = INTERFACE,
     copts = TORC_CORE_COPTS,

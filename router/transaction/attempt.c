@@ -6,6 +6,7 @@
 #include "router/transaction/code/catalog.h"
 #include "router/transaction/code/eval.h"
 #include "router/transaction/phase.h"
+#include "router/transaction/receipts/keeper.h"
 #include "router/transaction/retry.h"
 #include "router/transaction/run/pool.h"
 #include "router/transaction/run/slices.h"
@@ -56,7 +57,15 @@ void router_attempt_waited(struct router *router, struct router_call *call, uint
 static void conclude(struct router *router, struct router_transaction *transaction,
                      const struct router_outcome *failure)
 {
+    if (transaction->receipt != NULL && transaction->waiter == NULL) {
+        router_keeper_end_step(router, transaction, failure);
+        return;
+    }
     if (router_waiter_parks(router, transaction, failure))
+        return;
+    if (transaction->receipt != NULL && failure == NULL)
+        router_keeper_hold(router, transaction);
+    else if (transaction->receipt != NULL && router_waiter_times_out(router, transaction, failure))
         return;
     router_waiter_end(router, transaction);
     if (failure == NULL)
@@ -251,7 +260,8 @@ static bool is_unwanted(const struct router_transaction *transaction)
 {
     const struct router_connection *connection = transaction->call->connection;
     bool only_reads = (transaction->traits & ROUTER_WRITES) == 0;
-    if (transaction->waiter != NULL || (!connection->is_gone && !router_is_closed(connection)))
+    if (transaction->waiter != NULL || transaction->receipt != NULL ||
+        (!connection->is_gone && !router_is_closed(connection)))
         return false;
     return (only_reads && !transaction->is_exec) ||
            (router_is_closed(connection) && transaction->call == connection->last_call &&

@@ -6,6 +6,7 @@
 #include "router/transaction/blocking/waiters.h"
 #include "router/transaction/code/catalog.h"
 #include "router/transaction/commit/staging.h"
+#include "router/transaction/receipts/keeper.h"
 #include "router/transaction/run/slices.h"
 
 /* The sums over all transactions and batches, for which the router keeps totals or lists. */
@@ -249,4 +250,5 @@ void router_transactions_check(const struct router *router)
     router_stagings_check(router, census.staging_count);
     router_waiters_check(router, census.waiter_count);
     router_catalog_check(router);
+    router_keeper_check(router);
 }

@@ -6,6 +6,7 @@
 #include "router/command/key/call.h"
 #include "router/transaction/attempt.h"
 #include "router/transaction/code/catalog.h"
+#include "router/transaction/receipts/keeper.h"
 #include "router/transaction/retry.h"
 #include "router/transaction/run/pool.h"
 #include "router/transaction/run/predictor.h"
@@ -51,6 +52,7 @@ void router_transactions_free(const struct base_allocator *allocator,
 {
     router_catalog_free(all->catalog);
     router_waiters_free(all->waiters);
+    router_keeper_free(allocator, all->keeper);
     router_predictor_free(allocator, all->predictor);
     router_slices_free(all->spare_slices);
     base_builder_fini(&all->ops);
@@ -84,16 +86,17 @@ static size_t transaction_size(const void *work)
            transaction->monitored.capacity + transaction->called.capacity;
 }
 
+static const struct router_call_type call_type = {.done = router_attempt_done,
+                                                  .work_free = transaction_free,
+                                                  .work_size = transaction_size,
+                                                  .is_unwanted = router_withdrawal_is_due,
+                                                  .release = router_waiter_release,
+                                                  .waited = router_attempt_waited};
+
 void router_transaction_begin(struct router *router, struct router_connection *connection,
                               const struct router_command *command, bool is_exec)
 {
-    static const struct router_call_type type = {.done = router_attempt_done,
-                                                 .work_free = transaction_free,
-                                                 .work_size = transaction_size,
-                                                 .is_unwanted = router_withdrawal_is_due,
-                                                 .release = router_waiter_release,
-                                                 .waited = router_attempt_waited};
-    router_transaction_new(router, connection, command, is_exec, &type);
+    router_transaction_new(router, connection, router_table(router), command, is_exec, &call_type);
 }
 
 enum router_begun router_transaction_of_command(struct router *router,
@@ -108,8 +111,10 @@ enum router_begun router_transaction_of_command(struct router *router,
                                                        .arg_count = resp->arg_count,
                                                        .database = connection->database});
     router_transaction_begin(router, connection, command, false /* is_exec */);
-    if (router_command_has(command, COLLECTION_BLOCKS))
+    if (router_command_has(command, COLLECTION_BLOCKS)) {
         router_waiter_begin(router, connection->last_call->work);
+        router_receipt_prepare(router, connection->last_call->work);
+    }
     if (command->code != NULL)
         router_call_run_alone(connection->last_call);
     return ROUTER_BEGUN_CALL;
@@ -140,6 +145,33 @@ const char *router_transactions_retries(const struct router *router, size_t inde
         return NULL;
     *ret_count = router_transactions_of(router)->retries[reason];
     return router_retry_name((enum router_retry)reason);
+}
+
+/* ---- Receipts ---- */
+
+void router_transactions_look(struct router *router, struct router_connection *connection)
+{
+    router_keeper_look(router, connection);
+}
+
+bool router_transactions_are_drained(const struct router *router)
+{
+    return router_keeper_is_idle(router);
+}
+
+/* A step claims its index as a pop does. So a drop shares the commit of its worker's next pop. */
+static void receipt_steps_begin(struct router *router)
+{
+    static const struct router_command step = {.name = "", .flags = ROUTER_FLAG_MAY_WRITE};
+    static const struct router_command_table table = {&step, 1};
+    router_keeper_turn(router);
+    for (struct router_receipt *receipt; (receipt = router_keeper_next(router)) != NULL;) {
+        struct router_connection *connection = router_connection_without_client(router);
+        router_statement_append(&table, &connection->queued,
+                                &(struct router_statement){.command = &step});
+        router_transaction_new(router, connection, &table, &step, false /* is_exec */, &call_type);
+        router_receipt_attach(router, connection->last_call->work, receipt);
+    }
 }
 
 /* ---- Claims ---- */
@@ -387,6 +419,8 @@ uint64_t router_transactions_start(struct router *router)
 {
     struct router_transactions *all = router_transactions_of(router);
     router_catalog_release(router);
+    if (all->keeper != NULL || router->config.pop_receipts)
+        receipt_steps_begin(router);
     if (all->changed || router->now_us >= all->lapse_at_us)
         form_batches(router);
     advance_ready(all);
@@ -394,8 +428,10 @@ uint64_t router_transactions_start(struct router *router)
     router_waiters_turn(router);
     uint64_t stagings_at_us = router_stagings_turn(router);
     router_connections_settle(router);
+    uint64_t keeper_at_us = all->keeper != NULL ? router_keeper_wake_at_us(router) : BASE_NEVER;
     return (all->changed && all->first != NULL) || all->yielded.first != NULL
                ? router->now_us
-               : base_earlier(base_earlier(all->lapse_at_us, catalog_at_us),
-                              base_earlier(router_waiters_wake_at_us(router), stagings_at_us));
+               : base_earlier(
+                     base_earlier(base_earlier(all->lapse_at_us, catalog_at_us), keeper_at_us),
+                     base_earlier(router_waiters_wake_at_us(router), stagings_at_us));
 }

@@ -37,6 +37,11 @@ void router_transactions_wake(void *router, uint64_t token);
 const char *router_transactions_retries(const struct router *router, size_t index,
                                         uint64_t *ret_count);
 
+/* For the dispatcher's `look`. */
+void router_transactions_look(struct router *router, struct router_connection *connection);
+/* Whether the router holds no receipt, and has no step of one to begin. */
+bool router_transactions_are_drained(const struct router *router);
+
 /* Goes on with the transactions that have their answers, and with long scripts. Once in a turn. */
 void router_transactions_resume(struct router *router);
 /* Begins the transactions that need not wait any more. Returns when the next turn is due. */

@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "base/deadline.h"
 #include "base/mutant.h"
+#include "collection/words.h"
 #include "ring/token.h"
 #include "router/resp/reply.h"
 #include "router/transaction/state/batch.h"
@@ -440,12 +441,14 @@ static void wait_end(struct router *router, struct router_transaction *transacti
     router_transaction_succeed(router, transaction);
 }
 
-/* Null would say that the keys had nothing, which no try has seen. So a first try ends with an error. */
+/* Null would say that the keys had nothing, which no try has seen. So a first try ends with an error. But
+ * receipts are for job queues, some of whose workers exit at an error. */
 bool router_waiter_gives_up(struct router *router, struct router_transaction *transaction,
                             struct router_outcome *failure)
 {
     const struct router_waiter *waiter = transaction->waiter;
-    if (waiter->wait.has_waited) {
+    if (waiter->wait.has_waited ||
+        (transaction->receipt != NULL && !router_has_left(connection_of(waiter)))) {
         wait_end(router, transaction);
         return true;
     }
@@ -502,6 +505,30 @@ static void timer_set(struct router *router, struct router_waiter *waiter)
     router_timers_set(&waiters_of(router)->timers, &waiter->timer, at_us);
 }
 
+/* Whether the failure has cost no element. */
+static bool is_harmless(const struct router_transaction *transaction,
+                        const struct router_outcome *failure)
+{
+    return failure->type == ROUTER_NOTHING_DONE ||
+           (failure->type == ROUTER_UNKNOWN && transaction->receipt != NULL);
+}
+
+/* The command may not have run, so this reads the timeout itself. */
+bool router_waiter_times_out(struct router *router, struct router_transaction *transaction,
+                             const struct router_outcome *failure)
+{
+    const struct router_statement *pop = &transaction->statements.list[0];
+    const struct router_waiter *waiter = transaction->waiter;
+    size_t word = pop->command->keys_of != NULL ? 1 : pop->arg_count - 1;
+    double seconds;
+    if (!is_harmless(transaction, failure) || router_has_left(connection_of(waiter)) ||
+        !collection_score_parse(pop->args[word], true /* is_strict */, &seconds) || seconds <= 0 ||
+        seconds * 1000000 > (double)(router->now_us - waiter->began_us))
+        return false;
+    wait_end(router, transaction);
+    return true;
+}
+
 bool router_waiter_parks(struct router *router, struct router_transaction *transaction,
                          const struct router_outcome *failure)
 {
@@ -512,7 +539,7 @@ bool router_waiter_parks(struct router *router, struct router_transaction *trans
     TORC_ASSERT(!waiter->is_parked);
     /* A client that waits anyway also waits for a shard that has no leader. */
     if (failure == NULL ? !waiter->wait.blocks
-                        : failure->type != ROUTER_NOTHING_DONE || !waiter->wait.has_waited)
+                        : !is_harmless(transaction, failure) || !waiter->wait.has_waited)
         return false;
     if (!waiter->wait.has_waited)
         router_blocking_set(router, connection_of(waiter), ROUTER_BLOCKED);

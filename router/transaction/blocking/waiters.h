@@ -58,6 +58,11 @@ void router_waiter_saw(struct router_waiter *waiter, size_t index, struct base_b
 bool router_waiter_parks(struct router *router, struct router_transaction *transaction,
                          const struct router_outcome *failure);
 
+/* The first try of a pop with a receipt has failed. True: its timeout has passed, and it has ended with null.
+ * If it has taken an element, the receipt brings that back. */
+bool router_waiter_times_out(struct router *router, struct router_transaction *transaction,
+                             const struct router_outcome *failure);
+
 /* ---- The turn ---- */
 
 /* A leader has written a collection with this token. */

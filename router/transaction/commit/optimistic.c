@@ -7,6 +7,7 @@
 #include "router/command/users/users.h"
 #include "router/transaction/commit/commit.h"
 #include "router/transaction/code/eval.h"
+#include "router/transaction/receipts/steps.h"
 #include "router/transaction/run/execute.h"
 #include "router/transaction/run/pool.h"
 #include "router/transaction/commit/staging.h"
@@ -74,6 +75,8 @@ void router_optimistic_begin(struct router_batch *batch)
         want_all(batch, &at->last_keys);
         for (size_t i = 0; i < at->statements.count && !router_batch_overflows(batch); i++)
             router_execute_want(batch, &at->statements.list[i]);
+        if (at->receipt != NULL)
+            router_receipt_want(batch, at->receipt);
         if (at->locks_since_unix_us != 0 && (batch->locks_since_unix_us == 0 ||
                                              at->locks_since_unix_us < batch->locks_since_unix_us))
             batch->locks_since_unix_us = at->locks_since_unix_us;
@@ -240,6 +243,8 @@ static enum router_progress statement_run(struct router_batch *batch,
         router_execute_later(&execution);
     if (command->code != NULL)
         return code_run(&execution);
+    if (transaction->waiter != NULL || transaction->receipt != NULL)
+        return router_receipt_run(&execution);
     return router_command_is_local(command) ? ROUTER_DONE : router_execute(&execution);
 }
 

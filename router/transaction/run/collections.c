@@ -430,6 +430,8 @@ void router_collections_run(const struct router_execution *execution)
                                       execution->out);
     else if (run.wait != NULL)
         run.wait->blocks = false;
+    if (has_run && batch->reply_copy != NULL)
+        base_builder_append(batch->reply_copy, base_builder_bytes(&reply));
     batch->space.copied += reply.size;
     base_builder_fini(&reply);
     if (batch->space.wanted == NULL && !batch->overflows)

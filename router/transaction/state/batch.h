@@ -108,9 +108,11 @@ struct router_batch {
     struct router_eval eval;
     struct router_slices *slices; /* Not NULL: a command is in the middle of its run (slices.h). */
     uint64_t seed;                /* For the next command on collections. 0: none has run. */
-    size_t command_count;         /* Commands on keys that have ended. */
-    size_t page_stop_count;       /* How often a command has stopped for pages. */
-    size_t scouted_count;         /* Later statements that were tried (collections.h). */
+    struct base_builder
+        *reply_copy;        /* Not NULL: it gets that command's reply (collection/reply.h). */
+    size_t command_count;   /* Commands on keys that have ended. */
+    size_t page_stop_count; /* How often a command has stopped for pages. */
+    size_t scouted_count;   /* Later statements that were tried (collections.h). */
     struct router_prediction prediction;
     struct router_call *walk;
     const char *no_time; /* Not NULL: a read had this in its outcome. */

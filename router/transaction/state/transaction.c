@@ -11,6 +11,7 @@
 #include "router/command/users/users.h"
 #include "router/resp/reply.h"
 #include "router/transaction/state/events.h"
+#include "router/transaction/state/receipt.h"
 
 enum { LOCAL_REPLIES_SIZE_MAX = 16 << 20 }; /* An EXEC makes them all in one turn. */
 
@@ -294,6 +295,8 @@ void router_transaction_free(struct router *router, struct router_transaction *t
     transaction->call->connection->transactions_size -= transaction->counted_size;
     transaction->call->work = NULL;
     acl_user_release(transaction->user);
+    if (transaction->receipt != NULL)
+        router_receipt_free(router->allocator, transaction->receipt);
     router_statements_fini(&transaction->statements);
     base_builder_fini(&transaction->watches);
     base_builder_fini(&transaction->last_keys);
@@ -316,6 +319,7 @@ static void exec_show(struct router *router, const struct router_transaction *tr
 }
 
 void router_transaction_new(struct router *router, struct router_connection *connection,
+                            const struct router_command_table *table,
                             const struct router_command *command, bool is_exec,
                             const struct router_call_type *type)
 {
@@ -324,7 +328,7 @@ void router_transaction_new(struct router *router, struct router_connection *con
     struct router_transaction *transaction = base_alloc(router->allocator, sizeof(*transaction));
     *transaction = (struct router_transaction){
         .call = router_command_call(router, connection, command, type),
-        .statements = router_statements_take(router_table(router), &connection->queued),
+        .statements = router_statements_take(table, &connection->queued),
         .watches = is_exec ? connection->watches : empty,
         .is_exec = is_exec,
         .user = acl_user_hold(connection->user),
@@ -446,7 +450,7 @@ static void reply_give(struct base_builder *reply, struct base_builder *out)
     *reply = empty;
 }
 
-void router_transaction_succeed(struct router *router, struct router_transaction *transaction)
+void router_transaction_run_deferred(struct router *router, struct router_transaction *transaction)
 {
     struct router_connection *connection = transaction->call->connection;
     struct router_statements deferred =
@@ -456,6 +460,13 @@ void router_transaction_succeed(struct router *router, struct router_transaction
         router_statement_run_local(router, connection, &deferred.list[i], &router->discarded);
     }
     router_statements_fini(&deferred);
+}
+
+void router_transaction_succeed(struct router *router, struct router_transaction *transaction)
+{
+    struct router_connection *connection = transaction->call->connection;
+    if (transaction->deferred.size > 0)
+        router_transaction_run_deferred(router, transaction);
     if (transaction->is_exec && !transaction->is_void)
         exec_complete(router, transaction);
     connection->reply_size_mean = connection->reply_size_mean / 2 + transaction->reply.size / 2;

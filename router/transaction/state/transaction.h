@@ -131,7 +131,9 @@ struct router_transaction {
     uint64_t code_asked_us; /* When it came. */
 
     struct router_waiter *waiter; /* Not NULL: it is a blocking command (waiters.h). */
-    struct router_batch *batch;   /* NULL: it waits. */
+    /* Not NULL: a pop stores this receipt. Without a waiter: the transaction is a later step of the receipt. */
+    struct router_receipt *receipt;
+    struct router_batch *batch; /* NULL: it waits. */
     struct router_transaction *previous, *next, *next_in_batch;
 };
 
@@ -157,6 +159,7 @@ struct router_transactions {
     size_t slices_size;
     struct router_catalog *catalog;
     struct router_waiters *waiters;
+    struct router_keeper *keeper;    /* NULL: the router has never used receipts. */
     struct router_staging *stagings; /* A list, for their timers. */
     /* A bit for the hash of each key that the router itself computes on. A plain write of a collection
      * joins those batches, whose commits it would make fail. */
@@ -192,8 +195,9 @@ static inline bool router_nodes_watch(const struct router *router)
 }
 
 /* Makes a waiting transaction of connection->queued, as the work of a new call of this type. For an
- * EXEC it takes connection->watches too. */
+ * EXEC it takes connection->watches too. `table` has the rows of the statements. */
 void router_transaction_new(struct router *router, struct router_connection *connection,
+                            const struct router_command_table *table,
                             const struct router_command *command, bool is_exec,
                             const struct router_call_type *type);
 /* The transaction must be in no batch. */
@@ -210,6 +214,8 @@ bool router_transaction_has_claimed(const struct router_transaction *transaction
 /* Whether it needs a group without a leader. Transactions on healthy groups must not share its fate. */
 bool router_transaction_lacks_leader(const struct router *router,
                                      const struct router_transaction *transaction);
+/* Publishes the messages and notifications of a transaction that has taken effect. */
+void router_transaction_run_deferred(struct router *router, struct router_transaction *transaction);
 /* Both end a transaction that is in no batch, and free it. */
 void router_transaction_succeed(struct router *router, struct router_transaction *transaction);
 void router_transaction_fail(struct router *router, struct router_transaction *transaction,

@@ -27,3 +27,18 @@ filegroup(
         ("scans", ["no_scan_misses_a_key_while_routers_restart"], ["long"]),
     ]
 ]
+
+[
+    sh_test(
+        name = name + "_test",
+        size = "large",
+        srcs = ["receipts.py"],
+        args = cases,
+        data = [":three_routers"],
+        tags = ["process"] + tags,
+    )
+    for name, cases, tags in [
+        ("receipts", ["elements_outlive_their_router"], []),
+        ("receipts_long", ["a_paused_router_loses_nothing", "a_backup_has_the_receipts", "busy_workers_lose_nothing"], ["long"]),
+    ]
+]

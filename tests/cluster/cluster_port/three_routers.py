@@ -45,6 +45,12 @@ class Cluster(processes.Cluster):
             wait_until(lambda router=router: not answers(self.ordinary(router)), "the router asks for the password")
         self.options["password"] = PASSWORD
 
+    def use_receipts(self):
+        self.admin("config", "set", "pop_receipts=on", expect=0)
+        for router in ROUTERS:
+            wait_until(lambda router=router: self.ordinary(router).config_get("pop_receipts") == {"pop_receipts": "true"},
+                       "the router has the setting")
+
     def begin(self, nodes=3):
         self.create(nodes)
         for router in ROUTERS[1:]:

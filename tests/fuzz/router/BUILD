@@ -57,3 +57,9 @@ torc_fuzz_test(
         "//wire:envelope",
     ],
 )
+
+torc_fuzz_test(
+    name = "receipt_rows_fuzz",
+    corpus = glob(["corpus/receipt_rows/*"]),
+    deps = ["//router/transaction"],
+)

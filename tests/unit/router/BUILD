@@ -354,6 +354,9 @@ cc_library(
         "transaction/blocking/timers_test",
         "transaction/blocking/waiters_test",
         "transaction/commit/withdrawal_test",
+        "transaction/receipts/keeper_test",
+        "transaction/receipts/steps_test",
+        "transaction/state/receipt_rows_test",
         "transaction/run/increx_test",
     ]
 ]

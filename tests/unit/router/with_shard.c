@@ -271,6 +271,25 @@ void with_shard_add_silent_client(const char *lines)
     with_shard_wait(0);
 }
 
+static void router_start(const struct router_config *config)
+{
+    with_shard.router = router_new(fixture->allocator, config, now_us());
+    mail.size = 0;
+    for (uint32_t i = 0; i < CLIENTS; i++) {
+        cr_assert_eq(small_open(with_shard.router), i);
+        replies[i].size = 0;
+    }
+    with_shard_wait(0);
+}
+
+void with_shard_restart(void)
+{
+    struct router_config config = *router_config_of(with_shard.router);
+    config.courier.client.low++;
+    router_free(with_shard.router);
+    router_start(&config);
+}
+
 static void begin(uint32_t level)
 {
     struct router_config config = small_config();
@@ -286,13 +305,10 @@ static void begin(uint32_t level)
     on_machine_init(fixture, PAGE_SIZE);
     fixture->level = level;
     feed = shard_feed_new(fixture->allocator, fixture->machine, 1 /* group */);
-    with_shard.router = router_new(fixture->allocator, &config, now_us());
     mail = base_builder_empty(fixture->allocator);
-    for (uint32_t i = 0; i < CLIENTS; i++) {
-        cr_assert_eq(small_open(with_shard.router), i);
+    for (uint32_t i = 0; i < CLIENTS; i++)
         replies[i] = mail;
-    }
-    with_shard_wait(0);
+    router_start(&config);
 }
 
 void with_shard_begin(void)
@@ -325,6 +341,13 @@ void with_shard_begin_fields(const char *classes)
 {
     cr_assert(router_keyspace_read(base_bytes_text(classes), &keyspace_events));
     begin(CLUSTER_LEVEL_FIELDS);
+}
+
+void with_shard_begin_receipts(const char *classes)
+{
+    cr_assert(router_keyspace_read(base_bytes_text(classes), &keyspace_events));
+    begin(CLUSTER_LEVEL_HISTORY);
+    with_shard.router->config.pop_receipts = true;
 }
 
 void with_shard_end(void)

@@ -41,6 +41,12 @@ void with_shard_begin_events(const char *classes);
 /* The same at feature level 18, from which fields expire. */
 void with_shard_begin_fields(const char *classes);
 
+/* The same at feature level 19, with the setting pop_receipts. */
+void with_shard_begin_receipts(const char *classes);
+
+/* Replaces the router by a new one with new connections, as after a crash. */
+void with_shard_restart(void);
+
 /* Applies STAGE_STEPs until none is due, and frees garbage between them as a leader does. */
 void with_shard_finish_stages(uint64_t abandoned);
 

@@ -1,5 +1,5 @@
 #!/bin/bash
-# models_test.sh CHECK replication|recovery|stages|confirm -- searches these models of docs/models completely, and
+# models_test.sh CHECK replication|recovery|stages|confirm|history -- searches these models of docs/models completely, and
 # expects no error. With each planted bug, the search must find an error. Also checks that the functions exist which
 # the README and the models name.
 set -uo pipefail
@@ -110,7 +110,28 @@ search_confirm() {
     done
 }
 
+search_history() {
+    export PAN_FLAGS="-O0 -DMEMLIM=1000"
+    local bug
+    states_min=20000
+    holds points.pml ""
+    for bug in NO_HOLD LAPSED_HOLD_COUNTS NO_OVERLAY OWNERS_JOURNAL_ONLY OVERFLOW_IGNORED NO_GAP_AFTER_RECOVER \
+        JOURNAL_MISSES_WRITE; do
+        finds points.pml "-DBUG_$bug"
+    done
+    holds standby.pml ""
+    for bug in LATE_LOAD_COUNTS SAME_VERSION MARK_UNAWAITED TARGET_UNSTORED TARGET_IGNORED INCOMPLETE_TARGET \
+        PROMOTED_MID_LOAD NO_COMPARE REMOVES_EXPIRED; do
+        finds standby.pml "-DBUG_$bug"
+    done
+    holds switch.pml ""
+    for bug in ONE_SHARD_AWAITED PREPARED_UNAWAITED EARLIER_CUT_COUNTS OPENS_UNLOADED OPENS_BEFORE_POINT; do
+        finds switch.pml "-DBUG_$bug"
+    done
+}
+
 case $2 in
+history) search_history ;;
 confirm) search_confirm ;;
 stages) search_stages ;;
 replication) search_replication ;;

@@ -38,13 +38,11 @@ void shard_journal_close(struct shard_machine *machine)
 
 /* ---- At the end of an entry ---- */
 
-/* Returns the number of rows that have become full. */
-static uint64_t stream_append(struct shard_run *run, struct base_bytes bytes)
+static void stream_append(struct shard_run *run, struct base_bytes bytes)
 {
     struct shard_machine *machine = run->machine;
     struct shard_journal_span *span = &machine->journal.span;
     uint8_t *open = open_row(machine), key[SHARD_JOURNAL_ROW_KEY_SIZE];
-    uint64_t first_row = span->end / ROW_SIZE;
     for (size_t at = 0; at < bytes.size;) {
         size_t used = span->end % ROW_SIZE;
         size_t size = bytes.size - at < ROW_SIZE - used ? bytes.size - at : ROW_SIZE - used;
@@ -58,7 +56,6 @@ static uint64_t stream_append(struct shard_run *run, struct base_bytes bytes)
         span->end += size;
         at += size;
     }
-    return span->end / ROW_SIZE - first_row;
 }
 
 /* Gives up the stream before `position`, and deletes some of its rows. */
@@ -93,7 +90,7 @@ static void history_change(struct shard_run *run, uint64_t history)
     span->history = history;
     if (!has_ever_owned(machine))
         return;
-    (void)stream_append(run, base_bytes_of(zeros, ROW_SIZE - span->end % ROW_SIZE));
+    stream_append(run, base_bytes_of(zeros, ROW_SIZE - span->end % ROW_SIZE));
     stream_drop(run, span->end, SHARD_JOURNAL_TRIM_ROWS);
 }
 
@@ -113,16 +110,15 @@ void shard_journal_store(struct shard_run *run)
     uint64_t history =
         shard_sums_first_count(machine->sums)->is_done ? machine->settings.history.id : 0;
     const struct shard_journal_span before = *span;
-    uint64_t added_rows = 0;
+    /* An entry makes room for its own records. If the limit was lowered, TRIM deletes the rest. */
+    uint64_t rows_max = (journal->records.size + ROW_SIZE - 1) / ROW_SIZE;
     if (journal->records.size > 0)
-        added_rows = stream_append(run, base_builder_bytes(&journal->records));
+        stream_append(run, base_builder_bytes(&journal->records));
     base_builder_clear(&journal->records);
     if (span->history != history)
         history_change(run, history);
-    /* The open row grows too. If the limit was lowered, TRIM deletes the rest. */
     if (history != 0)
-        stream_drop(run, first_within(span, machine->settings.history.journal_size_max),
-                    added_rows + 1);
+        stream_drop(run, first_within(span, machine->settings.history.journal_size_max), rows_max);
     if (!journal->is_trimmed && memcmp(&before, span, sizeof(before)) == 0)
         return;
     uint8_t key[SHARD_KEY_STATE_SIZE];

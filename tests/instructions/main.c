@@ -39,8 +39,10 @@ static const char *processor_name(void)
 
 static void run_all(uint32_t first, uint32_t count)
 {
-    for (const struct workload *one = workloads; one < workloads + workload_count; one++)
-        clients_run(clusters[one->has_many_shards], one->make, first, count);
+    for (const struct workload *one = workloads; one < workloads + workload_count; one++) {
+        if (!one->has_history)
+            clients_run(clusters[one->has_many_shards], one->make, first, count);
+    }
 }
 
 /* Nodes do some work on each full second. A workload that meets such a second only in some builds would drift. */
@@ -68,9 +70,33 @@ static void prepare(void)
         wait_for_begin(clients_cluster(clusters[i]));
 }
 
+/* The journals have their limit from the start, so the count includes the deletion of their rows. */
+static void begin_history(struct clients *clients, const struct workload *workload)
+{
+    static char archive[] = "archive";
+    struct traffic_cluster *cluster = clients_cluster(clients);
+    Torc__Wire__SetHistory change = TORC__WIRE__SET_HISTORY__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    change.id = place.id = 1;
+    change.journal_size_max = 4 << 10;
+    change.archive = archive;
+    change.settings_version = traffic_cluster_map(cluster)->settings.version;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_HISTORY;
+    place.set_history = &change;
+    for (uint32_t node = 1; node <= traffic_cluster_map(cluster)->node_count; node++)
+        traffic_cluster_ask(cluster, node, WIRE_TYPE_PLACE, &place.base);
+    for (int ms = 0; ms < SECOND_MS / 2; ms++)
+        traffic_cluster_step(cluster);
+    TORC_ASSERT(traffic_cluster_map(cluster)->settings.history.id == change.id);
+    clients_run(clients, workload->make, 0, 2 * WARM_COUNT);
+    wait_for_begin(cluster);
+}
+
 static void count_here(const struct workload *workload, enum traffic_party party)
 {
     struct clients *clients = clusters[workload->has_many_shards];
+    if (workload->has_history)
+        begin_history(clients, workload);
     count_begin(party);
     clients_run(clients, workload->make, WARM_COUNT + TRANSLATED_COUNT, workload->count);
     traffic_cluster_drain(clients_cluster(clients));

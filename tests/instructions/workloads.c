@@ -169,6 +169,7 @@ static void add_job(struct operation *operation)
 const struct workload workloads[] = {
     {.name = "set", .make = set, .count = 1024},
     {.name = "set-new", .make = set_new, .count = 512},
+    {.name = "set-history", .make = set, .count = 1024, .has_history = true},
     {.name = "get", .make = get, .count = 1024},
     {.name = "hset", .make = hset, .count = 512},
     {.name = "multi", .make = multi, .count = 256},

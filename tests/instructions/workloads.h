@@ -15,7 +15,8 @@ struct workload {
     operation_make *make;
     uint32_t count; /* Operations that are counted. */
     bool has_many_shards;
-    bool is_planted; /* It runs only if it is named. */
+    bool has_history; /* Shards keep their key journals. No recorder runs. */
+    bool is_planted;  /* It runs only if it is named. */
 };
 
 extern const struct workload workloads[];

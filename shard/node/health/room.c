@@ -100,7 +100,7 @@ static void judge_groups(struct node_health *health)
         shard_service_set_shortage(replica->service, &shortage);
         /* A resting leader would not trim its key journal. */
         if (shortage.any_full && shard_service_has_to_trim(replica->service))
-            replica->dirty = true;
+            node_wake_replica(replica);
         if (health->room.full && shortage.node == 0 && shard_service_leads(replica->service))
             node_hand_over_to(node, replica, roomy, "the disk of this node is nearly full");
     }

@@ -29,6 +29,12 @@ torc_fuzz_test(
 )
 
 torc_fuzz_test(
+    name = "journal_fuzz",
+    corpus = glob(["corpus/journal/*"]),
+    deps = ["//shard/machine"],
+)
+
+torc_fuzz_test(
     name = "cost_fuzz",
     corpus = glob(["corpus/cost/*"]),
     deps = [

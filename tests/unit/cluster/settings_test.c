@@ -121,3 +121,55 @@ Test(settings, loading_mark_belongs_to_its_source)
     cr_assert(!cluster_map_is_loading(&map) && map.settings.version == 2);
     end();
 }
+
+static enum torc_status set_history(uint64_t id, uint64_t size_max, const char *archive,
+                                    uint64_t settings_version)
+{
+    Torc__Wire__SetHistory change = TORC__WIRE__SET_HISTORY__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    change.id = id;
+    change.ends = archive == NULL;
+    change.journal_size_max = size_max;
+    if (archive != NULL)
+        change.archive = (char *)(uintptr_t)archive;
+    change.settings_version = settings_version;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_HISTORY;
+    place.set_history = &change;
+    return apply(&place);
+}
+
+Test(settings, a_history_needs_its_level_and_all_its_fields)
+{
+    begin(CLUSTER_LEVEL_HISTORY - 1);
+    cr_assert_eq(set_history(7, MIB, "a", 0), TORC_UNSUPPORTED);
+    end();
+    begin(CLUSTER_LEVEL_HISTORY);
+    cr_assert_eq(set_history(0, MIB, "a", 0), TORC_INVALID);
+    cr_assert_eq(set_history(7, CLUSTER_JOURNAL_LIMIT_MIN - 1, "a", 0), TORC_INVALID);
+    cr_assert_eq(set_history(7, MIB, "", 0), TORC_INVALID);
+    cr_assert_eq(set_history(7, MIB, "a\n", 0), TORC_INVALID);
+    end();
+}
+
+/* Only its id changes or ends a history, a repeated change does nothing, and a late copy of the change that began
+ * an ended history does not begin it again. */
+Test(settings, a_cluster_has_one_history)
+{
+    struct base_bytes bytes;
+    begin(CLUSTER_LEVEL_HISTORY);
+    for (int i = 0; i < 2; i++)
+        cr_assert_eq(set_history(7, MIB, "a", 0), TORC_OK);
+    cr_assert_eq(set_history(8, MIB, "b", 1), TORC_EXISTS);
+    cr_assert_eq(set_history(8, 0, NULL, 1), TORC_EXISTS);
+    cr_assert_eq(set_history(7, MIB / 2, "a", 1), TORC_OK);
+    cluster_map_encode(&map, map.allocator, &bytes);
+    cr_assert_eq(cluster_map_decode(bytes, &map), TORC_OK);
+    base_free(map.allocator, (void *)(uintptr_t)bytes.data, bytes.size);
+    cr_assert(map.settings.history.id == 7 && map.settings.history.journal_size_max == MIB / 2);
+    cr_assert_str_eq(map.settings.archive, "a");
+    for (int i = 0; i < 2; i++)
+        cr_assert_eq(set_history(7, 0, NULL, 2), TORC_OK);
+    cr_assert_eq(set_history(7, MIB, "a", 0), TORC_STALE);
+    cr_assert(map.settings.history.id == 0 && map.settings.version == 3);
+    end();
+}

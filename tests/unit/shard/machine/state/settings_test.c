@@ -86,3 +86,47 @@ Test(settings, retry_is_answered_from_its_record)
     }
     fixture_fini(&fixture);
 }
+
+/* Nodes below feature level 19 refuse the long form, so only a history or a new kind of mark may use it. */
+Test(settings, the_long_form_is_only_for_what_is_new)
+{
+    uint8_t request[SHARD_SETTINGS_REQUEST_SIZE];
+    struct shard_settings all[] = {
+        {.version = 1, .is_loading = true},
+        {.version = 2, .is_loading = true, .mark = WIRE_MARK_PAUSED},
+        {.version = 3, .history = {UINT64_MAX, UINT64_C(5) << 30}},
+        {.version = 4},
+    };
+    fixture_init(&fixture);
+    for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
+        all[i].limits = fixture.config.limits;
+        size_t size = shard_settings_request_write(request, &all[i]);
+        cr_assert_eq(size == sizeof(request), i == 1 || i == 2);
+        fixture_request_encoded(&fixture, base_bytes_of(request, size));
+        fixture_apply(&fixture);
+        fixture_write(&fixture);
+        fixture_reopen(&fixture);
+        const struct shard_settings stored = fixture_info(&fixture).settings;
+        cr_assert(stored.is_loading == all[i].is_loading && stored.mark == all[i].mark);
+        cr_assert_arr_eq(&stored.history, &all[i].history, sizeof(stored.history));
+    }
+    fixture_fini(&fixture);
+}
+
+Test(settings, contradictions_are_malformed)
+{
+    uint8_t request[SHARD_SETTINGS_REQUEST_SIZE];
+    struct shard_settings all[] = {
+        {.version = 1, .mark = WIRE_MARK_STANDBY},
+        {.version = 1, .is_loading = true, .mark = WIRE_MARK_COUNT},
+        {.version = 1, .history = {.id = 7}},
+    };
+    fixture_init(&fixture);
+    for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
+        all[i].limits = fixture.config.limits;
+        size_t size = shard_settings_request_write(request, &all[i]);
+        fixture_request_encoded(&fixture, base_bytes_of(request, size));
+        cr_assert_eq(fixture_apply_bytes(&fixture, fixture_entry(&fixture)), TORC_MALFORMED);
+    }
+    fixture_fini(&fixture);
+}

@@ -10,7 +10,7 @@
 
 static struct trio *trio;
 /* By role. Each key's first byte is its role, and the record lacks the first key. */
-static struct access_caller callers[ACCESS_ROLE_ADMIN + 1];
+static struct access_caller callers[ACCESS_ROLE_BACKUP + 1];
 static const struct access_caller cluster_key = {.proof = ACCESS_PROOF_CLUSTER_KEY};
 
 static uint64_t version_on(uint32_t id)
@@ -72,7 +72,7 @@ static void serve_at(uint32_t level)
     trio_init(trio);
     cr_assert(trio_run_until_serving(trio, 5000));
     trio_raise_level(trio, level);
-    for (unsigned role = 0; role <= ACCESS_ROLE_ADMIN; role++)
+    for (unsigned role = 0; role <= ACCESS_ROLE_BACKUP; role++)
         callers[role] = (struct access_caller){ACCESS_PROOF_KEY, {(uint8_t)role}, "10.0.0.7"};
 }
 
@@ -111,15 +111,15 @@ static const struct row {
     struct base_bytes body;
     const char *roles;
 } rows[] = {
-    {WIRE_TYPE_MAP_REQUEST, BODY(""), "crova"},
+    {WIRE_TYPE_MAP_REQUEST, BODY(""), "crovab"},
     {WIRE_TYPE_HELLO, BODY(""), "croa"},
     {WIRE_TYPE_REQUEST, BODY(""), "croa"},
     {WIRE_TYPE_REQUESTS, BODY(""), "croa"},
     {WIRE_TYPE_RELAY, BODY(""), "oa"},
-    {WIRE_TYPE_ACCESS_REQUEST, BODY(""), "oa"},
+    {WIRE_TYPE_ACCESS_REQUEST, BODY(""), "oab"},
     {WIRE_TYPE_ACCESS_REQUEST, BODY("\x10\x01"), "a"}, /* wants_keys */
-    {WIRE_TYPE_STATUS_REQUEST, BODY(""), "va"},
-    {WIRE_TYPE_STATUS_REQUEST, BODY("\x12\x00"), "a"},     /* vnode_rows */
+    {WIRE_TYPE_STATUS_REQUEST, BODY(""), "vab"},
+    {WIRE_TYPE_STATUS_REQUEST, BODY("\x12\x00"), "ab"},    /* vnode_rows */
     {WIRE_TYPE_STATUS_REQUEST, BODY("\xb0\x09\x01"), "a"}, /* reserve_stop_ms */
     {WIRE_TYPE_STATUS_REQUEST, BODY("\xb8\x09\x01"), "a"}, /* withdraw_stop */
     {WIRE_TYPE_PLACE, BODY(""), "a"},
@@ -127,8 +127,14 @@ static const struct row {
     {WIRE_TYPE_PLACE, BODY("\xca\x01\x03\x2a\x01x"), "oa"},       /* delete_users */
     {WIRE_TYPE_PLACE, BODY("\xca\x01\x03\x12\x01x"), "a"},        /* revoke_keys */
     {WIRE_TYPE_PLACE, BODY("\xca\x01\x04\x1a\x00\x20\x01"), "a"}, /* add_keys, and users */
+    {WIRE_TYPE_PLACE, BODY("\x92\x02\x00"), "ab"},                /* set_history */
     {WIRE_TYPE_INIT, BODY(""), "a"},
-    {WIRE_TYPE_BACKUP, BODY(""), "a"},
+    {WIRE_TYPE_BACKUP, BODY(""), "ab"},
+    {WIRE_TYPE_BACKUP, BODY("\x18\x03"), "ab"},                    /* READ */
+    {WIRE_TYPE_BACKUP, BODY("\x18\x08"), "a"},                     /* DROP, a step of verify */
+    {WIRE_TYPE_BACKUP, BODY("\x18\x0b"), "ab"},                    /* TRIM */
+    {WIRE_TYPE_BACKUP, BODY("\x18\x0c\xea\x0d\x00"), "ab"},        /* REPORT of a recorder */
+    {WIRE_TYPE_BACKUP, BODY("\x18\x0c\xea\x0d\x02\x08\x01"), "a"}, /* REPORT of a standby */
     {WIRE_TYPE_RECOVER, BODY(""), "a"},
     {WIRE_TYPE_DIAGNOSE, BODY(""), "a"},
     {WIRE_TYPE_BEACON, BODY(""), ""},
@@ -139,7 +145,7 @@ static const struct row {
 static void check_row(uint32_t id, const struct access_caller *caller, enum access_role role,
                       const struct row *row)
 {
-    bool may = strchr(row->roles, "-crova"[role]) != NULL;
+    bool may = strchr(row->roles, "-crovab"[role]) != NULL;
     trio_call_as(trio, caller);
     cr_assert_eq(give(id, 0, row->type, row->body) != TORC_DENIED, may, "%s of %s",
                  wire_type_name(row->type), access_role_name(role));
@@ -300,6 +306,15 @@ Test(node_access_level, a_record_needs_level_9, .fini = tear_down)
     cr_assert_eq(trio_sent(trio, WIRE_TYPE_ACCESS_REQUEST), 0);
     cr_assert_eq(add_key(ACCESS_ROLE_ADMIN), TORC_OK);
     cr_assert_eq(trio_newest_map(trio)->access_version, 1);
+}
+
+/* An older node could not read a record with the role. */
+Test(node_access, the_role_backup_needs_level_19)
+{
+    cr_assert_eq(add_key(ACCESS_ROLE_BACKUP), TORC_UNSUPPORTED);
+    trio_raise_level(trio, CLUSTER_LEVEL_HISTORY);
+    cr_assert_eq(add_key(ACCESS_ROLE_BACKUP), TORC_OK);
+    check_all_types(1, &callers[ACCESS_ROLE_BACKUP], ACCESS_ROLE_BACKUP);
 }
 
 /* A node that has missed the entry and the leader's notice gets the record from a peer, after the next map. */

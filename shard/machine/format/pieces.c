@@ -103,9 +103,16 @@ uint8_t *shard_pieces_room(const struct base_allocator *allocator, size_t size,
 struct shard_join shard_join_begin(const struct base_allocator *allocator,
                                    const struct shard_data *head)
 {
-    struct shard_join join = {.head = *head};
+    struct shard_join join = {.head = *head, .lacks_pending = shard_has_pending(head)};
     join.at = shard_pieces_room(allocator, head->value.size, &join.whole);
     return join;
+}
+
+void shard_join_pending(struct shard_join *join, struct base_bytes row)
+{
+    TORC_ASSERT(join->count == 0);
+    if (join->lacks_pending && shard_pending_bytes_read(row, &join->pending))
+        join->lacks_pending = false;
 }
 
 bool shard_join_add(struct shard_join *join, struct base_bytes key, struct base_bytes piece)
@@ -114,13 +121,15 @@ bool shard_join_add(struct shard_join *join, struct base_bytes key, struct base_
         piece.size != shard_piece_size(&join->head, join->count))
         return false;
     memcpy(join->at + (size_t)join->count++ * join->head.piece_size, piece.data, piece.size);
+    shard_pending_bytes_apply(&join->pending, join->at);
     join->hash += shard_sum_of_row(key, piece).hash;
     return true;
 }
 
 bool shard_join_is_whole(const struct shard_join *join)
 {
-    return join->count == shard_piece_count(&join->head) && join->hash == join->head.pieces_hash;
+    return join->count == shard_piece_count(&join->head) &&
+           join->hash == shard_pieces_hash(&join->head) && !join->lacks_pending;
 }
 
 enum torc_status shard_pieces_join(const struct base_allocator *allocator, struct store_kv *kv,
@@ -129,6 +138,11 @@ enum torc_status shard_pieces_join(const struct base_allocator *allocator, struc
 {
     struct shard_piece_keys keys = shard_piece_keys_new(allocator, head_key);
     struct shard_join join = shard_join_begin(allocator, head);
+    struct store_value row;
+    if (join.lacks_pending && store_kv_get(kv, view, head_key, &row) == TORC_OK) {
+        shard_join_pending(&join, row.bytes);
+        store_value_release(&row);
+    }
     for (bool fits = true; fits && join.count < shard_piece_count(head);) {
         struct base_bytes key = shard_piece_key(&keys, join.count);
         struct store_value piece;

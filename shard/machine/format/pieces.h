@@ -6,12 +6,13 @@
  *     'b' group32 token64 size16 key index32      the bytes from index * piece size on
  *
  * All pieces but the last are full. The head has the sum of their hashes (sums.h). With it, a value is
- * deleted without reading its pieces, and a copy of the whole value is checked.
+ * deleted without reading its pieces, and a copy of the whole value is checked. The head of a HyperLogLog
+ * may also have bytes that are newer than its piece (pending_bytes.h).
  */
 #ifndef TORC_SHARD_MACHINE_FORMAT_PIECES_H
 #define TORC_SHARD_MACHINE_FORMAT_PIECES_H
 
-#include "shard/machine/format/keys.h"
+#include "shard/machine/format/pending_bytes.h"
 #include "store/state/kv.h"
 
 enum {
@@ -65,9 +66,14 @@ struct shard_join {
     uint8_t *at;
     uint32_t count; /* Pieces that were added. */
     uint64_t hash;
+    struct shard_pending_bytes pending;
+    bool lacks_pending; /* The head has pending bytes, and `pending` does not. */
 };
 struct shard_join shard_join_begin(const struct base_allocator *allocator,
                                    const struct shard_data *head);
+/* Takes the pending bytes from the stored row of the head, if it has any. Call it before the first piece is added.
+ * Otherwise such a value never becomes whole. */
+void shard_join_pending(struct shard_join *join, struct base_bytes row);
 /* Adds the next piece. False: there is no further piece of that size. */
 bool shard_join_add(struct shard_join *join, struct base_bytes key, struct base_bytes piece);
 /* Whether all pieces were added, and have the hash that the head names. */

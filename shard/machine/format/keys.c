@@ -1,6 +1,7 @@
 #include "shard/machine/format/keys.h"
 
 #include "base/assert.h"
+#include "shard/machine/format/pending_bytes.h"
 #include "base/key.h"
 #include "move/entry.h"
 
@@ -253,8 +254,12 @@ static enum torc_status split_head_read(struct base_bytes bytes, struct shard_da
         .value = {NULL, base_get_le32(bytes.data + 32)},
         .piece_size = base_get_le32(bytes.data + 36),
     };
-    if (bytes.size != SHARD_SPLIT_HEAD_SIZE || head.version == 0 || head.expiry_ms > INT64_MAX ||
-        head.value.size == 0 || head.piece_size == 0)
+    bool has_pending = shard_has_pending(&head);
+    if (has_pending && head.value.size != SHARD_PENDING_PIECE_SIZE)
+        return TORC_DAMAGED;
+    if (bytes.size != (has_pending ? (size_t)SHARD_PENDING_HEAD_SIZE : SHARD_SPLIT_HEAD_SIZE) ||
+        head.version == 0 || head.expiry_ms > INT64_MAX || head.value.size == 0 ||
+        head.piece_size == 0)
         return TORC_DAMAGED;
     *ret_data = head;
     return TORC_OK;

@@ -111,7 +111,8 @@ static void pieces_delete(struct shard_run *run, struct base_bytes head_key,
     struct shard_sum change = {0};
     for (uint32_t i = 0; i < shard_piece_count(head); i++)
         batch_delete(run, shard_piece_key(&keys, i));
-    shard_sum_subtract(&change, (struct shard_sum){shard_piece_count(head), head->pieces_hash});
+    shard_sum_subtract(&change,
+                       (struct shard_sum){shard_piece_count(head), shard_pieces_hash(head)});
     shard_sums_change(machine->sums, run->batch, shard_piece_key(&keys, 0), change);
     shard_piece_keys_free(&keys);
     machine->work += shard_pieces_deletion_work(head, head_key.size);

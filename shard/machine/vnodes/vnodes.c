@@ -169,9 +169,10 @@ static void pieces_seek(struct shard_vnode_scan *scan)
 }
 
 static void join_begin(struct shard_vnode_scan *scan, struct base_bytes head_key,
-                       const struct shard_data *head)
+                       const struct shard_data *head, struct base_bytes row)
 {
     scan->join = shard_join_begin(scan->allocator, head);
+    shard_join_pending(&scan->join, row);
     scan->piece_keys = shard_piece_keys_new(scan->allocator, head_key);
     scan->is_joining = true;
     scan->has_sought = false;
@@ -243,7 +244,7 @@ static enum torc_status row_read(struct shard_vnode_scan *scan, bool may_wait)
     if (status == TORC_OK)
         status = row_decode(state_key, value, &data, &scan->row);
     if (status == TORC_OK && data.piece_size != 0)
-        join_begin(scan, state_key, &data);
+        join_begin(scan, state_key, &data, value);
     return status;
 }
 

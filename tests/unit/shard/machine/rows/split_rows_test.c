@@ -256,7 +256,8 @@ static void assert_no_stray_piece(const struct fixture *fixture)
         cr_assert_eq(shard_pieces_join(fixture->allocator, fixture->kv, NULL, key, &head, &value),
                      TORC_OK);
         store_value_release(&value);
-        shard_sum_add(&named, (struct shard_sum){shard_piece_count(&head), head.pieces_hash});
+        shard_sum_add(&named,
+                      (struct shard_sum){shard_piece_count(&head), shard_pieces_hash(&head)});
     }
     store_iterator_free(rows);
     cr_assert_eq(named.rows, fixture_space_count(fixture, SHARD_PIECE_SPACE));

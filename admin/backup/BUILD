@@ -3,8 +3,8 @@ load("@rules_cc//cc:defs.bzl", "cc_library")
 # The files of a backup.
 cc_library(
     name = "archive",
-    srcs = ["archive.c"],
-    hdrs = ["archive.h"],
+    srcs = glob(["archive*.c"]),
+    hdrs = glob(["archive*.h"]),
     visibility = [
         "//admin/redis:__pkg__",
         "//tests:__subpackages__",
@@ -12,6 +12,8 @@ cc_library(
     deps = [
         "//access",
         "//admin/cli",
+        "//admin/objects",
+        "//admin/objects:open",
         "//base",
         "//base:jansson",
         "//base:whole_file",
@@ -24,11 +26,11 @@ cc_library(
     name = "backup",
     srcs = glob(
         ["*.c"],
-        exclude = ["archive.c"],
+        exclude = ["archive*.c"],
     ),
     hdrs = glob(
         ["*.h"],
-        exclude = ["archive.h"],
+        exclude = ["archive*.h"],
     ),
     visibility = [
         "//admin/redis:__pkg__",
@@ -45,6 +47,8 @@ cc_library(
         "//admin/client",
         "//admin/cut",
         "//admin/cut:instant",
+        "//admin/objects",
+        "//admin/objects:open",
         "//admin/settings",
         "//base",
         "//base:jansson",

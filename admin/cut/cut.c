@@ -250,6 +250,8 @@ bool admin_cut_read(struct admin_cut *cut, const struct admin_row_range *range)
     Torc__Wire__Backup request = TORC__WIRE__BACKUP__INIT;
     request.step = TORC__WIRE__BACKUP__STEP__READ;
     request.takes_pieces = true;
+    static uint8_t knows_pending = 1;
+    request.arguments = (ProtobufCBinaryData){sizeof(knows_pending), &knows_pending};
     request.first =
         (ProtobufCBinaryData){range->first.size, (uint8_t *)(uintptr_t)range->first.data};
     request.end = (ProtobufCBinaryData){range->end.size, (uint8_t *)(uintptr_t)range->end.data};

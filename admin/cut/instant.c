@@ -428,6 +428,11 @@ void admin_instant_end(struct admin_instant *instant, uint64_t now_us)
     round_begin(instant, END, now_us);
 }
 
+bool admin_instant_holds(const struct admin_instant *instant)
+{
+    return instant->round == HOLD;
+}
+
 const struct admin_cut_result *admin_instant_result(const struct admin_instant *instant)
 {
     return &instant->result;

@@ -83,6 +83,9 @@ void admin_instant_receive(struct admin_instant *instant, const struct wire_enve
 /* Returns when it is due again. BASE_NEVER: the task is over. */
 uint64_t admin_instant_tick(struct admin_instant *instant, uint64_t now_us);
 
+/* Whether nodes may hold until the machine gets their answers. */
+bool admin_instant_holds(const struct admin_instant *instant);
+
 /* Both stay at their addresses. They change only during a task. */
 const struct admin_cut_result *admin_instant_result(const struct admin_instant *instant);
 const struct cluster_map *admin_instant_map(const struct admin_instant *instant);

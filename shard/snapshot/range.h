@@ -33,6 +33,9 @@ struct snapshot_range_request {
     bool wants_old_tables;
     bool
         is_before_fields; /* The reader would take a timed or extended head (collection/head.h) for damage. */
+    /* The reader cannot decode a head with pending bytes (shard/machine/format/pending_bytes.h). It gets the whole value
+     * in the place of that head, and passes over the piece. */
+    bool is_before_pending;
 };
 
 /* Gets the next packed rows (store/state/kv.h), which are valid until the next call. They are empty only at the end.

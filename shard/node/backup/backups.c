@@ -196,7 +196,8 @@ static bool take_read(struct node_core *node, struct node_backup *backup,
         .row_offset = request->takes_pieces ? request->row_offset : 0,
         /* Tools that take pieces are younger than the tables of level 7. */
         .wants_old_tables = !request->takes_pieces,
-        .is_before_fields = backup->is_before_fields};
+        .is_before_fields = backup->is_before_fields,
+        .is_before_pending = request->arguments.len == 0};
     return true;
 }
 

@@ -5,6 +5,7 @@
 #define TORC_SHARD_NODE_BACKUP_BACKUPS_INT_H
 
 #include "shard/node/backup/backups.h"
+#include "shard/node/backup/steps.h"
 #include "shard/snapshot/range.h"
 #include "shard/snapshot/rows.h"
 
@@ -65,12 +66,6 @@ struct node_backups {
     uint64_t series_route, series_audited_ms;
     struct node_reports reports;
 };
-
-/* Under any other loading mark a cluster has only a part of its keys. A standby needs holds for its own history. */
-static inline bool node_mark_allows_holds(enum wire_mark mark)
-{
-    return mark == WIRE_MARK_STANDBY || mark == WIRE_MARK_PAUSED;
-}
 
 /* gets.c */
 /* Ends the last GET, and copies the keys of a new one. False: they are not valid. */

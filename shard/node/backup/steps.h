@@ -3,6 +3,7 @@
  * takes. Nodes and recorder share this file. Numbers are little-endian.
  *
  * HOLD     Arguments: the u64 id of the history. The node then keeps a summary with the view.
+ * READ     Arguments: u8 1, from each tool that knows heads with pending bytes (shard/machine/format/pending_bytes.h).
  * SUMMARY  Arguments: for each shard whose vnodes the recorder knows, ascending, u32 shard and u64 digest.
  *          Answer: for each shard that the node led at the HOLD, ascending:
  *              u32 shard, u32 flags, u32 vnodes, u32 prepared, u32 committed, u64 digest, u64 clock,
@@ -27,6 +28,12 @@ enum {
     NODE_GET_KEYS_SIZE_MAX = 512 << 10,
     NODE_GET_HEAD_SIZE = 4,
 };
+
+/* Under any other loading mark a cluster has only a part of its keys. A standby needs holds for its own history. */
+static inline bool node_mark_allows_holds(enum wire_mark mark)
+{
+    return mark == WIRE_MARK_STANDBY || mark == WIRE_MARK_PAUSED;
+}
 
 struct node_step_pair {
     uint32_t shard;

@@ -27,5 +27,8 @@ cc_library(
     name = "open",
     srcs = ["open.c"],
     hdrs = ["open.h"],
-    deps = [":objects"],
+    deps = [
+        ":objects",
+        "//admin/objects/s3",
+    ],
 )

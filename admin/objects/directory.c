@@ -200,7 +200,7 @@ static enum admin_objects_status remove_object(struct admin_objects *objects, co
 /* ---- Reading ---- */
 
 static enum admin_objects_status read_file(struct admin_objects *objects, const char *name, int fd,
-                                           struct base_builder *bytes)
+                                           size_t size_max, struct base_builder *bytes)
 {
     struct stat facts;
     if (fstat(fd, &facts) != 0)
@@ -210,7 +210,7 @@ static enum admin_objects_status read_file(struct admin_objects *objects, const 
     if (facts.st_size > ADMIN_OBJECT_SIZE_MAX)
         return admin_objects_fail(objects, ADMIN_OBJECTS_FAILED, name,
                                   "cannot be read: it is larger than any object");
-    size_t size = (size_t)facts.st_size;
+    size_t size = (size_t)facts.st_size < size_max ? (size_t)facts.st_size : size_max;
     base_builder_reserve(bytes, size);
     while (bytes->size < size) {
         ssize_t count = read(fd, bytes->data + bytes->size, size - bytes->size);
@@ -223,16 +223,22 @@ static enum admin_objects_status read_file(struct admin_objects *objects, const 
     return ADMIN_OBJECTS_OK;
 }
 
-static enum admin_objects_status get(struct admin_objects *objects, const char *name,
-                                     struct base_builder *bytes)
+static enum admin_objects_status get_front(struct admin_objects *objects, const char *name,
+                                           size_t size, struct base_builder *bytes)
 {
     char path[PATH_MAX];
     int fd = open(path_of(objects, name, path), O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     if (fd < 0)
         return is_missing(objects) ? ADMIN_OBJECTS_NOT_FOUND : fail(objects, name, "read");
-    enum admin_objects_status status = read_file(objects, name, fd, bytes);
+    enum admin_objects_status status = read_file(objects, name, fd, size, bytes);
     close(fd);
     return status;
+}
+
+static enum admin_objects_status get(struct admin_objects *objects, const char *name,
+                                     struct base_builder *bytes)
+{
+    return get_front(objects, name, SIZE_MAX, bytes);
 }
 
 /* ---- Listing ---- */
@@ -395,8 +401,13 @@ static void close_handle(struct admin_objects *objects)
 
 static struct admin_objects *handle_of(const char *path, size_t size)
 {
-    static const struct admin_objects_calls calls = {put,           get,  list,
-                                                     remove_object, twin, close_handle};
+    static const struct admin_objects_calls calls = {.put = put,
+                                                     .get = get,
+                                                     .list = list,
+                                                     .remove = remove_object,
+                                                     .twin = twin,
+                                                     .close = close_handle,
+                                                     .get_front = get_front};
     struct directory *directory = base_alloc_zero(base_allocator_system(), sizeof(*directory));
     directory->head.calls = &calls;
     memcpy(directory->head.location, path, size);

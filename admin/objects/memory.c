@@ -170,8 +170,12 @@ static void close_handle(struct admin_objects *objects)
 
 static struct admin_objects *handle_of(struct contents *contents)
 {
-    static const struct admin_objects_calls calls = {put,           get,  list,
-                                                     remove_object, twin, close_handle};
+    static const struct admin_objects_calls calls = {.put = put,
+                                                     .get = get,
+                                                     .list = list,
+                                                     .remove = remove_object,
+                                                     .twin = twin,
+                                                     .close = close_handle};
     struct memory *memory = base_alloc(base_allocator_system(), sizeof(*memory));
     *memory = (struct memory){{.calls = &calls, .location = "memory"}, contents};
     lock(&memory->head)->handle_count++;

@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/assert.h"
+
 enum { LOCATION_SHOWN_MAX = 300 }; /* Leaves room for the name and the reason. */
 
 bool admin_object_name_is_valid(const char *name)
@@ -81,12 +83,24 @@ enum admin_objects_status admin_objects_put_new(struct admin_objects *objects, c
 enum admin_objects_status admin_objects_get(struct admin_objects *objects, const char *name,
                                             struct base_builder *bytes)
 {
+    return admin_objects_get_front(objects, name, SIZE_MAX, bytes);
+}
+
+enum admin_objects_status admin_objects_get_front(struct admin_objects *objects, const char *name,
+                                                  size_t size, struct base_builder *bytes)
+{
+    TORC_ASSERT(size > 0);
     bytes->size = 0;
-    enum admin_objects_status status = check_name(objects, name)
-                                           ? objects->calls->get(objects, name, bytes)
-                                           : ADMIN_OBJECTS_FAILED;
+    if (!check_name(objects, name))
+        return ADMIN_OBJECTS_FAILED;
+    enum admin_objects_status status =
+        size < ADMIN_OBJECT_SIZE_MAX && objects->calls->get_front != NULL
+            ? objects->calls->get_front(objects, name, size, bytes)
+            : objects->calls->get(objects, name, bytes);
     if (status != ADMIN_OBJECTS_OK)
         bytes->size = 0;
+    if (bytes->size > size)
+        bytes->size = size;
     return status == ADMIN_OBJECTS_NOT_FOUND
                ? admin_objects_fail(objects, status, name, "is missing")
                : status;

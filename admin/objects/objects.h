@@ -5,7 +5,8 @@
  * succeeded survives a power failure. The store does not check the contents: callers keep their own checksums.
  *
  * A name looks like "a/b/c". Its parts are not empty, do not begin with a dot, and have no control characters.
- * The name of an object must not also be the folder of another. Folders exist only through their objects.
+ * Folders exist only through their objects. Beside "a/b", avoid the name "a", which a directory cannot hold, and
+ * "a-1" or "a.x", which some S3 stores list out of order.
  *
  * All calls block, and print nothing. Only one thread at a time may use a handle.
  */
@@ -37,7 +38,8 @@ enum admin_objects_status {
 struct admin_objects_query {
     const char *prefix; /* NULL: "". It may end in the middle of a part. */
     const char *after;  /* NULL: "". */
-    /* Lists only folders, like "a/b/" for the prefix "a/": each name is cut after the first slash behind the prefix. */
+    /* Lists only folders, like "a/b/" for the prefix "a/": each name is cut after the first slash behind the prefix.
+     * Some S3 stores still show a folder for a while after its last object has gone. */
     bool folders;
     uint32_t count_max; /* 0: all. */
 };
@@ -60,6 +62,9 @@ struct admin_objects_calls {
     enum admin_objects_status (*remove)(struct admin_objects *objects, const char *name);
     struct admin_objects *(*twin)(struct admin_objects *objects);
     void (*close)(struct admin_objects *objects);
+    /* Optional. It may return more than `size` bytes, as `get` does in its place. */
+    enum admin_objects_status (*get_front)(struct admin_objects *objects, const char *name,
+                                           size_t size, struct base_builder *bytes);
 };
 
 /* The first member of each store's own struct. */
@@ -88,7 +93,8 @@ void admin_objects_close(struct admin_objects *objects);
 
 /* ---- Objects ---- */
 
-/* Adds or replaces. OK, FAILED, UNKNOWN. */
+/* Adds or replaces. A try that has timed out may reach S3 late, even after OK, so do not give a name other bytes
+ * unless the old ones would do no harm. OK, FAILED, UNKNOWN. */
 enum admin_objects_status admin_objects_put(struct admin_objects *objects, const char *name,
                                             struct base_bytes bytes) TORC_MUST_CHECK;
 /* Of several writers of a name, at most one gets OK, unless their bytes are equal. OK, EXISTS, FAILED, UNKNOWN. */
@@ -97,6 +103,10 @@ enum admin_objects_status admin_objects_put_new(struct admin_objects *objects, c
 /* Replaces the contents of `bytes`, and empties it unless OK. OK, NOT_FOUND, FAILED. */
 enum admin_objects_status admin_objects_get(struct admin_objects *objects, const char *name,
                                             struct base_builder *bytes) TORC_MUST_CHECK;
+/* The same for the first `size` > 0 bytes, or all of a shorter object. */
+enum admin_objects_status admin_objects_get_front(struct admin_objects *objects, const char *name,
+                                                  size_t size,
+                                                  struct base_builder *bytes) TORC_MUST_CHECK;
 /* Fetches page after page. It leaves out files whose names no object can have, and may or may not show changes that
  * happen meanwhile. OK, FAILED. */
 enum admin_objects_status admin_objects_list(struct admin_objects *objects,

@@ -1,7 +1,8 @@
 #include "admin/objects/open.h"
 
-#include <stdio.h>
 #include <string.h>
+
+#include "admin/objects/s3/s3.h"
 
 bool admin_objects_is_remote(const char *location)
 {
@@ -14,6 +15,5 @@ struct admin_objects *admin_objects_open(const char *location, bool may_create,
 {
     if (!admin_objects_is_remote(location))
         return admin_objects_directory(location, may_create, failure);
-    snprintf(failure, ADMIN_OBJECTS_FAILURE_SIZE, "the location must be a directory");
-    return NULL;
+    return admin_objects_s3(location, ADMIN_S3_TIMES, failure);
 }

@@ -14,6 +14,7 @@
 #include "access/codec.h"
 #include "admin/cli/progress.h"
 #include "admin/cli/report.h"
+#include "admin/objects/open.h"
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/hash.h"
@@ -28,6 +29,7 @@ enum {
     FORMAT_WITH_COLLECTIONS = 3,
     FORMAT_WITH_CODE = 4,
     FORMAT_WITH_NEW_HEADS = 5, /* An older tool would call timed or extended heads damaged. */
+    MANIFEST_SIZE_MAX = 64 << 10,
     BLOCK_HEAD_SIZE = 12,
     RECORD_HEAD_SIZE = 16,
     BLOCK_SIZE_WANTED = 1 << 20,
@@ -37,9 +39,9 @@ enum {
 /* The flags of a record. Formats 1 and 2 have none. */
 enum { IS_COLLECTION = 1, CONTINUES = 2, HAS_MORE = 4, FLAGS_ALL = 7 };
 
-#define KEYS         "keys.torc"
-#define USERS        "users.torc"
-#define MANIFEST     "backup.json"
+#define KEYS         ADMIN_ARCHIVE_KEYS
+#define USERS        ADMIN_ARCHIVE_USERS
+#define MANIFEST     ADMIN_ARCHIVE_MANIFEST
 #define DRAFT_ENDING ".new"
 #define NEW_MANIFEST MANIFEST DRAFT_ENDING
 
@@ -84,6 +86,8 @@ json_t *admin_manifest_json(const struct admin_manifest *manifest)
     if (manifest->extended_streams > 0)
         json_object_set_new(json, "extended_streams",
                             json_integer((json_int_t)manifest->extended_streams));
+    if (manifest->folder[0] != '\0')
+        json_object_set_new(json, "folder", json_string(manifest->folder));
     return json;
 }
 
@@ -129,6 +133,11 @@ bool admin_archive_create(struct admin_archive *archive, const char *dir)
     *archive = (struct admin_archive){
         .dir = dir, .dir_fd = -1, .block = base_builder_empty(base_allocator_system())};
     base_builder_resize(&archive->block, BLOCK_HEAD_SIZE);
+    if (admin_objects_is_remote(dir)) {
+        bool good = admin_upload_open(&archive->upload, dir);
+        memcpy(archive->manifest.folder, archive->upload.folder, ADMIN_BUCKET_FOLDER_SIZE);
+        return good;
+    }
     if (mkdir(dir, 0700) == 0 || errno == EEXIST)
         archive->dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (archive->dir_fd < 0)
@@ -145,6 +154,32 @@ bool admin_archive_create(struct admin_archive *archive, const char *dir)
     return archive->file != NULL || fail_write(archive);
 }
 
+static bool is_upload(const struct admin_archive *archive)
+{
+    return archive->upload.objects != NULL;
+}
+
+void admin_archive_set_cancel(struct admin_archive *archive, bool (*is_cancelled)(void *context),
+                              void *context)
+{
+    if (!is_upload(archive))
+        return;
+    archive->upload.objects->is_cancelled = is_cancelled;
+    archive->upload.objects->cancel_context = context;
+}
+
+static bool write_users(const struct admin_archive *archive, struct base_bytes bytes)
+{
+    int fd = openat(archive->dir_fd, USERS, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    FILE *file = fd < 0 ? NULL : fdopen(fd, "w");
+    bool good = (file != NULL && fwrite(bytes.data, bytes.size, 1, file) == 1 &&
+                 fflush(file) == 0 && fsync(fd) == 0) ||
+                fail_write(archive);
+    if (file != NULL)
+        fclose(file);
+    return good;
+}
+
 bool admin_archive_set_users(struct admin_archive *archive, const struct access_record *record)
 {
     const struct access_record users = {
@@ -155,13 +190,9 @@ bool admin_archive_set_users(struct admin_archive *archive, const struct access_
     access_record_encode(&users, &bytes);
     archive->manifest.users = users.user_count;
     archive->manifest.users_checksum = base_hash(base_builder_bytes(&bytes));
-    int fd = openat(archive->dir_fd, USERS, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    FILE *file = fd < 0 ? NULL : fdopen(fd, "w");
-    bool good = (file != NULL && fwrite(bytes.data, bytes.size, 1, file) == 1 &&
-                 fflush(file) == 0 && fsync(fd) == 0) ||
-                fail_write(archive);
-    if (file != NULL)
-        fclose(file);
+    bool good = is_upload(archive)
+                    ? admin_upload_users(&archive->upload, base_builder_bytes(&bytes))
+                    : write_users(archive, base_builder_bytes(&bytes));
     base_builder_fini(&bytes);
     return good;
 }
@@ -178,6 +209,8 @@ static bool write_block(struct admin_archive *archive)
     base_put_le64(archive->block.data, archive->manifest.checksum);
     archive->manifest.bytes += size;
     archive->block.size = BLOCK_HEAD_SIZE;
+    if (is_upload(archive))
+        return admin_upload_keys(&archive->upload, base_bytes_of(archive->block.data, size));
     return fwrite(archive->block.data, size, 1, archive->file) == 1 || fail_write(archive);
 }
 
@@ -197,39 +230,55 @@ bool admin_archive_add(struct admin_archive *archive, const struct admin_record 
     return archive->block.size < BLOCK_SIZE_WANTED || write_block(archive);
 }
 
-static bool write_manifest(const struct admin_archive *archive)
+static bool write_manifest(const struct admin_archive *archive, struct base_bytes text)
 {
     char path[PATH_MAX];
     errno = ENAMETOOLONG;
     if (snprintf(path, sizeof(path), "%s/" MANIFEST, archive->dir) >= PATH_MAX)
         return fail_write(archive);
-    json_t *json = admin_manifest_json(&archive->manifest);
-    char *text = json_dumps(json, JSON_INDENT(2));
-    TORC_ASSERT(text != NULL);
     const struct base_whole_file file = {.path = path, .mode = 0600, .draft_ending = DRAFT_ENDING};
-    const struct base_bytes parts[] = {base_bytes_text(text), base_bytes_text("\n")};
     bool good =
-        base_whole_file_write(&file, parts, 2) == BASE_WHOLE_FILE_WRITTEN || fail_write(archive);
+        base_whole_file_write(&file, &text, 1) == BASE_WHOLE_FILE_WRITTEN || fail_write(archive);
     int parent_fd = openat(archive->dir_fd, "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (parent_fd >= 0) {
         (void)fsync(parent_fd); /* Above a mount point this may fail, and is not needed. */
         close(parent_fd);
     }
+    return good;
+}
+
+static bool store_manifest(struct admin_archive *archive)
+{
+    struct base_builder bytes = base_builder_empty(base_allocator_system());
+    json_t *json = admin_manifest_json(&archive->manifest);
+    char *text = json_dumps(json, JSON_INDENT(2));
+    TORC_ASSERT(text != NULL);
+    base_builder_format(&bytes, "%s\n", text);
+    bool good = is_upload(archive)
+                    ? admin_upload_finish(&archive->upload, base_builder_bytes(&bytes))
+                    : write_manifest(archive, base_builder_bytes(&bytes));
+    base_builder_fini(&bytes);
     free(text);
     json_decref(json);
     return good;
 }
 
-bool admin_archive_finish(struct admin_archive *archive)
+static bool sync_keys(struct admin_archive *archive)
 {
-    if (!write_block(archive))
-        return false;
+    if (is_upload(archive))
+        return admin_upload_flush(&archive->upload);
     if (fflush(archive->file) != 0 || fsync(fileno(archive->file)) != 0)
         return fail_write(archive);
     (void)posix_fadvise(fileno(archive->file), 0, 0, POSIX_FADV_DONTNEED);
+    return true;
+}
+
+bool admin_archive_finish(struct admin_archive *archive)
+{
     archive->is_finished =
+        write_block(archive) && sync_keys(archive) &&
         admin_archive_read(archive->dir, &archive->manifest, "verifying", NULL, NULL) &&
-        write_manifest(archive);
+        store_manifest(archive);
     return archive->is_finished;
 }
 
@@ -243,6 +292,8 @@ void admin_archive_close(struct admin_archive *archive)
         fclose(archive->file);
     if (archive->dir_fd >= 0)
         close(archive->dir_fd);
+    if (is_upload(archive))
+        admin_upload_close(&archive->upload);
     base_builder_fini(&archive->block);
 }
 
@@ -295,32 +346,78 @@ bool admin_archive_delete(const char *dir)
 
 /* ---- Reading ---- */
 
+static bool has_manifest_object(const char *location)
+{
+    char failure[ADMIN_OBJECTS_FAILURE_SIZE];
+    struct base_builder bytes = base_builder_empty(base_allocator_system());
+    struct admin_objects *objects = admin_objects_open(location, false, failure);
+    bool exists = objects != NULL &&
+                  admin_objects_get(objects, MANIFEST, &bytes) == ADMIN_OBJECTS_OK &&
+                  bytes.size > 0;
+    admin_objects_close(objects);
+    base_builder_fini(&bytes);
+    return exists;
+}
+
 bool admin_archive_exists(const char *dir)
 {
     char path[PATH_MAX];
+    if (admin_objects_is_remote(dir))
+        return has_manifest_object(dir);
     return snprintf(path, sizeof(path), "%s/" MANIFEST, dir) < PATH_MAX && access(path, F_OK) == 0;
+}
+
+/* False: the bucket has failed, which is printed. Otherwise `error` says why there is no JSON, if so. */
+static bool load_manifest(const char *dir, json_error_t *error, json_t **ret_json)
+{
+    char path[PATH_MAX];
+    if (!admin_objects_is_remote(dir)) {
+        snprintf(path, sizeof(path), "%s/" MANIFEST, dir);
+        *ret_json = json_load_file(path, JSON_REJECT_DUPLICATES, error);
+        return true;
+    }
+    struct base_builder bytes = base_builder_empty(base_allocator_system());
+    struct admin_objects *objects = admin_bucket_open(dir);
+    if (objects == NULL)
+        return false;
+    enum admin_objects_status status =
+        admin_objects_get_front(objects, MANIFEST, MANIFEST_SIZE_MAX, &bytes);
+    *ret_json = bytes.size > 0 ? json_loadb((const char *)bytes.data, bytes.size,
+                                            JSON_REJECT_DUPLICATES, error)
+                               : NULL;
+    if (status == ADMIN_OBJECTS_FAILED)
+        admin_fail("%s", objects->failure);
+    else if (bytes.size == 0)
+        snprintf(error->text, sizeof(error->text),
+                 status == ADMIN_OBJECTS_OK ? "the backup is being deleted" : "it is missing");
+    admin_objects_close(objects);
+    base_builder_fini(&bytes);
+    return status != ADMIN_OBJECTS_FAILED;
 }
 
 bool admin_archive_manifest(const char *dir, struct admin_manifest *ret_manifest)
 {
-    char path[PATH_MAX];
     json_error_t error;
-    const char *cluster, *taken, *checksum, *users_checksum = "0";
+    json_t *json;
+    const char *cluster, *taken, *checksum, *users_checksum = "0", *folder = "";
     json_int_t keys, bytes, users = 0, collections = 0, code_rows = 0, timed_hashes = 0,
                             extended = 0;
-    snprintf(path, sizeof(path), "%s/" MANIFEST, dir);
-    json_t *json = json_load_file(path, JSON_REJECT_DUPLICATES, &error);
+    if (!load_manifest(dir, &error, &json))
+        return false;
     bool good = false;
     if (json_integer_value(json_object_get(json, "format")) > FORMAT_WITH_NEW_HEADS) {
         admin_fail("a newer torc has made the backup in %s; restore it with that version", dir);
     } else if (json == NULL ||
-               json_unpack_ex(json, &error, 0,
-                              "{s:s, s:s, s:I, s:I, s:s, s?I, s?s, s?I, s?I, s?I, s?I}", "cluster",
-                              &cluster, "taken", &taken, "keys", &keys, "bytes", &bytes, "checksum",
-                              &checksum, "users", &users, "users_checksum", &users_checksum,
-                              "collections", &collections, "code_rows", &code_rows, "timed_hashes",
-                              &timed_hashes, "extended_streams", &extended) != 0) {
+               json_unpack_ex(
+                   json, &error, 0, "{s:s, s:s, s:I, s:I, s:s, s?I, s?s, s?I, s?I, s?I, s?I, s?s}",
+                   "cluster", &cluster, "taken", &taken, "keys", &keys, "bytes", &bytes, "checksum",
+                   &checksum, "users", &users, "users_checksum", &users_checksum, "collections",
+                   &collections, "code_rows", &code_rows, "timed_hashes", &timed_hashes,
+                   "extended_streams", &extended, "folder", &folder) != 0) {
         admin_fail("%s holds no finished backup (" MANIFEST ": %s)", dir, error.text);
+    } else if (folder[0] == '\0' && admin_objects_is_remote(dir)) {
+        admin_fail("%s is a copy of a backup's directory; copy it to a directory again to use it",
+                   dir);
     } else {
         *ret_manifest = (struct admin_manifest){
             .keys = (uint64_t)keys,
@@ -336,35 +433,45 @@ bool admin_archive_manifest(const char *dir, struct admin_manifest *ret_manifest
                  (int)strspn(cluster, "0123456789abcdef"), cluster);
         snprintf(ret_manifest->taken, sizeof(ret_manifest->taken), "%.*s",
                  (int)strspn(taken, "0123456789-:TZ"), taken);
+        snprintf(ret_manifest->folder, sizeof(ret_manifest->folder), "%.*s",
+                 (int)strspn(folder, "0123456789abcdef"), folder);
         good = true;
     }
     json_decref(json);
     return good;
 }
 
-bool admin_archive_users(const char *dir, const struct admin_manifest *manifest,
-                         struct access_record *record)
+static bool read_users(const char *path, struct base_builder *bytes)
 {
-    char path[PATH_MAX];
-    struct base_builder bytes = base_builder_empty(base_allocator_system());
-    if (manifest->users == 0)
-        return true;
-    snprintf(path, sizeof(path), "%s/" USERS, dir);
     FILE *file = fopen(path, "re");
     if (file == NULL) {
         admin_fail("%s cannot be read: %s", path, strerror(errno));
         return false;
     }
-    uint8_t *room = base_builder_resize(&bytes, ACCESS_ENCODED_SIZE_MAX + 1);
-    bytes.size = fread(room, 1, bytes.size, file);
-    bool good = base_hash(base_builder_bytes(&bytes)) == manifest->users_checksum &&
+    uint8_t *room = base_builder_resize(bytes, ACCESS_ENCODED_SIZE_MAX + 1);
+    bytes->size = fread(room, 1, bytes->size, file);
+    fclose(file);
+    return true;
+}
+
+bool admin_archive_users(const char *dir, const struct admin_manifest *manifest,
+                         struct access_record *record)
+{
+    char name[ADMIN_OBJECT_NAME_SIZE], path[PATH_MAX];
+    bool has_objects = manifest->folder[0] != '\0';
+    struct base_builder bytes = base_builder_empty(base_allocator_system());
+    if (manifest->users == 0)
+        return true;
+    snprintf(name, sizeof(name), "%s%s" USERS, manifest->folder, has_objects ? "/" : "");
+    snprintf(path, sizeof(path), "%s/%s", dir, name);
+    bool is_read = has_objects ? admin_bucket_get(dir, name, &bytes) : read_users(path, &bytes);
+    bool good = is_read && base_hash(base_builder_bytes(&bytes)) == manifest->users_checksum &&
                 access_record_decode(base_builder_bytes(&bytes), record) == TORC_OK &&
                 record->user_count == manifest->users;
-    if (!good)
+    if (is_read && !good)
         admin_fail("%s is damaged: it is not the file that " MANIFEST
                    " describes; use another copy of the backup",
                    path);
-    fclose(file);
     base_builder_fini(&bytes);
     return good;
 }
@@ -380,6 +487,7 @@ static bool has_its_users(const char *dir, const struct admin_manifest *manifest
 
 struct reader {
     FILE *file;
+    struct admin_download download; /* Instead of the file. */
     struct base_builder block;
     size_t at;
     struct admin_manifest seen;
@@ -387,19 +495,52 @@ struct reader {
     uint64_t key_hash; /* The hash of that record's key. */
 };
 
-/* The next three functions return NULL, or what is wrong. */
+static bool reader_open(struct reader *reader, const char *dir,
+                        const struct admin_manifest *manifest, char path[PATH_MAX])
+{
+    const struct base_builder empty = base_builder_empty(base_allocator_system());
+    *reader = (struct reader){.block = empty, .seen.checksum = chain_start(manifest)};
+    snprintf(path, PATH_MAX, "%s/" KEYS, dir);
+    if (manifest->folder[0] != '\0') {
+        reader->download = (struct admin_download){.objects = admin_bucket_open(dir),
+                                                   .folder = manifest->folder,
+                                                   .size = manifest->bytes,
+                                                   .piece = empty};
+        return reader->download.objects != NULL;
+    }
+    reader->file = fopen(path, "re");
+    if (reader->file == NULL)
+        admin_fail("%s cannot be read: %s", path, strerror(errno));
+    return reader->file != NULL;
+}
+
+/* The next four functions return NULL, or what is wrong. "": that is printed already. */
+static const char *read_bytes(struct reader *reader, uint8_t *to, size_t size)
+{
+    static const char too_short[] = "the file ends too early";
+    if (reader->file != NULL)
+        return fread(to, size, 1, reader->file) == 1 ? NULL
+               : ferror(reader->file)                ? strerror(errno)
+                                                     : too_short;
+    if (size > reader->download.size - reader->download.at)
+        return too_short;
+    return admin_download_read(&reader->download, to, size) ? NULL : "";
+}
+
 static const char *read_block(struct reader *reader)
 {
     uint8_t head[BLOCK_HEAD_SIZE];
-    if (fread(head, sizeof(head), 1, reader->file) != 1)
-        return ferror(reader->file) ? strerror(errno) : "the file ends too early";
+    const char *flaw = read_bytes(reader, head, sizeof(head));
+    if (flaw != NULL)
+        return flaw;
     size_t size = base_get_le32(head + 8);
     if (size <= BLOCK_HEAD_SIZE || size > BLOCK_SIZE_MAX)
         return "a block has a wrong size";
     uint8_t *block = base_builder_resize(&reader->block, size);
     memcpy(block, head, sizeof(head));
-    if (fread(block + sizeof(head), size - sizeof(head), 1, reader->file) != 1)
-        return ferror(reader->file) ? strerror(errno) : "the file ends too early";
+    flaw = read_bytes(reader, block + sizeof(head), size - sizeof(head));
+    if (flaw != NULL)
+        return flaw;
     reader->seen.checksum = chain(block, size, reader->seen.checksum);
     if (reader->seen.checksum != base_get_le64(head))
         return reader->seen.bytes == 0 ? "the first block, or " MANIFEST ", has a wrong checksum"
@@ -455,16 +596,9 @@ bool admin_archive_read(const char *dir, const struct admin_manifest *manifest, 
 {
     char path[PATH_MAX];
     struct admin_progress progress;
-    if (!has_its_users(dir, manifest))
+    struct reader reader;
+    if (!has_its_users(dir, manifest) || !reader_open(&reader, dir, manifest, path))
         return false;
-    snprintf(path, sizeof(path), "%s/" KEYS, dir);
-    struct reader reader = {.file = fopen(path, "re"),
-                            .block = base_builder_empty(base_allocator_system()),
-                            .seen.checksum = chain_start(manifest)};
-    if (reader.file == NULL) {
-        admin_fail("%s cannot be read: %s", path, strerror(errno));
-        return false;
-    }
     admin_progress_start(&progress, stderr, label, "keys", manifest->keys);
     const char *flaw = NULL;
     bool good = true;
@@ -477,17 +611,22 @@ bool admin_archive_read(const char *dir, const struct admin_manifest *manifest, 
     }
     admin_progress_end(&progress, reader.seen.keys);
     if (good &&
-        (reader.at != reader.block.size || fgetc(reader.file) != EOF ||
+        (reader.at != reader.block.size || (reader.file != NULL && fgetc(reader.file) != EOF) ||
          reader.seen.bytes != manifest->bytes || reader.seen.checksum != manifest->checksum ||
          reader.seen.keys != manifest->keys || reader.seen.code_rows != manifest->code_rows ||
          reader.seen.collections != manifest->collections ||
          reader.seen.extended_streams != manifest->extended_streams ||
          reader.seen.timed_hashes != manifest->timed_hashes))
         flaw = "it is not the file that " MANIFEST " describes";
-    if (flaw != NULL)
+    if (flaw != NULL && reader.file == NULL)
+        admin_download_describe(&reader.download, reader.seen.bytes, path, sizeof(path));
+    if (flaw != NULL && flaw[0] != '\0')
         admin_fail("%s is damaged after byte %" PRIu64 ": %s; use another copy of the backup", path,
                    reader.seen.bytes, flaw);
-    fclose(reader.file);
+    if (reader.file != NULL)
+        fclose(reader.file);
+    else
+        admin_download_close(&reader.download);
     base_builder_fini(&reader.block);
     return good && flaw == NULL;
 }

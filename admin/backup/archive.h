@@ -1,5 +1,6 @@
 /*
- * admin/backup/archive -- writes and reads the directory of a backup. README.md has the format.
+ * admin/backup/archive -- writes and reads a backup. Its `dir` is a directory or s3://BUCKET/PREFIX. README.md has
+ * the format.
  *
  * Functions that return false have printed what is wrong.
  */
@@ -10,6 +11,7 @@
 #include <stdbool.h>
 
 #include "access/record.h"
+#include "admin/backup/archive_bucket.h"
 #include "base/builder.h"
 #include "base/bytes.h"
 
@@ -35,6 +37,8 @@ struct admin_manifest {
     uint64_t timed_hashes;          /* So many of those have fields with an expiry. */
     uint64_t extended_streams;      /* So many of those are extended streams (collection/head.h). */
     uint64_t code_rows;             /* Rows of scripts and functions. They are no keys. */
+    char folder
+        [ADMIN_BUCKET_FOLDER_SIZE]; /* The folder of the objects. "": the backup has whole files. */
 };
 
 json_t *admin_manifest_json(const struct admin_manifest *manifest);
@@ -45,6 +49,7 @@ struct admin_archive {
     const char *dir;
     int dir_fd;
     FILE *file;
+    struct admin_upload upload; /* Instead of those two, if it has `objects`. */
     struct base_builder block;
     struct admin_manifest manifest; /* The caller sets `cluster` and `taken`. */
     bool is_finished;
@@ -52,6 +57,9 @@ struct admin_archive {
 
 /* The directory must be missing, empty, or left by a backup that did not finish. Close the archive in any case. */
 bool admin_archive_create(struct admin_archive *archive, const char *dir);
+/* While the archive waits for a bucket, it calls the function as admin/objects/objects.h says. */
+void admin_archive_set_cancel(struct admin_archive *archive, bool (*is_cancelled)(void *context),
+                              void *context);
 /* Writes and syncs the users of the record, if it has some. Call it before the first key is added. */
 bool admin_archive_set_users(struct admin_archive *archive, const struct access_record *record);
 bool admin_archive_add(struct admin_archive *archive, const struct admin_record *record);
@@ -60,7 +68,7 @@ bool admin_archive_finish(struct admin_archive *archive);
 /* Deletes the files unless the archive was finished. */
 void admin_archive_close(struct admin_archive *archive);
 
-/* ---- Deleting ---- */
+/* ---- Deleting from a directory ---- */
 
 /* False, without a message: `dir` is a link or no directory, or has something that no backup has. */
 bool admin_archive_has_only_its_files(const char *dir);

@@ -1,8 +1,10 @@
 /*
  * The command `backup`: takes a cut, and copies its keys into an archive. If a node fails, it begins again.
  */
+#include <errno.h>
 #include <inttypes.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -16,11 +18,13 @@
 #include "admin/cli/report.h"
 #include "admin/client/view.h"
 #include "admin/cut/cut.h"
+#include "admin/objects/open.h"
 
 enum { TRIES_MAX = 8, BUSY_TRIES_MAX = 240, RETRY_PAUSE_MS = 500, TRY_AGAIN = -1, EXIT_UNTIDY = 3 };
 
 struct backup {
-    const char *dir;              /* The archive's directory. */
+    const char *dir;              /* The archive's directory, or its place in a bucket. */
+    const char *temp_dir;         /* For the spool. NULL: `dir`. */
     const char *metrics_file;     /* NULL: none. */
     uint64_t mib_per_second;      /* 0: no limit. */
     uint64_t keep;                /* 0: the backup belongs to no rotation. */
@@ -111,7 +115,7 @@ static int copy_keys(struct backup *backup, const struct admin_cut_result *taken
     backup->lacks_sums = taken->lacks_sums;
     backup->began_ms = admin_now_ms();
     backup->read_size = 0;
-    struct admin_spool spool = {.dir = backup->dir};
+    struct admin_spool spool = {.dir = backup->temp_dir != NULL ? backup->temp_dir : backup->dir};
     const struct admin_states states = {
         .shards = taken->shards,
         .shard_count = taken->shard_count,
@@ -153,11 +157,19 @@ static int copy(struct backup *backup)
     return code;
 }
 
+/* The nodes would drop their views while an upload is slow. */
+static bool is_cancelled(void *context)
+{
+    struct backup *backup = context;
+    return is_interrupted || (backup->cut != NULL && !admin_cut_keep(backup->cut));
+}
+
 static int try_once(struct backup *backup)
 {
     int code = 2;
     backup->is_busy = false;
     if (admin_archive_create(&backup->archive, backup->dir)) {
+        admin_archive_set_cancel(&backup->archive, is_cancelled, backup);
         code = copy_users(backup);
         if (code == 0)
             code = copy(backup);
@@ -213,10 +225,37 @@ static int finish(struct backup *backup, const char *given)
     return noted && pruned ? 0 : EXIT_UNTIDY;
 }
 
+/* Refuses a bad location before any message or metric quotes it, since it may have a password. */
+static bool check_places(struct backup *backup)
+{
+    if (admin_objects_is_remote(backup->dir)) {
+        const char *usual = getenv("TMPDIR");
+        struct admin_objects *objects = admin_bucket_open(backup->dir);
+        if (objects == NULL)
+            return false;
+        admin_objects_close(objects);
+        if (backup->temp_dir == NULL)
+            backup->temp_dir = usual != NULL && usual[0] != '\0' ? usual : "/var/tmp";
+    }
+    if (backup->temp_dir == NULL)
+        return true;
+    FILE *file = admin_spool_file_make(backup->temp_dir);
+    if (file == NULL) {
+        admin_refuse("%s cannot be written: %s. --temp-dir names another directory for the pages "
+                     "of collections",
+                     backup->temp_dir, strerror(errno));
+        return false;
+    }
+    fclose(file);
+    return true;
+}
+
 static int take(struct backup *backup, const struct admin_target_options *where)
 {
     const char *given = backup->dir;
     int code = 2;
+    if (!check_places(backup))
+        return code;
     /* Trouble with this file must not cost a backup. */
     if (backup->metrics_file != NULL)
         (void)admin_backup_metrics_begin(backup->metrics_file, given);
@@ -307,6 +346,9 @@ static const struct admin_usage usage = {
     "verified, the command deletes the oldest of this cluster's backups there, so that N stay.\n"
     "A backup that is over twice as large as every newer one stays too, with a warning.\n"
     "\n"
+    "DIRECTORY may be s3://BUCKET/PREFIX. Credentials, region and endpoint come from the AWS_*\n"
+    "variables or from ~/.aws (docs/run/object-storage.md).\n"
+    "\n"
     "Exit status:\n"
     "  0  the backup is complete and verified\n"
     "  1  there is no complete backup\n"
@@ -316,6 +358,7 @@ static const struct admin_usage usage = {
     "Fields of --json: format, cluster, taken (UTC), keys, bytes, checksum, and\n"
     "  users    only if the backup has users: so many. users_checksum is that of their file\n"
     "  collections  only if some keys are no strings: so many\n"
+    "  folder   only in a bucket: the folder that has the keys and users\n"
     "  held_ms  requests waited at most so long for the cut\n"
     "  summed   all rows were compared with the checksums that the shards keep\n"
     "  missing  only with --check, if the backup seems to lack keys: about so many\n"
@@ -323,7 +366,8 @@ static const struct admin_usage usage = {
     "           and spared those that stay because of their size\n",
     "  torc-admin backup /backups/monday --nodes tcp://10.0.0.1:7380\n"
     "  torc-admin backup /backups/monday --check\n"
-    "  torc-admin backup /backups --keep 7 --nodes tcp://10.0.0.1:7380\n",
+    "  torc-admin backup /backups --keep 7 --nodes tcp://10.0.0.1:7380\n"
+    "  torc-admin backup s3://my-bucket/prod --keep 7 --nodes tcp://10.0.0.1:7380\n",
     1, 1};
 
 /* The suffix also keeps a mistyped path from replacing another file. */
@@ -346,6 +390,9 @@ int admin_backup_main(int argc, char **argv)
          &backup.keep, 1, 100000},
         {"--metrics-file", ADMIN_OPTION_TEXT, "FILE",
          "write the time of a good backup to FILE, for node_exporter", &backup.metrics_file, 0, 0},
+        {"--temp-dir", ADMIN_OPTION_TEXT, "DIR",
+         "for one shard's collections (DIRECTORY; for S3 TMPDIR or /var/tmp)", &backup.temp_dir, 0,
+         0},
         {"--check", ADMIN_OPTION_FLAG, NULL,
          "only verify the backup that is there; needs no cluster", &check, 0, 0},
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},

@@ -9,9 +9,11 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "admin/cli/report.h"
+#include "admin/objects/open.h"
 #include "base/assert.h"
 
 #define LOCK       ".torc-lock"
@@ -19,13 +21,15 @@
 
 enum { DIGITS_MIN = 6, DIGITS_MAX = 18, TIME_SIZE = 16, NAME_SIZE = 64, LISTED_MAX = 20 };
 
+/* In a bucket, an unfinished backup that began so long before the newest one counts as abandoned. */
+enum { ABANDONED_S = 24 * 3600 };
+
 /* ---- Names ---- */
 
-static const char *name_of(uint64_t number, const struct admin_manifest *manifest,
-                           char name[NAME_SIZE])
+static const char *name_of(uint64_t number, const char *taken, char name[NAME_SIZE])
 {
     size_t size = (size_t)snprintf(name, NAME_SIZE, "%0*" PRIu64 "-", DIGITS_MIN, number);
-    for (const char *at = manifest->taken; *at != '\0'; at++) {
+    for (const char *at = taken; *at != '\0'; at++) {
         if (isalnum((unsigned char)*at)) /* Some file systems take no colons. */
             name[size++] = *at;
     }
@@ -42,25 +46,50 @@ static uint64_t number_of(const char *name)
     return fits ? strtoull(name, NULL, 10) : 0;
 }
 
-static int is_numbered(const struct dirent *entry)
+/* Returns the Unix time in such a name, or 0. */
+static int64_t time_of(const char *name)
 {
-    return number_of(entry->d_name) != 0;
+    struct tm utc = {0};
+    return strptime(strchr(name, '-') + 1, "%Y%m%dT%H%M%SZ", &utc) != NULL ? timegm(&utc) : 0;
 }
 
-static int newest_first(const struct dirent **a, const struct dirent **b)
+/* In a bucket, two commands may take the same number. */
+static int newest_first(const void *a, const void *b)
 {
-    uint64_t first = number_of((*a)->d_name), second = number_of((*b)->d_name);
-    return (first < second) - (first > second);
+    uint64_t first = number_of(a), second = number_of(b);
+    return first != second ? (first < second) - (first > second) : strcmp(b, a);
 }
 
-static void free_entries(struct dirent **entries, int count)
+static char *path_of(const char *parent, const char *name, char path[PATH_MAX])
 {
-    for (int i = 0; i < count; i++)
-        free(entries[i]);
-    free((void *)entries);
+    snprintf(path, PATH_MAX, "%s%s%s", parent, parent[strlen(parent) - 1] == '/' ? "" : "/", name);
+    return path;
 }
 
-/* ---- The directory ---- */
+/* The names of a rotation's backups, the newest first. All zero at first. */
+struct names {
+    char (*items)[NAME_SIZE];
+    size_t count, capacity;
+};
+
+static bool add_name(void *context, const char *entry, uint64_t size)
+{
+    (void)size;
+    char name[NAME_SIZE];
+    struct names *names = context;
+    snprintf(name, sizeof(name), "%.*s", (int)strcspn(entry, "/"), entry);
+    if (number_of(name) != 0) {
+        names->items = base_array_reserve(base_allocator_system(), names->items, &names->capacity,
+                                          names->count + 1, NAME_SIZE);
+        memcpy(names->items[names->count++], name, NAME_SIZE);
+    }
+    return true;
+}
+
+static void names_fini(struct names *names)
+{
+    base_array_free(base_allocator_system(), names->items, &names->capacity, NAME_SIZE);
+}
 
 static bool fail(const char *path, const char *verb)
 {
@@ -68,9 +97,67 @@ static bool fail(const char *path, const char *verb)
     return false;
 }
 
+static bool list_directory(const char *parent, struct names *names)
+{
+    DIR *listing = opendir(parent);
+    if (listing == NULL)
+        return fail(parent, "read");
+    for (const struct dirent *entry; (errno = 0, entry = readdir(listing)) != NULL;)
+        add_name(names, entry->d_name, 0);
+    bool good = errno == 0 || fail(parent, "read");
+    closedir(listing);
+    return good;
+}
+
+static bool list_bucket(const char *parent, struct names *names)
+{
+    struct admin_objects *objects = admin_bucket_open(parent);
+    if (objects == NULL)
+        return false;
+    bool good = admin_objects_list(objects, (struct admin_objects_query){.folders = true}, add_name,
+                                   names) == ADMIN_OBJECTS_OK;
+    if (!good)
+        admin_fail("%s", objects->failure);
+    admin_objects_close(objects);
+    return good;
+}
+
+static bool names_read(const char *parent, struct names *names)
+{
+    bool good = admin_objects_is_remote(parent) ? list_bucket(parent, names)
+                                                : list_directory(parent, names);
+    if (!good)
+        names_fini(names);
+    else if (names->count > 1)
+        qsort(names->items, names->count, NAME_SIZE, newest_first);
+    return good;
+}
+
+/* Makes the path of a backup that is newer than all others. */
+static bool next_path(const char *parent, const char *taken, char path[PATH_MAX])
+{
+    char name[NAME_SIZE];
+    struct names names = {0};
+    if (!names_read(parent, &names))
+        return false;
+    path_of(parent, name_of(names.count == 0 ? 1 : number_of(names.items[0]) + 1, taken, name),
+            path);
+    names_fini(&names);
+    return true;
+}
+
+/* ---- The rotation ---- */
+
 bool admin_rotation_open(struct admin_rotation *rotation, const char *parent)
 {
-    *rotation = (struct admin_rotation){.parent = parent, .parent_fd = -1, .lock_fd = -1};
+    char now[ADMIN_NUMBER_SIZE];
+    *rotation = (struct admin_rotation){.parent = parent,
+                                        .is_in_bucket = admin_objects_is_remote(parent),
+                                        .parent_fd = -1,
+                                        .lock_fd = -1};
+    if (rotation->is_in_bucket)
+        return next_path(parent, admin_date(admin_unix_ms(), "19700101T000000Z", now),
+                         rotation->unfinished);
     errno = ENAMETOOLONG;
     if (strlen(parent) < PATH_MAX - 2 * NAME_SIZE && (mkdir(parent, 0700) == 0 || errno == EEXIST))
         rotation->parent_fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -98,27 +185,52 @@ static bool rename_synced(const struct admin_rotation *rotation, const char *fro
 
 bool admin_rotation_add(struct admin_rotation *rotation, const struct admin_manifest *manifest)
 {
-    char name[NAME_SIZE];
-    struct dirent **entries;
-    int count = scandir(rotation->parent, &entries, is_numbered, newest_first);
-    if (count < 0)
-        return fail(rotation->parent, "read");
-    name_of(count == 0 ? 1 : number_of(entries[0]->d_name) + 1, manifest, name);
-    free_entries(entries, count);
-    snprintf(rotation->newest, sizeof(rotation->newest), "%s/%s", rotation->parent, name);
-    return rename_synced(rotation, rotation->unfinished, rotation->newest) ||
-           fail(rotation->newest, "written");
+    if (rotation->is_in_bucket) {
+        memcpy(rotation->newest, rotation->unfinished, PATH_MAX);
+        return true;
+    }
+    return next_path(rotation->parent, manifest->taken, rotation->newest) &&
+           (rename_synced(rotation, rotation->unfinished, rotation->newest) ||
+            fail(rotation->newest, "written"));
 }
 
-static bool is_of_rotation(const char *path, const char *name, const char *cluster,
-                           struct admin_manifest *ret_manifest)
+enum finding { FOUND_BACKUP, FOUND_NOTHING, FOUND_FOREIGN, FOUND_FAILURE };
+
+static enum finding inspect_directory(const char *path, const char *name,
+                                      struct admin_manifest *ret_manifest)
 {
     char expected[NAME_SIZE];
-    if (admin_archive_has_only_its_files(path) && admin_archive_manifest(path, ret_manifest) &&
-        strcmp(name, name_of(number_of(name), ret_manifest, expected)) == 0)
-        return strcmp(ret_manifest->cluster, cluster) == 0;
-    fprintf(stderr, "%s stays, and does not count: it is not as `backup --keep` makes it\n", path);
-    return false;
+    return admin_archive_has_only_its_files(path) && admin_archive_manifest(path, ret_manifest) &&
+                   strcmp(name, name_of(number_of(name), ret_manifest->taken, expected)) == 0
+               ? FOUND_BACKUP
+               : FOUND_FOREIGN;
+}
+
+/* Also deletes what killed commands have left. */
+static enum finding inspect_bucket(const struct admin_rotation *rotation, const char *path,
+                                   const char *name, struct admin_manifest *ret_manifest)
+{
+    const char *newest = strrchr(rotation->newest, '/') + 1;
+    /* Otherwise two commands that run at once could delete each other's backups. */
+    if (newest_first(name, newest) < 0)
+        return FOUND_NOTHING;
+    enum admin_bucket_state state = admin_bucket_state(path);
+    if (state == ADMIN_BUCKET_FINISHED)
+        return admin_archive_manifest(path, ret_manifest) ? FOUND_BACKUP : FOUND_FOREIGN;
+    if (state == ADMIN_BUCKET_HALF_DELETED ||
+        (state == ADMIN_BUCKET_UNFINISHED && time_of(newest) - time_of(name) > ABANDONED_S))
+        return admin_bucket_delete(path, state) ? FOUND_NOTHING : FOUND_FAILURE;
+    return state == ADMIN_BUCKET_UNREADABLE ? FOUND_FAILURE
+           : state == ADMIN_BUCKET_FOREIGN  ? FOUND_FOREIGN
+                                            : FOUND_NOTHING;
+}
+
+static bool delete_backup(const struct admin_rotation *rotation, const char *path)
+{
+    if (rotation->is_in_bucket)
+        return admin_bucket_delete(path, ADMIN_BUCKET_FINISHED);
+    return (rename_synced(rotation, path, rotation->unfinished) || fail(path, "deleted")) &&
+           admin_archive_delete(rotation->unfinished);
 }
 
 bool admin_rotation_prune(struct admin_rotation *rotation, const struct admin_manifest *newest,
@@ -126,36 +238,39 @@ bool admin_rotation_prune(struct admin_rotation *rotation, const struct admin_ma
 {
     TORC_ASSERT(keep > 0);
     TORC_ASSERT(rotation->newest[0] != '\0');
-    struct dirent **entries;
-    int count = scandir(rotation->parent, &entries, is_numbered, newest_first);
-    if (count < 0)
-        return fail(rotation->parent, "read");
+    struct names names = {0};
+    if (!names_read(rotation->parent, &names))
+        return false;
     bool good = true;
     uint64_t found = 1; /* The new backup stays, whatever else has appeared meanwhile. */
     uint64_t keys = newest->keys, bytes = newest->bytes; /* The most of any backup that stays. */
-    for (int i = 0; i < count; i++) {
+    for (size_t i = 0; i < names.count; i++) {
         char path[PATH_MAX];
         struct admin_manifest manifest;
-        const char *name = entries[i]->d_name;
-        snprintf(path, sizeof(path), "%s/%s", rotation->parent, name);
-        if (strcmp(path, rotation->newest) == 0 ||
-            !is_of_rotation(path, name, newest->cluster, &manifest))
+        const char *name = names.items[i];
+        if (strcmp(path_of(rotation->parent, name, path), rotation->newest) == 0)
+            continue;
+        enum finding finding = rotation->is_in_bucket
+                                   ? inspect_bucket(rotation, path, name, &manifest)
+                                   : inspect_directory(path, name, &manifest);
+        if (finding == FOUND_FOREIGN)
+            fprintf(stderr, "%s stays, and does not count: it is not as `backup --keep` makes it\n",
+                    path);
+        good = good && finding != FOUND_FAILURE;
+        if (finding != FOUND_BACKUP || strcmp(manifest.cluster, newest->cluster) != 0)
             continue;
         if (++found <= keep || manifest.keys > 2 * keys || manifest.bytes > 2 * bytes) {
             keys = manifest.keys > keys ? manifest.keys : keys;
             bytes = manifest.bytes > bytes ? manifest.bytes : bytes;
             if (found > keep)
                 json_array_append_new(spared, json_string(name));
-            continue;
-        }
-        if (!rename_synced(rotation, path, rotation->unfinished))
-            good = fail(path, "deleted");
-        else if (!admin_archive_delete(rotation->unfinished))
-            good = false;
-        else
+        } else if (delete_backup(rotation, path)) {
             json_array_append_new(deleted, json_string(name));
+        } else {
+            good = false;
+        }
     }
-    free_entries(entries, count);
+    names_fini(&names);
     return good;
 }
 
@@ -169,33 +284,49 @@ void admin_rotation_close(struct admin_rotation *rotation)
 
 /* ---- A rotation in the place of a backup ---- */
 
-static void list_backups(const char *dir, struct dirent **entries, int count)
+static void list_backups(const char *dir, const struct names *names)
 {
-    for (int i = 0; i < count && i < LISTED_MAX; i++) {
+    for (size_t i = 0; i < names->count && i < LISTED_MAX; i++) {
         char path[PATH_MAX], keys[ADMIN_NUMBER_SIZE], bytes[ADMIN_NUMBER_SIZE];
         struct admin_manifest manifest;
-        snprintf(path, sizeof(path), "%s%s%s", dir, dir[strlen(dir) - 1] == '/' ? "" : "/",
-                 entries[i]->d_name);
-        if (admin_archive_manifest(path, &manifest))
+        if (admin_archive_manifest(path_of(dir, names->items[i], path), &manifest))
             fprintf(stderr, "%s  %s keys (%s) of cluster %s\n", path,
                     admin_count(manifest.keys, keys), admin_bytes(manifest.bytes, bytes),
                     manifest.cluster);
     }
-    if (count > LISTED_MAX)
-        fprintf(stderr, "and %d older ones\n", count - LISTED_MAX);
+    if (names->count > LISTED_MAX)
+        fprintf(stderr, "and %zu older ones\n", names->count - LISTED_MAX);
+}
+
+static void drop_unfinished(const char *location, struct names *names)
+{
+    char path[PATH_MAX];
+    size_t count = 0;
+    for (size_t i = 0; i < names->count; i++) {
+        if (admin_archive_exists(path_of(location, names->items[i], path)))
+            memmove(names->items[count++], names->items[i], NAME_SIZE);
+    }
+    names->count = count;
 }
 
 bool admin_rotation_named_backup(const char *dir, struct admin_manifest *ret_manifest)
 {
-    struct dirent **entries;
-    int count = admin_archive_exists(dir) ? -1 : scandir(dir, &entries, is_numbered, newest_first);
-    if (count > 0) {
-        list_backups(dir, entries, count);
-        admin_refuse("%s holds %d backup%s of `backup --keep`. Name one of its directories; the "
+    struct names names = {0};
+    struct stat facts;
+    bool is_in_bucket = admin_objects_is_remote(dir);
+    bool may_be_rotation = is_in_bucket || (stat(dir, &facts) == 0 && S_ISDIR(facts.st_mode) &&
+                                            !admin_archive_exists(dir));
+    if (may_be_rotation && !names_read(dir, &names))
+        return false;
+    if (is_in_bucket)
+        drop_unfinished(dir, &names);
+    bool is_rotation = names.count > 0 && !admin_archive_exists(dir);
+    if (is_rotation) {
+        list_backups(dir, &names);
+        admin_refuse("%s holds %zu backup%s of `backup --keep`. Name one of its directories; the "
                      "newest is %s",
-                     dir, count, count == 1 ? "" : "s", entries[0]->d_name);
+                     dir, names.count, names.count == 1 ? "" : "s", names.items[0]);
     }
-    if (count >= 0)
-        free_entries(entries, count);
-    return count <= 0 && admin_archive_manifest(dir, ret_manifest);
+    names_fini(&names);
+    return !is_rotation && admin_archive_manifest(dir, ret_manifest);
 }

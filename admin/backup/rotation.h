@@ -7,6 +7,9 @@
  * A backup is written under a hidden name, and gets that name again before it is deleted. So a process that
  * is killed leaves only whole backups under visible names, and the next one knows what to clean up.
  *
+ * A bucket has neither locks nor renames. There a backup is written under its final name, with the time at which
+ * the command began, and only its manifest shows that it is whole.
+ *
  * Functions that return false have printed what is wrong.
  */
 #ifndef TORC_ADMIN_BACKUP_ROTATION_H
@@ -18,6 +21,7 @@
 
 struct admin_rotation {
     const char *parent;
+    bool is_in_bucket;
     int parent_fd, lock_fd;
     char unfinished[PATH_MAX]; /* The caller writes the new backup to this directory. */
     char newest[PATH_MAX];     /* admin_rotation_add has moved the backup here. */

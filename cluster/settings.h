@@ -29,6 +29,10 @@ const char *cluster_limits_flaw(const struct wire_limits *limits);
 /* Whether no limit is below the same one of `others`. */
 bool cluster_limits_cover(const struct wire_limits *limits, const struct wire_limits *others);
 
+/* The source in a standby's loading mark. It must not depend on the history, since a switch sets the mark before the
+ * next history exists. */
+#define CLUSTER_STANDBY_SOURCE "standby"
+
 /* Paused or not. */
 static inline bool cluster_map_is_standby(const struct cluster_map *map)
 {

@@ -34,6 +34,7 @@ cc_library(
     ),
     visibility = [
         "//admin/redis:__pkg__",
+        "//admin/standby:__pkg__",
         "//admin_main:__pkg__",
         "//tests:__subpackages__",
     ],

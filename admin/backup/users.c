@@ -75,19 +75,27 @@ static enum fate decide(struct plan *plan)
 }
 
 /* Call plan_fini in any case. */
-static int plan_init(struct plan *plan, const char *dir, const struct admin_manifest *manifest,
-                     const Torc__Wire__Map *map)
+static void plan_begin(struct plan *plan)
 {
-    char text[ADMIN_PLACE_TEXT_SIZE] = "no node answers";
     *plan = (struct plan){.rules = base_builder_empty(base_allocator_system())};
     access_record_init(&plan->backup, base_allocator_system());
     access_record_init(&plan->present, base_allocator_system());
-    if (!admin_archive_users(dir, manifest, &plan->backup))
-        return 2;
+}
+
+static int plan_decide(struct plan *plan, const Torc__Wire__Map *map)
+{
+    char text[ADMIN_PLACE_TEXT_SIZE] = "no node answers";
     if (map == NULL || admin_access_read(map, &plan->present, text) != TORC_OK)
         return admin_fail("the users are not restored: %s", text);
     plan->fate = decide(plan);
     return 0;
+}
+
+static int plan_init(struct plan *plan, const char *dir, const struct admin_manifest *manifest,
+                     const Torc__Wire__Map *map)
+{
+    plan_begin(plan);
+    return admin_archive_users(dir, manifest, &plan->backup) ? plan_decide(plan, map) : 2;
 }
 
 static void plan_fini(struct plan *plan)
@@ -168,6 +176,19 @@ int admin_backup_users_restore(const char *dir, const struct admin_manifest *man
 {
     struct plan plan;
     int code = plan_init(&plan, dir, manifest, map);
+    if (code == 0)
+        code = apply(&plan, map);
+    plan_fini(&plan);
+    return code;
+}
+
+int admin_backup_users_replace(struct base_bytes record, const Torc__Wire__Map *map)
+{
+    struct plan plan;
+    plan_begin(&plan);
+    int code = record.size == 0 || access_record_decode(record, &plan.backup) == TORC_OK
+                   ? plan_decide(&plan, map)
+                   : admin_fail("the users of the point cannot be read; use the newest torc-admin");
     if (code == 0)
         code = apply(&plan, map);
     plan_fini(&plan);

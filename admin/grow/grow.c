@@ -12,6 +12,7 @@
 #include "admin/rebalance/oversized.h"
 #include "admin/rebalance/ring_plan.h"
 #include "admin/shards/shard.h"
+#include "cluster/settings.h"
 
 enum {
     JOINER_PATIENCE_MS =
@@ -122,7 +123,7 @@ static int check_cluster(const struct admin_resize *run)
 {
     const struct cluster_map *map = &run->order.view.map;
     if (cluster_map_is_loading(map))
-        return admin_fail(CLUSTER_LOADING_TEXT);
+        return admin_fail("%s", cluster_loading_text(map));
     if (map->moves.paused && run->plan.vnodes.moves > 0)
         return admin_fail("moves of vnodes are paused, so nothing was changed; `torc-admin "
                           "rebalance --resume` lets them continue");

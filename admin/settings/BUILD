@@ -9,6 +9,7 @@ cc_library(
         "//admin/backup:__pkg__",
         "//admin/history:__subpackages__",
         "//admin/redis:__pkg__",
+        "//admin/standby:__pkg__",
         "//admin_main:__pkg__",
         "//devcluster:__pkg__",
         "//tests:__subpackages__",

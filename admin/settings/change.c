@@ -27,28 +27,39 @@ static const struct cluster_map_group *group_behind(const struct admin_view *vie
     return NULL;
 }
 
-int admin_settings_change(struct admin_view *view, Torc__Wire__Place *place)
+bool admin_settings_try(struct admin_view *view, Torc__Wire__Place *place,
+                        char ret_text[ADMIN_PLACE_TEXT_SIZE])
 {
-    char text[ADMIN_PLACE_TEXT_SIZE];
     admin_view_refresh(view);
-    if (view->status.map == NULL)
-        return admin_fail("the nodes do not answer any more; `torc-admin status` may say more");
+    if (view->status.map == NULL) {
+        snprintf(ret_text, ADMIN_PLACE_TEXT_SIZE,
+                 "the nodes do not answer any more; `torc-admin status` may say more");
+        return false;
+    }
     place->id = 1;
-    if (admin_place(view->status.map, place, ADMIN_PLACE_TIMEOUT_MS, text) != TORC_OK)
-        return admin_fail("%s", text);
+    if (admin_place(view->status.map, place, ADMIN_PLACE_TIMEOUT_MS, ret_text) != TORC_OK)
+        return false;
     uint64_t deadline_ms = admin_now_ms() + PATIENCE_MS;
     for (unsigned pause_ms = LOOK_INTERVAL_MS;;
          pause_ms += pause_ms < LOOK_INTERVAL_MAX_MS ? pause_ms : 0) {
         admin_view_refresh(view);
         const struct cluster_map_group *group = group_behind(view);
         if (group == NULL)
-            return 0;
-        if (admin_now_ms() >= deadline_ms)
-            return admin_fail(
-                "the map has the change, but group %u has not confirmed it. The group "
-                "takes the change as soon as it has a leader; `torc-admin status` says "
-                "what is wrong",
-                group->id);
+            return true;
+        if (admin_now_ms() >= deadline_ms) {
+            snprintf(ret_text, ADMIN_PLACE_TEXT_SIZE,
+                     "the map has the change, but group %u has not confirmed it. The group "
+                     "takes the change as soon as it has a leader; `torc-admin status` says "
+                     "what is wrong",
+                     group->id);
+            return false;
+        }
         admin_sleep_ms(pause_ms);
     }
+}
+
+int admin_settings_change(struct admin_view *view, Torc__Wire__Place *place)
+{
+    char text[ADMIN_PLACE_TEXT_SIZE];
+    return admin_settings_try(view, place, text) ? 0 : admin_fail("%s", text);
 }

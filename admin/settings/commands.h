@@ -21,5 +21,8 @@ int admin_loading_refuse(const char *source, const char *undone);
 /* Has the placement group make the change, and waits until every shard has applied it. The view
  * then has the new map. */
 int admin_settings_change(struct admin_view *view, Torc__Wire__Place *place);
+/* The same, but it prints nothing. False: ret_text says what is wrong. */
+bool admin_settings_try(struct admin_view *view, Torc__Wire__Place *place,
+                        char ret_text[ADMIN_PLACE_TEXT_SIZE]) TORC_MUST_CHECK;
 
 #endif /* TORC_ADMIN_SETTINGS_COMMANDS_H */

@@ -6,6 +6,7 @@
 #include "admin/cli/report.h"
 #include "admin/client/mark.h"
 #include "admin/settings/commands.h"
+#include "cluster/settings.h"
 
 int admin_loading_set(struct admin_view *view, const char *source, bool begins)
 {
@@ -23,6 +24,11 @@ int admin_loading_set(struct admin_view *view, const char *source, bool begins)
 
 int admin_loading_refuse(const char *source, const char *undone)
 {
+    if (strcmp(source, CLUSTER_STANDBY_SOURCE) == 0)
+        return admin_fail(
+            "the cluster is a standby, so nothing was %s. `torc-admin standby promote` "
+            "makes it an ordinary cluster",
+            undone);
     const struct admin_mark_words words = admin_mark_words(source);
     return admin_fail("the %s of %s has not ended, so nothing was %s. Finish it with the same %s, "
                       "or give it up with `torc-admin loading end`",
@@ -32,6 +38,9 @@ int admin_loading_refuse(const char *source, const char *undone)
 static int end(struct admin_view *view, bool agreed, bool json)
 {
     bool was_loading = cluster_map_is_loading(&view->map);
+    /* Between two points, a standby has parts of transactions, and collections that lack pages. */
+    if (cluster_map_is_standby(&view->map))
+        return admin_loading_refuse(view->map.settings.loading, "changed");
     if (was_loading) {
         const char *command = admin_mark_words(view->map.settings.loading).command;
         fprintf(json ? stderr : stdout,

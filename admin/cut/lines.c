@@ -91,6 +91,13 @@ static void message_make(void *envelope, uint8_t *at)
 bool admin_lines_send(struct admin_lines *lines, const struct cluster_map_node *node,
                       enum wire_type type, const ProtobufCMessage *body)
 {
+    return admin_lines_send_with(lines, node, type, body, base_bytes_of(NULL, 0));
+}
+
+bool admin_lines_send_with(struct admin_lines *lines, const struct cluster_map_node *node,
+                           enum wire_type type, const ProtobufCMessage *body,
+                           struct base_bytes payload)
+{
     struct line *line = line_to(lines, node->address);
     if (line->peer == NULL)
         return false;
@@ -104,7 +111,8 @@ bool admin_lines_send(struct admin_lines *lines, const struct cluster_map_node *
                                      .to_node = node->id,
                                      .number = line->number,
                                      .wall_ms = admin_unix_ms(),
-                                     .body = base_bytes_of(packed, size)};
+                                     .body = base_bytes_of(packed, size),
+                                     .payload = payload};
     net_peer_expect(line->peer, &lines->cluster, node->id);
     return net_send_made(lines->net, line->peer, wire_envelope_size(&envelope), message_make,
                          &envelope) == TORC_OK;

@@ -25,6 +25,9 @@ void admin_lines_free(struct admin_lines *lines);
 /* The first message for a node opens its connection. False: there is none at present, and nothing was sent. */
 bool admin_lines_send(struct admin_lines *lines, const struct cluster_map_node *node,
                       enum wire_type type, const ProtobufCMessage *body);
+bool admin_lines_send_with(struct admin_lines *lines, const struct cluster_map_node *node,
+                           enum wire_type type, const ProtobufCMessage *body,
+                           struct base_bytes payload);
 /* Delivers the messages that have come. Without any, it waits for some for at most this time. */
 void admin_lines_wait(struct admin_lines *lines, uint64_t wait_us);
 /* Ends the present wait, or else the next one. Other threads and signal handlers may call it. */

@@ -12,7 +12,7 @@
 #include "admin/history/format/point.h"
 #include "admin/objects/objects.h"
 
-enum { ADMIN_RECORDER_TEXT_SIZE = 400 };
+enum { ADMIN_RECORDER_TEXT_SIZE = 400, ADMIN_RECORDER_ROUND_MS_MAX = 24 * 3600 * 1000 };
 
 /* A call of admin/objects/objects.h. The driver may run jobs side by side, and finish them in any order. */
 struct admin_record_job {

@@ -1,0 +1,33 @@
+/*
+ * admin/history/record/progress -- tells the nodes and the operator how far the recorder has come. A try that fails
+ * now and then is normal, so only lasting trouble is told.
+ */
+#ifndef TORC_ADMIN_HISTORY_RECORD_PROGRESS_H
+#define TORC_ADMIN_HISTORY_RECORD_PROGRESS_H
+
+#include "admin/history/record/gaps.h"
+#include "admin/history/record/images.h"
+
+struct recorder_progress { /* Set `context` and `failing_us`, and all else to zero. */
+    struct recorder_context *context;
+    uint64_t failing_us; /* All tries have failed since then. BASE_NEVER: the last one has not. */
+    bool is_of_archive;
+    uint64_t warned_us; /* When the operator was last told of that. 0: not yet. */
+    char warned[ADMIN_RECORDER_TEXT_SIZE];
+    uint64_t report_at_us;
+    uint64_t oldest_ms;
+    bool is_known_complete; /* The operator knows that points are complete. */
+};
+
+void recorder_progress_failed(struct recorder_progress *progress,
+                              const struct recorder_failure *failure);
+/* The point has become durable. */
+void recorder_progress_recorded(struct recorder_progress *progress,
+                                const struct admin_history_head *head,
+                                const struct recorder_gaps *gaps);
+/* Sends a ToolReport to all nodes if one is due. Call it in each tick. */
+void recorder_progress_report(struct recorder_progress *progress,
+                              const struct admin_history_head *head,
+                              const struct recorder_images *images);
+
+#endif /* TORC_ADMIN_HISTORY_RECORD_PROGRESS_H */

@@ -1,0 +1,18 @@
+/*
+ * admin/history/record/pruning -- a thread that deletes the points that `--keep` no longer covers.
+ */
+#ifndef TORC_ADMIN_HISTORY_RECORD_PRUNING_H
+#define TORC_ADMIN_HISTORY_RECORD_PRUNING_H
+
+#include "admin/objects/objects.h"
+
+struct recorder_pruning; /* Opaque. */
+
+/* The thread gets a twin of `objects`. NULL: the system has no thread to spare. */
+struct recorder_pruning *recorder_pruning_start(struct admin_objects *objects, uint64_t keep_ms);
+/* NULL is a no-op. */
+void recorder_pruning_stop(struct recorder_pruning *pruning);
+/* Returns the Unix time of the oldest point that can be restored. 0: it is not known. */
+uint64_t recorder_pruning_oldest_ms(const struct recorder_pruning *pruning);
+
+#endif /* TORC_ADMIN_HISTORY_RECORD_PRUNING_H */

@@ -17,6 +17,7 @@
 #include "admin/config/commands.h"
 #include "admin/console/console.h"
 #include "admin/grow/commands.h"
+#include "admin/history/record/commands.h"
 #include "admin/hot/commands.h"
 #include "admin/init/init.h"
 #include "admin/nodes/commands.h"
@@ -125,6 +126,9 @@ static const struct command commands[] = {
     {"user load", "FILE: replace the users by those of an ACL file", admin_user_load_main, true},
     {"backup", "copy one instant of all keys into a directory", admin_backup_main, true},
     {"restore", "fill a cluster from a backup, or bring lost keys back", admin_restore_main, true},
+    {"history record", "ARCHIVE: record points to which the cluster can be restored",
+     admin_history_record_main, true},
+    {"history stop", "end the cluster's history", admin_history_stop_main, true},
     {"import", "FILE...: fill an empty cluster from RDB files of Redis", admin_import_main, true},
     {"export", "BACKUP FILE: write a backup as an RDB file for Redis", admin_export_main, false},
     {"recover", "serve again after a majority is lost for good", admin_recover_main, true},

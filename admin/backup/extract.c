@@ -2,10 +2,9 @@
 
 #include <stdlib.h>
 
-#include "admin/backup/parts.h"
+#include "admin/backup/extract_keys.h"
 #include "admin/cli/progress.h"
-#include "base/hlc.h"
-#include "base/log.h"
+#include "admin/history/format/unix_time.h"
 #include "ring/token.h"
 #include "shard/machine/format/database_table.h"
 #include "shard/machine/format/keys.h"
@@ -25,7 +24,7 @@ enum { HEADS_SIZE_MAX = 256 << 10 };
 /* Split values whose heads were read, and whose pieces were not yet. */
 struct joining {
     /* For each key: the struct shard_data of its head, with the expiry for the backup; then the pieces
-     * that a committed attempt has still to change. */
+     * that a committed attempt has still to change, or the stored head if that has pending bytes. */
     struct store_batch *heads;
     uint64_t first_token, last_token;
     size_t joined; /* Number of heads that have all their pieces. */
@@ -39,9 +38,7 @@ struct joining {
 
 struct extraction {
     const struct admin_states *states;
-    admin_record_taker take;
-    void *context;
-    const char *flaw;
+    struct admin_extracted_keys keys;
     uint32_t shard; /* Its rows are being read. */
     size_t shard_at;
     struct joining joining;
@@ -52,19 +49,15 @@ struct extraction {
     size_t committed_count, committed_capacity;
     /* The keys that these attempts have still to change in the shard. Those of pages have the new page. */
     struct store_batch *changed;
-    uint64_t pages_token;    /* The token of the pages of the collection being taken. */
-    int64_t fields_shift_ms; /* It converts the expiries of its fields to Unix time. */
     struct base_builder shifted;
-    struct shard_database_table databases;
-    bool has_databases; /* Until then, prepared rows are read only for that table. */
-    uint8_t key[BASE_KEY_HEAD_SIZE + UINT16_MAX];
+    bool has_databases; /* Until then, prepared rows are read only for the table of databases. */
     struct admin_progress progress;
     uint32_t vnode, vnodes_done;
 };
 
 static bool fail(struct extraction *run, const char *flaw)
 {
-    run->flaw = flaw;
+    run->keys.flaw = flaw;
     return false;
 }
 
@@ -106,44 +99,13 @@ static int compare_attempts(const void *a, const void *b)
     return txn_attempt_compare(a, b);
 }
 
-/* Converts an expiry by the shard's clock, so that the key keeps the time to live that clients see. */
-static uint64_t to_unix(const struct admin_shard_clock *clock, uint64_t expiry_ms)
+static bool take_row(struct extraction *run, const struct move_row *row)
 {
-    if (expiry_ms == 0 || expiry_ms >= BASE_HLC_NEVER_MS)
-        return expiry_ms;
-    return base_hlc_expiry_to_unix(expiry_ms, clock->ahead_ms) + clock->behind_ms;
-}
-
-/* A key that was written before the shard's clock went ahead has its expiry in Unix time already. It
- * keeps that expiry, unless clients may have seen the key gone. */
-static bool is_unix(const struct extraction *run, uint64_t expiry_ms, uint64_t version)
-{
-    uint64_t clock_ms = base_hlc_to_ms(run->clock.clock);
-    uint64_t ahead_ms = run->clock.ahead_ms;
-    return ahead_ms > 0 && base_hlc_to_ms(version) + ahead_ms <= clock_ms && expiry_ms > clock_ms;
-}
-
-/* All fields of a hash share one shift, so its first expiry decides for all. */
-static int64_t fields_shift_ms(const struct extraction *run, const struct shard_data *data)
-{
-    uint64_t first_ms = data->is_head ? collection_head_times(data->value).first_ms : 0;
-    return first_ms == 0 || is_unix(run, first_ms, data->version) ? 0
-                                                                  : -(int64_t)run->clock.ahead_ms;
-}
-
-/* A backup has the numbers of databases as clients use them, and so needs no table. */
-static bool take_record(struct extraction *run, struct admin_record record)
-{
-    struct base_key key = base_key_read(record.key);
-    if (!run->has_databases && key.kind == BASE_KEY_TABLE)
-        return shard_database_table_read(record.value, &run->databases) == TORC_OK ||
-               fail(run, undecodable);
-    if (!run->has_databases || key.kind == BASE_KEY_TABLE)
-        return true;
-    if (key.kind != BASE_KEY_CODE)
-        record.key =
-            base_key_write(run->key, shard_database_given(&run->databases, key.database), key.name);
-    return run->take(run->context, &record);
+    if (run->has_databases)
+        return admin_extract_key(&run->keys, row);
+    return base_key_read(row->key).kind != BASE_KEY_TABLE ||
+           shard_database_table_read(row->value, &run->keys.databases) == TORC_OK ||
+           fail(run, undecodable);
 }
 
 /* ---- Split values ---- */
@@ -163,26 +125,41 @@ static bool piece_place(struct joining *joining, uint32_t index, struct base_byt
     return true;
 }
 
+/* Puts in what is newer than the stored pieces. False: that does not fit. */
+static bool changes_place(struct joining *joining)
+{
+    struct shard_pending_bytes pending;
+    struct base_bytes piece;
+    uint32_t index;
+    if (shard_has_pending(&joining->head)) {
+        if (!shard_pending_bytes_read(joining->changes, &pending))
+            return false;
+        shard_pending_bytes_apply(&pending, joining->value);
+        return true;
+    }
+    for (size_t at = 0;
+         shard_changed_piece_next(&joining->head, joining->changes, &at, &index, &piece);) {
+        if (!piece_place(joining, index, piece))
+            return false;
+    }
+    return true;
+}
+
 /* All stored pieces of the current value have come, if there is such a value. */
 static bool value_finish(struct extraction *run)
 {
     struct joining *joining = &run->joining;
-    struct base_bytes key = joining->key, piece;
-    uint32_t index;
+    struct base_bytes key = joining->key;
     if (key.size == 0)
         return true;
     joining->key.size = 0;
-    bool fits = joining->hash == joining->head.pieces_hash;
-    for (size_t at = 0;
-         fits && shard_changed_piece_next(&joining->head, joining->changes, &at, &index, &piece);)
-        fits = piece_place(joining, index, piece);
+    bool fits = joining->hash == shard_pieces_hash(&joining->head) && changes_place(joining);
     if (!fits || joining->size != joining->head.value.size)
         return fail(run, incomplete);
     joining->joined++;
-    return take_record(run,
-                       (struct admin_record){.key = key,
-                                             .value = base_bytes_of(joining->value, joining->size),
-                                             .expiry_ms = joining->head.expiry_ms});
+    return take_row(run, &(struct move_row){.key = key,
+                                            .value = base_bytes_of(joining->value, joining->size),
+                                            .expiry_ms = joining->head.expiry_ms});
 }
 
 static void value_begin(struct joining *joining, struct base_bytes key, struct base_bytes waiting)
@@ -274,76 +251,24 @@ static bool take_page(void *context, struct base_bytes state_key, struct base_by
            admin_spool_add(run->states->spool, name, data.value);
 }
 
-/* The page of a committed attempt replaces the stored one. */
-static enum torc_status page_get(void *context, uint64_t id, uint64_t number,
-                                 struct base_builder *page)
-{
-    struct extraction *run = context;
-    uint8_t key[BASE_KEY_PAGE_SIZE];
-    struct base_bytes changed;
-    if (store_batch_find(run->changed, base_key_page_write(key, run->pages_token, id, number),
-                         &changed) == TORC_OK) {
-        page->size = 0;
-        base_builder_append(page, changed);
-        return TORC_OK;
-    }
-    if (run->states->spool == NULL)
-        return TORC_NOT_FOUND;
-    return admin_spool_get(run->states->spool,
-                           (struct admin_page_name){run->pages_token, id, number}, page);
-}
-
-static bool take_part(void *context, const struct admin_record *part)
-{
-    struct extraction *run = context;
-    struct admin_record record = *part;
-    record.value = admin_part_shift(part->value, run->fields_shift_ms, &run->shifted);
-    return take_record(run, record);
-}
-
-static bool take_collection(struct extraction *run, const struct admin_record *record)
-{
-    static char flaw[224];
-    char name[96];
-    unsigned bits = run->states->vnode_bits;
-    run->pages_token =
-        ring_token(record->key, bits) & ~(UINT64_MAX >> bits); /* The vnode's first. */
-    enum torc_status status =
-        admin_parts_make(record, &(struct admin_parts_source){page_get, take_part, run});
-    if (status != TORC_DAMAGED)
-        return status == TORC_OK;
-    struct base_key key = base_key_read(record->key);
-    snprintf(flaw, sizeof(flaw),
-             "the collection %s in database %u is damaged, or its restore has not ended; delete "
-             "that key",
-             base_log_quote(name, sizeof(name), (const char *)key.name.data, key.name.size),
-             shard_database_given(&run->databases, key.database));
-    return fail(run, flaw);
-}
-
 /* ---- Rows ---- */
 
-/* Takes a key whose value is not split. */
-static bool take_unsplit(struct extraction *run, struct base_bytes key,
-                         const struct shard_data *data)
+/* Takes the key at once, unless its value is split. `newer` is what goes on top of its stored pieces. */
+static bool take_key(struct extraction *run, struct base_bytes key, struct shard_data data,
+                     bool is_stored, struct base_bytes newer)
 {
-    const struct admin_record record = {
-        .key = key, .value = data->value, .expiry_ms = data->expiry_ms};
-    if (!data->is_head)
-        return take_record(run, record);
-    return !run->has_databases || take_collection(run, &record);
-}
-
-static bool take_change(struct extraction *run, struct shard_change *change)
-{
-    change->data.expiry_ms = to_unix(&run->clock, change->data.expiry_ms);
-    run->fields_shift_ms = -(int64_t)run->clock.ahead_ms;
-    if (change->data.piece_size == 0)
-        return take_unsplit(run, change->key, &change->data);
-    if (!run->has_databases) /* A table is never split. */
-        return true;
-    head_add(run, change->key, &change->data, change->pieces);
-    return heads_join(run);
+    struct move_row row = {.key = key,
+                           .is_head = data.is_head,
+                           .version = data.version,
+                           .expiry_ms = data.expiry_ms,
+                           .value = data.value};
+    admin_row_to_unix(&run->clock, is_stored, &row, &run->shifted);
+    if (data.piece_size == 0)
+        return take_row(run, &row);
+    data.expiry_ms = row.expiry_ms;
+    if (run->has_databases) /* A table is never split. */
+        head_add(run, key, &data, newer);
+    return true;
 }
 
 static bool take_prepared(void *context, struct base_bytes key, struct base_bytes value)
@@ -365,7 +290,10 @@ static bool take_prepared(void *context, struct base_bytes key, struct base_byte
                         is_page ? change.data.value : base_bytes_of("", 0));
     }
     for (size_t at = 0; shard_prepared_change_next(prepared.changes, &at, &change);) {
-        if (!change.deleted && !base_key_is_page(change.key) && !take_change(run, &change))
+        if (change.deleted || base_key_is_page(change.key))
+            continue;
+        if (!take_key(run, change.key, change.data, false /* is_stored */, change.pieces) ||
+            !heads_join(run))
             return false;
     }
     return true;
@@ -387,13 +315,9 @@ static bool take_data(void *context, struct base_bytes state_key, struct base_by
     run->vnodes_done += vnode != run->vnode;
     run->vnode = vnode;
     admin_progress_show(&run->progress, run->vnodes_done);
-    if (!is_unix(run, data.expiry_ms, data.version))
-        data.expiry_ms = to_unix(&run->clock, data.expiry_ms);
-    run->fields_shift_ms = fields_shift_ms(run, &data);
-    if (data.piece_size == 0)
-        return take_unsplit(run, key, &data);
-    head_add(run, key, &data, base_bytes_of(NULL, 0));
-    return store_batch_size(run->joining.heads) < HEADS_SIZE_MAX || heads_join(run);
+    struct base_bytes newer = shard_has_pending(&data) ? value : base_bytes_of(NULL, 0);
+    return take_key(run, key, data, true /* is_stored */, newer) &&
+           (store_batch_size(run->joining.heads) < HEADS_SIZE_MAX || heads_join(run));
 }
 
 /* Reads the rows of one kind: a whole key space, or in the space 'g' those with one letter. */
@@ -475,13 +399,16 @@ bool admin_extract(const struct admin_states *states, admin_record_taker take, v
     const struct base_allocator *allocator = base_allocator_system();
     size_t vnode_count = (size_t)1 << states->vnode_bits;
     struct extraction run = {.states = states,
-                             .take = take,
-                             .context = context,
+                             .keys = {.vnode_bits = states->vnode_bits,
+                                      .spool = states->spool,
+                                      .take = take,
+                                      .context = context},
                              .owners =
                                  base_alloc_zero(allocator, vnode_count * sizeof(struct owner)),
                              .joining.heads = store_batch_new(allocator),
                              .changed = store_batch_new(allocator),
                              .shifted = base_builder_empty(allocator)};
+    run.keys.changed = run.changed;
     admin_progress_start(&run.progress, stderr, "copying", "vnodes", vnode_count);
     bool good = extract(&run, vnode_count);
     admin_progress_end(&run.progress, good ? vnode_count : run.vnodes_done);
@@ -491,6 +418,6 @@ bool admin_extract(const struct admin_states *states, admin_record_taker take, v
     base_array_free(allocator, run.joining.value, &run.joining.capacity, 1);
     base_array_free(allocator, run.committed, &run.committed_capacity, sizeof(*run.committed));
     base_free(allocator, run.owners, vnode_count * sizeof(struct owner));
-    *ret_flaw = run.flaw;
+    *ret_flaw = run.keys.flaw;
     return good;
 }

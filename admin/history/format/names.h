@@ -37,6 +37,13 @@ static inline uint64_t admin_history_first_point(struct admin_history_kept kept)
     return kept.floor < whole ? kept.floor : whole > 0 ? whole : 1;
 }
 
+/* Whether pruning may have deleted the object. One of size 0 stands for its point. */
+static inline bool admin_history_is_pruned(struct admin_history_kept kept,
+                                           const struct admin_history_object *object)
+{
+    return object->point < (object->size > 0 ? kept.floor : admin_history_first_point(kept));
+}
+
 struct admin_history_name admin_history_point_name(uint64_t number);
 struct admin_history_name admin_history_object_name(const struct admin_history_object *object);
 struct admin_history_name admin_history_kept_name(struct admin_history_kept kept);

@@ -55,7 +55,7 @@ static enum torc_status rows_give(struct walk *walk, struct base_bytes bytes, ui
     while ((status = admin_history_unpacker_next(&walk->unpacker, &row)) == TORC_OK) {
         uint32_t vnode = ring_vnode(ring_token(row.key, vnode_bits), vnode_bits);
         if (!visitor->row(visitor->context, vnode, &row))
-            return admin_reader_goes_on(walk->reader, false);
+            return TORC_CLOSED;
     }
     if (status == TORC_NOT_FOUND &&
         (source.size > 0 || admin_history_unpacker_is_between_rows(&walk->unpacker)))
@@ -83,12 +83,12 @@ static enum torc_status changes_give(struct walk *walk, const struct admin_histo
 static enum torc_status point_visit(struct walk *walk, const struct admin_history_point *point)
 {
     const struct admin_history_visitor *visitor = walk->visitor;
-    enum torc_status status = admin_reader_goes_on(
-        walk->reader, visitor->begin == NULL || visitor->begin(visitor->context, point));
+    enum torc_status status =
+        admin_reader_goes_on(visitor->begin == NULL || visitor->begin(visitor->context, point));
     if (status == TORC_OK && visitor->row != NULL)
         status = changes_give(walk, point);
     if (status == TORC_OK && visitor->end != NULL)
-        status = admin_reader_goes_on(walk->reader, visitor->end(visitor->context, point));
+        status = admin_reader_goes_on(visitor->end(visitor->context, point));
     return status;
 }
 
@@ -168,9 +168,8 @@ struct building {
 static bool point_apply(void *context, const struct admin_history_point *point)
 {
     struct building *building = context;
-    if (building->status == TORC_OK) /* Ending the walk would replace the failure's text. */
-        building->status = admin_history_read_apply(building->reader, building->state, point);
-    return true;
+    building->status = admin_history_read_apply(building->reader, building->state, point);
+    return building->status == TORC_OK;
 }
 
 enum torc_status admin_history_read_state(struct admin_history_reader *reader, uint64_t number,
@@ -188,5 +187,5 @@ enum torc_status admin_history_read_state(struct admin_history_reader *reader, u
         first = head.last_whole;
     const struct admin_history_visitor visitor = {.begin = point_apply, .context = &building};
     enum torc_status status = admin_history_read_changes(reader, first, number, &visitor);
-    return status != TORC_OK ? status : building.status;
+    return status == TORC_CLOSED ? building.status : status;
 }

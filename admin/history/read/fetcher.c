@@ -52,7 +52,9 @@ static void fetch_run(struct admin_fetcher *fetcher, struct admin_objects *objec
     *place_of(fetcher, fetch) = fetch->next;
     fetch->step = FETCH_RUNS;
     pthread_mutex_unlock(&fetcher->mutex);
-    result->status = admin_objects_get(objects, fetch->name.text, &result->bytes);
+    result->status = fetch->is_front ? admin_objects_get_front(objects, fetch->name.text,
+                                                               (size_t)fetch->size, &result->bytes)
+                                     : admin_objects_get(objects, fetch->name.text, &result->bytes);
     if (result->status != ADMIN_OBJECTS_OK)
         snprintf(result->failure, sizeof(result->failure), "%s", objects->failure);
     pthread_mutex_lock(&fetcher->mutex);

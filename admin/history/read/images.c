@@ -122,7 +122,7 @@ static enum torc_status rows_give(struct reading *run, size_t at, uint32_t vnode
         if (!row.present || ring_vnode(ring_token(row.key, bits), bits) != vnode)
             break;
         if (visitor->row != NULL && !visitor->row(visitor->context, vnode, &row))
-            return admin_reader_goes_on(run->reader, false);
+            return TORC_CLOSED;
         ++*rows;
     }
     return status == TORC_NOT_FOUND ? TORC_OK : blame_image(run, at, vnode);
@@ -142,8 +142,8 @@ static enum torc_status image_give(struct reading *run, uint32_t vnode)
     if (count > 0 &&
         (rows != image->rows || !admin_history_unpacker_is_between_rows(&run->unpacker)))
         return blame_image(run, first + count - 1, vnode);
-    return admin_reader_goes_on(run->reader, visitor->image_end == NULL ||
-                                                 visitor->image_end(visitor->context, vnode));
+    return admin_reader_goes_on(visitor->image_end == NULL ||
+                                visitor->image_end(visitor->context, vnode));
 }
 
 enum torc_status admin_history_read_images(struct admin_history_reader *reader,

@@ -55,14 +55,6 @@ enum torc_status admin_reader_store_failed(struct admin_history_reader *reader, 
     return TORC_IO;
 }
 
-enum torc_status admin_reader_goes_on(struct admin_history_reader *reader, bool goes_on)
-{
-    if (goes_on)
-        return TORC_OK;
-    snprintf(reader->failure, sizeof(reader->failure), "the reading was stopped");
-    return TORC_CLOSED;
-}
-
 static enum torc_status fetched_check(struct admin_history_reader *reader,
                                       struct admin_history_object object,
                                       const struct admin_fetched *fetched)
@@ -117,5 +109,15 @@ enum torc_status admin_reader_open_object(struct admin_history_reader *reader,
         !admin_history_object_matches(object, base_builder_bytes(&fetched->bytes)))
         return admin_reader_blame(reader, TORC_DAMAGED, *object,
                                   "is damaged: its checksum is wrong");
+    return status;
+}
+
+enum torc_status admin_history_read_object(struct admin_history_reader *reader,
+                                           const struct admin_history_object *object)
+{
+    struct admin_lane lane = {.fetcher = reader->fetcher};
+    admin_lane_add(&lane, admin_history_object_name(object), object->size, false /* is_front */);
+    enum torc_status status = admin_reader_open_object(reader, object, admin_lane_wait(&lane, 0));
+    admin_lane_clear(&lane);
     return status;
 }

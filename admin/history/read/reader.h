@@ -2,7 +2,7 @@
  * admin/history/read/reader -- finds points in an archive, and reads their states, changes and images. It checks
  * every byte before it gives it out. The calls block, and print nothing. One thread at a time may use a reader.
  *
- * After any status but TORC_OK, admin_history_reader_failure says what is wrong, and names the object:
+ * After any status but TORC_OK and TORC_CLOSED, admin_history_reader_failure says what is wrong, and names the object:
  *
  *     TORC_NOT_FOUND  an object is missing            TORC_NEWER   a later version of torc wrote it
  *     TORC_DAMAGED    it is damaged or truncated      TORC_CLOSED  a function of the caller returned false
@@ -48,6 +48,9 @@ enum torc_status admin_history_read_span(struct admin_history_reader *reader,
 /* Gets the newest point, or `known` if none is later. It usually takes one request, so it is the way to poll. */
 enum torc_status admin_history_read_newest(struct admin_history_reader *reader, uint64_t known,
                                            uint64_t *ret_newest) TORC_MUST_CHECK;
+/* Gets the first point behind `number` that has an object, good or bad. 0: there is none. */
+enum torc_status admin_history_read_next(struct admin_history_reader *reader, uint64_t number,
+                                         uint64_t *ret_next) TORC_MUST_CHECK;
 enum torc_status admin_history_read_head(struct admin_history_reader *reader, uint64_t number,
                                          struct admin_history_head *ret_head) TORC_MUST_CHECK;
 
@@ -74,6 +77,11 @@ enum torc_status admin_history_read_summaries(struct admin_history_reader *reade
  * ADMIN_HISTORY_WHOLE_EVERY points. After a failure the state is empty, or that of some other point. */
 enum torc_status admin_history_read_state(struct admin_history_reader *reader, uint64_t number,
                                           struct admin_history_state *state) TORC_MUST_CHECK;
+
+/* Fetches one object of rows, and only checks it. */
+enum torc_status
+admin_history_read_object(struct admin_history_reader *reader,
+                          const struct admin_history_object *object) TORC_MUST_CHECK;
 
 /* Does what admin_history_state_apply does, and sets the failure. It returns TORC_DAMAGED for TORC_FOREIGN. */
 enum torc_status admin_history_read_apply(struct admin_history_reader *reader,

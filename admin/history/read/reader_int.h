@@ -20,8 +20,12 @@ enum torc_status admin_reader_blame(struct admin_history_reader *reader, enum to
     __attribute__((format(printf, 4, 5)));
 enum torc_status admin_reader_store_failed(struct admin_history_reader *reader,
                                            const char *failure);
-/* Returns TORC_OK if the caller's function has returned true. */
-enum torc_status admin_reader_goes_on(struct admin_history_reader *reader, bool goes_on);
+
+/* Takes the result of a caller's function. It leaves the failure alone, since that function may have used the reader. */
+static inline enum torc_status admin_reader_goes_on(bool goes_on)
+{
+    return goes_on ? TORC_OK : TORC_CLOSED;
+}
 
 static inline struct admin_history_object admin_reader_point(uint64_t number)
 {

@@ -78,6 +78,16 @@ enum torc_status admin_history_read_newest(struct admin_history_reader *reader, 
     return status;
 }
 
+enum torc_status admin_history_read_next(struct admin_history_reader *reader, uint64_t number,
+                                         uint64_t *ret_next)
+{
+    struct listing listing = {.number = number};
+    enum torc_status status = list_points(reader, 1, &listing);
+    if (status == TORC_OK)
+        *ret_next = listing.count > 0 ? listing.number : 0;
+    return status;
+}
+
 enum torc_status admin_history_read_span(struct admin_history_reader *reader,
                                          struct admin_history_span *ret_span)
 {
@@ -127,15 +137,13 @@ enum torc_status admin_history_read_head(struct admin_history_reader *reader, ui
 static enum torc_status next_good_head(struct admin_history_reader *reader, uint64_t number,
                                        uint64_t end, struct admin_history_head *ret_head)
 {
-    while (number < end) {
-        struct listing listing = {.number = number};
+    while (number != 0 && number < end) {
         enum torc_status status = admin_history_read_head(reader, number, ret_head);
         if (!admin_history_is_damage(status))
             return status;
-        status = list_points(reader, 1, &listing);
+        status = admin_history_read_next(reader, number, &number);
         if (status != TORC_OK)
             return status;
-        number = listing.count > 0 ? listing.number : end;
     }
     return TORC_NOT_FOUND;
 }
@@ -183,7 +191,7 @@ struct summing {
 static enum torc_status summary_give(struct summing *run,
                                      const struct admin_history_summary *summary)
 {
-    return admin_reader_goes_on(run->reader, run->take(run->context, run->next++, summary));
+    return admin_reader_goes_on(run->take(run->context, run->next++, summary));
 }
 
 /* Gives the points before `end`, each from its own front. */

@@ -16,6 +16,7 @@ cc_library(
         "//admin/config",
         "//admin/console",
         "//admin/grow",
+        "//admin/history/commands",
         "//admin/history/record:commands",
         "//admin/hot",
         "//admin/init",

@@ -17,6 +17,7 @@
 #include "admin/config/commands.h"
 #include "admin/console/console.h"
 #include "admin/grow/commands.h"
+#include "admin/history/commands/commands.h"
 #include "admin/history/record/commands.h"
 #include "admin/hot/commands.h"
 #include "admin/init/init.h"
@@ -125,10 +126,19 @@ static const struct command commands[] = {
     {"user delete", "NAME: delete a user", admin_user_delete_main, true},
     {"user load", "FILE: replace the users by those of an ACL file", admin_user_load_main, true},
     {"backup", "copy one instant of all keys into a directory", admin_backup_main, true},
-    {"restore", "fill a cluster from a backup, or bring lost keys back", admin_restore_main, true},
+    {"restore", "fill a cluster from a backup, or bring lost keys back", admin_history_restore_main,
+     true},
     {"history record", "ARCHIVE: record points to which the cluster can be restored",
      admin_history_record_main, true},
     {"history stop", "end the cluster's history", admin_history_stop_main, true},
+    {"history list", "ARCHIVE: the times that can be restored, and mass deletions",
+     admin_history_list_main, true},
+    {"history extract", "ARCHIVE DIRECTORY: write one time as a backup", admin_history_extract_main,
+     true},
+    {"history check", "ARCHIVE: read all of it, and name what is damaged", admin_history_check_main,
+     true},
+    {"history feed", "ARCHIVE: print the changed keys as lines of JSON", admin_history_feed_main,
+     true},
     {"import", "FILE...: fill an empty cluster from RDB files of Redis", admin_import_main, true},
     {"export", "BACKUP FILE: write a backup as an RDB file for Redis", admin_export_main, false},
     {"recover", "serve again after a majority is lost for good", admin_recover_main, true},
@@ -145,7 +155,7 @@ static const struct command commands[] = {
 enum {
     COMMAND_COUNT = sizeof(commands) / sizeof(commands[0]),
     ARGUMENTS_MAX = 64,
-    NAMES_SIZE = 512
+    NAMES_SIZE = 1024
 };
 
 /* Prints all commands, or those of two words that begin with `first`. Returns false if there are

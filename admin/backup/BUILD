@@ -6,6 +6,7 @@ cc_library(
     srcs = glob(["archive*.c"]),
     hdrs = glob(["archive*.h"]),
     visibility = [
+        "//admin/history:__subpackages__",
         "//admin/redis:__pkg__",
         "//tests:__subpackages__",
     ],
@@ -33,6 +34,7 @@ cc_library(
         exclude = ["archive*.h"],
     ),
     visibility = [
+        "//admin/history:__subpackages__",
         "//admin/redis:__pkg__",
         "//admin/standby:__pkg__",
         "//admin_main:__pkg__",
@@ -48,6 +50,7 @@ cc_library(
         "//admin/client",
         "//admin/cut",
         "//admin/cut:instant",
+        "//admin/history/format",
         "//admin/objects",
         "//admin/objects:open",
         "//admin/settings",

@@ -303,6 +303,8 @@ static void report_json(const struct missing *run, int code)
     for (int fate = 0; fate < ADMIN_FATES; fate++)
         json_object_set_new(result, admin_fate_name((enum admin_fate)fate),
                             json_integer((json_int_t)run->ledger.counts[fate]));
+    if (wish->point != NULL)
+        json_object_update(result, wish->point);
     json_object_set_new(result, "earlier", json_integer((json_int_t)run->earlier));
     json_object_set_new(result, "not_reached", json_integer((json_int_t)unsettled_count(run)));
     json_object_set_new(result, "functions", json_string(functions[run->functions_fate]));

@@ -12,6 +12,7 @@
 struct admin_missing_wish {
     const char *dir;
     const struct admin_manifest *manifest;
+    json_t *point;               /* Further fields for --json. NULL: none. */
     struct admin_texts patterns; /* A key has to match one of them, if there are any. */
     uint64_t database, into;     /* ADMIN_NO_DATABASE: all databases; each into itself. */
     uint64_t shift_ms;

@@ -2,6 +2,7 @@
  * The command `restore`. It writes the keys of a backup as a client does, so the cluster may have any shape.
  */
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "admin/backup/commands.h"
@@ -19,10 +20,15 @@
 #include "base/key.h"
 #include "collection/head.h"
 
+#define MARK_BACKUP "backup "
+#define MARK_POINT  ", point "
+
 struct restore {
     const char *dir;
     bool overwrite, keeps_users, shifts, only_missing, agreed, json;
     struct admin_missing_wish wish;
+    struct admin_point_wish time;
+    struct admin_point_id point; /* Number 0: the command line names a backup. */
     uint64_t shift_ms;
     struct admin_writer *writer;
     struct admin_manifest manifest;
@@ -86,10 +92,10 @@ static int check_types(const struct restore *restore)
     return 0;
 }
 
-/* Whether this cluster may take the backup. `count` is the number of its keys. */
-static int check_target(const struct restore *restore, uint64_t count)
+/* Whether this cluster may be filled at all. `count` is the number of its keys. */
+static int check_empty(const struct restore *restore, uint64_t count)
 {
-    char keys[ADMIN_NUMBER_SIZE], number[ADMIN_NUMBER_SIZE], cluster[33];
+    char number[ADMIN_NUMBER_SIZE], cluster[33];
     const struct admin_manifest *manifest = &restore->manifest;
     const struct cluster_map *map = &restore->view.map;
     admin_id_text(map->cluster.bytes, WIRE_ID_SIZE, cluster);
@@ -104,6 +110,18 @@ static int check_target(const struct restore *restore, uint64_t count)
         return admin_fail("the cluster has %s keys, so nothing was restored. Restore into a new "
                           "cluster, or add --overwrite to write the backup's keys over them",
                           admin_count(count, number));
+    return 0;
+}
+
+/* Whether it may take this backup. */
+static int check_target(const struct restore *restore, uint64_t count)
+{
+    char keys[ADMIN_NUMBER_SIZE], number[ADMIN_NUMBER_SIZE], cluster[33];
+    const struct admin_manifest *manifest = &restore->manifest;
+    const struct cluster_map *map = &restore->view.map;
+    admin_id_text(map->cluster.bytes, WIRE_ID_SIZE, cluster);
+    if (check_empty(restore, count) != 0)
+        return 1;
     if (sets_users(restore) && map->feature_level < CLUSTER_LEVEL_ACCESS)
         return admin_fail("the backup has users, which need feature level %d, so nothing was "
                           "restored. Run `torc-admin upgrade` first, or add --keep-users",
@@ -183,6 +201,16 @@ static bool put_record(void *context, const struct admin_record *record)
     return good;
 }
 
+static void report_json(const struct restore *restore, uint64_t count)
+{
+    const struct admin_manifest *manifest = &restore->manifest;
+    json_t *result = json_pack("{s:I, s:I, s:s}", "restored", (json_int_t)manifest->keys, "keys",
+                               (json_int_t)count, "taken", manifest->taken);
+    if (restore->wish.point != NULL)
+        json_object_update(result, restore->wish.point);
+    admin_json_print(result);
+}
+
 static int fill(struct restore *restore)
 {
     struct admin_writer *writer = restore->writer;
@@ -211,21 +239,40 @@ static int fill(struct restore *restore)
         return admin_fail("all keys are restored, but clients may still get LOADING; `torc-admin "
                           "loading end` opens the cluster");
     if (restore->json)
-        admin_json_print(json_pack("{s:I, s:I, s:s}", "restored", (json_int_t)manifest->keys,
-                                   "keys", (json_int_t)count, "taken", manifest->taken));
+        report_json(restore, count);
     else
         printf("Restored. The cluster has %s keys%s.\n", admin_count(count, number),
                count < manifest->keys ? "; the others have expired" : "");
     return 0;
 }
 
-static int restore_all(struct restore *restore)
+/* The mark names a point by its cut, since the checksum of its backup is not known before the copy is made. */
+static void name_source(struct restore *restore)
 {
+    char point[ADMIN_NUMBER_SIZE] = "";
+    bool is_point = restore->point.number != 0;
+    if (is_point)
+        snprintf(point, sizeof(point), MARK_POINT "%" PRIu64, restore->point.number);
     snprintf(restore->source, sizeof(restore->source),
-             "backup %016" PRIx64 " of cluster %s (taken %s)", restore->manifest.checksum,
-             restore->manifest.cluster, restore->manifest.taken);
+             MARK_BACKUP "%016" PRIx64 " of cluster %.32s (taken %.24s%.24s)",
+             is_point ? restore->point.cut : restore->manifest.checksum, restore->manifest.cluster,
+             restore->manifest.taken, point);
     restore->marks = restore->view.map.feature_level >= CLUSTER_LEVEL_GUARDS;
     restore->resumes = strcmp(restore->view.map.settings.loading, restore->source) == 0;
+}
+
+static struct admin_point_id point_in_mark(const char *source)
+{
+    const char *point = strstr(source, MARK_POINT);
+    if (point == NULL || strncmp(source, MARK_BACKUP, strlen(MARK_BACKUP)) != 0)
+        return (struct admin_point_id){.number = 0};
+    return (struct admin_point_id){.number = strtoull(point + strlen(MARK_POINT), NULL, 10),
+                                   .cut = strtoull(source + strlen(MARK_BACKUP), NULL, 16)};
+}
+
+static int restore_all(struct restore *restore)
+{
+    name_source(restore);
     restore->writer = admin_writer_new(&restore->view);
     if (restore->writer == NULL)
         return 1;
@@ -272,8 +319,70 @@ static int find_shift(struct restore *restore)
     return 0;
 }
 
+/* The copy may take hours, so the usual reasons to refuse come first. */
+static int check_early(struct restore *restore)
+{
+    const struct cluster_map *map = &restore->view.map;
+    uint64_t count;
+    if (restore->only_missing)
+        return cluster_map_is_loading(map) ? admin_loading_refuse(map->settings.loading, "restored")
+                                           : 0;
+    name_source(restore);
+    struct admin_writer *writer = admin_writer_new(&restore->view);
+    if (writer == NULL)
+        return 1;
+    int code = admin_writer_count(writer, &count) ? check_empty(restore, count) : 1;
+    admin_writer_free(writer);
+    return code;
+}
+
+/* Makes the backup for --at. */
+static int copy_point(struct restore *restore, const struct admin_point_source *points)
+{
+    int code = points->choose(point_in_mark(restore->view.map.settings.loading), &restore->point,
+                              &restore->manifest);
+    if (code == 0)
+        code = check_early(restore);
+    if (code != 0)
+        return code;
+    if (!restore->wish.is_dry && !admin_has_terminal() && !admin_agree(restore->agreed, ""))
+        return 1;
+    code = points->copy(&restore->dir, &restore->manifest);
+    if (code != 0)
+        return code;
+    restore->wish.point = json_pack("{s:I, s:I}", "point", (json_int_t)restore->point.number,
+                                    "time_ms", (json_int_t)restore->point.time_ms);
+    admin_view_refresh(&restore->view);
+    return 0;
+}
+
+static int run(struct restore *restore, const struct admin_target_options *where,
+               const struct admin_point_source *points)
+{
+    bool has_time = restore->time.at != NULL || restore->time.point != 0;
+    int code = has_time ? points->open(&restore->time) : points->refuse_archive(restore->dir);
+    if (code != 0)
+        return code;
+    if (!has_time && restore->time.temp_dir != NULL)
+        return admin_refuse(
+            "--temp-dir needs --at or --point: a backup is restored without a copy");
+    if (!has_time && (!admin_rotation_named_backup(restore->dir, &restore->manifest) ||
+                      (restore->shifts && find_shift(restore) != 0)))
+        return 2;
+    code = admin_view_open(&restore->view, where);
+    if (code == 0 && has_time)
+        code = copy_point(restore, points);
+    if (code == 0 && has_time && restore->shifts)
+        code = find_shift(restore);
+    if (code == 0)
+        code = restore->only_missing ? restore_missing(restore) : restore_all(restore);
+    admin_view_close(&restore->view);
+    json_decref(restore->wish.point);
+    return code;
+}
+
 static const struct admin_usage usage = {
-    "torc-admin restore DIRECTORY [OPTIONS]",
+    "torc-admin restore DIRECTORY | ARCHIVE --at TIME [OPTIONS]",
     "Verifies a backup, and fills an empty cluster with it. The cluster may have any number of\n"
     "nodes, shards and replicas: `torc-admin init` makes it. Clients get the error LOADING until\n"
     "the end. If the command is interrupted, run it again. If the backup has users, they\n"
@@ -283,6 +392,10 @@ static const struct admin_usage usage = {
     "appears whole. Keys that exist, and the users, stay as they are. The backup's functions\n"
     "come back only if the cluster has none, and not with --match or --database.\n"
     "\n"
+    "With --at, the backup is first extracted from the archive of a history into a temporary\n"
+    "directory. It is of the last complete point at or before TIME: 2026-01-12T14:02:59Z,\n"
+    "'2026-01-12 14:02', 14:02:59, '10m ago' or latest. `history list` helps to choose.\n"
+    "\n"
     "Exit status:\n"
     "  0  all keys are restored; with --missing, all others exist or have expired\n"
     "  1  something did not work, or the answer was not yes; it says what was done\n"
@@ -290,6 +403,7 @@ static const struct admin_usage usage = {
     "  3  with --missing: the listed keys could not be restored, and all others are as for 0\n"
     "\n"
     "Fields of --json: restored (keys of the backup), keys (of the cluster now), taken (UTC)\n"
+    "With --at or --point also: point, time_ms\n"
     "With --missing: taken, dry_run, shifted_ms, error, exit_status, and\n"
     "  selected   the sum of restored, exists, expired, too_large, busy (its transaction was\n"
     "             aborted three times), earlier (skipped for --log) and not_reached\n"
@@ -297,10 +411,11 @@ static const struct admin_usage usage = {
     "  functions  none (in the backup), skipped, restored, same or differ\n",
     "  torc-admin restore /backups/monday --nodes tcp://10.0.1.1:7380\n"
     "  torc-admin restore /backups/monday --missing --match 'user:*' --dry-run\n"
-    "  torc-admin restore /backups/monday --missing --shift-expiries --log undo.log\n",
+    "  torc-admin restore /backups/monday --missing --shift-expiries --log undo.log\n"
+    "  torc-admin restore /archive --at '10m ago' --missing\n",
     1, 1};
 
-int admin_restore_main(int argc, char **argv)
+int admin_restore_run(int argc, char **argv, const struct admin_point_source *points)
 {
     static struct restore restore;
     struct admin_missing_wish *wish = &restore.wish;
@@ -308,6 +423,12 @@ int admin_restore_main(int argc, char **argv)
     wish->database = wish->into = ADMIN_NO_DATABASE;
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(where),
+        {"--at", ADMIN_OPTION_TEXT, "TIME", "restore this time from the archive of a history",
+         &restore.time.at, 0, 0},
+        {"--point", ADMIN_OPTION_NUMBER, "N", "the same for exactly this point",
+         &restore.time.point, 1, INT64_MAX},
+        {"--temp-dir", ADMIN_OPTION_TEXT, "DIR",
+         "for the copy of that point ($TMPDIR, or /var/tmp)", &restore.time.temp_dir, 0, 0},
         {"--overwrite", ADMIN_OPTION_FLAG, NULL,
          "also if the cluster has keys; those not in the backup stay", &restore.overwrite, 0, 0},
         {"--keep-users", ADMIN_OPTION_FLAG, NULL, "do not replace the users by those of the backup",
@@ -336,14 +457,6 @@ int admin_restore_main(int argc, char **argv)
                                   &count);
     if (code >= 0)
         return code;
-    restore.dir = argv[1];
-    if (check_options(&restore) != 0 ||
-        !admin_rotation_named_backup(restore.dir, &restore.manifest) ||
-        (restore.shifts && find_shift(&restore) != 0))
-        return 2;
-    code = admin_view_open(&restore.view, &where);
-    if (code == 0)
-        code = restore.only_missing ? restore_missing(&restore) : restore_all(&restore);
-    admin_view_close(&restore.view);
-    return code;
+    restore.dir = restore.time.location = argv[1];
+    return check_options(&restore) != 0 ? 2 : run(&restore, &where, points);
 }

@@ -6,6 +6,7 @@ cc_library(
     srcs = glob(["*.c"]),
     hdrs = glob(["*.h"]),
     visibility = [
+        "//admin/history:__subpackages__",
         "//admin_main:__pkg__",
         "//tests:__subpackages__",
     ],

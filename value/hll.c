@@ -185,6 +185,15 @@ static void dense_raise(uint8_t *value, struct update update)
     at[2] = (uint8_t)(cell >> 16);
 }
 
+struct value_range value_hll_dense_bytes(struct base_bytes updates)
+{
+    if (updates.size == 0)
+        return (struct value_range){0, 0};
+    size_t first = cell_at(update_read(updates.data).index);
+    size_t last = cell_at(update_read(updates.data + updates.size - VALUE_HLL_UPDATE_SIZE).index);
+    return (struct value_range){first, last + CELL_SIZE - first};
+}
+
 /* The patch reaches from the first changed byte to the last. */
 static enum value_hll_outcome dense_patch(struct base_bytes value, struct base_bytes updates,
                                           struct value_hll_change *change)

@@ -24,6 +24,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "value/range.h"
 
 enum {
     VALUE_HLL_INDEX_BITS = 14,
@@ -72,6 +73,9 @@ struct value_hll_change {
 /* Applies a valid list of updates. */
 enum value_hll_outcome value_hll_raise(struct base_bytes value, struct base_bytes updates,
                                        struct value_hll_change *ret_change);
+/* Of a dense value whose count is outdated, value_hll_raise reads only the header and these bytes. The list
+ * must be valid. An update changes at most two bytes. */
+struct value_range value_hll_dense_bytes(struct base_bytes updates);
 
 /* ---- All registers, with a byte for each ---- */
 

@@ -2,6 +2,7 @@
 
 #include "base/mutant.h"
 #include "shard/machine/format/sums.h"
+#include "value/hll.h"
 #include "value/range.h"
 
 /* All replicas must split alike, so these numbers never change. They are shares of an entry's work,
@@ -29,6 +30,13 @@ static uint64_t larger(uint64_t a, uint64_t b)
 static uint64_t large_size_min(const struct shard_machine *machine)
 {
     return larger(shard_work_max(machine->config.work_max) / LARGE_SHARE, LARGE_SIZE_MIN);
+}
+
+static uint32_t usual_piece_size(const struct shard_machine *machine)
+{
+    uint64_t size = larger(shard_work_max(machine->config.work_max) / PIECE_SHARE, PIECE_SIZE_MIN);
+    TORC_ASSERT(size != SHARD_PENDING_PIECE_SIZE);
+    return (uint32_t)size;
 }
 
 bool shard_split_is_small(const struct shard_machine *machine, const struct shard_data *head)
@@ -63,6 +71,7 @@ static void head_put(struct shard_run *run, struct base_bytes state_key,
                      const struct shard_data *head)
 {
     uint8_t row[SHARD_SPLIT_HEAD_SIZE];
+    TORC_ASSERT(!shard_has_pending(head));
     shard_split_head_write(row, head);
     (void)shard_run_put_split(run, state_key, base_bytes_of(row, sizeof(row)), false /* is new */);
 }
@@ -78,8 +87,7 @@ void shard_split_put(struct shard_run *run, struct base_bytes state_key, struct 
     }
     enum torc_status status = shard_data_read(row, &head);
     TORC_ASSERT(status == TORC_OK && head.piece_size == 0);
-    head.piece_size =
-        (uint32_t)larger(shard_work_max(machine->config.work_max) / PIECE_SHARE, PIECE_SIZE_MIN);
+    head.piece_size = usual_piece_size(machine);
     shard_run_delete(run, state_key); /* With the old pieces. */
     struct shard_piece_keys keys = shard_piece_keys_new(machine->allocator, state_key);
     for (uint32_t i = 0; i < shard_piece_count(&head); i++) {
@@ -196,6 +204,8 @@ static struct value_range read_bytes(const struct wire_op *op, uint64_t size, ui
 static struct value_range changed_bytes(const struct wire_op *op, const struct shard_data *head)
 {
     uint64_t size = head->value.size, first = size, count = 0;
+    if (shard_has_pending(head) && value_op_use(op) == VALUE_USE_PATCH)
+        return (struct value_range){0, size}; /* The pending bytes may have to go into the piece. */
     if (op->type == WIRE_OP_SET_BIT) {
         first = op->a / 8;
         count = 1;
@@ -264,7 +274,8 @@ void shard_split_name(struct shard_needs *needs, struct base_bytes state_key,
     if (!is_narrow(head, bytes) && is_most(head, bytes))
         bytes = (struct value_range){0, head->value.size};
     span_name(needs, state_key, head, span_of(head, bytes));
-    span_name(needs, state_key, head, span_of(head, changed_bytes(op, head)));
+    if (op->type != WIRE_OP_HLL_ADD) /* It changes only bytes that it reads. */
+        span_name(needs, state_key, head, span_of(head, changed_bytes(op, head)));
 }
 
 /* A wrong guess costs a get that RocksDB's filters usually answer. */
@@ -306,17 +317,12 @@ static bool has_piece(const struct shard_draft *draft, uint32_t index)
     return draft != NULL && index < draft->piece_count && draft->pieces[index].bytes != NULL;
 }
 
-/* Gets a piece from the draft, or else from the state. Release it if it has a handle. */
-static enum torc_status piece_get(const struct reader *reader, uint32_t index,
-                                  struct store_value *ret_piece)
+/* Gets a piece from the state, without the pending bytes. Release it if it has a handle. */
+static enum torc_status stored_piece_get(const struct reader *reader, uint32_t index,
+                                         struct store_value *ret_piece)
 {
-    const struct shard_draft *draft = reader->draft;
     struct shard_machine *machine = reader->run->machine;
     size_t size = shard_piece_size(&reader->head, index);
-    if (has_piece(draft, index)) {
-        *ret_piece = (struct store_value){.bytes = base_bytes_of(draft->pieces[index].bytes, size)};
-        return TORC_OK;
-    }
     struct store_value piece = {0};
     struct shard_piece_keys keys = shard_piece_keys_new(machine->allocator, reader->state_key);
     /* The pieces were named before. One that has left the cache since must not look like damage. */
@@ -331,6 +337,66 @@ static enum torc_status piece_get(const struct reader *reader, uint32_t index,
         store_value_release(&piece);
     shard_sums_note_mismatch(machine->sums);
     return TORC_DAMAGED;
+}
+
+/* No draft keeps pending bytes, so they come from the stored head. Its first read has counted as work. */
+static enum torc_status pending_get(const struct reader *reader,
+                                    struct shard_pending_bytes *ret_pending)
+{
+    struct shard_machine *machine = reader->run->machine;
+    struct shard_run waiting = {.machine = machine, .batch = reader->run->batch};
+    struct store_value row = {0};
+    uint64_t work = machine->work;
+    *ret_pending = (struct shard_pending_bytes){0};
+    if (!shard_has_pending(&reader->head))
+        return TORC_OK;
+    bool is_read = shard_run_get(&waiting, reader->state_key, &row) == TORC_OK &&
+                   shard_pending_bytes_read(row.bytes, ret_pending);
+    machine->work = work;
+    if (row.handle != NULL)
+        store_value_release(&row);
+    if (!is_read)
+        shard_sums_note_mismatch(machine->sums);
+    return is_read ? TORC_OK : TORC_DAMAGED;
+}
+
+/* Copies the header and `bytes` of a HyperLogLog's only piece to their places in memory of the value's size, and
+ * puts the pending bytes in. All other bytes are undefined. Only the copied ones count as work. */
+static enum torc_status piece_update(const struct reader *reader,
+                                     const struct shard_pending_bytes *pending,
+                                     struct value_range bytes, struct store_value *ret_value)
+{
+    struct shard_machine *machine = reader->run->machine;
+    struct store_value piece;
+    if (stored_piece_get(reader, 0, &piece) != TORC_OK)
+        return TORC_DAMAGED;
+    TORC_ASSERT(piece.bytes.size == VALUE_HLL_DENSE_SIZE);
+    machine->work -= piece.bytes.size - bytes.count;
+    uint8_t *at = shard_pieces_room(machine->allocator, piece.bytes.size, ret_value);
+    memcpy(at, piece.bytes.data, VALUE_HLL_HEADER_SIZE);
+    memcpy(at + bytes.first, piece.bytes.data + bytes.first, bytes.count);
+    shard_pending_bytes_apply(pending, at);
+    if (piece.handle != NULL)
+        store_value_release(&piece);
+    return TORC_OK;
+}
+
+/* Gets a piece from the draft, or else from the state. Release it if it has a handle. */
+static enum torc_status piece_get(const struct reader *reader, uint32_t index,
+                                  struct store_value *ret_piece)
+{
+    const struct shard_draft *draft = reader->draft;
+    size_t size = shard_piece_size(&reader->head, index);
+    struct shard_pending_bytes pending;
+    if (has_piece(draft, index)) {
+        *ret_piece = (struct store_value){.bytes = base_bytes_of(draft->pieces[index].bytes, size)};
+        return TORC_OK;
+    }
+    if (!shard_has_pending(&reader->head))
+        return stored_piece_get(reader, index, ret_piece);
+    if (pending_get(reader, &pending) != TORC_OK)
+        return TORC_DAMAGED;
+    return piece_update(reader, &pending, (struct value_range){0, size}, ret_piece);
 }
 
 static enum torc_status pieces_copy(const struct reader *reader, struct span span, uint8_t *at)
@@ -409,6 +475,50 @@ static bool lacks_pieces(const struct reader *reader, const struct wire_op *op)
     return needs.is_missing;
 }
 
+_Static_assert((int)SHARD_PENDING_PIECE_SIZE == VALUE_HLL_DENSE_SIZE,
+               "only such values have pending bytes");
+
+/* Whether the operation's change may go into a head with pending bytes. A prepared row has no place for them.
+ * Once the draft has the piece, the draft gets all changes. */
+static bool may_leave_pending(const struct reader *reader, const struct wire_op *op)
+{
+    const struct shard_run *run = reader->run;
+    const struct shard_data *head = &reader->head;
+    if (head->value.size != VALUE_HLL_DENSE_SIZE || run->tentative != NULL ||
+        has_piece(reader->draft, 0))
+        return false;
+    if (op->type == WIRE_OP_EXPIRE || op->type == WIRE_OP_PERSIST)
+        return shard_has_pending(head) && read_bytes(op, head->value.size, UINT64_MAX).count == 0;
+    return op->type == WIRE_OP_HLL_ADD && run->machine->state.level >= SHARD_LEVEL_PENDING &&
+           shard_split_is_small(run->machine, head) && value_hll_updates_are_valid(op->value);
+}
+
+/* Loads an operation that may_leave_pending. It gives a PFADD only the bytes that it reads. TORC_NOT_FOUND:
+ * the head may lack room for the change, or the PFADD reads other bytes too. TORC_DAMAGED. */
+static enum torc_status pending_load(const struct reader *reader, const struct wire_op *op,
+                                     struct shard_row *row)
+{
+    struct shard_pending_bytes pending;
+    struct store_value value;
+    uint64_t count;
+    if (pending_get(reader, &pending) != TORC_OK)
+        return TORC_DAMAGED;
+    if (op->type != WIRE_OP_HLL_ADD)
+        return TORC_OK;
+    if (pending.count + 2 * (op->value.size / VALUE_HLL_UPDATE_SIZE) > SHARD_PENDING_BYTES_MAX)
+        return TORC_NOT_FOUND;
+    if (piece_update(reader, &pending, value_hll_dense_bytes(op->value), &value) != TORC_OK)
+        return TORC_DAMAGED;
+    if (value_hll_form(value.bytes) != VALUE_HLL_DENSE ||
+        value_hll_stored_count(value.bytes, &count)) {
+        store_value_release(&value);
+        return TORC_NOT_FOUND;
+    }
+    row->held = value;
+    row->value.data = value.bytes.data;
+    return TORC_OK;
+}
+
 enum torc_status shard_split_load(struct shard_run *run, struct base_bytes state_key,
                                   const struct wire_op *op, struct shard_row *row)
 {
@@ -425,6 +535,10 @@ enum torc_status shard_split_load(struct shard_run *run, struct base_bytes state
     TORC_ASSERT(reader.draft != NULL || value_op_use(op) != VALUE_USE_PATCH);
     if (lacks_pieces(&reader, op))
         return TORC_IO;
+    enum torc_status status =
+        may_leave_pending(&reader, op) ? pending_load(&reader, op, row) : TORC_NOT_FOUND;
+    if (status != TORC_NOT_FOUND)
+        return status;
     if (changed_keep(&reader, changed) != TORC_OK || read_keep(&reader, bytes) != TORC_OK)
         return TORC_DAMAGED;
     if (bytes.count == 0)
@@ -434,11 +548,11 @@ enum torc_status shard_split_load(struct shard_run *run, struct base_bytes state
         return TORC_OK;
     }
     struct store_value window = {0};
-    enum torc_status status = span.end - span.first == 1
-                                  ? piece_get(&reader, span.first, &window)
-                                  : pieces_copy(&reader, span,
-                                                shard_pieces_room(run->machine->allocator,
-                                                                  span_size(head, span), &window));
+    status = span.end - span.first == 1
+                 ? piece_get(&reader, span.first, &window)
+                 : pieces_copy(
+                       &reader, span,
+                       shard_pieces_room(run->machine->allocator, span_size(head, span), &window));
     row->held = window;
     row->value.data = window.bytes.data;
     row->value_at = (size_t)span.first * head->piece_size;
@@ -467,12 +581,60 @@ static void piece_patch(struct shard_machine *machine, struct shard_draft *draft
     value_patch(&part, piece->bytes, old);
 }
 
+/* Whether pending_load has loaded the operation. Any other operation has put the piece into the draft if the value
+ * has pending bytes, or if the operation changes bytes of a small value. */
+static bool leaves_pending(const struct reader *reader, const struct value_change *change)
+{
+    if (has_piece(reader->draft, 0))
+        return false;
+    return shard_has_pending(&reader->head) ||
+           (change->patch.size > 0 && shard_split_is_small(reader->run->machine, &reader->head));
+}
+
+/* Writes the head with the change among its pending bytes. The piece stays as it is. */
+static void pending_put(const struct reader *reader, const struct shard_row *old,
+                        const struct value_change *change)
+{
+    struct shard_data *head = &reader->draft->data;
+    struct shard_pending_bytes pending;
+    uint8_t row[SHARD_PENDING_HEAD_SIZE];
+    enum torc_status status = pending_get(reader, &pending);
+    TORC_ASSERT(status == TORC_OK); /* pending_load has read the same row. */
+    if (change->kind == VALUE_CHANGE_RANGE)
+        shard_pending_bytes_add(&pending, change->patch_at, old->value.data + change->patch_at,
+                                change->patch);
+    head->pieces_hash = ~shard_pieces_hash(head);
+    head->piece_size = SHARD_PENDING_PIECE_SIZE;
+    head->version = reader->run->clock;
+    head->expiry_ms = change->expiry_ms;
+    reader->draft->state = SHARD_DRAFT_HEAD;
+    shard_pending_head_write(row, head, &pending);
+    (void)shard_run_put_split(reader->run, reader->state_key, base_bytes_of(row, sizeof(row)),
+                              false /* is new */);
+}
+
+/* The draft's piece has the pending bytes. It will be written, with a usual head. */
+static void pending_end(struct shard_machine *machine, struct shard_draft *draft)
+{
+    draft->data.pieces_hash = shard_pieces_hash(&draft->data);
+    draft->data.piece_size = usual_piece_size(machine);
+    draft->pieces[0].is_changed = true;
+    machine->work += draft->data.value.size;
+}
+
 void shard_split_patch(struct shard_run *run, struct base_bytes state_key,
-                       const struct value_change *change)
+                       const struct shard_row *old, const struct value_change *change)
 {
     struct shard_machine *machine = run->machine;
     struct shard_draft *draft = shard_drafts_find(&machine->drafts, state_key);
     TORC_ASSERT(draft != NULL && draft->data.piece_size != 0);
+    const struct reader reader = {run, state_key, draft->data, draft};
+    if (leaves_pending(&reader, change)) {
+        pending_put(&reader, old, change);
+        return;
+    }
+    if (shard_has_pending(&draft->data))
+        pending_end(machine, draft);
     size_t old_size = draft->data.value.size, first = smaller(change->patch_at, old_size);
     if (draft->row != NULL)
         value_patch(change, shard_draft_resize(&machine->drafts, draft, change->size), old_size);
@@ -501,6 +663,10 @@ enum torc_status shard_split_cost(struct shard_run *run, struct base_bytes state
     struct shard_split_cost cost = {.depends_on_size = has_range(op) &&
                                                        ((int64_t)op->a < 0 || (int64_t)op->b < 0)};
     uint64_t work = machine->work;
+    if (may_leave_pending(&reader, op)) { /* With the piece in the draft, it could not. */
+        *ret_cost = (struct shard_split_cost){.streamed = span_size(head, span)};
+        return TORC_OK;
+    }
     if (changed_keep(&reader, changed) != TORC_OK ||
         (is_narrow(head, bytes) && read_keep(&reader, bytes) != TORC_OK))
         return TORC_DAMAGED;

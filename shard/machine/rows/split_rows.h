@@ -49,9 +49,10 @@ void shard_split_name(struct shard_needs *needs, struct base_bytes state_key,
 void shard_split_guess(struct shard_needs *needs, struct base_bytes state_key);
 /* Notes what a read has found for such a key. */
 void shard_split_note_read(const struct shard_run *run, const struct shard_data *data);
-/* Changes the value in its draft, after shard_split_load for the same operation. */
+/* Changes the value in its draft, after shard_split_load has loaded `old` for the same operation. A head that
+ * gets or keeps pending bytes is written at once. */
 void shard_split_patch(struct shard_run *run, struct base_bytes state_key,
-                       const struct value_change *change);
+                       const struct shard_row *old, const struct value_change *change);
 /* Writes the head and the changed pieces of a draft. In a PREPARE it notes them as tentative. */
 void shard_split_settle(struct shard_run *run, struct base_bytes state_key,
                         const struct shard_draft *draft);

@@ -108,7 +108,7 @@ static enum torc_status data_get(struct shard_run *run, struct base_bytes state_
     if (status != TORC_OK || ret_data->is_head)
         return status;
     if (ret_data->piece_size != 0 && shard_split_is_small(run->machine, ret_data))
-        run->machine->work -= SHARD_SPLIT_HEAD_SIZE - SHARD_DATA_HEAD_SIZE;
+        run->machine->work -= row->held.bytes.size - SHARD_DATA_HEAD_SIZE;
     if (ret_data->piece_size != 0 ? run->has_drafts : shard_needs_draft(run, ret_data->value.size))
         row->draft = draft_make(run, state_key, ret_data, use);
     return TORC_OK;
@@ -357,7 +357,7 @@ void shard_row_patch(struct shard_run *run, uint64_t token, struct base_bytes ke
         return;
     }
     if (shard_row_is_split(old)) {
-        shard_split_patch(run, data_key(machine, token, key), value);
+        shard_split_patch(run, data_key(machine, token, key), old, value);
         row_written(run, token, key, old, value->expiry_ms);
         return;
     }
@@ -389,8 +389,8 @@ enum torc_status shard_row_commit_pieces(struct shard_run *run, uint64_t token,
                                          const struct shard_change *change,
                                          const struct shard_row *old)
 {
-    if (old->split.piece_size != change->data.piece_size ||
-        old->split.pieces_hash != change->data.pieces_hash)
+    if ((old->split.piece_size != change->data.piece_size && !shard_has_pending(&old->split)) ||
+        shard_pieces_hash(&old->split) != change->data.pieces_hash)
         return TORC_DAMAGED;
     shard_split_commit(run, data_key(run->machine, token, change->key), change->data,
                        change->pieces);

@@ -58,6 +58,7 @@ MODES = {
     "against": Mode("torc", "rounds value"),
     "security": Mode("torc", "rounds value"),
     "elements": Mode("redis", "quick rounds"),
+    "hyperloglog": Mode("torc", "quick rounds"),
     "layout": Mode("layout", "size", size=16),
     "tail": Mode("all", "quick keys seconds value rate", value=1000),
     "cuts": Mode("cuts", "quick rounds seconds value rate"),
@@ -186,6 +187,8 @@ def make_parser() -> Parser:
     parser.add_argument("--security", action="store_true", help=security)
     elements = "only measure commands on collections, beside Redis and Kvrocks"
     parser.add_argument("--elements", action="store_true", help=elements)
+    hyperloglog = "only compare the CPU time of PFADD with that of SET, and measure other commands on HyperLogLogs"
+    parser.add_argument("--hyperloglog", nargs="?", const="all", choices=["all", "adds", "others"], help=hyperloglog)
     layout = "only compare the trees of collections with a row for each element, without servers"
     parser.add_argument("--layout", action="store_true", help=layout)
     instructions = "only count the instructions, messages, syncs and RocksDB calls of operations, without servers"

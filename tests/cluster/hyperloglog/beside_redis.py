@@ -23,7 +23,7 @@ class Both:
         cluster.running["redis"] = subprocess.Popen(words, stdout=subprocess.DEVNULL)
         processes.wait_until(lambda: cluster.listens(210), "Redis listens")
         self.redis, self.torc = talk.Client(address), talk.Client(talk.address(cluster))
-        self.random = random.Random(1)
+        self.random, self.cluster = random.Random(1), cluster
 
     def same(self, *commands):
         wanted = self.redis.all(*commands)
@@ -70,6 +70,29 @@ def keys_move_both_ways(both):
         both.same(["PFADD", "k", *both.elements(40)], ["PFCOUNT", "k"])
 
 
+def single_elements_reach_every_reader(both):
+    """PFADDs of one element leave changed bytes in the head of a dense value, and now and then write them out."""
+    keys = [f"k{i}" for i in range(30)]
+
+    def add(rounds):
+        both.same(*(["PFADD", key, *both.elements(1)] for _ in range(rounds) for key in keys))
+
+    for key in keys:
+        both.same(["PFADD", key, *both.elements(3000)], ["EXPIREAT", key, 4102444800])
+    add(150)
+    both.same(["COPY", "k0", "copy"], ["GET", "copy"], ["SETRANGE", "k1", 5000, "\0"], ["PERSIST", "k2"],
+              ["MULTI"], *(["PEXPIREAT", key, 4102444800001] for key in keys[3:9]), ["EXEC"])
+    assert both.redis("RESTORE", "k9", 4102444800000, both.torc("DUMP", "k9"), "REPLACE", "ABSTTL") == "OK"
+    add(3)
+    reads = [[command, key] for key in keys for command in ("GET", "PEXPIRETIME")]
+    both.same(*reads)
+    both.cluster.admin("verify", expect=0)
+    both.cluster.admin("backup", both.cluster.dir / "backup", expect=0)
+    assert both.torc("DEL", *keys) == len(keys)
+    both.cluster.admin("restore", both.cluster.dir / "backup", "--missing", "--yes", expect=0)
+    both.same(*(["GET", key] for key in keys))
+
+
 def high_ranks_count_alike(both):
     header = "HYLL" + 11 * "\0" + "\x80"
     for ranks in ((20, 21, 22, 25), (40, 41, 42, 51), (0, 1, 51, 63)):
@@ -109,8 +132,9 @@ def all_cases(cluster):
     cluster.router_settings = {"request_timeout_ms": 30000}  # A busy machine must not look like a fault.
     cluster.create()
     both = Both(cluster)
-    for case in (counts_are_equal, merges_are_equal, keys_move_both_ways, high_ranks_count_alike,
-                 other_values_are_refused, known_elements_write_nothing, pfadd_is_no_transaction):
+    for case in (counts_are_equal, merges_are_equal, keys_move_both_ways, single_elements_reach_every_reader,
+                 high_ranks_count_alike, other_values_are_refused, known_elements_write_nothing,
+                 pfadd_is_no_transaction):
         both.same(["FLUSHALL"])
         case(both)
 

@@ -35,6 +35,12 @@ torc_fuzz_test(
 )
 
 torc_fuzz_test(
+    name = "pending_bytes_fuzz",
+    corpus = glob(["corpus/pending_bytes/*"]),
+    deps = ["//shard/machine"],
+)
+
+torc_fuzz_test(
     name = "cost_fuzz",
     corpus = glob(["corpus/cost/*"]),
     deps = [

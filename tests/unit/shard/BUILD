@@ -448,6 +448,17 @@ torc_purity_test(
 ]
 
 torc_unit_test(
+    name = "machine/rows/pending_bytes_test",
+    deps = [
+        "//ring",
+        "//shard/machine",
+        "//shard/snapshot",
+        "//tests/lib:machine_fixture",
+        "//value",
+    ],
+)
+
+torc_unit_test(
     name = "machine/format/database_table_test",
     deps = ["//shard/machine"],
 )

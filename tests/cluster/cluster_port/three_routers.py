@@ -48,7 +48,8 @@ class Cluster(processes.Cluster):
     def use_receipts(self):
         self.admin("config", "set", "pop_receipts=on", expect=0)
         for router in ROUTERS:
-            wait_until(lambda router=router: self.ordinary(router).config_get("pop_receipts") == {"pop_receipts": "true"},
+            client = self.ordinary(router)
+            wait_until(lambda client=client: client.config_get("pop_receipts") == {"pop_receipts": "true"},
                        "the router has the setting")
 
     def begin(self, nodes=3):

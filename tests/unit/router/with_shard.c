@@ -246,14 +246,19 @@ void with_shard_send(size_t client, const char *lines)
                                 base_bytes_of(*at == '|' ? "\n" : at, 1));
 }
 
-const char *with_shard_ask(size_t client, const char *lines)
+const char *with_shard_replies(size_t client)
 {
     struct base_builder *got = &replies[client];
-    with_shard_send(client, lines);
-    with_shard_wait(0);
     *base_builder_grow(got, 1) = 0;
     got->size = 0;
     return (const char *)got->data;
+}
+
+const char *with_shard_ask(size_t client, const char *lines)
+{
+    with_shard_send(client, lines);
+    with_shard_wait(0);
+    return with_shard_replies(client);
 }
 
 void with_shard_expect(size_t client, const char *lines, const char *reply)

@@ -61,6 +61,9 @@ void with_shard_expect(size_t client, const char *lines, const char *reply);
 /* The same, but returns the reply. It is valid until the next turn. */
 const char *with_shard_ask(size_t client, const char *lines);
 
+/* Returns what the client has got since the last call, and runs no turn. */
+const char *with_shard_replies(size_t client);
+
 /* Sends lines, and runs no turn. */
 void with_shard_send(size_t client, const char *lines);
 

@@ -16,7 +16,7 @@ enum {
 /* The reads of one index. */
 struct watch {
     struct router_call call;        /* Only takes their outcomes. */
-    uint64_t answered_us, clock_ms; /* Of the last answer, by the router's and the shard's clock. */
+    uint64_t answered_us, clock_ms; /* The last answer, by the router's and the shard's clock. */
     size_t recovery_count;
 };
 

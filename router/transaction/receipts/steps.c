@@ -9,7 +9,7 @@
 #include "router/transaction/blocking/waiters.h"
 #include "router/transaction/run/execute.h"
 
-enum { ROW_SIZE_MAX = 1 << 20 }; /* Of an index or a part, unless value_size_max is lower. */
+enum { ROW_SIZE_MAX = 1 << 20 }; /* An index or a part also fits value_size_max. */
 
 /* ---- Which commands get one ---- */
 

@@ -6,7 +6,6 @@
         srcs = ["routers.py"],
         args = [name],
         data = glob(["*_jobs.*"]) + [
-            "pops.py",
             "//tests/clients:node.sh",
             "//tests/clients:node_packages",
             "//tests/cluster/cluster_port:three_routers",

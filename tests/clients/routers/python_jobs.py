@@ -2,7 +2,6 @@
 """The jobs of routers.py with redis-py's cluster client, with `redis-cli -c`, or with Celery through Sentinels."""
 
 import itertools
-import json
 import logging
 import os
 import shutil
@@ -97,25 +96,21 @@ def with_redis_cli():
     run_queue(call)
 
 
-def repeat_celerys_copy():
-    """After a BRPOP the worker stores a copy of the job. It drops the job if that write fails, and has no option."""
+def delay_celerys_copy():
+    """After a BRPOP the worker stores a copy of the job, and drops the job if that fails. With this delay, most kills
+    come between the two requests."""
     from kombu.transport.redis import QoS
     append = QoS.append
 
     def store(self, message, tag):
-        while True:
-            try:
-                return append(self, message, tag)
-            except redis.ConnectionError:
-                note("uncopied", json.loads(message.body)[0][0])
-                time.sleep(0.1)
+        time.sleep(0.08)
+        return append(self, message, tag)
 
     QoS.append = store
 
 
 def with_celery():
     import celery
-    import pops
     login = f":{PASSWORD}@" if CA else ""
     app = celery.Celery("jobs", broker=";".join(f"sentinel://{login}{host}:{PORT}" for host in HOSTS))
     app.conf.broker_transport_options = {"master_name": "mymaster", "sentinel_kwargs": SECURE, "visibility_timeout": 5}
@@ -129,8 +124,8 @@ def with_celery():
 
     if WORD == "add":
         add_all(job.delay)
-    pops.trace_celery()
-    repeat_celerys_copy()
+    if "JOBS_SLOW_COPY" in os.environ:
+        delay_celerys_copy()
     app.worker_main(["worker", "--concurrency", "2"])
 
 

@@ -3,12 +3,15 @@
 
 Each program takes the word `check`, `add` or `work`. `add` adds one job after the other, and repeats a job until it is
 acknowledged. JOBS_HOSTS and JOBS_PORT name the cluster ports. With JOBS_CA the clients use TLS and JOBS_PASSWORD.
+With JOBS_WITHOUT_RECEIPTS the test shows what is lost without the setting pop_receipts. JOBS_SLOW_COPY makes
+Celery's losses likely.
 The programs append `acknowledged N SECONDS` and `done N SECONDS` to the file JOBS_JOURNAL.
-Those that pop with BRPOP also write the trace of pops.py. The others keep a job stored until it is done.
+Sidekiq and Celery pop with BRPOP, and rely on the setting pop_receipts. The others keep a job stored until it is done.
 """
 
 import collections
 import contextlib
+import math
 import os
 import shutil
 import signal
@@ -18,9 +21,9 @@ import time
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, "tests/cluster/cluster_port")
-import pops  # noqa: E402
 from three_routers import PASSWORD, ROUTERS, Cluster, processes, wait_until  # noqa: E402
 
+RETURN_SECONDS = 10  # An element of a dead router is back by then.
 HERE = "tests/clients/routers"
 NODE = ["tests/clients/node.sh", "node/router_jobs"]
 
@@ -41,11 +44,10 @@ CLIENTS = {
 class Client:
     def __init__(self, name, cluster):
         self.name = name
-        self.journal, self.trace, self.log = (cluster.dir / f"{name}.{kind}" for kind in ("journal", "pops", "log"))
+        self.journal, self.log = cluster.dir / f"{name}.journal", cluster.dir / f"{name}.log"
         self.journal.touch()
-        self.trace.touch()
-        self.env = dict(os.environ, JOBS_JOURNAL=str(self.journal), JOBS_POPS=str(self.trace),
-                        JOBS_PORT=str(cluster.port), JOBS_HOSTS=",".join(map(cluster.host, ROUTERS)))
+        self.env = dict(os.environ, JOBS_JOURNAL=str(self.journal), JOBS_PORT=str(cluster.port),
+                        JOBS_HOSTS=",".join(map(cluster.host, ROUTERS)))
         if "ssl" in cluster.options:
             authority = cluster.options["ssl_ca_certs"]
             self.env.update(JOBS_CA=authority, CLIENT_CA_FILE=authority, JOBS_PASSWORD=PASSWORD)
@@ -56,10 +58,13 @@ class Client:
             return subprocess.Popen([*CLIENTS[self.name], word], env=self.env, stdout=log, stderr=log,
                                     start_new_session=True)
 
+    def entries(self, kind):
+        lines = [line.split() for line in self.journal.read_text().split("\n")[:-1]]
+        return [(int(number), float(time)) for event, number, time in lines if event == kind]
+
     def events(self, kind):
         """Returns the time of each job's first event of this kind."""
-        lines = [line.split() for line in self.journal.read_text().split("\n")[:-1]]
-        return {int(number): float(time) for event, number, time in reversed(lines) if event == kind}
+        return dict(reversed(self.entries(kind)))
 
     def newest(self, kind):
         return max(self.events(kind), default=0)
@@ -73,21 +78,24 @@ class Client:
         return sorted(number for number in self.events("acknowledged").keys() - self.events("done").keys()
                       if number <= end)
 
-    def explained(self, end, kills):
-        return pops.explain(self.missing(end), self.events("acknowledged"), pops.read(self.trace), kills)
+    def repeated(self):
+        counts = collections.Counter(number for number, _ in self.entries("done"))
+        return sorted(number for number, count in counts.items() if count > 1)
 
-    def unexplained(self, end, kills):
-        explained = self.explained(end, kills)
-        return [number for number in self.missing(end) if number not in explained]
+    def late(self):
+        """Returns how long the jobs took that were overtaken by ten later ones."""
+        acknowledged, done = self.events("acknowledged"), self.events("done")
+        return {number: round(done[number] - acknowledged[number], 1) for number in sorted(done.keys() & acknowledged)
+                if done.get(number + 10, math.inf) < done[number]}
 
     def restart_worker(self):
         stop(self.worker)
         self.worker = self.start("work")
 
     def has_done(self, goal):
-        # Celery's worker exits at an error reply, and a BRPOP gets -TIMEOUT on an overloaded machine.
+        # Celery's worker exits at an error reply, and any of its commands may get -TIMEOUT on an overloaded machine.
         if self.name == "celery" and self.worker.poll() is not None:
-            print(f"  celery: the worker has exited, and starts again; {pops.read(self.trace)[-1:]}", flush=True)
+            print("  celery: the worker has exited, and starts again", flush=True)
             self.restart_worker()
         return self.newest("done") >= goal
 
@@ -110,18 +118,15 @@ def wait_for_fetching(client):
 
 
 def stop_each_router(cluster, clients, number):
-    """The oldest router goes first, so the master of the Sentinel clients goes each time. Returns the kills."""
-    pauses, kills = {client: [] for client in clients}, []
+    """The oldest router goes first, so the master of the Sentinel clients goes each time."""
+    pauses = {client: [] for client in clients}
     for _ in ROUTERS:
         first, *others = cluster.wait_listed(*ROUTERS)
         for client in clients:
             if client.name == "sidekiq-reliable":  # It sleeps most of the time, and a kill would miss its fetches.
                 wait_for_fetching(client)
         since = {client: client.newest("done") - 1 for client in clients}
-        began = time.time()
         cluster.stop(f"router{first}", number=number)
-        if number == signal.SIGKILL:
-            kills.append(pops.Kill(cluster.master_host(first), began, time.time()))
         cluster.wait_listed(*others)
         wait_for_work(clients)
         for client in clients:
@@ -131,34 +136,24 @@ def stop_each_router(cluster, clients, number):
     for client in clients:
         adding, working = ("/".join(f"{seconds:.1f}" for seconds in column) for column in zip(*pauses[client]))
         print(f"  {number.name} {client.name}: adding paused for {adding} s, working for {working} s", flush=True)
-    return kills
 
 
-def account_for_jobs(clients, kills):
-    """Each acknowledged job must get done, unless a BRPOP that died with its router can have taken it."""
+def account_for_jobs(clients, number):
+    """Each acknowledged job must get done."""
     ends = {client: client.newest("acknowledged") for client in clients}
     wait_for_work(clients)
-    late = {client: client.unexplained(ends[client], kills) for client in clients}
     for client in clients:
         # Reliable fetch gives back only the jobs of a worker that has been gone for a minute.
-        if client.name == "sidekiq-reliable" and kills and late[client]:
+        if client.name == "sidekiq-reliable" and number == signal.SIGKILL and client.missing(ends[client]):
             client.restart_worker()
+    time.sleep(RETURN_SECONDS)  # Only for the count of duplicates.
     with contextlib.suppress(AssertionError):  # The report below says more.
-        wait_until(lambda: not any(client.unexplained(ends[client], kills) for client in clients if late[client]),
-                   "stored jobs come back", 180)
-    failed = {}
+        wait_until(lambda: not any(client.missing(end) for client, end in ends.items()), "stored jobs come back", 180)
     for client, end in ends.items():
-        missing, traced = client.missing(end), pops.read(client.trace)
-        print(f"  {client.name}: {end} jobs so far, lost {missing}, late {sorted(set(late[client]) - set(missing))};",
-              f"BRPOPs {dict(collections.Counter(pop.outcome for pop in traced))}", flush=True)
-        if uncopied := sorted(client.events("uncopied")):
-            print(f"    the worker had to repeat its copy of {uncopied}")
-        for number, pop in client.explained(end, kills).items():
-            print(f"    job {number}: {pop}")
-        for number in client.unexplained(end, kills):
-            failed.setdefault(client.name, []).append(number)
-            print(f"    job {number} IS NOT EXPLAINED; replies:", [pop for pop in traced if pop.detail == str(number)])
-    assert not failed, f"acknowledged jobs are lost: {failed}"
+        print(f"  {client.name}: {end} jobs so far, lost {client.missing(end)}, done twice {client.repeated()},",
+              f"seconds of late jobs {client.late()}", flush=True)
+    lost = {client.name: client.missing(end) for client, end in ends.items() if client.missing(end)}
+    assert not lost, f"acknowledged jobs are lost: {lost}"
 
 
 def installed():
@@ -176,11 +171,14 @@ def installed():
 
 
 def work_off_jobs(cluster):
+    if "JOBS_WITHOUT_RECEIPTS" not in os.environ:
+        cluster.use_receipts()
     clients = [Client(name, cluster) for name in list(installed())]
     try:
         wait_for_work(clients)
         for number in signal.SIGTERM, signal.SIGKILL:
-            account_for_jobs(clients, stop_each_router(cluster, clients, number))
+            stop_each_router(cluster, clients, number)
+            account_for_jobs(clients, number)
     finally:
         for client in clients:
             stop(client.producer)

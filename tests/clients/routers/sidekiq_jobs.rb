@@ -26,38 +26,6 @@ Sidekiq.configure_server do |config|
   end
 end
 
-# Writes the trace that pops.py describes. redis-rb repeats a BRPOP silently, so this sits below its retries.
-module TracePops
-  def write(command)
-    began = Time.now
-    super.tap do
-      @pop = command[0] == :brpop ? SecureRandom.hex(8) : nil
-      trace("sent", host, began)
-    end
-  end
-
-  def read
-    reply = super
-    return reply unless @pop
-
-    case reply
-    when nil then trace("null", "-")
-    when Redis::CommandError then trace("refused", reply.message)
-    else trace("job", JSON.parse(reply[1])["args"][0])
-    end
-    reply
-  rescue StandardError => error
-    trace("broken", error.message)
-    raise
-  end
-
-  def trace(event, detail, time = Time.now)
-    File.write(ENV["JOBS_POPS"], "#{@pop} #{event} #{detail.to_s.split.join("_")} #{time.to_f}\n", mode: "a") if @pop
-    @pop = nil unless event == "sent"
-  end
-end
-Redis::Client.prepend(TracePops)
-
 def note(event, number)
   File.write(ENV["JOBS_JOURNAL"], "#{event} #{number} #{Time.now.to_f}\n", mode: "a")
 end

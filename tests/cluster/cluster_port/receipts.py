@@ -4,6 +4,7 @@
 import select
 import signal
 import socket
+import subprocess
 import sys
 import threading
 import time
@@ -88,11 +89,12 @@ def a_backup_has_the_receipts(cluster):
     cluster.stop("router1", "router2")
     interrupt_after_pop(cluster, 0, "queue", lambda: cluster.stop("router0"))
     cluster.admin("backup", cluster.dir / "backup", expect=0)
-    cluster.admin("export", cluster.dir / "backup", cluster.dir / "dump.rdb", expect=0)
+    subprocess.run([processes.ADMIN, "export", "backup", "dump.rdb"], cwd=cluster.dir, check=True, capture_output=True)
     other = Cluster()
     try:
         other.begin(nodes=1)
-        other.admin("restore", cluster.dir / "backup", expect=0)
+        other.ordinary(0).flushall()
+        other.admin("restore", cluster.dir / "backup", "--yes", expect=0)
         other.use_receipts()
         assert other.ordinary(0).brpop("queue", 50) == ("queue", "job")
     finally:

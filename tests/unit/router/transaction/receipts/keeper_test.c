@@ -1,5 +1,8 @@
-/* When a receipt is dropped, and when its element goes back. */
+/* These tests show when a receipt is dropped, and when its element goes back. */
 #include "router/transaction/receipts/keeper.h"
+
+#include <stdio.h>
+#include <stdlib.h>
 
 #include "tests/lib/test_body.h"
 #include "tests/unit/router/with_shard.h"
@@ -290,4 +293,40 @@ TEST(the_setting_reaches_a_client_that_waits_already)
     with_shard.router->config.pop_receipts = true;
     with_shard_expect(0, "RPUSH q x|", ":1|");
     cr_assert_eq(with_shard.router->stats.receipts, 1);
+}
+
+enum { JOBS = 300 };
+
+/* A worker counts as having its job only once it has sent its next command, as Celery does. */
+TEST(crashes_in_any_turn_lose_no_job)
+{
+    struct base_prng prng = base_prng_seeded(73);
+    bool is_done[JOBS] = {false}, waits[4] = {false};
+    size_t done_count = 0, crashes = 0;
+    char line[32];
+    with_shard.router->config.long_key_count = 0; /* This shard lets no read wait for a lock. */
+    for (int job = 0; job < JOBS; job++) {
+        (void)snprintf(line, sizeof(line), "LPUSH %c %03d|", 'p' + job % 2, job);
+        with_shard_expect(0, line, ":...");
+    }
+    for (int step = 0; done_count < JOBS; step++) {
+        cr_assert_lt(step, 100000, "%zu jobs are lost", JOBS - done_count);
+        size_t worker = 1 + base_prng_next(&prng) % 3;
+        const char *reply = with_shard_replies(worker);
+        if (*reply != '\0') {
+            size_t job = strtoul(reply + strlen("*2|$1|p|$3|"), NULL, 10);
+            done_count += !is_done[job];
+            is_done[job] = true;
+        }
+        fixture_sleep(&with_shard.fixture, 10);
+        if (*reply != '\0' || !waits[worker])
+            with_shard_send(worker, "BRPOP p q 0|");
+        waits[worker] = true;
+        (void)with_shard_turn();
+        if (base_prng_next(&prng) % 40 == 0 && crashes++ < 50) {
+            with_shard_restart();
+            memset(waits, 0, sizeof(waits));
+        }
+    }
+    cr_assert_gt(with_shard.router->stats.elements_returned, 0);
 }

@@ -1,4 +1,4 @@
-/* What a receipt stores, and how its elements go back. */
+/* Receipts store the popped elements, and put them back as they were. */
 #include "router/transaction/receipts/steps.h"
 
 #include <stdio.h>

@@ -154,7 +154,7 @@ struct router_connection {
     struct router_key_set key_sets[2]; /* 0: single operations. 1: transactions. */
 
     enum router_blocking blocking; /* Only router_blocking_set changes it. */
-    struct router_list receipts;   /* Of its pops: router/transaction/receipts/keeper.h. */
+    struct router_list receipts;   /* Its pops have them: router/transaction/receipts/keeper.h. */
     /* router/dispatch/order.c: the hash of the one key that its calls write, and whether its writes go as
      * transactions to keep their order. */
     uint64_t written_hash;

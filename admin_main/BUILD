@@ -30,6 +30,7 @@ cc_library(
         "//admin/routers",
         "//admin/settings",
         "//admin/shards",
+        "//admin/standby",
         "//admin/status",
         "//admin/stop",
         "//admin/txn",

@@ -36,6 +36,7 @@
 #include "admin/settings/commands.h"
 #include "admin/settings/upgrade.h"
 #include "admin/shards/shard.h"
+#include "admin/standby/commands.h"
 #include "admin/status/inspect.h"
 #include "admin/status/show.h"
 #include "admin/stop/commands.h"
@@ -139,6 +140,15 @@ static const struct command commands[] = {
      true},
     {"history feed", "ARCHIVE: print the changed keys as lines of JSON", admin_history_feed_main,
      true},
+    {"standby follow", "ARCHIVE: keep this cluster a copy of another one",
+     admin_standby_follow_main, true},
+    {"standby pause", "stop a standby at a point, and let clients read", admin_standby_pause_main,
+     true},
+    {"standby resume", "let a paused standby follow again", admin_standby_resume_main, true},
+    {"standby verify", "compare a standby with the archive", admin_standby_verify_main, true},
+    {"standby promote", "open a standby whose source is lost", admin_standby_promote_main, true},
+    {"standby switch", "exchange a cluster and its standby, without a loss",
+     admin_standby_switch_main, false},
     {"import", "FILE...: fill an empty cluster from RDB files of Redis", admin_import_main, true},
     {"export", "BACKUP FILE: write a backup as an RDB file for Redis", admin_export_main, false},
     {"recover", "serve again after a majority is lost for good", admin_recover_main, true},

@@ -57,6 +57,7 @@ cc_library(
         "//base",
         "//base:jansson",
         "//base:log",
+        "//cluster",
         "//cluster:map",
         "//collection",
         "//net:key",

@@ -148,7 +148,8 @@ bool admin_upload_open(struct admin_upload *upload, const char *location)
         upload->objects != NULL ? state_of(upload->objects) : ADMIN_BUCKET_UNREADABLE;
     if (state == ADMIN_BUCKET_EMPTY || state == ADMIN_BUCKET_UNFINISHED)
         return true;
-    if (state != ADMIN_BUCKET_UNREADABLE)
+    upload->is_unreadable = state == ADMIN_BUCKET_UNREADABLE;
+    if (!upload->is_unreadable)
         admin_fail("%s is not empty; give each backup a new prefix", location);
     return false;
 }

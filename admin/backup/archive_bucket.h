@@ -44,6 +44,7 @@ struct admin_upload {
     struct base_builder piece;
     uint64_t piece_count, object_count; /* These include a put that has failed. */
     bool may_be_finished;
+    bool is_unreadable; /* admin_upload_open has failed because of the store, which may recover. */
 };
 
 /* The location must be empty, or left by a backup that did not finish. Close the upload in any case. */

@@ -19,6 +19,7 @@
 #include "admin/client/view.h"
 #include "admin/cut/cut.h"
 #include "admin/objects/open.h"
+#include "cluster/settings.h"
 
 enum { TRIES_MAX = 8, BUSY_TRIES_MAX = 240, RETRY_PAUSE_MS = 500, TRY_AGAIN = -1, EXIT_UNTIDY = 3 };
 
@@ -173,6 +174,8 @@ static int try_once(struct backup *backup)
         code = copy_users(backup);
         if (code == 0)
             code = copy(backup);
+    } else if (backup->archive.upload.is_unreadable) {
+        code = 1; /* A service tries again after this status, but not after 2. */
     }
     if (code == 0 && !admin_archive_finish(&backup->archive))
         code = 1;
@@ -190,7 +193,7 @@ static int make(struct backup *backup)
     signal(SIGTERM, interrupt);
     for (int tries = 1, busy_tries = 0;; tries++) {
         if (cluster_map_is_loading(&backup->view.map))
-            return admin_fail("no backup was made: " CLUSTER_LOADING_TEXT);
+            return admin_fail("no backup was made: %s", cluster_loading_text(&backup->view.map));
         int code = try_once(backup);
         if (code != 0 && is_interrupted)
             return admin_fail("interrupted: no backup was made");
@@ -265,6 +268,8 @@ static int take(struct backup *backup, const struct admin_target_options *where)
         if (code == 0)
             code = make(backup);
         admin_view_close(&backup->view);
+    } else if (backup->rotation.is_in_bucket) {
+        code = 1;
     }
     if (code == 0)
         code = finish(backup, given);

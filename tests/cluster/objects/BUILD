@@ -57,10 +57,11 @@ sh_test(
             "//tests/cluster/by_hand:libnames.so",
             "//tests/cluster/by_hand:processes.py",
         ],
-        tags = ["process"],
+        tags = ["process"] + tags,
     )
-    for name, case in [
-        ("backups_test", "failing_server"),
-        ("seaweed_test", "real_server"),
+    for name, case, tags in [
+        ("backups_test", "failing_server", []),
+        ("seaweed_test", "real_server", []),
+        ("slow_test", "slow_server", ["long"]),
     ]
 ]

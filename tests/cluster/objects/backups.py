@@ -8,6 +8,7 @@ import signal
 import subprocess
 import sys
 import threading
+import time
 
 sys.path[:0] = ["tests/cluster/by_hand", "tests/cluster/objects"]
 import processes  # noqa: E402
@@ -75,7 +76,8 @@ def real_server(cluster):
         made = cluster.backup(place)
         assert made["keys"] == len(before) and made["bytes"] > 2**24 and made["users"] == 2, made
         assert "is not empty" in cluster.backup(place, expect=2)["error"]
-        for name, value, text in (("AWS_CA_BUNDLE", "", "AWS_CA_BUNDLE"), ("AWS_SECRET_ACCESS_KEY", "wrong", "secret key")):
+        for name, value, text in (("AWS_CA_BUNDLE", "", "AWS_CA_BUNDLE"),
+                                  ("AWS_SECRET_ACCESS_KEY", "wrong", "secret key")):
             cluster.env, good = {**cluster.env, name: value}, cluster.env
             assert text in cluster.backup(place, "--check", expect=1)["error"]
             cluster.env = good
@@ -117,7 +119,8 @@ def deny(request):
 
 def damage_is_named(cluster, store):
     made = cluster.backup(BUCKET + "/one")
-    users, first, last = (f"one/{made['folder']}/{name}" for name in ("users.torc", "keys.torc.00000000", "keys.torc.00000001"))
+    users, first, last = (f"one/{made['folder']}/{name}"
+                          for name in ("users.torc", "keys.torc.00000000", "keys.torc.00000001"))
     assert set(store.objects) == {"one/backup.json", users, first, last}
     assert [key for method, key, _ in store.seen if method == "PUT"][-1] == "one/backup.json"
     for key in (users, first, last):
@@ -158,7 +161,8 @@ def failed_backups_leave_nothing(cluster, store):
         return request.carry_out()
 
     for ending, fault, text in (("00000001", deny, "AccessDenied"), ("00000000", spoil, "is damaged"),
-                                ("00000000", signal_tool(signal.SIGINT), "interrupted"), (".json", lose_keys, "has lost")):
+                                ("00000000", signal_tool(signal.SIGINT), "interrupted"),
+                                (".json", lose_keys, "has lost")):
         with meeting(store, "PUT", ending, fault):
             assert text in cluster.backup(BUCKET + "/two", expect=1)["error"]
         assert store.objects == {}, list(store.objects)
@@ -201,7 +205,8 @@ def writers_race(cluster, store):
 
 
 def rotation_cleans_up(cluster, store):
-    abandoned, foreign = "kept/000001-20200101T000000Z/0123456789abcdef/users.torc", "kept/000002-20200101T000000Z/notes"
+    abandoned = "kept/000001-20200101T000000Z/0123456789abcdef/users.torc"
+    foreign = "kept/000002-20200101T000000Z/notes"
     store.objects.update({abandoned: b"x", foreign: b"x"})
     first = cluster.backup(BUCKET + "/kept/", "--keep", 1)
     assert first["name"].startswith("000003-") and abandoned not in store.objects
@@ -214,11 +219,13 @@ def rotation_cleans_up(cluster, store):
 
 def bad_locations_are_refused(cluster):
     metrics = cluster.dir / "torc.prom"
-    for place in (f"s3://{signing.KEY_ID}:{signing.SECRET}@torc-test/x", "s3://", BUCKET + "/a/../b", "ftp://127.0.0.1/x"):
+    for place in (f"s3://{signing.KEY_ID}:{signing.SECRET}@torc-test/x", "s3://", BUCKET + "/a/../b",
+                  "ftp://127.0.0.1/x"):
         assert "s3://BUCKET/PREFIX" in cluster.backup(place, "--metrics-file", metrics, expect=2)["error"]
         cluster.run("restore", place, expect=2)
     assert not metrics.exists()
-    assert "Create the bucket" in cluster.backup("s3://no-bucket/x", expect=2)["error"]
+    for more in ([], ["--keep", 1]):  # After status 1 a service tries again.
+        assert "Create the bucket" in cluster.backup("s3://no-bucket/x", *more, expect=1)["error"]
     assert "--temp-dir" in cluster.backup(BUCKET + "/x", "--temp-dir", cluster.dir / "missing", expect=2)["error"]
 
 
@@ -233,4 +240,15 @@ def failing_server(cluster):
         bad_locations_are_refused(cluster)
 
 
-processes.run(real_server, failing_server, kind=Cluster)
+def slow_server(cluster):
+    """An upload takes longer than the minute for which nodes keep a view that nobody uses."""
+    with MockS3() as store:
+        cluster.env = store.environment(cluster.env)
+        cluster.create(count=1, shards=8)
+        for i in range(60):
+            cluster.client().set(f"large{i}", os.urandom(1000_000))
+        store.faults = [Request.carry_out] + [lambda request: time.sleep(23) or error(503, "SlowDown")] * 3
+        assert "beginning again" not in cluster.run("backup", BUCKET + "/slow")[1] and store.faults == []
+
+
+processes.run(real_server, failing_server, slow_server, kind=Cluster)

@@ -12,6 +12,7 @@
 
 enum { WRITERS = 4, ROUNDS = 15 };
 
+static int round_count = ROUNDS;
 static struct admin_objects *store;
 static struct base_builder seen;
 
@@ -200,7 +201,7 @@ static void *write_all(void *context)
 {
     struct writer *writer = context;
     char name[32];
-    for (int i = 0; i < ROUNDS; i++) {
+    for (int i = 0; i < round_count; i++) {
         snprintf(name, sizeof(name), "race/%d/object", i);
         pthread_barrier_wait(&barrier);
         writer->outcomes[i] =
@@ -226,7 +227,7 @@ static void one_of_several_writers_wins(void)
         admin_objects_close(writers[i].objects);
     }
     pthread_barrier_destroy(&barrier);
-    for (int round = 0; round < ROUNDS; round++) {
+    for (int round = 0; round < round_count; round++) {
         char name[32];
         int winners = 0;
         snprintf(name, sizeof(name), "race/%d/object", round);
@@ -265,6 +266,8 @@ int main(int argc, char **argv)
         fprintf(stderr, "%s\n", failure);
         return 1;
     }
+    if (argc > 1)
+        round_count = 2; /* SeaweedFS makes each loser wait for a second. */
     check_all(objects);
     if (argc > 1)
         return 0;

@@ -54,8 +54,10 @@ class Faults(unittest.TestCase):
 
     def call(self, line, *faults):
         if self.process is None:
-            self.process = subprocess.Popen(["tests/cluster/objects/calls", self.location, str(self.stall_ms)], env=self.env,
-                                            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+            self.process = subprocess.Popen(["tests/cluster/objects/calls", self.location, str(self.stall_ms)],
+                                            env=self.env,
+                                            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                                            text=True)
         self.store.seen, self.store.faults = [], list(faults)
         print(line, file=self.process.stdin, flush=True)
         answer = self.process.stdout.readline().strip()
@@ -69,7 +71,8 @@ class Faults(unittest.TestCase):
         self.assertEqual(self.store.objects, {"x y+%é2/other": b"stays"})
 
     def test_passing_failures_are_tried_again(self):
-        faults = [SLOW_DOWN, BROKEN, (502, b"<html>"), error(409, "ConditionalRequestConflict"), error(400, "RequestTimeout"),
+        faults = [SLOW_DOWN, BROKEN, (502, b"<html>"), error(409, "ConditionalRequestConflict"),
+                  error(400, "RequestTimeout"),
                   error(400, "BadDigest"), (429, b""), hang_up]
         for line, answer in (("new a 1", "OK"), ("get a", "OK 1"), ("list", "OK a"), ("delete a", "OK")):
             self.assertEqual(self.call(line, *faults), answer)
@@ -78,14 +81,16 @@ class Faults(unittest.TestCase):
 
     def test_pauses_grow_and_tries_end(self):
         self.store.always = SLOW_DOWN
-        self.assertEqual(self.call("get a"), "FAILED s3://torc-test/p/a cannot be read after 10 tries: HTTP 503 SlowDown")
+        self.assertEqual(self.call("get a"),
+                         "FAILED s3://torc-test/p/a cannot be read after 10 tries: HTTP 503 SlowDown")
         times = [seen[2] for seen in self.store.seen]
         for before, after, least_ms in zip(times, times[1:], [5, 10, 20] + [40] * 6, strict=False):
             self.assertGreaterEqual((after - before) * 1000, least_ms - 1)
 
     def test_a_refusal_is_not_tried_again(self):
         answer = self.call("put a 1", error(403, "AccessDenied", "<Message>No s3:PutObject\n</Message>"))
-        self.assertRegex(answer, r"^FAILED s3://torc-test/p/a cannot be written: HTTP 403 AccessDenied \(No s3:PutObject\?\)")
+        self.assertRegex(answer,
+                         r"^FAILED s3://torc-test/p/a cannot be written: HTTP 403 AccessDenied \(No s3:PutObject\?\)")
         self.assertEqual(len(self.store.seen), 1)
 
     def test_only_a_missing_key_is_not_found(self):
@@ -130,7 +135,8 @@ class Faults(unittest.TestCase):
         def cancel(request):
             self.process.send_signal(signal.SIGUSR1)
 
-        self.assertRegex(self.call("put a 1", lambda request: cancel(request) or stall(request)), "^UNKNOWN .*cancelled")
+        self.assertRegex(self.call("put a 1", lambda request: cancel(request) or stall(request)),
+                         "^UNKNOWN .*cancelled")
         self.assertRegex(self.call("get a", lambda request: cancel(request) or SLOW_DOWN), "^FAILED")
         self.assertEqual(len(self.store.seen), 1)
         self.assertEqual(self.call("put a 1"), "OK")

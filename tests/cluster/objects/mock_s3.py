@@ -26,7 +26,8 @@ class Request(http.server.BaseHTTPRequestHandler):
     server: MockS3
 
     def refusal(self) -> Answer | None:
-        pattern = r"AWS4-HMAC-SHA256 Credential=(\w+)/\d{8}/([\w-]+)/s3/aws4_request, ?SignedHeaders=(\S+), ?Signature=(\w+)"
+        pattern = (r"AWS4-HMAC-SHA256 Credential=(\w+)/\d{8}/([\w-]+)/s3/aws4_request, "
+                   r"SignedHeaders=(\S+), Signature=(\w+)")
         match = re.fullmatch(pattern, self.headers["authorization"])
         assert match is not None
         key_id, region, names, signature = match.groups()
@@ -63,7 +64,8 @@ class Request(http.server.BaseHTTPRequestHandler):
         if shown != keys:
             text += f"<NextContinuationToken>+/={base64.b64encode(shown[-1].encode()).decode()}</NextContinuationToken>"
         text += f"<IsTruncated>{str(shown != keys).lower()}</IsTruncated><EncodingType>url</EncodingType>"
-        return 200, f'<ListBucketResult xmlns="http://s3.amazonaws.com/doc/2006-03-01/">{text}</ListBucketResult>'.encode()
+        root = '<ListBucketResult xmlns="http://s3.amazonaws.com/doc/2006-03-01/">'
+        return 200, f"{root}{text}</ListBucketResult>".encode()
 
     def carry_out(self) -> Answer:
         objects = self.server.objects

@@ -67,9 +67,11 @@ class Seaweed:
 
     def request(self, method: str, path: str, body: bytes = b"") -> bytes:
         context = ssl.create_default_context(cafile=self.dir / "cert.pem") if self.tls else None
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=context))
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}),
+                                             urllib.request.HTTPSHandler(context=context))
         headers = signing.headers_of(method, self.endpoint.split("/")[2], path, body)
-        with opener.open(urllib.request.Request(self.endpoint + path, body or None, headers, method=method), None, 20) as got:
+        with opener.open(urllib.request.Request(self.endpoint + path, body or None, headers, method=method), None,
+                         20) as got:
             return bytes(got.read())
 
     def start(self) -> None:
@@ -80,7 +82,8 @@ class Seaweed:
                  "-s3.port.iceberg=0", *(f"-{name}={port}" for name, port in self.ports.items())]
         words += ["-s3.cert.file=cert.pem", "-s3.key.file=key.pem"] if self.tls else []
         with open(self.dir.parent / "seaweed.log", "ab") as log:
-            self.process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *words], cwd=self.dir, stdout=log, stderr=log,
+            self.process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *words], cwd=self.dir, stdout=log,
+                                            stderr=log,
                                             env={"PATH": os.defpath, "HOME": str(self.dir), "GOMEMLIMIT": "512MiB"})
         deadline = time.monotonic() + 120
         while True:

@@ -133,21 +133,27 @@ later_server() {
     echo "build/unpacked-$1/bin/${1%[0-9]}-server"
 }
 
-# Gets Redis 8.8 and Valkey 9.1 from conda-forge, if micromamba is installed. Says what is missing, and does not fail.
+# get_from_conda PROGRAM PACKAGE VERSION LOSS -- gets a package from conda-forge, if PROGRAM (build/unpacked-NAME/bin/...)
+# is missing and micromamba is installed. Otherwise says what is lost, and does not fail.
+get_from_conda() {
+    local folder=${1%/bin/*} log
+    [[ ! -x $1 ]] || return 0
+    local create=(micromamba create --yes --prefix "$PWD/$folder" --override-channels --channel conda-forge "$2=$3")
+    if command -v micromamba >/dev/null; then
+        say "getting $2 $3 from conda-forge into $folder"
+        log=$(timeout 300 "${create[@]}" 2>&1 </dev/null) && return 0
+        tail -5 <<<"$log" >&2
+        rm -rf "$folder"
+    fi
+    say "$4 $2 $3, which Debian lacks. To get it, install micromamba, and run:"
+    echo "    ${create[*]}"
+}
+
 get_later_servers() {
-    local name version log
-    for version in 8.8 9.1; do
-        name=$([[ $version == 8.8 ]] && echo redis8 || echo valkey9)
-        [[ ! -x $(later_server "$name") ]] || continue
-        local create=(micromamba create --yes --prefix "$PWD/build/unpacked-$name" --override-channels
-            --channel conda-forge "${name%[0-9]}-server=$version")
-        if command -v micromamba >/dev/null; then
-            say "getting ${name%[0-9]}-server $version from conda-forge into build/unpacked-$name"
-            log=$(timeout 300 "${create[@]}" 2>&1 </dev/null) && continue
-            tail -5 <<<"$log" >&2
-            rm -rf "build/unpacked-$name"
-        fi
-        say "torc is not compared with ${name%[0-9]}-server $version, which Debian lacks. To get it, install micromamba, and run:"
-        echo "    ${create[*]}"
-    done
+    get_from_conda "$(later_server redis8)" redis-server 8.8 "torc is not compared with"
+    get_from_conda "$(later_server valkey9)" valkey-server 9.1 "torc is not compared with"
+}
+
+get_s3_server() {
+    get_from_conda build/unpacked-seaweedfs/bin/weed seaweedfs 4.18 "S3 is not tested with"
 }

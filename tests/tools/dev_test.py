@@ -246,9 +246,10 @@ class DevTest(unittest.TestCase):
         self.assertEqual(done.returncode, 0)
         self.assertIn("torc is not compared with redis-server 8.8", done.stdout)
         self.assertIn("--channel conda-forge valkey-server=9.1", done.stdout)
+        self.assertIn("--channel conda-forge seaweedfs=4.18", done.stdout)
 
     def test_deps_do_nothing_when_all_is_there(self):
-        for server in ("redis8/bin/redis-server", "valkey9/bin/valkey-server"):
+        for server in ("redis8/bin/redis-server", "valkey9/bin/valkey-server", "seaweedfs/bin/weed"):
             path = self.at("build/unpacked-" + server)
             os.makedirs(os.path.dirname(path))
             os.symlink("/bin/true", path)

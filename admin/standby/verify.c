@@ -128,8 +128,8 @@ static int cut_take(struct admin_site *site, struct admin_cut *cut,
 static int stored_read(struct verification *run, struct admin_cut *cut)
 {
     static const char spaces[] = {SHARD_PIECE_SPACE, SHARD_PAGE_SPACE, 'd'};
-    const struct admin_cut_result *result;
-    if (cut_take(&run->site, cut, &result) != 0)
+    const struct admin_cut_result *result = NULL;
+    if (cut_take(&run->site, cut, &result) != 0 || result == NULL)
         return 1;
     admin_progress_start(&run->progress, stderr, "reading the standby", "shards",
                          result->shard_count);

@@ -15,6 +15,7 @@
 
 enum {
     PERIODS_MAX = 15,
+    QUICK_POINTS = 20000, /* So few need no progress bar. */
     GAPS_SHOWN_MAX = 5,
     DELETIONS_SHOWN_MAX = 3,
     USUAL_WINDOW_MS = 24 * 60 * 60 * 1000,
@@ -55,7 +56,8 @@ static bool summary_take(void *context, uint64_t number,
                          const struct admin_history_summary *summary)
 {
     struct listing *list = context;
-    admin_progress_show(&list->progress, list->read_points++);
+    if (list->progress.total > 0)
+        admin_progress_show(&list->progress, list->read_points++);
     admin_history_incidents_add(&list->incidents, summary);
     if (summary != NULL && number >= list->first)
         admin_history_periods_add(&list->periods, summary);
@@ -131,9 +133,9 @@ static enum torc_status points_read(struct listing *list)
                                                                       : span->kept.oldest;
     list->incidents = (struct admin_history_incidents){
         .take_gap = gap_take, .take_deletion = deletion_take, .context = list};
-    /* A bar for a moment would only disturb. */
     uint64_t count = list->last + 1 - first;
-    admin_progress_start(&list->progress, stderr, "reading", "points", count > 20000 ? count : 0);
+    admin_progress_start(&list->progress, stderr, "reading", "points",
+                         count > QUICK_POINTS ? count : 0);
     status = admin_history_read_summaries(list->source.reader, span, first, list->last,
                                           summary_take, list);
     admin_progress_end(&list->progress, list->read_points);

@@ -1,0 +1,202 @@
+#include <criterion/criterion.h>
+
+#include "admin/history/format/point.h"
+#include "base/hash.h"
+#include "tests/lib/counting.h"
+#include "tests/unit/admin/history/model.h"
+
+static struct model model;
+static struct base_builder bytes;
+
+static void start(void)
+{
+    model_init(&model, admin_objects_memory(), 1);
+    bytes = base_builder_empty(base_allocator_system());
+}
+
+static void finish(void)
+{
+    base_builder_fini(&bytes);
+    admin_objects_close(model.objects);
+    model_fini(&model);
+}
+
+TestSuite(admin_history_format, .init = start, .fini = finish);
+
+static struct admin_history_point point_get(uint64_t number)
+{
+    struct admin_history_point point;
+    cr_assert_eq(admin_objects_get(model.objects, admin_history_point_name(number).text, &bytes),
+                 ADMIN_OBJECTS_OK);
+    cr_assert_eq(admin_history_point_read(base_builder_bytes(&bytes), &point), TORC_OK);
+    return point;
+}
+
+static bool are_same(const void *a, const void *b, size_t count, size_t size)
+{
+    return base_bytes_equal(base_bytes_of(a, count * size), base_bytes_of(b, count * size));
+}
+
+static bool is_models(const struct admin_history_state *a)
+{
+    const struct admin_history_state *b = &model.state;
+    return a->checksum == b->checksum && a->head.time_ms == b->head.time_ms &&
+           a->head.cut == b->head.cut && a->head.limits.value_size_max == 8 << 20 &&
+           a->journal_count == b->journal_count && a->objects.count == b->objects.count &&
+           a->recent_count == b->recent_count &&
+           are_same(a->vnodes, b->vnodes, MODEL_VNODES, sizeof(*a->vnodes)) &&
+           are_same(a->journals, b->journals, a->journal_count, sizeof(*a->journals)) &&
+           are_same(a->objects.at, b->objects.at, a->objects.count, sizeof(*a->objects.at)) &&
+           are_same(a->recent, b->recent, a->recent_count, sizeof(*a->recent)) &&
+           base_bytes_equal(base_builder_bytes(&a->notes), base_builder_bytes(&b->notes));
+}
+
+/* One reader begins at the first point, and another at a whole one. Neither keeps objects that no image uses. */
+Test(admin_history_format, points_give_the_state_of_the_recorder)
+{
+    struct counting counting;
+    struct admin_history_state early, late;
+    admin_history_state_init(&early, counting_init(&counting));
+    admin_history_state_init(&late, early.allocator);
+    for (uint64_t number = 1; number <= 450; number++) {
+        model_step(&model, model_random_wish(&model));
+        const struct admin_history_point point = point_get(number);
+        cr_assert_eq(admin_history_state_apply(&early, &point), TORC_OK);
+        cr_assert(is_models(&early) && early.objects.count < 20, "point %d", (int)number);
+        if (number == 1)
+            continue;
+        cr_assert_eq(admin_history_state_apply(&late, &point),
+                     number < 200 ? TORC_FOREIGN : TORC_OK);
+        cr_assert(number < 200 || is_models(&late));
+    }
+    admin_history_state_fini(&early);
+    admin_history_state_fini(&late);
+    counting_fini(&counting);
+}
+
+/* An idle cluster makes 600,000 such points in a week. */
+Test(admin_history_format, a_point_without_changes_is_small)
+{
+    struct admin_history_state before, after;
+    admin_history_state_init(&before, base_allocator_system());
+    admin_history_state_init(&after, base_allocator_system());
+    admin_history_state_begin(&after, 16);
+    for (size_t i = 0; i < after.vnode_count; i++)
+        after.vnodes[i] =
+            (struct admin_history_vnode){.key_hash = i * 0x9E3779B97F4A7C15, .gap = 1};
+    base_builder_text(&after.users, "users");
+    for (after.head.number = 1; after.head.number <= 2; after.head.number++) {
+        admin_history_point_write(&before, &after, NULL, &bytes);
+        admin_history_state_copy(&before, &after);
+    }
+    cr_assert_lt(bytes.size, 100);
+    admin_history_state_fini(&before);
+    admin_history_state_fini(&after);
+}
+
+/* That holds for each bit of a whole point, and for each shorter size. */
+Test(admin_history_format, every_byte_is_under_a_checksum)
+{
+    struct admin_history_point point;
+    for (int i = 0; i < 200; i++)
+        model_step(&model,
+                   (struct model_wish){.step_ms = 1, .writes = 3, .reads = 15, .lists = true});
+    point_get(200);
+    for (size_t at = 0; at < bytes.size; at++) {
+        bool is_refused =
+            admin_history_point_read(base_bytes_of(bytes.data, at), &point) == TORC_DAMAGED;
+        for (unsigned bit = 0; bit < 8; bit++) {
+            bytes.data[at] ^= (uint8_t)(1U << bit);
+            is_refused &=
+                admin_history_point_read(base_builder_bytes(&bytes), &point) == TORC_DAMAGED;
+            bytes.data[at] ^= (uint8_t)(1U << bit);
+        }
+        if (!is_refused)
+            cr_assert_fail("byte %zu", at);
+    }
+}
+
+/* A later format keeps the first 16 bytes and the checksum of the front. */
+Test(admin_history_format, a_later_format_is_no_damage)
+{
+    model_step(&model, (struct model_wish){.writes = 3});
+    struct admin_history_point point = point_get(1);
+    size_t size = base_get_le32(bytes.data + 12) - 8;
+    bytes.data[8]++;
+    base_put_le64(bytes.data + size, base_hash(base_bytes_of(bytes.data, size)));
+    cr_assert_eq(admin_history_point_read(base_builder_bytes(&bytes), &point), TORC_NEWER);
+}
+
+static bool object_hash(void *context, const char *name, uint64_t size)
+{
+    uint64_t *hash = context;
+    (void)size;
+    cr_assert_eq(admin_objects_get(model.objects, name, &bytes), ADMIN_OBJECTS_OK);
+    *hash = base_hash_seeded(base_builder_bytes(&bytes),
+                             base_hash_seeded(base_bytes_text(name), *hash));
+    return true;
+}
+
+/* Stored archives have these names and bytes. Other ones need a new number of the format. */
+Test(admin_history_format, the_bytes_of_format_1_stay)
+{
+    uint64_t hash = 0;
+    for (int i = 0; i < 210; i++)
+        model_step(&model, model_random_wish(&model));
+    cr_assert_eq(admin_objects_list(model.objects, (struct admin_objects_query){.prefix = ""},
+                                    object_hash, &hash),
+                 ADMIN_OBJECTS_OK);
+    cr_assert_eq(hash, UINT64_C(0x0db6f9b3fff18a41), "%llx", (unsigned long long)hash);
+}
+
+/* Objects may end inside a row's head, and a row may span many. */
+Test(admin_history_format, rows_survive_objects_of_any_size)
+{
+    for (size_t size = 1; size < 60; size++) {
+        struct admin_history_packer packer;
+        struct admin_history_unpacker unpacker;
+        struct admin_history_object object;
+        struct base_bytes part;
+        struct model_row made;
+        struct move_row row;
+        uint64_t version = 0;
+        admin_history_packer_init(&packer, base_allocator_system(), 1, 1, 0);
+        admin_history_unpacker_init(&unpacker, base_allocator_system());
+        packer.object_size = size;
+        for (unsigned i = 0; i < 12; i++) {
+            model_row_make(i, i, &made);
+            admin_history_packer_add(&packer, &made.row);
+            while (admin_history_packer_take(&packer, i < 11 ? size : 0, &object, &part)) {
+                cr_assert(part.size <= size && admin_history_object_matches(&object, part));
+                admin_history_unpacker_feed(&unpacker, part);
+                while (admin_history_unpacker_next(&unpacker, &row) == TORC_OK)
+                    cr_assert_eq(model_row_check(&row), version++);
+            }
+        }
+        cr_assert(version == 12 && admin_history_unpacker_is_between_rows(&unpacker));
+        cr_assert(packer.changed_keys == 12 && packer.deleted_keys == 1);
+        admin_history_unpacker_fini(&unpacker);
+        admin_history_packer_fini(&packer);
+    }
+}
+
+/* Pruning deletes by names, so it must not take another file for an object. */
+Test(admin_history_format, only_exact_names_are_read)
+{
+    static const char *const others[] = {
+        "points/000000081/000000081234.tmp", "points/000000080/000000081234",
+        "points/000000000/000000000000",     "points/000000081/00000008123",
+        "points/000000081/00000008123a",     "point"};
+    const struct admin_history_object object = {81234, UINT64_MAX, 3, 1 << 24, 0, 0};
+    struct admin_history_object read;
+    struct admin_history_kept kept;
+    uint64_t number;
+    cr_assert_str_eq(admin_history_point_name(81234).text, "points/000000081/000000081234");
+    cr_assert(admin_history_point_name_read(admin_history_point_name(81234).text, &number));
+    cr_assert_eq(number, 81234);
+    cr_assert(admin_history_object_name_read(admin_history_object_name(&object).text, &read));
+    cr_assert_arr_eq(&read, &object, sizeof(read));
+    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
+        cr_assert_not(admin_history_point_name_read(others[i], &number), "%s", others[i]);
+    cr_assert_not(admin_history_kept_name_read("kept/000000000005-000000000006", &kept));
+}

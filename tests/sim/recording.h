@@ -1,0 +1,43 @@
+/*
+ * tests/sim/recording -- `torc-admin history record` under all faults, in runs with --history.
+ *
+ *   recording.c     drives the product's recorder, kills it, and runs its jobs on an archive in memory that fails
+ *   check_points.c  notes the cluster's rows at each cut, and compares each complete point with them
+ */
+#ifndef TORC_TESTS_SIM_RECORDING_H
+#define TORC_TESTS_SIM_RECORDING_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "wire/envelope.h"
+
+struct admin_objects;
+struct sim;
+struct sim_head;
+struct sim_points;
+
+/* history.c */
+/* Call it when the cluster is born. */
+void recording_begin(struct sim *sim);
+void recording_step(struct sim *sim);
+/* Returns true if the route (sim_route) is that of a recorder. */
+bool recording_has_route(uint64_t route);
+void recording_receive(struct sim *sim, const struct sim_head *head,
+                       const struct wire_envelope *envelope);
+/* Call it after the faults. Waits for a complete point, ends the history, and waits until the journals are gone. */
+void recording_end(struct sim *sim);
+
+/* check_points.c */
+/* Borrows the archive. */
+struct sim_points *check_points_new(struct sim *sim, struct admin_objects *archive);
+void check_points_free(struct sim_points *points);
+/* A recorder is about to release the nodes. If its cut succeeds, they all hold now. */
+void check_points_cut(struct sim_points *points, uint64_t cut, uint64_t journal_size_max);
+/* Checks the points that the archive has got since the last call. Returns the simulated time of the cut of the newest
+ * complete point, or 0. */
+uint64_t check_points_added(struct sim_points *points);
+/* Checks all points once more: no later job may have harmed one. */
+void check_points_again(struct sim_points *points);
+
+#endif /* TORC_TESTS_SIM_RECORDING_H */

@@ -34,6 +34,7 @@ cc_library(
         "check_own.c",
         "check_owner.c",
         "check_paxos.c",
+        "check_points.c",
         "check_promises.c",
         "check_raft.c",
         "check_reads.c",
@@ -102,6 +103,7 @@ cc_library(
         "owned_model.c",
         "protocol.c",
         "recorder.c",
+        "recording.c",
         "recover_tool.c",
         "resp.c",
         "resp_client.c",
@@ -142,6 +144,7 @@ cc_library(
         "owned_keys.h",
         "owned_model.h",
         "protocol.h",
+        "recording.h",
         "recover.h",
         "resp.h",
         "router.h",
@@ -153,8 +156,12 @@ cc_library(
         "zones.h",
     ],
     deps = [
+        "//admin/history/read",
+        "//admin/history/record:core",
+        "//admin/objects",
         "//admin/recover:run",
         "//base",
+        "//base:log",
         "//cluster",
         "//collection",
         "//move",
@@ -397,6 +404,23 @@ sh_test(
         ("long_test", "--collections --seeds 1..40", ["quick"]),
         ("long_strings_test", "--seeds 41..55 --twice", []),
         ("long_recover_test", "--recover --seeds 1..15", []),
+    ]
+]
+
+# A recorder, whose points must equal the keys at their cuts.
+[
+    sh_test(
+        name = name,
+        size = "medium",
+        srcs = [":sim"],
+        args = ["--history --consensus mixed " + options],
+        tags = ["harness"] + tags,
+    )
+    for name, options, tags in [
+        ("history_test", "--seeds 1..40", []),
+        ("history_collections_test", "--collections --long --seeds 41..55", []),
+        ("history_recover_test", "--recover --seeds 56..60 --twice", []),
+        ("history_long_test", "--collections --seeds 61..260", ["long"]),
     ]
 ]
 

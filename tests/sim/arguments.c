@@ -34,6 +34,7 @@ static const char help[] =
     "  --caches              clients also use the routers' caches, and CLIENT TRACKING\n"
     "  --long                routers commit tiny transactions in parts; goes with each of these\n"
     "  --confirm             routers confirm all reads that they can; goes with each scenario\n"
+    "  --history             a recorder writes points into an archive; goes with each of these\n"
     "  --bandwidth           large values on slow links; goes with no other scenario\n"
     "smaller runs\n"
     "  --faults LIST         only these kinds, with commas between them; or none, or all\n"
@@ -102,6 +103,7 @@ static const struct option flags[] = {{"--trace", AT(trace), 0, 0},
                                       {"--collections", AT(narrowing.collections), 0, 0},
                                       {"--caches", AT(narrowing.caches), 0, 0},
                                       {"--confirm", AT(narrowing.confirm), 0, 0},
+                                      {"--history", AT(narrowing.history), 0, 0},
                                       {"--bandwidth", AT(narrowing.bandwidth), 0, 0},
                                       {"--long", AT(narrowing.long_transactions), 0, 0},
                                       {"--twice", AT(twice), 0, 0},
@@ -214,8 +216,8 @@ static void check(const struct sim_arguments *arguments)
     if (arguments->narrowing.caches && arguments->narrowing.recover)
         refuse("--caches and --recover are two scenarios: give one of them");
     const struct sim_narrowing *n = &arguments->narrowing;
-    if (n->bandwidth &&
-        (n->zones || n->recover || n->collections || n->caches || n->long_transactions))
+    if (n->bandwidth && (n->zones || n->recover || n->collections || n->caches ||
+                         n->long_transactions || n->history))
         refuse("--bandwidth goes with no other scenario: give one of them");
     if (n->bandwidth && n->routers == 1)
         refuse("--bandwidth needs two routers: the second one writes the large values");

@@ -28,6 +28,7 @@ enum sim_need {
     SIM_LONG_BATCH = SIM_LONG | SIM_BATCH,
     SIM_OF_CACHES =
         128, /* Batches with --caches have to take these paths, and no others, from 40 seeds on. */
+    SIM_OF_HISTORY = 256, /* The same for batches with --history. */
 };
 
 /* Three rows for each step of a vnode's way to another group. They count nodes that died during
@@ -236,6 +237,18 @@ enum sim_need {
     X(field_times_checked, SIM_COLLECTIONS)                                                        \
     X(pages_moved, SIM_COLLECTIONS)                                                                \
     /* Runs with --caches. */                                                                      \
+    X(points_checked, SIM_OF_HISTORY)                                                              \
+    X(points_incomplete, SIM_OF_HISTORY)                                                           \
+    X(points_with_overlay, SIM_OF_HISTORY)                                                         \
+    X(points_amid_a_handover, false)                                                               \
+    X(points_after_recovery, false)                                                                \
+    X(history_gaps, SIM_OF_HISTORY)                                                                \
+    X(histories_continued,                                                                         \
+      SIM_OF_HISTORY) /* A new history went on in the archive of one that had ended. */            \
+    X(recorders_killed, SIM_OF_HISTORY)                                                            \
+    X(recorders_overtaken, SIM_OF_HISTORY)                                                         \
+    X(archive_failures, SIM_OF_HISTORY)                                                            \
+    X(archive_late_writes, SIM_OF_HISTORY)                                                         \
     X(stale_reads_judged, SIM_OF_CACHES) /* They have missed an acknowledged write. */             \
     X(keys_invalidated, SIM_OF_CACHES)                                                             \
     X(caches_forgotten, SIM_OF_CACHES)                                                             \

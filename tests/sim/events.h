@@ -45,6 +45,7 @@ enum sim_event_type {
     SIM_MOVES,     /* Changes which group should own which vnode. */
     SIM_CACHES,    /* See caches.h. */
     SIM_BANDWIDTH, /* See bandwidth.h. */
+    SIM_RECORDING, /* See recording.h. */
 };
 
 struct sim_event {

@@ -11,6 +11,7 @@
 #include "tests/sim/faults.h"
 #include "tests/sim/ledger.h"
 #include "tests/sim/operator.h"
+#include "tests/sim/recording.h"
 #include "tests/sim/sim.h"
 
 enum {
@@ -263,6 +264,8 @@ bool recover_drops(const struct sim *sim, const struct sim_head *head)
     const struct sim_recovery *recovery = &sim->recovery;
     uint32_t node = head->from < head->to ? head->from : head->to;
     uint32_t other = head->from < head->to ? head->to : head->from;
+    if (recording_has_route(head->route)) /* They would serve a recorder too. */
+        return sim->hosts[head->to].identity == SIM_LEFT_OUT;
     if (head->from == SIM_TOOL)
         return recovery->opened_us != 0 && head->route != sim_route(SIM_TOOL, MAP_TOOL_LIFE);
     /* A new node that gets its first map from a lost one is one of them, and rightly stops. */

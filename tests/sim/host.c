@@ -10,6 +10,7 @@
 #include "tests/sim/faults.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/protocol.h"
+#include "tests/sim/recording.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/witness.h"
 #include "wire/bundle.h"
@@ -382,7 +383,7 @@ static void check_sent(struct sim *sim, const struct sim_host *host, const struc
     witness_sent(sim, host, envelope);
     if (wire_type_has_replies(envelope->type))
         check_reply_sent(sim, host, head, envelope);
-    if (envelope->type == WIRE_TYPE_BACKUP_REPLY)
+    if (envelope->type == WIRE_TYPE_BACKUP_REPLY && !recording_has_route(head->to_route))
         check_hold_answered(sim, host, envelope);
 }
 
@@ -580,7 +581,8 @@ bool host_receive(struct sim *sim, struct sim_host *host, const struct sim_head 
         host->seen_batch[head->from] = envelope->durable_batch;
     if (envelope->type == WIRE_TYPE_SNAPSHOT)
         check_snapshot_received(sim, host, envelope);
-    if (envelope->type == WIRE_TYPE_BACKUP && status == TORC_OK)
+    if (envelope->type == WIRE_TYPE_BACKUP && status == TORC_OK &&
+        !recording_has_route(head->route))
         check_hold_asked(sim, host, envelope);
     host_turn_soon(sim, host);
     return status == TORC_OK;

@@ -75,7 +75,7 @@ static const char all_checkers[] =
     "coverage credit deadline delivery durable effects expiry handover idle lease library "
     "linearizability liveness log map members order own ownership promises reads recovery resp "
     "room routes scan snapshots pieces spread sums trimming words work "
-    "pages queues trees types wakes stages backup walks cursors bulk staleness tracking "
+    "points pages queues trees types wakes stages backup walks cursors bulk staleness tracking "
     "bank expiring hot journal model progress recover serial skew swaps watch fields removal";
 
 static const struct known_bug *find(const struct known_bug *bugs, size_t count, const char *name)
@@ -173,8 +173,9 @@ static bool is_of_zones(const struct mutant *mutant)
 /* These show only in runs with --recover. */
 static bool is_of_recovery(const struct mutant *mutant)
 {
-    return mutant->other >= TORC_MUTANT_RECOVER_NOTE_FORGOTTEN &&
-           mutant->other <= TORC_MUTANT_RECOVER_TABLES_DIFFER;
+    return (mutant->other >= TORC_MUTANT_RECOVER_NOTE_FORGOTTEN &&
+            mutant->other <= TORC_MUTANT_RECOVER_TABLES_DIFFER) ||
+           mutant->other == TORC_MUTANT_HISTORY_NO_GAP_AFTER_RECOVER;
 }
 
 /* These are sought in runs with --collections and --long. */
@@ -210,6 +211,11 @@ static bool is_of_confirm(const struct mutant *mutant)
     return strncmp(mutant->name, "CONFIRM_", strlen("CONFIRM_")) == 0;
 }
 
+static bool is_of_history(const struct mutant *mutant)
+{
+    return strncmp(mutant->name, "HISTORY_", strlen("HISTORY_")) == 0;
+}
+
 /* Returns true if a seed belongs to the first half of the search. For bugs of repairs and of moves these
  * are the runs that have them, and for bugs of transactions those with several groups.
  * For other bugs they are the runs with neither, which change less often. */
@@ -223,7 +229,7 @@ static bool is_tried_first(const struct mutant *mutant, uint64_t seed)
     if (is_of_bandwidth(mutant))
         return seed % 2 == 0; /* The calm runs. */
     if (is_of_zones(mutant) || is_of_recovery(mutant) || is_of_collections(mutant) ||
-        is_of_caches(mutant) || is_of_confirm(mutant))
+        is_of_caches(mutant) || is_of_confirm(mutant) || is_of_history(mutant))
         return true;
     if (mutant->other >= TORC_MUTANT_SWAP_NOT_MOVED &&
         mutant->other <= TORC_MUTANT_DATABASE_IGNORED)
@@ -262,6 +268,7 @@ static _Noreturn void run_seeds(const struct mutant *mutant, struct verdict *ver
                                             .narrowing.collections = is_of_collections(mutant),
                                             .narrowing.caches = is_of_caches(mutant),
                                             .narrowing.confirm = is_of_confirm(mutant),
+                                            .narrowing.history = is_of_history(mutant),
                                             .narrowing.bandwidth = is_of_bandwidth(mutant),
                                             .narrowing.long_transactions = is_of_long(mutant)};
     dup2(fileno(errors), STDERR_FILENO);

@@ -285,3 +285,19 @@
 {"CONFIRM_BEFORE_BARRIER", "confirm " READS, 1},
 {"CONFIRM_EARLY_QUESTION", "confirm " READS, 1},
 {"CONFIRM_AMNESIAC", "confirm " READS, 3},
+
+/* A history. The seeds are those of runs with --history, and for the recovery also --recover. */
+{"HISTORY_NO_HOLD", "points", 1},
+{"HISTORY_LAPSED_HOLD_COUNTS", "points", 1},
+{"HISTORY_NO_OVERLAY", "points", 1},
+{"HISTORY_OWNERS_JOURNAL_ONLY", "points", 1},
+{"HISTORY_OVERFLOW_IGNORED", "points", 1},
+{"HISTORY_NO_GAP_AFTER_RECOVER", "points", 1},
+{"HISTORY_JOURNAL_MISSES_WRITE", "points", 1},
+
+/* No run has a standby. The tests of admin/standby find these bugs. */
+{"STANDBY_LATE_LOAD_COUNTS", NULL, 0},
+{"STANDBY_REMOVES_EXPIRED", NULL, 0},
+{"STANDBY_PROMOTED_MID_LOAD", NULL, 0},
+{"STANDBY_ID_REUSED", NULL, 0},
+{"STANDBY_VERSION_REUSED", NULL, 0},

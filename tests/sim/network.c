@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "tests/sim/checks.h"
+#include "tests/sim/recording.h"
 #include "tests/sim/sim.h"
 #include "wire/bundle.h"
 
@@ -239,6 +240,8 @@ void network_deliver(struct sim *sim, struct sim_packet *packet)
         give_to_node(sim, packet, &envelope);
     else if (packet->head.to != SIM_TOOL)
         give_to_router(sim, packet, &envelope);
+    else if (recording_has_route(packet->head.to_route))
+        recording_receive(sim, &packet->head, &envelope);
     else
         tool_receive(sim, &packet->head, &envelope);
 }

@@ -253,6 +253,21 @@ void sim_options_draw_caches(struct sim_options *options)
         options->chaos_us /= 2;
 }
 
+/* A cut needs all leaders, and an answer of each to its first question. So faults are rarer than in other runs. */
+void sim_options_draw_history(struct sim_options *options)
+{
+    struct base_prng drawn = base_prng_seeded(options->seed ^ UINT64_C(0x686973746F7279));
+    if (chance(&drawn, 600))
+        options->faults |= UINT64_C(1) << SIM_FAULT_moves;
+    if (options->groups == 1 && chance(&drawn, 800))
+        options->groups = 2;
+    options->vnode_bits = (uint32_t)draw(&drawn, 3, 4);
+    options->loss = 1 + (options->loss >> draw(&drawn, 1, 6));
+    options->stragglers = 1 + (options->stragglers >> draw(&drawn, 1, 6));
+    options->fault_us_mean <<= draw(&drawn, 0, 3);
+    options->chaos_us = draw(&drawn, 6000000, COLLECTIONS_CHAOS_US_MAX);
+}
+
 /* A confirmation can be wrong where a leader is deposed, voters change, or a log is damaged. */
 void sim_options_draw_confirm(struct sim_options *options)
 {

@@ -15,6 +15,7 @@
  *   jobs/      transactions over RESP         protocol.h  how Multi-Paxos and Raft differ
  *   zones.h    hosts and zones                recover.h   a lost majority
  *   stages.h   long transactions              bandwidth.h large values on slow links
+ *   recording.h a recorder and its archive
  *
  * world.c runs the phases: the birth of the cluster, faults under load, and rest. After the last
  * fault every request must end, every key must be readable, and all replicas must reach the same
@@ -124,6 +125,8 @@ struct sim {
         uint64_t cursor;
         uint32_t job_keys;
     } scan;
+
+    struct sim_recording *recording; /* NULL without --history, and after its end. */
 
     /* Facts for checkers. */
     struct ledger *ledger;

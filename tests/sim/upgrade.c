@@ -32,7 +32,7 @@ uint32_t upgrade_first_level(const struct sim *sim)
     bool stays_older = sim->options.narrowing.consensus == SIM_PAXOS && may_begin_older(sim) &&
                        !sim->options.narrowing.collections && !sim->options.narrowing.caches &&
                        !sim->options.narrowing.long_transactions &&
-                       sim->options.seed % OLDER_SEEDS == 0;
+                       !sim->options.narrowing.history && sim->options.seed % OLDER_SEEDS == 0;
     if (!upgrade_is_wanted(sim) && !stays_older)
         return TORC_LEVEL_MAX;
     /* Hashes exist before their fields can expire, and routers learn of that one by one. */

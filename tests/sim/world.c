@@ -8,6 +8,7 @@
 #include "tests/sim/jobs/jobs.h"
 #include "tests/sim/ledger.h"
 #include "tests/sim/operator.h"
+#include "tests/sim/recording.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/stream.h"
 
@@ -153,6 +154,9 @@ static void handle(struct sim *sim, const struct sim_event *event)
         break;
     case SIM_BANDWIDTH:
         bandwidth_step(sim);
+        return;
+    case SIM_RECORDING:
+        recording_step(sim);
         return;
     case SIM_FLAP:
         fault_flap(sim, event->place, event->life);
@@ -394,6 +398,8 @@ static void reach_rest_without_stages(struct sim *sim)
 uint64_t sim_run(struct sim *sim)
 {
     create_cluster(sim);
+    if (sim->options.narrowing.history)
+        recording_begin(sim);
     if (recover_is_wanted(sim))
         recover_run(sim);
     if (sim->options.narrowing.caches)
@@ -406,6 +412,8 @@ uint64_t sim_run(struct sim *sim)
     faults_heal(sim);
     if (sim->options.narrowing.caches)
         caches_end(sim);
+    if (sim->options.narrowing.history)
+        recording_end(sim);
     reach_rest_without_stages(sim);
     if (sim->options.narrowing.collections) {
         jobs_run_collections(sim);

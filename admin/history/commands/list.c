@@ -18,7 +18,7 @@ enum {
     QUICK_POINTS = 20000, /* So few need no progress bar. */
     GAPS_SHOWN_MAX = 5,
     DELETIONS_SHOWN_MAX = 3,
-    USUAL_WINDOW_MS = 24 * 60 * 60 * 1000,
+    DAY_MS = 24 * 60 * 60 * 1000,
     /* So many earlier points are read too, since a deletion may have begun before --since. */
     EARLIER_POINTS = ADMIN_HISTORY_WHOLE_EVERY,
 };
@@ -111,8 +111,8 @@ static enum torc_status window_find(struct listing *list, const struct admin_his
     list->last = list->last < span->newest ? list->last : span->newest;
     if (status == TORC_OK && since == NULL && !list->shows_all && list->last >= span->kept.oldest) {
         status = good_head_read(list, list->last, &head);
-        if (status == TORC_OK && head.time_ms > USUAL_WINDOW_MS)
-            usual.time_ms = head.time_ms - USUAL_WINDOW_MS;
+        if (status == TORC_OK && head.time_ms > DAY_MS)
+            usual.time_ms = head.time_ms - DAY_MS;
     }
     if (status == TORC_OK)
         status =
@@ -165,9 +165,13 @@ static struct admin_history_point_text text_of(const struct admin_history_summar
 static void end_print(const char *label, uint64_t number, uint64_t time_ms)
 {
     char age[ADMIN_NUMBER_SIZE];
-    uint64_t now_ms = admin_unix_ms();
-    printf("  %s %s, %s %s\n", label, admin_history_point_text(number, time_ms).text,
-           admin_duration(now_ms > time_ms ? now_ms - time_ms : time_ms - now_ms, age),
+    uint64_t now_ms = admin_unix_ms(),
+             age_ms = now_ms > time_ms ? now_ms - time_ms : time_ms - now_ms;
+    if (age_ms < 2 * (uint64_t)DAY_MS)
+        admin_duration(age_ms, age);
+    else
+        snprintf(age, sizeof(age), "%.1f days", (double)age_ms / DAY_MS);
+    printf("  %s %s, %s %s\n", label, admin_history_point_text(number, time_ms).text, age,
            now_ms >= time_ms ? "ago" : "ahead of this machine's clock");
 }
 
@@ -225,16 +229,13 @@ static void period_print(const struct listing *list, const struct admin_history_
 
 static void periods_print(const struct listing *list)
 {
-    char title[ADMIN_NUMBER_SIZE + 8] = "TIME", length[ADMIN_NUMBER_SIZE];
     const struct admin_history_periods *periods = &list->periods;
     if (periods->count == 0) {
         puts("\nNo point lies between --since and --until.");
         return;
     }
-    if (periods->length_ms > 0)
-        snprintf(title, sizeof(title), "%s FROM", admin_duration(periods->length_ms, length));
-    printf("\n%-23s %15s %13s %12s %12s\n", title, periods->length_ms > 0 ? "POINTS" : "POINT",
-           "KEYS", "WRITTEN", "DELETED");
+    printf("\n%-23s %15s %13s %12s %12s\n", periods->length_ms > 0 ? "FROM" : "TIME",
+           periods->length_ms > 0 ? "POINTS" : "POINT", "KEYS", "WRITTEN", "DELETED");
     for (size_t i = 0; i < periods->count; i++)
         period_print(list, &periods->at[i]);
     if (periods->length_ms > 0 || list->first > list->source.span.kept.oldest)

@@ -131,6 +131,10 @@ def flush_is_undone(cluster):
     assert (result["point"], result["restored"]) == (before["point"], 10), result
     assert cluster.result("restore", cluster.archive, "--point", before["point"], "--missing", "--yes")["exists"] == 11
     assert cluster.contents() == {**wanted, (0, b"user:0"): (b"newer", -1)}
+    ((db, _),) = [place for place in wanted if place[1] == b"large"]
+    cluster.database(db)("DEL", "large")
+    result = cluster.result("restore", cluster.archive, "--point", before["point"], "--missing", "--shift-expiries", "--yes")
+    assert cluster.database(db)("PEXPIRETIME", "large") - wanted[db, b"large"][1] == result["shifted_ms"] > 0
 
 
 def killed_restore_goes_on(cluster, target):

@@ -127,7 +127,7 @@ static int check_swaps(struct missing *run)
                           "`torc-admin status` may say more",
                           run->view->map.owners[0]);
     if (wish->into != ADMIN_NO_DATABASE || strcmp(run->cluster, wish->manifest->cluster) != 0 ||
-        run->swapped_ms == 0 || run->swapped_ms < admin_manifest_taken_ms(wish->manifest))
+        run->swapped_ms == 0 || run->swapped_ms < wish->taken_ms)
         return 0;
     return admin_fail("a SWAPDB ran at %s, and the backup is of %s, so its keys may belong into "
                       "other databases now. Nothing was restored. Restore one database at a time, "

@@ -15,7 +15,7 @@ struct admin_missing_wish {
     json_t *point;               /* Further fields for --json. NULL: none. */
     struct admin_texts patterns; /* A key has to match one of them, if there are any. */
     uint64_t database, into;     /* ADMIN_NO_DATABASE: all databases; each into itself. */
-    uint64_t shift_ms;
+    uint64_t taken_ms, shift_ms;
     uint64_t keys_per_second; /* 0: no limit. */
     const char *log;          /* NULL: none. */
     bool is_dry, agreed, json;

@@ -281,11 +281,19 @@ static int restore_all(struct restore *restore)
     return code;
 }
 
+/* A manifest has only whole seconds. */
+static uint64_t find_taken_ms(const struct restore *restore)
+{
+    return restore->point.number != 0 ? restore->point.time_ms
+                                      : admin_manifest_taken_ms(&restore->manifest);
+}
+
 static int restore_missing(struct restore *restore)
 {
     struct admin_missing_wish *wish = &restore->wish;
     wish->dir = restore->dir;
     wish->manifest = &restore->manifest;
+    wish->taken_ms = find_taken_ms(restore);
     wish->shift_ms = restore->shift_ms;
     wish->agreed = restore->agreed;
     wish->json = restore->json;
@@ -310,7 +318,7 @@ static int check_options(const struct restore *restore)
 
 static int find_shift(struct restore *restore)
 {
-    uint64_t taken_ms = admin_manifest_taken_ms(&restore->manifest), now_ms = admin_unix_ms();
+    uint64_t taken_ms = find_taken_ms(restore), now_ms = admin_unix_ms();
     if (taken_ms == 0 || taken_ms > now_ms)
         return admin_refuse("the backup's time, %s, is not in the past by this machine's clock, so "
                             "--shift-expiries cannot tell its age; set the clock right",

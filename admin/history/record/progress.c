@@ -43,7 +43,10 @@ void recorder_progress_recorded(struct recorder_progress *progress,
         recorder_note(context, "history_resumed", false,
                       "point %" PRIu64 " is recorded, after %" PRIu64 " s without one",
                       head->number, (context->now_us - progress->failing_us) / 1000000);
-    if (gaps->is_first) {
+    if (gaps->is_first && head->vnodes_missing == 0) {
+        recorder_note(context, "history_begun", false, "point %" PRIu64 " begins the history",
+                      head->number);
+    } else if (gaps->is_first) {
         recorder_note(context, "history_begun", false,
                       "point %" PRIu64 " begins the history; %u vnodes need an image before a "
                       "point can be restored",

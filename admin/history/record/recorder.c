@@ -8,9 +8,9 @@
 #include "admin/history/record/commit.h"
 #include "admin/history/record/progress.h"
 #include "admin/history/record/reader.h"
+#include "admin/history/record/times.h"
 #include "admin/history/record/users.h"
 #include "base/assert.h"
-#include "base/hlc.h"
 #include "base/prng.h"
 
 enum {
@@ -39,7 +39,6 @@ struct admin_recorder {
     struct base_prng prng;
     struct admin_instant *instant;
     struct admin_budget budget;
-    uint64_t unix_ahead_us; /* The wall clock less the monotonic one. It wraps around. */
     enum stage stage;
     uint64_t retry_at_us, retry_us, look_at_us;
     bool
@@ -57,6 +56,7 @@ struct admin_recorder {
 
     struct recorder_claim claim;
     struct recorder_survey survey;
+    struct recorder_times times;
     struct recorder_users users;
     struct recorder_images images;
     struct recorder_progress progress;
@@ -164,8 +164,7 @@ static enum stage cut(struct admin_recorder *recorder)
         (void)recorder_fail(&recorder->failure, "%s", result->failure);
         return try_drop(recorder);
     }
-    recorder->time_ms =
-        base_earlier((result->instant_us + recorder->unix_ahead_us) / 1000, BASE_HLC_MS_MAX);
+    recorder->time_ms = recorder_times_unix_ms(&recorder->times, context, result->instant_us);
     recorder->changes =
         recorder_changes_new(&(struct recorder_try){.context = context,
                                                     .survey = &recorder->survey,
@@ -309,7 +308,7 @@ uint64_t admin_recorder_tick(struct admin_recorder *recorder, uint64_t now_us, u
     struct recorder_context *context = &recorder->context;
     context->now_us = now_us;
     context->due_us = BASE_NEVER;
-    recorder->unix_ahead_us = unix_us - now_us;
+    recorder->times.ahead_us = unix_us - now_us;
     while (context->status.end == ADMIN_RECORDER_RUNS) {
         enum stage stage = recorder->stage;
         recorder->stage = stages[stage](recorder);
@@ -344,6 +343,7 @@ void admin_recorder_receive(struct admin_recorder *recorder, const struct wire_e
     } else if (envelope->type == WIRE_TYPE_BACKUP_REPLY && result->id >= FIRST_QUESTION) {
         recorder_readers_receive(context, result, envelope->payload);
     } else {
+        recorder_times_hear(&recorder->times, context, envelope);
         admin_instant_receive(recorder->instant, envelope, body, now_us);
     }
 }

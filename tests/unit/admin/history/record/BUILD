@@ -1,0 +1,28 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+load("//tests:defs.bzl", "torc_unit_test")
+
+cc_library(
+    name = "rig",
+    testonly = True,
+    srcs = ["rig.c"],
+    hdrs = ["rig.h"],
+    deps = [
+        "//admin/history/read",
+        "//admin/history/record:core",
+        "//base:criterion",
+        "//ring",
+        "//tests/lib:trio_map",
+    ],
+)
+
+[
+    torc_unit_test(
+        name = name,
+        deps = [":rig"],
+    )
+    for name in [
+        "archive_faults_test",
+        "gaps_test",
+        "recorder_test",
+    ]
+]

@@ -199,6 +199,24 @@ static void check_range(struct kv_trace *trace, struct store_kv *kv,
     store_iterator_free(iterator);
 }
 
+/* Selects every second or third key of the range, and takes the others out of `state`. */
+static void keys_select(struct store_iterator *iterator, struct state *state, uint32_t first,
+                        uint32_t end)
+{
+    uint8_t keys[KEYS * (STORE_ROW_HEAD_SIZE + KEY_SIZE_MAX)];
+    size_t size = 0;
+    for (uint32_t index = first; index < end; index++) {
+        if ((index - first) % (2 + first % 2) != 0) {
+            state->values[index] = 0;
+            continue;
+        }
+        size_t key_size = key_of(index, keys + size + STORE_ROW_HEAD_SIZE).size;
+        base_put_le64(keys + size, key_size);
+        size += STORE_ROW_HEAD_SIZE + key_size;
+    }
+    store_iterator_select(iterator, base_bytes_of(keys, size));
+}
+
 static void step_iterate(struct kv_trace *trace, struct store_kv *kv)
 {
     uint8_t first_memory[KEY_SIZE_MAX], end_memory[KEY_SIZE_MAX];
@@ -210,6 +228,8 @@ static void step_iterate(struct kv_trace *trace, struct store_kv *kv)
         store_kv_iterate(kv, view.snapshot, key_of(first, first_memory), end_key);
     memset(first_memory, 0, sizeof(first_memory)); /* The iterator must have copied both bounds. */
     memset(end_memory, 0, sizeof(end_memory));
+    if (view.snapshot != NULL && first < end && end % 2 == 0)
+        keys_select(iterator, &state, first, end);
     check_range(trace, kv, iterator, &state, first, end, base_prng_chance(&trace->prng, 1, 8));
 }
 

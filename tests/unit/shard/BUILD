@@ -91,6 +91,7 @@ torc_unit_test(
         "node/repair/member_step_test",
         "node/groups/move_test",
         "node/backup/backups_test",
+        "node/backup/steps_test",
         "node/lifecycle/publish_test",
         "node/receive_test",
         "node/relay_test",
@@ -387,6 +388,7 @@ torc_purity_test(
     core = "//shard/node",
     parts = [
         "//shard/node/backup",
+        "//shard/node/backup:steps",
         "//shard/node/balancer",
         "//shard/node/core",
         "//shard/node/groups",

@@ -74,3 +74,18 @@ Test(admin_budget, cuts_stop_yielding_after_a_minute)
     cr_assert(try_cut(2 * MS) && !budget.wish.yields);
     cr_assert(try_cut(2 * MS) && budget.wish.yields);
 }
+
+/* A failed try is repeated within the interval, but never before its pause is paid for. */
+Test(admin_budget, a_hurried_try_keeps_the_budget)
+{
+    admin_budget_init(&budget, 1000, 0);
+    (void)admin_budget_begin(&budget, 0);
+    admin_budget_end(&budget, ADMIN_CUT_FAILED, 0);
+    admin_budget_hurry(&budget);
+    cr_assert_eq(budget.due_us, SECOND / 4);
+    for (int i = 0; i < 100; i++) {
+        cr_assert_not(try_cut(SECOND));
+        admin_budget_hurry(&budget);
+    }
+    cr_assert_leq(paused_us, 50 * MS + now_us / 100);
+}

@@ -86,6 +86,40 @@ Test(rocks_iterator, iterators_and_snapshots_may_go_while_threads_read)
     store_kv_close(kv);
 }
 
+/* A thread looks selected keys up in the snapshot itself, so the snapshot must outlive its release. */
+Test(rocks_iterator, threads_look_up_selected_keys)
+{
+    static uint8_t keys[ROWS * 64];
+    struct store_kv *kv = open_filled(NULL);
+    size_t size = 0;
+    for (unsigned row = 0; row < ROWS + 30; row += 3) {
+        struct base_bytes key = rig_key(row);
+        base_put_le64(keys + size, key.size);
+        memcpy(keys + size + STORE_ROW_HEAD_SIZE, key.data, key.size);
+        size += STORE_ROW_HEAD_SIZE + key.size;
+    }
+    struct store_snapshot *snapshot = store_kv_snapshot(kv);
+    struct store_iterator *iterator = iterate(kv, snapshot);
+    struct base_bytes key, value;
+    store_iterator_select(iterator, base_bytes_of(keys, size));
+    rig_write(kv, (struct rig_rows){.end = ROWS + 30, .step = 1, .size = 10});
+    cr_assert(!store_iterator_is_ready(iterator));
+    for (unsigned row = 0; row < ROWS; row += 3) {
+        wait_until_ready(kv, iterator);
+        cr_assert_eq(store_iterator_next(iterator, &key, &value), TORC_OK);
+        cr_assert(base_bytes_equal(key, rig_key(row)), "row %u", row);
+        cr_assert(base_bytes_equal(value, rig_value(row, size_of(row))), "row %u", row);
+    }
+    cr_assert_eq(store_iterator_next(iterator, &key, &value), TORC_NOT_FOUND);
+    store_iterator_free(iterator);
+    iterator = iterate(kv, snapshot);
+    store_iterator_select(iterator, base_bytes_of(keys, size));
+    cr_assert(!store_iterator_is_ready(iterator));
+    store_iterator_free(iterator);
+    store_snapshot_release(kv, snapshot);
+    store_kv_close(kv);
+}
+
 static _Thread_local unsigned files_deleted; /* RocksDB's threads count in their own. */
 
 int unlink(const char *name)

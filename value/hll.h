@@ -73,7 +73,7 @@ struct value_hll_change {
 /* Applies a valid list of updates. */
 enum value_hll_outcome value_hll_raise(struct base_bytes value, struct base_bytes updates,
                                        struct value_hll_change *ret_change);
-/* Of a dense value whose count is outdated, value_hll_raise reads only the header and these bytes. The list
+/* value_hll_raise reads only the header and these bytes of a dense value whose count is outdated. The list
  * must be valid. An update changes at most two bytes. */
 struct value_range value_hll_dense_bytes(struct base_bytes updates);
 

@@ -15,7 +15,7 @@ from servers import QUIET_SHARE, Torc
 from values import SILENCE_SECONDS_MAX, say_head, say_row
 
 COMMANDS, CLIENTS, DEPTHS, KEYS = 100000, 50, (1, 16), 1000
-RATE_MIN = 0.5  # Of PFADD, as a share of SET's.
+RATE_MIN = 0.5  # The rate that PFADD must reach, as a share of SET's.
 QUIET_SECONDS, QUIET_TRIES = 0.25, 200
 # redis-benchmark draws each placeholder by itself, below its option -r, and writes it with twelve digits.
 ANY = "__rand_int__"

@@ -20,7 +20,7 @@ cc_library(
         "//admin/hot:__pkg__",
         "//admin/init:__pkg__",
         "//admin/nodes:__pkg__",
-        "//admin/objects/s3:__pkg__",
+        "//admin/objects:__subpackages__",
         "//admin/rebalance:__pkg__",
         "//admin/recover:__pkg__",
         "//admin/redis:__pkg__",

@@ -16,7 +16,7 @@
 enum {
     ADMIN_BUCKET_FOLDER_SIZE = 17, /* 16 hexadecimal digits. */
     ADMIN_BUCKET_PIECE_SIZE =
-        16 << 20, /* Of each piece of the keys but the last. It is part of the format. */
+        16 << 20, /* Only the last piece is shorter. This size is part of the format. */
 };
 
 struct admin_objects *admin_bucket_open(const char *location);

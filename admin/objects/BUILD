@@ -22,6 +22,26 @@ cc_library(
     ],
 )
 
+# torc-admin is the only program of the product that may link libcurl.
+cc_library(
+    name = "s3",
+    srcs = glob(["s3*.c"]),
+    hdrs = glob(["s3*.h"]),
+    linkopts = [
+        "-lcurl",
+        "-lcrypto",
+        "-lexpat",
+    ],
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        ":objects",
+        "//admin/cli",
+        "//base",
+        "//base:text",
+        "//base:thread",
+    ],
+)
+
 # Opens a store by its location.
 cc_library(
     name = "open",
@@ -29,6 +49,6 @@ cc_library(
     hdrs = ["open.h"],
     deps = [
         ":objects",
-        "//admin/objects/s3",
+        ":s3",
     ],
 )

@@ -50,7 +50,7 @@ typedef bool (*admin_object_taker)(void *context, const char *name, uint64_t siz
 
 struct admin_objects;
 
-/* What a store implements. The functions below have checked names and sizes, and replaced NULL in the query. */
+/* Each store implements these calls. The functions below have checked names and sizes, and replaced NULL in the query. */
 struct admin_objects_calls {
     enum admin_objects_status (*put)(struct admin_objects *objects, const char *name,
                                      struct base_bytes bytes, bool must_be_new);
@@ -97,7 +97,7 @@ void admin_objects_close(struct admin_objects *objects);
  * unless the old ones would do no harm. OK, FAILED, UNKNOWN. */
 enum admin_objects_status admin_objects_put(struct admin_objects *objects, const char *name,
                                             struct base_bytes bytes) TORC_MUST_CHECK;
-/* Of several writers of a name, at most one gets OK, unless their bytes are equal. OK, EXISTS, FAILED, UNKNOWN. */
+/* At most one writer of a name gets OK, unless their bytes are equal. OK, EXISTS, FAILED, UNKNOWN. */
 enum admin_objects_status admin_objects_put_new(struct admin_objects *objects, const char *name,
                                                 struct base_bytes bytes) TORC_MUST_CHECK;
 /* Replaces the contents of `bytes`, and empties it unless OK. OK, NOT_FOUND, FAILED. */

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "admin/objects/s3/s3.h"
+#include "admin/objects/s3.h"
 
 bool admin_objects_is_remote(const char *location)
 {

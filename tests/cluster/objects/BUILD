@@ -30,7 +30,7 @@ cc_binary(
     name = "calls",
     testonly = True,
     srcs = ["calls.c"],
-    deps = ["//admin/objects/s3"],
+    deps = ["//admin/objects:s3"],
 )
 
 sh_test(

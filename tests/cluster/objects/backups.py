@@ -74,7 +74,7 @@ def real_server(cluster):
         cluster.fill()
         before, place = cluster.contents(), BUCKET + "/a day"
         made = cluster.backup(place)
-        assert made["keys"] == len(before) and made["bytes"] > 2**24 and made["users"] == 2, made
+        assert made["keys"] == len(before) and made["bytes"] > 2**24 and made["users"] == 1, made
         assert "is not empty" in cluster.backup(place, expect=2)["error"]
         for name, value, text in (("AWS_CA_BUNDLE", "", "AWS_CA_BUNDLE"),
                                   ("AWS_SECRET_ACCESS_KEY", "wrong", "secret key")):

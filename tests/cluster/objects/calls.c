@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "admin/objects/s3/s3.h"
+#include "admin/objects/s3.h"
 
 static volatile sig_atomic_t is_signalled;
 

@@ -1,5 +1,5 @@
 /*
- * What admin/objects/objects.h promises, for each store. Without an argument the test takes memory and a
+ * Checks that a store keeps the promises of admin/objects/objects.h. Without an argument the test takes memory and a
  * directory. Otherwise it takes that location, which must be empty.
  */
 #include <stdio.h>

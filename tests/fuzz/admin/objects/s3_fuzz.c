@@ -1,7 +1,7 @@
 /* Reads any bytes as a page of a list, as an error, as a file of profiles, and as a location. */
 #include <stdio.h>
 
-#include "admin/objects/s3/answer.h"
+#include "admin/objects/s3_answer.h"
 #include "base/assert.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

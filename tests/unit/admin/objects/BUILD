@@ -1,25 +1,25 @@
 load("//tests:defs.bzl", "torc_unit_test")
 
-# tests/cluster/objects/contract_test.c checks what all stores share.
-torc_unit_test(
-    name = "directory_test",
-    deps = [
-        "//admin/objects",
-        "//tests/lib:scratch",
-    ],
-)
-
+# tests/cluster/objects has the contract of all stores, and the tests that need a server.
 [
     torc_unit_test(
-        name = "s3/%s_test" % name,
+        name = name,
         deps = [
-            "//admin/objects/s3",
+            "//admin/objects",
+            "//admin/objects:open",
+            "//admin/objects:s3",
             "//tests/lib:scratch",
         ],
     )
     for name in [
-        "address",
-        "answer",
-        "profile",
+        "directory_test",
+        "objects_test",
+        "open_test",
+        "s3_address_test",
+        "s3_answer_test",
+        "s3_http_test",
+        "s3_profile_test",
+        "s3_test",
+        "s3_verdict_test",
     ]
 ]

@@ -1,12 +1,12 @@
 /*
- * admin/objects/s3/answer -- reads the XML of an error, and of a page of a list (ListObjectsV2), with expat.
+ * admin/objects/s3_answer -- reads the XML of an error, and of a page of a list (ListObjectsV2), with expat.
  *
  * A document with a DTD is refused, so no entity can grow. Depth, texts and the number of names are limited.
  */
 #ifndef TORC_ADMIN_OBJECTS_S3_ANSWER_H
 #define TORC_ADMIN_OBJECTS_S3_ANSWER_H
 
-#include "admin/objects/s3/address.h"
+#include "admin/objects/s3_address.h"
 
 enum { ADMIN_S3_XML_SIZE_MAX = 8 << 20, ADMIN_S3_TEXT_SIZE = 4096 };
 
@@ -14,7 +14,7 @@ struct admin_s3_error { /* Printable ASCII, cut if too long. */
     char code[64], message[256], region[ADMIN_S3_REGION_SIZE];
 };
 
-/* What the document lacks is "". */
+/* A missing field is "". */
 void admin_s3_error_read(struct base_bytes xml, struct admin_s3_error *ret_error);
 
 struct admin_s3_entry {

@@ -1,4 +1,4 @@
-#include "admin/objects/s3/http.h"
+#include "admin/objects/s3_http.h"
 
 #include <curl/curl.h>
 #include <openssl/evp.h>

@@ -1,4 +1,4 @@
-#include "admin/objects/s3/verdict.h"
+#include "admin/objects/s3_verdict.h"
 
 #include <inttypes.h>
 #include <stdio.h>

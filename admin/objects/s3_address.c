@@ -1,4 +1,4 @@
-#include "admin/objects/s3/address.h"
+#include "admin/objects/s3_address.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /*
- * admin/objects/s3/address -- reads s3://BUCKET/PREFIX, and makes the URLs of requests. Does no I/O.
+ * admin/objects/s3_address -- reads s3://BUCKET/PREFIX, and makes the URLs of requests. Does no I/O.
  *
  * libcurl 7.88 signs a URL as it is given. So these URLs are already in the signature's canonical form: all
  * bytes but letters, digits and "-._~" are escaped, and the parameters are sorted.
@@ -7,7 +7,7 @@
 #ifndef TORC_ADMIN_OBJECTS_S3_ADDRESS_H
 #define TORC_ADMIN_OBJECTS_S3_ADDRESS_H
 
-#include "admin/objects/s3/profile.h"
+#include "admin/objects/s3_profile.h"
 
 enum {
     ADMIN_S3_KEY_MAX = 1024,  /* Amazon's limit, in bytes. */

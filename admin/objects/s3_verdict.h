@@ -1,11 +1,11 @@
 /*
- * admin/objects/s3/verdict -- says what the result of a request means, and puts a failure into words. Does no I/O.
+ * admin/objects/s3_verdict -- says what the result of a request means, and puts a failure into words. Does no I/O.
  */
 #ifndef TORC_ADMIN_OBJECTS_S3_VERDICT_H
 #define TORC_ADMIN_OBJECTS_S3_VERDICT_H
 
-#include "admin/objects/s3/answer.h"
-#include "admin/objects/s3/http.h"
+#include "admin/objects/s3_answer.h"
+#include "admin/objects/s3_http.h"
 
 enum { ADMIN_S3_REASON_SIZE = 512 };
 

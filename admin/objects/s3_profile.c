@@ -1,4 +1,4 @@
-#include "admin/objects/s3/profile.h"
+#include "admin/objects/s3_profile.h"
 
 #include <errno.h>
 #include <stdarg.h>

@@ -1,11 +1,11 @@
 /*
- * admin/objects/s3/http -- sends one signed request with libcurl, and waits for its answer. It follows no redirect,
+ * admin/objects/s3_http -- sends one signed request with libcurl, and waits for its answer. It follows no redirect,
  * so credentials and data go only to the endpoint. The connection stays open for the next request.
  */
 #ifndef TORC_ADMIN_OBJECTS_S3_HTTP_H
 #define TORC_ADMIN_OBJECTS_S3_HTTP_H
 
-#include "admin/objects/s3/profile.h"
+#include "admin/objects/s3_profile.h"
 
 enum admin_s3_method { ADMIN_S3_GET, ADMIN_S3_PUT, ADMIN_S3_DELETE };
 
@@ -42,7 +42,7 @@ struct admin_s3_http;
 struct admin_s3_http *admin_s3_http_new(void);
 void admin_s3_http_free(struct admin_s3_http *http);
 
-/* Of `owner` these two use only is_cancelled. */
+/* These two functions use only the is_cancelled of `owner`. */
 void admin_s3_http_send(struct admin_s3_http *http, const struct admin_objects *owner,
                         const struct admin_s3_profile *profile,
                         const struct admin_s3_request *request, struct admin_s3_result *ret_result);

@@ -1,4 +1,4 @@
-#include "admin/objects/s3/s3.h"
+#include "admin/objects/s3.h"
 
 #include <stdatomic.h>
 #include <stdio.h>
@@ -6,12 +6,12 @@
 #include <sys/random.h>
 
 #include "admin/cli/report.h"
-#include "admin/objects/s3/verdict.h"
+#include "admin/objects/s3_verdict.h"
 #include "base/prng.h"
 
 enum {
     UNREACHED_TRIES_MAX = 4, /* An endpoint that has never answered is probably mistyped. */
-    CORRECTIONS_MAX = 3,     /* Of the region or the credentials, in one call. */
+    CORRECTIONS_MAX = 3,     /* A call changes region or credentials so often. */
     IDLE_PAGES_MAX = 10000,  /* A page may be empty, for example among many delete markers. */
 };
 

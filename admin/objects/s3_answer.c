@@ -1,4 +1,4 @@
-#include "admin/objects/s3/answer.h"
+#include "admin/objects/s3_answer.h"
 
 #include <ctype.h>
 #include <expat.h>

@@ -1,4 +1,4 @@
-#include "admin/objects/s3/profile.h"
+#include "admin/objects/s3_profile.h"
 
 #include <criterion/criterion.h>
 #include <stdlib.h>
@@ -33,7 +33,7 @@ static void end(void)
     scratch_remove(dir);
 }
 
-TestSuite(profile, .init = begin, .fini = end);
+TestSuite(s3_profile, .init = begin, .fini = end);
 
 static void expect(const char *key_id, const char *secret, const char *token, const char *region,
                    const char *endpoint)
@@ -47,7 +47,7 @@ static void expect(const char *key_id, const char *secret, const char *token, co
 }
 
 /* The files may come from any editor. */
-Test(profile, files_have_profiles)
+Test(s3_profile, files_have_profiles)
 {
     expect("ID1", "a#b=c", "", "eu-west-1", "");
     setenv("AWS_PROFILE", "dr", 1);
@@ -59,7 +59,7 @@ Test(profile, files_have_profiles)
 }
 
 /* Keys of the environment do not get the token of a file. */
-Test(profile, variables_come_first)
+Test(s3_profile, variables_come_first)
 {
     setenv("AWS_PROFILE", "dr", 1);
     setenv("AWS_ACCESS_KEY_ID", "ID4\r", 1);
@@ -73,7 +73,7 @@ Test(profile, variables_come_first)
 }
 
 /* A failure says what is wrong, and quotes no value. */
-Test(profile, bad_values_are_refused)
+Test(s3_profile, bad_values_are_refused)
 {
     static const char *const cases[][3] = {
         {"AWS_PROFILE", "absent", "profile [absent]"},

@@ -1,5 +1,5 @@
 /*
- * admin/objects/s3/profile -- reads credentials, region and endpoint from the environment variables and the two
+ * admin/objects/s3_profile -- reads credentials, region and endpoint from the environment variables and the two
  * files that Amazon's tools use. It asks no metadata service and runs no program.
  */
 #ifndef TORC_ADMIN_OBJECTS_S3_PROFILE_H

@@ -1,5 +1,5 @@
 /* These tests only make strings, and send nothing. */
-#include "admin/objects/s3/address.h"
+#include "admin/objects/s3_address.h"
 
 #include <criterion/criterion.h>
 
@@ -20,7 +20,7 @@ static void expect_url(const char *location, const struct admin_objects_query *q
 }
 
 /* The bucket is in Amazon's host name, unless no certificate would match that. */
-Test(address, amazon_has_the_bucket_in_the_host)
+Test(s3_address, amazon_has_the_bucket_in_the_host)
 {
     expect_url("s3://bucket", NULL, "https://bucket.s3.eu-west-1.amazonaws.com/a/b");
     expect_url("s3://bucket/x y/=+//", NULL,
@@ -35,7 +35,7 @@ Test(address, amazon_has_the_bucket_in_the_host)
 }
 
 /* Another store has it in the path, unless the profile says otherwise. */
-Test(address, other_stores_have_it_in_the_path)
+Test(s3_address, other_stores_have_it_in_the_path)
 {
     profile = (struct admin_s3_profile){.endpoint = "http://store.test:9000"};
     expect_url("s3://bucket/p", NULL, "http://store.test:9000/bucket/p/a/b");
@@ -44,7 +44,7 @@ Test(address, other_stores_have_it_in_the_path)
 }
 
 /* No location changes the host, leaves its bucket, or makes a key that is too long. */
-Test(address, bad_locations_are_refused)
+Test(s3_address, bad_locations_are_refused)
 {
     static const char *const bad[] = {"s3://",
                                       "s3:///p",

@@ -1,4 +1,4 @@
-#include "admin/objects/s3/answer.h"
+#include "admin/objects/s3_answer.h"
 
 #include <criterion/criterion.h>
 
@@ -10,7 +10,7 @@
 static struct admin_s3_page page;
 
 /* A store may ignore the wish for escaped keys. Only the answer says whether they are. */
-Test(answer, keys_are_unescaped_only_if_the_page_says_so)
+Test(s3_answer, keys_are_unescaped_only_if_the_page_says_so)
 {
     cr_assert(admin_s3_page_read(base_bytes_text(PAGE(OBJECT("a+%2B&amp;") LAST ESCAPED)), &page));
     cr_assert_str_eq(page.entries[0].key, "a +&");
@@ -21,7 +21,7 @@ Test(answer, keys_are_unescaped_only_if_the_page_says_so)
 }
 
 /* A page that may lack objects is refused whole. */
-Test(answer, doubtful_pages_are_refused)
+Test(s3_answer, doubtful_pages_are_refused)
 {
     static const char *const bad[] = {
         "",
@@ -40,7 +40,7 @@ Test(answer, doubtful_pages_are_refused)
 }
 
 /* Depth, texts and entries have limits. */
-Test(answer, large_documents_are_refused)
+Test(s3_answer, large_documents_are_refused)
 {
     static const char *const parts[][2] = {{"<a>", "</a>"}, {"text", ""}, {OBJECT("a"), ""}};
     for (size_t i = 0; i < 3; i++) {

@@ -79,3 +79,11 @@ torc_unit_test(
     name = "ledger_test",
     deps = ["//admin/backup"],
 )
+
+torc_unit_test(
+    name = "archive_bucket_test",
+    deps = [
+        "//admin/backup:archive",
+        "//tests/lib:scratch",
+    ],
+)

@@ -450,7 +450,7 @@ torc_purity_test(
 ]
 
 torc_unit_test(
-    name = "machine/rows/pending_bytes_test",
+    name = "machine/format/pending_bytes_test",
     deps = [
         "//ring",
         "//shard/machine",

@@ -47,6 +47,7 @@
     X(floor, "floor", GAUGE, "position", "All replicas have the log on disk up to this entry.")    \
     X(records_bytes, "records_bytes", GAUGE, "bytes",                                              \
       "Memory for the outcomes of requests that may be sent again.")                               \
+    X(journal_bytes, "journal_bytes", GAUGE, "bytes", "Size of the journal of changed keys.")      \
     X(inflight, "inflight", GAUGE, "entries", "Entries that are proposed and not yet decided.")
 
 /* Fields of ReplicaStatus from which tools only draw conclusions. Only leaders set them. */

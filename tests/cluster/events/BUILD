@@ -1,12 +1,18 @@
 load("@rules_cc//cc:defs.bzl", "cc_binary")
 load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
 
+exports_files(
+    ["faults.py"],
+    visibility = ["//tests/cluster:__subpackages__"],
+)
+
 # A library for LD_PRELOAD that lets system calls fail.
 cc_binary(
     name = "libfailing_calls.so",
     testonly = True,
     srcs = ["failing_calls.c"],
     linkshared = True,
+    visibility = ["//tests/cluster:__subpackages__"],
 )
 
 # Faults for those events and problems that no test of another subject meets.

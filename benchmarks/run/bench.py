@@ -62,6 +62,7 @@ MODES = {
     "layout": Mode("layout", "size", size=16),
     "tail": Mode("all", "quick keys seconds value rate", value=1000),
     "cuts": Mode("cuts", "quick rounds seconds value rate"),
+    "history": Mode("torc", "quick keys rounds seconds value rate size big_size", size=1430),
     "cold": Mode("torc", "quick keys seconds value", value=1000),
     "protocols": Mode("redis", "value"),
     "transactions": Mode("redis", "seconds value"),
@@ -159,7 +160,7 @@ def make_parser() -> Parser:
     sizes = "only check that nodes stay within their memory, and what grows with ten times the data"
     parts = ["all", "growth", "small", "big", "values", "rebuild", "move", "groups", "deleted"]
     parser.add_argument("--sizes", nargs="?", const="all", choices=parts, help=sizes)
-    parser.add_argument("--big-size", type=positive, metavar="MIB", help="--sizes: the big size (ten times --size)")
+    parser.add_argument("--big-size", type=positive, metavar="MIB", help="--sizes, --history: big size (ten times --size)")
     parser.add_argument("--transactions", action="store_true", help="only measure writes over two shards, and scripts")
     protocols = "only compare Multi-Paxos with Raft, and two-phase with three-phase commit"
     parser.add_argument("--protocols", action="store_true", help=protocols)
@@ -173,7 +174,9 @@ def make_parser() -> Parser:
     parser.add_argument("--tail", action="store_true", help=tail)
     cuts = "only measure what a cut per second does to clients, at 3 and 12 nodes, and at 256 simulated ones"
     parser.add_argument("--cuts", nargs="?", const="all", choices=["all", "3", "12", "simulated"], help=cuts)
-    parser.add_argument("--rate", type=positive, help="SETs per second for --tail (2000) and --cuts (500)")
+    history = "only measure what a history costs clients and nodes; or the recorder's memory at --size and --big-size"
+    parser.add_argument("--history", nargs="?", const="clients", choices=["clients", "memory"], help=history)
+    parser.add_argument("--rate", type=positive, help="SETs per second for --tail, --history (2000) and --cuts (500)")
     bulk = "only measure how fast one connection loads keys of 1,000 bytes"
     parser.add_argument("--bulk", action="store_true", help=bulk)
     values = "only measure values of 2 to 100 KB: hot GETs, deep pipelines, and overwriting --size of them (800)"
@@ -195,7 +198,7 @@ def make_parser() -> Parser:
     parser.add_argument("--instructions", nargs="?", const="all", metavar="WORKLOAD,...", help=instructions)
     renew = "--instructions: write the figures into tests/instructions/figures.txt, with this reason"
     parser.add_argument("--renew", metavar="WHY", help=renew)
-    size = "data for --move (512), --repair (2048) and --sizes (1430), or for each flush of --layout (16)"
+    size = "data for --move (512), --repair (2048), --sizes and --history (1430), or for each flush of --layout (16)"
     parser.add_argument("--size", type=positive, metavar="MIB", help=size)
     return parser
 
@@ -235,8 +238,8 @@ def read_options(arguments: list[str]) -> argparse.Namespace:
     limited = {*MODES, *COMPARISON.takes.split(), "size", "big_size"} - {options.mode, *mode.takes.split()}
     if options.renew is not None and options.mode != "instructions":
         parser.error("--renew goes with --instructions")
-    if options.rate and options.mode not in ("tail", "cuts"):
-        parser.error("--rate goes with --tail or --cuts")
+    if options.rate and options.mode not in ("tail", "cuts", "history"):
+        parser.error("--rate goes with --tail, --cuts or --history")
     if options.micro and options.json:
         parser.error("--micro writes no file: leave --json away")
     for option in (f"--{name.replace('_', '-')}" for name in sorted(limited) if getattr(options, name)):
@@ -248,8 +251,9 @@ def read_options(arguments: list[str]) -> argparse.Namespace:
                      " --dir and --port")
     if options.tail:
         options.rate, options.seconds = options.rate or 2000, options.seconds or (10 if options.quick else 60)
-    if options.cuts:
-        options.rate, options.rounds = options.rate or 500, options.rounds or (1 if options.quick else 4)
+    if options.cuts or options.history:
+        options.rate = options.rate or (500 if options.cuts else 2000)
+        options.rounds = options.rounds or (1 if options.quick else 4)
         options.seconds = options.seconds or (2 if options.quick else 20)
     if options.move:
         options.size = options.size or (mode.size // 2 if options.quick else mode.size)

@@ -44,6 +44,24 @@ said=$(systemd-analyze verify --man=no torc-node@1.service 2>&1 || ! command -v 
 torc-admin init --profile prod --yes
 """
 
+# The commands of docs/run/history.md go in the place of PAGE. A function plays systemctl.
+HISTORY = """
+line() { sed -n "s/^$1=//p" /lib/systemd/system/torc-recorder.service; }
+systemctl() {
+    [[ $* == "enable --now torc-recorder.service" ]]
+    mapfile -t settings < <(grep '^[A-Z]' $(line EnvironmentFile | cut -c2-))
+    runuser -u $(line User) -- env "${settings[@]}" sh -c "umask $(line UMask); $(line ExecStart)" &
+    recorder=$!
+}
+PAGE
+unset -f systemctl
+for _ in {1..120}; do [[ $(torc-admin status --profile prod) != *"restorable from"* ]] || break; sleep 1; done
+torc-admin history check $(line ReadWritePaths | cut -c2-)
+runuser -u nobody -- test ! -r /var/backups/torc-history -a ! -r /etc/torc/recorder.env
+torc-admin history stop --profile prod
+wait $recorder
+"""
+
 # The commands of docs/run/backups.md go in the place of PAGE. A function plays systemctl for a service that ends.
 BACKUPS = """
 line() { sed -n "s/^$1=//p" /lib/systemd/system/torc-backup.service; }
@@ -137,6 +155,10 @@ def containerfile(folder):
         torc-admin format --dir /var/lib/torc/node-1 --node 1 --cluster {"1" * 32}""")
 
 
+def commands_of(page):
+    return "".join(re.findall(r"^```sh\n(.*?)^```", (packaged.ROOT / "docs/run" / page).read_text(), re.M | re.S))
+
+
 def life_of_the_packages(folder):
     test = make_overlay(folder) / "test"
     test.mkdir()
@@ -144,9 +166,8 @@ def life_of_the_packages(folder):
     packaged.make(test / "new", TORC_PACKAGE_VERSION="2")
     shutil.copy(packaged.PROGRAM, test)
     shutil.copy(packaged.PROGRAM.parent / "systemctl.py", test / "systemctl")
-    page = (packaged.ROOT / "docs/run/backups.md").read_text().partition("## A backup every day")[2]
-    commands = "".join(re.findall(r"^```sh\n(.*?)^```", page, re.M | re.S))
-    enter(folder, INSTALL + SET_UP + BACKUPS.replace("PAGE", commands) + AFTERWARDS)
+    services = HISTORY.replace("PAGE", commands_of("history.md")) + BACKUPS.replace("PAGE", commands_of("backups.md"))
+    enter(folder, INSTALL + SET_UP + services + AFTERWARDS)
 
 
 packaged.run_cases(containerfile, life_of_the_packages)

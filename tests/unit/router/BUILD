@@ -357,6 +357,7 @@ cc_library(
         "transaction/receipts/keeper_test",
         "transaction/receipts/steps_test",
         "transaction/state/receipt_rows_test",
+        "transaction/state/receipt_test",
         "transaction/run/increx_test",
     ]
 ]

@@ -101,6 +101,11 @@ void recorder_images_plan(struct recorder_images *images, struct recorder_survey
     /* Images from before a gap are of no use for it, and no point is complete until it has its own. */
     if (images->burst != NULL && state->head.last_gap > images->point)
         recorder_burst_cut_short(images->burst);
+    /* While each point has a gap, every image would be outdated before a point lists it. So bursts then rest too. */
+    if (state->head.last_gap == state->head.number && images->last_gap + 1 == state->head.number &&
+        images->last_gap != 0 && context->now_us >= images->rest_until_us)
+        images->rest_until_us = images->began_us + context->config.sizes.rest_ms * 1000;
+    images->last_gap = state->head.last_gap;
     if (images->burst != NULL || context->config.is_for_switch || survey->views.count == 0 ||
         context->now_us < images->rest_until_us ||
         (state->head.vnodes_missing == 0 &&

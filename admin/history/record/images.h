@@ -15,6 +15,7 @@ struct recorder_images { /* Set `context` and `owed_ms`, and all else to zero. *
     uint64_t point, began_us;     /* Those of the burst. */
     bool has_read;
     uint64_t rest_until_us;
+    uint64_t last_gap;               /* That of the point before. */
     struct recorder_failure failure; /* That of the last burst. */
 };
 

@@ -6,6 +6,7 @@ enum {
     TROUBLE_US = 3000000, /* Longer than an election. */
     WARN_US_MIN = 10000000,
     WARN_US_MAX = 300000000,
+    GAP_WARN_US = 60000000,
     REPORT_US = 2000000,
 };
 
@@ -34,6 +35,31 @@ void recorder_progress_failed(struct recorder_progress *progress,
                   (context->now_us - progress->failing_us) / 1000000, failure->text);
 }
 
+/* Journals that are too small for the load make a gap in each point, and the log must not get a line for each. */
+static void gaps_tell(struct recorder_progress *progress, const struct admin_history_head *head,
+                      const struct recorder_gaps *gaps)
+{
+    struct recorder_context *context = progress->context;
+    bool is_repeated = progress->gap_reason == gaps->reason;
+    progress->gap_reason = gaps->count > 0 && !gaps->is_first ? gaps->reason : NULL;
+    progress->has_lasting_gaps = is_repeated && progress->gap_reason != NULL;
+    if (gaps->is_first)
+        recorder_note(context, "history_begun", false, "point %" PRIu64 " begins the history%s",
+                      head->number,
+                      head->vnodes_missing > 0 ? "; the recorder now reads all keys" : "");
+    if (progress->gap_reason == NULL)
+        return;
+    context->status.gaps += gaps->count;
+    context->status.mismatches += gaps->mismatch_count;
+    if (!progress->is_known_complete && context->now_us < progress->tell_gap_at_us)
+        return;
+    progress->tell_gap_at_us = context->now_us + GAP_WARN_US;
+    progress->is_known_complete = false;
+    recorder_note(context, "history_gap", true,
+                  "at point %" PRIu64 ", %u vnodes need a new image: %s", head->number, gaps->count,
+                  gaps->reason);
+}
+
 void recorder_progress_recorded(struct recorder_progress *progress,
                                 const struct admin_history_head *head,
                                 const struct recorder_gaps *gaps)
@@ -43,25 +69,11 @@ void recorder_progress_recorded(struct recorder_progress *progress,
         recorder_note(context, "history_resumed", false,
                       "point %" PRIu64 " is recorded, after %" PRIu64 " s without one",
                       head->number, (context->now_us - progress->failing_us) / 1000000);
-    if (gaps->is_first && head->vnodes_missing == 0) {
-        recorder_note(context, "history_begun", false, "point %" PRIu64 " begins the history",
-                      head->number);
-    } else if (gaps->is_first) {
-        recorder_note(context, "history_begun", false,
-                      "point %" PRIu64 " begins the history; %u vnodes need an image before a "
-                      "point can be restored",
-                      head->number, head->vnodes_missing);
-    } else if (gaps->count > 0) {
-        context->status.gaps += gaps->count;
-        context->status.mismatches += gaps->mismatch_count;
-        recorder_note(context, "history_gap", true,
-                      "at point %" PRIu64 ", %u vnodes need a new image: %s", head->number,
-                      gaps->count, gaps->reason);
-    }
-    if (head->vnodes_missing == 0 && (!progress->is_known_complete || gaps->count > 0))
+    gaps_tell(progress, head, gaps);
+    if (head->vnodes_missing == 0 && !progress->is_known_complete)
         recorder_note(context, "history_complete", false,
                       "point %" PRIu64 " and the following ones can be restored", head->number);
-    progress->is_known_complete = head->vnodes_missing == 0;
+    progress->is_known_complete |= head->vnodes_missing == 0;
     if (progress->oldest_ms == 0 && head->last_complete == head->number &&
         gaps->before->head.last_complete == 0)
         progress->oldest_ms = head->time_ms;
@@ -76,6 +88,8 @@ static const char *phase_of(const struct recorder_progress *progress,
 {
     if (is_in_trouble(progress))
         return progress->is_of_archive ? "waiting for the archive" : "waiting for the cluster";
+    if (progress->slow_phase != NULL)
+        return progress->slow_phase;
     return images->burst != NULL ? "recording, and reading images" : "recording";
 }
 
@@ -95,6 +109,8 @@ void recorder_progress_report(struct recorder_progress *progress,
         report.phase = (char *)(uintptr_t)phase_of(progress, images);
         if (is_in_trouble(progress))
             report.trouble = context->status.failure;
+        else if (progress->has_lasting_gaps)
+            report.trouble = (char *)(uintptr_t)progress->gap_reason;
         else if (head->vnodes_missing > 0)
             report.trouble = (char *)(uintptr_t)images->failure.text;
         report.interval_ms = context->config.interval_ms;

@@ -64,7 +64,7 @@ static void ask(struct recorder_reader *reader, Torc__Wire__Backup__Step step)
     reader->state = RECORDER_READER_ASKS;
     reader->step = step;
     reader->id = ++reader->context->question;
-    reader->heard_us = reader->send_at_us = reader->context->now_us;
+    reader->send_at_us = 0;
     reader->resend_us = RESEND_US;
 }
 
@@ -139,6 +139,8 @@ static bool question_send(const struct recorder_reader *reader)
 static enum recorder_step answer_await(struct recorder_reader *reader)
 {
     struct recorder_context *context = reader->context;
+    if (reader->send_at_us == 0) /* The question may have waited for a slow archive. */
+        reader->heard_us = context->now_us;
     if (context->now_us - reader->heard_us >= reader->patience_us)
         return recorder_fail(reader->failure, "node %u does not answer", reader->node);
     if (context->now_us >= reader->send_at_us) {

@@ -24,6 +24,7 @@ enum {
     ARCHIVE_RETRY_US_MAX = 5000000,
     /* Between two points, the recorder looks whether its history was stopped. */
     LOOK_US = 5000000,
+    SLOW_TRY_US = 3000000,
     NOTES_SIZE =
         16, /* A point's notes: u64 next_group of the cluster map, u64 owed_ms of the images. */
 };
@@ -301,6 +302,15 @@ static enum stage commit(struct admin_recorder *recorder)
 
 /* ---- Driving ---- */
 
+static const char *slow_phase(const struct admin_recorder *recorder)
+{
+    if (recorder->context.now_us - recorder->survey.views.taken_us < SLOW_TRY_US)
+        return NULL;
+    return recorder->stage == READS     ? "reading a backlog of changes"
+           : recorder->stage == COMMITS ? "waiting for the archive"
+                                        : NULL;
+}
+
 uint64_t admin_recorder_tick(struct admin_recorder *recorder, uint64_t now_us, uint64_t unix_us)
 {
     static enum stage (*const stages[])(struct admin_recorder *) = {
@@ -321,6 +331,7 @@ uint64_t admin_recorder_tick(struct admin_recorder *recorder, uint64_t now_us, u
     if (!admin_instant_holds(recorder->instant)) {
         recorder_images_read(&recorder->images);
         recorder_views_keep(context, &recorder->survey.views);
+        recorder->progress.slow_phase = slow_phase(recorder);
         recorder_progress_report(&recorder->progress, &recorder->state.head, &recorder->images);
     }
     return base_earlier(context->due_us, now_us + LOOK_US);

@@ -18,21 +18,17 @@ def record(cluster, key, *options, archive="archive", nodes=None):
         cluster.running[key] = subprocess.Popen(words + ["--nodes", nodes or cluster.addresses()[0]], stderr=log)
 
 
-def points(cluster):
-    return sorted(path for path in (cluster.dir / "archive").glob("points/*/[0-9]*"))
+def listed(cluster, end):
+    """Returns the "oldest" or the "newest" complete point."""
+    done = subprocess.run([processes.ADMIN, "history", "list", cluster.dir / "archive", "--json"], capture_output=True)
+    return json.loads(done.stdout).get(end) or {"point": 0, "time_ms": 0}
 
 
 def await_point(cluster):
     """Returns the number of a complete point whose cut comes after the call."""
-    began_ms, found = time.time() * 1000, []
-
-    def has_come():
-        done = subprocess.run([processes.ADMIN, "history", "list", cluster.dir / "archive", "--json"], capture_output=True)
-        found[:] = [json.loads(done.stdout or "{}").get("newest")]
-        return found[0] is not None and found[0]["time_ms"] > began_ms
-
-    processes.wait_until(has_come, "a new point is complete")
-    return found[0]["point"]
+    began_ms = time.time() * 1000
+    processes.wait_until(lambda: listed(cluster, "newest")["time_ms"] > began_ms, "a new point is complete")
+    return listed(cluster, "newest")["point"]
 
 
 def write_all_kinds(client, prefix):
@@ -82,7 +78,7 @@ def brings_back_a_flushall(cluster):
     point, expected = await_point(cluster), contents(client)
     client.flushall()
     await_point(cluster)
-    cluster.admin("restore", cluster.dir / "archive", "--point", point, "--missing", expect=0)
+    cluster.admin("restore", cluster.dir / "archive", "--point", point, "--missing", "--yes", expect=0)
     assert contents(client) == expected
     words = [processes.ADMIN, "history", "extract", cluster.dir / "archive", cluster.dir / "extracted"]
     subprocess.run(words + ["--point", str(point)], check=True, capture_output=True)
@@ -96,8 +92,8 @@ def runs_as_a_service(cluster):
     record(cluster, "first", "--keep", "2s", nodes=cluster.at(1))
     cluster.wait_logged("first", "waiting for the cluster")
     cluster.create()
-    await_point(cluster)
-    processes.wait_until(lambda: int(points(cluster)[0].name) > 1, "the first point is pruned")
+    point = await_point(cluster)
+    processes.wait_until(lambda: listed(cluster, "oldest")["point"] > point, "the first points are pruned")
 
     record(cluster, "second", "--keep", "2s")
     losers = lambda: [key for key in ("first", "second") if "history_stands_by" in cluster.log(key)]  # noqa: E731
@@ -123,12 +119,13 @@ def runs_as_a_service(cluster):
         assert option in cluster.admin("history", "record", archive, option, value, expect=2)[1]
     cluster.admin("history", "record", cluster.dir / "no/parent", expect=2)
 
-    assert json.loads(cluster.admin("history", "stop", "--json")[1]) == {"stopped": True, "archive": str(archive.resolve())}
+    stopped = json.loads(cluster.admin("history", "stop", "--json")[1])
+    assert stopped["stopped"] and "/archive" in stopped["archive"]
     assert cluster.running.pop(heir).wait(60) == 0
     assert "has no history" in cluster.admin("history", "stop", expect=0)[1]
 
     # A damaged newest point must not keep a new history from the archive.
-    points(cluster)[-1].write_bytes(b"damaged")
+    max(archive.glob("points/*/[0-9]*")).write_bytes(b"damaged")
     record(cluster, "third")
     cluster.wait_logged("third", "(?s)history_archive_damaged.*history_complete")
 

@@ -52,6 +52,24 @@ Test(recorder_gaps, an_overflow_makes_gaps)
     cr_assert_not_null(strstr(rig.notes, "history_gap"));
 }
 
+/* The operator learns of it once, and the nodes need not send images that are outdated at once. */
+Test(recorder_gaps, lasting_overflows_make_little_noise)
+{
+    rig.config.journal_size = 4096;
+    rig.config.sizes.rest_ms = 10000;
+    begin();
+    memset(rig.sent, 0, sizeof(rig.sent));
+    for (unsigned i = 0; i < 6; i++) {
+        rig_fill(LONG_NAME, 60, 10);
+        for (uint64_t points = rig.status->points; rig.status->points == points;)
+            rig_run(1);
+    }
+    cr_assert_null(strstr(strstr(rig.notes, "history_gap") + 1, "history_gap"), "%s", rig.notes);
+    cr_assert_not_null(strstr(trio_status(rig.trio, 1)->tools[0]->trouble, "--journal-size"));
+    cr_assert_leq(rig.sent[TORC__WIRE__BACKUP__STEP__READ], rig.state->vnode_count);
+    rig_expect_model();
+}
+
 static void shard_remove(uint32_t shard, uint32_t vnode, uint32_t heir)
 {
     rig_move(vnode, heir);

@@ -128,6 +128,14 @@ void rig_kill_recorder(void)
     rig.job_count = 0;
 }
 
+void rig_join_cluster(uint32_t level)
+{
+    trio_init(rig.trio);
+    cr_assert(trio_run_until_serving(rig.trio, 5000));
+    trio_raise_level(rig.trio, level);
+    trio_pass_messages(rig.trio, on_message, NULL);
+}
+
 void rig_set_up(void)
 {
     const struct base_allocator *allocator = base_allocator_system();
@@ -146,10 +154,7 @@ void rig_set_up(void)
                                                 .send = on_send,
                                                 .store = on_store,
                                                 .note = on_note};
-    trio_init(rig.trio);
-    cr_assert(trio_run_until_serving(rig.trio, 5000));
-    trio_raise_level(rig.trio, CLUSTER_LEVEL_HISTORY);
-    trio_pass_messages(rig.trio, on_message, NULL);
+    rig_join_cluster(CLUSTER_LEVEL_HISTORY);
 }
 
 void rig_tear_down(void)

@@ -44,6 +44,8 @@ extern struct rig rig;
 /* For TestSuite. The cluster has the newest feature level, and no recorder runs yet. */
 void rig_set_up(void);
 void rig_tear_down(void);
+/* Initialises a new `trio`. */
+void rig_join_cluster(uint32_t level);
 
 /* Goes on from the archive's newest point. */
 void rig_start_recorder(void);

@@ -9,6 +9,7 @@ cc_library(
     copts = TORC_CORE_COPTS,
     visibility = [
         "//admin/redis:__pkg__",
+        "//admin/source:__pkg__",
         "//router/command:__pkg__",
         "//router/transaction:__pkg__",
         "//tests:__subpackages__",

@@ -36,6 +36,7 @@ cc_library(
     visibility = [
         "//admin/history:__subpackages__",
         "//admin/redis:__pkg__",
+        "//admin/source:__pkg__",
         "//admin/standby:__pkg__",
         "//admin_main:__pkg__",
         "//tests:__subpackages__",

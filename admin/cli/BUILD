@@ -31,6 +31,7 @@ cc_library(
         "//admin/settings:__pkg__",
         "//admin/setup:__pkg__",
         "//admin/shards:__pkg__",
+        "//admin/source:__pkg__",
         "//admin/standby:__pkg__",
         "//admin/status:__pkg__",
         "//admin/stop:__pkg__",

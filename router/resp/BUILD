@@ -21,6 +21,7 @@ cc_library(
         "//admin/backup:__pkg__",
         "//admin/history/commands:__pkg__",
         "//admin/redis:__pkg__",
+        "//admin/source:__pkg__",
         "//benchmarks:__subpackages__",
         "//router/cache:__pkg__",
         "//router/command:__pkg__",

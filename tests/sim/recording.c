@@ -21,9 +21,10 @@ enum {
     STEP_US = 50000,
     END_US_MAX = 120000000,
     /* Cuts may stop the cluster for a hundredth of the recorder's time, which would give a run few points. So most
-     * recorders have a fast clock. With a slow one, the nodes' holds end before the recorder gives up. */
+     * recorders have a fast clock. */
     FAST_PERCENT = 500,
-    SLOW_PERCENT = 30,
+    SUSPENSIONS_PER_MILLE = 30,
+    SUSPENDED_US_MAX = 500000,
 };
 
 struct recorder {
@@ -31,6 +32,8 @@ struct recorder {
     struct admin_recorder *core; /* NULL: it does not run. */
     uint32_t life;
     uint64_t clock_percent;
+    uint64_t stands_until_us,
+        stood_us;    /* Its clock stands still until then, and has so lost this time. */
     uint64_t due_us; /* Its next tick, or else its next start. */
     uint64_t released_cut;
 };
@@ -137,6 +140,18 @@ static void call_finish(struct sim *sim, struct call call)
 
 /* ---- A recorder's callbacks ---- */
 
+/* One HOLD comes late, and the recorder's clock does not show that. Only the other nodes know that their holds have
+ * ended meanwhile. */
+static void suspend(struct sim *sim, struct recorder *recorder)
+{
+    if (!is_rough(sim) || sim->now_us < recorder->stands_until_us ||
+        !sim_chance(sim, SUSPENSIONS_PER_MILLE))
+        return;
+    sim->next_delay_us = sim_draw(sim, 1, SUSPENDED_US_MAX);
+    recorder->stood_us += sim->next_delay_us;
+    recorder->stands_until_us = sim->now_us + sim->next_delay_us;
+}
+
 static bool send(void *context, const struct cluster_map_node *node, enum wire_type type,
                  const ProtobufCMessage *body)
 {
@@ -150,6 +165,8 @@ static bool send(void *context, const struct cluster_map_node *node, enum wire_t
     }
     if (sim->hosts[node->id - 1].node == NULL)
         return false;
+    if (type == WIRE_TYPE_BACKUP && backup->step == TORC__WIRE__BACKUP__STEP__HOLD)
+        suspend(sim, recorder);
     map_tool_send_as(sim, recorder->life, node->id - 1, type, body);
     return true;
 }
@@ -175,7 +192,9 @@ static void note(void *context, const char *event, bool is_warning, const char *
 
 static uint64_t clock_us(const struct recorder *recorder)
 {
-    return recorder->sim->now_us * recorder->clock_percent / 100;
+    uint64_t now_us = recorder->sim->now_us > recorder->stands_until_us ? recorder->sim->now_us
+                                                                        : recorder->stands_until_us;
+    return (now_us - recorder->stood_us) * recorder->clock_percent / 100;
 }
 
 /* Returns the number of the archive's newest point. */
@@ -221,9 +240,7 @@ static void start(struct sim *sim, struct recorder *recorder)
     if (config.map == NULL || config.map->feature_level < CLUSTER_LEVEL_HISTORY)
         return;
     recorder->life = FIRST_LIFE + recording->lives++;
-    recorder->clock_percent = sim_chance(sim, 750) || sim->healed ? FAST_PERCENT
-                              : sim_chance(sim, 500)              ? SLOW_PERCENT
-                                                                  : 100;
+    recorder->clock_percent = sim_chance(sim, 850) ? FAST_PERCENT : 100;
     config.interval_ms = sim_draw(sim, 100, 600) * recorder->clock_percent / 100 + 100;
     config.round_ms = sim_draw(sim, 20000, 600000);
     config.sizes = sizes_draw(sim);
@@ -271,7 +288,7 @@ static void tick(struct sim *sim, struct recorder *recorder)
         stop(sim, recorder, RESTART_US);
         return;
     }
-    due_us = due_us * 100 / recorder->clock_percent + 1;
+    due_us = due_us * 100 / recorder->clock_percent + recorder->stood_us + 1;
     recorder->due_us = due_us > sim->now_us ? due_us : sim->now_us + 1;
 }
 
@@ -381,8 +398,6 @@ static void await_complete_point(struct sim *sim)
     uint64_t since_us = sim->now_us;
     if (recording->recorders[1].core != NULL)
         stop(sim, &recording->recorders[1], 0);
-    if (first->core != NULL && first->clock_percent == SLOW_PERCENT)
-        stop(sim, first, 0);
     wake_at(sim, sim->now_us);
     while (check_points_added(recording->points) < since_us) {
         if (sim->now_us > since_us + END_US_MAX)

@@ -7,6 +7,7 @@
  */
 #include "shard/machine/format/keys.h"
 #include "tests/sim/checks.h"
+#include "tests/sim/jobs/jobs.h"
 #include "tests/sim/ledger.h"
 #include "tests/sim/sim.h"
 
@@ -84,6 +85,8 @@ void check_state(struct sim *sim, struct sim_host *host)
         check_members(sim, host, g, &info);
         check_owner(sim, host, g);
         check_stages_applied(sim, host, g);
+        if (sim->options.narrowing.collections && g > 0 && info.serving)
+            fields_note_locks(sim, shard_node_machine(host->node, g));
         check_moves_applied(sim, host, g, state.slot, alone, clock_before);
     }
 }

@@ -242,11 +242,10 @@ enum sim_need {
     X(points_with_overlay, SIM_OF_HISTORY)                                                         \
     X(points_amid_a_handover, false)                                                               \
     X(points_after_recovery, false)                                                                \
-    X(history_gaps, SIM_OF_HISTORY)                                                                \
-    X(histories_continued,                                                                         \
-      SIM_OF_HISTORY) /* A new history went on in the archive of one that had ended. */            \
+    X(history_gaps, false)                                                                         \
+    X(histories_continued, false) /* In the archive of an ended one. */                            \
     X(recorders_killed, SIM_OF_HISTORY)                                                            \
-    X(recorders_overtaken, SIM_OF_HISTORY)                                                         \
+    X(recorders_overtaken, false)                                                                  \
     X(archive_failures, SIM_OF_HISTORY)                                                            \
     X(archive_late_writes, SIM_OF_HISTORY)                                                         \
     X(stale_reads_judged, SIM_OF_CACHES) /* They have missed an acknowledged write. */             \

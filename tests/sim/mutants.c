@@ -185,10 +185,12 @@ static bool is_of_long(const struct mutant *mutant)
            mutant->other <= TORC_MUTANT_NULL_AMID_POP;
 }
 
-/* These show only in runs with --collections. FETCH_MISSES_WRITE needs their many reads from the disk. */
+/* These show only in runs with --collections. FETCH_MISSES_WRITE needs their many reads from the disk, and
+ * HISTORY_OVERFLOW_IGNORED their many writes. */
 static bool is_of_collections(const struct mutant *mutant)
 {
-    return mutant->other == TORC_MUTANT_FETCH_MISSES_WRITE || is_of_long(mutant) ||
+    return mutant->other == TORC_MUTANT_FETCH_MISSES_WRITE ||
+           mutant->other == TORC_MUTANT_HISTORY_OVERFLOW_IGNORED || is_of_long(mutant) ||
            strncmp(mutant->name, "FIELD_", strlen("FIELD_")) == 0 ||
            (mutant->other >= TORC_MUTANT_CUT_MAKES_NO_GARBAGE &&
             mutant->other <= TORC_MUTANT_LISTEN_IGNORES_VERSION);

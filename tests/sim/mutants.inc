@@ -286,7 +286,7 @@
 {"CONFIRM_EARLY_QUESTION", "confirm " READS, 1},
 {"CONFIRM_AMNESIAC", "confirm " READS, 3},
 
-/* A history. The seeds are those of runs with --history, and for the recovery also --recover. */
+/* A history. The seeds are those of runs with --history; the overflow also has --collections, the recovery --recover. */
 {"HISTORY_NO_HOLD", "points", 1},
 {"HISTORY_LAPSED_HOLD_COUNTS", "points", 1},
 {"HISTORY_NO_OVERLAY", "points", 1},

@@ -9,11 +9,12 @@
 #include <stdlib.h>
 
 #include "base/hlc.h"
+#include "ring/token.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/jobs/jobs_int.h"
 
 enum {
-    HASHES = 4,
+    HASHES = FIELDS_HASHES,
     FIRST_OF_PAIR = 2, /* Transactions read the last two hashes together, and so lock them. */
     BATCH_FIELDS_MAX = 12,
     BATCHES_ALIVE_MAX = 12, /* In one hash. */
@@ -58,11 +59,28 @@ static bool is_written(const struct job *job, const struct fields_batch *batch)
     return batch->written != 0 && batch->written < job->fields.asked;
 }
 
+/* A router commits the scripts of several clients together. So a script on one hash alone may lock it too. */
+void fields_note_locks(struct sim *sim, const struct shard_machine *machine)
+{
+    const struct txn_locks *locks = txn_participant_locks(shard_machine_participant(machine));
+    unsigned vnode_bits = sim->options.vnode_bits;
+    for (uint32_t hash = 0; hash < FIRST_OF_PAIR; hash++) {
+        struct base_bytes key = base_bytes_text(names[hash]);
+        uint64_t *locked = &sim->jobs->fields.locked[hash];
+        if (txn_locks_holder(locks, key) != NULL)
+            *locked = UINT64_MAX;
+        else if (*locked == UINT64_MAX &&
+                 shard_machine_owns(machine, ring_vnode(ring_token(key, vnode_bits), vnode_bits)))
+            *locked = sim->tick;
+    }
+}
+
 /* A locked key is judged by the time of its lock (docs/understand/time.md). */
 static bool may_be_locked(const struct job *job, uint32_t hash)
 {
     return job->workload != NULL &&
-           (hash >= FIRST_OF_PAIR || job->sim->options.narrowing.long_transactions);
+           (hash >= FIRST_OF_PAIR || job->sim->options.narrowing.long_transactions ||
+            job->sim->jobs->fields.locked[hash] >= job->fields.asked);
 }
 
 /* These two return why the read cannot have seen the batch, or cannot have missed it. NULL: it can. */

@@ -19,6 +19,7 @@ enum {
 };
 
 struct job;
+struct shard_machine;
 
 void jobs_init(struct sim *sim);
 void jobs_fini(struct sim *sim);
@@ -30,6 +31,8 @@ void jobs_run_collections(struct sim *sim);
 void jobs_ask_final(struct sim *sim);
 /* During the final jobs this may kill the router. Its reservation must then end by itself. */
 void jobs_reservation_sent(struct sim *sim, uint32_t router);
+/* With --collections: a leader has applied entries. */
+void fields_note_locks(struct sim *sim, const struct shard_machine *machine);
 /* Checks the whole history, after the final jobs. */
 void jobs_check(struct sim *sim);
 

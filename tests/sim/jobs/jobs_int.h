@@ -121,6 +121,8 @@ struct job {
     };
 };
 
+enum { FIELDS_HASHES = 4 };
+
 struct sim_jobs {
     struct job jobs[SIM_CLIENTS_MAX][JOBS_PIPELINE_MAX];
     uint32_t share;               /* Per mille of the pipelines that go to whole routers. */
@@ -167,6 +169,8 @@ struct sim_jobs {
     struct sim_fields {
         struct fields_batch *batches;
         size_t count, capacity;
+        /* For each hash: the leader last had a lock on it at this tick. UINT64_MAX: it still has. */
+        uint64_t locked[FIELDS_HASHES];
     } fields;
     struct sim_journal {
         struct journal_key *keys;

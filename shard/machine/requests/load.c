@@ -226,6 +226,17 @@ void shard_load_settings_changed(struct shard_run *run, const struct shard_setti
 
 /* ---- Naming ---- */
 
+/* After a table may have changed, the group reads that of its first vnode (databases.c). */
+static void table_name(struct shard_needs *needs)
+{
+    uint8_t key[BASE_KEY_TABLE_SIZE];
+    uint32_t vnode;
+    if (shard_vnode_next_owned(needs->machine, 0, &vnode))
+        (void)shard_needs_key(
+            needs, base_key_table_write(key, shard_vnode_first_token(needs->machine, vnode)));
+}
+
+/* A key that is not stored may still be deleted, since an earlier item may write it. */
 static void row_name(struct shard_needs *needs, const struct move_row *row)
 {
     const struct shard_data data = {
@@ -233,17 +244,18 @@ static void row_name(struct shard_needs *needs, const struct move_row *row)
     struct shard_named_key named = shard_needs_key(needs, row->key);
     shard_needs_index(needs, &named, named.due_ms);
     shard_needs_index(needs, &named, shard_data_due_ms(&data));
-    if (named.stored.version != 0 && !base_key_is_page(row->key) &&
+    if (!base_key_is_page(row->key) &&
         (!row->present || shard_expired(row->expiry_ms, needs->clock)))
         shard_needs_deletion_rows(needs, &named);
+    if (base_key_read(row->key).kind == BASE_KEY_TABLE)
+        table_name(needs);
 }
 
 static void empty_name(struct shard_needs *needs, uint32_t vnode)
 {
-    uint8_t key[BASE_KEY_TABLE_SIZE];
-    uint64_t token = shard_vnode_first_token(needs->machine, vnode);
-    struct shard_named_key table = shard_needs_key(needs, base_key_table_write(key, token));
-    shard_needs_deletion_rows(needs, &table);
+    const struct shard_named_key any = {.token = shard_vnode_first_token(needs->machine, vnode)};
+    shard_needs_deletion_rows(needs, &any);
+    table_name(needs);
     shard_emptying_name(needs, vnode);
 }
 

@@ -1,0 +1,71 @@
+load("@rules_cc//cc:defs.bzl", "cc_binary", "cc_library")
+load("//tests:defs.bzl", "torc_program_test", "torc_unit_test")
+load("//tests:mutants.bzl", "mutants_binary")
+
+cc_library(
+    name = "world",
+    testonly = True,
+    srcs = [
+        "source.c",
+        "world.c",
+    ],
+    hdrs = [
+        "source.h",
+        "world.h",
+    ],
+    deps = [
+        "//admin/standby:loader",
+        "//base",
+        "//cluster",
+        "//collection",
+        "//ring",
+        "//shard/machine",
+        "//tests/lib:machine_fixture",
+        "//tests/lib:trio_map",
+        "//tests/unit/collection:on_machine",
+    ],
+)
+
+torc_unit_test(
+    name = "loader_test",
+    deps = [":world"],
+)
+
+torc_program_test(
+    name = "faults_test",
+    tags = ["slow"],
+    deps = [":world"],
+)
+
+torc_program_test(
+    name = "many_faults_test",
+    size = "large",
+    srcs = ["faults_test.c"],
+    args = [
+        "1000",
+        "1000",
+    ],
+    tags = ["long"],
+    deps = [":world"],
+)
+
+cc_binary(
+    name = "planted_program",
+    testonly = True,
+    srcs = ["faults_test.c"],
+    tags = ["manual"],
+    deps = [":world"],
+)
+
+mutants_binary(
+    name = "planted",
+    testonly = True,
+    binary = ":planted_program",
+)
+
+sh_test(
+    name = "planted_test",
+    size = "medium",
+    srcs = [":planted"],
+    tags = ["slow"],
+)

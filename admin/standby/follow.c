@@ -11,7 +11,6 @@
 #include "admin/settings/commands.h"
 #include "admin/standby/commands.h"
 #include "admin/standby/site.h"
-#include "admin/standby/spool.h"
 #include "base/deadline.h"
 #include "cluster/settings.h"
 
@@ -219,8 +218,7 @@ static int turn(struct follower *follower)
     const struct cluster_map_settings *settings = &site->view.map.settings;
     if (!cluster_map_is_standby(&site->view.map) && follower->was_standby) {
         show(follower, "promoted", "");
-        admin_standby_spool_delete(site->input.spool);
-        (void)rmdir(site->spool_name);
+        admin_site_delete_spool(site);
         return 0;
     }
     follower->was_standby = cluster_map_is_standby(&site->view.map);

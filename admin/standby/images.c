@@ -2,7 +2,6 @@
  * Takes the standby to a complete point when changes alone cannot: at the beginning, after a gap, and when the changes
  * are no longer in the archive. These rows go straight to the shards, since they may be all the data.
  */
-#include <inttypes.h>
 #include <stdio.h>
 
 #include "admin/standby/loader_int.h"
@@ -40,8 +39,7 @@ static bool target_choose(struct admin_loader *loader, const struct admin_loader
     if (!continues && memcmp(head.cluster, standby->position.source.bytes, WIRE_ID_SIZE) == 0 &&
         head.time_ms < standby->position.target.time_ms)
         return loader_fail(loader, ADMIN_LOADER_FAILED,
-                           "the archive ends before point %" PRIu64 ", which the standby has",
-                           standby->position.target.number);
+                           "the archive ends before the time of the keys that the standby has");
     *ret_target = head.last_complete;
     if (head.last_complete > present ||
         (present != 0 && head.last_complete == present && !standby->is_whole))

@@ -154,10 +154,12 @@ static int promote(struct promotion *promotion)
     code = loads ? reach(promotion) : open_unloaded(promotion);
     if (code == 0)
         code = admin_site_conclude(site, admin_loader_open);
-    if (code == 0)
-        result_print(promotion, true /* was_standby */,
-                     loads ? standby->position.target : (struct admin_standby_point){0});
-    return code;
+    if (code != 0)
+        return code;
+    admin_site_delete_spool(site);
+    result_print(promotion, true /* was_standby */,
+                 loads ? standby->position.target : (struct admin_standby_point){0});
+    return 0;
 }
 
 int admin_standby_promote_main(int argc, char **argv)

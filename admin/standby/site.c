@@ -17,6 +17,7 @@
 #include "admin/history/time/times.h"
 #include "admin/objects/open.h"
 #include "admin/settings/commands.h"
+#include "admin/standby/spool.h"
 #include "base/assert.h"
 #include "base/deadline.h"
 #include "cluster/settings.h"
@@ -317,6 +318,14 @@ int admin_site_open_spool(struct admin_site *site, const char *dir)
         return admin_refuse("the spool %s must be a directory that only this user can use", path);
     site->input.spool = admin_objects_directory(site->spool_name, false /* may_create */, failure);
     return site->input.spool != NULL ? 0 : admin_refuse("%s", failure);
+}
+
+void admin_site_delete_spool(struct admin_site *site)
+{
+    if (site->input.spool == NULL)
+        return;
+    admin_standby_spool_delete(site->input.spool);
+    (void)rmdir(site->spool_name);
 }
 
 int admin_site_equip(struct admin_site *site, const char *archive,

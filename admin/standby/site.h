@@ -44,6 +44,8 @@ bool admin_site_open_archive(struct admin_site *site, const char *name);
 bool admin_site_newest(struct admin_site *site, struct admin_history_head *ret_head);
 /* `dir` NULL: the usual one. */
 int admin_site_open_spool(struct admin_site *site, const char *dir);
+/* Only after the promotion, since a follower may use the same spool. */
+void admin_site_delete_spool(struct admin_site *site);
 
 /* Reports, and keeps the map up to date meanwhile. */
 void admin_site_wait(struct admin_site *site, uint64_t wait_ms);

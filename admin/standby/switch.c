@@ -225,6 +225,7 @@ static int history_begin(struct handover *handover, struct admin_position *ret_p
     if (site == NULL)
         return 1;
     *ret_position = (struct admin_position){.source = site->view.map.cluster,
+                                            .target.time_ms = handover->point.time_ms,
                                             .is_reached = true,
                                             .recovery = site->view.map.recovery.begun};
     if (handover->new_archive == NULL)
@@ -339,9 +340,12 @@ static int switch_run(struct handover *handover)
                       : hand_over(handover);
     if (code == 0)
         code = enter(to) == NULL || admin_site_conclude(&to->site, admin_loader_open) != 0;
-    if (code == 0)
+    if (code == 0) {
+        admin_site_delete_spool(&to->site);
         result_print(handover, true /* has_switched */);
-    else if (cluster_map_is_standby(source))
+        return 0;
+    }
+    if (cluster_map_is_standby(source))
         admin_print(stderr,
                     "%s is closed. Run this command again. Or give the switch up with "
                     "`torc-admin standby promote --as-is %s %s`, unless %s is open.\n",

@@ -2,6 +2,7 @@
 """A standby of another size follows a cluster that has bank transfers and a job queue."""
 
 import contextlib
+import hashlib
 import json
 import math
 import os
@@ -263,15 +264,18 @@ def pauses_for_readers(first):
         assert second.standby("verify")["different_vnodes"] == []
         first.admin("backup", first.dir / "backup", expect=0)
         subprocess.run([ADMIN, "export", first.dir / "backup", first.dir / "dump.rdb"], capture_output=True, check=True)
-        for words in (["loading", "end"], ["shard", "add"], ["grow", second.at(1)], ["import", first.dir / "dump.rdb"],
+        second.start(2, 2)
+        for words in (["loading", "end"], ["shard", "add"], ["grow", second.at(2)], ["import", first.dir / "dump.rdb"],
                       ["restore", first.dir / "backup"], ["restore", first.dir / "backup", "--missing"]):
-            said = second.admin(*words, "--yes", expect=1)[1]
+            said = second.admin(*words, "--yes", nodes=[second.at(1)], expect=1)[1]
             assert "standby promote" in said, said
+        second.stop(2)
+        del second.places[2]
         assert "only rise" in second.admin("limits", "--key-size-max", "1KiB", "--yes", expect=1)[1]
         first.admin("limits", "--key-size-max", "8KiB", "--yes", expect=0)
         wait_until(lambda: "higher limits" in second.log("follower"), "the follower stops")
         second.admin("limits", "--key-size-max", "8KiB", "--yes", expect=0)
-        first.admin("user", "set", "reader", "on", ">secret", "~*", "+@read", expect=0)
+        first.admin("user", "set", "reader", "on", "#" + hashlib.sha256(b"secret").hexdigest(), "~*", "+@read", expect=0)
         second.wait_point()
 
         # The follower and the source still run.

@@ -218,6 +218,10 @@ static void listen_done(struct router *router, struct router_call *call, uint32_
         wire_result_next(outcome->answer, &(size_t){0}, &result) &&
         !TORC_MUTANT(LISTEN_IGNORES_VERSION))
         key_wake(router, key, result.kind == WIRE_RESULT_NIL ? 0 : result.version);
+    /* After a switch no element will come here. The next try tells the client, which can then move. */
+    if (outcome->type == ROUTER_REFUSED && outcome->status == TORC_LOADING &&
+        router_map_standby_text(router_courier_map(router->courier)) != NULL)
+        key_wake(router, key, ROUTER_VERSION_UNKNOWN);
 }
 
 static void key_listen(struct router *router, struct awaited *key)

@@ -15,6 +15,17 @@ torc_fuzz_test(
     deps = ["//admin/cluster"],
 )
 
+torc_fuzz_test(
+    name = "standby_fuzz",
+    corpus = glob(["corpus/standby/*"]),
+    deps = [
+        "//admin/standby:loader",
+        "//shard/machine",
+        "//tests/lib:machine_fixture",
+        "//tests/unit/collection:on_machine",
+    ],
+)
+
 # Files that the named servers have written.
 filegroup(
     name = "rdb_files",

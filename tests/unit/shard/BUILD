@@ -430,6 +430,7 @@ torc_purity_test(
         "machine/apply_test",
         "machine/vnodes/move_random_test",
         "machine/vnodes/move_test",
+        "machine/requests/load_test",
         "machine/requests/ops_test",
         "machine/machine_random_test",
         "machine/machine_test",

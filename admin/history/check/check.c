@@ -246,7 +246,7 @@ static enum torc_status points_check(struct walk *walk)
     return status;
 }
 
-/* Nobody knows which write is lacking, so all points that use the older image are in doubt. */
+/* The lost write may belong to any point between the images, so all points that use the older image are in doubt. */
 static void comparison_take(void *context, uint32_t vnode, const struct admin_compared_image *image)
 {
     struct walk *walk = context;

@@ -56,13 +56,13 @@ struct comparison {
     void (*take)(void *context, uint32_t vnode, const struct admin_compared_image *image);
     void *context;
     uint32_t vnode;
-    struct admin_compared_image *images; /* Those of the vnode. */
+    struct admin_compared_image *images; /* The vnode's images. */
     size_t count, capacity;
     /* The key that is being followed. */
     uint8_t key[POINT_AT];
     uint64_t digest; /* Its row before `point`. */
     size_t next;     /* The first image that it has not passed. */
-    /* What the archive has for the key at one point. */
+    /* The key's rows at one point. */
     uint64_t point, imaged, changed;
     bool is_changed;
 };

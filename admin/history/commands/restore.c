@@ -49,8 +49,8 @@ static bool resumes(struct admin_point_id unfinished)
         head.cut != unfinished.cut)
         return false;
     run.head = head;
-    fprintf(stderr, "The cluster has an unfinished restore from this archive, so the command goes "
-                    "on with the point of that restore.\n");
+    fprintf(stderr, "The cluster has an unfinished restore from this archive, so the command "
+                    "continues with the point of that restore.\n");
     return true;
 }
 

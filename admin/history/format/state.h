@@ -39,7 +39,7 @@ struct admin_history_head {
         previous; /* The checksum of the point before. 0: the recorder did not know that point. */
 };
 
-/* What a list shows of a point. */
+/* The fields of a point that a list shows. */
 struct admin_history_summary {
     uint64_t number, time_ms, interval_ms, keys, changed_keys, deleted_keys, changes_size;
     uint64_t vnodes_missing;
@@ -88,9 +88,9 @@ struct admin_history_state {
     size_t journal_count, journal_capacity;
     struct base_builder
         users; /* As access_record_encode writes them, without access keys. Empty: none. */
-    struct base_builder notes; /* Whatever else the recorder needs after a restart. */
+    struct base_builder notes; /* The recorder's other facts for a restart. */
     /* The rest is kept by the functions below. */
-    struct admin_history_objects objects; /* Those of the images, by point, stream and offset. */
+    struct admin_history_objects objects; /* The images' objects, by point, stream and offset. */
     /* The points from the last multiple of ADMIN_HISTORY_WHOLE_EVERY up to this one, as far as known. */
     struct admin_history_summary recent[ADMIN_HISTORY_WHOLE_EVERY];
     size_t recent_count;

@@ -47,7 +47,7 @@ struct admin_history_packer {
     uint64_t size, rows;
     uint64_t taken_size;                  /* So many of the bytes are in `objects`. */
     uint64_t changed_keys, deleted_keys;  /* For the head of the point. */
-    struct admin_history_objects objects; /* Those that were taken. */
+    struct admin_history_objects objects; /* The objects that were taken. */
     struct base_builder held;             /* The other bytes, from `held_at` on. */
     size_t held_at;
 };

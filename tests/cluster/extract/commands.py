@@ -71,19 +71,22 @@ def story():
 
 
 def times(archive):
-    for at, point in ("2026-01-12T14:00:05Z", 5), ("2026-01-12 14:00:05.999", 5), ("2026-01-12T15:00:14+01:00", 14), ("210", 210):
+    for at, point in (("2026-01-12T14:00:05Z", 5), ("2026-01-12 14:00:05.999", 5), ("2026-01-12T15:00:14+01:00", 14),
+                      ("210", 210)):
         result, said = extract(archive.dir, "--at", at)
-        assert (result["point"], result["keys"]) == (point, len(archive.points[point])) and "warning" not in said, (result, said)
+        assert (result["point"], result["keys"]) == (point, len(archive.points[point])), result
+        assert "warning" not in said, said
     assert "is verified" in admin("backup", DIR / "out", "--check").stdout
     assert extract(archive.dir, "--point", 210)[0] == result, "the same point gives the same backup"
     assert "is not empty" in refusal("history", "extract", archive.dir, DIR / "out", "--point", 5)
-    for at, point, words in (("2026-01-12T14:00:12Z", 10, "in a gap"), ("2026-01-12T14:05:00Z", 20, "The next one is point 21"),
+    for at, point, words in (("2026-01-12T14:00:12Z", 10, "in a gap"),
+                             ("2026-01-12T14:05:00Z", 20, "The next one is point 21"),
                              ("latest", 220, "no points were recorded lately")):
         result, said = extract(archive.dir, "--at", at)
         assert result["point"] == point and words in said, (result, said)
-    for at, words in (("2026-01-12T14:00:02Z", "from point 3 (2026-01-12T14:00:03.000Z) on"), ("2026-01-01", "too early"),
-                      ("2199-01-01", "in the future"), ("12", "before it is point 10"), ("221", "the newest one is 220"),
-                      ("10m", "Add ' ago'")):
+    for at, words in (("2026-01-12T14:00:02Z", "from point 3 (2026-01-12T14:00:03.000Z) on"),
+                      ("2026-01-01", "too early"), ("2199-01-01", "in the future"), ("12", "before it is point 10"),
+                      ("221", "the newest one is 220"), ("10m", "Add ' ago'")):
         result, said = extract(archive.dir, "--at", at, expect=2)
         assert words in result["error"] and not (DIR / "out").exists(), result
 
@@ -95,7 +98,8 @@ def wrong_places(archive):
     assert "has no points" in refusal("history", "list", DIR / "empty")
     assert "--at TIME is missing" in refusal("history", "extract", archive.dir, DIR / "new")
     assert f"history list '{archive.dir}'" in refusal("restore", archive.dir, "--nodes", "127.0.0.1:1")
-    assert "--temp-dir" in refusal("restore", archive.dir, "--at", "latest", "--temp-dir", DIR / "none", "--nodes", "127.0.0.1:1")
+    assert "--temp-dir" in refusal("restore", archive.dir, "--at", "latest", "--temp-dir", DIR / "none",
+                                   "--nodes", "127.0.0.1:1")
     assert not list(DIR.glob("torc-restore-*"))
 
 
@@ -118,7 +122,8 @@ def replay(archive, lines, keys=None):
     """Does what a program would, and compares its keys at each point. Yields the events that end points."""
     for event in map(json.loads, lines):
         if event["event"] == "set":
-            keys[event["key"]] = event["value"].encode() if "value" in event else base64.b64decode(event["value_base64"])
+            text = event.get("value")
+            keys[event["key"]] = base64.b64decode(event["value_base64"]) if text is None else text.encode()
         elif event["event"] == "delete":
             del keys[event["key"]]
         else:
@@ -136,13 +141,15 @@ def feeds(archive):
     assert list(replay(archive, feed("--after", 205), dict(archive.points[205]))) == ends[206:]
     assert next(replay(archive, feed("--after", 12))) == ("resync", 14)
     assert feed("--after", 220) == [] and "newest one is 220" in refusal("history", "feed", archive.dir, "--after", 221)
-    assert {event.get("key") for event in map(json.loads, feed("--match", "key:2?"))} == {None, *(f"key:2{i}" for i in range(4))}
+    matched = {event.get("key") for event in map(json.loads, feed("--match", "key:2?"))}
+    assert matched == {None, *(f"key:2{i}" for i in range(4))}
     growing = Archive("growing")
     growing.step()
     with subprocess.Popen([ADMIN, "history", "feed", growing.dir, "--follow"], stdout=subprocess.PIPE) as follower:
         try:
             events = replay(growing, follower.stdout)
-            for wish, event in (({"reads": 15}, "resync"), ({}, "end"), ({"gaps": 1, "reads": 1}, "resync"), ({"flush": 1}, "end")):
+            for wish, event in (({"reads": 15}, "resync"), ({}, "end"), ({"gaps": 1, "reads": 1}, "resync"),
+                                ({"flush": 1}, "end")):
                 assert (event, growing.step(**wish)) == next(events)
         finally:
             follower.kill()
@@ -180,7 +187,8 @@ def on_s3(archive):
     assert extract(place, "--point", 210, env=env)[0] == extract(archive.dir, "--point", 210)[0]
     assert max(sum(running[:i]) for i in range(len(running))) >= 2
     server.seen.clear()
-    assert admin("history", "list", place, "--json", env=env).stdout == admin("history", "list", archive.dir, "--json").stdout
+    listed = admin("history", "list", place, "--json", env=env).stdout
+    assert listed == admin("history", "list", archive.dir, "--json").stdout
     assert len(server.seen) < 50, len(server.seen)
     assert "is sound" in admin("history", "check", place, "--since", 215, env=env).stdout
 

@@ -37,11 +37,12 @@ class Cluster(processes.Cluster):
         return client.execute_command
 
     def begin(self, *words, **options):
-        return subprocess.Popen([processes.ADMIN, *map(str, words), "--nodes", ",".join(self.addresses())], env=self.env,
-                                stdin=subprocess.DEVNULL, **options)
+        return subprocess.Popen([processes.ADMIN, *map(str, words), "--nodes", ",".join(self.addresses())],
+                                env=self.env, stdin=subprocess.DEVNULL, **options)
 
     def lines(self, *words):
-        return [json.loads(line) for line in self.begin(*words, "--json", stdout=subprocess.PIPE).communicate()[0].splitlines()]
+        printed = self.begin(*words, "--json", stdout=subprocess.PIPE).communicate()[0]
+        return [json.loads(line) for line in printed.splitlines()]
 
     def result(self, *words):
         (result,) = self.lines(*words)
@@ -50,7 +51,8 @@ class Cluster(processes.Cluster):
 
     def record(self):
         with open(self.dir / "recorder.log", "ab") as log:
-            self.running["recorder"] = self.begin("history", "record", self.archive, "--every", "300ms", stdout=log, stderr=log)
+            words = ["history", "record", self.archive, "--every", "300ms"]
+            self.running["recorder"] = self.begin(*words, stdout=log, stderr=log)
 
     def point(self):
         """Returns a complete point that has all writes so far. A point's time is read a little after its cut."""
@@ -80,7 +82,7 @@ def fill(cluster):
     other("SET", "other", "one")
     call("SWAPDB", 0, 2)
     cluster.record()
-    cluster.point()  # What came before is in images, and what follows in changes.
+    cluster.point()  # Earlier writes are in images, and later ones in changes.
     cluster.database(2)("LPOP", "long", 700)
     cluster.database(2)("UNLINK", "dropped", "user:7")
     call("HSET", "hash", "small", 1, "timed", 2, "large", os.urandom(1500_000))
@@ -100,9 +102,13 @@ def bytes_of(event, field):
     return event[field].encode() if field in event else base64.b64decode(event[field + "_base64"])
 
 
+def as_fed(contents):
+    return {place: (value if isinstance(value, bytes) else None, expiry) for place, (value, expiry) in contents.items()}
+
+
 def feed_leads_to(cluster, point, before, after):
     """A program that has the keys of one point gets those of the newest one, in the right databases."""
-    keys = {place: (value if isinstance(value, bytes) else None, expiry) for place, (value, expiry) in before.items()}
+    keys = as_fed(before)
     for event in cluster.lines("history", "feed", cluster.archive, "--after", point):
         assert event["event"] != "resync", event
         if event["event"] == "swap":
@@ -113,7 +119,7 @@ def feed_leads_to(cluster, point, before, after):
             keys[event["database"], bytes_of(event, "key")] = value, event["expiry_ms"] or -1
         elif event["event"] == "delete":
             keys.pop((event["database"], bytes_of(event, "key")), None)
-    assert keys == {place: (value if isinstance(value, bytes) else None, expiry) for place, (value, expiry) in after.items()}
+    assert keys == as_fed(after)
 
 
 def flush_is_undone(cluster):
@@ -127,13 +133,14 @@ def flush_is_undone(cluster):
     before = deletion["before"]
     assert "--yes" in cluster.admin("restore", cluster.archive, "--at", before["time"], "--missing", expect=1)[1]
     assert "--overwrite" in cluster.admin("restore", cluster.archive, "--at", before["time"], "--yes", expect=1)[1]
-    result = cluster.result("restore", cluster.archive, "--at", before["time"], "--missing", "--match", "user:1?", "--yes")
+    missing = ["restore", cluster.archive, "--missing", "--yes"]
+    result = cluster.result(*missing, "--at", before["time"], "--match", "user:1?")
     assert (result["point"], result["restored"]) == (before["point"], 10), result
-    assert cluster.result("restore", cluster.archive, "--point", before["point"], "--missing", "--yes")["exists"] == 11
+    assert cluster.result(*missing, "--point", before["point"])["exists"] == 11
     assert cluster.contents() == {**wanted, (0, b"user:0"): (b"newer", -1)}
     ((db, _),) = [place for place in wanted if place[1] == b"large"]
     cluster.database(db)("DEL", "large")
-    result = cluster.result("restore", cluster.archive, "--point", before["point"], "--missing", "--shift-expiries", "--yes")
+    result = cluster.result(*missing, "--point", before["point"], "--shift-expiries")
     assert cluster.database(db)("PEXPIRETIME", "large") - wanted[db, b"large"][1] == result["shifted_ms"] > 0
 
 

@@ -16,33 +16,59 @@ cc_library(
     ],
 )
 
-torc_unit_test(
-    name = "format_test",
+cc_library(
+    name = "fixture",
+    testonly = True,
+    srcs = ["fixture.c"],
+    hdrs = ["fixture.h"],
     deps = [
         ":model",
+        "//admin/history/check",
+        "//admin/history/extract",
+        "//base:criterion",
+        "//tests/lib:scratch",
+    ],
+)
+
+torc_unit_test(
+    name = "format_test",
+    srcs = [
+        "format/difference_test.c",
+        "format/names_test.c",
+        "format/point_test.c",
+        "format/state_test.c",
+        "format/stream_test.c",
+        "format/unix_time_test.c",
+        "time/times_test.c",
+    ],
+    deps = [
+        ":model",
+        "//admin/history/time",
         "//tests/lib:counting",
     ],
 )
 
 torc_unit_test(
     name = "archive_test",
-    size = "medium",
-    deps = [
-        ":model",
-        "//admin/history/check",
-        "//admin/history/extract",
-        "//admin/history/prune",
-        "//admin/history/read",
-        "//tests/lib:scratch",
+    srcs = [
+        "check/check_test.c",
+        "check/compare_test.c",
+        "check/ranges_test.c",
+        "commands/copy_test.c",
+        "commands/events_test.c",
+        "commands/incidents_test.c",
+        "commands/periods_test.c",
+        "commands/scratch_test.c",
+        "commands/source_test.c",
+        "extract/backup_test.c",
+        "extract/merge_test.c",
+        "prune/prune_test.c",
+        "read/fetcher_test.c",
+        "read/reader_test.c",
     ],
-)
-
-torc_unit_test(
-    name = "incidents_test",
-    deps = ["//admin/history/commands"],
-)
-
-torc_unit_test(
-    name = "times_test",
-    deps = ["//admin/history/time"],
+    deps = [
+        ":fixture",
+        "//admin/history/commands",
+        "//admin/history/prune",
+    ],
 )

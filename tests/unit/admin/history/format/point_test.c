@@ -1,6 +1,7 @@
+#include "admin/history/format/point.h"
+
 #include <criterion/criterion.h>
 
-#include "admin/history/format/point.h"
 #include "base/hash.h"
 #include "tests/lib/counting.h"
 #include "tests/unit/admin/history/model.h"
@@ -21,7 +22,7 @@ static void finish(void)
     model_fini(&model);
 }
 
-TestSuite(admin_history_format, .init = start, .fini = finish);
+TestSuite(admin_history_point, .init = start, .fini = finish);
 
 static struct admin_history_point point_get(uint64_t number)
 {
@@ -52,7 +53,7 @@ static bool is_models(const struct admin_history_state *a)
 }
 
 /* One reader begins at the first point, and another at a whole one. Neither keeps objects that no image uses. */
-Test(admin_history_format, points_give_the_state_of_the_recorder)
+Test(admin_history_point, points_give_the_state_of_the_recorder)
 {
     struct counting counting;
     struct admin_history_state early, late;
@@ -75,7 +76,7 @@ Test(admin_history_format, points_give_the_state_of_the_recorder)
 }
 
 /* An idle cluster makes 600,000 such points in a week. */
-Test(admin_history_format, a_point_without_changes_is_small)
+Test(admin_history_point, a_point_without_changes_is_small)
 {
     struct admin_history_state before, after;
     admin_history_state_init(&before, base_allocator_system());
@@ -95,7 +96,7 @@ Test(admin_history_format, a_point_without_changes_is_small)
 }
 
 /* That holds for each bit of a whole point, and for each shorter size. */
-Test(admin_history_format, every_byte_is_under_a_checksum)
+Test(admin_history_point, every_byte_is_under_a_checksum)
 {
     struct admin_history_point point;
     for (int i = 0; i < 200; i++)
@@ -117,7 +118,7 @@ Test(admin_history_format, every_byte_is_under_a_checksum)
 }
 
 /* A later format keeps the first 16 bytes and the checksum of the front. */
-Test(admin_history_format, a_later_format_is_no_damage)
+Test(admin_history_point, a_later_format_is_no_damage)
 {
     model_step(&model, (struct model_wish){.writes = 3});
     struct admin_history_point point = point_get(1);
@@ -138,7 +139,7 @@ static bool object_hash(void *context, const char *name, uint64_t size)
 }
 
 /* Stored archives have these names and bytes. Other ones need a new number of the format. */
-Test(admin_history_format, the_bytes_of_format_1_stay)
+Test(admin_history_point, the_bytes_of_format_1_stay)
 {
     uint64_t hash = 0;
     for (int i = 0; i < 210; i++)
@@ -147,56 +148,4 @@ Test(admin_history_format, the_bytes_of_format_1_stay)
                                     object_hash, &hash),
                  ADMIN_OBJECTS_OK);
     cr_assert_eq(hash, UINT64_C(0x0db6f9b3fff18a41), "%llx", (unsigned long long)hash);
-}
-
-/* Objects may end inside a row's head, and a row may span many. */
-Test(admin_history_format, rows_survive_objects_of_any_size)
-{
-    for (size_t size = 1; size < 60; size++) {
-        struct admin_history_packer packer;
-        struct admin_history_unpacker unpacker;
-        struct admin_history_object object;
-        struct base_bytes part;
-        struct model_row made;
-        struct move_row row;
-        uint64_t version = 0;
-        admin_history_packer_init(&packer, base_allocator_system(), 1, 1, 0);
-        admin_history_unpacker_init(&unpacker, base_allocator_system());
-        packer.object_size = size;
-        for (unsigned i = 0; i < 12; i++) {
-            model_row_make(i, i, &made);
-            admin_history_packer_add(&packer, &made.row);
-            while (admin_history_packer_take(&packer, i < 11 ? size : 0, &object, &part)) {
-                cr_assert(part.size <= size && admin_history_object_matches(&object, part));
-                admin_history_unpacker_feed(&unpacker, part);
-                while (admin_history_unpacker_next(&unpacker, &row) == TORC_OK)
-                    cr_assert_eq(model_row_check(&row), version++);
-            }
-        }
-        cr_assert(version == 12 && admin_history_unpacker_is_between_rows(&unpacker));
-        cr_assert(packer.changed_keys == 12 && packer.deleted_keys == 1);
-        admin_history_unpacker_fini(&unpacker);
-        admin_history_packer_fini(&packer);
-    }
-}
-
-/* Pruning deletes by names, so it must not take another file for an object. */
-Test(admin_history_format, only_exact_names_are_read)
-{
-    static const char *const others[] = {
-        "points/000000081/000000081234.tmp", "points/000000080/000000081234",
-        "points/000000000/000000000000",     "points/000000081/00000008123",
-        "points/000000081/00000008123a",     "point"};
-    const struct admin_history_object object = {81234, UINT64_MAX, 3, 1 << 24, 0, 0};
-    struct admin_history_object read;
-    struct admin_history_kept kept;
-    uint64_t number;
-    cr_assert_str_eq(admin_history_point_name(81234).text, "points/000000081/000000081234");
-    cr_assert(admin_history_point_name_read(admin_history_point_name(81234).text, &number));
-    cr_assert_eq(number, 81234);
-    cr_assert(admin_history_object_name_read(admin_history_object_name(&object).text, &read));
-    cr_assert_arr_eq(&read, &object, sizeof(read));
-    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
-        cr_assert_not(admin_history_point_name_read(others[i], &number), "%s", others[i]);
-    cr_assert_not(admin_history_kept_name_read("kept/000000000005-000000000006", &kept));
 }

@@ -2,7 +2,6 @@
 
 #include <criterion/criterion.h>
 
-#include "admin/history/commands/periods.h"
 #include "base/prng.h"
 
 static struct admin_history_incidents incidents;
@@ -127,22 +126,4 @@ Test(admin_history_incidents, gaps_have_their_causes)
               gaps[0].cause == ADMIN_GAP_PAUSE);
     cr_assert(gaps[1].before.number == 4 && gaps[1].after.number == 6 &&
               gaps[1].cause == ADMIN_GAP_DAMAGE);
-}
-
-Test(admin_history_incidents, periods_fit_a_screen_and_lose_no_point)
-{
-    struct admin_history_periods periods = {.count_max = 15};
-    uint64_t next = 1, deleted = 0;
-    for (int i = 0; i < 3000; i++) {
-        step(2, 2);
-        admin_history_periods_add(&periods, &point);
-    }
-    cr_assert(periods.length_ms == 300000 && periods.count == 11);
-    for (size_t i = 0; i < periods.count; i++) {
-        cr_assert_eq(periods.at[i].first, next);
-        next = periods.at[i].last.number + 1;
-        deleted += periods.at[i].last.deleted_keys;
-    }
-    cr_assert(next == 3001 && deleted == 6000);
-    admin_history_periods_free(&periods);
 }

@@ -13,6 +13,10 @@ torc_unit_test(
 
 torc_unit_test(
     name = "extract_test",
+    srcs = [
+        "extract_keys_test.c",
+        "extract_test.c",
+    ],
     deps = [
         "//admin/backup",
         "//collection",

@@ -45,13 +45,11 @@ static void survey_node(struct admin_caller *caller, size_t index, void *context
         node->reply = torc__wire__access_reply__unpack(NULL, answer.body.size, answer.body.data);
 }
 
-void admin_access_survey(const Torc__Wire__Map *map, bool wants_callers,
-                         struct admin_access_survey *ret_survey)
+static void survey_with(const Torc__Wire__Map *map, const Torc__Wire__AccessRequest *request,
+                        struct admin_access_survey *ret_survey)
 {
-    struct survey_job job = {.survey = ret_survey, .request = TORC__WIRE__ACCESS_REQUEST__INIT};
+    struct survey_job job = {.survey = ret_survey, .request = *request};
     job.request.known_version = UINT64_MAX;
-    job.request.wants_keys = true;
-    job.request.wants_callers = wants_callers;
     ret_survey->count = 0;
     for (size_t i = 0; i < map->n_nodes && i < CLUSTER_MAP_NODES_MAX; i++) {
         const Torc__Wire__Node *node = map->nodes[i];
@@ -61,6 +59,15 @@ void admin_access_survey(const Torc__Wire__Map *map, bool wants_callers,
     }
     const struct wire_id cluster = cluster_of(map);
     admin_ask_each(&cluster, ret_survey->count, survey_node, &job);
+}
+
+void admin_access_survey(const Torc__Wire__Map *map, bool wants_callers,
+                         struct admin_access_survey *ret_survey)
+{
+    Torc__Wire__AccessRequest request = TORC__WIRE__ACCESS_REQUEST__INIT;
+    request.wants_keys = true;
+    request.wants_callers = wants_callers;
+    survey_with(map, &request, ret_survey);
 }
 
 void admin_access_survey_fini(struct admin_access_survey *survey)
@@ -116,11 +123,14 @@ enum torc_status admin_access_check_level(const Torc__Wire__Map *map,
 }
 
 /* Fetches the record of the node with the newest one, if that is newer than `record`. */
-static void fetch_newest(const Torc__Wire__Map *map, struct access_record *record)
+static void fetch_newest(const Torc__Wire__Map *map, bool wants_keys, struct access_record *record)
 {
     struct admin_access_survey survey;
     const struct admin_access_node *newest = NULL;
-    admin_access_survey(map, false, &survey);
+    Torc__Wire__AccessRequest request = TORC__WIRE__ACCESS_REQUEST__INIT;
+    request.known_version = record->version;
+    request.wants_keys = wants_keys;
+    survey_with(map, &request, &survey);
     for (size_t i = 0; i < survey.count; i++) {
         const Torc__Wire__AccessReply *reply = survey.nodes[i].reply;
         if (reply != NULL &&
@@ -129,9 +139,6 @@ static void fetch_newest(const Torc__Wire__Map *map, struct access_record *recor
     }
     const struct wire_id cluster = cluster_of(map);
     struct admin_caller *caller = admin_caller_new(&cluster);
-    Torc__Wire__AccessRequest request = TORC__WIRE__ACCESS_REQUEST__INIT;
-    request.known_version = record->version;
-    request.wants_keys = true;
     struct wire_envelope answer;
     if (newest != NULL && ask(caller, newest, &request, &answer) && answer.payload.size > 0) {
         enum torc_status status = access_record_decode(answer.payload, record);
@@ -141,14 +148,15 @@ static void fetch_newest(const Torc__Wire__Map *map, struct access_record *recor
     admin_access_survey_fini(&survey);
 }
 
-enum torc_status admin_access_read(const Torc__Wire__Map *map, struct access_record *record,
-                                   char ret_text[ADMIN_PLACE_TEXT_SIZE])
+static enum torc_status record_read(const Torc__Wire__Map *map, bool wants_keys,
+                                    struct access_record *record,
+                                    char ret_text[ADMIN_PLACE_TEXT_SIZE])
 {
     uint64_t deadline_ms = admin_now_ms() + PATIENCE_MS;
     if (map->feature_level < CLUSTER_LEVEL_ACCESS)
         return TORC_OK;
-    for (fetch_newest(map, record); record->version < map->access_version;
-         fetch_newest(map, record)) {
+    for (fetch_newest(map, wants_keys, record); record->version < map->access_version;
+         fetch_newest(map, wants_keys, record)) {
         if (admin_now_ms() >= deadline_ms) {
             snprintf(ret_text, ADMIN_PLACE_TEXT_SIZE,
                      "no node that answers has the newest access keys and users; `torc-admin "
@@ -160,6 +168,18 @@ enum torc_status admin_access_read(const Torc__Wire__Map *map, struct access_rec
     return TORC_OK;
 }
 
+enum torc_status admin_access_read(const Torc__Wire__Map *map, struct access_record *record,
+                                   char ret_text[ADMIN_PLACE_TEXT_SIZE])
+{
+    return record_read(map, true /* wants_keys */, record, ret_text);
+}
+
+enum torc_status admin_access_read_users(const Torc__Wire__Map *map, struct access_record *record,
+                                         char ret_text[ADMIN_PLACE_TEXT_SIZE])
+{
+    return record_read(map, false /* wants_keys */, record, ret_text);
+}
+
 /* The change is applied to the tool's copy too. That gives a lower bound of the new version even if the
  * leader dies before any node has told the tool of it. */
 static uint64_t version_after(const Torc__Wire__Map *map, struct access_record *record,
@@ -168,7 +188,7 @@ static uint64_t version_after(const Torc__Wire__Map *map, struct access_record *
     const char *text;
     enum torc_status status = access_change_apply(record, change, &text);
     (void)status; /* Only the leader's outcome counts. */
-    fetch_newest(map, record);
+    fetch_newest(map, true /* wants_keys */, record);
     return record->version;
 }
 

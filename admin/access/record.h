@@ -37,6 +37,9 @@ bool admin_access_await(const Torc__Wire__Map *map, uint64_t version,
  * TORC_TIMEOUT: no node that answers has the map's version. */
 enum torc_status admin_access_read(const Torc__Wire__Map *map, struct access_record *record,
                                    char ret_text[ADMIN_PLACE_TEXT_SIZE]) TORC_MUST_CHECK;
+/* The same without the access keys, so the role `backup` is enough. */
+enum torc_status admin_access_read_users(const Torc__Wire__Map *map, struct access_record *record,
+                                         char ret_text[ADMIN_PLACE_TEXT_SIZE]) TORC_MUST_CHECK;
 
 /*
  * Has the placement group make the change, on whatever version the record has: it sets change->version,

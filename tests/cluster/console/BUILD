@@ -1,5 +1,10 @@
 load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
 
+exports_files(
+    ["browser.py"],
+    visibility = ["//tests/cluster:__subpackages__"],
+)
+
 # Debian's Chromium drives the console of a real cluster.
 sh_test(
     name = "browser_test",

@@ -5,6 +5,12 @@ exports_files(
     visibility = ["//tests/cluster:__subpackages__"],
 )
 
+WATCHERS = [
+    "//monitor:alerts.yml",
+    "//monitor:dashboard.json",
+    "//tests/cluster/console:browser.py",
+]
+
 [
     sh_test(
         name = name,
@@ -27,7 +33,7 @@ exports_files(
         ("kills_test", "kills.py", ["in_a_directory"], ["//tests/cluster/objects:servers"], []),
         ("kills_long_test", "kills.py", ["in_seaweedfs"], ["//tests/cluster/objects:servers"], ["long"]),
         ("absence_test", "absence.py", [], ["//tests/cluster/disk:libsmall_disk.so"], []),
-        ("watching_test", "watching.py", [], ["//monitor:alerts.yml", "//monitor:dashboard.json"], []),
+        ("watching_test", "watching.py", [], WATCHERS, []),
         ("manual_test", "manual.py", [], ["//:README.md", "//docs:packaged"], []),
     ]
 ]

@@ -1,13 +1,17 @@
 #!/usr/bin/python3 -B
-"""`status`, Prometheus and the dashboard follow a history and its standby through the faults of their two tools."""
+"""`status`, the console, Prometheus and the dashboard follow a history and its standby through their faults."""
 
 import json
 import re
 import signal
+import sys
 from pathlib import Path
 
 import recorded
 from recorded import faults, wait_until, watched
+
+sys.path.insert(0, "tests/cluster/console")
+from browser import Browser  # noqa: E402
 
 
 def both_are_well(cluster, standby, prometheus):
@@ -79,6 +83,24 @@ def dashboard_has_the_ages(prometheus):
     assert -1 < newest < 600 and -1 < of_standby < 600 and oldest > 80, (newest, of_standby, oldest)
 
 
+def console_shows(page, cluster, pattern):
+    cluster.start_tool("console", "console")
+    cluster.wait_logged("console", r"/#\w{32}")
+    page.driver.get(re.search(r"http://\S+", cluster.log("console"))[0])
+    wait_until(lambda: re.search(pattern, page.text("#history")), f"the console shows {pattern}")
+    assert page.errors() == []
+
+
+def consoles_show_both(cluster, standby):
+    page = Browser(cluster.dir)
+    try:
+        console_shows(page, standby, r"At point \d+ of .*, \d+ s behind")
+        console_shows(page, cluster, r"Restorable from .* until \d+ s ago")
+        page.keep_picture("history")
+    finally:
+        page.driver.quit()
+
+
 def faults_are_shown(cluster):
     cluster.create(count=1, shards=2)
     with recorded.another() as standby:
@@ -92,6 +114,7 @@ def faults_are_shown(cluster):
         dead_tools(cluster, standby, prometheus)
         both_are_well(cluster, standby, prometheus)
         dashboard_has_the_ages(prometheus)
+        consoles_show_both(cluster, standby)
 
     cluster.admin("history", "stop", expect=0)
     assert cluster.running.pop("recorder").wait(60) == 0

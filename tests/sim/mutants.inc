@@ -287,12 +287,12 @@
 {"CONFIRM_AMNESIAC", "confirm " READS, 3},
 
 /* A history. The seeds are those of runs with --history; the overflow also has --collections, the recovery --recover. */
-{"HISTORY_NO_HOLD", "points", 1},
-{"HISTORY_LAPSED_HOLD_COUNTS", "points", 1},
-{"HISTORY_NO_OVERLAY", "points", 1},
+{"HISTORY_NO_HOLD", "points", 5},
+{"HISTORY_LAPSED_HOLD_COUNTS", "points", 13},
+{"HISTORY_NO_OVERLAY", "points", 4},
 {"HISTORY_OWNERS_JOURNAL_ONLY", "points", 1},
 {"HISTORY_OVERFLOW_IGNORED", "points", 1},
-{"HISTORY_NO_GAP_AFTER_RECOVER", "points", 1},
+{"HISTORY_NO_GAP_AFTER_RECOVER", "points", 10},
 {"HISTORY_JOURNAL_MISSES_WRITE", "points", 1},
 
 /* No run has a standby. The tests of admin/standby find these bugs. */

@@ -57,11 +57,12 @@ enum torc_status cluster_settings_set_limits(struct cluster_map *map,
     }
     if (memcmp(&limits, &map->limits, sizeof(limits)) == 0)
         return TORC_OK;
-    /* A loader has checked its data against the limits. A standby must keep up with those of its source. */
-    if (cluster_map_is_loading(map) &&
-        !(cluster_map_is_standby(map) && cluster_limits_cover(&limits, &map->limits))) {
+    /* A loader has checked its data against the limits. A cluster that follows a source must keep up with that. */
+    bool follows = cluster_map_is_standby(map) || map->settings.mark == WIRE_MARK_FOLLOWS;
+    if (cluster_map_is_loading(map) && !(follows && cluster_limits_cover(&limits, &map->limits))) {
         *ret_text = cluster_map_is_standby(map) ? "the limits of a standby may only rise"
-                                                : CLUSTER_LOADING_TEXT;
+                    : follows ? "the limits may only rise while the cluster follows a Redis"
+                              : CLUSTER_LOADING_TEXT;
         return TORC_CONDITION;
     }
     begin_change(map);

@@ -26,6 +26,8 @@ struct collection_clock {
     uint64_t now_ms;    /* Times to live count from here. */
     uint64_t judged_ms; /* A field has expired if its expiry is not later. At most now_ms. */
     uint64_t ahead_ms;  /* How far the shard's clock is ahead of Unix time. */
+    bool
+        keeps_expired; /* An expiry that has passed is stored like any other, and deletes nothing. */
 
     /* Set by commands. */
     uint64_t until_ms;      /* Their results hold only before this time. 0: for ever. */

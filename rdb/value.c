@@ -127,7 +127,7 @@ static void element_add(struct rdb_reader *reader, struct collection_element ele
         !rdb_reader_has_room(reader, size))
         return;
     reader->has_elements = true;
-    if (unix_ms != 0 && clock != NULL && expiry_ms <= clock->now_ms)
+    if (unix_ms != 0 && clock != NULL && expiry_ms <= clock->now_ms && !clock->keeps_expired)
         return;
     bool is_new = collection_element_put(collection, element);
     if (unix_ms != 0)

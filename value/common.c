@@ -156,7 +156,7 @@ bool value_op_expiry(const struct value_run *run, const struct wire_op *op, int6
 
 bool value_is_past(const struct value_run *run, int64_t ms)
 {
-    return ms <= (int64_t)base_hlc_to_ms(run->clock);
+    return ms <= (int64_t)base_hlc_to_ms(run->clock) && (ms <= 0 || !run->keeps_expired);
 }
 
 /* ---- Costs ---- */

@@ -24,6 +24,8 @@ struct value_run {
     void *context;
     uint64_t clock; /* The time of the operation (base/hlc.h), and the version of what it writes. */
     uint32_t value_size_max;
+    bool
+        keeps_expired; /* An expiry that has passed is stored like any other, and deletes nothing. */
     /* Bytes of values that the answer may still take. The operation lowers it. */
     size_t values_left;
 

@@ -52,6 +52,7 @@ cc_library(
         "changes.h",
         "confirm.h",
         "cover.h",
+        "loader.h",
         "op.h",
         "statistics.h",
         "waits.h",

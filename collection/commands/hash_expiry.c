@@ -219,7 +219,8 @@ static void field_delete(struct collection_run *run, struct collection *hash,
 static int field_expire(struct collection_run *run, const struct request *request,
                         struct base_bytes name)
 {
-    if (request->expiry_ms <= now_of(request->hash)) {
+    const struct collection_clock *clock = request->hash->config.clock;
+    if (request->expiry_ms <= (clock != NULL && clock->keeps_expired ? 0 : now_of(request->hash))) {
         field_delete(run, request->hash, name);
         return DELETED;
     }

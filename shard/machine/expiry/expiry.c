@@ -82,13 +82,14 @@ static enum torc_status removal_run(struct shard_run *run, const struct shard_in
 static enum torc_status items_run(struct shard_run *run, const struct wire_op *op)
 {
     struct shard_index_row item;
-    if (shard_removals_are_off(run->machine))
-        return TORC_OK;
     run->freed.more_shares = op->a;
     /* The leader finds the rows that a full entry leaves, and names them in its next one. */
     for (size_t cursor = 0;
          !shard_entry_is_full(run) && shard_removal_item_next(op->value, &cursor, &item);) {
         bool is_garbage = item.expiry_ms >= SHARD_GARBAGE_MS && base_key_is_page(item.key);
+        if (shard_removals_are_off(run->machine,
+                                   is_garbage ? SHARD_REMOVAL_GARBAGE : SHARD_REMOVAL_KEYS))
+            continue;
         enum torc_status status = removal_run(run, &item);
         if (status != TORC_OK)
             return status;

@@ -37,10 +37,14 @@ void shard_sweep_name(struct shard_needs *needs);
 shard_run_function shard_sweep_run;
 
 /* On a standby, only the source's deletions remove expired keys and garbage. Otherwise a key that the source has
- * extended in time would lose its pages. */
-static inline bool shard_removals_are_off(const struct shard_machine *machine)
+ * extended in time would lose its pages. A Redis sends deletions only for keys, so its follower frees the garbage. */
+static inline bool shard_removals_are_off(const struct shard_machine *machine,
+                                          enum shard_removal_kind kind)
 {
-    return shard_settings_are_standby(&machine->settings) && !TORC_MUTANT(STANDBY_REMOVES_EXPIRED);
+    if (shard_settings_keep_expired(&machine->settings))
+        return kind == SHARD_REMOVAL_KEYS;
+    return kind != SHARD_REMOVAL_SWEEP && shard_settings_are_standby(&machine->settings) &&
+           !TORC_MUTANT(STANDBY_REMOVES_EXPIRED);
 }
 
 #endif /* TORC_SHARD_MACHINE_EXPIRY_EXPIRY_INT_H */

@@ -121,7 +121,7 @@ struct shard_removal_info shard_removal_info(const struct shard_machine *machine
     const struct shard_removal_queue *queue = &machine->queues[kind];
     bool is_garbage = kind == SHARD_REMOVAL_GARBAGE && queue->next_ms != 0;
     uint64_t due_ms = is_garbage ? queue->next_ms - SHARD_GARBAGE_MS : queue->next_ms;
-    bool is_off = kind != SHARD_REMOVAL_SWEEP && shard_removals_are_off(machine);
+    bool is_off = shard_removals_are_off(machine, kind);
     due_ms = is_garbage && due_ms == 0 ? 1 : due_ms;
     return (struct shard_removal_info){
         .due_ms = is_off ? 0 : due_ms,

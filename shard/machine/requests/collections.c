@@ -16,6 +16,7 @@
 #include "ring/token.h"
 #include "shard/machine/requests/requests_int.h"
 #include "shard/machine/rows/pages.h"
+#include "shard/machine/state/settings.h"
 #include "wire/statistics.h"
 
 /* Shares of an entry's work: pages of 2 KiB; a FETCH answers 4 MiB, and its trial reads 1 MiB. */
@@ -121,6 +122,7 @@ static void clock_set(struct opened *opened, struct base_bytes key)
     const struct shard_run *run = opened->run;
     opened->clock.judged_ms = base_hlc_to_ms(shard_expiry_clock(run, key, run->clock));
     opened->clock.now_ms = base_hlc_to_ms(run->stamp);
+    opened->clock.keeps_expired = shard_settings_keep_expired(&run->machine->settings);
 }
 
 /* Whether a read must wait for an entry that moves the group's clock, since a field has expired by the leader's
@@ -386,9 +388,10 @@ static void store_run(struct shard_run *run, const struct wire_op *op, uint64_t 
     bool patches = op->condition == WIRE_IF_VERSION;
     uint64_t expiry_ms = op->expiry_mode == WIRE_EXPIRY_KEEP && row->live ? row->expiry_ms : op->b;
     /* A kept expiry has passed only if an earlier part of a long transaction has locked the key. */
+    uint64_t clock = shard_settings_keep_expired(&run->machine->settings) ? 0 : run->clock;
     bool is_past = op->expiry_mode == WIRE_EXPIRY_ABSOLUTE
-                       ? (int64_t)op->b <= (int64_t)base_hlc_to_ms(run->clock)
-                       : shard_expired(expiry_ms, run->clock);
+                       ? (int64_t)op->b <= (int64_t)base_hlc_to_ms(clock)
+                       : shard_expired(expiry_ms, clock);
     struct collection_bundle bundle;
     if (!collection_bundle_read(op->value, &bundle) ||
         (patches && (!row->live || row->head.size == 0 || row->version != op->a))) {

@@ -1,6 +1,7 @@
 #include "collection/head.h"
 #include "shard/machine/requests/requests_int.h"
 #include "shard/machine/rows/pages.h"
+#include "shard/machine/state/settings.h"
 #include "value/op.h"
 
 /*
@@ -121,6 +122,7 @@ enum torc_status shard_key_op_run(struct shard_run *run, const struct wire_op *o
                               .context = &at,
                               .clock = run->clock,
                               .value_size_max = run->machine->settings.limits.value_size_max,
+                              .keeps_expired = shard_settings_keep_expired(&run->machine->settings),
                               .values_left = run->values_left};
     if (op->type == WIRE_OP_PUT && must_read_old_row(run, token) && value_op_is_blind(&value, op) &&
         row_get(&at, op->key, VALUE_USE_HEAD, &(struct value_row){0}) != VALUE_OK)

@@ -8,6 +8,7 @@
 #include "shard/machine/memory/merge.h"
 #include "shard/machine/requests/requests_int.h"
 #include "shard/machine/rows/pages.h"
+#include "shard/machine/state/settings.h"
 #include "wire/cover.h"
 #include "wire/statistics.h"
 
@@ -251,6 +252,8 @@ static bool found_add(struct shard_walk *walk, uint64_t token, struct base_bytes
 static uint64_t expiry_clock(const struct shard_walk *walk, struct base_bytes key)
 {
     const struct shard_run run = {.machine = walk->machine};
+    if (shard_settings_keep_expired(&walk->machine->settings))
+        return 0;
     return group_has_changed(walk) ? walk->locked_since
                                    : shard_expiry_clock(&run, key, walk->clock);
 }

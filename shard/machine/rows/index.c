@@ -9,6 +9,7 @@
 #include "base/key.h"
 #include "shard/machine/format/sums.h"
 #include "shard/machine/rows/rows_int.h"
+#include "shard/machine/state/settings.h"
 
 /* ---- When keys expire ---- */
 
@@ -16,6 +17,8 @@ uint64_t shard_expiry_clock(const struct shard_run *run, struct base_bytes key, 
 {
     const struct txn_locks *locks = txn_participant_locks(run->machine->participant);
     uint64_t since;
+    if (shard_settings_keep_expired(&run->machine->settings))
+        return 0;
     return txn_locks_since(locks, key, &since) && since < clock ? since : clock;
 }
 

@@ -1,6 +1,7 @@
 #include "base/key.h"
 #include "base/mutant.h"
 #include "shard/machine/rows/split_rows.h"
+#include "shard/machine/state/settings.h"
 
 static struct base_bytes data_key(struct shard_machine *machine, uint64_t token,
                                   struct base_bytes key)
@@ -311,11 +312,11 @@ static void row_put(struct shard_run *run, uint64_t token, struct base_bytes key
     TORC_ASSERT(machine->value.capacity >= SHARD_DATA_HEAD_SIZE + value_size);
     /* Below level 7 a PREPARE may run into the millisecond in which a key expires that it has
      * written. An operation that keeps this expiry then leaves a key that is gone at once. */
-    if (run->tentative != NULL && shard_expired(expiry_ms, run->clock)) {
+    if (shard_expired(expiry_ms, run->clock) && !shard_settings_keep_expired(&machine->settings)) {
+        TORC_ASSERT(run->tentative != NULL);
         shard_row_delete(run, token, key, old);
         return;
     }
-    TORC_ASSERT(expiry_ms == 0 || !shard_expired(expiry_ms, run->clock));
     shard_data_head_write(machine->value.data, run->clock, expiry_ms);
     uint64_t due_ms = expiry_ms;
     if (is_head) {

@@ -84,7 +84,7 @@ static inline bool shard_expired(uint64_t expiry_ms, uint64_t clock)
 
 /* Returns the time that decides whether the key has expired. While the key is locked, that is the
  * time of its lock: the key must not disappear before the transaction that has read it ends
- * (docs/understand/time.md, "Expiry"). */
+ * (docs/understand/time.md, "Expiry"). It is 0 while the group keeps expired keys. */
 uint64_t shard_expiry_clock(const struct shard_run *run, struct base_bytes key, uint64_t clock);
 
 void shard_index_put(struct shard_run *run, uint64_t expiry_ms, uint64_t token,

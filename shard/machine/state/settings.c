@@ -1,6 +1,7 @@
 #include "shard/machine/state/settings.h"
 
 #include "shard/machine/state/state_int.h"
+#include "wire/loader.h"
 
 enum torc_status shard_settings_open(struct shard_machine *machine)
 {
@@ -87,8 +88,8 @@ static bool only_locks(const struct wire_op *op)
            (op->type == empty.type && op->condition == empty.condition && op->a == empty.a);
 }
 
-bool shard_standby_refuses(const struct shard_settings *settings,
-                           const struct wire_request *request)
+static bool standby_refuses(const struct shard_settings *settings,
+                            const struct wire_request *request)
 {
     bool is_loader = wire_client_is_loader(request->client);
     if (!is_loader && settings->mark != WIRE_MARK_PAUSED)
@@ -99,4 +100,14 @@ bool shard_standby_refuses(const struct shard_settings *settings,
             return true;
     }
     return false;
+}
+
+bool shard_mark_refuses(const struct shard_settings *settings, const struct wire_request *request,
+                        bool writes)
+{
+    if (shard_settings_are_standby(settings))
+        return standby_refuses(settings, request);
+    return !wire_client_is_loader(request->client) ||
+           (settings->mark == WIRE_MARK_FOLLOWS && writes &&
+            !wire_loader_has_version(request->client, settings->version));
 }

@@ -31,9 +31,16 @@ static inline bool shard_settings_are_standby(const struct shard_settings *setti
     return settings->mark == WIRE_MARK_STANDBY || settings->mark == WIRE_MARK_PAUSED;
 }
 
+/* Whether no key and no field expires. The cluster then lags behind a Redis, which may have extended any expiry
+ * already, and which sends a deletion for each one that has passed. */
+static inline bool shard_settings_keep_expired(const struct shard_settings *settings)
+{
+    return settings->mark == WIRE_MARK_FOLLOWS;
+}
+
 /* For shard_settings_refuse. */
-bool shard_standby_refuses(const struct shard_settings *settings,
-                           const struct wire_request *request);
+bool shard_mark_refuses(const struct shard_settings *settings, const struct wire_request *request,
+                        bool writes);
 
 /* Returns true if the loading mark keeps the request out. Without the mark, a loader's writes are
  * kept out: a late copy of one could replace what a client has written since. */
@@ -42,8 +49,7 @@ static inline bool shard_settings_refuse(const struct shard_settings *settings,
 {
     if (!settings->is_loading)
         return wire_client_is_loader(request->client) && writes;
-    return shard_settings_are_standby(settings) ? shard_standby_refuses(settings, request)
-                                                : !wire_client_is_loader(request->client);
+    return shard_mark_refuses(settings, request, writes);
 }
 
 #endif /* TORC_SHARD_MACHINE_STATE_SETTINGS_H */

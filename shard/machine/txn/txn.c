@@ -1,6 +1,7 @@
 #include "shard/machine/txn/txn.h"
 
 #include "base/mutant.h"
+#include "shard/machine/state/settings.h"
 #include "shard/machine/txn/txn_int.h"
 
 /*
@@ -170,6 +171,7 @@ static enum torc_status prepare_evaluate(struct shard_run *run,
     } else if (fate == SHARD_REQUEST_REFUSED || !is_done(answer)) {
         prepare_outcome(run, &entry->attempt, TXN_PREPARE_REFUSED, answer);
     } else if (tentative.read_overdue && shard_is_guarded(machine) &&
+               !shard_settings_keep_expired(&machine->settings) &&
                !TORC_MUTANT(OVERDUE_KEY_SHARED)) {
         /* A lock of this time would not keep the key, which would vanish under the attempt when the
          * earlier locks go. A lock of the earlier time would let readers keep it alive for ever. */

@@ -16,9 +16,12 @@ static bool rows_fit(const struct shard_machine *machine, const struct move_entr
 {
     unsigned vnode_bits = machine->config.vnode_bits;
     struct move_row row;
+    /* A group that keeps expired keys writes rows after their expiries, and these outlast its mark. */
+    bool may_be_late = machine->state.level >= SHARD_LEVEL_HISTORY;
     for (size_t cursor = 0; move_row_next(entry->rows, &cursor, &row);) {
         if (ring_vnode(ring_token(row.key, vnode_bits), vnode_bits) != entry->vnode ||
-            shard_expired(row.expiry_ms, row.version) || (row.is_head && row.value.size == 0))
+            (shard_expired(row.expiry_ms, row.version) && !may_be_late) ||
+            (row.is_head && row.value.size == 0))
             return false;
     }
     return true;

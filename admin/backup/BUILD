@@ -34,6 +34,7 @@ cc_library(
         exclude = ["archive*.h"],
     ),
     visibility = [
+        "//admin/follow:__pkg__",
         "//admin/history:__subpackages__",
         "//admin/redis:__pkg__",
         "//admin/source:__pkg__",

@@ -25,7 +25,9 @@ struct torc *admin_handle_open(const struct cluster_map *map, bool is_loader, ui
         options.key_rollout = admin_keys()->rollout;
     }
     struct torc *torc;
-    if (libtorc_open(&options, is_loader, text, &torc) != TORC_OK) {
+    bool follows = is_loader && map->settings.mark == WIRE_MARK_FOLLOWS;
+    const struct libtorc_tool tool = {is_loader, follows ? map->settings.version : 0};
+    if (libtorc_open(&options, tool, text, &torc) != TORC_OK) {
         admin_fail("the cluster cannot be reached: %s", text);
         return NULL;
     }

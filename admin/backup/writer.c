@@ -213,6 +213,11 @@ bool admin_writer_put(void *context, const struct admin_record *record)
     return !is_part || flush(writer, 0);
 }
 
+bool admin_writer_flush(struct admin_writer *writer)
+{
+    return flush(writer, 0);
+}
+
 bool admin_writer_count(struct admin_writer *writer, uint64_t *ret_count)
 {
     const struct torc_call_options options = {.struct_size = sizeof(options),

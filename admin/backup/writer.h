@@ -18,7 +18,9 @@ struct admin_writer *admin_writer_new(const struct admin_view *view);
 void admin_writer_free(struct admin_writer *writer);
 /* Is an admin_record_taker, with the writer as its context. No key may come twice, except in parts. */
 bool admin_writer_put(void *context, const struct admin_record *record);
-/* Waits until every key is acknowledged, and counts the keys of the cluster. */
+/* Waits until every key is acknowledged. */
+bool admin_writer_flush(struct admin_writer *writer);
+/* Does the same, and counts the keys of the cluster. */
 bool admin_writer_count(struct admin_writer *writer, uint64_t *ret_count);
 
 /* Makes a STORE of a part ready for the shard that owns its key. A shard converts the expiry of a key to its

@@ -13,6 +13,7 @@ cc_library(
         "//admin/config:__pkg__",
         "//admin/console:__pkg__",
         "//admin/cut:__pkg__",
+        "//admin/follow:__pkg__",
         "//admin/grow:__pkg__",
         "//admin/history:__subpackages__",
         "//admin/hot:__pkg__",

@@ -7,12 +7,18 @@
 #include <stdbool.h>
 #include <string.h>
 
-/* The source of an import begins so. Any other is that of a restore. */
+/* The source of an import of files begins so. */
 #define ADMIN_MARK_OF_IMPORT "RDB data "
 
 static inline bool admin_mark_is_of_import(const char *source)
 {
     return strncmp(source, ADMIN_MARK_OF_IMPORT, sizeof(ADMIN_MARK_OF_IMPORT) - 1) == 0;
+}
+
+/* The source of `import --follow` is an address. Any other is that of a restore. */
+static inline bool admin_mark_is_of_follower(const char *source)
+{
+    return strncmp(source, "redis://", 8) == 0 || strncmp(source, "rediss://", 9) == 0;
 }
 
 struct admin_mark_words {
@@ -21,6 +27,8 @@ struct admin_mark_words {
 
 static inline struct admin_mark_words admin_mark_words(const char *source)
 {
+    if (admin_mark_is_of_follower(source))
+        return (struct admin_mark_words){"import", "address and spool"};
     return admin_mark_is_of_import(source) ? (struct admin_mark_words){"import", "files"}
                                            : (struct admin_mark_words){"restore", "backup"};
 }

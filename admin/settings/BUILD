@@ -7,6 +7,7 @@ cc_library(
     hdrs = glob(["*.h"]),
     visibility = [
         "//admin/backup:__pkg__",
+        "//admin/follow:__pkg__",
         "//admin/history:__subpackages__",
         "//admin/redis:__pkg__",
         "//admin/standby:__pkg__",

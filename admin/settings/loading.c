@@ -29,6 +29,10 @@ int admin_loading_refuse(const char *source, const char *undone)
             "the cluster is a standby, so nothing was %s. `torc-admin standby promote` "
             "makes it an ordinary cluster",
             undone);
+    if (admin_mark_is_of_follower(source))
+        return admin_fail("the cluster follows %s, so nothing was %s. End that with `torc-admin "
+                          "import --finish`, or give it up with `torc-admin loading end`",
+                          source, undone);
     const struct admin_mark_words words = admin_mark_words(source);
     return admin_fail("the %s of %s has not ended, so nothing was %s. Finish it with the same %s, "
                       "or give it up with `torc-admin loading end`",

@@ -14,6 +14,7 @@ cc_library(
     ],
     copts = TORC_CORE_COPTS,
     visibility = [
+        "//admin/follow:__pkg__",
         "//router:__pkg__",
         "//router/libtorc:__pkg__",
         "//tests:__subpackages__",

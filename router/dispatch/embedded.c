@@ -74,7 +74,7 @@ struct router *router_embedded_new(const struct base_allocator *allocator,
 {
     struct embedded *embedded = base_alloc_zero(allocator, sizeof(*embedded));
     struct router *router = &embedded->router;
-    TORC_ASSERT(config->script_memory_max == 0);
+    TORC_ASSERT(config->script_memory_max == 0 || wire_client_is_loader(config->courier.client));
     /* With SLOWLOG the courier asks for explanations, and nodes take the process for a router. */
     TORC_ASSERT(config->slowlog_slower_than_us < 0);
     router->courier = courier;

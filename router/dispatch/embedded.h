@@ -22,7 +22,8 @@ enum router_embedded_traits {
 /*
  * Whether an embedded router runs the command. There must be at least one word. TORC_INVALID: the command is
  * unknown, or the number of its words is wrong. TORC_UNSUPPORTED: it is no command on keys. The error was then
- * appended to `error`. No other command may reach the router, but MULTI and EXEC.
+ * appended to `error`. No other command may reach the router, but MULTI and EXEC, and a loader's SELECT
+ * and FUNCTION.
  */
 enum torc_status router_embedded_check(const struct base_bytes *words, size_t word_count,
                                        struct base_builder *error,
@@ -31,7 +32,7 @@ enum torc_status router_embedded_check(const struct base_bytes *words, size_t wo
 /* ---- The router ---- */
 
 /* Makes a router within a turn of the courier. Borrows the allocator, the courier and the relay for its life.
- * config->script_memory_max must be 0. The owner of the courier hands the router's outcomes to the sink. */
+ * config->script_memory_max must be 0, except for a loader. The owner of the courier hands the router's outcomes to the sink. */
 struct router *router_embedded_new(const struct base_allocator *allocator,
                                    const struct router_config *config,
                                    struct router_courier *courier, struct router_relay *relay,
@@ -42,7 +43,7 @@ void router_embedded_free(struct router *router);
 struct router_embedded_session {
     uint8_t database;
     bool writes;               /* The router does not close the connection to save memory. */
-    struct base_bytes watches; /* From router_embedded_watches, or empty. */
+    struct base_bytes watches; /* From router_embedded_watches, a loader's guard, or empty. */
 };
 
 /* Makes an idle connection ready for the next commands, which get replies of RESP3. */

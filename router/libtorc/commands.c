@@ -75,11 +75,37 @@ static void command_append(struct base_builder *out, struct torc_words command)
         router_reply_bulk(out, bytes_of(command.words[i]));
 }
 
+static const char multi[] = "*1\r\n$5\r\nMULTI\r\n", exec[] = "*1\r\n$4\r\nEXEC\r\n";
+
+/* Frees `out`, which has the watches and then the commands. */
+static struct libtorc_call *call_of(struct base_builder *out, bool writes,
+                                    struct libtorc_commands commands)
+{
+    struct libtorc_call *call = libtorc_call_new(base_builder_bytes(out), 0 /* operations */);
+    base_builder_fini(out);
+    call->writes = writes;
+    call->commands = base_alloc(base_allocator_system(), sizeof(*call->commands));
+    *call->commands = commands;
+    call->commands->engine_type = &libtorc_engine_type;
+    return call;
+}
+
+struct libtorc_call *libtorc_commands_guarded(const struct wire_op *guard, struct base_bytes resp)
+{
+    struct base_builder out = base_builder_empty(base_allocator_system());
+    router_ops_append(&out, guard);
+    size_t guard_size = out.size;
+    base_builder_text(&out, multi);
+    base_builder_append(&out, resp);
+    base_builder_text(&out, exec);
+    return call_of(&out, true /* writes */,
+                   (struct libtorc_commands){.watches_size = guard_size, .is_exec = true});
+}
+
 enum torc_status libtorc_commands_call(const struct torc_words *commands, size_t count,
                                        bool is_exec, const struct torc_command_options *options,
                                        struct base_builder *error, struct libtorc_call **ret_call)
 {
-    static const char multi[] = "*1\r\n$5\r\nMULTI\r\n", exec[] = "*1\r\n$4\r\nEXEC\r\n";
     const struct base_allocator *allocator = base_allocator_system();
     struct torc_command_options read;
     size_t size = sizeof(multi) + sizeof(exec);
@@ -104,19 +130,14 @@ enum torc_status libtorc_commands_call(const struct torc_words *commands, size_t
         command_append(&out, commands[i]);
     base_builder_text(&out, is_exec ? exec : "");
 
-    struct libtorc_call *call = libtorc_call_new(base_builder_bytes(&out), 0 /* operations */);
-    base_builder_fini(&out);
-    call->writes = (traits & ROUTER_EMBEDDED_WRITES) != 0;
-    call->commands = base_alloc(allocator, sizeof(*call->commands));
-    *call->commands = (struct libtorc_commands){
-        .engine_type = &libtorc_engine_type,
-        .watches_size = watches.size,
-        .database = (uint8_t)read.database,
-        .is_exec = is_exec,
-        .is_watch = (traits & ROUTER_EMBEDDED_WATCHES) != 0,
-        .blocks = !is_exec && (traits & ROUTER_EMBEDDED_BLOCKS) != 0,
-        .tag = read.tag,
-    };
-    *ret_call = call;
+    *ret_call = call_of(&out, (traits & ROUTER_EMBEDDED_WRITES) != 0,
+                        (struct libtorc_commands){
+                            .watches_size = watches.size,
+                            .database = (uint8_t)read.database,
+                            .is_exec = is_exec,
+                            .is_watch = (traits & ROUTER_EMBEDDED_WATCHES) != 0,
+                            .blocks = !is_exec && (traits & ROUTER_EMBEDDED_BLOCKS) != 0,
+                            .tag = read.tag,
+                        });
     return TORC_OK;
 }

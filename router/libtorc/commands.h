@@ -17,5 +17,7 @@ enum torc_status libtorc_commands_call(const struct torc_words *commands, size_t
                                        bool is_exec, const struct torc_command_options *options,
                                        struct base_builder *error,
                                        struct libtorc_call **ret_call) TORC_MUST_CHECK;
+/* Makes the call of libtorc_exec_guarded, likewise without a deadline. */
+struct libtorc_call *libtorc_commands_guarded(const struct wire_op *guard, struct base_bytes resp);
 
 #endif /* TORC_ROUTER_LIBTORC_COMMANDS_H */

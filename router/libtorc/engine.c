@@ -60,6 +60,9 @@ static struct router_config config_of(const struct router_courier_config *courie
         .script_time_max_ms = courier->request_timeout_ms,
         .slowlog_slower_than_us = -1,
     };
+    /* Only torc-admin has loaders, and it is linked with Lua. They load the functions of a Redis. */
+    if (wire_client_is_loader(courier->client))
+        config.script_memory_max = size;
     /* The handle's limit counts calls, and the courier's counts operations. */
     config.courier.inflight_max += OPERATIONS_MAX;
     if (config.courier.inflight_size_max < size)

@@ -199,6 +199,7 @@ static struct torc_reply *reply_of_answer(struct base_bytes ops, uint16_t op_cou
     struct torc_reply *reply = libtorc_reply_new(op_count, answer->results.size);
     uint8_t *at = (uint8_t *)&reply->results[op_count];
     reply->outcome = TORC_HAPPENED;
+    reply->swaps = answer->detail;
     for (uint16_t i = 0; i < op_count; i++) {
         bool more = wire_op_next(&request, &at_op, &op);
         more &= wire_result_next(answer, &at_result, &result);

@@ -19,6 +19,7 @@ cc_library(
     copts = TORC_CORE_COPTS,
     visibility = [
         "//admin/backup:__pkg__",
+        "//admin/follow:__pkg__",
         "//admin/history/commands:__pkg__",
         "//admin/redis:__pkg__",
         "//admin/source:__pkg__",

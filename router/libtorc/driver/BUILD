@@ -16,6 +16,7 @@ cc_library(
         "//router/courier",
         "//router/libtorc:client",
         "//wire:envelope",
+        "//wire:op",
     ],
 )
 
@@ -35,6 +36,7 @@ cc_library(
     linkopts = ["-lpthread"],
     visibility = [
         "//admin/backup:__pkg__",
+        "//admin/follow:__pkg__",
         "//benchmarks:__subpackages__",
         "//devcluster/data:__pkg__",
         "//router/libtorc:__subpackages__",
@@ -57,6 +59,7 @@ cc_library(
     name = "commands",
     srcs = ["commands.c"],
     visibility = [
+        "//admin/follow:__pkg__",
         "//router/libtorc:__subpackages__",
         "//tests:__subpackages__",
     ],

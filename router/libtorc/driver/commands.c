@@ -2,6 +2,7 @@
 #include "router/libtorc/commands.h"
 
 #include "base/assert.h"
+#include "router/libtorc/driver/all_databases.h"
 #include "router/libtorc/driver/handle.h"
 #include "router/libtorc/driver/io.h"
 #include "router/libtorc/reply.h"
@@ -14,17 +15,22 @@ struct asked {
 };
 
 /* The deadline only ends the wait for the first map. Afterwards the router keeps the handle's timeout. */
+static void deadline_set(struct torc *torc, struct libtorc_call *call)
+{
+    uint64_t timeout_us;
+    bool fits = libtorc_handle_timeout(torc, 0 /* that of the handle */, &timeout_us);
+    TORC_ASSERT(fits);
+    call->deadline_us = libtorc_io_now_us() + timeout_us;
+}
+
 static enum torc_status call_make(struct torc *torc, const struct asked *asked,
                                   struct base_builder *error, struct libtorc_call **ret_call)
 {
-    uint64_t timeout_us;
     enum torc_status status = libtorc_commands_call(asked->commands, asked->count, asked->is_exec,
                                                     asked->options, error, ret_call);
     if (status != TORC_OK)
         return libtorc_handle_refuse(torc, status);
-    bool fits = libtorc_handle_timeout(torc, 0 /* that of the handle */, &timeout_us);
-    TORC_ASSERT(fits);
-    (*ret_call)->deadline_us = libtorc_io_now_us() + timeout_us;
+    deadline_set(torc, *ret_call);
     return TORC_OK;
 }
 
@@ -67,6 +73,20 @@ struct torc_reply *torc_exec(struct torc *torc, const struct torc_words *command
                              const struct torc_command_options *options)
 {
     return run(torc, &(struct asked){commands, count, true /* is_exec */, options});
+}
+
+struct torc_reply *libtorc_exec_guarded(struct torc *torc, const struct wire_op *guard,
+                                        struct base_bytes resp)
+{
+    TORC_ASSERT(guard->type == WIRE_OP_PUT && guard->condition != WIRE_IF_ALWAYS);
+    struct libtorc_call *call = libtorc_commands_guarded(guard, resp);
+    deadline_set(torc, call);
+    return libtorc_handle_wait(torc, call);
+}
+
+uint64_t libtorc_reply_swaps(const struct torc_reply *reply)
+{
+    return reply->swaps;
 }
 
 enum torc_status torc_command_submit(struct torc *torc, struct torc_words command,

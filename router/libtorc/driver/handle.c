@@ -267,10 +267,13 @@ static struct torc *torc_new(const struct torc_options *options)
 
 static enum torc_status open_io(struct torc *torc, const struct torc_options *options,
                                 const struct wire_id *cluster, const struct net_keys *keys,
-                                enum libtorc_opener opener, char *text)
+                                const struct libtorc_tool *tool, char *text)
 {
     struct libtorc_io_config config = {
-        .opener = opener,
+        .opener = tool == NULL      ? LIBTORC_PROGRAM
+                  : tool->is_loader ? LIBTORC_LOADER
+                                    : LIBTORC_TOOL,
+        .settings_version = tool != NULL ? tool->settings_version : 0,
         .keys = options->key_file != NULL ? keys : NULL,
         .cluster = *cluster,
         .seeds = (const char *const *)torc->seeds,
@@ -303,7 +306,8 @@ static enum torc_status start_thread(struct torc *torc, char *text)
 }
 
 static enum torc_status open_with(const struct torc_options *options, struct keying *keying,
-                                  enum libtorc_opener opener, char *text, struct torc **ret_torc)
+                                  const struct libtorc_tool *tool, char *text,
+                                  struct torc **ret_torc)
 {
     struct torc_options read;
     struct wire_id cluster;
@@ -317,7 +321,7 @@ static enum torc_status open_with(const struct torc_options *options, struct key
         return TORC_INVALID;
     }
     struct torc *torc = torc_new(&read);
-    enum torc_status status = open_io(torc, &read, &cluster, &keying->keys, opener, text);
+    enum torc_status status = open_io(torc, &read, &cluster, &keying->keys, tool, text);
     if (status == TORC_OK)
         status = start_thread(torc, text);
     if (status != TORC_OK) {
@@ -328,28 +332,29 @@ static enum torc_status open_with(const struct torc_options *options, struct key
     return TORC_OK;
 }
 
-static enum torc_status open_for(const struct torc_options *options, enum libtorc_opener opener,
-                                 char *text, struct torc **ret_torc)
+static enum torc_status open_for(const struct torc_options *options,
+                                 const struct libtorc_tool *tool, char *text,
+                                 struct torc **ret_torc)
 {
     char unwanted[TORC_TEXT_SIZE];
     struct keying *keying = calloc(1, sizeof(*keying));
     TORC_ASSERT(keying != NULL);
     enum torc_status status =
-        open_with(options, keying, opener, text != NULL ? text : unwanted, ret_torc);
+        open_with(options, keying, tool, text != NULL ? text : unwanted, ret_torc);
     explicit_bzero(keying, sizeof(*keying));
     free(keying);
     return status;
 }
 
-enum torc_status libtorc_open(const struct torc_options *options, bool is_loader, char *text,
-                              struct torc **ret_torc)
+enum torc_status libtorc_open(const struct torc_options *options, struct libtorc_tool tool,
+                              char *text, struct torc **ret_torc)
 {
-    return open_for(options, is_loader ? LIBTORC_LOADER : LIBTORC_TOOL, text, ret_torc);
+    return open_for(options, &tool, text, ret_torc);
 }
 
 enum torc_status torc_open(const struct torc_options *options, char *text, struct torc **ret_torc)
 {
-    return open_for(options, LIBTORC_PROGRAM, text, ret_torc);
+    return open_for(options, NULL /* tool */, text, ret_torc);
 }
 
 void torc_close(struct torc *torc)

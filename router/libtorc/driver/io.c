@@ -13,6 +13,7 @@
 #include "router/libtorc/client.h"
 #include "router/libtorc/reply.h"
 #include "wire/dedup.h"
+#include "wire/loader.h"
 
 enum {
     MESSAGE_SIZE_MAX = 64 << 20, /* One message, to a node or from it. */
@@ -300,6 +301,9 @@ static void make_client(struct libtorc_io *io)
     entropy(&config.client, sizeof(config.client));
     if (io->config.opener == LIBTORC_LOADER)
         config.client.high = WIRE_LOADER_HIGH;
+    if (io->config.settings_version != 0)
+        config.client =
+            wire_loader_of_version(io->config.settings_version, (uint32_t)config.client.low);
     entropy(&config.seed, sizeof(config.seed));
     while (io->incarnation == 0)
         entropy(&io->incarnation, sizeof(io->incarnation));

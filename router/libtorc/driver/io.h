@@ -28,6 +28,7 @@ struct libtorc_io_config {
     size_t inflight_size_max;
     const struct net_keys *keys; /* NULL: none. Borrowed only for libtorc_io_new. */
     enum libtorc_opener opener;
+    uint64_t settings_version; /* Not 0: a loader's id names it. */
     /* All three functions run on the loop's thread. `take` returns the new calls, in every turn.
      * False ends the loop, once the client is drained; it must then stay false. */
     bool (*take)(void *context, struct libtorc_list *ret_calls);

@@ -63,13 +63,15 @@ static void want_all(struct router_batch *batch, const struct base_builder *ops)
     struct wire_op op;
     for (size_t cursor = 0; router_ops_next(ops, &cursor, &op);)
         router_workspace_want(&batch->space, router_workspace_row(&batch->space, op.key),
-                              op.type == WIRE_OP_GET ? ROUTER_DEPTH_VALUE : ROUTER_DEPTH_STAT);
+                              op.type == WIRE_OP_GET || op.type == WIRE_OP_PUT ? ROUTER_DEPTH_VALUE
+                                                                               : ROUTER_DEPTH_STAT);
 }
 
 void router_optimistic_begin(struct router_batch *batch)
 {
     router_predictor_begin(batch);
     batch->current = batch->first;
+    batch->space.keeps_expired = router_transaction_is_guarded(batch->first);
     for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
         want_all(batch, &at->watches);
         want_all(batch, &at->last_keys);
@@ -190,9 +192,38 @@ static bool watch_next(const struct router_transaction *transaction, size_t *cur
     return true;
 }
 
+/* The run comes here again after each stop in its first statement. The row is written by then. */
+static bool guard_holds(struct router_batch *batch)
+{
+    struct wire_op guard;
+    bool is_read = router_ops_next(&batch->current->watches, &(size_t){0}, &guard);
+    TORC_ASSERT(is_read && batch->count == 1);
+    if (router_workspace_find(&batch->space, guard.key)->written)
+        return true;
+    if (!router_workspace_holds(&batch->space, &guard))
+        return false;
+    const struct wire_result *result =
+        router_workspace_run(&batch->space, &guard, batch->limits.value_size_max);
+    TORC_ASSERT(result != NULL);
+    return result->kind != WIRE_RESULT_ERROR;
+}
+
+/* Makes the error of a guarded transaction's command its whole reply. */
+static void error_look_for(struct router_transaction *transaction, size_t reply_at)
+{
+    struct base_builder *reply = &transaction->reply;
+    if (transaction->is_void || reply->size == reply_at || reply->data[reply_at] != '-')
+        return;
+    memmove(reply->data, reply->data + reply_at, reply->size - reply_at);
+    reply->size -= reply_at;
+    transaction->is_void = true;
+}
+
 static bool watches_hold(struct router_batch *batch)
 {
     struct base_bytes watch;
+    if (router_transaction_is_guarded(batch->current))
+        return guard_holds(batch);
     if (batch->current->watch_failed)
         return false;
     for (size_t cursor = 0; watch_next(batch->current, &cursor, &watch);) {
@@ -264,6 +295,8 @@ static enum router_progress transaction_run(struct router_batch *batch)
         if (progress != ROUTER_DONE)
             return progress;
         statement->reply_end = transaction->reply.size;
+        if (router_transaction_is_guarded(transaction))
+            error_look_for(transaction, batch->statement == 0 ? 0 : statement[-1].reply_end);
         batch->work++;
     }
     return ROUTER_DONE;

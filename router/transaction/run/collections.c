@@ -86,6 +86,7 @@ static struct router_opened *opened_new(struct router_opening *opening, struct r
         opened->clock.now_ms = now_ms > fields->judged_ms ? now_ms : fields->judged_ms;
         opened->clock.judged_ms = fields->judged_ms;
         opened->clock.ahead_ms = fields->ahead_ms;
+        opened->clock.keeps_expired = batch->space.keeps_expired;
     }
     collection_init(&opened->collection, &config);
     *(opening->first != NULL ? &opening->last->next : &opening->first) = opened;

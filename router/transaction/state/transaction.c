@@ -215,6 +215,10 @@ static void analyse(struct router *router, struct router_transaction *transactio
     for (size_t cursor = 0; router_ops_next(&transaction->watches, &cursor, &watch);) {
         transaction->traits |= ROUTER_IS_CONDITIONAL;
         router_transaction_claim(router, transaction, watch.key);
+        if (router_transaction_is_guarded(transaction)) {
+            transaction->traits |= ROUTER_WRITES | ROUTER_COMPUTES;
+            transaction->batch_count_max = 1; /* Only a whole batch can be without effect. */
+        }
     }
     for (size_t i = 0; i < transaction->statements.count; i++) {
         struct router_statement *statement = &transaction->statements.list[i];

@@ -75,7 +75,7 @@ struct router_claim {
 struct router_transaction {
     struct router_call *call;
     struct router_statements statements;
-    struct base_builder watches; /* Encoded CHECKs. */
+    struct base_builder watches; /* Encoded CHECKs, or one guard (below). */
     bool watch_failed;           /* One of them has failed in the commit of an earlier run. */
     bool is_exec;
     /* For withdrawal.h: its words show that it has takes, and no other writes. Its commit was kept back. */
@@ -185,6 +185,16 @@ static inline bool router_ops_next(const struct base_builder *ops, size_t *curso
                                    struct wire_op *ret_op)
 {
     return wire_op_next(&(struct wire_request){.ops = base_builder_bytes(ops)}, cursor, ret_op);
+}
+
+/*
+ * In the place of its watches, the EXEC of a loader may have a *guard*: a PUT with a condition. The transaction then
+ * has no effect unless the condition holds and all its commands succeed, and the PUT is part of it. A loader's cluster
+ * keeps expired keys, and so does the transaction.
+ */
+static inline bool router_transaction_is_guarded(const struct router_transaction *transaction)
+{
+    return transaction->watches.size > 0 && transaction->watches.data[0] == WIRE_OP_PUT;
 }
 
 /* Whether nodes know WIRE_OP_WATCH. */

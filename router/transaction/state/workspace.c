@@ -415,6 +415,7 @@ const struct wire_result *router_workspace_run(struct router_workspace *space,
                               .context = &at,
                               .clock = at.row->clock,
                               .value_size_max = value_size_max,
+                              .keeps_expired = space->keeps_expired,
                               .values_left = SIZE_MAX};
     enum value_status status = value_op_run(run, op);
     run->context = NULL;

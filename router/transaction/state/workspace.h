@@ -75,6 +75,7 @@ struct router_workspace {
     size_t copied;             /* Bytes that operations have touched. The caller may reset it. */
     struct base_builder spare; /* Takes the new value of a write, and then keeps the old one. */
     struct value_run run;
+    bool keeps_expired; /* As in `run`, for keys and fields. */
 };
 
 struct router_workspace router_workspace_empty(const struct base_allocator *allocator);

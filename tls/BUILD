@@ -93,3 +93,15 @@ cc_library(
         "//base",
     ],
 )
+
+# The client's side of TLS connections.
+cc_library(
+    name = "client",
+    srcs = ["client.c"],
+    hdrs = ["client.h"],
+    deps = [
+        ":openssl",
+        ":pem",
+        "//base",
+    ],
+)

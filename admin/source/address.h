@@ -59,7 +59,10 @@ struct admin_source {
     char user[ADMIN_SOURCE_USER_SIZE]; /* Empty: the default user. */
     char password[ADMIN_SOURCE_PASSWORD_SIZE]; /* Empty: none. */
     struct tls_client_context *tls;            /* NULL: plain TCP. */
-    const char *tls_name;                      /* NULL: the host. */
+    /* The name that the certificate must have: --source-tls-name, or the host of the address. A server that
+     * admin_source_move has named may have its own host instead. */
+    char tls_name[ADMIN_SOURCE_HOST_SIZE];
+    bool has_moved;
 };
 
 /* Whether an argument is meant as an address, and not as a file: it has "://" or an "@" behind a ":".

@@ -1,6 +1,6 @@
 /*
- * admin/source/checks -- examines a source before it is followed. Only reads: INFO, CONFIG GET, COMMAND INFO
- * and MODULE LIST.
+ * admin/source/checks -- examines a source before it is followed. It changes nothing there, and starts no
+ * snapshot.
  */
 #ifndef TORC_ADMIN_SOURCE_CHECKS_H
 #define TORC_ADMIN_SOURCE_CHECKS_H

@@ -1,6 +1,6 @@
 /*
- * admin/source/link -- one blocking connection to a source, on which every wait has a deadline. It prints
- * nothing. One thread at a time may use a link.
+ * admin/source/link -- one blocking connection to a source, on which every wait has a deadline; a name
+ * is looked up within the resolver's own. It prints nothing. One thread at a time may use a link.
  */
 #ifndef TORC_ADMIN_SOURCE_LINK_H
 #define TORC_ADMIN_SOURCE_LINK_H
@@ -34,7 +34,7 @@ const char *admin_source_link_error(const struct admin_source_link *link);
  *     TORC_DENIED       an error: the user lacks the right, or has not logged in
  *     TORC_UNSUPPORTED  an error: the server has no such command
  *     TORC_CONDITION    another error
- *     others            there is no reply, and the link is of no more use. TORC_TOO_LARGE: the reply was
+ *     others            there is no reply, and the link is of no more use. A reply may be TORC_TOO_LARGE
  */
 enum torc_status admin_source_call(struct admin_source_link *link, const struct base_bytes *words,
                                    size_t count,
@@ -64,5 +64,9 @@ enum torc_status admin_source_link_fill(struct admin_source_link *link,
 /* Turns an error that the server has sent for `command` into a status and the link's error, as a call does. */
 enum torc_status admin_source_link_refusal(struct admin_source_link *link, const char *command,
                                            struct base_bytes text);
+/* Sets the link's error to the source's name, a space and this text. Returns the status. */
+enum torc_status admin_source_link_fail(struct admin_source_link *link, enum torc_status status,
+                                        const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
 
 #endif /* TORC_ADMIN_SOURCE_LINK_H */

@@ -11,10 +11,9 @@
 #define TORC_ADMIN_SOURCE_REPLICA_H
 
 #include "admin/source/address.h"
-#include "base/bytes.h"
+#include "admin/source/position.h"
+#include "admin/source/stream.h"
 #include "base/status.h"
-
-enum { ADMIN_SOURCE_ID_SIZE = 41 }; /* A replication id and its NUL. */
 
 struct admin_source_replica; /* Opaque. */
 
@@ -81,12 +80,6 @@ void admin_source_replica_state(struct admin_source_replica *replica,
 const char *admin_source_replica_snapshot_path(const struct admin_source_replica *replica);
 /* Deletes that file, when the cluster has all of it. */
 void admin_source_replica_drop_snapshot(struct admin_source_replica *replica);
-
-struct admin_source_command {
-    const struct base_bytes *words; /* At least one. Valid until the next read or seek. */
-    size_t count;
-    uint64_t end_offset; /* The next command begins here. */
-};
 
 /* Makes the next read begin at the snapshot's offset, or at the end of a command. TORC_NOT_FOUND: the spool
  * does not have that offset. */

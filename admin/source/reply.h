@@ -57,6 +57,15 @@ uint64_t admin_source_info_number(struct base_bytes info, const char *name, uint
 /* Returns one part of a value such as "keys=3,expires=0", or no bytes. */
 struct base_bytes admin_source_info_part(struct base_bytes value, const char *name);
 
+/* ---- Texts ---- */
+
+/* Takes the bytes before the first `separator` off the text, and that byte too. Without one, takes all. */
+struct base_bytes admin_source_split(struct base_bytes *text, char separator);
+bool admin_source_text_is(struct base_bytes text, const char *word);
+/* Takes the prefix off the text. False: the text begins otherwise, and stays as it is. */
+bool admin_source_text_skip(struct base_bytes *text, const char *prefix);
+bool admin_source_text_has(struct base_bytes text, const char *part);
+
 enum { ADMIN_SOURCE_SHOWN_SIZE = 256 };
 /* Writes a server's bytes for a message: cut short, and with '?' for all but printable ASCII. Returns `shown`. */
 const char *admin_source_show(struct base_bytes text, char shown[ADMIN_SOURCE_SHOWN_SIZE]);

@@ -1,0 +1,33 @@
+/*
+ * admin/source/replica_int -- what the caller's side of a replica (replica.c) shares with its threads
+ * (receiver.c).
+ */
+#ifndef TORC_ADMIN_SOURCE_REPLICA_INT_H
+#define TORC_ADMIN_SOURCE_REPLICA_INT_H
+
+#include <pthread.h>
+
+#include "admin/source/replica.h"
+#include "admin/source/spool.h"
+
+enum { ADMIN_SOURCE_PEERS_MAX = 16 };
+
+struct admin_source_shared {
+    const struct admin_source *source;
+    struct admin_source_spool *spool;
+    int cancel_fd; /* Is readable once the threads shall end. */
+
+    pthread_mutex_t mutex;  /* For all below. It is taken before the spool's. */
+    pthread_cond_t changed; /* More of the stream is synced, or the receiver has given up. */
+    struct admin_source_state state; /* Without the facts that the spool knows. */
+    struct admin_source_peer peers[ADMIN_SOURCE_PEERS_MAX]; /* The primary's other replicas. */
+    size_t peer_count;
+    uint64_t current_ms; /* When the watcher last found that the spool had the whole stream. */
+};
+
+/* The bodies of the threads. Both get the struct above. The receiver fills the spool. The watcher asks the
+ * primary for its offset and its replicas, on a connection of its own. */
+void *admin_source_receiver_run(void *context);
+void *admin_source_watcher_run(void *context);
+
+#endif /* TORC_ADMIN_SOURCE_REPLICA_INT_H */

@@ -27,7 +27,7 @@ struct lane {
     struct recorder_values values;
     struct recorder_upload upload;
     bool has_ended;
-    size_t next_task, end_task; /* Those of its node that it has not begun. */
+    size_t next_task, end_task; /* The tasks of its node that have not begun. */
     /* The image that it reads: */
     const struct task *task; /* NULL: none. */
     struct admin_history_image image;
@@ -45,7 +45,7 @@ struct recorder_burst {
     struct recorder_views views;
     uint64_t point, until_us;
     unsigned vnode_bits;
-    struct task *tasks; /* Those of a node follow each other. */
+    struct task *tasks; /* The tasks of a node follow each other. */
     size_t task_count, task_capacity, next_task;
     struct recorder_failure failure;
     struct lane lanes[LANES];

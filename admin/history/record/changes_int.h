@@ -26,7 +26,7 @@ struct recorder_lane {
         size_t taken_at, end_at; /* Places of names. */
         bool has_begun, is_joining;
     } progress;
-    /* Of the journal whose rows are coming: its open row, and the beginning of a record that spans rows. */
+    /* The open row of the journal that is being read, and the beginning of a record that spans rows. */
     struct base_builder open_row, begun;
 };
 

@@ -9,11 +9,12 @@
 
 #include "admin/history/record/recorder.h"
 
-enum recorder_step {                   /* What a part returns when it is asked to go on. */
-                     RECORDER_GOES_ON, /* Call it again. */
-                     RECORDER_WAITS, /* For an answer, a job, or the time that it has given to recorder_wake_at. */
-                     RECORDER_DONE,
-                     RECORDER_FAILED,
+/* A part returns one of these when it is asked to go on. */
+enum recorder_step {
+    RECORDER_GOES_ON, /* Call it again. */
+    RECORDER_WAITS,   /* It waits for an answer, a job, or a time (recorder_wake_at). */
+    RECORDER_DONE,
+    RECORDER_FAILED,
 };
 
 struct recorder_failure {

@@ -57,7 +57,10 @@ static void positions_find(struct recorder_gaps *gaps, uint64_t next_group,
         added_count += shard->id >= next_group;
     }
     /* Shards get their ids in order, so one that has come and gone leaves a hole. */
-    gaps->has_lost_journal |= next_group + added_count != map->next_group;
+    if (next_group + added_count != map->next_group &&
+        !(TORC_MUTANT(HISTORY_NO_GAP_AFTER_RECOVER) &&
+          before->head.recovery != map->recovery.ended))
+        gaps->has_lost_journal = true;
 }
 
 void recorder_gaps_begin(struct recorder_gaps *gaps, struct recorder_survey *survey,
@@ -76,7 +79,6 @@ void recorder_gaps_begin(struct recorder_gaps *gaps, struct recorder_survey *sur
         return;
     }
     positions_find(gaps, next_group, map);
-    gaps->has_lost_journal &= !(has_recovered && TORC_MUTANT(HISTORY_NO_GAP_AFTER_RECOVER));
     journals_judge(gaps);
 }
 

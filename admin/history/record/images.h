@@ -12,7 +12,7 @@ struct recorder_images { /* Set `context` and `owed_ms`, and all else to zero. *
     /* The part of a round that is due. Time and changes add to it, and each image pays its share. */
     uint64_t owed_ms;
     struct recorder_burst *burst; /* NULL: there is none, and all images are listed. */
-    uint64_t point, began_us;     /* Those of the burst. */
+    uint64_t point, began_us;     /* The burst's point, and the time of its cut. */
     bool has_read;
     uint64_t rest_until_us;
     uint64_t last_gap;               /* That of the point before. */

@@ -16,8 +16,8 @@ struct recorder_progress { /* Set `context` and `failing_us`, and all else to ze
     char warned[ADMIN_RECORDER_TEXT_SIZE];
     uint64_t report_at_us;
     uint64_t oldest_ms;
-    const char
-        *slow_phase; /* Set by the recorder: what a try does that takes long. NULL: none does. */
+    /* Set by the recorder: what a try does that takes long. NULL: none does. */
+    const char *slow_phase;
     const char *gap_reason; /* That of the last point. NULL: it has no gap. */
     bool has_lasting_gaps;
     uint64_t tell_gap_at_us;

@@ -13,8 +13,8 @@ struct recorder_reader { /* It is in the context's list, so it must not be moved
     struct recorder_failure *failure;
     uint64_t cut;
     uint32_t node;
-    uint64_t
-        patience_us; /* Set by the caller: the reader fails if the node says nothing for so long. */
+    /* Set by the caller: the reader fails if the node says nothing for so long. */
+    uint64_t patience_us;
 
     enum { RECORDER_READER_IDLE, RECORDER_READER_ASKS, RECORDER_READER_HAS_ANSWER } state;
     Torc__Wire__Backup__Step step;
@@ -23,8 +23,8 @@ struct recorder_reader { /* It is in the context's list, so it must not be moved
     /* GET: the keys from `at` on have no answer yet. The question has `asked_count` of them, in `asked_size` bytes. */
     size_t at, asked_size;
     uint32_t key_count, asked_count, answered_count;
-    uint32_t
-        window; /* Keys that an answer does not cover are sent in vain, so a question has at most so many. */
+    /* Keys that an answer does not cover are sent in vain, so a question has at most so many. */
+    uint32_t window;
     struct base_builder answer;
     struct base_bytes rows; /* The part of the answer that was not given out yet. */
 };

@@ -25,8 +25,8 @@ enum {
     /* Between two points, the recorder looks whether its history was stopped. */
     LOOK_US = 5000000,
     SLOW_TRY_US = 3000000,
-    NOTES_SIZE =
-        16, /* A point's notes: u64 next_group of the cluster map, u64 owed_ms of the images. */
+    /* A point's notes: u64 next_group of the cluster map, u64 owed_ms of the images. */
+    NOTES_SIZE = 16,
 };
 
 /* The questions of admin/cut/instant count from 1 on. */
@@ -42,8 +42,8 @@ struct admin_recorder {
     struct admin_budget budget;
     enum stage stage;
     uint64_t retry_at_us, retry_us, look_at_us;
-    bool
-        waits_for_map; /* No node is asked to hold until a look has brought a map that allows a point. */
+    /* No node is asked to hold until a look has brought a map that allows a point. */
+    bool waits_for_map;
     /* The archive: */
     struct admin_history_state state;
     uint64_t newest, next_group;

@@ -82,11 +82,9 @@ struct admin_recorder_status {
     char failure[ADMIN_RECORDER_TEXT_SIZE]; /* Why the last try has failed. "": it has not. */
     bool has_history; /* The recorder has seen its history in the cluster map. */
     uint64_t points, failed_tries, images;
-    uint64_t
-        gaps; /* The vnodes that have lost their complete changes, apart from a history's first point. */
-    uint64_t
-        mismatches;  /* Those among them whose changes did not add up to the shard's checksum. */
-    uint64_t passes; /* Over the journals. */
+    /* The gaps of single vnodes, apart from those of a history's first point, and the gaps from a wrong checksum. */
+    uint64_t gaps, mismatches;
+    uint64_t passes; /* The passes over the journals. */
 };
 
 struct admin_recorder; /* Opaque. */

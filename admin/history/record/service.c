@@ -24,8 +24,8 @@ enum {
     SINGLE_POINT_MS = 60000,
     RETRY_MS = 1000,
     FLUSH_US = 20000,
-    RIVAL_INTERVALS =
-        2, /* A recorder that stands by takes over when the other has missed so many points. */
+    /* A recorder that stands by takes over when the other has missed so many points. */
+    RIVAL_INTERVALS = 2,
 };
 
 struct service {

@@ -27,9 +27,9 @@ struct recorder_vnode {
     uint32_t shard_at; /* The place of its owner. */
     uint64_t epoch;
     struct shard_sum sums[RECORDER_PARTS];
-    struct shard_sum
-        growth[RECORDER_PARTS]; /* The rows that were read, less those that they replace. */
-    uint64_t overlay_rows;      /* The rows that committed changes add. It wraps around. */
+    /* The rows that were read, less those that they replace. */
+    struct shard_sum growth[RECORDER_PARTS];
+    uint64_t overlay_rows; /* The rows that committed changes add. It wraps around. */
     bool has_gap;
     bool has_mismatch; /* The point may even have wrong rows of it. */
 };
@@ -40,8 +40,8 @@ struct recorder_survey {
     uint64_t clock;                /* The highest of any shard. */
     struct recorder_shard *shards; /* Ascending. */
     size_t shard_count;
-    struct store_batch
-        *committed; /* Its keys are the attempts that a shard has decided to commit. */
+    /* Its keys are the attempts that a shard has decided to commit. */
+    struct store_batch *committed;
     unsigned vnode_bits;
     struct recorder_vnode *vnodes;
 };

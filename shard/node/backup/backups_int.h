@@ -10,8 +10,8 @@
 #include "shard/snapshot/rows.h"
 
 enum {
-    NODE_BACKUPS_MAX =
-        4, /* The limit for the views of backups, for those of recorders, and for audits. */
+    /* The limit for the views of backups, for those of recorders, and for audits. */
+    NODE_BACKUPS_MAX = 4,
     NODE_PIECE_SIZE = 4 << 20, /* A larger row is sent in pieces. */
 };
 
@@ -40,8 +40,8 @@ struct node_backup {
     bool drains_stages;
     bool is_before_fields; /* The tool is older than feature level 18: its HOLD named no limit. */
     bool is_of_recorder;
-    struct base_builder
-        summaries; /* Only for a recorder: the shards that the node led at the HOLD. */
+    /* Only for a recorder: the shards that the node led at the HOLD. */
+    struct base_builder summaries;
     uint64_t used_ms;
     struct node_parked parked; /* It is `get`, if that is set, or else `reading`. */
     struct node_get get;

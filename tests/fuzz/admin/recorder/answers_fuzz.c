@@ -169,8 +169,8 @@ static void map_make(struct cluster_map *map)
     map->next_group = 2;
     map->feature_level = CLUSTER_LEVEL_HISTORY;
     map->settings.history = (struct wire_history){HISTORY, 1 << 20};
-    strcpy(map->settings.archive, "archive");
-    strcpy(map->nodes[0].address, "tcp://127.0.0.1:7380");
+    memcpy(map->settings.archive, "archive", sizeof("archive"));
+    memcpy(map->nodes[0].address, "tcp://127.0.0.1:7380", sizeof("tcp://127.0.0.1:7380"));
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

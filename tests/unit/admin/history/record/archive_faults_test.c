@@ -1,4 +1,6 @@
 /* An archive that is full, gives no answer, or has another writer. */
+#include <stdio.h>
+
 #include "tests/unit/admin/history/record/rig.h"
 
 TestSuite(recorder_archive, .init = rig_set_up, .fini = rig_tear_down);
@@ -9,7 +11,7 @@ static bool fails_when_full(struct admin_record_job *job)
 {
     if (job->kind == ADMIN_RECORD_PUT && rig_row_objects() >= objects_max) {
         job->status = ADMIN_OBJECTS_FAILED;
-        strcpy(job->failure, "no space");
+        snprintf(job->failure, sizeof(job->failure), "no space");
     } else {
         admin_record_job_run(job, rig.objects);
     }
@@ -53,7 +55,7 @@ Test(recorder_archive, images_are_read_again_after_a_failure)
 
 static unsigned commits;
 
-/* Of four puts, the first never happens, and the second loses its answer. Each second get fails. */
+/* One put in four never happens, and the next one loses its answer. Each second get fails. */
 static bool has_unknown_outcomes(struct admin_record_job *job)
 {
     static unsigned gets;

@@ -345,7 +345,7 @@ Test(recorder, the_wrong_archive_is_refused)
     state.head.recovery = 1;
     expect_refusal("after a recovery");
     state.head.cluster[3] ^= 1;
-    expect_refusal("of another cluster");
+    expect_refusal("history of another cluster");
     admin_history_state_fini(&state);
     admin_objects_close(rig.objects);
     rig.objects = admin_objects_memory();

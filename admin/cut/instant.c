@@ -6,7 +6,6 @@
 
 #include "admin/cut/survey.h"
 #include "base/assert.h"
-#include "base/mutant.h"
 #include "cluster/codec.h"
 
 enum {
@@ -345,8 +344,7 @@ static void step_take(struct admin_instant *instant, struct peer *peer,
         payload.size == 4 ? base_get_le32(payload.data) * UINT64_C(1000) : BASE_NEVER;
     if (instant->round == RELEASE && told_us > instant->told_us)
         instant->told_us = told_us;
-    if (result->status != TORC_OK && instant->round != END &&
-        !(TORC_MUTANT(HISTORY_LAPSED_HOLD_COUNTS) && instant->round == RELEASE))
+    if (result->status != TORC_OK && instant->round != END)
         fail(instant,
              result->status == TORC_BUSY ? ADMIN_CUT_LONG_COMMIT
              : instant->round == RELEASE ? ADMIN_CUT_LAPSED

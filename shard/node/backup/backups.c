@@ -335,10 +335,14 @@ uint64_t node_backups_turn(struct node_backups *backups)
         uint64_t unused_ms = backup->is_of_recorder ? RECORDER_UNUSED_MS_MAX : UNUSED_MS_MAX;
         uint64_t end_ms = backup->holds_until_ms != BASE_NEVER ? backup->holds_until_ms
                                                                : backup->used_ms + unused_ms;
-        if (end_ms <= backups->node->now_ms)
+        if (end_ms > backups->node->now_ms) {
+            at_ms = base_earlier(at_ms, end_ms);
+            continue;
+        }
+        end_hold(backups->node, backup);
+        /* Other nodes may not have held yet, so the view of a lapsed hold belongs to no instant. */
+        if (!TORC_MUTANT(HISTORY_LAPSED_HOLD_COUNTS))
             end_backup(backups, backup);
-        else if (end_ms < at_ms)
-            at_ms = end_ms;
     }
     return at_ms;
 }

@@ -37,8 +37,8 @@ enum {
 struct selection {
     rocksdb_t *db;
     struct store_snapshot *snapshot;
-    struct base_bytes keys;       /* Those that were not looked up yet. */
-    struct base_bytes key;        /* The last one that was, */
+    struct base_bytes keys;       /* The keys that were not looked up yet. */
+    struct base_bytes key;        /* The last key that was looked up, */
     rocksdb_pinnableslice_t *row; /* and its row, or NULL. */
     char *error;
     uint8_t copy[];

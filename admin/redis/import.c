@@ -1,32 +1,23 @@
-/*
- * The command `import`. It reads all files once to check them, and a second time to write their keys as
- * `restore` does.
- */
+#include "admin/redis/import.h"
+
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "admin/backup/spool.h"
 #include "admin/backup/writer.h"
 #include "admin/cli/agree.h"
 #include "admin/cli/progress.h"
 #include "admin/cli/report.h"
 #include "admin/client/mark.h"
-#include "admin/client/view.h"
-#include "admin/redis/commands.h"
 #include "admin/redis/holdings.h"
 #include "admin/redis/libraries.h"
 #include "admin/settings/commands.h"
 #include "ring/token.h"
 
-enum { FILES_MAX = 512, MIB = 1 << 20 };
+enum { MIB = 1 << 20 };
 
 struct import {
-    bool overwrite, skips, only_checks, agreed, json;
-    struct admin_rdb files[FILES_MAX];
-    size_t file_count;
-    struct admin_workspace space;
-    struct admin_view view;
+    const struct admin_import_wish *wish;
+    bool is_followed; /* The cluster keeps expired keys, since the source will delete them. */
     struct admin_writer *writer;
     struct admin_holdings holdings;
     struct admin_libraries libraries;
@@ -63,20 +54,21 @@ static enum torc_status files_read(struct import *import, const char *label,
 {
     uint64_t size = 0;
     enum torc_status status = TORC_OK;
-    reading.space = &import->space;
+    reading.space = &import->wish->space;
     reading.key_size_max = import->holdings.key_size_max;
     reading.value_size_max = import->holdings.value_size_max;
     reading.page_size = COLLECTION_PAGE_SIZE;
-    reading.lacks_level_18 = import->view.map.feature_level < CLUSTER_LEVEL_FIELDS;
+    reading.lacks_level_18 = import->wish->view->map.feature_level < CLUSTER_LEVEL_FIELDS;
     reading.advance = advance;
     reading.interrupt = interrupt;
     reading.context = import;
-    for (size_t i = 0; i < import->file_count; i++)
-        size += import->files[i].size;
+    for (size_t i = 0; i < import->wish->file_count; i++)
+        size += import->wish->files[i].size;
     import->earlier_size = import->done_mib = 0;
     admin_progress_start(&import->progress, stderr, label, "MiB", size / MIB);
-    for (import->file = 0; import->file < import->file_count && status == TORC_OK; import->file++) {
-        struct admin_rdb *file = &import->files[import->file];
+    for (import->file = 0; import->file < import->wish->file_count && status == TORC_OK;
+         import->file++) {
+        struct admin_rdb *file = &import->wish->files[import->file];
         uint64_t checksum = file->facts.checksum;
         status = admin_rdb_read(file, &reading);
         if (status == TORC_OK && import->is_surveyed && file->facts.checksum != checksum) {
@@ -99,7 +91,7 @@ static bool entry_count(void *context, const struct rdb_entry *entry, struct bas
     struct admin_libraries *libraries = &import->libraries;
     /* The text of a library is empty if it passes the limit on values. */
     if (entry->lack != RDB_LACK_FUNCTIONS || entry->string.size == 0 ||
-        import->view.map.feature_level < CLUSTER_LEVEL_CACHES)
+        import->wish->view->map.feature_level < CLUSTER_LEVEL_CACHES)
         return admin_holdings_add(&import->holdings, import->file, entry, key);
     if (admin_libraries_add(libraries, entry->string, import->holdings.value_size_max))
         import->holdings.libraries = libraries->count;
@@ -114,22 +106,23 @@ static bool entry_count(void *context, const struct rdb_entry *entry, struct bas
 static void source_name(struct import *import)
 {
     uint64_t sum = 0;
-    for (size_t i = 0; i < import->file_count; i++)
-        sum += import->files[i].facts.checksum;
+    for (size_t i = 0; i < import->wish->file_count; i++)
+        sum += import->wish->files[i].facts.checksum;
     snprintf(import->source, sizeof(import->source),
-             ADMIN_MARK_OF_IMPORT "%016" PRIx64 " (%zu file%s)", sum, import->file_count,
-             import->file_count == 1 ? "" : "s");
+             ADMIN_MARK_OF_IMPORT "%016" PRIx64 " (%zu file%s)", sum, import->wish->file_count,
+             import->wish->file_count == 1 ? "" : "s");
 }
 
 static int survey(struct import *import)
 {
     struct admin_holdings *holdings = &import->holdings;
-    *holdings = (struct admin_holdings){.files = import->files,
-                                        .file_count = import->file_count,
-                                        .key_size_max = import->view.map.limits.key_size_max,
-                                        .value_size_max = import->view.map.limits.value_size_max,
-                                        .now_ms = admin_unix_ms(),
-                                        .names.space = &import->space};
+    *holdings =
+        (struct admin_holdings){.files = import->wish->files,
+                                .file_count = import->wish->file_count,
+                                .key_size_max = import->wish->view->map.limits.key_size_max,
+                                .value_size_max = import->wish->view->map.limits.value_size_max,
+                                .now_ms = import->is_followed ? 0 : admin_unix_ms(),
+                                .names.space = &import->wish->space};
     enum torc_status status =
         files_read(import, "checking", (struct admin_reading){.see = entry_count});
     if (status == TORC_OK)
@@ -139,8 +132,10 @@ static int survey(struct import *import)
         return status == TORC_MALFORMED ? 2 : 1;
     import->is_surveyed = true;
     source_name(import);
-    admin_holdings_print(holdings, import->json ? stderr : stdout);
-    if (holdings->lack_count > 0 && !import->skips)
+    admin_holdings_print(holdings, import->wish->json ? stderr : stdout);
+    if (holdings->lack_count > 0 && import->is_followed)
+        return 2;
+    if (holdings->lack_count > 0 && !import->wish->skips)
         return admin_refuse("torc cannot take all that the files hold, so nothing was imported. "
                             "Change that in Redis and save again, or add --skip-unsupported to "
                             "leave it out");
@@ -175,7 +170,7 @@ static bool gathered_write(void *context, struct collection_item item)
 static bool record_write(void *context, const struct admin_record *record)
 {
     struct import *import = context;
-    const struct cluster_map *map = &import->view.map;
+    const struct cluster_map *map = &import->wish->view->map;
     uint8_t place[sizeof(uint64_t)];
     if (record->continues || record->has_more) {
         admin_progress_show(&import->progress, import->done_mib);
@@ -208,8 +203,8 @@ static bool libraries_write(struct import *import)
 
 static bool keys_write(struct import *import)
 {
-    import->gathered = (struct admin_sorter){.space = &import->space};
-    import->record = base_builder_empty(import->space.allocator);
+    import->gathered = (struct admin_sorter){.space = &import->wish->space};
+    import->record = base_builder_empty(import->wish->space.allocator);
     bool good =
         files_read(import, "importing", (struct admin_reading){.take = record_write}) == TORC_OK &&
         admin_sorter_drain(&import->gathered, gathered_write, import);
@@ -224,16 +219,16 @@ static bool keys_write(struct import *import)
 static int target_check(struct import *import, uint64_t *ret_count)
 {
     char number[ADMIN_NUMBER_SIZE];
-    const struct cluster_map *map = &import->view.map;
+    const struct cluster_map *map = &import->wish->view->map;
     if (map->feature_level < CLUSTER_LEVEL_COLLECTIONS)
         return admin_fail("an import needs feature level %d; run `torc-admin upgrade` first",
                           CLUSTER_LEVEL_COLLECTIONS);
     if (cluster_map_is_loading(map) && !admin_mark_is_of_import(map->settings.loading))
         return admin_loading_refuse(map->settings.loading, "imported");
-    import->writer = admin_writer_new(&import->view);
+    import->writer = admin_writer_new(import->wish->view);
     if (import->writer == NULL || !admin_writer_count(import->writer, ret_count))
         return 1;
-    if (*ret_count > 0 && !import->overwrite && !cluster_map_is_loading(map))
+    if (*ret_count > 0 && !import->wish->overwrite && !cluster_map_is_loading(map))
         return admin_fail("the cluster has %s keys, so nothing was imported. Import into an empty "
                           "cluster, or add --overwrite to write the files' keys over them",
                           admin_count(*ret_count, number));
@@ -243,13 +238,13 @@ static int target_check(struct import *import, uint64_t *ret_count)
 /* Sets the mark. The cluster has served until then, so its keys and limits may have changed. */
 static int clients_exclude(struct import *import, bool resumes)
 {
-    const struct wire_limits *limits = &import->view.map.limits;
+    const struct wire_limits *limits = &import->wish->view->map.limits;
     uint64_t count;
     int code = 0;
-    if (admin_loading_set(&import->view, import->source, true /* begins */) != 0 ||
+    if (admin_loading_set(import->wish->view, import->source, true /* begins */) != 0 ||
         !admin_writer_count(import->writer, &count))
         return 1;
-    if (count > 0 && !import->overwrite && !resumes)
+    if (count > 0 && !import->wish->overwrite && !resumes)
         code = admin_fail("clients have written keys meanwhile, so nothing was imported. Import "
                           "into an empty cluster, or add --overwrite");
     else if (limits->key_size_max != import->holdings.key_size_max ||
@@ -257,7 +252,7 @@ static int clients_exclude(struct import *import, bool resumes)
         code = admin_fail("the cluster's limits have changed meanwhile, so nothing was imported; "
                           "run it again");
     if (code != 0 && !resumes)
-        (void)admin_loading_set(&import->view, import->source, false /* begins */);
+        (void)admin_loading_set(import->wish->view, import->source, false /* begins */);
     return code;
 }
 
@@ -265,12 +260,12 @@ static int clients_exclude(struct import *import, bool resumes)
 static int fill(struct import *import, uint64_t *count)
 {
     char keys[ADMIN_NUMBER_SIZE], number[ADMIN_NUMBER_SIZE], cluster[33];
-    const struct cluster_map *map = &import->view.map;
+    const struct cluster_map *map = &import->wish->view->map;
     const struct admin_holdings *holdings = &import->holdings;
     bool resumes = cluster_map_is_loading(map);
     if (resumes && strcmp(map->settings.loading, import->source) != 0)
         return admin_loading_refuse(map->settings.loading, "imported");
-    fprintf(import->json ? stderr : stdout,
+    fprintf(import->wish->json ? stderr : stdout,
             "%s keys go into cluster %s, which has %s%s.\n"
             "Clients get the error LOADING until the import has ended.\n",
             admin_count(holdings->keys, keys),
@@ -279,11 +274,11 @@ static int fill(struct import *import, uint64_t *count)
             resumes ? " after an interrupted import of these files" : "");
     if (*count > 0 && !resumes)
         fputs("Keys that the files have too lose their present values.\n",
-              import->json ? stderr : stdout);
+              import->wish->json ? stderr : stdout);
     if (holdings->libraries > 0)
         fputs("The functions of the files replace those of the cluster.\n",
-              import->json ? stderr : stdout);
-    if (!admin_agree(import->agreed, "Import them?") || clients_exclude(import, resumes) != 0)
+              import->wish->json ? stderr : stdout);
+    if (!admin_agree(import->wish->agreed, "Import them?") || clients_exclude(import, resumes) != 0)
         return 1;
     if (!libraries_write(import) || !keys_write(import) ||
         !admin_writer_count(import->writer, count))
@@ -291,109 +286,61 @@ static int fill(struct import *import, uint64_t *count)
     if (*count < holdings->lasting)
         return admin_fail("all keys were acknowledged, but the cluster has only %s; run it again",
                           admin_count(*count, number));
-    if (admin_loading_set(&import->view, import->source, false /* begins */) != 0)
+    if (admin_loading_set(import->wish->view, import->source, false /* begins */) != 0)
         return admin_fail("all keys are imported, but clients may still get LOADING; `torc-admin "
                           "loading end` opens the cluster");
-    if (!import->json)
+    if (!import->wish->json)
         printf("Imported. The cluster has %s keys%s.\n", admin_count(*count, number),
                *count < holdings->keys ? "; the others have expired" : "");
     return 0;
 }
 
-static int import_run(struct import *import)
+int admin_import_files(struct admin_import_wish *wish,
+                       int (*fetch)(void *context, struct admin_import_wish *wish), void *context)
 {
+    static struct import import;
     uint64_t count = 0;
-    admin_libraries_init(&import->libraries, import->space.allocator);
-    int code = import->only_checks ? 0 : target_check(import, &count);
+    import = (struct import){.wish = wish};
+    admin_libraries_init(&import.libraries, wish->space.allocator);
+    int code = wish->only_checks ? 0 : target_check(&import, &count);
+    if (code == 0 && fetch != NULL)
+        code = fetch(context, wish);
     if (code == 0)
-        code = survey(import);
-    if (code == 0 && !import->only_checks)
-        code = fill(import, &count);
-    if (import->json && import->is_surveyed) {
-        json_t *json = admin_holdings_json(&import->holdings);
+        code = survey(&import);
+    if (code == 0 && !wish->only_checks)
+        code = fill(&import, &count);
+    if (wish->json && import.is_surveyed) {
+        json_t *json = admin_holdings_json(&import.holdings);
         json_object_set_new(json, "keys",
-                            admin_json_number(code == 0 && !import->only_checks, count));
+                            admin_json_number(code == 0 && !wish->only_checks, count));
         json_object_set_new(json, "error", admin_json_error(code));
         admin_json_print(json);
     }
-    if (import->writer != NULL)
-        admin_writer_free(import->writer);
-    admin_libraries_fini(&import->libraries);
+    if (import.writer != NULL)
+        admin_writer_free(import.writer);
+    admin_libraries_fini(&import.libraries);
     return code;
 }
 
-/* Only the second reading may need a temporary file, and a failure would then leave the mark. */
-static bool workspace_check(const struct admin_workspace *space)
-{
-    FILE *file = admin_spool_file_make(space->dir);
-    if (file == NULL)
-        return admin_workspace_fail(space);
-    fclose(file);
-    return true;
-}
-
-static const struct admin_usage usage = {
-    "torc-admin import FILE... [OPTIONS]",
-    "Fills an empty cluster from RDB files of Redis or Valkey, with all types, databases, "
-    "expiries\n"
-    "and functions. For a Redis Cluster, name one file of each primary. The command first checks\n"
-    "all files, and says what they hold and what torc cannot take. Clients then get the error\n"
-    "LOADING until the end. If the command is interrupted, run it again with the same files.\n"
-    "\n"
-    "Exit status:\n"
-    "  0  all keys are imported, except those that --skip-unsupported leaves out\n"
-    "  1  something did not work, or the answer was not yes; it says what was done\n"
-    "  2  the command line is wrong, or a file is damaged or has what torc cannot take, and\n"
-    "     nothing was written\n"
-    "\n"
-    "Fields of --json: files (path, bytes, rdb_version, server, server_version, saved,\n"
-    "has_checksum), importable (keys), types, databases, expiring, expired, libraries,\n"
-    "hashes_with_expiring_fields, unsupported (kind, count, examples), keys (of the cluster now),\n"
-    "error\n",
-    "  redis-cli -h old-redis --rdb dump.rdb\n"
-    "  torc-admin import dump.rdb --nodes tcp://10.0.1.1:7380\n"
-    "  torc-admin import primary1.rdb primary2.rdb primary3.rdb --check\n",
-    1, FILES_MAX};
-
-int admin_import_main(int argc, char **argv)
+int admin_import_snapshot(const struct admin_import_wish *wish, void (*checked)(void *context),
+                          void *context, uint64_t *ret_keys)
 {
     static struct import import;
-    struct admin_target_options where = {NULL, NULL};
-    const char *dir = getenv("TMPDIR");
-    /* The usual directory for temporary files is often in memory. */
-    import.space = (struct admin_workspace){base_allocator_system(),
-                                            dir != NULL && dir[0] != '\0' ? dir : "/var/tmp",
-                                            ADMIN_WORKSPACE_MEMORY};
-    const struct admin_option options[] = {
-        ADMIN_TARGET_OPTIONS(where),
-        {"--check", ADMIN_OPTION_FLAG, NULL, "only check the files, and say what they hold",
-         &import.only_checks, 0, 0},
-        {"--skip-unsupported", ADMIN_OPTION_FLAG, NULL, "leave out what torc cannot take",
-         &import.skips, 0, 0},
-        {"--overwrite", ADMIN_OPTION_FLAG, NULL,
-         "also if the cluster has keys; those not in the files stay", &import.overwrite, 0, 0},
-        {"--temp-dir", ADMIN_OPTION_TEXT, "DIR",
-         "for the names of keys, and for large collections ($TMPDIR, or /var/tmp)",
-         &import.space.dir, 0, 0},
-        ADMIN_YES_OPTION(import.agreed),
-        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &import.json, 0, 0},
-    };
-    size_t count;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &count);
-    if (code >= 0)
-        return code;
-    while (import.file_count < count &&
-           admin_rdb_open(&import.files[import.file_count], argv[1 + import.file_count]))
-        import.file_count++;
-    code = 2;
-    if (import.file_count == count && workspace_check(&import.space)) {
-        code = admin_view_open(&import.view, &where);
-        if (code == 0)
-            code = import_run(&import);
-        admin_view_close(&import.view);
+    import = (struct import){.wish = wish, .is_followed = true};
+    admin_libraries_init(&import.libraries, wish->space.allocator);
+    int code = survey(&import);
+    if (code == 0) {
+        checked(context);
+        import.writer = admin_writer_new(wish->view);
+        code = import.writer != NULL && libraries_write(&import) && keys_write(&import) &&
+                       admin_writer_flush(import.writer)
+                   ? 0
+                   : 1;
     }
-    for (size_t i = 0; i < import.file_count; i++)
-        admin_rdb_close(&import.files[i]);
+    if (code == 0)
+        *ret_keys = import.holdings.keys + import.holdings.expired;
+    if (import.writer != NULL)
+        admin_writer_free(import.writer);
+    admin_libraries_fini(&import.libraries);
     return code;
 }

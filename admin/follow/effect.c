@@ -1,0 +1,186 @@
+#include "admin/follow/effect.h"
+
+#include "base/assert.h"
+#include "base/hlc.h"
+#include "base/key.h"
+#include "base/number.h"
+#include "base/word.h"
+#include "collection/head.h"
+#include "router/dispatch/commands.h"
+#include "router/dispatch/embedded.h"
+#include "router/resp/reply.h"
+#include "router/resp/resp.h"
+
+enum {
+    WORD_HEAD_SIZE_MAX = 16, /* Its length, and two line ends. */
+    COMMAND_SIZE_MAX = 128 << 20,
+};
+
+static bool is_among(struct base_bytes word, const char *const *names)
+{
+    while (*names != NULL && !base_word_is(word, *names))
+        names++;
+    return *names != NULL;
+}
+
+/* A Redis Cluster sends this name for a key that has migrated to it. */
+static struct base_bytes name_of(struct base_bytes word)
+{
+    return base_word_is(word, "restore-asking") ? base_bytes_text("restore") : word;
+}
+
+static struct admin_effect refuse(struct base_builder *error, const char *reason)
+{
+    base_builder_text(error, reason);
+    return (struct admin_effect){.kind = ADMIN_EFFECT_REFUSED};
+}
+
+static bool databases_read(const struct base_bytes *words, size_t count, uint64_t limit,
+                           struct admin_effect *effect)
+{
+    for (size_t i = 1; i < count; i++) {
+        uint64_t number;
+        if (!base_number_read_unsigned(words[i], &number) || number >= limit)
+            return false;
+        effect->databases[i - 1] = (uint32_t)number;
+    }
+    return true;
+}
+
+static struct admin_effect write_of(const struct base_bytes *words, size_t count,
+                                    struct base_builder *error)
+{
+    static const char *const many_keys[] = {"del", "unlink", "mset", "msetnx", "msetex", NULL};
+    struct admin_effect effect = {.kind = ADMIN_EFFECT_WRITE,
+                                  .key_count = is_among(words[0], many_keys) ? count : 1,
+                                  .size = WORD_HEAD_SIZE_MAX};
+    unsigned traits = 0;
+    for (size_t i = 0; i < count; i++)
+        effect.size += WORD_HEAD_SIZE_MAX + words[i].size;
+    if (count > ROUTER_RESP_ARGS_MAX || effect.size > COMMAND_SIZE_MAX)
+        return refuse(error, "it has more than 1,048,576 words, or more than 128 MiB");
+    if (base_word_is(words[0], "function") || base_word_is(words[0], "restore-asking"))
+        return effect;
+    size_t error_at = error->size;
+    enum torc_status status = router_embedded_check(words, count, error, &traits);
+    error->size = error_at; /* That error quotes values. */
+    if (status == TORC_INVALID)
+        return refuse(error, "torc has no such command");
+    if (status != TORC_OK || (traits & ROUTER_EMBEDDED_WATCHES) != 0)
+        return refuse(error, "it is no write of keys. Scripts must come as their effects, as they "
+                             "do from Redis 5 on");
+    return effect;
+}
+
+struct admin_effect admin_effect_of(const struct base_bytes *words, size_t count,
+                                    struct base_builder *error)
+{
+    /* No client sees the cluster, so a MULTI may be spread over batches, and a message has no receiver. */
+    static const char *const idle[] = {"ping",    "replconf", "multi",  "exec",
+                                       "publish", "spublish", "script", NULL};
+    struct admin_effect effect = {.kind = ADMIN_EFFECT_NONE};
+    TORC_ASSERT(count > 0);
+    if (is_among(words[0], idle))
+        return effect;
+    if (base_word_is(words[0], "flushdb"))
+        return (struct admin_effect){.kind = ADMIN_EFFECT_FLUSHDB};
+    if (base_word_is(words[0], "flushall"))
+        return (struct admin_effect){.kind = ADMIN_EFFECT_FLUSHALL};
+    if (base_word_is(words[0], "select")) {
+        effect.kind = ADMIN_EFFECT_SELECT;
+        return count == 2 && databases_read(words, count, UINT32_MAX, &effect)
+                   ? effect
+                   : refuse(error, "it names no database");
+    }
+    if (!base_word_is(words[0], "swapdb"))
+        return write_of(words, count, error);
+    if (count != 3 || !databases_read(words, count, BASE_DATABASES_MAX, &effect))
+        return refuse(error, "torc has only the databases 0 to 255");
+    if (effect.databases[0] != effect.databases[1])
+        effect.kind = ADMIN_EFFECT_SWAPDB;
+    return effect;
+}
+
+/*
+ * Redis sends a trimming with `~` as an exact one, but leaves its LIMIT in. Replicas ignore that LIMIT, and clients
+ * get an error for it. Returns the index of the word LIMIT, or 0.
+ */
+static size_t limit_find(const struct base_bytes *words, size_t count)
+{
+    static const char *const trims[] = {"xadd", "xtrim", NULL};
+    static const char *const strategies[] = {"maxlen", "minid", NULL};
+    static const char *const flags[] = {"nomkstream", "keepref", "delref", "acked", NULL};
+    for (size_t i = 2; i + 1 < count && is_among(words[0], trims);) {
+        if (base_word_is(words[i], "limit"))
+            return i;
+        if (is_among(words[i], strategies))
+            i += base_word_is(words[i + 1], "=") || base_word_is(words[i + 1], "~") ? 3 : 2;
+        else if (base_word_is(words[i], "idmp"))
+            i += 3;
+        else if (base_word_is(words[i], "idmpauto"))
+            i += 2;
+        else if (is_among(words[i], flags))
+            i++;
+        else
+            break; /* The id of the entry. Its fields follow. */
+    }
+    return 0;
+}
+
+/* Returns the index of the word that is an expiry in Unix milliseconds, or 0. Redis sends all expiries so. */
+static size_t expiry_find(const struct base_bytes *words, size_t count)
+{
+    static const char *const second[] = {"pexpireat", "hpexpireat", "restore", NULL};
+    static const char *const optional[] = {"getex", "hgetex", "hsetex", "increx", NULL};
+    static const char *const comparisons[] = {"ifeq", "ifne", "ifdeq", "ifdne", NULL};
+    uint64_t pairs;
+    size_t i = count;
+    if (is_among(name_of(words[0]), second))
+        return 2;
+    if (base_word_is(words[0], "set"))
+        i = 3;
+    else if (is_among(words[0], optional))
+        i = 2;
+    else if (base_word_is(words[0], "msetex") && count > 1 &&
+             base_number_read_unsigned(words[1], &pairs) && pairs < count)
+        i = 2 + 2 * pairs;
+    for (; i < count && !base_word_is(words[i], "fields");
+         i += is_among(words[i], comparisons) ? 2 : 1) {
+        if (base_word_is(words[i], "pxat"))
+            return i + 1;
+    }
+    return 0;
+}
+
+/* torc's times end sooner than Redis's. A later expiry moves to that end, as it does in the snapshot. */
+static struct base_bytes expiry_limit(struct base_bytes name, struct base_bytes word,
+                                      char text[BASE_NUMBER_SIZE_MAX])
+{
+    const bool is_of_fields = name.data[0] == 'h' || name.data[0] == 'H';
+    const int64_t max_ms = (int64_t)(is_of_fields ? COLLECTION_EXPIRY_MS_MAX : BASE_HLC_MS_MAX);
+    int64_t ms;
+    return base_number_read(word, &ms) && ms > max_ms
+               ? base_bytes_of(text, base_number_write(max_ms, text))
+               : word;
+}
+
+void admin_effect_write(const struct base_bytes *words, size_t count, struct base_builder *out)
+{
+    char text[BASE_NUMBER_SIZE_MAX];
+    const size_t limit = limit_find(words, count), expiry = expiry_find(words, count);
+    router_reply_array(out, limit != 0 ? count - 2 : count);
+    router_reply_bulk(out, name_of(words[0]));
+    for (size_t i = 1; i < count; i++) {
+        if (limit == 0 || i < limit || i > limit + 1)
+            router_reply_bulk(out, i == expiry ? expiry_limit(words[0], words[i], text) : words[i]);
+    }
+}
+
+bool admin_effect_is_known(struct base_bytes name)
+{
+    if (base_word_is(name, "migrate")) /* It comes as a DEL. */
+        return true;
+    const struct router_command *command =
+        router_command_find_full(&router_commands, name_of(name));
+    return command != NULL && command->refusal == NULL;
+}

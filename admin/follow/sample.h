@@ -1,0 +1,32 @@
+/*
+ * admin/follow/sample -- compares some keys of the source with those of the cluster. Only expiries may change the
+ * source meanwhile.
+ */
+#ifndef TORC_ADMIN_FOLLOW_SAMPLE_H
+#define TORC_ADMIN_FOLLOW_SAMPLE_H
+
+#include "admin/follow/site.h"
+#include "admin/source/link.h"
+
+/* What INFO keyspace says. */
+struct admin_keyspace {
+    uint64_t keys[256], key_count;
+    bool has_timed_fields;
+};
+
+struct admin_keyspace admin_keyspace_read(struct base_bytes info);
+
+/*
+ * Compares up to 1,000 keys, for about half a second: their types, expiries and sizes, and some of their content.
+ * After a failure, the site's trouble says what is wrong.
+ *
+ *     TORC_CONDITION  a key differs
+ *     TORC_DENIED     the source's user may not read keys
+ *     TORC_IO         one side has not answered
+ */
+enum torc_status admin_sample_compare(struct admin_follow_site *site,
+                                      struct admin_source_link *link,
+                                      const struct admin_keyspace *keyspace,
+                                      uint64_t *ret_count) TORC_MUST_CHECK;
+
+#endif /* TORC_ADMIN_FOLLOW_SAMPLE_H */

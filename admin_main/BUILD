@@ -15,6 +15,7 @@ cc_library(
         "//admin/cluster",
         "//admin/config",
         "//admin/console",
+        "//admin/follow",
         "//admin/grow",
         "//admin/history/commands",
         "//admin/history/record:commands",

@@ -16,6 +16,7 @@
 #include "admin/cluster/commands.h"
 #include "admin/config/commands.h"
 #include "admin/console/console.h"
+#include "admin/follow/command.h"
 #include "admin/grow/commands.h"
 #include "admin/history/commands/commands.h"
 #include "admin/history/record/commands.h"
@@ -149,7 +150,8 @@ static const struct command commands[] = {
     {"standby promote", "open a standby whose source is lost", admin_standby_promote_main, true},
     {"standby switch", "exchange a cluster and its standby, without a loss",
      admin_standby_switch_main, false},
-    {"import", "FILE...: fill an empty cluster from RDB files of Redis", admin_import_main, true},
+    {"import", "fill an empty cluster from a running Redis, or from RDB files", admin_import_main,
+     true},
     {"export", "BACKUP FILE: write a backup as an RDB file for Redis", admin_export_main, false},
     {"recover", "serve again after a majority is lost for good", admin_recover_main, true},
     {"loading end", "give up an unfinished restore or import", admin_loading_end_main, true},

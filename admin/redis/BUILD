@@ -1,11 +1,12 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 
-# The commands `import` and `export`.
+# Imports RDB files, and has the command `export`.
 cc_library(
     name = "redis",
     srcs = glob(["*.c"]),
     hdrs = glob(["*.h"]),
     visibility = [
+        "//admin/follow:__pkg__",
         "//admin/history:__subpackages__",
         "//admin_main:__pkg__",
         "//tests:__subpackages__",

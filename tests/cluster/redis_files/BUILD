@@ -57,6 +57,7 @@ sh_test(
 exports_files(
     ["servers.py"],
     visibility = [
+        "//tests/cluster/follow:__pkg__",
         "//tests/cluster/functions:__pkg__",
         "//tests/cluster/new_keys:__pkg__",
         "//tests/cluster/streams:__pkg__",

@@ -1,0 +1,56 @@
+load("@rules_cc//cc:defs.bzl", "cc_binary")
+load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+
+DATA = CLUSTER_BINARIES + [
+    "following.py",
+    "//tests/cluster/by_hand:libnames.so",
+    "//tests/cluster/by_hand:processes.py",
+    "//tests/cluster/payloads:samples.py",
+    "//tests/cluster/redis_files:servers.py",
+    "//tests/cluster/users:talk.py",
+]
+
+exports_files(
+    ["following.py"],
+    visibility = ["//tests/cluster:__subpackages__"],
+)
+
+cc_binary(
+    name = "commands",
+    testonly = True,
+    srcs = ["commands.c"],
+    deps = [
+        "//router/dispatch",
+        "//tests/cluster/lib:grammar",
+    ],
+)
+
+# `import --follow` under random writes and kills, with Debian's Redis.
+sh_test(
+    name = "faults_test",
+    size = "medium",
+    srcs = ["faults.py"],
+    data = DATA + [":commands"],
+    tags = ["process"],
+)
+
+# The same for longer, and also with the servers that TORC_REDIS_SERVERS names.
+sh_test(
+    name = "faults_long_test",
+    size = "large",
+    srcs = ["faults.py"],
+    data = DATA + [":commands"],
+    env = {"TORC_FOLLOW_KILLS": "40"},
+    tags = [
+        "long",
+        "process",
+    ],
+)
+
+sh_test(
+    name = "stops_test",
+    size = "medium",
+    srcs = ["stops.py"],
+    data = DATA,
+    tags = ["process"],
+)

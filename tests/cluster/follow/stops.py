@@ -1,0 +1,128 @@
+#!/usr/bin/python3
+"""What makes a follower stop, what makes `--finish` refuse, and how an operator goes on from there."""
+
+import sys
+import threading
+import time
+
+sys.path[:0] = [f"tests/cluster/{name}" for name in ("by_hand", "follow", "payloads", "redis_files", "users")]
+from following import (SOURCE, assert_same, finish, follow_words, follower_end, follower_start,  # noqa: E402
+                       is_closed, source_address, source_start, wait_caught_up)
+from processes import run, wait_until  # noqa: E402
+from servers import admin_json, create, do  # noqa: E402
+from talk import Client, address  # noqa: E402
+
+UNSENT = "redis.set_repl(redis.REPL_NONE) return redis.call(unpack(ARGV))"
+
+
+def error_of(cluster, *words, expect=1):
+    return admin_json(cluster, *words, expect=expect)["error"]
+
+
+def command_lines(cluster, torc):
+    at = source_address(cluster)
+    for words, text in [([], "name an address"), ([at, "--follow"], "needs --spool"), ([at, "a.rdb"], "one address"),
+                        (["a.rdb", "--finish"], "no file"), ([at, "--restart"], "belong to --follow"),
+                        (["--finish", "--pause-writers", "3s"], "at least 10s"),
+                        (follow_words(cluster, "--overwrite")[1:], "only for one snapshot")]:
+        assert text in error_of(cluster, "import", *words, expect=2), words
+    assert "follows no Redis" in error_of(cluster, "import", "--finish")
+
+    # Not even --restart empties an open cluster.
+    assert admin_json(cluster, "import", at, "--yes")["keys"] == torc("DBSIZE") == 100
+    assert "has 100 keys" in error_of(cluster, *follow_words(cluster, "--restart"))
+    assert torc("FLUSHALL") == "OK"
+
+
+def late_extensions(cluster, source):
+    """The cluster has the keys with their short expiries, and learns of the extensions after these."""
+    do(source, [["SET", "extended", 1, "PX", 8000], ["RPUSH", "persisted", 1], ["PEXPIRE", "persisted", 8000]])
+    due = time.monotonic() + 8.2
+    wait_caught_up(cluster)
+    cluster.stop("follower")
+    do(source, [["PEXPIRE", "extended", 10 ** 7], ["INCR", "extended"], ["PERSIST", "persisted"]])
+    assert "another spool" in error_of(cluster, *follow_words(cluster, spool="other"))
+    time.sleep(max(due - time.monotonic(), 0))
+
+
+def large_commands(cluster, source):
+    """A value above the limit stops the follower, which has applied all earlier writes and no later one."""
+    names = [f"many{i}" for i in range(6000)]
+    do(source, [["MSET", *(word for name in names for word in (name, 1))], ["DEL", *names[10:]],
+                ["RPUSH", "long", *range(100000)], ["INCR", "once"], ["SETRANGE", "wide", 9 << 20, "x"],
+                ["INCR", "once"]])
+    follower_start(cluster)
+    error = follower_end(cluster, 1)
+    assert 'SETRANGE "WIDE"' in error.upper() and "torc-admin limits" in error and is_closed(cluster), error
+    pass
+    cluster.admin("limits", "--value-size-max", "14MiB", "--yes", expect=0)
+    follower_start(cluster)
+    wait_caught_up(cluster)
+
+
+def differences(cluster, source):
+    for change, text, undo in [(["SET", "unsent", 1], "keys, and the source", ["DEL", "unsent"]),
+                               (["SET", "tiny", "b"], 'key "tiny" in database 4', ["SET", "tiny", "a"])]:
+        do(source, [["SELECT", 4], ["SET", "tiny", "a"], ["EVAL", UNSENT, 0, *change]])
+        assert text in error_of(cluster, "import", "--finish", "--pause-writers", "1h") and is_closed(cluster)
+        do(source, [["EVAL", UNSENT, 0, *undo], ["SELECT", 0]])  # The pause has ended.
+
+
+def expiries_are_no_writers(cluster, source):
+    do(source, (["SET", f"brief{i}", 1, "PX", 1 + 3 * i] for i in range(1000)))
+    assert finish(cluster)["paused_until_ms"] is None
+    wait_until(lambda: not source("KEYS", "brief*"), "the brief keys have expired")
+
+
+def unknown_command(cluster, source):
+    do(source, [["PFADD", "visitors", 1], ["PFDEBUG", "TODENSE", "visitors"], ["DEL", "key:1"], ["CONFIG", "RESETSTAT"]])
+    error = follower_end(cluster, 1)
+    assert "PFDEBUG" in error and "--restart" in error and is_closed(cluster), error
+    follower_start(cluster, "--restart")
+    wait_caught_up(cluster)
+
+
+def writers(cluster, source, torc):
+    acknowledged = [0]
+
+    def write():
+        client = Client(address(cluster, SOURCE))
+        while isinstance(reply := client("INCR", "steady"), int):
+            acknowledged[0] = reply
+            time.sleep(0.01)
+
+    threading.Thread(target=write, daemon=True).start()
+    wait_until(lambda: acknowledged[0] > 0, "the writer runs")
+    assert "still being written" in error_of(cluster, "import", "--finish") and is_closed(cluster)
+    assert finish(cluster, "--pause-writers", "1h")["paused_until_ms"] > 1000 * time.time() + 3000000
+    wait_until(lambda: not is_closed(cluster), "the router serves")
+    assert torc("GET", "steady") == str(acknowledged[0]) == source("GET", "steady")
+
+
+def with_debians_redis(cluster):
+    torc = create(cluster)
+    source = source_start(cluster, "--proto-max-bulk-len", "512mb")
+    do(source, [["DEBUG", "POPULATE", 100]])
+    command_lines(cluster, torc)
+    follower_start(cluster)
+    wait_caught_up(cluster)
+    pass
+    do(source, [["SET", "flushed", 1], ["FLUSHALL"], ["SWAPDB", 0, 2]])
+    late_extensions(cluster, source)
+    large_commands(cluster, source)
+    differences(cluster, source)
+    expiries_are_no_writers(cluster, source)
+    assert_same(cluster, source)
+    pass
+
+    # A second import finds no position of the first.
+    assert torc("FLUSHALL") == "OK"
+    do(source, [["DEL", "wide", "long"], ["SET", "key:1", 1]])
+    follower_start(cluster)
+    wait_caught_up(cluster)
+    unknown_command(cluster, source)
+    writers(cluster, source, torc)
+    assert_same(cluster, source)
+
+
+run(with_debians_redis)

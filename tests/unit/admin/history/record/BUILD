@@ -18,6 +18,7 @@ cc_library(
 [
     torc_unit_test(
         name = name,
+        size = "medium",
         deps = [":rig"],
     )
     for name in [

@@ -17,7 +17,7 @@
 #include "tests/sim/recording.h"
 #include "tests/sim/sim.h"
 
-/* What is compared of a row. It has no padding. */
+/* The checker compares these fields of a row. The struct has no padding. */
 struct fact {
     uint64_t version, expiry_ms, is_head, size, hash;
 };
@@ -33,7 +33,7 @@ struct cut {
 struct sim_points {
     struct sim *sim;
     struct admin_history_reader *reader;
-    struct admin_history_state state; /* That of the last point that was checked. */
+    struct admin_history_state state; /* The state of the last checked point. */
     uint64_t complete_us;
     struct cut *cuts;
     size_t cut_count, cut_capacity;
@@ -98,26 +98,26 @@ static void owner_find(struct sim_points *points, struct cut *cut, uint32_t vnod
         cut->has_sealed |= newest->state == MOVE_SEALED;
 }
 
-/* Copies the pieces of a split value that are stored, and then those that `change` replaces. */
+/* Copies the split value that is stored, and then the pieces that `change` replaces. */
 static void pieces_join(const struct sim_points *points, uint32_t group, struct base_bytes head_key,
                         const struct shard_change *change, uint8_t *value)
 {
-    const struct shard_data *head = &change->data;
-    struct shard_piece_keys keys = shard_piece_keys_new(points->sim->allocator, head_key);
+    struct store_kv *kv = points->leaders[group]->gather;
+    struct store_value row, whole;
+    struct shard_data stored;
     struct base_bytes piece;
     uint32_t index;
-    for (index = 0; index < shard_piece_count(head); index++) {
-        struct store_value stored;
-        if (store_kv_get(points->leaders[group]->gather, NULL, shard_piece_key(&keys, index),
-                         &stored) != TORC_OK)
-            continue;
-        TORC_ASSERT(stored.bytes.size <= shard_piece_size(head, index));
-        memcpy(value + (size_t)index * head->piece_size, stored.bytes.data, stored.bytes.size);
-        store_value_release(&stored);
-    }
-    for (size_t at = 0; shard_changed_piece_next(head, change->pieces, &at, &index, &piece);)
-        memcpy(value + (size_t)index * head->piece_size, piece.data, piece.size);
-    shard_piece_keys_free(&keys);
+    if (store_kv_get(kv, NULL, head_key, &row) != TORC_OK ||
+        shard_data_read(row.bytes, &stored) != TORC_OK || stored.piece_size == 0 ||
+        stored.value.size > change->data.value.size ||
+        shard_pieces_join(points->sim->allocator, kv, NULL, head_key, &stored, &whole) != TORC_OK)
+        sim_fail(points->sim, "pieces", "group %u has a split value that is not whole", group);
+    memcpy(value, whole.bytes.data, whole.bytes.size);
+    store_value_release(&whole);
+    store_value_release(&row);
+    for (size_t at = 0;
+         shard_changed_piece_next(&change->data, change->pieces, &at, &index, &piece);)
+        memcpy(value + (size_t)index * change->data.piece_size, piece.data, piece.size);
 }
 
 static void change_note(struct sim_points *points, struct cut *cut, uint32_t group,

@@ -25,7 +25,8 @@ static bool ask(struct admin_caller *caller, const struct admin_access_node *nod
                                             .type = WIRE_TYPE_ACCESS_REQUEST,
                                             .body = &request->base,
                                             .answer_type = WIRE_TYPE_ACCESS,
-                                            .timeout_ms = ASK_MS};
+                                            .timeout_ms = ASK_MS,
+                                            .needs_users = true};
     return admin_caller_ask(caller, &question, ret_answer) == TORC_OK;
 }
 

@@ -99,7 +99,7 @@ static int copy_users(struct backup *backup)
         return 0;
     access_record_init(&record, base_allocator_system());
     const Torc__Wire__Map *map = backup->view.status.map;
-    if (map != NULL && admin_access_read(map, &record, text) == TORC_OK)
+    if (map != NULL && admin_access_read_users(map, &record, text) == TORC_OK)
         code = admin_archive_set_users(&backup->archive, &record) ? 0 : 1;
     else
         snprintf(backup->failure, sizeof(backup->failure), "no node has sent the users");

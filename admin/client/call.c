@@ -75,8 +75,8 @@ enum torc_status admin_caller_ask(struct admin_caller *caller,
     net_client_expect(caller->client, question->node);
     status = net_client_call(caller->client, question->type, question->body, question->payload,
                              question->answer_type, question->timeout_ms, ret_answer, &body);
-    /* Only `status` asks for the users without the keys, and it goes on without them. */
-    bool is_optional = question->type == WIRE_TYPE_ACCESS_REQUEST &&
+    /* `status` asks for the users without the keys, and goes on without them. */
+    bool is_optional = question->type == WIRE_TYPE_ACCESS_REQUEST && !question->needs_users &&
                        !((const Torc__Wire__AccessRequest *)question->body)->wants_keys;
     if (status == TORC_DENIED && on_denied != NULL && !is_optional)
         on_denied(((const Torc__Wire__Result *)body)->text);

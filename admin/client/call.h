@@ -33,6 +33,7 @@ struct admin_question {
     struct base_bytes payload;
     enum wire_type answer_type; /* Type of the expected answer. */
     unsigned timeout_ms;
+    bool needs_users; /* A denied request for the users ends the command, as other denials do. */
 };
 
 /*

@@ -64,7 +64,7 @@ struct shard_bytes {
 
 struct shard_journal { /* See journal.h. */
     struct shard_journal_span span;
-    struct base_builder records; /* Those of the entry that is being applied. */
+    struct base_builder records; /* The current entry has made these records. */
     uint8_t *head;               /* SHARD_JOURNAL_HEAD_SIZE bytes. NULL: there is no such row. */
     struct shard_sum head_sum;   /* The sum of the stored head, which so need not be read. */
     bool is_trimmed;             /* A TRIM of the entry has changed `span`. */

@@ -161,4 +161,25 @@ def a_revoked_key_stays_out(cluster):
     wait_told(cluster, "viewer", REFUSED, "status", node=3)
 
 
-run(each_role_has_its_rights, a_revoked_key_stays_out)
+def a_backup_key_records_and_changes_no_data(cluster):
+    archive = cluster.dir / "archive"
+    cluster.create_keyed(count=1)
+    add(cluster, "backup")
+    cluster.client().set("key", "value")
+
+    def newest():
+        return json.loads(subprocess.run([ADMIN, "history", "list", archive, "--json"], capture_output=True).stdout)
+
+    with cluster.using(cluster.keys / "backup.key"):
+        words = [ADMIN, "history", "record", archive, "--nodes", cluster.at(1)]
+        cluster.running["recorder"] = subprocess.Popen(words, env=cluster.env, stderr=subprocess.DEVNULL)
+        wait_until(lambda: newest().get("newest"), "a point is complete")
+        cluster.admin("backup", cluster.dir / "backup", expect=0)
+        cluster.admin("history", "stop", expect=0)
+    for words in ["verify"], ["shard", "add", "--yes"]:
+        wait_told(cluster, "backup", "has the role backup, which may not", *words)
+    with Caller(cluster, "backup") as caller:
+        assert caller.call("put") == "TORC_DENIED"
+
+
+run(each_role_has_its_rights, a_revoked_key_stays_out, a_backup_key_records_and_changes_no_data)

@@ -130,9 +130,9 @@ static void data_check(struct examination *exam, struct base_bytes info)
         }
     }
     if (databases[0] != '\0')
-        find(exam, "databases", !exam->checks->skips,
+        find(exam, "databases", true,
              "torc has the databases 0 to %" PRIu64 ", but the source has keys in these: %s. Move "
-             "those keys, or add --skip-unsupported to leave them out.",
+             "or delete those keys.",
              exam->checks->database_count - 1, databases);
     if (modules[0] != '\0')
         find(exam, "modules", false,
@@ -190,8 +190,7 @@ static enum torc_status commands_check(struct examination *exam)
             lower[i] = (char)(name.data[i] >= 'A' && name.data[i] <= 'Z' ? name.data[i] | 0x20
                                                                          : name.data[i]);
         name = base_bytes_of(lower, name.size);
-        if (exam->checks->has_command(name) ||
-            admin_source_text_is(name, "migrate") /* It comes as DEL. */)
+        if (exam->checks->has_command(name))
             continue;
         const struct base_bytes words[] = {base_bytes_text("COMMAND"), base_bytes_text("INFO"),
                                            name};
@@ -205,10 +204,9 @@ static enum torc_status commands_check(struct examination *exam)
         find(exam, "commands_unchecked", false, "The source's commands were not checked: %s.",
              admin_source_link_error(exam->link));
     if (writes[0] != '\0')
-        find(exam, "commands", !exam->checks->skips,
+        find(exam, "commands", true,
              "The source has run writes that torc lacks: %s. The next such write would stop the "
-             "import. If the application no longer sends them, run CONFIG RESETSTAT on the source, "
-             "or add --skip-unsupported.",
+             "import. If the application no longer sends them, run CONFIG RESETSTAT on the source.",
              writes);
     return TORC_OK;
 }

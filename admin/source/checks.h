@@ -18,7 +18,6 @@ struct admin_source_checks {
     uint64_t database_count; /* Of torc. */
     /* Whether torc can apply a command. The name is in lower case: "set", "xgroup|create". */
     bool (*has_command)(struct base_bytes name);
-    bool skips; /* --skip-unsupported: what torc cannot take is only a warning. */
     FILE *out;
 };
 

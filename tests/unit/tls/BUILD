@@ -60,3 +60,11 @@ torc_unit_test(
         "//tls:facts",
     ],
 )
+
+torc_unit_test(
+    name = "client_test",
+    deps = [
+        ":rig",
+        "//tls:client",
+    ],
+)

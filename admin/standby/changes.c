@@ -174,7 +174,7 @@ static bool has_progress(const struct copy *copy)
            copy->loader->state.head.number == copy->end;
 }
 
-/* Whatever stops the copy, the standby first goes as far as it can. The next step then meets the same obstacle. */
+/* If anything stops the copy, the standby first goes as far as it can. The next step then meets that obstacle. */
 static bool copy_all(struct copy *copy, uint64_t last, uint64_t *ret_unreadable)
 {
     struct admin_loader *loader = copy->loader;

@@ -20,7 +20,7 @@ struct admin_feeder_config {
     /* Requests have the numbers after this one. An answer names only its number, so earlier feeders on the same
      * connections must have used other ones. */
     uint64_t number;
-    uint64_t version;  /* Of the settings. Shards with another one take no items. */
+    uint64_t version;  /* Shards with another version of the settings take no items. */
     size_t batch_size; /* The usual size of a request. 0: one that suits the number of shards. */
     /* Sends a message of the type REQUEST, or loses it. Must not call the feeder. */
     void (*send)(void *context, const struct cluster_map_node *node, const ProtobufCMessage *body,
@@ -56,7 +56,7 @@ struct admin_feeder_shard {
     uint32_t group;
     uint64_t layout;            /* As in struct admin_position. */
     uint64_t clock;             /* The shard's clock has been at least this. */
-    struct base_bytes position; /* What the last question has found. Valid until the next one. */
+    struct base_bytes position; /* The answer to the last question. Valid until the next one. */
 };
 struct admin_feeder_shard admin_feeder_shard(const struct admin_feeder *feeder, size_t at);
 

@@ -291,7 +291,7 @@ int admin_standby_follow_main(int argc, char **argv)
         {"--spool", ADMIN_OPTION_TEXT, "DIR",
          "for changes on their way ($STATE_DIRECTORY, $TMPDIR or /var/tmp)", &spool, 0, 0},
         {"--accept-recovery", ADMIN_OPTION_NUMBER, "N",
-         "go on after this recovery of the source, and drop what it has lost",
+         "continue after this recovery of the source, and drop what it has lost",
          &wish.accepted_recovery, 1, UINT32_MAX},
         ADMIN_TARGET_OPTIONS(where),
         ADMIN_YES_OPTION(follower.agreed),

@@ -59,7 +59,7 @@ enum admin_loader_status {
     ADMIN_LOADER_FAILED,   /* Another try may succeed. */
 };
 
-/* What the loader knows of the standby. */
+/* The standby as the loader knows it. */
 struct admin_standby {
     bool is_blank; /* No shard has a position, so no row has changed since the mark was set. */
     bool is_whole; /* All shards have exactly the rows of `position.target`. */

@@ -6,7 +6,7 @@
 
 #include "admin/standby/loader.h"
 
-/* What the loader needs of each shard's position. */
+/* The parts of a position that differ from shard to shard. */
 struct loader_shard {
     struct admin_standby_point base; /* Number 0 also if the position cannot be trusted. */
     uint64_t checksum, last_image;

@@ -84,7 +84,7 @@ int admin_standby_resume_main(int argc, char **argv)
     static struct admin_site site;
     static const struct admin_usage usage = {
         "torc-admin standby resume [OPTIONS]",
-        "Keeps clients out of a paused standby again, so that `standby follow` goes on.\n"
+        "Keeps clients out of a paused standby again, so that `standby follow` continues.\n"
         "\n"
         "Exit status: 0, the standby is not paused; 1, something did not work.\n"
         "\n"

@@ -19,7 +19,7 @@ struct admin_standby_spool {
     size_t part_size;              /* A part ends with the item that fills it. */
     uint64_t id;         /* Part of each checksum, so that parts of another spool do not pass. */
     uint64_t part_count; /* Without "target". */
-    uint64_t size;       /* Of all items that were added. */
+    uint64_t size;       /* The bytes of all items that were added. */
     struct base_builder last, part; /* The items of "target"; those of the part being read. */
 };
 

@@ -254,7 +254,7 @@ int admin_standby_verify_main(int argc, char **argv)
         "torc-admin standby verify [OPTIONS]",
         "Reads all keys of a standby, and compares them with its point in the archive. The "
         "standby\n"
-        "goes on loading meanwhile. $TMPDIR, or /var/tmp, needs room for the point's keys.\n"
+        "continues to load meanwhile. $TMPDIR, or /var/tmp, needs room for the point's keys.\n"
         "\n"
         "Exit status: 0, they are equal; 1, they differ, or something did not work.\n"
         "\n"

@@ -82,8 +82,7 @@ static void row_write(struct shard_run *run, uint64_t token, const struct move_r
                       const struct shard_row *old)
 {
     uint64_t clock = run->clock;
-    if (TORC_MUTANT(STANDBY_VERSION_REUSED))
-        run->clock = row->version;
+    run->clock = row->version;
     /* An expired row must stay, since the source may still extend it. Its version must be below its expiry. To a
      * client that has watched the key, that write is a deletion. */
     if (shard_expired(row->expiry_ms, run->clock)) {
@@ -109,8 +108,12 @@ static enum torc_status row_run(struct shard_run *run, const struct move_row *ro
     enum torc_status status = shard_row_read(run, token, row->key, &old);
     if (status != TORC_OK)
         return status;
+    struct move_row own = *row;
+    /* This shard may have given the source's version already, or may give it later. */
+    if (!TORC_MUTANT(STANDBY_VERSION_REUSED))
+        own.version = run->clock;
     if (row->present)
-        row_write(run, token, row, &old);
+        row_write(run, token, &own, &old);
     else if (old.stored)
         shard_row_delete(run, token, row->key, &old);
     shard_row_release(&old);

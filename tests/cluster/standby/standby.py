@@ -224,9 +224,10 @@ def loses_only_what_promote_says(first):
 
 def check_paused(site):
     client = site.client()
-    wait_until(lambda: site.error_of("SET", "k", 1).startswith("READONLY") and not site.error_of("PING"), "it is paused")
+    wait_until(lambda: site.error_of("SET", "k", 1).startswith("READONLY") and not site.error_of("PING"), "a pause")
     assert site.error_of("EVAL", "return redis.call('SET', 'k', 1)", 0).startswith("READONLY")
-    assert site.error_of("FLUSHALL").startswith("READONLY") and site.error_of("BLPOP", "queue", 1).startswith("READONLY")
+    assert site.error_of("FLUSHALL").startswith("READONLY")
+    assert site.error_of("BLPOP", "queue", 1).startswith("READONLY")
     total = "local sum = 0 for _, key in ipairs(KEYS) do sum = sum + redis.call('GET', key) end return sum"
     assert client.eval(total, len(ACCOUNTS), *ACCOUNTS) == BALANCE * len(ACCOUNTS)
     reads = client.pipeline()
@@ -275,7 +276,8 @@ def pauses_for_readers(first):
         first.admin("limits", "--key-size-max", "8KiB", "--yes", expect=0)
         wait_until(lambda: "higher limits" in second.log("follower"), "the follower stops")
         second.admin("limits", "--key-size-max", "8KiB", "--yes", expect=0)
-        first.admin("user", "set", "reader", "on", "#" + hashlib.sha256(b"secret").hexdigest(), "~*", "+@read", expect=0)
+        digest = hashlib.sha256(b"secret").hexdigest()
+        first.admin("user", "set", "reader", "on", f"#{digest}", "~*", "+@read", expect=0)
         second.wait_point()
 
         # The follower and the source still run.

@@ -1,5 +1,5 @@
 load("@rules_cc//cc:defs.bzl", "cc_binary", "cc_library")
-load("//tests:defs.bzl", "torc_program_test", "torc_unit_test")
+load("//tests:defs.bzl", "torc_program_test", "torc_purity_test", "torc_unit_test")
 load("//tests:mutants.bzl", "mutants_binary")
 
 cc_library(
@@ -30,6 +30,21 @@ torc_unit_test(
     name = "loader_test",
     deps = [":world"],
 )
+
+[
+    torc_unit_test(
+        name = name,
+        deps = [
+            "//admin/standby:loader",
+            "//tests/lib:trio",
+        ],
+    )
+    for name in [
+        "feeder_test",
+        "position_test",
+        "spool_test",
+    ]
+]
 
 torc_program_test(
     name = "faults_test",
@@ -68,4 +83,9 @@ sh_test(
     size = "medium",
     srcs = [":planted"],
     tags = ["slow"],
+)
+
+torc_purity_test(
+    name = "purity_test",
+    core = "//admin/standby:feeder",
 )

@@ -25,7 +25,7 @@ static struct {
 
 struct run {
     struct world *world;
-    int64_t skew_ms; /* Of the source's clock. */
+    int64_t skew_ms; /* The source's clock is so far ahead. */
     bool has_gaps, was_whole;
 };
 

@@ -1,4 +1,4 @@
-/* What the loader does when the archive or the source is not as it should be. faults_test.c has the faults of the way. */
+/* Tests the loader with damaged, pruned and foreign archives. faults_test.c has the faults of nodes and network. */
 #include <criterion/criterion.h>
 #include <string.h>
 

@@ -429,7 +429,7 @@ void world_check_use(struct world *world)
     struct wire_op clear = op_walk(WIRE_OP_CLEAR, 0, 10000);
     clear.flags = WIRE_OP_ALL_DATABASES;
     world->has_faults = false;
-    while (world->message_count > 0) { /* What the loaders have sent must do nothing now. */
+    while (world->message_count > 0) { /* Late requests of the loaders must do nothing now. */
         for (size_t i = 0; i < world->message_count; i++)
             world->messages[i].due_ms = 0;
         world_run(world, 20);

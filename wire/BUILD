@@ -142,12 +142,15 @@ cc_library(
 genrule(
     name = "proto_generate",
     srcs = [
+        "backup.proto",
         "map.proto",
         "routers.proto",
         "torc.proto",
         "usage.proto",
     ],
     outs = [
+        "backup.pb-c.c",
+        "backup.pb-c.h",
         "map.pb-c.c",
         "map.pb-c.h",
         "routers.pb-c.c",
@@ -165,12 +168,14 @@ genrule(
 cc_library(
     name = "proto",
     srcs = [
+        "backup.pb-c.c",
         "map.pb-c.c",
         "routers.pb-c.c",
         "torc.pb-c.c",
         "usage.pb-c.c",
     ],
     hdrs = [
+        "backup.pb-c.h",
         "map.pb-c.h",
         "routers.pb-c.h",
         "torc.pb-c.h",

@@ -19,7 +19,7 @@ import tempfile
 import threading
 import time
 
-from released import Client, digest
+from released import Client, digest, record
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 SEGMENT_SIZE = 20 << 20  # The smallest that torc-shard takes.
@@ -190,11 +190,13 @@ def write_collections(port: int) -> dict[str, str]:
 
 
 def write_hyperloglogs(port: int) -> dict[str, str]:
-    """Leaves a sparse one, one in pieces and a dense one, and their operations in the logs. Returns as above."""
+    """Leaves a sparse one, one in pieces and a dense one with pending bytes, and their operations in the logs. Returns
+    as above."""
     client, reads = Client(port), []
     for size in (3, 1500, 5000):
         key, names = f"hll:{size}", [b"element %d" % i for i in range(size)]
         client.run([[b"PFADD", key.encode(), *names[i:i + 100]] for i in range(0, size, 100)])
+        client.run([[b"PFADD", key.encode(), b"single %d" % i] for i in range(10)])
         reads += [f"GET {key}", f"PFCOUNT {key}"]
     return {read: digest(client.run([read.encode().split()])[0]) for read in reads}
 
@@ -347,7 +349,7 @@ class Stages:
 def pack(path, directory, manifest):
     with open(f"{directory}/manifest.json", "w") as file:
         json.dump(manifest, file)
-    names = ["cluster.json", "manifest.json"] + [f"s{node}" for node in (1, 2, 3)]
+    names = ["cluster.json", "manifest.json", "archive"] + [f"s{node}" for node in (1, 2, 3)]
 
     def plain(member):
         """Leaves out RocksDB's own log, and who made the archive when."""
@@ -376,8 +378,9 @@ def make(commit, port, directory):
     label_nodes(cluster)
     store_settings(cluster)
     added = add_shards(cluster)  # Before the load, because vnodes move slowly beside clients.
-    collections |= write_hyperloglogs(port)  # Late, so that the logs still have the entries.
-    collections |= write_fields_and_producers(port)
+    with record(f"{HERE}/../../bazel-bin/admin/torc-admin", directory):  # The journals keep all later changes.
+        collections |= write_hyperloglogs(port)  # Late, so that the logs still have the entries.
+        collections |= write_fields_and_producers(port)
     load = Load(port)
     remove_shards(cluster, added)
     choose_balancing(cluster)

@@ -6,16 +6,21 @@ released.py removed ARCHIVE -      prints the shards whose removal had begun, on
 released.py keys ARCHIVE -         prints the access keys, as lines of `torc-admin access list`
 released.py unpack ARCHIVE DIR     unpacks the cluster's data to DIR, the folder of a development cluster
 released.py check ARCHIVE -        compares the replies of the router on that port with the manifest
+released.py history ARCHIVE DIR    reads, continues and stops the history of the cluster that runs in DIR
 
 README.md beside this file describes the manifest.
 """
 
 import base64
+import contextlib
 import hashlib
 import json
 import socket
+import subprocess
 import sys
 import tarfile
+import time
+from collections.abc import Iterator
 
 BATCH = 500  # Commands that are sent before their replies are read.
 
@@ -133,6 +138,39 @@ def check(archive):
     print("{rows} keys, {counters} counters and {together} transactions are complete".format(**counts))
 
 
+@contextlib.contextmanager
+def record(admin: str, directory: str) -> Iterator[None]:
+    """Records the cluster's history. Before and after the block it waits for a new complete point."""
+    def wait_for_point() -> None:
+        start = time.time()
+        while time.time() < start + 120 and recorder.poll() is None:
+            listed = subprocess.run([admin, "history", "list", archive, "--json"], capture_output=True).stdout
+            if (json.loads(listed).get("newest") or {"time_ms": 0})["time_ms"] > 1000 * start:
+                return
+            time.sleep(0.2)
+        sys.exit("the recorder has made no complete point")
+
+    archive = f"{directory}/archive"
+    recorder = subprocess.Popen([admin, "history", "record", archive, "--keep", "forever", "--dir", directory])
+    try:
+        wait_for_point()
+        yield
+        wait_for_point()
+    finally:
+        recorder.kill()
+        recorder.wait()
+
+
+def continue_history(directory: str) -> None:
+    """The archive's own history must be readable, and a recorder must continue it from the stored journals."""
+    admin, archive = "admin/torc-admin", f"{directory}/archive"
+    subprocess.run([admin, "history", "extract", archive, "--at", "latest", f"{directory}/extract"], check=True)
+    with record(admin, directory):
+        pass
+    subprocess.run([admin, "history", "check", archive], check=True)
+    subprocess.run([admin, "history", "stop", "--yes", "--dir", directory], check=True)
+
+
 def main():
     command, archive, directory = sys.argv[1:]
     if command == "port":
@@ -143,6 +181,8 @@ def main():
     elif command == "keys":
         for role, public in sorted(manifest(archive)["access_keys"]):
             print(f"{role:6}  {role:6}  {public}")
+    elif command == "history":
+        continue_history(directory)
     elif command == "unpack":
         with tarfile.open(archive) as tar:
             tar.extractall(directory)

@@ -29,7 +29,8 @@ enum {
     LEVEL_ACCESS = 9,
     LEVEL_PLACES = 10,
     LEVEL_BALANCE = 16,
-    LEVEL_CONFIG = 17
+    LEVEL_CONFIG = 17,
+    LEVEL_HISTORY = 19
 };
 
 struct released {
@@ -278,6 +279,8 @@ static void open_archive(const char *script_path, const char *archive)
     printf("%s\n", archive);
     start(&released, true);
     uint32_t level = level_of(&released);
+    if (level >= LEVEL_HISTORY)
+        script(&released, "history", released.cluster.dir);
     if (level >= LEVEL_MOVES)
         end_moves(&released, level);
     end_removals(&released, level);

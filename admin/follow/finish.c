@@ -224,10 +224,11 @@ static int difference_report(struct finish *finish, const char *difference)
     int code = quiet_check(finish);
     if (code != 0 || finish->has_saved)
         return code;
-    return admin_fail("%s. " CLOSED
-                      ". Run the follower with --restart, and please report this as a "
-                      "bug. `torc-admin loading end` opens the cluster as it is",
-                      difference);
+    return admin_fail(
+        "the two sides differ: %s. " CLOSED ". A script that turns replication off "
+        "can cause that. Run the follower with --restart, which takes a new snapshot. "
+        "Or accept the difference with `torc-admin loading end`",
+        difference);
 }
 
 /* The cluster is between the two looks, and the source can only have lost keys between them. */

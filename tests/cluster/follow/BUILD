@@ -20,6 +20,7 @@ cc_binary(
     testonly = True,
     srcs = ["commands.c"],
     deps = [
+        "//base",
         "//router/dispatch",
         "//tests/cluster/lib:grammar",
     ],

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/word.h"
 #include "router/dispatch/commands.h"
 #include "tests/cluster/lib/grammar.h"
 
@@ -28,6 +29,16 @@ static void command_print(const struct grammar_command *command)
         (void)fwrite(word.data, 1, word.size, stdout);
         fputs("\r\n", stdout);
     }
+}
+
+/* A BITFIELD that fails for an overflow still makes or extends its key, and Redis 7.0 tells no replica. */
+static bool is_replicated(const struct grammar_command *command)
+{
+    for (size_t i = 0; i < grammar_word_count(command); i++) {
+        if (base_word_is(grammar_word(command, i), "fail"))
+            return false;
+    }
+    return true;
 }
 
 static bool is_wanted(const char *name)
@@ -57,7 +68,7 @@ static void epoch_print(struct base_prng *prng, enum redis_kind server)
             is_in_multi = !is_in_multi;
         }
         grammar_make(&command, prng, &theme, true /* alone */);
-        if (is_wanted(command.grammar->name))
+        if (is_wanted(command.grammar->name) && is_replicated(&command))
             command_print(&command);
     }
     if (is_in_multi)

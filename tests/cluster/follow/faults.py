@@ -20,9 +20,18 @@ from talk import Client, address  # noqa: E402
 
 KILLS = int(os.environ.get("TORC_FOLLOW_KILLS", 6))
 SEED = int(os.environ.get("TORC_SEED", random.randrange(10 ** 9)))
-END = b"*2\r\n$4\r\nECHO\r\n$15\r\nend of an epoch\r\n"
+END = ["ECHO", "end of an epoch"]
 SCRIPT = "redis.call('INCR', 'scripted') redis.call('RPUSH', 'times', redis.call('TIME')[2]) redis.call('SPOP', 'ids')"
 LIBRARY = "#!lua name=moved\nredis.register_function('add', function(keys) return redis.call('INCRBY', keys[1], %d) end)"
+
+
+class Commands(Client):
+    """A command has the form of a reply."""
+
+    def __init__(self, cluster, kind):
+        cluster.running["commands"] = subprocess.Popen([PROGRAMS / "tests/cluster/follow/commands", kind, str(SEED)],
+                                                       stdout=subprocess.PIPE)
+        self.file = cluster.running["commands"].stdout
 
 
 class Writer(threading.Thread):
@@ -31,9 +40,7 @@ class Writer(threading.Thread):
     def __init__(self, cluster, kind):
         super().__init__(daemon=True)
         self.client, self.random = Client(address(cluster, SOURCE)), random.Random(SEED)
-        self.maker = subprocess.Popen([PROGRAMS / "tests/cluster/follow/commands", kind, str(SEED)],
-                                      stdout=subprocess.PIPE)
-        cluster.running["commands"] = self.maker
+        self.commands = Commands(cluster, kind)
         self.has_fields, self.rounds, self.stops, self.has_ended = kind != "7", 0, False, False
 
     def own_commands(self):
@@ -60,14 +67,10 @@ class Writer(threading.Thread):
             yield ["FUNCTION", "LOAD", "REPLACE", LIBRARY % n]
 
     def run(self):
-        commands = b""
         while not self.stops:
-            while END not in commands:
-                commands += self.maker.stdout.read1()
-            epoch, _, commands = commands.partition(END)
-            self.client.socket.sendall(epoch + END)
-            while self.client.read() != "end of an epoch":
-                pass
+            # Valkey 9.1 stops answering in some pipelines of these commands.
+            while (command := self.commands.read()) != END:
+                assert self.client(*command) != "CLOSED", command[:3]
             self.client.all(*self.own_commands())
             self.rounds += 1
             time.sleep(0.02)

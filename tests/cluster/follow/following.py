@@ -6,7 +6,7 @@ import subprocess
 
 from processes import wait_until
 from servers import DEBIAN, Server, admin_json, admin_words
-from talk import Client, address
+from talk import Client, address, pairs
 
 SOURCE, BACK = 201, 210
 DATABASES = range(19, -1, -1)  # The connection is left in database 0.
@@ -60,7 +60,7 @@ def finish(cluster, *words):
     for _ in range(5):
         done = subprocess.run(admin_words(cluster, "import", "--finish", "--json", *words), capture_output=True,
                               text=True)
-        assert "bug" not in done.stderr and "all keys are counted" not in done.stderr, done
+        assert "differ" not in done.stderr and "all keys are counted" not in done.stderr, done
         if done.returncode == 0:
             assert follower_end(cluster, 0) is None
             return json.loads(done.stdout)
@@ -68,7 +68,10 @@ def finish(cluster, *words):
 
 
 def facts(server):
-    """Returns what DEBUG DIGEST leaves out: the times of expiries, the groups of streams, and the functions."""
+    """Returns what DEBUG DIGEST leaves out: the times of expiries, the groups of streams, and the functions.
+
+    A consumer that reads its pending entries again raises their counts of deliveries, and no replica hears of that.
+    """
     found = {"functions": sorted(str(library[1]) + str(library[-1]) for library in
                                  server("FUNCTION", "LIST", "WITHCODE"))}
     for database in DATABASES:
@@ -79,12 +82,23 @@ def facts(server):
             found[database, key] = [kind, min(expiry, 2 ** 44 - 1), digest]
             for group in server("XINFO", "GROUPS", key) if kind == "stream" else []:
                 pending = server("XPENDING", key, group[1], "-", "+", 100000)
-                found[database, key].append((group[1], group[7], [(one[0], one[1], one[3]) for one in pending]))
+                found[database, key].append((group[1], group[7], [one[:2] for one in pending]))
     return found
+
+
+def minus_zeros_drop(server):
+    """torc stores a score of -0 as 0."""
+    for database in DATABASES:
+        assert server("SELECT", database) == "OK"
+        for key in server("SCAN", 0, "COUNT", 10 ** 9, "TYPE", "zset")[1]:
+            for member, score in pairs(server("ZRANGEBYSCORE", key, 0, 0, "WITHSCORES")).items():
+                if score == "-0":
+                    server.all(["ZADD", key, 1, member], ["ZADD", key, 0, member])
 
 
 def assert_same(cluster, source, program=DEBIAN, dialect="7.0"):
     """Loads an export of the open cluster into a second server. A key may expire between two looks."""
+    minus_zeros_drop(source)
     for _ in range(3):
         backup = cluster.dir / "backup"
         shutil.rmtree(backup, ignore_errors=True)

@@ -423,6 +423,7 @@ torc_purity_test(
         "machine/memory/chunks_test",
         "machine/memory/drafts_test",
         "machine/expiry/expiry_test",
+        "machine/format/journal_test",
         "machine/format/keys_test",
         "machine/state/empty_ranges_test",
         "machine/state/journal_test",

@@ -17,7 +17,7 @@ enum {
     TEXT_SIZE = 512,
 };
 
-/* What is known of the recorder, or of the standby's loader. */
+/* The recorder or the standby's loader, as its newest report describes it. */
 struct tool {
     const Torc__Wire__ToolReport *report; /* NULL: no node has one. */
     uint64_t silent_ms;                   /* Without a report: the longest uptime of a node. */

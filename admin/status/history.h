@@ -16,7 +16,7 @@
 #define ADMIN_HISTORY_JSON_HELP                                                                    \
     "  history     null if no history is on. Else archive, oldest_ms (Unix time of the oldest\n"   \
     "              complete point), journal_bytes (of the fullest replica), journal_size_max\n"    \
-    "  standby     null if the cluster is no standby. Else paused\n"                    \
+    "  standby     null if the cluster is no standby. Else paused\n"                               \
     "    Both also have what the recorder or the standby's loader has last reported, or null:\n"   \
     "    point, point_ms     the newest complete point, or the standby's; and its Unix time\n"     \
     "    lag_ms              the age of that point\n"                                              \

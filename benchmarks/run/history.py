@@ -167,7 +167,8 @@ def run_history(options: argparse.Namespace, folder: str, machine: Found) -> boo
         text, bars = clients_table(found["runs"]), clients_bars(found["runs"])
     else:
         sizes_mib = {"small": options.size, "big": options.big_size or 10 * options.size}
-        small, big = found["images"] = [measure_images(options, f"{folder}/{name}", sizes_mib[name]) for name in sizes_mib]
+        small, big = (measure_images(options, f"{folder}/{name}", mib) for name, mib in sizes_mib.items())
+        found["images"] = [small, big]
         text = images_table(found["images"])
         bars = judged([("recorder's peak memory, big / small", "<=", MEMORY_GROWTH_MOST,
                         big["peak_mib"] / small["peak_mib"])])

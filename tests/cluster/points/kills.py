@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""Kills nodes, the recorder and the object store under the workload, and then restores random times into other clusters.
+"""Kills nodes, the recorder and the object store under the workload, and restores random times into other clusters.
 
 Each restore must have exactly the writes that were acknowledged before its point. TORC_TEST_SEED repeats the choices.
 """

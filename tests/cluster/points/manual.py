@@ -52,7 +52,8 @@ PROGRAMS = {
 
 def shell(script):
     env = dict(os.environ, PATH=f"{SCRATCH}:{os.environ['PATH']}", TMPDIR=str(SCRATCH))
-    done = subprocess.run(["bash", "-eo", "pipefail", "-c", script], cwd=SCRATCH, env=env, capture_output=True, text=True)
+    words = ["bash", "-eo", "pipefail", "-c", script]
+    done = subprocess.run(words, cwd=SCRATCH, env=env, capture_output=True, text=True)
     assert done.returncode == 0, done
     return done.stdout
 
@@ -158,7 +159,7 @@ def the_page_works():
 
 def a_stopped_history_stays_off():
     shell("./dev admin -- history stop")
-    wait_until(lambda: "h1 stays down" in (SCRATCH / ".torc/supervisor.log").read_text(), "--respawn leaves the recorder")
+    wait_until(lambda: "h1 stays down" in (SCRATCH / ".torc/supervisor.log").read_text(), "--respawn spares h1")
     shell("./dev down && ./dev up --detach")
     assert history() is None and recorder() is None
 

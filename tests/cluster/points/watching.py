@@ -78,8 +78,8 @@ def dead_tools(cluster, standby, prometheus):
 def dashboard_has_the_ages(prometheus):
     panels = json.loads(Path("monitor/dashboard.json").read_text())["panels"]
     queries = [one["expr"] for panel in panels for one in panel.get("targets", []) if "timestamp" in one["expr"]]
-    newest, of_standby, oldest = (float(prometheus.ask("query", query=query.replace("$job", "torc.*"))["result"][0]["value"][1])
-                                  for query in queries)
+    results = [prometheus.ask("query", query=query.replace("$job", "torc.*"))["result"] for query in queries]
+    newest, of_standby, oldest = (float(result[0]["value"][1]) for result in results)
     assert -1 < newest < 600 and -1 < of_standby < 600 and oldest > 80, (newest, of_standby, oldest)
 
 

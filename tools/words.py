@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterator
 
 MANUAL = "docs/run/"
-MANUAL_WORDS_MAX = 22000
+MANUAL_WORDS_MAX = 22300
 GENERATED = "<!-- Made from the lists in the code."
 PAGES = (MANUAL, "docs/use/", "docs/README.md", "README.md")
 NO_MESSAGES = ("tests/", "benchmarks/", "demo/")

@@ -160,7 +160,7 @@ def make_parser() -> Parser:
     sizes = "only check that nodes stay within their memory, and what grows with ten times the data"
     parts = ["all", "growth", "small", "big", "values", "rebuild", "move", "groups", "deleted"]
     parser.add_argument("--sizes", nargs="?", const="all", choices=parts, help=sizes)
-    parser.add_argument("--big-size", type=positive, metavar="MIB", help="--sizes, --history: big size (ten times --size)")
+    parser.add_argument("--big-size", type=positive, metavar="MIB", help="--sizes, --history: big size (10 x --size)")
     parser.add_argument("--transactions", action="store_true", help="only measure writes over two shards, and scripts")
     protocols = "only compare Multi-Paxos with Raft, and two-phase with three-phase commit"
     parser.add_argument("--protocols", action="store_true", help=protocols)
@@ -176,7 +176,7 @@ def make_parser() -> Parser:
     parser.add_argument("--cuts", nargs="?", const="all", choices=["all", "3", "12", "simulated"], help=cuts)
     history = "only measure what a history costs clients and nodes; or the recorder's memory at --size and --big-size"
     parser.add_argument("--history", nargs="?", const="clients", choices=["clients", "memory"], help=history)
-    parser.add_argument("--rate", type=positive, help="SETs per second for --tail, --history (2000) and --cuts (500)")
+    parser.add_argument("--rate", type=positive, help="SETs per second for --tail, --history (2000), --cuts (500)")
     bulk = "only measure how fast one connection loads keys of 1,000 bytes"
     parser.add_argument("--bulk", action="store_true", help=bulk)
     values = "only measure values of 2 to 100 KB: hot GETs, deep pipelines, and overwriting --size of them (800)"

@@ -67,10 +67,10 @@ SAMPLES = {
     ),
     "manual-length": (
         [
-            {"docs/run/a.md": "word " * 22000, "docs/use/b.md": "word"},
-            {"docs/run/a.md": "<!-- Made from the lists in the code. -->\n" + "word " * 22000},
+            {"docs/run/a.md": "word " * 22300, "docs/use/b.md": "word"},
+            {"docs/run/a.md": "<!-- Made from the lists in the code. -->\n" + "word " * 22300},
         ],
-        [{"docs/run/a.md": "word " * 22000, "docs/run/b.md": "word"}],
+        [{"docs/run/a.md": "word " * 22300, "docs/run/b.md": "word"}],
     ),
     "words": (
         [

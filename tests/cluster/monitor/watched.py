@@ -53,7 +53,8 @@ class Cluster(processes.Cluster):
 
 def quick_rules():
     """Returns the rules with short times, and with lower limits for the ages of transactions and points."""
-    rules = re.sub(r"for: \w+", "for: 200ms", ALERTS.read_text()).replace("interval_seconds) + 60", "interval_seconds) + 8")
+    rules = re.sub(r"for: \w+", "for: 200ms", ALERTS.read_text())
+    rules = rules.replace("interval_seconds) + 60", "interval_seconds) + 8")
     return re.sub(r"\[\d+[mh]\]", "[2s]", rules).replace("oldest_seconds > 60", "oldest_seconds > 0.5")
 
 

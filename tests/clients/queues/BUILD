@@ -1,5 +1,18 @@
 load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
 
+filegroup(
+    name = "applications",
+    srcs = glob(["*_jobs.*"]) + [
+        ".npmrc",
+        "journal.py",
+        "package.json",
+        "package-lock.json",
+        "queues.py",
+        "//tests/clients:node.sh",
+    ],
+    visibility = ["//tests/cluster/moving_in:__pkg__"],
+)
+
 # Job queues of whole applications, while nodes are killed; docs/use/clients.md has the results.
 [
     sh_test(
@@ -7,12 +20,8 @@ load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
         size = "enormous",
         srcs = ["queues.py"],
         args = args,
-        data = CLUSTER_BINARIES + glob(["*_jobs.*"]) + [
-            ".npmrc",
-            "journal.py",
-            "package.json",
-            "package-lock.json",
-            "//tests/clients:node.sh",
+        data = CLUSTER_BINARIES + [
+            ":applications",
             "//tests/cluster/by_hand:libnames.so",
             "//tests/cluster/by_hand:processes.py",
         ],

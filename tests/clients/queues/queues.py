@@ -283,4 +283,5 @@ def main() -> None:
                 run_on(kind, options)
 
 
-main()
+if __name__ == "__main__":
+    main()

@@ -59,6 +59,7 @@ exports_files(
     visibility = [
         "//tests/cluster/follow:__pkg__",
         "//tests/cluster/functions:__pkg__",
+        "//tests/cluster/moving_in:__pkg__",
         "//tests/cluster/new_keys:__pkg__",
         "//tests/cluster/streams:__pkg__",
         "//tests/cluster/values:__pkg__",

@@ -14,6 +14,7 @@ enum {
     SNAPSHOT_TRIES_MAX = 3, /* Each try makes the source fork. */
     SNAPSHOT_START_SIZE = 4096,
     HEARTBEAT_MS = 1000,
+    PEERS_KEEP_MS = 3000,
     /* Bytes wait for so long, or until they are so many, so that one sync serves many writes. */
     GATHER_MS = 5,
     GATHER_SIZE = 1 << 20,
@@ -367,10 +368,12 @@ static void info_note(struct admin_source_shared *shared, struct base_bytes info
         admin_source_text_is(admin_source_info_text(info, "master_replid"), facts.synced.id)) {
         struct admin_source_peer peers[ADMIN_SOURCE_PEERS_MAX];
         size_t count = admin_source_replicas_find(info, peers, ADMIN_SOURCE_PEERS_MAX);
-        /* A replica leaves the list just when it is promoted, so an empty list does not replace the last one. */
-        if (count > 0) {
+        /* A replica leaves the list just when it is promoted, so an empty list replaces the last one only later. A
+         * replica that was detached for another purpose must not pass for a new primary for ever. */
+        if (count > 0 || admin_now_ms() - shared->peers_ms > PEERS_KEEP_MS) {
             memcpy(shared->peers, peers, count * sizeof(*peers));
             shared->peer_count = count;
+            shared->peers_ms = admin_now_ms();
         }
         shared->state.source_offset = offset;
         if (offset <= facts.synced.offset)

@@ -22,6 +22,7 @@ struct admin_source_shared {
     struct admin_source_state state; /* Without the facts that the spool knows. */
     struct admin_source_peer peers[ADMIN_SOURCE_PEERS_MAX]; /* The primary's other replicas. */
     size_t peer_count;
+    uint64_t peers_ms;   /* When that list was made. */
     uint64_t current_ms; /* When the watcher last found that the spool had the whole stream. */
 };
 

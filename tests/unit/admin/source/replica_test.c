@@ -136,6 +136,24 @@ Test(replica, it_finds_a_promoted_replica)
     cr_assert_eq(mock_count(mock, "PSYNC"), 1);
 }
 
+/* Otherwise a short outage of the primary would look like a failover that has lost writes. */
+Test(replica, a_detached_replica_is_forgotten)
+{
+    struct mock *detached = mock_start();
+    mock_on_text(detached, "INFO", PROMOTED, 50);
+    mock_on_text(mock, "INFO", PRIMARY "slave0:ip=127.0.0.1,port=%u\nmaster_repl_offset:999\n",
+                 mock_source(detached)->port);
+    follow(0);
+    AWAIT(state.source_offset == 999);
+    mock_on_text(mock, "INFO", PRIMARY);
+    size_t looks = mock_count(mock, "INFO replication");
+    AWAIT(mock_count(mock, "INFO replication") > looks + 8);
+    mock_on(mock, "INFO", MOCK_HANGS_UP, "");
+    mock_hang_up(mock);
+    AWAIT(mock_count(mock, "INFO\n") > 2 || state.has_failed);
+    cr_assert(!state.has_failed && mock_count(detached, "INFO") == 0);
+}
+
 /* Such a source gets no PSYNC, which would make it fork. The spool stays usable. */
 Test(replica, a_source_that_cannot_continue_is_left_alone)
 {

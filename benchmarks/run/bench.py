@@ -63,6 +63,7 @@ MODES = {
     "tail": Mode("all", "quick keys seconds value rate", value=1000),
     "cuts": Mode("cuts", "quick rounds seconds value rate"),
     "history": Mode("torc", "quick keys rounds seconds value rate size big_size", size=1430),
+    "follow": Mode("torc", "quick value size big_size", value=1000, size=96),  # 100 MB
     "cold": Mode("torc", "quick keys seconds value", value=1000),
     "protocols": Mode("redis", "value"),
     "transactions": Mode("redis", "seconds value"),
@@ -160,7 +161,7 @@ def make_parser() -> Parser:
     sizes = "only check that nodes stay within their memory, and what grows with ten times the data"
     parts = ["all", "growth", "small", "big", "values", "rebuild", "move", "groups", "deleted"]
     parser.add_argument("--sizes", nargs="?", const="all", choices=parts, help=sizes)
-    parser.add_argument("--big-size", type=positive, metavar="MIB", help="--sizes, --history: big size (10 x --size)")
+    parser.add_argument("--big-size", type=positive, metavar="MIB", help="the big size of a mode (10 x --size)")
     parser.add_argument("--transactions", action="store_true", help="only measure writes over two shards, and scripts")
     protocols = "only compare Multi-Paxos with Raft, and two-phase with three-phase commit"
     parser.add_argument("--protocols", action="store_true", help=protocols)
@@ -176,6 +177,8 @@ def make_parser() -> Parser:
     parser.add_argument("--cuts", nargs="?", const="all", choices=["all", "3", "12", "simulated"], help=cuts)
     history = "only measure what a history costs clients and nodes; or the recorder's memory at --size and --big-size"
     parser.add_argument("--history", nargs="?", const="clients", choices=["clients", "memory"], help=history)
+    follow = "only measure import --follow: the pause of a move at --size (96) and --big-size, and its rates"
+    parser.add_argument("--follow", nargs="?", const="all", choices=["all", "pause", "rates"], help=follow)
     parser.add_argument("--rate", type=positive, help="SETs per second for --tail, --history (2000), --cuts (500)")
     bulk = "only measure how fast one connection loads keys of 1,000 bytes"
     parser.add_argument("--bulk", action="store_true", help=bulk)

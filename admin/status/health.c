@@ -749,6 +749,14 @@ const char *admin_loading_text(const Torc__Wire__Map *map, char text[ADMIN_LOADI
                        "LOADING. `torc-admin standby pause` lets them read");
         return text;
     }
+    if (admin_map_follows_redis(map)) {
+        (void)snprintf(
+            text, ADMIN_LOADING_TEXT_SIZE,
+            "the cluster follows %s, and clients get LOADING. Once it has caught up, stop "
+            "the source's writers, and run `torc-admin import --finish`",
+            map->settings->loading);
+        return text;
+    }
     const struct admin_mark_words words = admin_mark_words(map->settings->loading);
     snprintf(text, ADMIN_LOADING_TEXT_SIZE,
              "the %s of %s has not ended, so keys may be missing, and clients get LOADING. If "

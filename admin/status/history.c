@@ -1,6 +1,7 @@
 #include "admin/status/history.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
@@ -13,11 +14,13 @@ enum {
     LATE_MS = 30000,
     /* One failed try, as during an election, is no problem yet. */
     TROUBLE_MS = 5000,
+    IMPORT_FRESH_MS = 3000, /* A follower reports each second. */
+    IMPORT_CLOSE_MS = 2000, /* From this lag on, the follower itself says "catching up". */
     FULL_PERCENT = 80,
     TEXT_SIZE = 512,
 };
 
-/* The recorder or the standby's loader, as its newest report describes it. */
+/* The recorder, the standby's loader or the follower of a Redis, as its newest report describes it. */
 struct tool {
     const Torc__Wire__ToolReport *report; /* NULL: no node has one. */
     uint64_t silent_ms;                   /* Without a report: the longest uptime of a node. */
@@ -70,6 +73,11 @@ bool admin_map_is_standby(const Torc__Wire__Map *map)
 {
     return map != NULL && map->settings != NULL &&
            (map->settings->mark == WIRE_MARK_STANDBY || map->settings->mark == WIRE_MARK_PAUSED);
+}
+
+bool admin_map_follows_redis(const Torc__Wire__Map *map)
+{
+    return map != NULL && map->settings != NULL && map->settings->mark == WIRE_MARK_FOLLOWS;
 }
 
 static bool is_paused(const Torc__Wire__Map *map)
@@ -148,6 +156,33 @@ static void standby_show(const struct tool *tool, bool paused, struct admin_scre
                           admin_duration(tool->lag_ms, lag), work_text(tool, work));
 }
 
+/* The source may have been written since the report. */
+static uint64_t import_lag_ms(const struct tool *tool)
+{
+    return tool->report->lag_ms + (tool->silent_ms > IMPORT_FRESH_MS ? tool->silent_ms : 0);
+}
+
+static bool import_catches_up(const struct tool *tool)
+{
+    return tool->report->catches_up && tool->silent_ms <= IMPORT_FRESH_MS;
+}
+
+static void import_show(const struct tool *tool, const char *source, struct admin_screen *screen)
+{
+    char bytes[ADMIN_NUMBER_SIZE], lag[ADMIN_NUMBER_SIZE];
+    if (tool->report == NULL) {
+        admin_screen_text(screen, "import:   from %s; no report from a follower", source);
+        return;
+    }
+    const char *state = strcmp(tool->phase, "applying") != 0    ? tool->phase
+                        : !import_catches_up(tool)              ? "not catching up"
+                        : import_lag_ms(tool) < IMPORT_CLOSE_MS ? "caught up"
+                                                                : "catching up";
+    admin_screen_text(screen, "import:   from %s; %s, %s and %s behind", source, state,
+                      admin_bytes(tool->report->lag_bytes, bytes),
+                      admin_duration(import_lag_ms(tool), lag));
+}
+
 void admin_history_show(const struct admin_status *status, uint64_t unix_ms,
                         struct admin_screen *screen)
 {
@@ -158,6 +193,10 @@ void admin_history_show(const struct admin_status *status, uint64_t unix_ms,
     if (admin_map_is_standby(status->map)) {
         const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__STANDBY, unix_ms);
         standby_show(&tool, is_paused(status->map), screen);
+    }
+    if (admin_map_follows_redis(status->map)) {
+        const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__IMPORT, unix_ms);
+        import_show(&tool, status->map->settings->loading, screen);
     }
 }
 
@@ -209,8 +248,24 @@ static json_t *standby_json(const struct admin_status *status, uint64_t unix_ms)
     return json;
 }
 
+static json_t *import_json(const struct admin_status *status, uint64_t unix_ms)
+{
+    const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__IMPORT, unix_ms);
+    const bool is_known = tool.report != NULL;
+    return json_pack("{s:o, s:o, s:o, s:b, s:o, s:o, s:o}", "source",
+                     printable_json(status->map->settings->loading), "lag_bytes",
+                     admin_json_number(is_known, is_known ? tool.report->lag_bytes : 0), "lag_ms",
+                     admin_json_number(is_known, is_known ? import_lag_ms(&tool) : 0), "catches_up",
+                     is_known && import_catches_up(&tool), "report_age_ms",
+                     admin_json_number(is_known, tool.silent_ms), "phase",
+                     admin_json_label(tool.phase), "trouble", admin_json_label(tool.trouble));
+}
+
 void admin_history_json_add(json_t *json, const struct admin_status *status, uint64_t unix_ms)
 {
+    json_object_set_new(json, "import",
+                        admin_map_follows_redis(status->map) ? import_json(status, unix_ms)
+                                                             : json_null());
     json_object_set_new(json, "history",
                         admin_map_has_history(status->map) ? history_json(status, unix_ms)
                                                            : json_null());
@@ -327,9 +382,28 @@ static void standby_judge(const struct tool *tool, bool paused, struct admin_hea
                          work_text(tool, text));
 }
 
+static void import_judge(const struct tool *tool, struct admin_health *health)
+{
+    char text[TEXT_SIZE];
+    const struct admin_about about = admin_about_cluster(ADMIN_IMPORT_STOPPED);
+    if (tool->silent_ms >= SILENT_MS && strcmp(tool->phase, "stopped") != 0)
+        admin_health_add(health, about,
+                         "the follower has not reported %s, and the source keeps its writes only "
+                         "for a while: " ADMIN_ADVICE
+                         "start `torc-admin import ADDRESS --follow` again, "
+                         "with the same spool",
+                         silence_text(tool, text));
+    else if (tool->trouble[0] != '\0')
+        admin_health_add(health, about, "the follower makes no progress: %s", tool->trouble);
+}
+
 void admin_history_judge(const struct admin_status *status, uint64_t unix_ms,
                          struct admin_health *health)
 {
+    if (admin_map_follows_redis(status->map)) {
+        const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__IMPORT, unix_ms);
+        import_judge(&tool, health);
+    }
     if (admin_map_has_history(status->map)) {
         const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__RECORDER, unix_ms);
         recorder_judge(&tool, status->map->settings->archive, health);

@@ -341,6 +341,20 @@ static void write_history(const struct shard_node *node, struct monitor_page *pa
     write_ms(page, MONITOR_standby_interval_seconds, loader->interval_ms);
 }
 
+static void write_import(const struct shard_node *node, struct monitor_page *page)
+{
+    const bool is_on = node->core.map.settings.mark == WIRE_MARK_FOLLOWS;
+    const Torc__Wire__ToolReport *follower =
+        report_of(node, TORC__WIRE__TOOL_REPORT__KIND__IMPORT, is_on);
+    monitor_page_add(page, MONITOR_import_on, is_on);
+    monitor_page_add(
+        page, MONITOR_import_applying,
+        base_bytes_equal(base_bytes_text(follower->phase), base_bytes_text("applying")));
+    monitor_page_add(page, MONITOR_import_lag_bytes, follower->lag_bytes);
+    monitor_page_add(page, MONITOR_import_catching_up, follower->catches_up != 0);
+    write_ms(page, MONITOR_import_timestamp_seconds, follower->point_ms);
+}
+
 void shard_node_metrics(struct shard_node *node, struct monitor_page *page)
 {
     const struct node_core *core = &node->core;
@@ -351,6 +365,7 @@ void shard_node_metrics(struct shard_node *node, struct monitor_page *page)
     write_balancer(node, page);
     write_routers(node, page);
     write_history(node, page);
+    write_import(node, page);
     monitor_page_add(page, MONITOR_map_version, core->map.version);
     monitor_page_add(page, MONITOR_groups, core->map.group_count);
     monitor_page_add(page, MONITOR_vnodes_moving, vnodes_moving(&core->map));

@@ -141,6 +141,27 @@ Test(admin_status_history, a_standby_is_judged_by_its_lag)
     cr_assert_str_eq(judge(), "standby_loader_missing");
 }
 
+/* An old report of a follower says nothing about the source's later writes. */
+Test(admin_status_history, a_follower_of_a_redis_is_judged_by_its_reports)
+{
+    settings.history = 0;
+    settings.mark = WIRE_MARK_FOLLOWS;
+    settings.loading = text("redis://old:6379");
+    reports[0].kind = reports[1].kind = TORC__WIRE__TOOL_REPORT__KIND__IMPORT;
+    reports[0].phase = text("applying");
+    reports[0].lag_bytes = 2048;
+    reports[0].lag_ms = 500;
+    reports[0].catches_up = true;
+    cr_assert_str_eq(judge(), "");
+    cr_assert_not_null(strstr(shown(), "from redis://old:6379; caught up, 2.0 KiB and "));
+    reports[0].age_ms = 30000;
+    cr_assert_str_eq(judge(), "import_stopped");
+    cr_assert_not_null(strstr(shown(), "not catching up, 2.0 KiB and 30"));
+    reports[0].age_ms = 0;
+    reports[0].trouble = text("the spool is full");
+    cr_assert_str_eq(judge(), "import_stopped");
+}
+
 /* A report may have any bytes, and JSON has null for what is not known. */
 Test(admin_status_history, json_takes_any_report)
 {

@@ -14,6 +14,7 @@
 enum {
     WORD_HEAD_SIZE_MAX = 16, /* Its length, and two line ends. */
     COMMAND_SIZE_MAX = 128 << 20,
+    DROPPED_MAX = 8,
 };
 
 static bool is_among(struct base_bytes word, const char *const *names)
@@ -127,52 +128,77 @@ static size_t limit_find(const struct base_bytes *words, size_t count)
     return 0;
 }
 
-/* Returns the index of the word that is an expiry in Unix milliseconds, or 0. Redis sends all expiries so. */
-static size_t expiry_find(const struct base_bytes *words, size_t count)
+/* Returns the index at which the options begin, if the command has options of expiry. Otherwise returns `count`. */
+static size_t options_find(const struct base_bytes *words, size_t count)
 {
-    static const char *const second[] = {"pexpireat", "hpexpireat", "restore", NULL};
-    static const char *const optional[] = {"getex", "hgetex", "hsetex", "increx", NULL};
-    static const char *const comparisons[] = {"ifeq", "ifne", "ifdeq", "ifdne", NULL};
+    static const char *const after_key[] = {"getex", "hgetex", "hsetex", NULL};
     uint64_t pairs;
-    size_t i = count;
-    if (is_among(name_of(words[0]), second))
-        return 2;
     if (base_word_is(words[0], "set"))
-        i = 3;
-    else if (is_among(words[0], optional))
-        i = 2;
-    else if (base_word_is(words[0], "msetex") && count > 1 &&
-             base_number_read_unsigned(words[1], &pairs) && pairs < count)
-        i = 2 + 2 * pairs;
-    for (; i < count && !base_word_is(words[i], "fields");
-         i += is_among(words[i], comparisons) ? 2 : 1) {
-        if (base_word_is(words[i], "pxat"))
-            return i + 1;
-    }
-    return 0;
+        return 3;
+    if (is_among(words[0], after_key))
+        return 2;
+    return base_word_is(words[0], "msetex") && count > 1 &&
+                   base_number_read_unsigned(words[1], &pairs) && pairs < count
+               ? 2 + 2 * pairs
+               : count;
 }
 
-/* torc's times end sooner than Redis's. A later expiry moves to that end, as it does in the snapshot. */
-static struct base_bytes expiry_limit(struct base_bytes name, struct base_bytes word,
-                                      char text[BASE_NUMBER_SIZE_MAX])
+struct rewording {
+    size_t dropped[DROPPED_MAX], dropped_count; /* Ascending. Each is an option with one value. */
+    size_t expiry;                              /* 0: no word is a Unix time. */
+    int64_t expiry_max;
+};
+
+/*
+ * Of several expiries in an MSETEX the last one counts. Redis makes only that one absolute, so the command that it
+ * sends has two different options, which is an error.
+ */
+static struct rewording rewording_of(const struct base_bytes *words, size_t count)
 {
-    const bool is_of_fields = name.data[0] == 'h' || name.data[0] == 'H';
-    const int64_t max_ms = (int64_t)(is_of_fields ? COLLECTION_EXPIRY_MS_MAX : BASE_HLC_MS_MAX);
-    int64_t ms;
-    return base_number_read(word, &ms) && ms > max_ms
-               ? base_bytes_of(text, base_number_write(max_ms, text))
-               : word;
+    static const char *const after_key[] = {"pexpireat", "hpexpireat", "restore", NULL};
+    static const char *const of_fields[] = {"hpexpireat", "hgetex", "hsetex", NULL};
+    static const char *const units[] = {"pxat", "exat", "px", "ex", NULL};
+    static const char *const comparisons[] = {"ifeq", "ifne", "ifdeq", "ifdne", NULL};
+    struct rewording rewording = {.dropped = {limit_find(words, count)}};
+    size_t option = 0;
+    rewording.dropped_count = rewording.dropped[0] != 0;
+    for (size_t i = options_find(words, count); i + 1 < count && !base_word_is(words[i], "fields");
+         i++) {
+        if (is_among(words[i], units)) {
+            if (option != 0 && rewording.dropped_count < DROPPED_MAX)
+                rewording.dropped[rewording.dropped_count++] = option;
+            option = i++;
+        } else {
+            i += is_among(words[i], comparisons);
+        }
+    }
+    rewording.expiry = is_among(name_of(words[0]), after_key) ? 2 : option != 0 ? option + 1 : 0;
+    if (rewording.expiry != 0)
+        rewording.expiry_max =
+            (int64_t)(is_among(words[0], of_fields) ? COLLECTION_EXPIRY_MS_MAX : BASE_HLC_MS_MAX) /
+            (option != 0 && base_word_is(words[option], "exat") ? 1000 : 1);
+    return rewording;
 }
 
 void admin_effect_write(const struct base_bytes *words, size_t count, struct base_builder *out)
 {
     char text[BASE_NUMBER_SIZE_MAX];
-    const size_t limit = limit_find(words, count), expiry = expiry_find(words, count);
-    router_reply_array(out, limit != 0 ? count - 2 : count);
+    const struct rewording rewording = rewording_of(words, count);
+    router_reply_array(out, count - 2 * rewording.dropped_count);
     router_reply_bulk(out, name_of(words[0]));
-    for (size_t i = 1; i < count; i++) {
-        if (limit == 0 || i < limit || i > limit + 1)
-            router_reply_bulk(out, i == expiry ? expiry_limit(words[0], words[i], text) : words[i]);
+    for (size_t i = 1, dropped = 0; i < count; i++) {
+        int64_t time;
+        if (dropped < rewording.dropped_count && i == rewording.dropped[dropped]) {
+            dropped++;
+            i++;
+        } else if (i == rewording.expiry && base_number_read(words[i], &time) &&
+                   time > rewording.expiry_max) {
+            /* torc's times end sooner than Redis's. The import of the snapshot moves them in the same way. */
+            router_reply_bulk(out,
+                              base_bytes_of(text, base_number_write(rewording.expiry_max, text)));
+        } else {
+            router_reply_bulk(out, words[i]);
+        }
     }
 }
 

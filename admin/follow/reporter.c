@@ -163,6 +163,7 @@ static void report_send(const struct admin_reporter *reporter, struct sight *sig
     report.trouble = sight->trouble;
     report.lag_bytes = sight->lag_bytes;
     report.lag_ms = sight->lag_ms;
+    report.point_ms = reporter->lag.reached_ms;
     report.catches_up = sight->catches_up;
     (void)admin_tool_report_send(&reporter->map, &report);
 }

@@ -80,6 +80,9 @@ class Writer(threading.Thread):
 def fault(cluster, source, kind):
     if kind == "follower":
         assert cluster.running["follower"].poll() is None, follower_lines(cluster)[-1:]
+        # Each of these runs alone, so the kill often comes between a command and its offset.
+        do(source, (["SWAPDB", *random.sample(range(3), 2)] for _ in range(random.choice([0, 20]))))
+        time.sleep(random.uniform(0, 0.3))
         cluster.stop("follower")
         time.sleep(random.uniform(0, 0.6))
         follower_start(cluster)

@@ -54,10 +54,22 @@ def large_commands(cluster, source):
     follower_start(cluster)
     error = follower_end(cluster, 1)
     assert 'SETRANGE "WIDE"' in error.upper() and "torc-admin limits" in error and is_closed(cluster), error
-    pass
+    assert cluster.status()["import"]["phase"] == "stopped" and ("import_stopped", None) in cluster.problems()
     cluster.admin("limits", "--value-size-max", "14MiB", "--yes", expect=0)
     follower_start(cluster)
     wait_caught_up(cluster)
+
+
+def garbage(cluster, source):
+    """The pages of a deleted collection go, although expired keys stay."""
+    def size():
+        return sum(group["estimated_bytes"] or 0 for group in cluster.status()["groups"])
+
+    before = size()
+    do(source, (["RPUSH", "garbage", *100 * [1000 * "g"]] for _ in range(50)))
+    wait_until(lambda: size() > before + 4000000, "the cluster has the list")
+    do(source, [["DEL", "garbage"]])
+    wait_until(lambda: size() < before + 1000000, "its pages are freed")
 
 
 def differences(cluster, source):
@@ -106,14 +118,15 @@ def with_debians_redis(cluster):
     command_lines(cluster, torc)
     follower_start(cluster)
     wait_caught_up(cluster)
-    pass
+    assert cluster.status()["import"]["source"] == source_address(cluster)
     do(source, [["SET", "flushed", 1], ["FLUSHALL"], ["SWAPDB", 0, 2]])
     late_extensions(cluster, source)
     large_commands(cluster, source)
+    garbage(cluster, source)
     differences(cluster, source)
     expiries_are_no_writers(cluster, source)
     assert_same(cluster, source)
-    pass
+    assert cluster.status()["import"] is None and not list((cluster.dir / "spool").glob("*.rdb"))
 
     # A second import finds no position of the first.
     assert torc("FLUSHALL") == "OK"

@@ -97,6 +97,12 @@ Test(effect, a_far_expiry_moves_to_the_end_of_the_clock)
     assert_written("HSETEX k FIELDS 1 pxat " FAR, "HSETEX k FIELDS 1 pxat " FAR);
 }
 
+Test(effect, only_the_last_expiry_stays)
+{
+    assert_written("MSETEX 1 ex px EX 100 XX EX 200 PXAT 5", "MSETEX 1 ex px XX PXAT 5");
+    assert_written("MSETEX 1 k v EXAT 99999999999", "MSETEX 1 k v EXAT 17592186044");
+}
+
 Test(effect, known_commands)
 {
     cr_assert(admin_effect_is_known(base_bytes_text("xgroup|create")));

@@ -90,6 +90,13 @@ enum torc_status cluster_settings_set_loading(struct cluster_map *map,
         *ret_text = "the cluster is being loaded from another source; `torc-admin status` names it";
         return TORC_EXISTS;
     }
+    /* The `loading end` of version 0.18.0 takes a standby for an unfinished restore. It would open the standby between
+     * two points, with parts of transactions and of collections. */
+    if (cluster_map_is_standby(map) && change->mark == WIRE_MARK_RESTORE) {
+        *ret_text = "the cluster is a standby; `torc-admin standby promote` of version 0.19.0 or "
+                    "later opens it";
+        return TORC_CONDITION;
+    }
     if (change->begins ? is_loading && change->mark == map->settings.mark && !change->renews
                        : !is_loading)
         return TORC_OK;

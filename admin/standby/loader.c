@@ -316,7 +316,7 @@ enum admin_loader_status admin_loader_open(struct admin_loader *loader)
     if (admin_loader_await_clocks(loader) == ADMIN_LOADER_OK &&
         (loader->standby.is_blank || loader->config.map->settings.history.id != 0 ||
          must_be_whole(loader)))
-        (void)mark_set(loader, loader->version, false /* begins */, WIRE_MARK_RESTORE);
+        (void)mark_set(loader, loader->version, false /* begins */, WIRE_MARK_STANDBY);
     return loader->status;
 }
 

@@ -122,6 +122,31 @@ Test(settings, loading_mark_belongs_to_its_source)
     end();
 }
 
+/* An older torc-admin names no kind of mark, and does not know whether the standby has a whole point. */
+Test(settings, only_a_tool_that_knows_standbys_opens_one)
+{
+    char source[] = CLUSTER_STANDBY_SOURCE;
+    Torc__Wire__SetLoading change = TORC__WIRE__SET_LOADING__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    change.source = source;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_LOADING;
+    place.set_loading = &change;
+    begin(CLUSTER_LEVEL_HISTORY);
+    for (uint32_t mark = WIRE_MARK_STANDBY; mark <= WIRE_MARK_PAUSED; mark++) {
+        change.begins = true;
+        change.mark = mark;
+        change.settings_version = map.settings.version;
+        cr_assert_eq(apply(&place), TORC_OK);
+        cr_assert_eq(set_loading(source, false, map.settings.version), TORC_CONDITION);
+        cr_assert_eq(set_loading(source, true, map.settings.version), TORC_CONDITION);
+        change.begins = false;
+        change.mark = WIRE_MARK_STANDBY;
+        change.settings_version = map.settings.version;
+        cr_assert(apply(&place) == TORC_OK && !cluster_map_is_loading(&map));
+    }
+    end();
+}
+
 static enum torc_status set_history(uint64_t id, uint64_t size_max, const char *archive,
                                     uint64_t settings_version)
 {

@@ -29,6 +29,9 @@ enum {
     TRIES_MAX = 8,    /* To take the standby from a follower. */
     AWAIT_MS = 60000, /* For a follower that has what this process lacks. */
     LOOK_MS = 20,
+    /* For the newest point. A store that swallows requests would otherwise delay a promotion by minutes. */
+    ARCHIVE_TELL_MS = 2000,
+    ARCHIVE_PATIENCE_MS = 15000,
 };
 
 /* ---- Reports and maps ---- */
@@ -258,7 +261,13 @@ static bool on_store_wait(void *context)
     struct admin_site *site = context;
     if (admin_now_ms() - site->beat_ms >= BEAT_MS)
         beat(site);
-    return false;
+    uint64_t waited_ms = site->asked_ms != 0 ? admin_now_ms() - site->asked_ms : 0;
+    if (site->tells_wait && waited_ms >= ARCHIVE_TELL_MS) {
+        fprintf(stderr, "Waiting up to %d s for %s.\n", ARCHIVE_PATIENCE_MS / 1000,
+                site->archive_name);
+        site->tells_wait = false;
+    }
+    return waited_ms >= ARCHIVE_PATIENCE_MS;
 }
 
 bool admin_site_open_archive(struct admin_site *site, const char *name)
@@ -286,11 +295,22 @@ bool admin_site_newest(struct admin_site *site, struct admin_history_head *ret_h
     struct admin_history_reader *reader = site->input.reader;
     struct admin_history_span span;
     *ret_head = (struct admin_history_head){0};
-    if (admin_history_read_span(reader, &span) == TORC_OK &&
-        (span.newest == 0 || admin_history_read_head(reader, span.newest, ret_head) == TORC_OK))
+    site->asked_ms = admin_now_ms();
+    bool is_read =
+        admin_history_read_span(reader, &span) == TORC_OK &&
+        (span.newest == 0 || admin_history_read_head(reader, span.newest, ret_head) == TORC_OK);
+    bool is_late = admin_now_ms() - site->asked_ms >= ARCHIVE_PATIENCE_MS;
+    site->asked_ms = 0;
+    if (is_read)
         return true;
-    snprintf(site->archive_failure, sizeof(site->archive_failure), "%s",
-             admin_history_reader_failure(reader));
+    site->archive_failure[0] = '\0';
+    if (is_late)
+        admin_text_add(site->archive_failure, sizeof(site->archive_failure),
+                       "%s has given no useful answer within %d s", site->archive_name,
+                       ARCHIVE_PATIENCE_MS / 1000);
+    else
+        admin_text_add(site->archive_failure, sizeof(site->archive_failure), "%s",
+                       admin_history_reader_failure(reader));
     archive_close(site);
     return false;
 }
@@ -336,6 +356,7 @@ int admin_site_equip(struct admin_site *site, const char *archive,
     *ret_newest = (struct admin_history_head){0};
     if (archive != NULL && admin_site_name_archive(archive, name) != 0)
         return 2;
+    site->tells_wait = true;
     if (admin_site_open_archive(site, archive != NULL ? name : NULL))
         (void)admin_site_newest(site, ret_newest);
     site->input.keeps_users = position->keeps_users;

@@ -28,6 +28,8 @@ struct admin_site { /* It is large: keep it in static memory, where it begins as
 
     struct admin_lines *lines;
     uint64_t beat_ms;
+    uint64_t asked_ms; /* When admin_site_newest has begun. 0: it does not run. */
+    bool tells_wait;   /* A person waits for it, and has not been told why. */
     bool has_old_map;
     struct admin_progress progress;
 };
@@ -40,7 +42,8 @@ void admin_site_close(struct admin_site *site);
 int admin_site_name_archive(const char *location, char ret_name[ADMIN_POSITION_TEXT_SIZE]);
 /* Opens the archive, or if `name` is NULL that of the standby's position. False: archive_failure says why not. */
 bool admin_site_open_archive(struct admin_site *site, const char *name);
-/* Gets the head of its newest point, with the number 0 if it has none. False: the archive is closed, as above. */
+/* Gets the head of its newest point, with the number 0 if it has none. False: the archive is closed, as above.
+ * It waits only some seconds, since the store may have been lost with the source. */
 bool admin_site_newest(struct admin_site *site, struct admin_history_head *ret_head);
 /* `dir` NULL: the usual one. */
 int admin_site_open_spool(struct admin_site *site, const char *dir);

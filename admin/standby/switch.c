@@ -297,15 +297,23 @@ static void result_print(const struct handover *handover, bool has_switched)
         admin_json_print(result);
         return;
     }
-    printf("%s is open, with all writes of %s, which is a standby now.\n", to->name, from->name);
+    if (!has_switched) /* The operator may have exchanged the two names. */
+        admin_print(stdout,
+                    "Nothing was changed: %s is open already, and %s is its standby.\n"
+                    "If you meant the other way, exchange --from and --to.\n",
+                    to->name, from->name);
+    else
+        printf("%s is open, with all writes of %s, which is a standby now.\n", to->name,
+               from->name);
     if (handover->closed_ms != 0)
         printf("Both were closed for %s.\n", admin_duration(closed_ms, text));
     const char *archive = settings->history.id != 0 ? settings->archive : "ARCHIVE";
     admin_print(stdout,
-                "Move the clients, and keep these two commands running:\n"
+                "%s these two commands running:\n"
                 "  `torc-admin history record %s %s %s`\n"
                 "  `torc-admin standby follow %s %s %s`\n",
-                archive, to->option, to->name, archive, from->option, from->name);
+                has_switched ? "Move the clients, and keep" : "Keep", archive, to->option, to->name,
+                archive, from->option, from->name);
 }
 
 static int switch_run(struct handover *handover)

@@ -9,6 +9,7 @@ import os
 import random
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 import time
@@ -186,6 +187,16 @@ def switches_there_and_back(first):
         assert target.standby("verify")["different_vnodes"] == []
 
 
+def check_silent_store(site):
+    """A store that was lost with its site refuses nothing, and a promotion must not wait minutes for it."""
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        env = dict(site.env, AWS_ENDPOINT_URL=f"http://127.0.0.1:{silent.getsockname()[1]}", no_proxy="*",
+                   AWS_ACCESS_KEY_ID="id", AWS_SECRET_ACCESS_KEY="secret")
+        done = subprocess.run([ADMIN, "standby", "promote", "--archive", "s3://lost/prod", "--nodes", site.nodes()],
+                              env=env, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=90)
+    assert "Waiting up to" in done.stderr and "no useful answer within" in done.stdout, done
+
+
 def loses_only_what_promote_says(first):
     """Follower, source and archive go at a random moment."""
     first.create(count=3 if IS_LONG else 1, shards=3)
@@ -205,6 +216,7 @@ def loses_only_what_promote_says(first):
             first.stop(*first.running)
         first.archive.rename(first.dir / "lost")
         assert "nothing was changed" in second.admin("standby", "promote", expect=1)[1]
+        check_silent_store(second)
         result = second.standby("promote", "--yes")
         assert result["promoted"] and result["archive_point"] is None, result
         wait_until(second.is_open, "the router admits clients")
@@ -308,6 +320,9 @@ def refuses_and_waits(first):
 
         second.follow(first, "--yes")
         second.wait_point()
+        words = [word for word in switch_words(second, first) if word != "--json"]
+        done = subprocess.run([ADMIN, *words], env=first.env, capture_output=True, text=True)
+        assert done.stdout.startswith("Nothing was changed") and first.is_open(), done
         second.standby("pause")
         wait_until(lambda: not second.error_of("GET", "own"), "clients may read")
         assert second.client().mget("own", "key1") == [None, b"1"]

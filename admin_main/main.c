@@ -3,6 +3,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "admin/access/commands.h"
@@ -337,6 +338,17 @@ static void on_denied(const char *text)
     _exit(code);
 }
 
+/* A script must not take a part of the output for all of it. But a pipe's reader, such as head, may leave early. */
+static int output_end(int code)
+{
+    struct stat facts;
+    if (code != 0 || (fflush(stdout) == 0 && !ferror(stdout)) ||
+        fstat(STDOUT_FILENO, &facts) != 0 || S_ISFIFO(facts.st_mode) || S_ISSOCK(facts.st_mode))
+        return code;
+    return admin_fail(
+        "the command has worked, but the output cannot be written. Is the disk full?");
+}
+
 int main(int argc, char **argv)
 {
     /* Keeps lines in order when both streams go into one file or pipe. */
@@ -346,5 +358,5 @@ int main(int argc, char **argv)
     main_argc = argc;
     main_argv = argv;
     admin_caller_on_denied(on_denied);
-    return admin_json_end(argc, argv, command_run(argc - 1, argv + 1));
+    return admin_json_end(argc, argv, output_end(command_run(argc - 1, argv + 1)));
 }

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "admin/cli/report.h"
+#include "admin/history/format/names.h"
 #include "admin/objects/open.h"
 #include "base/assert.h"
 
@@ -309,6 +310,29 @@ static void drop_unfinished(const char *location, struct names *names)
     names->count = count;
 }
 
+static bool point_take(void *context, const char *name, uint64_t size)
+{
+    uint64_t number;
+    (void)size;
+    *(bool *)context = admin_history_point_name_read(name, &number);
+    return false;
+}
+
+/* A history is easily taken for a backup. */
+static void history_explain(const char *dir)
+{
+    char failure[ADMIN_OBJECTS_FAILURE_SIZE];
+    const struct admin_objects_query query = {.prefix = ADMIN_HISTORY_POINTS};
+    struct admin_objects *objects = admin_objects_open(dir, false /* may_create */, failure);
+    bool has_point = false;
+    if (objects != NULL &&
+        admin_objects_list(objects, query, point_take, &has_point) == ADMIN_OBJECTS_OK && has_point)
+        admin_refuse("%s is the archive of a history. `torc-admin history extract` makes a backup "
+                     "from it, and `torc-admin history check` checks it",
+                     dir);
+    admin_objects_close(objects);
+}
+
 bool admin_rotation_named_backup(const char *dir, struct admin_manifest *ret_manifest)
 {
     struct names names = {0};
@@ -328,5 +352,8 @@ bool admin_rotation_named_backup(const char *dir, struct admin_manifest *ret_man
                      dir, names.count, names.count == 1 ? "" : "s", names.items[0]);
     }
     names_fini(&names);
-    return !is_rotation && admin_archive_manifest(dir, ret_manifest);
+    bool is_backup = !is_rotation && admin_archive_manifest(dir, ret_manifest);
+    if (may_be_rotation && !is_rotation && !is_backup)
+        history_explain(dir);
+    return is_backup;
 }

@@ -56,6 +56,7 @@ bool node_summary_vnode_next(struct base_bytes *rest, struct node_summary_vnode 
 struct node_summary { /* One shard. */
     uint32_t shard;
     bool is_loading; /* A restore or an import has not ended. */
+    bool has_tables; /* Each vnode has a row with the table of databases among its keys. */
     bool is_known;   /* The recorder has named this digest, so `vnodes` is empty. */
     uint64_t digest; /* The hash of all vnodes. */
     uint64_t clock;

@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "shard/machine/state/first_count.h"
 #include "shard/machine/state/journal.h"
+#include "shard/machine/vnodes/recover.h"
 #include "shard/node/backup/backups_int.h"
 #include "shard/node/backup/steps.h"
 
@@ -51,6 +52,7 @@ void node_summary_note(const struct node_replica *replica, struct base_builder *
     const struct node_summary summary = {.shard = replica->group,
                                          .is_loading = info.settings.is_loading &&
                                                        !node_mark_allows_holds(info.settings.mark),
+                                         .has_tables = shard_machine_databases(machine)->swaps > 0,
                                          .clock = info.clock,
                                          .journal = *shard_machine_journal(machine),
                                          .vnodes = base_builder_bytes(&vnodes),

@@ -23,7 +23,9 @@ struct feed {
     bool is_in_step;
     bool has_table; /* `table` is that of the point. */
     struct shard_database_table table, next_table;
+    uint64_t checksum; /* That of the point. It is known whenever the table is. */
     uint64_t interval_ms, listed_ms;
+    bool is_replaced; /* The archive no longer has the points that were printed. */
     bool has_bad_table;
 };
 
@@ -67,6 +69,7 @@ static enum torc_status position_load(struct feed *feed)
         feed->is_in_step = false;
     else if (status == TORC_OK)
         status = table_read(feed, &state);
+    feed->checksum = state.checksum;
     admin_history_state_fini(&state);
     return status;
 }
@@ -78,7 +81,10 @@ static bool point_begin(void *context, const struct admin_history_point *point)
     struct feed *feed = context;
     feed->interval_ms = point->head.interval_ms;
     feed->next_table = feed->table;
-    feed->is_in_step = point->head.vnodes_missing == 0 && point->head.last_gap <= feed->number;
+    /* A recorder that could not read the point before has given all vnodes a gap. */
+    feed->is_replaced = point->head.previous != 0 && point->head.previous != feed->checksum;
+    feed->is_in_step = !feed->is_replaced && point->head.vnodes_missing == 0 &&
+                       point->head.last_gap <= feed->number;
     return feed->is_in_step;
 }
 
@@ -103,6 +109,7 @@ static bool point_end(void *context, const struct admin_history_point *point)
 {
     struct feed *feed = context;
     feed->number = point->head.number;
+    feed->checksum = point->checksum;
     admin_event_swaps_write(stdout, feed->number, feed->table, &feed->next_table);
     feed->table = feed->next_table;
     admin_event_point_write(stdout, "end", &point->head);
@@ -129,13 +136,41 @@ static enum torc_status resync(struct feed *feed)
     return fflush(stdout) == 0 ? TORC_OK : TORC_CLOSED;
 }
 
+/* Goes to just before the newest complete point, which then is the `resync`. */
+static enum torc_status newest_seek(struct feed *feed)
+{
+    struct admin_history_source *source = &feed->source;
+    struct admin_history_head head = {.number = 0};
+    enum torc_status status = admin_history_read_span(source->reader, &source->span);
+    if (status == TORC_OK && source->span.newest > 0)
+        status = admin_history_read_head(source->reader, source->span.newest, &head);
+    if (status != TORC_OK)
+        return status;
+    feed->number = head.last_complete > 0 ? head.last_complete - 1 : head.number;
+    feed->is_in_step = feed->is_replaced = false;
+    return TORC_OK;
+}
+
+/* Follows a read that has failed with `status`. A missing object is no damage if the recorder has pruned it. */
+static enum torc_status pruning_overtake(struct feed *feed, enum torc_status status)
+{
+    struct admin_history_source *source = &feed->source;
+    const struct admin_history_object culprit = admin_history_reader_culprit(source->reader);
+    enum torc_status listed = admin_history_read_span(source->reader, &source->span);
+    if (listed != TORC_OK)
+        return listed;
+    return admin_history_is_pruned(source->span.kept, &culprit) ? newest_seek(feed) : status;
+}
+
 static enum torc_status catch_up(struct feed *feed)
 {
     const struct admin_history_visitor visitor = {
         .begin = point_begin, .row = row_take, .end = point_end, .context = feed};
     enum torc_status status = TORC_OK;
-    while (status == TORC_OK && feed->number < feed->source.span.newest) {
-        if (!feed->is_in_step) {
+    while (status == TORC_OK && (feed->is_replaced || feed->number < feed->source.span.newest)) {
+        if (feed->is_replaced) {
+            status = newest_seek(feed);
+        } else if (!feed->is_in_step) {
             status = resync(feed);
         } else if (!feed->has_table) {
             status = position_load(feed);
@@ -144,11 +179,14 @@ static enum torc_status catch_up(struct feed *feed)
                                                 feed->source.span.newest, &visitor);
             status = status == TORC_CLOSED && !feed->is_in_step ? TORC_OK : status;
         }
+        if (status == TORC_NOT_FOUND)
+            status = pruning_overtake(feed, status);
     }
     return status;
 }
 
-/* A get is cheaper than a list. But only a list finds the points behind a missing one. */
+/* A get is cheaper than a list. But only a list finds the points behind a missing one, or an archive that has begun
+ * again. */
 static enum torc_status points_await(struct feed *feed)
 {
     struct admin_history_span *span = &feed->source.span;
@@ -165,7 +203,15 @@ static enum torc_status points_await(struct feed *feed)
         return status;
     feed->interval_ms = status == TORC_OK ? head.interval_ms : feed->interval_ms;
     feed->listed_ms = admin_now_ms();
-    return admin_history_read_newest(feed->source.reader, span->newest, &span->newest);
+    if (status == TORC_OK)
+        return admin_history_read_newest(feed->source.reader, span->newest, &span->newest);
+    struct admin_history_span now;
+    status = admin_history_read_span(feed->source.reader, &now);
+    if (status == TORC_OK && now.newest > 0) { /* An empty directory may only lack its disk. */
+        feed->is_replaced = now.newest < span->newest;
+        *span = now;
+    }
+    return status;
 }
 
 static int run(struct feed *feed)
@@ -191,38 +237,25 @@ static int run(struct feed *feed)
     }
 }
 
-/* Goes to just before the newest complete point, which then is the `resync`. */
-static int newest_seek(struct feed *feed)
-{
-    struct admin_history_head head;
-    if (feed->source.span.newest == 0)
-        return 0;
-    enum torc_status status =
-        admin_history_read_head(feed->source.reader, feed->source.span.newest, &head);
-    if (status != TORC_OK)
-        return admin_history_source_fail(&feed->source, status);
-    feed->number = head.last_complete > 0 ? head.last_complete - 1 : head.number;
-    return 0;
-}
-
 static int start_find(struct feed *feed, const struct admin_history_moment *after)
 {
     const struct admin_history_span *span = &feed->source.span;
     uint64_t number;
-    if (after->kind == ADMIN_MOMENT_LATEST)
-        return newest_seek(feed);
     int code = admin_history_locate(&feed->source, after, &number);
-    if (code != 0 || number == 0)
+    if (code != 0 || (after->kind == ADMIN_MOMENT_POINT && number == 0))
         return code;
     if (number > span->newest)
         return admin_refuse("there is no point %" PRIu64 ": the newest one is %" PRIu64
                             ". Is this the archive that the number came from?",
                             number, span->newest);
     /* The oldest point would be pruned too before the program has extracted it. */
-    if (number < span->kept.oldest)
-        return newest_seek(feed);
+    if (after->kind == ADMIN_MOMENT_LATEST ||
+        (number < span->kept.oldest && span->kept.oldest > 1)) {
+        enum torc_status status = newest_seek(feed);
+        return status == TORC_OK ? 0 : admin_history_source_fail(&feed->source, status);
+    }
     feed->number = number;
-    feed->is_in_step = true;
+    feed->is_in_step = number > 0;
     return 0;
 }
 

@@ -5,9 +5,11 @@ import base64
 import json
 import os
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 from pathlib import Path
 
@@ -101,6 +103,8 @@ def wrong_places(archive):
     assert "--temp-dir" in refusal("restore", archive.dir, "--at", "latest", "--temp-dir", DIR / "none",
                                    "--nodes", "127.0.0.1:1")
     assert not list(DIR.glob("torc-restore-*"))
+    assert "history extract" in refusal("export", archive.dir, DIR / "dump.rdb")
+    assert "history check" in admin("backup", "--check", archive.dir, expect=1).stderr
 
 
 def lists(archive):
@@ -155,6 +159,60 @@ def feeds(archive):
             follower.kill()
 
 
+def feed_loses_its_place(archive):
+    """A feed that runs begins again if the recorder prunes its place, or if another archive replaces the old one."""
+    def pruned(place):
+        (place / "kept").mkdir()
+        (place / "kept/000000000210-000000000200").touch()
+        for number in range(1, 200):
+            (place / f"points/000000000/{number:012}").unlink()
+
+    def events_after(change):
+        place = DIR / "changing"
+        shutil.rmtree(place, ignore_errors=True)
+        shutil.copytree(archive.dir, place, ignore=lambda _, names: [name for name in names if name.isdigit() and int(name) > 30])
+        with subprocess.Popen([ADMIN, "history", "feed", place, "--follow", "--after", "29"],
+                              stdout=subprocess.PIPE) as follower:
+            killer = threading.Timer(60, follower.kill)
+            killer.start()
+            try:
+                events = (event for event in map(json.loads, follower.stdout) if "time" in event)
+                assert next(events)["point"] == 30
+                follower.send_signal(signal.SIGSTOP)
+                change(place)
+                follower.send_signal(signal.SIGCONT)
+                event = next(events)
+                return event["event"], event["point"]
+            finally:
+                killer.cancel()
+                follower.kill()
+
+    def copy_of(source, then=lambda place: None):
+        def change(place):
+            shutil.rmtree(place)
+            then(shutil.copytree(source.dir, place))
+        return change
+
+    other = Archive("other")
+    other.step(writes=7, reads=15)
+    other.step(4)
+    assert events_after(copy_of(other)) == ("resync", 5)
+    other.step(30)
+    assert events_after(copy_of(other)) == ("resync", 35)
+    assert events_after(copy_of(archive, pruned)) == ("resync", 220)
+    for after in 100, "2026-01-12T14:00:05Z":
+        event = json.loads(admin("history", "feed", DIR / "changing", "--after", after).stdout)
+        assert (event["event"], event["point"]) == ("resync", 220)
+
+
+def full_disk(archive):
+    """A script must not take half of a list for the whole one."""
+    for words in ["list", "--json"], ["list"], ["check"], ["feed"]:
+        with open("/dev/full", "w") as full:
+            done = subprocess.run([ADMIN, "history", *words, archive.dir], stdout=full, stderr=subprocess.PIPE, text=True)
+        assert done.returncode == 1 and done.stderr.count("the output cannot be written") == 1, done
+
+
 def damage(archive):
     copy = shutil.copytree(archive.dir, DIR / "damaged")
     result = json.loads(admin("history", "check", copy, "--json").stdout)
@@ -195,7 +253,7 @@ def on_s3(archive):
 
 def main():
     archive = story()
-    for case in times, wrong_places, lists, feeds, damage, on_s3:
+    for case in times, wrong_places, lists, feeds, feed_loses_its_place, full_disk, damage, on_s3:
         case(archive)
         print(f"{case.__name__}: passed")
     shutil.rmtree(DIR)

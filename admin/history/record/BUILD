@@ -4,6 +4,8 @@ DRIVER = [
     "commands.c",
     "log.c",
     "log.h",
+    "needs.c",
+    "needs.h",
     "pruning.c",
     "pruning.h",
     "service.c",

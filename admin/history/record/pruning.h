@@ -6,6 +6,7 @@
 
 #include "admin/objects/objects.h"
 
+struct admin_history_state;
 struct recorder_pruning; /* Opaque. */
 
 /* The thread gets a twin of `objects`. NULL: the system has no thread to spare. */
@@ -14,5 +15,8 @@ struct recorder_pruning *recorder_pruning_start(struct admin_objects *objects, u
 void recorder_pruning_stop(struct recorder_pruning *pruning);
 /* Returns the Unix time of the oldest point that can be restored. 0: it is not known. */
 uint64_t recorder_pruning_oldest_ms(const struct recorder_pruning *pruning);
+/* Takes the recorder's newest state, whose needs the thread looks for after each run. False: one is missing. */
+bool recorder_pruning_watch(struct recorder_pruning *pruning,
+                            const struct admin_history_state *state);
 
 #endif /* TORC_ADMIN_HISTORY_RECORD_PRUNING_H */

@@ -13,6 +13,7 @@
 #include "admin/cut/cut.h"
 #include "admin/history/read/reader.h"
 #include "admin/history/record/log.h"
+#include "admin/history/record/needs.h"
 #include "admin/history/record/pruning.h"
 #include "admin/history/record/workers.h"
 #include "admin/objects/open.h"
@@ -134,6 +135,17 @@ static int damage_accept(struct service *service, uint64_t oldest)
     return 0;
 }
 
+/* A switch has no time for new images, and its standby needs only the changes. */
+static int loss_accept(struct service *service, uint64_t oldest)
+{
+    struct admin_objects *objects = service->order->objects;
+    const struct recorder_needs needs = recorder_needs_of(&service->state);
+    if (service->order->ret_single != NULL || !recorder_needs_are_lost(&needs, objects))
+        return 0;
+    memcpy(service->failure, objects->failure, sizeof(service->failure));
+    return damage_accept(service, oldest);
+}
+
 /* Returns 0, the exit status, or GOES_ON with `failure`. */
 static int archive_try(struct service *service)
 {
@@ -153,7 +165,7 @@ static int archive_try(struct service *service)
     if (status == TORC_OK)
         status = admin_history_read_state(service->reader, span.newest, &service->state);
     if (status == TORC_OK)
-        return 0;
+        return loss_accept(service, span.kept.floor);
     snprintf(service->failure, sizeof(service->failure), "%s",
              admin_history_reader_failure(service->reader));
     if (status == TORC_NEWER)
@@ -288,6 +300,9 @@ static void recorder_drive(struct service *service)
         for (struct admin_record_job *job; (job = recorder_workers_take(service->workers)) != NULL;)
             admin_recorder_job_done(service->recorder, job);
         pruning_follow(service);
+        if (service->pruning != NULL &&
+            !recorder_pruning_watch(service->pruning, admin_recorder_state(service->recorder)))
+            return; /* The next recorder reads the archive anew. */
         clock_gettime(CLOCK_REALTIME, &unix_time);
         uint64_t at_us = admin_recorder_tick(service->recorder, admin_cut_now_us(),
                                              (uint64_t)unix_time.tv_sec * 1000000 +

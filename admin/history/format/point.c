@@ -296,7 +296,7 @@ static bool head_fits_vnodes(const struct admin_history_state *state)
     const struct admin_history_head *head = &state->head;
     struct admin_history_head derived;
     admin_history_state_derive(state, &derived);
-    return derived.keys == head->keys && derived.images_size == head->images_size &&
+    return derived.images_size == head->images_size &&
            derived.vnodes_missing == head->vnodes_missing && derived.last_gap == head->last_gap &&
            derived.oldest_image == head->oldest_image;
 }

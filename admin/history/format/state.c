@@ -196,11 +196,10 @@ void admin_history_state_derive(const struct admin_history_state *state,
                                 struct admin_history_head *head)
 {
     uint64_t oldest = UINT64_MAX;
-    head->keys = head->images_size = head->last_gap = 0;
+    head->images_size = head->last_gap = 0;
     head->vnodes_missing = 0;
     for (size_t i = 0; i < state->vnode_count; i++) {
         const struct admin_history_vnode *vnode = &state->vnodes[i];
-        head->keys += vnode->key_rows;
         head->images_size += vnode->image.size;
         head->vnodes_missing += !admin_history_vnode_is_complete(vnode);
         head->last_gap = vnode->gap > head->last_gap ? vnode->gap : head->last_gap;

@@ -22,12 +22,12 @@ struct admin_history_head {
     uint64_t recovery; /* The number of the cluster's last recovery. */
     uint32_t feature_level, vnode_bits;
     struct wire_limits limits;
+    uint64_t keys; /* With stored scripts and functions, but without the tables of databases. */
     /* The clients' keys among the changes, without pages, tables and code. The first number includes the
      * second. A packer counts them. */
     uint64_t changed_keys, deleted_keys;
 
     /* admin_history_point_write derives these fields. */
-    uint64_t keys;           /* The sum of the vnodes' `key_rows`. */
     uint64_t changes_size;   /* The bytes of the changed rows. */
     uint64_t images_size;    /* The bytes of all vnodes' images. */
     uint32_t vnodes_missing; /* So many vnodes need an image. 0: the point is complete. */

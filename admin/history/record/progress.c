@@ -17,13 +17,13 @@ static bool is_in_trouble(const struct recorder_progress *progress)
 }
 
 void recorder_progress_failed(struct recorder_progress *progress,
-                              const struct recorder_failure *failure)
+                              const struct recorder_failure *failure, uint64_t began_us)
 {
     struct recorder_context *context = progress->context;
     memcpy(context->status.failure, failure->text, sizeof(failure->text));
     context->status.failed_tries++;
     progress->is_of_archive = failure->is_of_archive;
-    progress->failing_us = base_earlier(progress->failing_us, context->now_us);
+    progress->failing_us = base_earlier(progress->failing_us, began_us);
     uint64_t pause_us = strcmp(progress->warned, failure->text) == 0 ? WARN_US_MAX : WARN_US_MIN;
     if (!is_in_trouble(progress) || context->status.end != ADMIN_RECORDER_RUNS ||
         (progress->warned_us != 0 && context->now_us - progress->warned_us < pause_us))

@@ -24,8 +24,9 @@ struct recorder_progress { /* Set `context` and `failing_us`, and all else to ze
     bool is_known_complete; /* The operator knows that points are complete. */
 };
 
+/* The try has begun at `began_us`. A store may take long to give up, and that time counts as trouble too. */
 void recorder_progress_failed(struct recorder_progress *progress,
-                              const struct recorder_failure *failure);
+                              const struct recorder_failure *failure, uint64_t began_us);
 /* The point has become durable. */
 void recorder_progress_recorded(struct recorder_progress *progress,
                                 const struct admin_history_head *head,

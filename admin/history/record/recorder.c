@@ -74,7 +74,9 @@ static void retry_later(struct admin_recorder *recorder)
 
 static void failure_tell(struct admin_recorder *recorder)
 {
-    recorder_progress_failed(&recorder->progress, &recorder->failure);
+    bool has_cut = recorder->stage == READS || recorder->stage == COMMITS;
+    recorder_progress_failed(&recorder->progress, &recorder->failure,
+                             has_cut ? recorder->survey.views.taken_us : recorder->context.now_us);
     recorder->failure = (struct recorder_failure){.text = ""};
 }
 
@@ -192,6 +194,7 @@ static struct admin_history_head head_make(const struct admin_recorder *recorder
                                       .feature_level = map->feature_level,
                                       .vnode_bits = map->vnode_bits,
                                       .limits = map->limits,
+                                      .keys = recorder_survey_key_count(&recorder->survey),
                                       .changed_keys = packer->changed_keys,
                                       .deleted_keys = packer->deleted_keys};
     memcpy(head.cluster, map->cluster.bytes, sizeof(head.cluster));

@@ -101,6 +101,7 @@ bool recorder_survey_take(struct recorder_survey *survey, uint32_t node_at,
             return false;
         shard->has_summary = true;
         shard->is_loading = summary.is_loading;
+        shard->has_tables = summary.has_tables;
         shard->journal = summary.journal;
         shard->digest = summary.digest;
         if (!summary.is_known) {
@@ -163,4 +164,15 @@ enum recorder_step recorder_survey_finish(struct recorder_survey *survey, uint64
             return recorder_fail(failure, "no shard owns vnode %u", vnode);
     }
     return RECORDER_DONE;
+}
+
+uint64_t recorder_survey_key_count(const struct recorder_survey *survey)
+{
+    uint64_t count = 0;
+    for (uint32_t at = 0; at < recorder_vnode_count(survey); at++) {
+        const struct recorder_vnode *vnode = &survey->vnodes[at];
+        uint64_t rows = vnode->sums[RECORDER_KEYS].rows;
+        count += rows - (rows > 0 && survey->shards[vnode->shard_at].has_tables);
+    }
+    return count;
 }

@@ -12,7 +12,7 @@ struct recorder_shard {
     uint32_t id;
     uint32_t node_at; /* The place of its leader among the views' nodes. */
     struct admin_shard_clock clock;
-    bool has_summary, is_loading;
+    bool has_summary, is_loading, has_tables;
     struct shard_journal_span journal;
     struct base_builder vnodes, prepared; /* As in the summary. */
     uint64_t digest;                      /* That of `vnodes`. 0: they are not known. */
@@ -70,5 +70,7 @@ bool recorder_survey_take(struct recorder_survey *survey, uint32_t node_at,
 /* Finds the owners of the vnodes. RECORDER_DONE, or RECORDER_FAILED if the cut cannot be a point of the history. */
 enum recorder_step recorder_survey_finish(struct recorder_survey *survey, uint64_t history,
                                           struct recorder_failure *failure);
+/* After that: the number of keys, with stored scripts and functions. */
+uint64_t recorder_survey_key_count(const struct recorder_survey *survey);
 
 #endif /* TORC_ADMIN_HISTORY_RECORD_SURVEY_H */

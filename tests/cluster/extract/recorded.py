@@ -131,6 +131,8 @@ def flush_is_undone(cluster):
     cluster.point()
     (deletion,) = cluster.result("history", "list", cluster.archive)["mass_deletions"]
     before = deletion["before"]
+    # A SWAPDB has given each of the 16 vnodes a row that is no key. The script and the library take a few rows.
+    assert deletion["keys_before"] - len(wanted) in range(8) and deletion["keys_after"] < 8, deletion
     assert "--yes" in cluster.admin("restore", cluster.archive, "--at", before["time"], "--missing", expect=1)[1]
     assert "--overwrite" in cluster.admin("restore", cluster.archive, "--at", before["time"], "--yes", expect=1)[1]
     missing = ["restore", cluster.archive, "--missing", "--yes"]

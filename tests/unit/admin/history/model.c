@@ -159,6 +159,7 @@ static void state_change(struct model *model, struct model_wish wish,
     head->number = model->newest;
     head->cut = base_prng_next(&model->prng);
     head->history = 7;
+    head->keys = 0;
     head->interval_ms = 1000;
     head->feature_level = 19;
     head->limits = (struct wire_limits){4096, 8 << 20, 16 << 20};
@@ -174,6 +175,7 @@ static void state_change(struct model *model, struct model_wish wish,
         struct admin_history_vnode *vnode = &next->vnodes[vnode_of(key)];
         uint64_t version = model->points[model->newest].versions[key];
         vnode->key_rows = vnode->rows += version != 0;
+        head->keys += version != 0;
         vnode->key_hash += version * UINT64_C(0x9E3779B97F4A7C15);
     }
     admin_history_state_set_journals(next, journals, 1 + model->newest / 3 % 3);

@@ -3,6 +3,7 @@
 
 import json
 import os
+import shutil
 import signal
 import subprocess
 import sys
@@ -130,5 +131,25 @@ def runs_as_a_service(cluster):
     cluster.wait_logged("third", "(?s)history_archive_damaged.*history_complete")
 
 
+def notices_lost_objects(cluster):
+    """A recorder must not go on with points that nobody can restore."""
+    def extracts():
+        words = [processes.ADMIN, "history", "extract", archive, cluster.dir / "extracted", "--at", "latest", "--json"]
+        shutil.rmtree(cluster.dir / "extracted", ignore_errors=True)
+        return json.loads(subprocess.run(words, capture_output=True).stdout).get("keys") == 100
+
+    archive = cluster.dir / "archive"
+    cluster.create(count=1)
+    cluster.client().flushall()
+    cluster.client().mset({f"key{i}": i for i in range(100)})
+    record(cluster, "recorder", "--keep", "19s")  # It looks each second.
+    for count, folder in enumerate(["rows", "points"], 1):
+        processes.wait_until(extracts, "the newest point can be restored")
+        (archive / folder).rename(cluster.dir / folder)
+        processes.wait_until(lambda: cluster.log("recorder").count("history_begun") > count, "it begins again")  # noqa: B023
+    processes.wait_until(extracts, "the newest point can be restored")
+    assert "history_archive_damaged" in cluster.log("recorder")
+
+
 if __name__ == "__main__":
-    processes.run(brings_back_a_flushall, runs_as_a_service)
+    processes.run(brings_back_a_flushall, runs_as_a_service, notices_lost_objects)

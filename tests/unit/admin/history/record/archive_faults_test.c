@@ -53,6 +53,34 @@ Test(recorder_archive, images_are_read_again_after_a_failure)
     cr_assert_leq(rig.status->images, rig.state->vnode_count);
 }
 
+static bool hangs(struct admin_record_job *job)
+{
+    (void)job;
+    return false;
+}
+
+static bool gives_up_once(struct admin_record_job *job)
+{
+    job->status = ADMIN_OBJECTS_FAILED;
+    snprintf(job->failure, sizeof(job->failure), "no answer");
+    rig.runs_job = NULL;
+    return true;
+}
+
+/* A store repeats a request by itself, so a long outage may be a single failure. */
+Test(recorder_archive, one_slow_failure_is_logged)
+{
+    rig_start_recorder();
+    rig_expect_model();
+    rig.runs_job = hangs;
+    rig_run(20500);
+    rig.runs_job = gives_up_once;
+    rig_expect_model();
+    cr_assert_not_null(strstr(rig.notes, "history_waits: no point for 20 s: no answer"), "%s",
+                       rig.notes);
+    cr_assert_not_null(strstr(rig.notes, "history_resumed"), "%s", rig.notes);
+}
+
 static unsigned commits;
 
 /* One put in four never happens, and the next one loses its answer. Each second get fails. */

@@ -15,7 +15,7 @@ struct admin_source_checks {
     const struct admin_source *source;
     const char *spool_dir;   /* It need not exist yet. */
     uint64_t spool_size_max; /* 0: only the disk limits the spool. */
-    uint64_t database_count; /* Of torc. */
+    uint64_t database_count; /* torc has so many. */
     /* Whether torc can apply a command. The name is in lower case: "set", "xgroup|create". */
     bool (*has_command)(struct base_bytes name);
     FILE *out;

@@ -18,7 +18,7 @@ struct layout {
     struct admin_source_peer primaries[ADMIN_SOURCE_PRIMARIES_MAX];
     size_t count;
     bool is_cluster;
-    uint64_t checksum; /* Of the slots and their primaries. */
+    uint64_t checksum; /* Covers the slots and their primaries. */
 };
 
 static int link_fail(const struct admin_source_link *link)

@@ -12,7 +12,7 @@ enum { ADMIN_SOURCE_PRIMARIES_MAX = 512 };
 
 /* The file has no name, so it goes with the process. */
 struct admin_source_snapshot {
-    char name[ADMIN_SOURCE_NAME_SIZE]; /* Of its server, for messages. */
+    char name[ADMIN_SOURCE_NAME_SIZE]; /* Names its server in messages. */
     int fd;                            /* The caller closes it. */
     uint64_t size;
 };

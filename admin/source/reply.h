@@ -18,7 +18,7 @@ enum admin_source_reply_type {
 /* Borrows the bytes that it was read from. */
 struct admin_source_reply {
     enum admin_source_reply_type type;
-    struct base_bytes text;  /* Of a status, an error or a bulk string; otherwise empty. */
+    struct base_bytes text;  /* Only a status, an error or a bulk string has one. */
     int64_t number;          /* An integer, or how many items of an array are left. */
     struct base_bytes items; /* These items, for admin_source_reply_next. */
 };

@@ -43,8 +43,8 @@ enum {
 };
 
 struct segment {
-    uint64_t offset; /* Of its first byte of the stream. */
-    uint64_t size;   /* Of its file. */
+    uint64_t offset; /* Its part of the stream begins here. */
+    uint64_t size;   /* Its file has so many bytes. */
 };
 
 /* A place in a segment where a record begins. */

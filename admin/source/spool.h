@@ -19,7 +19,7 @@ struct admin_source_spool_facts {
     bool has_snapshot;
     uint64_t first_offset;
     struct admin_source_position synced;
-    uint64_t size; /* Of all files. */
+    uint64_t size; /* All files have so many bytes. */
 };
 
 /* Makes and locks the directory, and cuts off what a crash has left incomplete. A `size_max` of 0 is no

@@ -19,7 +19,7 @@ struct admin_source_stream {
     struct router_resp resp;
     struct base_builder input;
     size_t used;
-    uint64_t offset;  /* Of the next command. */
+    uint64_t offset;  /* The next command begins here. */
     const char *flaw; /* After MALFORMED. */
 };
 

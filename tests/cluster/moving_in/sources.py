@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""What `import` does with a real server at an address: logins, checks, lost connections, failovers and limits.
+"""Runs `import` with real servers at an address: logins, checks, lost connections, failovers and limits.
 
 All cases of a server share one cluster. Words on the command line choose cases.
 """

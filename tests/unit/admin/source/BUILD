@@ -17,7 +17,7 @@ cc_library(
 
 [
     torc_unit_test(
-        name = name + "_test",
+        name = name,
         deps = [
             ":mock",
             "//tests/lib:counting",
@@ -25,16 +25,16 @@ cc_library(
         ],
     )
     for name in [
-        "address",
-        "checks",
-        "disk",
-        "fetch",
-        "link",
-        "position",
-        "psync",
-        "replica",
-        "reply",
-        "spool",
-        "stream",
+        "address_test",
+        "checks_test",
+        "disk_test",
+        "fetch_test",
+        "link_test",
+        "position_test",
+        "psync_test",
+        "replica_test",
+        "reply_test",
+        "spool_test",
+        "stream_test",
     ]
 ]

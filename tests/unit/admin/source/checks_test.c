@@ -62,7 +62,7 @@ Test(checks, a_plain_source_passes)
 }
 
 /* All findings come at once. */
-Test(checks, what_torc_lacks_is_named)
+Test(checks, it_names_what_torc_lacks)
 {
     mock_on_text(mock, "INFO\n",
                  PLAIN "db16:keys=1\nmodule:name=ReJSON,ver=1\nmaxmemory:9\n"

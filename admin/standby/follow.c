@@ -157,7 +157,8 @@ static int load(struct follower *follower)
     if (standby->is_blank && !follower->has_checked)
         return check(follower);
     enum admin_loader_status status = admin_loader_step(site->loader, &site->input, UINT64_MAX);
-    if (site->progress.total != 0) /* The log must not end with the progress of images. */
+    /* The log must not end with the progress of images. */
+    if (status == ADMIN_LOADER_OK && site->progress.total != 0)
         follower->shown_phase = NULL;
     uint64_t poll_ms =
         base_earlier(standby->position.interval_ms / POLLS_PER_INTERVAL, POLL_MAX_MS);

@@ -88,13 +88,18 @@ static int reach(struct promotion *promotion)
         return 1;
     if (admin_site_reach(site, last) == ADMIN_LOADER_OK)
         return 0;
-    if (!site->standby->is_whole)
+    if (!site->standby->is_whole && site->input.reader != NULL)
         return admin_fail(
-            "the standby is between two points, so it cannot be promoted: %s%s%s. "
-            "Try again when the archive can be read, or on the machine that has the "
-            "spool %s",
-            admin_loader_failure(site->loader), site->input.reader == NULL ? "; " : "",
-            site->input.reader == NULL ? site->archive_failure : "", site->standby->position.spool);
+            "the standby has not reached a point, so it is not promoted: %s. Fix that "
+            "cause, and try again. --as-is may still work, if no shard has begun with the next "
+            "point",
+            admin_loader_failure(site->loader));
+    if (!site->standby->is_whole)
+        return admin_fail("the standby is between two points, so it cannot be promoted: %s; %s. "
+                          "Try again when the archive can be read, or on the machine that has the "
+                          "spool %s",
+                          admin_loader_failure(site->loader), site->archive_failure,
+                          site->standby->position.spool);
     admin_print(promotion->out, "The standby cannot get beyond %s: %s.\n",
                 admin_standby_point_text(site->standby->position.target, text),
                 admin_loader_failure(site->loader));

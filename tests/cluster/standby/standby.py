@@ -323,6 +323,13 @@ def refuses_and_waits(first):
         words = [word for word in switch_words(second, first) if word != "--json"]
         done = subprocess.run([ADMIN, *words], env=first.env, capture_output=True, text=True)
         assert done.stdout.startswith("Nothing was changed") and first.is_open(), done
+
+        second.admin("config", "set", "state.free_size_min=1000TiB", "--yes", expect=0)
+        wait_until(lambda: first.client().incr("more") and "nearly full" in second.log("follower"), "the disk is full")
+        said = second.admin("standby", "promote", "--yes", expect=1)[1]
+        assert "nearly full" in said and "when the archive can be read" not in said, said
+        second.admin("config", "unset", "state.free_size_min", "--yes", expect=0)
+        second.wait_point()
         second.standby("pause")
         wait_until(lambda: not second.error_of("GET", "own"), "clients may read")
         assert second.client().mget("own", "key1") == [None, b"1"]

@@ -20,7 +20,7 @@
     "    Both also have what the recorder or the standby's loader has last reported, or null:\n"   \
     "    point, point_ms     the newest complete point, or the standby's; and its Unix time\n"     \
     "    lag_ms              the age of that point\n"                                              \
-    "    report_age_ms, interval_ms, vnodes_missing (they need an image), phase, trouble\n"   \
+    "    report_age_ms, interval_ms, vnodes_missing (they need an image), phase, trouble\n"        \
     "  import      null if the cluster follows no Redis. Else source, phase, lag_bytes, lag_ms,\n" \
     "              catches_up, report_age_ms, trouble\n"
 

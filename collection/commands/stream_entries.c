@@ -235,7 +235,8 @@ static bool id_choose(struct collection_run *run, struct wanted_id wanted, uint6
 /* Looks for the message among those that its producer has sent. False: the stream has got it before, and the
  * reply is written. Otherwise the message is noted with the id that its entry gets. */
 static bool message_admit(struct collection_run *run, struct collection *stream,
-                          const struct trim *trim, size_t first_field, struct collection_id id)
+                          const struct trim *trim, size_t first_field, struct collection_id id,
+                          bool is_given)
 {
     uint8_t bytes[COLLECTION_CONTENT_ID_SIZE];
     struct collection_producers all = collection_producers_get(stream);
@@ -243,7 +244,9 @@ static bool message_admit(struct collection_run *run, struct collection *stream,
                                              ? run->args[trim->message]
                                              : collection_content_id(run, first_field, bytes),
                                          id};
-    bool is_new = collection_message_note(stream, &all, run->args[trim->producer], &message);
+    /* The Redis that has given the id may have forgotten the message sooner. */
+    bool is_new =
+        collection_message_note(stream, &all, run->args[trim->producer], &message) || is_given;
     all.duplicates += !is_new;
     collection_producers_put(stream, all);
     run->is_quiet = !is_new;
@@ -252,13 +255,21 @@ static bool message_admit(struct collection_run *run, struct collection *stream,
     return is_new;
 }
 
+/* A Redis sends its replicas the id that it has chosen for a producer's message. Only a cluster that follows a Redis
+ * keeps expired keys. */
+static bool follows_redis(struct collection_run *run)
+{
+    const struct collection_clock *clock = run->open(run->context, run->args[1])->config.clock;
+    return clock != NULL && clock->keeps_expired;
+}
+
 static void add_run(struct collection_run *run, unsigned options)
 {
     struct trim trim = {.strategy = TRIM_NONE};
     struct wanted_id wanted = {.has_ms = false};
     size_t word = options_read(run, ADDING | options, &trim);
     if (word < run->arg_count && wanted_read(run, word, &wanted) && wanted.has_ms &&
-        trim.producer != 0)
+        trim.producer != 0 && !follows_redis(run))
         (void)collection_fail(
             run, "ERR syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs");
     if (!options_check(run, true /* adds */, &trim))
@@ -280,7 +291,8 @@ static void add_run(struct collection_run *run, unsigned options)
         return;
     if (stream->head.is_extended)
         collection_producers_sweep(stream);
-    if (trim.producer != 0 && !message_admit(run, stream, &trim, word + 1, state.last))
+    if (trim.producer != 0 &&
+        !message_admit(run, stream, &trim, word + 1, state.last, wanted.has_ms))
         return;
 
     struct base_builder fields = base_builder_empty(run->allocator);

@@ -19,7 +19,7 @@ struct torc_reply {
     bool is_watch;
     struct base_bytes watches; /* The versions that a WATCH has noted, within the reply. */
     size_t failed_check;
-    uint64_t swaps; /* Of a request that has run: how many SWAPDBs its shard has had. */
+    uint64_t swaps; /* The shard had had so many SWAPDBs when the request ran. */
     size_t count;
     size_t value_count;           /* They are in the place of the results. The first is the root. */
     size_t size;                  /* Bytes of the whole reply. */

@@ -16,6 +16,7 @@ enum {
     BATCH_SIZE_MAX = 1 << 20, /* A larger command has a batch of its own. */
     READ_SIZE_MAX = 16 << 20, /* Bounds a batch whose commands change nothing. */
     WAIT_MS = 250,
+    WORD_SHOWN_MAX = 60,
     /* The handle may have had a map with older limits. */
     REFUSALS_MAX = 3,
 };
@@ -45,9 +46,10 @@ static void command_name(struct admin_applier *applier, const struct admin_sourc
                          uint32_t database)
 {
     char name[ADMIN_SOURCE_SHOWN_SIZE], key[ADMIN_SOURCE_SHOWN_SIZE];
-    snprintf(applier->last, sizeof(applier->last), "%s \"%s\" in database %" PRIu32,
-             admin_source_show(command->words[0], name),
-             command->count > 1 ? admin_source_show(command->words[1], key) : "", database);
+    const struct base_bytes second = command->count > 1 ? command->words[1] : base_bytes_text("");
+    snprintf(applier->last, sizeof(applier->last), "%.*s \"%.*s%s\" in database %" PRIu32,
+             WORD_SHOWN_MAX, admin_source_show(command->words[0], name), WORD_SHOWN_MAX,
+             admin_source_show(second, key), second.size > WORD_SHOWN_MAX ? "..." : "", database);
 }
 
 static enum admin_follow_outcome stop_at_command(struct admin_applier *applier,
@@ -56,13 +58,18 @@ static enum admin_follow_outcome stop_at_command(struct admin_applier *applier,
     char shown[ADMIN_SOURCE_SHOWN_SIZE];
     struct admin_follow_site *site = applier->site;
     (void)admin_source_show(reason, shown); /* The reason may be the site's trouble. */
-    snprintf(
-        site->trouble, sizeof(site->trouble),
-        "the source's command %s cannot be applied: %s. The cluster has all earlier writes, and "
-        "no later one. If a limit is in the way, raise it with `torc-admin limits`, and run "
-        "this command again. Otherwise stop the source's clients from sending such commands, "
-        "and add --restart, which takes a new snapshot",
-        applier->last, shown);
+    /* The error advises a setting of routers, which does not reach the router in this process. */
+    if (strstr(shown, "transaction_size_max") != NULL && strstr(shown, "value_size_max") == NULL)
+        snprintf(shown, sizeof(shown), "it works on more than 256 MiB of data");
+    bool has_limit = strstr(shown, "_size_max") != NULL || strstr(shown, "too large") != NULL;
+    snprintf(site->trouble, sizeof(site->trouble),
+             "the source's command %s cannot be applied: %s. %s the source's clients from sending "
+             "such commands, "
+             "and add --restart, which takes a new snapshot",
+             applier->last, shown,
+             has_limit
+                 ? "Raise the limit with `torc-admin limits`, and run this command again. Or stop"
+                 : "Stop");
     return ADMIN_FOLLOW_STOPPED;
 }
 

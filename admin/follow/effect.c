@@ -48,6 +48,41 @@ static bool databases_read(const struct base_bytes *words, size_t count, uint64_
     return true;
 }
 
+struct stream_options { /* The indexes of words. 0: the command has none. */
+    size_t limit, producer, id;
+};
+
+static struct stream_options stream_options_of(const struct base_bytes *words, size_t count)
+{
+    static const char *const trims[] = {"xadd", "xtrim", NULL};
+    static const char *const strategies[] = {"maxlen", "minid", NULL};
+    static const char *const flags[] = {"nomkstream", "keepref", "delref", "acked", NULL};
+    struct stream_options options = {0};
+    for (size_t i = 2; i + 1 < count && options.id == 0 && is_among(words[0], trims);) {
+        if (base_word_is(words[i], "limit")) {
+            options.limit = i;
+            i += 2;
+        } else if (is_among(words[i], strategies)) {
+            i += base_word_is(words[i + 1], "=") || base_word_is(words[i + 1], "~") ? 3 : 2;
+        } else if (base_word_is(words[i], "idmp") || base_word_is(words[i], "idmpauto")) {
+            options.producer = i;
+            i += base_word_is(words[i], "idmp") ? 3 : 2;
+        } else if (is_among(words[i], flags)) {
+            i++;
+        } else {
+            options.id = i;
+        }
+    }
+    return options;
+}
+
+/* Redis also sends the XADD of a message that it had got before. That one added nothing, so it has got no id. */
+static bool is_duplicate(const struct base_bytes *words, size_t count)
+{
+    const struct stream_options options = stream_options_of(words, count);
+    return options.producer != 0 && options.id != 0 && base_word_is(words[options.id], "*");
+}
+
 static struct admin_effect write_of(const struct base_bytes *words, size_t count,
                                     struct base_builder *error)
 {
@@ -81,7 +116,7 @@ struct admin_effect admin_effect_of(const struct base_bytes *words, size_t count
                                        "publish", "spublish", "script", NULL};
     struct admin_effect effect = {.kind = ADMIN_EFFECT_NONE};
     TORC_ASSERT(count > 0);
-    if (is_among(words[0], idle))
+    if (is_among(words[0], idle) || is_duplicate(words, count))
         return effect;
     if (base_word_is(words[0], "flushdb"))
         return (struct admin_effect){.kind = ADMIN_EFFECT_FLUSHDB};
@@ -100,32 +135,6 @@ struct admin_effect admin_effect_of(const struct base_bytes *words, size_t count
     if (effect.databases[0] != effect.databases[1])
         effect.kind = ADMIN_EFFECT_SWAPDB;
     return effect;
-}
-
-/*
- * Redis sends a trimming with `~` as an exact one, but leaves its LIMIT in. Replicas ignore that LIMIT, and clients
- * get an error for it. Returns the index of the word LIMIT, or 0.
- */
-static size_t limit_find(const struct base_bytes *words, size_t count)
-{
-    static const char *const trims[] = {"xadd", "xtrim", NULL};
-    static const char *const strategies[] = {"maxlen", "minid", NULL};
-    static const char *const flags[] = {"nomkstream", "keepref", "delref", "acked", NULL};
-    for (size_t i = 2; i + 1 < count && is_among(words[0], trims);) {
-        if (base_word_is(words[i], "limit"))
-            return i;
-        if (is_among(words[i], strategies))
-            i += base_word_is(words[i + 1], "=") || base_word_is(words[i + 1], "~") ? 3 : 2;
-        else if (base_word_is(words[i], "idmp"))
-            i += 3;
-        else if (base_word_is(words[i], "idmpauto"))
-            i += 2;
-        else if (is_among(words[i], flags))
-            i++;
-        else
-            break; /* The id of the entry. Its fields follow. */
-    }
-    return 0;
 }
 
 /* Returns the index at which the options begin, if the command has options of expiry. Otherwise returns `count`. */
@@ -150,8 +159,8 @@ struct rewording {
 };
 
 /*
- * Of several expiries in an MSETEX the last one counts. Redis makes only that one absolute, so the command that it
- * sends has two different options, which is an error.
+ * Redis sends two kinds of options that are errors from a client. It makes a trimming with `~` exact, but leaves its
+ * LIMIT in. And it makes only the last of several expiries absolute, which is the one that counts.
  */
 static struct rewording rewording_of(const struct base_bytes *words, size_t count)
 {
@@ -159,7 +168,7 @@ static struct rewording rewording_of(const struct base_bytes *words, size_t coun
     static const char *const of_fields[] = {"hpexpireat", "hgetex", "hsetex", NULL};
     static const char *const units[] = {"pxat", "exat", "px", "ex", NULL};
     static const char *const comparisons[] = {"ifeq", "ifne", "ifdeq", "ifdne", NULL};
-    struct rewording rewording = {.dropped = {limit_find(words, count)}};
+    struct rewording rewording = {.dropped = {stream_options_of(words, count).limit}};
     size_t option = 0;
     rewording.dropped_count = rewording.dropped[0] != 0;
     for (size_t i = options_find(words, count); i + 1 < count && !base_word_is(words[i], "fields");

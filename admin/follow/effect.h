@@ -13,7 +13,7 @@ enum admin_effect_kind {
     ADMIN_EFFECT_WRITE,   /* It may be part of a transaction. */
     ADMIN_EFFECT_FLUSHDB, /* The next three kinds must run alone. */
     ADMIN_EFFECT_FLUSHALL,
-    ADMIN_EFFECT_SWAPDB, /* Of two different `databases`. */
+    ADMIN_EFFECT_SWAPDB, /* Its two `databases` differ. */
     ADMIN_EFFECT_REFUSED,
 };
 

@@ -13,6 +13,7 @@
 #include "admin/follow/sample.h"
 #include "admin/follow/wish.h"
 #include "admin/settings/commands.h"
+#include "base/key.h"
 #include "base/word.h"
 
 enum {
@@ -20,6 +21,8 @@ enum {
     POLL_MIN_MS = 2,
     POLL_MAX_MS = 100,
     STALL_MS = 30000,
+    SILENT_MS = 10000,     /* A follower reports each second. */
+    DATABASES_PRESET = 16, /* Of a router. */
     /* Writers are paused only once the follower needs less time than this for what the source had at a look. */
     CLOSE_MS = 1000,
     APPROACHES_MAX = 20,
@@ -29,6 +32,7 @@ enum {
 };
 
 #define CLOSED "The cluster stays closed"
+#define OPENED "another command has opened the cluster meanwhile"
 
 struct look {
     uint64_t at_ms, offset;
@@ -86,7 +90,7 @@ static int look_take(struct finish *finish, struct look *ret_look)
 /* Looks again, and fails if a client has written since the first look. */
 static int quiet_check(struct finish *finish)
 {
-    char number[ADMIN_NUMBER_SIZE], time[ADMIN_NUMBER_SIZE];
+    char number[ADMIN_NUMBER_SIZE];
     const struct look *first = &finish->first, *last = &finish->last;
     int code = look_take(finish, &finish->last);
     if (code != 0)
@@ -95,11 +99,11 @@ static int quiet_check(struct finish *finish)
                          strcmp(last->replication_id, first->replication_id) != 0;
     if (finish->has_saved || last->changes == first->changes)
         return 0;
-    return admin_fail(
-        "%s is still being written: it has had %s changes in %s. Stop its writers, or "
-        "let this command pause them with --pause-writers 1h. " CLOSED,
-        finish->wish->source.name, admin_count(last->changes - first->changes, number),
-        admin_duration(last->at_ms - first->at_ms, time));
+    return admin_fail("%s is still being written: its count of changes has just risen by %s. Stop "
+                      "its writers, or "
+                      "let this command pause them with --pause-writers 1h. " CLOSED,
+                      finish->wish->source.name,
+                      admin_count(last->changes - first->changes, number));
 }
 
 static int source_open(struct finish *finish)
@@ -117,7 +121,11 @@ static int source_open(struct finish *finish)
         memcpy(source->user, position->user, sizeof(source->user));
     }
     if (admin_source_link_open(source, -1 /* cancel_fd */, error, &finish->link) != TORC_OK)
-        return admin_fail("%s", error);
+        return admin_fail(
+            "%s. " CLOSED
+            ", since only the source can confirm that no write is missing. If the source is gone "
+            "for good, `torc-admin loading end` opens the cluster as it is",
+            error);
     int code = look_take(finish, &finish->first);
     if (code == 0 && strcmp(position->replication_id, finish->first.replication_id) != 0 &&
         strcmp(position->replication_id, finish->first.earlier_id) != 0)
@@ -130,6 +138,31 @@ static int source_open(struct finish *finish)
 
 /* ---- The follower ---- */
 
+static bool is_open(struct finish *finish)
+{
+    admin_view_refresh(finish->site.view);
+    return !admin_follow_is_marked(finish->site.view);
+}
+
+/* Returns the follower's last message if it has stopped, or NULL. Valid until the view is refreshed. */
+static const char *follower_trouble(struct admin_view *view)
+{
+    const Torc__Wire__ToolReport *newest = NULL;
+    admin_view_refresh(view);
+    for (size_t i = 0; i < view->status.count; i++) {
+        const Torc__Wire__StatusReply *reply = view->status.nodes[i].reply;
+        for (size_t j = 0; reply != NULL && j < reply->n_tools; j++) {
+            if (reply->tools[j]->kind == TORC__WIRE__TOOL_REPORT__KIND__IMPORT &&
+                (newest == NULL || reply->tools[j]->age_ms < newest->age_ms))
+                newest = reply->tools[j];
+        }
+    }
+    if (newest != NULL && strcmp(newest->phase, "stopped") == 0)
+        return newest->trouble;
+    return newest != NULL && newest->age_ms > SILENT_MS ? "it no longer reports. Start it again"
+                                                        : NULL;
+}
+
 /* Reads the position, and keeps it if the cluster does not answer. */
 static int position_read(struct finish *finish, bool *ret_has_answered)
 {
@@ -139,13 +172,16 @@ static int position_read(struct finish *finish, bool *ret_has_answered)
     if (outcome == ADMIN_FOLLOW_AGAIN)
         return 0;
     if (outcome == ADMIN_FOLLOW_OPEN)
-        return admin_fail("another command has opened the cluster");
+        return admin_fail(OPENED);
     if (outcome != ADMIN_FOLLOW_DONE)
         return admin_fail("%s", site->trouble);
     if (site->position.stage != ADMIN_FOLLOW_APPLYING ||
         (finish->spool_id != 0 && finish->spool_id != site->position.spool_id))
         return admin_fail("the cluster does not have the snapshot yet. Keep the writers running "
                           "until `torc-admin status` says that it has caught up");
+    if (admin_follow_site_has_recovered(site))
+        return admin_fail("`torc-admin recover` may have lost writes of this import; run the "
+                          "follower with --restart. " CLOSED);
     finish->spool_id = site->position.spool_id;
     return 0;
 }
@@ -175,7 +211,11 @@ static int follower_await(struct finish *finish, bool wants_quiet)
                 "none for 30 s. Does `import --follow` still run? `torc-admin status` "
                 "may say more. " CLOSED,
                 admin_bytes(left, bytes));
-        if (now_ms - told_ms >= 2 * CLOSE_MS) {
+        if (now_ms - told_ms >= CLOSE_MS) {
+            const char *trouble =
+                now_ms - moved_ms >= CLOSE_MS / 2 ? follower_trouble(finish->site.view) : NULL;
+            if (trouble != NULL)
+                return admin_fail("the follower has stopped: %s. " CLOSED, trouble);
             fprintf(stderr, "Waiting for the follower: %s to go.\n", admin_bytes(left, bytes));
             told_ms = now_ms;
         }
@@ -186,9 +226,23 @@ static int follower_await(struct finish *finish, bool wants_quiet)
     }
 }
 
-static int writers_pause(struct finish *finish)
+/* Pauses the writers until the time that the first call has set. */
+static bool pause_send(struct finish *finish)
 {
     struct admin_source_reply reply;
+    const uint64_t now_ms = admin_now_ms(),
+                   from_ms = finish->paused_ms != 0 ? finish->paused_ms : now_ms;
+    const uint64_t end_ms = from_ms + finish->wish->pause_ms;
+    if (end_ms <= now_ms || admin_source_ask(finish->link, &reply, "CLIENT PAUSE %llu WRITE",
+                                             (unsigned long long)(end_ms - now_ms)) != TORC_OK)
+        return false;
+    finish->paused_ms = from_ms;
+    return true;
+}
+
+static int writers_pause(struct finish *finish)
+{
+    char time[ADMIN_NUMBER_SIZE];
     for (int i = 0;; i++) {
         int code = look_take(finish, &finish->first);
         if (code != 0 || (code = follower_await(finish, false /* wants_quiet */)) != 0)
@@ -199,28 +253,34 @@ static int writers_pause(struct finish *finish)
             return admin_fail("the cluster does not catch up, so the writers were not paused. Slow "
                               "them down or stop them. " CLOSED);
     }
-    uint64_t now_ms = admin_now_ms();
-    if (admin_source_ask(finish->link, &reply, "CLIENT PAUSE %llu WRITE",
-                         (unsigned long long)finish->wish->pause_ms) != TORC_OK)
+    if (!pause_send(finish))
         return admin_fail("%s. Stop the writers yourself, and leave --pause-writers out",
                           admin_source_link_error(finish->link));
-    finish->paused_ms = now_ms;
+    fprintf(stderr,
+            "The source's writers are paused for %s. If this command is killed before it opens the "
+            "cluster, send the source CLIENT UNPAUSE.\n",
+            admin_duration(finish->wish->pause_ms, time));
     return 0;
 }
 
+/* A second `--finish` may open the cluster at any moment, and its operator relies on the pause. So each command
+ * looks at the mark after it has ended the pause, and pauses again after it has ended the mark. */
 static void writers_resume(struct finish *finish)
 {
     struct admin_source_reply reply;
-    if (admin_source_ask(finish->link, &reply, "CLIENT UNPAUSE") == TORC_OK)
-        fputs("The source takes writes again.\n", stderr);
+    if (is_open(finish) || admin_source_ask(finish->link, &reply, "CLIENT UNPAUSE") != TORC_OK ||
+        (is_open(finish) && pause_send(finish)))
+        fputs("The source's writers stay paused. CLIENT UNPAUSE ends that.\n", stderr);
     else
-        fputs("The source's writers are still paused. Send it CLIENT UNPAUSE.\n", stderr);
+        fputs("The source takes writes again.\n", stderr);
 }
 
 /* ---- Comparing ---- */
 
 static int difference_report(struct finish *finish, const char *difference)
 {
+    if (is_open(finish))
+        return admin_fail(OPENED);
     int code = quiet_check(finish);
     if (code != 0 || finish->has_saved)
         return code;
@@ -284,7 +344,9 @@ static int keys_compare(struct finish *finish)
               stderr);
         finish->sampled = 0;
     }
-    return status == TORC_IO ? admin_fail("%s. " CLOSED, site->trouble) : 0;
+    if (status != TORC_IO)
+        return 0;
+    return is_open(finish) ? admin_fail(OPENED) : admin_fail("%s. " CLOSED, site->trouble);
 }
 
 static int compare(struct finish *finish)
@@ -335,6 +397,8 @@ static int conclude(struct finish *finish, uint64_t began_ms)
     const uint64_t pause_end_ms = admin_unix_ms() + finish->paused_ms + wish->pause_ms - now_ms;
     FILE *out = wish->import.json ? stderr : stdout;
     int code = 0;
+    if (finish->paused_ms != 0 && !pause_send(finish))
+        fputs("warning: the source has not confirmed that its writers are still paused\n", stderr);
     if (look_take(finish, &finish->last) == 0 && finish->last.saved == finish->first.saved &&
         finish->last.changes != finish->first.changes) {
         admin_fail("the cluster is open, but a client has written to %s just now, and the cluster "
@@ -347,6 +411,14 @@ static int conclude(struct finish *finish, uint64_t began_ms)
             "The cluster is open after %s. Point the application at it.\n",
             admin_count(finish->keys, a), admin_count(finish->sampled, b),
             admin_duration(now_ms - began_ms, c));
+    for (size_t count = BASE_DATABASES_MAX; count > DATABASES_PRESET; count--) {
+        if (finish->first.keyspace.keys[count - 1] > 0) {
+            fprintf(out,
+                    "note: routers need the setting `databases: %zu` to serve all these keys\n",
+                    count);
+            break;
+        }
+    }
     if (finish->paused_ms != 0)
         fprintf(
             out,
@@ -380,6 +452,7 @@ static int run(struct finish *finish)
         return code;
     signal(SIGINT, interrupt);
     signal(SIGTERM, interrupt);
+    signal(SIGHUP, interrupt);
     if (finish->wish->pause_ms != 0 && (code = writers_pause(finish)) != 0)
         return code;
     int tries = 0;

@@ -95,7 +95,8 @@ static enum admin_follow_outcome empty(struct follower *follower)
 {
     const struct base_bytes flush = base_bytes_text("FLUSHALL");
     const struct admin_follow_position next = {.stage = ADMIN_FOLLOW_LOADING,
-                                               .spool_id = follower->spool.spool_id};
+                                               .spool_id = follower->spool.spool_id,
+                                               .recovery = follower->site.view->map.recovery.begun};
     if (follower->spool.phase != ADMIN_SOURCE_STREAMING) {
         if (follower->spool.has_failed)
             return note(follower, ADMIN_FOLLOW_STOPPED, follower->spool.trouble);
@@ -198,6 +199,9 @@ static enum admin_follow_outcome step(struct follower *follower)
     }
     if (position->spool_id != follower->spool.spool_id)
         return note(follower, ADMIN_FOLLOW_STOPPED, "another command has taken the import over");
+    if (admin_follow_site_has_recovered(&follower->site))
+        return note(follower, ADMIN_FOLLOW_STOPPED,
+                    "`torc-admin recover` may have lost writes of this import; " RESTART_ADVICE);
     if (position->stage == ADMIN_FOLLOW_APPLYING)
         return apply(follower);
     return follower->is_loaded ? stream_begin(follower) : load(follower);

@@ -4,7 +4,7 @@
 
 #include "base/assert.h"
 
-enum { FORMAT = 1, HEAD_SIZE = 49 };
+enum { FORMAT = 1, HEAD_SIZE = 53 };
 
 static void text_write(const char *text, struct base_builder *out)
 {
@@ -26,6 +26,7 @@ void admin_follow_position_write(const struct admin_follow_position *position,
     base_put_le64(at + 25, position->swaps);
     base_put_le64(at + 33, position->other_rows);
     base_put_le64(at + 41, position->unix_ms);
+    base_put_le32(at + 49, position->recovery);
     text_write(position->replication_id, out);
     text_write(position->host, out);
     text_write(position->user, out);
@@ -56,7 +57,8 @@ bool admin_follow_position_read(struct base_bytes bytes, struct admin_follow_pos
                                              .offset = base_get_le64(at + 17),
                                              .swaps = base_get_le64(at + 25),
                                              .other_rows = base_get_le64(at + 33),
-                                             .unix_ms = base_get_le64(at + 41)};
+                                             .unix_ms = base_get_le64(at + 41),
+                                             .recovery = base_get_le32(at + 49)};
     struct base_bytes rest = base_bytes_of(at + HEAD_SIZE, bytes.size - HEAD_SIZE);
     if (!text_read(&rest, position.replication_id, sizeof(position.replication_id)) ||
         !text_read(&rest, position.host, sizeof(position.host)) ||

@@ -2,7 +2,7 @@
  * admin/follow/position -- the row in which a cluster records how far it has followed a Redis. Pure.
  *
  *     u8 format, u8 stage, u8 whether the source has TLS, u16 its port, u32 database, u64 spool, u64 offset,
- *     u64 swaps, u64 other rows, u64 time, then replication id, host and user, each with a NUL
+ *     u64 swaps, u64 other rows, u64 time, u32 recovery, then replication id, host and user, each with a NUL
  */
 #ifndef TORC_ADMIN_FOLLOW_POSITION_H
 #define TORC_ADMIN_FOLLOW_POSITION_H
@@ -19,7 +19,9 @@ enum admin_follow_stage {
 
 struct admin_follow_position {
     enum admin_follow_stage stage;
-    uint64_t spool_id; /* From LOADING on. */
+    /* These are known from LOADING on. */
+    uint64_t spool_id;
+    uint32_t recovery; /* The number of the cluster's last recovery before the snapshot. */
 
     /* These are known in APPLYING. */
     uint64_t offset;

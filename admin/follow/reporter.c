@@ -19,7 +19,7 @@ enum {
 static const char *const phase_names[] = {"waiting", "receiving", "checking",
                                           "loading", "applying",  "stopped"};
 
-/* What a line or a report says. */
+/* The content of a line or a report. */
 struct sight {
     enum admin_follow_phase phase;
     uint64_t write_count;
@@ -77,6 +77,7 @@ static bool look(struct admin_reporter *reporter, struct sight *ret_sight)
         .catches_up = progress.phase == ADMIN_PHASE_APPLYING && reporter->lag.catches_up};
     snprintf(ret_sight->trouble, sizeof(ret_sight->trouble), "%s",
              reporter->trouble[0] != '\0' ? reporter->trouble : source->trouble);
+    ret_sight->catches_up &= ret_sight->trouble[0] == '\0';
     reporter->reached_ms = reporter->lag.reached_ms;
     if (reporter->has_next_map)
         cluster_map_copy(&reporter->map, &reporter->next_map);

@@ -8,7 +8,7 @@
 #include "admin/follow/site.h"
 #include "admin/source/link.h"
 
-/* What INFO keyspace says. */
+/* The figures of INFO keyspace. */
 struct admin_keyspace {
     uint64_t keys[256], key_count;
     bool has_timed_fields;

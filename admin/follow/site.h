@@ -33,6 +33,12 @@ static inline bool admin_follow_is_marked(const struct admin_view *view)
     return view->map.settings.mark == WIRE_MARK_FOLLOWS;
 }
 
+/* A recovery from a lost majority may lose writes in one shard that the position in another one counts. */
+static inline bool admin_follow_site_has_recovered(const struct admin_follow_site *site)
+{
+    return site->position.recovery != site->view->map.recovery.begun;
+}
+
 void admin_follow_site_close(struct admin_follow_site *site);
 
 /* Sets the mark on an open cluster. `source` is the address, for people. */

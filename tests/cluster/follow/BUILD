@@ -52,6 +52,19 @@ sh_test(
     name = "stops_test",
     size = "medium",
     srcs = ["stops.py"],
+    args = ["with_debians_redis"],
     data = DATA,
     tags = ["process"],
+)
+
+sh_test(
+    name = "recovery_test",
+    size = "medium",
+    srcs = ["stops.py"],
+    args = ["after_a_recovery"],
+    data = DATA,
+    tags = [
+        "long",
+        "process",
+    ],
 )

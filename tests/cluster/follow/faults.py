@@ -40,7 +40,7 @@ class Writer(threading.Thread):
     def __init__(self, cluster, kind):
         super().__init__(daemon=True)
         self.client, self.random = Client(address(cluster, SOURCE)), random.Random(SEED)
-        self.commands = Commands(cluster, kind)
+        self.commands, self.has_producers = Commands(cluster, kind), kind == "8"
         self.has_fields, self.rounds, self.stops, self.has_ended = kind != "7", 0, False, False
 
     def own_commands(self):
@@ -60,6 +60,9 @@ class Writer(threading.Thread):
             yield from [["HSET", f"fields{n % 7}", n, 1], ["HPEXPIRE", f"fields{n % 7}", draw(1, 300), "FIELDS", 1, n],
                         ["HINCRBYFLOAT", f"fields{n % 7}", n - 7, 0.5],
                         ["HPERSIST", f"fields{n % 7}", "FIELDS", 1, n - 7 * draw(1, 3)]]
+        if self.has_producers:  # About half of these messages have come before.
+            yield from [["XADD", "messages", "IDMP", "p", n // 2, "*", "n", n],
+                        ["XADD", "messages", "IDMPAUTO", "q", "*", "n", n // 2]]
         yield from [["SELECT", 4], ["INCR", f"flushed{draw(50)}"]]
         if draw(25) == 0:
             yield self.random.choice([["FLUSHDB"], ["SWAPDB", draw(3), draw(3)]])

@@ -1,6 +1,8 @@
 #!/usr/bin/python3
-"""What makes a follower stop, what makes `--finish` refuse, and how an operator goes on from there."""
+"""Makes a follower stop and `--finish` refuse, and continues as an operator would."""
 
+import json
+import subprocess
 import sys
 import threading
 import time
@@ -9,7 +11,7 @@ sys.path[:0] = [f"tests/cluster/{name}" for name in ("by_hand", "follow", "paylo
 from following import (SOURCE, assert_same, finish, follow_words, follower_end, follower_start,  # noqa: E402
                        is_closed, source_address, source_start, wait_caught_up)
 from processes import run, wait_until  # noqa: E402
-from servers import admin_json, create, do  # noqa: E402
+from servers import admin_json, admin_words, create, do  # noqa: E402
 from talk import Client, address  # noqa: E402
 
 UNSENT = "redis.set_repl(redis.REPL_NONE) return redis.call(unpack(ARGV))"
@@ -54,9 +56,12 @@ def large_commands(cluster, source):
     follower_start(cluster)
     error = follower_end(cluster, 1)
     assert 'SETRANGE "WIDE"' in error.upper() and "torc-admin limits" in error and is_closed(cluster), error
-    assert cluster.status()["import"]["phase"] == "stopped" and ("import_stopped", None) in cluster.problems()
+    assert cluster.status()["import"]["phase"] == "stopped"
+    cluster.wait_problem("import_stopped")
+    assert "the follower has stopped" in error_of(cluster, "import", "--finish")
     cluster.admin("limits", "--value-size-max", "14MiB", "--yes", expect=0)
     follower_start(cluster)
+    cluster.wait_problem_ends("import_stopped")
     wait_caught_up(cluster)
 
 
@@ -106,7 +111,15 @@ def writers(cluster, source, torc):
     threading.Thread(target=write, daemon=True).start()
     wait_until(lambda: acknowledged[0] > 0, "the writer runs")
     assert "still being written" in error_of(cluster, "import", "--finish") and is_closed(cluster)
-    assert finish(cluster, "--pause-writers", "1h")["paused_until_ms"] > 1000 * time.time() + 3000000
+    # The command that comes too late must not end the pause of the other one.
+    words = admin_words(cluster, "import", "--finish", "--pause-writers", "1h", "--json")
+    both = []
+    for _ in range(2):
+        both.append(subprocess.Popen(words, stdout=subprocess.PIPE))
+        time.sleep(0.05)
+    told = [json.loads(one.communicate()[0]) for one in both]
+    assert max(one.get("paused_until_ms", 0) for one in told) > 1000 * time.time() + 3000000, told
+    assert not any("differ" in (one["error"] or "") for one in told) and follower_end(cluster, 0) is None, told
     wait_until(lambda: not is_closed(cluster), "the router serves")
     assert torc("GET", "steady") == str(acknowledged[0]) == source("GET", "steady")
 
@@ -130,7 +143,7 @@ def with_debians_redis(cluster):
 
     # A second import finds no position of the first.
     assert torc("FLUSHALL") == "OK"
-    do(source, [["DEL", "wide", "long"], ["SET", "key:1", 1]])
+    do(source, [["DEL", "wide", "long"], ["DEBUG", "POPULATE", 2000]])
     follower_start(cluster)
     wait_caught_up(cluster)
     unknown_command(cluster, source)
@@ -138,4 +151,29 @@ def with_debians_redis(cluster):
     assert_same(cluster, source)
 
 
-run(with_debians_redis)
+def after_a_recovery(cluster):
+    """The survivor may lack writes that the position counts, so only a new snapshot helps."""
+    create(cluster, count=3)
+    source = source_start(cluster)
+    do(source, [["DEBUG", "POPULATE", 100]])
+    follower_start(cluster)
+    wait_caught_up(cluster)
+    cluster.stop(2, 3)
+    do(source, [["INCR", "once"]])
+    words, plan = ["recover", "--lost", "2,3", "--silence", "3"], {}
+
+    def is_planned():
+        plan.update(json.loads(subprocess.run(admin_words(cluster, *words, "--json"), capture_output=True).stdout))
+        return plan.get("outcome") == "planned"
+
+    wait_until(is_planned, "the lost nodes count as silent")
+    admin_json(cluster, *words, "--apply", plan["plan"], "--yes")
+    assert "may have lost writes" in follower_end(cluster, 1)
+    assert "may have lost writes" in error_of(cluster, "import", "--finish")
+    follower_start(cluster, "--restart")
+    wait_caught_up(cluster)
+    finish(cluster)
+    assert_same(cluster, source)
+
+
+run(with_debians_redis, after_a_recovery)

@@ -6,14 +6,14 @@
 Test(position, reads_only_what_was_written)
 {
     const struct admin_follow_position written = {
-        ADMIN_FOLLOW_APPLYING, 1, 2, 3, 4, 5, 6, "id", "::1", "mover", 6379, true};
+        ADMIN_FOLLOW_APPLYING, 1, 7, 2, 3, 4, 5, 6, "id", "::1", "mover", 6379, true};
     struct admin_follow_position read;
     struct base_builder row = base_builder_empty(base_allocator_system());
     admin_follow_position_write(&written, &row);
     cr_assert(admin_follow_position_read(base_builder_bytes(&row), &read));
-    cr_assert(read.stage == written.stage && read.spool_id == 1 && read.offset == 2 &&
-              read.database == 3 && read.swaps == 4 && read.other_rows == 5 && read.unix_ms == 6 &&
-              read.port == 6379 && read.has_tls);
+    cr_assert(read.stage == written.stage && read.spool_id == 1 && read.recovery == 7 &&
+              read.offset == 2 && read.database == 3 && read.swaps == 4 && read.other_rows == 5 &&
+              read.unix_ms == 6 && read.port == 6379 && read.has_tls);
     cr_assert_str_eq(read.replication_id, "id");
     cr_assert_str_eq(read.host, "::1");
     cr_assert_str_eq(read.user, "mover");

@@ -7,6 +7,7 @@ cc_library(
     testonly = True,
     srcs = ["mock.c"],
     hdrs = ["mock.h"],
+    visibility = ["//tests/unit/admin/follow:__pkg__"],
     deps = [
         "//admin/cli",
         "//admin/source",

@@ -407,7 +407,7 @@ static int conclude(struct finish *finish, uint64_t began_ms)
         code = EXIT_WRITTEN_AFTERWARDS;
     }
     fprintf(out,
-            "Both sides have %s keys, and the %s that were compared are the same.\n"
+            "Both sides have %s keys, and a sample of %s shows no difference.\n"
             "The cluster is open after %s. Point the application at it.\n",
             admin_count(finish->keys, a), admin_count(finish->sampled, b),
             admin_duration(now_ms - began_ms, c));

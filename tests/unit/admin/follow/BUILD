@@ -2,6 +2,43 @@ load("//tests:defs.bzl", "torc_unit_test")
 
 torc_unit_test(
     name = "follow_test",
-    srcs = glob(["*_test.c"]),
-    deps = ["//admin/follow"],
+    srcs = [
+        "effect_test.c",
+        "lag_test.c",
+        "position_test.c",
+        "reporter_test.c",
+        "sample_test.c",
+        "spooled.h",
+    ],
+    deps = [
+        "//admin/follow",
+        "//tests/lib:scratch",
+        "//tests/unit/admin/source:mock",
+    ],
+)
+
+torc_unit_test(
+    name = "applier_test",
+    srcs = [
+        "applier_test.c",
+        "spooled.h",
+    ],
+    deps = [
+        "//admin/follow",
+        "//tests/lib:scratch",
+        "//tests/unit/admin/source:mock",
+    ],
+)
+
+# These have a mock of the cluster.
+torc_unit_test(
+    name = "site_test",
+    srcs = [
+        "command_test.c",
+        "site_test.c",
+    ],
+    deps = [
+        "//admin/follow",
+        "//tests/unit/admin:mock",
+    ],
 )

@@ -146,7 +146,8 @@ def notices_lost_objects(cluster):
     for count, folder in enumerate(["rows", "points"], 1):
         processes.wait_until(extracts, "the newest point can be restored")
         (archive / folder).rename(cluster.dir / folder)
-        processes.wait_until(lambda: cluster.log("recorder").count("history_begun") > count, "it begins again")  # noqa: B023
+        processes.wait_until(lambda: cluster.log("recorder").count("history_begun") > count,  # noqa: B023
+                             "it begins again")
     processes.wait_until(extracts, "the newest point can be restored")
     assert "history_archive_damaged" in cluster.log("recorder")
 

@@ -170,7 +170,8 @@ def feed_loses_its_place(archive):
     def events_after(change):
         place = DIR / "changing"
         shutil.rmtree(place, ignore_errors=True)
-        shutil.copytree(archive.dir, place, ignore=lambda _, names: [name for name in names if name.isdigit() and int(name) > 30])
+        shutil.copytree(archive.dir, place,
+                        ignore=lambda _, names: [name for name in names if name.isdigit() and int(name) > 30])
         with subprocess.Popen([ADMIN, "history", "feed", place, "--follow", "--after", "29"],
                               stdout=subprocess.PIPE) as follower:
             killer = threading.Timer(60, follower.kill)
@@ -209,7 +210,8 @@ def full_disk(archive):
     """A script must not take half of a list for the whole one."""
     for words in ["list", "--json"], ["list"], ["check"], ["feed"]:
         with open("/dev/full", "w") as full:
-            done = subprocess.run([ADMIN, "history", *words, archive.dir], stdout=full, stderr=subprocess.PIPE, text=True)
+            done = subprocess.run([ADMIN, "history", *words, archive.dir], stdout=full, stderr=subprocess.PIPE,
+                                  text=True)
         assert done.returncode == 1 and done.stderr.count("the output cannot be written") == 1, done
 
 

@@ -41,6 +41,13 @@ static bool is_replicated(const struct grammar_command *command)
     return true;
 }
 
+/* Valkey 9.1 takes only the low 32 bits of the index, so it replicates an LSET that torc refuses. */
+static bool has_wrapping_index(const struct grammar_command *command)
+{
+    return strcmp(command->grammar->name, "lset") == 0 && grammar_word_count(command) > 2 &&
+           grammar_word(command, 2).size > 9;
+}
+
 static bool is_wanted(const char *name)
 {
     const struct router_command *row =
@@ -68,7 +75,8 @@ static void epoch_print(struct base_prng *prng, enum redis_kind server)
             is_in_multi = !is_in_multi;
         }
         grammar_make(&command, prng, &theme, true /* alone */);
-        if (is_wanted(command.grammar->name) && is_replicated(&command))
+        if (is_wanted(command.grammar->name) && is_replicated(&command) &&
+            !has_wrapping_index(&command))
             command_print(&command);
     }
     if (is_in_multi)

@@ -48,6 +48,7 @@ class Writer(threading.Thread):
         draw, n = self.random.randrange, self.rounds
         yield from [["SELECT", 3], ["INCR", "count"], ["APPEND", "trail", n % 10], ["SADD", "ids", n, -n],
                     ["EVAL", SCRIPT, 0], ["FCALL", "add", 1, "added"], ["PUBLISH", "news", n],
+                    ["PFADD", "visitors", n], ["PFCOUNT", "visitors"],
                     ["XADD", "jobs", "MAXLEN", "~", 50, "LIMIT", 1000, "*", "limit", n],
                     ["XGROUP", "CREATE", "jobs", "workers", 0],
                     ["XREADGROUP", "GROUP", "workers", f"w{draw(3)}", "COUNT", draw(1, 3), "STREAMS", "jobs", ">"],

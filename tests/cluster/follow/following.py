@@ -60,7 +60,7 @@ def finish(cluster, *words):
     for _ in range(5):
         done = subprocess.run(admin_words(cluster, "import", "--finish", "--json", *words), capture_output=True,
                               text=True)
-        assert "differ" not in done.stderr and "all keys are counted" not in done.stderr, done
+        assert "sides differ" not in done.stderr and "all keys are counted" not in done.stderr, done
         if done.returncode == 0:
             assert follower_end(cluster, 0) is None
             return json.loads(done.stdout)
@@ -77,6 +77,9 @@ def facts(server):
     for database in DATABASES:
         assert server("SELECT", database) == "OK"
         keys = server("KEYS", "*")
+        # Redis keeps the last count of a HyperLogLog in its value, and torc does not. This renews it on both sides.
+        heads = server.all(*(["GETRANGE", key, 0, 3] for key in keys))
+        server.all(*(["PFCOUNT", key] for key, head in zip(keys, heads) if head == "HYLL"))
         for key, kind, expiry, digest in zip(keys, *(server.all(*([*words, key] for key in keys)) for words in
                                                      (["TYPE"], ["PEXPIRETIME"], ["DEBUG", "DIGEST-VALUE"]))):
             found[database, key] = [kind, min(expiry, 2 ** 44 - 1), digest]

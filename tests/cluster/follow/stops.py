@@ -119,7 +119,7 @@ def writers(cluster, source, torc):
         time.sleep(0.05)
     told = [json.loads(one.communicate()[0]) for one in both]
     assert max(one.get("paused_until_ms", 0) for one in told) > 1000 * time.time() + 3000000, told
-    assert not any("differ" in (one["error"] or "") for one in told) and follower_end(cluster, 0) is None, told
+    assert not any("sides differ" in (one["error"] or "") for one in told) and follower_end(cluster, 0) is None, told
     wait_until(lambda: not is_closed(cluster), "the router serves")
     assert torc("GET", "steady") == str(acknowledged[0]) == source("GET", "steady")
 

@@ -296,9 +296,9 @@ static enum torc_status buffer_check(struct examination *exam)
         return status;
     if (status != TORC_OK) {
         find(exam, "buffer_unchecked", false,
-             "The source's client-output-buffer-limit for replicas should be above %s, and was not "
-             "checked: %s.",
-             admin_bytes(needed, sizes[0]), admin_source_link_error(exam->link));
+             "The source's client-output-buffer-limit for replicas should be at least %" PRIu64
+             "mb, and was not checked: %s.",
+             advised_mib(needed), admin_source_link_error(exam->link));
     } else if (admin_source_reply_next(&reply, &name) && admin_source_reply_next(&reply, &value) &&
                buffer_limit_read(value.text) < needed) {
         find(exam, "output_buffer", false,

@@ -75,6 +75,7 @@ Test(checks, it_names_what_torc_lacks)
     expect(2, "databases! modules eviction min_replicas commands! spool_room buffer_unchecked ");
     cr_assert(strstr(printed, "lacks: json.set.") != NULL && strstr(printed, "+config|get") != NULL,
               "%s", printed);
+    cr_assert(strstr(printed, "should be at least 2mb") != NULL, "%s", printed); /* Never 0. */
 }
 
 /* These servers cannot be followed at all. */

@@ -311,7 +311,7 @@ static void write_routers(struct shard_node *node, struct monitor_page *page)
 static const Torc__Wire__ToolReport *report_of(const struct shard_node *node,
                                                Torc__Wire__ToolReport__Kind kind, bool is_on)
 {
-    static const Torc__Wire__ToolReport none;
+    static const Torc__Wire__ToolReport none = TORC__WIRE__TOOL_REPORT__INIT;
     const struct node_report *report = &node_backups_reports(node->backups)->kinds[kind];
     return is_on && report->is_set ? &report->message : &none;
 }

@@ -141,8 +141,8 @@ def clients_bars(runs: dict[str, dict[str, list[Found]]]) -> list[Found]:
 
 
 def measure_images(options: argparse.Namespace, folder: str, size_mib: int) -> Found:
-    """Fills one node, and lets a recorder read all images."""
-    filling = argparse.Namespace(value=MEMORY_VALUE, keep=options.keep)
+    """Fills one node with values of at least MEMORY_VALUE bytes, and lets a recorder read all images."""
+    filling = argparse.Namespace(value=max(options.value, MEMORY_VALUE), keep=options.keep)
     with sizes.started(filling, folder, size_mib, options.port) as cluster:
         cluster.load("fill")
         cluster.settle()

@@ -22,7 +22,7 @@ enum {
     POLL_MAX_MS = 100,
     STALL_MS = 30000,
     SILENT_MS = 10000,     /* A follower reports each second. */
-    DATABASES_PRESET = 16, /* Of a router. */
+    DATABASES_PRESET = 16, /* A router serves so many by default. */
     /* Writers are paused only once the follower needs less time than this for what the source had at a look. */
     CLOSE_MS = 1000,
     APPROACHES_MAX = 20,

@@ -12,7 +12,7 @@
 
 struct admin_objects;
 
-struct recorder_needs {                /* What a complete point needs. */
+struct recorder_needs {                /* The oldest objects that a complete point needs. */
     uint64_t point;                    /* 0: none. */
     struct admin_history_object image; /* Size 0: none. */
 };

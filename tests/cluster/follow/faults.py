@@ -19,10 +19,11 @@ from servers import DEBIAN, create, do  # noqa: E402
 from talk import Client, address  # noqa: E402
 
 KILLS = int(os.environ.get("TORC_FOLLOW_KILLS", 6))
-SEED = int(os.environ.get("TORC_SEED", random.randrange(10 ** 9)))
+SEED = int(os.environ.get("TORC_SEED", random.randrange(10 ** 9) if "TORC_TEST_LONG" in os.environ else 1))
 END = ["ECHO", "end of an epoch"]
 SCRIPT = "redis.call('INCR', 'scripted') redis.call('RPUSH', 'times', redis.call('TIME')[2]) redis.call('SPOP', 'ids')"
-LIBRARY = "#!lua name=moved\nredis.register_function('add', function(keys) return redis.call('INCRBY', keys[1], %d) end)"
+LIBRARY = "#!lua name=moved\n" \
+    "redis.register_function('add', function(keys) return redis.call('INCRBY', keys[1], %d) end)"
 
 
 class Commands(Client):

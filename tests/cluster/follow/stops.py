@@ -92,7 +92,8 @@ def expiries_are_no_writers(cluster, source):
 
 
 def unknown_command(cluster, source):
-    do(source, [["PFADD", "visitors", 1], ["PFDEBUG", "TODENSE", "visitors"], ["DEL", "key:1"], ["CONFIG", "RESETSTAT"]])
+    do(source, [["PFADD", "visitors", 1], ["PFDEBUG", "TODENSE", "visitors"], ["DEL", "key:1"],
+                ["CONFIG", "RESETSTAT"]])
     error = follower_end(cluster, 1)
     assert "PFDEBUG" in error and "--restart" in error and is_closed(cluster), error
     follower_start(cluster, "--restart")

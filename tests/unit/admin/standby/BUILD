@@ -48,7 +48,7 @@ torc_unit_test(
 
 torc_program_test(
     name = "faults_test",
-    tags = ["slow"],
+    tags = ["harness"],
     deps = [":world"],
 )
 
@@ -60,7 +60,10 @@ torc_program_test(
         "1000",
         "1000",
     ],
-    tags = ["long"],
+    tags = [
+        "harness",
+        "long",
+    ],
     deps = [":world"],
 )
 
@@ -82,7 +85,7 @@ sh_test(
     name = "planted_test",
     size = "medium",
     srcs = [":planted"],
-    tags = ["slow"],
+    tags = ["harness"],
 )
 
 torc_purity_test(

@@ -58,7 +58,7 @@ def events_are_those_of_redis(cluster):
     address = talk.address(cluster, 210)
     words = ["redis-server", "--bind", address[0], "--port", str(address[1]), "--save", "", "--dir", cluster.dir,
              "--protected-mode", "no"]
-    cluster.running["redis"] = subprocess.Popen(words, stdout=subprocess.DEVNULL)
+    cluster.running["redis"] = subprocess.Popen(words, executable="redis-check-rdb", stdout=subprocess.DEVNULL)
     wait_until(lambda: cluster.listens(210), "Redis listens")
     for setting in ("KEAnm", "Kg", "Elz", "A"):
         wanted = events_of(Client(address), subscriber(Client(address), "*"), setting)

@@ -95,7 +95,7 @@ def replies_are_those_of_redis(cluster):
     host, port = talk.address(cluster, 210)
     words = ["redis-server", "--bind", host, "--port", str(port), "--save", "", "--dir", cluster.dir,
              "--protected-mode", "no"]
-    cluster.running["redis"] = subprocess.Popen(words, stdout=subprocess.DEVNULL)
+    cluster.running["redis"] = subprocess.Popen(words, executable="redis-check-rdb", stdout=subprocess.DEVNULL)
     processes.wait_until(lambda: cluster.listens(210), "Redis listens")
     torc, redis = Client(talk.address(cluster)), Client((host, port))
     for seed, (way, protocol) in enumerate([("alone", 2), ("alone", 3), ("multi", 3), ("script", 2)]):

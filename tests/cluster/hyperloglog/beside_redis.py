@@ -10,7 +10,7 @@ sys.path[:0] = ["tests/cluster/by_hand", "tests/cluster/users"]
 import processes  # noqa: E402
 import talk  # noqa: E402
 
-REDIS = os.environ.get("TORC_REDIS_SERVER", "redis-server")
+REDIS = os.environ.get("TORC_REDIS_SERVER", "redis-check-rdb")  # tests/cluster/lib/redis.c explains the name.
 SCRIPT = "return redis.call(unpack(ARGV))"
 NOT_ONE = "-WRONGTYPE Key is not a valid HyperLogLog string value."
 
@@ -18,9 +18,9 @@ NOT_ONE = "-WRONGTYPE Key is not a valid HyperLogLog string value."
 class Both:
     def __init__(self, cluster):
         address = talk.address(cluster, 210)
-        words = [REDIS, "--bind", address[0], "--port", str(address[1]), "--save", "", "--dir", cluster.dir,
+        words = ["redis-server", "--bind", address[0], "--port", str(address[1]), "--save", "", "--dir", cluster.dir,
                  "--protected-mode", "no"]
-        cluster.running["redis"] = subprocess.Popen(words, stdout=subprocess.DEVNULL)
+        cluster.running["redis"] = subprocess.Popen(words, executable=REDIS, stdout=subprocess.DEVNULL)
         processes.wait_until(lambda: cluster.listens(210), "Redis listens")
         self.redis, self.torc = talk.Client(address), talk.Client(talk.address(cluster))
         self.random, self.cluster = random.Random(1), cluster

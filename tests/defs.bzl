@@ -11,6 +11,7 @@ SLOW = [
     "tests/unit/move:mover_speed_test",
     "tests/unit/router:transaction/run/pages_ahead_test",
     "tests/unit/router:transaction/run/slices_test",
+    "tests/unit/shard:leader/journal_test",
     "tests/unit/shard:leader/remover_test",
     "tests/unit/shard:leader/service_test",
     "tests/unit/shard:machine/machine_random_test",

@@ -327,7 +327,8 @@ static int begin(struct follower *follower)
         return code;
     fprintf(follower->out,
             "Cluster %s will follow %s.%s\n"
-            "Its functions are replaced, and its clients get the error LOADING until the end.\n",
+            "The source's functions replace the cluster's. Clients of the cluster get the error "
+            "LOADING until the end.\n",
             admin_id_text(site->view->map.cluster.bytes, WIRE_ID_SIZE, cluster), wish->source.name,
             site->position.stage >= ADMIN_FOLLOW_LOADING
                 ? " The keys that it has so far are deleted."

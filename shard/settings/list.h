@@ -97,6 +97,9 @@
     NODE(bool, leader_balance, "leader_balance", BOOL, 0, 0, "true",                               \
         "A node that leads more than its share of the shards hands some over to other nodes.",     \
         BASE_STORED_AT_ONCE)                                                                       \
+    NODE(bool, slow_handover, "slow_handover", BOOL, 0, 0, "true",                                 \
+        "A node that is much slower than another hands its shards over.",                          \
+        BASE_STORED_AT_ONCE)                                                                       \
     DRIVER(uint64_t, scrub_interval_ms, "scrub_interval",                                          \
         DURATION, 0, UINT64_C(365) * 24 * 3600 * 1000, "168h",                                     \
         "The node reads all its files once in this time, slowly and in the background, to find "   \

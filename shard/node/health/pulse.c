@@ -153,7 +153,8 @@ static void watch(struct node_health *health, const struct node_peer *peer)
         (uint64_t)health->pulse.disk_ms + (health->pulse.ignores_links ? 0 : health->pulse.link_ms);
     uint64_t peer_ms =
         (uint64_t)pulse->disk_ms + (health->pulse.ignores_links ? 0 : pulse->link_ms);
-    bool compares = peer->shares_group && !pulse->is_silent && pulse->sent_ms != 0;
+    bool compares = node->config.slow_handover && peer->shares_group && !pulse->is_silent &&
+                    pulse->sent_ms != 0;
     pulse->is_faster =
         shard_slowness_compare(&pulse->slowness, own_ms, compares ? peer_ms : own_ms, node->now_ms);
 }

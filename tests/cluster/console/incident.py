@@ -240,7 +240,7 @@ def many_shards_fit_a_narrow_screen(page):
 
 
 def incident(cluster):
-    cluster.settings = {"replace_after": "3s"}
+    cluster.settings = {"replace_after": "3s", "slow_handover": False}
     cluster.create()
     cluster.client().mset({f"{{{i}}}": "x" * 4000 for i in range(200)})
     words = [ADMIN, "console", "--nodes", cluster.at(1)]

@@ -17,7 +17,7 @@ MARKED = bytes(8192) + MARK * 2 + bytes(8192)  # The block with the mark has no 
 def create(cluster, count=1):
     allow_failing_calls(cluster)
     cluster.settings = {"flush_bytes": "1MiB", "state.write_buffer_size": "1MiB", "state.free_size_min": "64MiB",
-                        "scrub_interval": "0s", "replace_after": "0s", **cluster.settings}
+                        "scrub_interval": "0s", "replace_after": "0s", "slow_handover": False, **cluster.settings}
     cluster.router_settings = {"request_timeout_ms": 1500}
     cluster.create(count=count, shards=1)
 

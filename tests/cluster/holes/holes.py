@@ -42,6 +42,7 @@ def repair(node):
     wait_until(is_healthy, "the replica is rebuilt", 60)
 
 
+admin("config", "set", "slow_handover=false")  # The checks depend on who leads.
 LARGE = os.urandom(8 << 20)  # Snapshots and backups send it in pieces.
 connect().mset({f"key:{i}": os.urandom(1000) for i in range(KEYS)})
 for i in range(KEYS - 4, KEYS):

@@ -13,6 +13,8 @@ HOLE = 3  # The node that loses the key.
 
 
 def create_old(cluster):
+    # Each step depends on who leads. An election or a busy disk must not change that.
+    cluster.settings = {"slow_handover": False, "leader_balance": False, "election_timeout_ms": 2000}
     words = ["tests/cluster/monitor/old_init", cluster.id]
     for node in 1, 2, 3:
         cluster.start(node, node)

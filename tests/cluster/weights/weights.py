@@ -19,7 +19,7 @@ class Weighed(Cluster):
     def __init__(self):
         super().__init__()
         self.env["LD_PRELOAD"] += f":{Path('tests/cluster/disk/libsmall_disk.so').resolve()}"
-        self.settings = {"memory": "256MiB", "leader_balance": False}
+        self.settings = {"memory": "256MiB", "leader_balance": False, "slow_handover": False}
         self.router_settings = {"memory": "256MiB"}
 
     def start(self, node, place, stderr=None):

@@ -69,8 +69,7 @@ static bool needs_option(const char *command, size_t size, const struct cluster_
     return strncmp(command, "torc-admin dev ", 15) != 0;
 }
 
-/* Writes a command that has `size` bytes, with the options that it needs. */
-static void command_write(const char *command, size_t size, FILE *out)
+void admin_command_write(const char *command, size_t size, FILE *out)
 {
     size_t replaced;
     fputs(admin_command_begin(command, &replaced), out);
@@ -105,7 +104,7 @@ static char *text_complete(const char *plain)
     while ((begin = strstr(rest, "`torc-admin ")) != NULL &&
            (end = strchr(begin + 1, '`')) != NULL) {
         fwrite(rest, 1, (size_t)(begin + 1 - rest), out);
-        command_write(begin + 1, (size_t)(end - begin - 1), out);
+        admin_command_write(begin + 1, (size_t)(end - begin - 1), out);
         fputc('`', out);
         rest = end + 1;
     }

@@ -32,6 +32,9 @@ const char *admin_command_begin(const char *text, size_t *ret_replaced);
 /* Writes a word as a shell takes it, in quotes if it needs them. */
 void admin_word_write(const char *word, FILE *out);
 
+/* Writes a command of torc-admin that has `size` bytes, and completes it as described above. */
+void admin_command_write(const char *command, size_t size, FILE *out);
+
 /* Prints a text, and completes the commands in it as described above. */
 void admin_print(FILE *out, const char *format, ...) __attribute__((format(printf, 2, 3)));
 

@@ -99,8 +99,8 @@ static int options_check(struct command *command, size_t count, size_t address_c
                             "--overwrite and --skip-unsupported are only for one snapshot");
     if (command->finishes && import->only_checks)
         return admin_refuse("--finish has no --check; `torc-admin status` shows the lag");
-    if (command->pause != NULL && !command->finishes)
-        return admin_refuse("--pause-writers belongs to --finish");
+    if ((command->pause != NULL || wish->sample_keys != 0) && !command->finishes)
+        return admin_refuse("--pause-writers and --sample belong to --finish");
     if (command->pause != NULL && (!admin_history_duration_read(command->pause, &wish->pause_ms) ||
                                    wish->pause_ms < PAUSE_MIN_MS))
         return admin_refuse("--pause-writers takes a duration of at least 10s, such as 1h");
@@ -160,6 +160,9 @@ static int options_read(struct command *command, int argc, char **argv, size_t *
          &command->finishes, 0, 0},
         {"--pause-writers", ADMIN_OPTION_TEXT, "TIME",
          "--finish: make the source's writers wait for so long, such as 1h", &command->pause, 0, 0},
+        {"--sample", ADMIN_OPTION_NUMBER, "KEYS",
+         "--finish: compare so many keys (as many as half a second allows)", &wish->sample_keys, 1,
+         UINT32_MAX},
         ADMIN_SOURCE_OPTIONS(wish->login),
         {"--check", ADMIN_OPTION_FLAG, NULL,
          "only check the data; with --follow, only the source's commands and settings",

@@ -32,6 +32,8 @@ enum {
 };
 
 #define CLOSED "The cluster stays closed"
+#define SAME_OPTIONS                                                                               \
+    "--finish needs all --source- options of the follower, which has printed the whole command"
 #define OPENED "another command has opened the cluster meanwhile"
 
 struct look {
@@ -67,8 +69,10 @@ static int look_take(struct finish *finish, struct look *ret_look)
 {
     struct admin_source_reply reply;
     const uint64_t at_ms = admin_now_ms();
-    if (admin_source_ask(finish->link, &reply, "INFO") != TORC_OK)
-        return admin_fail("%s", admin_source_link_error(finish->link));
+    enum torc_status status = admin_source_ask(finish->link, &reply, "INFO");
+    if (status != TORC_OK)
+        return admin_fail("%s%s", admin_source_link_error(finish->link),
+                          status == TORC_DENIED ? ". " SAME_OPTIONS : "");
     const struct base_bytes info = reply.text;
     if (!base_word_is(admin_source_info_text(info, "role"), "master"))
         return admin_fail("%s is no primary. Name the primary, as in `torc-admin import "
@@ -120,7 +124,11 @@ static int source_open(struct finish *finish)
             return code;
         memcpy(source->user, position->user, sizeof(source->user));
     }
-    if (admin_source_link_open(source, -1 /* cancel_fd */, error, &finish->link) != TORC_OK)
+    enum torc_status status =
+        admin_source_link_open(source, -1 /* cancel_fd */, error, &finish->link);
+    if (status == TORC_DENIED)
+        return admin_fail("%s. " SAME_OPTIONS ". " CLOSED, error);
+    if (status != TORC_OK)
         return admin_fail(
             "%s. " CLOSED
             ", since only the source can confirm that no write is missing. If the source is gone "
@@ -334,10 +342,14 @@ static int keys_compare(struct finish *finish)
         admin_source_link_open(&finish->wish->source, -1 /* cancel_fd */, site->trouble, &link);
     if (status != TORC_OK)
         return admin_fail("%s. " CLOSED, site->trouble);
-    status = admin_sample_compare(site, link, &finish->first.keyspace, &finish->sampled);
+    const struct admin_sample_size size = {finish->wish->sample_keys, &is_interrupted};
+    status = admin_sample_compare(site, link, &finish->first.keyspace, size, &finish->sampled);
     admin_source_link_close(link);
     if (status == TORC_CONDITION)
         return difference_report(finish, site->trouble);
+    if (status == TORC_DENIED && size.keys != 0)
+        return admin_fail("--sample needs a user of the source who may read all keys: ACL SETUSER "
+                          "<user> ~* +@read +select. " CLOSED);
     if (status == TORC_DENIED) {
         fputs("warning: the source's user may not read all keys, so only their numbers are "
               "compared\n",

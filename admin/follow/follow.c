@@ -32,6 +32,7 @@ struct follower {
     unsigned load_count;
     bool is_loaded; /* This process has written all of the snapshot, which has so many keys. */
     uint64_t snapshot_keys;
+    bool has_applied;
     int code; /* For STOPPED. */
 };
 
@@ -169,17 +170,27 @@ static enum admin_follow_outcome stream_begin(struct follower *follower)
     return admin_follow_site_commit(site, base_bytes_text(""), &next);
 }
 
+/* The command stands on a line of its own, so that the operator can copy it. */
+static void next_step_print(const struct follower *follower)
+{
+    static const char command[] = "torc-admin import --finish";
+    fputs("The cluster has the snapshot, and now gets the source's writes. Once it has caught up, "
+          "stop the writers, and run this in another terminal:\n    ",
+          follower->out);
+    admin_command_write(command, sizeof(command) - 1, follower->out);
+    admin_source_options_write(&follower->wish->login, follower->out);
+    fputc('\n', follower->out);
+    fflush(follower->out);
+}
+
 static enum admin_follow_outcome apply(struct follower *follower)
 {
     struct admin_follow_position next = position_next(follower);
-    if (follower->spool.has_snapshot) {
+    if (follower->spool.has_snapshot)
         admin_source_replica_drop_snapshot(follower->replica);
-        admin_print(follower->out,
-                    "The cluster has the snapshot, and now gets the source's writes. Once it has "
-                    "caught up, stop the writers, and run `torc-admin import --finish` in another "
-                    "terminal.\n");
-        fflush(follower->out);
-    }
+    if (!follower->has_applied)
+        next_step_print(follower);
+    follower->has_applied = true;
     follower->phase = ADMIN_PHASE_APPLYING;
     return admin_applier_step(&follower->applier, &next);
 }
@@ -322,17 +333,20 @@ static int begin(struct follower *follower)
     char cluster[33];
     const struct admin_follow_wish *wish = follower->wish;
     struct admin_follow_site *site = &follower->site;
+    bool has_functions;
     int code = source_check(follower);
     if (code != 0)
         return code;
+    if (!admin_follow_site_find_functions(site, &has_functions))
+        return admin_fail("%s; `torc-admin status` may say more", site->trouble);
     fprintf(follower->out,
-            "Cluster %s will follow %s.%s\n"
-            "The source's functions replace the cluster's. Clients of the cluster get the error "
-            "LOADING until the end.\n",
+            "Cluster %s will follow %s.%s%s\n"
+            "Clients of the cluster get the error LOADING until the end.\n",
             admin_id_text(site->view->map.cluster.bytes, WIRE_ID_SIZE, cluster), wish->source.name,
             site->position.stage >= ADMIN_FOLLOW_LOADING
                 ? " The keys that it has so far are deleted."
-                : "");
+                : "",
+            has_functions ? " Its libraries of functions are replaced by the source's." : "");
     if (!admin_agree(wish->import.agreed, "Begin?"))
         return 1;
     if (wish->restarts) {

@@ -45,7 +45,7 @@ struct admin_reporter {
     struct admin_source_state source;
     struct admin_lag lag;
     struct sight shown;
-    uint64_t shown_ms, reported_ms;
+    uint64_t shown_ms, reported_ms, warning_count;
 };
 
 /* False: the reporter is to stop. */
@@ -99,7 +99,10 @@ static void line_print(const struct admin_reporter *reporter, const struct sight
     const struct admin_source_state *source = &reporter->source;
     uint64_t rate = (sight->write_count - reporter->shown.write_count) * 1000 / (passed_ms + 1);
     if (sight->phase == ADMIN_PHASE_WAITING)
-        admin_text_add(line, sizeof(line), "waiting for the snapshot");
+        admin_text_add(line, sizeof(line), "waiting for the snapshot%s",
+                       sight->trouble[0] != '\0'
+                           ? ""
+                           : ", which the source begins after its repl-diskless-sync-delay");
     else if (sight->phase == ADMIN_PHASE_RECEIVING)
         admin_text_add(line, sizeof(line), "receiving the snapshot: %s%s%s",
                        admin_bytes(source->snapshot_received, a),
@@ -176,6 +179,9 @@ static void *run(void *context)
     for (admin_sleep_ms(LOOK_MS); look(reporter, &sight); admin_sleep_ms(LOOK_MS)) {
         uint64_t now_ms = admin_now_ms();
         show(reporter, &sight, now_ms);
+        if (reporter->warning_count != reporter->source.warning_count)
+            fprintf(stderr, "warning: %s\n", reporter->source.warning);
+        reporter->warning_count = reporter->source.warning_count;
         if (now_ms - reporter->reported_ms >= REPORT_MS) {
             reporter->reported_ms = now_ms;
             report_send(reporter, &sight);

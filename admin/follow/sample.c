@@ -1,6 +1,7 @@
 #include "admin/follow/sample.h"
 
 #include <inttypes.h>
+#include <math.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -244,7 +245,7 @@ static enum torc_status key_compare(struct sample *sample, struct base_bytes key
 
 /* SCAN goes by the hashes of names, so its first keys are as good a sample as any. */
 static enum torc_status database_compare(struct sample *sample, uint64_t count_max,
-                                         uint64_t time_ms)
+                                         uint64_t time_ms, const volatile sig_atomic_t *stops)
 {
     char number[BASE_NUMBER_SIZE_MAX], cursor[ADMIN_SOURCE_SHOWN_SIZE] = "0",
                                        count[BASE_NUMBER_SIZE_MAX];
@@ -267,7 +268,7 @@ static enum torc_status database_compare(struct sample *sample, uint64_t count_m
         (void)admin_source_show(text, cursor);
         while (status == TORC_OK && text_next(&rest, &text)) {
             status = key_compare(sample, text);
-            if (sample->count >= end_count || admin_now_ms() >= end_ms)
+            if (sample->count >= end_count || admin_now_ms() >= end_ms || *stops)
                 return status;
         }
     } while (strcmp(cursor, "0") != 0 && admin_now_ms() < end_ms);
@@ -276,7 +277,8 @@ static enum torc_status database_compare(struct sample *sample, uint64_t count_m
 
 enum torc_status admin_sample_compare(struct admin_follow_site *site,
                                       struct admin_source_link *link,
-                                      const struct admin_keyspace *keyspace, uint64_t *ret_count)
+                                      const struct admin_keyspace *keyspace,
+                                      struct admin_sample_size size, uint64_t *ret_count)
 {
     const struct base_builder empty = base_builder_empty(base_allocator_system());
     struct sample sample = {site, link, keyspace, .keys = empty, empty, empty, empty};
@@ -286,8 +288,14 @@ enum torc_status admin_sample_compare(struct admin_follow_site *site,
         used += keyspace->keys[i] > 0;
     for (; sample.database < BASE_DATABASES_MAX && used > 0 && status == TORC_OK;
          sample.database++) {
-        if (keyspace->keys[sample.database] > 0)
-            status = database_compare(&sample, KEYS_MAX / used, TIME_MS / used);
+        /* Each database gets its share, rounded up. So a sample that is as large as the data has every key. */
+        uint64_t keys = keyspace->keys[sample.database];
+        if (keys == 0)
+            continue;
+        double part = (double)(size.keys != 0 ? size.keys : KEYS_MAX) / (double)keyspace->key_count;
+        uint64_t share = part >= 1 ? UINT64_MAX / 2 : (uint64_t)ceil(part * (double)keys);
+        status = database_compare(&sample, share, size.keys != 0 ? UINT64_MAX / 2 : TIME_MS / used,
+                                  size.stops);
     }
     base_builder_fini(&sample.keys);
     base_builder_fini(&sample.drawn);

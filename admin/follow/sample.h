@@ -5,6 +5,8 @@
 #ifndef TORC_ADMIN_FOLLOW_SAMPLE_H
 #define TORC_ADMIN_FOLLOW_SAMPLE_H
 
+#include <signal.h>
+
 #include "admin/follow/site.h"
 #include "admin/source/link.h"
 
@@ -16,8 +18,13 @@ struct admin_keyspace {
 
 struct admin_keyspace admin_keyspace_read(struct base_bytes info);
 
+struct admin_sample_size {
+    uint64_t keys;                      /* 0: up to 1,000, for about half a second. */
+    const volatile sig_atomic_t *stops; /* Ends the comparison early. */
+};
+
 /*
- * Compares up to 1,000 keys, for about half a second: their types, expiries and sizes, and some of their content.
+ * Compares keys of each database: their types, expiries and sizes, and some of their content.
  * After a failure, the site's trouble says what is wrong.
  *
  *     TORC_CONDITION  a key differs
@@ -27,6 +34,7 @@ struct admin_keyspace admin_keyspace_read(struct base_bytes info);
 enum torc_status admin_sample_compare(struct admin_follow_site *site,
                                       struct admin_source_link *link,
                                       const struct admin_keyspace *keyspace,
+                                      struct admin_sample_size size,
                                       uint64_t *ret_count) TORC_MUST_CHECK;
 
 #endif /* TORC_ADMIN_FOLLOW_SAMPLE_H */

@@ -198,15 +198,23 @@ enum admin_follow_outcome admin_follow_site_run(struct admin_follow_site *site, 
 
 /* ---- Counting ---- */
 
-bool admin_follow_site_count_rows(struct admin_follow_site *site, uint64_t *ret_count)
+bool admin_follow_site_find_functions(struct admin_follow_site *site, bool *ret_has_some)
 {
-    const struct admin_view *view = site->view;
     struct torc_reply *functions = code_get(site, BASE_KEY_FUNCTIONS);
     if (functions == NULL)
         return false;
-    bool has_functions = torc_reply_result(functions, 0)->status == TORC_OK;
-    uint64_t count = 0;
+    *ret_has_some = torc_reply_result(functions, 0)->status == TORC_OK;
     torc_reply_free(functions);
+    return true;
+}
+
+bool admin_follow_site_count_rows(struct admin_follow_site *site, uint64_t *ret_count)
+{
+    const struct admin_view *view = site->view;
+    bool has_functions;
+    uint64_t count = 0;
+    if (!admin_follow_site_find_functions(site, &has_functions))
+        return false;
     admin_view_refresh(site->view);
     for (uint32_t i = 1; i < view->map.group_count; i++) {
         const struct cluster_map_replica *leader = admin_view_leader(view, &view->map.groups[i]);

@@ -61,6 +61,8 @@ enum admin_follow_outcome admin_follow_site_run(struct admin_follow_site *site, 
                                                 const struct base_bytes *words, size_t count,
                                                 struct torc_reply **ret_reply) TORC_MUST_CHECK;
 
+bool admin_follow_site_find_functions(struct admin_follow_site *site,
+                                      bool *ret_has_some) TORC_MUST_CHECK;
 /* Adds up the shards' own counts of keys, without the row of the functions. Its time does not depend on the data.
  * It includes the position and stored scripts, and may lack the last commit. */
 bool admin_follow_site_count_rows(struct admin_follow_site *site,

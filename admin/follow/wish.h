@@ -14,7 +14,8 @@ struct admin_follow_wish {
     const char *spool;
     uint64_t spool_size_max; /* 0: none. */
     bool restarts;
-    uint64_t pause_ms; /* 0: the operator has stopped the writers. */
+    uint64_t pause_ms;    /* 0: the operator has stopped the writers. */
+    uint64_t sample_keys; /* 0: as many as half a second allows. */
 };
 
 /* Both return the exit status. */

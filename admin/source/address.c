@@ -3,9 +3,11 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <termios.h>
 #include <unistd.h>
 
@@ -257,4 +259,39 @@ void admin_source_close(struct admin_source *source)
 {
     tls_client_context_free(source->tls);
     explicit_bzero(source, sizeof(*source));
+}
+
+static void option_write(const char *name, const char *value, FILE *out)
+{
+    fprintf(out, " %s ", name);
+    admin_word_write(value, out);
+}
+
+/* False: there is no such file, or it was a pipe. */
+static bool path_write(const char *name, const char *path, FILE *out)
+{
+    char absolute[PATH_MAX];
+    struct stat facts;
+    if (path == NULL || stat(path, &facts) != 0 || !S_ISREG(facts.st_mode))
+        return false;
+    if (path[0] != '/' && getcwd(absolute, sizeof(absolute)) != NULL) {
+        admin_text_add(absolute, sizeof(absolute), "/%s", path);
+        path = absolute;
+    }
+    option_write(name, path, out);
+    return true;
+}
+
+void admin_source_options_write(const struct admin_source_options *options, FILE *out)
+{
+    const char *variable = getenv(ADMIN_SOURCE_PASSWORD_VARIABLE);
+    if (!path_write("--source-password-file", options->password_file, out) &&
+        (options->password_file != NULL || options->asks_password ||
+         (variable != NULL && variable[0] != '\0')))
+        fputs(" --source-ask-password", out);
+    (void)path_write("--source-ca", options->ca_cert_file, out);
+    (void)path_write("--source-cert", options->cert_file, out);
+    (void)path_write("--source-key", options->key_file, out);
+    if (options->tls_name != NULL)
+        option_write("--source-tls-name", options->tls_name, out);
 }

@@ -11,6 +11,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <stdio.h>
 
 #include "admin/cli/options.h"
 
@@ -75,6 +76,9 @@ int admin_source_open(struct admin_source *source, char *address,
                       const struct admin_source_options *options);
 /* Also erases the password. Harmless for a source that is all zero, or that did not open. */
 void admin_source_close(struct admin_source *source);
+
+/* Writes the options with which another command can log in alike, in any directory. Each begins with a blank. */
+void admin_source_options_write(const struct admin_source_options *options, FILE *out);
 
 /* Makes the source name another server, with the same user, password and TLS files. False: the host is no
  * name and no IP address, or the port is out of range. The source is then unchanged. */

@@ -134,7 +134,10 @@ enum torc_status admin_source_psync(struct admin_source_link *link,
                                        base_bytes_text(from != NULL ? from->id : "?"),
                                        base_bytes_text(wanted)};
     admin_source_send(link, words, 3);
-    status = admin_source_link_flush(link);
+    /* A new replica counts as having acknowledged offset 0, which is all of a stream that is still empty. */
+    status = admin_source_info_number(request->info, "master_repl_offset", UINT64_MAX) == 0
+                 ? admin_source_psync_ack(link, 0)
+                 : admin_source_link_flush(link);
     return status == TORC_OK ? answer_read(link, from, ret_answer) : status;
 }
 
@@ -165,7 +168,8 @@ enum torc_status admin_source_psync_probe(struct admin_source_link *link, struct
 enum torc_status admin_source_psync_ack(struct admin_source_link *link, uint64_t offset)
 {
     char number[ADMIN_NUMBER_SIZE];
-    snprintf(number, sizeof(number), "%" PRIu64, offset);
+    /* An empty stream has no byte to leave out. No command is as short as one byte, so 1 claims none. */
+    snprintf(number, sizeof(number), "%" PRIu64, offset == 0 ? 1 : offset - 1);
     const struct base_bytes words[] = {base_bytes_text("REPLCONF"), base_bytes_text("ACK"),
                                        base_bytes_text(number)};
     admin_source_send(link, words, 3);

@@ -38,7 +38,8 @@ enum torc_status admin_source_psync_snapshot(struct admin_source_link *link,
                                              admin_source_taker take,
                                              void *context) TORC_MUST_CHECK;
 
-/* Tells the server that the tool has the stream up to this offset. */
+/* Tells the server that the tool has the stream up to this offset. It never names the exact offset, since FAILOVER
+ * chooses the first replica that does. WAIT is still satisfied: the server's own GETACK follows the awaited write. */
 enum torc_status admin_source_psync_ack(struct admin_source_link *link,
                                         uint64_t offset) TORC_MUST_CHECK;
 

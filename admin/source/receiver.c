@@ -1,8 +1,8 @@
 /*
- * The threads of a replica. README.md says how the receiver finds the primary, and what it acknowledges.
+ * The thread that fills the spool. README.md says how it finds the primary, and what it acknowledges.
  */
 #include <inttypes.h>
-#include <poll.h>
+#include <sys/eventfd.h>
 
 #include "admin/cli/report.h"
 #include "admin/source/psync.h"
@@ -14,7 +14,6 @@ enum {
     SNAPSHOT_TRIES_MAX = 3, /* Each try makes the source fork. */
     SNAPSHOT_START_SIZE = 4096,
     HEARTBEAT_MS = 1000,
-    PEERS_KEEP_MS = 3000,
     /* Bytes wait for so long, or until they are so many, so that one sync serves many writes. */
     GATHER_MS = 5,
     GATHER_SIZE = 1 << 20,
@@ -48,16 +47,12 @@ struct receiver {
     char error[ADMIN_SOURCE_ERROR_SIZE];
 };
 
-/* False: the threads shall end. */
-static bool pause_for(const struct admin_source_shared *shared, int ms)
-{
-    struct pollfd cancel = {shared->cancel_fd, POLLIN, 0};
-    return poll(&cancel, 1, ms) <= 0;
-}
-
 static enum outcome link_failure(struct receiver *receiver, enum torc_status status)
 {
-    if (receiver->link != NULL)
+    if (status == TORC_CLOSED) /* Or the threads end, and nobody reads the error. */
+        snprintf(receiver->error, sizeof(receiver->error), "%s is shutting down",
+                 receiver->server.name);
+    else if (receiver->link != NULL)
         snprintf(receiver->error, sizeof(receiver->error), "%s",
                  admin_source_link_error(receiver->link));
     return status == TORC_DENIED || status == TORC_UNSUPPORTED || status == TORC_MALFORMED
@@ -156,16 +151,12 @@ static enum outcome stream_receive(struct receiver *receiver, uint64_t offset)
     struct admin_source_shared *shared = receiver->shared;
     struct admin_source_link *link = receiver->link;
     uint64_t heard_ms = admin_now_ms();
-    bool is_asked = false, is_exact = false;
     enum torc_status status = TORC_OK;
     while (status == TORC_OK) {
-        /* One byte less than is synced, so that FAILOVER does not choose the tool. WAIT is still satisfied,
-         * because the source's own GETACK follows the awaited write. Only SHUTDOWN needs the exact offset. */
-        status = admin_source_psync_ack(link, is_exact || offset == 0 ? offset : offset - 1);
+        status = admin_source_psync_ack(link, offset);
         if (status == TORC_OK)
             status = gather(link);
         struct base_bytes input = admin_source_link_input(link);
-        is_exact = is_asked && input.size == 0;
         if (input.size == 0) {
             if (status == TORC_OK && is_lost(shared, heard_ms))
                 status = admin_source_link_fail(link, TORC_TIMEOUT, "has sent nothing for %d s",
@@ -174,7 +165,6 @@ static enum outcome stream_receive(struct receiver *receiver, uint64_t offset)
         }
         if (!admin_source_spool_append(shared->spool, input, receiver->error))
             return FATAL;
-        is_asked = ends_with_getack(input);
         offset += input.size;
         heard_ms = admin_now_ms();
         admin_source_link_consume(link, input.size);
@@ -207,6 +197,17 @@ static enum outcome cannot_continue(struct receiver *receiver, enum admin_source
     return verdict == ADMIN_SOURCE_UNRELATED ? UNFIT : DEAD_END;
 }
 
+/* The server counts the tool as a replica from the PSYNC on, and its answer may take seconds. */
+static void server_note(struct receiver *receiver)
+{
+    struct admin_source_shared *shared = receiver->shared;
+    pthread_mutex_lock(&shared->mutex);
+    memcpy(shared->attached.host, receiver->server.host, sizeof(shared->attached.host));
+    shared->attached.port = receiver->server.port;
+    shared->attachments++;
+    pthread_mutex_unlock(&shared->mutex);
+}
+
 static void connection_note(struct receiver *receiver)
 {
     struct admin_source_shared *shared = receiver->shared;
@@ -232,6 +233,7 @@ static enum outcome primary_follow(struct receiver *receiver, struct base_bytes 
         facts.id != 0 ? admin_source_position_judge(&facts.synced, info) : ADMIN_SOURCE_CONTINUES;
     if (verdict != ADMIN_SOURCE_CONTINUES)
         return cannot_continue(receiver, verdict);
+    server_note(receiver);
     enum torc_status status = admin_source_psync(receiver->link, &request, &answer);
     if (status != TORC_OK)
         return facts.id == 0 ? snapshot_failure(receiver, status) : link_failure(receiver, status);
@@ -268,7 +270,11 @@ static enum outcome candidate_try(struct receiver *receiver, size_t index)
     receiver->server = *receiver->shared->source;
     if (!admin_source_move(&receiver->server, peer.host, peer.port))
         return UNAVAILABLE;
-    enum torc_status status = admin_source_link_open(&receiver->server, receiver->shared->cancel_fd,
+    /* A request to detach was for the last link. The threads' end makes such a request too, so look for it after. */
+    (void)eventfd_read(receiver->shared->detach_fd, &(eventfd_t){0});
+    if (!admin_source_pause(receiver->shared, 0))
+        return UNAVAILABLE;
+    enum torc_status status = admin_source_link_open(&receiver->server, receiver->shared->detach_fd,
                                                      receiver->error, &receiver->link);
     if (status == TORC_OK)
         status = admin_source_ask(receiver->link, &info, "INFO");
@@ -277,6 +283,8 @@ static enum outcome candidate_try(struct receiver *receiver, size_t index)
     if (admin_source_info_number(info.text, "loading", 0) != 0)
         return link_failure(
             receiver, admin_source_link_fail(receiver->link, TORC_BUSY, "is loading its data"));
+    if (admin_source_must_detach(receiver->shared, info.text))
+        return link_failure(receiver, TORC_CLOSED);
     if (!admin_source_is_replica(info.text))
         return primary_follow(receiver, info.text);
     if (admin_source_primary_find(info.text, &peer) &&
@@ -312,7 +320,8 @@ static enum outcome round_run(struct receiver *receiver, char trouble[ADMIN_SOUR
 {
     enum outcome result = UNAVAILABLE;
     candidates_list(receiver);
-    for (size_t i = 0; i < receiver->candidate_count && pause_for(receiver->shared, 0); i++) {
+    for (size_t i = 0; i < receiver->candidate_count && admin_source_pause(receiver->shared, 0);
+         i++) {
         enum outcome outcome = candidate_try(receiver, i);
         admin_source_link_close(receiver->link);
         receiver->link = NULL;
@@ -335,12 +344,13 @@ void *admin_source_receiver_run(void *context)
     struct receiver receiver = {.shared = shared};
     char trouble[ADMIN_SOURCE_ERROR_SIZE] = "";
     int backoff_ms = 0;
-    while (pause_for(shared, backoff_ms)) {
+    while (admin_source_pause(shared, backoff_ms)) {
         uint64_t start_ms = admin_now_ms();
         enum outcome outcome = round_run(&receiver, trouble);
         pthread_mutex_lock(&shared->mutex);
         shared->state.phase = ADMIN_SOURCE_WAITING;
         shared->state.is_connected = false;
+        shared->attached.port = 0;
         shared->state.has_failed = outcome == FATAL;
         memcpy(shared->state.trouble, trouble, sizeof(trouble));
         pthread_cond_broadcast(&shared->changed);
@@ -354,60 +364,5 @@ void *admin_source_receiver_run(void *context)
             backoff_ms = 2 * backoff_ms < BACKOFF_MAX_MS ? 2 * backoff_ms : BACKOFF_MAX_MS;
     }
     explicit_bzero(&receiver.server, sizeof(receiver.server));
-    return NULL;
-}
-
-/* ---- The watcher ---- */
-
-static void info_note(struct admin_source_shared *shared, struct base_bytes info)
-{
-    uint64_t offset = admin_source_info_number(info, "master_repl_offset", 0);
-    pthread_mutex_lock(&shared->mutex);
-    struct admin_source_spool_facts facts = admin_source_spool_facts(shared->spool);
-    if (facts.id != 0 && !admin_source_is_replica(info) &&
-        admin_source_text_is(admin_source_info_text(info, "master_replid"), facts.synced.id)) {
-        struct admin_source_peer peers[ADMIN_SOURCE_PEERS_MAX];
-        size_t count = admin_source_replicas_find(info, peers, ADMIN_SOURCE_PEERS_MAX);
-        /* A replica leaves the list just when it is promoted, so an empty list replaces the last one only later. A
-         * replica that was detached for another purpose must not pass for a new primary for ever. */
-        if (count > 0 || admin_now_ms() - shared->peers_ms > PEERS_KEEP_MS) {
-            memcpy(shared->peers, peers, count * sizeof(*peers));
-            shared->peer_count = count;
-            shared->peers_ms = admin_now_ms();
-        }
-        shared->state.source_offset = offset;
-        if (offset <= facts.synced.offset)
-            shared->current_ms = admin_now_ms();
-    }
-    pthread_mutex_unlock(&shared->mutex);
-}
-
-void *admin_source_watcher_run(void *context)
-{
-    struct admin_source_shared *shared = context;
-    struct admin_source server = *shared->source;
-    struct admin_source_link *link = NULL;
-    char error[ADMIN_SOURCE_ERROR_SIZE]; /* The receiver reports the same troubles. */
-    uint64_t reconnects = 0;
-    while (pause_for(shared, HEARTBEAT_MS / 2)) {
-        struct admin_source_reply info;
-        pthread_mutex_lock(&shared->mutex);
-        bool is_wanted = shared->state.is_connected &&
-                         admin_source_move(&server, shared->state.host, shared->state.port);
-        bool is_stale = reconnects != shared->state.reconnects;
-        reconnects = shared->state.reconnects;
-        pthread_mutex_unlock(&shared->mutex);
-        if (is_wanted && !is_stale &&
-            (link != NULL ||
-             admin_source_link_open(&server, shared->cancel_fd, error, &link) == TORC_OK) &&
-            admin_source_ask(link, &info, "INFO replication") == TORC_OK) {
-            info_note(shared, info.text);
-        } else {
-            admin_source_link_close(link);
-            link = NULL;
-        }
-    }
-    admin_source_link_close(link);
-    explicit_bzero(&server, sizeof(server));
     return NULL;
 }

@@ -38,7 +38,7 @@ enum torc_status admin_source_replica_open(const struct admin_source_replica_con
     struct admin_source_shared *shared = &replica->shared;
     shared->source = config->source;
     shared->spool = spool;
-    shared->cancel_fd = -1;
+    shared->cancel_fd = shared->detach_fd = -1;
     memcpy(shared->state.host, config->source->host, sizeof(shared->state.host));
     shared->state.port = config->source->port;
     pthread_mutex_init(&shared->mutex, NULL);
@@ -57,7 +57,8 @@ void admin_source_replica_start(struct admin_source_replica *replica)
     void *(*const bodies[])(void *) = {admin_source_watcher_run, admin_source_receiver_run};
     TORC_ASSERT(shared->cancel_fd < 0);
     shared->cancel_fd = eventfd(0, EFD_CLOEXEC);
-    while (shared->cancel_fd >= 0 && replica->thread_count < 2 &&
+    shared->detach_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    while (shared->cancel_fd >= 0 && shared->detach_fd >= 0 && replica->thread_count < 2 &&
            base_thread_start(&replica->threads[replica->thread_count],
                              bodies[replica->thread_count], shared))
         replica->thread_count++;
@@ -76,12 +77,16 @@ void admin_source_replica_close(struct admin_source_replica *replica, bool remov
     if (replica == NULL)
         return;
     struct admin_source_shared *shared = &replica->shared;
-    if (shared->cancel_fd >= 0) {
-        int result = eventfd_write(shared->cancel_fd, 1);
+    const int fds[] = {shared->cancel_fd, shared->detach_fd}; /* The receiver needs this order. */
+    for (size_t i = 0; i < 2 && replica->thread_count > 0; i++) {
+        int result = eventfd_write(fds[i], 1);
         TORC_ASSERT(result == 0);
-        for (size_t i = 0; i < replica->thread_count; i++)
-            pthread_join(replica->threads[i], NULL);
-        close(shared->cancel_fd);
+    }
+    for (size_t i = 0; i < replica->thread_count; i++)
+        pthread_join(replica->threads[i], NULL);
+    for (size_t i = 0; i < 2; i++) {
+        if (fds[i] >= 0)
+            close(fds[i]);
     }
     admin_source_spool_close(shared->spool, removes);
     admin_source_stream_fini(&replica->stream);

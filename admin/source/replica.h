@@ -46,6 +46,10 @@ struct admin_source_state {
     char host[ADMIN_SOURCE_HOST_SIZE];
     uint16_t port;
 
+    /* The last thing that the operator should know although the thread goes on, and a count of these. */
+    const char *warning;
+    uint64_t warning_count;
+
     /* The thread has given up, and `trouble` says why and what to do. What is synced can still be read. */
     bool has_failed;
     /* Otherwise this says why the thread is not connected, or is empty. */

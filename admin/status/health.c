@@ -753,7 +753,8 @@ const char *admin_loading_text(const Torc__Wire__Map *map, char text[ADMIN_LOADI
         (void)snprintf(
             text, ADMIN_LOADING_TEXT_SIZE,
             "the cluster follows %s, and clients get LOADING. Once it has caught up, stop "
-            "the source's writers, and run `torc-admin import --finish`",
+            "the source's writers, and run `torc-admin import --finish` with the follower's "
+            "--source- options",
             map->settings->loading);
         return text;
     }

@@ -161,7 +161,16 @@ def logins(rig):
     seen = [file.read_bytes() for file in (Path(f"/proc/{cluster.running['follower'].pid}/cmdline"),
                                            *(folder / "spool").iterdir())]
     rig.admin("status", "--json", expect=0)
-    rig.admin("import", "--finish", *tls, expect=0, **{VARIABLE: PASSWORD})
+    for words in [], [*ca, *name], tls:
+        told = rig.admin("import", "--finish", *words, expect=1)
+        assert "all --source- options" in told and "loading end" not in told, told
+    assert "no difference" not in rig.admin("import", "--finish", *tls, expect=1, **{VARIABLE: "wrong"})
+    printed = shlex.split(re.search(r"^    torc-admin (import --finish .*)", cluster.log("follower"), re.M)[1])
+    printed[printed.index("--source-password-file"):printed.index("--source-ca")] = []
+    assert "+@read" in rig.admin(*printed, "--sample", 1000, expect=1, **{VARIABLE: PASSWORD})
+    do(source, [["ACL", "SETUSER", "mover", "~*", "+@read", "+select"]])
+    told = rig.admin(*printed, "--sample", 1000, expect=0, **{VARIABLE: PASSWORD})
+    assert re.search(r"have (\d\d) keys, and a sample of \1 shows", told), told
     assert follower_end(cluster, 0) is None
     rig.compare(source)
     seen += [file.read_bytes() for file in (*folder.glob("*.log"), folder / "lines")]
@@ -319,6 +328,63 @@ def failovers(rig):
     rig.conclude(fourth)
 
 
+def waiting_writers(rig):
+    """FAILOVER and SHUTDOWN pause the writers until replicas have caught up. Neither may wait for the follower."""
+    cluster = rig.cluster
+    quiet = ("--repl-ping-replica-period", 3000, "--repl-timeout", 6000, "--shutdown-timeout", 3000)
+    first = rig.source(*quiet, "--repl-diskless-sync", "yes", "--repl-diskless-sync-delay", 3000)
+
+    def has_ended(server):
+        return info(server)["master_failover_state"] == "no-failover"
+
+    def fails_over_in_vain(times):
+        stream = info(first)["master_replid"]
+        do(first, [["FAILOVER"]])
+        wait_until(lambda: has_ended(first), "the follower aborts the failover")
+        assert (info(first)["role"], info(first)["master_replid"]) == ("master", stream)
+        wait_until(lambda: cluster.log("follower").count("has aborted") == times, "the follower warns")
+
+    # The follower is the only replica: before the snapshot, with an empty stream, and behind a GETACK.
+    follower_start(cluster)
+    wait_until(lambda: "offset=1," in info(first).get("slave0", ""), "the follower asks for a snapshot")
+    fails_over_in_vain(1)
+    do(first, [["CONFIG", "SET", "repl-diskless-sync-delay", 0]])
+    wait_caught_up(cluster)
+    assert info(first)["master_repl_offset"] == "0"
+    fails_over_in_vain(2)
+    count_up(first)
+    assert first("WAIT", 1, 60000) == 1
+    wait_caught_up(cluster)
+    fails_over_in_vain(3)
+
+    do(first, [["ACL", "SETUSER", "default", "-failover"], ["ACL", "SETUSER", "boss", "on", "nopass", "+@all"]])
+    boss = Client(address(cluster, SOURCE))
+    assert boss("AUTH", "boss", "any") == boss("FAILOVER") == "OK"
+    cluster.wait_logged("follower", "Send the source FAILOVER ABORT")
+    assert boss("FAILOVER", "ABORT") == "OK"
+
+    # A real replica comes after the follower in the list, and the stream ends with GETACK.
+    second = rig.server(202, *quiet, "--replica-announce-ip", address(cluster, 202)[0])
+    replicate(second, first)
+    count_up(first)
+    assert first("WAIT", 3, 2000) <= 2
+    wait_caught_up(cluster)
+    assert boss("FAILOVER") == "OK"
+    wait_until(lambda: info(second)["role"] == "master" and has_ended(first), "the real replica takes over")
+    count_up(second)
+    wait_caught_up(cluster)
+
+    # The last writes still arrive, and the server does not wait out its shutdown-timeout.
+    count_up(second)
+    with contextlib.suppress(OSError, EOFError):
+        second("SHUTDOWN", "NOSAVE")
+    assert cluster.running.pop(202).wait(60) == 0
+    assert boss("REPLICAOF", "NO", "ONE") == "OK"
+    wait_caught_up(cluster)
+    assert first("GET", "count") == "800"
+    rig.conclude(first)
+
+
 def full_spool(rig):
     """The follower stops without holding up the source, and continues with more room."""
     cluster, source = rig.cluster, rig.source()
@@ -409,7 +475,8 @@ def case_of(program, cases):
 
 
 def main():
-    cases = [logins, checks, unknown_command, lost_connections, failovers, full_spool, full_disk, snapshots]
+    cases = [logins, checks, unknown_command, lost_connections, failovers, waiting_writers, full_spool, full_disk,
+             snapshots]
     chosen = [case for case in cases if case.__name__ in sys.argv[1:]] or cases
     del sys.argv[1:]
     newer = [path for path in os.environ.get("TORC_REDIS_SERVERS", "").split(":") if path]

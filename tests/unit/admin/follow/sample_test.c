@@ -21,10 +21,11 @@ Test(sample, tells_a_missing_right_from_other_errors)
     const struct admin_keyspace keyspace = {.keys = {1}, .key_count = 1};
     struct mock *mock = mock_start();
     struct admin_source_link *link = mock_link(mock);
+    const struct admin_sample_size size = {0, &(sig_atomic_t){false}};
     uint64_t count;
     mock_on(mock, "SCAN", MOCK_WHOLE, "-NOPERM no permissions to run the 'scan' command\r\n");
-    cr_assert_eq(admin_sample_compare(&site, link, &keyspace, &count), TORC_DENIED);
+    cr_assert_eq(admin_sample_compare(&site, link, &keyspace, size, &count), TORC_DENIED);
     mock_on(mock, "SCAN", MOCK_WHOLE, "-BUSY Redis is busy running a script\r\n");
-    cr_assert_eq(admin_sample_compare(&site, link, &keyspace, &count), TORC_IO);
+    cr_assert_eq(admin_sample_compare(&site, link, &keyspace, size, &count), TORC_IO);
     admin_source_link_close(link);
 }

@@ -11,7 +11,8 @@
 #define PRIMARY "role:master\nmaster_replid:" ID_A "\n"
 #define PROMOTED                                                                                   \
     "role:master\nmaster_replid:" ID_B "\nmaster_replid2:" ID_A "\nsecond_repl_offset:%d\n"
-#define FULL "+FULLRESYNC " ID_A " 100\r\n"
+#define FAILING_OVER "master_failover_state:waiting-for-sync\nslave0:ip=127.0.0.1,port=0\n"
+#define FULL         "+FULLRESYNC " ID_A " 100\r\n"
 
 static char dir[SCRATCH_PATH_SIZE], error[ADMIN_SOURCE_ERROR_SIZE];
 static struct admin_source_replica *replica;
@@ -92,16 +93,49 @@ Test(replica, it_continues_at_the_very_byte)
     cr_assert_eq(mock_count(mock, "PSYNC ?"), 1);
 }
 
-/* WAIT gets an offset behind its write. FAILOVER never gets the exact one, and SHUTDOWN does. */
+/* WAIT gets an offset behind its write. FAILOVER never gets the exact one. */
 Test(replica, acknowledgements_stay_one_byte_behind)
 {
     follow(0);
     while (mock_count(mock, "REPLCONF ACK 113\n") < 2)
         admin_sleep_ms(10);
     mock_stream(mock, GETACK);
-    mock_await(mock, "REPLCONF ACK 150\n");
-    mock_await(mock, "REPLCONF ACK 151\n");
-    cr_assert_eq(mock_count(mock, "REPLCONF ACK 114"), 0);
+    while (mock_count(mock, "REPLCONF ACK 150\n") < 3)
+        admin_sleep_ms(10);
+    cr_assert_eq(mock_count(mock, "REPLCONF ACK 114") + mock_count(mock, "REPLCONF ACK 151"), 0);
+}
+
+static void looks_await(void)
+{
+    for (size_t count = mock_count(mock, "INFO") + 3; mock_count(mock, "INFO") < count;)
+        admin_sleep_ms(10);
+}
+
+/* The replica may come back, and without the tool the server would wait for it too. */
+Test(replica, a_failover_that_had_a_real_replica_is_left_alone)
+{
+    follow(0);
+    mock_on_text(mock, "INFO", PRIMARY FAILING_OVER "slave1:ip=127.0.0.1,port=1\n");
+    looks_await();
+    mock_on_text(mock, "INFO", PRIMARY FAILING_OVER);
+    looks_await();
+    cr_assert_eq(mock_count(mock, "FAILOVER"), 0);
+    mock_on_text(mock, "INFO", PRIMARY);
+    looks_await();
+    mock_on_text(mock, "INFO", PRIMARY FAILING_OVER);
+    mock_await(mock, "FAILOVER ABORT\n");
+}
+
+Test(replica, it_leaves_a_server_that_shuts_down_only_with_all_writes)
+{
+    follow(0);
+    mock_on_text(mock, "INFO", PRIMARY "shutdown_in_milliseconds:9000\nmaster_repl_offset:128\n");
+    looks_await();
+    AWAIT(state.is_connected);
+    mock_stream(mock, PING);
+    AWAIT(!state.is_connected && strstr(state.trouble, "is shutting down") != NULL);
+    looks_await();
+    cr_assert(state.synced_offset == 128 && mock_count(mock, "PSYNC") == 1);
 }
 
 /* The old primary names the new one, whose id is then stored. */
@@ -146,11 +180,11 @@ Test(replica, a_detached_replica_is_forgotten)
     follow(0);
     AWAIT(state.source_offset == 999);
     mock_on_text(mock, "INFO", PRIMARY);
-    size_t looks = mock_count(mock, "INFO replication");
-    AWAIT(mock_count(mock, "INFO replication") > looks + 8);
+    size_t looks = mock_count(mock, "INFO") + 20; /* They take four seconds. */
+    AWAIT(mock_count(mock, "INFO") > looks);
     mock_on(mock, "INFO", MOCK_HANGS_UP, "");
     mock_hang_up(mock);
-    AWAIT(mock_count(mock, "INFO\n") > 2 || state.has_failed);
+    AWAIT(mock_count(mock, "INFO") > looks + 5 || state.has_failed);
     cr_assert(!state.has_failed && mock_count(detached, "INFO") == 0);
 }
 

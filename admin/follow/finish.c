@@ -342,6 +342,8 @@ static int keys_compare(struct finish *finish)
         admin_source_link_open(&finish->wish->source, -1 /* cancel_fd */, site->trouble, &link);
     if (status != TORC_OK)
         return admin_fail("%s. " CLOSED, site->trouble);
+    if (finish->wish->sample_keys != 0)
+        fputs("Comparing the sample...\n", stderr);
     const struct admin_sample_size size = {finish->wish->sample_keys, &is_interrupted};
     status = admin_sample_compare(site, link, &finish->first.keyspace, size, &finish->sampled);
     admin_source_link_close(link);

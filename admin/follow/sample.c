@@ -6,12 +6,20 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
+#include "base/assert.h"
 #include "base/hlc.h"
 #include "base/key.h"
 #include "base/number.h"
 #include "base/word.h"
 
-enum { KEYS_MAX = 1000, TIME_MS = 500, SCAN_COUNT = 8, WORDS_MAX = 6, DEPTH_MAX = 4 };
+enum {
+    KEYS_MAX = 1000,
+    TIME_MS = 500,
+    SCAN_COUNT = 256,
+    BATCH_KEYS = 64,
+    READS_MAX = 5 * BATCH_KEYS, /* A list or a sorted set has five probes. */
+    DEPTH_MAX = 4,
+};
 
 _Static_assert(sizeof(((struct admin_keyspace *)NULL)->keys) ==
                    BASE_DATABASES_MAX * sizeof(uint64_t),
@@ -20,35 +28,48 @@ _Static_assert(sizeof(((struct admin_keyspace *)NULL)->keys) ==
 /* A read whose reply is the same on all servers, whatever the encoding of the key. */
 struct probe {
     const char *type; /* NULL: any. */
-    const char *name, *words[WORDS_MAX - 2];
-    const char *draw; /* Not NULL: the source's reply to this command is the last word. */
+    const char *name, *words[ADMIN_FOLLOW_WORDS_MAX - 2];
+    bool takes_drawn; /* The last word is the source's reply to the type's draw. */
 };
 
 static const struct probe probes[] = {
-    {NULL, "PEXPIRETIME", {NULL}, NULL},
-    {"string", "STRLEN", {NULL}, NULL},
-    {"string", "GETRANGE", {"0", "4095"}, NULL},
-    {"list", "LLEN", {NULL}, NULL},
-    {"list", "LRANGE", {"0", "1"}, NULL},
-    {"list", "LRANGE", {"-2", "-1"}, NULL},
-    {"set", "SCARD", {NULL}, NULL},
-    {"set", "SISMEMBER", {NULL}, "SRANDMEMBER"},
-    {"zset", "ZCARD", {NULL}, NULL},
-    {"zset", "ZRANGE", {"0", "1"}, NULL},
-    {"zset", "ZRANGE", {"-2", "-1"}, NULL},
-    {"hash", "HLEN", {NULL}, NULL},
-    {"hash", "HGET", {NULL}, "HRANDFIELD"},
-    {"stream", "XLEN", {NULL}, NULL},
-    {"stream", "XREVRANGE", {"+", "-", "COUNT", "1"}, NULL},
+    {NULL, "TYPE", {NULL}, false},
+    {NULL, "PEXPIRETIME", {NULL}, false},
+    {"string", "STRLEN", {NULL}, false},
+    {"string", "GETRANGE", {"0", "4095"}, false},
+    {"list", "LLEN", {NULL}, false},
+    {"list", "LRANGE", {"0", "1"}, false},
+    {"list", "LRANGE", {"-2", "-1"}, false},
+    {"set", "SCARD", {NULL}, false},
+    {"set", "SISMEMBER", {NULL}, true},
+    {"zset", "ZCARD", {NULL}, false},
+    {"zset", "ZRANGE", {"0", "1"}, false},
+    {"zset", "ZRANGE", {"-2", "-1"}, false},
+    {"hash", "HLEN", {NULL}, false},
+    {"hash", "HGET", {NULL}, true},
+    {"stream", "XLEN", {NULL}, false},
+    {"stream", "XREVRANGE", {"+", "-", "COUNT", "1"}, false},
+};
+
+/* A draw asks the source what the probes of a type need to know. The last one fits all other types. */
+static const struct probe draws[] = {
+    {"string", "GETRANGE", {"0", "3"}, false},
+    {"set", "SRANDMEMBER", {NULL}, false},
+    {"hash", "HRANDFIELD", {NULL}, false},
+    {NULL, "EXISTS", {NULL}, false},
 };
 
 struct sample {
     struct admin_follow_site *site;
     struct admin_source_link *link;
     const struct admin_keyspace *keyspace;
+    const volatile sig_atomic_t *stops;
     uint32_t database;
-    uint64_t count;
-    struct base_builder keys, drawn, theirs, ours;
+    uint64_t count, end_count, end_ms; /* The last two are for this database. */
+    struct base_builder keys, types, drawn, theirs, ours;
+    struct admin_follow_command reads[READS_MAX];
+    bool matches[READS_MAX];
+    size_t read_count;
 };
 
 static uint64_t part_number(struct base_bytes value, const char *name)
@@ -129,11 +150,10 @@ static void ours_add(struct base_builder *out, const struct torc_value *value)
 }
 
 /* A command that an older server lacks gives an empty reply. */
-static enum torc_status source_ask(struct sample *sample, const struct base_bytes *words,
-                                   size_t count, struct base_builder *out)
+static enum torc_status source_receive(struct sample *sample, struct base_builder *out)
 {
     struct admin_source_reply reply;
-    enum torc_status status = admin_source_call(sample->link, words, count, &reply);
+    enum torc_status status = admin_source_receive(sample->link, &reply);
     base_builder_clear(out);
     if (status == TORC_OK)
         theirs_add(out, reply, 0 /* depth */);
@@ -144,7 +164,14 @@ static enum torc_status source_ask(struct sample *sample, const struct base_byte
     return status == TORC_DENIED ? TORC_DENIED : TORC_IO;
 }
 
-/* ---- One key ---- */
+static enum torc_status source_ask(struct sample *sample, const struct base_bytes *words,
+                                   size_t count, struct base_builder *out)
+{
+    admin_source_send(sample->link, words, count);
+    return source_receive(sample, out);
+}
+
+/* ---- One read ---- */
 
 /* Either side may have been asked after an expiry. So a difference counts only if the source repeats its reply
  * afterwards, and still has the key. */
@@ -167,7 +194,6 @@ static enum torc_status difference_judge(struct sample *sample, const struct bas
     return TORC_CONDITION;
 }
 
-/* Leaves the source's reply in `theirs`. */
 static enum torc_status read_compare(struct sample *sample, const struct base_bytes *words,
                                      size_t count)
 {
@@ -194,62 +220,139 @@ static enum torc_status read_compare(struct sample *sample, const struct base_by
                : difference_judge(sample, words, count);
 }
 
-static enum torc_status probe_run(struct sample *sample, const struct probe *probe,
-                                  struct base_bytes key)
-{
-    struct base_bytes words[WORDS_MAX] = {base_bytes_text(probe->name), key};
-    size_t count = 2;
-    /* Servers differ in whether they count a field that has expired and is not removed yet. */
-    if (sample->keyspace->has_timed_fields && strcmp(probe->name, "HLEN") == 0)
-        return TORC_OK;
-    for (; count < WORDS_MAX && probe->words[count - 2] != NULL; count++)
-        words[count] = base_bytes_text(probe->words[count - 2]);
-    if (probe->draw != NULL) {
-        const struct base_bytes draw[] = {base_bytes_text(probe->draw), key};
-        enum torc_status status = source_ask(sample, draw, 2, &sample->drawn);
-        if (status != TORC_OK || sample->drawn.size == 0)
-            return status;
-        words[count++] = first_text(&sample->drawn);
-    }
-    return read_compare(sample, words, count);
-}
+/* ---- A batch of keys ---- */
 
-/* The bytes of a HyperLogLog depend on the server's settings. */
-static enum torc_status type_refine(struct sample *sample, struct base_bytes key, char *type)
+/* Gets the source's replies to the listed reads in one round trip, and adds the first text of each to `out`. */
+static enum torc_status firsts_get(struct sample *sample, struct base_builder *out)
 {
-    const struct base_bytes words[] = {base_bytes_text("GETRANGE"), key, base_bytes_text("0"),
-                                       base_bytes_text("3")};
-    enum torc_status status = source_ask(sample, words, 4, &sample->drawn);
-    if (base_bytes_equal(first_text(&sample->drawn), base_bytes_text("HYLL")))
-        type[0] = '\0';
+    enum torc_status status = TORC_OK;
+    base_builder_clear(out);
+    for (size_t i = 0; i < sample->read_count; i++)
+        admin_source_send(sample->link, sample->reads[i].words, sample->reads[i].count);
+    for (size_t i = 0; i < sample->read_count && status == TORC_OK; i++) {
+        status = source_receive(sample, &sample->theirs);
+        text_add(out, first_text(&sample->theirs));
+    }
     return status;
 }
 
-static enum torc_status key_compare(struct sample *sample, struct base_bytes key)
+static struct admin_follow_command *read_add(struct sample *sample, const struct probe *probe,
+                                             struct base_bytes key)
 {
-    char type[ADMIN_SOURCE_SHOWN_SIZE];
-    const struct base_bytes words[] = {base_bytes_text("TYPE"), key};
-    enum torc_status status = read_compare(sample, words, 2);
-    if (strcmp(admin_source_show(first_text(&sample->theirs), type), "string") == 0 &&
-        status == TORC_OK)
-        status = type_refine(sample, key, type);
-    for (size_t i = 0; i < sizeof(probes) / sizeof(probes[0]) && status == TORC_OK; i++) {
-        if (probes[i].type == NULL || strcmp(probes[i].type, type) == 0)
-            status = probe_run(sample, &probes[i], key);
+    TORC_ASSERT(sample->read_count < READS_MAX);
+    struct admin_follow_command *read = &sample->reads[sample->read_count++];
+    *read = (struct admin_follow_command){.words = {base_bytes_text(probe->name), key}, .count = 2};
+    for (; read->count < ADMIN_FOLLOW_WORDS_MAX && probe->words[read->count - 2] != NULL;
+         read->count++)
+        read->words[read->count] = base_bytes_text(probe->words[read->count - 2]);
+    return read;
+}
+
+static bool has_type(const struct probe *probe, struct base_bytes type)
+{
+    return probe->type == NULL || admin_source_text_is(type, probe->type);
+}
+
+/* Asks the source for the type of each key, and then for what the probes of that type need to know. */
+static enum torc_status keys_examine(struct sample *sample, const struct base_bytes *keys,
+                                     size_t count)
+{
+    struct base_bytes type = {NULL, 0};
+    sample->read_count = 0;
+    for (size_t i = 0; i < count; i++)
+        (void)read_add(sample, &probes[0], keys[i]);
+    enum torc_status status = firsts_get(sample, &sample->types);
+    struct base_bytes types = base_builder_bytes(&sample->types);
+    sample->read_count = 0;
+    for (size_t i = 0; status == TORC_OK && text_next(&types, &type); i++) {
+        const struct probe *draw = draws;
+        while (!has_type(draw, type))
+            draw++;
+        (void)read_add(sample, draw, keys[i]);
     }
-    sample->count++;
+    return status == TORC_OK ? firsts_get(sample, &sample->drawn) : status;
+}
+
+static void reads_list(struct sample *sample, const struct base_bytes *keys)
+{
+    struct base_bytes types = base_builder_bytes(&sample->types), type;
+    struct base_bytes all_drawn = base_builder_bytes(&sample->drawn), drawn;
+    sample->read_count = 0;
+    for (size_t i = 0; text_next(&types, &type) && text_next(&all_drawn, &drawn); i++) {
+        /* The bytes of a HyperLogLog depend on the server's settings. */
+        if (admin_source_text_is(type, "string") && admin_source_text_is(drawn, "HYLL"))
+            type.size = 0;
+        for (size_t p = 0; p < sizeof(probes) / sizeof(probes[0]); p++) {
+            /* Servers differ in whether they count a field that has expired and is not removed yet. */
+            if (!has_type(&probes[p], type) ||
+                (sample->keyspace->has_timed_fields && strcmp(probes[p].name, "HLEN") == 0))
+                continue;
+            struct admin_follow_command *read = read_add(sample, &probes[p], keys[i]);
+            if (probes[p].takes_drawn)
+                read->words[read->count++] = drawn;
+        }
+    }
+}
+
+/* Runs all reads on each side in one round trip, and marks those with equal replies. The cluster comes first: it
+ * refuses reads whose replies are huge together, and the source is then spared them. */
+static enum torc_status reads_match(struct sample *sample)
+{
+    struct torc_reply *reply;
+    enum torc_status status = TORC_OK;
+    if (admin_follow_site_run_all(sample->site, sample->database, sample->reads, sample->read_count,
+                                  &reply) != ADMIN_FOLLOW_DONE)
+        return TORC_OK;
+    const struct torc_value *values = torc_reply_value(reply);
+    TORC_ASSERT(values->count == sample->read_count);
+    for (size_t i = 0; i < sample->read_count; i++)
+        admin_source_send(sample->link, sample->reads[i].words, sample->reads[i].count);
+    for (size_t i = 0; i < sample->read_count && status == TORC_OK; i++) {
+        status = source_receive(sample, &sample->theirs);
+        base_builder_clear(&sample->ours);
+        ours_add(&sample->ours, &values->items[i]);
+        sample->matches[i] = base_bytes_equal(base_builder_bytes(&sample->ours),
+                                              base_builder_bytes(&sample->theirs));
+    }
+    torc_reply_free(reply);
+    return status;
+}
+
+static bool must_end(const struct sample *sample)
+{
+    return sample->count >= sample->end_count || admin_now_ms() >= sample->end_ms || *sample->stops;
+}
+
+/* A read that does not match at once is repeated alone, and only that judges it. */
+static enum torc_status batch_compare(struct sample *sample, const struct base_bytes *keys,
+                                      size_t count)
+{
+    enum torc_status status = keys_examine(sample, keys, count);
+    if (status != TORC_OK)
+        return status;
+    reads_list(sample, keys);
+    memset(sample->matches, 0, sizeof(sample->matches));
+    status = reads_match(sample);
+    for (size_t i = 0; i < sample->read_count && status == TORC_OK; i++) {
+        const struct admin_follow_command *read = &sample->reads[i];
+        if (!sample->matches[i])
+            status = read_compare(sample, read->words, read->count);
+        if (i + 1 < sample->read_count && read[1].words[1].data == read->words[1].data)
+            continue;
+        sample->count++;
+        if (!sample->matches[i] && must_end(sample))
+            break;
+    }
     return status;
 }
 
 /* ---- All databases ---- */
 
 /* SCAN goes by the hashes of names, so its first keys are as good a sample as any. */
-static enum torc_status database_compare(struct sample *sample, uint64_t count_max,
-                                         uint64_t time_ms, const volatile sig_atomic_t *stops)
+static enum torc_status database_compare(struct sample *sample)
 {
     char number[BASE_NUMBER_SIZE_MAX], cursor[ADMIN_SOURCE_SHOWN_SIZE] = "0",
                                        count[BASE_NUMBER_SIZE_MAX];
-    const uint64_t end_count = sample->count + count_max, end_ms = admin_now_ms() + time_ms;
     const struct base_bytes select[] = {
         base_bytes_text("SELECT"),
         base_bytes_of(number, base_number_write(sample->database, number))};
@@ -262,16 +365,20 @@ static enum torc_status database_compare(struct sample *sample, uint64_t count_m
             base_bytes_of(count, base_number_write(SCAN_COUNT, count))};
         if (status == TORC_OK)
             status = source_ask(sample, scan, 4, &sample->keys);
-        struct base_bytes rest = base_builder_bytes(&sample->keys), text;
-        if (status != TORC_OK || !text_next(&rest, &text))
+        struct base_bytes rest = base_builder_bytes(&sample->keys), keys[BATCH_KEYS];
+        if (status != TORC_OK || !text_next(&rest, &keys[0]))
             break;
-        (void)admin_source_show(text, cursor);
-        while (status == TORC_OK && text_next(&rest, &text)) {
-            status = key_compare(sample, text);
-            if (sample->count >= end_count || admin_now_ms() >= end_ms || *stops)
+        (void)admin_source_show(keys[0], cursor);
+        while (status == TORC_OK && rest.size > 0) {
+            size_t size = 0;
+            while (size < BATCH_KEYS && sample->count + size < sample->end_count &&
+                   text_next(&rest, &keys[size]))
+                size++;
+            status = batch_compare(sample, keys, size);
+            if (must_end(sample))
                 return status;
         }
-    } while (strcmp(cursor, "0") != 0 && admin_now_ms() < end_ms);
+    } while (strcmp(cursor, "0") != 0 && !must_end(sample));
     return status;
 }
 
@@ -281,23 +388,26 @@ enum torc_status admin_sample_compare(struct admin_follow_site *site,
                                       struct admin_sample_size size, uint64_t *ret_count)
 {
     const struct base_builder empty = base_builder_empty(base_allocator_system());
-    struct sample sample = {site, link, keyspace, .keys = empty, empty, empty, empty};
+    struct sample sample = {site,  link,  keyspace, size.stops, .keys = empty,
+                            empty, empty, empty,    empty};
     enum torc_status status = TORC_OK;
     uint64_t used = 0;
     for (size_t i = 0; i < BASE_DATABASES_MAX; i++)
         used += keyspace->keys[i] > 0;
     for (; sample.database < BASE_DATABASES_MAX && used > 0 && status == TORC_OK;
          sample.database++) {
-        /* Each database gets its share, rounded up. So a sample that is as large as the data has every key. */
         uint64_t keys = keyspace->keys[sample.database];
         if (keys == 0)
             continue;
+        /* Each database gets its share, rounded up. A sample that is as large as the data has every key. */
         double part = (double)(size.keys != 0 ? size.keys : KEYS_MAX) / (double)keyspace->key_count;
-        uint64_t share = part >= 1 ? UINT64_MAX / 2 : (uint64_t)ceil(part * (double)keys);
-        status = database_compare(&sample, share, size.keys != 0 ? UINT64_MAX / 2 : TIME_MS / used,
-                                  size.stops);
+        sample.end_count =
+            part >= 1 ? UINT64_MAX : sample.count + (uint64_t)ceil(part * (double)keys);
+        sample.end_ms = size.keys != 0 ? UINT64_MAX : admin_now_ms() + TIME_MS / used;
+        status = database_compare(&sample);
     }
     base_builder_fini(&sample.keys);
+    base_builder_fini(&sample.types);
     base_builder_fini(&sample.drawn);
     base_builder_fini(&sample.theirs);
     base_builder_fini(&sample.ours);

@@ -8,7 +8,7 @@
 #include "base/assert.h"
 #include "base/key.h"
 
-enum { TIMEOUT_MS = 10000, COUNT_TIMEOUT_MS = 50000, WORDS_MAX = 6 };
+enum { TIMEOUT_MS = 10000, COUNT_TIMEOUT_MS = 50000 };
 
 /* A row of code belongs to no database, so neither FLUSHALL nor SWAPDB touches it. */
 #define POSITION_NAME "{code}import"
@@ -182,14 +182,42 @@ enum admin_follow_outcome admin_follow_site_run(struct admin_follow_site *site, 
 {
     const struct torc_command_options options = {.struct_size = sizeof(options),
                                                  .database = database};
-    struct torc_bytes copies[WORDS_MAX];
-    TORC_ASSERT(site->torc != NULL && count <= WORDS_MAX);
+    struct torc_bytes copies[ADMIN_FOLLOW_WORDS_MAX];
+    TORC_ASSERT(site->torc != NULL && count <= ADMIN_FOLLOW_WORDS_MAX);
     for (size_t i = 0; i < count; i++)
         copies[i] = torc_bytes(words[i].data, words[i].size);
     struct torc_reply *reply =
         torc_command(site->torc, (struct torc_words){copies, count}, &options);
     enum admin_follow_outcome outcome = outcome_of(site, reply);
     if (outcome == ADMIN_FOLLOW_DONE && ret_reply != NULL)
+        *ret_reply = reply;
+    else
+        torc_reply_free(reply);
+    return outcome;
+}
+
+enum admin_follow_outcome admin_follow_site_run_all(struct admin_follow_site *site,
+                                                    uint32_t database,
+                                                    const struct admin_follow_command *commands,
+                                                    size_t count, struct torc_reply **ret_reply)
+{
+    const struct base_allocator *allocator = base_allocator_system();
+    const struct torc_command_options options = {.struct_size = sizeof(options),
+                                                 .database = database};
+    TORC_ASSERT(site->torc != NULL && count > 0);
+    struct torc_words *all = base_alloc(allocator, count * sizeof(*all));
+    struct torc_bytes(*words)[ADMIN_FOLLOW_WORDS_MAX] =
+        base_alloc(allocator, count * sizeof(*words));
+    for (size_t i = 0; i < count; i++) {
+        for (size_t w = 0; w < commands[i].count; w++)
+            words[i][w] = torc_bytes(commands[i].words[w].data, commands[i].words[w].size);
+        all[i] = (struct torc_words){words[i], commands[i].count};
+    }
+    struct torc_reply *reply = torc_exec(site->torc, all, count, &options);
+    base_free(allocator, words, count * sizeof(*words));
+    base_free(allocator, all, count * sizeof(*all));
+    enum admin_follow_outcome outcome = outcome_of(site, reply);
+    if (outcome == ADMIN_FOLLOW_DONE)
         *ret_reply = reply;
     else
         torc_reply_free(reply);

@@ -19,6 +19,13 @@ enum admin_follow_outcome {
     ADMIN_FOLLOW_STOPPED, /* No further try can help. */
 };
 
+enum { ADMIN_FOLLOW_WORDS_MAX = 6 };
+
+struct admin_follow_command {
+    struct base_bytes words[ADMIN_FOLLOW_WORDS_MAX];
+    size_t count;
+};
+
 /* All zero at first, except for the view, which is borrowed. */
 struct admin_follow_site {
     struct admin_view *view;
@@ -56,10 +63,17 @@ enum admin_follow_outcome admin_follow_site_take(struct admin_follow_site *site)
 enum admin_follow_outcome
 admin_follow_site_commit(struct admin_follow_site *site, struct base_bytes resp,
                          const struct admin_follow_position *next) TORC_MUST_CHECK;
-/* Runs one command of up to six words. Unless `ret_reply` is NULL, the caller frees that after DONE. */
+/* Runs one command of up to ADMIN_FOLLOW_WORDS_MAX words. Unless `ret_reply` is NULL, the caller frees that after DONE. */
 enum admin_follow_outcome admin_follow_site_run(struct admin_follow_site *site, uint32_t database,
                                                 const struct base_bytes *words, size_t count,
                                                 struct torc_reply **ret_reply) TORC_MUST_CHECK;
+
+/* Runs commands as one transaction. After DONE, the caller frees the reply, which is an array. */
+enum admin_follow_outcome admin_follow_site_run_all(struct admin_follow_site *site,
+                                                    uint32_t database,
+                                                    const struct admin_follow_command *commands,
+                                                    size_t count,
+                                                    struct torc_reply **ret_reply) TORC_MUST_CHECK;
 
 bool admin_follow_site_find_functions(struct admin_follow_site *site,
                                       bool *ret_has_some) TORC_MUST_CHECK;

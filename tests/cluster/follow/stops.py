@@ -83,6 +83,12 @@ def differences(cluster, source):
         do(source, [["SELECT", 4], ["SET", "tiny", "a"], ["EVAL", UNSENT, 0, *change]])
         assert text in error_of(cluster, "import", "--finish", "--pause-writers", "1h") and is_closed(cluster)
         do(source, [["EVAL", UNSENT, 0, *undo], ["SELECT", 0]])  # The pause has ended.
+    # One key among several batches differs.
+    for command, *words in ["SET"], ["RPUSH"], ["SADD"], ["ZADD", 1], ["HSET", "field"], ["XADD", "1-1", "field"]:
+        do(source, [["SELECT", 5], *([command, f"key{i}", *words, "a"] for i in range(300))])
+        do(source, [["EVAL", UNSENT, 0, "DEL", "key150"], ["EVAL", UNSENT, 0, command, "key150", *words, "b"]])
+        assert 'key "key150" in database 5' in error_of(cluster, "import", "--finish", "--sample", 1000000), command
+        do(source, [["FLUSHDB"], ["SELECT", 0]])
 
 
 def expiries_are_no_writers(cluster, source):

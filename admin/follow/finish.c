@@ -65,11 +65,27 @@ static void interrupt(int number)
 
 /* ---- The source ---- */
 
+/* The source closes a connection that is idle for its `timeout`, as during a long comparison. So this connects
+ * once more, and the command must be harmless if it runs twice. */
+static enum torc_status source_ask(struct finish *finish, struct admin_source_reply *ret_reply,
+                                   const char *command)
+{
+    char error[ADMIN_SOURCE_ERROR_SIZE];
+    struct admin_source_link *link;
+    enum torc_status status = admin_source_ask(finish->link, ret_reply, "%s", command);
+    if (status != TORC_IO ||
+        admin_source_link_open(&finish->wish->source, -1 /* cancel_fd */, error, &link) != TORC_OK)
+        return status;
+    admin_source_link_close(finish->link);
+    finish->link = link;
+    return admin_source_ask(finish->link, ret_reply, "%s", command);
+}
+
 static int look_take(struct finish *finish, struct look *ret_look)
 {
     struct admin_source_reply reply;
     const uint64_t at_ms = admin_now_ms();
-    enum torc_status status = admin_source_ask(finish->link, &reply, "INFO");
+    enum torc_status status = source_ask(finish, &reply, "INFO");
     if (status != TORC_OK)
         return admin_fail("%s%s", admin_source_link_error(finish->link),
                           status == TORC_DENIED ? ". " SAME_OPTIONS : "");
@@ -241,8 +257,10 @@ static bool pause_send(struct finish *finish)
     const uint64_t now_ms = admin_now_ms(),
                    from_ms = finish->paused_ms != 0 ? finish->paused_ms : now_ms;
     const uint64_t end_ms = from_ms + finish->wish->pause_ms;
-    if (end_ms <= now_ms || admin_source_ask(finish->link, &reply, "CLIENT PAUSE %llu WRITE",
-                                             (unsigned long long)(end_ms - now_ms)) != TORC_OK)
+    char command[64];
+    snprintf(command, sizeof(command), "CLIENT PAUSE %llu WRITE",
+             (unsigned long long)(end_ms - now_ms));
+    if (end_ms <= now_ms || source_ask(finish, &reply, command) != TORC_OK)
         return false;
     finish->paused_ms = from_ms;
     return true;
@@ -276,7 +294,7 @@ static int writers_pause(struct finish *finish)
 static void writers_resume(struct finish *finish)
 {
     struct admin_source_reply reply;
-    if (is_open(finish) || admin_source_ask(finish->link, &reply, "CLIENT UNPAUSE") != TORC_OK ||
+    if (is_open(finish) || source_ask(finish, &reply, "CLIENT UNPAUSE") != TORC_OK ||
         (is_open(finish) && pause_send(finish)))
         fputs("The source's writers stay paused. CLIENT UNPAUSE ends that.\n", stderr);
     else
@@ -365,6 +383,10 @@ static int keys_compare(struct finish *finish)
 
 static int compare(struct finish *finish)
 {
+    if (finish->has_saved)
+        fputs("The source has saved, which resets its count of changes. So the comparison is "
+              "repeated.\n",
+              stderr);
     finish->has_saved = false;
     int code = look_take(finish, &finish->first);
     finish->last = finish->first;
@@ -467,6 +489,7 @@ static int run(struct finish *finish)
     signal(SIGINT, interrupt);
     signal(SIGTERM, interrupt);
     signal(SIGHUP, interrupt);
+    signal(SIGPIPE, SIG_IGN); /* Ctrl-C also ends a `tee` behind this command. */
     if (finish->wish->pause_ms != 0 && (code = writers_pause(finish)) != 0)
         return code;
     int tries = 0;

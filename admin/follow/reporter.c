@@ -45,7 +45,7 @@ struct admin_reporter {
     struct admin_source_state source;
     struct admin_lag lag;
     struct sight shown;
-    uint64_t shown_ms, reported_ms, warning_count;
+    uint64_t shown_ms, reported_ms;
 };
 
 /* False: the reporter is to stop. */
@@ -179,9 +179,6 @@ static void *run(void *context)
     for (admin_sleep_ms(LOOK_MS); look(reporter, &sight); admin_sleep_ms(LOOK_MS)) {
         uint64_t now_ms = admin_now_ms();
         show(reporter, &sight, now_ms);
-        if (reporter->warning_count != reporter->source.warning_count)
-            fprintf(stderr, "warning: %s\n", reporter->source.warning);
-        reporter->warning_count = reporter->source.warning_count;
         if (now_ms - reporter->reported_ms >= REPORT_MS) {
             reporter->reported_ms = now_ms;
             report_send(reporter, &sight);

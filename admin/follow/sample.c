@@ -19,44 +19,60 @@ enum {
     BATCH_KEYS = 64,
     READS_MAX = 5 * BATCH_KEYS, /* A list or a sorted set has five probes. */
     DEPTH_MAX = 4,
+    /* Replies count towards the source's maxmemory, so large ones could make it evict keys. No element of a larger
+     * collection is read, and a batch reads from no more bytes than the second number. */
+    COLLECTION_SIZE_MAX = 64 << 10,
+    BATCH_SIZE_MAX = 128 << 10,
+    STRING_READ_SIZE = 4096,
 };
 
 _Static_assert(sizeof(((struct admin_keyspace *)NULL)->keys) ==
                    BASE_DATABASES_MAX * sizeof(uint64_t),
                "one count for each database");
 
+enum probe_kind {
+    PROBE_SMALL,
+    PROBE_ELEMENTS, /* The reply has elements, of any size. */
+    PROBE_DRAWN, /* The same, or the last word is an element: the source's reply to the type's draw. */
+};
+
 /* A read whose reply is the same on all servers, whatever the encoding of the key. */
 struct probe {
     const char *type; /* NULL: any. */
     const char *name, *words[ADMIN_FOLLOW_WORDS_MAX - 2];
-    bool takes_drawn; /* The last word is the source's reply to the type's draw. */
+    enum probe_kind kind;
 };
 
 static const struct probe probes[] = {
-    {NULL, "TYPE", {NULL}, false},
-    {NULL, "PEXPIRETIME", {NULL}, false},
-    {"string", "STRLEN", {NULL}, false},
-    {"string", "GETRANGE", {"0", "4095"}, false},
-    {"list", "LLEN", {NULL}, false},
-    {"list", "LRANGE", {"0", "1"}, false},
-    {"list", "LRANGE", {"-2", "-1"}, false},
-    {"set", "SCARD", {NULL}, false},
-    {"set", "SISMEMBER", {NULL}, true},
-    {"zset", "ZCARD", {NULL}, false},
-    {"zset", "ZRANGE", {"0", "1"}, false},
-    {"zset", "ZRANGE", {"-2", "-1"}, false},
-    {"hash", "HLEN", {NULL}, false},
-    {"hash", "HGET", {NULL}, true},
-    {"stream", "XLEN", {NULL}, false},
-    {"stream", "XREVRANGE", {"+", "-", "COUNT", "1"}, false},
+    {NULL, "TYPE", {NULL}, PROBE_SMALL},
+    {NULL, "PEXPIRETIME", {NULL}, PROBE_SMALL},
+    {"string", "STRLEN", {NULL}, PROBE_SMALL},
+    {"string", "GETRANGE", {"0", "4095"}, PROBE_SMALL},
+    {"list", "LLEN", {NULL}, PROBE_SMALL},
+    {"list", "LRANGE", {"0", "1"}, PROBE_ELEMENTS},
+    {"list", "LRANGE", {"-2", "-1"}, PROBE_ELEMENTS},
+    {"set", "SCARD", {NULL}, PROBE_SMALL},
+    {"set", "SISMEMBER", {NULL}, PROBE_DRAWN},
+    {"zset", "ZCARD", {NULL}, PROBE_SMALL},
+    {"zset", "ZRANGE", {"0", "1"}, PROBE_ELEMENTS},
+    {"zset", "ZRANGE", {"-2", "-1"}, PROBE_ELEMENTS},
+    {"hash", "HLEN", {NULL}, PROBE_SMALL},
+    {"hash", "HGET", {NULL}, PROBE_DRAWN},
+    {"stream", "XLEN", {NULL}, PROBE_SMALL},
+    {"stream", "XREVRANGE", {"+", "-", "COUNT", "1"}, PROBE_ELEMENTS},
 };
 
-/* A draw asks the source what the probes of a type need to know. The last one fits all other types. */
+/* A draw asks the source what the probes of a type need to know. The last one fits all other keys. */
 static const struct probe draws[] = {
-    {"string", "GETRANGE", {"0", "3"}, false},
-    {"set", "SRANDMEMBER", {NULL}, false},
-    {"hash", "HRANDFIELD", {NULL}, false},
-    {NULL, "EXISTS", {NULL}, false},
+    {"string", "GETRANGE", {"0", "3"}, PROBE_SMALL},
+    {"set", "SRANDMEMBER", {NULL}, PROBE_ELEMENTS},
+    {"hash", "HRANDFIELD", {NULL}, PROBE_ELEMENTS},
+    {NULL, "EXISTS", {NULL}, PROBE_SMALL},
+};
+
+struct key {
+    struct base_bytes name, type;
+    bool is_large;
 };
 
 struct sample {
@@ -248,54 +264,71 @@ static struct admin_follow_command *read_add(struct sample *sample, const struct
     return read;
 }
 
-static bool has_type(const struct probe *probe, struct base_bytes type)
+static bool fits(const struct probe *probe, const struct key *key)
 {
-    return probe->type == NULL || admin_source_text_is(type, probe->type);
+    return (probe->type == NULL || admin_source_text_is(key->type, probe->type)) &&
+           (probe->kind == PROBE_SMALL || !key->is_large);
 }
 
-/* Asks the source for the type of each key, and then for what the probes of that type need to know. */
-static enum torc_status keys_examine(struct sample *sample, const struct base_bytes *keys,
-                                     size_t count)
+/* Asks the source for the type and the size of each key. Lowers the count to the keys that fit into a batch. */
+static enum torc_status keys_examine(struct sample *sample, struct key *keys, size_t *count)
 {
-    struct base_bytes type = {NULL, 0};
     sample->read_count = 0;
-    for (size_t i = 0; i < count; i++)
-        (void)read_add(sample, &probes[0], keys[i]);
-    enum torc_status status = firsts_get(sample, &sample->types);
-    struct base_bytes types = base_builder_bytes(&sample->types);
-    sample->read_count = 0;
-    for (size_t i = 0; status == TORC_OK && text_next(&types, &type); i++) {
-        const struct probe *draw = draws;
-        while (!has_type(draw, type))
-            draw++;
-        (void)read_add(sample, draw, keys[i]);
+    for (size_t i = 0; i < *count; i++) {
+        (void)read_add(sample, &probes[0], keys[i].name);
+        sample->reads[sample->read_count++] = (struct admin_follow_command){
+            {base_bytes_text("MEMORY"), base_bytes_text("USAGE"), keys[i].name}, 3};
     }
-    return status == TORC_OK ? firsts_get(sample, &sample->drawn) : status;
+    enum torc_status status = firsts_get(sample, &sample->types);
+    struct base_bytes rest = base_builder_bytes(&sample->types), text;
+    size_t taken = 0;
+    for (uint64_t sum = 0, size; taken < *count && sum < BATCH_SIZE_MAX &&
+                                 text_next(&rest, &keys[taken].type) && text_next(&rest, &text);
+         taken++) {
+        keys[taken].is_large =
+            !base_number_read_unsigned(text, &size) || size > COLLECTION_SIZE_MAX;
+        if (keys[taken].is_large ||
+            (admin_source_text_is(keys[taken].type, "string") && size > STRING_READ_SIZE))
+            size = STRING_READ_SIZE;
+        sum += size;
+    }
+    *count = taken;
+    return status;
 }
 
-static void reads_list(struct sample *sample, const struct base_bytes *keys)
+static enum torc_status keys_draw(struct sample *sample, const struct key *keys, size_t count)
 {
-    struct base_bytes types = base_builder_bytes(&sample->types), type;
+    sample->read_count = 0;
+    for (size_t i = 0; i < count; i++) {
+        const struct probe *draw = draws;
+        while (!fits(draw, &keys[i]))
+            draw++;
+        (void)read_add(sample, draw, keys[i].name);
+    }
+    return firsts_get(sample, &sample->drawn);
+}
+
+static void reads_list(struct sample *sample, struct key *keys)
+{
     struct base_bytes all_drawn = base_builder_bytes(&sample->drawn), drawn;
     sample->read_count = 0;
-    for (size_t i = 0; text_next(&types, &type) && text_next(&all_drawn, &drawn); i++) {
+    for (struct key *key = keys; text_next(&all_drawn, &drawn); key++) {
         /* The bytes of a HyperLogLog depend on the server's settings. */
-        if (admin_source_text_is(type, "string") && admin_source_text_is(drawn, "HYLL"))
-            type.size = 0;
+        if (admin_source_text_is(key->type, "string") && admin_source_text_is(drawn, "HYLL"))
+            key->type.size = 0;
         for (size_t p = 0; p < sizeof(probes) / sizeof(probes[0]); p++) {
             /* Servers differ in whether they count a field that has expired and is not removed yet. */
-            if (!has_type(&probes[p], type) ||
+            if (!fits(&probes[p], key) ||
                 (sample->keyspace->has_timed_fields && strcmp(probes[p].name, "HLEN") == 0))
                 continue;
-            struct admin_follow_command *read = read_add(sample, &probes[p], keys[i]);
-            if (probes[p].takes_drawn)
+            struct admin_follow_command *read = read_add(sample, &probes[p], key->name);
+            if (probes[p].kind == PROBE_DRAWN)
                 read->words[read->count++] = drawn;
         }
     }
 }
 
-/* Runs all reads on each side in one round trip, and marks those with equal replies. The cluster comes first: it
- * refuses reads whose replies are huge together, and the source is then spared them. */
+/* Runs all reads on each side in one round trip, and marks those with equal replies. */
 static enum torc_status reads_match(struct sample *sample)
 {
     struct torc_reply *reply;
@@ -324,10 +357,9 @@ static bool must_end(const struct sample *sample)
 }
 
 /* A read that does not match at once is repeated alone, and only that judges it. */
-static enum torc_status batch_compare(struct sample *sample, const struct base_bytes *keys,
-                                      size_t count)
+static enum torc_status batch_compare(struct sample *sample, struct key *keys, size_t count)
 {
-    enum torc_status status = keys_examine(sample, keys, count);
+    enum torc_status status = keys_draw(sample, keys, count);
     if (status != TORC_OK)
         return status;
     reads_list(sample, keys);
@@ -344,6 +376,21 @@ static enum torc_status batch_compare(struct sample *sample, const struct base_b
             break;
     }
     return status;
+}
+
+/* Compares a batch from the beginning of these names, and removes its names. */
+static enum torc_status names_compare(struct sample *sample, struct base_bytes *names)
+{
+    struct key keys[BATCH_KEYS];
+    struct base_bytes rest = *names, name;
+    size_t count = 0;
+    while (count < BATCH_KEYS && sample->count + count < sample->end_count &&
+           text_next(&rest, &keys[count].name))
+        count++;
+    enum torc_status status = keys_examine(sample, keys, &count);
+    for (size_t i = 0; i < count; i++)
+        (void)text_next(names, &name);
+    return status == TORC_OK ? batch_compare(sample, keys, count) : status;
 }
 
 /* ---- All databases ---- */
@@ -365,16 +412,12 @@ static enum torc_status database_compare(struct sample *sample)
             base_bytes_of(count, base_number_write(SCAN_COUNT, count))};
         if (status == TORC_OK)
             status = source_ask(sample, scan, 4, &sample->keys);
-        struct base_bytes rest = base_builder_bytes(&sample->keys), keys[BATCH_KEYS];
-        if (status != TORC_OK || !text_next(&rest, &keys[0]))
+        struct base_bytes rest = base_builder_bytes(&sample->keys), text;
+        if (status != TORC_OK || !text_next(&rest, &text))
             break;
-        (void)admin_source_show(keys[0], cursor);
+        (void)admin_source_show(text, cursor);
         while (status == TORC_OK && rest.size > 0) {
-            size_t size = 0;
-            while (size < BATCH_KEYS && sample->count + size < sample->end_count &&
-                   text_next(&rest, &keys[size]))
-                size++;
-            status = batch_compare(sample, keys, size);
+            status = names_compare(sample, &rest);
             if (must_end(sample))
                 return status;
         }

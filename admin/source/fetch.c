@@ -9,6 +9,7 @@
 #include "admin/cli/report.h"
 #include "admin/source/disk.h"
 #include "admin/source/psync.h"
+#include "admin/source/watcher.h"
 #include "base/hash.h"
 
 enum { MIB = 1 << 20 };
@@ -100,6 +101,7 @@ static int layout_get(const struct admin_source *source, struct layout *layout)
 /* Connects to one server of the layout. Returns NULL after it has printed what is wrong. */
 static struct admin_source_link *primary_connect(const struct admin_source *source,
                                                  const struct admin_source_peer *peer,
+                                                 int cancel_fd,
                                                  char ret_name[ADMIN_SOURCE_NAME_SIZE])
 {
     char error[ADMIN_SOURCE_ERROR_SIZE], shown[ADMIN_SOURCE_SHOWN_SIZE];
@@ -108,7 +110,7 @@ static struct admin_source_link *primary_connect(const struct admin_source *sour
     if (!admin_source_move(&server, peer->host, peer->port))
         admin_fail("%s names a primary '%s', which is no host", source->name,
                    admin_source_show(base_bytes_text(peer->host), shown));
-    else if (admin_source_link_open(&server, -1, error, &link) != TORC_OK)
+    else if (admin_source_link_open(&server, cancel_fd, error, &link) != TORC_OK)
         admin_fail("%s", error);
     memcpy(ret_name, server.name, sizeof(server.name));
     explicit_bzero(&server, sizeof(server));
@@ -123,7 +125,8 @@ static int migrations_exclude(const struct admin_source *source, const struct la
     for (size_t i = 0; layout->is_cluster && i < layout->count && code == 0; i++) {
         char name[ADMIN_SOURCE_NAME_SIZE];
         struct admin_source_reply nodes;
-        struct admin_source_link *link = primary_connect(source, &layout->primaries[i], name);
+        struct admin_source_link *link =
+            primary_connect(source, &layout->primaries[i], -1 /* cancel_fd */, name);
         if (link == NULL)
             return 1;
         if (admin_source_ask(link, &nodes, "CLUSTER NODES") != TORC_OK)
@@ -192,6 +195,21 @@ static int download_run(struct admin_source_link *link, const char *dir,
                       admin_bytes(snapshot->size, size), dir, strerror(download.error_number));
 }
 
+static int download_watch(const struct admin_source *source, const struct admin_source_peer *peer,
+                          const char *dir, struct admin_source_snapshot *snapshot)
+{
+    struct admin_source_watcher *watcher = admin_source_watcher_start(source, NULL, NULL);
+    if (watcher == NULL)
+        return admin_fail("cannot start a thread: %s", strerror(errno));
+    admin_source_watcher_attach(watcher, peer);
+    struct admin_source_link *link =
+        primary_connect(source, peer, admin_source_watcher_detach_fd(watcher), snapshot->name);
+    int code = link == NULL ? 1 : download_run(link, dir, snapshot);
+    admin_source_link_close(link);
+    admin_source_watcher_stop(watcher);
+    return code;
+}
+
 static int snapshot_fetch(const struct admin_source *source, const struct admin_source_peer *peer,
                           const char *dir, struct admin_source_snapshot *snapshot)
 {
@@ -204,9 +222,7 @@ static int snapshot_fetch(const struct admin_source *source, const struct admin_
         fclose(file);
     if (code != 0)
         return code;
-    struct admin_source_link *link = primary_connect(source, peer, snapshot->name);
-    code = link == NULL ? 1 : download_run(link, dir, snapshot);
-    admin_source_link_close(link);
+    code = download_watch(source, peer, dir, snapshot);
     if (code != 0)
         close(snapshot->fd);
     return code;

@@ -83,7 +83,7 @@ static enum torc_status await(struct admin_source_link *link, short event, uint6
         if (poll(fds, 2, (int)(deadline_ms - now_ms)) > 0)
             return fds[1].revents == 0
                        ? TORC_OK
-                       : admin_source_link_fail(link, TORC_CLOSED, "is no longer needed");
+                       : admin_source_link_fail(link, TORC_CLOSED, "is shutting down");
         now_ms = admin_now_ms();
     } while (now_ms < deadline_ms);
     return admin_source_link_fail(link, TORC_TIMEOUT, "has not answered for %s%s",

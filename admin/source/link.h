@@ -16,8 +16,9 @@ enum {
 
 struct admin_source_link; /* Opaque. */
 
-/* Connects and logs in. Copies the source. All waits of the link end when `cancel_fd` becomes readable; -1:
- * there is no such descriptor. TORC_DENIED: the password or a certificate is wrong. Other failures may pass. */
+/* Connects and logs in. Copies the source. All waits of the link end when `cancel_fd` becomes readable, with
+ * TORC_CLOSED and the error that the server is shutting down. -1: there is no such descriptor.
+ * TORC_DENIED: the password or a certificate is wrong. Other failures may pass. */
 enum torc_status admin_source_link_open(const struct admin_source *source, int cancel_fd,
                                         char error[ADMIN_SOURCE_ERROR_SIZE],
                                         struct admin_source_link **ret_link) TORC_MUST_CHECK;

@@ -56,6 +56,11 @@ bool admin_source_is_sentinel(struct base_bytes info)
            admin_source_text_is(admin_source_info_text(info, "server_mode"), "sentinel");
 }
 
+bool admin_source_is_shutting_down(struct base_bytes info)
+{
+    return admin_source_info_text(info, "shutdown_in_milliseconds").size > 0;
+}
+
 bool admin_source_primary_find(struct base_bytes info, struct admin_source_peer *ret_peer)
 {
     return admin_source_peer_make(admin_source_info_text(info, "master_host"),

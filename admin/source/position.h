@@ -43,6 +43,7 @@ bool admin_source_peer_make(struct base_bytes host, uint64_t port,
                             struct admin_source_peer *ret_peer);
 bool admin_source_is_replica(struct base_bytes info);
 bool admin_source_is_sentinel(struct base_bytes info);
+bool admin_source_is_shutting_down(struct base_bytes info);
 /* Finds the primary of a replica. */
 bool admin_source_primary_find(struct base_bytes info, struct admin_source_peer *ret_peer);
 /* Finds up to `max` replicas that have a port, and returns how many. */

@@ -57,6 +57,10 @@ static enum torc_status refused(struct admin_source_link *link, enum torc_status
     char shown[ADMIN_SOURCE_SHOWN_SIZE];
     if (status != TORC_CONDITION && status != TORC_UNSUPPORTED)
         return status;
+    if (admin_source_text_has(text, "while failing over"))
+        return admin_source_link_fail(link, TORC_BUSY,
+                                      "is failing over, and its writers wait. If no replica takes "
+                                      "over, send it FAILOVER ABORT");
     for (size_t i = 0; i < sizeof(passing) / sizeof(passing[0]); i++) {
         struct base_bytes rest = text;
         if (admin_source_text_skip(&rest, passing[i]))

@@ -2,6 +2,7 @@
  * The thread that fills the spool. README.md says how it finds the primary, and what it acknowledges.
  */
 #include <inttypes.h>
+#include <poll.h>
 #include <sys/eventfd.h>
 
 #include "admin/cli/report.h"
@@ -14,6 +15,7 @@ enum {
     SNAPSHOT_TRIES_MAX = 3, /* Each try makes the source fork. */
     SNAPSHOT_START_SIZE = 4096,
     HEARTBEAT_MS = 1000,
+    PEERS_KEEP_MS = 3000,
     /* Bytes wait for so long, or until they are so many, so that one sync serves many writes. */
     GATHER_MS = 5,
     GATHER_SIZE = 1 << 20,
@@ -47,12 +49,24 @@ struct receiver {
     char error[ADMIN_SOURCE_ERROR_SIZE];
 };
 
+/* False: the thread shall end. */
+static bool pause_for(const struct admin_source_shared *shared, int ms)
+{
+    struct pollfd cancel = {shared->cancel_fd, POLLIN, 0};
+    return poll(&cancel, 1, ms) <= 0;
+}
+
+/* A server that shuts down takes no more writes. Its last ones are worth waiting for, and a snapshot is not. */
+static bool lacks_writes(const struct admin_source_shared *shared, struct base_bytes info)
+{
+    struct admin_source_spool_facts facts = admin_source_spool_facts(shared->spool);
+    return facts.id != 0 &&
+           admin_source_info_number(info, "master_repl_offset", 0) > facts.synced.offset;
+}
+
 static enum outcome link_failure(struct receiver *receiver, enum torc_status status)
 {
-    if (status == TORC_CLOSED) /* Or the threads end, and nobody reads the error. */
-        snprintf(receiver->error, sizeof(receiver->error), "%s is shutting down",
-                 receiver->server.name);
-    else if (receiver->link != NULL)
+    if (receiver->link != NULL)
         snprintf(receiver->error, sizeof(receiver->error), "%s",
                  admin_source_link_error(receiver->link));
     return status == TORC_DENIED || status == TORC_UNSUPPORTED || status == TORC_MALFORMED
@@ -197,17 +211,6 @@ static enum outcome cannot_continue(struct receiver *receiver, enum admin_source
     return verdict == ADMIN_SOURCE_UNRELATED ? UNFIT : DEAD_END;
 }
 
-/* The server counts the tool as a replica from the PSYNC on, and its answer may take seconds. */
-static void server_note(struct receiver *receiver)
-{
-    struct admin_source_shared *shared = receiver->shared;
-    pthread_mutex_lock(&shared->mutex);
-    memcpy(shared->attached.host, receiver->server.host, sizeof(shared->attached.host));
-    shared->attached.port = receiver->server.port;
-    shared->attachments++;
-    pthread_mutex_unlock(&shared->mutex);
-}
-
 static void connection_note(struct receiver *receiver)
 {
     struct admin_source_shared *shared = receiver->shared;
@@ -233,7 +236,6 @@ static enum outcome primary_follow(struct receiver *receiver, struct base_bytes 
         facts.id != 0 ? admin_source_position_judge(&facts.synced, info) : ADMIN_SOURCE_CONTINUES;
     if (verdict != ADMIN_SOURCE_CONTINUES)
         return cannot_continue(receiver, verdict);
-    server_note(receiver);
     enum torc_status status = admin_source_psync(receiver->link, &request, &answer);
     if (status != TORC_OK)
         return facts.id == 0 ? snapshot_failure(receiver, status) : link_failure(receiver, status);
@@ -270,12 +272,13 @@ static enum outcome candidate_try(struct receiver *receiver, size_t index)
     receiver->server = *receiver->shared->source;
     if (!admin_source_move(&receiver->server, peer.host, peer.port))
         return UNAVAILABLE;
-    /* A request to detach was for the last link. The threads' end makes such a request too, so look for it after. */
-    (void)eventfd_read(receiver->shared->detach_fd, &(eventfd_t){0});
-    if (!admin_source_pause(receiver->shared, 0))
+    /* A request to detach was for the last link. The thread's end makes such a request too, so look for it after. */
+    int detach_fd = admin_source_watcher_detach_fd(receiver->shared->watcher);
+    (void)eventfd_read(detach_fd, &(eventfd_t){0});
+    if (!pause_for(receiver->shared, 0))
         return UNAVAILABLE;
-    enum torc_status status = admin_source_link_open(&receiver->server, receiver->shared->detach_fd,
-                                                     receiver->error, &receiver->link);
+    enum torc_status status =
+        admin_source_link_open(&receiver->server, detach_fd, receiver->error, &receiver->link);
     if (status == TORC_OK)
         status = admin_source_ask(receiver->link, &info, "INFO");
     if (status != TORC_OK)
@@ -283,10 +286,13 @@ static enum outcome candidate_try(struct receiver *receiver, size_t index)
     if (admin_source_info_number(info.text, "loading", 0) != 0)
         return link_failure(
             receiver, admin_source_link_fail(receiver->link, TORC_BUSY, "is loading its data"));
-    if (admin_source_must_detach(receiver->shared, info.text))
-        return link_failure(receiver, TORC_CLOSED);
-    if (!admin_source_is_replica(info.text))
+    if (admin_source_is_shutting_down(info.text) && !lacks_writes(receiver->shared, info.text))
+        return link_failure(receiver,
+                            admin_source_link_fail(receiver->link, TORC_BUSY, "is shutting down"));
+    if (!admin_source_is_replica(info.text)) {
+        admin_source_watcher_attach(receiver->shared->watcher, &peer);
         return primary_follow(receiver, info.text);
+    }
     if (admin_source_primary_find(info.text, &peer) &&
         candidate_insert(receiver, index + 1, &peer) && index < receiver->trusted_count)
         receiver->trusted_count++;
@@ -320,11 +326,11 @@ static enum outcome round_run(struct receiver *receiver, char trouble[ADMIN_SOUR
 {
     enum outcome result = UNAVAILABLE;
     candidates_list(receiver);
-    for (size_t i = 0; i < receiver->candidate_count && admin_source_pause(receiver->shared, 0);
-         i++) {
+    for (size_t i = 0; i < receiver->candidate_count && pause_for(receiver->shared, 0); i++) {
         enum outcome outcome = candidate_try(receiver, i);
         admin_source_link_close(receiver->link);
         receiver->link = NULL;
+        admin_source_watcher_attach(receiver->shared->watcher, NULL);
         bool has_served = outcome == INTERRUPTED || outcome == FATAL;
         bool is_trusted = i < receiver->trusted_count;
         bool is_final = outcome == DEAD_END || (outcome == UNFIT && is_trusted);
@@ -344,13 +350,12 @@ void *admin_source_receiver_run(void *context)
     struct receiver receiver = {.shared = shared};
     char trouble[ADMIN_SOURCE_ERROR_SIZE] = "";
     int backoff_ms = 0;
-    while (admin_source_pause(shared, backoff_ms)) {
+    while (pause_for(shared, backoff_ms)) {
         uint64_t start_ms = admin_now_ms();
         enum outcome outcome = round_run(&receiver, trouble);
         pthread_mutex_lock(&shared->mutex);
         shared->state.phase = ADMIN_SOURCE_WAITING;
         shared->state.is_connected = false;
-        shared->attached.port = 0;
         shared->state.has_failed = outcome == FATAL;
         memcpy(shared->state.trouble, trouble, sizeof(trouble));
         pthread_cond_broadcast(&shared->changed);
@@ -365,4 +370,31 @@ void *admin_source_receiver_run(void *context)
     }
     explicit_bzero(&receiver.server, sizeof(receiver.server));
     return NULL;
+}
+
+/* ---- The watcher's news ---- */
+
+bool admin_source_receiver_on_info(void *context, struct base_bytes info)
+{
+    struct admin_source_shared *shared = context;
+    uint64_t offset = admin_source_info_number(info, "master_repl_offset", 0);
+    pthread_mutex_lock(&shared->mutex);
+    struct admin_source_spool_facts facts = admin_source_spool_facts(shared->spool);
+    if (facts.id != 0 && !admin_source_is_replica(info) &&
+        admin_source_text_is(admin_source_info_text(info, "master_replid"), facts.synced.id)) {
+        struct admin_source_peer peers[ADMIN_SOURCE_PEERS_MAX];
+        size_t count = admin_source_replicas_find(info, peers, ADMIN_SOURCE_PEERS_MAX);
+        /* A replica leaves the list just when it is promoted, so an empty list replaces the last one only later. A
+         * replica that was detached for another purpose must not pass for a new primary for ever. */
+        if (count > 0 || admin_now_ms() - shared->peers_ms > PEERS_KEEP_MS) {
+            memcpy(shared->peers, peers, count * sizeof(*peers));
+            shared->peer_count = count;
+            shared->peers_ms = admin_now_ms();
+        }
+        shared->state.source_offset = offset;
+        if (offset <= facts.synced.offset)
+            shared->current_ms = admin_now_ms();
+    }
+    pthread_mutex_unlock(&shared->mutex);
+    return lacks_writes(shared, info);
 }

@@ -16,8 +16,8 @@ enum { COMMAND_SIZE_MAX = 64 << 20 };
 
 struct admin_source_replica {
     struct admin_source_shared shared;
-    pthread_t threads[2];
-    size_t thread_count;
+    pthread_t thread;
+    bool has_thread;
     struct admin_source_stream stream;
     uint64_t read_offset; /* The stream has got the bytes before it. */
     bool has_sought;
@@ -38,7 +38,7 @@ enum torc_status admin_source_replica_open(const struct admin_source_replica_con
     struct admin_source_shared *shared = &replica->shared;
     shared->source = config->source;
     shared->spool = spool;
-    shared->cancel_fd = shared->detach_fd = -1;
+    shared->cancel_fd = -1;
     memcpy(shared->state.host, config->source->host, sizeof(shared->state.host));
     shared->state.port = config->source->port;
     pthread_mutex_init(&shared->mutex, NULL);
@@ -54,15 +54,14 @@ enum torc_status admin_source_replica_open(const struct admin_source_replica_con
 void admin_source_replica_start(struct admin_source_replica *replica)
 {
     struct admin_source_shared *shared = &replica->shared;
-    void *(*const bodies[])(void *) = {admin_source_watcher_run, admin_source_receiver_run};
     TORC_ASSERT(shared->cancel_fd < 0);
     shared->cancel_fd = eventfd(0, EFD_CLOEXEC);
-    shared->detach_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    while (shared->cancel_fd >= 0 && shared->detach_fd >= 0 && replica->thread_count < 2 &&
-           base_thread_start(&replica->threads[replica->thread_count],
-                             bodies[replica->thread_count], shared))
-        replica->thread_count++;
-    if (replica->thread_count == 2)
+    if (shared->cancel_fd >= 0)
+        shared->watcher =
+            admin_source_watcher_start(shared->source, admin_source_receiver_on_info, shared);
+    replica->has_thread = shared->watcher != NULL &&
+                          base_thread_start(&replica->thread, admin_source_receiver_run, shared);
+    if (replica->has_thread)
         return;
     const char *reason = strerror(errno);
     pthread_mutex_lock(&shared->mutex);
@@ -77,17 +76,15 @@ void admin_source_replica_close(struct admin_source_replica *replica, bool remov
     if (replica == NULL)
         return;
     struct admin_source_shared *shared = &replica->shared;
-    const int fds[] = {shared->cancel_fd, shared->detach_fd}; /* The receiver needs this order. */
-    for (size_t i = 0; i < 2 && replica->thread_count > 0; i++) {
-        int result = eventfd_write(fds[i], 1);
-        TORC_ASSERT(result == 0);
+    if (replica->has_thread) { /* The receiver needs this order. */
+        bool is_told = eventfd_write(shared->cancel_fd, 1) == 0 &&
+                       eventfd_write(admin_source_watcher_detach_fd(shared->watcher), 1) == 0;
+        TORC_ASSERT(is_told);
+        pthread_join(replica->thread, NULL);
     }
-    for (size_t i = 0; i < replica->thread_count; i++)
-        pthread_join(replica->threads[i], NULL);
-    for (size_t i = 0; i < 2; i++) {
-        if (fds[i] >= 0)
-            close(fds[i]);
-    }
+    admin_source_watcher_stop(shared->watcher);
+    if (shared->cancel_fd >= 0)
+        close(shared->cancel_fd);
     admin_source_spool_close(shared->spool, removes);
     admin_source_stream_fini(&replica->stream);
     pthread_cond_destroy(&shared->changed);

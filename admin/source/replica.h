@@ -5,7 +5,7 @@
  *
  * An offset is the number of bytes in the source's stream, as master_repl_offset of INFO counts them. Offsets
  * continue over restarts of the tool and failovers of the source. All functions but admin_source_replica_state
- * belong to one thread, and none of them prints.
+ * belong to one thread, and only the watcher (watcher.h) prints.
  */
 #ifndef TORC_ADMIN_SOURCE_REPLICA_H
 #define TORC_ADMIN_SOURCE_REPLICA_H
@@ -45,10 +45,6 @@ struct admin_source_state {
      * connections should use admin_source_move with this host and port. */
     char host[ADMIN_SOURCE_HOST_SIZE];
     uint16_t port;
-
-    /* The last thing that the operator should know although the thread goes on, and a count of these. */
-    const char *warning;
-    uint64_t warning_count;
 
     /* The thread has given up, and `trouble` says why and what to do. What is synced can still be read. */
     bool has_failed;

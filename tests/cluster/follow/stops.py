@@ -2,6 +2,7 @@
 """Makes a follower stop and `--finish` refuse, and continues as an operator would."""
 
 import json
+import os
 import subprocess
 import sys
 import threading
@@ -91,6 +92,35 @@ def differences(cluster, source):
         do(source, [["FLUSHDB"], ["SELECT", 0]])
 
 
+def the_source_is_spared(cluster, source):
+    """The sample's replies must not make it evict keys, and a command that fails must end its pause."""
+    do(source, [["SELECT", 5], *(["RPUSH", f"key{i}", "x" * (50000, 400000)[i % 10 == 0]] for i in range(100)),
+                ["EVAL", UNSENT, 0, "PEXPIRE", "key1", 10 ** 9], ["SELECT", 0]])
+    wait_caught_up(cluster)
+    used = int(source("INFO", "memory").partition("used_memory:")[2].split()[0])
+    do(source, [["CONFIG", "SET", "maxmemory-policy", "allkeys-lru", "maxmemory", used + (2 << 20)]])
+    assert 'key "key1" in database 5' in error_of(cluster, "import", "--finish", "--sample", 1000000)
+    assert "evicted_keys:0" in source("INFO", "stats")
+    do(source, [["CONFIG", "SET", "maxmemory", 0]])
+
+    reader, writer = os.pipe()
+    os.close(reader)
+    do(source, [["CONFIG", "RESETSTAT"]])
+    words = admin_words(cluster, "import", "--finish", "--pause-writers", "1h", "--sample", 1000000)
+    assert subprocess.run(words, stderr=writer).returncode == 1
+    os.close(writer)
+    assert "cmdstat_client|unpause:calls=1," in source("INFO", "commandstats")
+
+    # The keys' counts differ, so the command tries for two seconds. Meanwhile it loses its connection.
+    do(source, [["SELECT", 5], ["EVAL", UNSENT, 0, "SET", "unsent", 1]])
+    with subprocess.Popen(words, stderr=subprocess.PIPE, text=True) as command:
+        assert "are paused" in next(line for line in command.stderr if "Waiting" not in line)
+        source("CLIENT", "KILL", "TYPE", "normal")
+        told = command.stderr.read()
+    assert "sides differ" in told and "takes writes again" in told, told
+    do(source, [["FLUSHDB"], ["SELECT", 0]])
+
+
 def expiries_are_no_writers(cluster, source):
     do(source, (["SET", f"brief{i}", 1, "PX", 1 + 3 * i] for i in range(1000)))
     assert finish(cluster)["paused_until_ms"] is None
@@ -146,6 +176,7 @@ def with_debians_redis(cluster):
     large_commands(cluster, source)
     garbage(cluster, source)
     differences(cluster, source)
+    the_source_is_spared(cluster, source)
     expiries_are_no_writers(cluster, source)
     assert_same(cluster, source)
     assert cluster.status()["import"] is None and not list((cluster.dir / "spool").glob("*.rdb"))

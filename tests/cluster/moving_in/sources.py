@@ -337,12 +337,28 @@ def waiting_writers(rig):
     def has_ended(server):
         return info(server)["master_failover_state"] == "no-failover"
 
+    def shut_down(server):
+        with contextlib.suppress(OSError, EOFError):
+            server("SHUTDOWN", "NOSAVE")
+        assert cluster.running.pop(server.place).wait(60) == 0
+
     def fails_over_in_vain(times):
         stream = info(first)["master_replid"]
         do(first, [["FAILOVER"]])
         wait_until(lambda: has_ended(first), "the follower aborts the failover")
         assert (info(first)["role"], info(first)["master_replid"]) == ("master", stream)
         wait_until(lambda: cluster.log("follower").count("has aborted") == times, "the follower warns")
+
+    # One snapshot is fetched, as for a check.
+    doomed = rig.server(203, *quiet, "--repl-diskless-sync", "yes", "--repl-diskless-sync-delay", 3000)
+    words = admin_words(cluster, "import", "redis://%s:%d" % address(cluster, 203), "--check")
+    cluster.running["check"] = subprocess.Popen(words, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
+    wait_until(lambda: "offset=1," in info(doomed).get("slave0", ""), "the check asks for a snapshot")
+    do(doomed, [["FAILOVER"]])
+    wait_until(lambda: has_ended(doomed), "the check aborts the failover")
+    shut_down(doomed)
+    told = cluster.running.pop("check").communicate()[1]
+    assert "has aborted" in told and "is shutting down" in told, told
 
     # The follower is the only replica: before the snapshot, with an empty stream, and behind a GETACK.
     follower_start(cluster)
@@ -376,9 +392,7 @@ def waiting_writers(rig):
 
     # The last writes still arrive, and the server does not wait out its shutdown-timeout.
     count_up(second)
-    with contextlib.suppress(OSError, EOFError):
-        second("SHUTDOWN", "NOSAVE")
-    assert cluster.running.pop(202).wait(60) == 0
+    shut_down(second)
     assert boss("REPLICAOF", "NO", "ONE") == "OK"
     wait_caught_up(cluster)
     assert first("GET", "count") == "800"

@@ -25,7 +25,8 @@ struct batch_order {
 struct store_batch {
     const struct base_allocator *allocator;
     struct base_builder bytes;
-    size_t live_size;           /* The part of `bytes` that has keys and their newest values. */
+    size_t live_size;   /* The part of `bytes` that has keys and their newest values. */
+    size_t medium_size; /* The part of `bytes` that has medium values, also replaced ones. */
     struct batch_write *writes; /* One per key, in the order of first writes. */
     size_t write_count, write_capacity;
     struct base_hash_table table; /* For each key: the index of its write. */
@@ -36,6 +37,9 @@ struct store_batch {
 
 enum {
     DEAD_SIZE_MIN = 1 << 20, /* Fewer bytes of replaced values are not worth a compaction. */
+    MEDIUM_SIZE_MIN = 1 << 10,
+    MEDIUM_SIZE_MAX = 63 << 10,
+    MEDIUM_STEP = 128,
 };
 
 struct store_batch *store_batch_new(const struct base_allocator *allocator)
@@ -77,7 +81,7 @@ void store_batch_clear(struct store_batch *batch)
 {
     base_hash_table_clear(&batch->table);
     batch->write_count = batch->sorted_count = 0;
-    batch->bytes.size = batch->live_size = 0;
+    batch->bytes.size = batch->live_size = batch->medium_size = 0;
 }
 
 /* The write of the key, or NULL. */
@@ -103,6 +107,27 @@ static size_t batch_append(struct store_batch *batch, struct base_bytes bytes)
     return at;
 }
 
+static bool is_medium(size_t size)
+{
+    return size >= MEDIUM_SIZE_MIN && size <= MEDIUM_SIZE_MAX;
+}
+
+/* A medium value gets room to grow a little in its place, as pages and HyperLogLogs do. */
+static size_t room_of(size_t size)
+{
+    return is_medium(size) ? (size + MEDIUM_STEP - 1) / MEDIUM_STEP * MEDIUM_STEP : size;
+}
+
+static size_t value_append(struct store_batch *batch, struct base_bytes value)
+{
+    size_t at = batch_append(batch, value);
+    if (is_medium(value.size)) {
+        (void)base_builder_resize(&batch->bytes, at + room_of(value.size));
+        batch->medium_size += room_of(value.size);
+    }
+    return at;
+}
+
 /* Drops replaced and deleted values once they take more room than all else. The writes that made
  * them dead have copied more bytes than this does, so a put stays linear on average. */
 static void batch_compact_if_due(struct store_batch *batch)
@@ -112,6 +137,7 @@ static void batch_compact_if_due(struct store_batch *batch)
         return;
     struct base_builder old = batch->bytes;
     batch->bytes = base_builder_empty(batch->allocator);
+    batch->medium_size = 0;
     for (size_t i = 0; i < batch->write_count; i++) {
         struct batch_write *write = &batch->writes[i];
         write->key_at =
@@ -120,9 +146,9 @@ static void batch_compact_if_due(struct store_batch *batch)
             write->value_at = write->value_size = 0;
         else
             write->value_at =
-                batch_append(batch, base_bytes_of(old.data + write->value_at, write->value_size));
+                value_append(batch, base_bytes_of(old.data + write->value_at, write->value_size));
     }
-    TORC_ASSERT(batch->bytes.size == batch->live_size);
+    TORC_ASSERT(batch->bytes.size - batch->live_size <= batch->medium_size);
     base_builder_fini(&old);
 }
 
@@ -165,12 +191,12 @@ void store_batch_put(struct store_batch *batch, struct base_bytes key, struct ba
     batch_drop_value(batch, write);
     /* Reuse the old value's memory if the new one fits. So a counter that every operation of an
      * entry writes takes its space only once. */
-    if (write->value_at > 0 && value.size <= write->value_size) {
+    if (write->value_at > 0 && value.size <= room_of(write->value_size)) {
         if (value.size > 0)
             memcpy(batch->bytes.data + write->value_at, value.data, value.size);
     } else {
         batch_compact_if_due(batch);
-        write->value_at = batch_append(batch, value);
+        write->value_at = value_append(batch, value);
     }
     batch->live_size += value.size;
     write->value_size = value.size;
@@ -196,6 +222,11 @@ size_t store_batch_live_size(const struct store_batch *batch)
 size_t store_batch_size(const struct store_batch *batch)
 {
     return batch->bytes.size;
+}
+
+size_t store_batch_medium_size(const struct store_batch *batch)
+{
+    return batch->medium_size;
 }
 
 enum torc_status store_batch_find(const struct store_batch *batch, struct base_bytes key,

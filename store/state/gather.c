@@ -343,13 +343,20 @@ static void flush_if_wanted(struct gather *gather)
     store_kv_flush(gather->below);
 }
 
+/* The store below takes time for each row, more than for each byte. So it takes more bytes of medium values in the
+ * same time, and more of their rewrites never reach it. Larger values, such as whole pieces, are not worth the copy. */
+static size_t weight_of(const struct store_batch *batch)
+{
+    size_t medium_size = store_batch_medium_size(batch);
+    return store_batch_size(batch) - medium_size + medium_size / STORE_GATHER_MEDIUM_SHARE;
+}
+
 static enum torc_status gather_write(struct store_kv *kv, const struct store_batch *batch)
 {
     struct gather *gather = gather_of(kv);
     flush_if_wanted(gather);
-    size_t size = store_batch_size(batch);
-    if (gather->part->is_in_snapshot ||
-        store_batch_size(gather->part->batch) + size > gather->size_max) {
+    size_t size = weight_of(batch);
+    if (gather->part->is_in_snapshot || weight_of(gather->part->batch) + size > gather->size_max) {
         enum torc_status status = write_below(gather);
         if (status != TORC_OK)
             return status;

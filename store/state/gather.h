@@ -17,6 +17,8 @@
 
 #include "store/state/kv.h"
 
+enum { STORE_GATHER_MEDIUM_SHARE = 8 }; /* So many bytes of medium values (kv.h) count as one. */
+
 /*
  * Close the new store before `below`, and write to `below` only through it. Closing loses the
  * collected batches that were not written yet, as a crash would. The store writes them before they

@@ -46,6 +46,8 @@ size_t store_batch_count(const struct store_batch *batch); /* Number of differen
 /* Bytes of keys and values. Replaced and deleted values count until the batch drops them, which it
  * does when they take more than 1 MiB and more than all else. */
 size_t store_batch_size(const struct store_batch *batch);
+/* The part of that size which values of 1 to 63 KiB take. Each has up to 127 bytes of room to grow. */
+size_t store_batch_medium_size(const struct store_batch *batch);
 /* Bytes of the keys and their newest values. */
 size_t store_batch_live_size(const struct store_batch *batch);
 /* Looks a key up in the batch. TORC_OK: the batch puts it; *ret_value is valid until the batch

@@ -1,6 +1,7 @@
 #include "store/state/gather.h"
 
 #include <criterion/criterion.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/prng.h"
@@ -86,6 +87,39 @@ Test(store, gather_reports_a_busy_store)
     cr_assert_eq(put(kv, "c", "three"), TORC_OK);
     cr_assert(has(below, "a", "one") && has(below, "b", "two") && !has(below, "c", "three"));
     cr_assert(has(kv, "c", "three"));
+    store_kv_close(kv);
+    store_kv_close(below);
+}
+
+/* Rewrites of medium values stay here, also while they grow and shrink. Their memory is still bounded. */
+Test(store, gather_keeps_more_bytes_of_medium_values)
+{
+    enum { SIZE_MAX_SMALL = 64 << 10, KEYS = 100, VALUE_SIZE = 2200 };
+    static char values[KEYS][VALUE_SIZE];
+    char key[16];
+    struct base_prng prng = base_prng_seeded(1);
+    struct store_kv *below = store_sim_kv_new(base_allocator_system(), 1);
+    struct store_kv *kv = store_gather_new(base_allocator_system(), below, SIZE_MAX_SMALL);
+    for (size_t i = 0; i < 50 * KEYS; i++) {
+        char *value = values[i % KEYS];
+        size_t size = 2000 + i / KEYS * 2 + base_prng_range(&prng, 0, 1);
+        memset(value, 'a' + (int)(i % 23), size);
+        value[size] = '\0';
+        snprintf(key, sizeof(key), "%zu", i % KEYS);
+        cr_assert_eq(put(kv, key, value), TORC_OK);
+    }
+    for (size_t i = 0; i < KEYS; i++) {
+        snprintf(key, sizeof(key), "%zu", i);
+        cr_assert(has(kv, key, values[i]));
+    }
+    cr_assert_eq(store_kv_unflushed_size(below), 0);
+    for (size_t i = 0; i < 10 * KEYS; i++) {
+        snprintf(key, sizeof(key), "new%zu", i);
+        cr_assert_eq(put(kv, key, values[0]), TORC_OK);
+        cr_assert_leq(store_kv_unflushed_size(kv) - store_kv_unflushed_size(below),
+                      STORE_GATHER_MEDIUM_SHARE * SIZE_MAX_SMALL);
+    }
+    cr_assert(has(below, "7", values[7]));
     store_kv_close(kv);
     store_kv_close(below);
 }

@@ -280,6 +280,34 @@ static inline bool has_equal_neighbours(uint64_t word, uint64_t mask)
     return ((differences - each_byte) & ~differences & each_byte << 7) != 0;
 }
 
+/* The compiler works on all lanes at once. A comparison makes each lane 0 or -1. */
+typedef int8_t lanes __attribute__((vector_size(16)));
+
+/* Passes 32 runs of one byte at a time, as four steps of runs_skip would. Large values have few other runs. */
+static inline bool blocks_skip(struct reader *reader, uint32_t bound)
+{
+    const uint64_t each_pair = UINT64_MAX / 0xffff;
+    const uint8_t *first = reader->at;
+    for (lanes bytes[2]; reader->limit - reader->at >= (ptrdiff_t)sizeof(bytes);) {
+        uint64_t longs[2], counts[2];
+        memcpy(bytes, reader->at, sizeof(bytes));
+        /* The lanes are signed, so a run of a rank is negative. */
+        lanes is_long = (bytes[0] >= RUN_IS_LONG) | (bytes[1] >= RUN_IS_LONG);
+        lanes sums = (bytes[0] & (((bytes[0] >= 0) & (SHORT_RUN_MAX - 1)) | (RANK_RUN_MAX - 1))) +
+                     (bytes[1] & (((bytes[1] >= 0) & (SHORT_RUN_MAX - 1)) | (RANK_RUN_MAX - 1)));
+        memcpy(longs, &is_long, sizeof(longs));
+        memcpy(counts, &sums, sizeof(counts));
+        uint64_t sum = counts[0] + counts[1]; /* No byte exceeds 4 * 63. */
+        sum = (sum & each_pair * 0xff) + (sum >> 8 & each_pair * 0xff);
+        uint32_t count = sizeof(bytes) + (uint32_t)(sum * each_pair >> 48);
+        if ((longs[0] | longs[1]) != 0 || reader->end + count >= bound)
+            break;
+        reader->at += sizeof(bytes);
+        reader->end += count;
+    }
+    return reader->at > first;
+}
+
 /* Passes several runs at a time, while they end before the register `bound`. Call run_next afterwards.
  *
  * The caller copies these runs as they are, and joins equal neighbours among all others. So the stored
@@ -289,6 +317,7 @@ static inline void runs_skip(struct reader *reader, uint32_t bound)
 {
     struct reader next = *reader;
     bool joins_last = run_next(&next) && next.rank == reader->rank;
+    joins_last &= !blocks_skip(reader, bound);
     while (reader->limit - reader->at >= 8) {
         uint64_t word = base_get_le64(reader->at), long_runs = word >> 6 & zeros_in(word);
         uint32_t size = 8, count;
@@ -312,6 +341,8 @@ static inline void runs_skip(struct reader *reader, uint32_t bound)
         reader->at += size;
         reader->end += count;
         joins_last = false;
+        if (long_runs != 0)
+            (void)blocks_skip(reader, bound);
     }
 }
 
@@ -374,31 +405,16 @@ static struct writer writer_of(uint8_t *at, struct base_bytes old)
 
 /* ---- Raising registers of a sparse value ---- */
 
-/* Returns REPLACED if a register must rise. */
-static enum value_hll_outcome sparse_check(struct base_bytes value, struct base_bytes updates)
-{
-    struct reader reader = reader_of(value);
-    for (size_t at = 0; at < updates.size; at += VALUE_HLL_UPDATE_SIZE) {
-        struct update update = update_read(updates.data + at);
-        while (reader.end <= update.index) {
-            runs_skip(&reader, update.index);
-            if (!run_next(&reader))
-                return VALUE_HLL_DAMAGED;
-        }
-        if (reader.rank < update.rank)
-            return VALUE_HLL_REPLACED;
-    }
-    return VALUE_HLL_SAME;
-}
-
-/* Copies the runs that are far from any update. False: the value is damaged. */
-static bool sparse_rewrite(struct base_bytes value, struct base_bytes updates,
-                           struct writer *writer)
+/* Copies the runs that are far from any update. If no register rises, it reads no run behind the last update, and so
+ * finds no damage there. */
+static enum value_hll_outcome sparse_rewrite(struct base_bytes value, struct base_bytes updates,
+                                             struct writer *writer)
 {
     struct reader reader = reader_of(value);
     uint32_t done = 0; /* The registers before this one are with the writer. */
     size_t at = 0;
-    while (reader.end < VALUE_HLL_REGISTERS) {
+    bool rises = false;
+    while (reader.end < VALUE_HLL_REGISTERS && (rises || at < updates.size)) {
         const uint8_t *from = reader.at;
         /* A run that follows an update may have to be joined with it. */
         if (at == 0 || update_read(updates.data + at - VALUE_HLL_UPDATE_SIZE).index + 1 < done)
@@ -409,11 +425,12 @@ static bool sparse_rewrite(struct base_bytes value, struct base_bytes updates,
             bytes_add(writer, from, (size_t)(reader.at - from));
         }
         if (!run_next(&reader))
-            return false;
+            return VALUE_HLL_DAMAGED;
         for (done = reader.first; at < updates.size; at += VALUE_HLL_UPDATE_SIZE) {
             struct update update = update_read(updates.data + at);
             if (update.index >= reader.end)
                 break;
+            rises |= update.rank > reader.rank;
             run_add(writer, reader.rank, update.index - done);
             run_add(writer, update.rank > reader.rank ? update.rank : reader.rank, 1);
             done = update.index + 1;
@@ -421,8 +438,10 @@ static bool sparse_rewrite(struct base_bytes value, struct base_bytes updates,
         run_add(writer, reader.rank, reader.end - done);
         done = reader.end;
     }
+    if (!rises)
+        return VALUE_HLL_SAME;
     run_flush(writer);
-    return is_read_whole(&reader);
+    return is_read_whole(&reader) ? VALUE_HLL_REPLACED : VALUE_HLL_DAMAGED;
 }
 
 static void dense_begin(uint8_t *at, struct base_bytes old)
@@ -449,12 +468,10 @@ enum value_hll_outcome value_hll_raise(struct base_bytes value, struct base_byte
     TORC_ASSERT(form != VALUE_HLL_NONE);
     if (form == VALUE_HLL_DENSE)
         return dense_patch(value, updates, ret_change);
-    enum value_hll_outcome outcome = sparse_check(value, updates);
+    struct writer writer = writer_of(ret_change->bytes, value);
+    enum value_hll_outcome outcome = sparse_rewrite(value, updates, &writer);
     if (outcome != VALUE_HLL_REPLACED)
         return outcome;
-    struct writer writer = writer_of(ret_change->bytes, value);
-    if (!sparse_rewrite(value, updates, &writer))
-        return VALUE_HLL_DAMAGED;
     if (writer.overflows)
         sparse_to_dense(value, updates, ret_change->bytes);
     ret_change->at = 0;

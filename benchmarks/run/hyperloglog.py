@@ -38,6 +38,7 @@ ADDS = (
     Case("new elements, to a dense value with 100,000", 1, f"PFADD KEY {NEW}", 100000),
     Case("new elements, to sparse values with 100", KEYS, f"PFADD KEY {NEW}", 100),
     Case("new elements, to sparse values with 1,000", KEYS, f"PFADD KEY {NEW}", 1000),
+    Case("new elements, to sparse values with 1,500", KEYS, f"PFADD KEY {NEW}", 1500),
     Case("new elements, to dense values with 3,000", KEYS, f"PFADD KEY {NEW}", DENSE),
 )
 OTHERS = (

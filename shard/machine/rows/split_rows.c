@@ -53,15 +53,23 @@ static uint64_t split_size_min(const struct shard_machine *machine, size_t key_s
     return larger(shard_work_max(machine->config.work_max) / SMALL_SHARE, SMALL_SIZE_MIN);
 }
 
+/* PFADD reads and writes all of such a value, so a second row would only cost time. */
+static bool is_sparse_hll(const struct shard_machine *machine, struct base_bytes value)
+{
+    return machine->state.level >= SHARD_LEVEL_PENDING && value.size <= VALUE_HLL_SPARSE_SIZE_MAX &&
+           value.size < large_size_min(machine) && value_hll_form(value) == VALUE_HLL_SPARSE;
+}
+
 /* Only a write that the sums cover reads the row that it replaces, and so finds its pieces. Hence no
  * value is split before the first count has ended. Tables of databases and pages are read only as a
  * whole, and so are the heads of collections. */
 static bool must_split(const struct shard_machine *machine, struct base_bytes state_key,
-                       size_t value_size)
+                       struct base_bytes value)
 {
     struct base_bytes key =
         base_bytes_of(state_key.data + SHARD_KEY_DATA_SIZE, state_key.size - SHARD_KEY_DATA_SIZE);
-    if (value_size < split_size_min(machine, key.size) || machine->state.level < SHARD_LEVEL_PIECES)
+    if (value.size < split_size_min(machine, key.size) ||
+        machine->state.level < SHARD_LEVEL_PIECES || is_sparse_hll(machine, value))
         return false;
     return shard_sums_first_count(machine->sums)->is_done &&
            base_key_read(key).kind != BASE_KEY_TABLE && !base_key_is_page(key);
@@ -80,7 +88,9 @@ void shard_split_put(struct shard_run *run, struct base_bytes state_key, struct 
 {
     struct shard_machine *machine = run->machine;
     struct shard_data head;
-    if (!must_split(machine, state_key, row.size - SHARD_DATA_HEAD_SIZE) ||
+    if (!must_split(
+            machine, state_key,
+            base_bytes_of(row.data + SHARD_DATA_HEAD_SIZE, row.size - SHARD_DATA_HEAD_SIZE)) ||
         (shard_data_read(row, &head) == TORC_OK && head.is_head)) {
         shard_run_put(run, state_key, row);
         return;

@@ -33,7 +33,7 @@ static inline bool shard_needs_draft(const struct shard_run *run, size_t value_s
 }
 
 /* Writes a whole row: version, expiry and value. It splits a value of 16 KiB or more from feature level 8
- * on, and one of 2 KiB or more from level 15 on. */
+ * on, and one of 2 KiB or more from level 15 on. From level 19 on, a sparse HyperLogLog stays whole. */
 void shard_split_put(struct shard_run *run, struct base_bytes state_key, struct base_bytes row);
 
 /* Gives a live, split row the bytes that the operation reads, and puts the pieces that it may change

@@ -147,6 +147,24 @@ Test(pending_bytes, most_changes_write_only_the_head)
     cr_assert_lt(work_at(SHARD_LEVEL_PENDING), SIZE / 4);
 }
 
+/* Replicas of level 18 must still split it. */
+Test(pending_bytes, a_sparse_value_stays_whole)
+{
+    for (uint32_t level = SHARD_LEVEL_PENDING - 1; level <= SHARD_LEVEL_PENDING; level++) {
+        struct fixture fixture;
+        start(&fixture, level);
+        fixture_do_op(&fixture, op_delete(keys[0]));
+        for (uint32_t i = 0; i < 1300; i++)
+            cr_assert_eq(raise_one(&fixture, 12 * i, 1), 1);
+        size_t size = fixture_do_op(&fixture, op_get(keys[0])).bytes.size;
+        cr_assert(size > 2048 && size <= VALUE_HLL_SPARSE_SIZE_MAX);
+        cr_assert_eq(fixture_space_count(&fixture, SHARD_PIECE_SPACE),
+                     KEYS - (level == SHARD_LEVEL_PENDING));
+        cr_assert_eq(heads_check(&fixture), 0);
+        fixture_fini(&fixture);
+    }
+}
+
 Test(pending_bytes, an_entry_waits_for_its_rows_without_blocking)
 {
     const uint8_t update[] = {1, 1, 1};

@@ -350,7 +350,10 @@ static void row_update(struct cache *cache, struct base_bytes key, struct base_b
     if (*prefix_count(cache, key) > 0 &&
         table_find(cache, base_hash_seeded(key, cache->seed), key, &position)) {
         struct row *row = row_at(cache, position);
-        if (value.data != NULL && value.size == row->value_size && cache->values_out == 0) {
+        /* A value that grows by a few bytes often still fits. A new row would push another one out. */
+        if (value.data != NULL && cache->values_out == 0 &&
+            row_size(key.size, value.size) == row_size(key.size, row->value_size)) {
+            row->value_size = (uint32_t)value.size;
             memcpy(row->bytes + key.size, value.data, value.size);
             return;
         }

@@ -67,7 +67,7 @@ static bool hit(struct store_kv *kv, const char *key, const char *expected)
     return after.hits > before.hits;
 }
 
-/* The first read of a row caches it. A write of the same size updates it, and another write or a
+/* The first read of a row caches it. A write of about the same size updates it, and another write or a
  * delete removes it. While a caller holds a value, no new rows are cached, and the held value does
  * not change. */
 Test(store, cache_keeps_rows_that_were_read)
@@ -81,16 +81,18 @@ Test(store, cache_keeps_rows_that_were_read)
     cr_assert(hit(kv, "a", "one"));
     put(kv, "a", "two");
     cr_assert(hit(kv, "a", "two"));
-    put(kv, "a", "three");
-    cr_assert_not(hit(kv, "a", "three"));
+    put(kv, "a", "grown");
+    cr_assert(hit(kv, "a", "grown"));
+    put(kv, "a", "three, and much longer");
+    cr_assert_not(hit(kv, "a", "three, and much longer"));
     cr_assert_eq(store_kv_get(kv, NULL, base_bytes_text("a"), &held), TORC_OK);
-    put(kv, "a", "seven");
-    cr_assert(base_bytes_equal(held.bytes, base_bytes_text("three")));
-    cr_assert_not(hit(kv, "a", "seven"));
-    cr_assert_not(hit(kv, "a", "seven"));
+    put(kv, "a", "seven, and much longer");
+    cr_assert(base_bytes_equal(held.bytes, base_bytes_text("three, and much longer")));
+    cr_assert_not(hit(kv, "a", "seven, and much longer"));
+    cr_assert_not(hit(kv, "a", "seven, and much longer"));
     store_value_release(&held);
-    cr_assert_not(hit(kv, "a", "seven"));
-    cr_assert(hit(kv, "a", "seven"));
+    cr_assert_not(hit(kv, "a", "seven, and much longer"));
+    cr_assert(hit(kv, "a", "seven, and much longer"));
     put(kv, "a", NULL);
     cr_assert_eq(store_kv_get(kv, NULL, base_bytes_text("a"), &gone), TORC_NOT_FOUND);
     store_kv_close(kv);
@@ -120,8 +122,8 @@ Test(store, cache_keeps_rows_that_were_written)
     cr_assert_eq(asked, 2);
     cr_assert(hit(kv, "w", "one"));
     cr_assert_not(hit(kv, "other", "one"));
-    put(kv, "w", "three");
-    cr_assert(hit(kv, "w", "three"), "another size, kept anew");
+    put(kv, "w", "three, and much longer");
+    cr_assert(hit(kv, "w", "three, and much longer"), "another size, kept anew");
     put(kv, "w", NULL);
     cr_assert_eq(store_kv_get(kv, NULL, base_bytes_text("w"), &gone), TORC_NOT_FOUND);
     put(kv, "w", "four");
@@ -199,11 +201,11 @@ Test(store, cache_keeps_the_newer_version_of_a_row)
     put(kv, "a", "old");
     cr_assert_not(hit(kv, "a", "old"));
     read_rows(kv, 0, 5);
-    put(kv, "a", "newer");
-    cr_assert_not(hit(kv, "a", "newer"));
+    put(kv, "a", "newer, and much longer");
+    cr_assert_not(hit(kv, "a", "newer, and much longer"));
     read_rows(kv, 5, ROWS_MAX - 5);
     cr_assert_not(hit(kv, "k0", "k0"), "it was the oldest");
-    cr_assert(hit(kv, "a", "newer"));
+    cr_assert(hit(kv, "a", "newer, and much longer"));
     store_kv_close(kv);
     store_kv_close(below);
 }

@@ -44,7 +44,7 @@ static void failover_end(struct admin_source_watcher *watcher, struct base_bytes
     enum torc_status status = admin_source_ask(watcher->link, &reply, "FAILOVER ABORT");
     watcher->leaves_failover = status == TORC_DENIED;
     if (status == TORC_OK)
-        fputs(IN_VAIN ". This command has aborted the failover, so the source's writers go on\n",
+        fputs(IN_VAIN ". This command has aborted the failover, so the source's writers continue\n",
               stderr);
     else if (status == TORC_DENIED)
         fputs(IN_VAIN ", so its writers wait. Send the source FAILOVER ABORT: this command's user "

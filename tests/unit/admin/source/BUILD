@@ -37,5 +37,6 @@ cc_library(
         "reply_test",
         "spool_test",
         "stream_test",
+        "watcher_test",
     ]
 ]

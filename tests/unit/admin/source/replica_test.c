@@ -11,8 +11,7 @@
 #define PRIMARY "role:master\nmaster_replid:" ID_A "\n"
 #define PROMOTED                                                                                   \
     "role:master\nmaster_replid:" ID_B "\nmaster_replid2:" ID_A "\nsecond_repl_offset:%d\n"
-#define FAILING_OVER "master_failover_state:waiting-for-sync\nslave0:ip=127.0.0.1,port=0\n"
-#define FULL         "+FULLRESYNC " ID_A " 100\r\n"
+#define FULL "+FULLRESYNC " ID_A " 100\r\n"
 
 static char dir[SCRATCH_PATH_SIZE], error[ADMIN_SOURCE_ERROR_SIZE];
 static struct admin_source_replica *replica;
@@ -109,21 +108,6 @@ static void looks_await(void)
 {
     for (size_t count = mock_count(mock, "INFO") + 3; mock_count(mock, "INFO") < count;)
         admin_sleep_ms(10);
-}
-
-/* The replica may come back, and without the tool the server would wait for it too. */
-Test(replica, a_failover_that_had_a_real_replica_is_left_alone)
-{
-    follow(0);
-    mock_on_text(mock, "INFO", PRIMARY FAILING_OVER "slave1:ip=127.0.0.1,port=1\n");
-    looks_await();
-    mock_on_text(mock, "INFO", PRIMARY FAILING_OVER);
-    looks_await();
-    cr_assert_eq(mock_count(mock, "FAILOVER"), 0);
-    mock_on_text(mock, "INFO", PRIMARY);
-    looks_await();
-    mock_on_text(mock, "INFO", PRIMARY FAILING_OVER);
-    mock_await(mock, "FAILOVER ABORT\n");
 }
 
 Test(replica, it_leaves_a_server_that_shuts_down_only_with_all_writes)

@@ -45,6 +45,7 @@ static struct shard_node_config config_usual(void)
                                       .entry_bytes_max = 1 << 20,
                                       .log_size_max = 1 << 30,
                                       .flush_bytes = 1 << 20,
+                                      .slow_handover = true,
                                       .greeting_timeout_ms = 500};
 }
 

@@ -86,6 +86,7 @@ static void draw_node(struct base_prng *prng, struct sim_options *options)
     node->read_batches_max = (uint32_t)draw(prng, 2, 64);
     node->flush_bytes = draw(prng, 1000, 100000);
     node->greeting_timeout_ms = (uint32_t)draw(prng, 200, 1000);
+    node->slow_handover = true;
     options->sector_size = 128u << draw(prng, 0, 2);
     options->batch_size_max = 1u << draw(prng, 14, 16);
     options->segment_size = 4u * options->batch_size_max;

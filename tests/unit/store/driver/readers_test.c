@@ -74,19 +74,30 @@ Test(store_readers, a_get_that_hangs_holds_up_no_other, .timeout = 60)
     cr_assert_eq(done_count, JOBS);
 }
 
+static sem_t started;
+
+/* A job that ended within store_readers_start would be reported by that very call. */
+static void wait_for_start(struct store_read_job *job)
+{
+    (void)job;
+    sem_wait(&started);
+}
+
 /* One early job hangs. The loop hears of the other one only once it has looked for a stuck read. */
 Test(store_readers, early_gets_share_a_wake_up, .timeout = 60)
 {
     struct store_readers *readers = store_readers_new();
     struct pollfd finished = {.fd = store_readers_fd(readers), .events = POLLIN};
     sem_init(&go_on, 0, 0);
+    sem_init(&started, 0, 0);
     loop = pthread_self();
     for (size_t i = 0; i < 2; i++) {
         jobs[i] = (struct store_read_job){
-            .run = i == 0 ? wait_to_go_on : do_nothing, .done = count, .is_early = true};
+            .run = i == 0 ? wait_to_go_on : wait_for_start, .done = count, .is_early = true};
         store_readers_submit(readers, STORE_READ_GET, &jobs[i]);
     }
     store_readers_start(readers);
+    sem_post(&started);
     cr_assert_eq(poll(&finished, 1, 100 /* ms */), 0);
     while (poll(&finished, 1, 1 /* ms */) == 0)
         store_readers_start(readers);

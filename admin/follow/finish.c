@@ -144,6 +144,9 @@ static int source_open(struct finish *finish)
         admin_source_link_open(source, -1 /* cancel_fd */, error, &finish->link);
     if (status == TORC_DENIED)
         return admin_fail("%s. " SAME_OPTIONS ". " CLOSED, error);
+    /* A server that misses a client certificate may just reset the connection. */
+    if (status != TORC_OK && source->tls != NULL)
+        admin_text_add(error, sizeof(error), ". " SAME_OPTIONS);
     if (status != TORC_OK)
         return admin_fail(
             "%s. " CLOSED

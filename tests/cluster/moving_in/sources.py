@@ -163,7 +163,7 @@ def logins(rig):
     rig.admin("status", "--json", expect=0)
     for words in [], [*ca, *name], tls:
         told = rig.admin("import", "--finish", *words, expect=1)
-        assert "all --source- options" in told and "loading end" not in told, told
+        assert "all --source- options" in told and ("loading end" not in told or "the connection" in told), told
     assert "no difference" not in rig.admin("import", "--finish", *tls, expect=1, **{VARIABLE: "wrong"})
     printed = shlex.split(re.search(r"^    torc-admin (import --finish .*)", cluster.log("follower"), re.M)[1])
     printed[printed.index("--source-password-file"):printed.index("--source-ca")] = []

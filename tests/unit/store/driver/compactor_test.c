@@ -1,6 +1,7 @@
 #include "store/driver/compactor.h"
 
 #include <criterion/criterion.h>
+#include <sys/stat.h>
 
 #include "store/driver/background.h"
 #include "tests/lib/test_body.h"
@@ -81,10 +82,14 @@ Test(compactor, an_early_compaction_needs_few_writes_and_a_large_level_0)
         &(struct store_levels){.first_files = 7, .first_size = 31 * MIB}, false));
 }
 
+/* RocksDB may flush the last row of each round by itself. Such a small file overlaps no other one, and stays. */
 static size_t table_count(void)
 {
     glob_t files = rig_files("*.sst");
-    size_t count = files.gl_pathc;
+    struct stat facts;
+    size_t count = 0;
+    for (size_t i = 0; i < files.gl_pathc; i++)
+        count += stat(files.gl_pathv[i], &facts) == 0 && facts.st_size > (off_t)MIB;
     globfree(&files);
     return count;
 }
@@ -100,7 +105,6 @@ TEST_BODY(compactor, level_0_is_compacted_when_the_writes_have_ended, rig_set_up
         rig_flush(kv);
     }
     cr_assert_geq(table_count(), FILES);
-    /* RocksDB may flush the last row by itself. That file overlaps no other one, and stays. */
     for (uint64_t began_ms = store_background_now_ms(); table_count() >= FILES;)
         rig_pause(began_ms, "the files are merged");
     store_kv_close(kv);

@@ -9,6 +9,7 @@ from servers import DEBIAN, Server, admin_json, admin_words
 from talk import Client, address, pairs
 
 SOURCE, BACK = 201, 210
+LAST_SECOND_MS = 2 ** 44 // 1000 * 1000  # torc's clock ends within this second, in the year 2527.
 DATABASES = range(19, -1, -1)  # The connection is left in database 0.
 
 
@@ -71,6 +72,7 @@ def facts(server):
     """Returns what DEBUG DIGEST leaves out: the times of expiries, the groups of streams, and the functions.
 
     A consumer that reads its pending entries again raises their counts of deliveries, and no replica hears of that.
+    Nor does a replica hear when XDELEX DELREF drops the pending entry of a deleted message. So those do not count.
     """
     found = {"functions": sorted(str(library[1]) + str(library[-1]) for library in
                                  server("FUNCTION", "LIST", "WITHCODE"))}
@@ -82,10 +84,12 @@ def facts(server):
         server.all(*(["PFCOUNT", key] for key, head in zip(keys, heads) if head == "HYLL"))
         for key, kind, expiry, digest in zip(keys, *(server.all(*([*words, key] for key in keys)) for words in
                                                      (["TYPE"], ["PEXPIRETIME"], ["DEBUG", "DIGEST-VALUE"]))):
-            found[database, key] = [kind, min(expiry, 2 ** 44 - 1), digest]
+            found[database, key] = [kind, min(expiry, LAST_SECOND_MS), digest]
             for group in server("XINFO", "GROUPS", key) if kind == "stream" else []:
                 pending = server("XPENDING", key, group[1], "-", "+", 100000)
-                found[database, key].append((group[1], group[7], [one[:2] for one in pending]))
+                messages = server.all(*(["XRANGE", key, one[0], one[0]] for one in pending))
+                kept = [one[:2] for one, message in zip(pending, messages) if message]
+                found[database, key].append((group[1], group[7], kept))
     return found
 
 

@@ -76,6 +76,9 @@ Test(psync, bad_answers_are_refused)
     cr_assert_eq(run(mock, MOCK_HANGS_UP, FULL "$9\r\nshort"), TORC_IO);
     cr_assert_eq(run(mock, MOCK_HANGS_UP, FULL "$EOF:" ID_B "\r\nbbbb"), TORC_IO);
     cr_assert_eq(run(mock, MOCK_WHOLE, "-LOADING wait\r\n"), TORC_BUSY);
+    cr_assert(run(mock, MOCK_WHOLE, "-NOMASTERLINK Can't SYNC while failing over\r\n") ==
+                  TORC_BUSY &&
+              strstr(said, "FAILOVER ABORT") != NULL);
     cr_assert(run(mock, MOCK_WHOLE, "-NOPERM no\r\n") == TORC_DENIED &&
               strstr(said, "+psync +replconf") != NULL);
     cr_assert(run(mock, MOCK_WHOLE, "-ERR unknown command 'PSYNC'\r\n") == TORC_UNSUPPORTED &&

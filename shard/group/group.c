@@ -318,7 +318,11 @@ void shard_group_applied(struct shard_group *group, enum torc_status status)
     }
     const struct consensus_apply *applied = &group->queue[group->queue_first];
     const struct consensus_entry *entry = &applied->entry;
-    group->batch_bytes += (applied->effective ? entry->value->size : 0) + 1;
+    /* An entry without effect may have no value. gcc 14 and 15 compile `(flag ? size : 0) + 1` to a
+     * multiplication by the flag, which reads the size through NULL. */
+    if (applied->effective)
+        group->batch_bytes += entry->value->size;
+    group->batch_bytes++;
     group->batch_slot = entry->slot;
     base_buffer_unref(entry->value);
     group->queue_first++;

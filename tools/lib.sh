@@ -61,6 +61,12 @@ install_for_a_cluster() {
     install_packages "${names[@]}"
 }
 
+# Installs what the long tests in tests/cluster/packages and tests/clients would be skipped without.
+install_for_long_tests() {
+    install_packages cmake lintian zsh php-{cli,laravel-framework,redis} ruby-{sidekiq,gitlab-sidekiq-fetcher} \
+        python3-{cachelib,celery,django-redis,dogpile.cache,flask-caching,limits,rq}
+}
+
 # install_packages NAME... -- installs the packages that are missing, and prints their names.
 install_packages() {
     local wanted missing installed sudo=()

@@ -1,5 +1,5 @@
 #!/bin/bash
-# test.sh [--all | --long] [TARGETS] -- runs tests, tier by tier. ./dev test calls it. The tag of a test
+# test.sh [--all | --long [--resume]] [TARGETS] -- runs tests, tier by tier. ./dev test calls it. The tag of a test
 # determines its tier (tests/README.md). A test without such a tag is reported as a failure.
 set -euo pipefail
 
@@ -8,15 +8,18 @@ source tools/lib.sh
 
 all=0 # 0: only the unit tests without sanitizers, and the tests with the tag `quick`.
 long=0
+resume=0
 targets=()
 for argument in "$@"; do
     case $argument in
     --all) all=1 ;;
     --long) all=1 long=1 ;;
-    -*) refuse "test: there is no option $argument; there are --all and --long, then Bazel targets such as //tests/unit/..." ;;
+    --resume) resume=1 ;;
+    -*) refuse "test: there is no option $argument; there are --all, --long and --resume, then Bazel targets such as //tests/unit/..." ;;
     *) all=1 targets+=("$argument") ;;
     esac
 done
+((long || !resume)) || refuse "test: only a long run can be resumed: ./dev test --long --resume"
 whole_tree=0
 if ((${#targets[@]} == 0)); then
     whole_tree=1
@@ -32,12 +35,21 @@ clean_up() {
     rm -rf "$work"
 }
 trap clean_up EXIT
+# Bazel catches Ctrl-C and exits in the ordinary way, after which the shell would continue with the next tier.
+interrupted() {
+    ((long == 0)) || say "interrupted; the same command with --resume runs the rest"
+    exit 130
+}
+trap interrupted INT
 
 passed=0
 failed=0
 failures=() # "TIER: name". Printed at the end.
 skips=()    # "name: reason".
 : >"$work/times" # Seconds, tier and label of each target that has run.
+: >"$work/commits" # The commit of each result that was counted.
+results=$work/results # tools/results.py describes its lines. The last line about a target counts.
+((long == 0)) || results=.long-results
 
 unit_tags=(unit golden property)
 # Builds get the same commit as `bazel test` (.bazelrc). Otherwise each tier would link the programs twice.
@@ -45,7 +57,14 @@ bazel_flags=(--noshow_progress --jobs="$(nproc)" --workspace_status_command='too
 if ((long)); then
     bazel_flags+=(--test_timeout=3600 --test_env=TORC_FUZZ_INPUTS=100000000 --test_env=TORC_FUZZ_MS=60000
         --test_env=TORC_DIFFER_COMMANDS=2000000 --test_env=TORC_TEST_LONG=1)
+    servers=
+    for server in "$(later_server redis8)" "$(later_server valkey9)"; do
+        [[ ! -x $server ]] || servers+=${servers:+:}$PWD/$server
+    done
+    bazel_flags+=(--test_env=TORC_REDIS_SERVERS="${TORC_REDIS_SERVERS:-$servers}")
 fi
+# Bazel caches a skipped test as passed, and would not repeat it once the missing program is installed.
+((resume == 0)) || bazel_flags+=(--nocache_test_results)
 # Builds with sanitizers may run beside tests, so they get only idle time. Bazel gives each compiler a session of its own.
 sanitizer_flags=(--symlink_prefix=/ --copt=-wrapper --copt="$PWD/tools/idle.sh" --linkopt=-wrapper --linkopt="$PWD/tools/idle.sh")
 output_base=$(bazel info output_base 2>/dev/null) || fail "bazel does not start: $(bazel info 2>&1 | tail -5)"
@@ -99,98 +118,91 @@ fail_one() { # fail_one TIER NAME -- counts one failure.
     failures+=("$1: $2")
 }
 
-# read_logs LOG... -- notes for each log why its test was skipped, whether it leaks, and Criterion's last counts.
-# One grep reads all logs, because a process for each of several hundred targets would take many seconds.
-declare -A skip_reasons leaks case_counts
-read_logs() {
-    local log line
-    skip_reasons=() leaks=() case_counts=()
-    while IFS= read -rd '' log && IFS= read -r line; do
-        if [[ $line =~ Synthesis:\ Tested:\ ([0-9]+)\ \|\ Passing:\ ([0-9]+) ]]; then
-            case_counts[$log]="${BASH_REMATCH[1]} ${BASH_REMATCH[2]}"
-        elif [[ $line == 'SKIPPED: '* ]]; then
-            skip_reasons[$log]=${skip_reasons[$log]-${line#SKIPPED: }}
-        elif [[ $line == *'ERROR: LeakSanitizer'* ]]; then
-            leaks[$log]=1
-        fi
-    done < <(grep -asHZE '^SKIPPED: |ERROR: LeakSanitizer|Synthesis: Tested: ' "$@")
+this_commit() {
+    local commit
+    commit=$(git rev-parse --short=8 HEAD 2>/dev/null) || commit=unknown
+    [[ -z $(git --no-optional-locks status --porcelain 2>/dev/null) ]] || commit+=+changes
+    echo "$commit"
 }
 
-# count_target TIER LABEL STATE LOG -- counts the Criterion tests in the log of a finished target, after
-# read_logs. A target without Criterion tests counts as one.
-count_target() {
-    local tier=$1 label=$2 state=$3 log=$4 cases
-    case $state in
-    PASSED | FAILED | FLAKY | TIMEOUT) ;;
-    *) log=/dev/null ;; # The test did not run, so the log is from an earlier run.
-    esac
-    if [[ $state == PASSED && -n ${skip_reasons[$log]+set} ]]; then
-        skips+=("$label: ${skip_reasons[$log]}")
-        return
-    fi
-    # Criterion has counted a test as passed before the sanitizer looks for leaks.
-    if [[ $state == PASSED && -n ${leaks[$log]-} ]]; then
-        grep -aA12 'ERROR: LeakSanitizer' "$log"
-        fail_one "$tier" "$label leaks memory"
-    fi
-    cases=${case_counts[$log]-}
-    if [[ -n $cases ]]; then
-        local tested passing
-        read -r tested passing <<<"$cases"
-        passed=$((passed + passing))
-        failed=$((failed + tested - passing))
-        if ((passing < tested)); then
-            failures+=("$tier: $label ($((tested - passing)) of $tested)")
-            return
-        elif ((tested == 0)); then
-            fail_one "$tier" "$label has no tests in it"
-            return
-        elif [[ $state == PASSED ]]; then
-            return
-        fi
-    elif [[ $state == PASSED ]]; then
-        passed=$((passed + 1))
-        return
-    fi
-    fail_one "$tier" "$label ($state)"
+# Drops the earlier results that this run must not count: without --resume, all results of its targets. They go now,
+# so that a later --resume does not take them for results of this run. Also drops a line that a crash has cut off.
+open_results() {
+    ((resume || !whole_tree)) || : >"$results"
+    touch "$results"
+    [[ -s $results ]] || return 0
+    { ((resume)) || tests_with "let all = tests(${targets[*]/%/ +} set()) in \$all"; } >"$work/dropped"
+    awk -F '\t' 'FILENAME == ARGV[1] { dropped[$0]; next } NF == 8 && !($2 in dropped)' \
+        "$work/dropped" "$results" >"$results.new"
+    sync "$results.new"
+    mv "$results.new" "$results"
+}
+
+# not_passed TIER -- reads labels, and prints those that the tier still has to run.
+not_passed() {
+    awk -F '\t' -v tier="$1" 'FILENAME == ARGV[1] { if ($1 == tier) outcome[$2] = $4; next }
+        NF && outcome[$0] != "passed"' "$results" -
+}
+
+# count_results TIER OLD_LINES -- reads labels, and counts their results. The file had OLD_LINES before the tier began.
+# An old line counts only if it is a pass, because the tier has tried all other targets again.
+count_results() {
+    local tier=$1 label commit outcome good bad seconds reason
+    while IFS=$'\t' read -r _ label commit outcome good bad seconds reason; do
+        passed=$((passed + good))
+        failed=$((failed + bad))
+        [[ $outcome != failed ]] || failures+=("$tier: $label ($reason)")
+        [[ $outcome != skipped ]] || skips+=("$label: $reason")
+        [[ $seconds != [0-9]* ]] || echo "$seconds $tier $label" >>"$work/times"
+        [[ $commit == - ]] || echo "$commit" >>"$work/commits"
+    done < <(awk -F '\t' -v OFS='\t' -v tier="$tier" -v old="$2" '
+        FILENAME == ARGV[1] { if ($1 == tier) line[$2] = FNR > old || $4 == "passed" ? $0 : ""; next }
+        line[$0] != "" { print line[$0]; next }
+        { print tier, $0, "-", "failed", 0, 1, "-", "did not build or did not run" }' "$results" -)
+}
+
+# test_labels TIER BASE JOBS -- runs the tests in $work/labels, and records each result at once.
+test_labels() {
+    local tier=$1 base=$2 jobs=$3 options
+    options=(--tier="$tier" --commit="$(this_commit)" --events="$work/events"
+        --logs="$(in_base "$base" info bazel-testlogs 2>/dev/null)")
+    ((long == 0)) || options+=(--long="$(wc -l <"$work/labels")")
+    : >"$work/events"
+    in_base "$base" test "${bazel_flags[@]}" --keep_going --jobs="$jobs" --local_test_jobs="$jobs" \
+        --build_event_json_file="$work/events" --target_pattern_file="$work/labels" 2>&1 </dev/null |
+        tee -i "$work/said" | tools/results.py "${options[@]}" "$results"
 }
 
 # run_tier NAME BASE JOBS TAG... -- builds, runs and counts the tests that have one of the tags.
 run_tier() {
-    local tier=$1 base=$2 jobs=$3 started=$SECONDS labels status=0
+    local tier=$1 base=$2 jobs=$3 started=$SECONDS labels wanted old_lines status=0 built=0
     local passed_before=$passed failed_before=$failed skipped_before=${#skips[@]}
     shift 3
     labels=$(labels_of "$base" "$@")
     [[ -n $labels ]] || return 0
-    printf '%s\n' "$labels" >"$work/labels"
-    # Build everything first, because a compiler that runs beside a test could make it miss a deadline.
-    # run_build has already shown the errors of the plain configuration.
-    if ! in_base "$base" build "${bazel_flags[@]}" --keep_going --ui_event_filters=-info \
-        --target_pattern_file="$work/labels" >"$work/said" 2>&1 && [[ $base != plain ]]; then
-        cat "$work/said"
-    fi
-    local built=$((SECONDS - started))
-    in_base "$base" test "${bazel_flags[@]}" --keep_going \
-        --jobs="$jobs" --local_test_jobs="$jobs" --target_pattern_file="$work/labels" >"$work/said" 2>&1 </dev/null || status=$?
-    # Print the output of failed tests, without Bazel's own messages.
-    sed -n '/^=* Test output for/,/^=\{80\}$/p' "$work/said"
-
-    sed -nE "s/^(\/\/[^ ]+) +[A-Z][A-Z ]* in ([0-9.]+)s$/\2 $tier \1/p" "$work/said" >>"$work/times"
-
-    local logs paths path label state counted=0 wanted
+    not_passed "$tier" <<<"$labels" >"$work/labels"
     wanted=$(wc -l <"$work/labels")
-    logs=$(in_base "$base" info bazel-testlogs 2>/dev/null)
-    mapfile -t paths < <(tr : / <"$work/labels")
-    paths=("${paths[@]/#\//"$logs"}")
-    read_logs "${paths[@]/%//test.log}"
-    while read -r label state; do
-        counted=$((counted + 1))
-        path=${label/:/\/}
-        count_target "$tier" "$label" "$state" "$logs${path#/}/test.log"
-    done < <(sed -nE 's/^(\/\/[^ ]+) +(\(cached\) )?(PASSED|FAILED TO BUILD|FAILED|FLAKY|TIMEOUT|NO STATUS|INCOMPLETE).*/\1 \3/p' "$work/said")
-    if ((counted != wanted || (status != 0 && failed == failed_before))); then
+    old_lines=$(wc -l <"$results")
+    ((long == 0)) || echo "  $tier: $wanted of $(wc -l <<<"$labels") targets to run"
+    if ((wanted > 0)); then
+        # Build everything first, because a compiler that runs beside a test could make it miss a deadline.
+        # run_build has already shown the errors of the plain configuration.
+        if ! in_base "$base" build "${bazel_flags[@]}" --keep_going --ui_event_filters=-info \
+            --target_pattern_file="$work/labels" >"$work/said" 2>&1 && [[ $base != plain ]]; then
+            cat "$work/said"
+        fi
+        built=$((SECONDS - started))
+        test_labels "$tier" "$base" "$jobs" || status=$?
+        if (($(wc -l <"$results") - old_lines < wanted)); then
+            cat "$work/said"
+        else # Print the output of failed tests, without Bazel's own messages.
+            sed -n '/^=* Test output for/,/^=\{80\}$/p' "$work/said"
+        fi
+    fi
+    count_results "$tier" "$old_lines" <<<"$labels"
+    if ((status != 0 && failed == failed_before)); then
         cat "$work/said"
-        fail_one "$tier" "bazel ended with status $status and reported $counted of $wanted tests"
+        fail_one "$tier" "bazel exited with status $status although no test failed"
     fi
     printf '%-10s %5d passed %5d failed %5d skipped   %s, %s of it building\n' "$tier" \
         $((passed - passed_before)) $((failed - failed_before)) $((${#skips[@]} - skipped_before)) \
@@ -260,14 +272,20 @@ run_build() {
 start_tidy() {
     local options=(--recent)
     ((long == 0)) || options=()
-    setsid tools/idle.sh tools/tidy.py "${options[@]}" >"$work/tidy" 2>&1 </dev/null &
+    [[ -n $(not_passed checks <<<clang-tidy) ]] || return 0
+    # The job records its own result, because the tiers beside it may take hours longer.
+    # shellcheck disable=SC2016
+    setsid tools/idle.sh bash -c 'tools/tidy.py "${@:3}" &&
+        printf "checks\tclang-tidy\t%s\tpassed\t1\t0\t-\t-\n" "$1" >>"$2"' \
+        tidy "$(this_commit)" "$results" "${options[@]}" >"$work/tidy" 2>&1 </dev/null &
     tidy_pid=$!
 }
 
 # Starts the build with sanitizers, which also gets only idle time.
 # run_tier reports the errors of this build, because it builds again what has failed.
 start_asan_build() {
-    labels_of asan "${unit_tags[@]}" fuzz_replay >"$work/asan_labels"
+    labels_of asan "${unit_tags[@]}" | not_passed unit-asan >"$work/asan_labels"
+    labels_of asan fuzz_replay | not_passed fuzz >>"$work/asan_labels"
     bazel --output_base="$output_base-asan" build --config=asan "${sanitizer_flags[@]}" "${bazel_flags[@]}" \
         --keep_going --target_pattern_file="$work/asan_labels" >/dev/null 2>&1 </dev/null &
     asan_pid=$!
@@ -282,8 +300,8 @@ finish_asan_build() {
 
 count_tidy() {
     local started=$SECONDS
-    if wait "$tidy_pid"; then
-        passed=$((passed + 1))
+    if [[ -z $tidy_pid ]] || wait "$tidy_pid"; then
+        count_results checks 0 <<<clang-tidy
     else
         cat "$work/tidy"
         fail_one checks clang-tidy
@@ -299,7 +317,14 @@ print_slowest() {
     LC_ALL=C sort -rn "$work/times" | LC_ALL=C awk 'NR <= 10 { printf "%6.0f s  %-10s %s\n", $1, $2, $3 }'
 }
 
+# A pass at an earlier commit proves nothing about this one, so the summary says where the results come from.
+print_commits() {
+    printf '\nThe tree is at %s. The results are from:\n' "$(this_commit)"
+    sort "$work/commits" | uniq -c | sort -rn | awk '{ printf "%6d %s at %s\n", $1, $1 == 1 ? "target" : "targets", $2 }'
+}
+
 both=$(nproc)
+open_results
 ((whole_tree == 0)) || start_checks
 run_build
 ((whole_tree == 0)) || count_checks
@@ -328,6 +353,7 @@ else
 fi
 
 print_slowest
+((long == 0)) || print_commits
 if ((${#failures[@]} > 0)); then
     echo
     printf 'FAILED   %s\n' "${failures[@]}"
@@ -338,7 +364,7 @@ if ((${#skips[@]} > 0)); then
 fi
 ((passed + failed > 0)) || fail_one test "no test matches ${targets[*]}"
 echo
-echo "total: $(minutes $SECONDS)"
+echo "total: $(minutes $SECONDS)$( ((resume == 0)) || echo " since the run was resumed")"
 if ((${#skips[@]} > 0)); then
     echo "$passed passed, $failed failed, ${#skips[@]} skipped"
 else

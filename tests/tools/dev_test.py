@@ -9,6 +9,7 @@ import json
 import os
 import re
 import shutil
+import signal
 import subprocess
 import tempfile
 import unittest
@@ -16,14 +17,14 @@ import unittest
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../..")
 
 FAKE_BAZEL = r"""#!/usr/bin/python3
-import json, os, re, sys
+import json, os, re, signal, sys, time
 
 def matches(expression, tests):
     def tagged(part):
         patterns = re.findall(r"attr\(tags, '(.*?)', \$all\)", part)
         return {t for t in tests if any(re.search(p, "[" + ", ".join(tests[t]["tags"]) + "]") for p in patterns)}
     wanted = expression.split(" in ", 1)[1]
-    if wanted.startswith("$all - "):
+    if wanted.startswith("$all"):
         return set(tests) - tagged(wanted)
     plus, _, minus = wanted.partition(") - ")
     return tagged(plus) - tagged(minus)
@@ -45,13 +46,21 @@ elif command == "test":
     labels = open(path).read().split()
     if "dies" in scenario:
         sys.exit(scenario["dies"])
+    events = open(next(a for a in arguments if a.startswith("--build_event_json_file=")).partition("=")[2], "w")
+    signal.signal(signal.SIGINT, lambda *_: sys.exit(8))
     for label in labels:
         test = tests[label]
+        state = test.get("state", "PASSED")
+        if state == "HANGS":
+            time.sleep(120)
         folder = os.path.join(logs, label[2:].replace(":", "/"))
         os.makedirs(folder, exist_ok=True)
         with open(os.path.join(folder, "test.log"), "w") as stream:
             stream.write(test.get("log", ""))
-        print(f"{label}     {test.get('state', 'PASSED')} in {test.get('seconds', 0.1)}s")
+        result = {"status": state.removeprefix("(cached) "), "cachedLocally": "cached" in state,
+                  "testAttemptDurationMillis": str(int(1000 * test.get("seconds", 0.1)))}
+        kind = "aborted" if state == "FAILED TO BUILD" else "testResult"
+        print(json.dumps({"id": {"testResult": {"label": label}}, kind: result}), file=events, flush=True)
     good = all(tests[l].get("state", "PASSED").endswith("PASSED") for l in labels)
     sys.exit(scenario.get("status", 0) if good else 3)
 """
@@ -76,7 +85,7 @@ class DevTest(unittest.TestCase):
     def setUp(self):
         self.folder = tempfile.mkdtemp()
         self.addCleanup(shutil.rmtree, self.folder)
-        tools = ("tools/coverage.sh", "tools/idle.sh", "tools/lib.sh", "tools/test.sh")
+        tools = ("tools/coverage.sh", "tools/idle.sh", "tools/lib.sh", "tools/results.py", "tools/test.sh")
         for path in ("dev", "base/version.h", ".ci/run", *tools, "build/packages.txt"):
             os.makedirs(os.path.dirname(self.at(path)), exist_ok=True)
             shutil.copy(os.path.join(ROOT, path), self.at(path))
@@ -98,21 +107,35 @@ class DevTest(unittest.TestCase):
             stream.write(text)
         os.chmod(self.at(path), 0o755)
 
-    def run_in(self, command, scenario=None, **environment):
+    def start(self, command, scenario=None, **environment):
         with open(self.at("scenario"), "w", encoding="utf-8") as stream:
             json.dump(scenario or {"tests": {}}, stream)
-        return subprocess.run(
+        return subprocess.Popen(
             [self.at(command[0])] + command[1:],
-            capture_output=True,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.PIPE,
             text=True,
-            check=False,
+            start_new_session=True,
+            # A shell's background job, such as this test, inherits that Ctrl-C is ignored.
+            preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL),
             env={
                 "PATH": self.at("bin") + ":/usr/bin:/bin",
+                "TMPDIR": self.folder,
                 "FAKE_MISSING": "",
                 "FAKE_APT_LOG": self.at("apt.log"),
                 **environment,
             },
         )
+
+    def run_in(self, command, scenario=None, **environment):
+        process = self.start(command, scenario, **environment)
+        output = process.communicate()
+        return subprocess.CompletedProcess(command, process.returncode, *output)
+
+    def run_long(self, tests, *arguments):
+        """Returns the tier and label of each target that has run, and the output."""
+        output = self.run_in(["dev", "test", "--long", *arguments], {"tests": tests}).stdout
+        return [" ".join(found) for found in re.findall(r"(?m)^  (\S+) \d+/\d+: (\S+)", output)], output
 
     def last_line(self, tests, expected, arguments=("//a:all",), **scenario):
         done = self.run_in(["dev", "test", *arguments], {"tests": tests, **scenario})
@@ -223,6 +246,50 @@ class DevTest(unittest.TestCase):
         tests = {"//a:x": {"tags": ["harness", "long"]}, "//a:y": {"tags": ["harness"]}}
         self.assertEqual(self.last_line(tests, 0), "1 passed, 0 failed")
         self.assertEqual(self.last_line(tests, 0, ("--long", "//a:all")), "2 passed, 0 failed")
+
+    def test_an_interrupted_long_run_loses_only_the_running_test(self):
+        # The second round also shows that a new run drops the passes of the first.
+        for how in (signal.SIGINT, signal.SIGKILL):
+            tests = {"//a:x": {"tags": ["unit"], "log": synthesis(3, 3)}}
+            tests["//a:y"] = {"tags": ["purity"], "state": "HANGS"}
+            process = self.start(["dev", "test", "--long", "//a:all"], {"tests": tests})
+            self.assertIn("  unit 1/2: //a:x passed in 0.1 s\n", process.stdout)
+            os.killpg(process.pid, how)
+            self.assertEqual("--resume" in process.communicate()[0], how == signal.SIGINT)
+            with open(self.at(".long-results"), "a", encoding="utf-8") as stream:
+                stream.write("unit\t//a:y\tunknown\tpassed\t1")  # A power cut may leave a part of a line.
+            del tests["//a:y"]["state"]
+            ran, output = self.run_long(tests, "--resume", "//a:all")
+            self.assertEqual(ran, ["unit //a:y", "unit-asan //a:x"])
+            self.assertEqual(output.splitlines()[-1], "7 passed, 0 failed")
+
+    def test_a_resumed_run_repeats_what_has_not_passed_and_names_the_commits(self):
+        tests = {f"//a:{name}": {"tags": ["process"]} for name in ("fails", "leaks", "passes", "skips")}
+        self.script("bin/git", "#!/bin/bash\n[[ $1 != rev-parse ]] || echo first\n")
+        earlier = {
+            "//a:fails": {"tags": ["process"], "state": "FAILED"},
+            "//a:leaks": {"tags": ["process"], "log": "ERROR: LeakSanitizer\n"},
+            "//a:skips": {"tags": ["process"], "log": "SKIPPED: no zsh\n"},
+            "//a:deleted": {"tags": ["process"]},
+        }
+        self.run_long(tests | earlier)
+        self.script("bin/git", "#!/bin/bash\necho second\n")
+        self.script("tools/tidy.py", "#!/bin/bash\nexit 1\n")
+        ran, output = self.run_long(tests, "--resume")
+        self.assertEqual(ran, ["process //a:fails", "process //a:leaks", "process //a:skips"])
+        self.assertIn("     3 targets at second+changes\n     2 targets at first\n", output)
+        self.assertEqual(output.splitlines()[-1], "8 passed, 0 failed")
+        self.assertEqual(len(self.run_long(tests)[0]), 4)
+
+    def test_other_runs_keep_the_results_of_a_long_one(self):
+        x, y, z = ({f"//a:{name}": {"tags": ["process"]}} for name in "xyz")
+        self.run_long(x, "//a:x")
+        self.run_long(y, "//a:y")
+        self.last_line(x | y | z, 0)
+        self.assertEqual(self.run_long(x | y | z, "--resume", "//a:all")[0], ["process //a:z"])
+
+    def test_only_a_long_run_can_be_resumed(self):
+        self.assertEqual(self.run_in(["dev", "test", "--resume"]).returncode, 2)
 
     def test_the_whole_tree_adds_the_house_rules_and_their_tests(self):
         tests = {"//a:x": {"tags": ["purity"]}}

@@ -364,6 +364,8 @@ if ((${#skips[@]} > 0)); then
 fi
 ((passed + failed > 0)) || fail_one test "no test matches ${targets[*]}"
 echo
+known=$(grep -s '^[^#]' tests/sim/known_failures.txt | sed 's/^/  /' || true)
+echo "known failures of the simulator:${known:+$'\n'}${known:- none}"
 echo "total: $(minutes $SECONDS)$( ((resume == 0)) || echo " since the run was resumed")"
 if ((${#skips[@]} > 0)); then
     echo "$passed passed, $failed failed, ${#skips[@]} skipped"

@@ -92,7 +92,7 @@ PROTOCOLS = [
     deps = [":world"],
 ) for protocol in PROTOCOLS for part, seeds in [
     ("low", "1..400"),
-    ("long", "401..60000"),
+    ("long", "1..60000"),
 ]]
 
 # Seeds that once found a bug.
@@ -123,7 +123,7 @@ torc_program_test(
     deps = [":world"],
 ) for protocol in PROTOCOLS for part, seeds, tags in [
     ("", "1..60", []),
-    ("_long", "61..300", ["long"]),
+    ("_long", "1..300", ["long"]),
 ]]
 
 [torc_program_test(
@@ -134,7 +134,7 @@ torc_program_test(
     deps = [":world"],
 ) for name, seeds, tags in [
     ("shapes_test", "1 3", []),
-    ("shapes_long_test", "4 50", ["long"]),
+    ("shapes_long_test", "1 50", ["long"]),
 ]]
 
 [torc_program_test(

@@ -191,6 +191,13 @@ cc_library(
     ],
 )
 
+genrule(
+    name = "known_failures",
+    srcs = ["known_failures.txt"],
+    outs = ["known_failures.inc"],
+    cmd = "od -An -v -td1 $< | sed -E 's/-?[0-9]+/(char)&,/g' >$@",
+)
+
 # The command line.
 cc_library(
     name = "command",
@@ -199,6 +206,8 @@ cc_library(
         "arguments.c",
         "batch.c",
         "failures.c",
+        "known.c",
+        "known_failures.inc",
         "shrink.c",
         "tally.c",
     ],
@@ -206,6 +215,7 @@ cc_library(
         "arguments.h",
         "batch.h",
         "failures.h",
+        "known.h",
         "shrink.h",
         "tally.h",
     ],
@@ -264,6 +274,15 @@ sh_test(
 )
 
 sh_test(
+    name = "known_test",
+    size = "medium",
+    srcs = ["known_test.sh"],
+    args = ["$(location :sim_planted)"],
+    data = [":sim_planted"],
+    tags = ["harness"],
+)
+
+sh_test(
     name = "three_phase_test",
     size = "medium",
     srcs = ["three_phase_test.sh"],
@@ -298,9 +317,9 @@ sh_test(
     )
     for name, consensus, seeds, tags in [
         ("raft_test", "raft", "1..40", []),
-        ("raft_long_test", "raft", "41..280", ["long"]),
-        ("mixed_test", "mixed", "201..215", []),
-        ("mixed_long_test", "mixed", "216..430", ["long"]),
+        ("raft_long_test", "raft", "1..280", ["long"]),
+        ("mixed_test", "mixed", "1..15", []),
+        ("mixed_long_test", "mixed", "1..430", ["long"]),
     ]
 ]
 
@@ -329,7 +348,7 @@ sh_test(
     )
     for name, seeds, tags in [
         ("one_replica_test", "1..40", []),
-        ("one_replica_long_test", "41..140", ["long"]),
+        ("one_replica_long_test", "1..140", ["long"]),
     ]
 ]
 
@@ -379,12 +398,12 @@ sh_test(
     ],
 )
 
-# Large values on slow links. Some other seeds fail; docs/change/simulator.md says why.
+# Large values on slow links.
 sh_test(
     name = "bandwidth_test",
     size = "medium",
     srcs = [":sim"],
-    args = ["--bandwidth --consensus mixed --seeds 19..42"],
+    args = ["--bandwidth --consensus mixed --seeds 1..24"],
     tags = [
         "harness",
         "quick",
@@ -402,7 +421,7 @@ sh_test(
     )
     for name, options, tags in [
         ("long_test", "--collections --seeds 1..40", ["quick"]),
-        ("long_strings_test", "--seeds 41..55 --twice", []),
+        ("long_strings_test", "--seeds 1..15 --twice", []),
         ("long_recover_test", "--recover --seeds 1..15", []),
     ]
 ]
@@ -418,9 +437,9 @@ sh_test(
     )
     for name, options, tags in [
         ("history_test", "--seeds 1..40", []),
-        ("history_collections_test", "--collections --long --seeds 41..55", []),
-        ("history_recover_test", "--recover --seeds 56..60 --twice", []),
-        ("history_long_test", "--collections --seeds 61..260", ["long"]),
+        ("history_collections_test", "--collections --long --seeds 1..15", []),
+        ("history_recover_test", "--recover --seeds 1..5 --twice", []),
+        ("history_long_test", "--collections --seeds 1..260", ["long"]),
     ]
 ]
 
@@ -462,7 +481,7 @@ sh_test(
     )
     for name, seeds, tags in [
         ("twice_test", "1..10", []),
-        ("twice_long_test", "11..60", ["long"]),
+        ("twice_long_test", "1..60", ["long"]),
     ]
 ]
 

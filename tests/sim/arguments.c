@@ -23,7 +23,8 @@ static const char help[] =
     "  --replay FILE         the seeds with which lines of the file begin, and their options\n"
     "  --jobs J              J runs at once (1)\n"
     "  --twice               each seed twice; both runs must do the same, to the byte\n"
-    "  --keep-going          goes on after a failure, and counts the failures at the end\n"
+    "  --keep-going          a batch continues after a failure, and a run after one of efficiency\n"
+    "  --known-failures FILE replaces tests/sim/known_failures.txt\n"
     "protocols\n"
     "  --consensus NAME      paxos (the default), raft, or mixed: each group has one of the two\n"
     "  --commit NAME         2pc (the default), or 3pc, which some faults break\n"
@@ -121,8 +122,10 @@ static const struct option numbers[] = {
     {"--seconds", AT(narrowing.seconds), 1, SECONDS_MAX},
 };
 
-static const struct option texts[] = {
-    {"--replay", AT(replay), 0, 0}, {"--report", AT(report), 0, 0}, {"--sum", AT(sum), 0, 0}};
+static const struct option texts[] = {{"--replay", AT(replay), 0, 0},
+                                      {"--report", AT(report), 0, 0},
+                                      {"--sum", AT(sum), 0, 0},
+                                      {"--known-failures", AT(known), 0, 0}};
 
 /* read_option has a branch for each of these. */
 static const struct option others[] = {{.name = "--seed"},      {.name = "--seeds"},
@@ -207,8 +210,6 @@ static void check(const struct sim_arguments *arguments)
 {
     if (arguments->one && arguments->report != NULL)
         refuse("--report is of a batch: give it with --seeds or --minutes");
-    if (arguments->one && arguments->keep_going)
-        refuse("--keep-going is for a batch: give it with --seeds or --minutes");
     if (arguments->narrowing.zones && arguments->narrowing.recover)
         refuse("--zones and --recover are two scenarios: give one of them");
     if (arguments->narrowing.collections && arguments->narrowing.recover)
@@ -260,4 +261,15 @@ struct sim_arguments sim_arguments_read(int argc, char **argv)
     arguments.commit = commit == NULL || commit[0] == '\0' ? "unknown" : commit;
     check(&arguments);
     return arguments;
+}
+
+struct sim_arguments sim_arguments_read_line(char *line)
+{
+    enum { WORDS_MAX = 32 };
+    char *words[WORDS_MAX] = {NULL}, *rest;
+    int count = 1; /* The first word of a command line is the program. */
+    for (char *word = strtok_r(line, " \n", &rest); word != NULL && count < WORDS_MAX;
+         word = strtok_r(NULL, " \n", &rest))
+        words[count++] = word;
+    return sim_arguments_read(count, words);
 }

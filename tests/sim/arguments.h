@@ -16,6 +16,7 @@ struct sim_arguments {
     const char *replay;     /* A file with seeds. */
     const char *report;     /* The file to which the batch adds a line. */
     const char *sum;        /* A report to add up. */
+    const char *known;      /* Replaces the built-in list of known failures. */
     const char *commit;     /* From the environment. */
     struct sim_narrowing narrowing;
 };
@@ -23,5 +24,7 @@ struct sim_arguments {
 /* Reads the command line. After an error, or --help, it prints a text and ends the process with
  * status 2 or 0. */
 struct sim_arguments sim_arguments_read(int argc, char **argv);
+/* The same for options with blanks between them. The result points into `line`, which it changes. */
+struct sim_arguments sim_arguments_read_line(char *line);
 
 #endif /* TORC_TESTS_SIM_ARGUMENTS_H */

@@ -69,7 +69,7 @@ void bandwidth_done(void *context, void *call, uint32_t part, const struct route
         return;
     }
     if (outcome->type != ROUTER_ANSWERED && bandwidth_is_calm(&sim->options))
-        sim_fail(sim, "bandwidth", "a large request fails: %s",
+        sim_miss(sim, "bandwidth", "a large request fails: %s",
                  outcome->reason != NULL ? outcome->reason : torc_status_text(outcome->status));
     sim->bandwidth.answered += outcome->type == ROUTER_ANSWERED;
     *own = (struct sim_bandwidth_call){.at_us =

@@ -15,6 +15,7 @@
 
 #include "base/assert.h"
 #include "tests/sim/failures.h"
+#include "tests/sim/known.h"
 
 enum {
     BATCH_TEXT_SIZE = 4096,
@@ -63,12 +64,26 @@ static void catch_signals(void)
 }
 
 /* A run with few faults proves little. The drawing of options has to prevent that. */
-static void check_enough(const struct sim *sim)
+static void check_enough(struct sim *sim)
 {
     if (sim_kinds(sim) < SIM_KINDS_MIN)
-        sim_fail(sim, "coverage", "only %u kinds of fault happened", sim_kinds(sim));
+        sim_miss(sim, "coverage", "only %u kinds of fault happened", sim_kinds(sim));
     if (!sim->leader_changed)
-        sim_fail(sim, "coverage", "no leader changed");
+        sim_miss(sim, "coverage", "no leader changed");
+}
+
+static void conclude_misses(const struct sim *sim)
+{
+    unsigned long long seed = sim->options.seed;
+    if (sim->has_missed_known)
+        printf("KNOWN: seed %llu: %s fails, as listed\n", seed, sim->known_checker);
+    else if (sim->known_checker != NULL)
+        printf("STALE: seed %llu passes %s: remove it from tests/sim/known_failures.txt\n", seed,
+               sim->known_checker);
+    if (!sim->has_missed)
+        return;
+    fprintf(stderr, "the run has ended; apart from efficiency, all other checkers have passed\n");
+    exit(1);
 }
 
 uint64_t sim_batch_run(const struct sim_arguments *arguments, uint64_t seed,
@@ -88,9 +103,12 @@ uint64_t sim_batch_run(const struct sim_arguments *arguments, uint64_t seed,
     sim_init(&sim, &options, &tally->coverage, tally->figures);
     sim.trace = arguments->trace;
     sim.commit = arguments->commit;
+    sim.keeps_going = arguments->keep_going;
+    sim.known_checker = sim_known_checker(&arguments->narrowing, seed);
     uint64_t hash = sim_run(&sim);
     if (!sim_narrowing_any(&arguments->narrowing))
         check_enough(&sim);
+    conclude_misses(&sim);
     sim_tally_run(tally, sim.now_us, tally->coverage.answered - answered);
     sim_fini(&sim);
     running = NULL;
@@ -228,7 +246,8 @@ static struct worker *wait_all(const struct sim_arguments *arguments, struct sha
         if (WIFEXITED(worker->status) && WEXITSTATUS(worker->status) == 0) {
             left--;
         } else if (arguments->keep_going) {
-            sim_failures_add(failures, worker->seed, worker->errors, stderr);
+            sim_failures_add(failures, worker->seed,
+                             WIFSIGNALED(worker->status) ? NULL : worker->errors, stderr);
             fclose(worker->errors);
             start(arguments, shared, worker);
         } else {
@@ -327,7 +346,9 @@ static void print_outcome(const struct sim_arguments *arguments, const struct si
     if (tally->failed == 0)
         printf("passed\n");
     else
-        printf("ran, and %llu failed\n", (unsigned long long)tally->failed);
+        printf("ran, and %llu failed: %u of safety, %u of liveness, %u of efficiency\n",
+               (unsigned long long)tally->failed, failures->by_class[FAILURE_SAFETY],
+               failures->by_class[FAILURE_LIVENESS], failures->by_class[FAILURE_EFFICIENCY]);
 }
 
 /* Prints the results. Returns the exit status. */
@@ -372,15 +393,8 @@ int sim_batch_main(const struct sim_arguments *arguments)
 static void replay_seed(struct sim_arguments arguments, uint64_t seed, char *options,
                         struct sim_tally *tally)
 {
-    enum { WORDS_MAX = 32 };
-    char *words[WORDS_MAX] = {NULL}, *rest;
-    int count = 1; /* The first word of a command line is the program. */
-    if (strncmp(options, " --", strlen(" --")) == 0) {
-        for (char *word = strtok_r(options, " \n", &rest); word != NULL && count < WORDS_MAX;
-             word = strtok_r(NULL, " \n", &rest))
-            words[count++] = word;
-        arguments.narrowing = sim_arguments_read(count, words).narrowing;
-    }
+    if (strncmp(options, " --", strlen(" --")) == 0)
+        arguments.narrowing = sim_arguments_read_line(options).narrowing;
     run_checked(&arguments, seed, tally);
 }
 

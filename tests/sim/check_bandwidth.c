@@ -64,7 +64,7 @@ void check_bandwidth_elections(struct sim *sim)
             uint64_t count = counters == NULL ? 0 : election_count(sim, counters);
             if (count > bandwidth->elections[i][g] && !has_reason &&
                 cluster_map_find_group(moves_map(sim), g) != NULL)
-                sim_fail(sim, "bandwidth",
+                sim_miss(sim, "bandwidth",
                          "group %u: node %u holds an election, although all leaders live", g,
                          i + 1);
             bandwidth->elections[i][g] = count;
@@ -78,16 +78,16 @@ void check_bandwidth(struct sim *sim)
     uint64_t committed = sim->ledger->decided_size, followers = sim->options.replicas - 1;
     uint64_t more = sim->options.switch_us == 0 ? 0 : SHARED_QUEUE_PERCENT;
     if (bandwidth->answered == 0)
-        sim_fail(sim, "bandwidth", "no large request was answered");
+        sim_miss(sim, "bandwidth", "no large request was answered");
     if (bandwidth->entries_size >
         followers * (committed * (100 + ENTRIES_PERCENT + more) / 100 + SPARE_SIZE))
-        sim_fail(sim, "bandwidth",
+        sim_miss(sim, "bandwidth",
                  "%llu followers have got %llu bytes of entries for %llu committed ones",
                  (unsigned long long)followers, (unsigned long long)bandwidth->entries_size,
                  (unsigned long long)committed);
     for (enum wire_type type = WIRE_TYPE_REQUEST; type < WIRE_TYPE_BEACON; type++) {
         if (bandwidth->repeated_size[type] > committed * (OTHERS_PERCENT + more) / 100 + SPARE_SIZE)
-            sim_fail(sim, "bandwidth",
+            sim_miss(sim, "bandwidth",
                      "%llu bytes of %s messages came again, for %llu committed ones",
                      (unsigned long long)bandwidth->repeated_size[type], wire_type_name(type),
                      (unsigned long long)committed);

@@ -21,10 +21,10 @@ void check_idle(struct sim *sim, struct sim_host *host, const struct shard_node_
     host->idle_steps = steps;
     host->idle_turns = idle ? host->idle_turns + 1 : 0;
     if (host->idle_turns > IDLE_TURNS_MAX)
-        sim_fail(sim, "idle", "node %u wakes %u times in a row and does nothing", host->id,
+        sim_miss(sim, "idle", "node %u wakes %u times in a row and does nothing", host->id,
                  host->idle_turns);
     if (shard_node_is_held_up(host->node))
-        sim_fail(sim, "idle",
+        sim_miss(sim, "idle",
                  "node %u: a transaction waits for room in the log, although there is some",
                  host->id);
 }

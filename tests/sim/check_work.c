@@ -22,10 +22,10 @@ static struct {
 /* Fails before the allocation, which might end the process without a report. */
 static void *resize(void *context, void *old, size_t old_size, size_t size)
 {
-    const struct sim *sim = context;
+    struct sim *sim = context;
     meter.grown += (int64_t)size - (int64_t)old_size;
     if (meter.host != NULL && meter.grown > TURN_MEMORY_MAX)
-        sim_fail(sim, "work", "node %u takes %lld bytes of memory in one turn", meter.host->id,
+        sim_miss(sim, "work", "node %u takes %lld bytes of memory in one turn", meter.host->id,
                  (long long)meter.grown);
     return sim->allocator->resize(sim->allocator->context, old, old_size, size);
 }
@@ -53,7 +53,7 @@ void check_work(struct sim *sim, const struct sim_host *host, const struct shard
         if (!shard_node_machine_info(host->node, g, &info))
             continue;
         if (info.counters.entry_work_most >= 2 * work_max)
-            sim_fail(sim, "work",
+            sim_miss(sim, "work",
                      "group %u: node %u runs a request in an entry that has cost %llu bytes; the "
                      "limit is twice %llu",
                      g, host->id, (unsigned long long)info.counters.entry_work_most,
@@ -61,7 +61,7 @@ void check_work(struct sim *sim, const struct sim_host *host, const struct shard
     }
     sim->coverage->turns_full += ready->work >= work_max;
     if (ready->work >= work_max + last)
-        sim_fail(sim, "work",
+        sim_miss(sim, "work",
                  "a turn of node %u costs %llu bytes, and its last step %llu; the limit is %llu",
                  host->id, (unsigned long long)ready->work, (unsigned long long)last,
                  (unsigned long long)work_max);

@@ -18,7 +18,7 @@ fail() {
 refuses() {
     local text=$1 said status=0
     shift
-    said=$("$sim" "$@" 2>&1) || status=$?
+    said=$("$sim" "$@" 2>&1 >/dev/null) || status=$?
     [[ $status == 2 && $said == *"$text"* && $(wc -l <<<"$said") == 1 ]] || fail "sim $*: $status: $said"
 }
 
@@ -41,7 +41,6 @@ refuses "--trace shows one run" --trace
 refuses "needs at least as many nodes" --nodes 3 --replicas 5
 refuses "No such file" --sum "$work/none"
 refuses "give one of them" --seed 7 --seeds 1..5
-refuses "--keep-going is for a batch" --seed 7 --keep-going
 refuses "--report is of a batch" --seed 7 --report "$work/report"
 refuses "--faults takes none, all, or names" --faults ""
 refuses "--report $work/none/report: No such file" --seeds 1..2 --report "$work/none/report"

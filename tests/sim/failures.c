@@ -6,6 +6,17 @@
 
 enum { FAILURES_LINE_SIZE = 4096 };
 
+enum sim_failure_class sim_failure_class_of(const char *text)
+{
+    char word[FAILURES_TEXT_SIZE];
+    snprintf(word, sizeof(word), " %.*s ", (int)strcspn(text, ":"), text);
+    if (strstr(" bandwidth coverage idle work ", word) != NULL)
+        return FAILURE_EFFICIENCY;
+    if (strstr(" bounds liveness progress time ", word) != NULL)
+        return FAILURE_LIVENESS;
+    return FAILURE_SAFETY;
+}
+
 /* Replaces each number by one '#'. */
 static void strip_numbers(const char *text, char ret_text[FAILURES_TEXT_SIZE])
 {
@@ -39,15 +50,13 @@ static void count(struct sim_failures *failures, uint64_t seed, const char *text
 void sim_failures_add(struct sim_failures *failures, uint64_t seed, FILE *errors, FILE *out)
 {
     char line[FAILURES_LINE_SIZE], text[FAILURES_TEXT_SIZE];
-    const char *sentence = NULL;
-    rewind(errors);
-    while (sentence == NULL && fgets(line, sizeof(line), errors) != NULL) {
-        if (strncmp(line, "FAILED: seed ", strlen("FAILED: seed ")) == 0)
-            sentence = strstr(line + strlen("FAILED: seed "), ": ");
-    }
-    sentence = sentence == NULL ? "its process was killed" : sentence + 2;
-    fprintf(out, "FAILED: seed %llu: %.*s\n", (unsigned long long)seed,
-            (int)strcspn(sentence, "\n"), sentence);
+    char sentence[FAILURES_LINE_SIZE] = "its process was killed";
+    if (errors != NULL)
+        rewind(errors);
+    while (errors != NULL && fgets(line, sizeof(line), errors) != NULL)
+        (void)sscanf(line, "FAILED: seed %*[0-9]: %4095[^\n]", sentence);
+    failures->by_class[sim_failure_class_of(sentence)]++;
+    fprintf(out, "FAILED: seed %llu: %s\n", (unsigned long long)seed, sentence);
     fflush(out);
     strip_numbers(sentence, text);
     count(failures, seed, text);

@@ -7,6 +7,7 @@
 #include "base/mutant.h"
 #include "paxos/mutant.h"
 #include "tests/sim/batch.h"
+#include "tests/sim/known.h"
 #include "tests/sim/shrink.h"
 
 /* In the test build, switches on the planted bug that TORC_MUTANT names. */
@@ -43,6 +44,7 @@ static int run(const struct sim_arguments *arguments)
 int main(int argc, char **argv)
 {
     struct sim_arguments arguments = sim_arguments_read(argc, argv);
+    sim_known_load(arguments.known);
     plant();
     int status = run(&arguments);
     if (fflush(stdout) == 0 && ferror(stdout) == 0)

@@ -35,10 +35,10 @@ static bool fails(const struct sim_arguments *arguments, char checker[SHRINK_CHE
     int status;
     TORC_ASSERT(waitpid(child, &status, 0) == child);
     char line[512];
-    bool found = false;
+    bool found = false; /* With --keep-going, the last failure is the gravest. */
     rewind(errors);
-    while (!found && fgets(line, sizeof(line), errors) != NULL)
-        found = sscanf(line, "FAILED: seed %*u: %31[a-z]:", checker) == 1;
+    while (fgets(line, sizeof(line), errors) != NULL)
+        found |= sscanf(line, "FAILED: seed %*u: %31[a-z]:", checker) == 1;
     fclose(errors);
     return found && !(WIFEXITED(status) && WEXITSTATUS(status) == 0);
 }

@@ -153,6 +153,9 @@ struct sim {
     struct sim_trace last[SIM_TRACE_MAX];
     uint64_t trace_count;
     const char *commit; /* The commit of the program. */
+    /* See sim_miss. */
+    const char *known_checker; /* From the list of known failures, or NULL. */
+    bool keeps_going, has_missed, has_missed_known;
 };
 
 /* Creates the cluster's nodes, routers and clients, and schedules their first events. */
@@ -167,6 +170,10 @@ void sim_fini(struct sim *sim);
  * Then ends the process with status 1. */
 __attribute__((format(printf, 3, 4))) _Noreturn void
 sim_fail(const struct sim *sim, const char *checker, const char *format, ...);
+/* The same for a bound of efficiency. It returns if the failure is a known one, and with --keep-going, so that
+ * the checkers of safety see the rest of the run. */
+__attribute__((format(printf, 3, 4))) void sim_miss(struct sim *sim, const char *checker,
+                                                    const char *format, ...);
 
 /* Every random decision of a run after its options. Both limits are included. */
 uint64_t sim_draw(struct sim *sim, uint64_t min, uint64_t max);

@@ -22,13 +22,11 @@ enum {
     WORLD_MOVE_US = 1000000,     /* How long one vnode may take to move, at rest. */
 };
 
-_Noreturn void sim_fail(const struct sim *sim, const char *checker, const char *format, ...)
+__attribute__((format(printf, 3, 0))) static void
+print_failure(const struct sim *sim, const char *checker, const char *format, va_list arguments)
 {
     static char text[WORLD_SENTENCE_SIZE];
-    va_list arguments;
-    va_start(arguments, format);
     vsnprintf(text, sizeof(text), format, arguments);
-    va_end(arguments);
     fflush(stdout);
     fprintf(stderr, "FAILED: seed %llu: %s: %s (at %llu us)\n",
             (unsigned long long)sim->options.seed, checker, text, (unsigned long long)sim->now_us);
@@ -38,8 +36,31 @@ _Noreturn void sim_fail(const struct sim *sim, const char *checker, const char *
     fprintf(stderr, "commit %s; replay: ./dev sim --seed %llu", sim->commit,
             (unsigned long long)sim->options.seed);
     sim_narrowing_print(&sim->options.narrowing, stderr);
-    fprintf(stderr, " --trace\n");
+    fprintf(stderr, "%s --trace\n", sim->has_missed ? " --keep-going" : "");
+}
+
+_Noreturn void sim_fail(const struct sim *sim, const char *checker, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    print_failure(sim, checker, format, arguments);
+    va_end(arguments);
     exit(1);
+}
+
+void sim_miss(struct sim *sim, const char *checker, const char *format, ...)
+{
+    bool is_known = sim->known_checker != NULL && strcmp(checker, sim->known_checker) == 0;
+    sim->has_missed_known |= is_known;
+    if (is_known || sim->has_missed)
+        return;
+    va_list arguments;
+    va_start(arguments, format);
+    print_failure(sim, checker, format, arguments);
+    va_end(arguments);
+    if (!sim->keeps_going)
+        exit(1);
+    sim->has_missed = true;
 }
 
 uint64_t sim_draw(struct sim *sim, uint64_t min, uint64_t max)

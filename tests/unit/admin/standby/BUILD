@@ -57,7 +57,7 @@ torc_program_test(
     size = "large",
     srcs = ["faults_test.c"],
     args = [
-        "1000",
+        "1",
         "1000",
     ],
     tags = [

@@ -3,6 +3,7 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "base/hash.h"
 #include "base/number.h"
 #include "tests/lib/test_body.h"
 #include "tests/unit/collection/stored.h"
@@ -107,4 +108,25 @@ TEST_BODY(elements, a_scan_meets_each_lasting_element_once, set_up, tear_down)
     cr_assert_gt(steps, NAMES / 20);
     for (int i = 0; i < NAMES; i++)
         cr_assert_eq(counts[i], 1);
+}
+
+static void twin_count(void *context, struct collection_element element)
+{
+    *(int *)context += element.name.data[0] == 's';
+}
+
+/* A cursor is a hash. If a step ended between the two names, the next one would begin with the first again. */
+TEST_BODY(elements, a_scan_passes_two_names_with_the_same_hash, set_up, tear_down)
+{
+    int twins = 0;
+    uint64_t cursor = 0;
+    cr_assert_eq(base_hash(base_bytes_text("s2935628")) >> 24,
+                 base_hash(base_bytes_text("s471974")) >> 24);
+    stored_run(&stored, "SADD a 0..599:# s2935628 s471974");
+    struct collection *set = stored_open(&stored, 'a');
+    do {
+        cursor = collection_elements_scan(set, cursor, 1, twin_count, &twins);
+        cr_assert_leq(twins, 2, "the scan repeats a name");
+    } while (cursor != 0);
+    cr_assert_eq(twins, 2);
 }

@@ -10,7 +10,7 @@
 #include "paxos/mutant.h"
 #include "tests/unit/paxos/rig.h"
 
-/* With PAXOS_MUTANT_NONE there is no second run. */
+/* There is no second run with PAXOS_MUTANT_NONE, or if the environment has switched a bug on. */
 static inline void rule_run(enum consensus_protocol protocol, bool (*holds)(struct rig *rig),
                             enum paxos_mutant mutant)
 {
@@ -18,9 +18,9 @@ static inline void rule_run(enum consensus_protocol protocol, bool (*holds)(stru
     const char *name = consensus_protocol_type(protocol)->name;
     rig_init(&rig);
     rig.protocol = protocol;
-    cr_assert(holds(&rig), "%s: the rule does not hold", name);
+    cr_expect(holds(&rig), "%s: the rule does not hold", name);
     rig_fini(&rig);
-    if (mutant == PAXOS_MUTANT_NONE)
+    if (mutant == PAXOS_MUTANT_NONE || paxos_mutant != PAXOS_MUTANT_NONE)
         return;
     paxos_mutant = mutant;
     rig_init(&rig);

@@ -97,6 +97,7 @@ cc_library(
     )
     for name in [
         "courier/claims_test",
+        "courier/group_test",
         "courier/linger_test",
         "courier/outbox_test",
         "courier/reports_test",
@@ -206,6 +207,7 @@ cc_library(
     )
     for name in [
         "connection/waits_test",
+        "courier/split_read_test",
         "courier/waits_test",
     ]
 ]

@@ -91,8 +91,15 @@ void with_shard_write(struct wire_op op)
     reply.answer_count = reports_append(NULL, &answers);
     reply.group = reply.leader_node = 1;
     reply.clock = reply.stamp = fixture->stamp;
+    struct base_builder overtaken = base_builder_empty(fixture->allocator);
+    if (with_shard.reports_overtake) {
+        base_builder_append(&overtaken, base_builder_bytes(&mail));
+        mail.size = 0;
+    }
     if (reply.answer_count > 0)
         post(WIRE_TYPE_REPLY, &reply.base, base_builder_bytes(&answers));
+    base_builder_append(&mail, base_builder_bytes(&overtaken));
+    base_builder_fini(&overtaken);
     base_builder_fini(&answers);
 }
 
@@ -114,9 +121,11 @@ static uint32_t request_answer(const struct wire_request *request, struct base_b
         fixture_write(fixture);
         count = reports_append(NULL, answers);
     } else {
+        bool is_stale = with_shard.follower != NULL && (request->flags & WIRE_REQUEST_STALE) != 0;
+        const struct fixture *state = is_stale ? with_shard.follower : fixture;
         with_shard.reads++;
         cr_assert_eq(
-            shard_machine_read(fixture->machine, request, fixture->stamp, NULL, fixture->outcomes),
+            shard_machine_read(state->machine, request, state->stamp, NULL, fixture->outcomes),
             TORC_OK);
     }
     for (size_t cursor = 0; shard_outcomes_next(fixture->outcomes, &cursor, &outcome); count++) {

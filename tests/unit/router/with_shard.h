@@ -18,8 +18,10 @@ struct with_shard {
     struct fixture fixture;
     struct router *router;
     bool loses_wakes, loses_reports;
-    bool holds_answers; /* Turns deliver nothing from the shard while this is set. */
-    bool holds_steps;   /* If not, the shard finishes stages as soon as they have ended. */
+    bool reports_overtake;    /* The report of with_shard_write arrives before earlier answers. */
+    struct fixture *follower; /* If not NULL, this state answers the stale reads. */
+    bool holds_answers;       /* Turns deliver nothing from the shard while this is set. */
+    bool holds_steps;         /* If not, the shard finishes stages as soon as they have ended. */
     void (*before_write)(const struct wire_request *request); /* May be NULL. */
     unsigned reads, writes;                                   /* Requests since the last command. */
     unsigned rounds; /* Turns since then in which the router has sent anything. */

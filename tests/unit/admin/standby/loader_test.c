@@ -247,6 +247,18 @@ Test(standby_loader, promotion_refuses_a_source_whose_clock_is_far_ahead)
     cr_assert_eq(world->map.settings.mark, WIRE_MARK_STANDBY);
 }
 
+/* A new collection takes its id from the shard's clock, and the loaded ones have theirs from the source's. */
+Test(standby_loader, promotion_waits_until_the_clocks_have_passed_the_source)
+{
+    source_work(source, 10, trio_wall_ms(world->trio) + 5000);
+    (void)source_record(source, 0, 0);
+    expect_newest();
+    cr_assert_eq(admin_loader_open(world->loader), ADMIN_LOADER_OK);
+    cr_assert_gt(world->standby->clock, fixture_info(&source->fixture).clock,
+                 "the standby can reuse an id of the source");
+    world_check_use(world);
+}
+
 Test(standby_loader, a_cluster_that_was_open_has_no_position)
 {
     cr_assert_eq(admin_loader_open(world->loader), ADMIN_LOADER_OK);

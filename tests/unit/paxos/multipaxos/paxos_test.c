@@ -150,6 +150,37 @@ RULE(rule_3_adopts_what_may_be_chosen, ADOPTS_NOTHING)
     return rig_sent_entry(rig, PAXOS_ACCEPT, 2)->value == other.value;
 }
 
+/* The slot behind those that a voter reports as chosen is open, so the highest ballot wins there. */
+RULE(rule_3_only_reported_slots_count_as_chosen, PROMISE_ONE_TOO_FAR)
+{
+    struct consensus_entry own = rig_entry(rig, 1, high, "may be chosen");
+    struct consensus_entry other = rig_entry(rig, 1, low, "outdated");
+    lead_with_reports(rig, &own, &other, 0);
+    return rig_sent_entry(rig, PAXOS_ACCEPT, 2)->value == own.value;
+}
+
+/* A value in the last part of a promise may be chosen too, so the barrier must not take its slot. */
+RULE(rule_3_adopts_all_parts_of_a_promise, PROMISE_PART_COUNTS)
+{
+    struct consensus_entry parts[] = {rig_entry(rig, 1, low, "a"), rig_entry(rig, 2, low, "b")};
+    rig_start(rig, &(struct consensus_boot){.generation = high});
+    struct base_generation ballot = rig_stand(rig);
+    for (uint64_t slot = 1; slot <= 2; slot++)
+        rig_receive(rig, 2,
+                    (struct consensus_message){.type = PAXOS_PROMISE,
+                                               .generation = ballot,
+                                               .first = slot,
+                                               .last = slot,
+                                               .entries = &parts[slot - 1],
+                                               .entry_count = 1,
+                                               .flags = slot == 2 ? PAXOS_END : 0});
+    for (uint32_t i = 0; i < rig->record_count; i++) {
+        if (rig->records[i].kind == CONSENSUS_RECORD_ENTRY && rig->records[i].entry.slot == 2)
+            return rig->records[i].entry.value == parts[1].value;
+    }
+    return false;
+}
+
 /* A value reported as chosen wins over values with higher ballots. */
 Test(paxos, rule_3_chosen_is_above_every_ballot)
 {

@@ -287,6 +287,31 @@ RULE(rule_7_lease_ends_with_the_transfer, LEASE_SURVIVES_TRANSFER)
     return !held && !consensus_lease_holds(rig->machine, rig->now_ms);
 }
 
+/* The TRANSFER of a handover that has timed out may still arrive, and voters then elect its target at
+ * once. So the leader continues without a lease. */
+RULE(rule_7_no_lease_after_a_failed_transfer, LEASE_BACK_AFTER_TRANSFER)
+{
+    rig->config.lease_ms = 50;
+    rig_start(rig, NULL);
+    struct base_generation generation = rig_serve(rig);
+    rig_confirm(rig, 2, generation, 1);
+    cr_assert_eq(rig_step(rig, (struct consensus_event){.type = CONSENSUS_TRANSFER}), TORC_OK);
+    rig_turn(rig);
+    rig_receive(rig, 2,
+                (struct consensus_message){.type = REPLICA_HEARTBEAT_REPLY,
+                                           .generation = generation,
+                                           .echo = 2,
+                                           .round = rig->now_ms,
+                                           .decided = 1});
+    cr_assert_not_null(rig_sent(rig, REPLICA_TRANSFER, 2));
+    for (int beat = 0; beat < 20 && rig_info(rig).transferring; beat++) {
+        rig_tick(rig, RIG_HEARTBEAT_MS);
+        rig_confirm(rig, 3, generation, rig_sent(rig, REPLICA_HEARTBEAT, 3)->round);
+    }
+    cr_assert(rig_info(rig).serving && !rig_info(rig).transferring);
+    return !consensus_lease_holds(rig->machine, rig->now_ms);
+}
+
 /* When the clock stood still, the lease ends. Only a round that is sent later gives a new one. */
 RULE(rule_7_lease_ends_when_the_clock_stood, LEASE_KEPT_OVER_STOP)
 {

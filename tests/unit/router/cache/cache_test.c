@@ -14,6 +14,15 @@ static void begin(void)
     with_shard_wait(0);
 }
 
+/* Takes small steps with reads, so that the router keeps its subscription. */
+static void pass_the_bound(void)
+{
+    for (int i = 0; i < 10; i++) {
+        with_shard_wait(20);
+        with_shard_expect(1, "GET none|", "$-1|");
+    }
+}
+
 #define TEST(name) TEST_BODY(cache, name, begin, with_shard_end)
 
 TEST(an_unchanged_key_is_read_once)
@@ -57,6 +66,31 @@ TEST(a_read_joins_only_a_miss_within_its_bound)
     with_shard.holds_answers = false;
     with_shard_expect(2, "", "$1|1|");
     with_shard_expect(3, "", "$1|2|");
+}
+
+/* No further report would remove the old value. */
+TEST(an_answer_that_a_report_has_overtaken_is_not_kept)
+{
+    with_shard.holds_answers = with_shard.reports_overtake = true;
+    with_shard_expect(1, "GET k|", "");
+    with_shard_write(op_put("k", "2"));
+    with_shard.holds_answers = false;
+    with_shard_expect(1, "", "$1|1|");
+    pass_the_bound();
+    with_shard_expect(2, "GET k|", "$1|2|");
+}
+
+TEST(the_answer_of_a_follower_that_is_behind_the_reports_is_not_used)
+{
+    static struct fixture follower;
+    fixture_init(&follower);
+    fixture_do_op(&follower, op_put("k", "1"));
+    with_shard.follower = &follower;
+    with_shard_wait(20);
+    with_shard_write(op_put("k", "2"));
+    pass_the_bound();
+    with_shard_expect(1, "GET k|", "$1|2|");
+    fixture_fini(&follower);
 }
 
 /* The second answer is of a linearizable read. */

@@ -262,6 +262,81 @@ Test(moves, a_vnode_moves)
     world_end(&world);
 }
 
+static void run_until(struct world *world, uint32_t id, uint32_t vnode, enum move_state state)
+{
+    for (int ms = 0; log_of(world, id, vnode)->state != state; ms++) {
+        cr_assert_lt(ms, 5000, "the move does not continue");
+        run(world, 1);
+    }
+}
+
+/* A client writes the key in every step up to the seal, so only a final chunk can bring the last value. */
+Test(moves, the_last_write_before_the_seal_arrives)
+{
+    static struct world world;
+    uint32_t vnode = vnode_of("k");
+    char value[16] = "";
+    world_begin(&world);
+    order(&world, vnode, B, 2);
+    for (int i = 0; log_of(&world, A, vnode)->state == MOVE_OWNED; i++) {
+        cr_assert_lt(i, 5000);
+        snprintf(value, sizeof(value), "%d", i);
+        fixture_do_op(&group_of(&world, A)->fixture, op_put("k", value));
+        run(&world, 1);
+    }
+    run_until(&world, B, vnode, MOVE_OWNED);
+    cr_assert(bytes_are(fixture_do_op(&group_of(&world, B)->fixture, op_get("k")).bytes, value),
+              "a write is lost");
+    world_end(&world);
+}
+
+/* B has activated the copy of A's second leader when its refusal of the first leader's copy arrives. */
+Test(moves, a_late_refusal_of_an_earlier_copy_makes_no_second_owner)
+{
+    static struct world world;
+    struct group *from = group_of(&world, A);
+    world_begin(&world);
+    order(&world, 3, B, 2);
+    run_until(&world, B, 3, MOVE_RECEIVING);
+    const struct move_message refusal = {.from = B,
+                                         .to = A,
+                                         .vnode = 3,
+                                         .copy = log_of(&world, B, 3)->copy,
+                                         .is_answer = true,
+                                         .answer = MOVE_ANSWER_REFUSED};
+    from->deaf = true;
+    run(&world, 5);
+    lead(&world, from);
+    from->deaf = false;
+    run_until(&world, B, 3, MOVE_OWNED);
+    cr_assert_eq(shard_moves_receive(from->moves, &refusal), TORC_OK);
+    run(&world, 5);
+    cr_assert_neq(log_of(&world, A, 3)->state, MOVE_OWNED, "the vnode has two owners");
+    world_end(&world);
+}
+
+/* The second copy does not name the key, so B must first delete the rows of the first copy. */
+Test(moves, a_key_that_is_deleted_between_two_copies_stays_deleted)
+{
+    static struct world world;
+    struct group *from = group_of(&world, A), *to = group_of(&world, B);
+    uint32_t vnode = vnode_of("k");
+    world_begin(&world);
+    fixture_do_op(&from->fixture, op_put("k", "deleted"));
+    order(&world, vnode, B, 2);
+    for (int ms = 0; fixture_space_count(&to->fixture, 'd') == 0; ms++) {
+        cr_assert_lt(ms, 5000);
+        run(&world, 1);
+    }
+    lead(&world, from);
+    fixture_do_op(&from->fixture,
+                  (struct wire_op){.type = WIRE_OP_DELETE, .key = base_bytes_text("k")});
+    run_until(&world, B, vnode, MOVE_OWNED);
+    cr_assert_eq(fixture_do_op(&to->fixture, op_get("k")).kind, WIRE_RESULT_NIL,
+                 "the deleted key is back");
+    world_end(&world);
+}
+
 /* The mover splits rows into chunks of the configured size. */
 Test(moves, small_chunks)
 {

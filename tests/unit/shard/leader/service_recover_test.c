@@ -157,3 +157,22 @@ Test(service_recover, lost_vnodes_are_deleted_after_the_hold)
     cr_assert(shard_machine_is_unused(machine));
     bench_end(bench);
 }
+
+/* A mover would delete the rows of the vnodes that the first run has taken from the shard. */
+Test(service_recover, a_later_run_finds_the_rows_of_lost_vnodes)
+{
+    static const uint8_t none_won[1 << VNODE_BITS];
+    const struct shard_settlement loses = {.shares = {none_won, sizeof(none_won)}};
+    struct bench *bench = begin();
+    const char *text;
+    add(bench, put("k", "v"));
+    send(bench);
+    take_step_3(bench);
+    cr_assert_eq(shard_service_settle(bench->service, &loses, &text), TORC_BUSY);
+    rig_run(&bench->rig, 10);
+    held_for = NUMBER + 1;
+    rig_run(&bench->rig, 5000);
+    cr_assert_not(shard_machine_is_unused(shard_service_machine(bench->service)),
+                  "the rows are deleted");
+    bench_end(bench);
+}

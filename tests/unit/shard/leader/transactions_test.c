@@ -3,6 +3,7 @@
 #include <criterion/criterion.h>
 
 #include "base/hlc.h"
+#include "base/key.h"
 #include "ring/token.h"
 #include "tests/lib/machine_fixture.h"
 
@@ -289,7 +290,7 @@ static void expect(struct world *world, uint32_t group, unsigned which, const ch
     if (value == NULL)
         cr_assert_eq(result.kind, WIRE_RESULT_NIL);
     else
-        cr_assert(bytes_are(result.bytes, value));
+        cr_assert(bytes_are(result.bytes, value), "group %u lacks the value %s", group, value);
 }
 
 /* ---- Tests ---- */
@@ -321,6 +322,43 @@ Test(txns, a_request_of_two_groups)
     struct base_bytes groups;
     cr_assert_not(shard_machine_unfinished(home->fixture.machine, 0, &attempt, &groups));
     cr_assert_eq(shard_transactions_wake_at(home->txns), BASE_NEVER);
+    world_end(&world);
+}
+
+/* Swaps the databases 0 and 1 in all vnodes of the group. */
+static void swap_databases(struct world *world, uint32_t id)
+{
+    enum { VNODES = 1 << (FIXTURE_VNODE_BITS - 1) };
+    uint8_t keys[VNODES][BASE_KEY_TABLE_SIZE];
+    struct wire_op ops[VNODES];
+    for (uint64_t i = 0; i < VNODES; i++) {
+        uint64_t token = ((id - 1) * VNODES + i) << (64 - FIXTURE_VNODE_BITS);
+        ops[i] = (struct wire_op){
+            .type = WIRE_OP_SWAP, .b = 1, .key = base_key_table_write(keys[i], token)};
+    }
+    cr_assert_eq(fixture_do(&group_of(world, id)->fixture, ops, VNODES).status, WIRE_DONE);
+}
+
+/* A prepares its part before the swap, and B after it. Both keys must end in the same database. */
+Test(txns, a_swap_between_the_parts_splits_no_transaction)
+{
+    static struct world world;
+    world_begin(&world);
+    struct wire_op ops[] = {put(A, 1, "1"), put(B, 1, "2")};
+    world.number = 100; /* Above the numbers that the fixtures give to the swaps. */
+    group_of(&world, B)->deaf = true;
+    ask(&world, ops, 2);
+    run(&world, 5);
+    swap_databases(&world, A);
+    swap_databases(&world, B);
+    group_of(&world, B)->deaf = false;
+    run(&world, ASK_MS);
+    if (group_of(&world, A)->status == WIRE_BUSY) { /* The router sends the request again. */
+        cr_assert_eq(ask_as(&world, world.number, ops, 2, 5000), TORC_OK);
+        run(&world, 20);
+    }
+    expect(&world, B, 1, "2");
+    expect(&world, A, 1, "1");
     world_end(&world);
 }
 

@@ -31,6 +31,38 @@ TEST(a_wait_ends_at_its_time)
     with_shard_expect(1, "", "*-1|");
 }
 
+/* A null would tell the client that the list was empty. */
+TEST(a_pop_that_reaches_no_shard_is_an_error)
+{
+    with_shard_expect(0, "RPUSH k a|", ":1|");
+    with_shard.holds_answers = true;
+    with_shard_expect(0, "GET other|", "");
+    with_shard_wait(10000); /* The router no longer knows a leader. */
+    with_shard_expect(1, "BLPOP k 1|", "");
+    with_shard_wait(10000);
+    with_shard_wait(10);
+    with_shard_expect(1, "", "-TIMEOUT nothing was done...");
+}
+
+static void hold_the_second_write(const struct wire_request *request)
+{
+    (void)request;
+    with_shard.holds_answers |= with_shard.writes == 2;
+}
+
+/* The shard has removed the element, so a null would lose it. */
+TEST(a_pop_under_way_outlasts_the_timeout)
+{
+    with_shard_expect(1, "BLPOP k 0.01|", "");
+    with_shard.before_write = hold_the_second_write;
+    with_shard_expect(0, "RPUSH k a|", ":1|");
+    with_shard_wait(20);
+    with_shard_expect(1, "", "");
+    with_shard.holds_answers = false;
+    with_shard_expect(0, "LLEN k|", ":0|");
+    with_shard_expect(1, "", "*2|$1|k|$1|a|");
+}
+
 TEST(a_lost_wake_costs_a_second)
 {
     with_shard.loses_wakes = true;

@@ -33,3 +33,34 @@ TEST(a_second_run_reads_the_keys_of_the_first_together)
     cr_assert_eq(with_shard.rounds, 2);
     with_shard_expect(0, "GET a|", "$1|1|");
 }
+
+/* Both transactions share a batch, so no shard sees the write of the first before the second runs. */
+TEST(a_write_in_the_same_batch_breaks_a_watch)
+{
+    static const char take[] = "MULTI|EVAL \"return redis.call('DECR', KEYS[1])\" 1 stock|EXEC|";
+    with_shard_expect(0, "SET stock 1|WATCH stock|", "+OK|+OK|");
+    with_shard_expect(1, "WATCH stock|", "+OK|");
+    with_shard_send(0, take);
+    with_shard_send(1, take);
+    with_shard_wait(0);
+    with_shard_expect(2, "GET stock|", "$1|0|");
+    with_shard_expect(1, "", "+OK|+QUEUED|*-1|");
+}
+
+static void hold_answers(const struct wire_request *request)
+{
+    (void)request;
+    with_shard.holds_answers = true;
+    with_shard.before_write = NULL;
+}
+
+TEST(a_commit_with_an_unknown_outcome_is_not_run_again)
+{
+    with_shard.before_write = hold_answers;
+    with_shard_expect(0, "EVAL \"return redis.call('INCR', 'n')\" 0|", "");
+    with_shard_wait(10000);
+    with_shard.holds_answers = false;
+    with_shard_wait(100);
+    with_shard_expect(1, "GET n|", "$1|1|");
+    with_shard_expect(0, "", "-UNKNOWN...");
+}

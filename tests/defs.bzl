@@ -55,6 +55,7 @@ def torc_unit_test(name, srcs = None, deps = [], size = "small", tags = [], data
         env = {} if uses_malloc else {"ASAN_OPTIONS": "detect_leaks=0"},
         size = size,
         tags = ["unit"] + tags + (["slow"] if is_slow else []),
+        visibility = ["//tests/planted:__pkg__"],
         deps = deps + ["//base", "//base:criterion", "//tests/lib:no_certificates", "//tests/lib:test_body"],
     )
 

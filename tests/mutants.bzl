@@ -29,3 +29,40 @@ mutants_binary = rule(
         ),
     },
 )
+
+def _library(ctx):
+    merged = cc_common.merge_cc_infos(cc_infos = [dep[CcInfo] for dep in ctx.attr.deps])
+    objects, flags = [], []
+    for part in merged.linking_context.linker_inputs.to_list():
+        if part.owner.package not in ctx.attr.without:
+            flags += part.user_link_flags
+            for library in part.libraries:
+                objects += library.pic_objects or []
+    toolchain = ctx.attr._cc_toolchain[cc_common.CcToolchainInfo]
+    linked = cc_common.link(
+        name = ctx.label.name,
+        actions = ctx.actions,
+        cc_toolchain = toolchain,
+        feature_configuration = cc_common.configure_features(ctx = ctx, cc_toolchain = toolchain),
+        compilation_outputs = cc_common.create_compilation_outputs(pic_objects = depset(objects)),
+        output_type = "dynamic_library",
+        # Only a program that calls the code of `without` needs to have it.
+        user_link_flags = flags + ["-Wl,-z,lazy"],
+    ).library_to_link
+    file = linked.resolved_symlink_dynamic_library or linked.dynamic_library
+    return [DefaultInfo(files = depset([file]), runfiles = ctx.runfiles([file]))]
+
+mutants_library = rule(
+    implementation = _library,
+    doc = """One shared object with `deps` of the test build and all that they depend on, except for the packages `without`.
+    Unit tests link the cores as shared objects, so LD_PRELOAD gives them these cores instead.""",
+    fragments = ["cpp"],
+    attrs = {
+        "deps": attr.label_list(cfg = _transition, providers = [CcInfo]),
+        "without": attr.string_list(),
+        "_cc_toolchain": attr.label(default = "@bazel_tools//tools/cpp:current_cc_toolchain"),
+        "_allowlist_function_transition": attr.label(
+            default = "@bazel_tools//tools/allowlists/function_transition_allowlist",
+        ),
+    },
+)

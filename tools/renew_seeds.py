@@ -1,7 +1,8 @@
 #!/usr/bin/python3
 """Renews the known seeds of the simulator's planted bugs. ./dev sim --mutants --renew builds the program and calls it.
 
-It writes each seed as soon as it is found, so an interrupted search loses nothing.
+No test needs new seeds; they only shorten its search. Each seed is written as soon as it is found,
+so an interrupted search loses nothing.
 """
 
 import argparse
@@ -12,18 +13,12 @@ import sys
 
 PROGRAM = "bazel-bin/tests/sim/mutants"
 TABLES = {"paxos": "tests/sim/mutants.inc", "raft": "tests/sim/mutants_raft.inc"}
-COMMON_RUNS_MAX = 30
-VERDICT = re.compile(r"(?P<name>[A-Z0-9_]+) +(?:caught +by \w+ +seed +(?P<seed>\d+), +|SURVIVES +)(?P<runs>\d+) runs")
+VERDICT = re.compile(r"(?P<name>[A-Z0-9_]+) +caught +by \w+ +seed +(?P<seed>\d+),")
 
 
-def renewed(table: str, name: str, seed: int | None, runs: int) -> str:
-    """Returns the table with the bug's new seed. None: the search has found no seed. A rare bug stays rare."""
-
-    def row(old: re.Match[str]) -> str:
-        number = seed or int(old["seed"])
-        return old["head"] + (f"RARE({number})" if old["rare"] or runs > COMMON_RUNS_MAX else str(number))
-
-    return re.sub(rf'(?P<head>\{{"{name}",[^{{}}]*,\s*)(?P<rare>RARE\()?(?P<seed>\d+)\)?(?=\}})', row, table)
+def renewed(table: str, name: str, seed: int) -> str:
+    """Returns the table with the bug's new seed."""
+    return re.sub(rf'(\{{"{name}",[^{{}}]*,\s*)\d+(?=\}})', rf"\g<1>{seed}", table)
 
 
 def renew(protocol: str, options: list[str]) -> bool:
@@ -36,9 +31,8 @@ def renew(protocol: str, options: list[str]) -> bool:
             if verdict := VERDICT.match(line):
                 with open(TABLES[protocol]) as file:
                     table = file.read()
-                seed = int(verdict["seed"]) if verdict["seed"] else None
                 with open(TABLES[protocol], "w") as file:
-                    file.write(renewed(table, verdict["name"], seed, int(verdict["runs"])))
+                    file.write(renewed(table, verdict["name"], int(verdict["seed"])))
     return search.returncode == 0
 
 

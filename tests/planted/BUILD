@@ -1,4 +1,6 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
+load("//tests:mutants.bzl", "mutants_library")
+load(":scenarios.bzl", "SCENARIOS", "UNCAUGHT")
 
 package(default_visibility = ["//tests:__subpackages__"])
 
@@ -71,6 +73,7 @@ cc_library(
         "move.c",
         "paxos.c",
         "shard.c",
+        "switch.c",
         "transaction.c",
         "value.c",
         "wrap.h",
@@ -102,6 +105,7 @@ cc_library(
     testonly = True,
     srcs = [
         "paxos.c",
+        "switch.c",
         "wrap.h",
     ],
     linkopts = ["-Wl,--wrap=" + name for name in WRAPPED_IN_PAXOS],
@@ -114,4 +118,46 @@ cc_library(
     name = "wrap",
     testonly = True,
     hdrs = ["wrap.h"],
+)
+
+# All cores with their planted bugs, from the objects that the simulator's test build has anyway.
+mutants_library(
+    name = "cores",
+    testonly = True,
+    # Lua's archive fits into no shared object. A test that runs scripts has both in its program.
+    without = ["router/script"],
+    deps = [
+        ":planted",
+        "//admin/recover:run",
+        "//admin/standby:loader",
+        "//router",
+        "//shard/node",
+        "//store/log",
+    ],
+)
+
+genrule(
+    name = "scenarios",
+    outs = ["scenarios.json"],
+    cmd = "cat >$@ <<'END'\n%s\nEND" % json.encode({
+        "scenarios": SCENARIOS,
+        "uncaught": UNCAUGHT,
+    }).replace("$", "$$"),
+)
+
+sh_test(
+    name = "scenarios_test",
+    size = "medium",
+    srcs = ["scenarios_test.py"],
+    args = [
+        "$(location :scenarios)",
+        "$(location :cores)",
+        "$(location //tests/sim:mutants)",
+    ],
+    data = [
+        ":cores",
+        ":scenarios",
+        "//tests/sim:mutants",
+    ] + ["//tests/unit/" + target for target in SCENARIOS],
+    tags = ["harness"],
 )

@@ -233,8 +233,6 @@ cc_binary(
     srcs = ["main.c"],
     deps = [
         ":command",
-        "//base",
-        "//paxos",
     ],
 )
 
@@ -246,8 +244,6 @@ cc_binary(
     tags = ["manual"],
     deps = [
         ":command",
-        "//base",
-        "//paxos",
         "//tests/planted",
     ],
 )
@@ -509,27 +505,27 @@ mutants_binary(
     name = "mutants",
     testonly = True,
     binary = ":mutants_program",
-    visibility = ["//tests/purity:__pkg__"],
+    visibility = [
+        "//tests/planted:__pkg__",
+        "//tests/purity:__pkg__",
+    ],
 )
 
-# Only the bugs with a known seed. The long tests also search for the rare bugs whose seed is stale, and
-# repeat the bugs outside of consensus with Raft.
+# Searches for the bugs with a known seed; //tests/planted:scenarios_test has the others. The long test repeats the
+# bugs outside of consensus with Raft.
 [
     sh_test(
-        name = "mutants" + protocol + kind + "_test",
+        name = name,
         size = "large",
         srcs = ["mutants_test.sh"],
-        args = ["$(location :mutants)"] + consensus + search,
+        args = ["$(location :mutants) " + options],
         data = [":mutants"],
         tags = ["harness"] + tags,
     )
-    for protocol, consensus in [
-        ("", []),
-        ("_raft", ["--consensus raft"]),
-    ]
-    for kind, search, tags in [
-        ("", ["--quick"], []),
-        ("_rare", ["--known"], ["long"]),
+    for name, options, tags in [
+        ("mutants_test", "--quick", []),
+        ("mutants_raft_test", "--quick --consensus raft", []),
+        ("mutants_raft_long_test", "--known --consensus raft", ["long"]),
     ]
 ]
 

@@ -1,34 +1,11 @@
 /* sim -- runs seeds and reports what broke. docs/change/simulator.md explains it. */
 #include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "base/mutant.h"
-#include "paxos/mutant.h"
 #include "tests/sim/batch.h"
 #include "tests/sim/known.h"
 #include "tests/sim/shrink.h"
-
-/* In the test build, switches on the planted bug that TORC_MUTANT names. */
-static void plant(void)
-{
-#ifdef TORC_MUTANTS
-    const char *name = getenv("TORC_MUTANT");
-    if (name == NULL)
-        return;
-#define PLANT(mutant, text)                                                                        \
-    if (strcmp(name, #mutant) == 0)                                                                \
-        torc_mutant = TORC_MUTANT_##mutant;
-    TORC_MUTANT_LIST(PLANT)
-#undef PLANT
-#define PLANT(mutant, text)                                                                        \
-    if (strcmp(name, #mutant) == 0)                                                                \
-        paxos_mutant = PAXOS_MUTANT_##mutant;
-    PAXOS_MUTANT_LIST(PLANT)
-#undef PLANT
-#endif
-}
 
 static int run(const struct sim_arguments *arguments)
 {
@@ -45,7 +22,6 @@ int main(int argc, char **argv)
 {
     struct sim_arguments arguments = sim_arguments_read(argc, argv);
     sim_known_load(arguments.known);
-    plant();
     int status = run(&arguments);
     if (fflush(stdout) == 0 && ferror(stdout) == 0)
         return status;

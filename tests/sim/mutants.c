@@ -50,15 +50,11 @@ enum { MUTANT_COUNT = sizeof(mutants) / sizeof(mutants[0]) };
 
 _Static_assert(MUTANT_COUNT == TORC_MUTANT_COUNT + PAXOS_MUTANT_COUNT - 1, "all lists are here");
 
-/* Which checkers may notice a bug, and the lowest known seed at which one of them did. */
+/* Which checkers may notice a bug, and a seed at which one of them once did. */
 struct known_bug {
     const char *name, *checkers;
-    uint64_t seed; /* May have RARE_MARK. */
+    uint64_t seed; /* 0: CI does not search for the bug. */
 };
-
-/* Marks the seed of a bug that few runs show. Nearly any change of the cores makes such a seed stale. */
-#define RARE_MARK  (UINT64_C(1) << 63)
-#define RARE(seed) (RARE_MARK | (seed))
 
 static const struct known_bug known[] = {
 #include "tests/sim/mutants.inc"
@@ -102,12 +98,6 @@ static struct known_bug known_of(const struct sim_mutants *options, const char *
     return bug;
 }
 
-/* Returns true if the bug gets only its known seed, and may stay uncaught. */
-static bool may_be_stale(const struct sim_mutants *options, const char *name)
-{
-    return options->quick && (known_of(options, name).seed & RARE_MARK) != 0;
-}
-
 /* Returns true if the list of words has this checker. */
 static bool is_named(const char *words, const char *checker)
 {
@@ -147,7 +137,7 @@ struct verdict {
     bool done, caught;
     uint64_t at, end; /* The next place in the order of seeds (seed_at), and the end. */
     uint64_t seed;    /* The last one that ran. */
-    uint64_t runs, runs_max;
+    uint64_t runs;
     uint32_t others; /* Failures by checkers that do not count. */
     double seconds;
     char checker[MUTANTS_CHECKER_SIZE], text[MUTANTS_TEXT_SIZE];
@@ -276,7 +266,7 @@ static _Noreturn void run_seeds(const struct mutant *mutant, struct verdict *ver
     dup2(fileno(errors), STDERR_FILENO);
     torc_mutant = (enum torc_mutant)mutant->other;
     paxos_mutant = (enum paxos_mutant)mutant->consensus;
-    while (verdict->at < verdict->end && verdict->runs < verdict->runs_max) {
+    while (verdict->at < verdict->end && verdict->runs < options->runs_max) {
         uint64_t seed = seed_at(mutant, verdict->at++, options->seeds);
         if (seed == 0)
             continue;
@@ -310,8 +300,7 @@ static void run_until_caught(const struct mutant *mutant, const char *checkers, 
 {
     verdict->at = search_start(mutant, first, options->seeds);
     verdict->end = verdict->at + 2 * options->seeds;
-    verdict->runs_max = may_be_stale(options, mutant->name) ? 1 : options->runs_max;
-    while (verdict->at < verdict->end && verdict->runs < verdict->runs_max && !verdict->caught) {
+    while (verdict->at < verdict->end && verdict->runs < options->runs_max && !verdict->caught) {
         FILE *errors = tmpfile();
         TORC_ASSERT(errors != NULL);
         pid_t child = fork();
@@ -339,7 +328,7 @@ static _Noreturn void run_bug(const struct mutant *mutant, const struct sim_muta
                               struct verdict *verdict)
 {
     double began = seconds();
-    uint64_t first = options->known ? known_of(options, mutant->name).seed & ~RARE_MARK : 0;
+    uint64_t first = options->known ? known_of(options, mutant->name).seed : 0;
     run_until_caught(mutant, checkers_of(options, mutant->name), first, options, verdict);
     verdict->seconds = seconds() - began;
     verdict->done = true;
@@ -378,13 +367,10 @@ static bool applies(const struct sim_mutants *options, const struct mutant *muta
     return mutant->in == SIM_MIXED || mutant->in == options->consensus;
 }
 
-/* Returns true if a run with Raft would only repeat the one with Multi-Paxos: the bug lies outside of
- * consensus, and that run must catch it. */
+/* Returns true for a run with Raft of a bug outside of consensus. */
 static bool is_variant(const struct sim_mutants *options, const struct mutant *mutant)
 {
-    const struct known_bug *in_paxos = FIND(known, mutant->name);
-    return options->consensus == SIM_RAFT && mutant->other != 0 && in_paxos != NULL &&
-           in_paxos->checkers != NULL && in_paxos->seed != 0 && (in_paxos->seed & RARE_MARK) == 0;
+    return options->consensus == SIM_RAFT && mutant->other != 0;
 }
 
 static bool is_wanted(const struct sim_mutants *options, const struct mutant *mutant)
@@ -500,7 +486,7 @@ int sim_mutants_main(const struct sim_mutants *options)
         return 2;
     struct verdict *verdicts = share(MUTANT_COUNT * sizeof(*verdicts));
     run_all(options, verdicts);
-    uint32_t caught = 0, stale = 0, wanted = 0;
+    uint32_t caught = 0, wanted = 0;
     for (uint32_t i = 1; i < MUTANT_COUNT; i++) {
         if (!is_wanted(options, &mutants[i]))
             continue;
@@ -508,11 +494,6 @@ int sim_mutants_main(const struct sim_mutants *options)
         caught += verdicts[i].caught;
         if (verdicts[i].caught)
             continue;
-        if (may_be_stale(options, mutants[i].name)) {
-            print(&mutants[i], &verdicts[i], "STALE");
-            stale++;
-            continue;
-        }
         if (options->known) { /* Runs without the bug would have other seeds. */
             print(&mutants[i], &verdicts[i], "SURVIVES");
             continue;
@@ -523,8 +504,25 @@ int sim_mutants_main(const struct sim_mutants *options)
               is_equal(&verdicts[i], &verdicts[0], options->seeds) ? "EQUAL" : "SURVIVES");
     }
     printf("%u of %u caught\n", caught, wanted);
-    if (stale > 0)
-        printf("%u rare bugs have a stale seed; ./dev sim --mutants --renew finds new ones\n",
-               stale);
-    return wanted > 0 && caught + stale == wanted ? 0 : 1;
+    return wanted > 0 && caught == wanted ? 0 : 1;
+}
+
+static void list_in(enum sim_consensus consensus)
+{
+    const struct sim_mutants quick = {.consensus = consensus, .known = true, .quick = true};
+    for (const struct mutant *mutant = mutants + 1; mutant < mutants + MUTANT_COUNT; mutant++) {
+        if (!applies(&quick, mutant) || is_variant(&quick, mutant))
+            continue;
+        uint64_t seed = is_wanted(&quick, mutant) ? known_of(&quick, mutant->name).seed : 0;
+        fputs(mutant->name, stdout);
+        if (mutant->consensus != 0)
+            printf("/%s", sim_consensus_name(consensus));
+        printf(" %llu\n", (unsigned long long)seed);
+    }
+}
+
+void sim_mutants_list(void)
+{
+    list_in(SIM_PAXOS);
+    list_in(SIM_RAFT);
 }

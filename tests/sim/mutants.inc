@@ -1,7 +1,7 @@
 /*
- * Each row: a planted bug, the checkers that may notice it, and the lowest known seed at which one
- * of them did (0: none is known). RARE marks the bugs that few runs show. ./dev sim --mutants --renew
- * writes both.
+ * Each row: a planted bug, the checkers that may notice it, and a seed at which one of them once did.
+ * CI searches from that seed on. 0: the search is too long for CI, and tests/planted/scenarios.bzl
+ * has the bug.
  *
  * A bug does not count as caught if another checker, an assertion or a time limit ends the run:
  * that checker's subject is another. NULL instead of checkers: here the bug changes nothing that
@@ -22,21 +22,21 @@
     {"PREPARE_BEFORE_DURABLE", "durable promises ballots", 2},
     {"BALLOT_REUSED", "durable promises ballots", 2},
     {"ACCEPT_KEEPS_PROMISE", "promises durable " VALUES, 2},
-    {"OLD_ACCEPT_TAKEN", "promises " VALUES, 20}, {"LOWEST_BALLOT", VALUES, RARE(127)},
+    {"OLD_ACCEPT_TAKEN", "promises " VALUES, 20}, {"LOWEST_BALLOT", VALUES, 0},
     {"ADOPTS_NOTHING", VALUES, 2}, {"PROMISE_FORGETS_CHOSEN", "durable " VALUES, 8},
     {"ACK_CONTIGUOUS", "durable " VALUES, 2}, {"CHOSEN_BLIND", VALUES, 40},
     {"LEARNED_UNLOGGED", "durable recovery " VALUES, 2},
     {"APPLIED_UNLOGGED", "durable recovery " VALUES, 2},
-    {"OLD_REPLIES_COUNTED", "durable " VALUES, RARE(1091)}, {"QUORUM_OFF_BY_ONE", VALUES, 2},
-    {"APPLY_OUT_OF_ORDER", VALUES, 2}, {"NO_BARRIER_RULE", VALUES, RARE(2494)},
+    {"OLD_REPLIES_COUNTED", "durable " VALUES, 0}, {"QUORUM_OFF_BY_ONE", VALUES, 2},
+    {"APPLY_OUT_OF_ORDER", VALUES, 2}, {"NO_BARRIER_RULE", VALUES, 0},
     {"READ_WITHOUT_ROUND", READS, 99}, {"READ_ROUND_REUSED", READS, 131},
-    {"READ_BEFORE_BARRIER", READS, RARE(1124)}, {"READ_BEFORE_APPLIED", READS, RARE(754)},
-    {"LEASE_FROM_ANSWER", "lease " READS, RARE(632)}, {"LEASE_GRANT_FORGOTTEN", "lease " READS, RARE(390)},
-    {"LEASE_FORGOTTEN_AT_BOOT", "lease " READS, RARE(390)},
-    {"LEASE_SURVIVES_TRANSFER", "lease " READS, 41}, {"AMNESIAC_VOTES", "promises amnesiac", RARE(2612)},
-    {"LEADER_HEARD_FOREVER", "liveness", 227}, {"PROMISE_ONE_TOO_FAR", "durable " VALUES, RARE(680)},
-    {"PROMISE_PART_COUNTS", "durable " VALUES, RARE(2304)},
-    {"LEASE_BACK_AFTER_TRANSFER", "lease " READS, RARE(1414)},
+    {"READ_BEFORE_BARRIER", READS, 0}, {"READ_BEFORE_APPLIED", READS, 0},
+    {"LEASE_FROM_ANSWER", "lease " READS, 0}, {"LEASE_GRANT_FORGOTTEN", "lease " READS, 0},
+    {"LEASE_FORGOTTEN_AT_BOOT", "lease " READS, 0},
+    {"LEASE_SURVIVES_TRANSFER", "lease " READS, 41}, {"AMNESIAC_VOTES", "promises amnesiac", 0},
+    {"LEADER_HEARD_FOREVER", "liveness", 227}, {"PROMISE_ONE_TOO_FAR", "durable " VALUES, 0},
+    {"PROMISE_PART_COUNTS", "durable " VALUES, 0},
+    {"LEASE_BACK_AFTER_TRANSFER", "lease " READS, 0},
     {"FLOOR_WITHOUT_SILENT", "durable trimming agreement liveness", 2},
 
     /* This bug shows only if one router asks a deposed leader while another router knows the new
@@ -46,8 +46,8 @@
     /* The log, and recovery from it. */
     {"SYNC_SKIPPED", "durable recovery log", 4}, {"SUPERBLOCK_UNSYNCED", "recovery log", 7},
     {"NAMES_UNSYNCED", "recovery log", 4}, {"RECOVERY_UNSYNCED", "durable recovery log", 6},
-    {"STAMP_UNCHECKED", "recovery log", 12}, {"HASH_UNCHECKED", "recovery log", RARE(1100)},
-    {"ROT_IS_TORN", "recovery log", RARE(553)}, {"RECYCLED_UNCOPIED", "recovery promises", 103},
+    {"STAMP_UNCHECKED", "recovery log", 12}, {"HASH_UNCHECKED", "recovery log", 0},
+    {"ROT_IS_TORN", "recovery log", 0}, {"RECYCLED_UNCOPIED", "recovery promises", 103},
     {"OLDEST_RECORD_COUNTS", "recovery " VALUES, 4},
     {"PROMISE_LOST_AT_RECOVERY", "recovery promises", 12},
     {"TRIM_BEFORE_FLUSH", "recovery trimming agreement chosen", 47},
@@ -57,7 +57,7 @@
     {"USED_REPLICA_BUILT", "durable promises amnesiac", 0},
     {"SECOND_CLUSTER", "agreement birth map", 2}, {"REPEATED_TAKEN", "delivery", 2},
     {"FORMER_LIFE_TAKEN", "delivery", 2}, {"GREETING_REFUSED", "amnesiac durable promises", 39},
-    {"WINDOW_OF_FORMER_LIFE", "delivery liveness", 90}, {"OLD_MAP_TAKEN", "map", RARE(375)},
+    {"WINDOW_OF_FORMER_LIFE", "delivery liveness", 90}, {"OLD_MAP_TAKEN", "map", 0},
     {"ROUTER_OLD_MAP", "map", 11},
 
     /* The state. */
@@ -66,16 +66,16 @@
     {"VERSION_SHARED", "linearizability effects", 95}, {"EXPIRED_SEEN", "expiry linearizability", 5},
     {"EXPIRED_SEEN_HERE", "agreement expiry linearizability", 2},
     {"CLOCK_NOT_MOVED", "expiry linearizability", 12},
-    {"REMOVAL_BLIND", "expiry linearizability", RARE(216)}, {"RECORD_BY_SESSION", "expiry " EFFECTS, 44},
+    {"REMOVAL_BLIND", "expiry linearizability", 0}, {"RECORD_BY_SESSION", "expiry " EFFECTS, 44},
     {"RECORD_NOT_ASKED", EFFECTS, 72}, {"RECORDS_NOT_LOADED", "agreement " EFFECTS, 2},
     {"REFUSAL_UNRECORDED", EFFECTS, 63}, {"LAST_TIME_UNCHECKED", EFFECTS, 72},
     {"DELETE_IN_BATCH_UNSEEN", "agreement " EFFECTS, 11}, {"INDEX_ROW_MISSING", "agreement sums", 15},
     {"INDEX_ROW_KEPT", "agreement liveness", 8}, {"INDEX_VERSION_WRONG", "agreement liveness", 3},
-    {"APPEND_REFUSED", "linearizability", RARE(153)}, {"TTL_TOO_LONG", "expiry", 6},
-    {"APPEND_DROPS_TTL", "own", 72}, {"GAP_NOT_ZERO", "own", 7}, {"ABSENT_BUT_STORED", "own", RARE(1693)},
+    {"APPEND_REFUSED", "linearizability", 0}, {"TTL_TOO_LONG", "expiry", 6},
+    {"APPEND_DROPS_TTL", "own", 72}, {"GAP_NOT_ZERO", "own", 7}, {"ABSENT_BUT_STORED", "own", 0},
     {"TTL_LOST", "expiry", 5}, {"EXPIRING_PUT_SKIPPED", "expiry", 7},
     {"VALUE_OF_EXPIRING_WRONG", "expiry", 5}, {"FASTEST_CLOCK", "clock expiry linearizability", 48},
-    {"SLOWER_OF_TWO_CLOCKS", "clock", RARE(252)}, {"EXPIRY_WITHOUT_TIME", "clock", RARE(1378)},
+    {"SLOWER_OF_TWO_CLOCKS", "clock", 0}, {"EXPIRY_WITHOUT_TIME", "clock", 0},
 
     /* The work and memory of entries and turns. */
     {"ENTRY_NEVER_FULL", "work", 94}, {"TURN_NEVER_FULL", "work", 10},
@@ -83,35 +83,35 @@
 
     /* Answers of leaders, and what routers make of them. */
     {"FOLLOWER_READS", READS, 162}, {"OUTCOME_TO_WRONG_ROUTE", "routes answers", 2},
-    {"DEPOSED_SAYS_NOT_LEADER", EFFECTS, RARE(108)}, {"NOTHING_DONE_EARLY", EFFECTS, 15},
+    {"DEPOSED_SAYS_NOT_LEADER", EFFECTS, 0}, {"NOTHING_DONE_EARLY", EFFECTS, 15},
     {"ORDER_IGNORED", "order", 15}, {"REQUEST_TWICE", "delivery " EFFECTS, 2},
     {"READ_UNKNOWN", "resp answers", 49}, {"LIBRARY_UNKNOWN_DENIED", EFFECTS, 34},
-    {"STALE_AGE_IGNORED", "own", RARE(2523)}, {"CHECK_IGNORED", "own", 2},
+    {"STALE_AGE_IGNORED", "own", 0}, {"CHECK_IGNORED", "own", 2},
     {"LAST_TIME_EARLY", "deadline", 6}, {"DEADLINE_EARLY", "deadline", 2},
-    {"RESTAMPED", EFFECTS, RARE(464)}, {"SCAN_BOUND_OF_LAST", "scan", 57},
-    {"STALLED_NOT_READ", "liveness", RARE(1163)}, {"RETRY_WITH_NEW_ID", EFFECTS, 4},
+    {"RESTAMPED", EFFECTS, 0}, {"SCAN_BOUND_OF_LAST", "scan", 57},
+    {"STALLED_NOT_READ", "liveness", 0}, {"RETRY_WITH_NEW_ID", EFFECTS, 4},
     {"CREDIT_IGNORED", "credit", 6},
 
     /* Transactions over several groups. */
-    {"TXN_ABORT_SAID_EARLY", "own assertion liveness " EFFECTS, RARE(1096)},
-    {"TXN_LOCKS_UNSEEN", "own " EFFECTS, RARE(3858)}, {"TXN_READS_UNLOCKED", "own " READS, RARE(740)},
-    {"TXN_NOT_RECOVERED", "liveness", RARE(360)}, {"TXN_FORGOTTEN_EARLY", "own liveness " EFFECTS, 138},
-    {"TXN_UNRECORDED", "own effects " EFFECTS, RARE(320)}, {"TXN_HALF", "own " EFFECTS, 67},
-    {"TXN_ROOM_UNHEARD", "idle", RARE(358)},
+    {"TXN_ABORT_SAID_EARLY", "own assertion liveness " EFFECTS, 0},
+    {"TXN_LOCKS_UNSEEN", "own " EFFECTS, 0}, {"TXN_READS_UNLOCKED", "own " READS, 0},
+    {"TXN_NOT_RECOVERED", "liveness", 0}, {"TXN_FORGOTTEN_EARLY", "own liveness " EFFECTS, 138},
+    {"TXN_UNRECORDED", "own effects " EFFECTS, 0}, {"TXN_HALF", "own " EFFECTS, 67},
+    {"TXN_ROOM_UNHEARD", "idle", 0},
 
     /* A leader that wakes too late, or without work. */
     /* Searches are 10 ms apart, so this one looks idle. tests/unit/shard/machine/txn/txn_test.c notices it. */
     {"LOCKED_EXPIRY_DUE", NULL, 0},
 
     /* Disks that are nearly full. */
-    {"DELETES_REFUSED", "room", RARE(2018)},
+    {"DELETES_REFUSED", "room", 0},
 
     /* Vnodes that move. */
-    {"MOVE_ACTIVATED_GUESSED", MOVED, 47}, {"MOVE_OLD_COPY_UNANSWERED", MOVED, RARE(3876)},
-    {"MOVE_OLD_ANSWER_COUNTS", MOVED, RARE(671)}, {"MOVE_CLEANED_EARLY", MOVED, 1},
-    {"MOVE_OPEN_UNNAMED", MOVED, RARE(323)}, {"MOVE_LOCK_SEALED", MOVED, 119},
+    {"MOVE_ACTIVATED_GUESSED", MOVED, 47}, {"MOVE_OLD_COPY_UNANSWERED", MOVED, 0},
+    {"MOVE_OLD_ANSWER_COUNTS", MOVED, 0}, {"MOVE_CLEANED_EARLY", MOVED, 1},
+    {"MOVE_OPEN_UNNAMED", MOVED, 0}, {"MOVE_LOCK_SEALED", MOVED, 119},
     {"MOVE_ROW_LOST", "copies", 174}, {"MOVE_RECORDS_LEFT", MOVED, 300},
-    {"MOVE_ON_REMAINS", MOVED, RARE(692)}, {"MOVE_CLOCK_LEFT", MOVED, 266},
+    {"MOVE_ON_REMAINS", MOVED, 0}, {"MOVE_CLOCK_LEFT", MOVED, 266},
     {"MOVE_CHANGE_FORGOTTEN", MOVED, 300}, {"MOVE_REFUSED_EARLY", MOVED, 47},
     {"MOVE_SEALED_AMID_WRITES", MOVED, 81}, {"MOVE_SEALED_SERVES", MOVED, 28},
     {"MOVE_COPIES_ALIKE", MOVED, 180}, {"MOVE_FINALS_MIXED", MOVED, 47},
@@ -123,11 +123,11 @@
 #define ATOMIC "bank expiring hot model serial skew swaps watch"
 {"SWAP_NOT_MOVED", "swaps agreement", 303},
 {"SWAP_LOCKS_NOTHING", ATOMIC, 125},
-{"SWAP_BETWEEN_PARTS", ATOMIC, RARE(2187)},
+{"SWAP_BETWEEN_PARTS", ATOMIC, 0},
 {"RESERVED_FOR_EVER", "progress liveness", 41},
 {"WALK_PASSES_PREPARED", ATOMIC, 25},
 {"READ_UNCONFIRMED", ATOMIC, 36},
-{"READ_CONFIRMS_ONE_GROUP", ATOMIC, RARE(91)},
+{"READ_CONFIRMS_ONE_GROUP", ATOMIC, 0},
 {"COMMIT_CHECKS_WRITTEN_ONLY", ATOMIC, 2},
 {"COMMIT_SKIPS_ABSENT", ATOMIC, 23},
 {"COMMIT_SKIPS_DELETES", ATOMIC, 7},
@@ -137,13 +137,13 @@
 {"RERUN_KEEPS_REPLY", "resp " ATOMIC, 1},
 {"RERUN_AFTER_UNKNOWN", ATOMIC, 46},
 {"WATCH_UNCHECKED", ATOMIC, 7},
-{"WATCH_IGNORES_BATCH", ATOMIC, RARE(460)},
+{"WATCH_IGNORES_BATCH", ATOMIC, 0},
 {"WATCH_NOT_COMMITTED", ATOMIC, 60},
 {"WATCH_ABSENT_BY_STATE", ATOMIC, 12},
 {"WATCH_IGNORES_SWAPS", "swaps", 222},
 {"DELETED_KEY_FORGOTTEN", "watch", 12},
-{"SECOND_READ_TRUSTED", "swaps", RARE(623)},
-{"OVERDUE_KEY_SHARED", "expiring", RARE(588)},
+{"SECOND_READ_TRUSTED", "swaps", 0},
+{"OVERDUE_KEY_SHARED", "expiring", 0},
 {"CONNECTION_UNCLAIMED", ATOMIC, 48},
 {"SEVERAL_KEYS_ONE_BY_ONE", ATOMIC, 36},
 {"DATABASE_IGNORED", ATOMIC, 2},
@@ -154,7 +154,7 @@
 
 /* Collections. The seeds are those of runs with --collections. A damaged collection answers an error, which
  * `resp` notices. */
-{"FETCH_MISSES_WRITE", "agreement sums reads own expiry " EFFECTS, RARE(88)},
+{"FETCH_MISSES_WRITE", "agreement sums reads own expiry " EFFECTS, 0},
 {"CUT_MAKES_NO_GARBAGE", "pages", 9},
 {"SCORE_NOT_INDEXED", "trees types", 12},
 {"SET_LEAKS_PAGES", "pages", 10},
@@ -167,35 +167,35 @@
 {"PREPARE_WRITES_PAGES", "pages trees types resp", 7},
 {"STORE_LOSES_GARBAGE", "pages", 9},
 {"LISTEN_IGNORES_VERSION", "wakes", 4},
-{"FIELD_EXPIRED_SEEN", "types fields expiring", RARE(62)},
+{"FIELD_EXPIRED_SEEN", "types fields expiring", 0},
 {"FIELD_EXPIRED_COUNTED", "types fields", 13},
 {"FIELD_KEEPS_EXPIRY", "types", 2},
 {"FIELD_CLOCK_NOT_MOVED", "fields types expiring", 2},
 {"FIELD_REMOVED_EARLY", "fields", 2},
-{"FIELD_COMMIT_UNTIMED", "types fields expiring", RARE(116)},
+{"FIELD_COMMIT_UNTIMED", "types fields expiring", 0},
 {"FIELD_NOT_INDEXED", "agreement removal", 1},
 
 /* The seeds of these are those of runs with --collections and --long. */
 #define WHOLE "types queues serial bank model swaps walks bulk"
-{"STAGE_COMMIT_UNCHECKED", "stages " WHOLE, RARE(184)},
-{"STAGE_ENDS_PREPARED", "stages " WHOLE, RARE(193)},
+{"STAGE_COMMIT_UNCHECKED", "stages " WHOLE, 0},
+{"STAGE_ENDS_PREPARED", "stages " WHOLE, 0},
 {"STAGE_RELEASES_EARLY", "bulk types queues cursors resp", 35},
 {"STAGE_LOCKS_FORGOTTEN", "agreement " WHOLE, 36},
-{"STAGE_IGNORES_SWAPS", "swaps", RARE(124)},
+{"STAGE_IGNORES_SWAPS", "swaps", 0},
 {"STAGE_VNODE_SEALED", "stages", 6},
 {"STAGE_NEVER_ABANDONED", "stages", 97},
 {"STAGE_GARBAGE_FIRST", "pages", 32},
 {"WALK_PASSES_STAGES", "walks model", 5},
 {"BACKUP_CUTS_STAGES", "backup", 5},
 {"SPLIT_KEEPS_COUNT", "trees types resp", 2},
-{"CURSOR_AMID_HASH", "cursors", RARE(206)},
+{"CURSOR_AMID_HASH", "cursors", 0},
 {"COMMIT_MAKES_GARBAGE", "pages resp", 11},
 {"GUESS_COMMITTED", WHOLE, 28},
-{"NULL_WITHOUT_TRY", "bulk types", RARE(626)},
+{"NULL_WITHOUT_TRY", "bulk types", 0},
 {"HEAD_KEEPS_VERSION", "pages trees resp " WHOLE, 10},
 {"MISS_TAKES_TICK", "agreement", 12},
 {"CACHED_ROWS_FREE", "agreement", 37},
-{"NULL_AMID_POP", "types queues", RARE(268)},
+{"NULL_AMID_POP", "types queues", 0},
 
 /* The seeds of these are those of runs with --caches. */
 {"REPORT_GAP_IGNORED", "staleness tracking", 63},
@@ -207,8 +207,8 @@
 {"CACHE_OUTLIVES_CHAIN", "staleness tracking", 21},
 {"CACHE_IGNORES_AGE", "staleness tracking", 2},
 {"OLD_MISS_SHARED", NULL, 0},
-{"MISS_OUTLIVES_CHANGE", "staleness tracking", RARE(124)},
-{"ANY_STATE_CACHED", "staleness tracking", RARE(540)},
+{"MISS_OUTLIVES_CHANGE", "staleness tracking", 0},
+{"ANY_STATE_CACHED", "staleness tracking", 0},
 {"OWN_WRITE_CACHED", "staleness", 29},
 {"WRITE_PASSES_MISS", "staleness", 4},
 {"HIT_PASSES_WRITE", "staleness", 4},
@@ -235,7 +235,7 @@
 {"SUCCESSOR_ON_OLD_ROWS", "snapshots agreement", 248},
 {"SNAPSHOT_WITHOUT_MEMBERS", "members recovery ballots chosen", 31},
 {"MEMBERS_UNSTORED", "members recovery ballots chosen", 1},
-{"MEMBERS_OF_OLD_MAP", "members recovery ballots chosen", RARE(2608)},
+{"MEMBERS_OF_OLD_MAP", "members recovery ballots chosen", 0},
 {"MEMBERS_FROM_BIRTH", "members recovery ballots chosen", 83},
 {"INSTALL_KEEPS_MEMBERS", "members recovery ballots chosen", 177},
 {"LEARNER_COUNTED", "members ballots chosen durable", 24},
@@ -253,19 +253,19 @@
 /* Hosts and zones. The seeds are those of runs with --zones. */
 {"HOSTS_UNCOUNTED", "spread", 9},
 {"ZONES_UNCOUNTED", "spread", 62},
-{"REPAIR_ANYWHERE", "spread", RARE(53)},
-{"HEIR_TAKES_ALL", "spread", RARE(132)},
+{"REPAIR_ANYWHERE", "spread", 0},
+{"HEIR_TAKES_ALL", "spread", 0},
 
 /* A lost majority. The seeds are those of runs with --recover. */
-{"RECOVER_NOTE_FORGOTTEN", "recovery journal ownership map", RARE(150)},
+{"RECOVER_NOTE_FORGOTTEN", "recovery journal ownership map", 0},
 {"RECOVER_RETIRED_FORGOTTEN", "recover", 1},
 {"RECOVER_FORCE_UNFLUSHED", "recover recovery durable journal", 49},
 {"RECOVER_TIME_UNREPORTED", "journal", 25},
-{"RECOVER_MOVES_GO_ON", "ownership handover journal recover", RARE(260)},
-{"RECOVER_UNACKNOWLEDGED", "recover", RARE(275)},
-{"RECOVER_UNDRAINED", "recover journal liveness", RARE(587)},
-{"RECOVER_CLAIM_STAYS", "ownership", RARE(200)},
-{"RECOVER_TABLES_DIFFER", "recover", RARE(133)},
+{"RECOVER_MOVES_GO_ON", "ownership handover journal recover", 0},
+{"RECOVER_UNACKNOWLEDGED", "recover", 0},
+{"RECOVER_UNDRAINED", "recover journal liveness", 0},
+{"RECOVER_CLAIM_STAYS", "ownership", 0},
+{"RECOVER_TABLES_DIFFER", "recover", 0},
 
 /* Runs hardly reach these rules. service_recover_test.c and verdict_test.c in tests/unit test them. */
 {"RECOVER_SERVES_EARLY", NULL, 0},

@@ -13,9 +13,9 @@ static const char usage[] =
     "  --jobs J     J bugs at once (1)\n"
     "  --seeds N    tries the first N seeds, at most 4000 (4000)\n"
     "  --runs N     gives up on a bug after N runs (4000)\n"
-    "  --known      begins with the seed that is known to show each bug\n"
-    "  --quick      the same, but a rare bug gets only that seed, and may stay uncaught;\n"
-    "               with Raft, without the bugs outside of consensus that Multi-Paxos must catch\n"
+    "  --known      only the bugs with a known seed, beginning with it\n"
+    "  --quick      the same, but with Raft only the bugs of consensus\n"
+    "  --list       prints each bug and its seed for --quick, or 0\n"
     "  --renew      searches on from the known seeds of both protocols, and stores the new ones\n"
     "NAME=CHECKERS: only these checkers count, with spaces between them. base/mutant.h and\n"
     "paxos/mutant.h list the names, docs/change/simulator.md the checkers.\n";
@@ -50,6 +50,10 @@ int main(int argc, char **argv)
             fputs(usage, stdout);
             free(names);
             return 0;
+        } else if (strcmp(argv[at], "--list") == 0) {
+            sim_mutants_list();
+            free(names);
+            return 0;
         } else if (strcmp(argv[at], "--quick") == 0) {
             mutants.quick = mutants.known = true;
         } else if (strcmp(argv[at], "--known") == 0) {
@@ -68,8 +72,8 @@ int main(int argc, char **argv)
             at++;
             mutants.seeds = number_of("--seeds", argv[at], 4000);
         } else if (strcmp(argv[at], "--mutants") != 0) {
-            refuse("takes --consensus NAME, --jobs J, --seeds N, --runs N, --known, --quick, and "
-                   "names of mutants",
+            refuse("takes --consensus NAME, --jobs J, --seeds N, --runs N, --known, --quick, "
+                   "--list, and names of mutants",
                    argv[at]);
         }
     }

@@ -25,9 +25,10 @@ expect 1 '^LOWEST_BALLOT  *EQUAL ' LOWEST_BALLOT
 # Runs fail, but not by the only checker that counts here.
 expect 1 '^SYNC_SKIPPED  *SURVIVES .* by others)' SYNC_SKIPPED=lease
 expect 1 '^1 of 2 caught' SYNC_SKIPPED NO_BARRIER_RULE
-# A rare bug fails only a search. Its known seed lies beyond these few.
-expect 0 '^NO_BARRIER_RULE  *STALE  *1 runs' --quick NO_BARRIER_RULE
-expect 1 '^NO_BARRIER_RULE  *SURVIVES 2 runs' --known --runs 2 NO_BARRIER_RULE
+# This bug has no known seed.
+expect 1 '^0 of 0 caught' --quick NO_BARRIER_RULE
+expect 0 '^NO_BARRIER_RULE/paxos 0$' --list
+expect 1 '^SYNC_SKIPPED  *SURVIVES 2 runs' --known --runs 2 SYNC_SKIPPED=lease
 expect 1 '^SYNC_SKIPPED  *SURVIVES ' --quick SYNC_SKIPPED=lease
 expect 2 "no mutant 'NO_SUCH_BUG'" NO_SUCH_BUG
 expect 2 "VOTES_TWICE needs --consensus raft" VOTES_TWICE

@@ -126,6 +126,24 @@ struct consensus_record {
     struct consensus_entry entry;
 };
 
+enum { CONSENSUS_BARRIERS_MAX = 32 };
+
+struct consensus_barrier {
+    uint64_t slot;
+    struct base_generation origin;
+};
+
+/* The newest barriers of a log, by which replicas compare their decided entries (shared/compare.c). */
+struct consensus_barriers {
+    uint64_t after; /* The list has all barriers above this slot, and no others. */
+    uint32_t count;
+    struct consensus_barrier list[CONSENSUS_BARRIERS_MAX]; /* Ascending by slot. */
+};
+
+/* Notes the entry of a slot, in place of any earlier entry there. A full list drops its oldest barrier. */
+void consensus_barriers_note(struct consensus_barriers *barriers,
+                             const struct consensus_entry *entry);
+
 /* The state that recovery found on disk. All zero for a new replica. */
 struct consensus_boot {
     /* The highest generation to which a record binds the replica. */
@@ -134,6 +152,8 @@ struct consensus_boot {
     uint64_t applied;
     /* Origin generation of the newest barrier up to `applied`, also if `installing` is set. */
     struct base_generation barrier;
+    /* The barriers among the log's newest records up to `applied`. NULL: they are not known. */
+    const struct consensus_barriers *barriers;
     uint64_t decided;   /* The highest decided mark in the log. May be below `applied`. */
     uint64_t compacted; /* The log no longer has the entries up to this slot. */
     /* The newest record of each slot above `applied`, ascending. Slots may be missing. */
@@ -149,6 +169,12 @@ struct consensus_boot {
 };
 
 /* ---- Messages ---- */
+
+/* Describes a replica's decided entries up to `slot`. */
+struct consensus_summary {
+    uint64_t slot;                    /* 0: there is no summary. */
+    struct consensus_barrier barrier; /* The newest one. Its slot is 0 if that is not known. */
+};
 
 /* All implementations use this one message struct, so one codec serves them all. Each
  * implementation defines which fields its message types use; the others are zero. */
@@ -171,6 +197,7 @@ struct consensus_message {
     /* Numbers of heartbeat rounds, and of rounds that were answered. */
     uint64_t round, echo, confirmed;
     uint32_t flags; /* Defined by the implementation. */
+    struct consensus_summary summary;
     /* Received messages: validated, in ascending order of slots. */
     const struct consensus_entry *entries;
     uint32_t entry_count;
@@ -320,6 +347,8 @@ struct consensus_info {
     struct base_generation generation;
     uint64_t leader; /* The replica that leads, as far as this one knows. 0: unknown. */
     uint32_t leader_node;
+    /* The node of a member that has decided other entries than this replica. 0: there is none. */
+    uint32_t contradicted_by;
     uint64_t decided, applied;
     struct base_generation barrier; /* The newest one that ready.apply or a snapshot has brought. */
     uint64_t last;                  /* Highest slot with an entry. */

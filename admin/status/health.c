@@ -66,6 +66,29 @@ static enum admin_code replica_trouble_code(const Torc__Wire__ReplicaStatus *rep
                : ADMIN_GROUP_DEGRADED;
 }
 
+/* Both sides report a contradiction. If the leader does, one problem is enough, and it names the side that does not serve. */
+static void contradiction_judge(const struct admin_status *status, uint32_t node,
+                                const Torc__Wire__ReplicaStatus *replica,
+                                struct admin_health *health)
+{
+    size_t leader_node;
+    const Torc__Wire__ReplicaStatus *leader =
+        admin_status_leader(status, replica->group, &leader_node);
+    uint32_t other = replica->contradicted_by;
+    if (leader == replica) {
+        other = node;
+        node = replica->contradicted_by;
+    } else if (leader != NULL &&
+               (leader->contradicted_by == node || leader->contradicted_by == other)) {
+        return;
+    }
+    admin_health_add(health, of_replica(ADMIN_LOG_CONTRADICTED, node, replica->group),
+                     "node %u has decided other entries of group %u than node %u, so acknowledged "
+                     "writes may be missing: " ADMIN_ADVICE
+                     "copy its data directory before you replace anything (docs/run/repair.md)",
+                     node, replica->group, other);
+}
+
 /* Reports vnodes of which a move has lost or changed keys, as the leader says. */
 static void copies_judge(const Torc__Wire__ReplicaStatus *leader, struct admin_health *health)
 {
@@ -573,7 +596,11 @@ static void node_judge(const struct admin_status *status, const struct admin_sta
     for (size_t i = 0; i < node->reply->n_replicas; i++) {
         const Torc__Wire__ReplicaStatus *replica = node->reply->replicas[i];
         size_t leader_node;
-        if (replica->trouble[0] == '\0' || replica->rebuild != NULL)
+        if (replica->contradicted_by != 0)
+            contradiction_judge(status, id, replica, health);
+        if (replica->trouble[0] == '\0' || replica->rebuild != NULL ||
+            (replica->contradicted_by != 0 &&
+             replica_trouble_code(replica) == ADMIN_GROUP_DEGRADED))
             continue;
         bool is_new = replica_trouble_code(replica) == ADMIN_GROUP_DEGRADED &&
                       admin_health_group_starts(status, replica->group);

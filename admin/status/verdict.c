@@ -101,6 +101,7 @@ static enum rank rank_of(const struct admin_problem *problem)
     switch (problem->code) {
     case ADMIN_CLUSTER_ID_SHARED:
     case ADMIN_COPY_DIFFERS:
+    case ADMIN_LOG_CONTRADICTED:
     case ADMIN_REPLICA_DIFFERS:
     case ADMIN_STATE_DAMAGED:
         return DATA_AT_RISK;

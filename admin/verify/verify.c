@@ -175,6 +175,9 @@ static void vnode_judge(struct verify *run, uint32_t vnode)
 static void replicas_compare(struct verify *run, const Torc__Wire__StatusReply *reply,
                              const Torc__Wire__ReplicaStatus *replica)
 {
+    if (replica->contradicted_by != 0)
+        flaw_add(run, "the replicas of group %u on nodes %u and %u have decided different entries",
+                 replica->group, reply->node, replica->contradicted_by);
     for (size_t i = 0; i < run->status->count; i++) {
         const Torc__Wire__StatusReply *other = run->status->nodes[i].reply;
         for (size_t j = 0; other != NULL && j < other->n_replicas; j++) {

@@ -47,6 +47,7 @@ void replica_installed(struct replica *replica, const struct consensus_event *ev
         replica->decided = slot;
     replica->applied = replica->handed_out = replica->compacted = slot;
     replica->barrier = event->u.installed.barrier;
+    replica->barriers = (struct consensus_barriers){.after = slot};
     replica->installing = replica->behind_compaction = false;
     replica->undecided_bytes = replica_window_bytes_above(window, replica->decided);
     replica_durable_raise(replica, slot);

@@ -78,6 +78,8 @@ void replica_apply_ready(struct replica *replica)
         apply.effective = value && (order >= 0 || PAXOS_MUTANT(NO_BARRIER_RULE));
         if (entry->kind == CONSENSUS_BARRIER && order > 0)
             replica->barrier = entry->origin;
+        if (entry->kind == CONSENSUS_BARRIER)
+            consensus_barriers_note(&replica->barriers, entry);
         if (value && !apply.effective)
             replica->counters.voided++;
         apply.barrier = replica->barrier;

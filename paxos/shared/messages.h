@@ -25,9 +25,10 @@ enum {
     REPLICA_BEHIND = 2,
     /* A request for votes: the last leader gave up its lease for this candidate. */
     REPLICA_HANDOVER = 8,
-    REPLICA_AMNESIAC = 16,   /* An answer to a leader: do not count the sender as a voter. */
-    REPLICA_INSTALLING = 64, /* HEARTBEAT_REPLY: the sender has given up its state. */
-    REPLICA_RESTS = 128,     /* HEARTBEAT: the next one may come only after rest_interval_ms. */
+    REPLICA_AMNESIAC = 16,      /* An answer to a leader: do not count the sender as a voter. */
+    REPLICA_INSTALLING = 64,    /* HEARTBEAT_REPLY: the sender has given up its state. */
+    REPLICA_RESTS = 128,        /* HEARTBEAT: the next one may come only after rest_interval_ms. */
+    REPLICA_CONTRADICTED = 512, /* REFUSED: sender and receiver have decided different entries. */
 };
 
 #endif /* TORC_PAXOS_SHARED_MESSAGES_H */

@@ -233,6 +233,7 @@ void replica_ready(struct consensus *machine, struct consensus_ready *ret_ready)
     for (uint32_t i = 0; i < out->message_count; i++) {
         if (out->messages[i].entry_count > 0)
             out->messages[i].entries = &out->entries[out->first_entry[i]];
+        replica_summarize(replica, &out->messages[i]);
     }
     ready.messages = out->messages;
     ready.message_count = out->message_count;

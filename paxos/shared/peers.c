@@ -29,6 +29,7 @@ static uint32_t evict(struct replica *replica)
     uint32_t others = ~replica_mask_of(replica->peer_next);
     replica->yes_votes &= others;
     replica->round_asked &= others;
+    replica->contradicting &= others;
     return replica->peer_next;
 }
 

@@ -70,6 +70,20 @@ static bool well_formed(const struct replica *replica, uint32_t from_node,
     return entries_valid(message);
 }
 
+/* Tells the sender why it is ignored, since only one of the two may have the proof. The refusal names no generation of
+ * this replica, so it deposes no leader. */
+static void refuse_contradicting(struct replica *replica, uint32_t from,
+                                 const struct consensus_message *message)
+{
+    if (replica->leader == message->from)
+        replica_step_down(replica);
+    if ((message->flags & REPLICA_CONTRADICTED) != 0)
+        return;
+    struct consensus_message *reply = replica_send(replica, from, REPLICA_REFUSED);
+    reply->generation = message->generation;
+    reply->flags = REPLICA_CONTRADICTED;
+}
+
 /* Handles a message unless an earlier incarnation of the peer sent it. A new incarnation has a new
  * clock and may have lost its state, so what this replica knew of the old one is reset. A malformed
  * message changes nothing, not even the known incarnation. */
@@ -99,6 +113,10 @@ enum torc_status replica_receive(struct replica *replica, const struct consensus
     if (!well_formed(replica, node, message))
         return TORC_MALFORMED;
     from = replica_peer_add(replica, message->from, node);
+    if (!replica_compare(replica, from, message)) {
+        refuse_contradicting(replica, from, message);
+        return TORC_OK;
+    }
     enum torc_status status = dispatch_by_incarnation(replica, from, message);
     if (status == TORC_MALFORMED)
         return status;

@@ -37,6 +37,7 @@ static void recover(struct replica *replica, const struct consensus_boot *boot)
     replica->barrier = boot->barrier;
     replica->compacted = boot->compacted;
     TORC_ASSERT(boot->compacted <= boot->applied);
+    replica_barriers_recover(replica, boot);
     replica_window_init(&replica->window, replica->allocator, boot->applied + 1);
     replica->window.origin_before = boot->barrier;
     uint64_t mark = boot->decided;
@@ -209,6 +210,7 @@ void replica_info(const struct consensus *machine, struct consensus_info *ret_in
         .generation = replica->followed,
         .leader = replica->leader,
         .leader_node = replica->leader == 0 ? 0 : replica->followed.node,
+        .contradicted_by = replica->contradicting == 0 ? 0 : replica_contradicted_by(replica),
         .decided = replica->decided,
         .applied = replica->applied,
         .barrier = replica->barrier,

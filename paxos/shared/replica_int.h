@@ -37,6 +37,7 @@ struct replica_peer {
     bool amnesiac;           /* The member said that it lost its log. The leader never counts it. */
     struct base_delay delay; /* The delay on the link to its node. */
     /* Used by a leader, which starts with all of these at 0: */
+    bool has_barrier; /* The member has decided this leader's barrier. */
     uint64_t heard_ms;
     uint64_t canvassed_ms; /* When its last canvass came. */
     uint64_t round;        /* The highest round that the member answered. */
@@ -158,7 +159,9 @@ struct replica {
     uint64_t durable;
     uint64_t floor, majority_floor;
     uint64_t compacted;
-    struct base_generation barrier; /* The newest barrier up to `handed_out`. */
+    struct base_generation barrier;     /* The newest barrier up to `handed_out`. */
+    struct consensus_barriers barriers; /* Up to `handed_out`. */
+    uint32_t contradicting;             /* Bit mask of the peers that have decided other entries. */
     /* The decided slot that the leader of generation `followed` reported. */
     uint64_t leader_decided;
     bool behind_compaction;
@@ -314,6 +317,17 @@ enum torc_status replica_change(struct replica *replica, struct base_buffer *val
 /* Proposes the kept change if all earlier slots are decided. */
 void replica_change_try(struct replica *replica);
 void replica_change_drop(struct replica *replica);
+
+/* ---- compare.c ---- */
+
+void replica_barriers_recover(struct replica *replica, const struct consensus_boot *boot);
+/* Adds this replica's summary to a message that is ready to leave, if the receiver needs it. */
+void replica_summarize(const struct replica *replica, struct consensus_message *message);
+/* Compares a received message with the decided entries here. False: the message must be ignored. */
+bool replica_compare(struct replica *replica, uint32_t from,
+                     const struct consensus_message *message);
+/* See consensus_info.contradicted_by. */
+uint32_t replica_contradicted_by(const struct replica *replica);
 
 /* ---- install.c ---- */
 

@@ -202,6 +202,21 @@ cc_library(
     ],
 )
 
+# The mark of a data directory that is an older copy.
+cc_library(
+    name = "older_copy",
+    srcs = ["older_copy.c"],
+    hdrs = ["older_copy.h"],
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        ":config",
+        "//base",
+        "//base:log",
+        "//shard/node",
+        "//store/driver:note",
+    ],
+)
+
 # A node that gives up its first map, and is made empty for another.
 cc_library(
     name = "renewal",
@@ -211,6 +226,7 @@ cc_library(
     deps = [
         ":config",
         ":format",
+        ":older_copy",
         ":recovery_file",
         ":stored",
         "//base:log",

@@ -29,7 +29,7 @@ enum {
 struct seen_replica { /* A replica here, as of the last look. */
     uint32_t group;
     uint32_t leader; /* The last node that was known to lead. */
-    bool leads;
+    bool leads, is_contradicted;
     uint64_t round; /* Tells two leaderships here apart. */
     struct shard_snapshot_counts snapshots;
 };
@@ -267,6 +267,19 @@ static struct seen_replica *seen_add(struct shard_events *events, uint32_t group
     return &seen->list[seen->count++];
 }
 
+static void log_contradiction(const struct shard_events *events, struct seen_replica *seen,
+                              uint32_t peer)
+{
+    if (peer != 0 && !seen->is_contradicted)
+        base_log(
+            BASE_LOG_ERROR, "log_contradicted",
+            "node=%u group=%u peer=%u why=\"the two replicas have decided different entries, "
+            "so a disk has lost synced data; both keep their data\" remedy=\"see Replicas that "
+            "contradict each other in docs/run/repair.md\"",
+            events->id, seen->group, peer);
+    seen->is_contradicted = peer != 0;
+}
+
 static void log_replicas(struct shard_events *events, uint64_t now_ms)
 {
     const struct cluster_map *map = shard_node_map(events->node);
@@ -282,6 +295,7 @@ static void log_replicas(struct shard_events *events, uint64_t now_ms)
         struct seen_replica *seen = seen_add(events, group->id);
         log_leading(events, seen, &facts);
         log_snapshots(events, seen, &facts.snapshots);
+        log_contradiction(events, seen, facts.info.contradicted_by);
         if (facts.info.serving)
             base_conditions_note(&events->degraded, group->id, facts.is_degraded, 0, now_ms);
         /* A replica that joins or leaves may know no leader although there is one. */

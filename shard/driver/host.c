@@ -22,6 +22,7 @@
 #include "shard/driver/disk.h"
 #include "shard/driver/events.h"
 #include "shard/driver/identity.h"
+#include "shard/driver/older_copy.h"
 #include "shard/driver/processors.h"
 #include "shard/driver/recovery_file.h"
 #include "shard/driver/refusal.h"
@@ -373,6 +374,8 @@ static void take_turn(struct host *host)
         return;
     }
     if (ready.fatal != NULL) {
+        if (ready.fatal_expected != 0)
+            shard_older_copy_mark(host->config);
         log_refusal(host, &ready);
         stop(host, HOST_EXIT_REFUSED);
         return;
@@ -851,7 +854,8 @@ int shard_host_run(struct shard_driver_config *config)
     do {
         /* A lost node ends here, before a rebuild could empty its directory. */
         struct base_bytes note;
-        if (!shard_renewal_finish(config) || !shard_recovery_file_read(config, &note)) {
+        if (shard_older_copy_refuses(config) || !shard_renewal_finish(config) ||
+            !shard_recovery_file_read(config, &note)) {
             exit_code = HOST_EXIT_REFUSED;
             break;
         }

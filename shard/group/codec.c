@@ -136,6 +136,16 @@ void shard_codec_outbox_add(struct shard_codec_outbox *outbox, uint32_t group,
     body.confirmed = message->confirmed;
     body.flags = message->flags;
     body.incarnation = message->incarnation;
+    Torc__Wire__Generation barrier;
+    Torc__Wire__LogSummary summary;
+    if (message->summary.slot != 0) {
+        barrier = generation_message(message->summary.barrier.origin);
+        torc__wire__log_summary__init(&summary);
+        summary.slot = message->summary.slot;
+        summary.barrier_slot = message->summary.barrier.slot;
+        summary.barrier = &barrier;
+        body.summary = &summary;
+    }
     outbox_add_entries(outbox, message);
     body.n_entries = message->entry_count;
     body.entries = outbox->list;
@@ -247,6 +257,11 @@ enum torc_status shard_codec_message_read(const Torc__Wire__GroupMessage *body,
                                         .confirmed = body->confirmed,
                                         .flags = body->flags,
                                         .entries = entries};
+    const Torc__Wire__LogSummary *summary = body->summary;
+    if (summary != NULL)
+        message.summary = (struct consensus_summary){
+            .slot = summary->slot,
+            .barrier = {summary->barrier_slot, generation_read(summary->barrier)}};
     enum torc_status status = entries_read(body, payload, payload_at, pool, entries, &message);
     if (status != TORC_OK) {
         shard_codec_release(&message);

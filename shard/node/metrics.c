@@ -179,8 +179,12 @@ static void tally_replica(const struct node_core *node, const struct node_replic
                           struct tally *tally)
 {
     tally->is_damaged |= replica->is_damaged;
-    if (replica->consensus != NULL)
+    if (replica->consensus != NULL) {
+        struct consensus_info info;
+        shard_group_info(replica->consensus, &info);
         tally->elections += shard_group_counters(replica->consensus)->elections_started;
+        tally->differing += info.contradicted_by != 0;
+    }
     if (replica->state != NODE_REPLICA_RUNNING || replica->service == NULL)
         return;
     const struct shard_moves *moves = shard_service_moves(replica->service);

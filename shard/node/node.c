@@ -402,11 +402,9 @@ void shard_node_work(struct shard_node *node, uint64_t now_ms, uint64_t wall_ms)
     node->given_up = core->fatal == NULL ? node_renewal_turn(node->lifecycle) : NULL;
     if (core->fatal != NULL || node->given_up != NULL)
         return;
-    if (core->greeting)
-        node_greeting_turn(core);
-    node->wake_at_ms = core->greeting ? BASE_NEVER : turn_parts(node);
-    if (core->greeting) /* A new map may have begun the greeting within this turn. */
-        node->wake_at_ms = node_greeting_wake_at(core);
+    node_greeting_turn(core);
+    uint64_t at_ms = core->greeting ? BASE_NEVER : turn_parts(node);
+    node->wake_at_ms = base_earlier(at_ms, node_greeting_wake_at(core));
 }
 
 void shard_node_was_busy(struct shard_node *node, uint64_t busy_ms, uint64_t now_ms)

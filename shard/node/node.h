@@ -3,10 +3,9 @@
  * turn of its loop. Pure: the driver (shard/driver) hands it decoded messages, the time, and news
  * of what is durable, and carries out what each turn makes ready. The simulator does the same.
  *
- * A node starts by greeting the peers that it knows. Until they have said how much of its log they
- * saw durable, or the greeting has timed out, it takes part in nothing. So a disk that was replaced
- * by an older copy is noticed before the node votes. A node that has lost its map, and with it the
- * addresses of its peers, greets when it gets a map again.
+ * A node that starts asks each peer how much of its log that peer saw durable, and its replicas exchange
+ * nothing with a peer before the answer. So a disk that was replaced by an older copy is noticed before
+ * the node votes beside a peer that knows better.
  *
  * Ownership: the configuration is copied. kv, pool and allocator are borrowed for the node's life,
  * messages for the call. The node owns everything that a ready points to, and keeps it until the

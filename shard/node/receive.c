@@ -35,7 +35,6 @@ static void receive_group_message(struct node_core *core, const struct node_peer
     }
     struct consensus_event event = {
         .type = CONSENSUS_RECEIVE, .now_ms = core->now_ms, .u.receive = message};
-    node_take_part(core);
     if (shard_group_step(replica->consensus, &event) == TORC_MALFORMED)
         core->counters.refused_malformed++;
     node_wake_replica(replica);
@@ -44,8 +43,6 @@ static void receive_group_message(struct node_core *core, const struct node_peer
 static void receive_consensus(struct shard_node *node, struct node_peer *peer,
                               const Torc__Wire__Consensus *body, struct base_bytes payload)
 {
-    if (node->core.greeting)
-        return; /* The node takes part in nothing yet. */
     node_room_heard(node->health, peer, body);
     if (body->pulse != NULL) {
         node_pulse_heard(node->health, peer, body->pulse);
@@ -308,6 +305,8 @@ static enum torc_status receive_from_peer(struct shard_node *node, struct node_p
         node->core.counters.refused_foreign++;
         return TORC_FOREIGN;
     }
+    if (!node_may_exchange(&node->core, peer, envelope->type))
+        return TORC_OK;
     if (envelope->type == WIRE_TYPE_USAGE) {
         const Torc__Wire__Usage *usage = (const Torc__Wire__Usage *)body;
         if (usage->report != NULL)

@@ -127,8 +127,8 @@
         "A leader sends entries again that a replica has not acknowledged for so long.",           \
         BASE_STORED_AT_RESTART)                                                                    \
     NODE(uint32_t, greeting_timeout_ms, "greeting_timeout_ms", DURATION, 0, 60000, "1s",           \
-        "How long a start waits for the other nodes to say how much of this node's log they "      \
-        "know of. It finds out this way whether its disk is an older copy.")                       \
+        "How long a start waits for all other nodes to say whether this node's disk is an older "  \
+        "copy. Afterwards the node works with those that have answered, and keeps asking the rest.") \
     SHARD(uint64_t, request_time_max_ms, "request_time_max_ms", DURATION, 1000, 3600000, "60s",    \
         "Longest deadline of a request. The node remembers a request as long, so that a retry "    \
         "is not done twice.",                                                                      \

@@ -58,6 +58,10 @@ void check_state(struct sim *sim, struct sim_host *host)
         struct shard_state state;
         if (!shard_node_replica_info(host->node, g, &info) || info.installing)
             continue;
+        if (info.contradicted_by != 0)
+            sim_fail(sim, "agreement",
+                     "group %u: node %u finds its entries contradicted by node %u", g, host->id,
+                     info.contradicted_by);
         sim->coverage->stalls += host->state_busy && host->applied[g] < info.decided;
         /* Usually nothing was written then, so look only now and then. */
         if (info.applied == host->applied[g] && host->turns % CHECK_UNMOVED_TURNS != 0)

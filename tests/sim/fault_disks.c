@@ -125,14 +125,17 @@ void fault_lying_disk_power(struct sim *sim, struct sim_host *host)
 
 void faults_tail_lost(struct sim *sim, struct sim_host *host, uint64_t batch)
 {
-    bool known = fault_witness(sim, host, host->kv, batch) != NULL;
+    const struct sim_host *witness = fault_witness(sim, host, host->kv, batch);
+    bool known = witness != NULL;
     host->identity = SIM_TAIL_LOST;
     host->lost = !known;
     sim_trace(sim, known ? "tail lost" : "tail lost, unknown", host->index, host->life, batch,
               host->durable_batch);
     sim->coverage->lost_tails_unknown += !known;
-    if (known)
-        fault_stand_by(sim, host);
+    if (!known)
+        return;
+    fault_plan_handshake(sim, host, witness);
+    fault_stand_by(sim, host);
 }
 
 /* ---- Rot ---- */

@@ -230,6 +230,44 @@ void fault_wipes(struct sim *sim)
         restore_at(sim, host, sim->now_us + sim_draw(sim, 10000, 2 * notice_time_us(sim)));
 }
 
+/* In half of the cases the network comes up late. A group's only voter would serve meanwhile, and nobody could know. */
+void fault_plan_handshake(struct sim *sim, struct sim_host *host, const struct sim_host *witness)
+{
+    bool is_late =
+        sim->options.replicas > 1 && !sim->options.narrowing.recover && sim_chance(sim, 500);
+    host->handshake.witness = witness->index;
+    host->handshake.network_us =
+        sim->now_us + (is_late ? sim_draw(sim, 0, 2 * notice_time_us(sim)) : 0);
+}
+
+static bool has_forgotten(const struct sim_host *host)
+{
+    return host->identity == SIM_OLD_COPY || host->identity == SIM_TAIL_LOST;
+}
+
+bool fault_delays_handshake(const struct sim *sim, const struct sim_head *head, uint8_t type)
+{
+    if (head->from >= SIM_NODES_MAX || head->to >= SIM_NODES_MAX)
+        return false;
+    const struct sim_host *from = &sim->hosts[head->from], *to = &sim->hosts[head->to];
+    if ((has_forgotten(from) && sim->now_us < from->handshake.network_us) ||
+        (has_forgotten(to) && sim->now_us < to->handshake.network_us))
+        return true;
+    /* A queue can hold the witness's answer for longer than greeting_timeout_ms. The node would then work with a peer
+     * that remembers nothing, which is the exception to the promise (docs/adr/0003-greeting.md). */
+    return sim->options.link_rate != 0 && type == WIRE_TYPE_WELCOME && has_forgotten(to) &&
+           head->from != to->handshake.witness;
+}
+
+/* Whether the witness's answer may still be on its way: through a full queue in each direction, and a third one if the
+ * first has dropped the question. */
+static bool awaits_witness(const struct sim *sim, const struct sim_host *host)
+{
+    uint64_t queues_us = sim->options.link_rate == 0 ? 0 : 3 * (uint64_t)NETWORK_QUEUE_US_MAX;
+    return host->fatal == NULL &&
+           sim->now_us < host->handshake.network_us + notice_time_us(sim) + queues_us;
+}
+
 static void use_old_copy(struct sim *sim, struct sim_host *host, struct sim_host *witness)
 {
     bool guard = sim->options.nodes > 2 && !witness->may_forget && sim_chance(sim, 500);
@@ -239,6 +277,7 @@ static void use_old_copy(struct sim *sim, struct sim_host *host, struct sim_host
     host->kv = host->old_disk.kv;
     host->old_disk = (struct sim_disk_copy){0};
     sim_happened(sim, SIM_FAULT_old_copies);
+    fault_plan_handshake(sim, host, witness);
     fault_start_in(sim, host, 10000);
     if (guard)
         guard_node(sim, host, witness);
@@ -268,6 +307,10 @@ void faults_restore(struct sim *sim, struct sim_host *host)
 {
     if (host->identity == SIM_GENUINE || host->lost)
         return;
+    if (has_forgotten(host) && awaits_witness(sim, host)) {
+        fault_stand_by(sim, host);
+        return;
+    }
     if (host->identity != SIM_WIPED && host->fatal == NULL)
         sim_fail(sim, "amnesiac", "node %u still runs on a disk that has lost something", host->id);
     if (host->identity == SIM_TAIL_LOST) {

@@ -141,6 +141,10 @@ void fault_jumps(struct sim *sim);
 void fault_drift(struct sim *sim);
 void fault_wipes(struct sim *sim);
 void fault_old_copies(struct sim *sim);
+/* Call it before a node starts on a disk that has lost something. */
+void fault_plan_handshake(struct sim *sim, struct sim_host *host, const struct sim_host *witness);
+/* Whether that plan drops a message of this type. */
+bool fault_delays_handshake(const struct sim *sim, const struct sim_head *head, uint8_t type);
 void fault_drains(struct sim *sim);
 void fault_routers(struct sim *sim);
 

@@ -127,6 +127,10 @@ struct sim_host {
     uint64_t oldest_segment; /* The log's first segment. */
     uint64_t pool_refused;   /* Refusals of its pool that were counted. */
     uint64_t map_version;    /* The newest map in this life. */
+    struct {                 /* While it runs on a disk that has lost something: */
+        uint32_t witness;    /* Index of a peer that remembers more. */
+        uint64_t network_us; /* It reaches no peer before this time. */
+    } handshake;
     uint64_t seen_batch[SIM_NODES_MAX]; /* Durable batches that its peers told, in this life. */
     uint64_t applied[SIM_GROUPS_MAX];   /* The last slot that check_state.c looked at. */
     enum snapshot_stage stages[SIM_GROUPS_MAX]; /* After the last turn. */

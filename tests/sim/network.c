@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "tests/sim/checks.h"
+#include "tests/sim/faults.h"
 #include "tests/sim/recording.h"
 #include "tests/sim/sim.h"
 #include "wire/bundle.h"
@@ -15,7 +16,6 @@ enum {
     NETWORK_STRAGGLER_FACTOR = 50,
     NETWORK_MAPS_FACTOR = 8,
     NETWORK_LATE_US_MAX = 8000000,
-    NETWORK_QUEUE_US_MAX = 8000000, /* A link with a longer queue drops messages. */
     NETWORK_BURST_SIZE = 16 << 10,
 };
 
@@ -222,7 +222,8 @@ static void give_to_router(struct sim *sim, struct sim_packet *packet,
 void network_deliver(struct sim *sim, struct sim_packet *packet)
 {
     if ((sim->cut[packet->head.from][packet->head.to] && !is_guarded(sim, &packet->head)) ||
-        packet->is_dropped || recover_drops(sim, &packet->head)) {
+        packet->is_dropped || recover_drops(sim, &packet->head) ||
+        fault_delays_handshake(sim, &packet->head, packet->bytes[5])) {
         sim->coverage->messages_lost++;
         sim_trace(sim, "cut", packet->head.to, packet->head.from, packet->bytes[5], packet->size);
         return;

@@ -26,6 +26,8 @@ enum {
     SIM_PLACES_MAX = SIM_TOOL + 1,
 };
 
+enum { NETWORK_QUEUE_US_MAX = 8000000 }; /* A link with a longer queue drops messages. */
+
 struct sim_head {
     uint32_t from, to; /* Places. */
     uint64_t route;    /* The sender in its present life (sim_route): where an answer goes. */

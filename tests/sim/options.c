@@ -301,7 +301,6 @@ void sim_options_draw_bandwidth(struct sim_options *options)
     options->vnode_bits = 3;
     options->chaos_us = draw(&drawn, 25000000, 35000000);
     options->switch_us = options->seed / 4 % 2 == 0 ? 0 : draw(&drawn, 100000, 600000);
-    node->greeting_timeout_ms += (uint32_t)(2 * options->switch_us / 1000);
     options->think_us_mean *= 8; /* The other clients only have to be there. */
     options->request_timeout_ms = 20000;
     options->silence_ms = 150;

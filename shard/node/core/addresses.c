@@ -81,7 +81,7 @@ static void note_change(struct node_core *node)
     node->addresses.version++;
     node->addresses.at_ms = node->now_ms;
     node_ask_for_map_now(node);
-    node_greet_new_peers(node);
+    node_greet_now(node);
 }
 
 /* ---- This node's own address ---- */

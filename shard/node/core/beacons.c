@@ -64,7 +64,7 @@ void node_send_repeatable(struct node_core *node, uint32_t to, uint64_t topic, e
         return;
     }
     uint64_t hash = base_hash_seeded(payload, topic);
-    if (shard_link_carries(&peer->link, hash, node->now_ms))
+    if (!node_may_exchange(node, peer, type) || shard_link_carries(&peer->link, hash, node->now_ms))
         return;
     node_send(node, to, 0, type, body, payload);
     shard_link_loaded(&peer->link, hash, node->now_ms);

@@ -187,9 +187,10 @@ struct node_core {
     struct node_peer *peers; /* The nodes of the map except this one, ascending by id. */
     size_t peer_count;
     struct node_addresses addresses;
-    bool greeting;
-    /* A replica has heard a peer. A greeting would come too late, and only stop it. */
-    bool has_taken_part;
+    bool greeting;    /* The node has just started, and runs no replica yet. */
+    bool has_welcome; /* A peer has answered the handshake. */
+    /* All peers have answered too, or have had greeting_timeout_ms since that first answer. */
+    bool works_with_peers;
     uint64_t greeting_until_ms, greet_at_ms;
     struct node_requesters requesters;
 
@@ -288,6 +289,9 @@ void node_free_peers(struct node_core *node);
  * earlier incarnation, and for the first time. */
 enum torc_status node_check_peer(struct node_core *node, struct node_peer *peer, bool on_dealer,
                                  const struct wire_envelope *envelope);
+/* Whether the start-up handshake lets a message of this type go to the peer, or come from it. */
+bool node_may_exchange(const struct node_core *node, const struct node_peer *peer,
+                       enum wire_type type);
 /* Call it for every accepted message of a peer. */
 void node_peer_heard(struct node_core *node, struct node_peer *peer,
                      const struct wire_envelope *envelope);
@@ -310,7 +314,7 @@ size_t node_finish_audits(struct node_core *node);
 void node_free_audits(struct node_core *node);
 
 /* send.c */
-/* Queues a message to the node `to`, or to the route if `to` is 0. */
+/* Queues a message to the node `to`, or to the route if `to` is 0. Drops it unless node_may_exchange. */
 void node_send(struct node_core *node, uint32_t to, uint64_t route, enum wire_type type,
                const ProtobufCMessage *body, struct base_bytes payload);
 /* Queues a message along the route whose body is packed already. */
@@ -355,15 +359,10 @@ uint32_t node_present_delay_ms(const struct node_core *node, struct base_delay d
 uint64_t node_send_beacons(struct node_core *node);
 
 /* greeting.c */
-/* Keeps the node from taking part in anything until its peers have said how much of its log they
- * saw durable, or greeting_timeout_ms has passed. */
+/* Keeps the node from running replicas until all peers have answered, or greeting_timeout_ms has passed. */
 void node_greet(struct node_core *node);
-/* Call it when a replica gets a message of a peer. */
-void node_take_part(struct node_core *node);
-/* Greets again after peers or their addresses have changed, unless a peer has answered a greeting or
- * the node has taken part. */
-void node_greet_new_peers(struct node_core *node);
-/* Greets peers that have not answered. Ends the greeting when all have, or after the timeout. */
+/* Has the next turn ask the peers that have not answered. Call it when one may have become reachable. */
+void node_greet_now(struct node_core *node);
 void node_greeting_turn(struct node_core *node);
 uint64_t node_greeting_wake_at(const struct node_core *node);
 void node_handle_welcome(struct node_core *node, struct node_peer *peer,

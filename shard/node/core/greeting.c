@@ -1,6 +1,6 @@
 /*
- * The greeting: a node that starts asks its peers how much of its log they saw durable, and takes
- * part in nothing meanwhile (docs/adr/0003-greeting.md).
+ * The start-up handshake: a node asks each peer how much of its log that peer saw durable before this start
+ * (docs/adr/0003-greeting.md). It asks until the peer answers, however long that takes.
  */
 #include "base/advice.h"
 #include "base/mutant.h"
@@ -14,58 +14,75 @@ void node_greet(struct node_core *node)
     if (!TORC_MUTANT(NO_GREETING))
         node->greeting = true;
     node->greeting_until_ms = node->now_ms + node->config.greeting_timeout_ms;
+    node_greet_now(node);
+}
+
+void node_greet_now(struct node_core *node)
+{
     node->greet_at_ms = node->now_ms;
 }
 
-void node_take_part(struct node_core *node)
+static bool owes_welcome(const struct node_core *node, const struct node_peer *peer)
 {
-    node->has_taken_part = true;
+    return !peer->welcomed && !node_shuts_out(node, peer->id, &peer->storage);
 }
 
-static bool is_welcomed(const struct node_core *node)
+/* Ends the waits of a start once all peers have answered, or the time is up. */
+static void end_waits(struct node_core *node)
 {
+    for (size_t i = 0; i < node->peer_count && node->now_ms < node->greeting_until_ms; i++) {
+        if (owes_welcome(node, &node->peers[i]))
+            return;
+    }
+    node->greeting = false;
+    node->works_with_peers = node->has_welcome;
+    node->greeting_until_ms = BASE_NEVER;
+    node_wake_replicas(node);
+}
+
+static void send_hellos(struct node_core *node)
+{
+    Torc__Wire__Hello hello = TORC__WIRE__HELLO__INIT;
+    hello.map_version = node->map.version;
+    hello.level_min = TORC_LEVEL_MIN;
+    hello.level_max = TORC_LEVEL_MAX;
+    node->greet_at_ms = BASE_NEVER;
     for (size_t i = 0; i < node->peer_count; i++) {
         if (node->peers[i].welcomed)
-            return true;
+            continue;
+        node_send(node, node->peers[i].id, 0, WIRE_TYPE_HELLO, &hello.base, base_bytes_of(NULL, 0));
+        node->greet_at_ms = node->now_ms + NODE_GREETING_INTERVAL_MS;
     }
-    return false;
-}
-
-void node_greet_new_peers(struct node_core *node)
-{
-    if (!is_welcomed(node) && !node->has_taken_part && node->config.recovered_batch > 0)
-        node_greet(node); /* Peers know whether this log is complete. */
 }
 
 void node_greeting_turn(struct node_core *node)
 {
-    bool waiting = false;
-    for (size_t i = 0; i < node->peer_count; i++) {
-        const struct node_peer *peer = &node->peers[i];
-        waiting = waiting || (!peer->welcomed && !node_shuts_out(node, peer->id, &peer->storage));
-    }
-    if (!waiting || node->now_ms >= node->greeting_until_ms) {
-        node->greeting = false;
-        node_wake_replicas(node);
-        return;
-    }
-    if (node->now_ms < node->greet_at_ms)
-        return;
-    node->greet_at_ms = node->now_ms + NODE_GREETING_INTERVAL_MS;
-    for (size_t i = 0; i < node->peer_count; i++) {
-        Torc__Wire__Hello hello = TORC__WIRE__HELLO__INIT;
-        hello.map_version = node->map.version;
-        hello.level_min = TORC_LEVEL_MIN;
-        hello.level_max = TORC_LEVEL_MAX;
-        if (!node->peers[i].welcomed)
-            node_send(node, node->peers[i].id, 0, WIRE_TYPE_HELLO, &hello.base,
-                      base_bytes_of(NULL, 0));
-    }
+    if (node->greeting_until_ms != BASE_NEVER)
+        end_waits(node);
+    if (node->now_ms >= node->greet_at_ms)
+        send_hellos(node);
 }
 
 uint64_t node_greeting_wake_at(const struct node_core *node)
 {
     return base_earlier(node->greet_at_ms, node->greeting_until_ms);
+}
+
+/* The log may have grown since the start, so only its length at the start says whether it has lost anything. Until a
+ * peer has answered, this process tells that peer no greater length (send.c). */
+static void take_first_answer(struct node_core *node, struct node_peer *peer, uint64_t seen_batch)
+{
+    if (seen_batch > node->config.recovered_batch) {
+        node->fatal = SHARD_OLDER_COPY_TEXT;
+        node->fatal_expected = seen_batch;
+        node->fatal_found = node->config.recovered_batch;
+        return;
+    }
+    peer->welcomed = true;
+    /* The network may have come up only now. The fastest peer may know least, so the others get their full time. */
+    if (!node->has_welcome)
+        node->greeting_until_ms = node->now_ms + node->config.greeting_timeout_ms;
+    node->has_welcome = true;
 }
 
 void node_handle_welcome(struct node_core *node, struct node_peer *peer,
@@ -77,13 +94,7 @@ void node_handle_welcome(struct node_core *node, struct node_peer *peer,
                       "in `dir`; where that is gone: " BASE_ADVICE_LOST;
     } else if (welcome->lost_in != 0) {
         node_told_lost(node, welcome->lost_in);
-    } else if (welcome->seen_batch > node->log.durable_batch) {
-        node->fatal =
-            "peers saw a longer log of this node as durable: this data directory is an older "
-            "copy, and lacks promises that the node made later; put the newest directory back; "
-            "where that is gone: " BASE_ADVICE_LOST;
-        node->fatal_expected = welcome->seen_batch;
-        node->fatal_found = node->log.durable_batch;
+    } else if (!peer->welcomed) {
+        take_first_answer(node, peer, welcome->seen_batch);
     }
-    peer->welcomed = true;
 }

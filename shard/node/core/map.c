@@ -123,11 +123,13 @@ void node_take_map(struct node_core *node, const struct cluster_map *map)
     struct cluster_map_birth birth = node_cluster_birth(node);
     bool nodes_change = !same_nodes(&node->map, map);
     bool ends_recovery = map->recovery.ended != node->map.recovery.ended;
+    if (node->map.version == 0)
+        node_greet(node); /* The start knew no peer to wait for. */
     cluster_map_copy(&node->map, map);
     node->map.birth = birth;
     node_rebuild_peers(node);
     if (nodes_change)
-        node_greet_new_peers(node);
+        node_greet_now(node);
     write_map_hint(node, nodes_change || ends_recovery);
     note_new_map(node);
     if (nodes_change)

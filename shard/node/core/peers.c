@@ -3,6 +3,7 @@
  */
 #include <string.h>
 
+#include "base/mutant.h"
 #include "shard/node/core/core.h"
 
 struct node_peer *node_find_peer(struct node_core *node, uint32_t id)
@@ -97,6 +98,16 @@ enum torc_status node_check_peer(struct node_core *node, struct node_peer *peer,
         shard_link_taken(&peer->link, envelope->incarnation, envelope->number);
     }
     return TORC_OK;
+}
+
+bool node_may_exchange(const struct node_core *node, const struct node_peer *peer,
+                       enum wire_type type)
+{
+    if ((peer->welcomed && node->works_with_peers) || TORC_MUTANT(NO_GREETING))
+        return true;
+    /* Replicas send these types, and so vouch for their logs. The other types help nodes to find each other. */
+    return type != WIRE_TYPE_CONSENSUS && type != WIRE_TYPE_SNAPSHOT &&
+           type != WIRE_TYPE_TRANSACTION && type != WIRE_TYPE_MOVE;
 }
 
 void node_peer_heard(struct node_core *node, struct node_peer *peer,

@@ -41,6 +41,9 @@ static void end_message(struct node_core *node, uint8_t *at, uint32_t to, uint64
     struct node_peer *peer = to == 0 ? NULL : node_find_peer(node, to);
     bool is_beacon = type == WIRE_TYPE_BEACON;
     bool names_life = peer != NULL && (type == WIRE_TYPE_CONSENSUS || is_beacon);
+    /* A peer's answer to the handshake must be about earlier processes alone. A route may lead to any peer. */
+    uint64_t durable_batch =
+        peer != NULL && peer->welcomed ? node->log.durable_batch : node->config.recovered_batch;
     struct wire_envelope envelope = {.type = type,
                                      .cluster = node->config.cluster,
                                      .storage = node->config.storage,
@@ -49,7 +52,7 @@ static void end_message(struct node_core *node, uint8_t *at, uint32_t to, uint64
                                      .to_node = to,
                                      .to_incarnation = names_life ? peer->incarnation : 0,
                                      .number = ++sends->number,
-                                     .durable_batch = node->log.durable_batch,
+                                     .durable_batch = durable_batch,
                                      .wall_ms = node->wall_ms,
                                      .body = body,
                                      .payload = payload};
@@ -72,6 +75,9 @@ static void end_message(struct node_core *node, uint8_t *at, uint32_t to, uint64
 void node_send(struct node_core *node, uint32_t to, uint64_t route, enum wire_type type,
                const ProtobufCMessage *body, struct base_bytes payload)
 {
+    const struct node_peer *peer = to == 0 ? NULL : node_find_peer(node, to);
+    if (peer != NULL && !node_may_exchange(node, peer, type))
+        return;
     if (type == WIRE_TYPE_RESULT || type == WIRE_TYPE_BACKUP_REPLY)
         node_audit_answer(node, route, (const Torc__Wire__Result *)body);
     size_t body_size = protobuf_c_message_get_packed_size(body);
@@ -134,6 +140,10 @@ static void send_outbox(struct node_core *node, struct node_peer *peer)
     struct base_bytes body = shard_codec_outbox_body(peer->outbox);
     if (body.size == 0)
         return;
+    if (!node_may_exchange(node, peer, WIRE_TYPE_CONSENSUS)) {
+        shard_codec_outbox_clear(peer->outbox);
+        return;
+    }
     body = add_trailer(node, body);
     size_t size = shard_codec_outbox_payload_size(peer->outbox);
     uint8_t *at = begin_message(node, peer->id, WIRE_ENVELOPE_SIZE + body.size + size);

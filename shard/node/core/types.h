@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "access/roles.h"
+#include "base/advice.h"
 #include "base/bytes.h"
 #include "cluster/map.h"
 #include "shard/group/group.h"
@@ -60,6 +61,12 @@ struct shard_node_config {
     "recover`, so it never takes part again; nothing was deleted, and this data directory may "    \
     "have writes that the cluster has lost; to use this machine again, format a new directory, "   \
     "and run `torc-admin node add ADDRESS`"
+
+/* Why a node ends whose handshake has failed. */
+#define SHARD_OLDER_COPY_TEXT                                                                      \
+    "peers saw a longer log of this node as durable: this data directory is an older copy, and "   \
+    "lacks promises that the node made later; put the newest directory back; where that is "       \
+    "gone: " BASE_ADVICE_LOST
 
 enum { SHARD_SEND_LARGE_SIZE = 64 << 10 }; /* See shard_node_take_message. */
 

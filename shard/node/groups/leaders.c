@@ -189,7 +189,7 @@ void node_receive_transaction(struct node_groups *groups, const struct node_peer
     struct node_core *node = groups->node;
     struct txn_message message;
     struct node_replica *replica = find_running(node, body->to);
-    if (!listens(replica, body->recovery) || node->greeting) {
+    if (!listens(replica, body->recovery)) {
         node->counters.refused_replica++;
         return;
     }
@@ -207,7 +207,7 @@ void node_receive_move(struct node_groups *groups, const struct node_peer *peer,
     struct node_core *node = groups->node;
     struct move_message message;
     struct node_replica *replica = find_running(node, body->to);
-    if (!listens(replica, body->recovery) || node->greeting) {
+    if (!listens(replica, body->recovery)) {
         node->counters.refused_replica++;
         return;
     }

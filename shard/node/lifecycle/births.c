@@ -179,6 +179,7 @@ enum torc_status node_recover_replica(struct node_lifecycle *lifecycle,
     if (stopped != NULL && recovered->flushed < cluster_recovery_base(stopped->number))
         node_set_stopped(node, replica, true); /* It was not forced. */
     struct consensus_boot boot = {.generation = recovered->promised,
+                                  .barriers = &recovered->barriers,
                                   .decided = recovered->decided,
                                   .compacted = recovered->compacted,
                                   .entries = recovered->entries,

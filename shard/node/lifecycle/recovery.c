@@ -127,12 +127,14 @@ static void add_entry(struct shard_recovery *recovery, struct shard_recovered *g
 {
     size_t at = slot_position(group, record->slot);
     bool replaces = at < group->entry_count && group->entries[at].slot == record->slot;
-    if (record->slot <= group->flushed || (TORC_MUTANT(OLDEST_RECORD_COUNTS) && replaces))
-        return;
     struct consensus_entry entry = {.slot = record->slot,
                                     .generation = record->generation,
                                     .origin = record->origin,
                                     .kind = (enum consensus_entry_kind)record->tag};
+    if (entry.slot <= group->flushed)
+        consensus_barriers_note(&group->barriers, &entry);
+    if (entry.slot <= group->flushed || (TORC_MUTANT(OLDEST_RECORD_COUNTS) && replaces))
+        return;
     /* An earlier process may have had more memory, and the node must start all the same. */
     if (consensus_entry_has_value(entry.kind))
         entry.value = base_buffer_copy_anyway(recovery->pool, record->payload);

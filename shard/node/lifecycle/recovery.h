@@ -27,6 +27,7 @@ struct shard_recovered { /* One replica. Arrays belong to the recovery. */
     uint64_t compacted; /* Entries at or below cannot be loaded from the log. */
     struct consensus_entry *entries; /* Above flushed, ascending; each holds a reference. */
     size_t entry_count, entries_capacity;
+    struct consensus_barriers barriers; /* Up to flushed. */
     bool damaged; /* One of its records is damaged: it never votes again under this id. */
     uint64_t damaged_slot;
 };

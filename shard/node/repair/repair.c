@@ -61,7 +61,7 @@ void node_receive_snapshot(struct node_repair *repair, const struct node_peer *p
 {
     struct node_core *node = repair->node;
     struct node_replica *replica = node_find_replica(node, body->group);
-    if (node->greeting || node->map.feature_level < CLUSTER_LEVEL_MEMBERS || replica == NULL ||
+    if (node->map.feature_level < CLUSTER_LEVEL_MEMBERS || replica == NULL ||
         replica->consensus == NULL || replica->is_stopped || replica->replica != body->to ||
         body->from == 0) {
         node->counters.refused_replica++;

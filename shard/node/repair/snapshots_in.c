@@ -51,7 +51,8 @@ static bool needs_snapshot(const struct node_core *node, const struct node_repli
         node->map.feature_level < CLUSTER_LEVEL_MEMBERS)
         return false;
     shard_group_info(replica->consensus, &info);
-    return info.installing || info.behind_compaction;
+    /* A contradicted state may be the only one that has some acknowledged writes. */
+    return info.installing || (info.behind_compaction && info.contradicted_by == 0);
 }
 
 /* Returns what keeps the replica from voting or applying now, and may end by itself; or NULL. */
@@ -59,6 +60,9 @@ static const char *passing_trouble(const struct node_repair *repair,
                                    const struct node_replica *replica,
                                    const struct consensus_info *info)
 {
+    if (info->contradicted_by != 0 && (info->leader == 0 || info->behind_compaction))
+        return "another replica contradicts its decided entries: it keeps its data, and applies "
+               "nothing (see docs/run/repair.md)";
     if (node_rebuild(replica)->is_needed && node_room(repair->health)->full)
         return "it needs a snapshot, and waits until its disk has room";
     if (node_rebuild(replica)->is_needed)

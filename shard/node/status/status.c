@@ -32,6 +32,7 @@ static void fill_consensus(const struct node_replica *replica, Torc__Wire__Repli
     status->durable = info.durable;
     status->floor = info.floor;
     status->inflight = info.inflight;
+    status->contradicted_by = info.contradicted_by;
 }
 
 static void fill_state(const struct node_core *node, const struct node_replica *replica,

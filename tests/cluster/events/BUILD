@@ -34,6 +34,7 @@ cc_binary(
     for name in [
         "disks",
         "members",
+        "older_copy",
         "process",
     ]
 ]

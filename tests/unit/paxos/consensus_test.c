@@ -3,6 +3,7 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
+#include "base/prng.h"
 #include "tests/unit/paxos/rig.h"
 #include "tests/lib/test_body.h"
 
@@ -332,4 +333,32 @@ TEST_BODY(consensus, a_mark_above_a_hole_counts_up_to_it, setup, teardown)
     cr_assert_eq(promise->entry_count, 2);
     cr_assert_eq(promise->decided, 4);
     cr_assert_eq(rig_sent_entry(&rig, PAXOS_PROMISE, 3)->slot, 6);
+}
+
+/* In whatever order records replace each other, the list has exactly the barriers above `after`. */
+Test(consensus, the_list_of_barriers_is_complete)
+{
+    enum { SLOTS = 400, REPLACED_MAX = 20 };
+    uint64_t rounds[SLOTS + REPLACED_MAX] = {0}; /* 0: the slot has no barrier. */
+    struct consensus_barriers barriers = {0};
+    struct base_prng prng = base_prng_seeded(1);
+    for (uint64_t round = 1; round < SLOTS; round++) {
+        bool is_barrier = base_prng_range(&prng, 0, 1) == 0;
+        struct consensus_entry entry = {.slot = round + base_prng_range(&prng, 0, REPLACED_MAX),
+                                        .origin = {.round = round},
+                                        .kind = is_barrier ? CONSENSUS_BARRIER : CONSENSUS_NOOP};
+        rounds[entry.slot] = is_barrier ? round : 0;
+        consensus_barriers_note(&barriers, &entry);
+        uint32_t count = 0;
+        for (uint64_t slot = barriers.after + 1; slot < SLOTS + REPLACED_MAX; slot++) {
+            if (rounds[slot] == 0)
+                continue;
+            cr_assert_lt(count, barriers.count);
+            cr_assert_eq(barriers.list[count].slot, slot);
+            cr_assert_eq(barriers.list[count++].origin.round, rounds[slot]);
+        }
+        cr_assert_eq(count, barriers.count);
+    }
+    cr_assert_gt(barriers.after, 0);
+    cr_assert_gt(barriers.count, CONSENSUS_BARRIERS_MAX / 2);
 }

@@ -131,6 +131,7 @@ torc_unit_test(
         ],
     )
     for name in [
+        "node/core/greeting_test",
         "node/groups/settle_test",
         "node/recover/force_test",
         "node/recover/look_test",

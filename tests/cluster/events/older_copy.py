@@ -1,0 +1,91 @@
+#!/usr/bin/python3 -B
+"""A node starts on an older copy of its data directory, while the only peer that knows better is away."""
+
+import re
+import shutil
+import signal
+import subprocess
+
+from faults import processes, run
+
+wait_until = processes.wait_until
+INTACT, OLD, THIRD = 1, 2, 3
+KEYS = [f"paid{i}" for i in range(30)]
+
+
+def roll_back_after_writes(cluster):
+    """Leaves only INTACT running. No other disk has KEYS."""
+    cluster.settings = {"slow_handover": False}
+    cluster.create(shards=1)
+    wait_until(cluster.is_healthy, "all replicas run")
+    cluster.stop(OLD, THIRD)
+    data, copy = cluster.dir / f"data{OLD}", cluster.dir / "copy"
+    subprocess.check_call(["cp", "-a", "--sparse=always", data, copy])
+    cluster.start(OLD, OLD)
+    wait_until(cluster.serves, "two nodes serve")
+    for key in KEYS:
+        cluster.client().set(key, 1)
+    cluster.stop(OLD, "router")
+    shutil.rmtree(data)
+    copy.rename(data)
+
+
+def serve(cluster):
+    cluster.start_router(cluster.addresses())
+    wait_until(cluster.serves, "the shard serves")
+
+
+def a_late_peer_stops_the_node_for_good(cluster):
+    roll_back_after_writes(cluster)
+    cluster.running[INTACT].send_signal(signal.SIGSTOP)
+    cluster.start(OLD, OLD)
+    cluster.wait_logged(OLD, "event=node_silent")
+    cluster.running[INTACT].send_signal(signal.SIGCONT)
+    assert cluster.running[OLD].wait(60) == 1
+    assert "is an older copy" in cluster.log(OLD)
+    cluster.stop(INTACT)  # Now no process remembers the longer log.
+    again = subprocess.run(cluster.running.pop(OLD).args, capture_output=True, text=True, timeout=60)
+    assert again.returncode == 1 and "the file older-copy" in again.stderr, again
+    cluster.start(INTACT, INTACT)
+    cluster.start(THIRD, THIRD)
+    serve(cluster)
+    assert cluster.client().exists(*KEYS) == len(KEYS)
+
+
+def contradict(cluster):
+    roll_back_after_writes(cluster)
+    cluster.stop(INTACT, number=signal.SIGTERM)
+    cluster.start(THIRD, THIRD)
+    cluster.start(OLD, OLD)
+    cluster.stop(OLD)  # The copy's first start repeats an incarnation.
+    cluster.start(OLD, OLD)
+    serve(cluster)
+    assert cluster.client().exists(*KEYS) == 0
+    cluster.start(INTACT, INTACT)
+    cluster.wait_logged(INTACT, "event=log_contradicted node=1 group=1")
+    cluster.wait_problem("log_contradicted", INTACT)
+    assert "have decided different entries" in cluster.admin("verify", expect=1)[1]
+    wait_until(cluster.serves, "the majority still serves")
+
+
+def the_operator_keeps_the_majority(cluster):
+    contradict(cluster)
+    for problem in cluster.status()["problem_details"]:
+        if (problem["code"], problem["node"]) == ("log_contradicted", INTACT):
+            cluster.admin("replica", "replace", problem["group"], INTACT, "--yes", expect=0)
+    cluster.wait_problem_ends("log_contradicted")
+    wait_until(cluster.is_healthy, "the replica is rebuilt")
+    cluster.admin("verify", expect=0)
+
+
+def the_operator_keeps_the_contradicted_replica(cluster):
+    contradict(cluster)
+    cluster.stop(OLD, THIRD, "router")
+    recover = ["recover", "--lost", f"{OLD},{THIRD}", "--silence", 3]
+    wait_until(lambda: cluster.admin(*recover)[0] == 0, "there is a plan")
+    cluster.admin(*recover, "--apply", re.search(r"--apply (\w+)", cluster.admin(*recover)[1])[1], "--yes", expect=0)
+    serve(cluster)
+    assert cluster.client().exists(*KEYS) == len(KEYS)
+
+
+run(a_late_peer_stops_the_node_for_good, the_operator_keeps_the_majority, the_operator_keeps_the_contradicted_replica)

@@ -1,0 +1,169 @@
+/* A node starts on an older copy of its disk. Either the handshake stops it, or the replicas notice the harm later. */
+#include <criterion/criterion.h>
+#include <string.h>
+
+#include "tests/lib/trio_recover.h"
+
+enum { INTACT = 1, OLD = 2, THIRD = 3, SHARD = 1 };
+
+static void write_some(struct trio *trio, int count)
+{
+    static uint64_t number = 1000;
+    const struct wire_op add = {.type = WIRE_OP_ADD, .key = base_bytes_text("n"), .a = 1};
+    struct trio_answer answer;
+    trio_run(trio, 3000);
+    cr_assert_neq(trio_leader(trio, SHARD), 0);
+    for (int i = 0; i < count; i++) {
+        cr_assert(trio_request(trio, trio_leader(trio, SHARD), ++number, &add, 500, &answer));
+        cr_assert_eq(answer.status, WIRE_DONE);
+    }
+    trio_run(trio, 300);
+}
+
+static struct consensus_info info_of(struct trio *trio, uint32_t node)
+{
+    struct consensus_info info;
+    cr_assert(shard_node_replica_info(trio_node(trio, node), SHARD, &info));
+    return info;
+}
+
+static void restart(struct trio *trio, uint32_t node)
+{
+    trio_kill(trio, node);
+    trio_start(trio, node);
+}
+
+static void roll_back(struct trio *trio)
+{
+    trio_kill(trio, OLD);
+    trio_disk_restore(trio, OLD);
+    trio_start(trio, OLD);
+}
+
+static void expect_refused(struct trio *trio)
+{
+    cr_assert_not_null(trio_fatal(trio, OLD));
+    cr_assert_not_null(strstr(trio_fatal(trio, OLD), "older copy"));
+}
+
+/* Only OLD and INTACT store the last writes. THIRD has seen no more of OLD's log than the saved copy has. */
+static struct trio *write_without_third(uint32_t consensus, bool elects)
+{
+    struct trio *trio = trio_recover_new(consensus, 0 /* lease_ms */);
+    trio_kill(trio, THIRD);
+    trio_run(trio, 3000);
+    trio_disk_save(trio, OLD);
+    for (int i = 0; elects && i < 3; i++) {
+        write_some(trio, 3);
+        restart(trio, INTACT);
+        restart(trio, OLD);
+    }
+    write_some(trio, 20);
+    return trio;
+}
+
+/* However late the handshake gets through, the node does not vote before it, even if all other messages arrive. */
+Test(greeting, has_no_time_limit)
+{
+    struct trio *trio = write_without_third(CLUSTER_CONSENSUS_PAXOS, false);
+    trio_lose(trio, WIRE_TYPE_WELCOME);
+    roll_back(trio);
+    trio_run(trio, 10000);
+    cr_assert_eq(trio_leader(trio, SHARD), 0);
+    cr_assert_eq(info_of(trio, OLD).leader, 0);
+    trio_lose(trio, 0);
+    trio_run(trio, 200);
+    expect_refused(trio);
+    trio_free(trio);
+}
+
+/* When the network comes up late, the peer that answers first does not decide alone. */
+Test(greeting, waits_for_the_others_after_a_late_first_answer)
+{
+    struct trio *trio = write_without_third(CLUSTER_CONSENSUS_PAXOS, false);
+    trio_isolate(trio, OLD, true);
+    trio_start(trio, THIRD);
+    trio_config(trio)->greeting_timeout_ms = 5000;
+    roll_back(trio);
+    trio_run(trio, 8000);
+    trio_isolate(trio, INTACT, true);
+    trio_isolate(trio, OLD, false);
+    trio_run(trio, 4500);
+    cr_assert_eq(info_of(trio, OLD).leader, 0);
+    trio_isolate(trio, INTACT, false);
+    trio_run(trio, 200);
+    expect_refused(trio);
+    trio_free(trio);
+}
+
+/* A late answer is about the log at the start: later growth neither hides an older copy, nor blames a sound disk. */
+Test(greeting, judges_the_log_as_it_was_at_the_start)
+{
+    for (int is_old = 0; is_old <= 1; is_old++) {
+        struct trio *trio = write_without_third(CLUSTER_CONSENSUS_PAXOS, false);
+        if (!is_old)
+            trio_disk_save(trio, OLD);
+        trio_isolate(trio, INTACT, true);
+        roll_back(trio);
+        trio_start(trio, THIRD);
+        write_some(trio, 100);
+        trio_lose(
+            trio,
+            WIRE_TYPE_WELCOME); /* INTACT hears of the node many times before its answer counts. */
+        trio_isolate(trio, INTACT, false);
+        trio_run(trio, 3000);
+        trio_lose(trio, 0);
+        trio_run(trio, 3000);
+        if (is_old) {
+            expect_refused(trio);
+        } else {
+            cr_assert_null(trio_fatal(trio, OLD));
+            cr_assert_eq(info_of(trio, INTACT).applied, info_of(trio, OLD).applied);
+        }
+        trio_free(trio);
+    }
+}
+
+/* After a flush, only the log's records tell a start where the barriers were. */
+static void flush_and_restart(struct trio *trio, uint32_t node)
+{
+    store_kv_flush(trio_kv(trio, node));
+    restart(trio, node);
+}
+
+static void contradict(uint32_t consensus, int later_writes, bool lost_elects, bool later_elects)
+{
+    struct trio *trio = write_without_third(consensus, lost_elects);
+    uint64_t applied = info_of(trio, INTACT).applied;
+    trio_isolate(trio, INTACT, true);
+    flush_and_restart(trio, INTACT);
+    roll_back(trio);
+    trio_start(trio, THIRD);
+    write_some(trio, later_writes);
+    for (int i = 0; later_elects && i < 2; i++) {
+        flush_and_restart(trio, OLD);
+        flush_and_restart(trio, THIRD);
+        write_some(trio, 1);
+    }
+    trio_isolate(trio, INTACT, false);
+    write_some(trio, 50);
+    trio_run(trio, 20000); /* A lost replica would be replaced by now. */
+    cr_assert_neq(info_of(trio, INTACT).contradicted_by, 0);
+    cr_assert_eq(info_of(trio, trio_leader(trio, SHARD)).contradicted_by, INTACT);
+    cr_assert_geq(trio_metric(trio, INTACT, "torc_copies_differing"), 1);
+    trio_kill(trio, OLD); /* The two sides make no majority together. */
+    trio_run(trio, 5000);
+    cr_assert_eq(trio_leader(trio, SHARD), 0);
+    cr_assert_eq(info_of(trio, INTACT).applied, applied);
+    cr_assert_eq(info_of(trio, INTACT).last, applied);
+    trio_free(trio);
+}
+
+/* No reachable node can know of the older copy, and the shard continues without the last writes. The replica that has them
+ * keeps them and raises the alarm, whichever side has the longer log, and whichever the higher generation. */
+Test(greeting, a_contradicted_replica_keeps_its_data)
+{
+    for (unsigned bits = 0; bits < 16; bits++)
+        contradict((bits & 1) != 0 ? CLUSTER_CONSENSUS_RAFT : CLUSTER_CONSENSUS_PAXOS,
+                   (bits & 2) != 0 ? 60 : 0, (bits & 4) != 0, (bits & 8) != 0);
+}

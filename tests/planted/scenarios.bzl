@@ -32,6 +32,9 @@ SCENARIOS = {
         "REMOVED_LEADER_STAYS": "thesis_4_2_2_a_removed_voter_leads_until_the_change_commits",
     }),
     "paxos:shared/rules_test": _rules(["paxos", "raft"], {
+        "READ_WITHOUT_ROUND": "rule_7_read_waits_for_its_round",
+        "READ_ROUND_REUSED": "rule_7_round_is_sent_after_the_read_came",
+        "LEASE_SURVIVES_TRANSFER": "rule_7_lease_ends_with_the_transfer",
         "READ_BEFORE_BARRIER": "rule_7_read_waits_for_the_barrier",
         "READ_BEFORE_APPLIED": "rule_7_read_waits_until_applied",
         "LEASE_FROM_ANSWER": "rule_7_lease_counts_from_the_question",
@@ -51,6 +54,15 @@ SCENARIOS = {
     ],
     "shard:node/lifecycle/births_test": [
         ("USED_REPLICA_BUILT", "an_id_used_by_another_incarnation_is_never_built", "!(runs(trio, other, 1))"),
+    ],
+    "shard:node/core/greeting_test": [
+        ("NO_GREETING", "has_no_time_limit", "(trio_leader(trio, SHARD)) == (0)"),
+    ],
+    "shard:node/node_test": [
+        ("GREETING_REFUSED", "an_older_copy_of_the_disk_ends_the_node", "trio_fatal(trio, 3) is null"),
+    ],
+    "shard:node/core/confirm_test": [
+        ("CONFIRM_AMNESIAC", "a_replica_with_a_damaged_log_confirms_nothing", ".replica) == (0)"),
     ],
     "shard:node/core/map_test": [
         ("OLD_MAP_TAKEN", "a_peers_map_is_looked_at", "version) == (known + 1)"),
@@ -100,6 +112,7 @@ SCENARIOS = {
     ],
     "shard:machine/vnodes/move_test": [
         ("MOVE_CLOCK_LEFT", "late_retries_stay_too_late_after_a_move", "WIRE_TOO_LATE"),
+        ("MOVE_RECORDS_LEFT", "records_move_with_their_vnode", "records_count) == (1)"),
     ],
     "shard:machine/vnodes/recover_test": [
         ("RECOVER_CLAIM_STAYS", "a_lost_vnode_is_leaving", "MOVE_LEAVING"),
@@ -126,9 +139,15 @@ SCENARIOS = {
         ("MOVE_OPEN_UNNAMED", "the_last_write_before_the_seal_arrives", "a write is lost"),
         ("MOVE_OLD_ANSWER_COUNTS", "a_late_refusal_of_an_earlier_copy_makes_no_second_owner", "two owners"),
         ("MOVE_ON_REMAINS", "a_key_that_is_deleted_between_two_copies_stays_deleted", "the deleted key is back"),
+        ("MOVE_COPIES_ALIKE", "a_key_that_is_deleted_between_two_copies_stays_deleted", "the deleted key is back"),
+        ("MOVE_ROW_LOST", "the_last_write_before_the_seal_arrives", "a write is lost"),
+    ],
+    "move:changes_test": [
+        ("MOVE_CHANGE_FORGOTTEN", "a_key_that_is_written_again_is_sent_again", "next_is(changes"),
     ],
     "txn:coordinator_test": [
         ("TXN_ABORT_SAID_EARLY", "a_transaction_commits", "TXN_DECISION_NONE"),
+        ("TXN_FORGOTTEN_EARLY", "a_transaction_commits", "TXN_SEND_COMMIT"),
     ],
     "collection:elements_test": [
         ("CURSOR_AMID_HASH", "a_scan_passes_two_names_with_the_same_hash", "the scan repeats a name"),

@@ -290,7 +290,7 @@ def long_names_work_everywhere(cluster):
     wait_until(cluster.serves, "the cluster serves")
     cluster.admin("node", "address", 2, name(2, "o"), "--yes", expect=0)
     assert cluster.listed()[2]["address"] == name(2, "o")
-    assert name(2, "o") in cluster.admin("status")[1]
+    assert name(2, "o") in cluster.admin("status", "--verbose")[1]
 
     # The node has no setting `node`, and finds its peers only by its file of addresses.
     wait_until(lambda: name(2, "o").encode() in (cluster.dir / "3a/peers").read_bytes(), "node 3 stores its peers")

@@ -42,8 +42,9 @@ static void three_phases_are_fenced(void)
     CLUSTER_CHECK(init("--commit=3pc", "--experimental", NULL) == 0);
     operator_expect(&operator, "warning: this cluster uses three-phase commit");
     cluster_wait(is_healthy, NULL, WAIT_MS, "the cluster is healthy");
-    operator_expect(&operator, "consensus: paxos; commit: 3pc\n");
     operator_expect(&operator, "warning: this cluster uses three-phase commit");
+    ask("status", "--verbose", NULL);
+    operator_expect(&operator, "consensus: paxos; commit: 3pc\n");
     CLUSTER_CHECK(ask("status", "--json", NULL) == 0);
     operator_expect(&operator, "\"warnings\": [\n    \"this cluster uses three-phase commit");
 }

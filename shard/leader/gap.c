@@ -23,6 +23,16 @@ void shard_gap_note(struct shard_gap *gap, struct shard_machine *machine,
     }
 }
 
+static bool has_committed(const struct shard_machine *machine, uint64_t began_us)
+{
+    for (const struct shard_stage *at = shard_stages_first(machine); at != NULL; at = at->next) {
+        if (at->state == SHARD_STAGE_COMMITTED &&
+            base_key_stage_id(base_bytes_of(at->key, sizeof(at->key))).time == began_us)
+            return true;
+    }
+    return false;
+}
+
 void shard_gap_turn(struct shard_gap *gap, const struct shard_machine *machine, uint64_t now_ms)
 {
     gap->has_begun &= now_ms < gap->until_ms;
@@ -31,6 +41,9 @@ void shard_gap_turn(struct shard_gap *gap, const struct shard_machine *machine, 
     gap->has_waiter = false;
     if (now_ms < gap->until_ms)
         gap->has_begun |= shard_stages_are_committing(machine);
+    /* Otherwise the next oldest would wait for a transaction that is over, and could not take its place. */
+    if (now_ms < gap->next_until_ms && has_committed(machine, gap->next_unix_us))
+        gap->next_until_ms = 0;
 }
 
 static bool has_old_open_stage(const struct shard_machine *machine, uint64_t stamp)

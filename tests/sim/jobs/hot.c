@@ -39,7 +39,6 @@ static void send_increment(struct job *job, bool by_script, void (*then)(struct 
     hot->returned[hot->count++] = false;
     hot->possible++;
     job->hot.least = hot->highest + 1;
-    job->hot.commits_seen = hot->commits;
     job->script = by_script ? increment : NULL;
     if (!by_script)
         job_add(job, "INCR t:h0");
@@ -84,38 +83,37 @@ static void final_incr_done(struct job *job)
         send_increment(job, false /* by script */, final_incr_done);
 }
 
-/* A reservation may run out while its commit waits for locks. The script then reserves for twice as
- * long, but on slow disks and links a short deadline can come first. That may happen once to a client.
- * A commit also waits while long transactions follow each other on its keys, which takes more rounds. */
-static bool may_time_out(const struct job *job)
+/* No script may fail at rest, so its deadline must allow for the waits that docs/use/transactions.md describes. Runs draw
+ * deadlines down to 1 s, where the defaults are 5 s and 120 s, and the manual promises no commit in so short a time:
+ * - A script has two conflicts before it reserves, and then waits for the reservations and locks of the others. Each of
+ *   these steps takes rounds of consensus.
+ * - Long scripts on one key commit one by one, and the plain writes get a gap after each. So a script may wait for one gap
+ *   per other script, and for the next try of that script.
+ * The deadlines rise only to these bounds, so a script that starves still fails the run. */
+static void allow_for_waits(const struct job *job)
 {
     const struct sim_options *options = &job->sim->options;
+    struct router *router = job->sim->routers[job->client->router].whole;
+    struct router_config config = *router_config_of(router);
     uint64_t round_us = options->sync_us_max + 2 * (options->delay_us_max + options->turn_us_max);
     uint64_t rounds = options->narrowing.long_transactions ? HOT_ROUNDS_BESIDE_LONG_MIN
                                                            : HOT_CONSENSUS_ROUNDS_MIN;
-    return !job->hot.timed_out && options->request_timeout_ms * UINT64_C(1000) < rounds * round_us;
-}
-
-/* After each commit of a long transaction, the leader leaves a gap for short requests, and then waits for the oldest
- * long one (shard/leader/gap.h). The simulator's deadlines may be shorter than the gaps of the other clients' scripts. */
-static bool has_waited_for_gaps(const struct job *job)
-{
-    const struct sim_options *options = &job->sim->options;
-    uint32_t commits = job->sim->jobs->hot.commits - job->hot.commits_seen;
-    return options->narrowing.long_transactions && commits > 0 &&
-           options->long_timeout_ms < (commits + 1) * (SHARD_GAP_MS + SHARD_GAP_NEXT_MS);
+    uint32_t short_ms = (uint32_t)(rounds * round_us / 1000);
+    uint32_t long_ms = short_ms + options->clients / 2 * (SHARD_GAP_MS + SHARD_GAP_NEXT_MS);
+    if (config.courier.request_timeout_ms < short_ms)
+        config.courier.request_timeout_ms = short_ms;
+    if (config.long_timeout_ms != 0 && config.long_timeout_ms < long_ms)
+        config.long_timeout_ms = long_ms;
+    router_reconfigure(router, &config);
 }
 
 static void final_script_done(struct job *job)
 {
     struct sim_hot *hot = &job->sim->jobs->hot;
     incremented(job);
-    bool has_failed = job->outcome != HISTORY_OK && !has_waited_for_gaps(job);
-    if (has_failed && hot->killed_router == 0 && !may_time_out(job))
+    if (job->outcome != HISTORY_OK && hot->killed_router == 0)
         sim_fail(job->sim, "progress", "a script of client %u on a hot key fails without any fault",
                  job->client->index + 1);
-    job->hot.timed_out |= has_failed;
-    hot->commits += job->outcome == HISTORY_OK;
     job->sim->coverage->hot_scripts_at_rest += job->outcome == HISTORY_OK;
     job->hot.rounds += job->outcome == HISTORY_OK;
     if (!has_lost_router(job) && job->hot.rounds < HOT_FINAL_ROUNDS)
@@ -144,6 +142,7 @@ void hot_final(struct job *job)
     } else if (job->client->index % 2 == 0) {
         send_increment(job, false /* by script */, final_incr_done);
     } else {
+        allow_for_waits(job);
         job->sim->jobs->hot.scripts_running++;
         send_increment(job, true /* by script */, final_script_done);
     }

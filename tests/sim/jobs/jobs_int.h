@@ -83,8 +83,6 @@ struct job {
         struct {
             int64_t least;
             uint32_t rounds;
-            uint32_t commits_seen; /* sim_hot.commits when the request was sent. */
-            bool timed_out;        /* A script of this client has failed at rest. */
         } hot;
         struct {
             uint64_t watched_tick, asked_tick;
@@ -147,7 +145,6 @@ struct sim_jobs {
         bool *returned;   /* By value. */
         size_t count, capacity;
         uint32_t scripts_running;
-        uint32_t commits;       /* Scripts that have succeeded at rest. */
         uint32_t killed_router; /* At rest. Its index plus 1, or 0. */
     } hot;
     uint64_t flash_tick; /* When the newest acknowledged write of flash.c was sent. */

@@ -78,6 +78,19 @@ Test(gap, a_gap_follows_the_commit_for_which_a_short_transaction_waits)
     trio_free(trio);
 }
 
+Test(gap, the_oldest_transaction_keeps_no_other_off_after_its_commit)
+{
+    long_lock();
+    short_is_refused();
+    stage_commit(hot.names[0], 50);
+    cr_assert_not(opens_stage(hot.names[0], 60));
+    trio_run(trio, SHARD_GAP_MS);
+    cr_assert(opens_stage(hot.names[0], 60));
+    stage_commit(hot.names[0], 60);
+    cr_assert(opens_stage(hot.names[0], 70));
+    trio_free(trio);
+}
+
 Test(gap, a_part_that_waits_at_the_leader_does_not_fill_the_gap)
 {
     long_lock();

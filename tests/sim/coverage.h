@@ -242,10 +242,10 @@ enum sim_need {
     X(points_with_overlay, SIM_OF_HISTORY)                                                         \
     X(points_amid_a_handover, false)                                                               \
     X(points_after_recovery, false)                                                                \
-    X(history_gaps, false)                                                                         \
-    X(histories_continued, false) /* In the archive of an ended one. */                            \
+    X(history_gaps, SIM_OF_HISTORY)                                                                \
+    X(histories_continued, SIM_OF_HISTORY) /* In the archive of an ended one. */                   \
     X(recorders_killed, SIM_OF_HISTORY)                                                            \
-    X(recorders_overtaken, false)                                                                  \
+    X(recorders_overtaken, SIM_OF_HISTORY)                                                         \
     X(archive_failures, SIM_OF_HISTORY)                                                            \
     X(archive_late_writes, SIM_OF_HISTORY)                                                         \
     X(stale_reads_judged, SIM_OF_CACHES) /* They have missed an acknowledged write. */             \
@@ -310,8 +310,9 @@ enum sim_need {
     X(claims_of_the_deposed, SIM_BATCH) /* No router may use these answers. */                     \
     X(claims_amid_a_change, SIM_BATCH)                                                             \
     X(states_compared, true)                                                                       \
-    X(read_together, true)    /* MGET. */                                                          \
-    X(written_together, true) /* MSET. */                                                          \
+    X(read_together, true)          /* MGET. */                                                    \
+    X(written_together, true)       /* MSET. */                                                    \
+    X(boot_clock_faults, SIM_BATCH) /* A monotonic clock jumps ahead or runs fast. */              \
     X(clocks_judged, true)                                                                         \
     X(split_values_checked, true)                                                                  \
     X(small_split_values_checked, false)                                                           \

@@ -7,7 +7,9 @@
 
 #include "admin/history/read/reader.h"
 #include "admin/history/record/recorder.h"
+#include "cluster/settings.h"
 #include "shard/machine/state/journal.h"
+#include "tests/sim/faults.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/sim.h"
 
@@ -19,6 +21,7 @@ enum {
     JOB_US_MAX = 20000,
     LATE_US_MAX = 3000000,
     STEP_US = 50000,
+    SCENARIO_US_MAX = 15000000,
     END_US_MAX = 120000000,
     /* Cuts may stop the cluster for a hundredth of the recorder's time, which would give a run few points. So most
      * recorders have a fast clock. */
@@ -26,6 +29,9 @@ enum {
     SUSPENSIONS_PER_MILLE = 30,
     SUSPENDED_US_MAX = 500000,
 };
+
+/* Drawn faults seldom reach these paths. So the seeds take turns with them, right after the first complete point. */
+enum scenario { NO_SCENARIO, JOURNAL_OVERFLOWS, HISTORY_ENDS, SECOND_RECORDER, SCENARIO_COUNT };
 
 struct recorder {
     struct sim *sim;
@@ -54,6 +60,9 @@ struct sim_recording {
     uint64_t journal_size;
     uint32_t failures_per_mille;
     uint64_t blow_us_mean, blow_us, wake_us;
+    enum scenario scenario; /* Still to come. */
+    bool awaits_overflow;
+    uint64_t journal_ends[SIM_GROUPS_MAX]; /* When that wait began. 0: unknown. */
     bool is_ending;
 };
 
@@ -222,6 +231,24 @@ static struct admin_recorder_sizes sizes_draw(struct sim *sim)
     return sizes;
 }
 
+/* Whether a journal has dropped changes from after the first call, which no recorder has read. */
+static bool has_overflowed(struct sim *sim)
+{
+    for (uint32_t g = 1; g <= sim->group_last; g++) {
+        const struct sim_host *leader = host_leader(sim, g);
+        uint64_t *end = &sim->recording->journal_ends[g];
+        if (leader == NULL)
+            continue;
+        const struct shard_journal_span *span =
+            shard_machine_journal(shard_node_machine(leader->node, g));
+        if (*end == 0)
+            *end = span->end;
+        if (span->first > *end)
+            return true;
+    }
+    return false;
+}
+
 static void start(struct sim *sim, struct recorder *recorder)
 {
     struct sim_recording *recording = sim->recording;
@@ -237,7 +264,9 @@ static void start(struct sim *sim, struct recorder *recorder)
                                            .note = note,
                                            .context = recorder};
     recorder->due_us = sim->now_us + RESTART_US;
-    if (config.map == NULL || config.map->feature_level < CLUSTER_LEVEL_HISTORY)
+    recording->awaits_overflow = recording->awaits_overflow && !sim->healed && !has_overflowed(sim);
+    if (recording->awaits_overflow || config.map == NULL ||
+        config.map->feature_level < CLUSTER_LEVEL_HISTORY)
         return;
     recorder->life = FIRST_LIFE + recording->lives++;
     recorder->clock_percent = sim_chance(sim, 850) ? FAST_PERCENT : 100;
@@ -322,6 +351,23 @@ static void strike(struct sim *sim)
     }
 }
 
+static void play_scenario(struct sim *sim)
+{
+    struct sim_recording *recording = sim->recording;
+    struct recorder *recorders = recording->recorders;
+    if (recording->scenario == NO_SCENARIO || sim->healed || recorders[0].core == NULL ||
+        recorders[1].core != NULL || check_points_added(recording->points) == 0)
+        return;
+    recording->awaits_overflow = recording->scenario == JOURNAL_OVERFLOWS;
+    if (recording->awaits_overflow)
+        stop(sim, &recorders[0], 0 /* us */);
+    else if (recording->scenario == HISTORY_ENDS)
+        history_stop(sim);
+    else
+        recorders[1].due_us = sim->now_us;
+    recording->scenario = NO_SCENARIO;
+}
+
 /* ---- Events ---- */
 
 void recording_step(struct sim *sim)
@@ -332,9 +378,10 @@ void recording_step(struct sim *sim)
     recording->wake_us = BASE_NEVER;
     if (sim->now_us >= recording->blow_us) {
         recording->blow_us = sim->now_us + sim_draw(sim, 1, 2 * recording->blow_us_mean);
-        if (is_rough(sim))
+        if (is_rough(sim) && !recording->awaits_overflow)
             strike(sim);
     }
+    play_scenario(sim);
     for (size_t i = recording->call_count; i-- > 0;) {
         if (recording->calls[i].at_us <= sim->now_us)
             call_finish(sim, call_take(recording, i));
@@ -380,8 +427,11 @@ void recording_begin(struct sim *sim)
         base_alloc_zero(sim->allocator, sizeof(*recording));
     recording->archive = admin_objects_memory();
     recording->points = check_points_new(sim, recording->archive);
+    recording->scenario = (enum scenario)(sim->options.seed % SCENARIO_COUNT);
     /* A node has up to four replicas, so the least gives each the smallest journal. */
     recording->journal_size = UINT64_C(16) << (sim_chance(sim, 600) ? 10 : 16);
+    if (recording->scenario == JOURNAL_OVERFLOWS)
+        recording->journal_size = CLUSTER_JOURNAL_LIMIT_MIN;
     recording->failures_per_mille = sim_chance(sim, 300) ? 0 : (uint32_t)sim_draw(sim, 1, 150);
     recording->blow_us_mean = sim_draw(sim, 2000000, 10000000);
     recording->blow_us = sim->now_us + recording->blow_us_mean;
@@ -389,6 +439,18 @@ void recording_begin(struct sim *sim)
     recording->recorders[0] = (struct recorder){.sim = sim, .due_us = sim->now_us};
     recording->recorders[1] = (struct recorder){.sim = sim, .due_us = BASE_NEVER};
     wake_at(sim, sim->now_us);
+}
+
+void recording_await_overflow(struct sim *sim)
+{
+    const struct sim_recording *recording = sim->recording;
+    uint64_t until_us = sim->now_us + SCENARIO_US_MAX;
+    while ((recording->scenario == JOURNAL_OVERFLOWS || recording->awaits_overflow) &&
+           sim->now_us < until_us) {
+        if (sim->quiet_until_us < sim->now_us + RESTART_US)
+            fault_quiet(sim, sim->now_us + RESTART_US);
+        sim_run_until(sim, sim->now_us + RESTART_US);
+    }
 }
 
 static void await_complete_point(struct sim *sim)

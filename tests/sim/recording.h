@@ -25,6 +25,8 @@ void recording_step(struct sim *sim);
 bool recording_has_route(uint64_t route);
 void recording_receive(struct sim *sim, const struct sim_head *head,
                        const struct wire_envelope *envelope);
+/* If a journal has yet to overflow, lets the clients write on without faults, for a limited time. */
+void recording_await_overflow(struct sim *sim);
 /* Call it after the faults. Waits for a complete point, ends the history, and waits until the journals are gone. */
 void recording_end(struct sim *sim);
 

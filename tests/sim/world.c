@@ -430,6 +430,8 @@ uint64_t sim_run(struct sim *sim)
     run_faults(sim);
     if (sim->now_us < sim->stages.stall.until_us)
         sim_run_until(sim, sim->stages.stall.until_us);
+    if (sim->options.narrowing.history)
+        recording_await_overflow(sim);
     faults_heal(sim);
     if (sim->options.narrowing.caches)
         caches_end(sim);

@@ -75,7 +75,10 @@ void fields_note_locks(struct sim *sim, const struct shard_machine *machine)
     }
 }
 
-/* A locked key is judged by the time of its lock (docs/understand/time.md). */
+/* The manual promises no expiry under a lock: a locked key is judged by the time of its lock
+ * (docs/understand/time.md#expiry), or a commit could fail after its shard has voted for it. Without long transactions,
+ * a hash outside the pair counts as locked only if its leader really had a lock on it during the read. A lock excuses
+ * only a field that is seen late, never one that goes early or comes back. */
 static bool may_be_locked(const struct job *job, uint32_t hash)
 {
     return job->workload != NULL &&

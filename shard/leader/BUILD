@@ -16,6 +16,7 @@ exports_files(
 cc_library(
     name = "leader",
     srcs = glob(["*.c"]) + [
+        "clock_int.h",
         "service_int.h",
         "transactions_int.h",
     ],

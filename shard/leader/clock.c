@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "base/hlc.h"
 #include "base/mutant.h"
+#include "shard/leader/clock_int.h"
 
 enum {
     /* Two clocks confirm each other if their difference and the age of the message are together at most
@@ -20,26 +21,7 @@ enum {
 
 #define AGE_UNKNOWN UINT64_MAX
 
-/* The limit keeps the offset far from an overflow, whatever a clock shows. */
-static int64_t offset_of(uint64_t unix_ms, uint64_t now_ms)
-{
-    return (int64_t)(unix_ms < BASE_HLC_MS_MAX ? unix_ms : BASE_HLC_MS_MAX) - (int64_t)now_ms;
-}
-
-static uint64_t time_of(int64_t offset_ms, uint64_t now_ms)
-{
-    int64_t unix_ms = (int64_t)now_ms + offset_ms;
-    return unix_ms > 0 ? (uint64_t)unix_ms : 0;
-}
-
 /* ---- Samples ---- */
-
-static bool is_recent(const struct shard_clocks *clocks, const struct shard_clock_sample *sample,
-                      uint64_t now_ms)
-{
-    return sample->heard_ms >= clocks->stood_ms &&
-           sample->heard_ms + SHARD_CLOCK_AGE_MAX_MS >= now_ms;
-}
 
 static void store_sample(struct shard_clocks *clocks, struct shard_clock_sample sample)
 {
@@ -62,14 +44,25 @@ static void store_sample(struct shard_clocks *clocks, struct shard_clock_sample 
     samples[at] = sample;
 }
 
-/* Copies the recent samples to `heard`, in their order. Returns how many there are. */
+/* Copies the newest recent sample of each machine to `heard`, in their order. Returns how many there are. */
 static uint32_t find_recent(const struct shard_clocks *clocks, uint64_t now_ms,
                             struct shard_clock_sample heard[SHARD_CLOCK_NODES_MAX])
 {
+    const struct shard_clock_sample *samples = clocks->samples;
+    uint8_t newest[SHARD_CLOCK_NODES_MAX + 1]; /* For each machine, an index of `samples`. */
+    _Static_assert(SHARD_CLOCK_NODES_MAX <= UINT8_MAX + 1, "an index fits");
+    for (uint32_t i = 0; i < clocks->count; i++)
+        newest[samples[i].machine] = (uint8_t)i;
+    for (uint32_t i = 0; i < clocks->count; i++) {
+        if (samples[i].heard_ms > samples[newest[samples[i].machine]].heard_ms)
+            newest[samples[i].machine] = (uint8_t)i;
+    }
     uint32_t count = 0;
     for (uint32_t i = 0; i < clocks->count; i++) {
-        if (is_recent(clocks, &clocks->samples[i], now_ms))
-            heard[count++] = clocks->samples[i];
+        bool votes = samples[i].machine == SHARD_CLOCK_NODES_MAX ? clocks->peer_count == 0
+                                                                 : newest[samples[i].machine] == i;
+        if (votes && is_recent(clocks, &samples[i], now_ms))
+            heard[count++] = samples[i];
     }
     return count;
 }
@@ -122,12 +115,12 @@ static void find(struct shard_clocks *clocks, const struct shard_clock_sample *h
 {
     uint32_t count = clocks->heard_count;
     clocks->offset_ms = heard[(count - 1) / 2].offset_ms;
-    clocks->is_known = clocks->node_count == 1 ||
-                       (clocks->node_count > 1 && is_median_sure(clocks, heard, now_ms));
+    clocks->is_known = clocks->machine_count == 1 ||
+                       (clocks->machine_count > 1 && is_median_sure(clocks, heard, now_ms));
     /* A cluster of two nodes sets expiries from its guess, so it must not wait for a pulse. */
-    if (age_ms == AGE_UNKNOWN && (clocks->node_count == 2 || clocks->has_no_pulses))
+    if (age_ms == AGE_UNKNOWN && (clocks->machine_count == 2 || clocks->has_no_pulses))
         age_ms = 0;
-    if (count == 2 && clocks->node_count >= 2 && age_ms != AGE_UNKNOWN)
+    if (count == 2 && clocks->machine_count >= 2 && age_ms != AGE_UNKNOWN)
         decide_between_two(clocks, heard, (int64_t)age_ms);
 }
 
@@ -135,7 +128,7 @@ static void find(struct shard_clocks *clocks, const struct shard_clock_sample *h
 static uint32_t deciding_count(const struct shard_clocks *clocks)
 {
     uint32_t count = clocks->heard_count;
-    uint32_t most = (clocks->node_count > count ? clocks->node_count : count) / 2 + 1;
+    uint32_t most = (clocks->machine_count > count ? clocks->machine_count : count) / 2 + 1;
     /* If many nodes are away, groups on the others may still serve. */
     return count < most && count >= 3 ? count : most;
 }
@@ -178,8 +171,9 @@ static void correct(struct shard_clocks *clocks, const struct shard_clock_sample
         clocks->offset_ms -= ahead_ms < SLOW_DOWN_MS ? ahead_ms : SLOW_DOWN_MS;
 }
 
-static void note_pause(struct shard_clocks *clocks, uint64_t now_ms)
+static void tick(struct shard_clocks *clocks, uint64_t now_ms)
 {
+    clock_peers_tick(clocks, now_ms);
     uint64_t pause_ms = clocks->updated_ms == 0 ? 0 : now_ms - clocks->updated_ms;
     clocks->updated_ms = now_ms;
     if (pause_ms >= clocks->pause_ms || now_ms - clocks->pause_ended_ms > QUEUE_MS) {
@@ -192,7 +186,6 @@ static void note_pause(struct shard_clocks *clocks, uint64_t now_ms)
 static void update(struct shard_clocks *clocks, uint64_t age_ms, uint64_t now_ms)
 {
     struct shard_clock_sample heard[SHARD_CLOCK_NODES_MAX];
-    note_pause(clocks, now_ms);
     clocks->heard_count = find_recent(clocks, now_ms, heard);
     if (clocks->heard_count == 0)
         return;
@@ -202,11 +195,31 @@ static void update(struct shard_clocks *clocks, uint64_t age_ms, uint64_t now_ms
         find(clocks, heard, age_ms, now_ms);
 }
 
+static bool is_searching(const struct shard_clocks *clocks)
+{
+    return !clocks->is_known && clocks->machine_count >= 3;
+}
+
+/* Returns the time for stamps if the monotonic clock is right. */
+static uint64_t own_ms_of(const struct shard_clocks *clocks, uint64_t now_ms)
+{
+    if (is_searching(clocks) && clocks->heard_count < 2)
+        return clocks->has_floor ? time_of(clocks->floor_offset_ms, now_ms) : 0;
+    return clocks->count == 0 ? 0 : time_of(clocks->offset_ms, now_ms);
+}
+
 void shard_clocks_heard(struct shard_clocks *clocks, uint32_t node, uint64_t wall_ms,
                         uint64_t now_ms)
 {
-    store_sample(clocks, (struct shard_clock_sample){node, offset_of(wall_ms, now_ms), now_ms});
+    struct shard_clock_peer *peer = clock_peers_find(clocks, node);
+    uint32_t machine = peer == NULL ? SHARD_CLOCK_NODES_MAX : peer->machine;
+    tick(clocks, now_ms);
+    if (peer != NULL)
+        peer->wall_ms = wall_ms < BASE_HLC_MS_MAX ? wall_ms : BASE_HLC_MS_MAX;
+    store_sample(clocks,
+                 (struct shard_clock_sample){node, machine, offset_of(wall_ms, now_ms), now_ms});
     update(clocks, AGE_UNKNOWN, now_ms);
+    clock_peers_confirm(clocks, peer, own_ms_of(clocks, now_ms), now_ms);
 }
 
 void shard_clocks_stood(struct shard_clocks *clocks, uint64_t now_ms)
@@ -220,38 +233,26 @@ void shard_clocks_passed(struct shard_clocks *clocks, uint64_t group_clock, uint
     int64_t offset_ms = offset_of(base_hlc_to_ms(group_clock), now_ms);
     if (clocks->is_known || (clocks->has_floor && offset_ms <= clocks->floor_offset_ms))
         return;
+    tick(clocks, now_ms);
     clocks->floor_offset_ms = offset_ms;
     clocks->has_floor = true;
     update(clocks, AGE_UNKNOWN, now_ms);
 }
 
-/* A machine that is paused with its monotonic clock loses time, and while a third node is away no
- * majority of wall clocks says so. But a peer's time has run on, and a wrong wall clock cannot have moved
- * it. A time that most clocks contradict is left over from before they were set back. */
-static void catch_up(struct shard_clocks *clocks, uint64_t time_ms, uint64_t now_ms)
+/* A time that most clocks contradict is wrong, or left over from before they were set back. */
+static bool is_outvoted(const struct shard_clocks *clocks, uint64_t time_ms, uint64_t now_ms)
 {
     struct shard_clock_sample heard[SHARD_CLOCK_NODES_MAX];
-    int64_t offset_ms = offset_of(time_ms, now_ms);
-    int64_t behind_ms = offset_ms - clocks->offset_ms;
-    if (time_ms == 0 ||
-        behind_ms <= (now_ms < clocks->catches_up_until_ms ? 0 : SHARD_CLOCK_ERROR_MS))
-        return;
     uint32_t count = find_recent(clocks, now_ms, heard), most = deciding_count(clocks);
     uint32_t voices = most < count ? most : count;
-    if (voices == 0 || offset_ms > heard[voices - 1].offset_ms + SHARD_CLOCK_ERROR_MS)
-        return;
-    clocks->offset_ms = offset_ms;
-    if (behind_ms > SHARD_CLOCK_ERROR_MS) /* The pulse may have waited, and newer ones follow. */
-        clocks->catches_up_until_ms = now_ms + QUEUE_MS;
+    return voices == 0 ||
+           offset_of(time_ms, now_ms) > heard[voices - 1].offset_ms + SHARD_CLOCK_ERROR_MS;
 }
 
-void shard_clocks_told(struct shard_clocks *clocks, uint64_t time_ms, uint64_t sent_after_ms,
-                       uint64_t now_ms)
+static void find_by_pulse(struct shard_clocks *clocks, const struct shard_clock_pulse *pulse,
+                          uint64_t now_ms)
 {
-    if (clocks->is_known) {
-        catch_up(clocks, time_ms, now_ms);
-        return;
-    }
+    uint64_t time_ms = pulse->time_ms, sent_after_ms = pulse->sent_after_ms;
     /* The message may have waited for seconds, in the network or while this process was paused. */
     uint64_t age_ms = sent_after_ms == 0       ? clocks->pause_ms
                       : sent_after_ms < now_ms ? now_ms - sent_after_ms
@@ -263,16 +264,42 @@ void shard_clocks_told(struct shard_clocks *clocks, uint64_t time_ms, uint64_t s
     update(clocks, sent_after_ms == 0 ? AGE_UNKNOWN : age_ms, now_ms);
 }
 
+void shard_clocks_told(struct shard_clocks *clocks, const struct shard_clock_pulse *pulse,
+                       uint64_t now_ms)
+{
+    struct shard_clock_peer *peer = clock_peers_find(clocks, pulse->node);
+    tick(clocks, now_ms);
+    if (!clocks->is_known)
+        find_by_pulse(clocks, pulse, now_ms);
+    if (peer == NULL)
+        return;
+    int64_t before_ms = clocks->offset_ms;
+    clock_peers_compare(clocks, peer, pulse, is_outvoted(clocks, pulse->time_ms, now_ms), now_ms);
+    if (clocks->offset_ms < before_ms) /* Most wall clocks count more than the peers' time. */
+        update(clocks, AGE_UNKNOWN, now_ms);
+    peer->own_offset_ms = clocks->offset_ms;
+    clock_peers_confirm(clocks, peer, own_ms_of(clocks, now_ms), now_ms);
+}
+
 /* ---- Reading ---- */
+
+static bool is_confirmed(const struct shard_clocks *clocks, uint64_t now_ms)
+{
+    return own_ms_of(clocks, now_ms) <= clock_peers_limit_ms(clocks);
+}
 
 bool shard_clocks_in_doubt(const struct shard_clocks *clocks)
 {
     return !clocks->is_known && clocks->heard_count == 2;
 }
 
-bool shard_clocks_lack_time(const struct shard_clocks *clocks)
+bool shard_clocks_lack_time(const struct shard_clocks *clocks, uint64_t now_ms)
 {
-    return !clocks->is_known && clocks->node_count >= 3;
+    /* No third clock will ever settle a dispute of two nodes, so they go by the slower time. */
+    if (clocks->machine_count < 3)
+        return !is_confirmed(clocks, now_ms) && clock_peers_doubt_step(clocks, now_ms);
+    return !clocks->is_known || !is_confirmed(clocks, now_ms) ||
+           clock_peers_dispute(clocks, now_ms);
 }
 
 void shard_clocks_explain(const struct shard_clocks *clocks, uint64_t now_ms,
@@ -280,9 +307,15 @@ void shard_clocks_explain(const struct shard_clocks *clocks, uint64_t now_ms,
 {
     struct shard_clock_sample heard[SHARD_CLOCK_NODES_MAX];
     ret_text[0] = '\0';
-    uint32_t count = shard_clocks_lack_time(clocks) ? find_recent(clocks, now_ms, heard) : 0;
-    if (count == 0)
+    if (!shard_clocks_lack_time(clocks, now_ms))
         return;
+    uint32_t count = find_recent(clocks, now_ms, heard);
+    if (count == 0 || !is_searching(clocks)) {
+        snprintf(ret_text, WIRE_NO_TIME_TEXT_SIZE,
+                 "no other machine confirms the node's time; set the wrong clock right, or start "
+                 "the nodes that are down");
+        return;
+    }
     int64_t ahead_ms = heard[count - 1].offset_ms - heard[0].offset_ms;
     if (count == 1)
         snprintf(ret_text, WIRE_NO_TIME_TEXT_SIZE,
@@ -302,19 +335,29 @@ void shard_clocks_explain(const struct shard_clocks *clocks, uint64_t now_ms,
 
 uint64_t shard_clocks_time_ms(const struct shard_clocks *clocks, uint64_t now_ms)
 {
-    return clocks->is_known ? time_of(clocks->offset_ms, now_ms) : 0;
+    bool has_time = clocks->is_known && !shard_clocks_lack_time(clocks, now_ms);
+    return has_time ? shard_clocks_stamp_ms(clocks, now_ms) : 0;
+}
+
+uint64_t shard_clocks_tell_ms(struct shard_clocks *clocks, uint32_t node, bool has_echo,
+                              uint64_t now_ms)
+{
+    const struct shard_clock_peer *peer = clock_peers_find(clocks, node);
+    /* A peer that starts takes any time. One that has a time compares, and needs ours if it was paused. */
+    if (peer == NULL || !has_echo || !peer->tells_time)
+        return shard_clocks_time_ms(clocks, now_ms);
+    return clocks->is_known && !clock_peers_doubt_step(clocks, now_ms) ? own_ms_of(clocks, now_ms)
+                                                                       : 0;
 }
 
 uint64_t shard_clocks_stamp_ms(const struct shard_clocks *clocks, uint64_t now_ms)
 {
-    if (shard_clocks_lack_time(clocks) && clocks->heard_count < 2)
-        return clocks->has_floor ? time_of(clocks->floor_offset_ms, now_ms) : 0;
-    return clocks->count == 0 ? 0 : time_of(clocks->offset_ms, now_ms);
+    return is_confirmed(clocks, now_ms) ? own_ms_of(clocks, now_ms) : clocks->confirmed_ms;
 }
 
 int64_t shard_clocks_error_ms(const struct shard_clocks *clocks, uint32_t node)
 {
-    if (shard_clocks_lack_time(clocks))
+    if (is_searching(clocks))
         return 0;
     for (uint32_t i = 0; i < clocks->count; i++) {
         if (clocks->samples[i].node == node)
@@ -325,13 +368,24 @@ int64_t shard_clocks_error_ms(const struct shard_clocks *clocks, uint32_t node)
 
 /* ---- Stamps ---- */
 
+/* Returns the time since the last stamp. The monotonic clock and the nodes' time may each jump, so it is the lesser
+ * of the two. A fast clock is set back again and again, and no stretch of time may count twice. */
+static uint64_t take_passed_ms(struct shard_stamp *stamp, uint64_t time_ms, uint64_t now_ms)
+{
+    uint64_t measured_ms = stamp->last_ms == 0 ? 0 : now_ms - stamp->last_ms;
+    uint64_t risen_ms = time_ms > stamp->time_ms ? time_ms - stamp->time_ms : 0;
+    if (risen_ms > 0 || time_ms + SHARD_CLOCK_ERROR_MS < stamp->time_ms)
+        stamp->time_ms = time_ms;
+    stamp->last_ms = now_ms;
+    return risen_ms < measured_ms ? risen_ms : measured_ms;
+}
+
 uint64_t shard_stamp_next(struct shard_stamp *stamp, uint64_t group_clock, uint64_t time_ms,
                           uint64_t now_ms)
 {
     uint64_t time = base_hlc_from_ms(time_ms);
-    uint64_t next = time;
+    uint64_t next = time, passed_ms = take_passed_ms(stamp, time_ms, now_ms);
     if (group_clock > time || stamp->last > time) {
-        uint64_t passed_ms = stamp->last_ms == 0 ? 0 : now_ms - stamp->last_ms;
         uint64_t step = base_hlc_from_ms(passed_ms) / 2, room = UINT64_MAX - stamp->last;
         next = stamp->last + (step < room ? step : room);
         if (next < time)
@@ -341,6 +395,17 @@ uint64_t shard_stamp_next(struct shard_stamp *stamp, uint64_t group_clock, uint6
         next = group_clock;
     TORC_ASSERT(next >= stamp->last);
     stamp->last = next;
-    stamp->last_ms = now_ms;
     return next;
+}
+
+uint64_t shard_clocks_next_stamp(const struct shard_clocks *clocks, struct shard_stamp *stamp,
+                                 uint64_t group_clock, uint64_t now_ms)
+{
+    uint64_t limit_ms = clock_peers_limit_ms(clocks);
+    uint64_t before = stamp->last > group_clock ? stamp->last : group_clock;
+    uint64_t next =
+        shard_stamp_next(stamp, group_clock, shard_clocks_stamp_ms(clocks, now_ms), now_ms);
+    if (base_hlc_to_ms(before) <= limit_ms && base_hlc_to_ms(next) > limit_ms)
+        stamp->last = base_hlc_to_ms(before) < limit_ms ? base_hlc_from_ms(limit_ms) : before;
+    return stamp->last;
 }

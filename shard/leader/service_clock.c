@@ -18,8 +18,7 @@ uint64_t service_machine_clock(const struct shard_service *service)
 static uint64_t advance(const struct shard_service *service, struct shard_stamp *stamp,
                         const struct shard_clocks *clocks, uint64_t now_ms)
 {
-    return shard_stamp_next(stamp, service_machine_clock(service),
-                            shard_clocks_stamp_ms(clocks, now_ms), now_ms);
+    return shard_clocks_next_stamp(clocks, stamp, service_machine_clock(service), now_ms);
 }
 
 uint64_t service_peek_stamp(const struct shard_service *service, const struct shard_clocks *clocks,
@@ -41,7 +40,7 @@ uint64_t service_next_stamp(struct shard_service *service, const struct shard_cl
 {
     uint64_t stamp = advance(service, &service->stamp, clocks, now_ms);
     service->leadership.lacks_time =
-        shard_clocks_lack_time(clocks) && !TORC_MUTANT(EXPIRY_WITHOUT_TIME);
+        shard_clocks_lack_time(clocks, now_ms) && !TORC_MUTANT(EXPIRY_WITHOUT_TIME);
     service->leadership.stamp = stamp;
     service->clock_ahead_ms = ahead_ms_of(stamp, clocks, now_ms);
     return stamp;

@@ -406,6 +406,15 @@ sh_test(
     ],
 )
 
+# One machine's monotonic clock jumps or runs fast. Few runs of other batches have that fault.
+sh_test(
+    name = "clocks_test",
+    size = "medium",
+    srcs = [":sim"],
+    args = ["--seeds 1..100 --seconds 8 --clients 3 --faults jumps,crashes,partitions,long_pauses"],
+    tags = ["harness"],
+)
+
 # Long transactions, with tiny parts.
 [
     sh_test(

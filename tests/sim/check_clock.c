@@ -2,7 +2,7 @@
  * Checks that one wrong clock does no harm: no group's clock is ahead of the true time, and no time
  * to live counts from before its write. So none ends early. shard/leader/clock.c keeps this rule.
  *
- * Runs in which several clocks are wrong, or a monotonic clock drifts, are left out.
+ * Runs in which several clocks are wrong, or in which the monotonic clock of any node may drift, are left out.
  */
 #include "base/hlc.h"
 #include "tests/sim/checks.h"
@@ -11,7 +11,15 @@
 enum {
     CLOCK_SLACK_MS = 150,       /* Right clocks differ a little, and messages take time. */
     CLOCK_LATE_SLACK_MS = 2500, /* With faults that delay messages, which make clocks look slow. */
+    /* A node cannot tell a small gain of its monotonic clock from late messages (docs/run/clocks.md). */
+    CLOCK_GAIN_MS = 4000,
 };
+
+static uint64_t gain_ms_of(const struct sim *sim)
+{
+    uint32_t wrong = sim->options.wrong_clock_node;
+    return wrong != 0 && sim->hosts[wrong - 1].has_gained_time ? CLOCK_GAIN_MS : 0;
+}
 
 bool check_clock_is_judged(const struct sim *sim)
 {
@@ -25,7 +33,7 @@ void check_clock(struct sim *sim, uint32_t group, uint64_t clock)
         return;
     uint64_t clock_ms = base_hlc_to_ms(clock);
     sim->coverage->clocks_judged++;
-    if (clock_ms > host_true_ms(sim) + CLOCK_SLACK_MS)
+    if (clock_ms > host_true_ms(sim) + CLOCK_SLACK_MS + gain_ms_of(sim))
         sim_fail(sim, "clock", "group %u: its clock is %llu ms ahead of the true time", group,
                  (unsigned long long)(clock_ms - host_true_ms(sim)));
 }
@@ -44,7 +52,8 @@ static uint64_t slack_ms_of(const struct sim *sim)
 
 void check_clock_gone(struct sim *sim, const char *key, uint64_t end_us)
 {
-    if (check_clock_is_judged(sim) && sim->now_us + 1000 * slack_ms_of(sim) < end_us)
+    if (check_clock_is_judged(sim) &&
+        sim->now_us + 1000 * (slack_ms_of(sim) + gain_ms_of(sim)) < end_us)
         sim_fail(sim, "clock", "key %s is gone %llu ms before its time to live ends", key,
                  (unsigned long long)((end_us - sim->now_us) / 1000));
 }

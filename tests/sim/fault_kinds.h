@@ -59,7 +59,7 @@
     X(slow_nodes, true)  /* Every turn of a node takes long for a while. */                        \
     X(memory, true)      /* A node's pool for entries has little room left. */                     \
     X(clocks, true)      /* Wall clocks are wrong, and clocks run a little fast or slow. */        \
-    X(jumps, true)       /* A wall clock jumps, forwards or backwards. */                          \
+    X(jumps, true)       /* A wall clock jumps, or one monotonic clock gains time. */              \
     X(drift, true)       /* A clock runs at half to twice its rate, where no lease trusts it. */   \
     X(wipes, true)       /* A node starts with an empty disk. */                                   \
     X(old_copies, true)  /* A node starts with an old copy of its disk. */                         \

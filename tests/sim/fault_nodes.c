@@ -81,11 +81,43 @@ int64_t fault_wall_error_ms(struct sim *sim, const struct sim_host *host)
     return sim_chance(sim, 600) ? -error_ms : error_ms;
 }
 
+/* The monotonic clock runs fast, jumps once, or takes many steps. The wall clock may jump with it, unless it is slow:
+ * it could become nearly right, and the checker knows only right clocks and very wrong ones. */
+static void gain_time(struct sim *sim, struct sim_host *host)
+{
+    uint64_t kind = sim_draw(sim, 0, 3);
+    if (kind == 0) {
+        host_clock_set(sim, host, 1000 + (100u << sim_draw(sim, 0, 8)));
+        host->drift_until_us = sim->now_us + sim_draw(sim, 100000, NODES_WHILE_US_MAX);
+    } else {
+        struct sim_clock_steps *steps = &host->clock_steps;
+        steps->count = kind == 1 ? (uint32_t)sim_draw(sim, 10, 300) : 1;
+        steps->ms = kind == 1 ? 3u << sim_draw(sim, 0, 9) : 900u << sim_draw(sim, 0, 12);
+        steps->moves_wall = host->wall_error_ms >= 0 && sim_chance(sim, 700);
+        host_clock_step(host);
+    }
+    host->has_gained_time = true;
+    sim->coverage->boot_clock_faults++;
+    sim_trace(sim, "clock jump", host->index, host->life, 0, 0);
+}
+
+/* Leases trust the monotonic clocks, and nodes compare those by their pulses. */
+static bool may_gain_time(const struct sim *sim, const struct sim_host *host)
+{
+    return sim->options.lease_ms == 0 && host->node != NULL && !fault_is_guarded(sim, host) &&
+           shard_node_map(host->node)->feature_level >= CLUSTER_LEVEL_MEMBERS;
+}
+
 void fault_jumps(struct sim *sim)
 {
+    uint32_t wrong = sim->options.wrong_clock_node;
+    sim_happened(sim, SIM_FAULT_jumps);
+    if (wrong != 0 && may_gain_time(sim, &sim->hosts[wrong - 1]) && sim_chance(sim, 600)) {
+        gain_time(sim, &sim->hosts[wrong - 1]);
+        return;
+    }
     struct sim_host *host = fault_any_host(sim);
     host->wall_error_ms = fault_wall_error_ms(sim, host);
-    sim_happened(sim, SIM_FAULT_jumps);
     sim_trace(sim, "clock jump", host->index, host->life, 0, 0);
 }
 

@@ -135,6 +135,16 @@ void host_clock_set(struct sim *sim, struct sim_host *host, uint32_t rate)
     host->clock_rate = rate;
 }
 
+void host_clock_step(struct sim_host *host)
+{
+    struct sim_clock_steps *steps = &host->clock_steps;
+    if (steps->count == 0)
+        return;
+    steps->count--;
+    host->clock_ms += steps->ms;
+    host->wall_error_ms += steps->moves_wall ? steps->ms : 0;
+}
+
 /* Ends the faults whose time is over. */
 static void end_expired_faults(struct sim *sim, struct sim_host *host)
 {
@@ -150,6 +160,7 @@ void host_heal(struct sim *sim, struct sim_host *host)
     host_resume(sim, host);
     host->drift_until_us = host->slow_until_us = host->slow_disk_until_us = 0;
     host->log_full_until_us = host->low_memory_until_us = host->state_full_until_us = 0;
+    host->clock_steps.count = 0;
     host->trap = (struct sim_trap){0};
     host->disk_fault = SIM_FAULT_COUNT;
     host->ignores_syncs = false;
@@ -515,6 +526,7 @@ void host_turn(struct sim *sim, struct sim_host *host)
     place_mutant(host);
     host->turn_us = UINT64_MAX;
     end_expired_faults(sim, host);
+    host_clock_step(host);
     set_faults(sim, host);
     end_reads(sim, host);
     struct shard_node_ready ready;

@@ -76,6 +76,11 @@ struct sim_host {
     uint32_t clock_rate; /* In thousandths of the true rate. */
     uint32_t usual_rate; /* The value of clock_rate while no fault changes it. */
     int64_t wall_error_ms;
+    struct sim_clock_steps { /* Before each of the next turns, the monotonic clock jumps ahead. */
+        uint32_t count, ms;
+        bool moves_wall;
+    } clock_steps;
+    bool has_gained_time; /* Its monotonic clock has jumped ahead or run fast. */
 
     /* Storage. */
     struct base_pool pool; /* Entries in memory. */
@@ -144,6 +149,7 @@ void host_fini(struct sim *sim, struct sim_host *host);
 uint64_t host_now_ms(const struct sim *sim, const struct sim_host *host);
 uint64_t host_wall_ms(const struct sim *sim, const struct sim_host *host);
 uint64_t host_true_ms(const struct sim *sim); /* The time of a right wall clock. */
+void host_clock_step(struct sim_host *host);  /* Takes the next of `clock_steps`, if any. */
 void host_clock_set(struct sim *sim, struct sim_host *host, uint32_t rate);
 
 void host_start(struct sim *sim, struct sim_host *host);

@@ -121,7 +121,6 @@ struct node_note {
 struct node_fence {
     struct node_note note;
     uint32_t hold; /* The note's number until the map says that this recovery has ended. Else 0. */
-    uint32_t shut_out_count;     /* Nodes of the map that this node does not hear. */
     bool is_unsaved;             /* The next ready has the note. */
     struct base_builder encoded; /* The note in the last ready. */
 };

@@ -33,9 +33,13 @@ void node_update_hold(struct node_core *node)
     if (hold != fence->hold)
         node_wake_replicas(node);
     fence->hold = hold;
-    fence->shut_out_count = 0;
-    for (size_t i = 0; i < node->peer_count; i++)
-        fence->shut_out_count += node_shuts_out(node, node->peers[i].id, &node->peers[i].storage);
+    bool is_shut_out[CLUSTER_MAP_NODES_MAX];
+    for (uint32_t i = 0; i < node->map.node_count; i++) {
+        const struct cluster_map_node *other = &node->map.nodes[i];
+        is_shut_out[i] =
+            other->id != node->config.id && node_shuts_out(node, other->id, &other->storage);
+    }
+    shard_clocks_place(&node->clocks, &node->map, is_shut_out, node->config.id);
 }
 
 /* ---- The note ---- */

@@ -114,7 +114,6 @@ void node_peer_heard(struct node_core *node, struct node_peer *peer,
                      const struct wire_envelope *envelope)
 {
     peer->heard_ms = node->now_ms;
-    node->clocks.has_no_pulses = node->map.feature_level < CLUSTER_LEVEL_MEMBERS;
     /* A message that was queued would make the peer's clock seem behind. */
     if (envelope->type == WIRE_TYPE_BEACON || !shard_link_is_behind(&peer->link))
         shard_clocks_heard(&node->clocks, peer->id, envelope->wall_ms, node->now_ms);

@@ -107,7 +107,8 @@ static void add_queued_pulse(struct node_core *node, struct node_peer *peer)
     if (!peer->has_queued_pulse)
         return;
     peer->has_queued_pulse = false;
-    peer->queued_pulse.time_ms = shard_clocks_time_ms(&node->clocks, node->now_ms);
+    peer->queued_pulse.time_ms = shard_clocks_tell_ms(
+        &node->clocks, peer->id, peer->queued_pulse.echo_ms != 0, node->now_ms);
     shard_codec_outbox_add_pulse(peer->outbox, &peer->queued_pulse);
 }
 

@@ -9,7 +9,6 @@ void node_begin_turn(struct node_core *node, uint64_t now_ms, uint64_t wall_ms)
     TORC_ASSERT(now_ms >= node->now_ms && !node->has_new_map);
     node_set_time(node, now_ms);
     node->wall_ms = wall_ms;
-    node->clocks.node_count = node->map.node_count - node->fence.shut_out_count;
     shard_clocks_heard(&node->clocks, node->config.id, wall_ms, now_ms);
     node->turn.work = 0; /* Reads that were answered on arrival must not use up every turn. */
     node_shrink_sends(node);

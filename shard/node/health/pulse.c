@@ -83,7 +83,11 @@ void node_pulse_heard(struct node_health *health, const struct node_peer *peer,
     known->arrived_ms = node->now_ms;
     known->disk_ms = pulse->disk_ms;
     known->link_ms = pulse->link_ms;
-    shard_clocks_told(&node->clocks, pulse->time_ms, pulse->echo_ms, node->now_ms);
+    const struct shard_clock_pulse told = {.node = peer->id,
+                                           .time_ms = pulse->time_ms,
+                                           .sent_after_ms = pulse->echo_ms,
+                                           .is_overtaken = shard_link_is_behind(&peer->link)};
+    shard_clocks_told(&node->clocks, &told, node->now_ms);
     if (pulse->echo_ms != 0)
         shard_delays_add(&known->trips,
                          node->now_ms > pulse->echo_ms ? node->now_ms - pulse->echo_ms : 0);
@@ -166,7 +170,8 @@ static void send_pulse(struct node_health *health, struct node_peer *peer)
     Torc__Wire__Pulse pulse = TORC__WIRE__PULSE__INIT;
     pulse.sent_ms = node->now_ms;
     if (known->sent_ms != 0)
-        pulse.echo_ms = known->sent_ms + (node->now_ms - known->arrived_ms);
+        pulse.echo_ms = known->sent_ms + shard_clocks_held_ms(&node->clocks, peer->id,
+                                                              node->now_ms - known->arrived_ms);
     pulse.disk_ms = health->pulse.disk_ms;
     pulse.link_ms = health->pulse.link_ms;
     node_queue_pulse(peer, &pulse);
@@ -177,9 +182,10 @@ uint64_t node_pulse_turn(struct node_health *health)
     struct node_core *node = health->node;
     struct node_pulse *pulse = &health->pulse;
     if (node->now_ms >= pulse->at_ms) {
-        pulse->at_ms =
-            node_next_tick(node, interval_ms(node) < STRANGER_INTERVAL_MS ? interval_ms(node)
-                                                                          : STRANGER_INTERVAL_MS);
+        uint32_t turn_ms =
+            interval_ms(node) < STRANGER_INTERVAL_MS ? interval_ms(node) : STRANGER_INTERVAL_MS;
+        pulse->at_ms = node_next_tick(node, turn_ms);
+        shard_clocks_expect_turns(&node->clocks, turn_ms);
         bool to_all = node->now_ms >= pulse->to_all_at_ms;
         if (to_all)
             pulse->to_all_at_ms = node_next_tick(node, STRANGER_INTERVAL_MS);

@@ -93,5 +93,6 @@ void node_status_of_peers(const struct node_status *facts, struct node_peers_sta
             memory->pointers[reply->n_silent_peers++] = silent;
     }
     reply->clock_ahead_ms = shard_clocks_error_ms(&node->clocks, node->config.id);
-    reply->no_time = (char *)(uintptr_t)node->no_time;
+    if (!shard_clocks_is_cut_off(&node->clocks, node->now_ms))
+        reply->no_time = (char *)(uintptr_t)node->no_time;
 }

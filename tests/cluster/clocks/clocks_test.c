@@ -22,13 +22,19 @@ enum { EARLY_MS_MAX = 500 }; /* A node hears the time of a peer with some delay.
 static struct cluster cluster;
 static struct client *client;
 
-static void set_clock(uint32_t node, int64_t error_s)
+static void set_clocks(uint32_t node, const int64_t *errors_s, size_t count)
 {
+    size_t size = count * sizeof(*errors_s);
     char path[SCRATCH_PATH_SIZE + 32];
     snprintf(path, sizeof(path), "%s/clock-%u", cluster.scratch, node);
     int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-    CLUSTER_CHECK(fd >= 0 && write(fd, &error_s, sizeof(error_s)) == sizeof(error_s));
+    CLUSTER_CHECK(fd >= 0 && write(fd, errors_s, size) == (ssize_t)size);
     close(fd);
+}
+
+static void set_clock(uint32_t node, int64_t error_s)
+{
+    set_clocks(node, &error_s, 1);
 }
 
 /* Starts a cluster whose nodes run with the library. A script finds each node's file. */
@@ -306,6 +312,45 @@ static void two_nodes_cannot_tell_the_time(void)
     expect_ttl("old", 8 * HOUR_S);
 }
 
+static bool node_1_leads(void *shard)
+{
+    char output[OUTPUT_SIZE];
+    return cluster_ask(&cluster, output, sizeof(output),
+                       (const char *[]){"leader", "transfer", NULL},
+                       (const char *[]){shard, "1", NULL}) == 0;
+}
+
+/* Node 1 leads both shards. Then its wall clock and its time since boot jump together, beside writes. */
+static void keys_outlive_jumps(int64_t step_s, int count)
+{
+    static int64_t ahead_s;
+    cluster_wait(node_1_leads, "1", WAIT_MS, "node 1 leads shard 1");
+    cluster_wait(node_1_leads, "2", WAIT_MS, "node 1 leads shard 2");
+    for (char key[] = "j1"; key[1] <= '8'; key[1]++)
+        cluster_wait(sets_lock, key, WAIT_MS, "a key gets an expiry");
+    for (int i = 0; i < count; i++) {
+        ahead_s += step_s;
+        set_clocks(1, (const int64_t[]){ahead_s, ahead_s}, 2);
+        (void)client_command(client, "SET", "other", "v", NULL);
+    }
+    for (char key[] = "j1", other[] = "{j1}"; key[1] <= '8'; key[1]++, other[2]++) {
+        cluster_wait(sets_lock, other, WAIT_MS, "the shard sets expiries after the jump");
+        expect_ttl(key, 600);
+    }
+}
+
+static void all_clocks_of_one_machine_jump(void)
+{
+    keys_outlive_jumps(HOUR_S, 1 /* step */);
+    keys_outlive_jumps(1 /* s */, 2 * SLACK_S);
+    cluster_signal(&cluster, "s3", SIGKILL);
+    keys_outlive_jumps(HOUR_S, 1 /* step */);
+    cluster_restart(&cluster, "s3");
+    set_clock(1, 0);
+    cluster_wait_converged(&cluster, WAIT_MS);
+    expect_ttl("{j1}", 600);
+}
+
 int main(int argc, char **argv)
 {
     CLUSTER_CHECK(argc == 2);
@@ -314,6 +359,7 @@ int main(int argc, char **argv)
     client_close(client);
     cluster_stop(&cluster);
     start(argv[1], 0 /* error_s */);
+    all_clocks_of_one_machine_jump();
     one_wrong_clock();
     all_clocks_were_ahead();
     no_vnode_leaves_a_shard_that_is_ahead();

@@ -206,6 +206,14 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "leader/clock_peers_test",
+    deps = [
+        "//cluster",
+        "//shard/leader",
+    ],
+)
+
+torc_unit_test(
     name = "leader/parts_test",
     deps = ["//shard/leader"],
 )

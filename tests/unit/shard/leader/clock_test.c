@@ -13,7 +13,7 @@ static uint64_t now_ms = 1000;
 /* For `ms`, hears the nodes whose clocks are off by these errors. */
 static void run(uint64_t ms, const int32_t *errors_ms, uint32_t count)
 {
-    clocks.node_count = count;
+    clocks.machine_count = count;
     for (uint64_t end_ms = now_ms + ms; now_ms < end_ms;) {
         now_ms += STEP_MS;
         for (uint32_t i = 0; i < count; i++) {
@@ -83,10 +83,17 @@ Test(clock, late_messages_hardly_move_the_time)
     cr_assert_eq(stamp_error_ms(), -1000);
 }
 
+static void told(uint64_t time_ms, uint64_t sent_after_ms)
+{
+    const struct shard_clock_pulse pulse = {
+        .node = 2, .time_ms = time_ms, .sent_after_ms = sent_after_ms};
+    shard_clocks_told(&clocks, &pulse, now_ms);
+}
+
 /* A peer that does not know the time sends a pulse, which is at most so old. */
 static void pulse(uint64_t age_ms)
 {
-    shard_clocks_told(&clocks, 0 /* time_ms */, now_ms - age_ms, now_ms);
+    told(0 /* time_ms */, now_ms - age_ms);
 }
 
 static void expect_text(const char *part)
@@ -101,7 +108,7 @@ Test(clock, a_node_that_starts_takes_the_time_of_a_peer)
     RUN(1000, -MINUTE_MS, 0, AWAY);
     cr_assert(shard_clocks_in_doubt(&clocks));
     cr_assert_eq(shard_clocks_time_ms(&clocks, now_ms), 0);
-    shard_clocks_told(&clocks, now_ms + UNIX_MS, now_ms, now_ms);
+    told(now_ms + UNIX_MS, now_ms);
     RUN(30000, -MINUTE_MS, 0, AWAY);
     cr_assert_eq(stamp_error_ms(), 0);
     cr_assert_eq(shard_clocks_time_ms(&clocks, now_ms), now_ms + UNIX_MS);
@@ -116,7 +123,7 @@ Test(clock, two_clocks_that_disagree_give_no_time)
             shard_clocks_passed(&clocks, base_hlc_from_ms(UNIX_MS / 2), now_ms);
             RUN(MINUTE_MS, error_ms, 0, AWAY);
             pulse(0);
-            cr_assert(shard_clocks_lack_time(&clocks));
+            cr_assert(shard_clocks_lack_time(&clocks, now_ms));
             cr_assert_eq(stamp_error_ms(), error_ms < 0 ? error_ms : 0);
             cr_assert_eq(shard_clocks_error_ms(&clocks, 1) | shard_clocks_error_ms(&clocks, 2), 0);
             expect_text(error_ms < 0 ? "node 1 is 60 s behind that of node 2"
@@ -125,7 +132,7 @@ Test(clock, two_clocks_that_disagree_give_no_time)
             RUN(!is_corrected && error_ms > 0 ? 1000 + STEP_MS : STEP_MS,
                 is_corrected ? 0 : error_ms, 0, is_corrected ? AWAY : 0);
             pulse(0);
-            cr_assert_not(shard_clocks_lack_time(&clocks));
+            cr_assert_not(shard_clocks_lack_time(&clocks, now_ms));
             cr_assert_eq(stamp_error_ms(), 0);
             expect_text("");
         }
@@ -137,7 +144,7 @@ Test(clock, two_clocks_that_nearly_agree_give_their_middle)
     RUN(1000, -SHARD_CLOCK_ERROR_MS, 0, AWAY);
     expect_text("have not compared");
     pulse(100);
-    cr_assert_not(shard_clocks_lack_time(&clocks));
+    cr_assert_not(shard_clocks_lack_time(&clocks, now_ms));
     cr_assert_eq(stamp_error_ms(), -SHARD_CLOCK_ERROR_MS / 2);
 }
 
@@ -145,7 +152,7 @@ Test(clock, without_pulses_any_message_compares_two_clocks)
 {
     clocks.has_no_pulses = true;
     RUN(STEP_MS, 0, 0, AWAY);
-    cr_assert_not(shard_clocks_lack_time(&clocks));
+    cr_assert_not(shard_clocks_lack_time(&clocks, now_ms));
 }
 
 Test(clock, the_newest_entry_proves_a_slow_clock_wrong)
@@ -153,7 +160,7 @@ Test(clock, the_newest_entry_proves_a_slow_clock_wrong)
     shard_clocks_passed(&clocks, base_hlc_from_ms(now_ms + UNIX_MS - 5000), now_ms);
     RUN(2 * MINUTE_MS, -MINUTE_MS, 0, AWAY);
     pulse(100);
-    cr_assert_not(shard_clocks_lack_time(&clocks));
+    cr_assert_not(shard_clocks_lack_time(&clocks, now_ms));
     cr_assert_eq(stamp_error_ms(), 0);
 }
 
@@ -162,14 +169,14 @@ Test(clock, a_message_that_has_waited_sets_no_time)
 {
     RUN(10000, -5000, -5000, AWAY); /* It seems to agree with this node's slow clock. */
     pulse(5000);
-    shard_clocks_told(&clocks, 0 /* time_ms */, 0 /* no echo */, now_ms);
-    shard_clocks_told(&clocks, now_ms + UNIX_MS - 5000, now_ms - 5000, now_ms);
-    cr_assert(shard_clocks_lack_time(&clocks));
+    told(0 /* time_ms */, 0 /* no echo */);
+    told(now_ms + UNIX_MS - 5000, now_ms - 5000);
+    cr_assert(shard_clocks_lack_time(&clocks, now_ms));
     shard_clocks_passed(&clocks, base_hlc_from_ms(now_ms + UNIX_MS), now_ms);
     RUN(STEP_MS, MINUTE_MS, -5000,
         AWAY); /* It seems to be wrong, and this node's fast one right. */
     pulse(5000);
-    cr_assert(shard_clocks_lack_time(&clocks));
+    cr_assert(shard_clocks_lack_time(&clocks, now_ms));
 }
 
 /* A late message makes the third clock look as slow as the wrong one, so that the wrong one is the median. */
@@ -179,7 +186,7 @@ Test(clock, a_late_message_does_not_second_a_slow_clock)
         clocks = (struct shard_clocks){0};
         run(STEP_MS, (const int32_t[]){-5000, 0, -13000, 0}, count);
         run(3000, (const int32_t[]){-5000, 0, AWAY, 0}, count);
-        cr_assert(shard_clocks_lack_time(&clocks));
+        cr_assert(shard_clocks_lack_time(&clocks, now_ms));
         expect_text("have not compared");
         run(STEP_MS, (const int32_t[]){-5000, 0, 0, 0}, count);
         cr_assert_eq(shard_clocks_time_ms(&clocks, now_ms), now_ms + UNIX_MS);
@@ -191,7 +198,7 @@ Test(clock, a_node_that_starts_alone_does_not_trust_its_clock)
 {
     shard_clocks_passed(&clocks, base_hlc_from_ms(now_ms + UNIX_MS - 5000), now_ms);
     RUN(MINUTE_MS, MINUTE_MS, AWAY, AWAY);
-    cr_assert(shard_clocks_lack_time(&clocks));
+    cr_assert(shard_clocks_lack_time(&clocks, now_ms));
     cr_assert_eq(stamp_error_ms(), -5000);
     expect_text("node 1 hears no other node");
 }
@@ -200,11 +207,11 @@ Test(clock, a_node_that_starts_alone_does_not_trust_its_clock)
 Test(clock, a_cluster_of_one_or_two_nodes_always_has_a_time)
 {
     RUN(1000, MINUTE_MS);
-    cr_assert_not(shard_clocks_lack_time(&clocks));
+    cr_assert_not(shard_clocks_lack_time(&clocks, now_ms));
     cr_assert_eq(stamp_error_ms(), MINUTE_MS);
     clocks = (struct shard_clocks){0};
     RUN(1000, -MINUTE_MS, 0);
-    cr_assert_not(shard_clocks_lack_time(&clocks));
+    cr_assert_not(shard_clocks_lack_time(&clocks, now_ms));
     cr_assert_eq(stamp_error_ms(), -MINUTE_MS);
     shard_clocks_passed(&clocks, base_hlc_from_ms(now_ms + UNIX_MS - 5000), now_ms);
     cr_assert_eq(stamp_error_ms(), 0);
@@ -253,31 +260,7 @@ Test(clock, the_last_millisecond_holds)
     cr_assert_eq(shard_stamp_next(&stamp, 0, median, 5000), base_hlc_from_ms(BASE_HLC_MS_MAX));
     /* The peers' clocks are right again and time goes on. Without a limit the stamp would wrap to
      * 0. */
-    cr_assert_eq(shard_stamp_next(&stamp, 0, 1000, 9000), UINT64_MAX);
-    cr_assert_eq(shard_stamp_next(&stamp, 0, 1000, 13000), UINT64_MAX);
-}
-
-/* Both clocks of node 1 stand still for 12 s, so the time and all other clocks seem ahead to it. */
-Test(clock, a_paused_machine_takes_the_time_of_a_peer)
-{
-    enum { PAUSE_MS = 12000 };
-    RUN(1000, 0, 0, 0);
-    RUN(1000, 0, 0, AWAY); /* The last sample of node 3 still looks recent after the pause. */
-    shard_clocks_stood(&clocks, now_ms);
-    RUN(1000, 0, PAUSE_MS, AWAY);
-    shard_clocks_told(&clocks, now_ms + UNIX_MS + PAUSE_MS - 1500, now_ms - 1, now_ms);
-    shard_clocks_told(&clocks, now_ms + UNIX_MS + PAUSE_MS, now_ms - 1, now_ms);
-    RUN(5000, 0, PAUSE_MS, AWAY);
-    cr_assert_eq(stamp_error_ms(), PAUSE_MS);
-}
-
-/* After all clocks were set back, nodes must not pass the old time to and fro. */
-Test(clock, a_time_ahead_of_most_clocks_is_not_taken)
-{
-    RUN(2000, 0, 0, MINUTE_MS);
-    shard_clocks_told(&clocks, now_ms + UNIX_MS + MINUTE_MS, now_ms - 1, now_ms);
-    cr_assert_eq(stamp_error_ms(), 0);
-    RUN(20000, 0, 0, AWAY);
-    shard_clocks_told(&clocks, now_ms + UNIX_MS + MINUTE_MS, now_ms - 1, now_ms);
-    cr_assert_eq(stamp_error_ms(), 0);
+    cr_assert_eq(shard_stamp_next(&stamp, 0, 1000, 5000), base_hlc_from_ms(BASE_HLC_MS_MAX));
+    cr_assert_eq(shard_stamp_next(&stamp, 0, 5000, 9000), UINT64_MAX);
+    cr_assert_eq(shard_stamp_next(&stamp, 0, 9000, 13000), UINT64_MAX);
 }

@@ -802,7 +802,7 @@ Test(service, stale_reads_are_bounded_too)
 static void hear_peers(struct bench *bench, uint64_t ahead_ms)
 {
     struct rig *rig = &bench->rig;
-    rig->clocks.node_count = 3;
+    rig->clocks.machine_count = 3;
     for (uint32_t node = 2; node <= 3; node++)
         shard_clocks_heard(&rig->clocks, node, rig->now_ms + RIG_WALL_MS + ahead_ms, rig->now_ms);
 }
@@ -810,7 +810,7 @@ static void hear_peers(struct bench *bench, uint64_t ahead_ms)
 Test(service, a_leader_without_the_time_refuses_only_expiries)
 {
     struct bench *bench = bench_begin();
-    bench->rig.clocks.node_count = 3;
+    bench->rig.clocks.machine_count = 3;
     uint64_t timed = add(bench, put_for("a", 1000)), plain = add(bench, put("b", "one"));
     send(bench);
     rig_run(&bench->rig, 20);

@@ -1,0 +1,47 @@
+/*
+ * shard/leader/clock_int -- what clock.c uses of clock_peers.c, and the helpers of both.
+ */
+#ifndef TORC_SHARD_LEADER_CLOCK_INT_H
+#define TORC_SHARD_LEADER_CLOCK_INT_H
+
+#include "base/hlc.h"
+#include "shard/leader/clock.h"
+
+/* The limit keeps the offset far from an overflow, whatever a clock shows. */
+static inline int64_t offset_of(uint64_t unix_ms, uint64_t now_ms)
+{
+    return (int64_t)(unix_ms < BASE_HLC_MS_MAX ? unix_ms : BASE_HLC_MS_MAX) - (int64_t)now_ms;
+}
+
+static inline uint64_t time_of(int64_t offset_ms, uint64_t now_ms)
+{
+    int64_t unix_ms = (int64_t)now_ms + offset_ms;
+    return unix_ms > 0 ? (uint64_t)unix_ms : 0;
+}
+
+static inline bool is_recent(const struct shard_clocks *clocks,
+                             const struct shard_clock_sample *sample, uint64_t now_ms)
+{
+    return sample->heard_ms >= clocks->stood_ms &&
+           sample->heard_ms + SHARD_CLOCK_AGE_MAX_MS >= now_ms;
+}
+
+/* Returns NULL if the node is not in the cluster map. */
+struct shard_clock_peer *clock_peers_find(struct shard_clocks *clocks, uint32_t node);
+/* Notices a step of the monotonic clock. Call it before anything is stored at `now_ms`. */
+void clock_peers_tick(struct shard_clocks *clocks, uint64_t now_ms);
+/* Confirms this node's time, `own_ms`, as far as the message that `peer` has just sent allows. `peer` may be NULL. */
+void clock_peers_confirm(struct shard_clocks *clocks, const struct shard_clock_peer *peer,
+                         uint64_t own_ms, uint64_t now_ms);
+/* Compares the time with that of a pulse, and may correct it. `is_outvoted`: most wall clocks are far behind the pulse. */
+void clock_peers_compare(struct shard_clocks *clocks, struct shard_clock_peer *peer,
+                         const struct shard_clock_pulse *pulse, bool is_outvoted, uint64_t now_ms);
+
+/* Returns the latest time that this node may put into a stamp. */
+uint64_t clock_peers_limit_ms(const struct shard_clocks *clocks);
+/* Whether the time includes a step of the monotonic clock that no peer has confirmed. */
+bool clock_peers_doubt_step(const struct shard_clocks *clocks, uint64_t now_ms);
+/* Whether a peer's time is far ahead, and no third machine says which is right. */
+bool clock_peers_dispute(const struct shard_clocks *clocks, uint64_t now_ms);
+
+#endif /* TORC_SHARD_LEADER_CLOCK_INT_H */

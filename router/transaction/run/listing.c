@@ -11,11 +11,14 @@
 /* Each step takes a round trip and a pass over the workspace, and the COUNT of SCAN is only a hint. */
 enum { LONG_STEP_COUNT = 1000 };
 
-/* Whether the transaction has written the row, and the walk is about it. */
+/* Whether the transaction has written the row, and the walk is about it. Scripts and functions are rows too, but no keys. */
 static bool concerns(const struct router_walk *walk, const struct router_row *row)
 {
-    return row->written &&
-           (walk->sweep.all_databases || base_key_read(row->key).database == walk->sweep.database);
+    if (!row->written)
+        return false;
+    const struct base_key key = base_key_read(row->key);
+    return key.kind == BASE_KEY_NAMED &&
+           (walk->sweep.all_databases || key.database == walk->sweep.database);
 }
 
 static struct base_bytes whole_key(struct router *router, const struct router_walk *walk,

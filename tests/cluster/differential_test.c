@@ -204,13 +204,20 @@ static void show_reply(const char *whose, struct base_bytes reply)
 
 /* ---- A lane ---- */
 
-static void send_both(struct lane *lane, struct entry *entry)
+static void send_entry(struct redis_peer peers[CONNECTIONS], const struct entry *entry)
 {
     static char text[ENCODED_MAX];
+    redis_send(&peers[entry->connection], base_bytes_of(text, encode(entry, text)));
+}
+
+/* Valkey 9.1 does not answer a command that it reads in two parts while an earlier command blocks. So it gets no
+ * pipelines: compare() sends it each command when the reply is due. */
+static void send_both(struct lane *lane, struct entry *entry)
+{
     entry->inlined &= entry->command.series.word_count == 0; /* The line would be too long. */
-    struct base_bytes bytes = base_bytes_of(text, encode(entry, text));
-    redis_send(&lane->torc[entry->connection], bytes);
-    redis_send(&lane->redis[entry->connection], bytes);
+    send_entry(lane->torc, entry);
+    if (server != REDIS_VALKEY_9)
+        send_entry(lane->redis, entry);
 }
 
 /* Sends a line to both servers and drops the replies. */
@@ -463,6 +470,8 @@ static bool is_watch_difference(const struct lane *lane, const struct entry *exe
 static enum outcome compare(struct lane *lane, const struct entry *entry,
                             struct base_bytes *ret_torc, struct base_bytes *ret_redis)
 {
+    if (server == REDIS_VALKEY_9)
+        send_entry(lane->redis, entry);
     *ret_torc = redis_reply(&lane->torc[entry->connection]);
     *ret_redis = redis_reply(&lane->redis[entry->connection]);
     if (ret_torc->data == NULL || ret_redis->data == NULL)
@@ -733,8 +742,10 @@ int main(int argc, char **argv)
                                             : "xinfo_version=7.2";
     cluster_start(&cluster, &(struct cluster_options){.sets = {xinfo}});
     torc_port = cluster.port;
-    for (unsigned i = 0; i < LANES; i++)
+    for (unsigned i = 0; i < LANES; i++) {
+        lanes[i].theme.lane = i; /* Otherwise its first reset would delete the keys of lane 0. */
         dial(&lanes[i]);
+    }
     check_known(&lanes[0]);
     /* Redis notices the timeout of a blocked client only at its next tick. */
     redis_send(&lanes[0].redis[0], base_bytes_text("CONFIG SET hz 500\r\n"));

@@ -477,16 +477,26 @@ static bool is_collection_group(const char *group)
     return false;
 }
 
+/* Ranges of names are defined only if all scores are equal. A set brings the score 1, a position its hash, and
+ * AGGREGATE COUNT a count. */
+static bool brings_other_scores(const struct grammar *grammar, const char *group)
+{
+    return strcmp(group, "set") == 0 || strcmp(group, "geo") == 0 ||
+           strstr(grammar->words, "AGGREGATE {COUNT") != NULL;
+}
+
 /* Returns how often a row is drawn, in hundredths. About three quarters of all commands are on the type of
- * the theme. A set would bring the score 1 into sorted sets. */
+ * the theme. */
 static unsigned weight_of(const struct grammar *grammar, const struct grammar_theme *theme)
 {
     const char *group =
         router_command_find_full(&router_commands, base_bytes_text(grammar->name))->group;
+    if (theme->has_one_score && brings_other_scores(grammar, group))
+        return 0;
     if (theme->group != NULL && strcmp(theme->group, group) == 0)
         return HUNDREDTHS;
     if (is_collection_group(group))
-        return theme->has_one_score && strcmp(group, "set") == 0 ? 0 : theme->group == NULL ? 6 : 1;
+        return theme->group == NULL ? 6 : 1;
     const char *words = grammar_for(grammar->words, theme->server);
     bool keys = strncmp(words, "%k", 2) == 0 || strstr(words, "{%k") != NULL ||
                 strncmp(words, "%l", 2) == 0 || strncmp(words, "%K", 2) == 0 ||

@@ -29,6 +29,8 @@ static const struct known knowns[] = {
      "SET k inf\nINCRBYFLOAT k 1"},
     {"object|encoding", "$*", "$*", 0, true, "SET k v\nAPPEND k w\nOBJECT ENCODING k"},
     {"@7 object|refcount", ":1*", ":*", 0, true, "SET k 1\nOBJECT REFCOUNT k"},
+    {"@89 object|refcount", "*:1\r\n", "*:[2-9]\r\n", 0, true,
+     "MULTI\nSETNX k mynewtext\nOBJECT REFCOUNT k\nEXEC"},
     {"lcs", "-ERR the values are too long for LCS: *", "*", 0, true,
      "SETRANGE k 2000 x\nSETRANGE j 2000 x\nLCS k j LEN"},
     {"setrange", "-ERR value would be larger*", ":*", 0, false, "SETRANGE big 9000000 x"},
@@ -42,6 +44,8 @@ static const struct known knowns[] = {
     {"@78 client|reply", "-ERR Command not allowed inside a*", "+QUEUED*", 0, false,
      "MULTI\nCLIENT REPLY ON"},
     {"@7 client|setinfo", "*", "-ERR *", 0, true, "CLIENT SETINFO LIB-NAME x"},
+    /* torc reads further words as the filters of Valkey, so it may find another mistake first. */
+    {"@78 client|list", "-ERR *", "-ERR *", 0, true, "CLIENT LIST TYPE foo TYPE"},
     {"client|readcache", "*", "-ERR *", 0, true, "CLIENT READCACHE OFF"},
     {"client|tracking", "*-ERR CLIENT TRACKING ON must come before*", "*", 0, false,
      "MULTI\nCLIENT TRACKING ON PREFIX a\nEXEC"},

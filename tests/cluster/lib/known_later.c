@@ -28,6 +28,11 @@ static const struct known knowns[] = {
     {"@89 xsetid", "+OK*", "*smaller than current max_deleted*", 0, false,
      "XADD k 5 f v\nXDEL k 5\nXSETID k 1"},
     {"@89 bitcount", ":0*", "-ERR *", 0, true, "SET k v\nBITCOUNT k -1 -16 FOO"},
+    {"@9 bitcount", "-ERR value is not an integer*", "-ERR syntax error*", 0, true,
+     "BITCOUNT k 0 abc FOO"},
+    {"@89 hello", "-WRONGPASS *", "-ERR Syntax error in HELLO*", 0, true,
+     "HELLO 3 AUTH foo bar FOO"},
+    {"@9 client|list", "-ERR Invalid client ID*", "[$=]*", 0, true, "CLIENT LIST ID ID"},
     {"@9 scan", "*", "-ERR unknown type name*", 0, true, "SCAN 0 TYPE foo"},
     {"@9 client|list", "-ERR Invalid client ID*", "-ERR syntax error*", 0, true,
      "CLIENT LIST ID abc"},
@@ -182,6 +187,10 @@ static bool has_word(const struct grammar_command *command, const char *pattern,
 bool known_later_differs(const struct grammar_command *command, bool is_in_script)
 {
     size_t place;
+    /* Redis 7.0 sets the name at once, and the later servers only if no further option is wrong. */
+    if (command->theme.server != REDIS_7 && has_name(command, "hello") &&
+        has_word(command, "SETNAME", &place) && place + 2 < command->count)
+        return true;
     /* After MULTI, Redis 8.8 leaves a failed login out of the reply to EXEC, which then never ends. */
     if (command->theme.server == REDIS_8)
         return (has_name(command, "auth") && command->count == 3) ||
@@ -195,8 +204,12 @@ bool known_later_differs(const struct grammar_command *command, bool is_in_scrip
         return false;
     if (has_word(command, "@(0x*| 1|)", &place))
         return true;
-    return has_word(command, "LIMIT", &place) && place + 1 < command->count &&
-           begins_with(grammar_word(command, place + 1), "-");
+    for (size_t i = 1; i + 1 < command->count; i++) {
+        if (begins_with(grammar_word(command, i), "LIMIT") &&
+            begins_with(grammar_word(command, i + 1), "-"))
+            return true;
+    }
+    return false;
 }
 
 bool known_later_makes_consumer(const struct grammar_command *command)

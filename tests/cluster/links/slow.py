@@ -2,7 +2,9 @@
 """Large writes, moves, snapshots and catching up, while all processes share one link of 100 Mbit/s.
 
 The test runs in a network namespace of its own. It counts the bytes on that link, and the elections.
-With TORC_TEST_DEFAULTS the nodes have their default timeouts, which a busy machine may exceed.
+With TORC_TEST_DEFAULTS the nodes have their default timeouts, which a busy machine may exceed. Otherwise the
+election timeout is 1 s. It must stay below the 1.3 s for which the largest entry holds up heartbeats on its way to two
+followers, or that write could not show a needless election.
 """
 
 import json
@@ -29,7 +31,7 @@ def tc(words):
 
 class Cluster(processes.Cluster):
     def begin(self, consensus, shards=3):
-        self.settings = {"memory": "512MiB", **({} if DEFAULTS else {"election_timeout_ms": 2000})}
+        self.settings = {"memory": "512MiB", **({} if DEFAULTS else {"election_timeout_ms": 1000})}
         self.router_settings = {} if DEFAULTS else {"request_timeout_ms": 30000}
         self.consensus = consensus
         self.create(shards=shards)

@@ -745,7 +745,7 @@ Test(machine_random, replay_after_a_crash_gives_the_same_state, .timeout = 120)
 {
     static struct history history;
     struct fixture fixture;
-    for (uint64_t seed = 11; seed <= (test_is_long() ? 13 : 11); seed++) {
+    for (uint64_t seed = 1; seed <= (test_is_long() ? 3 : 1); seed++) {
         history_make(seed, &fixture, &history);
         fixture_fini(&fixture);
         struct base_prng prng = base_prng_seeded(seed + 100);

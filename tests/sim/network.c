@@ -264,6 +264,9 @@ void network_drop_queues(struct sim *sim, uint32_t place)
  * them. This is what new connections do. */
 void network_heal(struct sim *sim)
 {
+    /* No connection breaks in a calm run. A heartbeat that passed a queued entry would prove that entry lost. */
+    if (bandwidth_is_calm(&sim->options))
+        return;
     memset(sim->cut, 0, sizeof(sim->cut));
     memset(sim->links, 0, sizeof(sim->links));
 }

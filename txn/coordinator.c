@@ -433,13 +433,17 @@ static bool is_silent(const struct txn_coordinator *coordinator, const struct pa
     return !part->settled && coordinator->silent[part->group % SILENT_PLACES] == part->group;
 }
 
+enum { LARGE_SIZE = 16 << 10 }; /* So many bytes can fill a slow link. */
+
 /* The time from which a timeout for a vote counts. Before a group votes, `size` bytes have to reach its leader
- * and the disks of its followers. */
+ * and the disks of its followers. That leader may first wait a round trip for its entries under way. Only a large
+ * part allows for this too, since a repeat of it, or another attempt, would lengthen the queues. */
 static uint64_t wait_start(const struct txn_coordinator *coordinator, uint64_t since_ms,
                            size_t size)
 {
-    return base_delay_start(coordinator->delay, since_ms, BASE_DELAY_ROUND_TRIP) +
-           base_delay_of_size(size);
+    struct base_delay delay = coordinator->delay;
+    delay.ms *= size >= LARGE_SIZE ? 2 : 1;
+    return base_delay_start(delay, since_ms, BASE_DELAY_ROUND_TRIP) + base_delay_of_size(size);
 }
 
 /* A group without a majority must not keep the keys of healthy groups locked. So the attempt ends,
@@ -503,6 +507,20 @@ static void send_abort(struct txn_coordinator *coordinator, const struct txn *tx
     }
 }
 
+/* Each attempt sends the parts again. On a slow link large ones would hold up the move or the transaction that
+ * they have to wait for. So the pause grows by two round trips for each try, but leaves time for further ones. */
+static uint64_t queue_pause_ms(const struct txn_coordinator *coordinator, const struct txn *txn,
+                               uint64_t now_ms)
+{
+    uint64_t trip_ms = (uint64_t)coordinator->delay.ms * BASE_DELAY_ROUND_TRIP;
+    for (const struct part *part = txn->parts; part < txn->parts + txn->part_count; part++) {
+        if (part->asked && part->group != coordinator->config.group &&
+            part->request_size >= LARGE_SIZE && coordinator->delay.at_ms + trip_ms > part->asked_ms)
+            return base_earlier(2 * trip_ms * txn->tries, (txn->deadline_ms - now_ms) / 4);
+    }
+    return 0;
+}
+
 static void pause(struct txn_coordinator *coordinator, struct txn *txn, uint64_t now_ms)
 {
     uint64_t pause_ms = coordinator->config.pause_ms;
@@ -513,6 +531,7 @@ static void pause(struct txn_coordinator *coordinator, struct txn *txn, uint64_t
     txn->tries++;
     txn->state = TXN_PAUSED;
     txn->resume_at_ms = now_ms + pause_ms - base_prng_range(coordinator->prng, 0, pause_ms / 2);
+    txn->resume_at_ms += queue_pause_ms(coordinator, txn, now_ms);
 }
 
 /* Aborts an attempt whose COMMIT was not proposed. Returns true if the transaction is over, and

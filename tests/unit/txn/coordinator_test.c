@@ -426,3 +426,46 @@ Test(coordinator, timeouts_leave_out_the_time_in_a_queue)
     cr_assert_eq(count(&bench, TXN_SEND_ABORT, HOME), 1);
     bench_end(&bench);
 }
+
+static void begin_large(struct bench *bench)
+{
+    static const uint8_t large[16 << 10];
+    const struct txn_part parts[] = {{HOME, {large, 4}}, {7, {large, sizeof(large)}}};
+    const struct txn_begin begin = {
+        .age = age, .deadline_ms = DEADLINE_MS, .parts = parts, .part_count = 2};
+    bench_begin(bench);
+    cr_assert_eq(txn_coordinator_begin(bench->coordinator, &begin), TORC_OK);
+}
+
+/* The other leader may wait a round trip for its entries under way, and then needs one for the part. */
+Test(coordinator, a_large_part_waits_for_two_round_trips)
+{
+    enum { DELAY_MS = 300, REPEAT_MS = 50 + 2 * BASE_DELAY_ROUND_TRIP * DELAY_MS + RESEND_MS };
+    struct bench bench;
+    begin_large(&bench);
+    for (uint32_t now_ms = 50; now_ms <= REPEAT_MS; now_ms += 50) {
+        txn_coordinator_delayed(bench.coordinator, (struct base_delay){now_ms, DELAY_MS});
+        turn(&bench, now_ms);
+        cr_assert_eq(count(&bench, TXN_SEND_PREPARE, 7), (now_ms == 50 || now_ms == REPEAT_MS));
+    }
+    bench_end(&bench);
+}
+
+/* The pause follows the delay, up to a fourth of the time that is left. */
+Test(coordinator, a_large_part_leaves_a_slow_link_free_between_attempts)
+{
+    static const uint32_t delays_ms[] = {0, 100, 900}, pauses_ms[] = {0, 600, 1000};
+    for (size_t i = 0; i < 3; i++) {
+        struct bench bench;
+        begin_large(&bench);
+        turn(&bench, 1);
+        txn_coordinator_delayed(bench.coordinator, (struct base_delay){1000, delays_ms[i]});
+        vote(&bench, 1, 7, TXN_VOTE_AGAIN);
+        turn(&bench, 1000);
+        turn(&bench, 1000 + pauses_ms[i]);
+        cr_assert_eq(count(&bench, TXN_SEND_PREPARE, 7), 0);
+        turn(&bench, 1000 + pauses_ms[i] + PAUSE_MS);
+        cr_assert_eq(count(&bench, TXN_SEND_PREPARE, 7), 1);
+        bench_end(&bench);
+    }
+}

@@ -3,6 +3,7 @@
 #include "move/mover.h"
 #include "paxos/shared/replica_int.h"
 #include "router/courier/courier_int.h"
+#include "shard/node/core/link.h"
 #include "tests/planted/wrap.h"
 #include "txn/coordinator.h"
 
@@ -31,6 +32,14 @@ void wrapped_router_group_welcome(struct router_courier *courier, struct router_
     if (TORC_MUTANT(QUEUED_REQUEST_REPEATED))
         heard.echo_us = 0;
     real_router_group_welcome(courier, group, envelope, &heard);
+}
+
+/* The node would otherwise drop the repeats of the next two bugs. */
+WRAP(shard_link_carries);
+bool wrapped_shard_link_carries(const struct shard_link *link, uint64_t hash, uint64_t now_ms)
+{
+    return !TORC_MUTANT(QUEUED_PART_REPEATED) && !TORC_MUTANT(QUEUED_CHUNK_REPEATED) &&
+           real_shard_link_carries(link, hash, now_ms);
 }
 
 WRAP(txn_coordinator_delayed);

@@ -19,6 +19,7 @@ cc_library(
         "//shard/node/routers:__pkg__",
         "//shard/node/status:__pkg__",
         "//shard/node/usage:__pkg__",
+        "//tests/planted:__pkg__",
         "//tests/unit/shard:__pkg__",
     ],
     deps = [

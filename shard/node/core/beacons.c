@@ -31,12 +31,10 @@ void node_handle_beacon(struct node_core *node, struct node_peer *peer,
     uint32_t delay_ms = shard_link_heard(&peer->link, peer->incarnation, beacon, node->now_ms);
     if (beacon->worst_ms > 0)
         base_delay_note(&node->turn.delay, node->now_ms, beacon->worst_ms);
-    /* The beacon may have been queued itself. The overdue message has waited since the last one came, at most. */
-    uint64_t stuck_ms = shard_link_is_behind(&peer->link) ? node->now_ms - peer->reached_ms : 0;
+    /* A beacon that was queued itself shows too short a delay. */
+    uint32_t stuck_ms = shard_link_stuck_ms(&peer->link, node->now_ms);
     if (delay_ms > 0)
-        tell_replicas(node, peer->id,
-                      stuck_ms > delay_ms ? (uint32_t)base_earlier(stuck_ms, BASE_DELAY_MS_MAX)
-                                          : delay_ms);
+        tell_replicas(node, peer->id, stuck_ms > delay_ms ? stuck_ms : delay_ms);
     /* A beacon overtakes a large message on a fast link too, but not by half an interval. */
     if (delay_ms < peer->link.interval_ms + peer->link.interval_ms / 2)
         return;
@@ -68,6 +66,15 @@ void node_send_repeatable(struct node_core *node, uint32_t to, uint64_t topic, e
         return;
     node_send(node, to, 0, type, body, payload);
     shard_link_loaded(&peer->link, hash, node->now_ms);
+}
+
+bool node_is_delivering(struct node_core *node, uint32_t to, uint64_t topic,
+                        struct base_bytes payload)
+{
+    const struct node_peer *peer = node_find_peer(node, to);
+    return peer != NULL &&
+           node->now_ms - peer->heard_ms < node->config.timing.election_timeout_ms &&
+           shard_link_carries(&peer->link, base_hash_seeded(payload, topic), node->now_ms);
 }
 
 uint32_t node_present_delay_ms(const struct node_core *node, struct base_delay delay)

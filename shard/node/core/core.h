@@ -349,6 +349,9 @@ void node_handle_beacon(struct node_core *node, struct node_peer *peer,
  * last copy has not arrived yet. Copies have the same payload and the same `topic`. */
 void node_send_repeatable(struct node_core *node, uint32_t to, uint64_t topic, enum wire_type type,
                           const ProtobufCMessage *body, struct base_bytes payload);
+/* Whether the peer is reachable, and node_send_repeatable would drop this repeat. */
+bool node_is_delivering(struct node_core *node, uint32_t to, uint64_t topic,
+                        struct base_bytes payload);
 /* Call it for each pulse. */
 void node_time_pulse(struct node_core *node, struct node_peer *peer,
                      const Torc__Wire__Pulse *pulse);

@@ -48,7 +48,7 @@ void shard_link_loaded(struct shard_link *link, uint64_t hash, uint64_t now_ms)
 {
     TORC_ASSERT(link->bulk == link->sent); /* Otherwise no beacon would confirm it. */
     link->loads[link->load_next] =
-        (struct shard_link_load){hash, link->sent, now_ms + BASE_DELAY_MS_MAX};
+        (struct shard_link_load){hash, link->sent, now_ms, now_ms + BASE_DELAY_MS_MAX};
     link->load_next = (link->load_next + 1) % SHARD_LINK_LOADS_MAX;
 }
 
@@ -56,10 +56,26 @@ bool shard_link_carries(const struct shard_link *link, uint64_t hash, uint64_t n
 {
     for (uint32_t i = 0; i < SHARD_LINK_LOADS_MAX; i++) {
         const struct shard_link_load *load = &link->loads[i];
-        if (load->hash == hash && load->number > link->confirmed && now_ms < load->until_ms)
+        if (load->hash == hash && now_ms < load->until_ms)
             return true;
     }
     return false;
+}
+
+/* The peer answers a payload only after it has replicated it, over links that are likely as slow as this one. The
+ * pause has a limit, since the payload may have been lost in a partition instead. A fast link gets none. */
+static void confirm(struct shard_link *link, uint64_t number, uint64_t now_ms)
+{
+    enum { PAUSE_MS_MAX = 1500 };
+    for (uint32_t i = 0; i < SHARD_LINK_LOADS_MAX; i++) {
+        struct shard_link_load *load = &link->loads[i];
+        if (load->number <= link->confirmed || load->number > number)
+            continue;
+        uint64_t queued_ms = now_ms - base_earlier(now_ms, load->sent_ms + link->interval_ms);
+        uint64_t pause_ms = base_earlier(queued_ms * BASE_DELAY_ROUND_TRIP, PAUSE_MS_MAX);
+        load->until_ms = base_earlier(load->until_ms, now_ms + pause_ms);
+    }
+    link->confirmed = number;
 }
 
 /* A peer that has restarted numbers its messages from 1 again. */
@@ -90,6 +106,15 @@ bool shard_link_is_behind(const struct shard_link *link)
     return link->mark_count > 0;
 }
 
+/* They were sent after the last pulse that has arrived. The arrival of another message proves nothing: it may have
+ * waited just as long, as the first of two large entries. */
+uint32_t shard_link_stuck_ms(const struct shard_link *link, uint64_t now_ms)
+{
+    if (!shard_link_is_behind(link) || link->pulse_sent_ms == 0)
+        return 0;
+    return (uint32_t)base_earlier(now_ms - link->pulse_ms + link->late_ms, BASE_DELAY_MS_MAX);
+}
+
 /* Without room, the newest mark stands for this message too. That overstates the delay, at most twofold. */
 static void mark(struct shard_link *link, uint64_t number, uint64_t now_ms)
 {
@@ -112,7 +137,7 @@ uint32_t shard_link_heard(struct shard_link *link, uint32_t incarnation,
     link->beacon_ms = now_ms;
     link->owes_answer |= beacon->asks;
     if (beacon->taken > link->confirmed && beacon->taken <= link->sent)
-        link->confirmed = beacon->taken;
+        confirm(link, beacon->taken, now_ms);
     uint64_t both_ms = (uint64_t)link->delay_ms + beacon->delay_ms;
     bool is_under_way = both_ms > 0 || link->mark_count > 0 || link->confirmed < link->bulk;
     if (link->bulk != 0 && (is_under_way || beacon->worst_ms > 0))

@@ -33,7 +33,7 @@ struct shard_link {       /* Starts as all zero, but for the interval. */
     uint64_t asks_until_ms, ask_at_ms;
     bool owes_answer;
     struct shard_link_load {
-        uint64_t hash, number, until_ms;
+        uint64_t hash, number, sent_ms, until_ms;
     } loads[SHARD_LINK_LOADS_MAX]; /* A ring of the newest large payloads. */
     uint32_t load_next;
 
@@ -56,11 +56,14 @@ void shard_link_sent(struct shard_link *link, uint64_t number, size_t size, uint
 bool shard_link_has_sent_much(const struct shard_link *link, uint64_t now_ms);
 /* Notes the hash of the payload of the last message, which was bulk. */
 void shard_link_loaded(struct shard_link *link, uint64_t hash, uint64_t now_ms);
-/* Whether such a payload may still be on its way, so that a repeat would only wait behind it. */
+/* Whether such a payload may still be on its way to the peer or from there to its followers, so that a repeat
+ * would only lengthen the queues. */
 bool shard_link_carries(const struct shard_link *link, uint64_t hash, uint64_t now_ms);
 void shard_link_taken(struct shard_link *link, uint32_t incarnation, uint64_t number);
 /* Whether a beacon has overtaken messages of the peer that have not arrived yet. */
 bool shard_link_is_behind(const struct shard_link *link);
+/* For how long the oldest of these messages has waited, at most. 0: there is none, or no pulse has come yet. */
+uint32_t shard_link_stuck_ms(const struct shard_link *link, uint64_t now_ms);
 /* Takes a beacon. Returns how long a message and its answer may be queued now. 0: nothing is overdue. */
 uint32_t shard_link_heard(struct shard_link *link, uint32_t incarnation,
                           const Torc__Wire__Beacon *beacon, uint64_t now_ms);

@@ -45,10 +45,12 @@ static uint32_t leader_of(const struct node_groups *groups, const struct node_re
 }
 
 /* Returns the node that last spoke for the group, however long ago. That node may no longer lead, and then
- * stays silent. So a repeat of the message gets 0, as does a group that was never heard. */
-static uint32_t guess_leader(struct node_groups *groups, uint32_t group)
+ * stays silent. So a repeat of the message gets 0, as does a group that was never heard. A node that lives is
+ * not given up while the first copy may still be on its way. */
+static uint32_t guess_leader(struct node_groups *groups, uint32_t group, uint64_t topic,
+                             struct base_bytes payload)
 {
-    const struct node_core *node = groups->node;
+    struct node_core *node = groups->node;
     for (uint32_t i = 0; i < groups->leader_count; i++) {
         struct node_leader *leader = &groups->leaders[i];
         if (leader->group != group)
@@ -57,7 +59,9 @@ static uint32_t guess_leader(struct node_groups *groups, uint32_t group)
             leader->guessed_ms = node->now_ms;
         uint64_t start_ms =
             base_delay_start(node->turn.delay, leader->guessed_ms, BASE_DELAY_ROUND_TRIP);
-        return node->now_ms < start_ms + LEADERS_GUESS_MS ? leader->node : 0;
+        bool is_awaited = node->now_ms < start_ms + LEADERS_GUESS_MS ||
+                          node_is_delivering(node, leader->node, topic, payload);
+        return is_awaited ? leader->node : 0;
     }
     return 0;
 }
@@ -139,7 +143,7 @@ static void send_to_leader(struct node_groups *groups, const struct shard_leader
     uint32_t group_id = message->to;
     const struct cluster_map_group *group = cluster_map_find_group(&node->map, group_id);
     if (leader == 0 && payload.size > LEADERS_LARGE_SIZE)
-        leader = guess_leader(groups, group_id);
+        leader = guess_leader(groups, group_id, topic, payload);
     for (uint32_t i = 0; group != NULL && i < group->replica_count; i++) {
         uint32_t to = group->replicas[i].node;
         if (to != node->config.id && (leader == 0 || to == leader))

@@ -165,5 +165,33 @@ Test(link, a_payload_is_carried_until_the_peer_confirms_it)
     shard_link_taken(&receiver, 1, 2);
     shard_link_sent(&sender, 2, 100, START_MS + 500);
     run(START_MS + 501, START_MS + 600);
-    cr_assert_not(shard_link_carries(&sender, HASH, START_MS + 600));
+    /* The link is slow, so the peer gets time to replicate the payload. */
+    cr_assert(shard_link_carries(&sender, HASH, START_MS + 2000));
+    cr_assert_not(shard_link_carries(&sender, HASH, START_MS + 2100));
+}
+
+/* A new leader on that node may need the payload again at once. */
+Test(link, a_fast_link_holds_no_repeat_back)
+{
+    enum { HASH = 77 };
+    shard_link_sent(&sender, 1, LARGE_SIZE, START_MS);
+    shard_link_loaded(&sender, HASH, START_MS);
+    run(START_MS, START_MS);
+    shard_link_taken(&receiver, 1, 1);
+    run(START_MS + 1, START_MS + INTERVAL_MS);
+    cr_assert_not(shard_link_carries(&sender, HASH, START_MS + INTERVAL_MS));
+}
+
+/* A switch holds the beacons back for 400 ms. The heartbeats behind the second entry have waited since the start. */
+Test(link, the_first_of_two_large_entries_does_not_shorten_the_delay)
+{
+    shard_link_taken(&receiver, 1, 1);
+    pulse(0, 0);
+    shard_link_sent(&sender, 2, LARGE_SIZE, START_MS);
+    shard_link_sent(&sender, 3, LARGE_SIZE, START_MS);
+    run(START_MS + 400, START_MS + 800);
+    shard_link_taken(&receiver, 1, 2);
+    cr_assert_eq(shard_link_stuck_ms(&receiver, START_MS + 900), 900);
+    shard_link_taken(&receiver, 1, 3);
+    cr_assert_eq(shard_link_stuck_ms(&receiver, START_MS + 1600), 0);
 }

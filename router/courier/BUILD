@@ -14,6 +14,8 @@ cc_library(
         "claims.h",
         "courier_int.h",
         "outbox.h",
+        "overdue.c",
+        "overdue.h",
         "voters.h",
         "waits.h",
         "withdraw.h",

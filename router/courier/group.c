@@ -8,6 +8,7 @@
 #include "base/mutant.h"
 #include "router/courier/claims.h"
 #include "router/courier/outbox.h"
+#include "router/courier/overdue.h"
 #include "router/courier/voters.h"
 #include "router/courier/waits.h"
 
@@ -828,31 +829,6 @@ static void part_send(struct router_courier *courier, struct router_group *group
     courier->large_delayed &= !is_large;
 }
 
-/* The time from which the timeout of a copy counts. A request may pass many queues in turn: to the leader, to
- * another shard in each attempt of its transaction, and to the followers. A repeat of a bulky one would lengthen
- * them. So once it has met a queue, it waits for half of its time. The other half is for a repeat, in case the copy
- * was lost. A new leader or connection gets it at once. */
-static uint64_t wait_start_ms(struct base_delay delay, const struct router_request *request)
-{
-    enum { BULKY_SIZE = 16 << 10 };
-    uint64_t sent_ms = request->sent_at_us / 1000;
-    uint64_t start_ms = base_delay_start(delay, sent_ms, BASE_DELAY_ROUND_TRIP);
-    if (request->bytes.size < BULKY_SIZE || start_ms == sent_ms)
-        return start_ms;
-    uint64_t half_ms =
-        base_earlier((sent_ms + request->deadline_us / 1000) / 2, sent_ms + BASE_DELAY_MS_MAX);
-    return half_ms > start_ms ? half_ms : start_ms;
-}
-
-static uint64_t overdue_at_us(const struct router_group *group,
-                              const struct router_request *request)
-{
-    uint64_t sent_ms = request->sent_at_us / 1000;
-    uint64_t held_ms =
-        wait_start_ms(group->delay, request) - sent_ms + base_delay_of_size(request->bytes.size);
-    return request->sent_at_us + held_ms * 1000 + group->resend_us;
-}
-
 /* Sends requests to the same leader again if it has not answered them for too long. A connection keeps the
  * order of messages. So until the leader answers a later HELLO, the request or its answer may only be queued,
  * and another copy would lengthen that queue. */
@@ -862,7 +838,7 @@ static void resend_overdue(struct router_courier *courier, struct router_group *
     const struct router_request *at = group->sent.first;
     if (at == NULL)
         return;
-    uint64_t overdue_us = overdue_at_us(group, at);
+    uint64_t overdue_us = router_overdue_at_us(group, at);
     uint64_t known_us = leader->echo_us != 0 ? leader->echo_us : courier->now_us;
     if (courier->now_us < overdue_us) {
         router_courier_wake(courier, overdue_us);
@@ -873,7 +849,7 @@ static void resend_overdue(struct router_courier *courier, struct router_group *
         router_courier_wake(
             courier, (leader->hello_wanted ? courier->now_us : leader->hello_at_us) + pause_us);
     } else {
-        while (at->next != NULL && overdue_at_us(group, at->next) <= known_us)
+        while (at->next != NULL && router_overdue_at_us(group, at->next) <= known_us)
             at = at->next;
         copies_give_up(group, at->sent_at_us);
         if (group->resend_us < (uint64_t)courier->config.resend_ms * 1000 * RESEND_GROWTH_MAX)

@@ -276,8 +276,8 @@
 {"QUEUED_ENTRY_REPEATED", "bandwidth", 2},
 {"QUEUED_LEADER_DEPOSED", "bandwidth", 2},
 {"QUEUED_REQUEST_REPEATED", "bandwidth", 2},
-{"QUEUED_PART_REPEATED", "bandwidth", 8},
-{"QUEUED_CHUNK_REPEATED", "bandwidth", 24},
+{"QUEUED_PART_REPEATED", "bandwidth", 2},
+{"QUEUED_CHUNK_REPEATED", "bandwidth", 4},
 
 /* Reads that routers confirm. The seeds are those of runs with --confirm. */
 {"CONFIRM_BY_NODE", "confirm " READS, 12},

@@ -14,7 +14,6 @@ cc_library(
         "claims.h",
         "courier_int.h",
         "outbox.h",
-        "overdue.c",
         "overdue.h",
         "voters.h",
         "waits.h",

@@ -36,6 +36,7 @@ package(default_visibility = ["//visibility:private"])
         "courier/cluster_choice_test",
         "courier/covered_test",
         "courier/full_disk_test",
+        "courier/overdue_test",
         "courier/map_test",
         "courier/notifications_test",
         "courier/roster_test",

@@ -13,9 +13,7 @@
 #include "tests/lib/simple_map.h"
 #include "wire/body.h"
 
-enum { PARTS = 4, GROUPS = 2, TEXT_SIZE = 256, BULKY_SIZE = 20000 };
-
-static const struct wire_limits limits = {100, BULKY_SIZE, 2 * BULKY_SIZE};
+enum { PARTS = 4, GROUPS = 2, TEXT_SIZE = 256 };
 
 struct world {
     struct counting counting;
@@ -74,7 +72,6 @@ static void receive_map(struct world *world)
     struct cluster_map map;
     Torc__Wire__MapReply reply = TORC__WIRE__MAP_REPLY__INIT;
     simple_map_init(&map, 1 /* nodes */, GROUPS, 1 /* vnode bits */);
-    map.limits = limits;
     reply.map = simple_map_message(&map);
     reply.version = map.version;
     receive(world, WIRE_TYPE_MAP, &reply.base, base_bytes_of(NULL, 0));
@@ -85,6 +82,7 @@ static void receive_map(struct world *world)
 /* Writes group and operations of a REQUEST message to world->sent. */
 static void describe(struct world *world, const struct router_message *message)
 {
+    static const struct wire_limits limits = {100, 100, 1000};
     static const char *const names[] = {
         [WIRE_OP_GET] = "GET", [WIRE_OP_STAT] = "STAT", [WIRE_OP_PUT] = "PUT"};
     struct wire_envelope envelope = {.type = message->type, .body = message->body};
@@ -421,39 +419,4 @@ Test(slow_link, a_delay_moves_the_timeout)
         answer(&world, 1, false, 0);
         world_fini(&world);
     }
-}
-
-/* Returns after how many milliseconds a PUT of 5 s is repeated, while the leader reports this delay. */
-static uint32_t repeated_after_ms(size_t size, uint32_t delay_ms)
-{
-    static uint8_t value[BULKY_SIZE], ops[2 * BULKY_SIZE];
-    const struct wire_op put = {
-        .type = WIRE_OP_PUT, .key = key_of(1), .value = base_bytes_of(value, size)};
-    struct world world;
-    world_init(&world);
-    echo(&world, 0, 0);
-    const struct router_courier_request request = {
-        .ops = base_bytes_of(ops, wire_op_write(ops, sizeof(ops), &put)),
-        .op_count = 1,
-        .deadline_us = world.now_us + 5000000,
-        .call = &world};
-    router_courier_add_request(world.courier, &request);
-    turn(&world, 0);
-    uint32_t ms = 0;
-    do {
-        ms += 100;
-        turn(&world, 100000);
-        echo(&world, 0, delay_ms);
-    } while (world.sent[0] == '\0' && ms < 5000);
-    answer(&world, 1, false, 0);
-    world_fini(&world);
-    return ms;
-}
-
-/* A bulky request may pass the queues of a whole transaction. If it is lost, its repeat still comes in time. */
-Test(slow_link, a_bulky_request_waits_for_half_of_its_time)
-{
-    cr_assert_eq(repeated_after_ms(10, 200), 500 + 600);
-    cr_assert_eq(repeated_after_ms(BULKY_SIZE, 0), 500);
-    cr_assert_eq(repeated_after_ms(BULKY_SIZE, 200), 500 + 2500);
 }

@@ -40,7 +40,8 @@ for entry in "--seconds 20 | idle" "--seconds 21 | bandwidth"; do
 done
 echo "--seconds 20 --seed $seed --bandwidth | bandwidth | a cause" >"$list"
 says 0 "a cause.*KNOWN: seed $seed: bandwidth" "${run[@]}"
-TORC_MUTANT='' says 0 "seed $seed passes .* remove" "${run[@]}"
+unset TORC_MUTANT
+says 0 "seed $seed passes .* remove" "${run[@]}"
 
 export TORC_MUTANT=REPEATED_TAKEN
 says 1 "FAILED: seed ([0-9]+): delivery" --seeds 1..100

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""Types the commands of the README and of docs/run/history.md into a shell, beside an application that keeps running.
+"""Types the commands of the README, the tour and docs/run/history.md into a shell, beside a running application.
 
 tests/cluster/packages/system.py has the commands that need root.
 """
@@ -105,7 +105,11 @@ def the_readme_works():
     shell("./dev up --detach")
     client.mset(USERS)
     assert history() is None and recorder() is None
-    Reader().type(*(block for block in blocks_of(Path("README.md").read_text()) if "FLUSHALL" in block))
+    growing = re.findall(r"^\./dev admin .*", Path("README.md").read_text(), re.M)
+    assert len(growing) == 2
+    shell("\n".join(growing))
+    assert "in 4 shards" in shell("./dev admin -- verify")
+    Reader().type(*(block for block in blocks_of(Path("docs/use/tour.md").read_text()) if "FLUSHALL" in block))
     assert dict(zip(USERS, client.mget(*USERS))) == USERS
 
 

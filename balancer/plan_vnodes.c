@@ -19,7 +19,7 @@ struct work {
 };
 
 /* Each node gets its own part of a disk that it shares, since a shard may have several replicas on that disk.
- * One order takes half of the room: files are larger than their data, which also grows while it waits. */
+ * One order takes half of the room: the data grows while it waits. */
 static void read_rooms(struct work *work, const struct balancer_survey *survey)
 {
     uint32_t sharers[CLUSTER_MAP_NODES_MAX] = {0}, count = survey->facts->map->node_count;
@@ -27,9 +27,9 @@ static void read_rooms(struct work *work, const struct balancer_survey *survey)
         sharers[survey->rooms.firsts[at]]++;
     for (uint32_t at = 0; at < count; at++) {
         uint32_t first = survey->rooms.firsts[at];
-        work->rooms[at] = survey->liveness[at] == CLUSTER_ALIVE
-                              ? survey->rooms.rooms[first] / sharers[first] / 2
-                              : 0;
+        uint64_t bytes = cluster_room_bytes(survey->rooms.rooms[first][CLUSTER_RESERVE_AMPLE],
+                                            CLUSTER_RESERVE_AMPLE);
+        work->rooms[at] = survey->liveness[at] == CLUSTER_ALIVE ? bytes / sharers[first] / 2 : 0;
     }
 }
 

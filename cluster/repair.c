@@ -79,7 +79,7 @@ static uint32_t best_node(const struct plan *plan, const struct cluster_map_grou
         if (cluster_map_replica_on(group, plan->map->nodes[at].id) != NULL)
             return at; /* The replica that was to leave this node stays, and nothing is copied. */
         uint64_t shortage = shortage_of(plan, group, at);
-        if (shortage > best_shortage)
+        if (shortage == CLUSTER_REPAIR_NO_ROOM || shortage > best_shortage)
             continue;
         if (best == count || shortage < best_shortage || move > best_move ||
             (move == best_move && plan->loads[at] < plan->loads[best])) {

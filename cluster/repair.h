@@ -59,17 +59,18 @@ enum cluster_obstacle cluster_repair_obstacle(const struct cluster_spread *sprea
 size_t cluster_repair_plan(const struct cluster_map *map, const enum cluster_liveness *liveness,
                            struct cluster_replacement *ret_steps, size_t max);
 
+#define CLUSTER_REPAIR_NO_ROOM UINT64_MAX
+
 struct cluster_repair_room { /* Groups and nodes are given by their positions. */
     void *context;
-    /* Returns the bytes that the node's disk lacks for a replica of the group. 0: it has room. */
+    /* Returns the bytes that the node's disk lacks to take a replica of the group with ease, or
+     * CLUSTER_REPAIR_NO_ROOM if it cannot take one. */
     uint64_t (*shortage)(const void *context, uint32_t group, uint32_t node);
     void (*take)(void *context, uint32_t group, uint32_t node);
 };
 
-/* Does the same, but prefers the nodes with room. If none has any, the one that lacks the least gets the
- * successor: sizes are estimates, and a shard that is short of a replica is in danger. Room never breaks the rule
- * for hosts and zones. But a group that breaks it already is mended only on a disk with room: a full disk would
- * stop the copy, and the writes of the node's other shards. */
+/* Does the same, but prefers the node with the least shortage, and leaves out those without room. Room never breaks
+ * the rule for hosts and zones. But it counts for more than fixing a group that breaks that rule already. */
 size_t cluster_repair_plan_with(const struct cluster_map *map,
                                 const enum cluster_liveness *liveness,
                                 const struct cluster_repair_room *room,

@@ -87,7 +87,7 @@ struct move_group {
 struct move_turn {
     uint64_t now_ms;
     bool quiet;     /* Every entry that was ever proposed is applied. */
-    bool disk_full; /* Take no new copies. */
+    bool disk_full; /* Take no new copies, and no further rows before a seal. */
     /* Give and take no vnode that is not sealed yet. After a move the faster of the two groups'
      * clocks judges the expiries of both, so keys of the other group would end early. */
     bool clock_is_ahead;

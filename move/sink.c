@@ -54,6 +54,8 @@ void mover_sink_answer(struct move_mover *mover, uint32_t vnode, uint32_t to,
         message.sender = log->sender;
         if (turn->clock_is_ahead && log->finals == 0) /* It went ahead during the copy. */
             message.obstacle = MOVE_OBSTACLE_CLOCK;
+        else if (obstacle == MOVE_OBSTACLE_DISK_FULL && log->finals == 0)
+            message.obstacle = obstacle;
     } else if (message.answer == MOVE_ANSWER_UNKNOWN) {
         message.obstacle = log->state == MOVE_LEAVING ? MOVE_OBSTACLE_LEAVING : obstacle;
     } else if (message.answer == MOVE_ANSWER_ACTIVATED) {
@@ -161,7 +163,9 @@ static bool is_next(const struct move_mover *mover, struct mover_take *take,
     case MOVE_ENTRY_CHUNK:
         if (entry->number == 0 && take->chunks == 0)
             return may_begin(mover, take, turn, &take->obstacle);
-        return entry->number == take->chunks && take->finals == 0;
+        /* One vnode may be larger than the room. Final chunks never wait: their vnode has no owner. */
+        take->obstacle = turn->disk_full ? MOVE_OBSTACLE_DISK_FULL : MOVE_OBSTACLE_NONE;
+        return !turn->disk_full && entry->number == take->chunks && take->finals == 0;
     case MOVE_ENTRY_FINAL:
         return take->chunks > 0 && newer >= 0 && entry->number == (newer > 0 ? 0 : take->finals);
     case MOVE_ENTRY_ACTIVATE:

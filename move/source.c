@@ -665,6 +665,10 @@ static void one_turn(struct move_mover *mover, struct mover_copy *copy,
                   "(docs/run/clocks.md#a-shard-that-is-ahead)");
     if (copy->stage == MOVER_OFFER && copy->accepted && mover_stalls_grant_snapshot(mover))
         mover_rows_begin(mover, copy);
+    /* The copy's snapshot keeps deleted rows on the disks, and the destination may wait for that very space. */
+    if (copy->stage == MOVER_COPY && copy->meets_full_disk && copy->first != NULL &&
+        mover_is_stalled(copy))
+        mover_source_offer_again(mover, copy);
     switch (copy->stage) {
     case MOVER_OFFER:
         offer(mover, copy, turn);

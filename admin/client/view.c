@@ -63,6 +63,16 @@ void admin_view_refresh(struct admin_view *view)
     take_status(view);
 }
 
+bool admin_view_borrow(struct admin_view *view, const struct admin_status *status)
+{
+    view->status = *status;
+    cluster_map_init(&view->map, base_allocator_system());
+    if (status->map == NULL || cluster_map_read(status->map, &view->map) != TORC_OK)
+        return false;
+    take_status(view);
+    return true;
+}
+
 void admin_view_close(struct admin_view *view)
 {
     admin_status_free(&view->status);

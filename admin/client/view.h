@@ -25,6 +25,9 @@ int admin_view_open(struct admin_view *view, const struct admin_target_options *
 /* Asks the nodes of the map again. The map never gets older: if no node answers, it stays. */
 void admin_view_refresh(struct admin_view *view);
 void admin_view_close(struct admin_view *view);
+/* Makes a view that borrows a status. Returns false if that has no valid map. In both cases free only the view's
+ * map, and neither refresh nor close the view. */
+bool admin_view_borrow(struct admin_view *view, const struct admin_status *status);
 
 /* These return NULL if the node does not answer, or reports no such replica. */
 const Torc__Wire__StatusReply *admin_view_node(const struct admin_view *view, uint32_t node);

@@ -3,6 +3,9 @@
 #include <stdarg.h>
 #include <string.h>
 
+#include "admin/cli/report.h"
+#include "admin/status/room.h"
+
 static bool has_to_change(const struct admin_view *view, const struct cluster_spread *spread,
                           const struct cluster_map_group *group, const struct admin_goal *goal)
 {
@@ -68,6 +71,15 @@ static bool replica_blocks(const struct admin_view *view, uint32_t group,
                      "group %u needs its replica on node %u, which is lost. `torc-admin replica "
                      "replace %u %u` rebuilds it",
                      group, id, group, id);
+    char text[ADMIN_NUMBER_SIZE];
+    uint64_t missing = admin_status_counter(node, "rebuilds_missing_bytes");
+    if (!node->disk_full && missing > 0 && status != NULL && status->rebuild != NULL &&
+        status->rebuild->from_node == 0)
+        return block(rest,
+                     "group %u needs node %u, on whose disk %s of room are missing. Make room "
+                     "there, or choose another "
+                     "node with `torc-admin replica replace %u %u --to NODE`",
+                     group, id, admin_bytes(missing, text), group, id);
     return node->disk_full && !replica->voter &&
            block(rest,
                  "group %u needs node %u, whose disk is full. Make room there, or choose another "
@@ -130,11 +142,21 @@ void admin_goal_rest(const struct admin_view *view, const struct admin_goal *goa
     struct cluster_spread spread;
     cluster_spread_init(&spread, &view->map);
     memset(ret_rest, 0, sizeof(*ret_rest));
+    struct cluster_shortfall shortfall = {.count = 0};
+    char text[ADMIN_ROOM_TEXT_SIZE];
+    if (cluster_map_find_node(&view->map, goal->leaver) != NULL)
+        admin_room_without(view, goal->leaver, &shortfall);
     for (uint32_t g = 0; g < view->map.group_count; g++) {
         if (!has_to_change(view, &spread, &view->map.groups[g], goal))
             continue;
         ret_rest->groups++;
-        find_blocker(view, &spread, &view->map.groups[g], goal->leaver, ret_rest);
+        if (cluster_shortfall_has(&shortfall, &view->map, g, goal->leaver))
+            block(ret_rest,
+                  "no node can take the replica of group %u from node %u: %s. " ADMIN_ROOM_HELP,
+                  view->map.groups[g].id, goal->leaver,
+                  admin_room_text(&view->map, &shortfall, text));
+        else
+            find_blocker(view, &spread, &view->map.groups[g], goal->leaver, ret_rest);
     }
     if (ret_rest->groups == 0 && goal->joiner != 0 && admin_view_node(view, goal->joiner) == NULL) {
         ret_rest->groups = 1;

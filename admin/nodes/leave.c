@@ -8,9 +8,10 @@
 #include "admin/nodes/facts.h"
 #include "admin/nodes/order.h"
 #include "admin/nodes/rule.h"
+#include "admin/status/room.h"
 
 /* Refuses what could not end even if all other nodes ran. */
-static int check_room(const struct cluster_map *map, uint32_t node, uint32_t *ret_replicas)
+static int check_nodes(const struct cluster_map *map, uint32_t node, uint32_t *ret_replicas)
 {
     uint32_t others = 0;
     *ret_replicas = 0;
@@ -36,6 +37,17 @@ static int check_room(const struct cluster_map *map, uint32_t node, uint32_t *re
     return 0;
 }
 
+static void warn_of_room(FILE *out, const struct admin_view *view, uint32_t node)
+{
+    struct cluster_shortfall shortfall;
+    char text[ADMIN_ROOM_TEXT_SIZE];
+    admin_room_without(view, node, &shortfall);
+    if (shortfall.count > 0)
+        admin_print(out, "WARNING: %s, so %u %s will wait.\n",
+                    admin_room_text(&view->map, &shortfall, text), shortfall.count,
+                    shortfall.count == 1 ? "replica" : "replicas");
+}
+
 static void describe(const struct admin_order *order, const struct cluster_map_node *node,
                      uint32_t replicas, enum cluster_node_state state)
 {
@@ -48,6 +60,7 @@ static void describe(const struct admin_order *order, const struct cluster_map_n
                 replicas == 1 ? "replica to another node" : "replicas to other nodes");
     fputs(state == CLUSTER_NODE_REMOVED ? ", and leaves the cluster for good.\n" : ".\n", out);
     admin_rule_warn(out, &order->view.map, node->id, NULL);
+    warn_of_room(out, &order->view, node->id);
     if (replicas > 0)
         admin_facts_advise(out, &order->view.map);
 }
@@ -58,7 +71,7 @@ static int empty(struct admin_order *order, const struct cluster_map_node *node,
     const struct admin_goal goal = {.leaver = node->id};
     uint32_t replicas;
     if (node->state < state) {
-        if (check_room(&order->view.map, node->id, &replicas) != 0)
+        if (check_nodes(&order->view.map, node->id, &replicas) != 0)
             return 1;
         describe(order, node, replicas, state);
         if (!admin_agree(order->agreed, "Continue?") ||

@@ -144,7 +144,7 @@ int admin_order_planned_steps(struct admin_order *order, const struct admin_goal
 /* ---- Waiting ---- */
 
 struct watch {
-    uint64_t line_ms;
+    uint64_t line_ms, said_ms;
     uint64_t free_ms, going_ms; /* When last no group was blocked, and when last any was not. */
     uint32_t groups;            /* So many were left at `advanced_ms`. */
     uint64_t bytes, advanced_ms;
@@ -171,7 +171,10 @@ static void show(struct watch *watch, const struct admin_view *view,
         watch->advanced_ms = now_ms;
     }
     clear_line();
-    if (now_ms - watch->free_ms >= BLOCKER_AGE_MS && strcmp(watch->said, rest->text) != 0) {
+    /* The missing room in a text changes with every look while clients write. */
+    if (now_ms - watch->free_ms >= BLOCKER_AGE_MS && now_ms - watch->said_ms >= LINE_INTERVAL_MS &&
+        strcmp(watch->said, rest->text) != 0) {
+        watch->said_ms = now_ms;
         admin_print(stderr, "blocked: %s\n", rest->text);
         memcpy(watch->said, rest->text, sizeof(watch->said));
     } else if (rest->blocked == 0 && now_ms - watch->advanced_ms >= STALL_MS) {

@@ -265,7 +265,16 @@ static void disks_add(const struct admin_status *status, const struct admin_move
     for (size_t i = 0; i < status->count; i++) {
         const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
         char free[ADMIN_NUMBER_SIZE], needed[ADMIN_NUMBER_SIZE];
-        if (reply != NULL && reply->disk_full && node_gets(reply, moves, only))
+        uint64_t missing = reply == NULL ? 0 : admin_status_counter(reply, "moves_missing_bytes");
+        if (reply == NULL || (!reply->disk_full && missing == 0) || !node_gets(reply, moves, only))
+            continue;
+        if (!reply->disk_full)
+            reason_add(
+                reasons,
+                "at least %s of room are missing on the disk of node %u, and shards with a replica "
+                "there take no more vnodes; make room on it",
+                admin_bytes(missing, needed), reply->node);
+        else
             reason_add(
                 reasons,
                 "the disk of node %u is full (%s free, %s needed), and shards with a replica "

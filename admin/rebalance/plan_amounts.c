@@ -2,7 +2,9 @@
 
 #include <string.h>
 
+#include "admin/client/facts.h"
 #include "base/alloc.h"
+#include "cluster/room.h"
 #include "ring/balancer_check.h"
 
 enum {
@@ -16,13 +18,11 @@ uint64_t admin_plan_disk_room(const Torc__Wire__StatusReply *reply, enum cluster
 {
     if (reply != NULL && reply->disk_full)
         return 0;
-    if (reply == NULL || (reply->disk_free_bytes == 0 && reply->disk_needed_bytes == 0))
-        return UINT64_MAX;
-    /* A full node has room again at nine eighths of what it needs. Load is no reason to come near that. */
-    uint64_t kept = reply->disk_needed_bytes + reply->disk_needed_bytes / 8;
-    if (by == CLUSTER_BY_LOAD)
-        kept += reply->disk_size_bytes / 10;
-    return reply->disk_free_bytes > kept ? reply->disk_free_bytes - kept : 0;
+    /* A plan by size may be the way to relieve a disk. Load is no reason to come near the limit. */
+    enum cluster_reserve reserve =
+        by == CLUSTER_BY_LOAD ? CLUSTER_RESERVE_AMPLE : CLUSTER_RESERVE_LEAST;
+    const struct cluster_disk disk = admin_facts_disk(reply);
+    return cluster_room_bytes(cluster_room_of(&disk, reserve), reserve);
 }
 
 static const Torc__Wire__StatusReply *reply_of(const struct admin_status *status, uint32_t node)

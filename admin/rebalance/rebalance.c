@@ -73,7 +73,9 @@ static void full_disks_print(const struct rebalance *run)
 {
     for (size_t i = 0; i < run->status.count; i++) {
         const Torc__Wire__StatusReply *node = run->status.nodes[i].reply;
-        for (size_t r = 0; node != NULL && node->disk_full && r < node->n_replicas; r++) {
+        bool lacks_room = node != NULL && (node->disk_full ||
+                                           admin_status_counter(node, "moves_missing_bytes") > 0);
+        for (size_t r = 0; lacks_room && r < node->n_replicas; r++) {
             for (size_t s = 0; s < run->plan.shard_count; s++) {
                 const struct admin_plan_shard *shard = &run->plan.shards[s];
                 if (shard->id == node->replicas[r]->group && shard->gets > 0)

@@ -2,18 +2,21 @@
 
 #include <string.h>
 
+#include "admin/client/facts.h"
 #include "base/assert.h"
 #include "base/deadline.h"
 #include "cluster/leaders.h"
 #include "cluster/nodes.h"
-#include "cluster/repair.h"
+#include "cluster/shortfall.h"
 
 /* Arrays have the order of the nodes or groups in the view's map. */
 struct play {
     const struct admin_view *view;
     struct admin_forecast *forecast;
-    struct cluster_map map; /* The copy that changes. It keeps all nodes and groups. */
-    uint64_t now_ms;        /* Counted from the loss, like the times below. */
+    struct cluster_map map;    /* The copy that changes. It keeps all nodes and groups. */
+    struct admin_facts *facts; /* With that map, and the liveness below. */
+    struct cluster_shortfall shortfall;
+    uint64_t now_ms;                         /* Counted from the loss, like the times below. */
     uint64_t dead_ms[CLUSTER_MAP_NODES_MAX]; /* When the cluster gives a node up. */
     enum cluster_liveness liveness[CLUSTER_MAP_NODES_MAX];
     uint32_t senders[CLUSTER_GROUPS_MAX]; /* The ids of the nodes that lead after the loss. */
@@ -76,6 +79,8 @@ static void lose_nodes(struct play *play, const bool *lost)
     for (uint32_t at = 0; at < play->map.node_count; at++) {
         forecast->nodes[at].is_gone = lost[at] || play->view->replies[at] == NULL;
         play->liveness[at] = lost[at] ? CLUSTER_SILENT : play->view->liveness[at];
+        if (lost[at])
+            play->facts->disks[at] = (struct cluster_disk){.size = 0};
     }
     uint64_t wait_ms = forecast->replace_after_ms = find_replace_after(play);
     for (uint32_t at = 0; at < play->map.node_count; at++) {
@@ -203,11 +208,19 @@ static void take_step(struct play *play, uint32_t g, struct cluster_replacement 
     }
 }
 
+/* Whether the leader of the placement group can ask the nodes for their sizes. */
+static bool knows_disks(const struct play *play)
+{
+    return play->map.feature_level >= CLUSTER_LEVEL_BALANCE;
+}
+
 /* Plans once, and changes the map. Returns false if there was nothing to do. */
 static bool repair_once(struct play *play)
 {
     static struct cluster_replacement steps[CLUSTER_GROUPS_MAX];
-    size_t count = cluster_repair_plan(&play->map, play->liveness, steps, CLUSTER_GROUPS_MAX);
+    size_t count = knows_disks(play)
+                       ? cluster_disks_plan_repair(&play->facts->facts, steps, CLUSTER_GROUPS_MAX)
+                       : cluster_repair_plan(&play->map, play->liveness, steps, CLUSTER_GROUPS_MAX);
     for (size_t i = 0; i < count; i++) {
         for (uint32_t g = 0; g < play->map.group_count; g++)
             take_step(play, g, steps[i]);
@@ -230,6 +243,7 @@ static void repair(struct play *play)
         while (repair_once(play))
             continue;
     }
+    cluster_shortfall_find(&play->facts->facts, &play->shortfall);
 }
 
 static enum admin_wait why_waits(const struct play *play, const struct cluster_spread *spread,
@@ -246,7 +260,9 @@ static enum admin_wait why_waits(const struct play *play, const struct cluster_s
         return ADMIN_WAIT_OPERATOR;
     switch (cluster_repair_obstacle(spread, play->liveness, &play->map.groups[g], replica)) {
     case CLUSTER_NO_OBSTACLE:
-        return ADMIN_WAIT_MEMBERS;
+        return cluster_shortfall_has(&play->shortfall, &play->map, g, replica->node)
+                   ? ADMIN_WAIT_ROOM
+                   : ADMIN_WAIT_MEMBERS;
     case CLUSTER_NO_MAJORITY:
         return ADMIN_WAIT_MAJORITY;
     case CLUSTER_NO_PLACE:
@@ -271,24 +287,35 @@ static void add_waits(struct play *play)
     }
 }
 
-static void judge_disks(const struct admin_view *view, struct admin_forecast *forecast)
+/* A copy that was ordered without room waits on its node. */
+static void judge_disks(struct play *play)
 {
-    for (uint32_t at = 0; at < view->map.node_count; at++) {
-        struct admin_forecast_node *node = &forecast->nodes[at];
-        const Torc__Wire__StatusReply *reply = view->replies[at];
-        node->would_be_full = node->rebuilds > 0 && reply->disk_needed_bytes > 0 &&
-                              reply->disk_free_bytes < reply->disk_needed_bytes + node->bytes;
-        forecast->full_count += node->would_be_full;
+    struct cluster_spread spread;
+    struct cluster_disks disks;
+    cluster_spread_init(&spread, &play->map);
+    cluster_disks_init(&disks, &play->facts->facts, &spread);
+    for (uint32_t at = 0; at < play->map.node_count; at++) {
+        struct admin_forecast_node *node = &play->forecast->nodes[at];
+        node->missing = play->shortfall.missing[at];
+        if (node->missing == 0 && node->bytes > 0)
+            node->missing = cluster_disks_missing(&disks, at, 0, CLUSTER_RESERVE_LEAST);
+        node->bytes += play->shortfall.bytes[at];
+        play->forecast->full_count += node->missing > 0;
     }
 }
 
 void admin_forecast_make(const struct admin_view *view, const bool lost[CLUSTER_MAP_NODES_MAX],
                          struct admin_forecast *ret_forecast)
 {
-    struct play play = {.view = view, .forecast = ret_forecast};
+    static struct admin_facts facts;
+    static struct play play;
+    play = (struct play){.view = view, .forecast = ret_forecast, .facts = &facts};
     memset(ret_forecast, 0, sizeof(*ret_forecast));
     cluster_map_init(&play.map, view->map.allocator);
     cluster_map_copy(&play.map, &view->map);
+    admin_facts_of(view, NULL /* usage */, &facts);
+    facts.facts.map = &play.map;
+    facts.facts.liveness = play.liveness;
     lose_nodes(&play, lost);
     for (uint32_t g = 0; g < play.map.group_count; g++) {
         ret_forecast->stops[g] = stops(&play, &play.map.groups[g]);
@@ -299,6 +326,6 @@ void admin_forecast_make(const struct admin_view *view, const bool lost[CLUSTER_
     if (!ret_forecast->stops[0] && play.map.feature_level >= CLUSTER_LEVEL_MEMBERS)
         repair(&play);
     add_waits(&play);
-    judge_disks(view, ret_forecast);
+    judge_disks(&play);
     cluster_map_fini(&play.map);
 }

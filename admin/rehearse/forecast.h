@@ -2,7 +2,7 @@
  * admin/rehearse/forecast -- works out what a cluster would do if some nodes failed now, for good.
  *
  * It plays the part of the placement group's leader on a copy of the map: the cluster's own functions plan the
- * successors (cluster/repair.h) and change the map (cluster/nodes.h). Nodes that are down already stay down.
+ * successors (cluster/disks.h) and change the map (cluster/nodes.h). Nodes that are down already stay down.
  * It asks no node, and prints nothing.
  */
 #ifndef TORC_ADMIN_REHEARSE_FORECAST_H
@@ -20,6 +20,7 @@ enum admin_wait {
     ADMIN_WAIT_NODE,      /* No node is free and has room. */
     ADMIN_WAIT_SPREAD,    /* Each such node would break the rule for hosts and zones. */
     ADMIN_WAIT_MEMBERS,   /* Its group must first finish building other replicas. */
+    ADMIN_WAIT_ROOM,      /* The disks of the free nodes have too little room for it. */
     ADMIN_WAIT_COUNT
 };
 
@@ -34,10 +35,10 @@ struct admin_forecast_replica {
 };
 
 struct admin_forecast_node {
-    bool is_gone;       /* It is lost, or down already. */
-    uint32_t rebuilds;  /* Replicas that it gets. */
-    uint64_t bytes;     /* Their size. */
-    bool would_be_full; /* They leave it less free space than it needs. */
+    bool is_gone;      /* It is lost, or down already. */
+    uint32_t rebuilds; /* Replicas that it gets. */
+    uint64_t bytes;    /* Their size, with that of the replicas that wait for room on it. */
+    uint64_t missing;  /* The room that its disk lacks for them. */
 };
 
 struct admin_forecast { /* It is large: keep it in static memory. */

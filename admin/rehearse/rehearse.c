@@ -23,6 +23,7 @@ static const struct {
                                           "replicas on one host or in one zone"},
     [ADMIN_WAIT_MEMBERS] = {"members_change",
                             "the shard must first finish building other replicas"},
+    [ADMIN_WAIT_ROOM] = {"no_room", "the disks of the free nodes have too little room"},
 };
 
 struct rehearsal {
@@ -96,12 +97,14 @@ static void print_disks(const struct admin_view *view, const struct admin_foreca
     printf("\n node  would get   disk free      needed\n");
     for (uint32_t at = 0; at < view->map.node_count; at++) {
         const struct admin_forecast_node *node = &forecast->nodes[at];
-        if (node->rebuilds > 0)
-            printf("%5u %10s  %10s  %10s  %s\n", view->map.nodes[at].id,
+        char missing[ADMIN_NUMBER_SIZE];
+        if (node->rebuilds > 0 || node->missing > 0)
+            printf("%5u %10s  %10s  %10s  %s%s\n", view->map.nodes[at].id,
                    admin_bytes(node->bytes, gets),
                    admin_bytes(view->replies[at]->disk_free_bytes, free),
                    admin_bytes(view->replies[at]->disk_needed_bytes, needed),
-                   node->would_be_full ? "would be full" : "fits");
+                   node->missing > 0 ? "lacks " : "fits",
+                   node->missing > 0 ? admin_bytes(node->missing, missing) : "");
     }
 }
 
@@ -123,10 +126,10 @@ static void print_text(const struct rehearsal *rehearsal)
     print_nodes(&rehearsal->view.map, "Nodes lost in this rehearsal:", rehearsal->lost);
     print_nodes(&rehearsal->view.map, "Nodes that are down already:", rehearsal->down);
     print_stops(&rehearsal->view.map, forecast);
-    if (forecast->rebuild_count > 0) {
+    if (forecast->rebuild_count > 0)
         print_rebuilds(forecast);
+    if (forecast->rebuild_count + forecast->full_count > 0)
         print_disks(&rehearsal->view, forecast);
-    }
     if (forecast->wait_count > 0)
         print_waits(forecast);
     if (forecast->stop_count > 0)
@@ -172,14 +175,14 @@ static json_t *disks_json(const struct admin_view *view, const struct admin_fore
     json_t *list = json_array();
     for (uint32_t at = 0; at < view->map.node_count; at++) {
         const struct admin_forecast_node *node = &forecast->nodes[at];
-        if (node->rebuilds > 0)
+        if (node->rebuilds > 0 || node->missing > 0)
             json_array_append_new(
-                list,
-                json_pack("{s:I, s:I, s:I, s:I, s:b}", "node", (json_int_t)view->map.nodes[at].id,
-                          "estimated_bytes", (json_int_t)node->bytes, "disk_free_bytes",
-                          (json_int_t)view->replies[at]->disk_free_bytes, "disk_needed_bytes",
-                          (json_int_t)view->replies[at]->disk_needed_bytes, "fits",
-                          !node->would_be_full));
+                list, json_pack("{s:I, s:I, s:I, s:I, s:b, s:I}", "node",
+                                (json_int_t)view->map.nodes[at].id, "estimated_bytes",
+                                (json_int_t)node->bytes, "disk_free_bytes",
+                                (json_int_t)view->replies[at]->disk_free_bytes, "disk_needed_bytes",
+                                (json_int_t)view->replies[at]->disk_needed_bytes, "fits",
+                                node->missing == 0, "missing_bytes", (json_int_t)node->missing));
     }
     return list;
 }
@@ -228,7 +231,7 @@ static const struct admin_usage usage = {
     "  0  all shards would serve, and get all their replicas back without an operator\n"
     "  1  no node answers\n"
     "  2  the command line is wrong, or the cluster has nothing of such a name\n"
-    "  3  all shards would serve, but a replica would not be rebuilt, or a disk would be full\n"
+    "  3  all shards would serve, but a replica would not be rebuilt, or a disk would lack room\n"
     "  4  a shard would stop; that may be shard 0, which keeps the cluster map\n"
     "\n"
     "Fields of --json:\n"
@@ -238,10 +241,10 @@ static const struct admin_usage usage = {
     "  rebuilds[]  group, from and to (nodes; from is null if the copy is under way already),\n"
     "              estimated_bytes (null: not known)\n"
     "  waiting[]   replicas that would not be rebuilt: group, node, text and reason: no_majority,\n"
-    "              map_frozen, feature_level, replace_after, no_node, spread_rule or "
-    "members_change\n"
+    "              map_frozen, feature_level, replace_after, no_node, no_room, spread_rule or\n"
+    "              members_change\n"
     "  disks[]     nodes that would get replicas: node, estimated_bytes, disk_free_bytes,\n"
-    "              disk_needed_bytes, fits\n"
+    "              disk_needed_bytes, fits, missing_bytes\n"
     "  begins_ms, ends_ms   from the loss until the first copy begins and the last one ends;\n"
     "              null without rebuilds\n",
     "  torc-admin rehearse --lose 3\n"

@@ -47,22 +47,30 @@ static struct admin_blocked blocked_on(const struct cluster_spread *spread,
     return blocked;
 }
 
+bool admin_blocked_liveness(const struct admin_status *status, const struct cluster_map *map,
+                            enum cluster_liveness ret_liveness[CLUSTER_MAP_NODES_MAX])
+{
+    size_t leader;
+    if (admin_status_leader(status, CLUSTER_PLACEMENT_GROUP, &leader) == NULL)
+        return false;
+    for (uint32_t i = 0; i < map->node_count; i++)
+        ret_liveness[i] = liveness_of(status, status->nodes[leader].reply, map->nodes[i].id);
+    return true;
+}
+
 size_t admin_blocked_find(const struct admin_status *status,
                           struct admin_blocked ret_blocked[CLUSTER_MAP_NODES_MAX])
 {
     enum cluster_liveness liveness[CLUSTER_MAP_NODES_MAX];
     struct cluster_map map;
     struct cluster_spread spread;
-    size_t leader, count = 0;
-    if (admin_status_leader(status, CLUSTER_PLACEMENT_GROUP, &leader) == NULL)
-        return 0;
+    size_t count = 0;
     cluster_map_init(&map, base_allocator_system());
-    if (cluster_map_read(status->map, &map) != TORC_OK)
+    if (status->map == NULL || cluster_map_read(status->map, &map) != TORC_OK)
         return 0;
     cluster_spread_init(&spread, &map);
-    for (uint32_t i = 0; i < map.node_count; i++)
-        liveness[i] = liveness_of(status, status->nodes[leader].reply, map.nodes[i].id);
-    for (uint32_t i = 0; i < map.node_count; i++) {
+    bool has_leader = admin_blocked_liveness(status, &map, liveness);
+    for (uint32_t i = 0; has_leader && i < map.node_count; i++) {
         if (liveness[i] != CLUSTER_DEAD && map.nodes[i].state == CLUSTER_NODE_ACTIVE)
             continue;
         ret_blocked[count] = blocked_on(&spread, liveness, map.nodes[i].id);

@@ -2,7 +2,8 @@
  * admin/status/blocked -- finds the nodes whose replicas the cluster wants to replace and cannot.
  *
  * The leader of the placement group orders successors (shard/node/repair/repairs.c). This file applies the same
- * rules (cluster/repair.h) to the nodes that this leader reports as silent.
+ * rules (cluster/repair.h) to the nodes that this leader reports as silent. admin/status/room.h
+ * finds the replicas that only lack room.
  */
 #ifndef TORC_ADMIN_STATUS_BLOCKED_H
 #define TORC_ADMIN_STATUS_BLOCKED_H
@@ -19,6 +20,10 @@ struct admin_blocked {
     uint32_t group;                 /* The group of the first one, */
     enum cluster_obstacle obstacle; /* and the reason there. */
 };
+
+/* Writes how that leader sees the nodes of the map. Returns false if there is no such leader. */
+bool admin_blocked_liveness(const struct admin_status *status, const struct cluster_map *map,
+                            enum cluster_liveness ret_liveness[CLUSTER_MAP_NODES_MAX]);
 
 /* Returns the number of such nodes. It finds none without a valid map, or without a leader of the placement
  * group. */

@@ -10,6 +10,7 @@
 #include "admin/status/blocked.h"
 #include "admin/status/rebuilds.h"
 #include "admin/status/history.h"
+#include "admin/status/room.h"
 #include "admin/status/routers.h"
 #include "base/troubles.h"
 #include "wire/op.h"
@@ -499,7 +500,13 @@ static void measures_judge(const struct admin_status *status, const Torc__Wire__
     char text[ADMIN_REBUILDS_TEXT_SIZE];
     struct admin_rebuilds rebuilds = {0};
     admin_rebuilds_add(&rebuilds, reply);
-    if (rebuilds.count > 0)
+    if (rebuilds.count > 0 && rebuilds.missing_bytes > 0)
+        admin_health_add(health, admin_about_node(ADMIN_NODE_COPYING, reply->node),
+                         "node %u is %s. " ADMIN_ADVICE
+                         "Free space there, or choose another node with `torc-admin replica "
+                         "replace SHARD %u --to NODE`",
+                         reply->node, admin_rebuilds_text(&rebuilds, text), reply->node);
+    else if (rebuilds.count > 0)
         admin_health_add(health, admin_about_node(ADMIN_NODE_COPYING, reply->node), "node %u is %s",
                          reply->node, admin_rebuilds_text(&rebuilds, text));
     for (size_t i = 0; i < reply->n_replicas; i++) {
@@ -860,6 +867,7 @@ void admin_health_judge(const struct admin_status *status, struct admin_health *
         node_judge(status, &status->nodes[i], ret_health);
     voters_judge(status->map, ret_health);
     replacements_judge(status, ret_health);
+    admin_room_judge(status, ret_health);
     admin_routers_judge(status, ret_health);
     admin_history_judge(status, admin_unix_ms(), ret_health);
     notes_add(status, ret_health);

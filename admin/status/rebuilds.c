@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "admin/cli/report.h"
+#include "admin/client/status.h"
 
 enum { STALLED_MS_MIN = 3000 }; /* A shorter pause may be that of a slow disk, or of a low rate. */
 
@@ -25,11 +26,13 @@ void admin_rebuilds_add(struct admin_rebuilds *rebuilds, const Torc__Wire__Statu
         shards_per_ms += rebuild->per_mille / 1000.0 / (double)rebuild->running_ms;
         rebuilds->bytes_per_second += rebuild->bytes * 1000 / rebuild->running_ms;
     }
+    if (reply != NULL)
+        rebuilds->missing_bytes += admin_status_counter(reply, "rebuilds_missing_bytes");
     /* Nodes receive side by side. */
     uint64_t left_ms = shards_per_ms > 0 ? (uint64_t)(shards_left / shards_per_ms) + 1 : 0;
     if (left_ms > rebuilds->left_ms)
         rebuilds->left_ms = left_ms;
-    if (rebuilds->stalled_ms != 0)
+    if (rebuilds->stalled_ms != 0 || rebuilds->missing_bytes != 0)
         rebuilds->left_ms = 0;
 }
 
@@ -40,6 +43,10 @@ const char *admin_rebuilds_text(const struct admin_rebuilds *rebuilds,
     const char *noun = rebuilds->count == 1 ? "replica" : "replicas";
     if (rebuilds->count == 0)
         text[0] = '\0';
+    else if (rebuilds->missing_bytes != 0)
+        (void)snprintf(text, ADMIN_REBUILDS_TEXT_SIZE,
+                       "waiting to copy %" PRIu64 " %s: %s of room are missing on disk",
+                       rebuilds->count, noun, admin_bytes(rebuilds->missing_bytes, left));
     else if (rebuilds->stalled_ms != 0)
         snprintf(text, ADMIN_REBUILDS_TEXT_SIZE,
                  "copying %" PRIu64 " %s, but a snapshot has not advanced for %s", rebuilds->count,

@@ -16,7 +16,8 @@
 struct admin_rebuilds {
     ADMIN_REBUILDS_COUNTERS(BASE_COUNTER_FIELD)
     uint64_t bytes, bytes_per_second;
-    uint64_t stalled_ms; /* A snapshot has not advanced for so long. 0: all advance. */
+    uint64_t missing_bytes; /* The room that snapshots wait for. */
+    uint64_t stalled_ms;    /* A snapshot has not advanced for so long. 0: all advance. */
 };
 
 /* Adds those of a node. NULL is a no-op. */

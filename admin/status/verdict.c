@@ -7,6 +7,7 @@
 #include "admin/cli/report.h"
 #include "admin/status/logins.h"
 #include "admin/status/places.h"
+#include "admin/status/room.h"
 #include "base/assert.h"
 #include "base/wording.h"
 #include "cluster/map.h"
@@ -47,6 +48,7 @@ void admin_verdict_init(struct admin_verdict *verdict, const struct admin_status
             json_string("users are stored, but nodes listen without keys: whoever reaches a "
                         "node's port needs no password (docs/run/keys.md)"));
     verdict->places = admin_places_judge(status->map, verdict->warnings);
+    admin_room_warn(status, verdict->warnings);
 }
 
 void admin_verdict_fini(struct admin_verdict *verdict)

@@ -245,7 +245,8 @@ static void log_snapshots(const struct shard_events *events, struct seen_replica
         base_log(
             BASE_LOG_WARN, "snapshot_failed",
             "node=%u group=%u from_node=%u why=\"the sender stopped answering or gave the snapshot "
-            "up, or the rows did not match their checksum: the replica asks its leader again\"",
+            "up, the disk has no room for it, or the rows did not match their checksum: the "
+            "replica asks its leader again\"",
             events->id, seen->group, now->from_node);
     if (now->installed > before.installed)
         base_log(BASE_LOG_INFO, "snapshot_installed", "node=%u group=%u bytes=%llu after_s=%llu",

@@ -36,7 +36,7 @@
 #include "wire/dedup.h"
 
 enum {
-    HOST_LOOK_SIZE = 4 << 20, /* The free space is measured again after so many bytes of log. */
+    HOST_LOOK_SIZE = 4 << 20, /* So many bytes of log or snapshots cause a look at the disk. */
     /* See flush_last_deletes. */
     HOST_FLUSH_SIZE = 16 << 10, /* With less log since the last flush, a flush is not worth it. */
     HOST_QUIET_SIZE = 4 << 10,  /* Heartbeats and clocks log up to this much in an interval. */
@@ -80,7 +80,8 @@ struct host {
     size_t unmeasured_bytes; /* Logged since the free space of the disk was measured. */
     /* All bytes that were logged: so far, at the last on_facts, at the last flush_last_deletes. */
     uint64_t logged_bytes, logged_before_bytes, flushed_bytes;
-    bool disk_full; /* Less was free than needed at the last measurement. */
+    uint64_t measured_snapshot_bytes; /* The counter snapshot_bytes at that time. */
+    bool disk_full;                   /* Less was free than needed at the last measurement. */
     struct shard_events *events;
     struct shard_access_file *access_file;
     uint32_t map_nodes, map_groups; /* In the map that was logged last. */
@@ -331,8 +332,12 @@ static void measure_disk(struct host *host)
         store_rocks_upcoming_size(host->storage.rocks) + host->storage.superblock->segment_size;
     free_bytes -= coming_bytes < free_bytes ? coming_bytes : free_bytes;
     host->unmeasured_bytes = 0;
+    host->measured_snapshot_bytes = shard_node_counters(host->node)->snapshot_bytes;
     uint64_t needed_bytes = shard_driver_free_size_min(host->config, disk_bytes);
-    shard_node_disk_facts(host->node, disk_bytes, host->storage.disk_id);
+    /* One entry may open a segment, and cause a flush whose file enlarges the next compaction. */
+    uint64_t step_bytes = host->storage.superblock->segment_size +
+                          store_rocks_usage(host->storage.rocks).unflushed_bytes;
+    shard_node_disk_facts(host->node, disk_bytes, host->storage.disk_id, step_bytes);
     shard_node_disk_room(host->node, free_bytes, needed_bytes);
     bool full = shard_node_disk_is_full(host->node);
     if (full != host->disk_full)
@@ -362,7 +367,9 @@ static void take_turn(struct host *host)
 {
     struct shard_node_ready ready;
     uint64_t now = now_ms(), wall = clock_ms(CLOCK_REALTIME);
-    if (host->unmeasured_bytes >= HOST_LOOK_SIZE)
+    uint64_t copied_bytes =
+        shard_node_counters(host->node)->snapshot_bytes - host->measured_snapshot_bytes;
+    if (host->unmeasured_bytes + copied_bytes >= HOST_LOOK_SIZE)
         measure_disk(host);
     watch_clocks(host, (uint32_t)host->config->node, wall, now);
     shard_node_work(host->node, now, wall);

@@ -50,7 +50,7 @@ struct shard_moves_turn {
     uint64_t now_ms;
     uint64_t unix_ms;        /* The nodes' time. 0: unknown. */
     bool quiet;              /* All proposed entries are applied. */
-    bool disk_full;          /* The disk of a voter is nearly full. */
+    bool disk_full;          /* The disk of a member has no room for vnodes. */
     bool clock_is_ahead;     /* See service_outruns_other_groups. */
     uint64_t request_ms;     /* As in struct shard_turn. */
     struct base_delay delay; /* The same. */

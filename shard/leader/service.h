@@ -83,10 +83,9 @@ uint32_t shard_service_request(struct shard_service *service,
 struct shard_shortage {
     uint32_t node; /* 0: there is no such disk. */
     uint64_t free_bytes, needed_bytes;
-    /* The disk of at least one voter is nearly full, even if `node` is 0. Then the group takes no
-     * vnodes: they would use up that disk's reserve, and clients could not write any more. */
-    bool any_full;
-    bool is_spent; /* `node` has used up its reserve, so WIRE_OP_DRAINS no longer helps. */
+    bool any_full;  /* The disk of at least one voter is nearly full, even if `node` is 0. */
+    bool any_tight; /* The disk of a member has no room for copies, so the group takes no vnodes. */
+    bool is_spent;  /* `node` has used up its reserve, so WIRE_OP_DRAINS no longer helps. */
 };
 /* During a shortage the leader refuses such writes with WIRE_REFUSED and TORC_FULL. Reads, deletes,
  * expiry and the ends of transactions continue. */

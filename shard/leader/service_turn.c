@@ -273,7 +273,7 @@ static void lead_moves(struct shard_service *service, const struct shard_clocks 
                                                 .unix_ms =
                                                     shard_clocks_time_ms(clocks, turn->now_ms),
                                                 .quiet = is_quiet(service),
-                                                .disk_full = service->shortage.any_full,
+                                                .disk_full = service->shortage.any_tight,
                                                 .clock_is_ahead = is_ahead,
                                                 .request_ms = turn->request_ms,
                                                 .delay = turn->delay,

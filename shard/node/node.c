@@ -229,9 +229,10 @@ void shard_node_disk_room(struct shard_node *node, uint64_t free_bytes, uint64_t
     node_disk_room(node->health, free_bytes, needed_bytes);
 }
 
-void shard_node_disk_facts(struct shard_node *node, uint64_t size_bytes, uint64_t id)
+void shard_node_disk_facts(struct shard_node *node, uint64_t size_bytes, uint64_t id,
+                           uint64_t step_bytes)
 {
-    node_set_disk(node->health, size_bytes, id);
+    node_set_disk(node->health, size_bytes, id, step_bytes);
 }
 
 void shard_node_route_closed(struct shard_node *node, uint64_t route)

@@ -104,9 +104,10 @@ void shard_node_log_facts(struct shard_node *node, uint64_t bytes, uint64_t batc
  * node counts as full, until an eighth more than needed is free. The driver tells this about once a
  * second. room.c describes the consequences. */
 void shard_node_disk_room(struct shard_node *node, uint64_t free_bytes, uint64_t needed_bytes);
-/* Tells the size of the whole disk, and its number among the disks of the host. 0: unknown. Only balancing uses
- * them. */
-void shard_node_disk_facts(struct shard_node *node, uint64_t size_bytes, uint64_t id);
+/* Tells the size of the whole disk, and its number among the disks of the host. 0: unknown. `step_bytes` is the most
+ * by which the free space may drop at once when the node takes one more entry. */
+void shard_node_disk_facts(struct shard_node *node, uint64_t size_bytes, uint64_t id,
+                           uint64_t step_bytes);
 bool shard_node_disk_is_full(const struct shard_node *node);
 /* Tells how far the background read of the state's files has come, for the status. */
 void shard_node_scrub_facts(struct shard_node *node, struct shard_scrub_facts facts);

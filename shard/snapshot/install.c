@@ -261,7 +261,8 @@ enum torc_status snapshot_install_receive(struct snapshot_install *install,
                                           const struct snapshot_message *message, uint64_t now_ms)
 {
     struct snapshot_progress *progress = &install->progress;
-    if (message->slot != progress->start.state.slot || progress->stage >= SNAPSHOT_FLUSHING)
+    if (message->slot != progress->start.state.slot || progress->stage >= SNAPSHOT_FLUSHING ||
+        progress->is_abandoned)
         return TORC_OK;
     install->heard_ms = progress->wake_at_ms = now_ms;
     if (message->type == SNAPSHOT_GONE)
@@ -304,7 +305,7 @@ static void clear(struct snapshot_install *install, uint64_t now_ms)
         install->progress.stage = SNAPSHOT_FAILED;
     if (status != TORC_NOT_FOUND)
         return;
-    install->progress.stage = SNAPSHOT_RECEIVING;
+    install->progress.stage = install->progress.is_abandoned ? SNAPSHOT_FAILED : SNAPSHOT_RECEIVING;
     install->resend_at_ms = 0;
     install->resend_ms = install->config.resend_ms;
 }
@@ -322,7 +323,8 @@ static bool ask(struct snapshot_install *install, uint64_t now_ms,
     if (install->has_news) {
         message.type = progress->stage == SNAPSHOT_RECEIVING ? SNAPSHOT_PULL : SNAPSHOT_DONE;
         install->resend_ms = install->config.resend_ms;
-    } else if (progress->stage < SNAPSHOT_FLUSHING && now_ms >= install->resend_at_ms) {
+    } else if (progress->stage < SNAPSHOT_FLUSHING && !progress->is_abandoned &&
+               now_ms >= install->resend_at_ms) {
         message.type = SNAPSHOT_RESEND;
         message.bytes = progress->last_key;
         message.row_offset = install->row_size;
@@ -337,6 +339,21 @@ static bool ask(struct snapshot_install *install, uint64_t now_ms,
     install->has_news = false;
     *ret_message = message;
     return true;
+}
+
+void snapshot_install_abandon(struct snapshot_install *install)
+{
+    struct snapshot_progress *progress = &install->progress;
+    TORC_ASSERT(progress->stage < SNAPSHOT_FLUSHING);
+    if (progress->stage == SNAPSHOT_RECEIVING) {
+        store_load_free(install->load);
+        install->load = NULL;
+        snapshot_walk_seek(&install->old_rows, base_bytes_of(NULL, 0));
+        progress->stage = SNAPSHOT_CLEARING;
+    }
+    progress->is_abandoned = true;
+    progress->wake_at_ms = 0;
+    install->has_news = true; /* The next turn sends DONE. */
 }
 
 void snapshot_install_delayed(struct snapshot_install *install, struct base_delay delay)
@@ -366,7 +383,8 @@ bool snapshot_install_turn(struct snapshot_install *install, uint64_t now_ms,
                   progress->start.state.slot ||
               TORC_MUTANT(SNAPSHOT_UNFLUSHED)))
         progress->stage = SNAPSHOT_INSTALLED;
-    if (progress->stage < SNAPSHOT_FLUSHING && now_ms - install->heard_ms >= SNAPSHOT_SILENCE_MS)
+    if (progress->stage < SNAPSHOT_FLUSHING && !progress->is_abandoned &&
+        now_ms - install->heard_ms >= SNAPSHOT_SILENCE_MS)
         progress->stage = SNAPSHOT_FAILED;
 
     if (install->has_news)
@@ -374,7 +392,8 @@ bool snapshot_install_turn(struct snapshot_install *install, uint64_t now_ms,
     bool asks = ask(install, now_ms, ret_message);
     if (install->store_is_busy)
         progress->wake_at_ms = now_ms + STORE_RETRY_MS;
-    else if (progress->stage == SNAPSHOT_RECEIVING || progress->waits_for_rows)
+    else if (progress->stage == SNAPSHOT_RECEIVING ||
+             (progress->waits_for_rows && !progress->is_abandoned))
         progress->wake_at_ms = install->resend_at_ms;
     else
         progress->wake_at_ms =

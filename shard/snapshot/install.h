@@ -48,6 +48,7 @@ struct snapshot_progress {
     struct base_bytes last_key; /* Empty: no row is written. */
     bool has_pieces;            /* The rows began with pieces of split values. */
     bool has_pages;             /* `last_key` is or was that of a collection's page. */
+    bool is_abandoned;
     uint64_t wake_at_ms;
     bool
         waits_for_rows; /* Old rows are being read. Any turn before wake_at_ms may find them ready. */
@@ -66,6 +67,8 @@ void snapshot_install_free(struct snapshot_install *install); /* NULL is a no-op
 enum torc_status snapshot_install_receive(struct snapshot_install *install,
                                           const struct snapshot_message *message,
                                           uint64_t now_ms) TORC_MUST_CHECK;
+/* Releases the sender, deletes all rows of the group, and then fails. Call it before SNAPSHOT_FLUSHING. */
+void snapshot_install_abandon(struct snapshot_install *install);
 /* Tells how long messages are queued on the node's links, so that queued chunks are not asked for again. */
 void snapshot_install_delayed(struct snapshot_install *install, struct base_delay delay);
 /* Does the next step. True: send *ret_message, which is valid until the next call. */

@@ -25,7 +25,7 @@ enum snapshot_message_type { /* Nodes send these numbers to each other. */
                              SNAPSHOT_WANT = 1, /* It needs a snapshot of `slot` or a later one. */
                              SNAPSHOT_PULL, /* It has written all up to `offset`, and takes chunks that begin below `limit`. */
                              SNAPSHOT_RESEND, /* The same, and chunks may be lost. `bytes`: the last key that it has written. */
-                             SNAPSHOT_DONE, /* It has all rows. */
+                             SNAPSHOT_DONE, /* It has all rows, or wants no more. */
                              /* From the sender: */
                              SNAPSHOT_OFFER, /* It holds a snapshot of `slot`. `bytes`: the state row, then the members. */
                              SNAPSHOT_ROWS,      /* `bytes`: the stream from `offset` on. */
@@ -35,7 +35,8 @@ enum snapshot_message_type { /* Nodes send these numbers to each other. */
 
 struct snapshot_message {
     enum snapshot_message_type type;
-    uint64_t slot, offset, limit;
+    uint64_t slot, offset;
+    uint64_t limit; /* From the sender: its replica's present size on a disk. 0: not known. */
     struct base_bytes bytes;
     bool takes_pieces; /* WANT: false if the receiver's version knows only whole rows. */
     uint64_t row_size; /* ROWS: the chunk is a piece of a row of this size. 0: it has whole rows. */

@@ -5,12 +5,14 @@
 #ifndef TORC_SHARD_NODE_HEALTH_HEALTH_H
 #define TORC_SHARD_NODE_HEALTH_HEALTH_H
 
+#include "cluster/room.h"
 #include "shard/node/core/core.h"
 
 struct node_health; /* Opaque. */
 
 struct node_room { /* The free space of a node's disk. */
     uint64_t free_bytes, needed_bytes;
+    bool tight;        /* It has no room for vnodes. A full disk is tight too. */
     bool full;         /* Less is free than needed. */
     bool spent;        /* The reserve for deletes, reads and elections is used up. */
     uint64_t heard_ms; /* When the peer told this; 0: not yet. Unused for the node's own disk. */
@@ -38,7 +40,8 @@ struct shard_speed node_speed(const struct node_health *health);
 
 /* room.c */
 /* Set and return the facts of shard_node_disk_facts. */
-void node_set_disk(struct node_health *health, uint64_t size_bytes, uint64_t id);
+void node_set_disk(struct node_health *health, uint64_t size_bytes, uint64_t id,
+                   uint64_t step_bytes);
 uint64_t node_disk_size(const struct node_health *health);
 uint64_t node_disk_id(const struct node_health *health);
 /* See shard_node_disk_room. */
@@ -48,6 +51,8 @@ void node_room_heard(struct node_health *health, const struct node_peer *peer,
                      const Torc__Wire__Consensus *body);
 /* The state of this node's disk. */
 const struct node_room *node_room(const struct node_health *health);
+/* The same, for cluster/room.h. */
+struct cluster_disk node_disk(const struct node_health *health);
 /* Whether the peer's last message said that its disk is nearly full. */
 bool node_peer_is_full(const struct node_health *health, const struct node_peer *peer);
 

@@ -58,7 +58,7 @@ struct node_health {
     struct node_peer_health *peers; /* In the order of the core's peers. */
     size_t peer_count;
     struct node_room room; /* This node's disk. */
-    uint64_t disk_size_bytes, disk_id;
+    uint64_t disk_size_bytes, disk_id, disk_step_bytes;
     struct node_pulse pulse;
     struct node_balance balance;
     uint64_t handover_at_ms;

@@ -9,7 +9,8 @@
  *   - Otherwise the group refuses writes that add data. It also does so once a single voter has
  *     used up its reserve: that voter could store nothing, and would lag until it needs a rebuild.
  *   - Until a reserve is used up, scripts go on that remove something before they add anything.
- *   - The group takes no vnodes while any voter is full.
+ *   - The group takes no vnodes while the disk of any member is tight: it has no room for copies
+ *     (cluster/room.h). That comes well before it is full.
  *   - Reads, deletes, expiry, elections and the ends of transactions always go on. The reserve is
  *     for them.
  *
@@ -87,6 +88,18 @@ static struct shard_shortage judge(struct node_health *health, const struct node
                                    .any_full = true, .is_spent = full->spent};
 }
 
+/* Learners count too, since they store the same entries. */
+static bool has_tight_member(struct node_health *health, const struct node_replica *replica)
+{
+    const struct consensus_members *members = shard_group_members(replica->consensus);
+    for (uint32_t i = 0; i < members->count; i++) {
+        const struct node_room *room = room_of(health, members->list[i].node);
+        if (room != NULL && room->tight)
+            return true;
+    }
+    return false;
+}
+
 /* Decides for every group that is led here whether it takes writes that add data. */
 static void judge_groups(struct node_health *health)
 {
@@ -97,6 +110,7 @@ static void judge_groups(struct node_health *health)
         if (replica->state != NODE_REPLICA_RUNNING || replica->service == NULL)
             continue;
         struct shard_shortage shortage = judge(health, replica, &roomy);
+        shortage.any_tight = has_tight_member(health, replica);
         shard_service_set_shortage(replica->service, &shortage);
         /* A resting leader would not trim its key journal. */
         if (shortage.any_full && shard_service_has_to_trim(replica->service))
@@ -108,7 +122,8 @@ static void judge_groups(struct node_health *health)
 
 /* ---- Messages about disks ---- */
 
-/* Has every message of consensus tell the state of this node's disk while that is nearly full. */
+/* Has every message of consensus tell the state of this node's disk while that is nearly full. A disk
+ * that is only tight tells its free space alone, which nodes of version 0.19.0 ignore. */
 static void tell_peers(struct node_health *health)
 {
     Torc__Wire__Consensus fields = TORC__WIRE__CONSENSUS__INIT;
@@ -116,6 +131,8 @@ static void tell_peers(struct node_health *health)
         fields.disk_free_bytes = health->room.free_bytes;
         fields.disk_needed_bytes = health->room.needed_bytes;
         fields.disk_spent = health->room.spent;
+    } else if (health->room.tight) {
+        fields.disk_free_bytes = health->room.free_bytes > 0 ? health->room.free_bytes : 1;
     }
     node_set_trailer(health->node, &fields);
 }
@@ -124,15 +141,30 @@ void node_room_heard(struct node_health *health, const struct node_peer *peer,
                      const Torc__Wire__Consensus *body)
 {
     struct node_room *room = &node_peer_health(health, peer)->room;
-    bool full = body->disk_needed_bytes > 0;
-    bool changed = room->heard_ms == 0 || room->full != full || room->spent != body->disk_spent;
+    bool full = body->disk_needed_bytes > 0, tight = full || body->disk_free_bytes > 0;
+    bool changed = room->heard_ms == 0 || room->tight != tight || room->full != full ||
+                   room->spent != body->disk_spent;
     *room = (struct node_room){.free_bytes = body->disk_free_bytes,
                                .needed_bytes = body->disk_needed_bytes,
+                               .tight = tight,
                                .full = full,
                                .spent = body->disk_spent,
                                .heard_ms = health->node->now_ms};
     if (changed)
         judge_groups(health);
+}
+
+BASE_COUNTER(shard_node_counters, moves_missing_bytes, "moves_missing_bytes", GAUGE, "bytes",
+             "Space that must be freed on the disk before the shards here take vnodes.");
+
+/* Vnodes arrive through the log, so the free space drops in steps. The next step must fit too. */
+static uint64_t missing_for_vnodes(const struct node_health *health)
+{
+    const struct cluster_disk disk = node_disk(health);
+    uint64_t to_begin = cluster_room_missing(cluster_room_of(&disk, CLUSTER_RESERVE_LEAST), 0);
+    uint64_t to_step = cluster_room_missing(cluster_room_of(&disk, CLUSTER_RESERVE_RUNNING),
+                                            health->disk_step_bytes);
+    return to_begin > to_step ? to_begin : to_step;
 }
 
 void node_disk_room(struct node_health *health, uint64_t free_bytes, uint64_t needed_bytes)
@@ -147,6 +179,8 @@ void node_disk_room(struct node_health *health, uint64_t free_bytes, uint64_t ne
         .full = is_below(free_bytes, needed_bytes, health->room.full),
         .spent = is_below(free_bytes, reserve, health->room.spent),
     };
+    node->counters.moves_missing_bytes = missing_for_vnodes(health);
+    health->room.tight = health->room.full || node->counters.moves_missing_bytes > 0;
     tell_peers(health);
     judge_groups(health);
     /* A flush lets the log drop entries, which frees space. */
@@ -154,10 +188,12 @@ void node_disk_room(struct node_health *health, uint64_t free_bytes, uint64_t ne
         node_flush_early(node, node->config.flush_bytes / ROOM_FLUSH_SHARE);
 }
 
-void node_set_disk(struct node_health *health, uint64_t size_bytes, uint64_t id)
+void node_set_disk(struct node_health *health, uint64_t size_bytes, uint64_t id,
+                   uint64_t step_bytes)
 {
     health->disk_size_bytes = size_bytes;
     health->disk_id = id;
+    health->disk_step_bytes = step_bytes;
 }
 
 uint64_t node_disk_id(const struct node_health *health)
@@ -173,6 +209,14 @@ uint64_t node_disk_size(const struct node_health *health)
 const struct node_room *node_room(const struct node_health *health)
 {
     return &health->room;
+}
+
+struct cluster_disk node_disk(const struct node_health *health)
+{
+    return (struct cluster_disk){.size = health->disk_size_bytes,
+                                 .free = health->room.free_bytes,
+                                 .needed = health->room.needed_bytes,
+                                 .id = health->disk_id};
 }
 
 bool node_peer_is_full(const struct node_health *health, const struct node_peer *peer)

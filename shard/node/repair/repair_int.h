@@ -15,6 +15,7 @@ struct node_sending { /* A snapshot that a replica here sends. */
     struct node_replica *from;
     struct node_remote to;
     struct snapshot_sender *sender;
+    uint64_t size, size_at_ms; /* The replica's size, and when to estimate it again. */
     uint64_t heard_ms;
     uint64_t logged_bytes; /* The node had logged so much when the snapshot was taken. */
 };
@@ -40,12 +41,23 @@ struct node_repairs {
     uint32_t awaited_count;
     uint64_t grace_until_ms; /* One of them has come back, so no node counts as dead until then. */
     uint64_t idle_hash;      /* The map and liveness for which the last plan was empty. 0: none. */
+    bool waits_for_room;     /* That plan lacked room, so new sizes call for a new one. */
     uint32_t last;           /* Position in the map of the last group with a lost replica. */
     struct shard_replacement_facts facts;
 };
 
+struct node_snapshot_room {   /* All zero between rebuilds. */
+    uint64_t bytes;           /* The size that the sender told last, */
+    uint64_t own_bytes;       /* and the size of the state that it would have replaced. */
+    uint64_t missing;         /* The space that the last attempt lacked. 0: it had room. */
+    uint64_t ask_at_ms;       /* The next attempt waits until then. */
+    uint32_t abandoned_count; /* Attempts that ran out of room after they had written rows. */
+    bool is_cleared;          /* No attempt has left rows behind. */
+};
+
 struct node_replica_repair {
     struct node_rebuild rebuild;
+    struct node_snapshot_room room;
     struct shard_snapshot_counts snapshots;
     const char *change_obstacle; /* Static text, or NULL. */
 };
@@ -95,18 +107,37 @@ enum torc_status node_snapshots_in_receive(struct node_repair *repair, struct no
                                            const struct snapshot_message *message);
 uint64_t node_snapshots_in_turn(struct node_repair *repair);
 
+/* snapshot_room.c. Replicas that receive must have their `repair`. */
+/* Estimates the size of the replica's state on a disk. 0: it is not known. */
+uint64_t node_snapshot_room_size(const struct node_repair *repair,
+                                 const struct node_replica *replica);
+/* Whether the disk has room for an offered snapshot of this size. If not, the replica waits. */
+bool node_snapshot_room_admits(struct node_repair *repair, struct node_replica *replica,
+                               uint64_t bytes);
+/* Takes the size that came with a chunk. */
+void node_snapshot_room_grow(struct node_replica *replica, uint64_t bytes);
+/* Abandons the replica's installation if the disk has no room for the rest of it. */
+void node_snapshot_room_enforce(struct node_repair *repair, struct node_replica *replica);
+/* Updates the counter from which `torc-admin status` tells the missing space. */
+void node_snapshot_room_report(struct node_repair *repair);
+
 /* members.c */
 uint64_t node_members_turn(struct node_repair *repair);
 
 /* space.c */
 /* Asks the nodes for their sizes from time to time while one of them is not alive or is being drained, and forgets
- * them afterwards. Returns false if a plan should wait for the first answers. */
+ * them afterwards. Returns false if a plan should wait for the answers. */
 bool node_space_watch(struct node_repair *repair, const enum cluster_liveness *liveness);
 void node_space_forget(struct node_repair *repair);
 /* Plans as cluster_repair_plan does, and minds the disks as far as they are known. */
 size_t node_space_plan_repair(const struct node_repair *repair,
                               const enum cluster_liveness *liveness,
                               struct cluster_replacement *ret_steps, size_t max);
+
+/* Returns true if a replica gets no successor for lack of room. Counts those on dead nodes in `facts`, unless that
+ * has blocked replicas already. */
+bool node_space_note_waits(const struct node_repair *repair, const enum cluster_liveness *liveness,
+                           struct shard_replacement_facts *facts);
 
 /* repairs.c */
 uint64_t node_repairs_turn(struct node_repair *repair);

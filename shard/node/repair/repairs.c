@@ -137,6 +137,7 @@ static size_t plan_for_cluster(struct node_repair *repair, struct cluster_replac
     if (!any)
         return 0;
     size_t count = node_space_plan_repair(repair, liveness, list, REPAIRS_MAX);
+    repair->repairs.waits_for_room = count == 0 && node_space_note_waits(repair, liveness, facts);
     if (count > 0) {
         repair->repairs.idle_hash = 0; /* The order may get lost. */
         uint32_t from = cluster_map_find_replica(&node->map, list[0].replica)->node;

@@ -1,8 +1,8 @@
 /*
  * Gets snapshots for replicas that are new, or that need entries which their leader has dropped.
  *
- * A replica asks its leader, and gives up its old state only when it has an offer. Few replicas
- * receive at once: so the first ones vote early, and memory for chunks stays bounded.
+ * A replica asks its leader, and gives up its old state only when it has an offer that fits its disk.
+ * Few replicas receive at once: so the first ones vote early, and memory for chunks stays bounded.
  */
 #include "base/assert.h"
 #include "base/troubles.h"
@@ -56,14 +56,13 @@ static bool needs_snapshot(const struct node_core *node, const struct node_repli
 }
 
 /* Returns what keeps the replica from voting or applying now, and may end by itself; or NULL. */
-static const char *passing_trouble(const struct node_repair *repair,
-                                   const struct node_replica *replica,
+static const char *passing_trouble(const struct node_replica *replica,
                                    const struct consensus_info *info)
 {
     if (info->contradicted_by != 0 && (info->leader == 0 || info->behind_compaction))
         return "another replica contradicts its decided entries: it keeps its data, and applies "
                "nothing (see docs/run/repair.md)";
-    if (node_rebuild(replica)->is_needed && node_room(repair->health)->full)
+    if (node_rebuild(replica)->is_needed && replica->repair->room.missing > 0)
         return "it needs a snapshot, and waits until its disk has room";
     if (node_rebuild(replica)->is_needed)
         return "it is being rebuilt from a snapshot";
@@ -83,9 +82,11 @@ void node_repair_replica_ran(struct node_repair *repair, struct node_replica *re
     bool needed = (info->installing || info->behind_compaction) && needs_snapshot(node, replica);
     if (needed && !rebuild->is_needed)
         repair->in.at_ms = node->now_ms;
+    if (!needed && rebuild->is_needed)
+        replica->repair->room = (struct node_snapshot_room){0};
     rebuild->is_needed = needed;
     if (!replica->is_stopped)
-        node_set_passing_trouble(node, replica, passing_trouble(repair, replica, info));
+        node_set_passing_trouble(node, replica, passing_trouble(replica, info));
 }
 
 /* A load costs a flush and a file, too much for a small group. Simulated nodes have smaller chunks
@@ -95,9 +96,19 @@ static size_t load_after_bytes(const struct node_core *node)
     return node->config.snapshot_chunk_bytes < NODE_SNAPSHOT_CHUNK_BYTES ? 0 : LOAD_AFTER_BYTES;
 }
 
-static enum torc_status take_offer(struct node_core *node, struct node_replica *replica,
+/* Releases the sender, whose view would keep deleted rows on its disk. */
+static void decline_offer(struct node_core *node, struct node_replica *replica,
+                          struct node_remote sender, const struct snapshot_message *offer)
+{
+    *rebuild_of(node, replica) = (struct node_rebuild){.is_needed = true};
+    node_send_snapshot(node, replica, sender,
+                       &(struct snapshot_message){.type = SNAPSHOT_DONE, .slot = offer->slot});
+}
+
+static enum torc_status take_offer(struct node_repair *repair, struct node_replica *replica,
                                    struct node_remote sender, const struct snapshot_message *offer)
 {
+    struct node_core *node = repair->node;
     struct node_rebuild *rebuild = rebuild_of(node, replica);
     struct consensus_info info;
     shard_group_info(replica->consensus, &info);
@@ -113,6 +124,15 @@ static enum torc_status take_offer(struct node_core *node, struct node_replica *
         snapshot_install_new(&config, offer, node->kv, node->allocator, node->now_ms, &install);
     if (status != TORC_OK)
         return status;
+    if (!node_snapshot_room_admits(repair, replica, offer->limit)) {
+        if (replica->state == NODE_REPLICA_RUNNING || replica->repair->room.is_cleared) {
+            snapshot_install_free(install);
+            decline_offer(node, replica, sender, offer);
+            return TORC_FULL;
+        }
+        /* The rows of an earlier attempt may take the very space that is missing. */
+        snapshot_install_abandon(install);
+    }
     if (replica->state == NODE_REPLICA_RUNNING && !node_give_up_state(node, replica)) {
         snapshot_install_free(install);
         return TORC_BUSY;
@@ -138,9 +158,11 @@ enum torc_status node_snapshots_in_receive(struct node_repair *repair, struct no
     repair->in.at_ms = node->now_ms;
     if (message->type == SNAPSHOT_ROWS || message->type == SNAPSHOT_LAST_ROWS)
         node->counters.snapshot_bytes += message->bytes.size;
-    if (rebuild->install != NULL)
+    if (rebuild->install != NULL) {
+        node_snapshot_room_grow(replica, message->limit);
         return snapshot_install_receive(rebuild->install, message, node->now_ms);
-    return message->type == SNAPSHOT_OFFER ? take_offer(node, replica, sender, message)
+    }
+    return message->type == SNAPSHOT_OFFER ? take_offer(repair, replica, sender, message)
                                            : TORC_STALE;
 }
 
@@ -153,8 +175,9 @@ static bool ask_leader(struct node_repair *repair, struct node_replica *replica)
     struct consensus_info info;
     shard_group_info(replica->consensus, &info);
     /* Without the placement group's state, only the stored copy of the map names the peers. */
-    bool has_to_wait = replica->group == CLUSTER_PLACEMENT_GROUP ? !node_map_is_flushed(node)
-                                                                 : node_room(repair->health)->full;
+    bool has_to_wait = replica->group == CLUSTER_PLACEMENT_GROUP
+                           ? !node_map_is_flushed(node)
+                           : node->now_ms < replica->repair->room.ask_at_ms;
     /* Snapshots of one node share its rate, so a second one would only make the first last longer. */
     has_to_wait |= info.leader_node == repair->in.busy_sender;
     if (info.leader_node == 0 || info.leader_node == node->config.id || has_to_wait)
@@ -189,6 +212,7 @@ static enum snapshot_stage advance(struct node_repair *repair, struct node_repli
     struct node_rebuild *rebuild = rebuild_of(node, replica);
     const struct snapshot_progress *progress = snapshot_install_progress(rebuild->install);
     struct snapshot_message message;
+    node_snapshot_room_enforce(repair, replica);
     snapshot_install_delayed(rebuild->install, node->own_delay);
     if (snapshot_install_turn(rebuild->install, node->now_ms, &message)) {
         node_send_snapshot(node, replica, rebuild->sender, &message);
@@ -201,6 +225,9 @@ static enum snapshot_stage advance(struct node_repair *repair, struct node_repli
         node_take_installed_state(node, replica, &progress->start);
     if (stage == SNAPSHOT_INSTALLED || stage == SNAPSHOT_FAILED) {
         count_end(node, replica, progress);
+        if (stage == SNAPSHOT_INSTALLED)
+            replica->repair->room = (struct node_snapshot_room){0};
+        replica->repair->room.is_cleared = progress->is_abandoned;
         snapshot_install_free(rebuild->install);
         *rebuild = (struct node_rebuild){.is_needed = stage == SNAPSHOT_FAILED};
     } else if (progress->wake_at_ms < repair->in.at_ms) {
@@ -257,6 +284,7 @@ uint64_t node_snapshots_in_turn(struct node_repair *repair)
         repair->in.flush_at_ms = node->now_ms + FLUSH_INTERVAL_MS;
         store_kv_flush(node->kv);
     }
+    node_snapshot_room_report(repair);
     if (needing == 0)
         repair->in.at_ms = BASE_NEVER;
     return repair->in.at_ms;

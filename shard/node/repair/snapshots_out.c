@@ -11,6 +11,7 @@
 enum {
     CLIENTS_RECENT_MS = 1000,
     CLIENTS_CHUNK_DIVISOR = 4,
+    SIZE_INTERVAL_MS = 250,
     WHOLE_ROW_CHUNKS = 4, /* A row with more bytes than so many chunks is sent in pieces. */
     BURST_US = 2000,      /* The sender may make up for so much time in which it sent nothing. */
 };
@@ -37,6 +38,24 @@ void node_send_snapshot(struct node_core *node, const struct node_replica *from,
 static uint64_t slot_of(const struct node_sending *sending)
 {
     return snapshot_sender_offer(sending->sender).slot;
+}
+
+/* The replica's present size, and not the snapshot's: the receiver also needs room for all later writes. */
+static uint64_t size_of(const struct node_repair *repair, struct node_sending *sending)
+{
+    if (repair->node->now_ms >= sending->size_at_ms) {
+        sending->size = node_snapshot_room_size(repair, sending->from);
+        sending->size_at_ms = repair->node->now_ms + SIZE_INTERVAL_MS;
+    }
+    return sending->size;
+}
+
+static struct snapshot_message offer_of(const struct node_repair *repair,
+                                        struct node_sending *sending)
+{
+    struct snapshot_message offer = snapshot_sender_offer(sending->sender);
+    offer.limit = size_of(repair, sending);
+    return offer;
 }
 
 static void end_sending(struct node_repair *repair, struct node_sending *sending)
@@ -76,8 +95,11 @@ static struct node_sending *begin_sending(struct node_repair *repair, struct nod
         return NULL;
     }
     struct node_sending *sending = &repair->out.list[repair->out.count++];
-    *sending = (struct node_sending){
-        .from = from, .to = to, .logged_bytes = node->log.logged_bytes, .sender = sender};
+    *sending = (struct node_sending){.from = from,
+                                     .to = to,
+                                     .logged_bytes = node->log.logged_bytes,
+
+                                     .sender = sender};
     return sending;
 }
 
@@ -95,7 +117,7 @@ static void answer_want(struct node_repair *repair, struct node_replica *replica
     if (sending == NULL)
         return;
     sending->heard_ms = node->now_ms;
-    struct snapshot_message offer = snapshot_sender_offer(sending->sender);
+    struct snapshot_message offer = offer_of(repair, sending);
     node_send_snapshot(node, replica, asker, &offer);
 }
 
@@ -113,7 +135,7 @@ enum torc_status node_snapshots_out_receive(struct node_repair *repair,
     if (message->type == SNAPSHOT_RESEND) {
         struct snapshot_message answer = {.type = SNAPSHOT_GONE, .slot = message->slot};
         if (holds)
-            answer = snapshot_sender_offer(sending->sender);
+            answer = offer_of(repair, sending);
         node_send_snapshot(node, replica, asker, &answer);
     }
     if (!holds)
@@ -164,6 +186,7 @@ static void send_chunk(struct node_repair *repair, struct node_sending *sending)
         end_sending(repair, sending);
         return;
     }
+    chunk.limit = size_of(repair, sending);
     node_send_snapshot(node, sending->from, sending->to, &chunk);
     uint64_t now_us = node->now_ms * 1000, bytes_per_second = rate(repair);
     if (repair->out.next_us + BURST_US < now_us)

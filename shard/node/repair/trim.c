@@ -33,6 +33,28 @@ static uint64_t droppable_slot(const struct node_repair *repair, const struct no
     return info->majority_floor;
 }
 
+/* Whether the group has a member that is to be replaced, or that is still to be built. Such a repair may wait for
+ * room for days, and the entries that are kept for the member would fill the disk meanwhile. */
+static bool awaits_repair(struct node_core *node, const struct node_replica *replica)
+{
+    const struct consensus_members *members = shard_group_members(replica->consensus);
+    uint64_t wait_ms = node->config.replace_after_ms;
+    for (uint32_t i = 0; i < members->count; i++) {
+        const struct node_peer *peer = node_find_peer(node, members->list[i].node);
+        if (!members->list[i].voter ||
+            (peer != NULL && wait_ms != 0 && node->now_ms - peer->heard_ms >= wait_ms))
+            return true;
+    }
+    return false;
+}
+
+static bool is_too_large(const struct node_repair *repair, const struct node_replica *replica)
+{
+    return repair->log_is_large || (node_room(repair->health)->tight &&
+                                    repair->node->map.feature_level >= CLUSTER_LEVEL_MEMBERS &&
+                                    awaits_repair(repair->node, replica));
+}
+
 /* Returns the slot up to which the log may drop the replica's entries. They must be in the flushed
  * state, and every member must have them. While the log is too large, a quarter of the other
  * entries goes too, oldest first: a member that lags only a little finds what it still needs, and
@@ -41,14 +63,15 @@ static uint64_t trim_slot(const struct node_repair *repair, const struct node_re
 {
     struct consensus_info info;
     shard_group_info(replica->consensus, &info);
-    if (info.floor <= replica->trimmed && !repair->log_is_large)
+    bool is_large = is_too_large(repair, replica);
+    if (info.floor <= replica->trimmed && !is_large)
         return replica->trimmed;
     uint64_t flushed = node_replica_flushed(replica);
     uint64_t slot = flushed < info.floor && !TORC_MUTANT(TRIM_BEFORE_FLUSH) ? flushed : info.floor;
     if (slot < replica->trimmed)
         slot = replica->trimmed;
     uint64_t last = lower(flushed, droppable_slot(repair, replica, &info));
-    if (repair->log_is_large && last > slot)
+    if (is_large && last > slot)
         slot += (last - slot) / 4;
     return slot;
 }

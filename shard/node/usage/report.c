@@ -100,3 +100,14 @@ void node_usage_report_free(const struct node_core *node, Torc__Wire__GroupUsage
     if (report != NULL)
         base_free(node->allocator, report, report_size(report->count));
 }
+
+uint64_t node_usage_bytes(const struct node_replica *replica)
+{
+    if (replica->state != NODE_REPLICA_RUNNING || replica->service == NULL)
+        return 0;
+    const struct shard_machine *machine = shard_service_machine(replica->service);
+    uint64_t bytes = 0;
+    for (uint32_t vnode = 0; shard_vnode_next_held(machine, vnode, &vnode); vnode++)
+        bytes += shard_bytes_of_vnode(machine, vnode);
+    return bytes;
+}

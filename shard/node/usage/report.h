@@ -12,5 +12,7 @@ Torc__Wire__GroupUsage *node_usage_report_new(const struct node_core *node,
                                               const struct node_replica *replica);
 /* NULL is a no-op. */
 void node_usage_report_free(const struct node_core *node, Torc__Wire__GroupUsage *message);
+/* Returns the size of the keys and values that any replica has. 0: it is not known. */
+uint64_t node_usage_bytes(const struct node_replica *replica);
 
 #endif /* TORC_SHARD_NODE_USAGE_REPORT_H */

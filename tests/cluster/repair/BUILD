@@ -89,6 +89,17 @@ torc_cluster_test(
 )
 
 sh_test(
+    name = "room_test",
+    size = "medium",
+    srcs = ["room.py"],
+    data = CLUSTER_BINARIES + [
+        "//tests/cluster/by_hand:libnames.so",
+        "//tests/cluster/by_hand:processes.py",
+    ],
+    tags = ["process"],
+)
+
+sh_test(
     name = "silent_voter_test",
     size = "medium",
     srcs = ["silent_voter.py"],

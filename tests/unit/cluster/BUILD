@@ -75,7 +75,9 @@ cc_library(
         "facts_test",
         "leader_plan_test",
         "replica_plan_test",
+        "room_test",
         "shares_test",
+        "shortfall_test",
     ]
 ]
 

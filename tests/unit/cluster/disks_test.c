@@ -93,7 +93,7 @@ Test(cluster_disks, a_repair_avoids_a_disk_without_room)
     cr_assert(cluster_disks_plan_repair(&cluster.facts, steps, 2) == 2 && steps[1].node == 5);
     cluster.disks[4].free = 90 * GIB;
     cr_assert(cluster_disks_plan_repair(&cluster.facts, steps, 2) == 2 && steps[1].node == 4);
-    /* Neither has room, and node 5 lacks less. */
+    /* Neither keeps the ample reserve, and node 5 lacks less. */
     cluster.disks[3].free = 80 * GIB;
     cr_assert(cluster_disks_plan_repair(&cluster.facts, steps, 2) == 2 && steps[1].node == 5);
 }

@@ -390,3 +390,22 @@ Test(mover, faults_lose_nothing)
     cr_assert_gt(compared, 1000);
     cr_assert_gt(uncompared, 10);
 }
+
+/* A copy that has begun stops too, and ends once there is room. */
+Test(mover, a_copy_stops_when_the_room_runs_out)
+{
+    struct world *world = calm_world();
+    const struct move_vnode *log = &world->groups[1].vnodes[0].log;
+    fill(world, &world->groups[0], 0);
+    order(world, 0, 2);
+    for (int i = 0; i < 1000 && log->state != MOVE_RECEIVING; i++)
+        run(world, 1);
+    world->groups[1].full = true;
+    run(world, 8000);
+    cr_assert(log->state == MOVE_RECEIVING && log->chunks == 1);
+    cr_assert_eq(world->groups[0].vnodes[0].log.state, MOVE_OWNED);
+    world->groups[1].full = false;
+    run(world, 8000);
+    cr_assert(is_at_rest(world) && log->state == MOVE_OWNED);
+    world_free(world);
+}

@@ -86,3 +86,11 @@ torc_unit_test(
     name = "usage_test",
     deps = ["//admin/client"],
 )
+
+torc_unit_test(
+    name = "facts_test",
+    deps = [
+        "//admin/client",
+        "//tests/lib:simple_map",
+    ],
+)

@@ -2,10 +2,7 @@ load("//tests:defs.bzl", "torc_unit_test")
 
 torc_unit_test(
     name = "facts_test",
-    deps = [
-        "//admin/nodes",
-        "//tests/lib:simple_map",
-    ],
+    deps = ["//admin/nodes"],
 )
 
 torc_unit_test(

@@ -1,79 +1,16 @@
-/* Three nodes have two shards. Node 1 leads both, and node 3 is slow. */
+/* The option --by. */
 #include "admin/nodes/facts.h"
 
 #include <criterion/criterion.h>
 
-#include "tests/lib/simple_map.h"
-
-enum { NODES = 3, SHARDS = 2, VNODE_BITS = 2 };
-
-static struct admin_view view;
-static struct admin_facts facts;
-static Torc__Wire__StatusReply replies[NODES];
-static Torc__Wire__ReplicaStatus statuses[NODES][SHARDS], *pointers[NODES][SHARDS];
-
-static void begin(void)
-{
-    simple_map_init(&view.map, NODES, SHARDS, VNODE_BITS);
-    view.status.count = NODES;
-    for (uint32_t at = 0; at < NODES; at++) {
-        torc__wire__status_reply__init(&replies[at]);
-        replies[at].node = at + 1;
-        replies[at].replicas = pointers[at];
-        replies[at].n_replicas = SHARDS;
-        view.replies[at] = view.status.nodes[at].reply = &replies[at];
-        for (uint32_t i = 0; i < SHARDS; i++) {
-            Torc__Wire__ReplicaStatus *status = pointers[at][i] = &statuses[at][i];
-            torc__wire__replica_status__init(status);
-            status->group = i + 1;
-            status->replica = view.map.groups[i + 1].replicas[at].id;
-            status->role = at == 0 ? CONSENSUS_LEADER : CONSENSUS_FOLLOWER;
-            status->serving = at == 0;
-            status->knows_keys = status->knows_bytes = i == 0;
-            status->bytes = 77;
-        }
-    }
-    replies[2].slow = true;
-}
-
-static void end(void)
-{
-    cluster_map_fini(&view.map);
-}
-
-TestSuite(admin_facts, .init = begin, .fini = end);
-
-/* Nodes of earlier versions tell no usage. */
-Test(admin_facts, without_usage_the_status_gives_the_sizes)
-{
-    admin_facts_of(&view, NULL /* usage */, &facts);
-    cr_assert(facts.shards[1].bytes == 77 && facts.shards[1].leader == 1 &&
-              facts.shards[1].unfit == 1 << 2 && facts.unsized == 2);
-    statuses[0][1].serving = false;
-    admin_facts_of(&view, NULL /* usage */, &facts);
-    cr_assert(!facts.shards[1].stays && facts.shards[2].stays && facts.unsized == 0);
-}
-
-/* Vnode 0 is on its way from shard 1 to shard 2. */
-Test(admin_facts, a_vnode_counts_at_its_target)
-{
-    struct cluster_vnode_usage vnodes[1 << VNODE_BITS] = {
-        {.usage = {.bytes = 100, .traffic.reads = 600}}, {.usage.bytes = 20}, {.usage.bytes = 3}};
-    const struct admin_ring_usage usage = {
-        .vnode_count = 1 << VNODE_BITS, .vnodes = vnodes, .knows_bytes = true};
-    view.map.targets[0] = 2;
-    admin_facts_of(&view, &usage, &facts);
-    cr_assert(facts.shards[1].bytes == 3 && facts.shards[2].bytes == 120 && facts.unsized == 0);
-    cr_assert(facts.shards[2].load == 600 && facts.shards[2].follower_load == 0);
-}
-
 /* A cluster that never chose goes by numbers. */
 Test(admin_facts, the_measure_is_the_option_or_the_choice)
 {
+    static struct cluster_map map;
     enum cluster_measure by;
-    cr_assert(admin_facts_read_by(NULL, &view.map, &by) == 0 && by == CLUSTER_BY_VNODES);
-    view.map.balancing.by = CLUSTER_BY_LOAD;
-    cr_assert(admin_facts_read_by(NULL, &view.map, &by) == 0 && by == CLUSTER_BY_LOAD);
-    cr_assert(admin_facts_read_by("size", &view.map, &by) == 0 && by == CLUSTER_BY_SIZE);
-    cr_assert_eq(admin_facts_read_by("bytes", &view.map, &by), 2);
+    cr_assert(admin_facts_read_by(NULL, &map, &by) == 0 && by == CLUSTER_BY_VNODES);
+    map.balancing.by = CLUSTER_BY_LOAD;
+    cr_assert(admin_facts_read_by(NULL, &map, &by) == 0 && by == CLUSTER_BY_LOAD);
+    cr_assert(admin_facts_read_by("size", &map, &by) == 0 && by == CLUSTER_BY_SIZE);
+    cr_assert_eq(admin_facts_read_by("bytes", &map, &by), 2);
 }

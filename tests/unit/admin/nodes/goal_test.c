@@ -14,8 +14,19 @@ static Torc__Wire__ReplicaStatus statuses[NODES], *pointers[NODES];
 
 static void start(void)
 {
-    view.map = (struct cluster_map){
-        .nodes = nodes, .node_count = NODES, .groups = &group, .group_count = 1};
+    static uint32_t ring[1];
+    static uint64_t epochs[1];
+    view.map = (struct cluster_map){.allocator = base_allocator_system(),
+                                    .version = 1,
+                                    .owners = ring,
+                                    .decided_by = ring,
+                                    .targets = ring,
+                                    .epochs = epochs,
+                                    .orders = epochs,
+                                    .nodes = nodes,
+                                    .node_count = NODES,
+                                    .groups = &group,
+                                    .group_count = 1};
     view.status.count = NODES;
     for (uint32_t i = 0; i < NODES; i++) {
         nodes[i].id = i + 1;

@@ -6,13 +6,13 @@
 
 enum { VNODES = 64 };
 
-/* A plan by load keeps a tenth of each disk free beside what the node needs. */
+/* A plan by load keeps the ample reserve, and one by size the least. */
 Test(plan_amounts, load_gets_less_room_than_size)
 {
     Torc__Wire__StatusReply reply = {
         .disk_size_bytes = 100 * GIB, .disk_free_bytes = 30 * GIB, .disk_needed_bytes = 8 * GIB};
-    cr_assert_eq(admin_plan_disk_room(&reply, CLUSTER_BY_SIZE), 21 * GIB);
-    cr_assert_eq(admin_plan_disk_room(&reply, CLUSTER_BY_LOAD), 11 * GIB);
+    cr_assert_eq(admin_plan_disk_room(&reply, CLUSTER_BY_SIZE), 20 * GIB);
+    cr_assert_eq(admin_plan_disk_room(&reply, CLUSTER_BY_LOAD) / GIB, 11);
     reply.disk_free_bytes = 15 * GIB;
     cr_assert_eq(admin_plan_disk_room(&reply, CLUSTER_BY_LOAD), 0);
     reply.disk_full = true;
@@ -70,7 +70,7 @@ Test(plan_amounts, the_disks_of_the_nodes_limit_a_plan)
     status.nodes[0].reply = &reply;
     cluster_make();
     cr_assert_null(admin_plan_make(&c.map, &wish, facts, &plan, text));
-    cr_assert(plan.shards[1].got.bytes == 10 * GIB && plan.balance.lacks_room);
+    cr_assert(plan.shards[1].got.bytes == 12 * GIB && plan.balance.lacks_room);
     admin_plan_free(&plan);
     cr_assert(admin_weights_add(&wish.weights, "1=0"));
     cr_assert_eq(admin_plan_make(&c.map, &wish, facts, &plan, text), admin_plan_no_room);
@@ -90,7 +90,7 @@ Test(plan_amounts, the_nodes_of_one_disk_divide_its_room)
     cluster_make();
     for (uint32_t i = 0; i < 2; i++) {
         replies[i] = (Torc__Wire__StatusReply){
-            .node = c.nodes[i].id, .disk_size_bytes = 100 * GIB, .disk_free_bytes = 20 * GIB};
+            .node = c.nodes[i].id, .disk_size_bytes = 100 * GIB, .disk_free_bytes = 21 * GIB};
         status.nodes[i].reply = &replies[i];
         c.nodes[i].host = host;
     }

@@ -97,12 +97,18 @@ Test(forecast, copies_of_one_sender_add_up)
     cr_assert_eq(forecast.ends_ms, WAIT_MS + 20000);
 }
 
-Test(forecast, a_disk_must_keep_the_space_that_it_needs)
+/* Node 4 has room for exactly one shard, and node 5 for none. */
+Test(forecast, a_replica_without_room_waits)
 {
-    replies[3].disk_free_bytes = SHARD_BYTES + MIB;
-    replies[4].disk_free_bytes = SHARD_BYTES + MIB - 1;
+    view.map.feature_level = CLUSTER_LEVEL_BALANCE;
+    replies[3].disk_free_bytes = UINT64_C(2) * (SHARD_BYTES + MIB);
+    replies[4].disk_free_bytes = replies[3].disk_free_bytes - 1;
     lose(3);
-    cr_assert(forecast.full_count == 1 && forecast.nodes[4].would_be_full);
+    cr_assert(forecast.full_count == 1 && forecast.nodes[4].missing == 1);
+    cr_assert_eq(forecast.replicas[forecast.replica_count - 1].wait, ADMIN_WAIT_ROOM);
+    replies[3].disk_free_bytes *= 2;
+    lose(3);
+    cr_assert(forecast.wait_count + forecast.full_count == 0 && forecast.nodes[4].bytes == 0);
 }
 
 /* Its silence counts towards replace_after, and it neither votes nor gets replicas. */

@@ -26,6 +26,7 @@ load("//tests:defs.bzl", "torc_unit_test")
     for name in [
         "blocked_test",
         "places_test",
+        "room_test",
         "summary_test",
     ]
 ]

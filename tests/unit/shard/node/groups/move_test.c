@@ -272,6 +272,25 @@ Test(node_move, one_full_disk_holds_vnodes_off)
     trio_free(trio);
 }
 
+/* The disk is not full. First it is below the reserve for copies, then the next step of the log would take it there. */
+Test(node_move, vnodes_wait_before_a_disk_is_full)
+{
+    struct trio *trio = serving();
+    struct shard_node *follower = trio_node(trio, trio_leader(trio, 2) % TRIO_NODES + 1);
+    shard_node_disk_room(follower, 199, 100);
+    trio_run(trio, 500);
+    order(trio, 1, 2);
+    trio_run(trio, 10000);
+    shard_node_disk_facts(follower, 10000, 1 /* id */, 500 /* step_bytes */);
+    shard_node_disk_room(follower, 600, 100);
+    trio_run(trio, 10000);
+    cr_assert(!has_left(trio, 1) && shard_node_counters(follower)->moves_missing_bytes == 50);
+    shard_node_disk_room(follower, 650, 100);
+    trio_run(trio, 10000);
+    cr_assert(has_left(trio, 1));
+    trio_free(trio);
+}
+
 /* Returns the state of a vnode as the leader of a group has stored it. */
 static enum move_state state_of(struct trio *trio, uint32_t group, uint32_t vnode)
 {

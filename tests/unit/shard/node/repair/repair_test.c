@@ -118,6 +118,69 @@ Test(node_repair, a_voter_behind_the_log_gets_a_snapshot)
     }
 }
 
+static void set_free(uint32_t node, uint64_t free_bytes)
+{
+    shard_node_disk_room(trio_node(trio, node), free_bytes, 100 /* needed_bytes */);
+}
+
+static uint64_t missing_on(uint32_t node)
+{
+    return shard_node_counters(trio_node(trio, node))->rebuilds_missing_bytes;
+}
+
+/* The disk is not full, but the snapshot would fill it. The voter keeps its old state meanwhile. */
+Test(node_repair, a_snapshot_waits_for_room)
+{
+    start();
+    trio_raise_level(trio, CLUSTER_LEVEL_BALANCE);
+    trio_run(trio, 3000);
+    trio_kill(trio, follower);
+    put_many(150);
+    overflow_logs();
+    trio_start(trio, follower);
+    set_free(follower, 300);
+    trio_run(trio, 5000);
+    cr_assert(missing_on(follower) > 0 && !info_of(follower).installing);
+    cr_assert_eq(shard_node_counters(trio_node(trio, follower))->snapshot_bytes, 0);
+    set_free(follower, 1 << 20);
+    trio_run(trio, 3000);
+    cr_assert(missing_on(follower) == 0 && info_of(follower).applied == info_of(leader).applied);
+    finish();
+}
+
+/* Other data takes the room after the snapshot has begun. */
+Test(node_repair, a_snapshot_that_loses_its_room_begins_again)
+{
+    for (enum snapshot_stage stage = SNAPSHOT_MARKING; stage <= SNAPSHOT_RECEIVING; stage++) {
+        start();
+        leave_follower_behind_until(stage);
+        set_free(follower, 140);
+        trio_run(trio, 8000);
+        cr_assert(missing_on(follower) > 0 && info_of(follower).installing);
+        set_free(follower, 1 << 20);
+        trio_run(trio, 3000);
+        cr_assert_eq(info_of(follower).applied, info_of(leader).applied);
+        finish();
+    }
+}
+
+/* While a repair waits, the entries for the dead node would fill the disk. */
+Test(node_repair, a_tight_disk_keeps_no_entries_for_a_dead_node)
+{
+    start();
+    trio_run(trio, 300);
+    uint64_t had = info_of(follower).applied;
+    trio_kill(trio, follower);
+    put_many(50);
+    store_kv_flush(trio_kv(trio, leader));
+    set_free(leader, 150);
+    trio_run(trio, REPLACE_AFTER_MS / 2);
+    cr_assert_leq(trio_trimmed(trio, leader, GROUP), had);
+    trio_run(trio, REPLACE_AFTER_MS);
+    cr_assert_gt(trio_trimmed(trio, leader, GROUP), had);
+    trio_free(trio);
+}
+
 /* A rolling restart must not stop the next node while this one lacks its data. */
 Test(node_repair, a_node_is_not_ready_until_its_snapshot_has_come)
 {

@@ -100,7 +100,7 @@ Test(node_usage, leaders_tell_what_they_know)
         cr_assert_eq(told->usage.keys > 0, told->usage.traffic.writes > 0);
         cr_assert_eq(table[GROUPS + 1 - owner][vnode].group, 0);
     }
-    shard_node_disk_facts(trio_node(trio, 1), 1 << 30, 7);
+    shard_node_disk_facts(trio_node(trio, 1), 1 << 30, 7, 0 /* step_bytes */);
     reply = trio_status(trio, 1);
     cr_assert(reply->disk_size_bytes == 1 << 30 && reply->disk_id == 7);
     cr_assert(!reply->replicas[0]->knows_keys && reply->replicas[1]->knows_bytes);

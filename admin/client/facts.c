@@ -1,0 +1,76 @@
+#include "admin/client/facts.h"
+
+#include <string.h>
+
+struct cluster_disk admin_facts_disk(const Torc__Wire__StatusReply *reply)
+{
+    if (reply == NULL)
+        return (struct cluster_disk){.size = 0};
+    return (struct cluster_disk){.size = reply->disk_size_bytes,
+                                 .free = reply->disk_free_bytes,
+                                 .needed = reply->disk_needed_bytes,
+                                 .id = reply->disk_id};
+}
+
+const char *admin_facts_obstacle(const struct admin_view *view,
+                                 const struct cluster_map_replica *replica)
+{
+    if (replica == NULL)
+        return "has no replica of the group";
+    const Torc__Wire__StatusReply *node = admin_view_node(view, replica->node);
+    const Torc__Wire__ReplicaStatus *status = admin_view_replica(view, replica);
+    if (node == NULL)
+        return "does not answer";
+    if (status == NULL || !replica->voter || status->trouble[0] != '\0' || status->rebuild != NULL)
+        return "has a replica that is not ready";
+    if (replica->fate != CLUSTER_STAYS ||
+        cluster_map_find_node(&view->map, replica->node)->state != CLUSTER_NODE_ACTIVE)
+        return "gives its replica up";
+    return node->slow ? "is slow" : node->disk_full ? "has a full disk" : NULL;
+}
+
+static void add_usage(const struct cluster_map *map, const struct admin_ring_usage *usage,
+                      struct admin_facts *facts)
+{
+    static struct ring_usage sums[CLUSTER_GROUPS_MAX];
+    memset(sums, 0, sizeof(sums));
+    for (uint32_t v = 0; v < usage->vnode_count && v < UINT32_C(1) << map->vnode_bits; v++) {
+        const struct cluster_map_group *group = cluster_map_find_group(map, map->targets[v]);
+        if (group != NULL)
+            ring_usage_add(&sums[group - map->groups], &usage->vnodes[v].usage);
+    }
+    for (uint32_t g = 1; g < map->group_count; g++) {
+        facts->shards[g].load = ring_usage_leader_load(&sums[g]);
+        facts->shards[g].follower_load = ring_usage_follower_load(&sums[g]);
+        if (usage->knows_bytes)
+            facts->shards[g].bytes = sums[g].bytes;
+    }
+}
+
+void admin_facts_of(const struct admin_view *view, const struct admin_ring_usage *usage,
+                    struct admin_facts *ret_facts)
+{
+    const struct cluster_map *map = &view->map;
+    memset(ret_facts, 0, sizeof(*ret_facts));
+    ret_facts->facts =
+        (struct cluster_facts){map, view->liveness, ret_facts->shards, ret_facts->disks};
+    for (uint32_t at = 0; at < map->node_count; at++)
+        ret_facts->disks[at] = admin_facts_disk(view->replies[at]);
+    for (uint32_t g = 1; g < map->group_count; g++) {
+        const struct cluster_map_group *group = &map->groups[g];
+        const struct cluster_map_replica *leader = admin_view_leader(view, group);
+        const Torc__Wire__ReplicaStatus *size = admin_status_size(&view->status, group->id);
+        struct cluster_shard_facts *shard = &ret_facts->shards[g];
+        bool is_sized = size != NULL && size->knows_bytes;
+        shard->bytes = is_sized ? size->bytes : 0;
+        shard->leader = leader == NULL ? 0 : leader->node;
+        shard->stays = leader == NULL;
+        for (uint32_t i = 0; i < group->replica_count; i++)
+            shard->unfit |= (uint32_t)(admin_facts_obstacle(view, &group->replicas[i]) != NULL)
+                            << i;
+        if (leader != NULL && !is_sized && (usage == NULL || !usage->knows_bytes))
+            ret_facts->unsized = group->id;
+    }
+    if (usage != NULL)
+        add_usage(map, usage, ret_facts);
+}

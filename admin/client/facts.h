@@ -1,0 +1,30 @@
+/*
+ * admin/client/facts -- makes the planners' input (cluster/facts.h) from what the nodes have said.
+ */
+#ifndef TORC_ADMIN_CLIENT_FACTS_H
+#define TORC_ADMIN_CLIENT_FACTS_H
+
+#include "admin/client/usage.h"
+#include "admin/client/view.h"
+#include "cluster/facts.h"
+
+struct admin_facts { /* It is large, and points into itself and the view. */
+    struct cluster_facts facts;
+    struct cluster_shard_facts shards[CLUSTER_GROUPS_MAX];
+    struct cluster_disk disks[CLUSTER_MAP_NODES_MAX];
+    uint32_t unsized; /* A shard with a leader whose size no node knows. 0: there is none. */
+};
+
+/* `reply` may be NULL. */
+struct cluster_disk admin_facts_disk(const Torc__Wire__StatusReply *reply);
+/* Returns why the replica, which may be NULL, should not lead: the end of a sentence about its node. NULL: it
+ * may lead. */
+const char *admin_facts_obstacle(const struct admin_view *view,
+                                 const struct cluster_map_replica *replica);
+
+/* A moving vnode counts at its target. Without `usage`, no shard has load, and the sizes are those of the
+ * status. A shard without a leader stays. */
+void admin_facts_of(const struct admin_view *view, const struct admin_ring_usage *usage,
+                    struct admin_facts *ret_facts);
+
+#endif /* TORC_ADMIN_CLIENT_FACTS_H */

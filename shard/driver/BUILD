@@ -253,6 +253,7 @@ cc_library(
         "//base:uv",
         "//shard/node",
         "//store/driver:directory",
+        "//store/driver:full_disk",
         "//store/driver:rocks",
         "//store/driver:storage_thread",
         "//store/state:cache",

@@ -20,6 +20,7 @@
 #include "shard/machine/format/keys.h"
 #include "shard/node/state_facts.h"
 #include "store/state/cache.h"
+#include "store/driver/full_disk.h"
 #include "store/driver/rocks.h"
 #include "store/state/fetcher.h"
 #include "store/state/filter.h"
@@ -415,6 +416,7 @@ void host_storage_recovered(struct host_storage *storage)
 
 struct store_request *host_storage_stop(struct host_storage *storage)
 {
+    store_full_disk_allow_waiting(false);
     peers_join(&storage->peers);
     if (storage->thread == NULL)
         return NULL;

@@ -17,6 +17,18 @@ cc_library(
     linkopts = ["-lpthread"],
 )
 
+# Lets a write wait until the disk has room.
+cc_library(
+    name = "full_disk",
+    srcs = ["full_disk.c"],
+    hdrs = ["full_disk.h"],
+    visibility = [":users"],
+    deps = [
+        ":background",
+        "//base:log",
+    ],
+)
+
 # The log's device over files.
 cc_library(
     name = "file_device",
@@ -24,6 +36,7 @@ cc_library(
     hdrs = ["file_device.h"],
     visibility = ["//tests:__subpackages__"],
     deps = [
+        ":full_disk",
         "//base",
         "//base:log",
         "//store/log:device",
@@ -204,6 +217,7 @@ cc_library(
     deps = [
         ":background",
         ":dead_rows",
+        ":full_disk",
         ":read_options",
         "//base",
         "//base:log",
@@ -237,6 +251,7 @@ cc_library(
         ":absent_keys",
         ":background",
         ":compactor",
+        ":full_disk",
         ":loader",
         ":read_options",
         ":readers",

@@ -14,6 +14,7 @@
 #include "base/thread.h"
 #include "store/driver/background.h"
 #include "store/driver/dead_rows.h"
+#include "store/driver/full_disk.h"
 #include "store/driver/read_options.h"
 
 enum {
@@ -56,6 +57,7 @@ enum {
     /* To leave the low-space state, the disk must have the required space and this fraction of it
      * in addition. */
     ROOM_SHARE = 8,
+    OPTION_FREE_SIZE = 2 << 20, /* A file system may refuse writes while it shows a little space. */
     BULK_FREE_GIB = 8, /* Compactions wait only with this much free space beside their own. */
     SHRUNK_SHARE = 4,  /* The block cache is emptied when the files have shrunk so many times. */
     CACHE_STEP_SIZE = 4 << 20, /* Gets wait while so many bytes leave the block cache. */
@@ -181,29 +183,33 @@ static struct store_levels levels_of(const struct store_compactor *compactor)
 
 /* ---- Compactions ---- */
 
-/* RocksDB also saves the option in a file. It does not matter if that fails. But until the file is
- * synced, RocksDB makes every write wait, even one with no_slowdown. */
-static void set_option(const struct store_compactor *compactor, const char *name, const char *value)
+/* RocksDB also writes its MANIFEST, and saves the option in a file. Until these are synced, it makes
+ * every write wait, even one with no_slowdown. On a full disk that would hold up deletes and elections,
+ * so the option then stays as it is, and the result is false. */
+static bool set_option(const struct store_compactor *compactor, const char *name, const char *value)
 {
     char *error = NULL;
+    if (free_size(compactor) < OPTION_FREE_SIZE || store_full_disk_has_waiters())
+        return false;
     pthread_mutex_lock(compactor->write_lock);
     rocksdb_set_options(compactor->db, 1, &name, &value, &error);
     pthread_mutex_unlock(compactor->write_lock);
-    rocksdb_free(error);
+    rocksdb_free(error); /* The option holds even if RocksDB could not save it. */
+    return true;
 }
 
 static void set_disabled(struct store_compactor *compactor, bool disabled)
 {
-    compactor->disabled = disabled;
-    set_option(compactor, "disable_auto_compactions", disabled ? "true" : "false");
+    if (set_option(compactor, "disable_auto_compactions", disabled ? "true" : "false"))
+        compactor->disabled = disabled;
 }
 
 static void set_early(struct store_compactor *compactor, bool is_early)
 {
     char files[16];
     snprintf(files, sizeof(files), "%d", is_early ? EARLY_FILES : STORE_LEVEL0_FILES);
-    compactor->is_early = is_early;
-    set_option(compactor, "level0_file_num_compaction_trigger", files);
+    if (set_option(compactor, "level0_file_num_compaction_trigger", files))
+        compactor->is_early = is_early;
 }
 
 /* True if the remaining rows fit on the disk beside the files that contain them now. Reads them
@@ -284,9 +290,8 @@ static void stop_worker(struct store_compactor *compactor)
     compactor->worker_started = false;
 }
 
-/* Returns whether a flush or compaction has failed since the last call, because another program
- * took its space. Until it is opened again, RocksDB then requires twice the space for each
- * compaction. */
+/* Returns whether a flush or compaction has failed since the last call. After a compaction whose
+ * space another program took, RocksDB requires twice the space for each one, until that space is free. */
 static bool has_failed(struct store_compactor *compactor)
 {
     uint64_t errors = property(compactor, "rocksdb.background-errors"), before = compactor->errors;
@@ -294,7 +299,8 @@ static bool has_failed(struct store_compactor *compactor)
         base_log(BASE_LOG_ERROR, "state_not_compacted",
                  "errors=%llu why=\"a flush or compaction has failed; unless a later line reports "
                  "damage, another program took its disk space: "
-                 "until the next start, compactions need twice the space, and without it deleted "
+                 "until that space is free again, compactions need twice the space, and without it "
+                 "deleted "
                  "keys keep theirs\" remedy=\"free more space, or start the node again\"",
                  (unsigned long long)errors);
     compactor->errors = errors;

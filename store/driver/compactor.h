@@ -6,8 +6,8 @@
  * - Deleted and overwritten rows keep their disk space, and walks must skip them, until enough new
  *   rows were written. The compactor estimates the dead bytes of each file (dead_rows.h), and
  *   compacts the ranges of keys in which that pays (dead_range.h).
- * - If the disk becomes full during a compaction, RocksDB hardly compacts any more afterwards, and
- *   may end the process. So the compactor disables compactions that may not fit. It then compacts
+ * - If the disk becomes full during a compaction, RocksDB then asks for twice the space before
+ *   it compacts again. So the compactor disables compactions that may not fit. It then compacts
  *   deleted rows under supervision, and stops before the disk is full.
  * - Each compaction of level 0 rewrites all of level 1. While rows arrive in bulk, these rewrites
  *   cost several times as much as the rows themselves. So the compactor then lets level 0 grow to

@@ -14,6 +14,7 @@
 
 #include "base/assert.h"
 #include "base/log.h"
+#include "store/driver/full_disk.h"
 
 enum {
     NAME_SIZE = 17, /* 16 hexadecimal digits and the NUL. */
@@ -54,6 +55,8 @@ static _Noreturn void die(const char *operation, const char *name)
 {
     int error = errno;
     char text[128];
+    if (store_full_disk_is_cause(error))
+        store_full_disk_exit(name);
     base_log_quote(text, sizeof text, strerror(error), strlen(strerror(error)));
     base_log(BASE_LOG_ERROR, "disk_failed",
              "operation=%s file=%s errno=%d text=%s "
@@ -61,6 +64,15 @@ static _Noreturn void die(const char *operation, const char *name)
              operation, name, error, text);
     base_log_flush();
     _exit(STORE_EXIT_IO);
+}
+
+/* For a failed call that the caller can repeat. A file system that copies on write, such as btrfs, needs
+ * room even to overwrite, rename or delete a file. */
+static void wait_or_die(const char *operation, const char *name)
+{
+    if (!store_full_disk_is_cause(errno))
+        die(operation, name);
+    store_full_disk_wait(name);
 }
 
 static void segment_name(char *name, uint64_t segment)
@@ -82,8 +94,10 @@ static void write_all(int fd, uint64_t offset, const void *data, size_t size, co
         ssize_t part = pwrite(fd, from, size, (off_t)offset);
         if (part < 0 && errno == EINTR)
             continue;
-        if (part <= 0)
-            die("write", name);
+        if (part <= 0) {
+            wait_or_die("write", name);
+            continue;
+        }
         from += part;
         offset += (uint64_t)part;
         size -= (size_t)part;
@@ -191,14 +205,9 @@ static enum torc_status filling_full(struct store_file_device *device)
 {
     close(device->filling_fd);
     device->filling_fd = -1;
-    if (unlinkat(device->log_fd, FILLING, 0) != 0)
-        die("unlink", FILLING);
+    while (unlinkat(device->log_fd, FILLING, 0) != 0)
+        wait_or_die("unlink", FILLING);
     return TORC_FULL;
-}
-
-static bool no_space(int error)
-{
-    return error == ENOSPC || error == EDQUOT;
 }
 
 /* The last free space belongs to the state. The log can free a segment only after the state has
@@ -222,7 +231,7 @@ static enum torc_status filling_step(struct store_file_device *device, uint64_t 
         device->filling_fd =
             openat(device->log_fd, FILLING, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, FILE_MODE);
         device->filling_at = 0;
-        if (device->filling_fd < 0 && no_space(errno))
+        if (device->filling_fd < 0 && store_full_disk_is_cause(errno))
             return TORC_FULL;
         if (device->filling_fd < 0)
             die("create", FILLING);
@@ -235,7 +244,7 @@ static enum torc_status filling_step(struct store_file_device *device, uint64_t 
         ssize_t part = pwrite(device->filling_fd, device->zeroes, piece, (off_t)device->filling_at);
         if (part < 0 && errno == EINTR)
             continue;
-        if (part < 0 && no_space(errno))
+        if (part < 0 && store_full_disk_is_cause(errno))
             return filling_full(device);
         if (part <= 0)
             die("write", FILLING);
@@ -243,7 +252,7 @@ static enum torc_status filling_step(struct store_file_device *device, uint64_t 
         piece -= (size_t)part;
     }
     if (fdatasync(device->filling_fd) != 0) {
-        if (no_space(errno))
+        if (store_full_disk_is_cause(errno))
             return filling_full(device);
         die("fdatasync", FILLING);
     }
@@ -262,8 +271,8 @@ static enum torc_status file_prepare(void *context, uint64_t segment, uint64_t s
         return TORC_OK;
     char name[NAME_SIZE];
     segment_name(name, segment);
-    if (renameat(device->log_fd, FILLING, device->log_fd, name) != 0)
-        die("rename", name);
+    while (renameat(device->log_fd, FILLING, device->log_fd, name) != 0)
+        wait_or_die("rename", name);
     if (fsync(device->log_fd) != 0)
         die("fsync", "log");
     segment_add(device,
@@ -347,8 +356,10 @@ static enum torc_status file_write(void *context, uint64_t segment, uint64_t off
             device->direct = false;
             continue;
         }
-        if (part <= 0)
-            die("write", name);
+        if (part <= 0) {
+            wait_or_die("write", name);
+            continue;
+        }
         left.iov_base = (uint8_t *)left.iov_base + part;
         left.iov_len -= (size_t)part;
         offset += (uint64_t)part;
@@ -366,8 +377,8 @@ static enum torc_status file_rename(void *context, uint64_t from, uint64_t to)
     segment_name(from_name, from);
     segment_name(to_name, to);
     TORC_ASSERT(segment_find(device, to) == NULL);
-    if (renameat(device->log_fd, from_name, device->log_fd, to_name) != 0)
-        die("rename", from_name);
+    while (renameat(device->log_fd, from_name, device->log_fd, to_name) != 0)
+        wait_or_die("rename", from_name);
     struct segment_file file = segment_take(device, from);
     file.segment = to;
     segment_add(device, &file);
@@ -381,8 +392,8 @@ static enum torc_status file_remove(void *context, uint64_t segment)
     segment_name(name, segment);
     struct segment_file file = segment_take(device, segment);
     segment_close(&file);
-    if (unlinkat(device->log_fd, name, 0) != 0)
-        die("unlink", name);
+    while (unlinkat(device->log_fd, name, 0) != 0)
+        wait_or_die("unlink", name);
     return TORC_OK;
 }
 

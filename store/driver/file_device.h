@@ -15,8 +15,9 @@
  *
  * If a write, sync, rename or read fails, the process ends at once with STORE_EXIT_IO and a log
  * line. After a failed sync, the contents of the disk are unknown, and a second sync would only
- * seem to succeed. The only expected error is a full disk while a segment is being made. The disk
- * counts as full while a little space is left, which the state needs.
+ * seem to succeed. The only expected error is a full disk. A new segment is then refused, already
+ * while a little space is left, which the state needs. Other writes wait for room, and a sync exits
+ * (full_disk.h).
  */
 #ifndef TORC_STORE_DRIVER_FILE_DEVICE_H
 #define TORC_STORE_DRIVER_FILE_DEVICE_H

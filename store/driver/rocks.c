@@ -12,6 +12,7 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "store/driver/compactor.h"
+#include "store/driver/full_disk.h"
 #include "store/driver/loader.h"
 #include "store/driver/read_options.h"
 #include "store/driver/rocks_int.h"
@@ -22,9 +23,6 @@ enum {
     BATCH_KEPT_MAX = 16 << 20, /* The memory of a larger batch is freed after its write. */
     LEVEL0_FLUSH_FILES_MAX = LEVEL0_SLOWDOWN_FILES - 2,
     LEVEL0_LOAD_FILES_MAX = STORE_BULK_FILES_MAX + 4,
-    /* After a flush without space, RocksDB looks for space every 5 s and then resumes. If it does
-     * not resume in this time although there is space, only a new start helps. */
-    RESUME_SECONDS_MAX = 60,
     READ_TIER_BLOCK_CACHE = 1,
     READ_TIER_PERSISTED = 2,
     CHECK_SIZE = 256 << 10, /* Bytes written between two checks of disk and compactions. */
@@ -85,29 +83,37 @@ static uint64_t free_size(const char *path)
     return statvfs(path, &disk) == 0 ? (uint64_t)disk.f_bavail * disk.f_frsize : UINT64_MAX;
 }
 
-/* Whether RocksDB refuses writes and flushes only until the disk has space. Another program may
- * take the space of a flush that has begun. The data then stays in memory, and RocksDB resumes by
- * itself. Takes ownership of `error` if the result is true. */
-static bool waits_for_space(struct rocks_kv *kv, char *error)
+/* After a compaction without room, RocksDB may refuse writes and flushes with that error until
+ * the disk has space. Takes ownership of `error` if the result is true. */
+static bool waits_for_space(char *error)
 {
     if (!is_lack_of_space(error))
-        return false;
-    uint64_t unflushed = property(kv, "rocksdb.cur-size-all-mem-tables");
-    if (!store_compaction_fits(unflushed, free_size(kv->path), kv->free_size_min, false))
-        kv->room_since_ns = 0;
-    else if (kv->room_since_ns == 0)
-        kv->room_since_ns = now_ns();
-    else if (now_ns() - kv->room_since_ns > RESUME_SECONDS_MAX * UINT64_C(1000000000))
         return false;
     rocksdb_free(error);
     return true;
 }
 
+/* Without a flush, the store soon takes no more writes. So the store must flush its
+ * memory before the data no longer fits. It waits as long as possible, because much of the data may
+ * be deleted until then. */
+static void check_disk(struct rocks_kv *kv)
+{
+    uint64_t free_bytes = free_size(kv->path);
+    uint64_t unflushed = property(kv, "rocksdb.cur-size-all-mem-tables");
+    kv->full = store_full_disk_has_waiters() ||
+               !store_compaction_fits(unflushed, free_bytes, kv->free_size_min, false);
+    if (!store_compaction_fits(unflushed + unflushed / 2, free_bytes, kv->free_size_min, false) &&
+        property(kv, "rocksdb.num-running-flushes") == 0)
+        kv->flush_wanted = true;
+}
+
 /* Starts a requested flush if RocksDB can start it without waiting. Even when told not to wait,
  * RocksDB waits if the flush would slow down or stop writes. Then a later call starts the flush. No
- * flush starts on a full disk: after a failed one the store takes no writes, not even deletes. */
+ * flush starts on a full disk, where it would take the last space and then wait. */
 static void flush_if_wanted(struct rocks_kv *kv)
 {
+    if (kv->flush_wanted && kv->full)
+        check_disk(kv); /* No write may come to notice that there is room again. */
     if (!kv->flush_wanted || kv->full ||
         property(kv, "rocksdb.num-immutable-mem-table") > kv->memtables_waiting_max ||
         property(kv, "rocksdb.is-write-stopped") != 0 ||
@@ -118,7 +124,7 @@ static void flush_if_wanted(struct rocks_kv *kv)
     kv->flush_wanted = false;
     rocksdb_flush(kv->db, kv->flush, &error);
     pthread_mutex_unlock(&kv->write_lock);
-    if (waits_for_space(kv, error))
+    if (waits_for_space(error))
         kv->flush_wanted = true;
     else
         rocks_die_on_error(kv, "flush", error);
@@ -134,19 +140,6 @@ static size_t rocks_unflushed_size(struct store_kv *store)
 {
     flush_if_wanted(rocks_of(store));
     return (size_t)property(rocks_of(store), "rocksdb.cur-size-all-mem-tables");
-}
-
-/* After a flush that fails for lack of space, RocksDB takes no writes. So the store must flush its
- * memory before the data no longer fits. It waits as long as possible, because much of the data may
- * be deleted until then. */
-static void check_disk(struct rocks_kv *kv)
-{
-    uint64_t free_bytes = free_size(kv->path);
-    uint64_t unflushed = property(kv, "rocksdb.cur-size-all-mem-tables");
-    kv->full = !store_compaction_fits(unflushed, free_bytes, kv->free_size_min, false);
-    if (!store_compaction_fits(unflushed + unflushed / 2, free_bytes, kv->free_size_min, false) &&
-        property(kv, "rocksdb.num-running-flushes") == 0)
-        kv->flush_wanted = true;
 }
 
 /* Sets the time of the next write. The larger the compaction backlog, the later. RocksDB's own
@@ -182,7 +175,8 @@ static enum torc_status may_write(struct rocks_kv *kv, size_t size)
     if (kv->behind && now_ns() < kv->write_at_ns)
         return TORC_BUSY;
     kv->unchecked_size += size;
-    if (kv->full || kv->crowded || kv->unchecked_size >= CHECK_SIZE) {
+    if (kv->full || kv->crowded || kv->unchecked_size >= CHECK_SIZE ||
+        store_full_disk_has_waiters()) {
         check_disk(kv);
         check_memory(kv);
         /* A write that is refused must not delay the next one. */
@@ -219,6 +213,12 @@ static void fill_batch(struct rocks_kv *kv, const struct store_batch *batch)
     }
 }
 
+/* The status of a write that another thread holds up. */
+static enum torc_status busy_or_full(void)
+{
+    return store_full_disk_has_waiters() ? TORC_FULL : TORC_BUSY;
+}
+
 static enum torc_status rocks_write(struct store_kv *store, const struct store_batch *batch)
 {
     struct rocks_kv *kv = rocks_of(store);
@@ -227,7 +227,7 @@ static enum torc_status rocks_write(struct store_kv *store, const struct store_b
         return status;
     flush_if_wanted(kv);
     if (pthread_mutex_trylock(&kv->write_lock) != 0)
-        return TORC_BUSY;
+        return busy_or_full();
     fill_batch(kv, batch);
     char *error = NULL;
     rocksdb_write(kv->db, kv->write, kv->batch, &error);
@@ -238,12 +238,11 @@ static enum torc_status rocks_write(struct store_kv *store, const struct store_b
     }
     if (error != NULL && store_rocks_is_stall(error)) {
         rocksdb_free(error);
-        return TORC_BUSY;
+        return busy_or_full();
     }
-    if (waits_for_space(kv, error))
+    if (waits_for_space(error))
         return TORC_FULL;
     rocks_die_on_error(kv, "write", error);
-    kv->room_since_ns = 0;
     store_compactor_written(kv->compactor, batch);
     return TORC_OK;
 }
@@ -362,8 +361,6 @@ static enum torc_status check_loader(struct rocks_load *load)
     if (is_lack_of_space(error))
         return TORC_IO;
     rocks_die_on_error(load->kv, "load", error);
-    if (load->kv->full)
-        check_disk(load->kv);
     flush_if_wanted(load->kv);
     return TORC_OK;
 }
@@ -419,6 +416,8 @@ static void rocks_close(struct store_kv *store)
     TORC_ASSERT(kv->snapshots_out == 0);
     TORC_ASSERT(kv->iterators_out == 0);
     TORC_ASSERT(kv->loads_out == 0);
+    rocks_calls_closing();
+    store_full_disk_allow_waiting(false);
     ended_loads_free(kv, true /* waits */);
     store_scrubber_free(kv->scrubber);
     store_compactor_free(kv->compactor);
@@ -513,8 +512,8 @@ static const char *open_advice(enum torc_status status)
     }
 }
 
-/* If there is no space for the small files that RocksDB writes when it opens a store, it aborts the
- * process. */
+/* If there is no space for the small files that RocksDB writes when it opens a store, the process
+ * exits. This check gives the better message. */
 static bool may_open(const struct store_rocks_config *config, char *error, size_t error_size)
 {
     uint64_t free_bytes = free_size(config->path);
@@ -556,6 +555,7 @@ enum torc_status store_rocks_open(const struct store_rocks_config *config, char 
         return TORC_FULL;
     if (!has_whole_footers(config->path, error, error_size))
         return TORC_DAMAGED;
+    rocks_calls_opening(config->path);
     rocks_threads_start();
     rocksdb_cache_t *block_cache = rocks_block_cache_new(config);
     rocksdb_options_t *options = rocks_options_new(config, block_cache);
@@ -619,6 +619,7 @@ enum torc_status store_rocks_open(const struct store_rocks_config *config, char 
                                                              .write_lock = &kv->write_lock});
     kv->scrubber = store_scrubber_new(&(struct store_scrubber_config){
         .db = db, .path = kv->path, .interval_ms = config->scrub_interval_ms});
+    store_full_disk_allow_waiting(true);
     *ret_kv = &kv->kv;
     return TORC_OK;
 }

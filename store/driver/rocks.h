@@ -6,6 +6,8 @@
  * then has the first batches, each of them whole. The next start opens them, or refuses the store
  * as damaged. The `damaged` callback lets a node remember damaged files, because every later start
  * would fail on them again.
+ *
+ * While a store is open, the writes of the process may wait for room (full_disk.h).
  */
 #ifndef TORC_STORE_DRIVER_ROCKS_H
 #define TORC_STORE_DRIVER_ROCKS_H

@@ -2,7 +2,7 @@
  * store/driver/rocks_int -- what the files of store/driver/rocks.h share. rocks.c opens the store
  * and writes, rocks_options.c configures RocksDB, rocks_get.c reads single rows, rocks_iterator.c
  * reads ranges, rocks_flushed.c waits until a write is on the disk,
- * rocks_threads.c starts its threads, and rocks_error.c handles its errors.
+ * rocks_threads.c starts its threads, rocks_calls.c hides a full disk from it, and rocks_error.c handles its errors.
  */
 #ifndef TORC_STORE_DRIVER_ROCKS_INT_H
 #define TORC_STORE_DRIVER_ROCKS_INT_H
@@ -48,7 +48,6 @@ struct rocks_kv {
     bool full;             /* The data in memory does not fit on the disk. */
     bool crowded;          /* The memtables have reached crowded_size. */
     uint64_t crowded_size;
-    uint64_t room_since_ns; /* RocksDB refuses writes since then despite free space; 0: no. */
     uint64_t free_size_min;
     size_t memory_size_max; /* The most that may be in memory while the disk is full. */
     struct store_compactor *compactor;
@@ -86,6 +85,11 @@ void rocks_die_on_error(const struct rocks_kv *kv, const char *operation, const 
 
 /* Call it before RocksDB is opened, which would start the threads with the caller's priority. */
 void rocks_threads_start(void);
+
+/* Names the directory of the store that is opened next. Only that store is safe from a full disk. */
+void rocks_calls_opening(const char *path);
+/* From now on a flush without room fails. No load may follow. */
+void rocks_calls_closing(void);
 
 /* The most memtables that RocksDB keeps. */
 int rocks_memtables_max(const struct store_rocks_config *config);

@@ -85,12 +85,42 @@ def another_program_takes_the_room_of_a_flush(cluster):
     fail_calls(cluster, "write", errno.ENOSPC, "*.sst")
     write_until_logged(cluster, 1, "event=state_full")
     replace_text(cluster.dir / "data1.free", "0")
-    cluster.wait_logged(1, "event=state_not_compacted")
+    cluster.wait_logged(1, "event=write_without_room")
     cluster.wait_problem("disk_full", 1)
     heal_calls(cluster)
     (cluster.dir / "data1.free").unlink()
     cluster.wait_logged(1, "event=state_has_room")
     wait_until(cluster.serves, "the node serves again")
+
+
+def each_file_finds_no_room(cluster):
+    """The log's own files can meet that on btrfs. A node that stops must not wait for room."""
+    create(cluster)
+    files = ["state/MANIFEST-", "log/0", "superblock"]
+    for name, status in [(name, 0) for name in files] + [("log/0", 73)]:
+        put(cluster, name, name)
+        fail_calls(cluster, "write", errno.EDQUOT if name == "superblock" else errno.ENOSPC, f"*/{name}*")
+        write_until_logged(cluster, 1, "the write waits", after=len(cluster.log(1)))
+        if status == 0:
+            heal_calls(cluster)
+            flush(cluster)
+        cluster.running[1].terminate()
+        assert cluster.running[1].wait(60) == status
+        replace_text(cluster.dir / "fault", "")
+        cluster.start(1, 1)
+        wait_until(cluster.serves, "the node serves again")
+    assert cluster.client().exists(*files) == len(files)
+
+
+def compactions_find_no_room(cluster):
+    """RocksDB reports each failure in its file LOG, which has no room either."""
+    create(cluster)
+    fail_calls(cluster, "compact", errno.ENOSPC, "*/state/*[Gt]")
+    write_until_logged(cluster, 1, "event=state_not_compacted")
+    flush(cluster)
+    tables = set(cluster.dir.glob("data1/state/*.sst"))
+    heal_calls(cluster)
+    wait_until(lambda: flush(cluster) or sum(not table.exists() for table in tables) > 1, "the node compacts")
 
 
 def reads_of_the_state_fail(cluster):
@@ -152,6 +182,8 @@ run(
     a_leader_cannot_read_what_a_follower_lacks,
     a_start_finds_a_damaged_record,
     writes_fail,
+    each_file_finds_no_room,
+    compactions_find_no_room,
     the_log_finds_no_room,
     reads_of_the_state_fail,
     a_superblock_is_damaged,

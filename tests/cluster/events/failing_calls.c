@@ -1,7 +1,7 @@
 /*
  * A library for LD_PRELOAD that lets system calls fail. While the file $TORC_TEST_FAULT has the line
  * "KIND ERRNO PATTERN", calls of that kind (read, write or schedule) fail with that number. Reads and writes
- * fail only on files whose paths match the shell pattern.
+ * fail only on files whose paths match the shell pattern. The kind `compact` means the writes of compactions.
  */
 #include <dlfcn.h>
 #include <errno.h>
@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -41,7 +42,10 @@ static bool fails(const char *kind, int fd)
 
 ssize_t write(int fd, const void *bytes, size_t size)
 {
-    return fails("write", fd) ? -1 : REAL(write)(fd, bytes, size);
+    char thread[16] = "";
+    bool compacts = prctl(PR_GET_NAME, thread) == 0 && strcmp(thread, "rocksdb:low") == 0;
+    return fails("write", fd) || (compacts && fails("compact", fd)) ? -1
+                                                                    : REAL(write)(fd, bytes, size);
 }
 
 ssize_t pwrite(int fd, const void *bytes, size_t size, off_t offset)

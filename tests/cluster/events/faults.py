@@ -55,8 +55,8 @@ def flip(path, offset):
         os.pwrite(file.fileno(), bytes([os.pread(file.fileno(), 1, offset)[0] ^ 1]), offset)
 
 
-def write_until_logged(cluster, key, text, size=100000):
-    """Writes new values until the process has logged the text. The writes may fail."""
+def write_until_logged(cluster, key, text, size=100000, after=0):
+    """Writes new values until the process has logged the text, behind `after` characters. The writes may fail."""
     client = cluster.client()
 
     def is_logged():
@@ -64,7 +64,7 @@ def write_until_logged(cluster, key, text, size=100000):
             client.mset({f"{{fill}}{i}": os.urandom(size) for i in range(8)})
         except redis.RedisError:
             pass
-        return text in cluster.log(key)
+        return text in cluster.log(key)[after:]
 
     processes.wait_until(is_logged, f"{key} logs {text}")
 

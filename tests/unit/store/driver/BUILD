@@ -215,3 +215,17 @@ torc_unit_test(
         "//store/state:kv",
     ],
 )
+
+torc_unit_test(
+    name = "rocks_calls_test",
+    deps = [
+        ":rocks_rig",
+        "//store/driver:background",
+        "//store/driver:full_disk",
+    ],
+)
+
+torc_unit_test(
+    name = "full_disk_test",
+    deps = ["//store/driver:full_disk"],
+)

@@ -537,7 +537,7 @@ static bool wait_for_write(struct store_kv *kv, enum torc_status expected)
     return true;
 }
 
-/* Another program fills the disk right before a flush, which then fails. The store refuses writes
+/* Another program fills the disk right before a flush, which then waits. The store refuses writes
  * until there is space, goes on by itself, and has lost nothing. */
 TEST_BODY(store_driver, rocks_survives_a_flush_without_space, setup, teardown)
 {
@@ -546,7 +546,7 @@ TEST_BODY(store_driver, rocks_survives_a_flush_without_space, setup, teardown)
     char name[300];
     if (!mount_small("size=40m"))
         cr_skip_test("SKIPPED: no mount namespace on this machine");
-    struct store_kv *kv = open_store(true, 32 << 20);
+    struct store_kv *kv = open_store(true, 14 << 20); /* The rows fill over half of it. */
     write_bulk(kv, 0, FLUSHED_ROWS, base_bytes_of(value, sizeof(value)));
     store_kv_flush(kv);
     cr_assert(wait_for_size(FLUSHED_ROWS * BULK_VALUE_SIZE, UINT64_MAX));

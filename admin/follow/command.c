@@ -47,7 +47,7 @@ static const struct admin_usage usage = {
     "  1  something did not work, or the answer was not yes; it says what was done\n"
     "  2  the command line is wrong, or the data is damaged or has what torc cannot take, and\n"
     "     no key was written\n"
-    "  3  --finish has opened the cluster, but the source was written again in that moment\n"
+    "  3  --finish has opened the cluster, but the source was written or failed over just then\n"
     "\n"
     "Fields of --json: files (path, bytes, rdb_version, server, server_version, saved,\n"
     "has_checksum), importable (keys), types, databases, expiring, expired, libraries,\n"

@@ -1,5 +1,5 @@
 /*
- * `import --finish`. It talks to the source and to the cluster, and learns of the follower only from the position.
+ * `import --finish`. It talks to the source and to the cluster, and learns of the follower only through the cluster.
  * So it may run on any machine.
  *
  * The source's offset also rises with pings and expiries. Its count of changes rises only with writes of clients. If
@@ -13,6 +13,8 @@
 #include "admin/follow/sample.h"
 #include "admin/follow/wish.h"
 #include "admin/settings/commands.h"
+#include "admin/source/promotions.h"
+#include "admin/source/topology.h"
 #include "base/key.h"
 #include "base/word.h"
 
@@ -28,6 +30,7 @@ enum {
     APPROACHES_MAX = 20,
     COUNT_PATIENCE_MS = 2000,
     TRIES_MAX = 3,
+    PROMOTION_NEWS_MS = 500, /* The follower reports a promoted replica within about this time. */
     EXIT_WRITTEN_AFTERWARDS = 3,
 };
 
@@ -47,6 +50,7 @@ struct finish {
     struct admin_follow_wish *wish;
     struct admin_follow_site site;
     struct admin_source_link *link;
+    struct admin_source_topology topology;
     uint64_t spool_id;
     struct look first, last;
     uint64_t paused_ms; /* 0: this command has not paused the writers. */
@@ -171,8 +175,8 @@ static bool is_open(struct finish *finish)
     return !admin_follow_is_marked(finish->site.view);
 }
 
-/* Returns the follower's last message if it has stopped, or NULL. Valid until the view is refreshed. */
-static const char *follower_trouble(struct admin_view *view)
+/* Returns the follower's newest report, or NULL. Valid until the view is refreshed. */
+static const Torc__Wire__ToolReport *follower_report(struct admin_view *view)
 {
     const Torc__Wire__ToolReport *newest = NULL;
     admin_view_refresh(view);
@@ -184,10 +188,31 @@ static const char *follower_trouble(struct admin_view *view)
                 newest = reply->tools[j];
         }
     }
+    return newest;
+}
+
+/* Returns the follower's last message if it has stopped, or NULL. Valid as above. */
+static const char *follower_trouble(struct admin_view *view)
+{
+    const Torc__Wire__ToolReport *newest = follower_report(view);
     if (newest != NULL && strcmp(newest->phase, "stopped") == 0)
         return newest->trouble;
     return newest != NULL && newest->age_ms > SILENT_MS ? "it no longer reports. Start it again"
                                                         : NULL;
+}
+
+/* Fails if another server than the source may take writes. */
+static int servers_check(struct finish *finish)
+{
+    if (!admin_source_topology_check(&finish->topology))
+        return admin_fail("%s. " CLOSED, finish->topology.error);
+    const Torc__Wire__ToolReport *report = follower_report(finish->site.view);
+    if (report == NULL || strstr(report->trouble, ADMIN_SOURCE_PROMOTED) != report->trouble)
+        return 0;
+    return admin_fail(
+        "%s. After a failover, by Sentinel or by hand, follow that server. If the application does "
+        "not use it, start the follower again, which then forgets it. " CLOSED,
+        report->trouble);
 }
 
 /* Reads the position, and keeps it if the cluster does not answer. */
@@ -272,6 +297,7 @@ static bool pause_send(struct finish *finish)
 static int writers_pause(struct finish *finish)
 {
     char time[ADMIN_NUMBER_SIZE];
+    admin_sleep_ms(PROMOTION_NEWS_MS); /* Without a pause, QUIET_MS gives the follower that time. */
     for (int i = 0;; i++) {
         int code = look_take(finish, &finish->first);
         if (code != 0 || (code = follower_await(finish, false /* wants_quiet */)) != 0)
@@ -399,6 +425,9 @@ static int compare(struct finish *finish)
     uint64_t quiet_ms = admin_now_ms() - finish->first.at_ms;
     if (finish->paused_ms == 0 && quiet_ms < QUIET_MS)
         admin_sleep_ms((unsigned)(QUIET_MS - quiet_ms));
+    code = servers_check(finish);
+    if (code != 0)
+        return code;
     if (is_interrupted)
         return admin_fail("interrupted. " CLOSED);
     if (finish->paused_ms != 0 &&
@@ -438,11 +467,17 @@ static int conclude(struct finish *finish, uint64_t began_ms)
     int code = 0;
     if (finish->paused_ms != 0 && !pause_send(finish))
         fputs("warning: the source has not confirmed that its writers are still paused\n", stderr);
+    if (finish->paused_ms != 0 && finish->paused_ms + wish->pause_ms > now_ms)
+        admin_source_topology_pause(&finish->topology, finish->paused_ms + wish->pause_ms - now_ms);
     if (look_take(finish, &finish->last) == 0 && finish->last.saved == finish->first.saved &&
         finish->last.changes != finish->first.changes) {
         admin_fail("the cluster is open, but a client has written to %s just now, and the cluster "
                    "may lack that write. Find that client",
                    wish->source.name);
+        code = EXIT_WRITTEN_AFTERWARDS;
+    } else if (!admin_source_topology_check(&finish->topology)) {
+        admin_fail("the cluster is open, but may lack writes from now on: %s",
+                   finish->topology.error);
         code = EXIT_WRITTEN_AFTERWARDS;
     }
     fprintf(out,
@@ -487,7 +522,11 @@ static int run(struct finish *finish)
     int code = position_read(finish, &has_answered);
     if (code == 0 && !has_answered)
         code = admin_fail("%s; `torc-admin status` may say more", finish->site.trouble);
-    if (code != 0 || (code = source_open(finish)) != 0)
+    if (code == 0)
+        code = source_open(finish);
+    if (code == 0)
+        code = servers_check(finish);
+    if (code != 0)
         return code;
     signal(SIGINT, interrupt);
     signal(SIGTERM, interrupt);
@@ -515,7 +554,9 @@ static int run(struct finish *finish)
 int admin_follow_finish(struct admin_follow_wish *wish)
 {
     static struct finish finish;
-    finish = (struct finish){.wish = wish, .site.view = wish->import.view};
+    finish = (struct finish){.wish = wish,
+                             .site.view = wish->import.view,
+                             .topology = {.source = &wish->source, .pauses = wish->pause_ms != 0}};
     int code = run(&finish);
     admin_source_link_close(finish.link);
     admin_follow_site_close(&finish.site);

@@ -6,6 +6,7 @@
 #include "admin/cli/report.h"
 #include "admin/client/tool_report.h"
 #include "admin/follow/lag.h"
+#include "admin/source/promotions.h"
 #include "base/thread.h"
 
 enum {
@@ -78,6 +79,9 @@ static bool look(struct admin_reporter *reporter, struct sight *ret_sight)
     snprintf(ret_sight->trouble, sizeof(ret_sight->trouble), "%s",
              reporter->trouble[0] != '\0' ? reporter->trouble : source->trouble);
     ret_sight->catches_up &= ret_sight->trouble[0] == '\0';
+    if (ret_sight->trouble[0] == '\0' && source->promoted.port != 0)
+        snprintf(ret_sight->trouble, sizeof(ret_sight->trouble), ADMIN_SOURCE_PROMOTED ": %s:%u",
+                 source->promoted.host, source->promoted.port);
     reporter->reached_ms = reporter->lag.reached_ms;
     if (reporter->has_next_map)
         cluster_map_copy(&reporter->map, &reporter->next_map);
@@ -178,8 +182,10 @@ static void *run(void *context)
     struct sight sight;
     for (admin_sleep_ms(LOOK_MS); look(reporter, &sight); admin_sleep_ms(LOOK_MS)) {
         uint64_t now_ms = admin_now_ms();
+        /* `--finish` must hear of a promotion at once. */
+        bool is_news = (sight.trouble[0] == '\0') != (reporter->shown.trouble[0] == '\0');
         show(reporter, &sight, now_ms);
-        if (now_ms - reporter->reported_ms >= REPORT_MS) {
+        if (is_news || now_ms - reporter->reported_ms >= REPORT_MS) {
             reporter->reported_ms = now_ms;
             report_send(reporter, &sight);
         }

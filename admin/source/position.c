@@ -45,6 +45,11 @@ bool admin_source_peer_make(struct base_bytes host, uint64_t port,
     return true;
 }
 
+bool admin_source_peer_equal(const struct admin_source_peer *a, const struct admin_source_peer *b)
+{
+    return a->port == b->port && strcmp(a->host, b->host) == 0;
+}
+
 bool admin_source_is_replica(struct base_bytes info)
 {
     return admin_source_text_is(admin_source_info_text(info, "role"), "slave");

@@ -41,6 +41,7 @@ struct admin_source_peer {
 /* False: the host is empty or too long, or the port is out of range. */
 bool admin_source_peer_make(struct base_bytes host, uint64_t port,
                             struct admin_source_peer *ret_peer);
+bool admin_source_peer_equal(const struct admin_source_peer *a, const struct admin_source_peer *b);
 bool admin_source_is_replica(struct base_bytes info);
 bool admin_source_is_sentinel(struct base_bytes info);
 bool admin_source_is_shutting_down(struct base_bytes info);

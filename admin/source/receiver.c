@@ -396,5 +396,11 @@ bool admin_source_receiver_on_info(void *context, struct base_bytes info)
             shared->current_ms = admin_now_ms();
     }
     pthread_mutex_unlock(&shared->mutex);
+
+    const struct admin_source_peer *promoted =
+        admin_source_promotions_look(&shared->promotions, shared->source, info, admin_now_ms());
+    pthread_mutex_lock(&shared->mutex);
+    shared->state.promoted = promoted != NULL ? *promoted : (struct admin_source_peer){.port = 0};
+    pthread_mutex_unlock(&shared->mutex);
     return lacks_writes(shared, info);
 }

@@ -45,6 +45,8 @@ struct admin_source_state {
      * connections should use admin_source_move with this host and port. */
     char host[ADMIN_SOURCE_HOST_SIZE];
     uint16_t port;
+    struct admin_source_peer
+        promoted; /* A replica of that server that is now a primary too. Port 0: none. */
 
     /* The thread has given up, and `trouble` says why and what to do. What is synced can still be read. */
     bool has_failed;

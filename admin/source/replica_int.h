@@ -7,6 +7,7 @@
 
 #include <pthread.h>
 
+#include "admin/source/promotions.h"
 #include "admin/source/replica.h"
 #include "admin/source/spool.h"
 #include "admin/source/watcher.h"
@@ -17,7 +18,8 @@ struct admin_source_shared {
     const struct admin_source *source;
     struct admin_source_spool *spool;
     struct admin_source_watcher *watcher;
-    int cancel_fd; /* Is readable once the receiver shall end. */
+    int cancel_fd;                             /* Is readable once the receiver shall end. */
+    struct admin_source_promotions promotions; /* Belongs to the watcher's thread. */
 
     pthread_mutex_t mutex;  /* For all below. It is taken before the spool's. */
     pthread_cond_t changed; /* More of the stream is synced, or the receiver has given up. */

@@ -68,3 +68,18 @@ sh_test(
         "process",
     ],
 )
+
+[
+    sh_test(
+        name = name,
+        size = "medium",
+        srcs = ["failovers.py"],
+        args = [case],
+        data = DATA,
+        tags = ["process"] + tags,
+    )
+    for name, case, tags in [
+        ("pause_test", "with_a_pause", []),
+        ("failover_test", "after_a_failover", ["long"]),
+    ]
+]

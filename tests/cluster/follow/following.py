@@ -19,17 +19,18 @@ def source_start(cluster, *options, program=DEBIAN):
                   program=program)
 
 
-def source_address(cluster):
-    return "redis://%s:%d" % address(cluster, SOURCE)
+def source_address(cluster, place=SOURCE):
+    return "redis://%s:%d" % address(cluster, place)
 
 
-def follow_words(cluster, *words, spool="spool"):
-    return ["import", source_address(cluster), "--follow", "--spool", cluster.dir / spool, "--yes", *words]
+def follow_words(cluster, *words, spool="spool", place=SOURCE):
+    return ["import", source_address(cluster, place), "--follow", "--spool", cluster.dir / spool, "--yes", *words]
 
 
-def follower_start(cluster, *words):
+def follower_start(cluster, *words, place=SOURCE):
+    words = follow_words(cluster, *words, place=place)
     with open(cluster.dir / "follower.log", "ab") as log, open(cluster.dir / "lines", "wb") as lines:
-        cluster.running["follower"] = subprocess.Popen(admin_words(cluster, *follow_words(cluster, *words), "--json"),
+        cluster.running["follower"] = subprocess.Popen(admin_words(cluster, *words, "--json"),
                                                        stdin=subprocess.DEVNULL, stdout=lines, stderr=log)
 
 

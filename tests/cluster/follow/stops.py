@@ -159,7 +159,8 @@ def writers(cluster, source, torc):
     assert not any("sides differ" in (one["error"] or "") for one in told) and follower_end(cluster, 0) is None, told
     wait_until(lambda: not is_closed(cluster), "the router serves")
     assert torc("GET", "steady") == str(acknowledged[0]) == source("GET", "steady")
-    # The comparison sends PFCOUNT, which waits during a pause. The writer's waiting INCR must not run.
+    wait_until(lambda: "blocked_clients:1" in source("INFO", "clients"), "the pause outlasts both commands")
+    # This test's own comparison sends PFCOUNT, which waits during a pause. The writer's waiting INCR must not run.
     source.all(["CLIENT", "KILL", "TYPE", "normal"], ["CLIENT", "UNPAUSE"])
 
 

@@ -32,11 +32,15 @@ cc_library(
         "fetch_test",
         "link_test",
         "position_test",
+        "promotions_test",
         "psync_test",
         "replica_test",
         "reply_test",
+        "sentinel_test",
         "spool_test",
         "stream_test",
+        "topology_test",
+        "visit_test",
         "watcher_test",
     ]
 ]

@@ -155,7 +155,7 @@ Test(replica, it_finds_a_promoted_replica)
 }
 
 /* Otherwise a short outage of the primary would look like a failover that has lost writes. */
-Test(replica, a_detached_replica_is_forgotten)
+Test(replica, a_detached_replica_is_reported_but_not_followed)
 {
     struct mock *detached = mock_start();
     mock_on_text(detached, "INFO", PROMOTED, 50);
@@ -169,7 +169,8 @@ Test(replica, a_detached_replica_is_forgotten)
     mock_on(mock, "INFO", MOCK_HANGS_UP, "");
     mock_hang_up(mock);
     AWAIT(mock_count(mock, "INFO") > looks + 5 || state.has_failed);
-    cr_assert(!state.has_failed && mock_count(detached, "INFO") == 0);
+    cr_assert(!state.has_failed && mock_count(detached, "PSYNC") == 0);
+    cr_assert_eq(state.promoted.port, mock_source(detached)->port);
 }
 
 /* Such a source gets no PSYNC, which would make it fork. The spool stays usable. */

@@ -196,6 +196,17 @@ static enum store_record_kind record_kind(enum consensus_record_kind kind)
     torc_assert_fail("record kind", __FILE__, __LINE__);
 }
 
+bool shard_group_log_mark(const struct shard_group *group, struct shard_log_batch *batch)
+{
+    const struct store_record mark = {.kind = STORE_RECORD_MARK,
+                                      .group = group->config.id,
+                                      .replica = group->config.replica,
+                                      .slot = group->marked};
+    if (mark.slot != 0)
+        shard_log_batch_add(batch, group->allocator, &mark, NULL);
+    return mark.slot != 0;
+}
+
 /* Adds the group's records to the node's log batch, and then the decided mark. Recovery applies a
  * slot only if a mark covers it. The log keeps a batch completely or not at all, so a mark is never
  * there without the records before it. */
@@ -220,11 +231,7 @@ static void collect_records(struct shard_group *group, const struct consensus_re
     }
     if (ready->mark > group->marked) {
         group->marked = ready->mark;
-        struct store_record mark = {.kind = STORE_RECORD_MARK,
-                                    .group = group->config.id,
-                                    .replica = group->config.replica,
-                                    .slot = ready->mark};
-        shard_log_batch_add(turn->log, group->allocator, &mark, NULL);
+        (void)shard_group_log_mark(group, turn->log);
     }
     shard_log_batch_part(
         turn->log, group->allocator,

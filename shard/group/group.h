@@ -118,6 +118,10 @@ uint64_t shard_group_replica(const struct shard_group *group);
 const struct consensus_members *shard_group_members(const struct shard_group *group);
 const struct consensus_members *shard_group_applied_members(const struct shard_group *group);
 void shard_group_progress(const struct shard_group *group, struct consensus_progress *ret_progress);
+
+/* Adds the last decided mark to the batch. A mark that the log has already changes nothing. False: the
+ * group has logged none since its start. */
+bool shard_group_log_mark(const struct shard_group *group, struct shard_log_batch *batch);
 /* Returns the member on a node, or NULL. Valid until the next step. */
 const struct consensus_member *shard_group_member_on(const struct shard_group *group,
                                                      uint32_t node);

@@ -367,8 +367,10 @@ static void turn(struct trio *trio, uint32_t id)
     TORC_ASSERT(load_count <= TRIO_LOADS_MAX);
     for (size_t i = 0; i < load_count; i++)
         loads[i] = ready.loads[i];
-    for (size_t i = 0; i < ready.trim_count; i++)
-        host->trimmed[ready.trims[i].group] = ready.trims[i].slot;
+    for (size_t i = 0; i < ready.trim_count; i++) {
+        if (ready.trims[i].slot != 0)
+            host->trimmed[ready.trims[i].group] = ready.trims[i].slot;
+    }
     if (ready.log != NULL && host->holds) {
         TORC_ASSERT(host->held_count < TRIO_HELD_MAX);
         host->held[host->held_count++] = ready.log;

@@ -10,6 +10,8 @@
 #include "shard/node/health/health_int.h"
 
 enum { STRANGER_INTERVAL_MS = 1000 }; /* For peers that share no group with this node. */
+/* Probes replace most old measurements before these make the node count as slow. */
+enum { PROBE_INTERVAL_MS = SHARD_SLOW_HOLD_MS / SHARD_DELAYS_KEPT };
 
 /* A multiple of the heartbeat interval, so that a pulse travels with the heartbeats. */
 static uint32_t interval_ms(const struct node_core *node)
@@ -142,6 +144,26 @@ static void measure(struct node_health *health)
     pulse->link_ms = shard_median(trips, count);
 }
 
+/* An idle node writes nothing, so its last slow syncs would count for ever. If they just expired, leaders would
+ * return to a disk that is still slow. So the node repeats a record, and measures that write. */
+static void probe_disk(struct node_health *health)
+{
+    struct node_core *node = health->node;
+    const struct node_pulse *pulse = &health->pulse;
+    if (pulse->disk_ms == 0 || pulse->unstored > 0 ||
+        node->now_ms - pulse->waits_since_ms < PROBE_INTERVAL_MS)
+        return;
+    for (size_t i = 0; i < node->replica_count; i++) {
+        const struct node_replica *replica = node->replicas[i];
+        if (replica->state == NODE_REPLICA_RUNNING && !replica->is_stopped &&
+            shard_group_log_mark(replica->consensus, node->turn.log)) {
+            /* Only a trim lets the log reuse the segments that these records fill. */
+            node_trim(node, replica->group, 0 /* slot */);
+            return;
+        }
+    }
+}
+
 /* ---- The turn ---- */
 
 static void watch(struct node_health *health, const struct node_peer *peer)
@@ -190,15 +212,19 @@ uint64_t node_pulse_turn(struct node_health *health)
         if (to_all)
             pulse->to_all_at_ms = node_next_tick(node, STRANGER_INTERVAL_MS);
         measure(health);
+        bool is_slower = false;
         pulse->is_slow = false;
         pulse->ignores_links = is_behind_own_bulk(node);
         for (size_t i = 0; i < node->peer_count; i++) {
             struct node_peer *peer = &node->peers[i];
             watch(health, peer);
             pulse->is_slow |= health->peers[i].pulse.is_faster;
+            is_slower |= health->peers[i].pulse.slowness.slower > 0;
             if (to_all || peer->shares_group)
                 send_pulse(health, peer);
         }
+        if (is_slower)
+            probe_disk(health);
     }
     return pulse->at_ms;
 }

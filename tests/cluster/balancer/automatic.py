@@ -1,15 +1,12 @@
 #!/usr/bin/python3 -B
 """Automatic balancing waits for a node that is down, recommends, evens a skewed cluster out, and then stops."""
 
-import contextlib
 import itertools
 import json
 import os
 import re
 import sys
 import time
-
-import redis
 
 sys.path.insert(0, "tests/cluster/by_hand")
 from processes import run, wait_until  # noqa: E402
@@ -23,18 +20,10 @@ def ask(cluster, *words):
     return json.loads(cluster.admin(*words, "--json", expect=0)[1])
 
 
-def write(cluster):
-    """On a busy machine a node may count as slow, and the balancer then waits. Only further syncs end that."""
-    with contextlib.suppress(redis.RedisError):
-        cluster.client().set("small", 1)
-
-
 def wait_state(cluster, state):
     seen = {}
 
     def has_state():
-        if state != "degraded":
-            write(cluster)
         seen.update(ask(cluster, "balance"))
         return seen["state"] == state
 
@@ -97,8 +86,7 @@ def a_skewed_cluster(cluster):
     assert ask(cluster, "balance")["decisions"] == [] and tenant_counts(cluster, tags) == [TENANTS, 0, 0]
 
     cluster.admin("balance", "on", "--yes", expect=0)
-    decided = 'event=balance_decided .*cause=automatic moves=vnodes .*why=".*shard 1 had'
-    wait_until(lambda: write(cluster) or re.search(decided, cluster.log(witness)), "the balancer decides", seconds=120)
+    cluster.wait_logged(witness, 'event=balance_decided .*cause=automatic moves=vnodes .*why=".*shard 1 had')
     decisions = wait_state(cluster, "balanced")["decisions"]
     assert tenant_counts(cluster, tags) == [TENANTS // 3] * 3
     client = cluster.client()

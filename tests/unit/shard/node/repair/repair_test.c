@@ -299,6 +299,31 @@ Test(node_repair, a_leader_whose_disk_hangs_hands_over)
     finish();
 }
 
+/* Without any client's write, a node counts as slow for just as long as its disk is. Then it stops probing. */
+Test(node_repair, an_idle_node_probes_its_slow_disk)
+{
+    start();
+    trio_disk_hold(trio, follower, true);
+    put_many(1);
+    trio_run(trio, 3500);
+    for (int second = 0; second < 100; second++) {
+        trio_disk_hold(trio, follower, false);
+        trio_disk_hold(trio, follower, true);
+        trio_run(trio, 1000);
+        cr_assert(trio_status(trio, follower)->slow);
+    }
+    trio_disk_hold(trio, follower, false);
+    trio_run(trio, 3000);
+    cr_assert_not(trio_status(trio, follower)->slow);
+    uint64_t syncs = trio_syncs(trio);
+    trio_run(trio, 3000);
+    cr_assert_eq(trio_syncs(trio), syncs);
+    trio_kill(trio, follower);
+    trio_start(trio, follower);
+    trio_run(trio, 2000);
+    finish();
+}
+
 /* A resting group elects within the usual time, whether its leader stays dead or restarts at once. */
 Test(node_repair, the_pulse_wakes_resting_groups)
 {

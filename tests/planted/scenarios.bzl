@@ -29,6 +29,7 @@ SCENARIOS = {
     }),
     "paxos:raft/extensions_test": _rules(["raft"], {
         "SNAPSHOT_KEEPS_CONFLICT": "section_7_a_log_that_contradicts_the_snapshot_goes",
+        "INSTALL_FORGETS_ABOVE": "section_7_entries_behind_a_matching_snapshot_stay",
         "REMOVED_LEADER_STAYS": "thesis_4_2_2_a_removed_voter_leads_until_the_change_commits",
     }),
     "paxos:shared/rules_test": _rules(["paxos", "raft"], {
@@ -82,6 +83,8 @@ SCENARIOS = {
     ],
     "shard:machine/expiry/fields_test": [
         ("FIELD_EXPIRED_SEEN", "a_lock_keeps_a_field", "HGET h soon"),
+        ("FIELD_EXPIRED_COUNTED", "a_read_waits_only_for_the_fields_that_it_sees", "HLEN h"),
+        ("FIELD_CLOCK_NOT_MOVED", "a_read_waits_only_for_the_fields_that_it_sees", "HGET h soon"),
     ],
     "shard:machine/requests/ops_test": [
         ("APPEND_REFUSED", "append_and_set_range", "kind 7"),
@@ -154,6 +157,7 @@ SCENARIOS = {
     ],
     "cluster:repair_test": [
         ("REPAIR_ANYWHERE", "a_dead_host_is_not_rebuilt_on_the_others", "cluster_repair_plan"),
+        ("ZONES_UNCOUNTED", "a_dead_zone_is_not_rebuilt_in_the_others", "one zone gets a majority"),
     ],
     "cluster:nodes_test": [
         ("HEIR_TAKES_ALL", "an_heir_gets_only_the_replicas_that_fit", "is not null"),
@@ -176,6 +180,7 @@ SCENARIOS = {
     ],
     "router:transaction/commit/staging_test": [
         ("STAGE_GARBAGE_FIRST", "a_collection_takes_several_parts", "SHARD_PAGE_SPACE"),
+        ("STAGE_RELEASES_EARLY", "no_read_finds_a_part_of_a_collection", "the list lacks pages"),
     ],
     "router:transaction/run/fields_test": [
         ("FIELD_COMMIT_UNTIMED", "a_script_does_not_revive_a_field", ": *1|:1|"),

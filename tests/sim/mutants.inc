@@ -168,9 +168,9 @@
 {"STORE_LOSES_GARBAGE", "pages", 9},
 {"LISTEN_IGNORES_VERSION", "wakes", 4},
 {"FIELD_EXPIRED_SEEN", "types fields expiring", 0},
-{"FIELD_EXPIRED_COUNTED", "types fields", 13},
+{"FIELD_EXPIRED_COUNTED", "types fields", 0},
 {"FIELD_KEEPS_EXPIRY", "types", 2},
-{"FIELD_CLOCK_NOT_MOVED", "fields types expiring", 2},
+{"FIELD_CLOCK_NOT_MOVED", "fields types expiring", 0},
 {"FIELD_REMOVED_EARLY", "fields", 2},
 {"FIELD_COMMIT_UNTIMED", "types fields expiring", 0},
 {"FIELD_NOT_INDEXED", "agreement removal", 1},
@@ -179,7 +179,7 @@
 #define WHOLE "types queues serial bank model swaps walks bulk"
 {"STAGE_COMMIT_UNCHECKED", "stages " WHOLE, 0},
 {"STAGE_ENDS_PREPARED", "stages " WHOLE, 0},
-{"STAGE_RELEASES_EARLY", "bulk types queues cursors resp", 35},
+{"STAGE_RELEASES_EARLY", "bulk types queues cursors resp", 0},
 {"STAGE_LOCKS_FORGOTTEN", "agreement " WHOLE, 36},
 {"STAGE_IGNORES_SWAPS", "swaps", 0},
 {"STAGE_VNODE_SEALED", "stages", 6},
@@ -252,7 +252,7 @@
 
 /* Hosts and zones. The seeds are those of runs with --zones. */
 {"HOSTS_UNCOUNTED", "spread", 9},
-{"ZONES_UNCOUNTED", "spread", 62},
+{"ZONES_UNCOUNTED", "spread", 0},
 {"REPAIR_ANYWHERE", "spread", 0},
 {"HEIR_TAKES_ALL", "spread", 0},
 

@@ -153,3 +153,21 @@ Test(cluster_repair, a_dead_host_is_not_rebuilt_on_the_others)
     cr_assert(steps[0].node == 4 && steps[1].node == 6);
     cluster_map_fini(&map);
 }
+
+/* The same with six hosts, of which two share each zone. */
+Test(cluster_repair, a_dead_zone_is_not_rebuilt_in_the_others)
+{
+    const enum cluster_liveness liveness[NODES_MAX] = {CLUSTER_DEAD, CLUSTER_DEAD};
+    simple_map_init(&map, 6, 1, 1);
+    for (uint32_t i = 0; i < 6; i++) {
+        struct cluster_map_group *group = &map.groups[i / 3];
+        map.nodes[i].host[0] = (char)('a' + i);
+        map.nodes[i].zone[0] = (char)('a' + i / 2);
+        group->replicas[i % 3] = group->replicas[i % 3 * 2];
+        group->replicas[i % 3].used = true;
+        group->replica_count = 3;
+    }
+    cr_assert_eq(cluster_repair_plan(&map, liveness, steps, SHARDS_MAX), 0,
+                 "one zone gets a majority");
+    cluster_map_fini(&map);
+}

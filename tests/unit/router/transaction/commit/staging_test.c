@@ -1,5 +1,6 @@
 #include "router/transaction/commit/staging.h"
 
+#include "shard/machine/format/keys.h"
 #include "shard/machine/locks/stages.h"
 #include "tests/lib/test_body.h"
 #include "tests/unit/router/with_shard.h"
@@ -120,6 +121,30 @@ TEST(a_collection_takes_several_parts)
                       "LTRIM c 0 499|EXEC|",
                       "+OK|+QUEUED|+QUEUED|+QUEUED|*3|$-1|$-1|+OK|");
     with_shard_expect(0, "LPOS c 500|LREM c 0 x|LPOS l 1000|", ":499|:56|:999|");
+}
+
+/* The shard writes one part in each step. A read between two steps must wait, or find the whole list. */
+TEST(no_read_finds_a_part_of_a_collection)
+{
+    uint8_t step[256];
+    size_t size = shard_stage_step_write(0, step, sizeof(step));
+    struct wire_answer answer;
+    size_t pages_at_first_read = 0;
+    on_machine_call(fixture, "RPUSH l 1..1000:#");
+    with_shard.holds_steps = true;
+    (void)with_shard_ask(0, LONG_MULTI "COPY l c|EXEC|");
+    cr_assert(shard_stages_are_committing(fixture->machine));
+    while (shard_stages_are_committing(fixture->machine)) {
+        fixture_request_encoded(fixture, base_bytes_of(step, size));
+        fixture_apply(fixture);
+        fixture_write(fixture);
+        const struct wire_op stat = op_stat("c");
+        if (pages_at_first_read == 0 && fixture_read(fixture, &stat, 1, &answer) != TORC_BUSY)
+            pages_at_first_read = fixture_space_count(fixture, SHARD_PAGE_SPACE);
+    }
+    cr_assert_eq(pages_at_first_read, fixture_space_count(fixture, SHARD_PAGE_SPACE),
+                 "the list lacks pages");
+    with_shard_finish_stages(0);
 }
 
 static void let_time_pass(const struct wire_request *request)

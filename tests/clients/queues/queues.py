@@ -167,10 +167,14 @@ class Application:
                 deadline = time.monotonic() + SILENCE_MAX_S
         return condition()
 
+    def places(self) -> dict[str, str]:
+        """Returns where the server keeps each unfinished job."""
+        listed = subprocess.check_output([*self.program, "list"], env=self.env, text=True, timeout=600)
+        return dict(line.split(" ", 1) for line in listed.splitlines())
+
     def explain(self, lost: list[int]) -> None:
         """Tells the jobs that the server has lost from those that the application has left behind."""
-        listed = subprocess.check_output([*self.program, "list"], env=self.env, text=True, timeout=600)
-        places = dict(line.split(" ", 1) for line in listed.splitlines())
+        places = self.places()
         by_place = collections.defaultdict(list)
         for number in lost:
             by_place[places.get(str(number), "not on the server")].append(number)

@@ -19,6 +19,7 @@ NAME, JOBS = sys.argv.pop(1), 10000
 class Moving(Application):
     def __init__(self, cluster):
         self.url = source_address(cluster)
+        self.dropped = set()
         super().__init__(NAME, cluster)
 
     def start(self, word):
@@ -36,6 +37,16 @@ class Moving(Application):
             worker.terminate()
             worker.wait(120)
         self.workers = []
+
+    def note_dropped(self):
+        """A Celery worker that stops does not read the reply to its last BRPOP. Redis then lacks that job already."""
+        if NAME == "celery":
+            self.dropped = self.waiting() - set(map(int, self.places()))
+            print("  jobs that Redis lacks before the move:", sorted(self.dropped), flush=True)
+            assert len(self.dropped) <= APPLICATIONS[NAME][1], "more than one job per worker"
+
+    def waiting(self):
+        return super().waiting() - self.dropped
 
     def restart_at(self, url):
         self.url = url
@@ -60,6 +71,7 @@ def move(cluster):
         application.add(JOBS // 2 - 500, JOBS // 2)
         assert application.reaches(lambda: application.answered() == JOBS // 2), "a producer hangs"
         application.stop()
+        application.note_dropped()
         moved = len(application.waiting())
         told = finish(cluster)
         cluster.stop(SOURCE)

@@ -648,10 +648,11 @@ static void voters_judge(const Torc__Wire__Map *map, struct admin_health *health
         const Torc__Wire__Group *group = map->groups[g];
         size_t voters = 0, wanted = 0, places = 0;
         for (size_t i = 0; i < group->n_replicas; i++) {
-            voters += group->order == 0 || group->replicas[i]->voter;
+            /* A shard that has kept its majority still lists the voter of a lost node. */
+            const bool is_gone = is_lost(map, group->replicas[i]->node);
+            voters += !is_gone && (group->order == 0 || group->replicas[i]->voter);
             wanted += group->replicas[i]->fate != CLUSTER_LEAVES;
-            places += group->replicas[i]->fate != CLUSTER_LEAVES && !group->replicas[i]->voter &&
-                      is_lost(map, group->replicas[i]->node);
+            places += group->replicas[i]->fate != CLUSTER_LEAVES && is_gone;
         }
         if (voters < wanted && places > 0)
             admin_health_add(

@@ -505,6 +505,8 @@ Test(health, a_place_on_a_lost_node_is_a_missing_voter, .init = set_up)
     expect_code("group_degraded", ADMIN_NO_NODE, 0, ADMIN_DEGRADED);
     cr_assert_eq(health.count, 1);
     cr_assert_not_null(strstr(health.problems[0].text, "2 of its 3 voters since a recovery"));
+    replicas[2].voter = true; /* The shard has kept its majority, and so its members. */
+    expect_code("group_degraded", ADMIN_NO_NODE, 0, ADMIN_DEGRADED);
 }
 
 static void expect_hint(const char *command)

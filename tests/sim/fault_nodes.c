@@ -167,7 +167,7 @@ struct sim_host *fault_witness(struct sim *sim, const struct sim_host *host, str
         return NULL; /* Its peers forget it when it leaves the map. */
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
         struct sim_host *peer = &sim->hosts[i];
-        if (peer->corrupt_groups != 0)
+        if (peer->corrupt_groups != 0 || peer->log_harmed)
             continue; /* It may end at any moment, before it has told the node. */
         /* A peer without a map does not know the node. */
         if (i != host->index && peer->node != NULL && peer->identity == SIM_GENUINE &&

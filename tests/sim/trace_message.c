@@ -5,6 +5,7 @@
 #include "paxos/shared/messages.h"
 #include "tests/sim/protocol.h"
 #include "tests/sim/sim.h"
+#include "txn/message.h"
 #include "wire/bundle.h"
 
 static const struct wire_limits no_limits = {UINT32_MAX, UINT32_MAX, UINT32_MAX};
@@ -213,6 +214,20 @@ static void print_recover_reply(const struct sim *sim, const struct sim_head *he
            body->text);
 }
 
+static void print_transaction(const struct sim *sim, const struct sim_head *head,
+                              const Torc__Wire__Transaction *body, struct base_bytes payload)
+{
+    static const char *const types[] = {
+        "?",           "PREPARE", "COMMIT",    "ABORT",        "VOTE",
+        "ACKNOWLEDGE", "ASK",     "PRECOMMIT", "PRECOMMITTED", "ABORTED"};
+    static const char *const votes[] = {"", " YES", " AGAIN", " NO"};
+    _Static_assert(sizeof(types) / sizeof(*types) == TXN_SAYS_ABORTED + 1, "a name for each type");
+    begin(sim, head, body->to);
+    printf(" %s%s from group %u, attempt %llu of group %u, %zu bytes%s\n", types[body->type],
+           votes[body->vote], body->from, (unsigned long long)body->counter, body->group,
+           payload.size, body->moved != NULL ? ", a key has moved" : "");
+}
+
 void sim_trace_message(struct sim *sim, const struct sim_head *head, struct base_bytes bytes)
 {
     struct wire_envelope envelope;
@@ -228,6 +243,8 @@ void sim_trace_message(struct sim *sim, const struct sim_head *head, struct base
         print_questions(sim, head, (const Torc__Wire__Requests *)body);
     if (envelope.type == WIRE_TYPE_REPLIES)
         print_confirmations(sim, head, (const Torc__Wire__Replies *)body);
+    if (envelope.type == WIRE_TYPE_TRANSACTION)
+        print_transaction(sim, head, (const Torc__Wire__Transaction *)body, envelope.payload);
     if (envelope.type == WIRE_TYPE_RECOVER_REPLY)
         print_recover_reply(sim, head, (const Torc__Wire__RecoverReply *)body);
 }

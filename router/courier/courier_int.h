@@ -77,6 +77,7 @@ struct router_request {
     uint16_t op_count;
     struct router_group *group; /* The group that it waits for or was sent to; NULL: none yet. */
     uint64_t created_us, deadline_us, sent_at_us;
+    uint64_t no_time_us;  /* When a leader first refused it for lack of the time. 0: never. */
     uint64_t serial;      /* Orders requests with the same deadline. */
     size_t deadline_rank; /* Its place in courier->deadlines. */
     uint32_t sent_node, sent_incarnation;

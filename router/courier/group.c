@@ -459,9 +459,12 @@ static void request_lacks_time(struct router_courier *courier, struct router_req
         router_request_split(courier, request, 1 /* operation */);
         return;
     }
-    uint64_t since_us = group->lacks_time ? group->no_time_since_us : request->created_us;
+    /* The request may be old because the nodes were paused. They then need a round trip to confirm their time. */
+    if (request->no_time_us == 0)
+        request->no_time_us = courier->now_us;
+    uint64_t since_us = group->lacks_time ? group->no_time_since_us : request->no_time_us;
     bool has_waited = courier->now_us - since_us >= NO_TIME_WAIT_US ||
-                      courier->now_us >= request->created_us / 2 + request->deadline_us / 2;
+                      courier->now_us >= request->no_time_us / 2 + request->deadline_us / 2;
     if (request->in_doubt || !has_waited) {
         router_request_unlist(courier, request);
         request->reason = "a node does not know the time, and sets no expiry";

@@ -13,6 +13,7 @@ struct shard_recovery {
     struct base_pool *pool;
     struct shard_recovered *groups; /* Ascending by group. */
     size_t group_count, groups_capacity;
+    bool has_damaged_entry;
 };
 
 struct shard_recovery *shard_recovery_new(struct store_kv *kv, struct base_pool *pool,
@@ -64,8 +65,10 @@ static struct shard_recovered *find(struct shard_recovery *recovery, uint32_t gr
     return &recovery->groups[at];
 }
 
+/* The log asks this for each damaged entry, and reports no further damage that the flushed state covers. */
 uint64_t shard_recovery_flushed(struct shard_recovery *recovery, uint32_t group)
 {
+    recovery->has_damaged_entry = true;
     return shard_state_flushed_slot(recovery->kv, group);
 }
 
@@ -86,7 +89,7 @@ static struct shard_recovered *find_or_add(struct shard_recovery *recovery, uint
     memmove(&recovery->groups[at + 1], &recovery->groups[at],
             (recovery->group_count - at) * sizeof(*recovery->groups));
     recovery->group_count++;
-    uint64_t flushed = shard_recovery_flushed(recovery, group);
+    uint64_t flushed = shard_state_flushed_slot(recovery->kv, group);
     recovery->groups[at] = (struct shard_recovered){
         .group = group, .replica = replica, .flushed = flushed, .compacted = flushed};
     return &recovery->groups[at];
@@ -218,9 +221,14 @@ void shard_recovery_damaged(struct shard_recovery *recovery, uint32_t group, uin
 void shard_recovery_loadable(struct shard_recovery *recovery, uint32_t group, uint64_t first_slot)
 {
     size_t at = position(recovery, group);
-    if (at < recovery->group_count && recovery->groups[at].group == group && first_slot > 0 &&
-        first_slot - 1 < recovery->groups[at].compacted)
-        recovery->groups[at].compacted = first_slot - 1;
+    if (at == recovery->group_count || recovery->groups[at].group != group)
+        return;
+    struct shard_recovered *found = &recovery->groups[at];
+    if (first_slot > 0 && first_slot - 1 < found->compacted)
+        found->compacted = first_slot - 1;
+    /* A damaged entry may be a barrier, or have replaced one. A wrong list would contradict sound replicas. */
+    if (recovery->has_damaged_entry)
+        found->barriers = (struct consensus_barriers){.after = found->flushed};
 }
 
 size_t shard_recovery_count(const struct shard_recovery *recovery)

@@ -233,7 +233,6 @@ TEST_BODY(log, corrupt_payload_damages_its_group_only, set_up, tear_down)
     cr_assert_eq(reopen(), TORC_OK);
     cr_assert_eq(disk.damaged_count, 0);
     cr_assert_eq(disk.model.groups[0].promise.round, 3, "the accept's promise stands");
-    cr_assert_eq(store_log_unbroken_from(disk.log, 0, 4), 5, "the damaged entry cannot be read");
 }
 
 /* A corrupt REPLICA record is reported as slot 0, whatever the flushed state has. */

@@ -290,3 +290,24 @@ Test(recovery, each_group_has_its_own_readable_entries)
     cr_assert_eq(shard_recovery_at(bench.recovery, 1)->compacted, 3);
     end(&bench);
 }
+
+/* The barriers up to the flushed slot are known, unless the log has asked about a damaged entry. */
+Test(recovery, a_damaged_entry_voids_the_list_of_barriers)
+{
+    for (int is_damaged = 0; is_damaged <= 1; is_damaged++) {
+        struct bench bench;
+        begin(&bench, 1 << 16);
+        flushed(&bench, 1, 2);
+        shard_recovery_record(bench.recovery, &(struct store_record){.kind = STORE_RECORD_ENTRY,
+                                                                     .tag = CONSENSUS_BARRIER,
+                                                                     .group = 1,
+                                                                     .replica = REPLICA + 1,
+                                                                     .slot = 1});
+        if (is_damaged)
+            cr_assert_eq(shard_recovery_flushed(bench.recovery, 1), 2);
+        shard_recovery_loadable(bench.recovery, 1, 1);
+        cr_assert_eq(only(&bench)->barriers.count, is_damaged ? 0 : 1);
+        cr_assert_eq(only(&bench)->barriers.after, is_damaged ? 2 : 0);
+        end(&bench);
+    }
+}

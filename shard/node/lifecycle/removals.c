@@ -119,6 +119,20 @@ static bool may_remove(const struct node_core *node, const struct node_removal *
     return is_removed(&node->map, node->config.id, removal->rows.group, removal->replica);
 }
 
+/* Whether the placement group's replica here has not decided the removal. The node then has its map from a peer. Usually
+ * the replica only lags by a moment. But if that group's replicas contradict each other, the map may be the other side's,
+ * and must not delete this side's data. A replica that cannot catch up has no say. */
+static bool awaits_placement(const struct node_core *node, const struct node_replica *replica)
+{
+    const struct node_replica *own = node_find_replica(node, CLUSTER_PLACEMENT_GROUP);
+    if (own == NULL || own->state != NODE_REPLICA_RUNNING || own->trouble_stays ||
+        own->is_stopped || shard_group_stall(own->consensus) == TORC_FULL ||
+        is_removed(&node->map, node->config.id, own->group, own->replica))
+        return false;
+    return !is_removed(shard_placement_map(own->placement), node->config.id, replica->group,
+                       replica->replica);
+}
+
 static void drop_log(struct node_core *node, struct node_removal *removal)
 {
     const struct store_record record = {
@@ -164,6 +178,10 @@ static void follow_map(struct node_lifecycle *lifecycle)
             continue;
         if (replica->group == CLUSTER_PLACEMENT_GROUP && !node_map_is_flushed(node)) {
             removals->map_version = 0; /* A crash would leave the node without a map: look again. */
+            continue;
+        }
+        if (!node_holds(node) && awaits_placement(node, replica)) {
+            removals->map_version = 0;
             continue;
         }
         node_add_removal(lifecycle, replica->group, replica->replica);

@@ -167,3 +167,32 @@ Test(greeting, a_contradicted_replica_keeps_its_data)
         contradict((bits & 1) != 0 ? CLUSTER_CONSENSUS_RAFT : CLUSTER_CONSENSUS_PAXOS,
                    (bits & 2) != 0 ? 60 : 0, (bits & 4) != 0, (bits & 8) != 0);
 }
+
+/* The other side has removed a shard. Its map has the higher version, but deletes nothing on this side. */
+Test(greeting, a_contradicted_map_deletes_no_replica)
+{
+    struct trio *trio = trio_recover_new(CLUSTER_CONSENSUS_PAXOS, 0 /* lease_ms */);
+    struct consensus_info info;
+    trio_add_group(trio, SHARD + 1);
+    trio_run(trio, 2000);
+    trio_kill(trio, THIRD);
+    trio_disk_save(trio, OLD);
+    write_some(trio, 1);
+    trio_add_group(trio, SHARD + 2);
+    trio_run(trio, 2000);
+    trio_isolate(trio, INTACT, true);
+    restart(trio, INTACT);
+    trio_run(trio, 1000);
+    roll_back(trio);
+    trio_start(trio, THIRD);
+    write_some(trio, 1);
+    trio_remove_group(trio, SHARD + 1);
+    for (uint32_t group = SHARD + 2; group <= SHARD + 3; group++)
+        trio_add_group(trio, group);
+    trio_run(trio, 10000);
+    trio_isolate(trio, INTACT, false);
+    trio_run(trio, 5000);
+    cr_assert_null(cluster_map_find_group(shard_node_map(trio_node(trio, INTACT)), SHARD + 1));
+    cr_assert(shard_node_replica_info(trio_node(trio, INTACT), SHARD + 1, &info));
+    trio_free(trio);
+}

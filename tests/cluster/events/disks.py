@@ -36,8 +36,12 @@ def put(cluster, key, value):
         except redis.ResponseError:
             return False
 
+    def applied_slots():
+        """A status has no shards if no node has answered in time."""
+        return {one["applied"] for shard in cluster.status()["groups"][1:2] for one in shard["replicas"]}
+
     wait_until(is_done, f"{key} is written")
-    wait_until(lambda: len({one["applied"] for one in cluster.status()["groups"][1]["replicas"]}) == 1, "all have it")
+    wait_until(lambda: len(applied_slots()) == 1, "all have it")
 
 
 def flush(cluster):

@@ -210,7 +210,6 @@ void replica_info(const struct consensus *machine, struct consensus_info *ret_in
         .generation = replica->followed,
         .leader = replica->leader,
         .leader_node = replica->leader == 0 ? 0 : replica->followed.node,
-        .contradicted_by = replica->contradicting == 0 ? 0 : replica_contradicted_by(replica),
         .decided = replica->decided,
         .applied = replica->applied,
         .barrier = replica->barrier,
@@ -228,6 +227,8 @@ void replica_info(const struct consensus *machine, struct consensus_info *ret_in
         ret_info->role = CONSENSUS_CANDIDATE;
         ret_info->leader = ret_info->leader_node = 0;
     }
+    if (replica->contradicting != 0)
+        ret_info->contradicted_by = replica_contradicted_by(replica);
 }
 
 uint32_t replica_progress(const struct consensus *machine, struct consensus_progress *ret_progress)

@@ -26,6 +26,17 @@ static inline bool is_recent(const struct shard_clocks *clocks,
            sample->heard_ms + SHARD_CLOCK_AGE_MAX_MS >= now_ms;
 }
 
+static inline bool is_checked(const struct shard_clocks *clocks)
+{
+    return clocks->peer_count > 0 && clocks->machine_count > 1 && !clocks->has_no_pulses;
+}
+
+/* Returns the latest time that this node may put into a stamp. */
+static inline uint64_t clock_peers_limit_ms(const struct shard_clocks *clocks)
+{
+    return is_checked(clocks) ? clocks->confirmed_ms + SHARD_CLOCK_ERROR_MS : UINT64_MAX;
+}
+
 /* Returns NULL if the node is not in the cluster map. */
 struct shard_clock_peer *clock_peers_find(struct shard_clocks *clocks, uint32_t node);
 /* Notices a step of the monotonic clock. Call it before anything is stored at `now_ms`. */
@@ -37,8 +48,6 @@ void clock_peers_confirm(struct shard_clocks *clocks, const struct shard_clock_p
 void clock_peers_compare(struct shard_clocks *clocks, struct shard_clock_peer *peer,
                          const struct shard_clock_pulse *pulse, bool is_outvoted, uint64_t now_ms);
 
-/* Returns the latest time that this node may put into a stamp. */
-uint64_t clock_peers_limit_ms(const struct shard_clocks *clocks);
 /* Whether the time includes a step of the monotonic clock that no peer has confirmed. */
 bool clock_peers_doubt_step(const struct shard_clocks *clocks, uint64_t now_ms);
 /* Whether a peer's time is far ahead, and no third machine says which is right. */

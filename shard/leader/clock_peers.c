@@ -15,11 +15,6 @@ enum {
     STEADY_MS = 300,   /* For so long a peer's lead must stay the same before the node adopts it. */
 };
 
-static bool is_checked(const struct shard_clocks *clocks)
-{
-    return clocks->peer_count > 0 && clocks->machine_count > 1 && !clocks->has_no_pulses;
-}
-
 static bool is_near(int64_t a_ms, int64_t b_ms, int64_t most_ms)
 {
     return a_ms - b_ms <= most_ms && b_ms - a_ms <= most_ms;
@@ -100,11 +95,6 @@ void clock_peers_confirm(struct shard_clocks *clocks, const struct shard_clock_p
         clocks->confirmed_ms = own_ms;
     if (clocks->stepped_ms > own_ms - clocks->confirmed_ms)
         clocks->stepped_ms = own_ms - clocks->confirmed_ms;
-}
-
-uint64_t clock_peers_limit_ms(const struct shard_clocks *clocks)
-{
-    return is_checked(clocks) ? clocks->confirmed_ms + SHARD_CLOCK_ERROR_MS : UINT64_MAX;
 }
 
 /* ---- This node is ahead ---- */

@@ -31,8 +31,9 @@ uint64_t service_peek_stamp(const struct shard_service *service, const struct sh
 /* While the nodes' time is a guess, the group's clock may be the one that is right. */
 static uint64_t ahead_ms_of(uint64_t stamp, const struct shard_clocks *clocks, uint64_t now_ms)
 {
-    uint64_t stamp_ms = base_hlc_to_ms(stamp), time_ms = shard_clocks_time_ms(clocks, now_ms);
-    return time_ms != 0 && stamp_ms > time_ms + SHARD_CLOCK_ERROR_MS ? stamp_ms - time_ms : 0;
+    uint64_t stamp_ms = base_hlc_to_ms(stamp), time_ms = shard_clocks_stamp_ms(clocks, now_ms);
+    bool is_ahead = stamp_ms > time_ms + SHARD_CLOCK_ERROR_MS;
+    return is_ahead && shard_clocks_time_ms(clocks, now_ms) != 0 ? stamp_ms - time_ms : 0;
 }
 
 uint64_t service_next_stamp(struct shard_service *service, const struct shard_clocks *clocks,

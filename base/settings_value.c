@@ -288,7 +288,7 @@ const char *settings_list_add(const struct base_settings_item *item,
 {
     char *copy = text_copy(text, size);
     const char *problem = item->check == NULL ? NULL : item->check(copy);
-    if (problem == NULL && (size == 0 || memchr(copy, ',', size) != NULL))
+    if (problem == NULL && (strspn(copy, " ") == size || memchr(copy, ',', size) != NULL))
         problem = "a text that is not empty and has no comma";
     if (problem != NULL) {
         text_free(copy);

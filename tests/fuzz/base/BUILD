@@ -14,7 +14,7 @@ torc_fuzz_test(
 torc_planted_bugs_test(
     name = "settings_bugs_test",
     bugs = {
-        "comma": "s/size == 0 || memchr(copy, .,., size) != NULL/size == 0/",
+        "comma": "s/ || memchr(copy, .,., size) != NULL//",
         "reset": "s/ \\*list = (struct base_settings_list){NULL, 0};//",
     },
     core = "//base:settings_value.c",

@@ -1,5 +1,5 @@
 # torc builds without a network: the repositories that Bazel's default workspace would download are
-# small local folders under build/, and every library is Debian's (see base/BUILD and friends).
+# small local folders under tools/build/, and every library is Debian's (see lib/base/BUILD and friends).
 workspace(name = "torc")
 
 load("//:deps.bzl", "torc_deps")

@@ -1,4 +1,4 @@
-"""External repositories, all of them local folders (build/README.md says why)."""
+"""External repositories, all of them local folders (tools/build/README.md says why)."""
 
 # Debian's shared liblzf leaves its hash table uninitialised, so its output may depend on what was on
 # the stack before. A core must be deterministic. So torc compiles the sources from Debian's package.
@@ -16,18 +16,18 @@ def _liblzf():
     native.new_local_repository(name = "liblzf", path = "/usr/src/liblzf", build_file_content = _LIBLZF_BUILD)
 
 def torc_deps():
-    native.local_repository(name = "rules_cc", path = "build/rules_cc")
-    native.local_repository(name = "rules_java", path = "build/rules_java")
-    native.local_repository(name = "remote_coverage_tools", path = "build/remote_coverage_tools")
+    native.local_repository(name = "rules_cc", path = "tools/build/rules_cc")
+    native.local_repository(name = "rules_java", path = "tools/build/rules_java")
+    native.local_repository(name = "remote_coverage_tools", path = "tools/build/remote_coverage_tools")
     _liblzf()
 
 def _folder_impl(ctx):
-    folder = ctx.path(Label("//:deps.bzl")).dirname.get_child("build").get_child(ctx.name)
+    folder = ctx.path(Label("//:deps.bzl")).dirname.get_child("tools").get_child("build").get_child(ctx.name)
     for entry in folder.readdir():
         if entry.basename != "WORKSPACE":
             ctx.symlink(entry, entry.basename)
 
-# A folder of build/. local_repository would look for it in the workspace that uses torc.
+# A folder of tools/build/. local_repository would look for it in the workspace that uses torc.
 _folder = repository_rule(implementation = _folder_impl, local = True)
 
 def libtorc_deps():

@@ -5,19 +5,19 @@ cc_binary(
     name = "torc-admin",
     visibility = ["//visibility:public"],
     deps = [
-        "//admin_main",
-        "//base:commit",
+        "//admin/main",
+        "//lib/base:commit",
     ],
 )
 
 cc_binary(
     name = "torc-setup",
-    srcs = ["//admin/setup:main.c"],
+    srcs = ["//admin/install/setup:main.c"],
     visibility = ["//visibility:public"],
     deps = [
         "//admin/cli",
-        "//admin/setup",
-        "//base:commit",
-        "//base:program",
+        "//admin/install/setup",
+        "//lib/base:commit",
+        "//lib/base:program",
     ],
 )

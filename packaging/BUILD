@@ -7,3 +7,11 @@ filegroup(
     srcs = glob(["**"]),
     visibility = ["//tests:__subpackages__"],
 )
+
+exports_files(
+    [
+        "alerts.yml",
+        "dashboard.json",
+    ],
+    visibility = ["//tests/cluster:__subpackages__"],
+)

@@ -18,7 +18,7 @@ architecture=$(dpkg --print-architecture)
 lib=usr/lib/$(gcc -print-multiarch)
 
 # Many commits have the same TORC_VERSION. The commit's time makes apt see the later one as an upgrade.
-version=$(sed -n 's/^#define TORC_VERSION "\(.*\)"$/\1/p' "$root/base/version.h")
+version=$(sed -n 's/^#define TORC_VERSION "\(.*\)"$/\1/p' "$root/lib/base/version.h")
 if [[ -e $root/.git ]]; then
     : "${SOURCE_DATE_EPOCH:=$(git -C "$root" log -1 --format=%ct)}"
     version+=+git$(TZ=UTC git -C "$root" log -1 --abbrev=8 --date=format-local:%Y%m%d%H%M%S --format=%cd.%h)
@@ -88,7 +88,7 @@ write_documents() {
         echo "torc has no licence yet. This package grants none."
         echo "torc contains code of other projects. Their notices follow; not each applies to each package."
         printf '\n==== uPlot ====\n\n'
-        cat "$root/admin/console/page/uplot/LICENSE"
+        cat "$root/admin/services/console/page/uplot/LICENSE"
         for other in "${contained[@]}"; do
             printf '\n==== %s ====\n\n' "$other"
             cat "/usr/share/doc/$other/copyright" 2>/dev/null || echo "See the Debian package $other."

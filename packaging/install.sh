@@ -19,7 +19,7 @@ install -D -m 755 -t "$prefix/bin" \
     "$built/shard/driver/torc-shard" "$built/router/driver/torc-router" "$built"/admin/torc-{admin,setup}
 "$root/packaging/from_help.py" "$prefix"
 install -D -m 644 -t "$prefix/share/torc" \
-    "$root"/packaging/{{node,router}.yaml,{recorder,standby}.env} "$root"/monitor/{alerts.yml,dashboard.json}
+    "$root"/packaging/{{node,router}.yaml,{recorder,standby}.env,alerts.yml,dashboard.json}
 install -D -m 644 -t "$prefix/share/torc/kubernetes" "$root"/packaging/kubernetes/*.yaml
 install -D -m 644 -t "$prefix/lib/cmake/torc" "$root/packaging/torc-config.cmake"
 

@@ -7,8 +7,11 @@ package_group(
     name = "users",
     packages = [
         "//benchmarks/...",
-        "//cluster/...",
+        "//ring/cluster/...",
         "//shard/...",
+        "-//shard/move/...",
+        "-//shard/store/...",
+        "-//shard/txn/...",
         "//tests/...",
     ],
 )
@@ -39,11 +42,11 @@ exports_files(
     visibility = ["//tests/unit/paxos:__pkg__"],
 )
 
-# tests/models checks that the functions named in docs/models/README.md are in these files.
+# tests/sim/models checks that the functions named in docs/models/README.md are in these files.
 filegroup(
     name = "sources",
     srcs = SOURCES,
-    visibility = ["//tests/models:__pkg__"],
+    visibility = ["//tests/sim/models:__pkg__"],
 )
 
 # One replica of one replicated log, behind consensus.h. Pure: no I/O.
@@ -53,7 +56,7 @@ cc_library(
     hdrs = HEADERS,
     copts = TORC_CORE_COPTS,
     visibility = [":users"],
-    deps = ["//base"],
+    deps = ["//lib/base"],
 )
 
 # Only the types of the interface, for code that works with either library or needs neither.
@@ -64,10 +67,10 @@ cc_library(
         "members.h",
     ],
     visibility = [
-        "//cluster:__pkg__",
+        "//ring/cluster:__pkg__",
         "//tests:__subpackages__",
     ],
-    deps = ["//base"],
+    deps = ["//lib/base"],
 )
 
 # The same library with a switch for each rule of the protocol. A switch breaks its rule, so that tests can
@@ -81,7 +84,7 @@ cc_library(
     defines = ["TORC_MUTANTS"],
     # The linker can wrap only functions that it links itself.
     linkstatic = True,
-    visibility = ["//tests/planted:__pkg__"],
-    deps = ["//base"],
+    visibility = ["//tests/sim/planted:__pkg__"],
+    deps = ["//lib/base"],
     alwayslink = True,
 )

@@ -1,6 +1,6 @@
 #include "paxos/consensus.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 
 static bool members_valid(const struct consensus_config *config)
 {

@@ -43,12 +43,12 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/alloc.h"
-#include "base/deadline.h"
-#include "base/buffer.h"
-#include "base/counters.h"
-#include "base/generation.h"
-#include "base/status.h"
+#include "lib/base/alloc.h"
+#include "lib/base/deadline.h"
+#include "lib/base/buffer.h"
+#include "lib/base/counters.h"
+#include "lib/base/generation.h"
+#include "lib/base/status.h"
 #include "paxos/members.h"
 
 struct consensus; /* Opaque. */
@@ -232,7 +232,7 @@ enum consensus_event_type {
      * ones plus u.stretch_ms. Leases keep their length. */
     CONSENSUS_STRETCH,
     /* A node is alive now, but messages to and from it are queued for up to u.delayed.ms. Timeouts for its
-     * replicas do not count that time (base/delay.h). Leases and reads still need real answers. */
+     * replicas do not count that time (lib/base/delay.h). Leases and reads still need real answers. */
     CONSENSUS_DELAYED,
 };
 

@@ -3,7 +3,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "paxos/consensus.h"
 
 struct text {

@@ -9,8 +9,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/bytes.h"
-#include "base/status.h"
+#include "lib/base/bytes.h"
+#include "lib/base/status.h"
 
 enum { CONSENSUS_MEMBERS_MAX = 9, CONSENSUS_MEMBERS_SIZE_MAX = 10 + 13 * CONSENSUS_MEMBERS_MAX };
 

@@ -3,7 +3,7 @@
  *
  * In the product, PAXOS_MUTANT(name) is the constant false. In test builds that define TORC_MUTANTS,
  * the rule that paxos_mutant names is broken, and the tests must notice. A bug that needs more than a
- * condition is in tests/planted/paxos.c.
+ * condition is in tests/sim/planted/paxos.c.
  */
 #ifndef TORC_PAXOS_MUTANT_H
 #define TORC_PAXOS_MUTANT_H

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "paxos/multipaxos/paxos.h"
 #include "paxos/raft/raft.h"
 

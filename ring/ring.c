@@ -1,6 +1,6 @@
 #include "ring/ring.h"
 
-#include "base/mutant.h"
+#include "lib/base/mutant.h"
 
 static size_t ring_size(uint32_t vnode_count)
 {

@@ -12,8 +12,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/alloc.h"
-#include "base/status.h"
+#include "lib/base/alloc.h"
+#include "lib/base/status.h"
 #include "ring/token.h"
 
 /* One row of the cluster map's ring. */

@@ -1,7 +1,7 @@
 #include "ring/token.h"
 
-#include "base/hash.h"
-#include "base/key.h"
+#include "lib/base/hash.h"
+#include "lib/base/key.h"
 
 struct base_bytes ring_tag(struct base_bytes key)
 {

@@ -8,15 +8,15 @@
  *   all other bits        from the XXH3-64 of the whole key
  *
  * So keys with the same tag share a vnode, and still have different tokens. Only the name of a key
- * counts (base/key.h): it has the same token in all databases, so a swap of databases moves no row.
+ * counts (lib/base/key.h): it has the same token in all databases, so a swap of databases moves no row.
  */
 #ifndef TORC_RING_TOKEN_H
 #define TORC_RING_TOKEN_H
 
 #include <stdint.h>
 
-#include "base/assert.h"
-#include "base/bytes.h"
+#include "lib/base/assert.h"
+#include "lib/base/bytes.h"
 
 enum {
     RING_VNODE_BITS_MAX = 16,

@@ -1,6 +1,6 @@
 #include "ring/usage.h"
 
-/* A SET takes three nodes about six times the instructions that a GET takes one (tests/instructions/figures.txt).
+/* A SET takes three nodes about six times the instructions that a GET takes one (tests/cost/instructions/figures.txt).
  * The weights of bytes are rough: they only have to keep large values from counting like small ones. A written
  * byte weighs more, since it also goes through the log and through compactions. */
 enum {

@@ -39,9 +39,9 @@ cc_library(
         "//router/dispatch:__pkg__",
     ],
     deps = [
-        "//base",
+        "//lib/base",
+        "//lib/wire:envelope",
         "//router/courier",
-        "//wire:envelope",
     ],
 )
 

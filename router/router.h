@@ -29,11 +29,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/alloc.h"
-#include "base/bytes.h"
+#include "lib/base/alloc.h"
+#include "lib/base/bytes.h"
 #include "router/courier/courier.h"
 #include "router/settings/list.h"
-#include "wire/envelope.h"
+#include "lib/wire/envelope.h"
 
 struct router; /* Opaque. */
 struct monitor_page;

@@ -86,7 +86,7 @@ static inline struct torc_bytes torc_text(const char *text)
 
 /* The numbers never change; later versions may add some. This library does not return those without
  * a comment. */
-#ifndef TORC_BASE_STATUS_H
+#ifndef TORC_LIB_BASE_STATUS_H
 enum torc_status {
     TORC_OK = 0,
     TORC_MALFORMED = 1, /* The library does not understand a node, or the node the library. */

@@ -4,11 +4,11 @@ load("@rules_cc//cc:defs.bzl", "cc_binary", "cc_test")
 
 # Each of these needs seconds of a processor, and up to minutes with the sanitizers. They get the tag `slow`.
 SLOW = [
-    "tests/lockstep:costs_test",
-    "tests/lockstep:faults_test",
-    "tests/traffic:traffic_test",
-    "tests/unit/history:check_test",
-    "tests/unit/move:mover_speed_test",
+    "tests/sim/lockstep:costs_test",
+    "tests/sim/lockstep:faults_test",
+    "tests/cost/traffic:traffic_test",
+    "tests/unit/tests/lib/history:check_test",
+    "tests/unit/shard/move:mover_speed_test",
     "tests/unit/router:transaction/run/pages_ahead_test",
     "tests/unit/router:transaction/run/slices_test",
     "tests/unit/shard:leader/journal_test",
@@ -29,18 +29,18 @@ SLOW = [
     "tests/unit/shard:node/repair/repair_test",
     "tests/unit/shard:node/walks_test",
     "tests/unit/shard:renewal_planted_test",
-    "tests/unit/store/driver:dead_rows_test",
-    "tests/unit/store/driver:rot_test",
-    "tests/unit/txn:protocol_test",
-    "tests/unit/values:values_test",
+    "tests/unit/shard/store/driver:dead_rows_test",
+    "tests/unit/shard/store/driver:rot_test",
+    "tests/unit/shard/txn:protocol_test",
+    "tests/unit/shard/values:values_test",
 ]
 
 # The tests of tools get that tag too. Their readers of files have fuzz targets, which always run with the sanitizers.
-TOOLS = ["admin", "benchmarks", "devcluster"]
+TOOLS = ["admin", "benchmarks"]
 
 # The sanitizer's search for leaks takes longer than most tests. The cores take all memory from an allocator, and that
 # of their tests finds leaks itself (tests/lib/counting.h). So only suites with these words in their names get the search.
-USERS_OF_MALLOC = ["admin", "base", "devcluster", "driver", "http", "libtorc", "net", "tls"]
+USERS_OF_MALLOC = ["admin", "base", "driver", "http", "libtorc", "net", "tls"]
 
 def torc_unit_test(name, srcs = None, deps = [], size = "small", tags = [], data = [], args = []):
     """A Criterion suite: tests/unit/MODULE/X_test.c tests MODULE/X.c."""
@@ -55,8 +55,8 @@ def torc_unit_test(name, srcs = None, deps = [], size = "small", tags = [], data
         env = {} if uses_malloc else {"ASAN_OPTIONS": "detect_leaks=0"},
         size = size,
         tags = ["unit"] + tags + (["slow"] if is_slow else []),
-        visibility = ["//tests/planted:__pkg__"],
-        deps = deps + ["//base", "//base:criterion", "//tests/lib:no_certificates", "//tests/lib:test_body"],
+        visibility = ["//tests/sim/planted:__pkg__"],
+        deps = deps + ["//lib/base", "//lib/base:criterion", "//tests/lib:no_certificates", "//tests/lib:test_body"],
     )
 
 def torc_program_test(name, srcs = None, deps = [], size = "medium", tags = [], data = [], args = [], visibility = None):
@@ -69,7 +69,7 @@ def torc_program_test(name, srcs = None, deps = [], size = "medium", tags = [], 
         data = data,
         size = size,
         tags = tags,
-        deps = deps + ["//base"],
+        deps = deps + ["//lib/base"],
     )
 
 def torc_fuzz_test(name, srcs = None, corpus = [], deps = []):
@@ -82,17 +82,17 @@ def torc_fuzz_test(name, srcs = None, corpus = [], deps = []):
         data = corpus,
         size = "small",
         tags = ["fuzz_replay"],
-        deps = deps + ["//base", "//tests/fuzz:replay_main"],
+        deps = deps + ["//lib/base", "//tests/fuzz:replay_main"],
     )
     cc_binary(
         name = name + "er",
         srcs = srcs or [name + ".c"],
         tags = ["manual"],
         testonly = True,
-        deps = deps + ["//base"],
+        deps = deps + ["//lib/base"],
     )
 
-def torc_purity_test(name, core, parts = [], allowed = "//tests/purity:allowed.txt"):
+def torc_purity_test(name, core, parts = [], allowed = "//tests/rules/purity:allowed.txt"):
     """The archives of a pure core and its `parts` refer only to the symbols listed in `allowed` and have no variables."""
     native.filegroup(
         name = name + "_archive",
@@ -102,7 +102,7 @@ def torc_purity_test(name, core, parts = [], allowed = "//tests/purity:allowed.t
     )
     native.sh_test(
         name = name,
-        srcs = ["//tests/purity:check.sh"],
+        srcs = ["//tests/rules/purity:check.sh"],
         args = ["$(location %s)" % allowed, "$(locations :%s_archive)" % name],
         data = [":%s_archive" % name, allowed],
         size = "small",
@@ -128,7 +128,7 @@ def torc_planted_bugs_test(name, fuzz, core, bugs, corpus, deps):
             testonly = True,
             srcs = [fuzz + ".c", binary + "_core.c"],
             tags = ["manual"],  # Built only for the test, and so only in its configuration.
-            deps = deps + ["//base", "//tests/fuzz:replay_main"],
+            deps = deps + ["//lib/base", "//tests/fuzz:replay_main"],
         )
         binaries.append(binary)
     native.sh_test(

@@ -1,4 +1,4 @@
-"""The test build in which bugs can be switched on (base/mutant.h): the same targets, compiled again
+"""The test build in which bugs can be switched on (lib/base/mutant.h): the same targets, compiled again
 with TORC_MUTANTS defined."""
 
 def _with_mutants(settings, _attr):

@@ -6,18 +6,18 @@ The rule reads only the texts of the tests. It cannot tell whether a wait is rea
 import re
 from collections.abc import Iterator
 
-EXCEPTIONS = "tests/cluster/events/uncaused.txt"
-WITHOUT_PROCESSES = "tests/cluster/monitor/rules.py"  # It gives Prometheus made-up numbers.
+EXCEPTIONS = "tests/cluster/inspect/events/uncaused.txt"
+WITHOUT_PROCESSES = "tests/cluster/inspect/monitor/rules.py"  # It gives Prometheus made-up numbers.
 # A line that only mentions a name: a comment, or a check that something has not happened.
 MENTION = re.compile(r"\s*(#|/?\*|//)|.*(![a-z_]+\(|\bnot in\b|\bassert not\b)")
 
 # The list, the pattern of a name in it, the kind, the pattern of a wait for NAME, and an example of one.
-PROBLEMS = ("admin/status/problems.def", r"^PROBLEM\(\w+, (\w+)")
+PROBLEMS = ("admin/inspect/status/problems.def", r"^PROBLEM\(\w+, (\w+)")
 KINDS = [
-    ("base/events.def", r"^EVENT\((\w+)", "event", r"\bevent=NAME\b", '"event=NAME"'),
+    ("lib/base/events.def", r"^EVENT\((\w+)", "event", r"\bevent=NAME\b", '"event=NAME"'),
     (*PROBLEMS, "problem", r'_problem\([^()]*"NAME"(?![^()]*false\))', 'wait_problem("NAME")'),
     (*PROBLEMS, "end", r'_problem_ends\([^()]*"NAME"|_problem\("NAME"[^()]*false\)', 'wait_problem_ends("NAME")'),
-    ("monitor/alerts.yml", r"- alert: (\w+)", "alert", r'\("NAME", ', 'wait_for(("NAME", instance))'),
+    ("packaging/alerts.yml", r"- alert: (\w+)", "alert", r'\("NAME", ', 'wait_for(("NAME", instance))'),
 ]
 
 

@@ -31,17 +31,17 @@ micro | layout)
     exit
     ;;
 instructions)
-    bazel_build "//tests/instructions"
+    bazel_build "//tests/cost/instructions"
     exit
     ;;
 torc) ;; # No other peer.
-cuts) bazel_build "//benchmarks/cuts:series //tests/traffic:cuts" ;;
+cuts) bazel_build "//benchmarks/cuts:series //tests/cost/traffic:cuts" ;;
 capacity)
     for part in "${@:3}"; do
         case $part in
         redis) install_peers redis-server ;;
         etcd) install_peers etcd-server etcd-client ;;
-        traffic) bazel_build "//tests/traffic" ;;
+        traffic) bazel_build "//tests/cost/traffic" ;;
         esac
     done
     ;;
@@ -53,4 +53,4 @@ redis) install_packages redis-server ;;
         go build -o "$dir/etcd-load" benchmarks/etcd_load/main.go || fail "etcd-load was not built; the errors of the Go compiler are above"
     ;;
 esac
-bazel_build "//benchmarks/load:all //admin:all //shard/driver:all //router/driver:all //tests/cluster/slow_reads:libslow_reads.so"
+bazel_build "//benchmarks/load:all //admin:all //shard/driver:all //router/driver:all //tests/cluster/shard/slow_reads:libslow_reads.so"

@@ -2,7 +2,7 @@
 """House rules that a compiler does not check. Run by ./dev test; alone: tools/check.py [RULE...]
 
 A rule is a function from the tree (a dict of path to text) to its findings, "path:line: what".
-tools/allowed.txt holds the exceptions, each with its reason. tests/tools/check_test.py shows each
+tools/allowed.txt holds the exceptions, each with its reason. tests/rules/tools/check_test.py shows each
 rule a sample that it must refuse.
 """
 
@@ -26,7 +26,7 @@ Tree = dict[str, str]  # Path: text.
 MODULE_TESTS_EXEMPT = ("tests/", "benchmarks/")
 LINES_MAX = 1000
 NODE_CORE = "shard/node/core/"
-NOT_BROWSER_SCRIPTS = ("tests/clients/", "admin/console/page/uplot/")
+NOT_BROWSER_SCRIPTS = ("tests/compat/clients/", "admin/services/console/page/uplot/")
 ESLINT_CONFIG = os.path.join(os.path.dirname(os.path.abspath(__file__)), "eslint.json")
 
 # Banned functions and their replacements. Calls through a pointer in a struct (device->time) are allowed.
@@ -181,7 +181,7 @@ def rule_cycles(tree: Tree) -> Iterator[str]:
 
 
 def rule_events(tree: Tree) -> Iterator[str]:
-    """The product logs the events of base/events.def, at their levels, and no others."""
+    """The product logs the events of lib/base/events.def, at their levels, and no others."""
     sources = {path: text for path, text in tree.items() if is_c(path) and not path.startswith("tests/")}
     return events.findings(tree.get(events.LIST, ""), sources)
 
@@ -296,7 +296,7 @@ def rule_references(tree: Tree) -> Iterator[str]:
     # Where, in which page, under which heading: docs/understand/time.md, "Expiry"
     page = re.compile(r'(?<![\w./$:{}-])(docs/[\w/-]*\w(?:\.\w+)?)(?:, +"([^"]+)")?')
     for path, text in tree.items():
-        if path.startswith("tests/tools/"):
+        if path.startswith("tests/rules/tools/"):
             continue
         prose = prose_of(path, text)
         for start, reference in missing_documents(tree, prose):
@@ -380,7 +380,7 @@ def rule_openings(tree: Tree) -> Iterator[str]:
     ]
     in_scripts = [re.compile(rf'^(?:[^"\'#\n]*\s)?#+ *(?:{OPENINGS})\b|^\s*r?"""(?:{OPENINGS})\b', flags=re.M)]
     for path, text in tree.items():
-        if not (is_source(path) or path.endswith((".inc", "BUILD"))) or path.startswith("tests/tools/"):
+        if not (is_source(path) or path.endswith((".inc", "BUILD"))) or path.startswith("tests/rules/tools/"):
             continue
         for pattern in in_c if path.endswith((".c", ".h", ".inc", ".proto")) else in_scripts:
             for match in pattern.finditer(text):
@@ -391,7 +391,7 @@ def rule_openings(tree: Tree) -> Iterator[str]:
 def run_tool(command: list[str], inputs: Iterable[str]) -> list[str]:
     """Returns the lines that a tool prints when it fails. A tool that is not installed is a failure too."""
     if shutil.which(command[0]) is None:
-        return [f"build/packages.txt:1: {command[0]} is not installed; ./dev deps installs it"]
+        return [f"tools/build/packages.txt:1: {command[0]} is not installed; ./dev deps installs it"]
     # A Node.js that is not Debian's own does not look for modules where Debian's eslint has them.
     environment = dict(os.environ, NODE_PATH="/usr/share/nodejs")
     done = subprocess.run(command + sorted(inputs), capture_output=True, text=True, check=False, env=environment)
@@ -400,8 +400,9 @@ def run_tool(command: list[str], inputs: Iterable[str]) -> list[str]:
 
 
 def rule_packages(tree: Tree) -> Iterator[str]:
-    """build/packages.txt lists the package of each system header. Otherwise only machines that have it build torc."""
-    listed = set(re.sub(r"#.*", "", tree.get("build/packages.txt", "")).split()) | {"linux-libc-dev"}
+    """tools/build/packages.txt lists the package of each system header. Otherwise only machines that have it
+    build torc."""
+    listed = set(re.sub(r"#.*", "", tree.get("tools/build/packages.txt", "")).split()) | {"linux-libc-dev"}
     places = {
         f"/usr/include/{match.group(1)}": f"{path}:{number}"
         for path, text in tree.items() if is_c(path)
@@ -413,7 +414,7 @@ def rule_packages(tree: Tree) -> Iterator[str]:
     owners = subprocess.run(["dpkg-query", "--search", *places], capture_output=True, text=True, check=False).stdout
     for package, header in re.findall(r"^([^:\s]+)\S*: (/.*)$", owners, re.M):
         if package not in listed:
-            yield f"{places[header]}: {header} comes from the package {package}: add it to build/packages.txt"
+            yield f"{places[header]}: {header} comes from the package {package}: add it to tools/build/packages.txt"
 
 
 def rule_clang_format(tree: Tree) -> list[str]:
@@ -444,7 +445,8 @@ def rule_mypy(tree: Tree) -> list[str]:
 
 
 def browser_scripts(tree: Tree) -> list[str]:
-    """Returns our JavaScript for browsers. The scripts in tests/clients run in Node.js, with packages from npm."""
+    """Returns our JavaScript for browsers. The scripts in tests/compat/clients run in Node.js, with packages
+    from npm."""
     return [path for path in tree if path.endswith(".js") and not path.startswith(NOT_BROWSER_SCRIPTS)]
 
 

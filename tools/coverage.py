@@ -17,9 +17,13 @@ import tempfile
 from collections.abc import Iterator
 from typing import Any
 
-MODULES = ["base", "ring", "paxos", "store", "txn", "move", "value", "cluster", "shard", "router", "wire"]
+MODULES = ["lib/base", "lib/value", "lib/wire", "paxos", "ring", "shard", "router"]
 LEFT_OUT = ("TORC_ASSERT", "TORC_MUTANT", "PAXOS_MUTANT")
 PARTS = ("sim", "unit", "both")
+
+
+def is_inside(path: str, modules: list[str]) -> bool:
+    return any(f"{path}/".startswith(f"{module}/") for module in modules)
 
 
 def added(first: list[int], second: list[int]) -> list[int]:
@@ -85,7 +89,7 @@ def read_tree(tree: str, root: str) -> Files:
 
 def is_core(path: str) -> bool:
     folders = path.split("/")[:-1]
-    return (bool(folders) and folders[0] in MODULES and "driver" not in folders and path.endswith(".c")
+    return (is_inside(path, MODULES) and "driver" not in folders and path.endswith(".c")
             and not os.path.basename(path).startswith("sim_"))
 
 
@@ -177,7 +181,7 @@ def function_of(file: File, number: int) -> str:
 
 def print_missing(files: Files, modules: list[str]) -> None:
     for path in sorted(files):
-        if path.split("/")[0] not in modules and path not in modules:
+        if not is_inside(path, modules):
             continue
         skipped, file = left_out(path), files[path]
         for number in sorted(file.lines):

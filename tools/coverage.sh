@@ -7,7 +7,7 @@ set -euo pipefail
 # shellcheck source=tools/lib.sh
 source tools/lib.sh
 
-modules=(base ring paxos store txn move value shard router wire)
+modules=(lib/base lib/value lib/wire paxos ring shard router)
 seeds=100
 report=()
 while (($# > 0)); do
@@ -23,7 +23,8 @@ while (($# > 0)); do
     -*) refuse "coverage: there is no option $1; there are --sim-seeds N, --json, --document, --missing, then modules" ;;
     *)
         # Refuse a wrong name now, because the runs take many minutes.
-        [[ " ${modules[*]} " == *" ${1%%/*} "* ]] || refuse "coverage: there is no module $1; there are ${modules[*]}"
+        [[ $1/ =~ ^($(IFS="|" && echo "${modules[*]}"))/ ]] ||
+            refuse "coverage: there is no module $1; there are ${modules[*]}"
         report+=("$1")
         ;;
     esac

@@ -3,12 +3,12 @@
 import re
 from collections.abc import Iterator
 
-LIST = "base/events.def"
+LIST = "lib/base/events.def"
 
 STRING = r'"(?:\\.|[^"\\\n])*"'
 ROW = re.compile(r"^EVENT\((\w+),([^,]*),", flags=re.M)
 # Comments and strings match too, so that a call inside them is passed over. The groups are the level and the
-# event; base/log.c passes them to begin_line for the line that the queue's thread writes.
+# event; lib/base/log.c passes them to begin_line for the line that the queue's thread writes.
 CALL = re.compile(
     rf"/\*.*?\*/|//[^\n]*|'(?:\\.|[^'\\\n])'|{STRING}"
     r"|\b(?:base_log\(|begin_line\(line,)(?!\s*(?:enum |level, event\)))([^;]*?),([^,;]*)[,)]",

@@ -50,18 +50,18 @@ package_names() {
 # Installs the packages that building and testing need.
 install_needed() {
     local names
-    mapfile -t names < <(package_names <build/packages.txt)
+    mapfile -t names < <(package_names <tools/build/packages.txt)
     install_packages "${names[@]}"
 }
 
 # The same without the last part of the list, for a first cluster.
 install_for_a_cluster() {
     local names
-    mapfile -t names < <(sed '/^# Tests of the console/,$d' build/packages.txt | package_names)
+    mapfile -t names < <(sed '/^# Tests of the console/,$d' tools/build/packages.txt | package_names)
     install_packages "${names[@]}"
 }
 
-# Installs what the long tests in tests/cluster/packages and tests/clients would be skipped without.
+# Installs what the long tests in tests/cluster/install/packages and tests/compat/clients would be skipped without.
 install_for_long_tests() {
     install_packages cmake lintian zsh php-{cli,laravel-framework,redis} ruby-{sidekiq,gitlab-sidekiq-fetcher} \
         python3-{cachelib,celery,django-redis,dogpile.cache,flask-caching,limits,rq}
@@ -72,7 +72,7 @@ install_packages() {
     local wanted missing installed sudo=()
     wanted=$(printf '%s\n' "$@")
     if ! command -v dpkg-query >/dev/null; then
-        fail "dpkg-query is missing, so this is not Debian: install the packages in build/packages.txt, then run: bazel build //..."
+        fail "dpkg-query is missing, so this is not Debian: install the packages in tools/build/packages.txt, then run: bazel build //..."
     fi
     # dpkg-query fails if it does not know a name, but still prints the other packages.
     installed=$(dpkg-query -W -f '${db:Status-Status} ${Package}\n' "$@" 2>/dev/null |
@@ -115,31 +115,31 @@ bazel_build() {
     say "built in $((SECONDS - started)) s"
 }
 
-# Unpacks Debian's Prometheus into build/unpacked for the tests, unless it is installed. Installing it would
+# Unpacks Debian's Prometheus into tools/build/unpacked for the tests, unless it is installed. Installing it would
 # start a server that listens on all addresses, now and at every boot. A failure fails only those tests.
 unpack_prometheus() {
-    [[ ! -x build/unpacked/usr/bin/promtool ]] || return 0
+    [[ ! -x tools/build/unpacked/usr/bin/promtool ]] || return 0
     [[ $(dpkg-query -W -f '${db:Status-Status}' prometheus 2>/dev/null) != installed* ]] || return 0
-    say "unpacking prometheus into build/unpacked"
+    say "unpacking prometheus into tools/build/unpacked"
     local folder
-    folder=$(mktemp -d build/unpacked.XXXXXX)
+    folder=$(mktemp -d tools/build/unpacked.XXXXXX)
     if (cd "$folder" && apt-get -qq -o Acquire::Retries=3 download prometheus &&
         dpkg-deb -x prometheus_*.deb files) >"$folder/log" 2>&1 </dev/null; then
-        rm -rf build/unpacked
-        mv "$folder/files" build/unpacked
+        rm -rf tools/build/unpacked
+        mv "$folder/files" tools/build/unpacked
     else
         cat "$folder/log" >&2
-        say "the tests in tests/cluster/monitor will fail without Prometheus; run apt-get update, then ./dev deps"
+        say "the tests in tests/cluster/inspect/monitor will fail without Prometheus; run apt-get update, then ./dev deps"
     fi
     rm -rf "$folder"
 }
 
 # later_server NAME -- prints the path that redis8 or valkey9 has once it is there. Debian 12 has neither.
 later_server() {
-    echo "build/unpacked-$1/bin/${1%[0-9]}-server"
+    echo "tools/build/unpacked-$1/bin/${1%[0-9]}-server"
 }
 
-# get_from_conda PROGRAM PACKAGE VERSION LOSS -- gets a package from conda-forge, if PROGRAM (build/unpacked-NAME/bin/...)
+# get_from_conda PROGRAM PACKAGE VERSION LOSS -- gets a package from conda-forge, if PROGRAM (tools/build/unpacked-NAME/bin/...)
 # is missing and micromamba is installed. Otherwise says what is lost, and does not fail.
 get_from_conda() {
     local folder=${1%/bin/*} log
@@ -161,5 +161,5 @@ get_later_servers() {
 }
 
 get_s3_server() {
-    get_from_conda build/unpacked-seaweedfs/bin/weed seaweedfs 4.18 "S3 is not tested with"
+    get_from_conda tools/build/unpacked-seaweedfs/bin/weed seaweedfs 4.18 "S3 is not tested with"
 }

@@ -109,4 +109,4 @@ def findings(path: str, code: str) -> Iterator[str]:
                 check_switch(tokens, at)
         except Refused as reason:
             line = code.count("\n", 0, match.start()) + 1
-            yield f"{path}:{line}: {reason}; loosen a condition of the product, or move the bug to tests/planted"
+            yield f"{path}:{line}: {reason}; loosen a condition of the product, or move the bug to tests/sim/planted"

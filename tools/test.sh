@@ -215,7 +215,7 @@ start_checks() {
     mkdir "$work/checks"
     {
         tools/check.py >"$work/checks/rules" 2>&1 || true
-        for script in tests/tools/*_test.py; do
+        for script in tests/rules/tools/*_test.py; do
             ((all)) || break
             "$script" >"$work/checks/${script##*/}" 2>&1 || touch "$work/checks/${script##*/}.failed"
         done
@@ -233,7 +233,7 @@ count_checks() {
         esac
     done <"$work/checks/rules"
     ((passed > passed_before)) || fail_one checks "tools/check.py did not run"
-    for script in tests/tools/*_test.py; do
+    for script in tests/rules/tools/*_test.py; do
         ((all)) || break
         said=$work/checks/${script##*/}
         if [[ -e $said.failed ]]; then

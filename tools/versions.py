@@ -3,7 +3,7 @@
 import re
 from collections.abc import Iterator
 
-HEADER = "base/version.h"
+HEADER = "lib/base/version.h"
 CHANGELOG = "CHANGELOG.md"
 TABLE = "docs/run/upgrading.md"
 MEASURED = ("benchmarks/", "README.md")  # These pages name the commits of their figures.

@@ -7,7 +7,7 @@ MANUAL = "docs/run/"
 MANUAL_WORDS_MAX = 22300
 GENERATED = "<!-- Made from the lists in the code."
 PAGES = (MANUAL, "docs/use/", "docs/README.md", "README.md")
-NO_MESSAGES = ("tests/", "benchmarks/", "demo/")
+NO_MESSAGES = ("tests/", "benchmarks/", "tools/demo/")
 
 # Only expressions that are wrong wherever they stand. "Ends", "sums" and "silent" alone also have good uses.
 UNUSUAL = {

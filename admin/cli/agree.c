@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "admin/cli/report.h"
-#include "base/assert.h"
+#include "lib/base/assert.h"
 
 enum { AGREE_LINE_SIZE = 16 };
 

@@ -2,7 +2,7 @@
 
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
-#include "cluster/balancing_codec.h"
+#include "ring/cluster/balancing_codec.h"
 
 const char *admin_decision_text(const struct cluster_decision *decision,
                                 char text[ADMIN_DECISION_TEXT_SIZE])

@@ -1,13 +1,13 @@
 /*
- * admin/cli/decision -- shows a decision of the cluster map (cluster/balancing.h) as text and as JSON.
+ * admin/cli/decision -- shows a decision of the cluster map (ring/cluster/balancing.h) as text and as JSON.
  */
 #ifndef TORC_ADMIN_CLI_DECISION_H
 #define TORC_ADMIN_CLI_DECISION_H
 
 #include <jansson.h>
 
-#include "cluster/decision.h"
-#include "wire/torc.pb-c.h"
+#include "ring/cluster/decision.h"
+#include "lib/wire/torc.pb-c.h"
 
 enum { ADMIN_DECISION_TEXT_SIZE = CLUSTER_DECISION_TEXT_SIZE + 64 };
 
@@ -23,7 +23,7 @@ enum { ADMIN_DECISION_TEXT_SIZE = CLUSTER_DECISION_TEXT_SIZE + 64 };
     "    lasted_ms        for how long automatic balancing had seen the imbalance\n"               \
     "    text             all that as a sentence\n"
 
-/* Writes, and returns, "decision 7 at 2026-01-02T03:04:05Z: " and the sentence of cluster/decision.h. */
+/* Writes, and returns, "decision 7 at 2026-01-02T03:04:05Z: " and the sentence of ring/cluster/decision.h. */
 const char *admin_decision_text(const struct cluster_decision *decision,
                                 char text[ADMIN_DECISION_TEXT_SIZE]);
 

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
-#include "base/assert.h"
+#include "lib/base/assert.h"
 
 static bool written;
 

@@ -10,7 +10,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#include "base/bytes.h"
+#include "lib/base/bytes.h"
 
 /* Prints the value, then releases it. `flags`: JSON_COMPACT or JSON_INDENT(2). */
 void admin_json_write(json_t *json, size_t flags, FILE *out);

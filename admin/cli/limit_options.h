@@ -6,7 +6,7 @@
 #define TORC_ADMIN_CLI_LIMIT_OPTIONS_H
 
 #include "admin/cli/options.h"
-#include "cluster/settings.h"
+#include "ring/cluster/settings.h"
 
 struct admin_limit_options { /* In bytes. 0: the option was not given. */
     uint64_t key, value, request;

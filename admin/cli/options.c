@@ -7,10 +7,10 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
-#include "base/assert.h"
-#include "base/program.h"
-#include "base/settings.h"
-#include "base/wording.h"
+#include "lib/base/assert.h"
+#include "lib/base/program.h"
+#include "lib/base/settings.h"
+#include "lib/base/wording.h"
 
 enum { HELP_INDENT = 23 }; /* Column where the help of an option begins. */
 

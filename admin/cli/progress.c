@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "admin/cli/report.h"
-#include "base/assert.h"
+#include "lib/base/assert.h"
 
 enum { BAR_WIDTH = 30, REDRAW_MS = 100, PRINT_MS = 5000, COUNTS_SIZE = 128 };
 

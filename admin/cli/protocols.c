@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
-#include "cluster/map.h"
+#include "ring/cluster/map.h"
 
 const char *admin_consensus_name(uint32_t consensus)
 {

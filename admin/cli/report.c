@@ -7,9 +7,9 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/assert.h"
-#include "base/units.h"
-#include "base/wording.h"
+#include "lib/base/assert.h"
+#include "lib/base/units.h"
+#include "lib/base/wording.h"
 
 /* ---- Commands in texts ---- */
 

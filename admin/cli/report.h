@@ -15,7 +15,7 @@
  * --nodes and --dir of this command line to each command that lacks them. They also begin it as the
  * user types it, see admin_command_begin.
  *
- * These three functions print in the operator's words (base/wording.h). So use them for each text
+ * These three functions print in the operator's words (lib/base/wording.h). So use them for each text
  * that comes from a node, or that --json has too.
  */
 

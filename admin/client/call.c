@@ -7,8 +7,8 @@
 
 #include "admin/cli/report.h"
 #include "admin/client/keys.h"
-#include "base/alloc.h"
-#include "net/call.h"
+#include "lib/base/alloc.h"
+#include "lib/net/call.h"
 
 enum { CALL_ADDRESS_SIZE = 256 };
 

@@ -6,10 +6,10 @@
 
 #include <protobuf-c/protobuf-c.h>
 
-#include "base/status.h"
-#include "net/keys.h"
-#include "wire/envelope.h"
-#include "wire/torc.pb-c.h"
+#include "lib/base/status.h"
+#include "lib/net/keys.h"
+#include "lib/wire/envelope.h"
+#include "lib/wire/torc.pb-c.h"
 
 struct admin_caller;
 
@@ -89,7 +89,7 @@ enum { ADMIN_PLACE_TIMEOUT_MS = 15000, ADMIN_PLACE_TEXT_SIZE = 512 };
  *
  * TORC_OK: the leader's map has the change, and other nodes follow.
  * TORC_TIMEOUT: no leader answered within timeout_ms. The change may still be made.
- * Others: the leader refused the change, and nothing has changed (cluster/change.h lists them).
+ * Others: the leader refused the change, and nothing has changed (ring/cluster/change.h lists them).
  * Unless the status is TORC_OK, ret_text gives the reason for people, without a final full stop.
  */
 enum torc_status admin_place(const Torc__Wire__Map *map, const Torc__Wire__Place *place,

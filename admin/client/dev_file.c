@@ -7,9 +7,9 @@
 #include <unistd.h>
 
 #include "admin/cli/report.h"
-#include "base/assert.h"
-#include "base/whole_file.h"
-#include "cluster/map.h"
+#include "lib/base/assert.h"
+#include "lib/base/whole_file.h"
+#include "ring/cluster/map.h"
 
 enum { DEV_FILE_VERSION = 1 };
 /* Older versions of torc must refuse a secure cluster: they would start it without keys. */

@@ -44,7 +44,7 @@ struct admin_dev {
     uint16_t port;       /* The router's RESP port. Node i has port + i. */
     uint32_t lease_ms;   /* Duration of leader leases. 0: no leases. */
     struct admin_protocols protocols;
-    bool secure;           /* It was made with --secure: devcluster/secure.h. */
+    bool secure;           /* It was made with --secure: admin/devcluster/secure.h. */
     bool history;          /* It has a recorder. */
     uint64_t segment_size; /* For a first start. 0: the default. Not in the file. */
     /* Index i is about process s(i + 1). */

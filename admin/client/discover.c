@@ -5,8 +5,8 @@
 
 #include "admin/cli/report.h"
 #include "admin/client/keys.h"
-#include "cluster/addresses.h"
-#include "net/address.h"
+#include "ring/cluster/addresses.h"
+#include "lib/net/address.h"
 
 enum { ASK_MS = 2000, PAUSE_MS = 100, CLONE_QUESTIONS = 4 };
 

@@ -8,7 +8,7 @@
 #define TORC_ADMIN_CLIENT_DISCOVER_H
 
 #include "admin/client/call.h"
-#include "cluster/map.h"
+#include "ring/cluster/map.h"
 
 struct admin_found {
     char reached[CLUSTER_ADDRESS_SIZE]; /* The address that is asked. */

@@ -1,12 +1,12 @@
 /*
- * admin/client/facts -- makes the planners' input (cluster/facts.h) from what the nodes have said.
+ * admin/client/facts -- makes the planners' input (ring/plan/nodes/facts.h) from what the nodes have said.
  */
 #ifndef TORC_ADMIN_CLIENT_FACTS_H
 #define TORC_ADMIN_CLIENT_FACTS_H
 
 #include "admin/client/usage.h"
 #include "admin/client/view.h"
-#include "cluster/facts.h"
+#include "ring/plan/nodes/facts.h"
 
 struct admin_facts { /* It is large, and points into itself and the view. */
     struct cluster_facts facts;

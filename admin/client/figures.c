@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 
 /* The list has a spare element, which takes the vnodes of an owner that the map lacks. */
 static struct admin_figure *list_new(size_t count)

@@ -8,7 +8,7 @@
 #include <stddef.h>
 
 #include "admin/client/usage.h"
-#include "cluster/balancing.h"
+#include "ring/cluster/balancing.h"
 
 #define ADMIN_FIGURE_SHARD UINT32_MAX
 

@@ -6,7 +6,7 @@
 #define TORC_ADMIN_CLIENT_KEYS_H
 
 #include "admin/cli/options.h"
-#include "net/keys.h"
+#include "lib/net/keys.h"
 
 /* NULL: not given. */
 struct admin_key_options {

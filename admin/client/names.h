@@ -11,7 +11,7 @@
 #ifndef TORC_ADMIN_CLIENT_NAMES_H
 #define TORC_ADMIN_CLIENT_NAMES_H
 
-#include "cluster/map.h"
+#include "ring/cluster/map.h"
 
 /* Marks the nodes of the names, which commas separate. Earlier marks stay. */
 int admin_names_mark(const struct cluster_map *map, const char *names,

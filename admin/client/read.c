@@ -2,9 +2,9 @@
 
 #include <sys/random.h>
 
-#include "base/alloc.h"
-#include "base/assert.h"
-#include "cluster/map.h"
+#include "lib/base/alloc.h"
+#include "lib/base/assert.h"
+#include "ring/cluster/map.h"
 
 enum { READ_TIMEOUT_MS = 2000 };
 

@@ -7,7 +7,7 @@
 
 #include "admin/client/call.h"
 #include "admin/client/status.h"
-#include "wire/op.h"
+#include "lib/wire/op.h"
 
 /*
  * Returns the address of the node that leads the group, according to the statuses and the map.

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "admin/cli/json.h"
-#include "base/assert.h"
+#include "lib/base/assert.h"
 
 /* Old routers greet all nodes, so the joined list may be longer than a node's. */
 enum { LIST_MAX = 4 * WIRE_ROUTERS_MAX };

@@ -10,7 +10,7 @@
 #include <stdint.h>
 
 #include "admin/client/status.h"
-#include "wire/routers.h"
+#include "lib/wire/routers.h"
 
 enum { ADMIN_ROUTER_ADDRESS_SIZE = WIRE_ROUTER_TEXT_SIZE + 16, ADMIN_ROUTER_INSTANCE_SIZE = 9 };
 

@@ -3,9 +3,9 @@
 #include <string.h>
 
 #include "admin/client/read.h"
-#include "base/alloc.h"
-#include "base/assert.h"
-#include "base/type.h"
+#include "lib/base/alloc.h"
+#include "lib/base/assert.h"
+#include "lib/base/type.h"
 #include "ring/token.h"
 
 enum { KEYS_WANTED = 1000, VALUES_WANTED = 50 };

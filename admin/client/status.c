@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
-#include "base/version.h"
-#include "cluster/map.h"
-#include "cluster/recovery.h"
+#include "lib/base/version.h"
+#include "ring/cluster/map.h"
+#include "ring/cluster/recovery.h"
 
 enum { ROLE_LEADER = 3 };
 

@@ -12,7 +12,7 @@
 
 #include "admin/client/births.h"
 #include "admin/client/target.h"
-#include "wire/torc.pb-c.h"
+#include "lib/wire/torc.pb-c.h"
 
 enum { ADMIN_STATUS_TIMEOUT_MS = 1000, ADMIN_VERSION_SIZE = 32 };
 

@@ -9,9 +9,9 @@
 #include "admin/client/births.h"
 #include "admin/client/dev_file.h"
 #include "admin/client/discover.h"
-#include "base/assert.h"
-#include "cluster/addresses.h"
-#include "cluster/codec.h"
+#include "lib/base/assert.h"
+#include "ring/cluster/addresses.h"
+#include "ring/cluster/codec.h"
 
 enum { MAP_TIMEOUT_MS = 2000 };
 

@@ -8,8 +8,8 @@
 #include "admin/cli/options.h"
 #include "admin/client/call.h"
 #include "admin/client/keys.h"
-#include "base/advice.h"
-#include "wire/torc.pb-c.h"
+#include "lib/base/advice.h"
+#include "lib/wire/torc.pb-c.h"
 
 enum { ADMIN_TARGET_NODES_MAX = 256, ADMIN_TARGET_ADDRESS_SIZE = 256 };
 
@@ -84,7 +84,7 @@ int admin_target_map(struct admin_target *target, Torc__Wire__Map **ret_map);
 Torc__Wire__Map *admin_target_map_of(struct admin_caller *caller, const char *address);
 
 /* In the maps of these two functions, nodes have the addresses that they have announced
- * (cluster/addresses.h). Returns true for the placeholder of a node whose address another one has taken. */
+ * (ring/cluster/addresses.h). Returns true for the placeholder of a node whose address another one has taken. */
 bool admin_address_is_lost(const char *address);
 
 /* Checks a map that a node has sent, by the same rules as a router (cluster_map_read_routes). */

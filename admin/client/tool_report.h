@@ -5,8 +5,8 @@
 #ifndef TORC_ADMIN_CLIENT_TOOL_REPORT_H
 #define TORC_ADMIN_CLIENT_TOOL_REPORT_H
 
-#include "cluster/map.h"
-#include "wire/torc.pb-c.h"
+#include "ring/cluster/map.h"
+#include "lib/wire/torc.pb-c.h"
 
 enum { ADMIN_TOOL_REPORT_TIMEOUT_MS = 300 };
 

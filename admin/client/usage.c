@@ -3,9 +3,9 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
-#include "base/alloc.h"
-#include "base/assert.h"
-#include "cluster/map.h"
+#include "lib/base/alloc.h"
+#include "lib/base/assert.h"
+#include "ring/cluster/map.h"
 
 enum {
     USAGE_TIMEOUT_MS = 3000,

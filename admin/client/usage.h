@@ -9,7 +9,7 @@
 #include <stdint.h>
 
 #include "admin/client/status.h"
-#include "cluster/usage.h"
+#include "ring/cluster/usage.h"
 
 enum {
     ADMIN_USAGE_TEXT_SIZE = 192,

@@ -7,7 +7,7 @@
 #include "admin/cli/report.h"
 #include "admin/client/look.h"
 #include "admin/client/names.h"
-#include "cluster/codec.h"
+#include "ring/cluster/codec.h"
 
 static void take_status(struct admin_view *view)
 {

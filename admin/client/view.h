@@ -5,7 +5,7 @@
 #define TORC_ADMIN_CLIENT_VIEW_H
 
 #include "admin/client/status.h"
-#include "cluster/repair.h"
+#include "ring/plan/nodes/repair.h"
 
 /* The end of a sentence about a node for which admin_view_is_in_trouble holds. */
 #define ADMIN_VIEW_TROUBLE                                                                         \

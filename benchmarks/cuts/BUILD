@@ -7,7 +7,7 @@ cc_binary(
     deps = [
         "//admin/cli",
         "//admin/client",
-        "//admin/cut",
-        "//admin/cut:instant",
+        "//admin/data/cut",
+        "//admin/data/cut:instant",
     ],
 )

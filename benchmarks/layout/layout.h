@@ -6,7 +6,7 @@
 
 #include "benchmarks/layout/state.h"
 #include "benchmarks/load/data.h"
-#include "collection/commands/command.h"
+#include "lib/collection/commands/command.h"
 
 enum { LAYOUT_VALUE_SIZE = 64 };
 

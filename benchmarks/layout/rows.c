@@ -5,9 +5,9 @@
  */
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "benchmarks/layout/layout.h"
-#include "collection/words.h"
+#include "lib/collection/words.h"
 
 /* They take the place of the token in a row's key, where a real layout would have the collection's id. */
 enum { HEAD, BY_NAME, BY_SCORE, BY_POSITION };

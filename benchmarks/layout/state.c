@@ -3,11 +3,11 @@
 #include <err.h>
 #include <time.h>
 
-#include "base/hash.h"
+#include "lib/base/hash.h"
 #include "shard/machine/format/keys.h"
-#include "store/driver/rocks.h"
-#include "store/state/cache.h"
-#include "store/state/gather.h"
+#include "shard/store/driver/rocks.h"
+#include "shard/store/state/cache.h"
+#include "shard/store/state/gather.h"
 
 /* The sizes are those of a node with more than 4 GiB of memory. */
 enum { GROUP = 1, GATHERED_MAX = 512 << 10, CACHED_MAX = 512 << 20, PAUSE_NS = 5000000 };

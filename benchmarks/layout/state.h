@@ -5,8 +5,8 @@
 #ifndef TORC_BENCHMARKS_LAYOUT_STATE_H
 #define TORC_BENCHMARKS_LAYOUT_STATE_H
 
-#include "base/builder.h"
-#include "store/state/kv.h"
+#include "lib/base/builder.h"
+#include "shard/store/state/kv.h"
 
 struct state {
     struct store_kv *rocks, *cache, *kv;

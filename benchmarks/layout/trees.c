@@ -1,14 +1,14 @@
-/* Runs the commands of collection/, and stores their pages as shard/machine/requests/collections.c does. */
+/* Runs the commands of lib/collection/, and stores their pages as shard/machine/requests/collections.c does. */
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "base/assert.h"
-#include "base/key.h"
+#include "lib/base/assert.h"
+#include "lib/base/key.h"
 #include "benchmarks/layout/layout.h"
-#include "collection/bundle.h"
-#include "collection/commands/call.h"
-#include "collection/reply.h"
-#include "collection/words.h"
+#include "lib/collection/bundle.h"
+#include "lib/collection/commands/call.h"
+#include "lib/collection/reply.h"
+#include "lib/collection/words.h"
 
 enum { TOKEN = 0, ID = 1, AMPLE_SIZE = 1 << 20 };
 

@@ -9,7 +9,7 @@ cc_library(
     srcs = ["summary.c"],
     hdrs = ["summary.h"],
     visibility = TESTS,
-    deps = ["//base"],
+    deps = ["//lib/base"],
 )
 
 cc_library(
@@ -18,7 +18,7 @@ cc_library(
     hdrs = ["data.h"],
     linkopts = ["-lm"],
     visibility = TESTS + ["//benchmarks/layout:__pkg__"],
-    deps = ["//base"],
+    deps = ["//lib/base"],
 )
 
 cc_library(
@@ -40,10 +40,10 @@ cc_library(
     deps = [
         ":data",
         ":summary",
-        "//base",
+        "//lib/base",
         "//ring",
-        "//router/libtorc/driver:torc",
         "//router:torc_h",
+        "//router/libtorc/driver:torc",
     ],
 )
 
@@ -54,7 +54,7 @@ cc_binary(
     deps = [
         ":load",
         ":summary",
-        "//base",
+        "//lib/base",
     ],
 )
 
@@ -69,13 +69,13 @@ cc_binary(
     srcs = ["store_rate.c"],
     deps = [
         ":data",
-        "//base",
+        "//lib/base",
         "//ring",
         "//shard/machine",
-        "//store/driver:rocks",
-        "//store/state:cache",
-        "//store/state:gather",
-        "//store/state:kv",
+        "//shard/store/driver:rocks",
+        "//shard/store/state:cache",
+        "//shard/store/state:gather",
+        "//shard/store/state:kv",
     ],
 )
 

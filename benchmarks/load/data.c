@@ -3,7 +3,7 @@
 #include <math.h>
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 
 /* ---- Choice of keys ---- */
 

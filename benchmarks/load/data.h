@@ -13,8 +13,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/bytes.h"
-#include "base/prng.h"
+#include "lib/base/bytes.h"
+#include "lib/base/prng.h"
 
 enum {
     DATA_KEY_SIZE = 16,

@@ -8,8 +8,8 @@
 #include <sys/epoll.h>
 #include <time.h>
 
-#include "base/alloc.h"
-#include "base/assert.h"
+#include "lib/base/alloc.h"
+#include "lib/base/assert.h"
 
 enum { EVENTS_MAX = 256, SILENCE_S_MAX = 30 };
 

@@ -15,8 +15,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/bytes.h"
-#include "base/prng.h"
+#include "lib/base/bytes.h"
+#include "lib/base/prng.h"
 #include "benchmarks/load/data.h"
 #include "benchmarks/load/summary.h"
 

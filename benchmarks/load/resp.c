@@ -5,7 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/alloc.h"
+#include "lib/base/alloc.h"
 #include "benchmarks/load/load.h"
 
 enum { LINES_MAX = 65536, ERRORS_SHOWN_MAX = 3 };

@@ -17,14 +17,14 @@
 #include <sys/resource.h>
 #include <time.h>
 
-#include "base/alloc.h"
-#include "base/assert.h"
+#include "lib/base/alloc.h"
+#include "lib/base/assert.h"
 #include "benchmarks/load/data.h"
 #include "ring/token.h"
 #include "shard/machine/format/keys.h"
-#include "store/state/cache.h"
-#include "store/driver/rocks.h"
-#include "store/state/gather.h"
+#include "shard/store/state/cache.h"
+#include "shard/store/driver/rocks.h"
+#include "shard/store/state/gather.h"
 
 enum {
     OTHER_GROUP = 1,

@@ -1,6 +1,6 @@
 #include "benchmarks/load/summary.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 
 enum { STEP_COUNT = 1 << SUMMARY_STEP_BITS };
 

@@ -1,11 +1,11 @@
 /* Measures the state machine on RocksDB: applies entries and writes their batches, without
  * syncs. */
-#include "base/assert.h"
-#include "base/hlc.h"
+#include "lib/base/assert.h"
+#include "lib/base/hlc.h"
 #include "benchmarks/micro/data.h"
 #include "benchmarks/micro/part.h"
 #include "shard/machine/machine.h"
-#include "store/driver/rocks.h"
+#include "shard/store/driver/rocks.h"
 
 enum {
     WIDTH_MAX = 16,

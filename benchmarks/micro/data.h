@@ -5,8 +5,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/bytes.h"
-#include "wire/op.h"
+#include "lib/base/bytes.h"
+#include "lib/wire/op.h"
 
 enum { MICRO_REQUEST_SIZE_MAX = 512, MICRO_KEYS = 10000 };
 

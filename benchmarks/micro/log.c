@@ -1,11 +1,11 @@
 /* Measures the log without a disk: it checks, copies and indexes records, and recycles segments. */
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "benchmarks/micro/data.h"
 #include "benchmarks/micro/memory_device.h"
 #include "benchmarks/micro/part.h"
-#include "store/log/log.h"
+#include "shard/store/log/log.h"
 
 enum { WIDTH_MAX = 16, KEPT_SLOTS = 1000, TRIM_EVERY = 64, GROUP = 1, REPLICA = 100 };
 

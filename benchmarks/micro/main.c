@@ -6,7 +6,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "benchmarks/micro/part.h"
 #include "tests/lib/scratch.h"
 

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 
 /* Returns the index of a segment. For segment 0, returns a free index. */
 static size_t place_of(const struct memory_device *device, uint64_t segment)

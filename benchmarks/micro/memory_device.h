@@ -2,8 +2,8 @@
 #ifndef TORC_BENCHMARKS_MICRO_MEMORY_DEVICE_H
 #define TORC_BENCHMARKS_MICRO_MEMORY_DEVICE_H
 
-#include "base/alloc.h"
-#include "store/log/device.h"
+#include "lib/base/alloc.h"
+#include "shard/store/log/device.h"
 
 enum { MEMORY_DEVICE_SEGMENTS_MAX = 64 };
 

@@ -8,7 +8,7 @@
 
 #include <stddef.h>
 
-#include "base/alloc.h"
+#include "lib/base/alloc.h"
 
 enum {
     PART_VALUE_SIZE = 256,

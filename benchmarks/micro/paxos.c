@@ -2,7 +2,7 @@
  * includes the records and messages, its own sync, and the acknowledgements of both followers. */
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "benchmarks/micro/data.h"
 #include "benchmarks/micro/part.h"
 #include "paxos/multipaxos/paxos.h"

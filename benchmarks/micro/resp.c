@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "benchmarks/micro/part.h"
 #include "router/resp/resp.h"
 

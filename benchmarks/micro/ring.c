@@ -3,10 +3,10 @@
  * not throughput. */
 #include <inttypes.h>
 
-#include "base/assert.h"
-#include "base/hash.h"
+#include "lib/base/assert.h"
+#include "lib/base/hash.h"
 #include "benchmarks/micro/part.h"
-#include "ring/planner.h"
+#include "ring/plan/vnodes/planner.h"
 #include "ring/ring.h"
 
 enum { GROUP_COUNT = 64 };

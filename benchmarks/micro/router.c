@@ -3,13 +3,13 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/hlc.h"
+#include "lib/base/assert.h"
+#include "lib/base/hlc.h"
 #include "benchmarks/micro/data.h"
 #include "benchmarks/micro/part.h"
 #include "router/router.h"
 #include "tests/lib/simple_map.h"
-#include "wire/body.h"
+#include "lib/wire/body.h"
 
 enum { WIDTH_MAX = 16, COMMAND_SIZE_MAX = 512, GROUP = 1, NODE = 1, START_MS = 1000000 };
 

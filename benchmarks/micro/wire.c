@@ -1,5 +1,5 @@
 /* Measures the encoding and decoding of requests and answers. */
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "benchmarks/micro/data.h"
 #include "benchmarks/micro/part.h"
 

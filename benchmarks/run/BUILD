@@ -1,4 +1,4 @@
-# For tests/instructions.
+# For tests/cost/instructions.
 filegroup(
     name = "meter",
     srcs = [
@@ -6,5 +6,5 @@ filegroup(
         "meter_record.py",
         "processes.py",
     ],
-    visibility = ["//tests/instructions:__pkg__"],
+    visibility = ["//tests/cost/instructions:__pkg__"],
 )

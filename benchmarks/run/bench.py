@@ -199,7 +199,7 @@ def make_parser() -> Parser:
     parser.add_argument("--layout", action="store_true", help=layout)
     instructions = "only count the instructions, messages, syncs and RocksDB calls of operations, without servers"
     parser.add_argument("--instructions", nargs="?", const="all", metavar="WORKLOAD,...", help=instructions)
-    renew = "--instructions: write the figures into tests/instructions/figures.txt, with this reason"
+    renew = "--instructions: write the figures into tests/cost/instructions/figures.txt, with this reason"
     parser.add_argument("--renew", metavar="WHY", help=renew)
     size = "data for --move (512), --repair (2048), --sizes and --history (1430), or for each flush of --layout (16)"
     parser.add_argument("--size", type=positive, metavar="MIB", help=size)

@@ -2,7 +2,7 @@
 
 One machine cannot give twelve nodes a CPU each, but it can give each the same small share of one. Clients then saturate
 the nodes, and the rate is measured. Each row says whether the nodes were in fact the limit.
-tests/traffic counts the messages of larger clusters, which it simulates.
+tests/cost/traffic counts the messages of larger clusters, which it simulates.
 """
 
 import argparse
@@ -33,7 +33,7 @@ SMALL_QUOTA_PERCENT = cgroups.PERCENT_MIN
 SATURATED = 0.9  # A node, a process or the machine is a limit if it uses so much of the CPU time that it can have.
 AIM = 3.6  # The rate of the largest cluster, in rates of the smallest.
 NODES = "the nodes"
-TRAFFIC = f"{BIN}/tests/traffic/traffic"
+TRAFFIC = f"{BIN}/tests/cost/traffic/traffic"
 
 
 def chosen(text: Optional[str]) -> tuple[list[str], list[str], list[int]]:

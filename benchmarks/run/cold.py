@@ -16,7 +16,7 @@ from filled import CLIENTS, KEY_SIZE, Found, bar_table, judged, results, say, st
 from processes import Failure, Process, cpu_seconds, disk_bytes, run
 from servers import ADMIN, BIN, FILL, LOAD, Kvrocks, Torc
 
-SLOW_READS = f"{BIN}/tests/cluster/slow_reads/libslow_reads.so"
+SLOW_READS = f"{BIN}/tests/cluster/shard/slow_reads/libslow_reads.so"
 CACHE_MIB = 8  # For blocks, and as much again for rows.
 CACHED_KEYS = 1000
 FEW_CLIENTS, MANY_CLIENTS, PIPELINE = 4, 256, 16

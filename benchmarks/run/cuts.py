@@ -16,7 +16,7 @@ from filled import Found, say
 from processes import Failure, cpu_seconds, machine_ticks, run
 from servers import BIN, LOAD, Torc
 
-SERIES, SIMULATED = f"{BIN}/benchmarks/cuts/series", f"{BIN}/tests/traffic/cuts"
+SERIES, SIMULATED = f"{BIN}/benchmarks/cuts/series", f"{BIN}/tests/cost/traffic/cuts"
 CLIENTS, KEYS, WARM_UP_SECONDS = 256, 100000, 2
 SHARE_US = 10000  # A hundredth of the interval.
 # Nodes, seconds, the interval, and how much later one node answers the tool.

@@ -23,7 +23,7 @@ from servers import Kvrocks, Torc
 CLIENTS, REQUESTS, FEW = 64, 30000, 1000
 NUMBER = "__rand_int__"  # redis-benchmark puts 12 digits here, below the case's `spread`.
 VALUE = "v" * 64
-BULLMQ, JOBS = ["tests/clients/node.sh", "queues/bullmq_jobs"], 5000
+BULLMQ, JOBS = ["tests/compat/clients/node.sh", "queues/bullmq_jobs"], 5000
 QUEUES = {"jobs": 0, "jobs with priorities": 10}  # The number of different priorities.
 
 

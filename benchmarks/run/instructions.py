@@ -1,4 +1,4 @@
-"""./dev bench --instructions: counts what an operation costs the cores. tests/instructions/README.md explains it."""
+"""./dev bench --instructions: counts what an operation costs the cores (tests/cost/instructions/README.md)."""
 
 import argparse
 import json
@@ -11,7 +11,7 @@ from filled import Found, say
 from meter import Measured
 from processes import Refusal
 
-PROGRAM = "bazel-bin/tests/instructions/instructions"
+PROGRAM = "bazel-bin/tests/cost/instructions/instructions"
 SPREAD_MAX = 0.01
 
 

@@ -14,7 +14,7 @@ PROGRAM = f"{BIN}/benchmarks/layout/layout"
 ROWS, CHOSEN = "a row for each element", "pages of 2 KiB"
 PAGE_SIZES = {ROWS: 0, "pages of 1 KiB": 1024, CHOSEN: 2048, "pages of 4 KiB": 4096}
 TITLES = {"string": "SET", "hash": "HSET", "zset": "ZADD", "queue": "LPUSH and RPOP", "rank": "ZRANK"}
-HEAP = {"MALLOC_CONF": "narenas:1,thp:always"}  # As base/heap.c sets up the heap of a node.
+HEAP = {"MALLOC_CONF": "narenas:1,thp:always"}  # As lib/base/heap.c sets up the heap of a node.
 
 
 def cell(cost: Found) -> str:

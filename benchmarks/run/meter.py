@@ -1,4 +1,4 @@
-"""Runs the program of tests/instructions under callgrind, and returns its figures for one operation."""
+"""Runs the program of tests/cost/instructions under callgrind, and returns its figures for one operation."""
 
 import json
 import os

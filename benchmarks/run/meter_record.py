@@ -1,4 +1,4 @@
-"""Reads and writes the checked-in figures of tests/instructions, and compares measured figures with them."""
+"""Reads and writes the checked-in figures of tests/cost/instructions, and compares measured figures with them."""
 
 import zlib
 from typing import NamedTuple, Optional
@@ -6,7 +6,7 @@ from typing import NamedTuple, Optional
 from meter import INSTRUCTIONS, Figures, Measured
 from processes import Failure, Refusal
 
-PATH = "tests/instructions/figures.txt"
+PATH = "tests/cost/instructions/figures.txt"
 RISE_MAX, FALL_MAX = 0.03, 0.05
 SLACK = 0.002  # A few events in a whole run are no change, however rare they were before.
 REASON_WORDS_MIN = 3

@@ -17,5 +17,5 @@ exports_files(
         "standby.pml",
         "switch.pml",
     ],
-    visibility = ["//tests/models:__pkg__"],
+    visibility = ["//tests/sim/models:__pkg__"],
 )

@@ -1,7 +1,7 @@
 /*
  * recover_moves.pml -- shards and the map lose the ends of their logs while a vnode moves (docs/adr/0039).
  *
- * One vnode moves between G shards by the rules of move/vnode.c. The surviving replica of each shard, and that of
+ * One vnode moves between G shards by the rules of shard/move/vnode.c. The surviving replica of each shard, and that of
  * the map, may fall behind at any moment. A recovery sets any of these groups back to what that replica has. The
  * next of the NR recoveries may begin at any step of the one before. After the last one the vnode moves again.
  *

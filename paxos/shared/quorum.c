@@ -1,6 +1,6 @@
 #include "paxos/shared/quorum.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "paxos/mutant.h"
 
 uint32_t replica_quorum_count(uint32_t mask)

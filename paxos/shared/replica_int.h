@@ -5,9 +5,9 @@
 #ifndef TORC_PAXOS_SHARED_REPLICA_INT_H
 #define TORC_PAXOS_SHARED_REPLICA_INT_H
 
-#include "base/assert.h"
-#include "base/delay.h"
-#include "base/prng.h"
+#include "lib/base/assert.h"
+#include "lib/base/delay.h"
+#include "lib/base/prng.h"
 #include "paxos/mutant.h"
 #include "paxos/shared/messages.h"
 #include "paxos/shared/protocol.h"

@@ -1,6 +1,6 @@
 #include "paxos/shared/window.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 
 enum { WINDOW_CAPACITY_MIN = 16 };
 

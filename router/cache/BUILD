@@ -14,13 +14,13 @@ cc_library(
         "//tests:__subpackages__",
     ],
     deps = [
-        "//base",
-        "//collection",
+        "//lib/base",
+        "//lib/collection",
+        "//lib/wire:op",
         "//ring",
         "//router/connection",
         "//router/courier",
         "//router/resp",
-        "//wire:op",
     ],
 )
 

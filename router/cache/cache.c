@@ -2,12 +2,12 @@
 
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/hash.h"
-#include "base/hlc.h"
-#include "base/key.h"
-#include "base/mutant.h"
-#include "collection/head.h"
+#include "lib/base/assert.h"
+#include "lib/base/hash.h"
+#include "lib/base/hlc.h"
+#include "lib/base/key.h"
+#include "lib/base/mutant.h"
+#include "lib/collection/head.h"
 #include "ring/token.h"
 #include "router/cache/feed.h"
 #include "router/connection/waits.h"

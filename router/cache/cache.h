@@ -14,7 +14,7 @@
 #define TORC_ROUTER_CACHE_CACHE_H
 
 #include "router/connection/call.h"
-#include "wire/changes.h"
+#include "lib/wire/changes.h"
 
 struct router_cache *router_cache_new(const struct base_allocator *allocator, uint64_t seed);
 /* After the courier is freed. */

@@ -1,8 +1,8 @@
 #include "router/cache/feed.h"
 
-#include "base/assert.h"
-#include "base/mutant.h"
-#include "base/search.h"
+#include "lib/base/assert.h"
+#include "lib/base/mutant.h"
+#include "lib/base/search.h"
 #include "router/cache/tracking.h"
 #include "router/connection/call.h"
 

@@ -11,7 +11,7 @@
 #define TORC_ROUTER_CACHE_FEED_H
 
 #include "router/connection/connection.h"
-#include "wire/changes.h"
+#include "lib/wire/changes.h"
 
 /* While a group is silent for longer, tracking clients are told at this interval to forget everything. */
 enum { ROUTER_FEED_SILENCE_US = 2000000 };

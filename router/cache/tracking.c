@@ -1,8 +1,8 @@
 #include "router/cache/tracking.h"
 
-#include "base/assert.h"
-#include "base/hash.h"
-#include "base/mutant.h"
+#include "lib/base/assert.h"
+#include "lib/base/hash.h"
+#include "lib/base/mutant.h"
 #include "router/resp/empty_key.h"
 #include "router/resp/reply.h"
 

@@ -12,7 +12,7 @@
 #define TORC_ROUTER_CACHE_TRACKING_H
 
 #include "router/connection/call.h"
-#include "wire/changes.h"
+#include "lib/wire/changes.h"
 
 enum { ROUTER_PREFIX_SIZE_MAX = 1024 };
 

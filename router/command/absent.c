@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "acl/words.h"
+#include "router/acl/words.h"
 
 enum { NAME_SIZE_MAX = 48 };
 

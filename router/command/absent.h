@@ -1,6 +1,6 @@
 /*
  * router/command/absent -- the commands of Redis 8.8 and Valkey 9.1 that have no row in commands.def, with the reasons.
- * Errors and docs/use/commands.md give these reasons. tests/cluster/servers compares the names with the real servers'.
+ * Errors and docs/use/commands.md give these reasons. tests/cluster/router/servers compares the names with the real servers'.
  */
 #ifndef TORC_ROUTER_COMMAND_ABSENT_H
 #define TORC_ROUTER_COMMAND_ABSENT_H
@@ -8,8 +8,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "base/builder.h"
-#include "base/bytes.h"
+#include "lib/base/builder.h"
+#include "lib/base/bytes.h"
 
 struct router_absent {
     const char *names;  /* As those of rows, with blanks between them. */

@@ -26,10 +26,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/builder.h"
-#include "base/bytes.h"
-#include "collection/commands/command.h"
-#include "wire/op.h"
+#include "lib/base/builder.h"
+#include "lib/base/bytes.h"
+#include "lib/collection/commands/command.h"
+#include "lib/wire/op.h"
 
 struct router;
 struct router_command;

@@ -9,9 +9,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/key.h"
-#include "base/prng.h"
-#include "monitor/histogram.h"
+#include "lib/base/key.h"
+#include "lib/base/prng.h"
+#include "lib/monitor/histogram.h"
 #include "router/command/activity.h"
 #include "router/command/command.h"
 #include "router/command/latency.h"

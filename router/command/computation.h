@@ -10,8 +10,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "base/bytes.h"
-#include "base/builder.h"
+#include "lib/base/bytes.h"
+#include "lib/base/builder.h"
 #include "router/command/command.h"
 
 /* The data of one computation. The buffers are empty when it begins, but see `take`. */

@@ -1,10 +1,10 @@
 /*
  * router/command/database -- the database of a key, and the number of a database in a command.
  */
-#include "base/number.h"
+#include "lib/base/number.h"
 #include "router/command/command_int.h"
 
-#include "base/key.h"
+#include "lib/base/key.h"
 #include "router/resp/empty_key.h"
 
 const char router_database_out_of_range[] = "ERR DB index is out of range";

@@ -69,7 +69,8 @@ static const char other_differences[] =
     "| `rdb_changes_since_last_save` and other fields of INFO about forks and files | left out |\n"
     "\n"
     "Sizes and times have [other limits](limits.md) than in Redis. `./dev compare --suite` runs\n"
-    "Redis's own tests against a cluster. `tests/suite/suite.def` lists those that do not pass,\n"
+    "Redis's own tests against a cluster. `tests/compat/suite/suite.def` lists those that do not "
+    "pass,\n"
     "with their reasons.\n";
 
 /* These subcommands are no rows (cluster/cluster.c). */

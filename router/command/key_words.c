@@ -1,8 +1,8 @@
 /*
  * router/command/key_words -- finds the keys of commands whose words say where they are.
  */
-#include "base/number.h"
-#include "base/word.h"
+#include "lib/base/number.h"
+#include "lib/base/word.h"
 #include "router/command/command.h"
 
 /* The keys follow their number. A wrong number names none, and the command will report it. */

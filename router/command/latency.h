@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/alloc.h"
+#include "lib/base/alloc.h"
 #include "router/command/command.h"
 
 enum { ROUTER_LATENCY_BUCKETS = 24 }; /* The last one has all commands above 4 seconds. */

@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/number.h"
+#include "lib/base/assert.h"
+#include "lib/base/number.h"
 #include "router/resp/reply.h"
 
 enum { WORDS_MAX = 32, WORD_SIZE_MAX = 128 };

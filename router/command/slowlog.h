@@ -10,10 +10,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/alloc.h"
-#include "base/bytes.h"
-#include "base/builder.h"
-#include "wire/waits.h"
+#include "lib/base/alloc.h"
+#include "lib/base/bytes.h"
+#include "lib/base/builder.h"
+#include "lib/wire/waits.h"
 
 struct router_slowlog_entry {
     uint64_t id, unix_s, took_us;

@@ -2,12 +2,12 @@
  * router/command/table -- finds the row that the words of a client name, and the keys among
  * these words.
  */
-#include "base/word.h"
+#include "lib/base/word.h"
 #include "router/command/command.h"
 
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "router/command/absent.h"
 
 /* ---- By name ---- */

@@ -1,6 +1,6 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 load("//:torc.bzl", "TORC_CORE_COPTS")
-load("//base:counters.bzl", "torc_counters_from_files")
+load("//lib/base:counters.bzl", "torc_counters_from_files")
 
 # All code that has a struct router may declare counters.
 torc_counters_from_files(
@@ -36,11 +36,11 @@ cc_library(
         "//tests:__subpackages__",
     ],
     deps = [
-        "//acl",
-        "//base",
+        "//lib/base",
+        "//lib/wire:op",
+        "//router:contract",
+        "//router/acl",
         "//router/courier",
         "//router/resp",
-        "//router:contract",
-        "//wire:op",
     ],
 )

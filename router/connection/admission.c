@@ -5,7 +5,7 @@
  */
 #include "router/connection/connection.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 
 enum { LARGE_MIN = 256 * 1024 }; /* Bytes of a command above which it is large. */
 

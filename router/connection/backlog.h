@@ -11,9 +11,9 @@
 
 #include <stddef.h>
 
-#include "base/alloc.h"
-#include "base/bytes.h"
-#include "base/builder.h"
+#include "lib/base/alloc.h"
+#include "lib/base/bytes.h"
+#include "lib/base/builder.h"
 
 enum { ROUTER_BACKLOG_PIECE_SIZE = 64 * 1024 };
 

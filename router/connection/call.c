@@ -1,7 +1,7 @@
 #include "router/connection/call.h"
 
-#include "base/assert.h"
-#include "base/prefetch.h"
+#include "lib/base/assert.h"
+#include "lib/base/prefetch.h"
 #include "router/connection/waits.h"
 
 enum {

@@ -13,10 +13,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/builder.h"
+#include "lib/base/builder.h"
 #include "router/connection/connection.h"
 #include "router/courier/courier.h"
-#include "wire/op.h"
+#include "lib/wire/op.h"
 
 /* Counts the outcomes of a call's parts. */
 struct router_tally {

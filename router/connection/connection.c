@@ -2,9 +2,9 @@
 
 #include <string.h>
 
-#include "acl/user.h"
-#include "base/assert.h"
-#include "base/hash.h"
+#include "router/acl/user.h"
+#include "lib/base/assert.h"
+#include "lib/base/hash.h"
 #include "router/connection/call.h"
 #include "router/resp/reply.h"
 

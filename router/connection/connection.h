@@ -13,7 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/builder.h"
+#include "lib/base/builder.h"
 #include "router/connection/backlog.h"
 #include "router/connection/counters.h"
 #include "router/connection/errors.h"

@@ -1,5 +1,5 @@
 /*
- * router/connection/counters -- the counters of a router's connections and commands (base/counters.h),
+ * router/connection/counters -- the counters of a router's connections and commands (lib/base/counters.h),
  * in the order of INFO. CONFIG RESETSTAT sets them to 0.
  *
  * A new counter needs no row here: BASE_COUNTER(router_stats, ...) in the file that counts adds it at
@@ -8,7 +8,7 @@
 #ifndef TORC_ROUTER_CONNECTION_COUNTERS_H
 #define TORC_ROUTER_CONNECTION_COUNTERS_H
 
-#include "base/counters.h"
+#include "lib/base/counters.h"
 #include "router/connection/router_stats.inc"
 
 /* clang-format off */

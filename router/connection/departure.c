@@ -10,7 +10,7 @@
  */
 #include "router/connection/connection.h"
 
-#include "base/deadline.h"
+#include "lib/base/deadline.h"
 #include "router/connection/call.h"
 
 enum { HELD_UP_US = 200000, LOOK_INTERVAL_US = 100000 };

@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/bytes.h"
+#include "lib/base/bytes.h"
 
 /* Scripts can make up codes, so both are limited. The last row is OTHER, for all codes that found no room. */
 enum { ROUTER_ERROR_CODES_MAX = 128, ROUTER_ERROR_CODE_SIZE = 32 };

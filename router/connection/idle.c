@@ -5,7 +5,7 @@
  */
 #include "router/connection/connection.h"
 
-#include "base/deadline.h"
+#include "lib/base/deadline.h"
 
 enum { SECOND_US = 1000000 };
 

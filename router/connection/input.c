@@ -2,10 +2,10 @@
  * router/connection/input -- runs the commands in the bytes of a client, and keeps the commands
  * that cannot run yet.
  */
-#include "base/word.h"
+#include "lib/base/word.h"
 #include "router/connection/connection.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "router/connection/call.h"
 #include "router/resp/reply.h"
 

@@ -3,7 +3,7 @@
  */
 #include "router/connection/connection.h"
 
-#include "acl/user.h"
+#include "router/acl/user.h"
 
 enum {
     ARGUMENT_SIZE_MAX = 64 << 20, /* Values have a lower limit, and their error names it. */

@@ -1,7 +1,7 @@
 #include "router/connection/subscriptions.h"
 
-#include "base/assert.h"
-#include "base/hash.h"
+#include "lib/base/assert.h"
+#include "lib/base/hash.h"
 
 enum { NO_SUBSCRIBER = 0 };
 

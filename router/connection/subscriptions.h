@@ -8,9 +8,9 @@
 #ifndef TORC_ROUTER_CONNECTION_SUBSCRIPTIONS_H
 #define TORC_ROUTER_CONNECTION_SUBSCRIPTIONS_H
 
-#include "base/alloc.h"
-#include "base/bytes.h"
-#include "base/hash_table.h"
+#include "lib/base/alloc.h"
+#include "lib/base/bytes.h"
+#include "lib/base/hash_table.h"
 
 struct router_connection;
 

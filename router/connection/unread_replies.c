@@ -12,8 +12,8 @@
  */
 #include "router/connection/connection.h"
 
-#include "base/assert.h"
-#include "base/mutant.h"
+#include "lib/base/assert.h"
+#include "lib/base/mutant.h"
 #include "router/connection/call.h"
 #include "router/resp/reply.h"
 

@@ -1,6 +1,6 @@
 #include "router/connection/waits.h"
 
-#include "base/long_turns.h"
+#include "lib/base/long_turns.h"
 
 /* Charges the time before `until_us` that no request has explained. */
 static struct router_call_waits *charge_idle(struct router *router, struct router_call *call,

@@ -9,7 +9,7 @@
 #define TORC_ROUTER_CONNECTION_WAITS_H
 
 #include "router/connection/call.h"
-#include "wire/waits.h"
+#include "lib/wire/waits.h"
 
 struct router_call_waits {
     struct wire_waits waits;

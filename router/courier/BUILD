@@ -1,6 +1,6 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 load("//:torc.bzl", "TORC_CORE_COPTS")
-load("//base:counters.bzl", "torc_counters_from_files")
+load("//lib/base:counters.bzl", "torc_counters_from_files")
 
 torc_counters_from_files(
     srcs = glob(["*.c"]),
@@ -39,17 +39,17 @@ cc_library(
         "//tests:__subpackages__",
     ],
     deps = [
-        "//access",
-        "//base",
-        "//cluster:map",
+        "//lib/access",
+        "//lib/base",
+        "//lib/value",
+        "//lib/wire:body",
+        "//lib/wire:envelope",
+        "//lib/wire:op",
+        "//lib/wire:proto",
+        "//lib/wire:relay",
+        "//lib/wire:routers",
         "//ring",
+        "//ring/cluster:map",
         "//router/settings",
-        "//value",
-        "//wire:body",
-        "//wire:envelope",
-        "//wire:op",
-        "//wire:proto",
-        "//wire:relay",
-        "//wire:routers",
     ],
 )

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "base/mutant.h"
+#include "lib/base/mutant.h"
 #include "router/courier/voters.h"
 
 enum { KEPT_SHARE = 4 }; /* Kept answers may have a quarter of inflight_size_max. */

@@ -14,7 +14,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "wire/envelope.h"
+#include "lib/wire/envelope.h"
 
 struct router_birth {
     uint64_t made_ms; /* Unix time of `init`; 0: an earlier release wrote none. */

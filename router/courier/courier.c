@@ -2,16 +2,16 @@
 
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "router/courier/withdraw.h"
-#include "base/search.h"
+#include "lib/base/search.h"
 #include "router/courier/courier_int.h"
 #include "router/courier/roster.h"
 #include "router/courier/claims.h"
 #include "router/courier/notifications.h"
 #include "router/courier/outbox.h"
 #include "router/courier/voters.h"
-#include "wire/bundle.h"
+#include "lib/wire/bundle.h"
 #include "router/courier/waits.h"
 
 enum {

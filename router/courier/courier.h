@@ -27,17 +27,17 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/alloc.h"
-#include "base/bytes.h"
-#include "base/counters.h"
-#include "base/builder.h"
-#include "base/deadline.h"
+#include "lib/base/alloc.h"
+#include "lib/base/bytes.h"
+#include "lib/base/counters.h"
+#include "lib/base/builder.h"
+#include "lib/base/deadline.h"
 #include "router/courier/map.h"
 #include "router/courier/router_courier_counters.inc"
 #include "router/settings/list.h"
-#include "wire/confirm.h"
-#include "wire/envelope.h"
-#include "wire/op.h"
+#include "lib/wire/confirm.h"
+#include "lib/wire/envelope.h"
+#include "lib/wire/op.h"
 
 struct router_courier; /* Opaque. */
 struct base_long_turns;
@@ -92,7 +92,7 @@ struct router_courier_sink {
     void *context;
     /* A leader has written a collection for which it had got a LISTEN. May be NULL. */
     void (*wake)(void *context, uint64_t token);
-    /* A leader that has got a SUBSCRIBE has sent a report (wire/changes.h). May be NULL. */
+    /* A leader that has got a SUBSCRIBE has sent a report (lib/wire/changes.h). May be NULL. */
     void (*report)(void *context, uint32_t group, const struct wire_answer *answer);
     /* See router_courier_report_writes. It must not add operations. `clock`: every state of that
      * group whose clock is as high has the write. 0: the courier cannot tell, as for a transaction. */

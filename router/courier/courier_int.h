@@ -9,19 +9,19 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/delay.h"
-#include "base/hash_table.h"
-#include "base/long_turns.h"
-#include "base/prng.h"
-#include "cluster/addresses.h"
-#include "base/builder.h"
+#include "lib/base/delay.h"
+#include "lib/base/hash_table.h"
+#include "lib/base/long_turns.h"
+#include "lib/base/prng.h"
+#include "ring/cluster/addresses.h"
+#include "lib/base/builder.h"
 #include "router/courier/courier.h"
-#include "value/cost.h"
+#include "lib/value/cost.h"
 #include "router/courier/cluster_choice.h"
 #include "router/courier/seed_answers.h"
 #include "router/courier/users.h"
-#include "wire/body.h"
-#include "wire/waits.h"
+#include "lib/wire/body.h"
+#include "lib/wire/waits.h"
 
 enum {
     ROUTER_LAST_TIME_AT = 32, /* Where the last time is in an encoded request. */

@@ -1,6 +1,6 @@
 #include "router/courier/covered.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 
 enum { COUNT_SIZE = 4 }; /* Bytes for the number of keys in a vnode. */
 

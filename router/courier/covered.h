@@ -10,8 +10,8 @@
 #include <stdint.h>
 
 #include "ring/ring.h"
-#include "wire/cover.h"
-#include "wire/op.h"
+#include "lib/wire/cover.h"
+#include "lib/wire/op.h"
 
 /* In place of a token: the vnode is covered to its end. */
 #define ROUTER_VNODE_END UINT64_MAX

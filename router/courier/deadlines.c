@@ -5,7 +5,7 @@
  */
 #include "router/courier/courier_int.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 
 static bool ends_before(const struct router_request *a, const struct router_request *b)
 {

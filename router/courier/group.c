@@ -3,9 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/hlc.h"
-#include "base/mutant.h"
+#include "lib/base/assert.h"
+#include "lib/base/hlc.h"
+#include "lib/base/mutant.h"
 #include "router/courier/claims.h"
 #include "router/courier/outbox.h"
 #include "router/courier/overdue.h"

@@ -3,11 +3,11 @@
 #include <stdbool.h>
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/mutant.h"
-#include "base/search.h"
-#include "cluster/codec.h"
-#include "cluster/config_codec.h"
+#include "lib/base/assert.h"
+#include "lib/base/mutant.h"
+#include "lib/base/search.h"
+#include "ring/cluster/codec.h"
+#include "ring/cluster/config_codec.h"
 
 static void take_nodes(struct router_map *map, const struct cluster_map *from)
 {

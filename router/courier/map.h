@@ -2,7 +2,7 @@
  * router/courier/map -- the routing tables of a router: the nodes, the voters of each group, and
  * which group owns each vnode.
  *
- * They are made from a cluster map that a node has sent, and only cluster/codec decides whether
+ * They are made from a cluster map that a node has sent, and only ring/cluster/codec decides whether
  * that map is valid. Afterwards only the ring changes: answers name new owners of vnodes, often
  * before a newer map does. So when a newer map comes, each vnode keeps the owner with the higher
  * epoch.
@@ -13,13 +13,13 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/alloc.h"
-#include "base/status.h"
-#include "cluster/map.h"
+#include "lib/base/alloc.h"
+#include "lib/base/status.h"
+#include "ring/cluster/map.h"
 #include "ring/ring.h"
-#include "wire/envelope.h"
-#include "wire/op.h"
-#include "wire/torc.pb-c.h"
+#include "lib/wire/envelope.h"
+#include "lib/wire/op.h"
+#include "lib/wire/torc.pb-c.h"
 
 struct router_map_group {
     uint32_t id;

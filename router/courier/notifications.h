@@ -6,7 +6,7 @@
 #define TORC_ROUTER_COURIER_NOTIFICATIONS_H
 
 #include "router/courier/courier.h"
-#include "wire/relay.h"
+#include "lib/wire/relay.h"
 
 /* A bit for each letter of the setting. They are stored in the map, so they must never change. */
 enum router_keyspace_class {

@@ -1,7 +1,7 @@
 #include "router/courier/outbox.h"
 
-#include "base/assert.h"
-#include "wire/bundle.h"
+#include "lib/base/assert.h"
+#include "lib/wire/bundle.h"
 
 bool router_courier_knows_access(const struct router_courier *courier)
 {

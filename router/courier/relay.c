@@ -1,6 +1,6 @@
 #include "router/courier/relay.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "router/courier/courier_int.h"
 
 enum {

@@ -12,9 +12,9 @@
 #ifndef TORC_ROUTER_COURIER_RELAY_H
 #define TORC_ROUTER_COURIER_RELAY_H
 
-#include "base/counters.h"
+#include "lib/base/counters.h"
 #include "router/courier/courier.h"
-#include "wire/relay.h"
+#include "lib/wire/relay.h"
 
 struct router_relay; /* Opaque. */
 

@@ -2,11 +2,11 @@
 
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/hash.h"
-#include "base/hlc.h"
-#include "base/mutant.h"
-#include "base/prefetch.h"
+#include "lib/base/assert.h"
+#include "lib/base/hash.h"
+#include "lib/base/hlc.h"
+#include "lib/base/mutant.h"
+#include "lib/base/prefetch.h"
 #include "router/courier/waits.h"
 
 enum {

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/deadline.h"
+#include "lib/base/deadline.h"
 
 enum {
     /* A list counts for so long after it was asked for. */

@@ -8,7 +8,7 @@
 #define TORC_ROUTER_COURIER_ROSTER_H
 
 #include "router/courier/courier.h"
-#include "wire/routers.h"
+#include "lib/wire/routers.h"
 
 struct router_roster; /* Opaque. */
 

@@ -12,8 +12,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/deadline.h"
-#include "wire/envelope.h"
+#include "lib/base/deadline.h"
+#include "lib/wire/envelope.h"
 
 enum {
     ROUTER_SEED_ANSWERS_MAX = 64, /* So many answers are enough, even with more seeds. */

@@ -13,8 +13,8 @@
  */
 #include "router/courier/courier_int.h"
 
-#include "base/assert.h"
-#include "base/mutant.h"
+#include "lib/base/assert.h"
+#include "lib/base/mutant.h"
 
 enum {
     TRIES_MAX = 2,

@@ -1,6 +1,6 @@
 #include "router/courier/sweep.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "router/courier/covered.h"
 
 void router_sweep_begin(struct router_sweep *sweep, const struct base_allocator *allocator,

@@ -13,10 +13,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/alloc.h"
-#include "base/builder.h"
+#include "lib/base/alloc.h"
+#include "lib/base/builder.h"
 #include "router/courier/map.h"
-#include "wire/op.h"
+#include "lib/wire/op.h"
 
 /* All zero before the first pass. The caller may set the first four fields; the others belong to
  * sweep.c. */

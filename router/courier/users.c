@@ -1,7 +1,7 @@
 #include "router/courier/users.h"
 
-#include "access/codec.h"
-#include "base/assert.h"
+#include "lib/access/codec.h"
+#include "lib/base/assert.h"
 #include "router/courier/courier_int.h"
 
 enum {

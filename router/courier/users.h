@@ -15,7 +15,7 @@
 #ifndef TORC_ROUTER_COURIER_USERS_H
 #define TORC_ROUTER_COURIER_USERS_H
 
-#include "access/record.h"
+#include "lib/access/record.h"
 #include "router/courier/courier.h"
 
 /* NULL: the courier does not know yet whether there are users. Valid until the next message or turn. */

@@ -1,6 +1,6 @@
 #include "router/courier/waits.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 
 enum { LONG_TURN_US_MIN = 2000 };
 

@@ -1,6 +1,6 @@
 /*
  * router/courier/waits -- works out where the time of a slow request went, from the courier's own times and
- * from what nodes say (wire/waits.h).
+ * from what nodes say (lib/wire/waits.h).
  *
  * A request gets a trace only when it is sent again, has waited for a leader, or turns out to be slow. A fast
  * request pays a few comparisons. The parts of a trace always add up to the time since the request was made.

@@ -8,7 +8,7 @@
  */
 #include "router/courier/courier_int.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 
 enum {
     WINDOW_SIZE = 4 << 20,

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 
 static const struct router_outcome withdrawn = {
     .type = ROUTER_REFUSED,

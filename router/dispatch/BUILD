@@ -14,22 +14,22 @@ cc_library(
     ],
     copts = TORC_CORE_COPTS,
     visibility = [
-        "//admin/follow:__pkg__",
+        "//admin/services/follow:__pkg__",
         "//router:__pkg__",
         "//router/libtorc:__pkg__",
         "//tests:__subpackages__",
     ],
     deps = [
-        "//base",
-        "//monitor",
+        "//lib/base",
+        "//lib/monitor",
+        "//lib/wire:envelope",
+        "//router:contract",
         "//router/cache",
         "//router/command",
         "//router/connection",
         "//router/courier",
         "//router/script",
         "//router/transaction",
-        "//router:contract",
-        "//wire:envelope",
     ],
 )
 

@@ -1,7 +1,7 @@
 #include "router/dispatch/dispatch.h"
 
-#include "base/mutant.h"
-#include "base/word.h"
+#include "lib/base/mutant.h"
+#include "lib/base/word.h"
 #include "router/cache/feed.h"
 #include "router/command/all_keys/walk.h"
 #include "router/command/cluster/port.h"

@@ -5,7 +5,7 @@
 #ifndef TORC_ROUTER_DISPATCH_DISPATCH_H
 #define TORC_ROUTER_DISPATCH_DISPATCH_H
 
-#include "base/alloc.h"
+#include "lib/base/alloc.h"
 #include "router/connection/connection.h"
 
 /* Runs the commands of all connections. */

@@ -1,6 +1,6 @@
 #include "router/dispatch/embedded.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "router/command/handlers.h"
 #include "router/command/key/call.h"
 #include "router/dispatch/commands.h"

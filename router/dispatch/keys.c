@@ -4,7 +4,7 @@
  */
 #include "router/dispatch/dispatch_int.h"
 
-#include "base/mutant.h"
+#include "lib/base/mutant.h"
 #include "router/cache/cache.h"
 #include "router/command/key/call.h"
 #include "router/command/key/executor.h"

@@ -1,8 +1,8 @@
 /*
- * router/dispatch/metrics -- the metrics of a router's core (monitor/metrics.def). Every label comes from
+ * router/dispatch/metrics -- the metrics of a router's core (lib/monitor/metrics.def). Every label comes from
  * this file or from a table of the router, so no byte of a client reaches one.
  */
-#include "monitor/page.h"
+#include "lib/monitor/page.h"
 #include "router/cache/cache.h"
 #include "router/command/command_int.h"
 #include "router/script/script.h"

@@ -13,7 +13,7 @@
 #include "router/command/key/call.h"
 #include "router/dispatch/dispatch_int.h"
 
-#include "base/hash.h"
+#include "lib/base/hash.h"
 #include "router/resp/empty_key.h"
 
 /* Bytes of a connection's transactions past which its next one waits. */

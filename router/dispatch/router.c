@@ -4,7 +4,7 @@
  */
 #include "router/router.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "router/command/local/pubsub.h"
 #include "router/cache/cache.h"
 #include "router/cache/feed.h"

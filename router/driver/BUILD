@@ -7,19 +7,19 @@ cc_library(
     srcs = ["config.c"],
     hdrs = ["config.h"],
     visibility = [
-        "//admin/config:__pkg__",
+        "//admin/configure/config:__pkg__",
         "//tests:__subpackages__",
     ],
     deps = [
-        "//base:cgroup",
-        "//base:log",
-        "//base:settings",
-        "//cluster:map",
-        "//net:key_settings",
+        "//lib/base:cgroup",
+        "//lib/base:log",
+        "//lib/base:settings",
+        "//lib/net:key_settings",
+        "//lib/wire:routers",
+        "//ring/cluster:map",
         "//router/courier",
         "//router/settings",
-        "//tls",
-        "//wire:routers",
+        "//router/tls",
     ],
 )
 
@@ -29,7 +29,7 @@ cc_library(
     srcs = ["announced.c"],
     hdrs = ["announced.h"],
     visibility = ["//tests:__subpackages__"],
-    deps = ["//wire:routers"],
+    deps = ["//lib/wire:routers"],
 )
 
 # The socket to which clients connect.
@@ -39,10 +39,10 @@ cc_library(
     hdrs = ["listener.h"],
     visibility = ["//tests:__subpackages__"],
     deps = [
-        "//base",
-        "//base:log",
-        "//base:uv",
-        "//net:tcp",
+        "//lib/base",
+        "//lib/base:log",
+        "//lib/base:uv",
+        "//lib/net:tcp",
     ],
 )
 
@@ -53,10 +53,10 @@ cc_library(
     hdrs = ["certificate.h"],
     visibility = ["//tests:__subpackages__"],
     deps = [
-        "//base",
-        "//base:log",
-        "//base:uv",
-        "//tls",
+        "//lib/base",
+        "//lib/base:log",
+        "//lib/base:uv",
+        "//router/tls",
     ],
 )
 
@@ -68,11 +68,11 @@ cc_library(
     visibility = ["//tests:__subpackages__"],
     deps = [
         ":certificate",
-        "//base",
-        "//base:log",
-        "//base:uv",
-        "//net:tcp",
-        "//tls",
+        "//lib/base",
+        "//lib/base:log",
+        "//lib/base:uv",
+        "//lib/net:tcp",
+        "//router/tls",
     ],
 )
 
@@ -85,12 +85,12 @@ cc_library(
     deps = [
         ":handshakes",
         ":listener",
-        "//base",
-        "//base:log",
-        "//base:uv",
-        "//monitor",
+        "//lib/base",
+        "//lib/base:log",
+        "//lib/base:uv",
+        "//lib/monitor",
         "//router",
-        "//tls",
+        "//router/tls",
     ],
 )
 
@@ -103,10 +103,10 @@ cc_library(
     deps = [
         ":clients",
         ":config",
-        "//base:descriptors",
-        "//base:log",
-        "//cluster/driver:follower",
-        "//monitor/driver",
+        "//lib/base:descriptors",
+        "//lib/base:log",
+        "//lib/monitor/driver",
+        "//ring/cluster/driver:follower",
         "//router",
     ],
 )
@@ -117,7 +117,7 @@ cc_library(
     srcs = ["audit.c"],
     hdrs = ["audit.h"],
     deps = [
-        "//base:log",
+        "//lib/base:log",
         "//router",
     ],
 )
@@ -129,7 +129,7 @@ cc_library(
     hdrs = ["events.h"],
     visibility = ["//tests:__subpackages__"],
     deps = [
-        "//base:log",
+        "//lib/base:log",
         "//router/courier",
     ],
 )
@@ -142,10 +142,10 @@ cc_library(
     deps = [
         ":clients",
         ":config",
-        "//base",
+        "//lib/base",
+        "//lib/wire:routers",
         "//router",
         "//router/courier",
-        "//wire:routers",
     ],
 )
 
@@ -157,21 +157,21 @@ cc_library(
     deps = [
         ":announced",
         ":audit",
-        ":config",
         ":clients",
+        ":config",
         ":events",
         ":reporter",
         ":stored",
-        "//base",
-        "//base:log",
-        "//base:settings",
-        "//base:uv",
-        "//monitor/driver",
-        "//net",
-        "//net:address",
+        "//lib/base",
+        "//lib/base:log",
+        "//lib/base:settings",
+        "//lib/base:uv",
+        "//lib/monitor/driver",
+        "//lib/net",
+        "//lib/net:address",
+        "//lib/wire:envelope",
         "//router",
         "//router/courier",
-        "//wire:envelope",
     ],
 )
 
@@ -187,12 +187,12 @@ cc_binary(
         ":config",
         ":host",
         ":stored",
-        "//base:commit",
-        "//base:heap",
-        "//base:log",
-        "//base:scheduling",
-        "//base:settings",
-        "//monitor/driver",
-        "//net:process_id",
+        "//lib/base:commit",
+        "//lib/base:heap",
+        "//lib/base:log",
+        "//lib/base:scheduling",
+        "//lib/base:settings",
+        "//lib/monitor/driver",
+        "//lib/net:process_id",
     ],
 )

@@ -6,7 +6,7 @@
 
 #include <stdbool.h>
 
-#include "wire/routers.h"
+#include "lib/wire/routers.h"
 
 struct router_announced_from {
     const char *ordinary, *cluster;            /* The bound addresses, with their real ports. */

@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "base/log.h"
+#include "lib/base/log.h"
 
 enum { QUOTED_SIZE = 1024 };
 

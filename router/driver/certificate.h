@@ -11,7 +11,7 @@
 
 #include <uv.h>
 
-#include "tls/context.h"
+#include "router/tls/context.h"
 
 struct router_certificate; /* Opaque. */
 

@@ -6,9 +6,9 @@
 #include <linux/sockios.h>
 #include <sys/ioctl.h>
 
-#include "base/assert.h"
-#include "base/log.h"
-#include "monitor/page.h"
+#include "lib/base/assert.h"
+#include "lib/base/log.h"
+#include "lib/monitor/page.h"
 #include "router/driver/handshakes.h"
 #include "router/driver/listener.h"
 

@@ -12,9 +12,9 @@
 
 #include <uv.h>
 
-#include "base/status.h"
+#include "lib/base/status.h"
 #include "router/router.h"
-#include "tls/context.h"
+#include "router/tls/context.h"
 
 struct router_clients; /* Opaque. */
 

@@ -5,13 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/cgroup.h"
-#include "base/key.h"
-#include "base/log.h"
-#include "base/settings_stored.h"
-#include "cluster/map.h"
+#include "lib/base/cgroup.h"
+#include "lib/base/key.h"
+#include "lib/base/log.h"
+#include "lib/base/settings_stored.h"
+#include "ring/cluster/map.h"
 #include "router/courier/courier.h"
-#include "wire/routers.h"
+#include "lib/wire/routers.h"
 
 static const char *const levels[] = {"debug", "info", "warn", "error", NULL};
 static const char *const log_formats[] = {"logfmt", "json", NULL};

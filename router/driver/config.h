@@ -7,10 +7,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/settings.h"
-#include "net/key_settings.h"
+#include "lib/base/settings.h"
+#include "lib/net/key_settings.h"
 #include "router/settings/list.h"
-#include "tls/context.h"
+#include "router/tls/context.h"
 
 struct router_driver_config {
     ROUTER_SETTINGS(BASE_SETTING_FIELD, BASE_SETTING_FIELD, BASE_SETTING_FIELD)

@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/log.h"
-#include "base/search.h"
+#include "lib/base/log.h"
+#include "lib/base/search.h"
 
 enum {
     NO_MAP_MS = 3000,

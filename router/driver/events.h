@@ -8,8 +8,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/conditions.h"
-#include "base/process_events.h"
+#include "lib/base/conditions.h"
+#include "lib/base/process_events.h"
 #include "router/courier/courier.h"
 
 struct router_events { /* Only the first two fields are for the owner to use. */

@@ -6,9 +6,9 @@
 #include <sys/queue.h>
 #include <unistd.h>
 
-#include "base/assert.h"
-#include "base/log.h"
-#include "net/tcp.h"
+#include "lib/base/assert.h"
+#include "lib/base/log.h"
+#include "lib/net/tcp.h"
 
 enum {
     TURN_NS = 2000000,

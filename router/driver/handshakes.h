@@ -15,7 +15,7 @@
 #include <uv.h>
 
 #include "router/driver/certificate.h"
-#include "tls/stream.h"
+#include "router/tls/stream.h"
 
 struct router_handshakes; /* Opaque. */
 

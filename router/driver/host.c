@@ -10,14 +10,14 @@
 #include <unistd.h>
 #include <uv.h>
 
-#include "base/assert.h"
-#include "base/log.h"
-#include "base/notify.h"
-#include "base/version.h"
-#include "cluster/addresses.h"
-#include "monitor/driver/endpoint.h"
-#include "net/address.h"
-#include "net/net.h"
+#include "lib/base/assert.h"
+#include "lib/base/log.h"
+#include "lib/base/notify.h"
+#include "lib/base/version.h"
+#include "ring/cluster/addresses.h"
+#include "lib/monitor/driver/endpoint.h"
+#include "lib/net/address.h"
+#include "lib/net/net.h"
 #include "router/driver/announced.h"
 #include "router/driver/audit.h"
 #include "router/driver/clients.h"
@@ -25,7 +25,7 @@
 #include "router/driver/reporter.h"
 #include "router/driver/stored.h"
 #include "router/router.h"
-#include "wire/dedup.h"
+#include "lib/wire/dedup.h"
 
 enum {
     MESSAGE_SIZE_MAX = 64 << 20, /* One message, to a node or from it. */

@@ -5,7 +5,7 @@
 #ifndef TORC_ROUTER_DRIVER_HOST_H
 #define TORC_ROUTER_DRIVER_HOST_H
 
-#include "base/settings.h"
+#include "lib/base/settings.h"
 #include "router/driver/config.h"
 
 /* Runs until SIGTERM or SIGINT, and then returns 0. Returns 1 if the router cannot start.

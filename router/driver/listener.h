@@ -13,9 +13,9 @@
 
 #include <uv.h>
 
-#include "base/bytes.h"
-#include "base/status.h"
-#include "net/tcp.h"
+#include "lib/base/bytes.h"
+#include "lib/base/status.h"
+#include "lib/net/tcp.h"
 
 struct router_listener; /* Opaque. */
 

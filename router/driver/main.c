@@ -3,14 +3,14 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/hangup.h"
-#include "base/heap.h"
-#include "base/log.h"
-#include "base/program.h"
-#include "base/scheduling.h"
-#include "monitor/driver/endpoint.h"
-#include "net/address.h"
-#include "net/process_id.h"
+#include "lib/base/hangup.h"
+#include "lib/base/heap.h"
+#include "lib/base/log.h"
+#include "lib/base/program.h"
+#include "lib/base/scheduling.h"
+#include "lib/monitor/driver/endpoint.h"
+#include "lib/net/address.h"
+#include "lib/net/process_id.h"
 #include "router/driver/announced.h"
 #include "router/driver/config.h"
 #include "router/driver/host.h"

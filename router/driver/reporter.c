@@ -4,9 +4,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/assert.h"
-#include "base/version.h"
-#include "wire/routers.h"
+#include "lib/base/assert.h"
+#include "lib/base/version.h"
+#include "lib/wire/routers.h"
 
 enum {
     /* Reports are counted, and not seconds, so that a pause of this process does not look like silence. */

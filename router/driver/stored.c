@@ -3,9 +3,9 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "base/descriptors.h"
-#include "base/log.h"
-#include "cluster/driver/follower.h"
+#include "lib/base/descriptors.h"
+#include "lib/base/log.h"
+#include "ring/cluster/driver/follower.h"
 
 enum {
     TEXT_SIZE = 1024,

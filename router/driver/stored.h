@@ -5,7 +5,7 @@
 #ifndef TORC_ROUTER_DRIVER_STORED_H
 #define TORC_ROUTER_DRIVER_STORED_H
 
-#include "monitor/driver/endpoint.h"
+#include "lib/monitor/driver/endpoint.h"
 #include "router/driver/clients.h"
 #include "router/driver/config.h"
 #include "router/router.h"

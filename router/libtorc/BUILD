@@ -12,13 +12,13 @@ package_group(
     ],
 )
 
-# That router/torc.h repeats base/status without a difference.
+# That router/torc.h repeats lib/base/status without a difference.
 cc_library(
     name = "status",
     srcs = ["status.c"],
     copts = TORC_CORE_COPTS,
     deps = [
-        "//base",
+        "//lib/base",
         "//router:torc_h",
     ],
 )
@@ -47,10 +47,10 @@ cc_library(
     visibility = [":users"],
     deps = [
         ":status",
-        "//base",
+        "//lib/base",
         "//router/courier",
         "//router:torc_h",
-        "//wire:op",
+        "//lib/wire:op",
     ],
 )
 
@@ -70,7 +70,7 @@ cc_library(
     visibility = [":users"],
     deps = [
         ":client",
-        "//base",
+        "//lib/base",
         "//router/courier",
         "//router/dispatch",
         "//router/resp",

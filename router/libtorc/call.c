@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 
 struct libtorc_call *libtorc_call_new(struct base_bytes ops, uint16_t op_count)
 {

@@ -15,13 +15,13 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/alloc.h"
-#include "base/bytes.h"
-#include "base/status.h"
-#include "base/builder.h"
+#include "lib/base/alloc.h"
+#include "lib/base/bytes.h"
+#include "lib/base/status.h"
+#include "lib/base/builder.h"
 #include "router/courier/sweep.h"
 #include "router/torc.h"
-#include "wire/op.h"
+#include "lib/wire/op.h"
 
 /* A walk over the keys of all groups, for scans, counts and clears. It belongs to the thread that
  * waits for the call. */

@@ -1,6 +1,6 @@
 #include "router/libtorc/client.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "router/libtorc/engine.h"
 #include "router/libtorc/events.h"
 #include "router/libtorc/reply.h"

@@ -1,6 +1,6 @@
 #include "router/libtorc/commands.h"
 
-#include "base/key.h"
+#include "lib/base/key.h"
 #include "router/dispatch/embedded.h"
 #include "router/libtorc/engine.h"
 #include "router/libtorc/reply.h"

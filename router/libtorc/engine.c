@@ -1,7 +1,7 @@
 #include "router/libtorc/engine.h"
 
-#include "base/assert.h"
-#include "base/key.h"
+#include "lib/base/assert.h"
+#include "lib/base/key.h"
 #include "router/dispatch/embedded.h"
 #include "router/libtorc/reply.h"
 #include "router/libtorc/value.h"

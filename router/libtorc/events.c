@@ -1,7 +1,7 @@
 #include "router/libtorc/events.h"
 
-#include "base/assert.h"
-#include "base/key.h"
+#include "lib/base/assert.h"
+#include "lib/base/key.h"
 #include "router/libtorc/reply.h"
 
 _Static_assert(3 * WIRE_OPS_BASIC_MAX <= WIRE_OPS_MAX, "each operation may get two probes");

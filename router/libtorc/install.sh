@@ -11,7 +11,7 @@ fi
 root=$1 built=$2/router/libtorc
 mkdir -p "$3"
 prefix=$(cd "$3" && pwd)
-version=$(sed -n 's/^#define TORC_VERSION "\(.*\)"$/\1/p' "$root/base/version.h")
+version=$(sed -n 's/^#define TORC_VERSION "\(.*\)"$/\1/p' "$root/lib/base/version.h")
 
 install -d "$prefix/include" "$prefix/lib/pkgconfig" "$prefix/share/man/man3"
 install -m 644 "$root/router/torc.h" "$prefix/include/torc.h"

@@ -1,6 +1,6 @@
 #include "router/libtorc/queue.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 
 enum torc_status libtorc_queue_push(struct libtorc_queue *queue, struct libtorc_call *call,
                                     bool *ret_wake)

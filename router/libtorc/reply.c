@@ -2,9 +2,9 @@
 
 #include <string.h>
 
-#include "base/alloc.h"
-#include "base/assert.h"
-#include "base/type.h"
+#include "lib/base/alloc.h"
+#include "lib/base/assert.h"
+#include "lib/base/type.h"
 
 struct torc_reply *libtorc_reply_new(size_t count, size_t bytes_size)
 {

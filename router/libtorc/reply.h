@@ -5,8 +5,8 @@
 #ifndef TORC_ROUTER_LIBTORC_REPLY_H
 #define TORC_ROUTER_LIBTORC_REPLY_H
 
-#include "base/bytes.h"
-#include "base/status.h"
+#include "lib/base/bytes.h"
+#include "lib/base/status.h"
 #include "router/courier/courier.h"
 #include "router/torc.h"
 

@@ -2,10 +2,10 @@
 
 #include <stdbool.h>
 
-#include "base/alloc.h"
-#include "base/key.h"
+#include "lib/base/alloc.h"
+#include "lib/base/key.h"
 
-/* The public enums have the numbers of those in wire/op.h, so they are copied and not
+/* The public enums have the numbers of those in lib/wire/op.h, so they are copied and not
  * translated. */
 _Static_assert((int)TORC_IF_ALWAYS == (int)WIRE_IF_ALWAYS, "the wire's numbers");
 _Static_assert((int)TORC_IF_ABSENT == (int)WIRE_IF_ABSENT, "the wire's numbers");

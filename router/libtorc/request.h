@@ -5,10 +5,10 @@
 #ifndef TORC_ROUTER_LIBTORC_REQUEST_H
 #define TORC_ROUTER_LIBTORC_REQUEST_H
 
-#include "base/status.h"
-#include "base/builder.h"
+#include "lib/base/status.h"
+#include "lib/base/builder.h"
 #include "router/torc.h"
-#include "wire/op.h"
+#include "lib/wire/op.h"
 
 enum { LIBTORC_REQUEST_SIZE_MAX = 32 << 20 };
 
@@ -17,7 +17,7 @@ struct torc_request {
     struct base_builder ops;
     uint16_t op_count;
     bool writes;
-    bool has_whole_keys;    /* Its keys name their databases (base/key.h). */
+    bool has_whole_keys;    /* Its keys name their databases (lib/base/key.h). */
     enum torc_status error; /* The error of the first operation that could not be appended. */
 };
 

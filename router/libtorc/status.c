@@ -1,8 +1,8 @@
 /* Checks at compile time that the statuses in router/torc.h have the same numbers as those in
- * base/status. */
+ * lib/base/status. */
 #include "router/torc.h"
 
-#include "base/status_list.h"
+#include "lib/base/status_list.h"
 
 enum {
 #define NUMBER(name, text) NUMBER_OF_##name,
@@ -12,6 +12,6 @@ enum {
 
 #define SAME(name, text)                                                                           \
     _Static_assert((int)(name) == (int)NUMBER_OF_##name, #name " is another number in "            \
-                                                               "base/status");
+                                                               "lib/base/status");
 TORC_STATUS_LIST(SAME)
 #undef SAME

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/number.h"
+#include "lib/base/assert.h"
+#include "lib/base/number.h"
 #include "router/libtorc/reply.h"
 
 enum {

@@ -7,8 +7,8 @@
 
 #include <stdbool.h>
 
-#include "base/bytes.h"
-#include "base/status.h"
+#include "lib/base/bytes.h"
+#include "lib/base/status.h"
 #include "router/torc.h"
 
 struct libtorc_replied {

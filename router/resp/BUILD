@@ -18,11 +18,11 @@ cc_library(
     ],
     copts = TORC_CORE_COPTS,
     visibility = [
-        "//admin/backup:__pkg__",
-        "//admin/follow:__pkg__",
-        "//admin/history/commands:__pkg__",
-        "//admin/redis:__pkg__",
-        "//admin/source:__pkg__",
+        "//admin/data/backup:__pkg__",
+        "//admin/data/history/commands:__pkg__",
+        "//admin/data/redis:__pkg__",
+        "//admin/data/source:__pkg__",
+        "//admin/services/follow:__pkg__",
         "//benchmarks:__subpackages__",
         "//router/cache:__pkg__",
         "//router/command:__pkg__",
@@ -32,6 +32,6 @@ cc_library(
         "//tests:__subpackages__",
     ],
     deps = [
-        "//base",
+        "//lib/base",
     ],
 )

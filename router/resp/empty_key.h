@@ -10,7 +10,7 @@
 
 #include <stdint.h>
 
-#include "base/key.h"
+#include "lib/base/key.h"
 
 /* No cluster can have longer keys: an operation has 16 bits for the size of database and name. */
 enum { ROUTER_KEY_SIZE_MOST = UINT16_MAX - BASE_KEY_HEAD_SIZE };

@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/number.h"
+#include "lib/base/assert.h"
+#include "lib/base/number.h"
 
 static void line_end(struct base_builder *out)
 {

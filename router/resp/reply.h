@@ -9,8 +9,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/bytes.h"
-#include "base/builder.h"
+#include "lib/base/bytes.h"
+#include "lib/base/builder.h"
 
 enum { ROUTER_PROTOCOL_2 = 2, ROUTER_PROTOCOL_3 = 3 };
 

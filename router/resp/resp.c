@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/number.h"
+#include "lib/base/assert.h"
+#include "lib/base/number.h"
 
 void router_resp_init(struct router_resp *resp, const struct base_allocator *allocator,
                       const struct router_resp_limits *limits)

@@ -14,9 +14,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/alloc.h"
-#include "base/bytes.h"
-#include "base/builder.h"
+#include "lib/base/alloc.h"
+#include "lib/base/bytes.h"
+#include "lib/base/builder.h"
 
 enum {
     ROUTER_RESP_INLINE_SIZE_MAX = 64 * 1024, /* For an inline command, and a line with a length. */

@@ -10,7 +10,7 @@ cc_library(
         "//router/transaction:__pkg__",
         "//tests:__subpackages__",
     ],
-    deps = ["//base"],
+    deps = ["//lib/base"],
 )
 
 # Lua scripts with the sandbox and the libraries of Redis.
@@ -27,14 +27,14 @@ cc_library(
     copts = TORC_CORE_COPTS,
     linkstatic = True,  # intern.c calls functions that Lua's archive hides from shared objects.
     visibility = [
-        "//admin/redis:__pkg__",
+        "//admin/data/redis:__pkg__",
         "//router:__subpackages__",
         "//tests:__subpackages__",
     ],
     deps = [
         ":fiber",
-        "//base",
-        "//base:lua",
-        "//base:md",
+        "//lib/base",
+        "//lib/base:lua",
+        "//lib/base:md",
     ],
 )

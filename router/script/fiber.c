@@ -10,7 +10,7 @@
 #include <sys/mman.h>
 #include <ucontext.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 
 #ifndef __has_feature
 #define __has_feature(name) 0

@@ -7,7 +7,7 @@
 #ifndef TORC_ROUTER_SCRIPT_FIBER_H
 #define TORC_ROUTER_SCRIPT_FIBER_H
 
-#include "base/alloc.h"
+#include "lib/base/alloc.h"
 
 struct router_fiber; /* Opaque. */
 

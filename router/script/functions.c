@@ -2,7 +2,7 @@
 #include <ctype.h>
 #include <utlist.h>
 
-#include "base/hash.h"
+#include "lib/base/hash.h"
 #include "router/script/script_int.h"
 
 /* The top level cannot stop for other clients, so it is short. Counted work gives all routers the same

@@ -1,9 +1,9 @@
 /*
  * Makes Lua's strings, with a hash of all their bytes. The linker sends Lua's calls of luaS_newlstr
- * here (base/BUILD). Lua hashes a string nowhere else: tables and the collector use the stored hash.
+ * here (lib/base/BUILD). Lua hashes a string nowhere else: tables and the collector use the stored hash.
  */
-#include "base/assert.h"
-#include "base/hash.h"
+#include "lib/base/assert.h"
+#include "lib/base/hash.h"
 #include "router/script/script_int.h"
 
 _Static_assert(LUA_VERSION_NUM == 501, "the structures below are those of Lua 5.1");

@@ -10,7 +10,7 @@
 #include <lua5.1/lauxlib.h>
 #include <lua5.1/lua.h>
 
-#include "base/builder.h"
+#include "lib/base/builder.h"
 
 /* ---- slice.c ---- */
 

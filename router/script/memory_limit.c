@@ -5,7 +5,7 @@
  * limit is enforced before the next instruction. A failed run is never resumed, so pcall cannot
  * catch the failure.
  */
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "router/script/script_int.h"
 
 enum {

@@ -4,7 +4,7 @@
  * The top level runs once when the library is loaded, which lists its functions. It runs again at the
  * start of each call, which picks one of them. So a call leaves nothing in the library's variables.
  */
-#include "base/word.h"
+#include "lib/base/word.h"
 #include "router/script/script_int.h"
 
 enum { FUNCTIONS_MAX = 1024 };

@@ -1,5 +1,5 @@
 /* A run: calls its script on the interpreter's fiber, and turns each stop into a step. */
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "router/script/script_int.h"
 
 /* Pushes the text of the error value at index 1. */

@@ -5,8 +5,8 @@
 #include <sha1.h>
 #include <utlist.h>
 
-#include "base/assert.h"
-#include "base/hash.h"
+#include "lib/base/assert.h"
+#include "lib/base/hash.h"
 #include "router/script/script_int.h"
 
 struct router_scripts *router_scripts_new(const struct base_allocator *allocator,

@@ -17,9 +17,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/alloc.h"
-#include "base/bytes.h"
-#include "base/builder.h"
+#include "lib/base/alloc.h"
+#include "lib/base/bytes.h"
+#include "lib/base/builder.h"
 
 struct router_scripts;    /* Opaque: the interpreter, and the cache of compiled scripts. */
 struct router_script;     /* Opaque: one compiled script. */

@@ -4,7 +4,7 @@
 #ifndef TORC_ROUTER_SCRIPT_SCRIPT_INT_H
 #define TORC_ROUTER_SCRIPT_SCRIPT_INT_H
 
-#include "base/hash_table.h"
+#include "lib/base/hash_table.h"
 #include "router/script/fiber.h"
 #include "router/script/library_int.h"
 #include "router/script/script.h"

@@ -1,7 +1,7 @@
 /* Reads a first line such as "#!lua flags=no-writes,allow-stale", or "#!lua name=mine". */
 #include <ctype.h>
 
-#include "base/word.h"
+#include "lib/base/word.h"
 #include "router/script/script_int.h"
 
 static bool is(struct base_bytes word, const char *text)

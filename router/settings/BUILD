@@ -5,11 +5,11 @@ cc_library(
     name = "settings",
     hdrs = ["list.h"],
     visibility = ["//router:__subpackages__"],
-    deps = ["//base"],
+    deps = ["//lib/base"],
 )
 
 # A test compares the reported version of Redis with the commands of the real server.
 exports_files(
     ["list.h"],
-    visibility = ["//tests/cluster/servers:__pkg__"],
+    visibility = ["//tests/cluster/router/servers:__pkg__"],
 )

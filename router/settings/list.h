@@ -1,6 +1,6 @@
 /*
  * router/settings/list -- every setting of torc-router, in the order of --help. The columns of a row are
- * described in base/settings_list.h.
+ * described in lib/base/settings_list.h.
  *
  * The first word of a row says which code reads the setting. All of them are fields of struct
  * router_driver_config, and the driver hands each core its own.
@@ -15,7 +15,7 @@
 #ifndef TORC_ROUTER_SETTINGS_LIST_H
 #define TORC_ROUTER_SETTINGS_LIST_H
 
-#include "base/settings_list.h"
+#include "lib/base/settings_list.h"
 
 /* The versions of Redis that routers report from feature level 18 on, and before (docs/adr/0071-the-reported-version.md). */
 #define ROUTER_REDIS_VERSION       "8.6.0"

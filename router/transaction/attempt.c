@@ -1,7 +1,7 @@
 #include "router/transaction/attempt.h"
 
-#include "base/assert.h"
-#include "base/mutant.h"
+#include "lib/base/assert.h"
+#include "lib/base/mutant.h"
 #include "router/connection/waits.h"
 #include "router/transaction/code/catalog.h"
 #include "router/transaction/code/eval.h"

@@ -1,7 +1,7 @@
 #include "router/transaction/check.h"
 
-#include "base/assert.h"
-#include "base/mutant.h"
+#include "lib/base/assert.h"
+#include "lib/base/mutant.h"
 #include "router/transaction/attempt.h"
 #include "router/transaction/blocking/waiters.h"
 #include "router/transaction/code/catalog.h"

@@ -1,6 +1,6 @@
 #include "router/transaction/phase.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "router/transaction/commit/direct.h"
 #include "router/transaction/commit/key_by_key.h"
 #include "router/transaction/commit/optimistic.h"

@@ -1,8 +1,8 @@
 #include "router/transaction/scheduler.h"
 
-#include "base/assert.h"
-#include "base/hash.h"
-#include "base/mutant.h"
+#include "lib/base/assert.h"
+#include "lib/base/hash.h"
+#include "lib/base/mutant.h"
 #include "router/command/key/call.h"
 #include "router/transaction/attempt.h"
 #include "router/transaction/code/catalog.h"

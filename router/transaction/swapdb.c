@@ -2,7 +2,7 @@
  * router/transaction/swapdb -- SWAPDB is one request over the tables of all vnodes. The nodes commit it
  * as a transaction, so it needs no batch.
  */
-#include "base/key.h"
+#include "lib/base/key.h"
 #include "router/command/command_int.h"
 #include "router/command/handlers.h"
 #include "router/command/users/users.h"

@@ -4,10 +4,10 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "access/codec.h"
-#include "base/assert.h"
-#include "base/log.h"
-#include "store/driver/note.h"
+#include "lib/access/codec.h"
+#include "lib/base/assert.h"
+#include "lib/base/log.h"
+#include "shard/store/driver/note.h"
 
 enum { RETRY_MS = 1000, REMINDER_MS = 60000 };
 

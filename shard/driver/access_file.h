@@ -9,7 +9,7 @@
 
 #include <uv.h>
 
-#include "access/record.h"
+#include "lib/access/record.h"
 #include "shard/driver/config.h"
 #include "shard/node/node.h"
 

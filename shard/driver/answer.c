@@ -3,8 +3,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/log_recent.h"
-#include "wire/torc.pb-c.h"
+#include "lib/base/log_recent.h"
+#include "lib/wire/torc.pb-c.h"
 
 void shard_answer_send(const struct shard_answer *answer, enum wire_type type,
                        const ProtobufCMessage *body)

@@ -6,9 +6,9 @@
 
 #include <protobuf-c/protobuf-c.h>
 
-#include "net/net.h"
-#include "store/log/superblock.h"
-#include "wire/envelope.h"
+#include "lib/net/net.h"
+#include "shard/store/log/superblock.h"
+#include "lib/wire/envelope.h"
 
 struct shard_answer {
     struct net *net;

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/log.h"
+#include "lib/base/log.h"
 
 enum { WHO_SIZE = ACCESS_KEY_NAME_SIZE + SHARD_CALLER_ADDRESS_SIZE + 64 };
 

@@ -6,9 +6,9 @@
 
 #include <string.h>
 
-#include "access/roles.h"
-#include "net/net.h"
-#include "wire/bundle.h"
+#include "lib/access/roles.h"
+#include "lib/net/net.h"
+#include "lib/wire/bundle.h"
 
 _Static_assert((int)ACCESS_KEY_SIZE == (int)NET_KEY_SIZE, "both are public halves of CURVE");
 

@@ -5,11 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/cgroup.h"
-#include "base/log.h"
-#include "base/settings_stored.h"
-#include "cluster/addresses.h"
-#include "net/address.h"
+#include "lib/base/cgroup.h"
+#include "lib/base/log.h"
+#include "lib/base/settings_stored.h"
+#include "ring/cluster/addresses.h"
+#include "lib/net/address.h"
 
 /* Free space that `state.free_size_min: auto` asks for: a tenth of the disk, at most 2 GiB.
  * Compactions need up to that. */

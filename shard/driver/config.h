@@ -7,8 +7,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/settings.h"
-#include "net/key_settings.h"
+#include "lib/base/settings.h"
+#include "lib/net/key_settings.h"
 #include "shard/settings/list.h"
 #include "shard/settings/memory.h"
 

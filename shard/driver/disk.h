@@ -8,11 +8,11 @@
 
 #include <stdint.h>
 
-#include "base/buffer.h"
-#include "monitor/histogram.h"
+#include "lib/base/buffer.h"
+#include "lib/monitor/histogram.h"
 #include "shard/driver/config.h"
 #include "shard/node/node.h"
-#include "store/driver/storage_thread.h"
+#include "shard/store/driver/storage_thread.h"
 
 struct shard_disk; /* Opaque. */
 

@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/conditions.h"
-#include "base/log.h"
-#include "base/process_events.h"
-#include "base/search.h"
+#include "lib/base/conditions.h"
+#include "lib/base/log.h"
+#include "lib/base/process_events.h"
+#include "lib/base/search.h"
 #include "shard/driver/map_events.h"
 #include "shard/driver/router_events.h"
 #include "shard/leader/clock.h"

@@ -5,11 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/program.h"
-#include "base/version.h"
-#include "net/cluster_file.h"
+#include "lib/base/program.h"
+#include "lib/base/version.h"
+#include "lib/net/cluster_file.h"
 #include "shard/driver/config.h"
-#include "store/driver/rocks.h"
+#include "shard/store/driver/rocks.h"
 
 static const char usage[] =
     "Usage: torc-shard format --dir DIR --cluster HEX32 [--node N] [--segment-size BYTES]\n"

@@ -5,8 +5,8 @@
 #ifndef TORC_SHARD_DRIVER_FORMAT_H
 #define TORC_SHARD_DRIVER_FORMAT_H
 
-#include "base/status.h"
-#include "store/driver/directory.h"
+#include "lib/base/status.h"
+#include "shard/store/driver/directory.h"
 
 /* argv[0] is "format". Prints "storage=HEX32" and returns 0, or says what is wrong on standard
  * error and returns 2 (the command line) or 1 (the directory). */
@@ -22,7 +22,7 @@ struct shard_format_error {
     char text[512]; /* Why the state could not be made; else empty. */
 };
 /* Makes an empty state; `context` is a struct shard_format_error. For `make_state` of
- * store/driver/directory.h. */
+ * shard/store/driver/directory.h. */
 enum torc_status shard_format_make_state(void *context, const char *state_path);
 
 #endif /* TORC_SHARD_DRIVER_FORMAT_H */

@@ -6,14 +6,14 @@
 #include <time.h>
 #include <uv.h>
 
-#include "base/advice.h"
-#include "base/assert.h"
-#include "base/log.h"
-#include "base/notify.h"
-#include "base/process_events.h"
-#include "cluster/addresses.h"
-#include "monitor/driver/endpoint.h"
-#include "net/net.h"
+#include "lib/base/advice.h"
+#include "lib/base/assert.h"
+#include "lib/base/log.h"
+#include "lib/base/notify.h"
+#include "lib/base/process_events.h"
+#include "ring/cluster/addresses.h"
+#include "lib/monitor/driver/endpoint.h"
+#include "lib/net/net.h"
 #include "shard/node/health/clock_watch.h"
 #include "shard/driver/access_file.h"
 #include "shard/driver/answer.h"
@@ -30,10 +30,10 @@
 #include "shard/driver/storage.h"
 #include "shard/driver/stored.h"
 #include "shard/node/node.h"
-#include "store/state/cache.h"
-#include "store/driver/note.h"
-#include "store/driver/rocks.h"
-#include "wire/dedup.h"
+#include "shard/store/state/cache.h"
+#include "shard/store/driver/note.h"
+#include "shard/store/driver/rocks.h"
+#include "lib/wire/dedup.h"
 
 enum {
     HOST_LOOK_SIZE = 4 << 20, /* So many bytes of log or snapshots cause a look at the disk. */

@@ -13,7 +13,7 @@
 
 #include "shard/driver/config.h"
 #include "shard/node/core/types.h"
-#include "store/driver/directory.h"
+#include "shard/store/driver/directory.h"
 
 /* Whether shard_identity_load would format the directory. */
 bool shard_identity_will_format(const struct shard_driver_config *config);

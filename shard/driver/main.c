@@ -3,21 +3,21 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/hangup.h"
-#include "base/heap.h"
-#include "base/log.h"
-#include "base/program.h"
-#include "base/scheduling.h"
-#include "monitor/driver/endpoint.h"
-#include "net/address.h"
-#include "net/process_id.h"
+#include "lib/base/hangup.h"
+#include "lib/base/heap.h"
+#include "lib/base/log.h"
+#include "lib/base/program.h"
+#include "lib/base/scheduling.h"
+#include "lib/monitor/driver/endpoint.h"
+#include "lib/net/address.h"
+#include "lib/net/process_id.h"
 #include "shard/driver/audit.h"
 #include "shard/driver/config.h"
 #include "shard/driver/format.h"
 #include "shard/driver/host.h"
 #include "shard/driver/identity.h"
 #include "shard/driver/rebuild.h"
-#include "store/driver/directory.h"
+#include "shard/store/driver/directory.h"
 
 static void check_listen(const struct base_settings *settings,
                          const struct shard_driver_config *config,

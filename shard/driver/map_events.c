@@ -3,10 +3,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "balancer/moves.h"
-#include "base/log.h"
-#include "cluster/decision.h"
-#include "cluster/repair.h"
+#include "ring/balancer/moves.h"
+#include "lib/base/log.h"
+#include "ring/cluster/decision.h"
+#include "ring/plan/nodes/repair.h"
 
 enum {
     MEMBERS_SIZE = CLUSTER_REPLICAS_MAX * sizeof(", 4294967295 (is rebuilt)"),

@@ -7,8 +7,8 @@
 
 #include <stdint.h>
 
-#include "base/conditions.h"
-#include "cluster/map.h"
+#include "lib/base/conditions.h"
+#include "ring/cluster/map.h"
 
 struct shard_map_events {
     uint32_t node;

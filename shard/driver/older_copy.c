@@ -4,9 +4,9 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "base/log.h"
+#include "lib/base/log.h"
 #include "shard/node/node.h"
-#include "store/driver/note.h"
+#include "shard/store/driver/note.h"
 
 static const struct store_note file = {"older-copy", UINT64_C(0x315245444C4F) /* "OLDER1" */};
 

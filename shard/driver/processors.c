@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/cgroup.h"
+#include "lib/base/cgroup.h"
 
 /* A processor's line is "cpuN user nice system idle iowait irq softirq steal". Later columns repeat
  * parts of these. */

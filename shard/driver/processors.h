@@ -1,6 +1,6 @@
 /*
  * shard/driver/processors -- measures how busy the processors are on which this process may run.
- * The pace of moves depends on it (move/pace.h).
+ * The pace of moves depends on it (shard/move/pace.h).
  */
 #ifndef TORC_SHARD_DRIVER_PROCESSORS_H
 #define TORC_SHARD_DRIVER_PROCESSORS_H
@@ -9,7 +9,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#include "move/pace.h"
+#include "shard/move/pace.h"
 
 /* All zero at first. */
 struct shard_processors {

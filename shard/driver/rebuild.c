@@ -5,21 +5,21 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/builder.h"
-#include "base/hash.h"
-#include "base/log.h"
-#include "base/version.h"
-#include "cluster/addresses.h"
-#include "cluster/codec.h"
-#include "cluster/repair.h"
-#include "net/call.h"
+#include "lib/base/assert.h"
+#include "lib/base/builder.h"
+#include "lib/base/hash.h"
+#include "lib/base/log.h"
+#include "lib/base/version.h"
+#include "ring/cluster/addresses.h"
+#include "ring/cluster/codec.h"
+#include "ring/plan/nodes/repair.h"
+#include "lib/net/call.h"
 #include "shard/node/node.h"
-#include "store/driver/background.h"
-#include "store/driver/damage.h"
-#include "store/driver/note.h"
-#include "store/driver/renewal.h"
-#include "store/driver/rocks.h"
+#include "shard/store/driver/background.h"
+#include "shard/store/driver/damage.h"
+#include "shard/store/driver/note.h"
+#include "shard/store/driver/renewal.h"
+#include "shard/store/driver/rocks.h"
 
 enum {
     CALL_MS = 1000,

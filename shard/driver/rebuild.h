@@ -17,11 +17,11 @@
 
 #include <stdbool.h>
 
-#include "base/builder.h"
-#include "cluster/map.h"
+#include "lib/base/builder.h"
+#include "ring/cluster/map.h"
 #include "shard/driver/config.h"
-#include "store/driver/directory.h"
-#include "wire/torc.pb-c.h"
+#include "shard/store/driver/directory.h"
+#include "lib/wire/torc.pb-c.h"
 
 struct shard_rebuild; /* Opaque. */
 

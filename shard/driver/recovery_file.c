@@ -5,10 +5,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/advice.h"
-#include "base/log.h"
+#include "lib/base/advice.h"
+#include "lib/base/log.h"
 #include "shard/node/node.h"
-#include "store/driver/note.h"
+#include "shard/store/driver/note.h"
 
 static const struct store_note file = {SHARD_RECOVERY_FILE,
                                        UINT64_C(0x31564F434552) /* "RECOV1" */};

@@ -7,7 +7,7 @@
 
 #include <stdbool.h>
 
-#include "base/bytes.h"
+#include "lib/base/bytes.h"
 #include "shard/driver/config.h"
 
 #define SHARD_RECOVERY_FILE "recovery"

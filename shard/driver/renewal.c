@@ -4,13 +4,13 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "base/log.h"
-#include "base/version.h"
+#include "lib/base/log.h"
+#include "lib/base/version.h"
 #include "shard/driver/format.h"
 #include "shard/driver/recovery_file.h"
 #include "shard/driver/stored.h"
-#include "store/driver/note.h"
-#include "store/driver/renewal.h"
+#include "shard/store/driver/note.h"
+#include "shard/store/driver/renewal.h"
 
 /* Logs that the data directory could not be written to; errno has the reason. */
 static void refuse_unwritable(const struct shard_driver_config *config)

@@ -1,6 +1,6 @@
 /*
  * shard/driver/renewal -- the steps of a node process that gives up its first map, so that
- * `torc-admin init` can make the cluster anew. It stores a note (store/driver/renewal.h) when the
+ * `torc-admin init` can make the cluster anew. It stores a note (shard/store/driver/renewal.h) when the
  * node has given up the map (shard/node/node.h). Then shard/driver/refusal.h runs until `init` has
  * the node reset, and the next start empties the data directory before it opens anything there.
  */

@@ -1,6 +1,6 @@
 #include "shard/driver/router_events.h"
 
-#include "base/log.h"
+#include "lib/base/log.h"
 
 void shard_router_events_look(struct base_conditions *unreachable, const struct shard_node *node,
                               uint32_t id, uint64_t now_ms)

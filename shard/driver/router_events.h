@@ -6,7 +6,7 @@
 
 #include <stdint.h>
 
-#include "base/conditions.h"
+#include "lib/base/conditions.h"
 #include "shard/node/node.h"
 
 /* `unreachable` is the memory of this file. `id` is the node's number. */

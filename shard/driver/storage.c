@@ -10,22 +10,22 @@
 #include <unistd.h>
 #include <uv.h>
 
-#include "base/advice.h"
-#include "base/assert.h"
-#include "base/descriptors.h"
-#include "base/log.h"
-#include "base/thread.h"
+#include "lib/base/advice.h"
+#include "lib/base/assert.h"
+#include "lib/base/descriptors.h"
+#include "lib/base/log.h"
+#include "lib/base/thread.h"
 #include "shard/driver/rebuild.h"
 #include "shard/driver/refusal.h"
 #include "shard/machine/format/keys.h"
 #include "shard/node/state_facts.h"
-#include "store/state/cache.h"
-#include "store/driver/full_disk.h"
-#include "store/driver/rocks.h"
-#include "store/state/fetcher.h"
-#include "store/state/filter.h"
-#include "store/state/gather.h"
-#include "store/log/log.h"
+#include "shard/store/state/cache.h"
+#include "shard/store/driver/full_disk.h"
+#include "shard/store/driver/rocks.h"
+#include "shard/store/state/fetcher.h"
+#include "shard/store/state/filter.h"
+#include "shard/store/state/gather.h"
+#include "shard/store/log/log.h"
 
 enum {
     STORAGE_REQUESTS_MAX = 65536,

@@ -10,14 +10,14 @@
 #include <stdatomic.h>
 #include <stdbool.h>
 
-#include "base/buffer.h"
-#include "base/builder.h"
+#include "lib/base/buffer.h"
+#include "lib/base/builder.h"
 #include "shard/driver/config.h"
 #include "shard/node/node.h"
 #include "shard/node/lifecycle/recovery.h"
-#include "store/driver/directory.h"
-#include "store/driver/storage_thread.h"
-#include "store/state/kv.h"
+#include "shard/store/driver/directory.h"
+#include "shard/store/driver/storage_thread.h"
+#include "shard/store/state/kv.h"
 
 /* The last write of the file with the node's peers (shard/driver/rebuild.h). */
 struct host_peers {

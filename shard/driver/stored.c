@@ -4,15 +4,15 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/builder.h"
-#include "base/log.h"
-#include "base/settings_stored.h"
-#include "cluster/config_codec.h"
-#include "cluster/driver/follower.h"
-#include "store/driver/note.h"
+#include "lib/base/assert.h"
+#include "lib/base/builder.h"
+#include "lib/base/log.h"
+#include "lib/base/settings_stored.h"
+#include "ring/cluster/config_codec.h"
+#include "ring/cluster/driver/follower.h"
+#include "shard/store/driver/note.h"
 
-/* The file has the version of the map that brought the settings, and then a Config of wire/map.proto. */
+/* The file has the version of the map that brought the settings, and then a Config of lib/wire/map.proto. */
 static const struct store_note note = {SHARD_STORED_FILE,
                                        UINT64_C(0x31304749464E4F43) /* "CONFIG01" */};
 enum { VERSION_SIZE = 8, RETRY_MS = 1000 };

@@ -8,8 +8,8 @@
 
 #include <uv.h>
 
-#include "cluster/map.h"
-#include "monitor/driver/endpoint.h"
+#include "ring/cluster/map.h"
+#include "lib/monitor/driver/endpoint.h"
 #include "shard/driver/config.h"
 
 #define SHARD_STORED_FILE "config"

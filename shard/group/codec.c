@@ -2,9 +2,9 @@
 
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/builder.h"
-#include "cluster/map.h"
+#include "lib/base/assert.h"
+#include "lib/base/builder.h"
+#include "ring/cluster/map.h"
 
 /* ---- Consensus messages ---- */
 

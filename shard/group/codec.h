@@ -10,14 +10,14 @@
 
 #include <stdint.h>
 
-#include "base/alloc.h"
-#include "base/buffer.h"
-#include "base/bytes.h"
-#include "base/status.h"
-#include "move/message.h"
+#include "lib/base/alloc.h"
+#include "lib/base/buffer.h"
+#include "lib/base/bytes.h"
+#include "lib/base/status.h"
+#include "shard/move/message.h"
 #include "paxos/consensus.h"
-#include "txn/message.h"
-#include "wire/torc.pb-c.h"
+#include "shard/txn/message.h"
+#include "lib/wire/torc.pb-c.h"
 
 /* ---- Transactions ---- */
 

@@ -2,9 +2,9 @@
 
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/mutant.h"
-#include "cluster/map.h"
+#include "lib/base/assert.h"
+#include "lib/base/mutant.h"
+#include "ring/cluster/map.h"
 #include "shard/machine/format/keys.h"
 
 enum {

@@ -12,13 +12,13 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/deadline.h"
+#include "lib/base/deadline.h"
 #include "paxos/consensus.h"
 #include "paxos/protocols.h"
 #include "shard/machine/machine.h"
 #include "shard/group/turn.h"
 #include "shard/settings/list.h"
-#include "store/state/kv.h"
+#include "shard/store/state/kv.h"
 
 struct shard_group; /* Opaque. */
 

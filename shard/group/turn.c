@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/mutant.h"
+#include "lib/base/assert.h"
+#include "lib/base/mutant.h"
 #include "shard/machine/machine.h"
 
 void shard_log_batch_add(struct shard_log_batch *batch, const struct base_allocator *allocator,

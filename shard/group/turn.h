@@ -9,17 +9,17 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/alloc.h"
-#include "base/buffer.h"
-#include "base/delay.h"
-#include "monitor/histogram.h"
-#include "move/pace.h"
+#include "lib/base/alloc.h"
+#include "lib/base/buffer.h"
+#include "lib/base/delay.h"
+#include "lib/monitor/histogram.h"
+#include "shard/move/pace.h"
 #include "paxos/consensus.h"
 #include "shard/group/codec.h"
 #include "shard/group/waits.h"
-#include "store/log/record.h"
-#include "wire/confirm.h"
-#include "wire/op.h"
+#include "shard/store/log/record.h"
+#include "lib/wire/confirm.h"
+#include "lib/wire/op.h"
 
 /* ---- The log batch ---- */
 
@@ -61,7 +61,7 @@ enum {
     SHARD_REPLY_KEPT_MAX = 64 << 10,    /* Memory that a message keeps for the next turn. */
 };
 
-/* Reads with a claim need confirmations that answer this question, or a later one (wire/confirm.h). */
+/* Reads with a claim need confirmations that answer this question, or a later one (lib/wire/confirm.h). */
 struct shard_claim {
     uint64_t question;
     size_t size; /* 0: there is no claim. */

@@ -1,6 +1,6 @@
 #include "shard/group/waits.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 
 /* A busy group is always held up by some entry. A transaction has only two or three of them, and spends the
  * rest of its time in other shards. So only a holdup that is longer than usual counts for it. */

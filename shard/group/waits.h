@@ -12,9 +12,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/alloc.h"
-#include "base/long_turns.h"
-#include "wire/waits.h"
+#include "lib/base/alloc.h"
+#include "lib/base/long_turns.h"
+#include "lib/wire/waits.h"
 
 /* ---- The group ---- */
 

@@ -2,9 +2,9 @@
 
 #include <stdio.h>
 
-#include "base/assert.h"
-#include "base/hlc.h"
-#include "base/mutant.h"
+#include "lib/base/assert.h"
+#include "lib/base/hlc.h"
+#include "lib/base/mutant.h"
 #include "shard/leader/clock_int.h"
 
 enum {

@@ -13,7 +13,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "wire/op.h"
+#include "lib/wire/op.h"
 
 struct cluster_map;
 

@@ -4,7 +4,7 @@
 #ifndef TORC_SHARD_LEADER_CLOCK_INT_H
 #define TORC_SHARD_LEADER_CLOCK_INT_H
 
-#include "base/hlc.h"
+#include "lib/base/hlc.h"
 #include "shard/leader/clock.h"
 
 /* The limit keeps the offset far from an overflow, whatever a clock shows. */

@@ -3,7 +3,7 @@
  */
 #include <string.h>
 
-#include "cluster/map.h"
+#include "ring/cluster/map.h"
 #include "shard/leader/clock_int.h"
 
 _Static_assert((int)CLUSTER_MAP_NODES_MAX <= (int)SHARD_CLOCK_NODES_MAX, "each node has a place");

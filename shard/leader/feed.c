@@ -1,6 +1,6 @@
 #include "shard/leader/feed.h"
 
-#include "base/hash.h"
+#include "lib/base/hash.h"
 #include "shard/machine/rows/changes.h"
 
 struct subscriber {

@@ -8,7 +8,7 @@
 #ifndef TORC_SHARD_LEADER_FEED_H
 #define TORC_SHARD_LEADER_FEED_H
 
-#include "base/generation.h"
+#include "lib/base/generation.h"
 #include "shard/group/turn.h"
 #include "shard/machine/machine.h"
 

@@ -1,7 +1,7 @@
 #include "shard/leader/gap.h"
 
-#include "base/hlc.h"
-#include "base/key.h"
+#include "lib/base/hlc.h"
+#include "lib/base/key.h"
 #include "shard/leader/stuck_locks.h"
 #include "shard/machine/locks/stages.h"
 

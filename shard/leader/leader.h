@@ -13,9 +13,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/bytes.h"
-#include "base/generation.h"
-#include "wire/op.h"
+#include "lib/base/bytes.h"
+#include "lib/base/generation.h"
+#include "lib/wire/op.h"
 
 enum shard_leader_stage {
     SHARD_FOLLOWS = 0, /* Another replica leads, or none does. */

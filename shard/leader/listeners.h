@@ -12,7 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/hash_table.h"
+#include "lib/base/hash_table.h"
 
 enum { SHARD_LISTENERS_MAX = 65536, SHARD_LISTENERS_PERIOD_MS = 3000 };
 

@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#include "balancer/moves.h"
-#include "base/assert.h"
+#include "ring/balancer/moves.h"
+#include "lib/base/assert.h"
 #include "ring/token.h"
 #include "shard/machine/locks/stages.h"
 #include "shard/machine/state/first_count.h"
@@ -313,7 +313,7 @@ struct turn { /* The context of the mover's turn. */
     const struct shard_leader_sink *sink;
 };
 
-/* Wraps an entry of move/entry.h in an internal request. Borrowed until the next call. */
+/* Wraps an entry of shard/move/entry.h in an internal request. Borrowed until the next call. */
 static struct base_bytes request_of(struct shard_moves *moves, struct base_bytes entry)
 {
     size_t size = SHARD_MOVE_VALUE_AT + entry.size;

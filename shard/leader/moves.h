@@ -1,6 +1,6 @@
 /*
  * shard/leader/moves -- moves vnodes between the leader's group and other groups. Connects the
- * mover (move/mover.h) with the group's state, its log, and the leaders of other groups.
+ * mover (shard/move/mover.h) with the group's state, its log, and the leaders of other groups.
  */
 #ifndef TORC_SHARD_LEADER_MOVES_H
 #define TORC_SHARD_LEADER_MOVES_H
@@ -9,11 +9,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/alloc.h"
-#include "move/mover.h"
+#include "lib/base/alloc.h"
+#include "shard/move/mover.h"
 #include "shard/leader/leader.h"
 #include "shard/machine/machine.h"
-#include "cluster/map.h"
+#include "ring/cluster/map.h"
 
 struct shard_moves; /* Opaque. */
 

@@ -11,10 +11,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/alloc.h"
-#include "cluster/map.h"
+#include "lib/base/alloc.h"
+#include "ring/cluster/map.h"
 #include "shard/machine/machine.h"
-#include "txn/message.h"
+#include "shard/txn/message.h"
 
 struct shard_owners; /* Opaque. */
 

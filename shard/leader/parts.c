@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "shard/machine/machine.h"
 
 /* ---- Splitting a request ---- */

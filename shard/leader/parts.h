@@ -10,8 +10,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "txn/coordinator.h"
-#include "wire/op.h"
+#include "shard/txn/coordinator.h"
+#include "lib/wire/op.h"
 
 enum { SHARD_PARTS_MAX = WIRE_GROUPS_MAX };
 

@@ -1,8 +1,8 @@
 #include "shard/leader/pending.h"
 
-#include "base/assert.h"
-#include "base/hash.h"
-#include "base/hash_table.h"
+#include "lib/base/assert.h"
+#include "lib/base/hash.h"
+#include "lib/base/hash_table.h"
 
 enum { PENDING_NONE = UINT32_MAX };
 

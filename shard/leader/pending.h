@@ -11,9 +11,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/alloc.h"
+#include "lib/base/alloc.h"
 #include "shard/group/waits.h"
-#include "wire/op.h"
+#include "lib/wire/op.h"
 
 struct shard_pending; /* Opaque. */
 

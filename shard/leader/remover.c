@@ -1,7 +1,7 @@
 #include "shard/leader/remover.h"
 
-#include "base/deadline.h"
-#include "base/hlc.h"
+#include "lib/base/deadline.h"
+#include "lib/base/hlc.h"
 #include "shard/machine/machine.h"
 
 enum {

@@ -1,6 +1,6 @@
 #include "shard/leader/reservations.h"
 
-#include "txn/locks.h"
+#include "shard/txn/locks.h"
 
 struct reservation {
     struct txn_hold hold; /* Its age has the client. */

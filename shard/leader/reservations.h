@@ -14,9 +14,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/alloc.h"
-#include "base/deadline.h"
-#include "wire/op.h"
+#include "lib/base/alloc.h"
+#include "lib/base/deadline.h"
+#include "lib/wire/op.h"
 
 struct shard_reservations; /* Opaque. */
 

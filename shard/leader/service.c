@@ -2,11 +2,11 @@
 
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/hlc.h"
-#include "base/mutant.h"
-#include "base/search.h"
-#include "cluster/codec.h"
+#include "lib/base/assert.h"
+#include "lib/base/hlc.h"
+#include "lib/base/mutant.h"
+#include "lib/base/search.h"
+#include "ring/cluster/codec.h"
 #include "ring/token.h"
 #include "shard/leader/service_int.h"
 #include "shard/machine/state/journal.h"

@@ -18,12 +18,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "cluster/codec.h"
+#include "ring/cluster/codec.h"
 #include "shard/leader/clock.h"
 #include "shard/group/group.h"
 #include "shard/machine/machine.h"
 #include "shard/machine/vnodes/recover.h"
-#include "cluster/map.h"
+#include "ring/cluster/map.h"
 #include "shard/group/turn.h"
 #include "shard/leader/transactions.h"
 

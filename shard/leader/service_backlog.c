@@ -2,7 +2,7 @@
  * shard/leader/service_backlog -- holds back the writes that add to a backlog which the leader does not
  * remove fast enough (pace.h), and reports the backlogs. All other requests pass those writes.
  */
-#include "base/hlc.h"
+#include "lib/base/hlc.h"
 #include "shard/leader/service_int.h"
 #include "shard/machine/state/first_count.h"
 

@@ -2,7 +2,7 @@
  * shard/leader/service_claim -- what a leader says about itself when it answers reads without a round
  * (docs/understand/confirmed-reads.md).
  */
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "shard/leader/service_int.h"
 
 _Static_assert((int)CONSENSUS_MEMBERS_MAX <= (int)WIRE_CLAIM_VOTERS_MAX, "a claim has all voters");

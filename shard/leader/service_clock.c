@@ -2,11 +2,11 @@
  * shard/leader/service_clock -- the stamps of a group's leader, and expiries in Unix time while the
  * group's clock is ahead (docs/understand/time.md).
  */
-#include "base/assert.h"
-#include "base/hlc.h"
-#include "base/mutant.h"
+#include "lib/base/assert.h"
+#include "lib/base/hlc.h"
+#include "lib/base/mutant.h"
 #include "shard/leader/service_int.h"
-#include "txn/entry.h"
+#include "shard/txn/entry.h"
 
 enum { OP_CALL_AT = 12, OP_EXPIRY_AT = 20 }; /* Where `a` and `b` are in an encoded operation. */
 

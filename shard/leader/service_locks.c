@@ -5,10 +5,10 @@
  * Waiters have a bounded share of the leader's places, and go at their deadline. Otherwise one key
  * that stays locked would stop the requests on all others. A refused waiter waits in its router.
  */
-#include "base/assert.h"
-#include "base/hlc.h"
-#include "base/key.h"
-#include "base/mutant.h"
+#include "lib/base/assert.h"
+#include "lib/base/hlc.h"
+#include "lib/base/key.h"
+#include "lib/base/mutant.h"
 #include "shard/leader/service_int.h"
 #include "shard/leader/stuck_locks.h"
 #include "shard/machine/locks/stages.h"

@@ -1,7 +1,7 @@
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/mutant.h"
+#include "lib/base/assert.h"
+#include "lib/base/mutant.h"
 #include "ring/token.h"
 #include "shard/leader/service_int.h"
 #include "shard/machine/locks/stages.h"

@@ -8,7 +8,7 @@
  * an empty RECOVER, once the map shows that all survivors hold. When the mark is applied, no entry of any
  * leader can move a vnode or prepare an attempt any more. From then on the leader's state is evidence.
  */
-#include "base/mutant.h"
+#include "lib/base/mutant.h"
 #include "shard/leader/service_int.h"
 #include "shard/machine/locks/stages.h"
 

@@ -1,8 +1,8 @@
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/hlc.h"
-#include "base/mutant.h"
+#include "lib/base/assert.h"
+#include "lib/base/hlc.h"
+#include "lib/base/mutant.h"
 #include "shard/leader/service_int.h"
 #include "shard/machine/state/traffic.h"
 

@@ -3,7 +3,7 @@
  * disk needs. A walk answers from the state at its beginning (shard/machine/requests/walk.h). So it goes on even if
  * the replica stops leading, or the store refuses writes.
  */
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "shard/leader/service_int.h"
 
 enum {

@@ -1,8 +1,8 @@
 #include "shard/leader/stuck_locks.h"
 
-#include "base/hlc.h"
+#include "lib/base/hlc.h"
 #include "shard/machine/locks/stages.h"
-#include "txn/participant.h"
+#include "shard/txn/participant.h"
 
 static bool is_stuck(const struct txn_hold *hold, const struct txn_age *age, uint64_t stamp)
 {

@@ -8,7 +8,7 @@
 #define TORC_SHARD_LEADER_STUCK_LOCKS_H
 
 #include "shard/machine/machine.h"
-#include "txn/attempt.h"
+#include "shard/txn/attempt.h"
 
 enum {
     SHARD_LOCK_STUCK_MS = 1000, /* A lock that was taken so long ago is stuck. */

@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/mutant.h"
+#include "lib/base/assert.h"
+#include "lib/base/mutant.h"
 #include "shard/leader/stuck_locks.h"
 #include "shard/leader/transactions_int.h"
 #include "shard/machine/vnodes/vnodes.h"

@@ -1,6 +1,6 @@
 /*
  * shard/leader/transactions -- runs transactions over several groups on the leader of one of them.
- * Connects the coordinator and the voter of txn/ with clients' requests, the group's log, and the
+ * Connects the coordinator and the voter of shard/txn/ with clients' requests, the group's log, and the
  * leaders of other groups.
  *
  * The leader splits a request into one part per group. If all groups vote YES, it merges their
@@ -16,16 +16,16 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/alloc.h"
+#include "lib/base/alloc.h"
 #include "shard/leader/gap.h"
 #include "shard/leader/leader.h"
 #include "shard/leader/moves.h"
 #include "shard/leader/owners.h"
 #include "shard/machine/machine.h"
-#include "txn/coordinator.h"
-#include "txn/message.h"
-#include "txn/three_phase.h"
-#include "txn/voter.h"
+#include "shard/txn/coordinator.h"
+#include "shard/txn/message.h"
+#include "shard/txn/three_phase.h"
+#include "shard/txn/voter.h"
 
 struct shard_transactions; /* Opaque. */
 
@@ -103,7 +103,7 @@ void shard_transactions_delayed(struct shard_transactions *txns, struct base_del
 /* Latest time for the next turn. 0: at once. BASE_NEVER: no timer is running. */
 uint64_t shard_transactions_wake_at(const struct shard_transactions *txns);
 
-/* For txn/view.h. Both are NULL while the replica does not lead. */
+/* For shard/txn/view.h. Both are NULL while the replica does not lead. */
 const struct txn_coordinator *shard_transactions_coordinator(const struct shard_transactions *txns);
 const struct txn_voter *shard_transactions_voter(const struct shard_transactions *txns);
 /* Also NULL with two-phase commit. */

@@ -4,8 +4,8 @@
  */
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/mutant.h"
+#include "lib/base/assert.h"
+#include "lib/base/mutant.h"
 #include "ring/token.h"
 #include "shard/leader/parts.h"
 #include "shard/leader/transactions_int.h"

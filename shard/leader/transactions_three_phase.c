@@ -1,8 +1,8 @@
 /*
- * The part of shard/leader/transactions.h that connects txn/three_phase.h with the group's log and
+ * The part of shard/leader/transactions.h that connects shard/txn/three_phase.h with the group's log and
  * with other leaders.
  */
-#include "base/key.h"
+#include "lib/base/key.h"
 #include "shard/leader/transactions_int.h"
 
 bool txns_keeps_two_phases(const void *context, const struct txn_hold *hold)

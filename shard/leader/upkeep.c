@@ -1,7 +1,7 @@
 #include "shard/leader/upkeep.h"
 
-#include "base/assert.h"
-#include "base/hlc.h"
+#include "lib/base/assert.h"
+#include "lib/base/hlc.h"
 #include "shard/machine/locks/stages.h"
 #include "shard/machine/state/first_count.h"
 #include "shard/machine/state/journal.h"

@@ -11,9 +11,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/alloc.h"
-#include "base/deadline.h"
-#include "cluster/codec.h"
+#include "lib/base/alloc.h"
+#include "lib/base/deadline.h"
+#include "ring/cluster/codec.h"
 #include "shard/leader/leader.h"
 #include "shard/leader/remover.h"
 #include "shard/machine/machine.h"

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 
 enum { WAITING_KEPT_MAX = 1 << 20 }; /* Memory that an empty queue keeps. */
 

@@ -13,8 +13,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/alloc.h"
-#include "base/bytes.h"
+#include "lib/base/alloc.h"
+#include "lib/base/bytes.h"
 
 enum { SHARD_WAITING_MAX = 4 << 20 }; /* Size in bytes that nodes use. */
 

@@ -8,14 +8,16 @@ cc_library(
     hdrs = ["machine.h"],
     copts = TORC_CORE_COPTS,
     visibility = [
-        "//admin/backup:__pkg__",
-        "//admin/history:__subpackages__",
+        "//admin/data/backup:__pkg__",
+        "//admin/data/history:__subpackages__",
+        "//admin/services/record:__pkg__",
         "//benchmarks:__subpackages__",
-        "//shard:__subpackages__",
+        "//shard:server",
         "//tests:__subpackages__",
     ],
     deps = [
-        "//base",
+        "//lib/base",
+        "//lib/wire:op",
         "//shard/machine/expiry",
         "//shard/machine/format",
         "//shard/machine/locks",
@@ -25,6 +27,5 @@ cc_library(
         "//shard/machine/state",
         "//shard/machine/txn",
         "//shard/machine/vnodes",
-        "//wire:op",
     ],
 )

@@ -1,4 +1,4 @@
-#include "base/mutant.h"
+#include "lib/base/mutant.h"
 #include "shard/machine/expiry/expiry_int.h"
 #include "shard/machine/machine_int.h"
 #include "shard/machine/state/empty_ranges.h"

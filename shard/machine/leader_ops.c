@@ -1,4 +1,4 @@
-/* Hands each of the leader's own operations to the function that its row in wire/ops.def names. */
+/* Hands each of the leader's own operations to the function that its row in lib/wire/ops.def names. */
 #include "shard/machine/expiry/expiry_int.h"
 #include "shard/machine/machine_int.h"
 #include "shard/machine/requests/load.h"
@@ -45,7 +45,7 @@ struct functions {
 
 static const struct functions functions[] = {
 #define OP(name, number, level, effect, answers, shape, how) [name] = {FUNCTIONS_OF_##how},
-#include "wire/ops.def"
+#include "lib/wire/ops.def"
 #undef OP
 };
 

@@ -45,7 +45,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/generation.h"
+#include "lib/base/generation.h"
 #include "shard/machine/locks/locks.h"
 #include "shard/machine/requests/requests.h"
 #include "shard/machine/state/state.h"

@@ -1,4 +1,4 @@
-#include "base/key.h"
+#include "lib/base/key.h"
 #include "shard/machine/expiry/expiry_int.h"
 #include "shard/machine/format/sums.h"
 #include "shard/machine/machine_int.h"

@@ -1,6 +1,6 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 load("//:torc.bzl", "TORC_CORE_COPTS")
-load("//base:counters.bzl", "torc_counters_from_files")
+load("//lib/base:counters.bzl", "torc_counters_from_files")
 
 # A storage node: hands messages, news and turns to its parts (README.md has their order). Pure.
 cc_library(
@@ -18,12 +18,16 @@ cc_library(
         "//tests:__subpackages__",
     ],
     deps = [
-        "//access",
-        "//balancer",
-        "//base",
-        "//cluster",
-        "//monitor",
+        "//lib/access",
+        "//lib/base",
+        "//lib/monitor",
+        "//lib/wire:body",
+        "//lib/wire:envelope",
+        "//lib/wire:relay",
+        "//lib/wire:routers",
         "//ring",
+        "//ring/balancer",
+        "//ring/cluster",
         "//shard/group",
         "//shard/machine",
         "//shard/node/backup",
@@ -39,11 +43,7 @@ cc_library(
         "//shard/node/status",
         "//shard/node/usage",
         "//shard/snapshot",
-        "//store/state:kv",
-        "//wire:body",
-        "//wire:envelope",
-        "//wire:relay",
-        "//wire:routers",
+        "//shard/store/state:kv",
     ],
 )
 
@@ -56,7 +56,7 @@ cc_library(
     deps = [":node"],
 )
 
-# tests/models checks that the functions named in docs/models/README.md are in these files.
+# tests/sim/models checks that the functions named in docs/models/README.md are in these files.
 filegroup(
     name = "sources",
     srcs = glob(["*.c"]) + [
@@ -73,7 +73,7 @@ filegroup(
         "//shard/node/status:sources",
         "//shard/node/usage:sources",
     ],
-    visibility = ["//tests/models:__pkg__"],
+    visibility = ["//tests/sim/models:__pkg__"],
 )
 
 # The counters that the files of all parts declare. The core has their values.

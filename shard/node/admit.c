@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "access/codec.h"
+#include "lib/access/codec.h"
 #include "shard/node/node_int.h"
 
 /* ---- Roles ---- */
@@ -128,7 +128,7 @@ static void describe_config(struct base_builder *what, const Torc__Wire__Config 
     describe_settings(what, "routers", change->routers, change->n_routers);
 }
 
-/* The change has the name of its field in wire/torc.proto. */
+/* The change has the name of its field in lib/wire/torc.proto. */
 static void describe_place(struct base_builder *what, const Torc__Wire__Place *place)
 {
     const ProtobufCFieldDescriptor *field =

@@ -1,9 +1,9 @@
 /*
  * Answers the questions of the driver and of tests about a node. Nothing here changes the node.
  */
-#include "balancer/moves.h"
-#include "base/assert.h"
-#include "base/search.h"
+#include "ring/balancer/moves.h"
+#include "lib/base/assert.h"
+#include "lib/base/search.h"
 #include "ring/token.h"
 #include "shard/machine/format/keys.h"
 #include "shard/machine/vnodes/vnodes.h"

@@ -1,15 +1,15 @@
 /*
- * The metrics of a node's core (monitor/metrics.def), and whether the node is ready. They are worked out
+ * The metrics of a node's core (lib/monitor/metrics.def), and whether the node is ready. They are worked out
  * when somebody asks, in one pass over the groups of the map, and no turn depends on them.
  */
-#include "base/hlc.h"
-#include "monitor/page.h"
+#include "lib/base/hlc.h"
+#include "lib/monitor/page.h"
 #include "shard/leader/moves.h"
 #include "shard/leader/transactions.h"
 #include "shard/machine/state/first_count.h"
 #include "shard/machine/state/journal.h"
 #include "shard/node/node_int.h"
-#include "txn/view.h"
+#include "shard/txn/view.h"
 
 enum replica_state { LEADER, FOLLOWER, BUILDING, LOST, STATE_COUNT };
 

@@ -1,6 +1,6 @@
 #include "shard/node/node.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "shard/node/node_int.h"
 
 enum { NODE_ARENA_SIZE_MAX = 32 * 1024 * 1024 };

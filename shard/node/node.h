@@ -18,16 +18,16 @@
 #include <stdint.h>
 
 #include "shard/group/group.h"
-#include "cluster/map.h"
+#include "ring/cluster/map.h"
 #include "shard/node/core/counters.h"
 #include "shard/node/core/types.h"
 #include "shard/node/lifecycle/recovery.h"
 #include "shard/group/turn.h"
 #include "shard/snapshot/install.h"
-#include "store/state/fetcher.h"
-#include "store/state/kv.h"
-#include "wire/envelope.h"
-#include "wire/routers.h"
+#include "shard/store/state/fetcher.h"
+#include "shard/store/state/kv.h"
+#include "lib/wire/envelope.h"
+#include "lib/wire/routers.h"
 
 struct shard_node; /* Opaque. */
 struct monitor_page;

@@ -4,11 +4,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/mutant.h"
+#include "lib/base/assert.h"
+#include "lib/base/mutant.h"
 #include "shard/node/node_int.h"
 #include "shard/node/recover/recover.h"
-#include "wire/bundle.h"
+#include "lib/wire/bundle.h"
 
 /* ---- Consensus ---- */
 

@@ -5,10 +5,10 @@
 #ifndef TORC_SHARD_NODE_RELAY_H
 #define TORC_SHARD_NODE_RELAY_H
 
-#include "base/alloc.h"
-#include "base/status.h"
-#include "wire/relay.h"
-#include "wire/torc.pb-c.h"
+#include "lib/base/alloc.h"
+#include "lib/base/status.h"
+#include "lib/wire/relay.h"
+#include "lib/wire/torc.pb-c.h"
 
 enum {
     SHARD_RELAY_LISTENERS_MAX = 4096,

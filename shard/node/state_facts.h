@@ -8,7 +8,7 @@
 
 #include <stdint.h>
 
-#include "store/state/filter.h"
+#include "shard/store/state/filter.h"
 
 struct shard_node;
 

@@ -9,15 +9,15 @@ cc_library(
     copts = TORC_CORE_COPTS,
     visibility = [
         "//benchmarks:__subpackages__",
-        "//shard:__subpackages__",
+        "//shard:server",
         "//tests:__subpackages__",
     ],
     deps = [
-        "//access",
-        "//base",
-        "//cluster",
+        "//lib/access",
+        "//lib/base",
+        "//ring/cluster",
         "//shard/group",
         "//shard/machine",
-        "//store/state:kv",
+        "//shard/store/state:kv",
     ],
 )

@@ -2,14 +2,14 @@
 
 #include <string.h>
 
-#include "access/codec.h"
-#include "base/assert.h"
-#include "base/hash.h"
+#include "lib/access/codec.h"
+#include "lib/base/assert.h"
+#include "lib/base/hash.h"
 #include "shard/machine/format/flushed.h"
 #include "shard/machine/format/keys.h"
-#include "cluster/change.h"
-#include "cluster/codec.h"
-#include "cluster/recovery.h"
+#include "ring/cluster/change.h"
+#include "ring/cluster/codec.h"
+#include "ring/cluster/recovery.h"
 
 /*
  * The group has up to three rows: its applied slot and barrier, stored as in data groups

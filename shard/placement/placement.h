@@ -4,7 +4,7 @@
  *
  * The first entry is the first map itself: `torc-admin init` has every node of the new cluster
  * write it into slot 1 of its log. All later entries are encoded Place messages. If a change does
- * not fit the map, it does nothing, and its result says why (cluster/change.h). The map is stored
+ * not fit the map, it does nothing, and its result says why (ring/cluster/change.h). The map is stored
  * under one key, in the same batch as the applied slot.
  */
 #ifndef TORC_SHARD_PLACEMENT_PLACEMENT_H
@@ -13,11 +13,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "access/record.h"
+#include "lib/access/record.h"
 #include "shard/group/group.h"
-#include "cluster/map.h"
+#include "ring/cluster/map.h"
 #include "shard/group/turn.h"
-#include "store/state/kv.h"
+#include "shard/store/state/kv.h"
 
 struct shard_placement; /* Opaque. */
 

@@ -12,8 +12,8 @@ cc_library(
     ],
     copts = TORC_CORE_COPTS,
     visibility = [
-        "//shard:__subpackages__",
+        "//shard:server",
         "//tests/unit/shard:__pkg__",
     ],
-    deps = ["//base"],
+    deps = ["//lib/base"],
 )

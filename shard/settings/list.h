@@ -1,6 +1,6 @@
 /*
  * shard/settings/list -- every setting of torc-shard, in the order of --help. The columns of a row are
- * described in base/settings_list.h.
+ * described in lib/base/settings_list.h.
  *
  * The first word of a row says which code reads the setting. All of them are fields of struct
  * shard_driver_config, and the driver hands each core its own.
@@ -17,7 +17,7 @@
 #ifndef TORC_SHARD_SETTINGS_LIST_H
 #define TORC_SHARD_SETTINGS_LIST_H
 
-#include "base/settings_list.h"
+#include "lib/base/settings_list.h"
 
 /* clang-format off */
 #define SHARD_SETTINGS(DRIVER, NODE, SHARD, TIMING)                                                \

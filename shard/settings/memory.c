@@ -1,6 +1,6 @@
 #include "shard/settings/memory.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 
 enum {
     MIB = 1 << 20,

@@ -6,9 +6,9 @@
 
 #include <stdint.h>
 
-#include "base/counters.h"
+#include "lib/base/counters.h"
 
-/* The budget, and then its parts. STATUS and the log show them (base/counters.h). */
+/* The budget, and then its parts. STATUS and the log show them (lib/base/counters.h). */
 /* clang-format off */
 #define SHARD_MEMORY(X)                                                                            \
     X(memory_budget, "memory_budget", GAUGE, "bytes",                                              \

@@ -12,17 +12,17 @@ cc_library(
         "//tests:__subpackages__",
     ],
     deps = [
-        "//base",
-        "//collection",
+        "//lib/base",
+        "//lib/collection",
         "//paxos",
         "//shard/machine",
-        "//store/state:kv",
+        "//shard/store/state:kv",
     ],
 )
 
-# tests/models checks that the functions named in docs/models/README.md are in these files.
+# tests/sim/models checks that the functions named in docs/models/README.md are in these files.
 filegroup(
     name = "sources",
     srcs = glob(["*.c"]),
-    visibility = ["//tests/models:__pkg__"],
+    visibility = ["//tests/sim/models:__pkg__"],
 )

@@ -9,7 +9,7 @@
 #ifndef TORC_SHARD_SNAPSHOT_AUDIT_H
 #define TORC_SHARD_SNAPSHOT_AUDIT_H
 
-#include "store/state/kv.h"
+#include "shard/store/state/kv.h"
 
 struct snapshot_audit; /* Opaque. */
 

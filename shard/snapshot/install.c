@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/mutant.h"
+#include "lib/base/assert.h"
+#include "lib/base/mutant.h"
 #include "shard/machine/format/flushed.h"
 #include "shard/machine/format/pieces.h"
 #include "shard/snapshot/rows.h"

@@ -6,12 +6,12 @@
  *
  * A crash leaves the store with its first batches up to some point. The first batch replaces the
  * state row by a marker, and the last one writes the new state row. So a start finds the old state,
- * the marker, or the whole new state. Loads (store/state/kv.h) keep their place between these two batches.
+ * the marker, or the whole new state. Loads (shard/store/state/kv.h) keep their place between these two batches.
  */
 #ifndef TORC_SHARD_SNAPSHOT_INSTALL_H
 #define TORC_SHARD_SNAPSHOT_INSTALL_H
 
-#include "base/delay.h"
+#include "lib/base/delay.h"
 #include "shard/snapshot/message.h"
 #include "shard/snapshot/start.h"
 

@@ -15,7 +15,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/bytes.h"
+#include "lib/base/bytes.h"
 #include "shard/machine/format/sums.h"
 
 enum { SNAPSHOT_ROW_HEAD_SIZE = 8 };

@@ -1,10 +1,10 @@
 #include "shard/snapshot/old_tables.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "shard/machine/format/database_table.h"
 #include "shard/machine/format/keys.h"
 #include "shard/machine/format/prepared.h"
-#include "store/state/kv.h"
+#include "shard/store/state/kv.h"
 
 /* A table only gets shorter, so `to` never passes `from`, and the bytes from `from` on are unchanged. */
 struct rewrite {

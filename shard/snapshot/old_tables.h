@@ -8,7 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Converts the tables in whole packed rows (store/state/kv.h) in place, also those that a prepared swap is going
+/* Converts the tables in whole packed rows (shard/store/state/kv.h) in place, also those that a prepared swap is going
  * to write. Rows that do not decode stay as they are. Returns the new size, which is at most `size`. */
 size_t snapshot_old_tables_convert(uint8_t *rows, size_t size);
 

@@ -1,7 +1,7 @@
 #include "shard/snapshot/range.h"
 
-#include "base/builder.h"
-#include "collection/head.h"
+#include "lib/base/builder.h"
+#include "lib/collection/head.h"
 #include "shard/machine/format/pieces.h"
 #include "shard/machine/format/sums.h"
 #include "shard/snapshot/old_tables.h"

@@ -5,7 +5,7 @@
 #ifndef TORC_SHARD_SNAPSHOT_RANGE_H
 #define TORC_SHARD_SNAPSHOT_RANGE_H
 
-#include "store/state/kv.h"
+#include "shard/store/state/kv.h"
 
 struct snapshot_range; /* Opaque. */
 struct shard_sums;
@@ -32,13 +32,13 @@ struct snapshot_range_request {
      * `row_offset` 0. */
     bool wants_old_tables;
     bool
-        is_before_fields; /* The reader would take a timed or extended head (collection/head.h) for damage. */
+        is_before_fields; /* The reader would take a timed or extended head (lib/collection/head.h) for damage. */
     /* The reader cannot decode a head with pending bytes (shard/machine/format/pending_bytes.h). It gets the whole value
      * in the place of that head, and passes over the piece. */
     bool is_before_pending;
 };
 
-/* Gets the next packed rows (store/state/kv.h), which are valid until the next call. They are empty only at the end.
+/* Gets the next packed rows (shard/store/state/kv.h), which are valid until the next call. They are empty only at the end.
  * TORC_DAMAGED: the rows do not read back, or do not match their sums. TORC_MALFORMED: `row_offset` is not in
  * the first row. TORC_IO: the first row is on its way from the disk; ask again in a later turn. TORC_NEWER: see
  * `is_before_fields`. */

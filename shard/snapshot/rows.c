@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/mutant.h"
+#include "lib/base/assert.h"
+#include "lib/base/mutant.h"
 #include "shard/machine/format/keys.h"
 
 /* One batch deletes at most this much, so that the turn stays short. */

@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "store/state/kv.h"
+#include "shard/store/state/kv.h"
 
 /* Whether the key is in one of the group's key spaces. */
 bool snapshot_key_is_of(struct base_bytes key, uint32_t group);
@@ -24,7 +24,7 @@ void snapshot_key_set(struct snapshot_key *key, const struct base_allocator *all
                       struct base_bytes bytes);
 void snapshot_key_fini(struct snapshot_key *key, const struct base_allocator *allocator);
 
-/* Writes `size` bytes of a packed row (store/state/kv.h) to `at`, beginning with the byte at `offset`. */
+/* Writes `size` bytes of a packed row (shard/store/state/kv.h) to `at`, beginning with the byte at `offset`. */
 void snapshot_row_pack(struct base_bytes key, struct base_bytes value, size_t offset, size_t size,
                        uint8_t *at);
 

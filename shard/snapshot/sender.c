@@ -1,7 +1,7 @@
 #include "shard/snapshot/sender.h"
 
-#include "base/assert.h"
-#include "base/mutant.h"
+#include "lib/base/assert.h"
+#include "lib/base/mutant.h"
 #include "shard/snapshot/rows.h"
 
 struct snapshot_sender {

@@ -1,6 +1,6 @@
 #include "shard/snapshot/start.h"
 
-#include "base/mutant.h"
+#include "lib/base/mutant.h"
 
 static enum torc_status decode(uint8_t letter, struct base_bytes value,
                                struct snapshot_start *start)

@@ -10,7 +10,7 @@
 
 #include "paxos/consensus.h"
 #include "shard/machine/format/keys.h"
-#include "store/state/kv.h"
+#include "shard/store/state/kv.h"
 
 struct snapshot_start { /* A field is zero if its row is absent. */
     struct shard_state state;

@@ -4,7 +4,7 @@ load("//tests/cluster:defs.bzl", "torc_cluster_test")
 torc_cluster_test(
     name = "dev_test",
     deps = [
-        "//base:jansson",
+        "//lib/base:jansson",
         "//tests/lib:scratch",
     ],
 )
@@ -37,7 +37,7 @@ torc_cluster_test(
 
 torc_cluster_test(
     name = "differential_test",
-    visibility = ["//tests/cluster/servers:__pkg__"],
+    visibility = ["//tests/cluster/router/servers:__pkg__"],
     deps = [
         "//router/command",
         "//router/dispatch",
@@ -50,20 +50,20 @@ torc_cluster_test(
 
 torc_cluster_test(
     name = "retention_test",
-    deps = ["//base:jansson"],
+    deps = ["//lib/base:jansson"],
 )
 
 torc_cluster_test(
     name = "stuck_group_test",
     # Writes 720 MiB to each of three logs, which takes about 20 s on two cores.
     tags = ["long"],
-    deps = ["//base:jansson"],
+    deps = ["//lib/base:jansson"],
 )
 
 torc_cluster_test(
     name = "large_test",
     alone = True,  # Bounds the latency of PING.
-    deps = ["//base:jansson"],
+    deps = ["//lib/base:jansson"],
 )
 
 torc_cluster_test(name = "descriptors_test")
@@ -75,7 +75,7 @@ torc_cluster_test(
 
 torc_cluster_test(
     name = "large_pipeline_test",
-    deps = ["//base:jansson"],
+    deps = ["//lib/base:jansson"],
 )
 
 # Tests with faults: kills, outages, pauses, lost directories, garbage.
@@ -83,7 +83,7 @@ torc_cluster_test(
     name = "failover_test",
     alone = True,  # Bounds the time without a leader.
     deps = [
-        "//base:jansson",
+        "//lib/base:jansson",
         "//tests/cluster/lib:probe",
         "//tests/cluster/lib:workload",
         "//tests/lib:long",
@@ -92,8 +92,8 @@ torc_cluster_test(
 
 # Kills all processes at once. The page cache survives, or is lost, or is lost while syncs do nothing.
 PRELOAD = [
-    "//tests/cluster/pagecache:libpagecache.so",
-    "//tests/cluster/pagecache:pagecache_restore",
+    "//tests/cluster/lib/pagecache:libpagecache.so",
+    "//tests/cluster/lib/pagecache:pagecache_restore",
 ]
 
 [
@@ -104,9 +104,9 @@ PRELOAD = [
         data = PRELOAD,
         tags = ["long"] if name == "outage_test" else [],  # A power cut is the harder case.
         deps = [
-            "//base:jansson",
+            "//lib/base:jansson",
             "//tests/cluster/lib:workload",
-            "//tests/cluster/pagecache:journal",
+            "//tests/cluster/lib/pagecache:journal",
             "//tests/lib:scratch",
         ],
     )
@@ -167,10 +167,10 @@ cc_binary(
         "//shard/driver:main.c",
     ],
     deps = [
-        "//base:heap",
-        "//base:log",
-        "//base:scheduling",
-        "//net:process_id",
+        "//lib/base:heap",
+        "//lib/base:log",
+        "//lib/base:scheduling",
+        "//lib/net:process_id",
         "//shard/driver:config",
         "//shard/driver:format",
         "//shard/driver:host",
@@ -193,9 +193,9 @@ torc_cluster_test(
 torc_cluster_test(
     name = "garbage_test",
     deps = [
-        "//base:jansson",
+        "//lib/base:jansson",
+        "//lib/wire:envelope",
         "//tests/cluster/lib:workload",
-        "//wire:envelope",
     ],
 )
 

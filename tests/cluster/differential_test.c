@@ -15,7 +15,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/prng.h"
+#include "lib/base/prng.h"
 #include "router/dispatch/commands.h"
 #include "tests/cluster/lib/cluster.h"
 #include "tests/cluster/lib/grammar.h"

@@ -1,4 +1,4 @@
-# Turns on a planted bug of shard/leader (base/mutant.h), for tests only: a replica that
+# Turns on a planted bug of shard/leader (lib/base/mutant.h), for tests only: a replica that
 # does not lead answers reads from its own state. If it knows of no leader, it names itself. It also
 # reports its time, so that a router asks it. The recorded histories must reveal this
 # (follower_reads_test.c).

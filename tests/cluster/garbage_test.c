@@ -12,11 +12,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "base/prng.h"
+#include "lib/base/prng.h"
 #include "tests/cluster/lib/client.h"
 #include "tests/cluster/lib/cluster.h"
 #include "tests/cluster/lib/workload.h"
-#include "wire/envelope.h"
+#include "lib/wire/envelope.h"
 
 enum {
     OPS = 300,

@@ -17,7 +17,7 @@
 
 #include "tests/cluster/lib/cluster.h"
 #include "tests/cluster/lib/workload.h"
-#include "tests/cluster/pagecache/journal.h"
+#include "tests/cluster/lib/pagecache/journal.h"
 
 enum { ROUNDS = 4, OPS = 1000, WAIT_MS = 30000, TEXT_SIZE = 16384, COMMAND_SIZE = 8192 };
 

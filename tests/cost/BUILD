@@ -1,7 +1,7 @@
 load("@rules_cc//cc:defs.bzl", "cc_binary", "cc_library")
 load(":counted.bzl", "counted_binary")
 
-# The functions that meters.c and planted.c wrap (tests/planted/wrap.h).
+# The functions that meters.c and planted.c wrap (tests/sim/planted/wrap.h).
 WRAPPED = [
     "collection_element_find",
     "collection_tree_remove",
@@ -44,8 +44,8 @@ cc_binary(
     tags = ["manual"],
     deps = [
         ":tables",
-        "//base",
-        "//collection",
+        "//lib/base",
+        "//lib/collection",
         "//router",
         "//router/command",
         "//router/connection",
@@ -53,12 +53,12 @@ cc_binary(
         "//router/resp",
         "//router/transaction",
         "//shard/node",
-        "//store/state:cache",
-        "//store/state:kv",
-        "//store/state:kv_int",
+        "//shard/store/state:cache",
+        "//shard/store/state:kv",
+        "//shard/store/state:kv_int",
         "//tests/lib:long",
-        "//tests/planted:wrap",
-        "//tests/presets",
+        "//tests/sim/planted:wrap",
+        "//tests/lib/presets",
         "//tests/sim/store:sim_kv",
     ],
 )

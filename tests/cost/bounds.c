@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/glob.h"
+#include "lib/base/assert.h"
+#include "lib/base/glob.h"
 #include "router/command/key/call.h"
 
 enum { PIECE_SIZE = 64 << 10 };

@@ -2,16 +2,16 @@
 
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/builder.h"
-#include "base/deadline.h"
-#include "base/version.h"
-#include "collection/words.h"
-#include "store/state/cache.h"
+#include "lib/base/assert.h"
+#include "lib/base/builder.h"
+#include "lib/base/deadline.h"
+#include "lib/base/version.h"
+#include "lib/collection/words.h"
+#include "shard/store/state/cache.h"
 #include "tests/cost/disk.h"
 #include "tests/cost/meters.h"
-#include "tests/presets/presets.h"
-#include "wire/bundle.h"
+#include "tests/lib/presets/presets.h"
+#include "lib/wire/bundle.h"
 
 enum {
     NODE = 1,

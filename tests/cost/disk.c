@@ -1,6 +1,6 @@
 #include "tests/cost/disk.h"
 
-#include "store/state/kv_int.h"
+#include "shard/store/state/kv_int.h"
 #include "tests/sim/store/sim_kv.h"
 
 enum { ROWS_AT_ONCE = 4, ALWAYS_PPM = 1000000 };

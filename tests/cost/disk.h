@@ -5,7 +5,7 @@
 #ifndef TORC_TESTS_COST_DISK_H
 #define TORC_TESTS_COST_DISK_H
 
-#include "store/state/kv.h"
+#include "shard/store/state/kv.h"
 
 /* A process has one disk. At first all its rows are in memory. */
 struct store_kv *cost_disk_new(const struct base_allocator *allocator);

@@ -4,7 +4,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "tests/cost/cluster.h"
 #include "tests/cost/world.h"
 #include "tests/lib/long.h"

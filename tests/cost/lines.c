@@ -2,9 +2,9 @@
 
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/number.h"
-#include "collection/words.h"
+#include "lib/base/assert.h"
+#include "lib/base/number.h"
+#include "lib/collection/words.h"
 #include "router/resp/reply.h"
 
 enum { FIRST_NUMBER = 10000, STRIDE = 7919 /* A prime, so all elements get their turn. */ };

@@ -21,7 +21,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/builder.h"
+#include "lib/base/builder.h"
 
 struct cost_sizes {
     uint32_t elements, element_size, keys, waiters; /* These describe the data (world.h). */

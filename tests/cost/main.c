@@ -10,8 +10,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/glob.h"
+#include "lib/base/assert.h"
+#include "lib/base/glob.h"
 #include "tests/cost/bounds.h"
 #include "tests/cost/fairness.h"
 #include "tests/cost/runs.h"

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "tests/cost/planted.h"
-#include "tests/planted/wrap.h"
+#include "tests/sim/planted/wrap.h"
 
 enum { BYTES_PER_WORK = 16 };
 

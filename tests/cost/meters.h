@@ -9,7 +9,7 @@
 
 #include <stdint.h>
 
-#include "store/state/kv.h"
+#include "shard/store/state/kv.h"
 
 enum cost_meter {
     COST_ROUNDS,      /* How often the router has sent requests, and waited for the node. */

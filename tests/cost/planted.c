@@ -1,9 +1,9 @@
 #include "tests/cost/planted.h"
 
-#include "collection/elements.h"
+#include "lib/collection/elements.h"
 #include "router/connection/connection.h"
 #include "router/transaction/state/statements.h"
-#include "tests/planted/wrap.h"
+#include "tests/sim/planted/wrap.h"
 
 enum cost_bug cost_bug;
 

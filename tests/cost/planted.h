@@ -1,6 +1,6 @@
 /*
  * tests/cost/planted -- bugs that leave all replies right, and only cost too much. Each wraps a function of
- * the product, as those of tests/planted do.
+ * the product, as those of tests/sim/planted do.
  */
 #ifndef TORC_TESTS_COST_PLANTED_H
 #define TORC_TESTS_COST_PLANTED_H

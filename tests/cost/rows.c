@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "router/dispatch/commands.h"
 #include "tests/cost/complete.h"
 

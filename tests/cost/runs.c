@@ -6,7 +6,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "tests/cost/world.h"
 
 enum { WORLDS_MAX = 16, CPU_SECONDS_MAX = 60 };

@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/deadline.h"
+#include "lib/base/assert.h"
+#include "lib/base/deadline.h"
 #include "tests/cost/cluster.h"
 
 enum { SMALL_SETS_MAX = 300, REST_MS = 3000 };

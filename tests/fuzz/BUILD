@@ -13,7 +13,7 @@ cc_library(
     testonly = True,
     srcs = ["replay_main.c"],
     visibility = ["//tests:__subpackages__"],
-    deps = ["//base"],
+    deps = ["//lib/base"],
 )
 
 # Decoders that test the replay itself: number 0 has no bug, each of the others has one.
@@ -28,7 +28,7 @@ CANARIES = ["canary_%d_fuzz" % bug for bug in range(5)]
         tags = ["manual"],
         deps = [
             ":replay_main",
-            "//base",
+            "//lib/base",
         ],
     )
     for bug, name in enumerate(CANARIES)
@@ -49,5 +49,5 @@ cc_library(
     testonly = True,
     hdrs = ["input.h"],
     visibility = ["//tests/fuzz:__subpackages__"],
-    deps = ["//base"],
+    deps = ["//lib/base"],
 )

@@ -25,9 +25,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/assert.h"
-#include "base/bytes.h"
-#include "base/prng.h"
+#include "lib/base/assert.h"
+#include "lib/base/bytes.h"
+#include "lib/base/prng.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 /* Defined only in sanitizer builds. A sanitizer report ends the process without a signal. */

@@ -10,7 +10,7 @@ cc_library(
     testonly = True,
     srcs = ["counting.c"],
     hdrs = ["counting.h"],
-    deps = ["//base"],
+    deps = ["//lib/base"],
 )
 
 cc_library(
@@ -19,9 +19,9 @@ cc_library(
     srcs = ["simple_map.c"],
     hdrs = ["simple_map.h"],
     deps = [
-        "//base",
-        "//cluster:map",
-        "//wire:proto",
+        "//lib/base",
+        "//ring/cluster:map",
+        "//lib/wire:proto",
     ],
 )
 
@@ -31,8 +31,8 @@ cc_library(
     srcs = ["kv_trace.c"],
     hdrs = ["kv_trace.h"],
     deps = [
-        "//base",
-        "//store/state:kv",
+        "//lib/base",
+        "//shard/store/state:kv",
     ],
 )
 
@@ -42,23 +42,23 @@ cc_library(
     srcs = ["log_disk.c"],
     hdrs = ["log_disk.h"],
     deps = [
-        "//base",
-        "//store/log:log_unstamped",
+        "//lib/base",
+        "//shard/store/log:log_unstamped",
         "//tests/sim/store:sim_device",
     ],
 )
 
-# store/log/block.c without one of its checks (see the file).
+# shard/store/log/block.c without one of its checks (see the file).
 [
     cc_library(
         name = "block_unchecked_" + check,
         testonly = True,
         srcs = ["block_unchecked.c"],
         local_defines = ["UNCHECKED_" + check.upper()],
-        textual_hdrs = ["//store/log:block.c"],
+        textual_hdrs = ["//shard/store/log:block.c"],
         deps = [
-            "//base",
-            "//store/log:block_stamp",
+            "//lib/base",
+            "//shard/store/log:block_stamp",
         ],
     )
     for check in [
@@ -79,15 +79,15 @@ cc_library(
     hdrs = ["trio.h"],
     deps = [
         ":counting",
-        "//base",
-        "//cluster",
+        "//lib/base",
+        "//ring/cluster",
         "//ring",
         "//shard/group",
         "//shard/node",
         "//shard/placement",
         "//tests/sim/store:sim_kv",
-        "//wire:body",
-        "//wire:op",
+        "//lib/wire:body",
+        "//lib/wire:op",
     ],
 )
 
@@ -98,8 +98,8 @@ cc_library(
     hdrs = ["trio_txn.h"],
     deps = [
         ":trio",
-        "//base",
-        "//cluster",
+        "//lib/base",
+        "//ring/cluster",
         "//shard/machine",
     ],
 )
@@ -111,8 +111,8 @@ cc_library(
     hdrs = ["trio_map.h"],
     deps = [
         ":trio",
-        "//base",
-        "//cluster",
+        "//lib/base",
+        "//ring/cluster",
         "//shard/node",
     ],
 )
@@ -125,8 +125,8 @@ cc_library(
     deps = [
         ":trio_map",
         ":trio_txn",
-        "//base",
-        "//cluster",
+        "//lib/base",
+        "//ring/cluster",
     ],
 )
 
@@ -138,8 +138,8 @@ cc_library(
     deps = [
         ":trio",
         ":trio_map",
-        "//base",
-        "//cluster",
+        "//lib/base",
+        "//ring/cluster",
     ],
 )
 
@@ -148,7 +148,7 @@ cc_library(
     testonly = True,
     srcs = ["scratch.c"],
     hdrs = ["scratch.h"],
-    deps = ["//base"],
+    deps = ["//lib/base"],
 )
 
 cc_library(
@@ -158,11 +158,11 @@ cc_library(
     hdrs = ["machine_fixture.h"],
     deps = [
         ":counting",
-        "//base",
+        "//lib/base",
         "//shard/machine",
-        "//store/state:kv",
+        "//shard/store/state:kv",
         "//tests/sim/store:sim_kv",
-        "//wire:op",
+        "//lib/wire:op",
     ],
 )
 
@@ -173,14 +173,14 @@ cc_library(
     hdrs = ["group_rig.h"],
     deps = [
         ":counting",
-        "//base",
-        "//cluster",
+        "//lib/base",
+        "//ring/cluster",
         "//paxos",
         "//shard/group",
         "//shard/leader",
         "//tests/sim/store:sim_kv",
-        "//wire:op",
-        "//wire:proto",
+        "//lib/wire:op",
+        "//lib/wire:proto",
     ],
 )
 
@@ -191,10 +191,10 @@ cc_library(
     srcs = ["mock_cluster.c"],
     hdrs = ["mock_cluster.h"],
     deps = [
-        "//base",
-        "//net",
-        "//wire:body",
-        "//wire:envelope",
+        "//lib/base",
+        "//lib/net",
+        "//lib/wire:body",
+        "//lib/wire:envelope",
     ],
 )
 
@@ -217,8 +217,8 @@ cc_library(
     srcs = ["logged.c"],
     hdrs = ["logged.h"],
     deps = [
-        "//base:criterion",
-        "//base:log",
+        "//lib/base:criterion",
+        "//lib/base:log",
     ],
 )
 

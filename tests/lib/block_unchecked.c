@@ -1,10 +1,10 @@
 /*
- * A copy of store/log/block.c without one of its checks. The log's crash test links it in place of the
+ * A copy of shard/store/log/block.c without one of its checks. The log's crash test links it in place of the
  * original and must fail. UNCHECKED_HASH accepts a stamp whatever its hash. UNCHECKED_GENERATION
  * treats a block from an earlier use of the segment as current.
  */
 #define store_block_classify store_block_classify_checked
-#include "store/log/block.c"
+#include "shard/store/log/block.c"
 #undef store_block_classify
 
 enum store_block_state store_block_classify(const uint8_t *block, size_t block_size, uint64_t seed,

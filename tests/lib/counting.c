@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 
 /* Header of each block. Its alignment is also the alignment of the block. */
 struct block {

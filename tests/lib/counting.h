@@ -17,7 +17,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/alloc.h"
+#include "lib/base/alloc.h"
 
 /* The struct is complete here so that a test can keep it on its stack. Only counting.c writes to
  * the fields. */

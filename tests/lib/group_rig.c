@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "paxos/multipaxos/paxos.h"
 
 enum { RIG_ELECTION_MS = 300 };

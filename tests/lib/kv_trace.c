@@ -4,9 +4,9 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/assert.h"
-#include "base/hash.h"
-#include "base/prng.h"
+#include "lib/base/assert.h"
+#include "lib/base/hash.h"
+#include "lib/base/prng.h"
 
 enum {
     KEYS = 60,

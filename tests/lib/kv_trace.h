@@ -12,7 +12,7 @@
 
 #include <stdint.h>
 
-#include "store/state/kv.h"
+#include "shard/store/state/kv.h"
 
 struct kv_trace;
 

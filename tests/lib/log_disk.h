@@ -10,8 +10,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/alloc.h"
-#include "store/log/log.h"
+#include "lib/base/alloc.h"
+#include "shard/store/log/log.h"
 #include "tests/sim/store/sim_device.h"
 
 enum {

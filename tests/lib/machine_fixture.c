@@ -1,12 +1,12 @@
 #include "tests/lib/machine_fixture.h"
 
-#include "base/assert.h"
-#include "base/hash.h"
-#include "base/hlc.h"
+#include "lib/base/assert.h"
+#include "lib/base/hash.h"
+#include "lib/base/hlc.h"
 #include "shard/machine/format/keys.h"
 #include "shard/machine/state/first_count.h"
 #include "shard/machine/vnodes/vnodes.h"
-#include "store/state/fetcher.h"
+#include "shard/store/state/fetcher.h"
 
 enum { REQUEST_SIZE_MAX = 1 << 20, LAST_TIME_MS = 60 * 1000 };
 

@@ -7,7 +7,7 @@
 #ifndef TORC_TESTS_LIB_MACHINE_FIXTURE_H
 #define TORC_TESTS_LIB_MACHINE_FIXTURE_H
 
-#include "move/entry.h"
+#include "shard/move/entry.h"
 #include "shard/machine/machine.h"
 #include "shard/machine/expiry/removal.h"
 #include "tests/sim/store/sim_kv.h"

@@ -2,9 +2,9 @@
 
 #include <pthread.h>
 
-#include "base/alloc.h"
-#include "base/assert.h"
-#include "net/net.h"
+#include "lib/base/alloc.h"
+#include "lib/base/assert.h"
+#include "lib/net/net.h"
 
 enum { ARENA_SIZE_MAX = 1 << 20 };
 

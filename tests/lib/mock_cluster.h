@@ -11,8 +11,8 @@
 
 #include <stdint.h>
 
-#include "wire/body.h"
-#include "wire/envelope.h"
+#include "lib/wire/body.h"
+#include "lib/wire/envelope.h"
 
 enum { MOCK_NODES_MAX = 8 };
 

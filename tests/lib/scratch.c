@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 
 char *scratch_make(char dir[SCRATCH_PATH_SIZE])
 {

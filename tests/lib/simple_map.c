@@ -2,8 +2,8 @@
 
 #include <stdio.h>
 
-#include "base/assert.h"
-#include "cluster/codec.h"
+#include "lib/base/assert.h"
+#include "ring/cluster/codec.h"
 
 void simple_map_init(struct cluster_map *map, uint32_t node_count, uint32_t shard_count,
                      uint32_t vnode_bits)

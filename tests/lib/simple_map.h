@@ -6,8 +6,8 @@
 
 #include <stdint.h>
 
-#include "cluster/map.h"
-#include "wire/torc.pb-c.h"
+#include "ring/cluster/map.h"
+#include "lib/wire/torc.pb-c.h"
 
 /*
  * Makes the first map of a cluster with the id {7}. Node N, counted from 1, has the storage id {N}

@@ -4,16 +4,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/builder.h"
-#include "base/hash.h"
-#include "base/hlc.h"
-#include "cluster/codec.h"
+#include "lib/base/assert.h"
+#include "lib/base/builder.h"
+#include "lib/base/hash.h"
+#include "lib/base/hlc.h"
+#include "ring/cluster/codec.h"
 #include "ring/token.h"
 #include "shard/placement/placement.h"
 #include "tests/lib/trio_internal.h"
 #include "tests/sim/store/sim_kv.h"
-#include "wire/body.h"
+#include "lib/wire/body.h"
 
 enum { TRIO_WALL_OFFSET_MS = 1000000 };
 

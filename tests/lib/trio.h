@@ -11,8 +11,8 @@
 
 #include "shard/node/node.h"
 #include "tests/lib/counting.h"
-#include "wire/body.h"
-#include "wire/op.h"
+#include "lib/wire/body.h"
+#include "lib/wire/op.h"
 
 enum { TRIO_NODES = 3, TRIO_CLIENT_ROUTE = 1000000, TRIO_HELD_MAX = 256 };
 

@@ -1,9 +1,9 @@
 #include "tests/lib/trio_balance.h"
 
-#include "base/assert.h"
-#include "base/builder.h"
-#include "base/version.h"
-#include "cluster/balancing_codec.h"
+#include "lib/base/assert.h"
+#include "lib/base/builder.h"
+#include "lib/base/version.h"
+#include "ring/cluster/balancing_codec.h"
 #include "tests/lib/trio_txn.h"
 
 struct trio *trio_balance_new(void)

@@ -1,7 +1,7 @@
 /* The disks of the trio's nodes, and their faults. */
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "tests/lib/trio_internal.h"
 #include "tests/sim/store/sim_kv.h"
 

@@ -4,7 +4,7 @@
 #ifndef TORC_TESTS_LIB_TRIO_INTERNAL_H
 #define TORC_TESTS_LIB_TRIO_INTERNAL_H
 
-#include "base/builder.h"
+#include "lib/base/builder.h"
 #include "tests/lib/trio.h"
 
 enum { TRIO_GROUPS_MAX = 64, TRIO_VNODE_BITS = 6, TRIO_POOL_SIZE = 64 * 1024 * 1024 };

@@ -2,8 +2,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/assert.h"
-#include "monitor/page.h"
+#include "lib/base/assert.h"
+#include "lib/monitor/page.h"
 #include "tests/lib/trio.h"
 
 double trio_metric(struct trio *trio, uint32_t node, const char *series)

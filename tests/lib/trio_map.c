@@ -1,6 +1,6 @@
 #include "tests/lib/trio_map.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 
 enum { VNODES_MAX = 64 };
 

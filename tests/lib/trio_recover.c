@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 
 enum { SHARD = 1, VNODES = 64, ASKS_MAX = 1000, ANSWER_MS = 5, REQUEST_MS = 500 };
 

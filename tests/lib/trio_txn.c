@@ -2,7 +2,7 @@
 
 #include <stdio.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "shard/machine/format/keys.h"
 
 struct trio *trio_txn_new(enum cluster_commit commit, enum trio_txn_layout layout)

@@ -17,8 +17,8 @@ PARTS = 5
             ":backups",
         ] + ARCHIVES[part::PARTS],
         deps = [
-            "//store/driver:directory",
-            "//tests/cluster/repair:support",
+            "//shard/store/driver:directory",
+            "//tests/cluster/change/repair:support",
             "//tests/lib:long",
         ],
     )
@@ -37,5 +37,5 @@ exports_files(
         "c16b9f9.tar.xz",
         "released.py",
     ],
-    visibility = ["//tests/cluster/backups:__pkg__"],
+    visibility = ["//tests/cluster/data/backups:__pkg__"],
 )

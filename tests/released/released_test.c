@@ -13,10 +13,10 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 
-#include "base/version.h"
-#include "store/driver/directory.h"
+#include "lib/base/version.h"
+#include "shard/store/driver/directory.h"
 #include "tests/cluster/lib/cluster.h"
-#include "tests/cluster/repair/hosts.h"
+#include "tests/cluster/change/repair/hosts.h"
 #include "tests/lib/long.h"
 
 enum {

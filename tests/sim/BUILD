@@ -156,38 +156,39 @@ cc_library(
         "zones.h",
     ],
     deps = [
-        "//admin/history/read",
-        "//admin/history/record:core",
-        "//admin/objects",
-        "//admin/recover:run",
-        "//base",
-        "//base:log",
-        "//cluster",
-        "//collection",
-        "//move",
+        "//admin/change/recover:run",
+        "//admin/data/history/read",
+        "//admin/data/objects",
+        "//admin/services/record:core",
+        "//lib/base",
+        "//lib/base:log",
+        "//lib/collection",
+        "//lib/wire:body",
+        "//lib/wire:envelope",
+        "//lib/wire:op",
         "//paxos",
         "//ring",
+        "//ring/cluster",
+        "//ring/plan/nodes",
         "//router",
         "//router/cache",
         "//router/courier",
         "//router/libtorc:client",
         "//shard/group",
         "//shard/machine",
+        "//shard/move",
         "//shard/node",
         "//shard/placement",
-        "//store/state:cache",
-        "//store/state:gather",
-        "//store/state:kv_int",
-        "//store/log",
+        "//shard/store/log",
+        "//shard/store/log:superblock",
+        "//shard/store/state:cache",
+        "//shard/store/state:gather",
+        "//shard/store/state:kv_int",
+        "//tests/lib/history",
+        "//tests/lib/history:cycles",
         "//tests/sim/store:sim_device",
         "//tests/sim/store:sim_kv",
-        "//store/log:superblock",
-        "//tests/history",
-        "//tests/history:cycles",
-        "//tests/unit/cluster:random_map",
-        "//wire:body",
-        "//wire:envelope",
-        "//wire:op",
+        "//tests/unit/ring/cluster:random_map",
     ],
 )
 
@@ -221,8 +222,8 @@ cc_library(
     ],
     deps = [
         ":world",
-        "//base",
-        "//base:program",
+        "//lib/base",
+        "//lib/base:program",
     ],
 )
 
@@ -244,7 +245,7 @@ cc_binary(
     tags = ["manual"],
     deps = [
         ":command",
-        "//tests/planted",
+        "//tests/sim/planted",
     ],
 )
 
@@ -504,9 +505,9 @@ cc_binary(
     tags = ["manual"],
     deps = [
         ":command",
-        "//base",
+        "//lib/base",
         "//paxos",
-        "//tests/planted",
+        "//tests/sim/planted",
     ],
 )
 
@@ -515,12 +516,12 @@ mutants_binary(
     testonly = True,
     binary = ":mutants_program",
     visibility = [
-        "//tests/planted:__pkg__",
-        "//tests/purity:__pkg__",
+        "//tests/sim/planted:__pkg__",
+        "//tests/rules/purity:__pkg__",
     ],
 )
 
-# Searches for the bugs with a known seed; //tests/planted:scenarios_test has the others. The long test repeats the
+# Searches for the bugs with a known seed; //tests/sim/planted:scenarios_test has the others. The long test repeats the
 # bugs outside of consensus with Raft.
 [
     sh_test(

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/program.h"
+#include "lib/base/assert.h"
+#include "lib/base/program.h"
 #include "tests/sim/sim.h"
 
 enum { SMOKE_SEEDS = 200, MINUTES_MAX = 100000, SECONDS_MAX = 100000 };

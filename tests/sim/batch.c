@@ -13,7 +13,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "tests/sim/failures.h"
 #include "tests/sim/known.h"
 

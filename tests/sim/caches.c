@@ -11,7 +11,7 @@
 
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "router/cache/feed.h"
 #include "tests/sim/jobs/jobs.h"
 #include "tests/sim/resp.h"

@@ -1,12 +1,12 @@
 /*
- * Checks each "absent" of a node's filter of new keys (store/state/filter.h) against the node's store. A wrong
+ * Checks each "absent" of a node's filter of new keys (shard/store/state/filter.h) against the node's store. A wrong
  * one hides a row, from clients and from the sums. shard/machine/state/empty_ranges.c tells the filter which
  * ranges it may cover.
  *
  * The checker is a store_kv between the row cache and the filter. It passes every call on.
  */
-#include "store/state/filter.h"
-#include "store/state/kv_int.h"
+#include "shard/store/state/filter.h"
+#include "shard/store/state/kv_int.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/sim.h"
 

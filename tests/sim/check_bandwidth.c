@@ -1,12 +1,12 @@
 /*
  * Checks in calm runs with --bandwidth that a byte crosses a link about once, and that a queue causes no election.
  * A timeout that counts the time in a queue repeats what is still on its way, and so makes the queue longer.
- * base/delay.h and its users keep this rule.
+ * lib/base/delay.h and its users keep this rule.
  */
 #include "tests/sim/ledger.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/sim.h"
-#include "wire/bundle.h"
+#include "lib/wire/bundle.h"
 
 enum {
     LARGE_SIZE = 16 << 10,

@@ -4,7 +4,7 @@
  *
  * Runs in which several clocks are wrong, or in which the monotonic clock of any node may drift, are left out.
  */
-#include "base/hlc.h"
+#include "lib/base/hlc.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/sim.h"
 

@@ -1,16 +1,16 @@
 /* Checks that decoding and encoding give the same bytes again (S20), for every sixteenth message:
  * envelope, body, payload, and the cluster map in it. A field that one side drops would otherwise
- * be noticed only by what goes wrong later. wire/, shard/group/codec.c and cluster/codec.c keep
+ * be noticed only by what goes wrong later. lib/wire/, shard/group/codec.c and ring/cluster/codec.c keep
  * this rule. */
 #include <string.h>
 
-#include "base/assert.h"
-#include "cluster/codec.h"
+#include "lib/base/assert.h"
+#include "ring/cluster/codec.h"
 #include "shard/group/codec.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/ledger.h"
 #include "tests/sim/sim.h"
-#include "wire/bundle.h"
+#include "lib/wire/bundle.h"
 
 enum { CODEC_EVERY = 16, CODEC_POOL_SIZE = 4 << 20 };
 

@@ -5,7 +5,7 @@
  * A broken rule gives a stale read only if a leader is deposed at the right moment, which few runs bring about. So this
  * checker looks at each claim, each confirmation, and each answer that a router uses.
  */
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/ledger.h"
 #include "tests/sim/protocol.h"

@@ -9,7 +9,7 @@
 
 #include "tests/sim/checks.h"
 #include "tests/sim/sim.h"
-#include "wire/bundle.h"
+#include "lib/wire/bundle.h"
 
 static struct sim_credit *credit_of(struct sim *sim, struct sim_router *router, uint32_t node,
                                     uint32_t incarnation, uint32_t group)

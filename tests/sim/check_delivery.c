@@ -1,7 +1,7 @@
 /*
  * Checks that a receiver accepts each message at most once in a life, and none that was sent to an
  * earlier life (docs/understand/messages.md, "Messages"). A repeated vote or request would count
- * twice. wire/dedup.c keeps this rule.
+ * twice. lib/wire/dedup.c keeps this rule.
  *
  * HELLO and MAP_REQUEST are left out: they change nothing, so receivers accept them again.
  */

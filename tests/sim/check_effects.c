@@ -10,8 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/assert.h"
-#include "move/entry.h"
+#include "lib/base/assert.h"
+#include "shard/move/entry.h"
 #include "ring/token.h"
 #include "shard/machine/format/keys.h"
 #include "tests/sim/checks.h"

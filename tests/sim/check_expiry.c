@@ -11,8 +11,8 @@
  * replies have neither clock nor version. For them the clocks that states had when the read was
  * asked for and answered are the limits.
  */
-#include "base/assert.h"
-#include "base/hlc.h"
+#include "lib/base/assert.h"
+#include "lib/base/hlc.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/stream.h"

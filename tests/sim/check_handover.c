@@ -1,7 +1,7 @@
 /*
  * Checks that the new owner of a vnode gets all of it: when a group becomes the owner, it must have
  * exactly the rows that the former owner had sealed, and the answers of the requests that wrote
- * them. Otherwise writes are lost, or executed again by a retry. move/source.c and move/sink.c keep
+ * them. Otherwise writes are lost, or executed again by a retry. shard/move/source.c and shard/move/sink.c keep
  * this rule.
  *
  * Also checks that no key is locked when its vnode is given away, and that leaders say of a copy

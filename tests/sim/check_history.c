@@ -1,6 +1,6 @@
 /* Checks that the history of each key is linearizable: one order of the operations explains all
  * answers, and respects which operation ended before another began. Operations with an unknown
- * outcome may have happened at any later time, or never. tests/history decides it; the whole path
+ * outcome may have happened at any later time, or never. tests/lib/history decides it; the whole path
  * from router to state keeps it. */
 #include "tests/sim/checks.h"
 #include "tests/sim/sim.h"

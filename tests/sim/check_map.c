@@ -7,7 +7,7 @@
  * mark keeps older versions of torc from misreading what the node stores from then on.
  * shard/node/core/level.c keeps this rule.
  */
-#include "cluster/codec.h"
+#include "ring/cluster/codec.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/ledger.h"
 #include "tests/sim/sim.h"

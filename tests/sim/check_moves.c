@@ -1,7 +1,7 @@
 /*
  * Checks vnodes that move: no vnode ever has two owners, and at rest each is where the cluster map
  * wants it, the map knows, and no other group has rows of it left. With two owners a client reads
- * old values. move/vnode.c decides who owns a vnode; shard/machine/vnodes/move.c executes that.
+ * old values. shard/move/vnode.c decides who owns a vnode; shard/machine/vnodes/move.c executes that.
  *
  * The state of a group is that of its replica which has applied most. A leader acts only on stored
  * state, and this checker looks at it before the leader's messages leave. So it always sees that a
@@ -9,7 +9,7 @@
  */
 #include <stddef.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "ring/token.h"
 #include "shard/machine/format/keys.h"
 #include "tests/sim/checks.h"

@@ -8,8 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/hlc.h"
+#include "lib/base/assert.h"
+#include "lib/base/hlc.h"
 #include "tests/sim/owned_keys.h"
 #include "tests/sim/owned_model.h"
 #include "tests/sim/sim.h"

@@ -1,13 +1,13 @@
 /*
  * `points`: each complete point, as the archive's reader gives it, has exactly the keys and pages that clients could
- * read at its cut. Otherwise a restore loses a write, or has half a transaction. admin/history/record keeps this rule.
+ * read at its cut. Otherwise a restore loses a write, or has half a transaction. admin/services/record keeps this rule.
  *
  * The checker uses neither the nodes' views nor their journals. At the moment in which a recorder releases the nodes, it
  * copies the newest rows of all leaders, and makes the changes of transactions that are committed but not yet applied.
  */
-#include "admin/history/read/reader.h"
-#include "base/hlc.h"
-#include "base/log.h"
+#include "admin/data/history/read/reader.h"
+#include "lib/base/hlc.h"
+#include "lib/base/log.h"
 #include "ring/token.h"
 #include "shard/machine/format/pieces.h"
 #include "shard/machine/format/prepared.h"

@@ -1,19 +1,19 @@
 /*
  * Checks what a recovery leaves (docs/adr/0039): every vnode has one owner, all have the same table of
  * databases, and the nodes that it left out never take the new map, serve, or start again. Otherwise
- * clients see two clusters. admin/recover and shard/node/lifecycle/fence.c keep these rules.
+ * clients see two clusters. admin/change/recover and shard/node/lifecycle/fence.c keep these rules.
  *
  * jobs/journal.c checks which writes are lost. check_live.c checks that no lock is left, and that the
  * groups get their replicas back.
  */
-#include "base/key.h"
+#include "lib/base/key.h"
 #include "shard/machine/format/keys.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/ledger.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/sim.h"
-#include "wire/bundle.h"
+#include "lib/wire/bundle.h"
 
 enum { RETIRE_US = 100000 };
 

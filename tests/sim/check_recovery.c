@@ -1,7 +1,7 @@
 /*
  * Checks what a node finds in its log after a crash: everything that was synced, nothing that it
  * never wrote, and any part of what was being written (S4, S5). A node that forgets a promise or an
- * accepted entry can break what was decided. store/log/log_recover.c and shard/node/lifecycle/recovery.c keep
+ * accepted entry can break what was decided. shard/store/log/log_recover.c and shard/node/lifecycle/recovery.c keep
  * this rule.
  *
  * The cost grows with the length of the log.

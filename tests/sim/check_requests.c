@@ -5,11 +5,11 @@
  *
  * Also checks that answers go to the router that asked.
  */
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/jobs/jobs.h"
 #include "tests/sim/sim.h"
-#include "wire/bundle.h"
+#include "lib/wire/bundle.h"
 
 static struct sim_request *request_of(struct sim *sim, struct sim_router *router, uint64_t number)
 {

@@ -2,8 +2,8 @@
  * and that each key with an expiry or an expiring field is in the index of expiries. Replicas that differ would answer
  * differently after the next election; a key without an index row would never be removed.
  * shard/machine/ keeps this rule. */
-#include "base/hlc.h"
-#include "collection/head.h"
+#include "lib/base/hlc.h"
+#include "lib/collection/head.h"
 #include "shard/machine/format/keys.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/sim.h"

@@ -1,6 +1,6 @@
 /*
  * Checks that no planner gives a host or a zone a replica beyond the limit of the rule, and that no group
- * breaks the rule in the end. cluster/repair.c, cluster/balance.c and cluster/nodes.c keep this rule; the
+ * breaks the rule in the end. ring/plan/nodes/repair.c, ring/plan/nodes/balance.c and ring/cluster/nodes.c keep this rule; the
  * checker works it out by brute force.
  *
  * The plans of tools are judged when they are made. Repairs and the heirs of replaced nodes show as the
@@ -9,7 +9,7 @@
  */
 #include "tests/sim/operator.h"
 #include "tests/sim/sim.h"
-#include "tests/unit/cluster/random_map.h"
+#include "tests/unit/ring/cluster/random_map.h"
 
 /* Returns 0 if the map does not have the node. */
 static unsigned bit_of(const struct cluster_map *map, uint32_t id)

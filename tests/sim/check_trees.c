@@ -3,23 +3,23 @@
  *
  * `trees`: keys ascend and lie between their separators, each reference has the count and size of its
  * subtree, and the two trees of a sorted set, stream or hash agree. The head of a hash has the right times.
- * collection/ keeps these rules.
+ * lib/collection/ keeps these rules.
  *
  * `pages`: each page has exactly one owner, a head or a garbage row. Otherwise elements are lost, or disk
  * space is. shard/machine/rows/pages.c keeps this rule.
  */
 #include <stdlib.h>
 
-#include "base/hlc.h"
-#include "base/key.h"
-#include "base/hash_table.h"
-#include "collection/head.h"
-#include "collection/page.h"
+#include "lib/base/hlc.h"
+#include "lib/base/key.h"
+#include "lib/base/hash_table.h"
+#include "lib/collection/head.h"
+#include "lib/collection/page.h"
 #include "shard/machine/format/keys.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/sim.h"
 
-/* elements.h, fields.h and stream.h in collection/ have the layout of items. */
+/* elements.h, fields.h and stream.h in lib/collection/ have the layout of items. */
 enum { NAME_HASH_SIZE = 5, SCORE_SIZE = 8, STREAM_OWNER_SIZE = 9, TIME_SIZE = 6, BY_NAME = 0xff };
 #define TIME_BIAS_MS (INT64_C(1) << 46)
 

@@ -10,8 +10,8 @@
 #define TORC_TESTS_SIM_CHECKS_H
 
 #include "tests/sim/sim.h"
-#include "wire/bundle.h"
-#include "wire/confirm.h"
+#include "lib/wire/bundle.h"
+#include "lib/wire/confirm.h"
 
 struct ledger_proposal;
 struct shard_data;

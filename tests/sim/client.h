@@ -14,7 +14,7 @@
 
 #include "router/courier/courier.h"
 #include "tests/sim/keys.h"
-#include "wire/op.h"
+#include "lib/wire/op.h"
 
 struct libtorc_client;
 struct sim;

@@ -1,6 +1,6 @@
 /* The router's end of client connections: does with simulated streams what router/driver/clients.c
  * does with sockets. */
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/stream.h"
 

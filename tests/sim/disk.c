@@ -1,10 +1,10 @@
 /* The storage thread of a node on a simulated disk: what storage_thread.c and disk.c in
- * shard/driver and store/driver do. */
+ * shard/driver and shard/store/driver do. */
 #include "tests/sim/disk.h"
 
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/witness.h"

@@ -14,7 +14,7 @@
 #include <stdint.h>
 
 #include "shard/node/node.h"
-#include "store/state/kv.h"
+#include "shard/store/state/kv.h"
 #include "tests/sim/store/sim_device.h"
 
 struct sim;

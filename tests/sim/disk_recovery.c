@@ -1,7 +1,7 @@
 /* Starts a node's storage in the order of shard/driver/storage.c, and decides which outcomes are
  * right on a disk that lost something. */
-#include "base/assert.h"
-#include "base/mutant.h"
+#include "lib/base/assert.h"
+#include "lib/base/mutant.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/sim.h"

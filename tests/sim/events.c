@@ -1,6 +1,6 @@
 #include "tests/sim/events.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "tests/sim/sim.h"
 
 enum { EVENTS_MAX = 200000 };

@@ -1,5 +1,5 @@
 /* Crashes of processes and machines: at any moment, at a chosen step, alone or together. */
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/sim.h"
 

@@ -1,9 +1,9 @@
 /* Faults of disks: slow, full, failing, lying and forgetful ones. */
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "shard/machine/format/keys.h"
-#include "store/log/block.h"
+#include "shard/store/log/block.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/sim.h"
 

@@ -6,7 +6,7 @@
  *
  * All of it is drawn from a random generator of its own (sim->moves.prng).
  */
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "ring/token.h"
 #include "tests/sim/ledger.h"
 #include "tests/sim/operator.h"

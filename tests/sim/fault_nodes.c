@@ -1,7 +1,7 @@
 /* Faults of nodes: slow and suspended ones, wrong clocks, and disks that are not the node's own.
  * Faults of routers. */
-#include "base/assert.h"
-#include "cluster/codec.h"
+#include "lib/base/assert.h"
+#include "ring/cluster/codec.h"
 #include "shard/leader/clock.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/operator.h"

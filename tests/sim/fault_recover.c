@@ -6,7 +6,7 @@
  */
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/ledger.h"

@@ -8,7 +8,7 @@
 #include "tests/sim/faults.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/sim.h"
-#include "wire/bundle.h"
+#include "lib/wire/bundle.h"
 
 enum { HOLD_PER_MILLE = 2, STALL_PER_MILLE = 500, STALL_US = 6500000 };
 

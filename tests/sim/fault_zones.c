@@ -5,7 +5,7 @@
  */
 #include <string.h>
 
-#include "cluster/balance.h"
+#include "ring/plan/nodes/balance.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/sim.h"

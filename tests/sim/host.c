@@ -3,9 +3,9 @@
 
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/mutant.h"
-#include "store/state/filter.h"
+#include "lib/base/assert.h"
+#include "lib/base/mutant.h"
+#include "shard/store/state/filter.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/operator.h"
@@ -13,7 +13,7 @@
 #include "tests/sim/recording.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/witness.h"
-#include "wire/bundle.h"
+#include "lib/wire/bundle.h"
 
 enum {
     HOST_POOL_SIZE = 64 << 20,

@@ -8,9 +8,9 @@
 #ifndef TORC_TESTS_SIM_HOST_H
 #define TORC_TESTS_SIM_HOST_H
 
-#include "store/state/cache.h"
-#include "store/state/gather.h"
-#include "store/log/log.h"
+#include "shard/store/state/cache.h"
+#include "shard/store/state/gather.h"
+#include "shard/store/log/log.h"
 #include "tests/sim/store/sim_kv.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/events.h"

@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "tests/history/history.h"
+#include "tests/lib/history/history.h"
 #include "tests/sim/options.h"
 
 enum {

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "shard/placement/placement.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/sim.h"

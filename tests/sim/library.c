@@ -1,6 +1,6 @@
 /* A program with the C library: hands operations to the library's core, and takes its replies as
  * outcomes. router/torc.h says what replies promise. They do not tell the group's clock. */
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "router/libtorc/client.h"
 #include "tests/sim/sim.h"
 

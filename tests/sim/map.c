@@ -1,8 +1,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/assert.h"
-#include "cluster/codec.h"
+#include "lib/base/assert.h"
+#include "ring/cluster/codec.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/sim.h"
 

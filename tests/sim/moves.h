@@ -6,8 +6,8 @@
 #ifndef TORC_TESTS_SIM_MOVES_H
 #define TORC_TESTS_SIM_MOVES_H
 
-#include "base/prng.h"
-#include "move/vnode.h"
+#include "lib/base/prng.h"
+#include "shard/move/vnode.h"
 #include "tests/sim/options.h"
 
 /* How far a vnode has come on its way from one group to another. */

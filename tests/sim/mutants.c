@@ -9,8 +9,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/assert.h"
-#include "base/mutant.h"
+#include "lib/base/assert.h"
+#include "lib/base/mutant.h"
 #include "paxos/mutant.h"
 #include "tests/sim/batch.h"
 
@@ -395,7 +395,7 @@ static bool check_names(const struct sim_mutants *options)
             i++;
         if (i == MUTANT_COUNT) {
             fprintf(stderr,
-                    "sim: there is no mutant '%s'; base/mutant.h and paxos/mutant.h list "
+                    "sim: there is no mutant '%s'; lib/base/mutant.h and paxos/mutant.h list "
                     "them\n",
                     options->names[n]);
             return false;

@@ -1,4 +1,4 @@
-/* tests/sim/mutants -- bugs that the test build can switch on (base/mutant.h, paxos/mutant.h). For
+/* tests/sim/mutants -- bugs that the test build can switch on (lib/base/mutant.h, paxos/mutant.h). For
  * each, says which checker notices it, and after how many seeds. */
 #ifndef TORC_TESTS_SIM_MUTANTS_H
 #define TORC_TESTS_SIM_MUTANTS_H

@@ -1,6 +1,6 @@
 /*
  * Each row: a planted bug, the checkers that may notice it, and a seed at which one of them once did.
- * CI searches from that seed on. 0: the search is too long for CI, and tests/planted/scenarios.bzl
+ * CI searches from that seed on. 0: the search is too long for CI, and tests/sim/planted/scenarios.bzl
  * has the bug.
  *
  * A bug does not count as caught if another checker, an assertion or a time limit ends the run:
@@ -295,7 +295,7 @@
 {"HISTORY_NO_GAP_AFTER_RECOVER", "points", 10},
 {"HISTORY_JOURNAL_MISSES_WRITE", "points", 1},
 
-/* No run has a standby. The tests of admin/standby find these bugs. */
+/* No run has a standby. The tests of admin/services/standby find these bugs. */
 {"STANDBY_LATE_LOAD_COUNTS", NULL, 0},
 {"STANDBY_REMOVES_EXPIRED", NULL, 0},
 {"STANDBY_PROMOTED_MID_LOAD", NULL, 0},

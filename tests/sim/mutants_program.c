@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "tests/sim/mutants.h"
 
 static const char usage[] =
@@ -17,7 +17,7 @@ static const char usage[] =
     "  --quick      the same, but with Raft only the bugs of consensus\n"
     "  --list       prints each bug and its seed for --quick, or 0\n"
     "  --renew      searches on from the known seeds of both protocols, and stores the new ones\n"
-    "NAME=CHECKERS: only these checkers count, with spaces between them. base/mutant.h and\n"
+    "NAME=CHECKERS: only these checkers count, with spaces between them. lib/base/mutant.h and\n"
     "paxos/mutant.h list the names, docs/change/simulator.md the checkers.\n";
 
 static _Noreturn void refuse(const char *text, const char *word)

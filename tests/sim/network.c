@@ -2,12 +2,12 @@
 
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/recording.h"
 #include "tests/sim/sim.h"
-#include "wire/bundle.h"
+#include "lib/wire/bundle.h"
 
 enum {
     /* Per mille of messages between leaders about vnodes, while a fault slows them down. */

@@ -9,9 +9,9 @@
 
 #include <protobuf-c/protobuf-c.h>
 
-#include "cluster/map.h"
-#include "wire/envelope.h"
-#include "wire/torc.pb-c.h"
+#include "ring/cluster/map.h"
+#include "lib/wire/envelope.h"
+#include "lib/wire/torc.pb-c.h"
 
 struct sim;
 struct sim_host;

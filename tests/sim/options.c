@@ -1,6 +1,6 @@
 #include "tests/sim/options.h"
 
-#include "base/prng.h"
+#include "lib/base/prng.h"
 #include "router/courier/courier.h"
 #include "tests/sim/bandwidth.h"
 

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 
 enum { OWNED_DECIMAL_DIGITS_MAX = 7 };
 

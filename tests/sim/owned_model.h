@@ -7,7 +7,7 @@
 #define TORC_TESTS_SIM_OWNED_MODEL_H
 
 #include "tests/sim/keys.h"
-#include "wire/op.h"
+#include "lib/wire/op.h"
 
 /* Texts consist of these letters. No number contains one of them. */
 #define OWNED_LETTERS "klmopqrst"

@@ -1,13 +1,13 @@
 /*
- * Does with admin/history/record/recorder.h what `torc-admin history record` does. Recorders die, stay away until the
+ * Does with admin/services/record/recorder.h what `torc-admin history record` does. Recorders die, stay away until the
  * journals overflow, and run side by side. The operator ends histories. The archive answers late and in any order,
  * fails, and takes a write long after its writer has given up or died.
  */
 #include "tests/sim/recording.h"
 
-#include "admin/history/read/reader.h"
-#include "admin/history/record/recorder.h"
-#include "cluster/settings.h"
+#include "admin/data/history/read/reader.h"
+#include "admin/services/record/recorder.h"
+#include "ring/cluster/settings.h"
 #include "shard/machine/state/journal.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/operator.h"

@@ -10,7 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "wire/envelope.h"
+#include "lib/wire/envelope.h"
 
 struct admin_objects;
 struct sim;

@@ -2,7 +2,7 @@
  * docs/use/commands.md and router/router.h say what replies promise. */
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/jobs/jobs.h"
 #include "tests/sim/sim.h"

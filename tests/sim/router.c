@@ -5,13 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "router/libtorc/client.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/jobs/jobs.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/stream.h"
-#include "wire/bundle.h"
+#include "lib/wire/bundle.h"
 
 /* The wall clock of all routers shows this at simulated time 0. */
 static const uint64_t unix_us = UINT64_C(1000000000000000);

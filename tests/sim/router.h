@@ -8,7 +8,7 @@
 #include "router/router.h"
 #include "tests/sim/caches.h"
 #include "tests/sim/network.h"
-#include "wire/dedup.h"
+#include "lib/wire/dedup.h"
 
 struct libtorc_client;
 struct sim_stream;

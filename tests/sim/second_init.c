@@ -5,7 +5,7 @@
  *
  * This runs after everything else was judged, so it cannot change the run.
  */
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/sim.h"

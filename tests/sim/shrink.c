@@ -5,7 +5,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "tests/sim/batch.h"
 
 enum { SHRINK_CHECKER_SIZE = 32, SHRINK_SECONDS_MAX = 60 };

@@ -24,11 +24,11 @@
 #ifndef TORC_TESTS_SIM_SIM_H
 #define TORC_TESTS_SIM_SIM_H
 
-#include "base/hash.h"
-#include "base/prng.h"
-#include "cluster/map.h"
-#include "cluster/recovery.h"
-#include "tests/history/text.h"
+#include "lib/base/hash.h"
+#include "lib/base/prng.h"
+#include "ring/cluster/map.h"
+#include "ring/cluster/recovery.h"
+#include "tests/lib/history/text.h"
 #include "tests/sim/bandwidth.h"
 #include "tests/sim/client.h"
 #include "tests/sim/coverage.h"
@@ -40,7 +40,7 @@
 #include "tests/sim/stages.h"
 #include "tests/sim/trace.h"
 #include "tests/sim/zones.h"
-#include "wire/body.h"
+#include "lib/wire/body.h"
 
 struct ledger;
 

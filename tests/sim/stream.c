@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "tests/sim/sim.h"
 
 enum { STREAM_CUTS_MAX = 4 }; /* A write arrives in at most so many pieces. */

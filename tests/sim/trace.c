@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/hlc.h"
+#include "lib/base/hlc.h"
 #include "tests/sim/sim.h"
 
 enum {

@@ -1,12 +1,12 @@
 /* With --trace, prints what each message says: below the line about its sending, one line for each
  * consensus message, entry, request and answer in it. */
-#include "base/hlc.h"
-#include "base/key.h"
+#include "lib/base/hlc.h"
+#include "lib/base/key.h"
 #include "paxos/shared/messages.h"
 #include "tests/sim/protocol.h"
 #include "tests/sim/sim.h"
-#include "txn/message.h"
-#include "wire/bundle.h"
+#include "shard/txn/message.h"
+#include "lib/wire/bundle.h"
 
 static const struct wire_limits no_limits = {UINT32_MAX, UINT32_MAX, UINT32_MAX};
 

@@ -3,8 +3,8 @@
  * owned keys, so every answer is known before it comes. */
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/hlc.h"
+#include "lib/base/assert.h"
+#include "lib/base/hlc.h"
 #include "ring/token.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/owned_keys.h"

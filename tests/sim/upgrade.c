@@ -1,7 +1,7 @@
 /* The operator runs `torc-admin upgrade` while nodes crash and messages are lost: first all nodes
  * mark their data with the new feature level, then the map gets it. check_map.c makes sure that no
  * node takes a map of a higher level than its data is marked with. */
-#include "base/version.h"
+#include "lib/base/version.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/sim.h"
 

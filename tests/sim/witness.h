@@ -10,7 +10,7 @@
 #define TORC_TESTS_SIM_WITNESS_H
 
 #include "shard/node/node.h"
-#include "store/log/record.h"
+#include "shard/store/log/record.h"
 
 struct sim;
 struct sim_host;

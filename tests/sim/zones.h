@@ -5,7 +5,7 @@
 #ifndef TORC_TESTS_SIM_ZONES_H
 #define TORC_TESTS_SIM_ZONES_H
 
-#include "cluster/map.h"
+#include "ring/cluster/map.h"
 #include "tests/sim/options.h"
 
 struct sim;

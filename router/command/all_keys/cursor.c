@@ -1,7 +1,7 @@
 #include "router/command/all_keys/cursor.h"
 
-#include "base/assert.h"
-#include "base/number.h"
+#include "lib/base/assert.h"
+#include "lib/base/number.h"
 
 enum { TOKEN_BITS = 32, MARK_BITS = 21 };
 

@@ -18,7 +18,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/bytes.h"
+#include "lib/base/bytes.h"
 
 /* The greatest token up to `token` that a cursor can hold. */
 uint64_t router_cursor_floor(uint64_t token);

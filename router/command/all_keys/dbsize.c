@@ -2,7 +2,7 @@
  * router/command/all_keys/dbsize -- DBSIZE counts all keys, FLUSHALL and FLUSHDB delete them. Each
  * operation handles a limited number of keys, and groups are asked again until the end of the ring.
  */
-#include "base/word.h"
+#include "lib/base/word.h"
 #include "router/command/all_keys/walk.h"
 #include "router/command/handlers.h"
 #include "router/resp/reply.h"

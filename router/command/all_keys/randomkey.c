@@ -6,8 +6,8 @@
 #include "router/command/handlers.h"
 #include "router/resp/reply.h"
 
-#include "base/assert.h"
-#include "base/prng.h"
+#include "lib/base/assert.h"
+#include "lib/base/prng.h"
 
 enum { CANDIDATES = 16 }; /* Keys from which one is drawn. */
 

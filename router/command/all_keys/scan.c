@@ -2,9 +2,9 @@
  * router/command/all_keys/scan -- SCAN: one step of a walk. The cursor in its reply is the position
  * of the next step.
  */
-#include "base/number.h"
-#include "base/type.h"
-#include "base/word.h"
+#include "lib/base/number.h"
+#include "lib/base/type.h"
+#include "lib/base/word.h"
 #include "router/command/all_keys/cursor.h"
 #include "router/command/all_keys/walk.h"
 #include "router/command/handlers.h"

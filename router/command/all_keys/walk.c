@@ -1,8 +1,8 @@
 #include "router/command/all_keys/walk.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "ring/ring.h"
-#include "base/glob.h"
+#include "lib/base/glob.h"
 #include "router/command/users/users.h"
 #include "router/resp/empty_key.h"
 

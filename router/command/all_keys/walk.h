@@ -13,10 +13,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/builder.h"
+#include "lib/base/builder.h"
 #include "router/command/command_int.h"
 #include "router/courier/sweep.h"
-#include "wire/op.h"
+#include "lib/wire/op.h"
 
 enum { ROUTER_WALK_COUNT_MAX = 10000 }; /* Keys that one group is asked for at once. */
 

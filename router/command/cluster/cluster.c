@@ -3,7 +3,7 @@
  */
 #include <string.h>
 
-#include "base/word.h"
+#include "lib/base/word.h"
 #include "router/command/cluster/port.h"
 #include "router/command/handlers.h"
 #include "router/resp/reply.h"

@@ -2,9 +2,9 @@
 
 #include <stdio.h>
 
-#include "base/assert.h"
-#include "base/deadline.h"
-#include "base/word.h"
+#include "lib/base/assert.h"
+#include "lib/base/deadline.h"
+#include "lib/base/word.h"
 #include "router/command/all_keys/cursor.h"
 #include "router/command/all_keys/walk.h"
 #include "router/command/handlers.h"

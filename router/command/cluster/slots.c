@@ -2,8 +2,8 @@
 
 #include <stdio.h>
 
-#include "base/assert.h"
-#include "base/hash.h"
+#include "lib/base/assert.h"
+#include "lib/base/hash.h"
 #include "ring/token.h"
 
 enum { MARKS = 96, NOBODY = UINT16_MAX };

@@ -2,7 +2,7 @@
  * router/command/cluster/subcommands -- finds the subcommands of CLUSTER and SENTINEL. They are no rows of the table of
  * commands, because the ordinary port must not know them.
  */
-#include "base/word.h"
+#include "lib/base/word.h"
 #include "router/command/cluster/port.h"
 #include "router/resp/reply.h"
 

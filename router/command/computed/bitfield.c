@@ -2,9 +2,9 @@
 
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/number.h"
-#include "base/word.h"
+#include "lib/base/assert.h"
+#include "lib/base/number.h"
+#include "lib/base/word.h"
 #include "router/command/computation.h"
 #include "router/command/handlers.h"
 #include "router/command/key/plan.h"

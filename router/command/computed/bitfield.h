@@ -14,8 +14,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/bytes.h"
-#include "base/builder.h"
+#include "lib/base/bytes.h"
+#include "lib/base/builder.h"
 
 /* Whether the words, from the command's name on, are right. Else Redis's error was appended to
  * `error`, without its line end. */

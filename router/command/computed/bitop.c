@@ -2,12 +2,12 @@
 
 #include <string.h>
 
-#include "base/word.h"
+#include "lib/base/word.h"
 #include "router/command/computation.h"
 #include "router/command/handlers.h"
 #include "router/command/key/plan.h"
 #include "router/resp/reply.h"
-#include "wire/op.h"
+#include "lib/wire/op.h"
 
 static const char names[][6] = {"AND", "OR", "XOR", "NOT", "DIFF", "DIFF1", "ANDOR", "ONE"};
 

@@ -8,8 +8,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "base/bytes.h"
-#include "base/builder.h"
+#include "lib/base/bytes.h"
+#include "lib/base/builder.h"
 
 enum router_bitop {
     ROUTER_BITOP_AND = 1,

@@ -7,7 +7,7 @@
 #include "router/command/handlers.h"
 #include "router/command/key/plan.h"
 #include "router/resp/reply.h"
-#include "value/hll.h"
+#include "lib/value/hll.h"
 
 /* ---- The estimate: algorithm 6 of Otmar Ertl, "New cardinality estimation algorithms for HyperLogLog
  * sketches" (2017). ---- */

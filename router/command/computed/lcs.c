@@ -1,7 +1,7 @@
 #include "router/command/computed/lcs.h"
 
-#include "base/number.h"
-#include "base/word.h"
+#include "lib/base/number.h"
+#include "lib/base/word.h"
 #include "router/command/computation.h"
 #include "router/command/handlers.h"
 #include "router/command/key/plan.h"

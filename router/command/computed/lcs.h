@@ -12,8 +12,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/bytes.h"
-#include "base/builder.h"
+#include "lib/base/bytes.h"
+#include "lib/base/builder.h"
 
 enum { ROUTER_LCS_PRODUCT_MAX = 1 << 20 }; /* 1024 times 1024 bytes: a few milliseconds. */
 

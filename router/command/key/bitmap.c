@@ -2,8 +2,8 @@
  * router/command/key/bitmap -- commands on bits that nodes can run by themselves. BITFIELD and
  * BITOP need the router, and are in router/command/computed.
  */
-#include "base/number.h"
-#include "base/word.h"
+#include "lib/base/number.h"
+#include "lib/base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/key/plan.h"
 

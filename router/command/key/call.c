@@ -3,10 +3,10 @@
 #include <math.h>
 #include <stdio.h>
 
-#include "base/number.h"
-#include "collection/commands/call.h"
-#include "collection/reply.h"
-#include "collection/words.h"
+#include "lib/base/number.h"
+#include "lib/collection/commands/call.h"
+#include "lib/collection/reply.h"
+#include "lib/collection/words.h"
 #include "router/command/command_int.h"
 #include "router/command/handlers.h"
 #include "router/command/key/plan.h"

@@ -1,5 +1,5 @@
 /*
- * router/command/key/call -- commands on collections (collection/commands/command.h). One that is small goes to its
+ * router/command/key/call -- commands on collections (lib/collection/commands/command.h). One that is small goes to its
  * key's shard as one operation, a CALL. All others run on the router (router/transaction/run/collections.h).
  */
 #ifndef TORC_ROUTER_COMMAND_KEY_CALL_H
@@ -7,7 +7,7 @@
 
 #include <stdbool.h>
 
-#include "collection/commands/command.h"
+#include "lib/collection/commands/command.h"
 #include "router/command/command.h"
 
 /* Whether the row is that of a command on collections with these traits. */
@@ -29,7 +29,7 @@ bool router_call_needs_level(const struct router *router, const struct wire_op *
 bool router_command_is_atomic(const struct router *router, const struct router_command *command,
                               const struct base_bytes *args);
 
-/* Appends a reply (collection/reply.h) in the client's protocol. */
+/* Appends a reply (lib/collection/reply.h) in the client's protocol. */
 void router_collection_reply(struct base_bytes reply, unsigned protocol, struct base_builder *out);
 /* The same with pauses. The reply of a stopped command is incomplete. */
 void router_collection_reply_paced(struct collection_pace *pace, struct base_bytes reply,

@@ -1,7 +1,7 @@
 #include "router/command/key/comparison.h"
 
-#include "base/hash.h"
-#include "base/word.h"
+#include "lib/base/hash.h"
+#include "lib/base/word.h"
 #include "router/command/handlers.h"
 #include "router/resp/reply.h"
 

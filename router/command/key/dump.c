@@ -1,7 +1,7 @@
 #include "router/command/key/dump.h"
 
-#include "rdb/crc64.h"
-#include "rdb/file.h"
+#include "router/rdb/crc64.h"
+#include "router/rdb/file.h"
 
 enum { FOOTER_SIZE = 10 };
 

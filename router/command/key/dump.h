@@ -1,11 +1,11 @@
 /*
  * router/command/key/dump -- the payload of DUMP and RESTORE: one value in the format of Redis's RDB
- * files (rdb/). Redis 7.0 loads the payloads that are written here, and those of strings are exactly its
+ * files (router/rdb/). Redis 7.0 loads the payloads that are written here, and those of strings are exactly its
  * own. Only a hash with expiring fields needs Redis 7.4. Those of every Redis up to 8, and of Valkey up to 9, can be read.
  *
- *     0   u8 form of the value (rdb/value.h)
+ *     0   u8 form of the value (router/rdb/value.h)
  *     1   the value
- *     ... u16 version, u64 checksum of all before it (rdb/crc64), both little-endian
+ *     ... u16 version, u64 checksum of all before it (router/rdb/crc64), both little-endian
  */
 #ifndef TORC_ROUTER_COMMAND_KEY_DUMP_H
 #define TORC_ROUTER_COMMAND_KEY_DUMP_H
@@ -14,8 +14,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/bytes.h"
-#include "base/builder.h"
+#include "lib/base/bytes.h"
+#include "lib/base/builder.h"
 
 struct collection;
 

@@ -1,9 +1,9 @@
 #include "router/command/key/executor.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "router/command/command_int.h"
 #include "router/resp/reply.h"
-#include "wire/statistics.h"
+#include "lib/wire/statistics.h"
 
 static size_t check_count(const struct router_plan *plan)
 {

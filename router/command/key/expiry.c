@@ -1,8 +1,8 @@
 /*
  * router/command/key/expiry -- commands that set, remove and read the expiry of a key.
  */
-#include "base/hlc.h"
-#include "base/word.h"
+#include "lib/base/hlc.h"
+#include "lib/base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/key/plan.h"
 #include "router/resp/reply.h"

@@ -1,7 +1,7 @@
 /*
  * router/command/key/number -- DECRBY and INCRBYFLOAT. INCR and the like need only their rows.
  */
-#include "base/decimal.h"
+#include "lib/base/decimal.h"
 #include "router/command/handlers.h"
 #include "router/command/key/plan.h"
 

@@ -1,10 +1,10 @@
 /*
  * router/command/key/object -- OBJECT and MEMORY USAGE: encoding, use and size of a key.
  */
-#include "base/number.h"
-#include "base/type.h"
-#include "base/word.h"
-#include "collection/head.h"
+#include "lib/base/number.h"
+#include "lib/base/type.h"
+#include "lib/base/word.h"
+#include "lib/collection/head.h"
 #include "router/command/handlers.h"
 #include "router/command/key/plan.h"
 #include "router/resp/reply.h"

@@ -2,7 +2,7 @@
 
 #include "router/command/command_int.h"
 #include "router/command/handlers.h"
-#include "value/hll.h"
+#include "lib/value/hll.h"
 
 bool router_pfadd_runs_on_shards(const struct router *router)
 {

@@ -1,7 +1,7 @@
 #include "router/command/key/plan.h"
 
-#include "base/assert.h"
-#include "base/number.h"
+#include "lib/base/assert.h"
+#include "lib/base/number.h"
 #include "router/command/computation.h"
 #include "router/resp/empty_key.h"
 

@@ -14,13 +14,13 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/assert.h"
-#include "base/builder.h"
-#include "base/bytes.h"
+#include "lib/base/assert.h"
+#include "lib/base/builder.h"
+#include "lib/base/bytes.h"
 #include "router/command/command.h"
 #include "router/resp/empty_key.h"
 #include "router/command/key/reply.h"
-#include "wire/op.h"
+#include "lib/wire/op.h"
 
 struct router_plan {
     struct wire_op op;       /* The first operation. The others differ only in key and value. */

@@ -1,6 +1,6 @@
 #include "router/command/key/reply.h"
 
-#include "base/type.h"
+#include "lib/base/type.h"
 #include "router/command/command_int.h"
 #include "router/resp/reply.h"
 

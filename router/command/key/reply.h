@@ -7,9 +7,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/builder.h"
+#include "lib/base/builder.h"
 #include "router/command/command.h"
-#include "wire/op.h"
+#include "lib/wire/op.h"
 
 struct router_key_result {
     const struct router_command *command;
@@ -39,7 +39,7 @@ void router_key_reply_type(const struct router_key_result *result, struct base_b
 
 /* Returns the number that router_key_reply_integer replies. */
 int64_t router_key_number(const struct wire_result *result);
-/* Returns the summary (base/type.h) that a STAT or a WRONG_TYPE has. 0: there is none. */
+/* Returns the summary (lib/base/type.h) that a STAT or a WRONG_TYPE has. 0: there is none. */
 uint64_t router_key_summary(const struct wire_result *result);
 /* Calls `reply`, or replies the error if the result is one. */
 void router_key_reply_write(router_key_reply *reply, const struct router_key_result *result,

@@ -1,8 +1,8 @@
 #include "router/command/key/restore.h"
 
-#include "base/hlc.h"
-#include "base/number.h"
-#include "base/word.h"
+#include "lib/base/hlc.h"
+#include "lib/base/number.h"
+#include "lib/base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/key/plan.h"
 #include "router/resp/reply.h"

@@ -2,9 +2,9 @@
  * router/command/key/string -- SET, GETEX and the other commands on a value whose words need more
  * checks than a row of the table can describe.
  */
-#include "base/hlc.h"
-#include "base/number.h"
-#include "base/word.h"
+#include "lib/base/hlc.h"
+#include "lib/base/number.h"
+#include "lib/base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/key/comparison.h"
 #include "router/command/key/plan.h"

@@ -1,8 +1,8 @@
 /*
  * router/command/local/acl -- the subcommands of ACL that change no user.
  */
-#include "base/number.h"
-#include "base/word.h"
+#include "lib/base/number.h"
+#include "lib/base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
 #include "router/command/users/users.h"

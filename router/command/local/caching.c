@@ -4,8 +4,8 @@
  */
 #include <stdlib.h>
 
-#include "base/number.h"
-#include "base/word.h"
+#include "lib/base/number.h"
+#include "lib/base/word.h"
 #include "router/cache/tracking.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"

@@ -2,8 +2,8 @@
  * router/command/local/client -- CLIENT: lists, names, closes and pauses the connections of this
  * router.
  */
-#include "base/number.h"
-#include "base/word.h"
+#include "lib/base/number.h"
+#include "lib/base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/local/client_filter.h"
 #include "router/command/local/local.h"

@@ -1,9 +1,9 @@
 #include "router/command/local/client_filter.h"
 
-#include "base/assert.h"
-#include "base/hash.h"
-#include "base/number.h"
-#include "base/word.h"
+#include "lib/base/assert.h"
+#include "lib/base/hash.h"
+#include "lib/base/number.h"
+#include "lib/base/word.h"
 #include "router/command/users/users.h"
 
 /* The types of clients in Redis. A router has no masters and replicas among its clients. */

@@ -4,7 +4,7 @@
 #ifndef TORC_ROUTER_COMMAND_LOCAL_CLIENT_FILTER_H
 #define TORC_ROUTER_COMMAND_LOCAL_CLIENT_FILTER_H
 
-#include "base/hash_table.h"
+#include "lib/base/hash_table.h"
 #include "router/command/local/local.h"
 
 enum router_filter_kind {

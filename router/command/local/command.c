@@ -3,9 +3,9 @@
  */
 #include <string.h>
 
-#include "acl/command.h"
-#include "base/glob.h"
-#include "base/word.h"
+#include "router/acl/command.h"
+#include "lib/base/glob.h"
+#include "lib/base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
 #include "router/resp/reply.h"

@@ -4,9 +4,9 @@
  */
 #include <stdio.h>
 
-#include "base/glob.h"
-#include "base/number.h"
-#include "base/word.h"
+#include "lib/base/glob.h"
+#include "lib/base/number.h"
+#include "lib/base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/keyspace.h"
 #include "router/command/local/local.h"

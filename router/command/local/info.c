@@ -3,7 +3,7 @@
  */
 #include <string.h>
 
-#include "base/word.h"
+#include "lib/base/word.h"
 #include "router/cache/cache.h"
 #include "router/command/handlers.h"
 #include "router/command/keyspace.h"

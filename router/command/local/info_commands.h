@@ -4,7 +4,7 @@
 #ifndef TORC_ROUTER_COMMAND_LOCAL_INFO_COMMANDS_H
 #define TORC_ROUTER_COMMAND_LOCAL_INFO_COMMANDS_H
 
-#include "base/builder.h"
+#include "lib/base/builder.h"
 #include "router/router.h"
 
 void router_info_commandstats(const struct router *router, struct base_builder *text);

@@ -6,13 +6,13 @@
  * number of keys. So a count is reused for a second, except when a client asks for the section
  * keyspace alone. If nodes have not answered a count, INFO replies without a new one for some time.
  */
-#include "base/word.h"
+#include "lib/base/word.h"
 #include "router/command/all_keys/walk.h"
 #include "router/command/handlers.h"
 #include "router/command/local/key_count.h"
 #include "router/command/local/local.h"
 #include "router/courier/covered.h"
-#include "wire/statistics.h"
+#include "lib/wire/statistics.h"
 
 enum {
     COUNT_FRESH_US = 1000000,

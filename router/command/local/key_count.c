@@ -1,6 +1,6 @@
 #include "router/command/local/key_count.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "router/courier/covered.h"
 
 /* A group that has deleted many keys lately ends a step early, at the start of a vnode. Then further

@@ -13,9 +13,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/alloc.h"
+#include "lib/base/alloc.h"
 #include "router/courier/map.h"
-#include "wire/op.h"
+#include "lib/wire/op.h"
 
 struct router_key_count; /* Opaque. */
 

@@ -2,7 +2,7 @@
 
 #include <stdio.h>
 
-#include "base/number.h"
+#include "lib/base/number.h"
 #include "router/command/users/users.h"
 #include "router/command/absent.h"
 #include "router/resp/reply.h"

@@ -12,8 +12,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/builder.h"
-#include "base/bytes.h"
+#include "lib/base/builder.h"
+#include "lib/base/bytes.h"
 #include "router/command/command_int.h"
 #include "router/command/local/key_count.h"
 

@@ -1,7 +1,7 @@
 /*
  * router/command/local/login -- AUTH, and the same in HELLO.
  */
-#include "base/word.h"
+#include "lib/base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
 #include "router/command/users/users.h"

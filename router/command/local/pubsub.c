@@ -1,6 +1,6 @@
 #include "router/command/local/pubsub.h"
 
-#include "base/glob.h"
+#include "lib/base/glob.h"
 #include "router/command/handlers.h"
 #include "router/command/keyspace.h"
 #include "router/command/local/local.h"

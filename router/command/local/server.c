@@ -2,8 +2,8 @@
  * router/command/local/server -- small commands about the server. Most of them always have the same
  * reply, since a router has no replicas, files or modules.
  */
-#include "base/number.h"
-#include "base/word.h"
+#include "lib/base/number.h"
+#include "lib/base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
 #include "router/resp/reply.h"

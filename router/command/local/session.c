@@ -1,8 +1,8 @@
 /*
  * router/command/local/session -- commands that set up, test and end a connection.
  */
-#include "base/number.h"
-#include "base/word.h"
+#include "lib/base/number.h"
+#include "lib/base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
 #include "router/command/local/pubsub.h"

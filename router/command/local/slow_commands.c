@@ -1,8 +1,8 @@
 /*
  * router/command/local/slow_commands -- SLOWLOG, COMMANDLOG and LATENCY show how long commands have taken.
  */
-#include "base/number.h"
-#include "base/word.h"
+#include "lib/base/number.h"
+#include "lib/base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
 #include "router/resp/reply.h"

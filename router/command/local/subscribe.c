@@ -1,7 +1,7 @@
 /*
  * router/command/local/subscribe -- commands that change and list the subscriptions of this router.
  */
-#include "base/glob.h"
+#include "lib/base/glob.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
 #include "router/resp/reply.h"

@@ -6,8 +6,8 @@
  * record still has the copy's version. If not, it starts again with the newer copy. The changes of one router take
  * turns. The reply comes when this router's copy has the change.
  */
-#include "base/assert.h"
-#include "base/word.h"
+#include "lib/base/assert.h"
+#include "lib/base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/keyspace.h"
 #include "router/command/users/users.h"

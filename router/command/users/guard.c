@@ -3,8 +3,8 @@
  */
 #include <string.h>
 
-#include "acl/words.h"
-#include "base/word.h"
+#include "router/acl/words.h"
+#include "lib/base/word.h"
 #include "router/command/users/users.h"
 #include "router/courier/users.h"
 

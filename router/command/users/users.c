@@ -1,7 +1,7 @@
 #include "router/command/users/users.h"
 
-#include "base/assert.h"
-#include "base/search.h"
+#include "lib/base/assert.h"
+#include "lib/base/search.h"
 #include "router/courier/users.h"
 
 enum { DENIALS_PRESET = 128 };
@@ -197,7 +197,8 @@ void router_users_init(struct router *router)
     users->commands = base_alloc(router->allocator, table->count * sizeof(*users->commands));
     for (size_t i = 0; i < table->count; i++) {
         size_t command = acl_command_find(base_bytes_text(table->rows[i].name));
-        TORC_ASSERT(command < ACL_COMMAND_COUNT); /* Each row needs one in acl/commands.def. */
+        TORC_ASSERT(command <
+                    ACL_COMMAND_COUNT); /* Each row needs one in router/acl/commands.def. */
         users->commands[i] = (uint16_t)command;
     }
     router_guard_init(router);

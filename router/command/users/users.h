@@ -11,7 +11,7 @@
 #ifndef TORC_ROUTER_COMMAND_USERS_USERS_H
 #define TORC_ROUTER_COMMAND_USERS_USERS_H
 
-#include "acl/user.h"
+#include "router/acl/user.h"
 #include "router/command/command_int.h"
 
 /* Clients see this in place of a password. */
@@ -26,7 +26,7 @@ struct router_users {
     /* Ascending by name. It has `default` even if that is not stored. */
     struct acl_user **list;
     size_t count;
-    uint16_t *commands; /* The number in acl/command.h for each row of the table. */
+    uint16_t *commands; /* The number in router/acl/command.h for each row of the table. */
     /* By these numbers: the commands that show what a key holds, and those that only tell of it, as STRLEN. */
     bool shows_key[ACL_COMMAND_COUNT], tells_of_key[ACL_COMMAND_COUNT];
 
@@ -61,7 +61,7 @@ void router_users_fini(struct router *router);
 void router_users_turn(struct router *router);
 /* NULL: there is none. Valid until the next router_users_turn. */
 struct acl_user *router_users_find(const struct router *router, struct base_bytes name);
-/* The command's number in acl/command.h. */
+/* The command's number in router/acl/command.h. */
 size_t router_users_command(const struct router *router, const struct router_command *command);
 /* Fills in the client, and hands the record to the driver's audit log. */
 void router_audit(const struct router *router, const struct router_connection *connection,

@@ -7,19 +7,19 @@
 
 #include <stdbool.h>
 
-#include "base/status.h"
+#include "lib/base/status.h"
 #include "router/torc.h"
-#include "wire/op.h"
+#include "lib/wire/op.h"
 
 struct libtorc_tool {
     bool is_loader; /* It may use a cluster that has the loading mark, and writes to no other. */
-    uint64_t settings_version; /* Not 0: the loader's id names this version (wire/loader.h). */
+    uint64_t settings_version; /* Not 0: the loader's id names this version (lib/wire/loader.h). */
 };
 
 /* Like torc_open, but the handle publishes no keyspace notifications. */
 enum torc_status libtorc_open(const struct torc_options *options, struct libtorc_tool tool,
                               char *text, struct torc **ret_torc) TORC_MUST_CHECK;
-/* Like torc_request_new, for keys that name their databases (base/key.h). */
+/* Like torc_request_new, for keys that name their databases (lib/base/key.h). */
 struct torc_request *libtorc_request_new_whole_keys(void);
 /* Appends any valid operation to such a request. The caller keeps the limits of a request. */
 void libtorc_request_add_op(struct torc_request *request, const struct wire_op *op);

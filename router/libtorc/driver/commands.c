@@ -1,7 +1,7 @@
 /* The functions of router/torc.h that run commands. */
 #include "router/libtorc/commands.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "router/libtorc/driver/all_databases.h"
 #include "router/libtorc/driver/handle.h"
 #include "router/libtorc/driver/io.h"

@@ -10,9 +10,9 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#include "base/assert.h"
-#include "base/thread.h"
-#include "net/fields.h"
+#include "lib/base/assert.h"
+#include "lib/base/thread.h"
+#include "lib/net/fields.h"
 #include "router/courier/courier.h"
 #include "router/libtorc/driver/io.h"
 #include "router/libtorc/queue.h"

@@ -8,12 +8,12 @@
 #include <time.h>
 #include <uv.h>
 
-#include "base/assert.h"
-#include "net/net.h"
+#include "lib/base/assert.h"
+#include "lib/net/net.h"
 #include "router/libtorc/client.h"
 #include "router/libtorc/reply.h"
-#include "wire/dedup.h"
-#include "wire/loader.h"
+#include "lib/wire/dedup.h"
+#include "lib/wire/loader.h"
 
 enum {
     MESSAGE_SIZE_MAX = 64 << 20, /* One message, to a node or from it. */

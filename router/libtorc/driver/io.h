@@ -8,9 +8,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "net/keys.h"
+#include "lib/net/keys.h"
 #include "router/libtorc/call.h"
-#include "wire/envelope.h"
+#include "lib/wire/envelope.h"
 
 struct libtorc_io; /* Opaque. */
 

@@ -1,7 +1,7 @@
 /* Scans, counts and clears all keys. Each step asks all groups at the same time. */
 #include <stdlib.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "router/libtorc/driver/all_databases.h"
 #include "router/libtorc/driver/handle.h"
 #include "router/libtorc/driver/io.h"

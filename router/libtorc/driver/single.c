@@ -1,6 +1,6 @@
 /* The synchronous calls of one operation (torc_get and so on), and the library's version. */
-#include "base/status.h"
-#include "base/version.h"
+#include "lib/base/status.h"
+#include "lib/base/version.h"
 #include "router/torc.h"
 
 const char *torc_library_version(void)

@@ -4,7 +4,7 @@
  */
 #include <poll.h>
 
-#include "base/prng.h"
+#include "lib/base/prng.h"
 #include "router/libtorc/driver/all_databases.h"
 #include "router/libtorc/reply.h"
 #include "router/libtorc/request.h"

@@ -13,8 +13,8 @@ package(default_visibility = ["//visibility:private"])
         copts = ["-Irouter/libtorc/examples"],
         visibility = ["//tests:__subpackages__"],
         deps = [
-            "//router/libtorc/driver:torc",
             "//router:installed_h",
+            "//router/libtorc/driver:torc",
         ],
     )
     for source in [
@@ -37,8 +37,8 @@ cc_binary(
     copts = ["-Irouter/libtorc/examples"],
     visibility = ["//tests:__subpackages__"],
     deps = [
-        "//router/libtorc:whole",
         "//router:installed_h",
+        "//router/libtorc:whole",
     ],
 )
 

@@ -1,7 +1,7 @@
 #include "router/transaction/blocking/timers.h"
 
-#include "base/assert.h"
-#include "base/deadline.h"
+#include "lib/base/assert.h"
+#include "lib/base/deadline.h"
 
 void router_timers_fini(struct router_timers *timers)
 {

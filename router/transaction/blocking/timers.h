@@ -8,7 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/alloc.h"
+#include "lib/base/alloc.h"
 
 /* Its owner embeds it, with `place` 0. */
 struct router_timer {

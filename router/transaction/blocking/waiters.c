@@ -2,10 +2,10 @@
 
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/deadline.h"
-#include "base/mutant.h"
-#include "collection/words.h"
+#include "lib/base/assert.h"
+#include "lib/base/deadline.h"
+#include "lib/base/mutant.h"
+#include "lib/collection/words.h"
 #include "ring/token.h"
 #include "router/resp/reply.h"
 #include "router/transaction/state/batch.h"

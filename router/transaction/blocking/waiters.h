@@ -16,7 +16,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "collection/commands/command.h"
+#include "lib/collection/commands/command.h"
 #include "router/transaction/state/transaction.h"
 
 /* The batch of the try has written the key, so the next LISTEN must bring another try. */

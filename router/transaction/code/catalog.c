@@ -1,6 +1,6 @@
 #include "router/transaction/code/catalog.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 
 enum {
     LEASE_US = 100000,

@@ -1,8 +1,8 @@
 /*
  * router/transaction/code/catalog -- the scripts and functions that the cluster stores, and this router's copy
- * of them. ADR 44 gives the reasons. They are rows of code (base/key.h) with these names:
+ * of them. ADR 44 gives the reasons. They are rows of code (lib/base/key.h) with these names:
  *
- *     {code}functions     all libraries (rdb/library.h)
+ *     {code}functions     all libraries (router/rdb/library.h)
  *     {code}generation    u64 generation. SCRIPT FLUSH raises it
  *     {code}loaded        the SHA-1s of the scripts without an expiry, the oldest first
  *     a SHA-1             u64 generation, the script. It is flushed if its generation is lower

@@ -1,7 +1,7 @@
 #include "router/transaction/code/eval.h"
 
-#include "base/assert.h"
-#include "base/number.h"
+#include "lib/base/assert.h"
+#include "lib/base/number.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
 #include "router/command/local/monitor.h"

@@ -1,8 +1,8 @@
 #include "router/transaction/code/functions.h"
 
-#include "base/glob.h"
-#include "base/word.h"
-#include "rdb/library.h"
+#include "lib/base/glob.h"
+#include "lib/base/word.h"
+#include "router/rdb/library.h"
 #include "router/command/handlers.h"
 #include "router/command/key/dump.h"
 #include "router/command/local/local.h"

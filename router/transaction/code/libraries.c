@@ -1,7 +1,7 @@
 #include "router/transaction/code/libraries.h"
 
-#include "base/assert.h"
-#include "rdb/library.h"
+#include "lib/base/assert.h"
+#include "router/rdb/library.h"
 
 struct router_libraries router_libraries_empty(const struct base_allocator *allocator)
 {

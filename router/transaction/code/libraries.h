@@ -4,7 +4,7 @@
 #ifndef TORC_ROUTER_TRANSACTION_CODE_LIBRARIES_H
 #define TORC_ROUTER_TRANSACTION_CODE_LIBRARIES_H
 
-#include "base/hash_table.h"
+#include "lib/base/hash_table.h"
 #include "router/script/script.h"
 
 struct router_libraries {
@@ -19,7 +19,7 @@ struct router_libraries router_libraries_empty(const struct base_allocator *allo
 /* The set is empty afterwards, and may be used again. */
 void router_libraries_clear(struct router_libraries *libraries);
 
-/* Replaces the set by that of a stored row (rdb/library.h). `torc-admin import` stores libraries without
+/* Replaces the set by that of a stored row (router/rdb/library.h). `torc-admin import` stores libraries without
  * running them, so some may have a failure. */
 void router_libraries_read(struct router_libraries *libraries, struct router_scripts *scripts,
                            struct base_bytes row);

@@ -1,6 +1,6 @@
 #include "router/transaction/code/scripts.h"
 
-#include "base/word.h"
+#include "lib/base/word.h"
 #include "router/command/handlers.h"
 #include "router/resp/reply.h"
 #include "router/transaction/code/catalog.h"

@@ -1,8 +1,8 @@
 #include "router/transaction/commit/commit.h"
 
-#include "base/hlc.h"
-#include "base/mutant.h"
-#include "collection/head.h"
+#include "lib/base/hlc.h"
+#include "lib/base/mutant.h"
+#include "lib/collection/head.h"
 #include "router/courier/courier.h"
 
 void router_commit_add(struct router_commit *commit, const struct wire_op *op)

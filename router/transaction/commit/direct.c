@@ -1,7 +1,7 @@
 #include "router/transaction/commit/direct.h"
 
-#include "base/assert.h"
-#include "base/mutant.h"
+#include "lib/base/assert.h"
+#include "lib/base/mutant.h"
 #include "router/resp/reply.h"
 
 /* A short operation at a high offset writes a large value. Past so many such bytes the router runs

@@ -1,6 +1,6 @@
 #include "router/transaction/commit/key_by_key.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "router/resp/reply.h"
 
 static bool plan_of(const struct router_batch *batch, struct router_plan *ret_plan)

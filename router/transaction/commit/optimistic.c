@@ -1,9 +1,9 @@
 #include "router/transaction/commit/optimistic.h"
 
-#include "base/assert.h"
-#include "base/hash.h"
-#include "base/hlc.h"
-#include "base/mutant.h"
+#include "lib/base/assert.h"
+#include "lib/base/hash.h"
+#include "lib/base/hlc.h"
+#include "lib/base/mutant.h"
 #include "router/command/users/users.h"
 #include "router/transaction/commit/commit.h"
 #include "router/transaction/code/eval.h"

@@ -1,9 +1,9 @@
 #include "router/transaction/commit/staging.h"
 
-#include "base/assert.h"
-#include "base/hash.h"
-#include "base/hlc.h"
-#include "base/key.h"
+#include "lib/base/assert.h"
+#include "lib/base/hash.h"
+#include "lib/base/hlc.h"
+#include "lib/base/key.h"
 #include "ring/token.h"
 #include "router/transaction/commit/commit.h"
 

@@ -1,7 +1,7 @@
 #include "router/transaction/receipts/keeper.h"
 
-#include "base/assert.h"
-#include "base/hlc.h"
+#include "lib/base/assert.h"
+#include "lib/base/hlc.h"
 #include "router/resp/reply.h"
 #include "router/transaction/blocking/waiters.h"
 

@@ -2,9 +2,9 @@
 
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/hlc.h"
-#include "base/word.h"
+#include "lib/base/assert.h"
+#include "lib/base/hlc.h"
+#include "lib/base/word.h"
 #include "router/resp/reply.h"
 #include "router/transaction/blocking/waiters.h"
 #include "router/transaction/run/execute.h"

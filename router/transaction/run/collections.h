@@ -9,7 +9,7 @@
 
 #include <stdbool.h>
 
-#include "collection/collection.h"
+#include "lib/collection/collection.h"
 #include "router/transaction/state/batch.h"
 
 /* The keys that one command has opened. */

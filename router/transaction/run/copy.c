@@ -2,8 +2,8 @@
  * router/transaction/run/copy -- RENAME, RENAMENX, COPY and MOVE give the value and the expiry of
  * one key to another.
  */
-#include "base/word.h"
-#include "collection/fields.h"
+#include "lib/base/word.h"
+#include "lib/collection/fields.h"
 #include "router/command/handlers.h"
 #include "router/resp/reply.h"
 #include "router/transaction/state/batch.h"

@@ -1,6 +1,6 @@
 #include "router/transaction/run/execute.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "router/cache/tracking.h"
 #include "router/command/computation.h"
 #include "router/command/key/call.h"

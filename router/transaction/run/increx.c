@@ -4,9 +4,9 @@
  * Integers are added as exact decimals too. Their bounds are those of 64 bits unless the command has others, so
  * an overflow needs no case of its own.
  */
-#include "base/decimal.h"
-#include "base/number.h"
-#include "base/word.h"
+#include "lib/base/decimal.h"
+#include "lib/base/number.h"
+#include "lib/base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/key/plan.h"
 #include "router/resp/reply.h"

@@ -1,8 +1,8 @@
 #include "router/transaction/run/listing.h"
 
-#include "base/assert.h"
-#include "base/key.h"
-#include "base/type.h"
+#include "lib/base/assert.h"
+#include "lib/base/key.h"
+#include "lib/base/type.h"
 #include "ring/token.h"
 #include "router/command/all_keys/walk.h"
 #include "router/command/handlers.h"

@@ -1,7 +1,7 @@
 #include "router/transaction/run/pages_ahead.h"
 
-#include "collection/head.h"
-#include "collection/page.h"
+#include "lib/collection/head.h"
+#include "lib/collection/page.h"
 #include "router/transaction/state/pages.h"
 
 enum {

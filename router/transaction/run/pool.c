@@ -1,6 +1,6 @@
 #include "router/transaction/run/pool.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "router/transaction/run/slices.h"
 
 /* A workspace of this size never waits. It is bounded as part of its client's memory. */

@@ -2,11 +2,11 @@
 
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/hash.h"
-#include "base/hlc.h"
-#include "base/key.h"
-#include "base/number.h"
+#include "lib/base/assert.h"
+#include "lib/base/hash.h"
+#include "lib/base/hlc.h"
+#include "lib/base/key.h"
+#include "lib/base/number.h"
 #include "router/command/key/call.h"
 #include "router/transaction/run/collections.h"
 #include "router/transaction/run/pages_ahead.h"

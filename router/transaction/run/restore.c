@@ -1,8 +1,8 @@
 /*
  * router/transaction/run/restore -- DUMP of a key that may be a collection, and RESTORE of a collection.
  */
-#include "base/hlc.h"
-#include "rdb/value.h"
+#include "lib/base/hlc.h"
+#include "router/rdb/value.h"
 #include "router/command/handlers.h"
 #include "router/command/key/restore.h"
 #include "router/resp/reply.h"

@@ -1,6 +1,6 @@
 #include "router/transaction/run/slices.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "router/script/fiber.h"
 
 enum {

@@ -8,10 +8,10 @@
 #ifndef TORC_ROUTER_TRANSACTION_RUN_SLICES_H
 #define TORC_ROUTER_TRANSACTION_RUN_SLICES_H
 
-#include "collection/pace.h"
+#include "lib/collection/pace.h"
 #include "router/transaction/state/batch.h"
 
-enum { ROUTER_SLICE_WORK = 2000000 }; /* In the units of collection/pace.h. */
+enum { ROUTER_SLICE_WORK = 2000000 }; /* In the units of lib/collection/pace.h. */
 
 /* Runs the first slice of a command. After YIELDS and LEAVES the command is paused, and batch->slices is
  * set. Its words and its `out` are borrowed until it has ended. */

@@ -1,6 +1,6 @@
 #include "router/transaction/state/batch.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 
 enum {
     /* A batch yields after so many commands, or bytes of values. */

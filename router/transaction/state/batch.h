@@ -109,7 +109,7 @@ struct router_batch {
     struct router_slices *slices; /* Not NULL: a command is in the middle of its run (slices.h). */
     uint64_t seed;                /* For the next command on collections. 0: none has run. */
     struct base_builder
-        *reply_copy;        /* Not NULL: it gets that command's reply (collection/reply.h). */
+        *reply_copy;        /* Not NULL: it gets that command's reply (lib/collection/reply.h). */
     size_t command_count;   /* Commands on keys that have ended. */
     size_t page_stop_count; /* How often a command has stopped for pages. */
     size_t scouted_count;   /* Later statements that were tried (collections.h). */

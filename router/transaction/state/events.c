@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#include "base/search.h"
-#include "base/word.h"
+#include "lib/base/search.h"
+#include "lib/base/word.h"
 #include "router/command/keyspace.h"
 
 enum {

@@ -1,7 +1,7 @@
 #include "router/transaction/state/pages.h"
 
-#include "base/mutant.h"
-#include "collection/commands/call.h"
+#include "lib/base/mutant.h"
+#include "lib/collection/commands/call.h"
 
 enum { ASKED_COUNT_MAX = 2048, ASKED_SIZE_MAX = 4 << 20 };
 

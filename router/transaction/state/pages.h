@@ -8,9 +8,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/hash_table.h"
-#include "base/status.h"
-#include "collection/bundle.h"
+#include "lib/base/hash_table.h"
+#include "lib/base/status.h"
+#include "lib/collection/bundle.h"
 
 struct router_page;
 

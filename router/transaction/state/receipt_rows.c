@@ -3,9 +3,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "base/assert.h"
-#include "collection/reply.h"
-#include "collection/words.h"
+#include "lib/base/assert.h"
+#include "lib/collection/reply.h"
+#include "lib/collection/words.h"
 
 enum { NAME_CAPACITY = ROUTER_RECEIPT_KEY_SIZE - BASE_KEY_HEAD_SIZE, CONTENT_HEAD_SIZE = 2 };
 

@@ -1,6 +1,6 @@
 /*
  * router/transaction/state/receipt_rows -- the rows that store the receipts of pops (ADR 73). They are rows of
- * code (base/key.h), so no client can name or list them.
+ * code (lib/base/key.h), so no client can name or list them.
  *
  *     {receiptsN}         index N, from 0 to 63: for each receipt u64 id, u64 stamp, u32 number of parts
  *     {receiptsN}ID.P     part P of the content of a receipt. ID has 16 hexadecimal digits
@@ -8,7 +8,7 @@
  * The tag puts the parts into the vnode of their index. An index without receipts has no row. A stamp is the
  * clock of the index's shard, in milliseconds. The parts together are
  *
- *     u8 origin, u8 database, words (collection/words.h): the key, then the elements as they were popped
+ *     u8 origin, u8 database, words (lib/collection/words.h): the key, then the elements as they were popped
  *
  * In a sorted set each member is followed by its score, as text. Numbers are little-endian. These forms must
  * never change.
@@ -20,8 +20,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/builder.h"
-#include "base/key.h"
+#include "lib/base/builder.h"
+#include "lib/base/key.h"
 
 enum {
     ROUTER_RECEIPT_INDEX_COUNT = 64,
@@ -58,7 +58,7 @@ void router_receipt_entry_append(struct base_builder *index, struct router_recei
 
 /* ---- The content ---- */
 
-/* `reply` is that of a blocking pop that has taken elements, in the form of collection/reply.h. */
+/* `reply` is that of a blocking pop that has taken elements, in the form of lib/collection/reply.h. */
 void router_receipt_content_write(struct base_builder *out, enum router_origin origin,
                                   uint8_t database, struct base_bytes reply);
 

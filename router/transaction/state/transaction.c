@@ -1,8 +1,8 @@
 #include "router/transaction/state/transaction.h"
 
-#include "base/assert.h"
-#include "base/hash.h"
-#include "base/word.h"
+#include "lib/base/assert.h"
+#include "lib/base/hash.h"
+#include "lib/base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/key/call.h"
 #include "router/command/key/executor.h"

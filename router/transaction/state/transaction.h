@@ -5,7 +5,7 @@
 #ifndef TORC_ROUTER_TRANSACTION_STATE_TRANSACTION_H
 #define TORC_ROUTER_TRANSACTION_STATE_TRANSACTION_H
 
-#include "base/hash_table.h"
+#include "lib/base/hash_table.h"
 #include "router/command/command_int.h"
 #include "router/command/key/executor.h"
 #include "router/command/key/plan.h"

@@ -1,11 +1,11 @@
 #include "router/transaction/state/workspace.h"
 
-#include "base/assert.h"
-#include "base/hash.h"
-#include "base/mutant.h"
-#include "base/type.h"
-#include "collection/commands/call.h"
-#include "collection/head.h"
+#include "lib/base/assert.h"
+#include "lib/base/hash.h"
+#include "lib/base/mutant.h"
+#include "lib/base/type.h"
+#include "lib/collection/commands/call.h"
+#include "lib/collection/head.h"
 #include "router/transaction/state/pages.h"
 
 struct router_workspace router_workspace_empty(const struct base_allocator *allocator)

@@ -2,7 +2,7 @@
  * router/transaction/state/workspace -- the keys that transactions have read, and what they have
  * written to them so far. Nodes know nothing of these writes until the commit.
  *
- * Keys are as nodes know them (base/key.h), and are copied. A row stays where it is until the end.
+ * Keys are as nodes know them (lib/base/key.h), and are copied. A row stays where it is until the end.
  */
 #ifndef TORC_ROUTER_TRANSACTION_STATE_WORKSPACE_H
 #define TORC_ROUTER_TRANSACTION_STATE_WORKSPACE_H
@@ -11,10 +11,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/builder.h"
-#include "base/hash_table.h"
-#include "base/status.h"
-#include "value/op.h"
+#include "lib/base/builder.h"
+#include "lib/base/hash_table.h"
+#include "lib/base/status.h"
+#include "lib/value/op.h"
 
 /* How much of a key is read. Each value includes the earlier ones. */
 enum router_depth {
@@ -24,7 +24,7 @@ enum router_depth {
     ROUTER_DEPTH_PAGES, /* Only wanted, and never read: a collection lacks some pages. */
 };
 
-/* The time of a key's fields (collection/fields.h), by the clock of its shard. */
+/* The time of a key's fields (lib/collection/fields.h), by the clock of its shard. */
 struct router_fields {
     uint64_t ahead_ms; /* How far that clock was ahead of the row's `clock`. */
     /* Not 0: the stored value has expiring fields. The first of their expiries, and the time by which they count. */
@@ -110,7 +110,7 @@ bool router_workspace_is_as_watched(const struct router_workspace *space, struct
 /* Has the commit check that CHECK, unless it has one for the key that goes further back. */
 void router_workspace_watch(struct router_workspace *space, struct base_bytes watch);
 
-/* Runs an operation through the row interface (value/rows.h), at the time at which its row was read.
+/* Runs an operation through the row interface (lib/value/rows.h), at the time at which its row was read.
  * The result is valid until the next operation. NULL: too little of the row was read. Then nothing has
  * changed, and the row is in space->wanted. An expiry needs router_workspace_want_for before, since
  * only a read brings the time. */

@@ -12,7 +12,7 @@ cc_library(
         "//tests/unit/shard:__pkg__",
     ],
     deps = [
-        "//base",
+        "//lib/base",
         "//shard/machine/requests",
         "//shard/machine/rows",
         "//shard/machine/state",

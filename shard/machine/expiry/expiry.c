@@ -1,5 +1,5 @@
-#include "base/key.h"
-#include "base/mutant.h"
+#include "lib/base/key.h"
+#include "lib/base/mutant.h"
 #include "shard/machine/expiry/expiry_int.h"
 #include "shard/machine/requests/requests_int.h"
 #include "shard/machine/rows/pages.h"

@@ -1,7 +1,7 @@
 #include "shard/machine/expiry/removal.h"
 
-#include "base/deadline.h"
-#include "base/mutant.h"
+#include "lib/base/deadline.h"
+#include "lib/base/mutant.h"
 #include "shard/machine/expiry/expiry_int.h"
 
 /*

@@ -8,7 +8,7 @@ cc_library(
     hdrs = glob(["*.h"]),
     copts = TORC_CORE_COPTS,
     visibility = [
-        "//admin/standby:__pkg__",
+        "//admin/services/standby:__pkg__",
         "//shard/machine:__pkg__",
         "//shard/machine/locks:__pkg__",
         "//shard/machine/memory:__pkg__",
@@ -20,11 +20,11 @@ cc_library(
         "//tests/unit/shard:__pkg__",
     ],
     deps = [
-        "//base",
-        "//move",
+        "//lib/base",
+        "//lib/wire:op",
         "//ring",
-        "//store/state:kv",
-        "//txn",
-        "//wire:op",
+        "//shard/move",
+        "//shard/store/state:kv",
+        "//shard/txn",
     ],
 )

@@ -12,8 +12,8 @@
 
 #include <stdint.h>
 
-#include "base/key.h"
-#include "base/status.h"
+#include "lib/base/key.h"
+#include "lib/base/status.h"
 
 enum {
     SHARD_RECENT_SWAPS_MAX = 16,

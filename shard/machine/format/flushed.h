@@ -8,7 +8,7 @@
 
 #include <stdint.h>
 
-#include "store/state/kv.h"
+#include "shard/store/state/kv.h"
 
 /* Returns 0 if the group has no state on disk, or none that decodes: then the whole log is kept. */
 uint64_t shard_state_flushed_slot(struct store_kv *kv, uint32_t group);

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 
 /* No journal gets so long, and the bound keeps sums of positions from wrapping around. */
 #define POSITION_MAX (UINT64_C(1) << 62)

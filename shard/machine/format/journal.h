@@ -77,7 +77,7 @@ enum torc_status shard_journal_head_read(struct base_bytes value,
 /* ---- Records ---- */
 
 struct shard_journal_record {
-    /* A key with its database, or a page (base/key.h): what shard_key_data_write takes. ring_token gives its token. */
+    /* A key with its database, or a page (lib/base/key.h): what shard_key_data_write takes. ring_token gives its token. */
     struct base_bytes name;
     /* shard_sum_of_row of the row that the change has replaced or deleted. All zero: there was none. */
     struct shard_sum replaced;

@@ -1,9 +1,9 @@
 #include "shard/machine/format/keys.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "shard/machine/format/pending_bytes.h"
-#include "base/key.h"
-#include "move/entry.h"
+#include "lib/base/key.h"
+#include "shard/move/entry.h"
 
 /* The second byte of the state row. 0: the group has not applied GENESIS. */
 enum { STATE_BEGUN = 1, STATE_CLOSED = 2, STATE_INSTALLING = 3 };

@@ -9,12 +9,12 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/bytes.h"
-#include "base/generation.h"
-#include "base/status.h"
-#include "move/vnode.h"
-#include "txn/attempt.h"
-#include "wire/op.h"
+#include "lib/base/bytes.h"
+#include "lib/base/generation.h"
+#include "lib/base/status.h"
+#include "shard/move/vnode.h"
+#include "shard/txn/attempt.h"
+#include "lib/wire/op.h"
 
 enum {
     SHARD_KEY_SPACE_SIZE = 5,  /* First byte and group. */
@@ -82,7 +82,7 @@ enum shard_attempt_letter {
 };
 void shard_key_attempt_write(uint8_t at[SHARD_KEY_ATTEMPT_SIZE], uint32_t group,
                              enum shard_attempt_letter letter, const struct txn_attempt *attempt);
-/* The mark of the coordinator's group `of_group` (txn/participant.h). */
+/* The mark of the coordinator's group `of_group` (shard/txn/participant.h). */
 void shard_key_mark_write(uint8_t at[SHARD_KEY_MARK_SIZE], uint32_t group, uint32_t of_group);
 /* The range of all keys 'g' group32 `letter`. `end` is the first key after them. */
 void shard_key_letter_write(uint8_t first[SHARD_KEY_STATE_SIZE], uint8_t end[SHARD_KEY_STATE_SIZE],
@@ -122,7 +122,7 @@ struct shard_data { /* A client's key. */
     /* Not 0: the value is split into pieces of this size (pieces.h), and `value` has only a size. */
     uint32_t piece_size;
     uint64_t pieces_hash;
-    bool is_head; /* `value` is the head of a collection (collection/head.h). */
+    bool is_head; /* `value` is the head of a collection (lib/collection/head.h). */
 };
 void shard_data_head_write(uint8_t at[SHARD_DATA_HEAD_SIZE], uint64_t version, uint64_t expiry_ms);
 /* Makes a row that was written with shard_data_head_write that of a collection. It grows by its tail. */

@@ -1,6 +1,6 @@
 #include "shard/machine/format/load_items.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 
 enum { VNODE_SIZE = 4, COUNT_SIZE = VNODE_SIZE + 8, POSITION_HEAD_SIZE = 2 };
 

@@ -3,7 +3,7 @@
  *
  * The value is a sequence of items. Each begins with the u8 of its kind:
  *
- *     ROW       a row of move/entry.h       write or delete it. The shard gives it a version of its own
+ *     ROW       a row of shard/move/entry.h       write or delete it. The shard gives it a version of its own
  *     EMPTY     u32 vnode                   delete all keys and pages of the vnode
  *     COUNT     u32 vnode, u64 rows         stop unless the vnode has so many keys and pages
  *     POSITION  u16 size, bytes             store these bytes for the next loader
@@ -16,8 +16,8 @@
 #ifndef TORC_SHARD_MACHINE_FORMAT_LOAD_ITEMS_H
 #define TORC_SHARD_MACHINE_FORMAT_LOAD_ITEMS_H
 
-#include "base/builder.h"
-#include "move/entry.h"
+#include "lib/base/builder.h"
+#include "shard/move/entry.h"
 
 enum {
     /* Replicas apply entries by these numbers, so other ones need a new feature level. */

@@ -1,6 +1,6 @@
 #include "shard/machine/format/pending_bytes.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 
 _Static_assert(SHARD_SPLIT_HEAD_SIZE + sizeof(struct shard_pending_bytes) ==
                    SHARD_PENDING_HEAD_SIZE,

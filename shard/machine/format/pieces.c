@@ -1,6 +1,6 @@
 #include "shard/machine/format/pieces.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "shard/machine/format/sums.h"
 
 enum {

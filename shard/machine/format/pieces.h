@@ -13,7 +13,7 @@
 #define TORC_SHARD_MACHINE_FORMAT_PIECES_H
 
 #include "shard/machine/format/pending_bytes.h"
-#include "store/state/kv.h"
+#include "shard/store/state/kv.h"
 
 enum {
     SHARD_LEVEL_PIECES = 8, /* Values are split from the first entry on that names this level. */

@@ -1,6 +1,6 @@
 #include "shard/machine/format/prepared.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "shard/machine/format/pieces.h"
 
 bool shard_prepared_lock_next(struct base_bytes locks, size_t *cursor,

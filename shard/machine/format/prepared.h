@@ -12,10 +12,10 @@
 #ifndef TORC_SHARD_MACHINE_FORMAT_PREPARED_H
 #define TORC_SHARD_MACHINE_FORMAT_PREPARED_H
 
-#include "base/builder.h"
+#include "lib/base/builder.h"
 #include "shard/machine/format/keys.h"
-#include "txn/entry.h"
-#include "txn/locks.h"
+#include "shard/txn/entry.h"
+#include "shard/txn/locks.h"
 
 enum {
     SHARD_PREPARED_HEAD_SIZE = 16 + TXN_AGE_SIZE + 8,

@@ -2,14 +2,14 @@
 
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/hash.h"
+#include "lib/base/assert.h"
+#include "lib/base/hash.h"
 #include "ring/token.h"
 #include "shard/machine/format/pieces.h"
 
 /*
  * If each write changed the stored sum of its vnode, RocksDB would get twice as many rows. So a change goes
- * into the last segment of a journal. The store (store/state/gather.h) hands that row to RocksDB once for many
+ * into the last segment of a journal. The store (shard/store/state/gather.h) hands that row to RocksDB once for many
  * changes. When the journal is full, its changes go into the pages, and it begins again.
  *
  * All replicas must write the same rows, so these numbers never change.

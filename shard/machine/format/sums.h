@@ -22,7 +22,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "store/state/kv.h"
+#include "shard/store/state/kv.h"
 
 /* ---- The sum of some rows ---- */
 

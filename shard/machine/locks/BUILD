@@ -15,7 +15,7 @@ cc_library(
         "//tests/unit/shard:__pkg__",
     ],
     deps = [
-        "//base",
+        "//lib/base",
         "//shard/machine/format",
         "//shard/machine/state",
     ],

@@ -1,5 +1,5 @@
 /* Tells whether the locks of transactions are in the way of a request or of a move. */
-#include "base/mutant.h"
+#include "lib/base/mutant.h"
 #include "shard/machine/locks/stages_int.h"
 
 bool shard_swap_holds_back(const struct shard_machine *machine, const struct wire_request *request)

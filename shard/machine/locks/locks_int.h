@@ -4,7 +4,7 @@
 #ifndef TORC_SHARD_MACHINE_LOCKS_LOCKS_INT_H
 #define TORC_SHARD_MACHINE_LOCKS_LOCKS_INT_H
 
-#include "base/mutant.h"
+#include "lib/base/mutant.h"
 #include "shard/machine/locks/locks.h"
 #include "shard/machine/state/state_int.h"
 

@@ -1,5 +1,5 @@
 /* Checks a part of a long transaction (stages.h): its form, its locks, and its place in its stage. */
-#include "base/mutant.h"
+#include "lib/base/mutant.h"
 #include "shard/machine/locks/stages_int.h"
 
 struct wire_op shard_first_op(const struct wire_request *request, struct wire_request *ret_rest)

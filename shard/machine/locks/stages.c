@@ -6,8 +6,8 @@
  */
 #include "shard/machine/locks/stages.h"
 
-#include "base/deadline.h"
-#include "base/mutant.h"
+#include "lib/base/deadline.h"
+#include "lib/base/mutant.h"
 #include "shard/machine/locks/stages_int.h"
 
 enum {

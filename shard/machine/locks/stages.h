@@ -8,13 +8,13 @@
  *     part 0 ──▶ OPEN ── STAGE_COMMIT ──────────────▶ COMMITTED ──┐
  *                 └───── STAGE_ABORT, or no renewal ─▶ ABORTED ────┴── a STAGE_STEP for each part ──▶ gone
  *
- * A stage has a key (base/key.h), by which requests reach it. Two-phase commit locks that key, and a stage
+ * A stage has a key (lib/base/key.h), by which requests reach it. Two-phase commit locks that key, and a stage
  * whose key is locked is not aborted. So all stages of a transaction commit, or none does.
  */
 #ifndef TORC_SHARD_MACHINE_LOCKS_STAGES_H
 #define TORC_SHARD_MACHINE_LOCKS_STAGES_H
 
-#include "base/key.h"
+#include "lib/base/key.h"
 #include "shard/machine/state/state.h"
 
 /* Stored, so the numbers never change. */

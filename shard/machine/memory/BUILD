@@ -16,10 +16,10 @@ cc_library(
         "//tests/unit/shard:__pkg__",
     ],
     deps = [
-        "//base",
-        "//move",
+        "//lib/base",
+        "//lib/wire:op",
         "//shard/machine/format",
-        "//store/state:kv",
-        "//wire:op",
+        "//shard/move",
+        "//shard/store/state:kv",
     ],
 )

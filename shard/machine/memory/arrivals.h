@@ -13,7 +13,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "move/vnode.h"
+#include "shard/move/vnode.h"
 
 enum { SHARD_ARRIVALS_MAX = 32 }; /* Vnodes that are remembered at once. */
 

@@ -2,7 +2,7 @@
 
 #include <stdint.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 
 void shard_chunks_init(struct shard_chunks *chunks, const struct base_allocator *allocator)
 {

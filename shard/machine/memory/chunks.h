@@ -8,7 +8,7 @@
 
 #include <stddef.h>
 
-#include "base/alloc.h"
+#include "lib/base/alloc.h"
 
 enum {
     SHARD_CHUNK_SIZE_MIN = 64,

@@ -1,6 +1,6 @@
 #include "shard/machine/memory/drafts.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 
 enum { DRAFTS_KEPT_MAX = 1024 }; /* The index and list of more drafts are freed with them. */
 

@@ -11,9 +11,9 @@
 
 #include <stdint.h>
 
-#include "base/alloc.h"
+#include "lib/base/alloc.h"
 #include "shard/machine/format/keys.h"
-#include "store/state/kv.h"
+#include "shard/store/state/kv.h"
 
 enum shard_draft_state {
     SHARD_DRAFT_VOID,    /* The draft says nothing: the row is new to it, or was replaced since. */

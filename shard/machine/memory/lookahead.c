@@ -1,7 +1,7 @@
 #include "shard/machine/memory/lookahead.h"
 
-#include "base/assert.h"
-#include "base/builder.h"
+#include "lib/base/assert.h"
+#include "lib/base/builder.h"
 
 enum { ITERATOR_SIZE = 64 << 10 }; /* About the memory of the store's iterator. */
 

@@ -12,7 +12,7 @@
 #ifndef TORC_SHARD_MACHINE_MEMORY_LOOKAHEAD_H
 #define TORC_SHARD_MACHINE_MEMORY_LOOKAHEAD_H
 
-#include "store/state/kv.h"
+#include "shard/store/state/kv.h"
 
 struct shard_lookahead;
 struct shard_span; /* The rows of one iteration, as far as they were read. */

@@ -9,9 +9,9 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "base/alloc.h"
+#include "lib/base/alloc.h"
 #include "shard/machine/memory/lookahead.h"
-#include "store/state/kv.h"
+#include "shard/store/state/kv.h"
 
 struct shard_merge_write;
 

@@ -1,8 +1,8 @@
 #include "shard/machine/memory/records.h"
 
-#include "base/assert.h"
-#include "base/hash.h"
-#include "base/mutant.h"
+#include "lib/base/assert.h"
+#include "lib/base/hash.h"
+#include "lib/base/mutant.h"
 
 enum {
     BLOCK_VERSION = 1,

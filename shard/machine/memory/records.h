@@ -18,12 +18,12 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/alloc.h"
-#include "base/bytes.h"
-#include "base/hash_table.h"
-#include "base/status.h"
+#include "lib/base/alloc.h"
+#include "lib/base/bytes.h"
+#include "lib/base/hash_table.h"
+#include "lib/base/status.h"
 #include "shard/machine/memory/chunks.h"
-#include "wire/op.h"
+#include "lib/wire/op.h"
 
 /* The vnode of a record that belongs to the group as a whole (CLEAR). */
 #define SHARD_RECORD_VNODE_NONE UINT32_MAX

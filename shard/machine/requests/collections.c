@@ -1,5 +1,5 @@
 /*
- * Runs the operations on collections. A CALL runs a command of collection/ on its key. A FETCH gives a
+ * Runs the operations on collections. A CALL runs a command of lib/collection/ on its key. A FETCH gives a
  * router the head and pages for a transaction, and a STORE takes the transaction's changes.
  *
  * An operation that passes a limit, or meets a damaged collection, answers an error and changes nothing.
@@ -8,16 +8,16 @@
  */
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/mutant.h"
-#include "collection/commands/call.h"
-#include "collection/fields.h"
-#include "collection/words.h"
+#include "lib/base/assert.h"
+#include "lib/base/mutant.h"
+#include "lib/collection/commands/call.h"
+#include "lib/collection/fields.h"
+#include "lib/collection/words.h"
 #include "ring/token.h"
 #include "shard/machine/requests/requests_int.h"
 #include "shard/machine/rows/pages.h"
 #include "shard/machine/state/settings.h"
-#include "wire/statistics.h"
+#include "lib/wire/statistics.h"
 
 /* Shares of an entry's work: pages of 2 KiB; a FETCH answers 4 MiB, and its trial reads 1 MiB. */
 enum { PAGE_SHARE = 16 << 10, FETCH_SHARE = 8, TRIAL_SHARE = 32, PAGE_SIZE_TESTS_MIN = 128 };

@@ -1,6 +1,6 @@
 /*
  * shard/machine/requests/load -- runs LOAD, by which a standby gets the rows of another cluster
- * (shard/machine/format/load_items.h, admin/standby/README.md).
+ * (shard/machine/format/load_items.h, admin/services/standby/README.md).
  */
 #ifndef TORC_SHARD_MACHINE_REQUESTS_LOAD_H
 #define TORC_SHARD_MACHINE_REQUESTS_LOAD_H

@@ -1,11 +1,11 @@
-#include "collection/head.h"
+#include "lib/collection/head.h"
 #include "shard/machine/requests/requests_int.h"
 #include "shard/machine/rows/pages.h"
 #include "shard/machine/state/settings.h"
-#include "value/op.h"
+#include "lib/value/op.h"
 
 /*
- * Runs the operations on a key that holds a string. They are in value/, and reach the group's rows through the
+ * Runs the operations on a key that holds a string. They are in lib/value/, and reach the group's rows through the
  * row interface that this file implements.
  */
 

@@ -13,11 +13,11 @@
  * Then it runs, and its answer becomes its record. The sizes of elements are not known before the run. So
  * from level 14 on, a request that a limit might stop halfway runs tentatively, and is refused if one does.
  */
-#include "base/mutant.h"
+#include "lib/base/mutant.h"
 #include "shard/machine/locks/stages_int.h"
 #include "shard/machine/requests/load.h"
 #include "shard/machine/requests/requests_int.h"
-#include "wire/cover.h"
+#include "lib/wire/cover.h"
 
 /* ---- One operation ---- */
 
@@ -36,11 +36,11 @@ static enum torc_status subscribe_run(struct shard_run *run, const struct wire_o
 
 static shard_run_function *const group_ops[] = {
 #define OP(name, number, level, effect, answers, shape, how) [name] = RUN_OF_##how,
-#include "wire/ops.def"
+#include "lib/wire/ops.def"
 #undef OP
 };
 
-/* Runs a client's operation by its row in wire/ops.def, and adds its result. `token` is that of its key, if it
+/* Runs a client's operation by its row in lib/wire/ops.def, and adds its result. `token` is that of its key, if it
  * is on one. TORC_OK, TORC_DAMAGED, TORC_STALE, TORC_IO. */
 static enum torc_status op_run(struct shard_run *run, const struct wire_op *op, uint64_t token)
 {

@@ -3,7 +3,7 @@
  * later. Attempts of two-phase commit and parts of long transactions both work so. A request that a limit
  * may stop halfway needs no prepared row: its changes are made or dropped right after its run.
  */
-#include "base/mutant.h"
+#include "lib/base/mutant.h"
 #include "shard/machine/locks/locks_int.h"
 #include "shard/machine/requests/requests_int.h"
 #include "shard/machine/rows/split_rows.h"

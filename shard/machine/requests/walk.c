@@ -1,6 +1,6 @@
 #include "shard/machine/requests/walk.h"
 
-#include "collection/head.h"
+#include "lib/collection/head.h"
 #include "shard/machine/format/pieces.h"
 #include "shard/machine/format/sums.h"
 #include "shard/machine/locks/locks.h"
@@ -9,8 +9,8 @@
 #include "shard/machine/requests/requests_int.h"
 #include "shard/machine/rows/pages.h"
 #include "shard/machine/state/settings.h"
-#include "wire/cover.h"
-#include "wire/statistics.h"
+#include "lib/wire/cover.h"
+#include "lib/wire/statistics.h"
 
 /*
  * SCAN, COUNT and CLEAR walk over the group's rows in the order of their tokens. One operation
@@ -348,7 +348,7 @@ static enum torc_status walk_collect(struct shard_walk *walk)
 
 /* ---- The result ---- */
 
-/* Writes the result of an operation with WIRE_OP_COVER (wire/cover.h): the keys or the counts, then
+/* Writes the result of an operation with WIRE_OP_COVER (lib/wire/cover.h): the keys or the counts, then
  * the group's vnodes that the walk has covered. The keys of a SCAN are already in the buffer. */
 static struct base_bytes cover_write(struct shard_walk *walk)
 {

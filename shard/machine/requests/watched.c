@@ -1,4 +1,4 @@
-#include "base/mutant.h"
+#include "lib/base/mutant.h"
 #include "shard/machine/requests/requests_int.h"
 
 /*

@@ -1,8 +1,8 @@
-#include "base/mutant.h"
-#include "collection/head.h"
+#include "lib/base/mutant.h"
+#include "lib/collection/head.h"
 #include "shard/machine/requests/requests_int.h"
 #include "shard/machine/rows/split_rows.h"
-#include "wire/cover.h"
+#include "lib/wire/cover.h"
 
 /*
  * Bounds the work of requests and entries (docs/adr/0019-work-is-counted-in-bytes.md).

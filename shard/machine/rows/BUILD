@@ -21,13 +21,13 @@ cc_library(
         "//tests/unit/shard:__pkg__",
     ],
     deps = [
-        "//base",
-        "//collection",
+        "//lib/base",
+        "//lib/collection",
+        "//lib/value",
+        "//lib/wire:op",
         "//ring",
         "//shard/machine/format",
         "//shard/machine/memory",
         "//shard/machine/state",
-        "//value",
-        "//wire:op",
     ],
 )

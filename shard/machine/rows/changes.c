@@ -1,6 +1,6 @@
 #include "shard/machine/rows/changes.h"
 
-#include "base/mutant.h"
+#include "lib/base/mutant.h"
 #include "shard/machine/rows/rows_int.h"
 
 void shard_machine_note_changes(struct shard_machine *machine, struct shard_changes *changes)
@@ -65,7 +65,7 @@ static void expiry_append(const struct shard_machine *machine, enum wire_change_
         return;
     }
     key_append(machine, kind, key);
-    if (kind != WIRE_CHANGE_EXPIRED) /* Older routers see another origin (wire/changes.h). */
+    if (kind != WIRE_CHANGE_EXPIRED) /* Older routers see another origin (lib/wire/changes.h). */
         changes->listed_a = changes->listed_b = UINT64_MAX;
 }
 

@@ -9,7 +9,7 @@
 #define TORC_SHARD_MACHINE_ROWS_CHANGES_H
 
 #include "shard/machine/state/state.h"
-#include "wire/changes.h"
+#include "lib/wire/changes.h"
 
 /* Past so many bytes, one WIRE_CHANGE_ALL stands for further written keys. Expired ones get as much again. */
 enum { SHARD_CHANGES_SIZE_MAX = 1 << 20 };

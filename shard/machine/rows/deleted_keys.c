@@ -1,6 +1,6 @@
-#include "base/hash.h"
-#include "base/hash_table.h"
-#include "base/mutant.h"
+#include "lib/base/hash.h"
+#include "lib/base/hash_table.h"
+#include "lib/base/mutant.h"
 #include "shard/machine/rows/rows_int.h"
 
 /*

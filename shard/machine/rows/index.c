@@ -6,7 +6,7 @@
  * Below feature level 14, a blind write replaces a row without reading it. So it cannot delete the index row
  * of the old expiry. That outdated row stays until its time comes, or until the sweep meets it (sweep.c).
  */
-#include "base/key.h"
+#include "lib/base/key.h"
 #include "shard/machine/format/sums.h"
 #include "shard/machine/rows/rows_int.h"
 #include "shard/machine/state/settings.h"

@@ -2,11 +2,11 @@
 
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/key.h"
-#include "base/mutant.h"
-#include "collection/head.h"
-#include "collection/page.h"
+#include "lib/base/assert.h"
+#include "lib/base/key.h"
+#include "lib/base/mutant.h"
+#include "lib/collection/head.h"
+#include "lib/collection/page.h"
 #include "ring/token.h"
 #include "shard/machine/format/prepared.h"
 #include "shard/machine/format/sums.h"

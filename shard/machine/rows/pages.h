@@ -1,7 +1,7 @@
 /*
- * shard/machine/rows/pages -- the rows that hold the pages of collections (collection/README.md).
+ * shard/machine/rows/pages -- the rows that hold the pages of collections (lib/collection/README.md).
  *
- * A page has a key of its own kind (base/key.h), with the first token of its collection's vnode. So
+ * A page has a key of its own kind (lib/base/key.h), with the first token of its collection's vnode. So
  * transactions, moves and the expiry index treat it as any other key. But its row is in the key space `c`,
  * where no walk meets it. It is reached only through its head, whose lock guards it.
  *
@@ -18,7 +18,7 @@
 #ifndef TORC_SHARD_MACHINE_ROWS_PAGES_H
 #define TORC_SHARD_MACHINE_ROWS_PAGES_H
 
-#include "collection/bundle.h"
+#include "lib/collection/bundle.h"
 #include "shard/machine/rows/rows_int.h"
 
 /* Gets a page. Release *ret_held if it has a handle. TORC_NOT_FOUND, TORC_DAMAGED, TORC_IO. */

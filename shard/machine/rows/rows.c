@@ -1,5 +1,5 @@
-#include "base/key.h"
-#include "base/mutant.h"
+#include "lib/base/key.h"
+#include "lib/base/mutant.h"
 #include "shard/machine/rows/split_rows.h"
 #include "shard/machine/state/settings.h"
 

@@ -5,10 +5,10 @@
 #ifndef TORC_SHARD_MACHINE_ROWS_ROWS_INT_H
 #define TORC_SHARD_MACHINE_ROWS_ROWS_INT_H
 
-#include "collection/head.h"
+#include "lib/collection/head.h"
 #include "shard/machine/state/state_int.h"
-#include "value/cost.h"
-#include "value/op.h"
+#include "lib/value/cost.h"
+#include "lib/value/op.h"
 
 /* ---- rows.c ---- */
 

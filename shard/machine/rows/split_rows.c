@@ -1,9 +1,9 @@
 #include "shard/machine/rows/split_rows.h"
 
-#include "base/mutant.h"
+#include "lib/base/mutant.h"
 #include "shard/machine/format/sums.h"
-#include "value/hll.h"
-#include "value/range.h"
+#include "lib/value/hll.h"
+#include "lib/value/range.h"
 
 /* All replicas must split alike, so these numbers never change. They are shares of an entry's work,
  * which the simulator lowers so far that its small values are split too. */

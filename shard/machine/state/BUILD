@@ -18,13 +18,13 @@ cc_library(
         "//tests/unit/shard:__pkg__",
     ],
     deps = [
-        "//base",
+        "//lib/base",
+        "//lib/wire:op",
         "//ring",
         "//shard/machine/format",
         "//shard/machine/memory",
         "//shard/settings",
-        "//store/state:kv",
-        "//txn",
-        "//wire:op",
+        "//shard/store/state:kv",
+        "//shard/txn",
     ],
 )

@@ -5,7 +5,7 @@
 #include "shard/machine/format/pieces.h"
 #include "shard/machine/state/first_count.h"
 #include "shard/machine/state/state_int.h"
-#include "store/state/filter.h"
+#include "shard/store/state/filter.h"
 
 enum { RANGES_PER_LETTER = STORE_FILTER_RANGES / 256 };
 

@@ -1,5 +1,5 @@
 /*
- * shard/machine/state/empty_ranges -- tells the store's filter of new keys (store/state/filter.h) which ranges
+ * shard/machine/state/empty_ranges -- tells the store's filter of new keys (shard/store/state/filter.h) which ranges
  * of the group's keys have no rows. The sums say that, so nothing is read.
  *
  * This changes no result, no work and no hash: the store only answers some gets sooner.

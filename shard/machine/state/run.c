@@ -1,7 +1,7 @@
 /* Reads and writes the state while an entry is applied, and keeps the running hash, the sums, the bytes
  * and the records of the key journal. */
-#include "base/hash.h"
-#include "base/mutant.h"
+#include "lib/base/hash.h"
+#include "lib/base/mutant.h"
 #include "shard/machine/format/pieces.h"
 #include "shard/machine/format/sums.h"
 #include "shard/machine/state/state_int.h"

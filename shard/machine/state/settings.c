@@ -1,7 +1,7 @@
 #include "shard/machine/state/settings.h"
 
 #include "shard/machine/state/state_int.h"
-#include "wire/loader.h"
+#include "lib/wire/loader.h"
 
 enum torc_status shard_settings_open(struct shard_machine *machine)
 {

@@ -13,7 +13,7 @@
 #include <stdint.h>
 
 #include "shard/machine/format/keys.h"
-#include "wire/op.h"
+#include "lib/wire/op.h"
 
 enum {
     SHARD_SETTINGS_REQUEST_SIZE =

@@ -8,17 +8,17 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/alloc.h"
-#include "base/bytes.h"
-#include "base/counters.h"
-#include "base/status.h"
+#include "lib/base/alloc.h"
+#include "lib/base/bytes.h"
+#include "lib/base/counters.h"
+#include "lib/base/status.h"
 #include "shard/machine/state/settings.h"
 #include "shard/settings/list.h"
-#include "store/state/kv.h"
-#include "txn/entry.h"
-#include "txn/participant.h"
-#include "txn/voter.h"
-#include "wire/op.h"
+#include "shard/store/state/kv.h"
+#include "shard/txn/entry.h"
+#include "shard/txn/participant.h"
+#include "shard/txn/voter.h"
+#include "lib/wire/op.h"
 
 struct shard_machine; /* Opaque. */
 
@@ -75,7 +75,7 @@ struct shard_outcome {
     uint64_t number;              /* The request's number, or the vnode. */
     struct txn_attempt attempt;   /* PREPARE, END, COMMIT, FORGET. */
     enum txn_prepare_result result;
-    struct base_bytes answer; /* Encoded (wire/op.h). Borrowed from the outcomes. */
+    struct base_bytes answer; /* Encoded (lib/wire/op.h). Borrowed from the outcomes. */
 };
 
 /* The outcomes of all entries applied since the last clear, in their order. Clearing keeps the

@@ -5,11 +5,11 @@
 #ifndef TORC_SHARD_MACHINE_STATE_STATE_INT_H
 #define TORC_SHARD_MACHINE_STATE_STATE_INT_H
 
-#include "base/assert.h"
-#include "base/builder.h"
-#include "base/hlc.h"
-#include "base/key.h"
-#include "base/mutant.h"
+#include "lib/base/assert.h"
+#include "lib/base/builder.h"
+#include "lib/base/hlc.h"
+#include "lib/base/key.h"
+#include "lib/base/mutant.h"
 #include "ring/token.h"
 #include "shard/machine/format/database_table.h"
 #include "shard/machine/format/journal.h"
@@ -250,7 +250,7 @@ struct shard_run {
     uint16_t result_count; /* Number of results in that answer. */
 };
 
-/* The functions that wire/ops.def names for operations that are not on a key. */
+/* The functions that lib/wire/ops.def names for operations that are not on a key. */
 
 /* Returns true if the value of a leader's operation decodes and fits this group. */
 typedef bool shard_fits_function(const struct shard_machine *machine, const struct wire_op *op);

@@ -1,4 +1,4 @@
-#include "base/mutant.h"
+#include "lib/base/mutant.h"
 #include "shard/machine/format/prepared.h"
 #include "shard/machine/txn/txn_int.h"
 

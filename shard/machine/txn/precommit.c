@@ -1,7 +1,7 @@
 #include "shard/machine/txn/txn_int.h"
 
 /*
- * Applies the two entries that only three-phase commit has (txn/three_phase.h).
+ * Applies the two entries that only three-phase commit has (shard/txn/three_phase.h).
  *
  * PRECOMMIT stores all that a later leader needs to commit the attempt without the coordinator's
  * memory. Its row is a u8 version and the value of the entry. DO_COMMIT commits from that row.

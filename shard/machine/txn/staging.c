@@ -1,7 +1,7 @@
 /*
  * Applies the parts of long transactions (shard/machine/locks/stages.h): prepares them, and finishes them one by one.
  */
-#include "base/mutant.h"
+#include "lib/base/mutant.h"
 #include "shard/machine/txn/txn_int.h"
 
 /* Limits for all stages of a group together. Replicas apply entries by them, so other ones need a new

@@ -1,6 +1,6 @@
 #include "shard/machine/txn/txn.h"
 
-#include "base/mutant.h"
+#include "lib/base/mutant.h"
 #include "shard/machine/state/settings.h"
 #include "shard/machine/txn/txn_int.h"
 

@@ -25,7 +25,7 @@ enum torc_status shard_machine_prepared_answer(struct shard_machine *machine,
 /* Returns true for the operations TXN_*. */
 bool shard_op_is_txn(enum wire_op_type type);
 /* Writes the internal request with one operation TXN_*. The caller has already written the
- * operation's value (txn/entry.h) at `at` + SHARD_TXN_VALUE_AT. Returns the request's size. */
+ * operation's value (shard/txn/entry.h) at `at` + SHARD_TXN_VALUE_AT. Returns the request's size. */
 enum { SHARD_TXN_VALUE_AT = WIRE_REQUEST_HEADER_SIZE + WIRE_OP_HEADER_SIZE };
 size_t shard_txn_op_write(enum wire_op_type type, size_t value_size, uint8_t *at, size_t capacity);
 

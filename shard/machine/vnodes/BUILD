@@ -12,12 +12,12 @@ cc_library(
         "//tests/unit/shard:__pkg__",
     ],
     deps = [
-        "//base",
-        "//move",
+        "//lib/base",
         "//shard/machine/format",
         "//shard/machine/locks",
         "//shard/machine/memory",
         "//shard/machine/rows",
         "//shard/machine/state",
+        "//shard/move",
     ],
 )

@@ -1,11 +1,11 @@
-#include "base/mutant.h"
+#include "lib/base/mutant.h"
 #include "shard/machine/format/sums.h"
 #include "shard/machine/locks/locks_int.h"
 #include "shard/machine/rows/emptying.h"
 #include "shard/machine/vnodes/vnodes_int.h"
 
 /*
- * Applies the entries about vnodes that move between groups (move/entry.h). move/vnode.c decides
+ * Applies the entries about vnodes that move between groups (shard/move/entry.h). shard/move/vnode.c decides
  * whether an entry changes the state of its vnode. The functions here then write rows, request records
  * and clocks.
  */

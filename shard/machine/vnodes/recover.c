@@ -1,6 +1,6 @@
 #include "shard/machine/vnodes/recover.h"
 
-#include "base/mutant.h"
+#include "lib/base/mutant.h"
 #include "shard/machine/format/sums.h"
 #include "shard/machine/rows/rows_int.h"
 #include "shard/machine/vnodes/vnodes_int.h"

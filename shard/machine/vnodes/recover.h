@@ -11,7 +11,7 @@
 #ifndef TORC_SHARD_MACHINE_VNODES_RECOVER_H
 #define TORC_SHARD_MACHINE_VNODES_RECOVER_H
 
-#include "base/builder.h"
+#include "lib/base/builder.h"
 #include "shard/machine/format/database_table.h"
 #include "shard/machine/state/state.h"
 

@@ -1,7 +1,7 @@
 #include "shard/machine/vnodes/vnodes.h"
 
-#include "base/key.h"
-#include "base/mutant.h"
+#include "lib/base/key.h"
+#include "lib/base/mutant.h"
 #include "shard/machine/format/pieces.h"
 #include "shard/machine/format/sums.h"
 #include "shard/machine/locks/locks_int.h"

@@ -2,7 +2,7 @@
  * shard/machine/vnodes/vnodes -- the state machine's interface for a leader that moves vnodes to or from
  * other groups. The leader reads the states of vnodes, their rows and request records, and hears
  * which keys are written during a copy. Nothing here changes the state: only entries with the
- * operation MOVE do (move/entry.h).
+ * operation MOVE do (shard/move/entry.h).
  */
 #ifndef TORC_SHARD_MACHINE_VNODES_VNODES_H
 #define TORC_SHARD_MACHINE_VNODES_VNODES_H
@@ -11,8 +11,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "move/entry.h"
-#include "move/vnode.h"
+#include "shard/move/entry.h"
+#include "shard/move/vnode.h"
 #include "shard/machine/state/state.h"
 
 /* The applied state of a vnode. Borrowed until the next apply. */
@@ -28,7 +28,7 @@ bool shard_vnode_is_locked(const struct shard_machine *machine, uint32_t vnode);
  * then. */
 uint64_t shard_vnodes_version(const struct shard_machine *machine);
 
-/* Returns true if this group can apply an entry (move/entry.h). The leader must check each entry
+/* Returns true if this group can apply an entry (shard/move/entry.h). The leader must check each entry
  * that another group has sent before it proposes it: an invalid one would stop this group when it
  * is applied. */
 bool shard_move_fits(const struct shard_machine *machine, struct base_bytes entry);

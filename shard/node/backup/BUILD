@@ -8,11 +8,11 @@ cc_library(
     hdrs = ["steps.h"],
     copts = TORC_CORE_COPTS,
     visibility = [
-        "//admin/history/record:__pkg__",
+        "//admin/services/record:__pkg__",
         "//tests:__subpackages__",
     ],
     deps = [
-        "//base",
+        "//lib/base",
         "//shard/machine",
     ],
 )

@@ -1,9 +1,9 @@
 /*
- * Keeps views of the store for backups, and sends their rows. admin/cut/README.md has the protocol.
+ * Keeps views of the store for backups, and sends their rows. admin/data/cut/README.md has the protocol.
  */
 #include "shard/node/backup/backups.h"
 
-#include "base/mutant.h"
+#include "lib/base/mutant.h"
 #include "shard/machine/format/keys.h"
 #include "shard/machine/locks/stages.h"
 #include "shard/machine/state/first_count.h"

@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "wire/torc.pb-c.h"
+#include "lib/wire/torc.pb-c.h"
 
 enum {
     NODE_REPORT_KINDS = TORC__WIRE__TOOL_REPORT__KIND__IMPORT + 1,

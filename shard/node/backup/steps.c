@@ -1,6 +1,6 @@
 #include "shard/node/backup/steps.h"
 
-#include "txn/entry.h"
+#include "shard/txn/entry.h"
 
 enum { SUMMARY_HEAD_SIZE = 60, FLAG_LOADING = 1, FLAG_KNOWN = 2, FLAG_TABLES = 4 };
 

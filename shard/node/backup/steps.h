@@ -1,5 +1,5 @@
 /*
- * shard/node/backup/steps -- the arguments and the answers of the steps of Backup (wire/torc.proto) that a recorder
+ * shard/node/backup/steps -- the arguments and the answers of the steps of Backup (lib/wire/torc.proto) that a recorder
  * takes. Nodes and recorder share this file. Numbers are little-endian.
  *
  * HOLD     Arguments: the u64 id of the history. The node then keeps a summary with the view.
@@ -9,7 +9,7 @@
  *              u32 shard, u32 flags, u32 vnodes, u32 prepared, u32 committed, u64 digest, u64 clock,
  *              u64 history, u64 first, u64 end of the journal; then these vnodes and attempts
  *          a vnode: u32 number, u64 epoch, and u64 rows and u64 hash of its keys, then of its pages
- * GET      Arguments: keys of the state, strictly ascending, as packed rows without values (store/state/kv.h).
+ * GET      Arguments: keys of the state, strictly ascending, as packed rows without values (shard/store/state/kv.h).
  *          Answer: u32 n, then the packed rows that exist among the first n keys. A row of more than 4 MiB comes
  *          alone and in pieces from `row_offset` on, and n then counts only the keys before it. While a GET waits
  *          for the disk, the node answers each copy of it with TORC_BUSY.
@@ -19,7 +19,7 @@
 #ifndef TORC_SHARD_NODE_BACKUP_STEPS_H
 #define TORC_SHARD_NODE_BACKUP_STEPS_H
 
-#include "base/builder.h"
+#include "lib/base/builder.h"
 #include "shard/machine/format/journal.h"
 
 enum {

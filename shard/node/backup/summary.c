@@ -2,7 +2,7 @@
  * Tells a recorder the state of the shards in a view, and trims their journals. Nothing here reads the store: an
  * iteration over the rows of transactions would step over all that were deleted lately.
  */
-#include "base/hash.h"
+#include "lib/base/hash.h"
 #include "shard/machine/state/first_count.h"
 #include "shard/machine/state/journal.h"
 #include "shard/machine/vnodes/recover.h"

@@ -1,7 +1,7 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 load("//:torc.bzl", "TORC_CORE_COPTS")
 
-# Automatic balancing: gathers the nodes' reports for //balancer, and proposes its orders. Pure.
+# Automatic balancing: gathers the nodes' reports for //ring/balancer, and proposes its orders. Pure.
 cc_library(
     name = "balancer",
     srcs = glob(["*.c"]) + ["balancer_int.h"],
@@ -13,9 +13,9 @@ cc_library(
         "//tests/unit/shard:__pkg__",
     ],
     deps = [
-        "//balancer",
-        "//base",
-        "//cluster",
+        "//lib/base",
+        "//ring/balancer",
+        "//ring/cluster",
         "//shard/node/core",
         "//shard/node/health",
         "//shard/node/lifecycle",

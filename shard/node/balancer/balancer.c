@@ -2,10 +2,10 @@
 
 #include <string.h>
 
-#include "balancer/balancer.h"
-#include "balancer/settings.h"
-#include "base/assert.h"
-#include "base/version.h"
+#include "ring/balancer/balancer.h"
+#include "ring/balancer/settings.h"
+#include "lib/base/assert.h"
+#include "lib/base/version.h"
 #include "shard/node/balancer/balancer_int.h"
 
 enum {

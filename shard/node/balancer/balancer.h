@@ -1,12 +1,12 @@
 /*
- * shard/node/balancer/balancer -- runs automatic balancing (balancer/balancer.h) on the leader of the placement
+ * shard/node/balancer/balancer -- runs automatic balancing (ring/balancer/balancer.h) on the leader of the placement
  * group. That leader asks all nodes for their reports every few seconds, hands them to the core, and proposes
  * its orders. Other nodes only answer. So this part asks and keeps nothing while the mode is off.
  */
 #ifndef TORC_SHARD_NODE_BALANCER_BALANCER_H
 #define TORC_SHARD_NODE_BALANCER_BALANCER_H
 
-#include "balancer/verdict.h"
+#include "ring/balancer/verdict.h"
 #include "shard/node/core/core.h"
 #include "shard/node/health/health.h"
 

@@ -1,7 +1,7 @@
 /*
  * Makes the report of this node for automatic balancing.
  */
-#include "base/version.h"
+#include "lib/base/version.h"
 #include "shard/node/balancer/balancer_int.h"
 #include "shard/node/lifecycle/lifecycle.h"
 #include "shard/node/repair/repair.h"

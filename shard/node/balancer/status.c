@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "balancer/moves.h"
-#include "base/units.h"
-#include "cluster/balancing_codec.h"
+#include "ring/balancer/moves.h"
+#include "lib/base/units.h"
+#include "ring/cluster/balancing_codec.h"
 #include "shard/node/balancer/balancer_int.h"
 
 /* The core only knows that its vnodes have not arrived. Their leaders may be waiting for the window. */

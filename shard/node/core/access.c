@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "access/codec.h"
+#include "lib/access/codec.h"
 #include "shard/node/core/core.h"
 
 enum { ASK_INTERVAL_MS = 100 };

@@ -1,12 +1,12 @@
 /*
- * Keeps the addresses that nodes have announced (cluster/addresses.h): takes them from tools and peers,
+ * Keeps the addresses that nodes have announced (ring/cluster/addresses.h): takes them from tools and peers,
  * stores them, passes them on, and brings this node's own one into the map.
  */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "shard/node/core/core.h"
 
 /* The value is an AnnounceAddresses. Earlier versions ignore the row. */

@@ -2,7 +2,7 @@
  * Sends and takes beacons (link.h), and tells the replicas how long their messages are queued, as beacons and
  * late pulses show it.
  */
-#include "base/hash.h"
+#include "lib/base/hash.h"
 #include "shard/node/core/core.h"
 
 BASE_COUNTER(shard_node_counters, link_delays, "link_delays", TOTAL, "messages",

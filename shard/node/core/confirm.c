@@ -3,7 +3,7 @@
  * like one to the leader's heartbeat, and needs no sync either: a crash can only lose a promise that nobody has
  * been told of.
  */
-#include "base/mutant.h"
+#include "lib/base/mutant.h"
 #include "shard/node/core/core.h"
 
 /* A replica knows a leader only if it has heard that one since the node started. So a node that runs on an old copy

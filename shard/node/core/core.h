@@ -8,10 +8,10 @@
 #ifndef TORC_SHARD_NODE_CORE_CORE_H
 #define TORC_SHARD_NODE_CORE_CORE_H
 
-#include "base/builder.h"
-#include "base/deadline.h"
-#include "cluster/addresses.h"
-#include "cluster/map.h"
+#include "lib/base/builder.h"
+#include "lib/base/deadline.h"
+#include "ring/cluster/addresses.h"
+#include "ring/cluster/map.h"
 #include "shard/group/turn.h"
 #include "shard/leader/clock.h"
 #include "shard/machine/memory/records.h"
@@ -20,8 +20,8 @@
 #include "shard/node/core/replica.h"
 #include "shard/node/core/stretch.h"
 #include "shard/node/core/types.h"
-#include "wire/body.h"
-#include "wire/dedup.h"
+#include "lib/wire/body.h"
+#include "lib/wire/dedup.h"
 
 enum {
     NODE_PLACE_INTERVAL_MS = 300, /* A node repeats a request to the placement group after this. */

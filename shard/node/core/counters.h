@@ -1,5 +1,5 @@
 /*
- * shard/node/core/counters -- the counters of a node (base/counters.h). STATUS lists those that have a
+ * shard/node/core/counters -- the counters of a node (lib/base/counters.h). STATUS lists those that have a
  * name.
  *
  * A new counter needs no row here: BASE_COUNTER(shard_node_counters, ...) in the file that counts adds
@@ -8,7 +8,7 @@
 #ifndef TORC_SHARD_NODE_CORE_COUNTERS_H
 #define TORC_SHARD_NODE_CORE_COUNTERS_H
 
-#include "base/counters.h"
+#include "lib/base/counters.h"
 #include "shard/node/shard_node_counters.inc"
 #include "shard/settings/memory.h"
 

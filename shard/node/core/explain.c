@@ -1,5 +1,5 @@
 /*
- * Tells routers where the time of their slow requests went (wire/waits.h).
+ * Tells routers where the time of their slow requests went (lib/wire/waits.h).
  */
 #include "shard/node/core/core.h"
 

@@ -4,7 +4,7 @@
  */
 #include <string.h>
 
-#include "base/mutant.h"
+#include "lib/base/mutant.h"
 #include "shard/node/core/core.h"
 
 static bool is_node(const struct cluster_map_node *found, const struct wire_id *storage)

@@ -2,9 +2,9 @@
  * The start-up handshake: a node asks each peer how much of its log that peer saw durable before this start
  * (docs/adr/0003-greeting.md). It asks until the peer answers, however long that takes.
  */
-#include "base/advice.h"
-#include "base/mutant.h"
-#include "base/version.h"
+#include "lib/base/advice.h"
+#include "lib/base/mutant.h"
+#include "lib/base/version.h"
 #include "shard/node/core/core.h"
 
 enum { NODE_GREETING_INTERVAL_MS = 100 };

@@ -8,7 +8,7 @@
  */
 #include <stdio.h>
 
-#include "base/version.h"
+#include "lib/base/version.h"
 #include "shard/node/core/core.h"
 
 _Static_assert((int)TORC_LEVEL_MAX >= (int)CLUSTER_LEVEL_MOVES, "this version moves vnodes");

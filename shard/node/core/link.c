@@ -2,9 +2,9 @@
 
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/deadline.h"
-#include "base/delay.h"
+#include "lib/base/assert.h"
+#include "lib/base/deadline.h"
+#include "lib/base/delay.h"
 
 /* A measurement counts for so many intervals. A sender goes on asking for as long after its bulk, since the
  * peer may have to pass the bytes on before it can answer. */

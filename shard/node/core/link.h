@@ -13,7 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "wire/torc.pb-c.h"
+#include "lib/wire/torc.pb-c.h"
 
 enum {
     SHARD_LINK_BULK_SIZE = 16 << 10, /* So many bytes within one interval are bulk. */

@@ -1,7 +1,7 @@
 /*
  * The node's side of the log: batches of records, orders to trim, and the flushes that trimming needs.
  */
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "shard/node/core/core.h"
 
 struct shard_log_batch *node_take_batch(struct node_core *node)

@@ -3,9 +3,9 @@
  */
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/mutant.h"
-#include "cluster/codec.h"
+#include "lib/base/assert.h"
+#include "lib/base/mutant.h"
+#include "ring/cluster/codec.h"
 #include "shard/node/core/core.h"
 
 static const uint8_t hint_key[] = {'m', 'm', 'a', 'p'};

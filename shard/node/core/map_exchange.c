@@ -4,9 +4,9 @@
  */
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/mutant.h"
-#include "cluster/codec.h"
+#include "lib/base/assert.h"
+#include "lib/base/mutant.h"
+#include "ring/cluster/codec.h"
 #include "shard/node/core/core.h"
 
 enum { NODE_MAP_INTERVAL_MS = 1000, MAP_BUSY_INTERVAL_MS = 100 };

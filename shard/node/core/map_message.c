@@ -1,8 +1,8 @@
 /*
  * Puts the node's map into messages.
  */
-#include "base/assert.h"
-#include "cluster/codec.h"
+#include "lib/base/assert.h"
+#include "ring/cluster/codec.h"
 #include "shard/node/core/core.h"
 
 /* Members of the placement group have the birth in their REPLICA record. Other nodes learn it with the

@@ -3,7 +3,7 @@
  */
 #include <string.h>
 
-#include "base/search.h"
+#include "lib/base/search.h"
 #include "shard/node/core/core.h"
 
 void node_note_fini(struct node_note *note, const struct base_allocator *allocator)

@@ -3,7 +3,7 @@
  */
 #include <string.h>
 
-#include "base/mutant.h"
+#include "lib/base/mutant.h"
 #include "shard/node/core/core.h"
 
 struct node_peer *node_find_peer(struct node_core *node, uint32_t id)

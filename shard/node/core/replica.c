@@ -2,9 +2,9 @@
 
 #include <string.h>
 
-#include "base/advice.h"
-#include "base/assert.h"
-#include "base/search.h"
+#include "lib/base/advice.h"
+#include "lib/base/assert.h"
+#include "lib/base/search.h"
 #include "shard/node/core/core.h"
 
 /* ---- The table of replicas ---- */

@@ -34,7 +34,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "cluster/codec.h"
+#include "ring/cluster/codec.h"
 #include "shard/group/group.h"
 #include "shard/leader/service.h"
 #include "shard/placement/placement.h"

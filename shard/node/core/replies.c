@@ -2,10 +2,10 @@
  * Sends the answers of a turn to the requesters, in bundles to those that take them. A requester that asked the
  * wrong group learns which group owns the vnode.
  */
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "shard/machine/vnodes/vnodes.h"
 #include "shard/node/core/core.h"
-#include "wire/bundle.h"
+#include "lib/wire/bundle.h"
 
 _Static_assert((int)SHARD_CONFIRMATIONS == (int)CLUSTER_PLACEMENT_GROUP, "it has no replies");
 

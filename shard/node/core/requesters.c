@@ -7,7 +7,7 @@
  */
 #include <string.h>
 
-#include "base/search.h"
+#include "lib/base/search.h"
 #include "shard/node/core/core.h"
 
 enum {

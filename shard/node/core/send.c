@@ -4,7 +4,7 @@
  */
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "shard/node/core/core.h"
 
 enum {

@@ -1,7 +1,7 @@
 /*
  * The beginning and the end of a turn in the core, and what the parts may change in a turn.
  */
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "shard/node/core/core.h"
 
 void node_begin_turn(struct node_core *node, uint64_t now_ms, uint64_t wall_ms)

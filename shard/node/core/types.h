@@ -8,14 +8,14 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "access/roles.h"
-#include "base/advice.h"
-#include "base/bytes.h"
-#include "cluster/map.h"
+#include "lib/access/roles.h"
+#include "lib/base/advice.h"
+#include "lib/base/bytes.h"
+#include "ring/cluster/map.h"
 #include "shard/group/group.h"
 #include "shard/settings/list.h"
 #include "shard/settings/memory.h"
-#include "wire/envelope.h"
+#include "lib/wire/envelope.h"
 
 enum { SHARD_HOST_PORTS_MAX = 128 };
 
@@ -70,7 +70,7 @@ struct shard_node_config {
 
 enum { SHARD_SEND_LARGE_SIZE = 64 << 10 }; /* See shard_node_take_message. */
 
-struct shard_send { /* A whole message (wire/envelope.h). */
+struct shard_send { /* A whole message (lib/wire/envelope.h). */
     uint32_t node;  /* To this peer; or 0: */
     uint64_t route; /* back to where a message came from. */
     bool

@@ -18,7 +18,7 @@
  *     that is as high as the copy's, since the map knew all epochs at which the group owned a vnode
  *     before it let go of the group. Otherwise refused, for ever.
  */
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "ring/token.h"
 #include "shard/node/groups/groups_int.h"
 

@@ -2,7 +2,7 @@
  * Messages between the leaders of groups, about transactions and about vnodes that move. A message
  * goes to another node, or straight to a replica here.
  */
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "shard/node/groups/groups_int.h"
 
 enum {

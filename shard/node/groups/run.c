@@ -1,11 +1,11 @@
 /*
  * Starts the consensus and the state of a replica, runs their turns, and ends them.
  */
-#include "base/advice.h"
-#include "base/assert.h"
-#include "base/mutant.h"
-#include "base/troubles.h"
-#include "cluster/recovery.h"
+#include "lib/base/advice.h"
+#include "lib/base/assert.h"
+#include "lib/base/mutant.h"
+#include "lib/base/troubles.h"
+#include "ring/cluster/recovery.h"
 #include "shard/machine/state/first_count.h"
 #include "shard/node/groups/groups_int.h"
 

@@ -2,7 +2,7 @@
  * Answers the steps of a recovery that go to a shard's leader: REPORT, which tells the tool what the
  * shard has of each vnode, and SETTLE, which brings the tool's verdict (docs/adr/0039, steps 4 and 5).
  */
-#include "base/mutant.h"
+#include "lib/base/mutant.h"
 #include "shard/machine/state/first_count.h"
 #include "shard/machine/vnodes/vnodes.h"
 #include "shard/node/groups/groups_int.h"

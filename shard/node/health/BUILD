@@ -19,8 +19,9 @@ cc_library(
         "//tests/unit/shard:__pkg__",
     ],
     deps = [
-        "//base",
-        "//cluster",
+        "//lib/base",
+        "//ring/cluster",
+        "//ring/plan/nodes",
         "//shard/node/core",
     ],
 )

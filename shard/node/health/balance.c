@@ -7,9 +7,9 @@
  *
  * A shard with a wanted leader in the map belongs to no share. It always goes to that leader, and stays there.
  */
-#include "base/hash.h"
-#include "cluster/leaders.h"
-#include "cluster/repair.h"
+#include "lib/base/hash.h"
+#include "ring/plan/nodes/leaders.h"
+#include "ring/plan/nodes/repair.h"
 #include "shard/node/health/health_int.h"
 
 enum {

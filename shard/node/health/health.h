@@ -5,7 +5,7 @@
 #ifndef TORC_SHARD_NODE_HEALTH_HEALTH_H
 #define TORC_SHARD_NODE_HEALTH_HEALTH_H
 
-#include "cluster/room.h"
+#include "ring/plan/nodes/room.h"
 #include "shard/node/core/core.h"
 
 struct node_health; /* Opaque. */
@@ -51,7 +51,7 @@ void node_room_heard(struct node_health *health, const struct node_peer *peer,
                      const Torc__Wire__Consensus *body);
 /* The state of this node's disk. */
 const struct node_room *node_room(const struct node_health *health);
-/* The same, for cluster/room.h. */
+/* The same, for ring/plan/nodes/room.h. */
 struct cluster_disk node_disk(const struct node_health *health);
 /* Whether the peer's last message said that its disk is nearly full. */
 bool node_peer_is_full(const struct node_health *health, const struct node_peer *peer);

@@ -4,7 +4,7 @@
 #ifndef TORC_SHARD_NODE_HEALTH_HEALTH_INT_H
 #define TORC_SHARD_NODE_HEALTH_HEALTH_INT_H
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "shard/node/health/health.h"
 #include "shard/node/health/slowness.h"
 

@@ -6,7 +6,7 @@
  * round trips, tells each node how fast the others are (slowness.h), and tells a node that has
  * started the time.
  */
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "shard/node/health/health_int.h"
 
 enum { STRANGER_INTERVAL_MS = 1000 }; /* For peers that share no group with this node. */

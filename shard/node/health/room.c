@@ -10,7 +10,7 @@
  *     used up its reserve: that voter could store nothing, and would lag until it needs a rebuild.
  *   - Until a reserve is used up, scripts go on that remove something before they add anything.
  *   - The group takes no vnodes while the disk of any member is tight: it has no room for copies
- *     (cluster/room.h). That comes well before it is full.
+ *     (ring/plan/nodes/room.h). That comes well before it is full.
  *   - Reads, deletes, expiry, elections and the ends of transactions always go on. The reserve is
  *     for them.
  *

@@ -13,11 +13,11 @@ cc_library(
         "//tests/unit/shard:__subpackages__",
     ],
     deps = [
-        "//base",
-        "//cluster:map",
+        "//lib/base",
+        "//lib/wire:proto",
+        "//lib/wire:skim",
         "//ring",
-        "//wire:proto",
-        "//wire:skim",
+        "//ring/cluster:map",
     ],
 )
 

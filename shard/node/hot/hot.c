@@ -2,13 +2,13 @@
 
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/hash.h"
-#include "base/key.h"
-#include "base/prng.h"
-#include "base/search.h"
+#include "lib/base/assert.h"
+#include "lib/base/hash.h"
+#include "lib/base/key.h"
+#include "lib/base/prng.h"
+#include "lib/base/search.h"
 #include "ring/token.h"
-#include "wire/skim.h"
+#include "lib/wire/skim.h"
 
 enum {
     /* A key stands out if it has certainly had so many samples, and so many times the lowest count.

@@ -12,10 +12,10 @@
 
 #include <stdint.h>
 
-#include "base/alloc.h"
-#include "base/bytes.h"
-#include "cluster/map.h"
-#include "wire/torc.pb-c.h"
+#include "lib/base/alloc.h"
+#include "lib/base/bytes.h"
+#include "ring/cluster/map.h"
+#include "lib/wire/torc.pb-c.h"
 
 enum {
     NODE_HOT_ONE_IN = 64, /* Operations for each sample, on average. */

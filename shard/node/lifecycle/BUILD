@@ -26,17 +26,17 @@ cc_library(
         "//tests/unit/shard:__pkg__",
     ],
     deps = [
-        "//base",
-        "//cluster",
+        "//lib/base",
+        "//lib/wire:op",
         "//paxos",
+        "//ring/cluster",
         "//shard/leader",
         "//shard/machine",
         "//shard/node/core",
         "//shard/node/groups",
         "//shard/snapshot",
-        "//store/log:record",
-        "//store/state:kv",
-        "//wire:op",
+        "//shard/store/log:record",
+        "//shard/store/state:kv",
     ],
 )
 

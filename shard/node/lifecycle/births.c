@@ -14,11 +14,11 @@
  * No birth begins before the disk has a copy of the map: a restarted node with replicas and without
  * a map would know no node to ask.
  */
-#include "base/assert.h"
-#include "base/hash.h"
-#include "base/mutant.h"
-#include "cluster/codec.h"
-#include "cluster/recovery.h"
+#include "lib/base/assert.h"
+#include "lib/base/hash.h"
+#include "lib/base/mutant.h"
+#include "ring/cluster/codec.h"
+#include "ring/cluster/recovery.h"
 #include "shard/node/lifecycle/lifecycle_int.h"
 
 /* Returns whether the node would find a map after a crash. Without one it would know no other node

@@ -4,10 +4,10 @@
  */
 #include <string.h>
 
-#include "base/hash.h"
-#include "base/mutant.h"
-#include "base/version.h"
-#include "cluster/codec.h"
+#include "lib/base/hash.h"
+#include "lib/base/mutant.h"
+#include "lib/base/version.h"
+#include "ring/cluster/codec.h"
 #include "shard/node/lifecycle/lifecycle_int.h"
 
 /* ---- The number ---- */

@@ -1,8 +1,8 @@
 /*
  * Says which replicas of the map are lost on this node, and so never vote again.
  */
-#include "base/advice.h"
-#include "base/troubles.h"
+#include "lib/base/advice.h"
+#include "lib/base/troubles.h"
 #include "shard/node/lifecycle/lifecycle_int.h"
 
 const char *node_lost_text(void)

@@ -2,9 +2,9 @@
 
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/mutant.h"
-#include "base/search.h"
+#include "lib/base/assert.h"
+#include "lib/base/mutant.h"
+#include "lib/base/search.h"
 #include "shard/machine/format/flushed.h"
 
 struct shard_recovery {

@@ -9,11 +9,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/alloc.h"
-#include "base/buffer.h"
+#include "lib/base/alloc.h"
+#include "lib/base/buffer.h"
 #include "paxos/consensus.h"
-#include "store/state/kv.h"
-#include "store/log/record.h"
+#include "shard/store/state/kv.h"
+#include "shard/store/log/record.h"
 
 struct shard_recovery; /* Opaque. */
 

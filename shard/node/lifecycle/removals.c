@@ -13,8 +13,8 @@
  */
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/mutant.h"
+#include "lib/base/assert.h"
+#include "lib/base/mutant.h"
 #include "shard/machine/format/keys.h"
 #include "shard/node/lifecycle/lifecycle_int.h"
 

@@ -11,7 +11,7 @@
  * the state or in the memory of consensus, which are both searched, and none of them has been
  * answered.
  */
-#include "cluster/codec.h"
+#include "ring/cluster/codec.h"
 #include "shard/node/lifecycle/lifecycle_int.h"
 #include "shard/node/lifecycle/untouched.h"
 

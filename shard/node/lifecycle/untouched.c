@@ -1,7 +1,7 @@
 #include "shard/node/lifecycle/untouched.h"
 
 #include "shard/machine/format/keys.h"
-#include "wire/op.h"
+#include "lib/wire/op.h"
 
 /* Limits apply to requests that clients send, not to stored ones. */
 static const struct wire_limits no_limits = {UINT32_MAX, UINT32_MAX, UINT32_MAX};

@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 #include "paxos/consensus.h"
-#include "store/state/kv.h"
+#include "shard/store/state/kv.h"
 
 /* Whether an entry, decided or not, has nothing from clients. False if it does not decode. */
 bool shard_untouched_by_entry(const struct consensus_entry *entry);

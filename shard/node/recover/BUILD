@@ -12,9 +12,9 @@ cc_library(
         "//tests/unit/shard:__pkg__",
     ],
     deps = [
-        "//access",
-        "//base",
-        "//cluster",
+        "//lib/access",
+        "//lib/base",
+        "//ring/cluster",
         "//shard/machine",
         "//shard/node/core",
         "//shard/node/groups",

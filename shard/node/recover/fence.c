@@ -3,7 +3,7 @@
  */
 #include <string.h>
 
-#include "cluster/recovery.h"
+#include "ring/cluster/recovery.h"
 #include "shard/machine/format/flushed.h"
 #include "shard/node/recover/recover_int.h"
 

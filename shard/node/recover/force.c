@@ -11,9 +11,9 @@
  */
 #include <string.h>
 
-#include "access/codec.h"
-#include "base/mutant.h"
-#include "cluster/recovery.h"
+#include "lib/access/codec.h"
+#include "lib/base/mutant.h"
+#include "ring/cluster/recovery.h"
 #include "shard/machine/format/flushed.h"
 #include "shard/machine/vnodes/recover.h"
 #include "shard/node/recover/recover_int.h"

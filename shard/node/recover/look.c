@@ -1,8 +1,8 @@
 /*
  * Describes the node and its replicas to the tool, which plans the recovery from the answers of all survivors.
  */
-#include "base/assert.h"
-#include "base/hlc.h"
+#include "lib/base/assert.h"
+#include "lib/base/hlc.h"
 #include "shard/machine/locks/stages.h"
 #include "shard/machine/vnodes/vnodes.h"
 #include "shard/node/recover/recover_int.h"

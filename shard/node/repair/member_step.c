@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "base/mutant.h"
+#include "lib/base/mutant.h"
 
 static bool stays(const struct shard_member_facts *facts, const struct consensus_member *member)
 {

@@ -10,7 +10,7 @@
 #ifndef TORC_SHARD_NODE_REPAIR_MEMBER_STEP_H
 #define TORC_SHARD_NODE_REPAIR_MEMBER_STEP_H
 
-#include "cluster/map.h"
+#include "ring/cluster/map.h"
 #include "paxos/consensus.h"
 
 struct shard_member_facts { /* The leader's knowledge. */

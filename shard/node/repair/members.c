@@ -2,8 +2,8 @@
  * Changes the members of the groups that are led here as the map wants (member_step.h), and tells
  * the placement group what their logs say.
  */
-#include "base/assert.h"
-#include "cluster/repair.h"
+#include "lib/base/assert.h"
+#include "ring/plan/nodes/repair.h"
 #include "shard/node/repair/member_step.h"
 #include "shard/node/repair/repair_int.h"
 

@@ -5,7 +5,7 @@
 #ifndef TORC_SHARD_NODE_REPAIR_REPAIR_INT_H
 #define TORC_SHARD_NODE_REPAIR_REPAIR_INT_H
 
-#include "cluster/repair.h"
+#include "ring/plan/nodes/repair.h"
 #include "shard/node/repair/repair.h"
 #include "shard/snapshot/sender.h"
 

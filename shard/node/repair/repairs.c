@@ -2,15 +2,15 @@
  * Orders successors for replicas without an operator:
  *
  *   - The leader of the placement group does so for replicas on nodes that are drained or removed,
- *     or that it has not heard for replace_after (cluster/repair.h).
+ *     or that it has not heard for replace_after (ring/plan/nodes/repair.h).
  *   - Every node does so for its own replicas that are lost, after a shorter wait.
  *
  * Every node also keeps its host and zone in the map up to date, since the plans depend on them.
  */
 #include <string.h>
 
-#include "base/hash.h"
-#include "cluster/repair.h"
+#include "lib/base/hash.h"
+#include "ring/plan/nodes/repair.h"
 #include "shard/node/repair/repair_int.h"
 
 enum { REPAIRS_INTERVAL_MS = 500, REPAIRS_MAX = 256, GRACE_MS_MAX = 60000 };

@@ -1,5 +1,5 @@
 /*
- * Keeps snapshots from filling this node's disk, by the rule of cluster/room.h.
+ * Keeps snapshots from filling this node's disk, by the rule of ring/plan/nodes/room.h.
  *
  * A plan cannot ensure that. Its sizes are estimates, clients and other nodes write to the disk meanwhile, and a
  * replica that lags gets a snapshot without any plan. So the receiver takes an offer only if the snapshot fits

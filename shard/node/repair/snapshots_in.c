@@ -4,9 +4,9 @@
  * A replica asks its leader, and gives up its old state only when it has an offer that fits its disk.
  * Few replicas receive at once: so the first ones vote early, and memory for chunks stays bounded.
  */
-#include "base/assert.h"
-#include "base/troubles.h"
-#include "cluster/repair.h"
+#include "lib/base/assert.h"
+#include "lib/base/troubles.h"
+#include "ring/plan/nodes/repair.h"
 #include "shard/node/repair/repair_int.h"
 
 enum {

@@ -4,8 +4,8 @@
  * A node that serves no client sends as fast as its receivers write. Otherwise it sends small chunks
  * at a rate that follows its processors, because a client's request may wait behind each chunk.
  */
-#include "base/assert.h"
-#include "cluster/repair.h"
+#include "lib/base/assert.h"
+#include "ring/plan/nodes/repair.h"
 #include "shard/node/repair/repair_int.h"
 
 enum {

@@ -5,8 +5,8 @@
  * begins long before replace_after has passed, so no repair waits for an answer. A drain waits for one turn of the
  * repairs. A size that is missing counts as no obstacle, since the receiver checks too (snapshot_room.c).
  */
-#include "cluster/shortfall.h"
-#include "cluster/usage.h"
+#include "ring/plan/nodes/shortfall.h"
+#include "ring/cluster/usage.h"
 #include "shard/node/repair/repair_int.h"
 #include "shard/node/usage/report.h"
 

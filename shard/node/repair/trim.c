@@ -2,8 +2,8 @@
  * Keeps the log short: lets it drop entries that are in the flushed state. A member that lacks such
  * entries needs a snapshot.
  */
-#include "base/assert.h"
-#include "base/mutant.h"
+#include "lib/base/assert.h"
+#include "lib/base/mutant.h"
 #include "shard/node/repair/repair_int.h"
 
 enum { NODE_TRIM_INTERVAL_MS = 500 };

@@ -13,12 +13,12 @@ cc_library(
         "//tests:__subpackages__",
     ],
     deps = [
-        "//access",
-        "//base",
-        "//cluster:map",
+        "//lib/access",
+        "//lib/base",
+        "//lib/wire:routers",
+        "//ring/cluster:map",
         "//shard/node/core",
-        "//store/state:kv",
-        "//wire:routers",
+        "//shard/store/state:kv",
     ],
 )
 

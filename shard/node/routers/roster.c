@@ -2,7 +2,7 @@
 
 #include <stdio.h>
 
-#include "base/hash.h"
+#include "lib/base/hash.h"
 
 void node_roster_fini(struct node_roster *roster)
 {

@@ -7,8 +7,8 @@
 #ifndef TORC_SHARD_NODE_ROUTERS_ROSTER_H
 #define TORC_SHARD_NODE_ROUTERS_ROSTER_H
 
-#include "base/alloc.h"
-#include "wire/routers.h"
+#include "lib/base/alloc.h"
+#include "lib/wire/routers.h"
 
 struct node_roster_member {
     uint32_t instance;
@@ -25,7 +25,7 @@ struct node_roster { /* Starts as all zero, but for `allocator`. */
 
 void node_roster_fini(struct node_roster *roster);
 
-/* Takes an entry that fits (wire/routers.h), and drops the silent routers. A full roster takes no further router.
+/* Takes an entry that fits (lib/wire/routers.h), and drops the silent routers. A full roster takes no further router.
  * True: the sender was listed, and has now left. */
 bool node_roster_hear(struct node_roster *roster, uint32_t instance, uint64_t route,
                       const Torc__Wire__RosterEntry *entry, uint64_t now_ms);

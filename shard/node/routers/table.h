@@ -7,10 +7,10 @@
 #ifndef TORC_SHARD_NODE_ROUTERS_TABLE_H
 #define TORC_SHARD_NODE_ROUTERS_TABLE_H
 
-#include "access/record.h"
-#include "base/alloc.h"
+#include "lib/access/record.h"
+#include "lib/base/alloc.h"
 #include "shard/node/core/types.h"
-#include "wire/routers.h"
+#include "lib/wire/routers.h"
 
 enum { NODE_ROUTER_KEPT_MS = 24 * 60 * 60 * 1000 }; /* After its last message. */
 
@@ -45,7 +45,7 @@ struct node_router_table { /* Starts as all zero, but for `allocator`. */
 
 void node_router_table_fini(struct node_router_table *table);
 
-/* Takes a report that fits (wire/routers.h), and drops the routers that its sender has replaced. False: the
+/* Takes a report that fits (lib/wire/routers.h), and drops the routers that its sender has replaced. False: the
  * table is full of routers that serve. */
 bool node_router_table_report(struct node_router_table *table, struct node_router_origin origin,
                               const Torc__Wire__RouterReport *report, uint64_t now_ms);

@@ -12,7 +12,8 @@ cc_library(
         "//tests/unit/shard:__pkg__",
     ],
     deps = [
-        "//base",
+        "//lib/base",
+        "//lib/wire:status_counters",
         "//ring",
         "//shard/leader",
         "//shard/machine",
@@ -25,8 +26,7 @@ cc_library(
         "//shard/node/repair",
         "//shard/node/routers",
         "//shard/node/usage",
-        "//txn",
-        "//wire:status_counters",
+        "//shard/txn",
     ],
 )
 

@@ -3,14 +3,14 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/troubles.h"
-#include "base/version.h"
+#include "lib/base/troubles.h"
+#include "lib/base/version.h"
 #include "shard/leader/moves.h"
 #include "shard/machine/locks/stages.h"
 #include "shard/machine/state/journal.h"
 #include "shard/machine/vnodes/vnodes.h"
 #include "shard/node/status/status_int.h"
-#include "wire/status_counters.h"
+#include "lib/wire/status_counters.h"
 
 enum { STATUS_REPLICAS_MAX = 4096 };
 

@@ -1,8 +1,8 @@
 /*
  * The parts of a node's status that are about rebuilds, members and peers.
  */
-#include "base/key.h"
-#include "base/troubles.h"
+#include "lib/base/key.h"
+#include "lib/base/troubles.h"
 #include "ring/token.h"
 #include "shard/machine/format/pieces.h"
 #include "shard/machine/state/first_count.h"

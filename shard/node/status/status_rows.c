@@ -1,7 +1,7 @@
 /* Reads one page of the rows of a vnode, for `torc-admin move compare` and the forecast of a rebalance. */
 #include <string.h>
 
-#include "base/hash.h"
+#include "lib/base/hash.h"
 #include "ring/token.h"
 #include "shard/machine/vnodes/vnodes.h"
 #include "shard/node/status/status_int.h"

@@ -2,13 +2,13 @@
  * The part of STATUS that `torc-admin txn` asks for: the transactions that the leader of one group
  * coordinates, and the parts of transactions in that group. Every STATUS has the age of the oldest lock.
  */
-#include "base/hash.h"
-#include "base/hlc.h"
+#include "lib/base/hash.h"
+#include "lib/base/hlc.h"
 #include "shard/leader/transactions.h"
 #include "shard/machine/locks/stages.h"
 #include "shard/node/status/status_int.h"
-#include "txn/entry.h"
-#include "txn/view.h"
+#include "shard/txn/entry.h"
+#include "shard/txn/view.h"
 
 enum {
     LISTED_MAX = 2048,  /* In each of the two lists. */

@@ -16,12 +16,12 @@ cc_library(
         "//tests/unit/shard:__subpackages__",
     ],
     deps = [
-        "//base",
+        "//lib/base",
+        "//lib/wire:proto",
         "//ring",
         "//shard/leader",
         "//shard/machine",
         "//shard/node/core",
-        "//wire:proto",
     ],
 )
 

@@ -1,6 +1,6 @@
 #include "shard/node/usage/recounts.h"
 
-#include "base/deadline.h"
+#include "lib/base/deadline.h"
 #include "shard/machine/state/bytes.h"
 
 enum {

@@ -1,6 +1,6 @@
 /*
  * shard/node/usage/report -- makes the message in which a leader tells the usage of its shard's vnodes. It reads
- * only memory, and changes nothing. cluster/usage.h reads the message.
+ * only memory, and changes nothing. ring/cluster/usage.h reads the message.
  */
 #ifndef TORC_SHARD_NODE_USAGE_REPORT_H
 #define TORC_SHARD_NODE_USAGE_REPORT_H

@@ -10,8 +10,8 @@ cc_library(
     hdrs = ["cluster.h"],
     linkopts = ["-lpthread"],
     deps = [
-        "//base",
-        "//base:jansson",
+        "//lib/base",
+        "//lib/base:jansson",
         "//tests/lib:scratch",
     ],
 )
@@ -23,8 +23,8 @@ cc_library(
     srcs = ["client.c"],
     hdrs = ["client.h"],
     deps = [
-        "//base",
-        "//base:hiredis",
+        "//lib/base",
+        "//lib/base:hiredis",
     ],
 )
 
@@ -36,8 +36,8 @@ cc_library(
     deps = [
         ":client",
         ":cluster",
-        "//base",
-        "//tests/history",
+        "//lib/base",
+        "//tests/lib/history",
     ],
 )
 
@@ -61,7 +61,7 @@ cc_library(
     hdrs = ["probe.h"],
     deps = [
         ":cluster",
-        "//base:hiredis",
+        "//lib/base:hiredis",
     ],
 )
 
@@ -73,8 +73,8 @@ cc_library(
     hdrs = ["seeds.h"],
     deps = [
         ":cluster",
-        "//router/libtorc/driver:torc",
         "//router:torc_h",
+        "//router/libtorc/driver:torc",
     ],
 )
 
@@ -86,7 +86,7 @@ cc_library(
     hdrs = ["redis.h"],
     deps = [
         ":cluster",
-        "//base",
+        "//lib/base",
     ],
 )
 
@@ -115,7 +115,7 @@ cc_library(
     deps = [
         ":cluster",
         ":redis",
-        "//base",
+        "//lib/base",
         "//router/command",
         "//router/dispatch",
         "//router/resp",

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/builder.h"
+#include "lib/base/builder.h"
 #include "router/command/key/dump.h"
 #include "tests/cluster/lib/cluster.h"
 #include "tests/cluster/lib/grammar_elements.h"

@@ -9,8 +9,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/bytes.h"
-#include "base/prng.h"
+#include "lib/base/bytes.h"
+#include "lib/base/prng.h"
 #include "router/command/command.h"
 #include "tests/cluster/lib/redis.h"
 

@@ -7,7 +7,7 @@
 /* With ~, Redis looks at whole nodes for acknowledged entries. */
 #define EXACT_TRIM "{MAXLEN %C|MAXLEN = %q|MAXLEN %h|MINID %y|MINID = %y}"
 /* An idempotent producer needs an id from the clock, which differs between servers. So only errors are compared
- * here, and tests/cluster/streams compares the rest. */
+ * here, and tests/cluster/router/streams compares the rest. */
 #define BAD_IDMP "{IDMP p i %y|IDMPAUTO p %N|IDMP p i IDMPAUTO p %y|IDMP %v %v 1}"
 
 static const struct grammar grammars[] = {

@@ -4,7 +4,7 @@
 #define SCRIPT_WORDS "{2 %k %k %v|2 %k %k %i|2 %k %k %v %v|3 %k %k %k %f|-1|9 %k|abc}"
 #define SHA          "{3fed5f8f0f6177b7248b5f6400068d88da6bf751|7785B4015AD2B4D94177FD1F7461FC9B741C5F7C|%v}"
 #define SERVER       "a server's own state, in which router and Redis differ in every field"
-#define USERS        "needs users, with which tests/cluster/users/beside_redis.py compares it"
+#define USERS        "needs users, with which tests/cluster/router/users/beside_redis.py compares it"
 #define SUBSCRIBES   "several replies to one command, which compare_test.c compares"
 
 #define POSITIONS "{%q %q|%h %q|%h -1|0 -2|%r %r}"
@@ -18,7 +18,7 @@
 /* The order of equal weights is not defined with ALPHA. */
 #define SORT_WORDS "?{ALPHA|ALPHA|BY %w} *{DESC|ASC|LIMIT %h %h|GET #|GET %w}"
 /* Redis misses members at the edges of the map, and does not define the order of equal distances. So these
- * searches stay inland and take all members. tests/cluster/geo compares orders and counts. */
+ * searches stay inland and take all members. tests/cluster/router/geo compares orders and counts. */
 #define POSITION "{13.4 52.5|13.06 52.39|12.37 51.34|11.58 48.14|13.4 52.5|181 0|0 -86|abc 1}"
 #define TOWN     "{here|there|yonder}"
 #define UNIT     "{km|km|KM|mi|m|ft|FOO}"
@@ -140,7 +140,7 @@ static const struct grammar grammars[] = {
     {"flushall", "?{ASYNC|SYNC|FOO|sync}", GRAMMAR_SAME, GRAMMAR_ALONE},
     {"flushdb", "?{ASYNC|SYNC|FOO|sync}", GRAMMAR_SAME, GRAMMAR_ALONE},
     {"function", "?{FOO|%v}", GRAMMAR_SAME, GRAMMAR_EXACT},
-    /* A change of functions takes 125 ms, so tests/cluster/functions compares those that succeed. */
+    /* A change of functions takes 125 ms, so tests/cluster/router/functions compares those that succeed. */
     {"function|delete", "%v", GRAMMAR_SAME, GRAMMAR_ANY},
     {"function|dump", "", GRAMMAR_SAME, GRAMMAR_ANY},
     {"function|flush", "?{ASYNC|SYNC|FOO}", GRAMMAR_SAME, GRAMMAR_ANY},

@@ -7,7 +7,7 @@
 
 #include <stdbool.h>
 
-#include "base/bytes.h"
+#include "lib/base/bytes.h"
 #include "tests/cluster/lib/grammar.h"
 
 struct known {

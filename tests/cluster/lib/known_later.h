@@ -5,7 +5,7 @@
 #ifndef TORC_TESTS_CLUSTER_LIB_KNOWN_LATER_H
 #define TORC_TESTS_CLUSTER_LIB_KNOWN_LATER_H
 
-#include "base/builder.h"
+#include "lib/base/builder.h"
 #include "tests/cluster/lib/known.h"
 
 extern const struct known_part known_later;

@@ -10,7 +10,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "base/bytes.h"
+#include "lib/base/bytes.h"
 
 enum { REDIS_REPLY_MAX = 8 << 20 };
 

@@ -8,12 +8,12 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/alloc.h"
-#include "base/assert.h"
-#include "base/prng.h"
+#include "lib/base/alloc.h"
+#include "lib/base/assert.h"
+#include "lib/base/prng.h"
 #include "tests/cluster/lib/client.h"
 #include "tests/cluster/lib/cluster.h"
-#include "tests/history/text.h"
+#include "tests/lib/history/text.h"
 
 enum {
     THREADS_MAX = 64,
@@ -329,7 +329,7 @@ static bool once_judge(const struct worker *worker, char *ret_reason, size_t rea
 }
 
 /* Writes a bad history to the directory for the test's outputs, if there is one.
- * //tests/history:check can read it. */
+ * //tests/lib/history:check can read it. */
 static void history_keep(const struct key *key)
 {
     const char *dir = getenv("TEST_UNDECLARED_OUTPUTS_DIR");

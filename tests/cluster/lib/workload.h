@@ -1,6 +1,6 @@
 /*
  * tests/cluster/lib/workload -- client threads that read, write, delete and increment a few keys,
- * and record their operations. Afterwards, tests/history judges the history of each key.
+ * and record their operations. Afterwards, tests/lib/history judges the history of each key.
  *
  * There are four kinds of keys:
  * - "r0" and so on are read and written, each time with a new value.

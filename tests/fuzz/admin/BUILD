@@ -4,7 +4,7 @@ torc_fuzz_test(
     name = "archive_fuzz",
     corpus = glob(["corpus/archive/*"]),
     deps = [
-        "//admin/backup:archive",
+        "//admin/data/backup:archive",
         "//tests/lib:scratch",
     ],
 )
@@ -12,17 +12,17 @@ torc_fuzz_test(
 torc_fuzz_test(
     name = "invite_fuzz",
     corpus = glob(["corpus/invite/*"]),
-    deps = ["//admin/cluster"],
+    deps = ["//admin/install/cluster"],
 )
 
 torc_fuzz_test(
     name = "standby_fuzz",
     corpus = glob(["corpus/standby/*"]),
     deps = [
-        "//admin/standby:loader",
+        "//admin/services/standby:loader",
         "//shard/machine",
         "//tests/lib:machine_fixture",
-        "//tests/unit/collection:on_machine",
+        "//tests/unit/lib/collection:on_machine",
     ],
 )
 
@@ -37,9 +37,9 @@ torc_fuzz_test(
     name = "records_fuzz",
     corpus = [":rdb_files"],
     deps = [
-        "//admin/redis",
+        "//admin/data/redis",
         "//tests/lib:counting",
         "//tests/lib:scratch",
-        "//tests/unit/admin/redis:rewrite",
+        "//tests/unit/admin/data/redis:rewrite",
     ],
 )

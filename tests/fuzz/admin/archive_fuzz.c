@@ -9,9 +9,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "admin/backup/archive.h"
-#include "base/assert.h"
-#include "base/hash.h"
+#include "admin/data/backup/archive.h"
+#include "lib/base/assert.h"
+#include "lib/base/hash.h"
 #include "tests/lib/scratch.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -1,6 +1,6 @@
 /* Reads any bytes as an invite. What is accepted must come back unchanged when it is written and read again. */
-#include "admin/cluster/invite.h"
-#include "base/assert.h"
+#include "admin/install/cluster/invite.h"
+#include "lib/base/assert.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

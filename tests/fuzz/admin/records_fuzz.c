@@ -7,11 +7,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/assert.h"
-#include "rdb/window.h"
+#include "lib/base/assert.h"
+#include "router/rdb/window.h"
 #include "tests/lib/counting.h"
 #include "tests/lib/scratch.h"
-#include "tests/unit/admin/redis/rewrite.h"
+#include "tests/unit/admin/data/redis/rewrite.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

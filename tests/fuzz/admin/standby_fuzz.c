@@ -1,12 +1,12 @@
 /* Gives any bytes to a standby's shard as the items of a LOAD, and reads them as a position and as a spool. The shard
  * must go on, and afterwards still serve clients and open its state. */
-#include "admin/standby/spool.h"
-#include "base/assert.h"
-#include "base/hash.h"
-#include "base/hlc.h"
+#include "admin/services/standby/spool.h"
+#include "lib/base/assert.h"
+#include "lib/base/hash.h"
+#include "lib/base/hlc.h"
 #include "shard/machine/state/settings.h"
 #include "tests/lib/machine_fixture.h"
-#include "tests/unit/collection/on_machine.h"
+#include "tests/unit/lib/collection/on_machine.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -42,8 +42,8 @@ torc_fuzz_test(
     name = "dump_fuzz",
     corpus = [":dump_corpus"],
     deps = [
-        "//rdb",
         "//router/command",
+        "//router/rdb",
         "//router/resp",
     ],
 )
@@ -52,9 +52,9 @@ torc_fuzz_test(
     name = "router_fuzz",
     corpus = glob(["corpus/router/*"]),
     deps = [
+        "//lib/wire:envelope",
         "//router",
         "//router/courier",
-        "//wire:envelope",
     ],
 )
 

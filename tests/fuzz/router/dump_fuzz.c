@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/assert.h"
-#include "rdb/crc64.h"
+#include "lib/base/assert.h"
+#include "router/rdb/crc64.h"
 #include "router/command/key/dump.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -4,8 +4,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/assert.h"
-#include "base/word.h"
+#include "lib/base/assert.h"
+#include "lib/base/word.h"
 #include "router/transaction/state/receipt_rows.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

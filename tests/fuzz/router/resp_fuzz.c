@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/hash.h"
+#include "lib/base/assert.h"
+#include "lib/base/hash.h"
 #include "router/resp/resp.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

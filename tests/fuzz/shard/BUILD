@@ -12,9 +12,9 @@ torc_fuzz_test(
     name = "codec_fuzz",
     corpus = [":codec_corpus"],
     deps = [
-        "//cluster",
+        "//lib/wire:proto",
+        "//ring/cluster",
         "//shard/group",
-        "//wire:proto",
     ],
 )
 
@@ -22,9 +22,9 @@ torc_fuzz_test(
     name = "machine_fuzz",
     corpus = glob(["corpus/machine/*"]),
     deps = [
+        "//shard/txn",
         "//tests/fuzz:input",
         "//tests/lib:machine_fixture",
-        "//txn",
     ],
 )
 
@@ -53,9 +53,9 @@ torc_fuzz_test(
     name = "collections_fuzz",
     corpus = glob(["corpus/collections/*"]),
     deps = [
-        "//collection",
+        "//lib/collection",
         "//tests/fuzz:input",
-        "//tests/unit/collection:on_machine",
+        "//tests/unit/lib/collection:on_machine",
     ],
 )
 
@@ -75,8 +75,8 @@ torc_fuzz_test(
     deps = [
         ":snapshot_input",
         "//shard/snapshot",
-        "//tests/sim/store:sim_kv",
         "//tests/lib:counting",
+        "//tests/sim/store:sim_kv",
     ],
 )
 
@@ -85,12 +85,12 @@ torc_fuzz_test(
     corpus = glob(["corpus/node/*"]),
     deps = [
         ":snapshot_input",
-        "//tests/fuzz:input",
-        "//cluster",
+        "//lib/wire:proto",
+        "//ring/cluster",
         "//shard/group",
         "//shard/leader",
+        "//tests/fuzz:input",
         "//tests/lib:trio_txn",
-        "//wire:proto",
     ],
 )
 
@@ -98,7 +98,7 @@ torc_fuzz_test(
     name = "recover_fuzz",
     corpus = glob(["corpus/recover/*"]),
     deps = [
-        "//cluster",
+        "//ring/cluster",
         "//shard/node",
         "//tests/fuzz:input",
         "//tests/lib:trio_recover",
@@ -126,8 +126,8 @@ torc_planted_bugs_test(
     corpus = ":codec_corpus",
     fuzz = "codec_fuzz",
     deps = [
-        "//cluster",
+        "//lib/wire:proto",
+        "//ring/cluster",
         "//shard/group",
-        "//wire:proto",
     ],
 )

@@ -7,7 +7,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "shard/group/codec.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

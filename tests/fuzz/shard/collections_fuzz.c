@@ -3,11 +3,11 @@
  * head and the pages that a FETCH has brought, so later operations meet damaged trees. No entry may stop
  * the group or work without limit, and all garbage must go in the end.
  */
-#include "base/assert.h"
-#include "collection/bundle.h"
-#include "collection/commands/call.h"
+#include "lib/base/assert.h"
+#include "lib/collection/bundle.h"
+#include "lib/collection/commands/call.h"
 #include "tests/fuzz/input.h"
-#include "tests/unit/collection/on_machine.h"
+#include "tests/unit/lib/collection/on_machine.h"
 
 enum { SIZE = 60, OPS_MAX = 12, WORK_MAX = 4 << 20 };
 

@@ -6,7 +6,7 @@
  */
 #include <stdio.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "shard/machine/format/pieces.h"
 #include "tests/fuzz/input.h"
 #include "tests/lib/machine_fixture.h"

@@ -5,14 +5,14 @@
  */
 #include <stdint.h>
 
-#include "base/assert.h"
-#include "base/hlc.h"
+#include "lib/base/assert.h"
+#include "lib/base/hlc.h"
 #include "ring/token.h"
 #include "shard/machine/locks/stages.h"
 #include "shard/machine/vnodes/recover.h"
 #include "tests/fuzz/input.h"
 #include "tests/lib/machine_fixture.h"
-#include "txn/entry.h"
+#include "shard/txn/entry.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

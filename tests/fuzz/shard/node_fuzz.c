@@ -10,8 +10,8 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "base/assert.h"
-#include "cluster/codec.h"
+#include "lib/base/assert.h"
+#include "ring/cluster/codec.h"
 #include "paxos/raft/raft.h"
 #include "shard/group/codec.h"
 #include "shard/leader/transactions.h"

@@ -5,8 +5,8 @@
  */
 #include <string.h>
 
-#include "base/assert.h"
-#include "cluster/recovery.h"
+#include "lib/base/assert.h"
+#include "ring/cluster/recovery.h"
 #include "shard/node/core/core.h"
 #include "tests/fuzz/input.h"
 #include "tests/lib/trio_recover.h"

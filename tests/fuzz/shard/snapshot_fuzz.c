@@ -6,8 +6,8 @@
  */
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/hash.h"
+#include "lib/base/assert.h"
+#include "lib/base/hash.h"
 #include "shard/snapshot/install.h"
 #include "shard/snapshot/rows.h"
 #include "shard/snapshot/sender.h"

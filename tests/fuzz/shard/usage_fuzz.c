@@ -3,8 +3,8 @@
  * A report is raw bytes, or has fields that are mostly right. No assertion may fail, and the map stays valid
  * whatever the balancer orders.
  */
-#include "base/assert.h"
-#include "base/version.h"
+#include "lib/base/assert.h"
+#include "lib/base/version.h"
 #include "tests/fuzz/input.h"
 #include "tests/lib/trio_balance.h"
 

@@ -7,10 +7,10 @@ cc_binary(
     testonly = True,
     srcs = ["script.c"],
     deps = [
-        "//base",
-        "//collection",
-        "//tests/unit/collection:on_machine",
-        "//tests/unit/collection:stored",
+        "//lib/base",
+        "//lib/collection",
+        "//tests/unit/lib/collection:on_machine",
+        "//tests/unit/lib/collection:stored",
     ],
 )
 

@@ -1,5 +1,5 @@
 /*
- * Applies the commands of a script (tests/unit/collection/lines.h) to two state machines: one with the
+ * Applies the commands of a script (tests/unit/lib/collection/lines.h) to two state machines: one with the
  * pages of a real cluster, and one whose small pages make high trees. Prints the script, and below each
  * command a hash of each machine's rows, and the reply.
  *
@@ -12,10 +12,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/hash.h"
-#include "collection/bundle.h"
-#include "tests/unit/collection/on_machine.h"
-#include "tests/unit/collection/stored.h"
+#include "lib/base/hash.h"
+#include "lib/collection/bundle.h"
+#include "tests/unit/lib/collection/on_machine.h"
+#include "tests/unit/lib/collection/stored.h"
 
 enum { SHOWN_MAX = 80, OFTEN = 150 };
 

@@ -13,6 +13,6 @@ torc_program_test(
     tags = ["golden"],
     deps = [
         "//paxos",
-        "//tests/harness:disk",
+        "//tests/sim/harness:disk",
     ],
 )

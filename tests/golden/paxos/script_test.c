@@ -23,9 +23,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "paxos/protocols.h"
-#include "tests/harness/disk.h"
+#include "tests/sim/harness/disk.h"
 
 enum { REPLICAS_MAX = 5, PACKETS_MAX = 256, LINE_MAX_SIZE = 1024, TEXT_MAX = 1 << 20 };
 

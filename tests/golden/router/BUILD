@@ -12,16 +12,16 @@ cc_binary(
     testonly = True,
     srcs = ["script.c"],
     deps = [
-        "//base",
+        "//lib/base",
+        "//lib/wire:body",
+        "//lib/wire:envelope",
+        "//lib/wire:op",
+        "//lib/wire:proto",
         "//ring",
         "//router",
         "//router/courier",
         "//tests/lib:counting",
         "//tests/lib:simple_map",
-        "//wire:body",
-        "//wire:envelope",
-        "//wire:op",
-        "//wire:proto",
     ],
 )
 

@@ -33,14 +33,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/hlc.h"
+#include "lib/base/assert.h"
+#include "lib/base/hlc.h"
 #include "router/router.h"
 #include "ring/token.h"
 #include "tests/lib/counting.h"
 #include "tests/lib/simple_map.h"
-#include "wire/body.h"
-#include "wire/cover.h"
+#include "lib/wire/body.h"
+#include "lib/wire/cover.h"
 
 /* The wall clock when the monotonic clock is 0. */
 static const uint64_t unix_us = UINT64_C(1000000000000000);

@@ -10,7 +10,7 @@ torc_unit_test(
     ],
     tags = ["golden"],
     deps = [
-        "//store/log",
+        "//shard/store/log",
         "//tests/lib:counting",
         "//tests/lib:log_disk",
     ],

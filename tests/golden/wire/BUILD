@@ -2,5 +2,5 @@ package(default_visibility = ["//visibility:private"])
 
 exports_files(
     ["envelope_1.txt"],
-    visibility = ["//tests/unit/wire:__pkg__"],
+    visibility = ["//tests/unit/lib/wire:__pkg__"],
 )

@@ -1,6 +1,6 @@
 /*
  * Clients scan a set while others change it. Each step must advance the cursor, and a whole scan must return
- * each member that was there all the time, once. collection/elements.c keeps these rules.
+ * each member that was there all the time, once. lib/collection/elements.c keeps these rules.
  */
 #include <stdlib.h>
 

@@ -8,7 +8,7 @@
  */
 #include <stdlib.h>
 
-#include "base/hlc.h"
+#include "lib/base/hlc.h"
 #include "ring/token.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/jobs/jobs_int.h"

@@ -2,7 +2,7 @@
 #ifndef TORC_TESTS_SIM_JOBS_JOBS_INT_H
 #define TORC_TESTS_SIM_JOBS_JOBS_INT_H
 
-#include "base/builder.h"
+#include "lib/base/builder.h"
 #include "tests/sim/jobs/jobs.h"
 #include "tests/sim/sim.h"
 

@@ -3,12 +3,12 @@
  * of their pipeline on a common key.
  *
  * A list is a string, and gets each letter at most once. So its length is its version, and every read tells
- * which transaction made each version, also for unknown outcomes. tests/history/cycles.h does the rest. A
+ * which transaction made each version, also for unknown outcomes. tests/lib/history/cycles.h does the rest. A
  * new list replaces a list that has used all letters.
  */
 #include "tests/sim/jobs/jobs_int.h"
 
-#include "tests/history/cycles.h"
+#include "tests/lib/history/cycles.h"
 
 enum { LISTS_LETTERS = 26 };
 

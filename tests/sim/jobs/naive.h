@@ -1,6 +1,6 @@
 /*
  * tests/sim/jobs/naive -- a model of Redis's collections on a few keys, with plain arrays. It shares no
- * code with collection/, so a mistake there is not repeated here.
+ * code with lib/collection/, so a mistake there is not repeated here.
  *
  * The model reads commands as text. The last character of a key's name is its index. An element is a number
  * of four digits with some dots behind it, so elements have the order of their numbers.

@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#include "base/hash.h"
-#include "base/hash_table.h"
+#include "lib/base/hash.h"
+#include "lib/base/hash_table.h"
 #include "tests/sim/jobs/naive.h"
 
 enum { TRIES_MAX = 100000 };

@@ -8,8 +8,8 @@
 #ifndef TORC_TESTS_SIM_JOBS_ORDERS_H
 #define TORC_TESTS_SIM_JOBS_ORDERS_H
 
-#include "base/builder.h"
-#include "tests/history/history.h"
+#include "lib/base/builder.h"
+#include "tests/lib/history/history.h"
 
 struct orders_step {
     struct base_builder commands, reply; /* Texts that end with a zero. An expiry has neither. */

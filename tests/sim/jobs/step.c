@@ -5,7 +5,7 @@
 #include <stdarg.h>
 #include <stdlib.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/stream.h"
 

@@ -11,7 +11,7 @@
  */
 #include "tests/sim/jobs/jobs_int.h"
 
-#include "base/key.h"
+#include "lib/base/key.h"
 #include "tests/sim/operator.h"
 
 #define SWAPS_ALL "t:d0 t:d1 t:d2 t:d3"

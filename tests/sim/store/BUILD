@@ -11,9 +11,9 @@ cc_library(
     copts = TORC_CORE_COPTS,
     visibility = ["//tests:__subpackages__"],
     deps = [
-        "//store/state:kv",
-        "//store/state:kv_int",
-        "//base",
+        "//lib/base",
+        "//shard/store/state:kv",
+        "//shard/store/state:kv_int",
     ],
 )
 
@@ -25,7 +25,7 @@ cc_library(
     copts = TORC_CORE_COPTS,
     visibility = ["//tests:__subpackages__"],
     deps = [
-        "//store/log:device",
-        "//base",
+        "//lib/base",
+        "//shard/store/log:device",
     ],
 )

@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/mutant.h"
+#include "lib/base/assert.h"
+#include "lib/base/mutant.h"
 
 /* The contents of one sector, shared by all clones that have it. Tables use NULL for zeroes. */
 struct sector {

@@ -16,9 +16,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/alloc.h"
-#include "base/prng.h"
-#include "store/log/device.h"
+#include "lib/base/alloc.h"
+#include "lib/base/prng.h"
+#include "shard/store/log/device.h"
 
 struct store_sim_device;
 

@@ -2,9 +2,9 @@
 
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/prng.h"
-#include "store/state/kv_int.h"
+#include "lib/base/assert.h"
+#include "lib/base/prng.h"
+#include "shard/store/state/kv_int.h"
 
 enum { HEIGHT_MAX = 16, PPM = 1000000, LOAD_FILE_SIZE = 1024 };
 

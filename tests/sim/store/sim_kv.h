@@ -12,7 +12,7 @@
 #ifndef TORC_TESTS_SIM_STORE_SIM_KV_H
 #define TORC_TESTS_SIM_STORE_SIM_KV_H
 
-#include "store/state/kv.h"
+#include "shard/store/state/kv.h"
 
 /* All zero: no faults. Probabilities are in millionths. */
 struct store_sim_kv_faults {

@@ -5,7 +5,7 @@
 #ifndef TORC_TESTS_UNIT_ADMIN_DECIDED_H
 #define TORC_TESTS_UNIT_ADMIN_DECIDED_H
 
-#include "cluster/balancing.h"
+#include "ring/cluster/balancing.h"
 #include "tests/unit/admin/mock.h"
 
 #define DECIDED_TEXT                                                                               \

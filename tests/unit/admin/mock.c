@@ -7,8 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "wire/envelope.h"
-#include "wire/op.h"
+#include "lib/wire/envelope.h"
+#include "lib/wire/op.h"
 
 enum { ANSWER_SIZE_MAX = 1 << 16, ARGUMENTS_MAX = 16 };
 

@@ -11,10 +11,10 @@
 #include <stdint.h>
 #include <uv.h>
 
-#include "admin/init/map.h"
-#include "move/pace.h"
-#include "net/net.h"
-#include "wire/torc.pb-c.h"
+#include "admin/install/init/map.h"
+#include "shard/move/pace.h"
+#include "lib/net/net.h"
+#include "lib/wire/torc.pb-c.h"
 
 enum { MOCK_VNODES = 64, MOCK_VALUE_SIZE = 100 }; /* Each vnode has one key, "a key". */
 

@@ -1,6 +1,6 @@
 #include <criterion/criterion.h>
 
-#include "base/prng.h"
+#include "lib/base/prng.h"
 #include "benchmarks/load/summary.h"
 
 /* Without entries every quantile is 0. */

@@ -24,9 +24,9 @@ cc_library(
         "rule.h",
     ],
     deps = [
-        "//base:criterion",
+        "//lib/base:criterion",
         "//tests/lib:counting",
-        "//tests/planted:paxos",
+        "//tests/sim/planted:paxos",
     ],
 )
 
@@ -93,7 +93,7 @@ sh_test(
     srcs = ["neutral_test.sh"],
     args = ["paxos/consensus.h"],
     data = [
-        "//base:generation.h",
+        "//lib/base:generation.h",
         "//paxos:consensus.h",
         "//paxos:members.h",
     ],

@@ -3,7 +3,7 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "base/prng.h"
+#include "lib/base/prng.h"
 #include "tests/unit/paxos/rig.h"
 #include "tests/lib/test_body.h"
 

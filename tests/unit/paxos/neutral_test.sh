@@ -1,11 +1,11 @@
 #!/bin/bash
 # neutral_test.sh HEADER -- fails if the interface of consensus uses a word of one protocol. The interface is
-# HEADER, base/generation.h, and every header that these include from paxos/. The name of the folder and the
+# HEADER, lib/base/generation.h, and every header that these include from paxos/. The name of the folder and the
 # role of a learner are allowed.
 set -euo pipefail
 
 words='paxos|raft|ballot|chosen|promis|accept|learn|prepare|append|(^|[^a-z])terms?([^a-z]|$)'
-headers=("$1" base/generation.h)
+headers=("$1" lib/base/generation.h)
 failures=0
 
 # A header that is missing in the test's data fails the test, so a new include cannot go unchecked.

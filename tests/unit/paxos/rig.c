@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "paxos/mutant.h"
 
 void rig_init(struct rig *rig)

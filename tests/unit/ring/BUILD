@@ -15,45 +15,6 @@ torc_unit_test(
     ],
 )
 
-torc_unit_test(
-    name = "checker_test",
-    deps = [
-        "//ring",
-        "//tests/lib:counting",
-    ],
-)
-
-torc_unit_test(
-    name = "planner_test",
-    deps = [
-        "//ring",
-        "//tests/lib:counting",
-    ],
-)
-
-torc_unit_test(
-    name = "rebalance_test",
-    deps = [
-        "//ring",
-        "//tests/lib:counting",
-    ],
-)
-
-torc_unit_test(
-    name = "balancer_test",
-    srcs = [
-        "balancer_check_test.c",
-        "balancer_fixture.h",
-        "balancer_property_test.c",
-        "balancer_test.c",
-    ],
-    deps = [
-        "//ring",
-        "//tests/lib:counting",
-        "//tests/lib:long",
-    ],
-)
-
 torc_purity_test(
     name = "ring_purity_test",
     core = "//ring",

@@ -2,7 +2,7 @@
 
 #include <criterion/criterion.h>
 
-#include "base/prng.h"
+#include "lib/base/prng.h"
 #include "tests/lib/counting.h"
 
 enum { CASE_COUNT = 3000, VNODES_MAX = 256 };

@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/hash.h"
-#include "base/prng.h"
+#include "lib/base/hash.h"
+#include "lib/base/prng.h"
 
 static struct base_bytes text(const char *key)
 {

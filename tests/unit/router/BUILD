@@ -9,15 +9,15 @@ package(default_visibility = ["//visibility:private"])
     torc_unit_test(
         name = name,
         deps = [
+            "//lib/wire:envelope",
+            "//lib/wire:op",
+            "//lib/wire:proto",
             "//router/command",
             "//router/connection",
             "//router/courier",
             "//router/resp",
             "//tests/lib:counting",
             "//tests/lib:simple_map",
-            "//wire:envelope",
-            "//wire:op",
-            "//wire:proto",
         ],
     )
     for name in [
@@ -57,15 +57,15 @@ cc_library(
     hdrs = ["courier/courier_world.h"],
     visibility = ["//tests/unit/router/driver:__pkg__"],
     deps = [
-        "//base:criterion",
+        "//lib/base:criterion",
+        "//lib/wire:body",
+        "//lib/wire:envelope",
+        "//lib/wire:op",
+        "//lib/wire:proto",
         "//ring",
         "//router/courier",
         "//tests/lib:counting",
         "//tests/lib:simple_map",
-        "//wire:body",
-        "//wire:envelope",
-        "//wire:op",
-        "//wire:proto",
     ],
 )
 
@@ -83,11 +83,11 @@ cc_library(
     srcs = ["courier/courier_rig.c"],
     hdrs = ["courier/courier_rig.h"],
     deps = [
-        "//base:criterion",
+        "//lib/base:criterion",
+        "//lib/wire:body",
         "//router/courier",
         "//tests/lib:counting",
         "//tests/lib:simple_map",
-        "//wire:body",
     ],
 )
 
@@ -120,13 +120,13 @@ torc_unit_test(
     name = "command/users/users_test",
     deps = [
         ":small_router",
-        "//access",
-        "//acl",
+        "//lib/access",
+        "//lib/wire:body",
+        "//lib/wire:proto",
         "//router",
+        "//router/acl",
         "//tests/lib:counting",
         "//tests/lib:simple_map",
-        "//wire:body",
-        "//wire:proto",
     ],
 )
 
@@ -144,7 +144,7 @@ cc_library(
         "command/replies.h",
     ],
     deps = [
-        "//base:criterion",
+        "//lib/base:criterion",
         "//router/command",
         "//router/dispatch",
         "//tests/lib:counting",
@@ -188,11 +188,11 @@ cc_library(
     hdrs = ["routed.h"],
     deps = [
         ":small_router",
-        "//base:criterion",
+        "//lib/base:criterion",
+        "//lib/wire:op",
         "//router",
         "//tests/lib:trio_map",
         "//tests/lib:trio_txn",
-        "//wire:op",
     ],
 )
 
@@ -219,7 +219,7 @@ cc_library(
     srcs = ["small_router.c"],
     hdrs = ["small_router.h"],
     deps = [
-        "//base:criterion",
+        "//lib/base:criterion",
         "//router",
         "//tests/lib:counting",
     ],
@@ -265,7 +265,7 @@ cc_library(
     hdrs = ["talk.h"],
     visibility = ["//tests/unit/router/driver:__pkg__"],
     deps = [
-        "//base:criterion",
+        "//lib/base:criterion",
         "//router",
         "//tests/lib:counting",
     ],
@@ -305,15 +305,15 @@ cc_library(
     hdrs = ["with_shard.h"],
     deps = [
         ":small_router",
-        "//base:criterion",
-        "//collection",
+        "//lib/base:criterion",
+        "//lib/collection",
+        "//lib/wire:body",
         "//router",
         "//router/command",
         "//router/script",
         "//shard/leader",
         "//tests/lib:simple_map",
-        "//tests/unit/collection:on_machine",
-        "//wire:body",
+        "//tests/unit/lib/collection:on_machine",
     ],
 )
 
@@ -324,7 +324,7 @@ cc_library(
             ":with_shard",
             "//router/command",
             "//router/transaction",
-            "//tests/unit/collection:stored",
+            "//tests/unit/lib/collection:stored",
         ],
     )
     for name in [
@@ -377,7 +377,7 @@ torc_unit_test(
     ],
     deps = [
         ":with_shard",
-        "//monitor",
+        "//lib/monitor",
         "//router/transaction",
     ],
 )
@@ -401,7 +401,7 @@ cc_binary(
     testonly = True,
     srcs = ["commands_document.c"],
     deps = [
-        "//base",
+        "//lib/base",
         "//router/dispatch",
     ],
 )

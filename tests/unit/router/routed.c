@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/version.h"
+#include "lib/base/version.h"
 #include "tests/lib/trio_map.h"
 #include "tests/unit/router/small_router.h"
 

@@ -7,7 +7,7 @@
 
 #include "router/router.h"
 #include "tests/lib/trio_txn.h"
-#include "wire/waits.h"
+#include "lib/wire/waits.h"
 
 enum { ROUTED_CLIENTS = 3, ROUTED_TIMEOUT_MS = 1000 };
 /* The usual fault is shorter than an election timeout, and than the router's pause before another copy. */

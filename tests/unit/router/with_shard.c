@@ -3,8 +3,8 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "base/hlc.h"
-#include "collection/words.h"
+#include "lib/base/hlc.h"
+#include "lib/collection/words.h"
 #include "router/command/command_int.h"
 #include "router/command/keyspace.h"
 #include "router/script/script.h"
@@ -13,8 +13,8 @@
 #include "shard/machine/locks/stages.h"
 #include "tests/lib/simple_map.h"
 #include "tests/unit/router/small_router.h"
-#include "wire/body.h"
-#include "wire/statistics.h"
+#include "lib/wire/body.h"
+#include "lib/wire/statistics.h"
 
 enum { CLIENTS = 4, SILENT_CLIENTS_MAX = 1000, PAGE_SIZE = 128, CREDIT = 1000 };
 

@@ -6,7 +6,7 @@
 #define TORC_TESTS_UNIT_ROUTER_WITH_SHARD_H
 
 #include "router/router.h"
-#include "tests/unit/collection/on_machine.h"
+#include "tests/unit/lib/collection/on_machine.h"
 
 enum {
     WITH_SHARD_LONG_TIMEOUT_MS = 2000,

@@ -55,9 +55,9 @@ torc_unit_test(
     name = "node/repair/log_test",
     deps = [
         "//shard/node",
-        "//store/state:kv",
-        "//tests/sim/store:sim_kv",
+        "//shard/store/state:kv",
         "//tests/lib:trio",
+        "//tests/sim/store:sim_kv",
     ],
 )
 
@@ -65,19 +65,19 @@ torc_unit_test(
     torc_unit_test(
         name = name,
         deps = [
-            "//cluster",
             "//paxos",
             "//ring",
+            "//ring/cluster",
             "//shard/group",
             "//shard/machine",
             "//shard/node",
             "//shard/node:node_int",
-            "//store/state:kv",
-            "//tests/sim/store:sim_kv",
+            "//shard/store/state:kv",
             "//tests/lib:counting",
             "//tests/lib:trio",
             "//tests/lib:trio_map",
             "//tests/lib:trio_txn",
+            "//tests/sim/store:sim_kv",
         ],
     )
     for name in [
@@ -123,7 +123,7 @@ torc_unit_test(
     torc_unit_test(
         name = name,
         deps = [
-            "//cluster",
+            "//ring/cluster",
             "//shard/node:node_int",
             "//tests/lib:trio_recover",
             "//tests/lib:trio_txn",
@@ -142,46 +142,46 @@ torc_unit_test(
 torc_unit_test(
     name = "leader/transactions_test",
     deps = [
-        "//cluster",
+        "//lib/wire:op",
         "//ring",
+        "//ring/cluster",
         "//shard/leader",
         "//shard/machine",
         "//tests/lib:machine_fixture",
-        "//wire:op",
     ],
 )
 
 torc_unit_test(
     name = "leader/owners_test",
     deps = [
-        "//cluster",
+        "//lib/wire:op",
         "//ring",
+        "//ring/cluster",
         "//shard/leader",
         "//shard/machine",
         "//tests/lib:machine_fixture",
-        "//wire:op",
     ],
 )
 
 torc_unit_test(
     name = "leader/moves_test",
     deps = [
-        "//cluster",
+        "//lib/wire:op",
         "//ring",
+        "//ring/cluster",
         "//shard/leader",
         "//shard/machine",
         "//tests/lib:machine_fixture",
-        "//wire:op",
     ],
 )
 
 torc_unit_test(
     name = "leader/upkeep_test",
     deps = [
+        "//lib/wire:op",
         "//shard/leader",
         "//shard/machine",
         "//tests/lib:machine_fixture",
-        "//wire:op",
     ],
 )
 
@@ -194,7 +194,7 @@ torc_unit_test(
 torc_unit_test(
     name = "group/codec_test",
     deps = [
-        "//cluster",
+        "//ring/cluster",
         "//shard/group",
         "//tests/lib:counting",
     ],
@@ -208,7 +208,7 @@ torc_unit_test(
 torc_unit_test(
     name = "leader/clock_peers_test",
     deps = [
-        "//cluster",
+        "//ring/cluster",
         "//shard/leader",
     ],
 )
@@ -242,11 +242,11 @@ torc_unit_test(
 torc_unit_test(
     name = "node/lifecycle/untouched_test",
     deps = [
+        "//lib/wire:op",
         "//paxos",
         "//shard/machine",
         "//shard/node",
         "//tests/lib:machine_fixture",
-        "//wire:op",
     ],
 )
 
@@ -260,9 +260,9 @@ torc_program_test(
         "unit",
     ],
     deps = [
+        "//lib/wire:op",
         "//shard/node",
         "//tests/lib:trio",
-        "//wire:op",
     ],
 )
 
@@ -288,20 +288,20 @@ torc_program_test(
         "unit",
     ],
     deps = [
+        "//lib/wire:op",
         "//paxos",
         "//shard/machine",
         "//shard/node",
         "//tests/lib:trio",
-        "//wire:op",
     ],
 )
 
 torc_unit_test(
     name = "group/turn_test",
     deps = [
+        "//lib/wire:op",
         "//shard/group",
         "//tests/lib:counting",
-        "//wire:op",
     ],
 )
 
@@ -314,8 +314,8 @@ torc_unit_test(
     name = "machine/format/flushed_test",
     deps = [
         "//shard/machine",
-        "//tests/sim/store:sim_kv",
         "//tests/lib:counting",
+        "//tests/sim/store:sim_kv",
     ],
 )
 
@@ -324,8 +324,8 @@ torc_unit_test(
     deps = [
         "//shard/machine",
         "//shard/node",
-        "//tests/sim/store:sim_kv",
         "//tests/lib:counting",
+        "//tests/sim/store:sim_kv",
     ],
 )
 
@@ -334,8 +334,8 @@ torc_unit_test(
     name = "group/group_test",
     deps = [
         "//shard/group",
-        "//tests/sim/store:sim_kv",
         "//tests/lib:group_rig",
+        "//tests/sim/store:sim_kv",
     ],
 )
 
@@ -343,8 +343,8 @@ torc_unit_test(
     name = "placement/placement_test",
     deps = [
         "//shard/placement",
-        "//tests/sim/store:sim_kv",
         "//tests/lib:group_rig",
+        "//tests/sim/store:sim_kv",
     ],
 )
 
@@ -359,8 +359,8 @@ torc_unit_test(
     ],
     deps = [
         "//shard/leader",
-        "//tests/sim/store:sim_kv",
         "//tests/lib:group_rig",
+        "//tests/sim/store:sim_kv",
     ],
 )
 
@@ -417,14 +417,14 @@ torc_purity_test(
     torc_unit_test(
         name = name,
         deps = [
+            "//lib/wire:op",
             "//ring",
             "//shard/machine",
-            "//store/state:kv",
-            "//tests/sim/store:sim_kv",
+            "//shard/store/state:kv",
             "//tests/lib:counting",
             "//tests/lib:long",
             "//tests/lib:machine_fixture",
-            "//wire:op",
+            "//tests/sim/store:sim_kv",
         ],
     )
     for name in [
@@ -463,11 +463,11 @@ torc_purity_test(
 torc_unit_test(
     name = "machine/format/pending_bytes_test",
     deps = [
+        "//lib/value",
         "//ring",
         "//shard/machine",
         "//shard/snapshot",
         "//tests/lib:machine_fixture",
-        "//value",
     ],
 )
 
@@ -501,7 +501,7 @@ torc_unit_test(
     name = "machine/locks/stages_test",
     deps = [
         "//shard/machine",
-        "//tests/unit/collection:on_machine",
+        "//tests/unit/lib/collection:on_machine",
     ],
 )
 
@@ -509,8 +509,8 @@ torc_unit_test(
     name = "machine/requests/collections_test",
     deps = [
         "//shard/machine",
-        "//store/state:kv",
-        "//tests/unit/collection:on_machine",
+        "//shard/store/state:kv",
+        "//tests/unit/lib/collection:on_machine",
     ],
 )
 
@@ -518,8 +518,8 @@ torc_unit_test(
     name = "machine/rows/pages_test",
     deps = [
         "//shard/machine",
-        "//store/state:kv",
-        "//tests/unit/collection:on_machine",
+        "//shard/store/state:kv",
+        "//tests/unit/lib/collection:on_machine",
     ],
 )
 
@@ -529,7 +529,7 @@ torc_unit_test(
         deps = [
             "//shard/leader",
             "//shard/machine",
-            "//tests/unit/collection:on_machine",
+            "//tests/unit/lib/collection:on_machine",
         ],
     )
     for name in [
@@ -546,7 +546,7 @@ torc_unit_test(
         deps = [
             "//ring",
             "//shard/machine",
-            "//tests/unit/collection:on_machine",
+            "//tests/unit/lib/collection:on_machine",
         ],
     )
     for name in [

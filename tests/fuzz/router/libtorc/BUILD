@@ -4,7 +4,7 @@ torc_fuzz_test(
     name = "reply_fuzz",
     corpus = glob(["corpus/reply/*"]),
     deps = [
+        "//lib/wire:op",
         "//router/libtorc:client",
-        "//wire:op",
     ],
 )

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "router/libtorc/reply.h"
 #include "router/libtorc/request.h"
 

@@ -1,6 +1,6 @@
 /* The first byte chooses a decoder, or the compiler. The other bytes are its input. A decoder may
  * refuse them, but the checks in its script have to hold, and no memory may leak. */
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "router/script/script.h"
 #include "tests/lib/counting.h"
 

@@ -19,12 +19,12 @@ load("//tests:defs.bzl", "torc_unit_test")
 torc_unit_test(
     name = "json_test",
     deps = [
+        "//admin/change/rebalance",
+        "//admin/change/shards",
         "//admin/cli",
-        "//admin/rebalance",
-        "//admin/settings",
-        "//admin/shards",
-        "//admin/status",
-        "//admin/verify",
+        "//admin/configure/settings",
+        "//admin/inspect/status",
+        "//admin/inspect/verify",
         "//tests/unit/admin:mock",
     ],
 )
@@ -33,6 +33,6 @@ torc_unit_test(
     name = "limit_options_test",
     deps = [
         "//admin/cli",
-        "//admin/init",
+        "//admin/install/init",
     ],
 )

@@ -3,7 +3,7 @@
 #include <criterion/criterion.h>
 #include <stdlib.h>
 
-#include "cluster/balancing_codec.h"
+#include "ring/cluster/balancing_codec.h"
 
 static const struct cluster_decision grown = {.number = 70,
                                               .time_ms = 86400000,

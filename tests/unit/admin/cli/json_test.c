@@ -5,16 +5,16 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
-#include "admin/rebalance/explain.h"
-#include "admin/rebalance/move_compare.h"
-#include "admin/rebalance/move_list.h"
-#include "admin/rebalance/rebalance.h"
-#include "admin/rebalance/ring_plan.h"
-#include "admin/settings/upgrade.h"
-#include "admin/shards/shard.h"
-#include "admin/status/inspect.h"
-#include "admin/status/show.h"
-#include "admin/verify/verify.h"
+#include "admin/change/rebalance/explain.h"
+#include "admin/change/rebalance/move_compare.h"
+#include "admin/change/rebalance/move_list.h"
+#include "admin/change/rebalance/rebalance.h"
+#include "admin/change/rebalance/ring_plan.h"
+#include "admin/configure/settings/upgrade.h"
+#include "admin/change/shards/shard.h"
+#include "admin/inspect/status/inspect.h"
+#include "admin/inspect/status/show.h"
+#include "admin/inspect/verify/verify.h"
 #include "tests/unit/admin/mock.h"
 
 enum { TEXT_SIZE = 65536 };

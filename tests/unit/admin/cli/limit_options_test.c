@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
-#include "admin/init/map.h"
+#include "admin/install/init/map.h"
 
 enum { MIB = 1 << 20 };
 

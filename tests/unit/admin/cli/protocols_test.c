@@ -3,7 +3,7 @@
 #include <criterion/criterion.h>
 #include <criterion/redirect.h>
 
-#include "cluster/map.h"
+#include "ring/cluster/map.h"
 
 static struct admin_protocols protocols;
 

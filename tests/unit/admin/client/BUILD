@@ -4,7 +4,7 @@ torc_unit_test(
     name = "births_test",
     deps = [
         "//admin/client",
-        "//admin/status",
+        "//admin/inspect/status",
     ],
 )
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "admin/client/status.h"
-#include "admin/status/health.h"
+#include "admin/inspect/status/health.h"
 
 enum { NODES = 3 };
 

@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cluster/map.h"
+#include "ring/cluster/map.h"
 #include "tests/lib/scratch.h"
 #include "tests/lib/test_body.h"
 

@@ -1,4 +1,4 @@
-/* tests/cluster/birth/no_numbers.py has machines and clones. */
+/* tests/cluster/shard/birth/no_numbers.py has machines and clones. */
 #include "admin/client/discover.h"
 
 #include <criterion/criterion.h>

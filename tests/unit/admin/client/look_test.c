@@ -78,7 +78,7 @@ Test(look, damaged_maps_are_refused, .timeout = 60)
     mock.map->ring->n_targets = 3;
     cr_assert_eq(admin_look(&where, &target, &status), 1);
     mock.map->ring->n_targets = targets;
-    mock.map->ring->epochs[0] = 0; /* Only the rules of cluster/map.h forbid this. */
+    mock.map->ring->epochs[0] = 0; /* Only the rules of ring/cluster/map.h forbid this. */
     cr_assert_eq(admin_look(&where, &target, &status), 1);
     mock_stop(&mock);
 }

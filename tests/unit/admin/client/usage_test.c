@@ -2,7 +2,7 @@
 
 #include <criterion/criterion.h>
 
-#include "cluster/map.h"
+#include "ring/cluster/map.h"
 
 enum { NODES = 3, VNODES = 4 };
 

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 
 static struct base_generation origin_of(const char *terms, uint64_t slot)
 {

@@ -1,5 +1,5 @@
 /* Tests what the paper leaves open: recovery, flow control, and messages that are wrong. */
-#include "base/prng.h"
+#include "lib/base/prng.h"
 #include "tests/unit/paxos/raft/raft_rig.h"
 
 /* ---- Recovery ---- */

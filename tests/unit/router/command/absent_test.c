@@ -3,7 +3,7 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "acl/words.h"
+#include "router/acl/words.h"
 #include "router/dispatch/commands.h"
 #include "tests/unit/router/command/plans.h"
 

@@ -3,7 +3,7 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "base/hlc.h"
+#include "lib/base/hlc.h"
 #include "router/command/key/executor.h"
 #include "tests/lib/counting.h"
 #include "router/dispatch/commands.h"

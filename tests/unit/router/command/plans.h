@@ -7,9 +7,9 @@
 
 #include <stddef.h>
 
-#include "base/bytes.h"
+#include "lib/base/bytes.h"
 #include "router/command/key/plan.h"
-#include "wire/op.h"
+#include "lib/wire/op.h"
 
 enum { PLANS_WORDS_MAX = 32, PLANS_CLOCK_MS = 100000 };
 

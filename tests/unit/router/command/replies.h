@@ -5,7 +5,7 @@
 #ifndef TORC_TESTS_UNIT_ROUTER_COMMAND_REPLIES_H
 #define TORC_TESTS_UNIT_ROUTER_COMMAND_REPLIES_H
 
-#include "base/builder.h"
+#include "lib/base/builder.h"
 #include "router/command/command_int.h"
 
 /* Appends the reply to a command. `state` may be NULL if the command does not need it. */

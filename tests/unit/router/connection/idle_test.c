@@ -3,7 +3,7 @@
 
 #include <criterion/criterion.h>
 
-#include "base/deadline.h"
+#include "lib/base/deadline.h"
 #include "tests/unit/router/small_router.h"
 
 static struct counting counting;

@@ -2,7 +2,7 @@
 
 #include <criterion/criterion.h>
 
-#include "base/prng.h"
+#include "lib/base/prng.h"
 #include "tests/lib/counting.h"
 
 enum { SUBSCRIBERS = 5, NAMES = 40 };

@@ -3,7 +3,7 @@
 #include <criterion/criterion.h>
 #include <stdio.h>
 
-#include "base/hlc.h"
+#include "lib/base/hlc.h"
 #include "tests/lib/simple_map.h"
 
 enum { VNODE_BITS = 10, CLOCK_MS = 1000000, VALUE_SIZE_MAX = 1 << 20 };

@@ -8,7 +8,7 @@
 
 #include "router/courier/courier.h"
 #include "tests/lib/counting.h"
-#include "wire/bundle.h"
+#include "lib/wire/bundle.h"
 
 enum { RIG_NODES = 3, RIG_CREDIT = 1000 };
 

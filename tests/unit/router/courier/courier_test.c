@@ -1,7 +1,7 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "base/hlc.h"
+#include "lib/base/hlc.h"
 #include "ring/token.h"
 #include "tests/unit/router/courier/courier_world.h"
 

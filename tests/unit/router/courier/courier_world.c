@@ -2,10 +2,10 @@
 
 #include <criterion/criterion.h>
 
-#include "base/hlc.h"
+#include "lib/base/hlc.h"
 #include "ring/token.h"
 #include "tests/lib/simple_map.h"
-#include "wire/body.h"
+#include "lib/wire/body.h"
 
 static char seed_address[] = "tcp://127.0.0.1:1";
 static const char *const seeds[] = {seed_address};

@@ -10,11 +10,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/prng.h"
-#include "base/builder.h"
+#include "lib/base/prng.h"
+#include "lib/base/builder.h"
 #include "router/courier/courier.h"
 #include "tests/lib/counting.h"
-#include "wire/body.h"
+#include "lib/wire/body.h"
 
 enum { NODES = 3, KEYS = 4, OWNERS = 3, RECORDS_MAX = 4096, QUEUE_MAX = 512, WINDOW = 3 };
 

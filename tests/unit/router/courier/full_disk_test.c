@@ -4,14 +4,14 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/hlc.h"
+#include "lib/base/hlc.h"
 #include "ring/ring.h"
 #include "ring/token.h"
-#include "base/builder.h"
+#include "lib/base/builder.h"
 #include "router/courier/courier.h"
 #include "tests/lib/counting.h"
 #include "tests/lib/simple_map.h"
-#include "wire/body.h"
+#include "lib/wire/body.h"
 
 enum { PARTS = 4, GROUPS = 2, TEXT_SIZE = 256 };
 

@@ -1,6 +1,6 @@
 #include <criterion/criterion.h>
 
-#include "base/hlc.h"
+#include "lib/base/hlc.h"
 #include "tests/unit/router/courier/courier_rig.h"
 
 static struct rig rig;

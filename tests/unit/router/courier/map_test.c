@@ -161,7 +161,7 @@ Test(router_map, takes_new_owners_from_answers)
         counting_fini(&counting);                                                                  \
     } while (0)
 
-/* A refused map leaves no memory behind. tests/unit/cluster has a test for each rule of a map. */
+/* A refused map leaves no memory behind. tests/unit/ring/cluster has a test for each rule of a map. */
 Test(router_map, refuses_wrong_maps)
 {
     struct cluster_map first;

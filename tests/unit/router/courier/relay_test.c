@@ -3,7 +3,7 @@
 
 #include <criterion/criterion.h>
 
-#include "base/prng.h"
+#include "lib/base/prng.h"
 #include "shard/node/relay.h"
 #include "tests/lib/simple_map.h"
 #include "tests/unit/router/small_router.h"

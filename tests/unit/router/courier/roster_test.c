@@ -3,7 +3,7 @@
 #include <criterion/criterion.h>
 #include <stdio.h>
 
-#include "base/deadline.h"
+#include "lib/base/deadline.h"
 #include "tests/lib/counting.h"
 
 enum { SECOND_US = 1000000 };

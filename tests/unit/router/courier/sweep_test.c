@@ -3,10 +3,10 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "base/prng.h"
+#include "lib/base/prng.h"
 #include "router/courier/covered.h"
 #include "tests/lib/counting.h"
-#include "wire/cover.h"
+#include "lib/wire/cover.h"
 
 /*
  * A simulated cluster whose vnodes always move between groups. The map stays as it was in the

@@ -1,7 +1,7 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "monitor/page.h"
+#include "lib/monitor/page.h"
 #include "tests/unit/router/talk.h"
 
 static struct talk talk;

@@ -10,7 +10,7 @@ torc_unit_test(
 torc_unit_test(
     name = "config_test",
     deps = [
-        "//base:settings",
+        "//lib/base:settings",
         "//router/driver:config",
     ],
 )
@@ -18,7 +18,7 @@ torc_unit_test(
 torc_unit_test(
     name = "clients_test",
     deps = [
-        "//base:uv",
+        "//lib/base:uv",
         "//router/driver:clients",
     ],
 )
@@ -26,8 +26,8 @@ torc_unit_test(
 torc_unit_test(
     name = "host_test",
     deps = [
-        "//base:log",
-        "//base:settings",
+        "//lib/base:log",
+        "//lib/base:settings",
         "//router/driver:config",
         "//router/driver:host",
     ],
@@ -36,7 +36,7 @@ torc_unit_test(
 torc_unit_test(
     name = "listener_test",
     deps = [
-        "//base:uv",
+        "//lib/base:uv",
         "//router/driver:listener",
     ],
 )
@@ -56,8 +56,8 @@ torc_unit_test(
         deps = [
             "//router/driver:handshakes",
             "//tests/lib:logged",
-            "//tests/unit/tls:craft",
-            "//tests/unit/tls:rig",
+            "//tests/unit/router/tls:craft",
+            "//tests/unit/router/tls:rig",
         ],
     )
     for name in [

@@ -4,12 +4,12 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "base/hangup.h"
+#include "lib/base/hangup.h"
 #include "tests/lib/logged.h"
-#include "tests/unit/tls/craft.h"
-#include "tests/unit/tls/rig.h"
+#include "tests/unit/router/tls/craft.h"
+#include "tests/unit/router/tls/rig.h"
 
-/* tests/cluster/tls has files that change while a router serves. */
+/* tests/cluster/router/tls has files that change while a router serves. */
 
 static void hang_up(uv_loop_t *loop, const char *line)
 {

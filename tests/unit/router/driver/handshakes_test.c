@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "tests/lib/logged.h"
-#include "tests/unit/tls/rig.h"
+#include "tests/unit/router/tls/rig.h"
 
 enum { CLIENTS_MAX = 200, NEVER_MS = 3600000 };
 

@@ -14,7 +14,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/log.h"
+#include "lib/base/log.h"
 
 /* Runs torc-router as a process, without nodes, to test its sockets and signals. */
 

@@ -15,14 +15,14 @@ sh_test(
     torc_unit_test(
         name = name,
         deps = [
+            "//lib/wire:body",
+            "//lib/wire:envelope",
+            "//lib/wire:op",
+            "//lib/wire:proto",
             "//ring",
             "//router/libtorc:client",
             "//tests/lib:counting",
             "//tests/lib:simple_map",
-            "//wire:body",
-            "//wire:envelope",
-            "//wire:op",
-            "//wire:proto",
         ],
     )
     for name in [
@@ -39,13 +39,13 @@ sh_test(
     torc_unit_test(
         name = name,
         deps = [
+            "//lib/wire:body",
             "//router/command",
             "//router/dispatch",
             "//router/libtorc:client",
             "//router/libtorc:commands",
             "//tests/lib:counting",
             "//tests/lib:simple_map",
-            "//wire:body",
         ],
     )
     for name in [
@@ -111,8 +111,8 @@ sh_test(
     size = "medium",
     srcs = ["install_test.sh"],
     data = [
-        "//base:version.h",
         "//docs:man",
+        "//lib/base:version.h",
         "//router:torc.h",
         "//router/libtorc:install.sh",
         "//router/libtorc:libtorc.a",

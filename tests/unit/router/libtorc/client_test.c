@@ -2,13 +2,13 @@
 
 #include <criterion/criterion.h>
 
-#include "base/hlc.h"
+#include "lib/base/hlc.h"
 #include "ring/token.h"
 #include "router/libtorc/request.h"
 #include "tests/lib/counting.h"
 #include "tests/lib/simple_map.h"
-#include "wire/body.h"
-#include "wire/cover.h"
+#include "lib/wire/body.h"
+#include "lib/wire/cover.h"
 
 /*
  * The tests connect the client with a simple cluster: one node leads two groups, which have a few

@@ -3,12 +3,12 @@
 
 #include <criterion/criterion.h>
 
-#include "base/hlc.h"
+#include "lib/base/hlc.h"
 #include "router/libtorc/client.h"
 #include "router/libtorc/commands.h"
 #include "tests/lib/counting.h"
 #include "tests/lib/simple_map.h"
-#include "wire/body.h"
+#include "lib/wire/body.h"
 
 enum { CALLS = 300, SENT_MAX = 64, TIMEOUT_MS = 2000 };
 

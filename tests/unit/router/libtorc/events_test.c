@@ -1,4 +1,4 @@
-/* tests/cluster/libtorc/commands_test.c compares the events with a router's. */
+/* tests/cluster/router/libtorc/commands_test.c compares the events with a router's. */
 #include "router/libtorc/events.h"
 
 #include <criterion/criterion.h>

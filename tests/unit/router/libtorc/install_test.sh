@@ -48,7 +48,7 @@ LD_LIBRARY_PATH=$prefix/lib timeout 20 ./shared 00112233445566778899aabbccddeeff
 ((code == 1)) && grep -q '^put: deadline passed' errors
 
 c++ "${flags[@]/-std=c99/-std=c++11}" -fsyntax-only -include torc.h -x c++ /dev/null
-[[ $(pkg-config --modversion torc) == $(sed -n 's/.*VERSION "\(.*\)"/\1/p' "$root/base/version.h") ]]
+[[ $(pkg-config --modversion torc) == $(sed -n 's/.*VERSION "\(.*\)"/\1/p' "$root/lib/base/version.h") ]]
 [[ -e $prefix/share/man/man3/torc.3 ]]
 while read -r function; do
     if [[ ! -e $prefix/share/man/man3/$function.3 ]]; then

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/prng.h"
+#include "lib/base/prng.h"
 #include "tests/lib/counting.h"
 
 static const struct router_resp_limits limits = {10, 100, 200};

@@ -9,7 +9,7 @@ cc_library(
     srcs = ["engine.c"],
     hdrs = ["engine.h"],
     deps = [
-        "//base:criterion",
+        "//lib/base:criterion",
         "//router/script",
         "//tests/lib:counting",
         "//tests/lib:test_body",

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "monitor/page.h"
+#include "lib/monitor/page.h"
 #include "tests/lib/test_body.h"
 #include "tests/unit/router/with_shard.h"
 
@@ -48,7 +48,7 @@ Test(retry, the_help_of_the_metric_names_each_reason)
     const char *help = NULL;
 #define METRIC(name, type, programs, labels, text)                                                 \
     help = MONITOR_##name == MONITOR_transaction_retries_total ? (text) : help;
-#include "monitor/metrics.def"
+#include "lib/monitor/metrics.def"
 #undef METRIC
     for (enum router_retry reason = ROUTER_RETRY_NONE + 1; reason < ROUTER_RETRY_COUNT; reason++)
         cr_assert_not_null(strstr(help, router_retry_name(reason)), "%s",

@@ -5,7 +5,7 @@ package(default_visibility = ["//visibility:private"])
 torc_unit_test(
     name = "config_test",
     deps = [
-        "//base:settings",
+        "//lib/base:settings",
         "//shard/driver:config",
     ],
 )
@@ -34,7 +34,7 @@ torc_unit_test(
         "//shard/driver:format",
         "//shard/driver:refusal",
         "//shard/driver:renewal",
-        "//store/driver:renewal",
+        "//shard/store/driver:renewal",
         "//tests/lib:scratch",
     ],
 )
@@ -42,10 +42,10 @@ torc_unit_test(
 torc_unit_test(
     name = "storage_test",
     deps = [
-        "//base:log",
+        "//lib/base:log",
         "//shard/driver:format",
         "//shard/driver:storage",
-        "//store/log:superblock",
+        "//shard/store/log:superblock",
         "//tests/lib:scratch",
     ],
 )
@@ -53,10 +53,10 @@ torc_unit_test(
 torc_unit_test(
     name = "disk_test",
     deps = [
-        "//base:log",
+        "//lib/base:log",
         "//shard/driver:disk",
-        "//tests/sim/store:sim_device",
         "//tests/lib:counting",
+        "//tests/sim/store:sim_device",
     ],
 )
 
@@ -65,15 +65,15 @@ torc_unit_test(
     size = "medium",
     data = ["//shard/driver:torc-shard"],
     deps = [
-        "//base:log",
-        "//base:settings",
-        "//net:call",
+        "//lib/base:log",
+        "//lib/base:settings",
+        "//lib/net:call",
         "//shard/driver:config",
         "//shard/driver:format",
         "//shard/driver:host",
         "//tests/lib:scratch",
         "//tests/lib:simple_map",
-        "//tests/unit/net:endpoint",
+        "//tests/unit/lib/net:endpoint",
     ],
 )
 
@@ -102,9 +102,9 @@ torc_unit_test(
     torc_unit_test(
         name = name,
         deps = [
-            "//access",
+            "//lib/access",
             "//shard/driver:host",
-            "//store/driver:note",
+            "//shard/store/driver:note",
             "//tests/lib:logged",
             "//tests/lib:scratch",
         ],

@@ -1,8 +1,8 @@
-/* tests/cluster/access/roles.py has nodes write the file, and fail to. */
+/* tests/cluster/configure/access/roles.py has nodes write the file, and fail to. */
 #include <criterion/criterion.h>
 
 #include "shard/driver/access_file.h"
-#include "store/driver/note.h"
+#include "shard/store/driver/note.h"
 #include "tests/lib/logged.h"
 #include "tests/lib/scratch.h"
 

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/log.h"
+#include "lib/base/log.h"
 #include "tests/sim/store/sim_device.h"
 #include "tests/lib/counting.h"
 

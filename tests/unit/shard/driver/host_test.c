@@ -9,13 +9,13 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/log.h"
-#include "net/call.h"
+#include "lib/base/log.h"
+#include "lib/net/call.h"
 #include "shard/driver/format.h"
 #include "tests/lib/scratch.h"
 #include "tests/lib/simple_map.h"
 #include "tests/lib/test_body.h"
-#include "tests/unit/net/endpoint.h"
+#include "tests/unit/lib/net/endpoint.h"
 
 /* One torc-shard process without a map: its start and end, its address and its settings.
  * tests/cluster has the tests of several nodes. */

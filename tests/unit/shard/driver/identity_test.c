@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "base/version.h"
+#include "lib/base/version.h"
 #include "tests/lib/scratch.h"
 
 static struct shard_driver_config config;

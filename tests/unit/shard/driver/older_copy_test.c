@@ -1,4 +1,4 @@
-/* tests/cluster/events/older_copy.py has a node write the file. */
+/* tests/cluster/inspect/events/older_copy.py has a node write the file. */
 #include <criterion/criterion.h>
 
 #include "shard/driver/older_copy.h"

@@ -1,8 +1,8 @@
-/* tests/cluster/recover has nodes write the file, and has lost nodes start with it. */
+/* tests/cluster/change/recover has nodes write the file, and has lost nodes start with it. */
 #include <criterion/criterion.h>
 
 #include "shard/driver/recovery_file.h"
-#include "store/driver/note.h"
+#include "shard/store/driver/note.h"
 #include "tests/lib/logged.h"
 #include "tests/lib/scratch.h"
 

@@ -8,13 +8,13 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/log.h"
+#include "lib/base/log.h"
 #include "shard/driver/format.h"
-#include "store/driver/damage.h"
+#include "shard/store/driver/damage.h"
 #include "tests/lib/scratch.h"
 #include "tests/lib/test_body.h"
 
-/* tests/cluster/health has the tests of how damage is found, and of what other nodes see then. */
+/* tests/cluster/shard/health has the tests of how damage is found, and of what other nodes see then. */
 
 static char scratch[SCRATCH_PATH_SIZE], dir[SCRATCH_PATH_SIZE + 8];
 

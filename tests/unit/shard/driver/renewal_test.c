@@ -5,14 +5,14 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/version.h"
+#include "lib/base/version.h"
 #include "shard/driver/format.h"
 #include "shard/driver/refusal.h"
-#include "store/driver/renewal.h"
+#include "shard/store/driver/renewal.h"
 #include "tests/lib/scratch.h"
 #include "tests/lib/test_body.h"
 
-/* tests/cluster/birth has the tests with `torc-admin init`. */
+/* tests/cluster/shard/birth has the tests with `torc-admin init`. */
 
 static char scratch[SCRATCH_PATH_SIZE], dir[SCRATCH_PATH_SIZE + 8];
 static struct shard_driver_config config;

@@ -11,9 +11,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/log.h"
+#include "lib/base/log.h"
 #include "shard/driver/format.h"
-#include "store/log/superblock.h"
+#include "shard/store/log/superblock.h"
 #include "tests/lib/scratch.h"
 #include "tests/lib/test_body.h"
 

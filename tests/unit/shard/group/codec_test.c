@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/prng.h"
+#include "lib/base/prng.h"
 #include "tests/lib/counting.h"
 
 enum { ENTRIES = 5 };

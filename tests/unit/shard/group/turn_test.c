@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "tests/lib/counting.h"
-#include "wire/op.h"
+#include "lib/wire/op.h"
 
 static void add(struct shard_replies *replies, const struct base_allocator *allocator,
                 uint64_t route, uint32_t group, uint64_t number)

@@ -2,8 +2,8 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "base/hlc.h"
-#include "cluster/map.h"
+#include "lib/base/hlc.h"
+#include "ring/cluster/map.h"
 #include "shard/leader/clock.h"
 
 enum { NODES_MAX = 5, TURN_MS = 10, PULSE_MS = 100, HOUR_MS = 3600000, UNIX_MS = 100000000 };

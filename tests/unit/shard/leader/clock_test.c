@@ -3,7 +3,7 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "base/hlc.h"
+#include "lib/base/hlc.h"
 
 enum { AWAY = INT32_MIN, STEP_MS = 100, MINUTE_MS = 60000, UNIX_MS = 100000000 };
 

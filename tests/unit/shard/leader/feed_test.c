@@ -2,7 +2,7 @@
 
 #include "tests/lib/machine_fixture.h"
 #include "tests/lib/test_body.h"
-#include "wire/changes.h"
+#include "lib/wire/changes.h"
 
 static struct fixture fixture;
 static struct shard_turn turn;

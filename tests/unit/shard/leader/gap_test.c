@@ -2,7 +2,7 @@
 
 #include <criterion/criterion.h>
 
-#include "base/key.h"
+#include "lib/base/key.h"
 #include "ring/token.h"
 #include "shard/leader/stuck_locks.h"
 #include "tests/lib/trio_map.h"

@@ -2,7 +2,7 @@
 
 #include <criterion/criterion.h>
 
-#include "base/prng.h"
+#include "lib/base/prng.h"
 #include "tests/lib/counting.h"
 
 static const struct wire_client_id me = {1, 2};

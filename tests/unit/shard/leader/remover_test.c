@@ -4,12 +4,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/deadline.h"
-#include "collection/head.h"
+#include "lib/base/deadline.h"
+#include "lib/collection/head.h"
 #include "shard/machine/format/keys.h"
 #include "shard/machine/state/first_count.h"
 #include "tests/lib/test_body.h"
-#include "tests/unit/collection/on_machine.h"
+#include "tests/unit/lib/collection/on_machine.h"
 
 static struct fixture fixture;
 static struct shard_remover remover;

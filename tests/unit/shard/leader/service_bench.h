@@ -8,10 +8,10 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "base/hlc.h"
-#include "cluster/codec.h"
+#include "lib/base/hlc.h"
+#include "ring/cluster/codec.h"
 #include "shard/leader/service.h"
-#include "store/state/fetcher.h"
+#include "shard/store/state/fetcher.h"
 #include "tests/lib/group_rig.h"
 
 enum {

@@ -4,11 +4,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/hlc.h"
+#include "lib/base/hlc.h"
 #include "shard/leader/linger.h"
-#include "cluster/codec.h"
-#include "move/entry.h"
-#include "move/message.h"
+#include "ring/cluster/codec.h"
+#include "shard/move/entry.h"
+#include "shard/move/message.h"
 #include "ring/token.h"
 #include "shard/machine/format/keys.h"
 #include "tests/unit/shard/leader/service_bench.h"

@@ -2,8 +2,8 @@
 
 #include <criterion/criterion.h>
 
-#include "base/hlc.h"
-#include "base/key.h"
+#include "lib/base/hlc.h"
+#include "lib/base/key.h"
 #include "ring/token.h"
 #include "tests/lib/machine_fixture.h"
 

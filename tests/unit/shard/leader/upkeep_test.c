@@ -3,8 +3,8 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "base/hlc.h"
-#include "cluster/codec.h"
+#include "lib/base/hlc.h"
+#include "ring/cluster/codec.h"
 #include "tests/lib/machine_fixture.h"
 
 /* Upkeep for one machine, with a log that applies entries when the test says so. */

@@ -3,8 +3,8 @@
 
 #include <criterion/criterion.h>
 
-#include "base/hlc.h"
-#include "base/prng.h"
+#include "lib/base/hlc.h"
+#include "lib/base/prng.h"
 #include "ring/token.h"
 #include "tests/lib/long.h"
 #include "tests/lib/machine_fixture.h"

@@ -1,7 +1,7 @@
 #include <criterion/criterion.h>
 
-#include "base/hlc.h"
-#include "base/prng.h"
+#include "lib/base/hlc.h"
+#include "lib/base/prng.h"
 #include "ring/token.h"
 #include "shard/machine/format/keys.h"
 #include "tests/lib/machine_fixture.h"

@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/prng.h"
-#include "base/hlc.h"
+#include "lib/base/prng.h"
+#include "lib/base/hlc.h"
 #include "shard/machine/format/keys.h"
 #include "tests/lib/trio.h"
 

@@ -2,7 +2,7 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "cluster/codec.h"
+#include "ring/cluster/codec.h"
 #include "ring/token.h"
 #include "shard/machine/format/keys.h"
 #include "shard/node/node.h"

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/version.h"
+#include "lib/base/version.h"
 #include "tests/lib/group_rig.h"
 
 enum { NODES = 3 };

@@ -9,8 +9,8 @@ load("//tests:defs.bzl", "torc_purity_test", "torc_unit_test")
         ],
         deps = [
             "//shard/snapshot",
-            "//tests/sim/store:sim_kv",
             "//tests/lib:counting",
+            "//tests/sim/store:sim_kv",
         ],
     )
     for name in [

@@ -6,7 +6,7 @@
 
 #include <criterion/criterion.h>
 
-#include "base/hash.h"
+#include "lib/base/hash.h"
 #include "shard/machine/format/sums.h"
 #include "shard/snapshot/rows.h"
 #include "shard/snapshot/start.h"

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "base/prng.h"
+#include "lib/base/prng.h"
 #include "shard/snapshot/sender.h"
 #include "tests/unit/shard/snapshot/fixture.h"
 

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "collection/head.h"
+#include "lib/collection/head.h"
 #include "tests/unit/shard/snapshot/fixture.h"
 
 enum { PIECE_SIZE = 100 };

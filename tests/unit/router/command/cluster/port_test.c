@@ -1,4 +1,4 @@
-/* The cluster port of a router to which no node sends a roster. tests/cluster/cluster_port has the other cases. */
+/* The cluster port of a router to which no node sends a roster. tests/cluster/router/cluster_port has the other cases. */
 #include "router/command/cluster/port.h"
 
 #include <criterion/criterion.h>

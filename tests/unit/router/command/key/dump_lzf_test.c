@@ -3,8 +3,8 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "base/prng.h"
-#include "rdb/crc64.h"
+#include "lib/base/prng.h"
+#include "router/rdb/crc64.h"
 
 enum { SIZE_MAX_TRIED = 3000 };
 

@@ -3,7 +3,7 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "rdb/crc64.h"
+#include "router/rdb/crc64.h"
 
 static struct base_builder empty(void)
 {

@@ -1,4 +1,4 @@
-/* tests/cluster/hyperloglog tests the newest feature level. */
+/* tests/cluster/router/hyperloglog tests the newest feature level. */
 #include <criterion/criterion.h>
 
 #include "tests/unit/router/with_shard.h"

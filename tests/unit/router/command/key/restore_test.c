@@ -1,9 +1,9 @@
-/* tests/golden/router/dump.txt has the replies for strings, and tests/cluster/payloads compares with Redis. */
+/* tests/golden/router/dump.txt has the replies for strings, and tests/cluster/router/payloads compares with Redis. */
 #include "router/command/key/restore.h"
 
 #include <stdio.h>
 
-#include "rdb/crc64.h"
+#include "router/rdb/crc64.h"
 #include "tests/lib/test_body.h"
 #include "tests/unit/router/with_shard.h"
 

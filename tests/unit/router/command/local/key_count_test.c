@@ -3,7 +3,7 @@
 #include <criterion/criterion.h>
 #include <stdlib.h>
 
-#include "base/prng.h"
+#include "lib/base/prng.h"
 #include "tests/lib/counting.h"
 
 enum { VNODE_BITS = 8, VNODES = 1 << VNODE_BITS, GROUPS = 3, KEYS_MAX = 50000, STEP = 100 };

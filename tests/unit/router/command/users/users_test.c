@@ -1,13 +1,13 @@
 /*
  * A whole router with users. The test plays the only node, so it can delay and lose answers, and it owns the clock.
  */
-#include "acl/user.h"
+#include "router/acl/user.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>
 
-#include "access/change.h"
-#include "access/codec.h"
+#include "lib/access/change.h"
+#include "lib/access/codec.h"
 #include "tests/lib/simple_map.h"
 #include "tests/unit/router/small_router.h"
 

@@ -5,8 +5,8 @@ package(default_visibility = ["//visibility:private"])
 torc_unit_test(
     name = "io_test",
     deps = [
+        "//lib/wire:op",
         "//router/libtorc/driver:io",
-        "//wire:op",
     ],
 )
 

@@ -2,8 +2,8 @@
 
 #include <criterion/criterion.h>
 
-#include "base/deadline.h"
-#include "base/prng.h"
+#include "lib/base/deadline.h"
+#include "lib/base/prng.h"
 #include "tests/lib/counting.h"
 
 Test(timers, the_first_is_the_earliest_after_any_changes)

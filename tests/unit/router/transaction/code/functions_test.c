@@ -1,7 +1,7 @@
 #include <criterion/criterion.h>
 #include <stdio.h>
 
-#include "base/key.h"
+#include "lib/base/key.h"
 #include "tests/unit/router/with_shard.h"
 
 #define LOAD_F                                                                                     \

@@ -2,7 +2,7 @@
 
 #include <criterion/criterion.h>
 
-#include "rdb/library.h"
+#include "router/rdb/library.h"
 #include "tests/lib/counting.h"
 
 /* An import may store a library that does not load. The others must work, and DELETE must find it. */

@@ -4,7 +4,7 @@
 
 #include "router/command/key/call.h"
 #include "tests/lib/test_body.h"
-#include "tests/unit/collection/stored.h"
+#include "tests/unit/lib/collection/stored.h"
 #include "tests/unit/router/with_shard.h"
 
 static void set_up(void)

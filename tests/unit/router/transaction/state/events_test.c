@@ -1,4 +1,4 @@
-/* tests/cluster/caches/notifications.py compares the events of all commands with those of Redis. */
+/* tests/cluster/router/caches/notifications.py compares the events of all commands with those of Redis. */
 #include "router/transaction/state/events.h"
 
 #include "tests/lib/test_body.h"

@@ -1,7 +1,7 @@
 #include "router/transaction/state/pages.h"
 
-#include "collection/commands/call.h"
-#include "collection/words.h"
+#include "lib/collection/commands/call.h"
+#include "lib/collection/words.h"
 #include "tests/lib/counting.h"
 #include "tests/lib/test_body.h"
 

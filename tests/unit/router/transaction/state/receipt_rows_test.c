@@ -2,7 +2,7 @@
 
 #include <criterion/criterion.h>
 
-#include "collection/reply.h"
+#include "lib/collection/reply.h"
 #include "ring/token.h"
 
 #define BYTES(text) base_bytes_of(text, sizeof(text) - 1)

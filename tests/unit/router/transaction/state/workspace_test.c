@@ -1,6 +1,6 @@
 #include <criterion/criterion.h>
 
-#include "base/hlc.h"
+#include "lib/base/hlc.h"
 #include "router/transaction/commit/commit.h"
 #include "router/transaction/state/workspace.h"
 

@@ -2,7 +2,7 @@
 
 #include <criterion/criterion.h>
 
-#include "base/hlc.h"
+#include "lib/base/hlc.h"
 #include "ring/token.h"
 #include "shard/machine/format/keys.h"
 #include "tests/lib/machine_fixture.h"

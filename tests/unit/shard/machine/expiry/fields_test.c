@@ -1,9 +1,9 @@
 /* Tests when a shard hides the expired fields of a hash, and how it removes them. */
-#include "base/hlc.h"
+#include "lib/base/hlc.h"
 #include "shard/machine/format/keys.h"
 #include "shard/machine/rows/changes.h"
 #include "tests/lib/test_body.h"
-#include "tests/unit/collection/on_machine.h"
+#include "tests/unit/lib/collection/on_machine.h"
 
 static struct fixture fixture;
 static uint8_t request[1 << 20];

@@ -2,10 +2,10 @@
  * searches begin and end (removal.c). */
 #include <stdio.h>
 
-#include "base/hlc.h"
+#include "lib/base/hlc.h"
 #include "shard/machine/format/keys.h"
 #include "tests/lib/test_body.h"
-#include "tests/unit/collection/on_machine.h"
+#include "tests/unit/lib/collection/on_machine.h"
 
 enum { DAY_MS = 86400000 };
 

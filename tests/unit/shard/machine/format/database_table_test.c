@@ -1,6 +1,6 @@
 #include <criterion/criterion.h>
 
-#include "base/prng.h"
+#include "lib/base/prng.h"
 #include "shard/machine/format/database_table.h"
 
 /* The table follows a plain array through random swaps, and through its stored form. */

@@ -1,7 +1,7 @@
 #include <criterion/criterion.h>
 
-#include "base/prng.h"
-#include "move/entry.h"
+#include "lib/base/prng.h"
+#include "shard/move/entry.h"
 #include "shard/machine/format/keys.h"
 
 /* The keys have exactly these bytes. Another layout could not read the data of earlier versions. */

@@ -3,7 +3,7 @@
 
 #include <criterion/criterion.h>
 
-#include "base/prng.h"
+#include "lib/base/prng.h"
 #include "ring/token.h"
 #include "shard/machine/format/pieces.h"
 #include "shard/machine/format/sums.h"
@@ -11,7 +11,7 @@
 #include "shard/machine/vnodes/vnodes.h"
 #include "shard/snapshot/range.h"
 #include "tests/lib/machine_fixture.h"
-#include "value/hll.h"
+#include "lib/value/hll.h"
 
 enum { KEYS = 3, OPS_MAX = 6, UPDATES_MAX = 40, OTHER = 9, SIZE = VALUE_HLL_DENSE_SIZE };
 

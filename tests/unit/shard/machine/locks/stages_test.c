@@ -3,10 +3,10 @@
 
 #include <stdio.h>
 
-#include "base/version.h"
+#include "lib/base/version.h"
 #include "ring/token.h"
 #include "tests/lib/test_body.h"
-#include "tests/unit/collection/on_machine.h"
+#include "tests/unit/lib/collection/on_machine.h"
 
 /* A stage is named by its time. The TWIN is a second stage of the OLD transaction, with a higher key. */
 enum { TWIN, OLD, YOUNG, STAGES_MAX = 64 };

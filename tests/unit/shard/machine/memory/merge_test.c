@@ -4,7 +4,7 @@
 
 #include <criterion/criterion.h>
 
-#include "base/prng.h"
+#include "lib/base/prng.h"
 #include "tests/sim/store/sim_kv.h"
 #include "tests/lib/counting.h"
 

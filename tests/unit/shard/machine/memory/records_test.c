@@ -1,6 +1,6 @@
 #include <criterion/criterion.h>
 
-#include "base/prng.h"
+#include "lib/base/prng.h"
 #include "shard/machine/memory/records.h"
 #include "tests/lib/counting.h"
 

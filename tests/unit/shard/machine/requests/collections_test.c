@@ -2,10 +2,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/hash.h"
+#include "lib/base/hash.h"
 #include "shard/machine/format/keys.h"
-#include "store/state/fetcher.h"
-#include "tests/unit/collection/on_machine.h"
+#include "shard/store/state/fetcher.h"
+#include "tests/unit/lib/collection/on_machine.h"
 
 enum { OPS_MAX = 16384, MIB = 1 << 20 };
 

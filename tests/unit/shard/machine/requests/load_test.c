@@ -2,8 +2,8 @@
 
 #include <stdio.h>
 
-#include "base/hlc.h"
-#include "base/key.h"
+#include "lib/base/hlc.h"
+#include "lib/base/key.h"
 #include "ring/token.h"
 #include "shard/machine/rows/changes.h"
 #include "shard/machine/state/settings.h"

@@ -1,6 +1,6 @@
 #include <criterion/criterion.h>
 
-#include "base/hlc.h"
+#include "lib/base/hlc.h"
 #include "tests/lib/machine_fixture.h"
 
 #define EXPECT_KIND(result, expected)                                                              \

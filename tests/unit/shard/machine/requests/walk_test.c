@@ -8,7 +8,7 @@
 #include "shard/machine/format/keys.h"
 #include "shard/machine/requests/walk.h"
 #include "tests/lib/machine_fixture.h"
-#include "wire/cover.h"
+#include "lib/wire/cover.h"
 
 static void put_many(struct fixture *fixture, int count)
 {

@@ -1,9 +1,9 @@
 #include <criterion/criterion.h>
 #include <stdio.h>
 
-#include "base/key.h"
-#include "base/prng.h"
-#include "base/version.h"
+#include "lib/base/key.h"
+#include "lib/base/prng.h"
+#include "lib/base/version.h"
 #include "ring/token.h"
 #include "shard/machine/format/database_table.h"
 #include "shard/machine/state/key_count.h"

@@ -1,7 +1,7 @@
 #include <criterion/criterion.h>
 #include <stdio.h>
 
-#include "base/hlc.h"
+#include "lib/base/hlc.h"
 #include "tests/lib/machine_fixture.h"
 
 enum { MIB = 1 << 20, LAST_BIT = 8 * FIXTURE_LARGE_SIZE - 1, OPS = 4000, OTHER = 9 };

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "tests/lib/test_body.h"
-#include "tests/unit/collection/on_machine.h"
+#include "tests/unit/lib/collection/on_machine.h"
 
 #define FILL "RPUSH k 1..1000:#x*8"
 

@@ -1,8 +1,8 @@
 #include <criterion/criterion.h>
 #include <stdio.h>
 
-#include "base/hlc.h"
-#include "base/prng.h"
+#include "lib/base/hlc.h"
+#include "lib/base/prng.h"
 #include "ring/token.h"
 #include "shard/machine/format/pieces.h"
 #include "shard/machine/state/first_count.h"

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "ring/token.h"
-#include "tests/unit/collection/on_machine.h"
+#include "tests/unit/lib/collection/on_machine.h"
 
 /* So many vnodes fill several segments. Values are split from 128 bytes on, and pages are as small. */
 enum { VNODE_BITS = 7, VNODES = 1 << VNODE_BITS, PAGE_SIZE = 128, KEYS = 1500, VALUE_MAX = 9000 };

@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "shard/machine/format/keys.h"
-#include "store/state/filter.h"
+#include "shard/store/state/filter.h"
 #include "tests/lib/machine_fixture.h"
 
 enum { KEYS = 600, LARGE_SIZE = 20000 };

@@ -3,8 +3,8 @@
 #include <criterion/criterion.h>
 #include <stdio.h>
 
-#include "base/builder.h"
-#include "base/prng.h"
+#include "lib/base/builder.h"
+#include "lib/base/prng.h"
 #include "ring/token.h"
 #include "shard/machine/format/pieces.h"
 #include "shard/machine/state/first_count.h"

@@ -2,10 +2,10 @@
 
 #include <criterion/criterion.h>
 
-#include "base/hlc.h"
+#include "lib/base/hlc.h"
 #include "shard/machine/expiry/removal.h"
 #include "tests/lib/machine_fixture.h"
-#include "wire/loader.h"
+#include "lib/wire/loader.h"
 
 static struct fixture fixture;
 

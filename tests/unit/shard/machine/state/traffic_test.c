@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "ring/token.h"
-#include "tests/unit/collection/on_machine.h"
+#include "tests/unit/lib/collection/on_machine.h"
 
 static struct fixture fixture;
 static uint64_t now_ms = 5000;

@@ -1,7 +1,7 @@
 #include <criterion/criterion.h>
 
-#include "base/hlc.h"
-#include "base/version.h"
+#include "lib/base/hlc.h"
+#include "lib/base/version.h"
 #include "tests/lib/machine_fixture.h"
 
 /* The fixture's group, OWN, participates in attempts that OTHER coordinates, and coordinates some

@@ -2,9 +2,9 @@
 
 #include <criterion/criterion.h>
 
-#include "base/hash.h"
-#include "base/hlc.h"
-#include "base/prng.h"
+#include "lib/base/hash.h"
+#include "lib/base/hlc.h"
+#include "lib/base/prng.h"
 #include "ring/token.h"
 #include "shard/machine/vnodes/vnodes.h"
 #include "tests/lib/machine_fixture.h"

@@ -3,8 +3,8 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "base/hlc.h"
-#include "base/version.h"
+#include "lib/base/hlc.h"
+#include "lib/base/version.h"
 #include "ring/token.h"
 #include "shard/machine/format/keys.h"
 #include "shard/machine/state/first_count.h"

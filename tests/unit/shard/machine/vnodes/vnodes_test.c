@@ -4,7 +4,7 @@
 
 #include <criterion/criterion.h>
 
-#include "base/hlc.h"
+#include "lib/base/hlc.h"
 #include "ring/token.h"
 #include "tests/lib/machine_fixture.h"
 

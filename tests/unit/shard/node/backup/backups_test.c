@@ -1,7 +1,7 @@
 /* A node that holds its state for a backup. */
 #include <criterion/criterion.h>
 
-#include "base/key.h"
+#include "lib/base/key.h"
 #include "tests/lib/trio_map.h"
 
 static struct trio *trio;

@@ -4,8 +4,8 @@ torc_unit_test(
     name = "balancer_test",
     tags = ["slow"],
     deps = [
-        "//cluster",
-        "//move:pace",
+        "//ring/cluster",
+        "//shard/move:pace",
         "//shard/node",
         "//tests/lib:long",
         "//tests/lib:trio_balance",

@@ -1,10 +1,10 @@
-/* Automatic balancing on three whole nodes. tests/unit/balancer tests when and what the core decides. */
+/* Automatic balancing on three whole nodes. tests/unit/ring/balancer tests when and what the core decides. */
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "base/version.h"
-#include "move/pace.h"
+#include "lib/base/version.h"
+#include "shard/move/pace.h"
 #include "tests/lib/long.h"
 #include "tests/lib/trio_balance.h"
 #include "tests/lib/trio_txn.h"

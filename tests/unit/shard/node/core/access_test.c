@@ -2,8 +2,8 @@
 #include <criterion/criterion.h>
 #include <stdio.h>
 
-#include "access/codec.h"
-#include "base/prng.h"
+#include "lib/access/codec.h"
+#include "lib/base/prng.h"
 #include "shard/node/node.h"
 #include "tests/lib/trio.h"
 #include "tests/lib/trio_map.h"

@@ -1,5 +1,5 @@
 /* Addresses that nodes announce, and maps that nodes bring. The trio's network ignores addresses;
- * tests/cluster/by_hand has nodes that really move. */
+ * tests/cluster/shard/by_hand has nodes that really move. */
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <string.h>

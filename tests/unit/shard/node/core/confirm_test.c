@@ -3,7 +3,7 @@
 
 #include "shard/node/node_int.h"
 #include "tests/lib/trio_txn.h"
-#include "wire/bundle.h"
+#include "lib/wire/bundle.h"
 
 enum { GROUP = 1, LEADER = 1, VOTER = 2, QUESTION = 7 };
 

@@ -2,7 +2,7 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "base/version.h"
+#include "lib/base/version.h"
 #include "shard/node/node.h"
 #include "tests/lib/trio.h"
 

@@ -2,8 +2,8 @@
 
 #include <criterion/criterion.h>
 
-#include "base/deadline.h"
-#include "base/delay.h"
+#include "lib/base/deadline.h"
+#include "lib/base/delay.h"
 
 enum { INTERVAL_MS = 50, START_MS = 1000, LARGE_SIZE = 1 << 20 };
 

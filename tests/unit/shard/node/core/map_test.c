@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/codec.h"
+#include "ring/cluster/codec.h"
 #include "shard/node/node.h"
 #include "tests/sim/store/sim_kv.h"
 #include "tests/lib/trio.h"

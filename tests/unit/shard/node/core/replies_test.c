@@ -3,7 +3,7 @@
 
 #include "shard/node/node_int.h"
 #include "tests/lib/trio_txn.h"
-#include "wire/bundle.h"
+#include "lib/wire/bundle.h"
 
 enum { GROUPS = TRIO_TXN_GROUPS, ROUTE = 100, SENT_MAX = 8 };
 

@@ -2,8 +2,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/prng.h"
-#include "move/pace.h"
+#include "lib/base/prng.h"
+#include "shard/move/pace.h"
 #include "ring/token.h"
 #include "shard/machine/format/keys.h"
 #include "shard/node/node.h"

@@ -4,7 +4,7 @@
  */
 #include <criterion/criterion.h>
 
-#include "base/key.h"
+#include "lib/base/key.h"
 #include "ring/token.h"
 #include "shard/machine/format/keys.h"
 #include "shard/node/node_int.h"

@@ -3,12 +3,12 @@
 #include <criterion/criterion.h>
 #include <stdio.h>
 
-#include "base/key.h"
-#include "base/prng.h"
-#include "base/search.h"
+#include "lib/base/key.h"
+#include "lib/base/prng.h"
+#include "lib/base/search.h"
 #include "ring/token.h"
 #include "tests/lib/counting.h"
-#include "wire/op.h"
+#include "lib/wire/op.h"
 
 enum { VNODE_BITS = 2, START_MS = 777, RECEIVER = 9 };
 

@@ -10,8 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/prng.h"
+#include "lib/base/assert.h"
+#include "lib/base/prng.h"
 #include "tests/lib/trio.h"
 
 enum { SEEDS = 300, STEPS = 40, KEYS_MAX = STEPS, GROUPS = 2, TRIES = 8 };

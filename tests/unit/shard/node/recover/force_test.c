@@ -1,8 +1,8 @@
 /* Stopped replicas that become the only voters of their groups. */
 #include <criterion/criterion.h>
 
-#include "cluster/codec.h"
-#include "cluster/recovery.h"
+#include "ring/cluster/codec.h"
+#include "ring/cluster/recovery.h"
 #include "tests/lib/trio_recover.h"
 #include "tests/sim/store/sim_kv.h"
 

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/hash.h"
+#include "lib/base/hash.h"
 #include "ring/token.h"
 #include "shard/node/node.h"
 #include "tests/lib/trio.h"

@@ -4,8 +4,8 @@ load("//tests:defs.bzl", "torc_unit_test")
     torc_unit_test(
         name = name,
         deps = [
-            "//cluster:usage",
             "//ring",
+            "//ring/cluster:usage",
             "//shard/machine",
             "//shard/node/usage",
             "//tests/lib:trio",

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/usage.h"
+#include "ring/cluster/usage.h"
 #include "ring/token.h"
 #include "tests/lib/trio_map.h"
 

@@ -1,0 +1,279 @@
+/* The command `balance`. */
+#include "admin/change/balance/commands.h"
+#include "admin/change/balance/wish.h"
+#include "admin/cli/agree.h"
+#include "admin/cli/decision.h"
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
+#include "admin/client/call.h"
+#include "admin/client/view.h"
+#include "admin/change/rebalance/pace.h"
+#include "admin/inspect/status/balancer.h"
+#include "ring/balancer/moves.h"
+#include "ring/balancer/settings.h"
+#include "ring/cluster/balancing_codec.h"
+
+enum { DECISIONS_SHOWN = 10 };
+
+struct options {
+    struct admin_target_options where;
+    struct admin_balance_wish wish;
+    uint64_t limit;
+    bool yes, dry_run, json;
+};
+
+/* ---- Showing ---- */
+
+static void settings_print(const struct cluster_map *map, const struct cluster_balancing *balancing,
+                           FILE *out)
+{
+    char after[ADMIN_NUMBER_SIZE], rate[ADMIN_RATE_TEXT_SIZE], text[ADMIN_WINDOW_TEXT_SIZE];
+    const struct cluster_auto_balance settings = balancer_settings(balancing);
+    const char *window = admin_window_text(&settings, text);
+    fprintf(out, "mode       %s\n", cluster_auto_mode_name(settings.mode));
+    fprintf(out, "by         %s\n", cluster_measure_name(balancer_measure(balancing)));
+    fprintf(out, "tolerance  %u %% above the share\n", settings.tolerance_percent);
+    fprintf(out, "after      %s\n", admin_duration(settings.after_ms, after));
+    fprintf(out, "throttle   %s\n", admin_rate_text(settings.bytes_max, rate));
+    fprintf(out, "window     %s%s\n", window == NULL ? "always" : window,
+            window == NULL ? "" : " UTC");
+    if (map->moves.bytes_max != MOVE_PACE_AUTO)
+        admin_print(out,
+                    "The throttle of `rebalance` wins over this one: %s.\n"
+                    "`torc-admin rebalance --watch --throttle auto` removes that throttle.\n",
+                    admin_rate_text(map->moves.bytes_max, rate));
+}
+
+/* Returns the position of the first decision that is listed. */
+static uint32_t first_listed(const struct cluster_balancing *balancing, uint64_t limit)
+{
+    return balancing->decision_count > limit ? balancing->decision_count - (uint32_t)limit : 0;
+}
+
+static void show(const struct admin_view *view, uint64_t limit)
+{
+    char text[ADMIN_DECISION_TEXT_SIZE];
+    const struct cluster_balancing *balancing = &view->map.balancing;
+    settings_print(&view->map, balancing, stdout);
+    putchar('\n');
+    if (balancing->automatic.mode == CLUSTER_AUTO_OFF)
+        admin_print(stdout, "automatic balancing is off; with `torc-admin balance recommend` it "
+                            "says what it would move\n");
+    else
+        admin_balancer_print(&view->status, stdout);
+    uint32_t first = first_listed(balancing, limit);
+    if (balancing->decision_count > 0)
+        putchar('\n');
+    if (first > 0)
+        printf("the map keeps %u earlier %s; --limit lists more\n", first,
+               first == 1 ? "decision" : "decisions");
+    for (uint32_t i = first; i < balancing->decision_count; i++)
+        puts(admin_decision_text(&balancing->decisions[i], text));
+}
+
+static void show_json(const struct admin_view *view, uint64_t limit)
+{
+    const struct cluster_balancing *balancing = &view->map.balancing;
+    json_t *json = admin_balancer_json(&view->status), *decisions = json_array();
+    for (uint32_t i = first_listed(balancing, limit); i < balancing->decision_count; i++)
+        json_array_append_new(decisions, admin_decision_json(&balancing->decisions[i]));
+    json_object_set_new(json, "decisions", decisions);
+    admin_json_print(json);
+}
+
+/* Says what becomes of the orders that the balancer has given already. */
+static void leftovers_print(const struct admin_view *view, FILE *out)
+{
+    char text[ADMIN_NUMBER_SIZE];
+    const struct cluster_map *map = &view->map;
+    const struct cluster_balancing *balancing = &map->balancing;
+    bool is_last =
+        balancing->decision_count > 0 &&
+        balancing->decisions[balancing->decision_count - 1].cause == CLUSTER_CAUSE_AUTOMATIC;
+    uint32_t vnodes = 0, replicas = 0;
+    for (uint32_t v = 0; v < UINT32_C(1) << map->vnode_bits; v++)
+        vnodes += map->targets[v] != map->owners[v];
+    for (uint32_t g = 0; g < map->group_count; g++)
+        replicas += cluster_repair_is_under_way(map, &map->groups[g]);
+    if (balancer_moves_are_automatic(map))
+        admin_print(out,
+                    "The moves of %s %s are ordered already. They continue, within the throttle "
+                    "and the window.\n`torc-admin rebalance --cancel` leaves the vnodes where they "
+                    "are.\n",
+                    admin_count(vnodes, text), vnodes == 1 ? "vnode" : "vnodes");
+    else if (is_last && replicas > 0)
+        admin_print(out,
+                    "Replicas that are on their way still arrive; `torc-admin replica list` shows "
+                    "them.\n");
+    else
+        fputs("No automatic move is under way.\n", out);
+}
+
+/* ---- Changing ---- */
+
+static int place_send(const struct admin_view *view, Torc__Wire__Place *place, const char *remark)
+{
+    char text[ADMIN_PLACE_TEXT_SIZE];
+    place->id = 1;
+    return admin_place(view->status.map, place, ADMIN_PLACE_TIMEOUT_MS, text) == TORC_OK
+               ? 0
+               : admin_fail("%s%s", text, remark);
+}
+
+/* A choice replaces the weights too, so this sends those of the map again. */
+static int measure_send(const struct admin_view *view, enum cluster_measure measure)
+{
+    const Torc__Wire__Balancing *now = view->status.map->balancing;
+    Torc__Wire__BalanceChoice choice = TORC__WIRE__BALANCE_CHOICE__INIT;
+    Torc__Wire__SetTargets targets = TORC__WIRE__SET_TARGETS__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    if (now != NULL && now->choice != NULL)
+        choice = *now->choice;
+    choice.by = measure;
+    targets.choice = &choice;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_TARGETS;
+    place.set_targets = &targets;
+    return place_send(view, &place, "");
+}
+
+static int refresh(struct admin_view *view, const char *remark)
+{
+    admin_view_refresh(view);
+    return view->status.map != NULL
+               ? 0
+               : admin_fail("%sthe nodes do not answer any more; `torc-admin status` may say more",
+                            remark);
+}
+
+/* The measure comes first, so that the balancer never runs with the old one. */
+static int wish_send(struct admin_view *view, const struct admin_balance_wish *wish)
+{
+    /* The question may have been open for long, and the settings that stay must be the newest. */
+    int code = refresh(view, "nothing was changed: ");
+    if (code == 0 && wish->by != NULL)
+        code = measure_send(view, wish->measure);
+    if (code != 0)
+        return code;
+    struct cluster_balancing wanted = view->map.balancing;
+    admin_balance_wish_apply(wish, &wanted);
+    Torc__Wire__AutoBalance message = cluster_auto_balance_message(&wanted.automatic);
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_AUTO_BALANCE;
+    place.set_auto_balance = &message;
+    code = place_send(view, &place, wish->by != NULL ? "; --by has taken effect" : "");
+    return code != 0 ? code : refresh(view, "the settings are changed, but ");
+}
+
+static int change(struct admin_view *view, const struct options *options, FILE *out)
+{
+    const struct admin_balance_wish *wish = &options->wish;
+    enum cluster_auto_mode before = view->map.balancing.automatic.mode;
+    struct cluster_balancing wanted = view->map.balancing;
+    admin_balance_wish_apply(wish, &wanted);
+    bool differs = wish->by != NULL ||
+                   !cluster_auto_balance_equal(&wanted.automatic, &view->map.balancing.automatic);
+    bool can_change = view->map.feature_level >= CLUSTER_LEVEL_BALANCE;
+    if (differs && !can_change)
+        return admin_fail("the cluster has feature level %u, and balances itself from level %d on. "
+                          "`torc-admin upgrade` raises it. Nothing was changed",
+                          view->map.feature_level, CLUSTER_LEVEL_BALANCE);
+    settings_print(&view->map, &wanted, out);
+    if (wish->by != NULL)
+        admin_print(out, "From now on `torc-admin rebalance` goes by %s too.\n", wish->by);
+    if (options->dry_run)
+        return 0;
+    bool is_on = wanted.automatic.mode == CLUSTER_AUTO_ON;
+    if (differs && is_on &&
+        !admin_agree(options->yes, "Let the cluster move data by itself, with these settings?"))
+        return 1;
+    /* Even without a difference: the nodes that have answered may have an old map. */
+    int code = can_change ? wish_send(view, wish) : 0;
+    if (code != 0)
+        return code;
+    if (wanted.automatic.mode == CLUSTER_AUTO_OFF)
+        fputs("Automatic balancing is off.\n", out);
+    else
+        admin_print(out, "Automatic balancing %s; `torc-admin balance` shows its state.\n",
+                    is_on ? "is on" : "only recommends");
+    if (!is_on && wish->sets_mode && before != CLUSTER_AUTO_OFF)
+        leftovers_print(view, out);
+    return 0;
+}
+
+/* ---- The command ---- */
+
+static int run(const struct options *options)
+{
+    static struct admin_view view;
+    int code = admin_view_open(&view, &options->where);
+    if (code == 0 && admin_balance_wish_changes(&options->wish))
+        code = change(&view, options, options->json ? stderr : stdout);
+    else if (code == 0 && !options->json)
+        show(&view, options->limit);
+    if (code == 0 && options->json)
+        show_json(&view, options->limit);
+    admin_view_close(&view);
+    return code;
+}
+
+static const struct admin_usage usage = {
+    "torc-admin balance [show|on|recommend|off] [OPTIONS]",
+    "Shows what automatic balancing does or why it waits, and the last decisions to move "
+    "something.\n"
+    "With `on`, the cluster moves vnodes, replicas and leaders by itself when an imbalance has "
+    "lasted.\n"
+    "With `recommend`, it only says what it would move. With `off`, it orders nothing more, and "
+    "moves\n"
+    "that it has ordered continue. Settings that are not given stay as they are.\n"
+    "\n"
+    "Exit status:\n"
+    "  0  the state is shown, or the cluster has the new settings\n"
+    "  1  something did not work, or the answer was not yes\n"
+    "  2  the command line is wrong, and nothing was done\n"
+    "\n"
+    "Fields of --json, which describes the cluster after the command:\n" ADMIN_BALANCER_FIELDS_HELP
+    "  decisions[]        the last ones, oldest first, also those of "
+    "operators:\n" ADMIN_DECISION_FIELDS_HELP,
+    "  torc-admin balance\n"
+    "  torc-admin balance recommend --by load\n"
+    "  torc-admin balance on --throttle 20MiB --window 22:00-06:00\n"
+    "  torc-admin balance off\n",
+    0, 1};
+
+int admin_balance_main(int argc, char **argv)
+{
+    struct options given = {.limit = DECISIONS_SHOWN};
+    struct admin_balance_wish *wish = &given.wish;
+    const struct admin_option options[] = {
+        {"--by", ADMIN_OPTION_TEXT, "MEASURE",
+         "size, load or vnodes. `rebalance` has the same setting (size, if none was chosen)",
+         &wish->by, 0, 0},
+        {"--tolerance", ADMIN_OPTION_NUMBER, "PERCENT",
+         "a shard or node that is at most so far above its share is balanced (15)",
+         &wish->tolerance_percent, 1, CLUSTER_TOLERANCE_PERCENT_MAX},
+        {"--after", ADMIN_OPTION_TEXT, "TIME", "an imbalance must have lasted so long (30m)",
+         &wish->after, 0, 0},
+        {"--throttle", ADMIN_OPTION_TEXT, "RATE",
+         "as that of `rebalance`, but only for automatic moves: auto, gentle, off, or bytes per "
+         "second and shard, such as 20MiB (auto)",
+         &wish->throttle, 0, 0},
+        {"--window", ADMIN_OPTION_TEXT, "FROM-TO",
+         "moves begin only in this time of the day, in UTC, such as 22:00-06:00 (always)",
+         &wish->window, 0, 0},
+        {"--limit", ADMIN_OPTION_NUMBER, "N", "list so many decisions (10)", &given.limit, 1,
+         CLUSTER_DECISIONS_MAX},
+        {"--dry-run", ADMIN_OPTION_FLAG, NULL, "show the new settings, and change nothing",
+         &given.dry_run, 0, 0},
+        ADMIN_TARGET_OPTIONS(given.where),
+        ADMIN_YES_OPTION(given.yes),
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &given.json, 0, 0},
+    };
+    size_t count;
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &count);
+    if (code >= 0)
+        return code;
+    wish->action = count > 0 ? argv[1] : NULL;
+    code = admin_balance_wish_read(wish);
+    return code == 0 ? run(&given) : code;
+}

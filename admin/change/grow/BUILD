@@ -1,0 +1,24 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+
+# The commands `grow` and `shrink`.
+cc_library(
+    name = "grow",
+    srcs = glob(["*.c"]),
+    hdrs = glob(["*.h"]),
+    visibility = [
+        "//admin/main:__pkg__",
+        "//tests:__subpackages__",
+    ],
+    deps = [
+        "//admin/change/nodes",
+        "//admin/change/rebalance",
+        "//admin/change/shards",
+        "//admin/cli",
+        "//admin/client",
+        "//lib/base",
+        "//lib/base:jansson",
+        "//ring",
+        "//ring/cluster",
+        "//ring/plan/nodes",
+    ],
+)

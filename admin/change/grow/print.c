@@ -1,0 +1,215 @@
+/*
+ * Shows the plan of `grow` or `shrink`, for people and for programs.
+ */
+#include <string.h>
+
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
+#include "admin/change/grow/run.h"
+#include "admin/change/rebalance/ring_plan.h"
+#include "admin/change/shards/shard.h"
+#include "ring/cluster/decision.h"
+
+static bool joins(const struct admin_resize *run, const struct cluster_map_node *node)
+{
+    return cluster_map_find_node(&run->order.view.map, node->id) == NULL;
+}
+
+static bool leaves(const struct admin_resize *run, const struct cluster_map_node *node)
+{
+    for (size_t i = 0; i < run->request.leaver_count; i++) {
+        if (run->leavers[i] == node->id)
+            return true;
+    }
+    return false;
+}
+
+/* Returns the time beside the copies. It is mostly waiting: for a node's restart, an election, a change of members,
+ * or a shard's last deletes. */
+static uint64_t steps_ms(const struct admin_resize *run)
+{
+    enum { JOIN_MS = 900, ADD_MS = 1100, MEMBERS_MS = 1000, REMOVE_MS = 2000, LEADERS_MS = 500 };
+    const struct admin_resize_plan *plan = &run->plan;
+    uint64_t ms = LEADERS_MS;
+    for (uint32_t at = 0; at < plan->later.map.node_count; at++)
+        ms += joins(run, &plan->later.map.nodes[at]) ? JOIN_MS : 0;
+    ms += plan->added_count > 0 ? ADD_MS : 0;
+    ms += plan->early.count > 0 ? MEMBERS_MS : 0;
+    ms += plan->late.count > 0 ? MEMBERS_MS : 0;
+    return ms + (plan->removed_count > 0 ? REMOVE_MS : 0);
+}
+
+/* The forecast of the vnodes, with the replicas and the other steps added. */
+static struct admin_plan_forecast total_of(const struct admin_resize *run)
+{
+    struct admin_plan_forecast total = run->forecast;
+    total.bytes += run->plan.early.bytes + run->plan.late.bytes;
+    total.ms += run->plan.early.ms + run->plan.late.ms + steps_ms(run);
+    return total;
+}
+
+/* ---- For people ---- */
+
+static const char *about(uint64_t ms, char buffer[ADMIN_NUMBER_SIZE])
+{
+    return admin_duration(ms < 100 ? 100 : ms, buffer);
+}
+
+static void print_nodes(const struct admin_resize *run, FILE *out)
+{
+    const struct admin_resize_plan *plan = &run->plan;
+    const struct cluster_map *map = &plan->later.map;
+    char now[ADMIN_NUMBER_SIZE], then[ADMIN_NUMBER_SIZE];
+    int width = (int)strlen("address");
+    for (uint32_t at = 0; at < map->node_count; at++) {
+        int size = (int)strlen(map->nodes[at].address);
+        width = size > width ? size : width;
+    }
+    fprintf(out, "node  %-*s  replicas  then    data now        then\n", width, "address");
+    for (uint32_t at = 0; at < map->node_count; at++) {
+        const struct cluster_map_node *node = &map->nodes[at];
+        fprintf(out, "%4u  %-*s  %8u  %4u  %10s  %10s", node->id, width, node->address,
+                plan->now[at].replicas, plan->then[at].replicas,
+                admin_bytes(plan->now[at].bytes, now), admin_bytes(plan->then[at].bytes, then));
+        if (joins(run, node))
+            fprintf(out, "  joins%s%s", node->zone[0] == '\0' ? "" : " in zone ", node->zone);
+        fputs(leaves(run, node) ? "  leaves\n" : "\n", out);
+    }
+}
+
+static void print_shards(const struct admin_resize_plan *plan, FILE *out)
+{
+    if (plan->shards_then == plan->shards_now)
+        fprintf(out, "The cluster keeps its %u %s.\n", plan->shards_now,
+                plan->shards_now == 1 ? "shard" : "shards");
+    else
+        fprintf(out, "The cluster goes from %u to %u shards; --shards chooses another number.\n",
+                plan->shards_now, plan->shards_then);
+}
+
+static void print_measure(const struct admin_resize *run, FILE *out)
+{
+    const struct cluster_map *map = &run->order.view.map;
+    const char *by = cluster_measure_name(run->plan.by);
+    if (admin_resize_chooses_measure(&run->request))
+        fprintf(out, "It is balanced by %s from now on%s; --by chooses another measure.\n", by,
+                run->plan.by == CLUSTER_BY_LOAD ? ", in which its shards differ most" : "");
+    else if (run->plan.vnodes.changes_choice && run->request.has_by)
+        fprintf(out, "It is balanced by %s from now on.\n", by);
+    else
+        fprintf(out, "It is balanced by %s%s.\n", by,
+                map->balancing.is_chosen ? ", as before" : "");
+}
+
+static void print_copies(const struct admin_resize_copies *copies, const char *when, FILE *out)
+{
+    char bytes[ADMIN_NUMBER_SIZE], time[ADMIN_NUMBER_SIZE];
+    if (copies->count > 0)
+        fprintf(out, "%u %s%s: about %s, in about %s.\n", copies->count,
+                copies->count == 1 ? "replica moves" : "replicas move", when,
+                admin_bytes(copies->bytes, bytes), about(copies->ms, time));
+}
+
+static void print_total(const struct admin_resize *run, FILE *out)
+{
+    char bytes[ADMIN_NUMBER_SIZE], time[ADMIN_NUMBER_SIZE];
+    const struct admin_plan_forecast total = total_of(run);
+    fputs("The leaders even out at the end. ", out);
+    if (total.size_known)
+        fprintf(out, "In all, about %s move%s%s.", admin_bytes(total.bytes, bytes),
+                total.time_known ? " in about " : "",
+                total.time_known ? about(total.ms, time) : "");
+    fputs("\nClients continue reading and writing, and no request fails.\n", out);
+}
+
+void admin_resize_print(const struct admin_resize *run, FILE *out)
+{
+    const struct admin_resize_plan *plan = &run->plan;
+    const Torc__Wire__Map *map = run->order.view.status.map;
+    bool has_vnodes = plan->vnodes.moves > 0;
+    char count[ADMIN_NUMBER_SIZE];
+    print_nodes(run, out);
+    fputc('\n', out);
+    print_shards(plan, out);
+    if (plan->shards_then > plan->shards_now)
+        admin_shard_explain_number(map->next_group, out);
+    print_measure(run, out);
+    fputc('\n', out);
+    if (has_vnodes)
+        admin_plan_print(&plan->vnodes, &run->forecast, out);
+    else if (admin_ring_moves_left(map->ring) > 0)
+        fprintf(out, "%s vnodes are on their way already.\n",
+                admin_count(admin_ring_moves_left(map->ring), count));
+    print_copies(&plan->early, has_vnodes ? " before the vnodes" : "", out);
+    print_copies(&plan->late, has_vnodes ? " after the vnodes" : "", out);
+    if (plan->replicas.lacks_room)
+        fputs("WARNING: a disk has too little room, so the nodes end less even than they could.\n",
+              out);
+    print_total(run, out);
+    if (has_vnodes && run->throttle == NULL)
+        admin_throttle_remark(map, out);
+}
+
+/* ---- For programs ---- */
+
+static json_t *nodes_json(const struct admin_resize *run)
+{
+    const struct admin_resize_plan *plan = &run->plan;
+    json_t *nodes = json_array();
+    for (uint32_t at = 0; at < plan->later.map.node_count; at++) {
+        const struct cluster_map_node *node = &plan->later.map.nodes[at];
+        json_array_append_new(nodes,
+                              json_pack("{s:I, s:s, s:b, s:b, s:I, s:I, s:I, s:I}", "node",
+                                        (json_int_t)node->id, "address", node->address, "joins",
+                                        joins(run, node), "leaves", leaves(run, node), "replicas",
+                                        (json_int_t)plan->now[at].replicas, "replicas_then",
+                                        (json_int_t)plan->then[at].replicas, "bytes",
+                                        (json_int_t)plan->now[at].bytes, "bytes_then",
+                                        (json_int_t)plan->then[at].bytes));
+    }
+    return nodes;
+}
+
+static json_t *added_json(const struct admin_resize_plan *plan)
+{
+    const struct cluster_map *map = &plan->later.map;
+    json_t *added = json_array();
+    for (uint32_t g = map->group_count - plan->added_count; g < map->group_count; g++) {
+        json_t *nodes = json_array();
+        for (uint32_t i = 0; i < map->groups[g].replica_count; i++)
+            json_array_append_new(nodes, json_integer(map->groups[g].replicas[i].node));
+        json_array_append_new(
+            added, json_pack("{s:I, s:o}", "shard", (json_int_t)map->groups[g].id, "nodes", nodes));
+    }
+    return added;
+}
+
+static void append_copies(json_t *list, const struct admin_resize_copies *copies, bool is_early)
+{
+    for (const struct cluster_replica_move *move = copies->moves;
+         move < copies->moves + copies->count; move++)
+        json_array_append_new(list,
+                              json_pack("{s:I, s:I, s:I, s:b}", "group", (json_int_t)move->group,
+                                        "from", (json_int_t)move->from, "to", (json_int_t)move->to,
+                                        "before_vnodes", is_early));
+}
+
+json_t *admin_resize_json(const struct admin_resize *run)
+{
+    const struct admin_resize_plan *plan = &run->plan;
+    const struct admin_plan_forecast total = total_of(run);
+    json_t *removed = json_array(), *replicas = json_array();
+    for (uint32_t i = 0; i < plan->removed_count; i++)
+        json_array_append_new(removed, json_integer(plan->removed[i]));
+    append_copies(replicas, &plan->early, true /* is_early */);
+    append_copies(replicas, &plan->late, false /* is_early */);
+    json_t *vnodes = admin_resize_orders_vnodes(plan)
+                         ? admin_plan_json(&plan->vnodes, &run->forecast)
+                         : json_null();
+    return json_pack("{s:s, s:o, s:I, s:I, s:o, s:o, s:o, s:o, s:o, s:o}", "by",
+                     cluster_measure_name(plan->by), "nodes", nodes_json(run), "shards",
+                     (json_int_t)plan->shards_now, "shards_then", (json_int_t)plan->shards_then,
+                     "added", added_json(plan), "removed", removed, "vnodes", vnodes, "replicas",
+                     replicas, "bytes", admin_json_number(total.size_known, total.bytes), "ms",
+                     admin_json_number(total.time_known, total.ms));
+}

@@ -1,0 +1,181 @@
+/*
+ * Tells a cluster that a node runs at another address, with or without a majority of group 0
+ * (ring/cluster/addresses.h).
+ */
+#include <string.h>
+
+#include "admin/cli/report.h"
+#include "admin/change/nodes/order.h"
+#include "ring/cluster/addresses.h"
+
+enum { ASK_MS = 1000, ASK_TRIES = 3, STORE_MS = 15000, PAUSE_MS = 100 };
+
+/* Returns TORC_OK when the node has stored the addresses. Earlier versions refuse the message. */
+static enum torc_status tell(struct admin_caller *caller, const char *address, uint32_t node,
+                             Torc__Wire__AnnounceAddresses *message)
+{
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    place.id = 1;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_ANNOUNCE_ADDRESSES;
+    place.announce_addresses = message;
+    const struct admin_question question = {.address = address,
+                                            .node = node,
+                                            .type = WIRE_TYPE_PLACE,
+                                            .body = &place.base,
+                                            .answer_type = WIRE_TYPE_RESULT,
+                                            .timeout_ms = ASK_TRIES * ASK_MS};
+    for (uint64_t end_ms = admin_now_ms() + STORE_MS;; admin_sleep_ms(PAUSE_MS)) {
+        struct wire_envelope answer;
+        enum torc_status status = admin_caller_ask(caller, &question, &answer);
+        if (status != TORC_OK)
+            return status;
+        Torc__Wire__Result *result =
+            torc__wire__result__unpack(NULL, answer.body.size, answer.body.data);
+        status = result == NULL ? TORC_MALFORMED : (enum torc_status)result->status;
+        torc__wire__result__free_unpacked(result, NULL);
+        if (status != TORC_BUSY || admin_now_ms() >= end_ms)
+            return status;
+    }
+}
+
+/* Adds the announcements that the node at the address knows. */
+static void collect(struct admin_caller *caller, const char *address,
+                    struct cluster_addresses *known)
+{
+    Torc__Wire__MapReply *reply;
+    if (admin_caller_ask_map(caller, address, ADMIN_WITHOUT_MAP, ASK_TRIES * ASK_MS, &reply) !=
+        TORC_OK)
+        return;
+    cluster_addresses_merge(known, reply->addresses, reply->n_addresses, NULL /* any node */);
+    torc__wire__map_reply__free_unpacked(reply, NULL);
+}
+
+static bool takes_part(const struct admin_status_node *node)
+{
+    return node->reply != NULL && node->reply->initialised && node->reply->trouble[0] == '\0';
+}
+
+/* Tells each node that answers all that any of them knows, since they may not reach each other. A node
+ * that misses this hears it from its peers, unless its state is damaged. A damaged node needs the
+ * addresses to have itself rebuilt. */
+static void spread(struct admin_caller *caller, const struct admin_status *status,
+                   const struct cluster_map_node *moved)
+{
+    static struct cluster_addresses_message memory;
+    struct cluster_addresses known = {.allocator = base_allocator_system()};
+    collect(caller, moved->address, &known);
+    for (size_t i = 0; i < status->count; i++) {
+        if (takes_part(&status->nodes[i]))
+            collect(caller, status->nodes[i].address, &known);
+    }
+    cluster_addresses_write(&known, &memory);
+    Torc__Wire__AnnounceAddresses message = TORC__WIRE__ANNOUNCE_ADDRESSES__INIT;
+    message.known = memory.pointers;
+    message.n_known = memory.count;
+    (void)tell(caller, moved->address, moved->id, &message);
+    for (size_t i = 0; i < status->count; i++) {
+        const struct admin_status_node *node = &status->nodes[i];
+        if (node->reply != NULL && node->reply->initialised && node->reply->node != moved->id)
+            (void)tell(caller, node->address, node->reply->node, &message);
+    }
+    cluster_addresses_fini(&known);
+}
+
+static bool answers_at_its_address(const struct admin_status *status, const Torc__Wire__Node *node)
+{
+    for (size_t i = 0; i < status->count; i++) {
+        const struct admin_status_node *asked = &status->nodes[i];
+        if (takes_part(asked) && asked->reply->node == node->id &&
+            strcmp(asked->address, node->address) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* Whether the map can take the address now. That needs a majority of group 0 at known addresses. A node
+ * that has lost its address to another one still holds it in the map, until its new one is known. */
+static bool map_can_change(const struct admin_view *view)
+{
+    static struct admin_status status;
+    const struct cluster_map_group *group = &view->map.groups[0];
+    uint32_t voters = 0, found = 0, displaced = 0;
+    for (uint32_t i = 0; i < group->replica_count; i++)
+        voters += group->replicas[i].voter;
+    admin_status_discover(&view->target, &status);
+    for (size_t i = 0; status.map != NULL && i < status.map->n_nodes; i++) {
+        const Torc__Wire__Node *node = status.map->nodes[i];
+        const struct cluster_map_replica *replica = cluster_map_replica_on(group, node->id);
+        found += replica != NULL && replica->voter && answers_at_its_address(&status, node);
+        displaced += admin_address_is_lost(node->address);
+    }
+    admin_status_free(&status);
+    return found > voters / 2 && displaced == 0;
+}
+
+static bool is_in_map(struct admin_caller *caller, const struct cluster_map_node *node)
+{
+    struct cluster_addresses known = {.allocator = base_allocator_system()};
+    collect(caller, node->address, &known);
+    const struct cluster_address *own = cluster_addresses_find(&known, node->id);
+    bool in_map = own != NULL && own->in_map;
+    cluster_addresses_fini(&known);
+    return in_map;
+}
+
+static int follow(struct admin_order *order, struct admin_caller *caller,
+                  const struct cluster_map_node *node)
+{
+    spread(caller, &order->view.status, node);
+    if (order->detach)
+        return admin_order_report(order, "");
+    if (!is_in_map(caller, node) && !map_can_change(&order->view))
+        return admin_order_report(
+            order,
+            "The nodes that answer have stored the address, and use it. The map gets it when "
+            "most nodes of group 0 reach each other, and no other node has this address "
+            "there. Run this command for each other node that has moved, with the new "
+            "addresses of all nodes in --nodes.");
+    for (uint64_t end_ms = admin_now_ms() + order->patience_s * 1000; !is_in_map(caller, node);
+         admin_sleep_ms(PAUSE_MS)) {
+        if (admin_now_ms() >= end_ms) {
+            admin_fail("blocked: the nodes use the address, but group 0 has not put it into the "
+                       "map; `torc-admin status` shows which nodes do not reach each other. The "
+                       "order stays, and the cluster continues as soon as it can");
+            return ADMIN_EXIT_BLOCKED;
+        }
+    }
+    return admin_order_report(order, "The map has the new address.");
+}
+
+/* For a node that cannot announce: it has no map yet, takes part in nothing, or runs an earlier
+ * version. This needs a majority of group 0. */
+static int change_map(struct admin_order *order, struct cluster_map_node *node)
+{
+    Torc__Wire__SetNodeAddress set = TORC__WIRE__SET_NODE_ADDRESS__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    set.node = node->id;
+    set.address = node->address;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_NODE_ADDRESS;
+    place.set_node_address = &set;
+    int code = admin_order_place(order, &place);
+    return code != 0 ? code
+                     : admin_order_finish(order, &(struct admin_goal){.joiner = node->id},
+                                          "The map has the new address.");
+}
+
+int admin_address_change(struct admin_order *order, struct cluster_map_node *node)
+{
+    struct admin_caller *caller = admin_caller_new(&order->view.map.cluster);
+    Torc__Wire__AnnounceAddresses message = TORC__WIRE__ANNOUNCE_ADDRESSES__INIT;
+    message.own = node->address;
+    message.map_version = order->view.map.version;
+    order->began_ms = admin_now_ms();
+    enum torc_status status = tell(caller, node->address, node->id, &message);
+    int code = status == TORC_OK     ? follow(order, caller, node)
+               : status == TORC_BUSY ? admin_fail("node %u cannot store its address: check its "
+                                                  "disk, then run this command again",
+                                                  node->id)
+                                     : change_map(order, node);
+    admin_caller_free(caller);
+    return code;
+}

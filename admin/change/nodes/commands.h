@@ -1,0 +1,28 @@
+/*
+ * admin/change/nodes/commands -- the commands `node ...`, `replica ...` and `leader ...`.
+ */
+#ifndef TORC_ADMIN_CHANGE_NODES_COMMANDS_H
+#define TORC_ADMIN_CHANGE_NODES_COMMANDS_H
+
+/* list.c */
+int admin_node_list_main(int argc, char **argv);
+int admin_replica_list_main(int argc, char **argv);
+/* join.c */
+int admin_node_add_main(int argc, char **argv);
+int admin_node_replace_main(int argc, char **argv);
+int admin_node_address_main(int argc, char **argv);
+/* leave.c */
+int admin_node_drain_main(int argc, char **argv);
+int admin_node_remove_main(int argc, char **argv);
+/* zone.c */
+int admin_node_zone_main(int argc, char **argv);
+/* balance.c */
+int admin_replica_balance_main(int argc, char **argv);
+/* replica.c */
+int admin_replica_replace_main(int argc, char **argv);
+/* leader.c */
+int admin_leader_transfer_main(int argc, char **argv);
+int admin_leader_balance_main(int argc, char **argv);
+int admin_leader_prefer_main(int argc, char **argv);
+
+#endif /* TORC_ADMIN_CHANGE_NODES_COMMANDS_H */

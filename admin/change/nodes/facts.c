@@ -1,0 +1,129 @@
+#include "admin/change/nodes/facts.h"
+
+#include <string.h>
+
+#include "admin/cli/report.h"
+#include "ring/cluster/decision.h"
+
+enum {
+    USAGE_WAIT_MS = 15000,
+    LOAD_TOLERANCE_PERCENT = 10, /* Two measurements of a steady load differ by some percent. */
+};
+
+int admin_facts_read_by(const char *text, const struct cluster_map *map,
+                        enum cluster_measure *ret_by)
+{
+    for (enum cluster_measure by = CLUSTER_BY_VNODES; by <= CLUSTER_BY_LOAD; by++) {
+        if (text == NULL ? by == map->balancing.by : strcmp(text, cluster_measure_name(by)) == 0) {
+            *ret_by = by;
+            return 0;
+        }
+    }
+    return admin_refuse("--by takes size, load or vnodes, not '%s'", text == NULL ? "" : text);
+}
+
+struct cluster_plan_options admin_facts_options(enum cluster_measure by)
+{
+    bool by_load = by == CLUSTER_BY_LOAD;
+    return (struct cluster_plan_options){
+        .by = by,
+        .tolerance_percent = by_load ? LOAD_TOLERANCE_PERCENT : CLUSTER_TOLERANCE_PERCENT_DEFAULT,
+        .slight = by_load ? RING_USAGE_IDLE_LOAD : CLUSTER_SLIGHT_BYTES};
+}
+
+/* ---- Gathering ---- */
+
+static bool all_are_led(const struct admin_view *view)
+{
+    for (uint32_t g = 1; g < view->map.group_count; g++) {
+        if (admin_view_leader(view, &view->map.groups[g]) == NULL)
+            return false;
+    }
+    return true;
+}
+
+int admin_facts_gather(const struct admin_view *view, enum cluster_measure by,
+                       struct admin_facts *ret_facts)
+{
+    static const char advice[] = "Try again later, or balance by numbers with --by vnodes";
+    struct admin_ring_usage usage;
+    if (by == CLUSTER_BY_VNODES) {
+        admin_facts_of(view, NULL /* usage */, ret_facts);
+        return 0;
+    }
+    if (view->status.map == NULL)
+        return admin_fail("the nodes do not answer any more; `torc-admin status` may say more");
+    /* A shard without a leader tells no usage, and must not keep the others from being balanced. */
+    bool waits = all_are_led(view), by_load = by == CLUSTER_BY_LOAD;
+    if (waits)
+        (void)admin_usage_wait(&view->status, by_load, USAGE_WAIT_MS, &usage);
+    else
+        admin_usage_ask(&view->status, &usage);
+    admin_facts_of(view, &usage, ret_facts);
+    int code = 0;
+    if (by_load && !usage.knows_load && (waits || usage.has_old_leader))
+        code = admin_fail("the load is not known: %s. %s", usage.why_no_load, advice);
+    else if (ret_facts->unsized != 0)
+        code = admin_fail("no node knows the size of shard %u yet. %s", ret_facts->unsized, advice);
+    admin_usage_free(&usage);
+    return code;
+}
+
+/* ---- Showing ---- */
+
+static const char *amount_text(enum cluster_measure by, uint64_t amount,
+                               char buffer[ADMIN_NUMBER_SIZE])
+{
+    return by == CLUSTER_BY_SIZE ? admin_bytes(amount, buffer)
+                                 : admin_count((amount + 30) / 60, buffer);
+}
+
+void admin_facts_print(FILE *out, const struct cluster_map *map,
+                       const struct cluster_plan_figures *figures, enum cluster_measure asked,
+                       const char *things)
+{
+    enum cluster_measure by = figures->by;
+    char before[ADMIN_NUMBER_SIZE], after[ADMIN_NUMBER_SIZE], share[ADMIN_NUMBER_SIZE];
+    if (by != asked)
+        fprintf(out, "The shards are nearly %s, so the plan goes by the numbers of %s.\n",
+                asked == CLUSTER_BY_SIZE ? "empty" : "idle", things);
+    if (by == CLUSTER_BY_VNODES)
+        fprintf(out, "node  %8s  afterwards\n", things);
+    else
+        fprintf(out, "node  %10s  afterwards       share\n",
+                by == CLUSTER_BY_SIZE ? "data" : "load");
+    for (uint32_t at = 0; at < map->node_count; at++) {
+        const struct cluster_node_figures *node = &figures->nodes[at];
+        if (by == CLUSTER_BY_VNODES)
+            fprintf(out, "%4u  %8u  %10u\n", map->nodes[at].id, (unsigned)node->before,
+                    (unsigned)node->after);
+        else
+            fprintf(out, "%4u  %10s  %10s  %10s\n", map->nodes[at].id,
+                    amount_text(by, node->before, before), amount_text(by, node->after, after),
+                    amount_text(by, node->share, share));
+    }
+    if (by == CLUSTER_BY_LOAD)
+        fputs("Load is in reads per second; writes and large values count as several.\n", out);
+}
+
+void admin_facts_advise(FILE *out, const struct cluster_map *map)
+{
+    if (map->balancing.by != CLUSTER_BY_VNODES)
+        admin_print(out,
+                    "This command counts replicas. Afterwards, `torc-admin replica balance` evens "
+                    "the nodes out by %s.\n",
+                    cluster_measure_name(map->balancing.by));
+}
+
+json_t *admin_facts_json(const struct cluster_map *map, const struct cluster_plan_figures *figures)
+{
+    json_t *nodes = json_array();
+    for (uint32_t at = 0; at < map->node_count; at++) {
+        const struct cluster_node_figures *node = &figures->nodes[at];
+        json_array_append_new(
+            nodes, json_pack("{s:I, s:I, s:I, s:I}", "node", (json_int_t)map->nodes[at].id,
+                             "before", (json_int_t)node->before, "after", (json_int_t)node->after,
+                             "share", (json_int_t)node->share));
+    }
+    return json_pack("{s:s, s:o}", "by", cluster_measure_name(figures->by), "nodes", nodes);
+}

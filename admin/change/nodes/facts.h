@@ -1,0 +1,43 @@
+/*
+ * admin/change/nodes/facts -- gathers the input of the plans for replicas and leaders (ring/plan/nodes/facts.h) from a cluster,
+ * and shows their figures.
+ */
+#ifndef TORC_ADMIN_CHANGE_NODES_FACTS_H
+#define TORC_ADMIN_CHANGE_NODES_FACTS_H
+
+#include <jansson.h>
+
+#include "admin/client/facts.h"
+
+#define ADMIN_FACTS_BY_OPTION(target)                                                              \
+    {                                                                                              \
+        "--by", ADMIN_OPTION_TEXT, "MEASURE", "size, load or vnodes (as `rebalance --by` chose)",  \
+            target, 0, 0                                                                           \
+    }
+
+#define ADMIN_FACTS_FIELDS_HELP                                                                    \
+    "  by          size, load, or vnodes: by numbers, also for lack of data or load\n"             \
+    "  nodes[]     node, and its before, after and share: in bytes, reads per minute or numbers\n"
+
+/* Reads the value of --by, or takes the map's choice if `text` is NULL. Returns 0, or 2 after it has printed
+ * what is wrong. */
+int admin_facts_read_by(const char *text, const struct cluster_map *map,
+                        enum cluster_measure *ret_by);
+/* Returns the options with which tools plan. */
+struct cluster_plan_options admin_facts_options(enum cluster_measure by);
+
+/* Calls admin_facts_of with the usage that the measure needs. Returns 0, or 1 after it has printed what is unknown. */
+int admin_facts_gather(const struct admin_view *view, enum cluster_measure by,
+                       struct admin_facts *ret_facts);
+
+/* Prints a row for each node, and says so if the plan did not go by `asked`. `things` is "replicas" or
+ * "leaders". */
+void admin_facts_print(FILE *out, const struct cluster_map *map,
+                       const struct cluster_plan_figures *figures, enum cluster_measure asked,
+                       const char *things);
+/* Tells the operator of a command that counts replicas if the cluster has chosen another measure. */
+void admin_facts_advise(FILE *out, const struct cluster_map *map);
+/* Returns the fields of ADMIN_FACTS_FIELDS_HELP. */
+json_t *admin_facts_json(const struct cluster_map *map, const struct cluster_plan_figures *figures);
+
+#endif /* TORC_ADMIN_CHANGE_NODES_FACTS_H */

@@ -1,0 +1,168 @@
+#include "admin/change/nodes/goal.h"
+
+#include <stdarg.h>
+#include <string.h>
+
+#include "admin/cli/report.h"
+#include "admin/inspect/status/room.h"
+
+static bool has_to_change(const struct admin_view *view, const struct cluster_spread *spread,
+                          const struct cluster_map_group *group, const struct admin_goal *goal)
+{
+    const struct cluster_map *map = &view->map;
+    bool must_rest = goal->all_groups || cluster_map_replica_on(group, goal->joiner) != NULL;
+    if (must_rest && cluster_repair_is_under_way(map, group))
+        return true;
+    for (uint32_t i = 0; i < group->replica_count; i++) {
+        const struct cluster_map_replica *replica = &group->replicas[i];
+        if (replica->node == goal->leaver)
+            return true;
+        /* The cluster is about to order a successor for this place of a recovery. */
+        if (goal->joiner != 0 && cluster_map_is_place(map, replica) &&
+            cluster_repair_obstacle(spread, view->liveness, group, replica) == CLUSTER_NO_OBSTACLE)
+            return true;
+        for (size_t j = 0; j < goal->step_count; j++) {
+            if (goal->steps[j].replica == replica->id)
+                return true;
+        }
+    }
+    return false;
+}
+
+/* Counts a blocked group, and returns true. */
+__attribute__((format(printf, 2, 3))) static bool block(struct admin_goal_rest *rest,
+                                                        const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    if (rest->blocked++ == 0)
+        vsnprintf(rest->text, sizeof(rest->text), format, arguments);
+    va_end(arguments);
+    return true;
+}
+
+static bool lacks_leader(const struct admin_view *view, const struct cluster_map_group *group,
+                         struct admin_goal_rest *rest)
+{
+    return admin_view_leader(view, group) == NULL &&
+           block(rest,
+                 "group %u has no leader. `torc-admin status` shows which of its nodes must be "
+                 "started; if their data is gone, see docs/run/nodes.md#a-lost-majority",
+                 group->id);
+}
+
+/* Looks at a replica that stays. A successor has to become a voter, and a voter may be needed for the new majority. */
+static bool replica_blocks(const struct admin_view *view, uint32_t group,
+                           const struct cluster_map_replica *replica, struct admin_goal_rest *rest)
+{
+    const Torc__Wire__StatusReply *node = admin_view_node(view, replica->node);
+    const Torc__Wire__ReplicaStatus *status = admin_view_replica(view, replica);
+    uint32_t id = replica->node;
+    if (node == NULL && admin_view_is_in_trouble(view, id))
+        return block(rest, "group %u needs node %u, which " ADMIN_VIEW_TROUBLE, group, id);
+    if (node == NULL)
+        return block(
+            rest,
+            "group %u needs node %u, which does not answer. Start it; if it is gone for good, run "
+            "`torc-admin node replace %u --with ADDRESS` or `torc-admin node remove %u --dead`",
+            group, id, id, id);
+    if (status != NULL && status->lost)
+        return block(rest,
+                     "group %u needs its replica on node %u, which is lost. `torc-admin replica "
+                     "replace %u %u` rebuilds it",
+                     group, id, group, id);
+    char text[ADMIN_NUMBER_SIZE];
+    uint64_t missing = admin_status_counter(node, "rebuilds_missing_bytes");
+    if (!node->disk_full && missing > 0 && status != NULL && status->rebuild != NULL &&
+        status->rebuild->from_node == 0)
+        return block(rest,
+                     "group %u needs node %u, on whose disk %s of room are missing. Make room "
+                     "there, or choose another "
+                     "node with `torc-admin replica replace %u %u --to NODE`",
+                     group, id, admin_bytes(missing, text), group, id);
+    return node->disk_full && !replica->voter &&
+           block(rest,
+                 "group %u needs node %u, whose disk is full. Make room there, or choose another "
+                 "node with `torc-admin replica replace %u %u --to NODE`",
+                 group, id, group, id);
+}
+
+static bool lacks_node(const struct admin_view *view, const struct cluster_spread *spread,
+                       const struct cluster_map_group *group, uint32_t leaver,
+                       struct admin_goal_rest *rest)
+{
+    const struct cluster_map_replica *leaving = cluster_map_replica_on(group, leaver);
+    if (leaving == NULL || leaving->fate == CLUSTER_LEAVES)
+        return false;
+    enum cluster_obstacle obstacle =
+        cluster_repair_obstacle(spread, view->liveness, group, leaving);
+    if (obstacle == CLUSTER_NO_PLACE)
+        return block(
+            rest,
+            "on each free node, the replica of group %u from node %u would be one too many "
+            "for its host or zone. Start the nodes that are down, add one, or run "
+            "`torc-admin replica replace %u %u --to NODE --force`",
+            group->id, leaver, group->id, leaver);
+    return obstacle == CLUSTER_NO_NODE &&
+           block(rest,
+                 "no node can take the replica of group %u from node %u: each other one has a "
+                 "replica "
+                 "of it already, does not answer, is full or is drained. `torc-admin node add "
+                 "ADDRESS` adds a node",
+                 group->id, leaver);
+}
+
+static void find_blocker(const struct admin_view *view, const struct cluster_spread *spread,
+                         const struct cluster_map_group *group, uint32_t leaver,
+                         struct admin_goal_rest *rest)
+{
+    if (lacks_leader(view, &view->map.groups[0], rest) || lacks_leader(view, group, rest) ||
+        lacks_node(view, spread, group, leaver, rest))
+        return;
+    bool has_learner = false;
+    for (uint32_t i = 0; i < group->replica_count; i++)
+        has_learner |= group->replicas[i].fate == CLUSTER_STAYS && !group->replicas[i].voter &&
+                       !cluster_map_is_place(&view->map, &group->replicas[i]);
+    const char *waits = admin_view_replica(view, admin_view_leader(view, group))->change_obstacle;
+    for (uint32_t i = 0; i < group->replica_count; i++) {
+        const struct cluster_map_replica *replica = &group->replicas[i];
+        bool is_needed = !replica->voter || (!has_learner && waits[0] != '\0');
+        if (replica->fate == CLUSTER_STAYS && is_needed &&
+            !cluster_map_is_place(&view->map, replica) &&
+            replica_blocks(view, group->id, replica, rest))
+            return;
+    }
+    if (rest->text[0] == '\0' && waits[0] != '\0')
+        snprintf(rest->text, sizeof(rest->text), "group %u: %s", group->id, waits);
+}
+
+void admin_goal_rest(const struct admin_view *view, const struct admin_goal *goal,
+                     struct admin_goal_rest *ret_rest)
+{
+    struct cluster_spread spread;
+    cluster_spread_init(&spread, &view->map);
+    memset(ret_rest, 0, sizeof(*ret_rest));
+    struct cluster_shortfall shortfall = {.count = 0};
+    char text[ADMIN_ROOM_TEXT_SIZE];
+    if (cluster_map_find_node(&view->map, goal->leaver) != NULL)
+        admin_room_without(view, goal->leaver, &shortfall);
+    for (uint32_t g = 0; g < view->map.group_count; g++) {
+        if (!has_to_change(view, &spread, &view->map.groups[g], goal))
+            continue;
+        ret_rest->groups++;
+        if (cluster_shortfall_has(&shortfall, &view->map, g, goal->leaver))
+            block(ret_rest,
+                  "no node can take the replica of group %u from node %u: %s. " ADMIN_ROOM_HELP,
+                  view->map.groups[g].id, goal->leaver,
+                  admin_room_text(&view->map, &shortfall, text));
+        else
+            find_blocker(view, &spread, &view->map.groups[g], goal->leaver, ret_rest);
+    }
+    if (ret_rest->groups == 0 && goal->joiner != 0 && admin_view_node(view, goal->joiner) == NULL) {
+        ret_rest->groups = 1;
+        block(ret_rest,
+              "node %u has not got the map. It must run, and the other nodes must reach its "
+              "address; `torc-admin node address %u ADDRESS` corrects that",
+              goal->joiner, goal->joiner);
+    }
+}

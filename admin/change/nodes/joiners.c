@@ -1,0 +1,178 @@
+#include "admin/change/nodes/joiners.h"
+
+#include <string.h>
+
+#include "admin/cli/report.h"
+#include "admin/client/numbers.h"
+
+enum { NUMBER_MS = 30000, TEXT_SIZE = 1024 };
+
+/* ---- Finding ---- */
+
+/* Whether a node has a map, although the view's map does not have the node. */
+static bool has_unknown_member(const struct admin_discovery *discovery,
+                               const struct cluster_map *map)
+{
+    for (size_t i = 0; i < discovery->count; i++) {
+        const struct admin_found *found = &discovery->found[i];
+        if (found->reply != NULL && found->reply->initialised &&
+            admin_map_node_with(map, &found->node.storage) == NULL)
+            return true;
+    }
+    return false;
+}
+
+void admin_joiner_inherit_zone(const struct cluster_map *map, uint32_t replaces,
+                               struct cluster_map_node *node)
+{
+    const struct cluster_map_node *giver = cluster_map_find_node(map, replaces);
+    if (giver == NULL || node->zone[0] != '\0')
+        return;
+    for (uint32_t i = 0; i < map->node_count && node->host[0] != '\0'; i++) {
+        if (strcmp(map->nodes[i].host, node->host) == 0 && map->nodes[i].zone[0] != '\0')
+            giver = &map->nodes[i];
+    }
+    memcpy(node->zone, giver->zone, sizeof(node->zone));
+}
+
+static int find(struct admin_joiners *joiners, struct admin_view *view, uint64_t patience_ms)
+{
+    struct admin_discovery *discovery = &joiners->discovery;
+    int code = 0;
+    admin_discovery_free(discovery);
+    for (size_t i = 0; i < joiners->address_count && code == 0; i++)
+        code = admin_discovery_add(discovery, joiners->addresses[i], strlen(joiners->addresses[i]));
+    if (code == 0)
+        code = admin_discover(discovery, joiners->whole_machines, admin_now_ms() + patience_ms);
+    if (code != 0)
+        return code;
+    /* Another command may have added the node just now. By the older map it would have to be formatted. */
+    if (has_unknown_member(discovery, &view->map))
+        admin_view_refresh(view);
+    code = admin_newcomers_check(&view->map, discovery);
+    for (size_t i = 0; i < discovery->count && code == 0; i++)
+        admin_joiner_inherit_zone(&view->map, joiners->replaces, &discovery->found[i].node);
+    return code;
+}
+
+int admin_joiners_find(struct admin_joiners *joiners, struct admin_view *view)
+{
+    return find(joiners, view, joiners->patience_ms);
+}
+
+/* `replaces` may have the address. */
+static int check_address(const struct cluster_map *map, const char *address, uint32_t replaces)
+{
+    const struct cluster_map_node *owner = admin_newcomer_owner(map, address);
+    if (owner != NULL && owner->id != replaces)
+        return admin_fail("that is the address of node %u; `torc-admin node replace %u --with %s` "
+                          "puts the new node in its place",
+                          owner->id, owner->id, address);
+    if (strlen(address) >= CLUSTER_SHORT_ADDRESS_SIZE && map->feature_level < CLUSTER_LEVEL_PLACES)
+        return admin_fail("%s has more than %d bytes, which needs feature level %d. `torc-admin "
+                          "upgrade` raises it",
+                          address, CLUSTER_SHORT_ADDRESS_SIZE - 1, CLUSTER_LEVEL_PLACES);
+    return 0;
+}
+
+int admin_joiners_check(const struct admin_joiners *joiners, const struct cluster_map *map)
+{
+    for (size_t i = 0; i < joiners->discovery.count; i++) {
+        const struct cluster_map_node *node = &joiners->discovery.found[i].node;
+        const struct cluster_map_node *known = admin_map_node_with(map, &node->storage);
+        if (known != NULL && known->state != CLUSTER_NODE_ACTIVE)
+            return admin_fail("node %u is drained; first run `torc-admin node drain %u --cancel`",
+                              known->id, known->id);
+        if (known == NULL && check_address(map, node->address, joiners->replaces) != 0)
+            return 1;
+    }
+    return 0;
+}
+
+/* ---- Taking in ---- */
+
+bool admin_joiner_is_outrun(const struct cluster_map *map, const struct cluster_map_node *node)
+{
+    const struct cluster_map_node *known = admin_map_node_with(map, &node->storage);
+    return known == NULL ? cluster_map_had_node(map, node->id) : known->id != node->id;
+}
+
+/* The number comes before the change of the map. If the command ends in between, the next one finds the
+ * node with an unused number, and keeps that. */
+static bool give_number(const struct cluster_map *map, const struct admin_found *found,
+                        char ret_text[TEXT_SIZE])
+{
+    char cluster[33];
+    const struct cluster_map_node *node = &found->node;
+    if (found->reply->node == node->id ||
+        admin_numbers_give(&map->cluster, &node, 1, admin_now_ms() + NUMBER_MS, ret_text,
+                           TEXT_SIZE))
+        return true;
+    if (found->reply->node != 0)
+        admin_text_add(ret_text, TEXT_SIZE,
+                       ". It cannot join as node %u, which is taken. It may also start on an empty "
+                       "directory after `torc-shard format --dir DIR --cluster %s --node %u`",
+                       found->reply->node, admin_id_text(map->cluster.bytes, WIRE_ID_SIZE, cluster),
+                       node->id);
+    return false;
+}
+
+static bool add_to_map(struct admin_order *order, struct cluster_map_node *node, uint32_t replaces,
+                       char ret_text[TEXT_SIZE])
+{
+    Torc__Wire__Node message = TORC__WIRE__NODE__INIT;
+    Torc__Wire__AddNode add = TORC__WIRE__ADD_NODE__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    message.id = node->id;
+    message.address = node->address;
+    message.storage = (ProtobufCBinaryData){WIRE_ID_SIZE, node->storage.bytes};
+    if (order->view.map.feature_level >= CLUSTER_LEVEL_PLACES) {
+        message.host = node->host;
+        message.zone = node->zone;
+    }
+    add.node = &message;
+    add.replaces = replaces;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_ADD_NODE;
+    place.add_node = &add;
+    return admin_order_try_place(order, &place, ret_text) == TORC_OK;
+}
+
+/* Returns ADMIN_ORDER_STALE if another command has outrun this one. */
+static int take_in(struct admin_order *order, struct admin_found *found, uint32_t replaces)
+{
+    char text[TEXT_SIZE];
+    const struct cluster_map *map = &order->view.map;
+    if (admin_joiner_is_outrun(map, &found->node))
+        return ADMIN_ORDER_STALE;
+    if (!give_number(map, found, text))
+        admin_view_refresh(&order->view);
+    else if (cluster_map_find_node(map, found->node.id) != NULL ||
+             add_to_map(order, &found->node, replaces, text))
+        return 0;
+    return admin_joiner_is_outrun(map, &found->node) ? ADMIN_ORDER_STALE : admin_fail("%s", text);
+}
+
+int admin_joiners_take_in(struct admin_joiners *joiners, struct admin_order *order)
+{
+    struct admin_discovery *discovery = &joiners->discovery;
+    /* Each further try needs another node that has joined meanwhile. */
+    for (uint32_t tries = 0; tries < CLUSTER_MAP_NODES_MAX; tries++) {
+        int code = 0;
+        for (size_t i = 0; i < discovery->count && code == 0; i++)
+            code = take_in(order, &discovery->found[i], joiners->replaces);
+        if (code != ADMIN_ORDER_STALE)
+            return code;
+        fputs("Another command has added a node meanwhile, so the numbers are chosen again.\n",
+              stderr);
+        /* A node does not answer while it restarts for a number. */
+        code = find(joiners, &order->view, NUMBER_MS);
+        if (code == 0)
+            code = admin_joiners_check(joiners, &order->view.map);
+        if (code != 0)
+            return code;
+        for (size_t i = 0; i < discovery->count; i++)
+            fprintf(stderr, "The node at %s is node %u.\n", discovery->found[i].node.address,
+                    discovery->found[i].node.id);
+    }
+    return admin_fail("other commands keep adding nodes; run this one again when they have ended");
+}

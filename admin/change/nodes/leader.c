@@ -1,0 +1,203 @@
+/*
+ * The commands `leader transfer`, `leader balance` and `leader prefer`.
+ */
+#include <string.h>
+
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
+#include "admin/change/nodes/commands.h"
+#include "admin/change/nodes/facts.h"
+#include "admin/change/nodes/leaders.h"
+#include "admin/change/nodes/rule.h"
+
+#define LEADER_HELP                                                                                \
+    "Requests of a shard wait for a moment while its leader changes, and none fails.\n"            \
+    "\n"                                                                                           \
+    "Exit status: 0, the wanted nodes lead; 1, some do not; 2, the command line is wrong.\n"       \
+    "Fields of --json:\n"                                                                          \
+    "  moved       the number of shards that got another leader\n"
+
+static void print_done(uint32_t count)
+{
+    printf("Done: %u %s another leader.\n", count, count == 1 ? "shard has" : "shards have");
+}
+
+/* ---- leader transfer ---- */
+
+static int transfer(struct admin_view *view, char **arguments, bool json)
+{
+    const struct cluster_map_group *group = admin_view_named_group(view, arguments[0]);
+    const struct cluster_map_node *node =
+        group == NULL ? NULL : admin_view_named_node(view, arguments[1]);
+    if (node == NULL)
+        return 2;
+    const char *obstacle = admin_facts_obstacle(view, cluster_map_replica_on(group, node->id));
+    if (obstacle != NULL)
+        return admin_fail(
+            "node %u cannot lead group %u: it %s. `torc-admin replica list` shows the others",
+            node->id, group->id, obstacle);
+    bool has_moved;
+    int code = admin_leaders_transfer(view, group->id, node->id, &has_moved);
+    if (code == 0 && json)
+        admin_json_print(json_pack("{s:I}", "moved", (json_int_t)has_moved));
+    else if (code == 0)
+        print_done(has_moved);
+    return code;
+}
+
+int admin_leader_transfer_main(int argc, char **argv)
+{
+    static const struct admin_usage usage = {
+        "torc-admin leader transfer GROUP NODE [OPTIONS]",
+        "Lets NODE lead SHARD, until the next election or `leader balance`.\n"
+        "NODE is a number, an address or a host. Shard 0 keeps the cluster map.\n" LEADER_HELP,
+        "  torc-admin leader transfer 3 db2\n", 2, 2};
+    static struct admin_view view;
+    struct admin_command_line line;
+    int code = admin_command_line_read(&usage, NULL /* json_help */, argc, argv, &line);
+    if (code >= 0)
+        return code;
+    code = admin_view_open(&view, &line.where);
+    if (code == 0)
+        code = transfer(&view, argv + 1, line.json);
+    admin_view_close(&view);
+    return code;
+}
+
+/* ---- leader balance ---- */
+
+static int balance(struct admin_view *view, enum cluster_measure by, bool is_dry, bool json)
+{
+    static struct admin_facts facts;
+    static struct cluster_leader_plan plan;
+    const struct cluster_plan_options options = admin_facts_options(by);
+    if (by != CLUSTER_BY_VNODES && view->map.feature_level < CLUSTER_LEVEL_BALANCE)
+        return admin_fail("the cluster has feature level %u, and its nodes spread leaders by "
+                          "numbers below level %d. `torc-admin upgrade` raises it",
+                          view->map.feature_level, CLUSTER_LEVEL_BALANCE);
+    int code = admin_facts_gather(view, by, &facts);
+    if (code != 0)
+        return code;
+    cluster_leader_plan(&facts.facts, &options, CLUSTER_FROM_PRESENT, &plan);
+    uint32_t count = plan.figures.count;
+    /* The figures have the order of this map's nodes, and the view is about to get newer maps. */
+    json_t *fields = admin_facts_json(&view->map, &plan.figures);
+    if (!json)
+        admin_facts_print(stdout, &view->map, &plan.figures, by, "leaders");
+    if (!is_dry)
+        code = admin_leaders_balance(view, &facts.facts, &plan, CLUSTER_CAUSE_OPERATOR);
+    json_object_set_new(fields, "moved", json_integer(count));
+    if (code == 0 && json)
+        admin_json_print(json_incref(fields));
+    else if (code == 0 && is_dry)
+        printf("%u %s would get another leader.\n", count, count == 1 ? "shard" : "shards");
+    else if (code == 0)
+        print_done(count);
+    json_decref(fields);
+    return code;
+}
+
+int admin_leader_balance_main(int argc, char **argv)
+{
+    static const struct admin_usage usage = {
+        "torc-admin leader balance [--by size|load|vnodes] [--dry-run] [OPTIONS]",
+        "Spreads the leaders of the shards evenly over the nodes, at once. No data moves.\n"
+        "By vnodes it counts leaders. Nodes do that by themselves too, but not while a node is "
+        "down.\n"
+        "By size or load it weighs them, and the nodes keep to the result until the next "
+        "balance.\n"
+        "If a zone is preferred, its nodes lead all shards that they can.\n" LEADER_HELP
+            ADMIN_FACTS_FIELDS_HELP,
+        "  torc-admin leader balance --nodes tcp://10.0.0.1:7380\n"
+        "  torc-admin leader balance --by load --dry-run\n",
+        0, 0};
+    static struct admin_view view;
+    struct admin_target_options where = {NULL, NULL};
+    const char *by_text = NULL;
+    bool is_dry = false, json = false;
+    const struct admin_option options[] = {
+        ADMIN_FACTS_BY_OPTION(&by_text),
+        {"--dry-run", ADMIN_OPTION_FLAG, NULL, "only show the plan", &is_dry, 0, 0},
+        ADMIN_TARGET_OPTIONS(where),
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
+    };
+    size_t count;
+    enum cluster_measure by;
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &count);
+    if (code >= 0)
+        return code;
+    code = admin_view_open(&view, &where);
+    if (code == 0)
+        code = admin_facts_read_by(by_text, &view.map, &by);
+    if (code == 0)
+        code = balance(&view, by, is_dry, json);
+    admin_view_close(&view);
+    return code;
+}
+
+/* ---- leader prefer ---- */
+
+/* Returns 0 once the view has a map that prefers the zone. */
+static int prefer(struct admin_view *view, char *zone, FILE *out)
+{
+    char text[ADMIN_PLACE_TEXT_SIZE];
+    if (admin_rule_check_level(&view->map) != 0)
+        return 1;
+    Torc__Wire__PreferZone change = TORC__WIRE__PREFER_ZONE__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    change.zone = zone;
+    place.id = 1;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_PREFER_ZONE;
+    place.prefer_zone = &change;
+    if (admin_place(view->status.map, &place, ADMIN_PLACE_TIMEOUT_MS, text) != TORC_OK)
+        return admin_fail("%s", text);
+    if (zone[0] == '\0')
+        fputs("No zone is preferred.\n", out);
+    else
+        fprintf(out, "Zone %s is preferred.\n", zone);
+    admin_view_refresh(view);
+    if (strcmp(view->map.preferred_zone, zone) == 0)
+        return 0;
+    return admin_fail(
+        "the nodes that answer do not have that in their maps, so no leader has moved. "
+        "`torc-admin leader balance` moves them");
+}
+
+int admin_leader_prefer_main(int argc, char **argv)
+{
+    static const struct admin_usage usage = {
+        "torc-admin leader prefer ZONE|--none [OPTIONS]",
+        "Lets the nodes of ZONE lead all shards that have a replica there, such as the zone of "
+        "the\n"
+        "clients. The leaders move at once, and return by themselves after a failure. While the "
+        "zone\n"
+        "is down, other nodes lead. `leader transfer` still overrides it for a "
+        "shard.\n" LEADER_HELP ADMIN_FACTS_FIELDS_HELP,
+        "  torc-admin leader prefer rack-a --nodes tcp://10.0.0.1:7380\n"
+        "  torc-admin leader prefer --none\n",
+        0, 1};
+    static struct admin_view view;
+    struct admin_target_options where = {NULL, NULL};
+    bool none = false, json = false;
+    const struct admin_option options[] = {
+        {"--none", ADMIN_OPTION_FLAG, NULL, "prefer no zone any more", &none, 0, 0},
+        ADMIN_TARGET_OPTIONS(where),
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
+    };
+    size_t count;
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &count);
+    if (code >= 0)
+        return code;
+    char *zone = count == 1 ? argv[1] : "";
+    if (none == (zone[0] != '\0'))
+        return admin_refuse("give either the name of a zone, or --none");
+    code = admin_view_open(&view, &where);
+    if (code == 0)
+        code = prefer(&view, zone, json ? stderr : stdout);
+    if (code == 0)
+        code = balance(&view, view.map.balancing.by, false /* is_dry */, json);
+    admin_view_close(&view);
+    return code;
+}

@@ -1,0 +1,215 @@
+#include "admin/change/nodes/leaders.h"
+
+#include "admin/cli/report.h"
+#include "admin/change/nodes/order.h"
+#include "ring/cluster/balancing_codec.h"
+
+enum { TRANSFER_MS_MAX = 15000, LOOK_INTERVAL_MS = 200 };
+
+struct transfers {
+    uint32_t groups[CLUSTER_GROUPS_MAX], nodes[CLUSTER_GROUPS_MAX];
+    size_t count;
+};
+
+static void add(struct transfers *transfers, uint32_t group, uint32_t node)
+{
+    transfers->groups[transfers->count] = group;
+    transfers->nodes[transfers->count++] = node;
+}
+
+/* Returns the node that leads the group, or 0. */
+static uint32_t leader_of(const struct admin_view *view, uint32_t id)
+{
+    const struct cluster_map_group *group = cluster_map_find_group(&view->map, id);
+    const struct cluster_map_replica *leader =
+        group == NULL ? NULL : admin_view_leader(view, group);
+    return leader == NULL ? 0 : leader->node;
+}
+
+/* ---- Hand-overs ---- */
+
+static void tell(const struct admin_view *view, const struct cluster_map_node *node,
+                 Torc__Wire__TransferLeaders *transfer)
+{
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_TRANSFER_LEADERS;
+    place.transfer_leaders = transfer;
+    const struct admin_question question = {.address = node->address,
+                                            .node = node->id,
+                                            .type = WIRE_TYPE_PLACE,
+                                            .body = &place.base,
+                                            .answer_type = WIRE_TYPE_RESULT,
+                                            .timeout_ms = ADMIN_STATUS_TIMEOUT_MS};
+    struct admin_caller *caller = admin_caller_new(&view->map.cluster);
+    struct wire_envelope answer;
+    if (admin_caller_ask(caller, &question, &answer) != TORC_OK)
+        fprintf(stderr, "node %u does not answer\n", node->id);
+    admin_caller_free(caller);
+}
+
+/* Asks a node to hand over the groups of the plan that it leads. `leaders` has the order of the plan. */
+static void ask(const struct admin_view *view, const struct cluster_map_node *node,
+                const struct transfers *plan, const uint32_t *leaders)
+{
+    static struct transfers own;
+    own.count = 0;
+    for (size_t i = 0; i < plan->count; i++) {
+        if (leaders[i] == node->id && plan->nodes[i] != node->id)
+            add(&own, plan->groups[i], plan->nodes[i]);
+    }
+    Torc__Wire__TransferLeaders transfer = TORC__WIRE__TRANSFER_LEADERS__INIT;
+    transfer.groups = own.groups;
+    transfer.nodes = own.nodes;
+    transfer.n_groups = transfer.n_nodes = own.count;
+    if (own.count > 0)
+        tell(view, node, &transfer);
+}
+
+/* Keeps the node from handing the group on to balance the leaders. */
+static void pin(const struct admin_view *view, uint32_t group, uint32_t node)
+{
+    Torc__Wire__TransferLeaders transfer = TORC__WIRE__TRANSFER_LEADERS__INIT;
+    transfer.pins = &group;
+    transfer.n_pins = 1;
+    const struct cluster_map_node *found = cluster_map_find_node(&view->map, node);
+    if (found != NULL)
+        tell(view, found, &transfer);
+}
+
+static void unpin_all(const struct admin_view *view)
+{
+    Torc__Wire__TransferLeaders transfer = TORC__WIRE__TRANSFER_LEADERS__INIT;
+    transfer.unpins = true;
+    for (uint32_t i = 0; i < view->map.node_count; i++) {
+        if (admin_view_node(view, view->map.nodes[i].id) != NULL)
+            tell(view, &view->map.nodes[i], &transfer);
+    }
+}
+
+static int carry_out(struct admin_view *view, const struct transfers *plan)
+{
+    static uint32_t leaders[CLUSTER_GROUPS_MAX];
+    uint64_t deadline_ms = admin_now_ms() + TRANSFER_MS_MAX;
+    /* A leader takes no writes while it tries to hand over, so the pauses between the tries grow. */
+    for (unsigned pause_ms = LOOK_INTERVAL_MS;; pause_ms *= 2) {
+        size_t open = plan->count;
+        for (size_t i = 0; i < plan->count; i++) {
+            leaders[i] = leader_of(view, plan->groups[i]);
+            open = leaders[i] == plan->nodes[i] ? open : i;
+        }
+        if (open == plan->count)
+            return 0;
+        if (admin_now_ms() + pause_ms >= deadline_ms)
+            return admin_fail("node %u has not taken group %u over; `torc-admin status` shows "
+                              "whether it lags or is cut off",
+                              plan->nodes[open], plan->groups[open]);
+        for (uint32_t i = 0; i < view->map.node_count; i++)
+            ask(view, &view->map.nodes[i], plan, leaders);
+        admin_sleep_ms(pause_ms);
+        admin_view_refresh(view);
+    }
+}
+
+int admin_leaders_transfer(struct admin_view *view, uint32_t group, uint32_t node, bool *ret_moved)
+{
+    static struct transfers plan;
+    plan.count = 0;
+    if (leader_of(view, group) != node)
+        add(&plan, group, node);
+    int code = carry_out(view, &plan);
+    if (code != 0)
+        return code;
+    pin(view, group, node);
+    *ret_moved = plan.count > 0;
+    return 0;
+}
+
+/* ---- A balance ---- */
+
+static bool all_can_lead(const struct cluster_facts *facts)
+{
+    for (uint32_t g = 1; g < facts->map->group_count; g++) {
+        if (facts->shards[g].unfit != 0 || facts->shards[g].leader == 0)
+            return false;
+    }
+    return true;
+}
+
+/* Gives the map the plan's wanted leaders, unless it has them. `leader balance` holds for any version of
+ * the map. Two `grow` at once reach this step together, and would pull the leaders to and fro. */
+static int store_wanted(const struct admin_view *view, const struct cluster_leader_plan *plan,
+                        enum cluster_cause cause)
+{
+    static struct transfers wanted;
+    char text[ADMIN_PLACE_TEXT_SIZE];
+    bool differs = false;
+    wanted.count = 0;
+    for (uint32_t g = 1; g < view->map.group_count; g++) {
+        differs |= plan->wanted[g] != view->map.groups[g].wanted_leader;
+        if (plan->wanted[g] != 0)
+            add(&wanted, view->map.groups[g].id, plan->wanted[g]);
+    }
+    if (!differs || view->map.feature_level < CLUSTER_LEVEL_BALANCE)
+        return 0;
+    if (view->status.map == NULL)
+        return admin_fail("the nodes do not answer any more; `torc-admin status` may say more");
+    struct cluster_decision decision =
+        cluster_figures_decision(&plan->figures, CLUSTER_MOVES_LEADERS, cause);
+    decision.time_ms = admin_unix_ms();
+    Torc__Wire__Decision message = cluster_decision_message(&decision);
+    Torc__Wire__WantedLeaders leaders = TORC__WIRE__WANTED_LEADERS__INIT;
+    Torc__Wire__SetLeaders change = TORC__WIRE__SET_LEADERS__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    leaders.groups = wanted.groups;
+    leaders.nodes = wanted.nodes;
+    leaders.n_groups = leaders.n_nodes = wanted.count;
+    change.leaders = &leaders;
+    change.map_version = cause == CLUSTER_CAUSE_OPERATOR ? 0 : view->map.version;
+    change.decision = plan->figures.count > 0 ? &message : NULL;
+    place.id = 1;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_LEADERS;
+    place.set_leaders = &change;
+    enum torc_status status = admin_place(view->status.map, &place, ADMIN_PLACE_TIMEOUT_MS, text);
+    if (status == TORC_OK || status == TORC_STALE)
+        return status == TORC_OK ? 0 : ADMIN_ORDER_STALE;
+    return admin_fail("the map has not taken the wanted leaders, so the nodes may undo this "
+                      "balance: %s",
+                      text);
+}
+
+/* A balance that leaves shards without a leader has not reached its goal. */
+static int check_all_are_led(const struct admin_view *view)
+{
+    uint32_t count = 0;
+    for (uint32_t g = 1; g < view->map.group_count; g++)
+        count += admin_view_leader(view, &view->map.groups[g]) == NULL;
+    if (count == 0)
+        return 0;
+    return admin_fail("%u %s no leader, so the command balanced only the other shards; "
+                      "`torc-admin status` says what is wrong",
+                      count, count == 1 ? "shard has" : "shards have");
+}
+
+int admin_leaders_balance(struct admin_view *view, const struct cluster_facts *facts,
+                          const struct cluster_leader_plan *plan, enum cluster_cause cause)
+{
+    static struct transfers moves;
+    moves.count = 0;
+    for (uint32_t g = 1; g < view->map.group_count; g++) {
+        if (plan->leaders[g] != 0 && plan->leaders[g] != facts->shards[g].leader)
+            add(&moves, view->map.groups[g].id, plan->leaders[g]);
+    }
+    bool stores = plan->figures.by == CLUSTER_BY_VNODES || all_can_lead(facts);
+    if (!stores)
+        admin_print(stderr, "Some replicas cannot lead now, so the nodes will not keep to these "
+                            "leaders. Run `torc-admin leader balance` again when all can.\n");
+    /* The map comes first, or a node would hand back what it has just got. */
+    int stored = stores ? store_wanted(view, plan, cause) : 0;
+    if (stored == ADMIN_ORDER_STALE)
+        return stored;
+    unpin_all(view);
+    int code = carry_out(view, &moves);
+    if (code == 0)
+        code = check_all_are_led(view);
+    return code != 0 ? code : stored;
+}

@@ -1,0 +1,163 @@
+/*
+ * The commands `node drain` and `node remove`. They only set the node's state in the map. The leader of the
+ * placement group then orders successors for its replicas.
+ */
+#include "admin/cli/agree.h"
+#include "admin/cli/report.h"
+#include "admin/change/nodes/commands.h"
+#include "admin/change/nodes/facts.h"
+#include "admin/change/nodes/order.h"
+#include "admin/change/nodes/rule.h"
+#include "admin/inspect/status/room.h"
+
+/* Refuses what could not end even if all other nodes ran. */
+static int check_nodes(const struct cluster_map *map, uint32_t node, uint32_t *ret_replicas)
+{
+    uint32_t others = 0;
+    *ret_replicas = 0;
+    for (uint32_t i = 0; i < map->node_count; i++)
+        others += map->nodes[i].id != node && map->nodes[i].state == CLUSTER_NODE_ACTIVE;
+    for (const struct cluster_map_group *group = map->groups;
+         group < map->groups + map->group_count; group++) {
+        uint32_t wanted = 0;
+        for (uint32_t i = 0; i < group->replica_count; i++)
+            wanted += group->replicas[i].fate != CLUSTER_LEAVES;
+        *ret_replicas += cluster_map_replica_on(group, node) != NULL;
+        if (wanted > others && cluster_map_replica_on(group, node) != NULL)
+            return admin_fail(
+                "group %u needs %u nodes, and only %u would be left, so nothing was changed. First "
+                "add one with `torc-admin node add ADDRESS`%s, or use `torc-admin node replace %u "
+                "--with ADDRESS`",
+                group->id, wanted, others,
+                others + 1 < map->node_count
+                    ? ", or keep a drained one with `torc-admin node drain ID --cancel`"
+                    : "",
+                node);
+    }
+    return 0;
+}
+
+static void warn_of_room(FILE *out, const struct admin_view *view, uint32_t node)
+{
+    struct cluster_shortfall shortfall;
+    char text[ADMIN_ROOM_TEXT_SIZE];
+    admin_room_without(view, node, &shortfall);
+    if (shortfall.count > 0)
+        admin_print(out, "WARNING: %s, so %u %s will wait.\n",
+                    admin_room_text(&view->map, &shortfall, text), shortfall.count,
+                    shortfall.count == 1 ? "replica" : "replicas");
+}
+
+static void describe(const struct admin_order *order, const struct cluster_map_node *node,
+                     uint32_t replicas, enum cluster_node_state state)
+{
+    FILE *out = admin_order_out(order);
+    fprintf(out, "Node %u at %s ", node->id, node->address);
+    if (replicas == 0)
+        fputs("has no replicas", out);
+    else
+        fprintf(out, "gives its %u %s", replicas,
+                replicas == 1 ? "replica to another node" : "replicas to other nodes");
+    fputs(state == CLUSTER_NODE_REMOVED ? ", and leaves the cluster for good.\n" : ".\n", out);
+    admin_rule_warn(out, &order->view.map, node->id, NULL);
+    warn_of_room(out, &order->view, node->id);
+    if (replicas > 0)
+        admin_facts_advise(out, &order->view.map);
+}
+
+static int empty(struct admin_order *order, const struct cluster_map_node *node,
+                 enum cluster_node_state state, const char *result)
+{
+    const struct admin_goal goal = {.leaver = node->id};
+    uint32_t replicas;
+    if (node->state < state) {
+        if (check_nodes(&order->view.map, node->id, &replicas) != 0)
+            return 1;
+        describe(order, node, replicas, state);
+        if (!admin_agree(order->agreed, "Continue?") ||
+            admin_order_node_state(order, node->id, state) != 0)
+            return 1;
+    }
+    return admin_order_finish(order, &goal, result);
+}
+
+static int drain(struct admin_order *order)
+{
+    char result[ADMIN_BLOCKER_SIZE];
+    const struct cluster_map_node *node = admin_view_named_node(&order->view, order->arguments[0]);
+    if (node == NULL)
+        return 2;
+    if (!order->flag) {
+        snprintf(
+            result, sizeof(result),
+            "The node has no replicas. `torc-admin node remove %u` takes it out of the cluster.",
+            node->id);
+        return empty(order, node, CLUSTER_NODE_DRAINING, result);
+    }
+    snprintf(result, sizeof(result),
+             "The node may get replicas again. `torc-admin node add %s` gives it its share.",
+             node->address);
+    int code = admin_order_node_state(order, node->id, CLUSTER_NODE_ACTIVE);
+    return code != 0 ? code : admin_order_finish(order, &(struct admin_goal){0}, result);
+}
+
+int admin_node_drain_main(int argc, char **argv)
+{
+    static const struct admin_option cancel = {
+        "--cancel", ADMIN_OPTION_FLAG,
+        NULL,       "end the drain; replicas that are on their way continue",
+        NULL,       0,
+        0};
+    static const struct admin_usage usage = {
+        "torc-admin node drain NODE [--cancel] [OPTIONS]",
+        "Moves all leaders and replicas of NODE to other nodes. Each replica leaves only when "
+        "its\n"
+        "replacement votes. The node stays in the cluster, and gets no new ones. A restart needs "
+        "no\n"
+        "drain: a node hands its leaders over when it gets SIGTERM.\n" ADMIN_NODE_HELP
+            ADMIN_ORDER_HELP,
+        "  torc-admin node drain 2 --nodes tcp://10.0.0.1:7380\n"
+        "  torc-admin node drain 2 --cancel\n",
+        1, 1};
+    return admin_order_main(&usage, &cancel, drain, argc, argv);
+}
+
+static int remove_node(struct admin_order *order)
+{
+    const char *result =
+        order->view.target.dev
+            ? "The node has left. If `./dev up` started it, it runs on without work. Otherwise "
+              "stop it."
+            : "The node has left. Stop it if it runs, and take it out of the routers' seeds.";
+    if (admin_view_names_former_node(&order->view, order->arguments[0]))
+        return admin_order_finish(order, &(struct admin_goal){0}, result);
+    const struct cluster_map_node *node = admin_view_named_node(&order->view, order->arguments[0]);
+    if (node == NULL)
+        return 2;
+    bool answers = admin_view_node(&order->view, node->id) != NULL;
+    if (node->state == CLUSTER_NODE_ACTIVE && answers && order->flag)
+        return admin_fail("node %u is not dead: it answers. Check the number, or leave --dead out",
+                          node->id);
+    if (node->state == CLUSTER_NODE_ACTIVE && !answers && !order->flag)
+        return admin_fail("node %u does not answer. If it is gone for good, run `torc-admin node "
+                          "remove %u --dead`",
+                          node->id, node->id);
+    return empty(order, node, CLUSTER_NODE_REMOVED, result);
+}
+
+int admin_node_remove_main(int argc, char **argv)
+{
+    static const struct admin_option dead = {
+        "--dead", ADMIN_OPTION_FLAG,
+        NULL,     "the node does not answer, and will not come back",
+        NULL,     0,
+        0};
+    static const struct admin_usage usage = {
+        "torc-admin node remove NODE [--dead] [OPTIONS]",
+        "Drains NODE, and takes it out of the cluster. No node gets its number "
+        "again.\n" ADMIN_NODE_HELP ADMIN_ORDER_HELP,
+        "  torc-admin node remove 2 --nodes tcp://10.0.0.1:7380\n"
+        "  torc-admin node remove db5 --dead --yes\n",
+        1, 1};
+    return admin_order_main(&usage, &dead, remove_node, argc, argv);
+}

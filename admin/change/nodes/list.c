@@ -1,0 +1,216 @@
+/*
+ * The commands `node list` and `replica list`. Each function for a row prints it, or adds it to a JSON array.
+ */
+#include <inttypes.h>
+#include <string.h>
+
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
+#include "admin/client/view.h"
+#include "admin/change/nodes/commands.h"
+
+struct node_load {
+    uint32_t replicas, leaders;
+};
+
+/* The widths of the columns for labels. 0: no node has that label, so the column is left out. */
+struct widths {
+    int host, zone;
+};
+
+static int widen(int width, const char *label)
+{
+    int needed = (int)strlen(label);
+    needed = needed > 0 && needed < 4 ? 4 : needed; /* The heading. */
+    return needed > width ? needed : width;
+}
+
+static void print_labels(struct widths widths, const char *host, const char *zone)
+{
+    if (widths.host > 0)
+        printf("%-*s  ", widths.host, host[0] == '\0' ? "-" : host);
+    if (widths.zone > 0)
+        printf("%-*s  ", widths.zone, zone[0] == '\0' ? "-" : zone);
+}
+
+static void node_row(const struct admin_view *view, uint32_t at, struct node_load load,
+                     struct widths widths, json_t *rows)
+{
+    char free[ADMIN_NUMBER_SIZE];
+    const struct cluster_map_node *node = &view->map.nodes[at];
+    const Torc__Wire__StatusReply *reply = view->replies[at];
+    const char *state = node->state == CLUSTER_NODE_ACTIVE    ? "active"
+                        : node->lost                          ? "lost"
+                        : node->state == CLUSTER_NODE_REMOVED ? "leaving"
+                        : load.replicas > 0                   ? "draining"
+                                                              : "drained";
+    const char *health = reply == NULL      ? "silent"
+                         : reply->disk_full ? "full"
+                         : reply->slow      ? "slow"
+                                            : "up";
+    if (rows != NULL) {
+        json_array_append_new(
+            rows,
+            json_pack("{s:I, s:s, s:s, s:s, s:s, s:s, s:I, s:I, s:o}", "node", (json_int_t)node->id,
+                      "address", node->address, "host", node->host, "zone", node->zone, "state",
+                      state, "health", health, "replicas", (json_int_t)load.replicas, "leaders",
+                      (json_int_t)load.leaders, "disk_free_bytes",
+                      reply == NULL ? json_null()
+                                    : json_integer((json_int_t)reply->disk_free_bytes)));
+        return;
+    }
+    printf("%4u  %-24s ", node->id, node->address);
+    print_labels(widths, node->host, node->zone);
+    printf("%-8s  %-6s  %8u  %7u", state, health, load.replicas, load.leaders);
+    if (reply != NULL)
+        printf("  %10s  %7u  %7u", admin_bytes(reply->disk_free_bytes, free), reply->disk_ms,
+               reply->link_ms);
+    printf("\n");
+}
+
+static void list_nodes(const struct admin_view *view, json_t *rows)
+{
+    const struct cluster_map *map = &view->map;
+    struct node_load loads[CLUSTER_MAP_NODES_MAX] = {{0}};
+    for (const struct cluster_map_group *group = map->groups;
+         group < map->groups + map->group_count; group++) {
+        const struct cluster_map_replica *leader = admin_view_leader(view, group);
+        for (uint32_t i = 0; i < group->replica_count; i++) {
+            struct node_load *load =
+                &loads[cluster_map_find_node(map, group->replicas[i].node) - map->nodes];
+            load->replicas++;
+            load->leaders += leader == &group->replicas[i];
+        }
+    }
+    struct widths widths = {0, 0};
+    for (uint32_t at = 0; at < map->node_count; at++) {
+        widths.host = widen(widths.host, map->nodes[at].host);
+        widths.zone = widen(widths.zone, map->nodes[at].zone);
+    }
+    if (rows == NULL) {
+        printf("node  %-24s ", "address");
+        print_labels(widths, "host", "zone");
+        printf("state     health  replicas  leaders   disk free  sync ms  link ms\n");
+    }
+    for (uint32_t at = 0; at < map->node_count; at++)
+        node_row(view, at, loads[at], widths, rows);
+    for (size_t i = 0; rows == NULL && i < view->status.count; i++) {
+        const struct admin_status_node *node = &view->status.nodes[i];
+        if (node->reply != NULL && node->reply->node == 0)
+            printf("%4s  %-24s is new, and waits for `node add` or `node replace`\n", "-",
+                   node->address);
+    }
+}
+
+static const char *replica_state(const struct admin_view *view,
+                                 const struct cluster_map_replica *replica)
+{
+    const Torc__Wire__ReplicaStatus *status = admin_view_replica(view, replica);
+    if (admin_view_node(view, replica->node) == NULL)
+        return "silent";
+    if (status != NULL && status->lost)
+        return "lost";
+    if (status == NULL || status->role == 0)
+        return "starting";
+    if (status->rebuild != NULL)
+        return status->rebuild->from_node == 0 ? "queued" : "copying";
+    return "up";
+}
+
+/* A recovery raises the ids of replicas by billions. */
+static int id_width(const struct admin_view *view)
+{
+    return view->map.recovery.begun > 0 ? 14 : 7;
+}
+
+static void replica_row(const struct admin_view *view, const struct cluster_map_group *group,
+                        const struct cluster_map_replica *replica, json_t *rows)
+{
+    const Torc__Wire__ReplicaStatus *status = admin_view_replica(view, replica);
+    const char *role = admin_view_leader(view, group) == replica ? "leader"
+                       : replica->voter                          ? "voter"
+                                                                 : "learner";
+    const char *state = replica_state(view, replica);
+    const char *note = status == NULL               ? ""
+                       : status->trouble[0] != '\0' ? status->trouble
+                                                    : status->change_obstacle;
+    bool leaves = replica->fate != CLUSTER_STAYS,
+         copies = status != NULL && status->rebuild != NULL;
+    if (rows != NULL) {
+        json_array_append_new(
+            rows,
+            json_pack("{s:I, s:I, s:I, s:s, s:s, s:b, s:o, s:s}", "group", (json_int_t)group->id,
+                      "node", (json_int_t)replica->node, "replica", (json_int_t)replica->id, "role",
+                      role, "state", state, "leaves", leaves, "copied_percent",
+                      copies ? json_integer(status->rebuild->per_mille / 10) : json_null(), "note",
+                      note));
+        return;
+    }
+    printf("%5u  %4u  %*" PRIu64 "  %-7s  %s", group->id, replica->node, id_width(view),
+           replica->id, role, state);
+    if (copies)
+        printf(", %u%%", status->rebuild->per_mille / 10);
+    admin_print(stdout, "%s%s%s\n", leaves ? ", leaves" : "", note[0] == '\0' ? "" : ": ", note);
+}
+
+static void list_replicas(const struct admin_view *view, json_t *rows)
+{
+    if (rows == NULL)
+        printf("shard  node  %*s  role     state\n", id_width(view), "replica");
+    for (uint32_t g = 0; g < view->map.group_count; g++) {
+        for (uint32_t i = 0; i < view->map.groups[g].replica_count; i++)
+            replica_row(view, &view->map.groups[g], &view->map.groups[g].replicas[i], rows);
+    }
+}
+
+static int run(const struct admin_usage *usage, const char *field,
+               void (*list)(const struct admin_view *view, json_t *rows), int argc, char **argv)
+{
+    static struct admin_view view;
+    struct admin_command_line line;
+    int code = admin_command_line_read(usage, NULL /* json_help */, argc, argv, &line);
+    if (code >= 0)
+        return code;
+    code = admin_view_open(&view, &line.where);
+    if (code == 0) {
+        json_t *rows = line.json ? json_array() : NULL;
+        list(&view, rows);
+        if (line.json)
+            admin_json_print(json_pack("{s:o}", field, rows));
+    }
+    admin_view_close(&view);
+    return code;
+}
+
+#define LIST_EXIT_HELP                                                                             \
+    "Exit status: 0, it was listed; 1, no node answers; 2, the command line is wrong.\n"
+
+int admin_node_list_main(int argc, char **argv)
+{
+    static const struct admin_usage usage = {
+        "torc-admin node list [OPTIONS]",
+        "Lists the nodes, with the time of a sync of their logs and of a round trip to their "
+        "peers.\n" LIST_EXIT_HELP "\n"
+        "Fields of --json, in nodes[]: node, address, replicas, leaders, disk_free_bytes, and\n"
+        "  host, zone  where the node runs; empty if that is unknown\n"
+        "  state       active, draining, drained or leaving\n"
+        "  health      up, slow, full or silent\n",
+        "  torc-admin node list --nodes tcp://10.0.0.1:7380\n", 0, 0};
+    return run(&usage, "nodes", list_nodes, argc, argv);
+}
+
+int admin_replica_list_main(int argc, char **argv)
+{
+    static const struct admin_usage usage = {
+        "torc-admin replica list [OPTIONS]",
+        "Lists the replicas of all shards. Shard 0 has no keys: it keeps the cluster "
+        "map.\n" LIST_EXIT_HELP "\n"
+        "Fields of --json, in replicas[]: group (the shard), node, replica (its id), and\n"
+        "  role    leader, voter or learner\n"
+        "  state   up, starting, queued (for a copy), copying (with copied_percent), lost or "
+        "silent\n"
+        "  leaves  it gets a replacement\n"
+        "  note    what is wrong with it, or what a leader's change of members waits for\n",
+        "  torc-admin replica list --nodes tcp://10.0.0.1:7380\n", 0, 0};
+    return run(&usage, "replicas", list_replicas, argc, argv);
+}

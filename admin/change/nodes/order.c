@@ -1,0 +1,236 @@
+#include "admin/change/nodes/order.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "admin/cli/agree.h"
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
+#include "admin/inspect/status/rebuilds.h"
+
+enum {
+    LOOK_INTERVAL_MS = 200,
+    LINE_INTERVAL_MS = 5000,
+    BLOCKER_AGE_MS = 3000, /* Elections and restarts block for less, and need no operator. */
+    STALL_MS = 20000,
+};
+
+int admin_order_open(struct admin_order *order, const struct admin_target_options *where)
+{
+    int code = admin_view_open(&order->view, where);
+    if (code == 0 && order->view.map.feature_level < CLUSTER_LEVEL_MEMBERS)
+        code = admin_fail("the cluster has feature level %u, and nodes and replicas change from "
+                          "level %d on. `torc-admin upgrade` raises it",
+                          order->view.map.feature_level, CLUSTER_LEVEL_MEMBERS);
+    order->began_ms = admin_now_ms();
+    return code;
+}
+
+int admin_order_main(const struct admin_usage *usage, const struct admin_option *own,
+                     int (*run)(struct admin_order *order), int argc, char **argv)
+{
+    return admin_order_main_with_two(usage, NULL, own, run, argc, argv);
+}
+
+int admin_order_main_with_two(const struct admin_usage *usage, const struct admin_option *first,
+                              const struct admin_option *second,
+                              int (*run)(struct admin_order *order), int argc, char **argv)
+{
+    static struct admin_order order = {.patience_s = ADMIN_ORDER_PATIENCE_S};
+    struct admin_target_options where = {NULL, NULL};
+    struct admin_option options[] = {
+        first == NULL ? (struct admin_option){0} : *first,
+        second == NULL ? (struct admin_option){0} : *second,
+        ADMIN_TARGET_OPTIONS(where),
+        ADMIN_YES_OPTION(order.agreed),
+        {"--detach", ADMIN_OPTION_FLAG, NULL, "do not wait until it is done", &order.detach, 0, 0},
+        ADMIN_PATIENCE_OPTION(order),
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &order.json, 0, 0},
+    };
+    size_t absent = (size_t)(first == NULL) + (second == NULL);
+    for (size_t i = absent; i < 2; i++)
+        options[i].target =
+            options[i].type == ADMIN_OPTION_FLAG ? (void *)&order.flag : (void *)&order.text;
+    int code =
+        admin_options_read(usage, options + absent, sizeof(options) / sizeof(options[0]) - absent,
+                           argc, argv, &order.argument_count);
+    if (code >= 0)
+        return code;
+    order.arguments = argv + 1;
+    code = admin_order_open(&order, &where);
+    if (code == 0)
+        code = run(&order);
+    admin_view_close(&order.view);
+    return code;
+}
+
+FILE *admin_order_out(const struct admin_order *order)
+{
+    return order->json ? stderr : stdout;
+}
+
+enum torc_status admin_order_try_place(struct admin_order *order, Torc__Wire__Place *place,
+                                       char ret_text[ADMIN_PLACE_TEXT_SIZE])
+{
+    if (order->view.status.map == NULL) {
+        snprintf(ret_text, ADMIN_PLACE_TEXT_SIZE,
+                 "the nodes do not answer any more; `torc-admin status` may say more");
+        return TORC_TIMEOUT;
+    }
+    place->id = 1;
+    order->began_ms = admin_now_ms();
+    enum torc_status status =
+        admin_place(order->view.status.map, place, ADMIN_PLACE_TIMEOUT_MS, ret_text);
+    if (status != TORC_TIMEOUT)
+        admin_view_refresh(&order->view);
+    return status;
+}
+
+int admin_order_place(struct admin_order *order, Torc__Wire__Place *place)
+{
+    char text[ADMIN_PLACE_TEXT_SIZE];
+    return admin_order_try_place(order, place, text) == TORC_OK ? 0 : admin_fail("%s", text);
+}
+
+int admin_order_node_state(struct admin_order *order, uint32_t node, enum cluster_node_state state)
+{
+    Torc__Wire__SetNodeState set = TORC__WIRE__SET_NODE_STATE__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    set.node = node;
+    set.state = state;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_NODE_STATE;
+    place.set_node_state = &set;
+    return admin_order_place(order, &place);
+}
+
+/* With a `map_version` of 0, any map takes the steps. */
+static int send_steps(struct admin_order *order, const struct admin_goal *goal,
+                      uint64_t map_version, Torc__Wire__Decision *decision)
+{
+    static uint64_t replicas[CLUSTER_GROUPS_MAX];
+    static uint32_t nodes[CLUSTER_GROUPS_MAX];
+    char text[ADMIN_PLACE_TEXT_SIZE];
+    Torc__Wire__ReplaceReplicas replace = TORC__WIRE__REPLACE_REPLICAS__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    for (size_t i = 0; i < goal->step_count; i++) {
+        replicas[i] = goal->steps[i].replica;
+        nodes[i] = goal->steps[i].node;
+    }
+    replace.replicas = replicas;
+    replace.nodes = nodes;
+    replace.n_replicas = replace.n_nodes = goal->step_count;
+    replace.map_version = map_version;
+    replace.decision = decision;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_REPLACE_REPLICAS;
+    place.replace_replicas = &replace;
+    enum torc_status status =
+        goal->step_count == 0 ? TORC_OK : admin_order_try_place(order, &place, text);
+    if (status == TORC_STALE)
+        return ADMIN_ORDER_STALE;
+    return status == TORC_OK ? 0 : admin_fail("%s", text);
+}
+
+int admin_order_steps(struct admin_order *order, const struct admin_goal *goal)
+{
+    return send_steps(order, goal, 0 /* map_version */, NULL /* decision */);
+}
+
+int admin_order_planned_steps(struct admin_order *order, const struct admin_goal *goal,
+                              Torc__Wire__Decision *decision)
+{
+    return send_steps(order, goal, order->view.map.version, decision);
+}
+
+/* ---- Waiting ---- */
+
+struct watch {
+    uint64_t line_ms, said_ms;
+    uint64_t free_ms, going_ms; /* When last no group was blocked, and when last any was not. */
+    uint32_t groups;            /* So many were left at `advanced_ms`. */
+    uint64_t bytes, advanced_ms;
+    char said[ADMIN_BLOCKER_SIZE];
+};
+
+static void clear_line(void)
+{
+    if (isatty(STDERR_FILENO))
+        fputs("\r\033[K", stderr);
+}
+
+static void show(struct watch *watch, const struct admin_view *view,
+                 const struct admin_goal_rest *rest, uint64_t now_ms)
+{
+    struct admin_rebuilds rebuilds = {0};
+    char text[ADMIN_REBUILDS_TEXT_SIZE];
+    for (uint32_t i = 0; i < view->map.node_count; i++)
+        admin_rebuilds_add(&rebuilds, view->replies[i]);
+    /* A copy that begins again and again never gets further than before. */
+    if (rest->groups != watch->groups || rebuilds.bytes > watch->bytes) {
+        watch->groups = rest->groups;
+        watch->bytes = rebuilds.bytes;
+        watch->advanced_ms = now_ms;
+    }
+    clear_line();
+    /* The missing room in a text changes with every look while clients write. */
+    if (now_ms - watch->free_ms >= BLOCKER_AGE_MS && now_ms - watch->said_ms >= LINE_INTERVAL_MS &&
+        strcmp(watch->said, rest->text) != 0) {
+        watch->said_ms = now_ms;
+        admin_print(stderr, "blocked: %s\n", rest->text);
+        memcpy(watch->said, rest->text, sizeof(watch->said));
+    } else if (rest->blocked == 0 && now_ms - watch->advanced_ms >= STALL_MS) {
+        admin_print(stderr,
+                    "no progress for %d s%s%s. `torc-admin status` shows nodes that do not hear "
+                    "each other. If a copy begins again and again, clients write faster than it "
+                    "goes: raise the setting rebuild_rate_max\n",
+                    STALL_MS / 1000, rest->text[0] == '\0' ? "" : "; ", rest->text);
+        watch->advanced_ms = now_ms;
+    }
+    if (!isatty(STDERR_FILENO) && now_ms - watch->line_ms < LINE_INTERVAL_MS)
+        return;
+    watch->line_ms = now_ms;
+    fprintf(stderr, "shards left: %u%s%s%s", rest->groups, rebuilds.count == 0 ? "" : "; ",
+            admin_rebuilds_text(&rebuilds, text), isatty(STDERR_FILENO) ? "" : "\n");
+}
+
+int admin_order_wait(struct admin_order *order, const struct admin_goal *goal)
+{
+    uint64_t now_ms = admin_now_ms();
+    struct watch watch = {.line_ms = now_ms, .free_ms = now_ms, .going_ms = now_ms};
+    struct admin_goal_rest rest;
+    for (;; now_ms = admin_now_ms()) {
+        admin_goal_rest(&order->view, goal, &rest);
+        watch.free_ms = rest.blocked == 0 ? now_ms : watch.free_ms;
+        watch.going_ms = rest.blocked < rest.groups ? now_ms : watch.going_ms;
+        if (rest.groups == 0 || now_ms - watch.going_ms >= order->patience_s * 1000)
+            break;
+        show(&watch, &order->view, &rest, now_ms);
+        admin_sleep_ms(LOOK_INTERVAL_MS);
+        admin_view_refresh(&order->view);
+    }
+    clear_line();
+    if (rest.groups == 0)
+        return 0;
+    admin_fail("blocked: %s. The order stays, and the cluster continues as soon as it can",
+               rest.text);
+    return ADMIN_EXIT_BLOCKED;
+}
+
+int admin_order_finish(struct admin_order *order, const struct admin_goal *goal, const char *result)
+{
+    int code = order->detach ? 0 : admin_order_wait(order, goal);
+    return code != 0 ? code : admin_order_report(order, result);
+}
+
+int admin_order_report(const struct admin_order *order, const char *result)
+{
+    char took[ADMIN_NUMBER_SIZE];
+    uint64_t elapsed_ms = admin_now_ms() - order->began_ms;
+    if (order->json)
+        admin_json_print(
+            json_pack("{s:b, s:I}", "done", !order->detach, "elapsed_ms", (json_int_t)elapsed_ms));
+    else if (order->detach)
+        admin_print(stdout, "Ordered. `torc-admin replica list` shows how far it is.\n");
+    else
+        admin_print(stdout, "Done in %s. %s\n", admin_duration(elapsed_ms, took), result);
+    return 0;
+}

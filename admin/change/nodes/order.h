@@ -1,0 +1,87 @@
+/*
+ * admin/change/nodes/order -- the steps that commands share which change nodes or replicas: read the command
+ * line, ask the operator, change the map, and follow the cluster while it does the work.
+ *
+ * The functions return 0, or the exit status after they have printed what is wrong.
+ */
+#ifndef TORC_ADMIN_CHANGE_NODES_ORDER_H
+#define TORC_ADMIN_CHANGE_NODES_ORDER_H
+
+#include "admin/change/nodes/goal.h"
+
+enum {
+    ADMIN_EXIT_BLOCKED = 3,
+    ADMIN_ORDER_STALE = -1, /* No exit status: the caller plans again. */
+    ADMIN_ORDER_PATIENCE_S = 30,
+};
+
+#define ADMIN_PATIENCE_OPTION(order)                                                               \
+    {                                                                                              \
+        "--patience", ADMIN_OPTION_NUMBER, "SECONDS", "how long to wait while it is blocked (30)", \
+            &(order).patience_s, 1, 86400                                                          \
+    }
+
+#define ADMIN_NODE_HELP "NODE is a number, an address, or a host that has one node.\n"
+#define ADMIN_ORDER_HELP                                                                           \
+    "The cluster does the work: Ctrl-C stops only the waiting. Repeat the command to wait.\n"      \
+    "\n"                                                                                           \
+    "Exit status:\n"                                                                               \
+    "  0  it is done (with --detach: it is ordered)\n"                                             \
+    "  1  something did not work, or the answer was not yes\n"                                     \
+    "  2  the command line is wrong, and nothing was done\n"                                       \
+    "  3  it is ordered, and blocked; the message says what helps\n"                               \
+    "\n"                                                                                           \
+    "Fields of --json:\n"                                                                          \
+    "  done        false with --detach\n"                                                          \
+    "  elapsed_ms  time since the order\n"
+
+struct admin_order {
+    struct admin_view view;
+    char **arguments;
+    size_t argument_count;
+    const char *text; /* The value of the command's own option with a value; NULL: not given. */
+    bool flag;        /* The command's own flag was given. */
+    bool agreed, detach, json;
+    uint64_t patience_s, began_ms;
+};
+
+/* Opens the view of a command that reads its options itself. Close the view in any case. */
+int admin_order_open(struct admin_order *order, const struct admin_target_options *where);
+
+/* Runs a command. `own` is its one own option, without a target; or NULL. */
+int admin_order_main(const struct admin_usage *usage, const struct admin_option *own,
+                     int (*run)(struct admin_order *order), int argc, char **argv);
+
+/* The same for a command that has both an option with a value and a flag. */
+int admin_order_main_with_two(const struct admin_usage *usage, const struct admin_option *first,
+                              const struct admin_option *second,
+                              int (*run)(struct admin_order *order), int argc, char **argv);
+
+/* The stream for text that is meant for people. */
+FILE *admin_order_out(const struct admin_order *order);
+/* Asks the placement group for the change, and refreshes the view unless no leader has answered. Prints
+ * nothing, and returns what admin_place returns. */
+enum torc_status admin_order_try_place(struct admin_order *order, Torc__Wire__Place *place,
+                                       char ret_text[ADMIN_PLACE_TEXT_SIZE]) TORC_MUST_CHECK;
+/* Does the same, and prints a refusal. */
+int admin_order_place(struct admin_order *order, Torc__Wire__Place *place);
+/* Does that for the state of a node. */
+int admin_order_node_state(struct admin_order *order, uint32_t node, enum cluster_node_state state);
+/* Does that for the steps of the goal. */
+int admin_order_steps(struct admin_order *order, const struct admin_goal *goal);
+/* Orders the steps only if the cluster still has the view's map, which it checks from CLUSTER_LEVEL_BALANCE on.
+ * Otherwise prints nothing, refreshes the view, and returns ADMIN_ORDER_STALE. `decision` may be NULL. */
+int admin_order_planned_steps(struct admin_order *order, const struct admin_goal *goal,
+                              Torc__Wire__Decision *decision);
+/* Shows the progress until the goal is reached, or until all that is left has been blocked for some time. */
+int admin_order_wait(struct admin_order *order, const struct admin_goal *goal);
+/* Waits unless --detach was given, and prints the result. */
+int admin_order_finish(struct admin_order *order, const struct admin_goal *goal,
+                       const char *result);
+/* Prints the result without waiting. */
+int admin_order_report(const struct admin_order *order, const char *result);
+
+/* The work of `node address`, after `node` has answered at its new address. In address.c. */
+int admin_address_change(struct admin_order *order, struct cluster_map_node *node);
+
+#endif /* TORC_ADMIN_CHANGE_NODES_ORDER_H */

@@ -1,0 +1,113 @@
+/*
+ * The command `replica replace`.
+ */
+#include "admin/cli/agree.h"
+#include "admin/cli/report.h"
+#include "admin/change/nodes/commands.h"
+#include "admin/change/nodes/order.h"
+#include "admin/change/nodes/remaining.h"
+
+/* Returns 0, or 1 after it has printed that the move would break the rule for hosts and zones. */
+static int check_rule(const struct admin_order *order, const struct cluster_map_group *group,
+                      const struct cluster_map_node *from, const struct cluster_map_node *to)
+{
+    const struct cluster_map *map = &order->view.map;
+    const struct cluster_spread_set set = cluster_spread_set_of(map, group);
+    uint32_t from_at = (uint32_t)(from - map->nodes), to_at = (uint32_t)(to - map->nodes);
+    struct cluster_spread spread;
+    cluster_spread_init(&spread, map);
+    if (to == from || !cluster_spread_set_has(&set, from_at) ||
+        cluster_spread_judge(&spread, &set, from_at, to_at) != CLUSTER_SPREAD_BREAKS)
+        return 0;
+    if (!order->flag)
+        return admin_fail(
+            "shard %u would have too many replicas on the host or in the zone of node "
+            "%u. Choose another node with --to, or add --force",
+            group->id, to->id);
+    fprintf(admin_order_out(order),
+            "WARNING: shard %u then has too many replicas on the host or in the zone of node %u.\n",
+            group->id, to->id);
+    return 0;
+}
+
+static int replace(struct admin_order *order)
+{
+    static const char result[] = "The replacement votes.";
+    const struct admin_view *view = &order->view;
+    const struct cluster_map_group *group = admin_view_named_group(view, order->arguments[0]);
+    const struct cluster_map_node *from =
+        group == NULL ? NULL : admin_view_named_node(view, order->arguments[1]);
+    const struct cluster_map_node *to =
+        from == NULL || order->text == NULL ? from : admin_view_named_node(view, order->text);
+    if (to == NULL)
+        return 2;
+    struct admin_goal goal = {.joiner = to->id};
+    const struct cluster_map_replica *old = cluster_map_replica_on(group, from->id);
+    const struct cluster_map_replica *there = cluster_map_replica_on(group, to->id);
+    const Torc__Wire__ReplicaStatus *status = old == NULL ? NULL : admin_view_replica(view, old);
+    bool is_successor =
+        there != NULL &&
+        (old == NULL || (old == there && !old->voter && (status == NULL || !status->lost)));
+    if (is_successor) /* The command was given before. */
+        return admin_order_finish(order, &goal, result);
+    if (old == NULL)
+        return admin_refuse(
+            "group %u has no replica on node %u; `torc-admin replica list` shows where it has",
+            group->id, from->id);
+    if (there != NULL && there != old && there->fate != CLUSTER_LEAVES &&
+        old->fate != CLUSTER_LEAVES)
+        return admin_fail("node %u has a replica of group %u already; choose another one with --to",
+                          to->id, group->id);
+    if (admin_view_is_in_trouble(view, to->id))
+        return admin_fail("node %u " ADMIN_VIEW_TROUBLE, to->id);
+    if (view->liveness[to - view->map.nodes] != CLUSTER_ALIVE)
+        return admin_fail(
+            "node %u does not answer, or its disk is full; choose another one with --to", to->id);
+    if (check_rule(order, group, from, to) != 0)
+        return 1;
+    if (to == from)
+        fprintf(admin_order_out(order),
+                "Node %u deletes its replica of shard %u, and copies it again. The shard has one "
+                "voter less until then.\n",
+                from->id, group->id);
+    else
+        fprintf(admin_order_out(order), "The replica of shard %u moves from node %u to node %u.\n",
+                group->id, from->id, to->id);
+    const struct cluster_replacement step = {old->id, to->id};
+    goal.steps = &step;
+    goal.step_count = 1;
+    bool drops_voter =
+        to == from && old->voter && old->fate == CLUSTER_STAYS && status != NULL && !status->lost;
+    if (!admin_agree(order->agreed, "Continue?") ||
+        (drops_voter && admin_remaining_check(&order->view, group, from->id) != 0) ||
+        admin_order_steps(order, &goal) != 0)
+        return 1;
+    return admin_order_finish(order, &goal, result);
+}
+
+int admin_replica_replace_main(int argc, char **argv)
+{
+    static const struct admin_option to = {
+        "--to", ADMIN_OPTION_TEXT,
+        "NODE", "where the replacement is built (on the same node)",
+        NULL,   0,
+        0};
+    static const struct admin_option force = {
+        "--force", ADMIN_OPTION_FLAG,
+        NULL,      "even if a host or zone then has too many replicas of the shard",
+        NULL,      0,
+        0};
+    static const struct admin_usage usage = {
+        "torc-admin replica replace GROUP NODE [--to NODE] [--force] [OPTIONS]",
+        "Gives the replica of SHARD on NODE a replacement, which gets a copy from the shard's "
+        "leader.\n"
+        "That repairs a damaged replica, or moves one. Shard 0 keeps the cluster map.\n"
+        "Before an intact replica is replaced on its own node, the others read all their rows.\n"
+        "If they find damage and too few are intact, nothing is changed. If too few of them "
+        "answer,\n"
+        "the order waits for them.\n" ADMIN_NODE_HELP ADMIN_ORDER_HELP,
+        "  torc-admin replica replace 3 2\n"
+        "  torc-admin replica replace 3 2 --to 5 --nodes tcp://10.0.0.1:7380\n",
+        2, 2};
+    return admin_order_main_with_two(&usage, &to, &force, replace, argc, argv);
+}

@@ -1,0 +1,118 @@
+#include "admin/change/nodes/rule.h"
+
+#include "admin/cli/report.h"
+
+int admin_rule_check_level(const struct cluster_map *map)
+{
+    if (map->feature_level >= CLUSTER_LEVEL_PLACES)
+        return 0;
+    return admin_fail("the cluster has feature level %u, and zones need level %d. `torc-admin "
+                      "upgrade` raises it",
+                      map->feature_level, CLUSTER_LEVEL_PLACES);
+}
+
+static void print_spoiler(FILE *out, const struct cluster_map_node *node)
+{
+    if (node->zone[0] == '\0')
+        admin_print(out, "node %u has no zone. `torc-admin node zone %u NAME` gives it one.\n",
+                    node->id, node->id);
+    else
+        fprintf(out, "node %u is in zone %s, and another node of its host %s is not.\n", node->id,
+                node->zone, node->host);
+}
+
+static void warn_of_limits(FILE *out, const struct cluster_spread *before,
+                           const struct cluster_spread *after, uint32_t size)
+{
+    const struct cluster_spread_limit old = before->limits[size], new = after->limits[size];
+    if (new.host > old.host)
+        fprintf(
+            out,
+            "WARNING: a shard may then have %u of its %u replicas on one host, instead of %u.\n",
+            new.host, size, old.host);
+    if (new.zone > old.zone)
+        fprintf(
+            out,
+            "WARNING: a shard may then have %u of its %u replicas in one zone, instead of %u.\n",
+            new.zone, size, old.zone);
+}
+
+/* Counts the replicas of the leaver that the joiner cannot take. */
+static uint32_t count_misfits(const struct cluster_spread *after, uint32_t leaver, uint32_t joiner)
+{
+    const struct cluster_map *map = after->map;
+    uint32_t from = cluster_spread_position(map, leaver), to = cluster_spread_position(map, joiner);
+    uint32_t count = 0;
+    for (uint32_t g = 0; g < map->group_count; g++) {
+        const struct cluster_spread_set set = cluster_spread_set_of(map, &map->groups[g]);
+        count += cluster_spread_set_has(&set, from) &&
+                 cluster_spread_judge(after, &set, from, to) == CLUSTER_SPREAD_BREAKS;
+    }
+    return count;
+}
+
+void admin_rule_warn(FILE *out, const struct cluster_map *map, uint32_t leaver,
+                     const struct cluster_map_node *joiner)
+{
+    if (map->feature_level < CLUSTER_LEVEL_PLACES ||
+        (joiner != NULL &&
+         (map->node_count == CLUSTER_MAP_NODES_MAX || cluster_map_had_node(map, joiner->id))))
+        return; /* The map has no labels, or does not get the node. */
+    struct cluster_map later;
+    cluster_map_init(&later, map->allocator);
+    cluster_map_copy(&later, map);
+    if (leaver != 0)
+        later.nodes[cluster_spread_position(&later, leaver)].state = CLUSTER_NODE_REMOVED;
+    if (joiner != NULL)
+        cluster_map_add_node(&later, joiner);
+    struct cluster_spread before, after;
+    cluster_spread_init(&before, map);
+    cluster_spread_init(&after, &later);
+    bool warned[CLUSTER_REPLICAS_MAX + 1] = {false};
+    for (uint32_t g = 0; g < map->group_count; g++) {
+        uint32_t size = cluster_spread_set_of(map, &map->groups[g]).count;
+        if (!warned[size])
+            warn_of_limits(out, &before, &after, size);
+        warned[size] = true;
+    }
+    if (joiner != NULL && before.zone_count > 0 && after.zone_spoiler != 0) {
+        fputs("WARNING: zones no longer count then, because ", out);
+        print_spoiler(out, joiner);
+    }
+    uint32_t misfits =
+        leaver != 0 && joiner != NULL ? count_misfits(&after, leaver, joiner->id) : 0;
+    if (misfits > 0)
+        fprintf(
+            out,
+            "%u of these replicas would be too many for its host or zone, and go to other nodes.\n",
+            misfits);
+    cluster_map_fini(&later);
+}
+
+uint32_t admin_rule_violations(const struct cluster_map *map)
+{
+    struct cluster_spread spread;
+    uint32_t count = 0;
+    cluster_spread_init(&spread, map);
+    for (uint32_t g = 0; g < map->group_count; g++) {
+        const struct cluster_spread_set set = cluster_spread_set_of(map, &map->groups[g]);
+        count += cluster_spread_is_violated(&spread, &set);
+    }
+    return count;
+}
+
+void admin_rule_advise(FILE *out, const struct cluster_map *map)
+{
+    struct cluster_spread spread;
+    cluster_spread_init(&spread, map);
+    if (spread.zone_spoiler != 0) {
+        fputs("Zones do not count, because ", out);
+        print_spoiler(out, cluster_map_find_node(map, spread.zone_spoiler));
+    }
+    uint32_t count = admin_rule_violations(map);
+    if (count > 0)
+        admin_print(out,
+                    "%u %s too many replicas on one host or in one zone. `torc-admin replica "
+                    "balance` moves them.\n",
+                    count, count == 1 ? "shard has" : "shards have");
+}

@@ -1,0 +1,22 @@
+/*
+ * admin/change/nodes/rule -- tells the operator what a command means for the rule for hosts and zones.
+ */
+#ifndef TORC_ADMIN_CHANGE_NODES_RULE_H
+#define TORC_ADMIN_CHANGE_NODES_RULE_H
+
+#include <stdio.h>
+
+#include "ring/cluster/spread.h"
+
+/* Returns 0, or 1 after it has printed that the feature level is too low for zones. */
+int admin_rule_check_level(const struct cluster_map *map);
+/* Prints a warning if the rule gets looser when the node `leaver` (0: none) stops being active, and `joiner`
+ * (NULL: none) joins. With both, also says how many of the leaver's replicas do not fit on the joiner. */
+void admin_rule_warn(FILE *out, const struct cluster_map *map, uint32_t leaver,
+                     const struct cluster_map_node *joiner);
+/* The number of groups that break the rule. */
+uint32_t admin_rule_violations(const struct cluster_map *map);
+/* Prints what is left to do, if anything: a node keeps zones from counting, or groups break the rule. */
+void admin_rule_advise(FILE *out, const struct cluster_map *map);
+
+#endif /* TORC_ADMIN_CHANGE_NODES_RULE_H */

@@ -1,0 +1,66 @@
+/*
+ * The command `node zone`.
+ */
+#include <string.h>
+
+#include "admin/cli/report.h"
+#include "admin/change/nodes/commands.h"
+#include "admin/change/nodes/order.h"
+#include "admin/change/nodes/rule.h"
+
+static int set_zone(struct admin_order *order)
+{
+    const struct admin_view *view = &order->view;
+    char *zone = order->argument_count == 2 ? order->arguments[1] : "";
+    if (order->flag == (zone[0] != '\0'))
+        return admin_refuse("give either the name of a zone, or --none");
+    if (!cluster_label_fits(zone, CLUSTER_ZONE_SIZE))
+        return admin_refuse("the name of a zone has at most %d letters, digits, '.', '-' and '_'",
+                            CLUSTER_ZONE_SIZE - 1);
+    const struct cluster_map_node *node = admin_view_named_node(view, order->arguments[0]);
+    if (node == NULL)
+        return 2;
+    if (admin_rule_check_level(&view->map) != 0)
+        return 1;
+    /* The node would report its setting again at once. */
+    const Torc__Wire__StatusReply *reply = admin_view_node(view, node->id);
+    if (reply != NULL && reply->zone[0] != '\0' && strcmp(reply->zone, zone) != 0 &&
+        cluster_label_fits(reply->zone, CLUSTER_ZONE_SIZE))
+        return admin_fail("the setting zone of node %u puts it into zone %s. Change or remove that "
+                          "setting, and restart the node",
+                          node->id, reply->zone);
+    Torc__Wire__LabelNode label = TORC__WIRE__LABEL_NODE__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    label.node = node->id;
+    label.sets_zone = true;
+    label.zone = zone;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_LABEL_NODE;
+    place.label_node = &label;
+    if (admin_order_place(order, &place) != 0)
+        return 1;
+    char result[ADMIN_BLOCKER_SIZE];
+    snprintf(result, sizeof(result), "Node %u %s%s. No replica has moved.", label.node,
+             order->flag ? "has no zone" : "is in zone ", zone);
+    order->detach = false; /* There is nothing to wait for. */
+    admin_order_report(order, result);
+    admin_rule_advise(admin_order_out(order), &view->map);
+    return 0;
+}
+
+int admin_node_zone_main(int argc, char **argv)
+{
+    static const struct admin_option none = {
+        "--none", ADMIN_OPTION_FLAG, NULL, "take the node's zone away", NULL, 0, 0};
+    static const struct admin_usage usage = {
+        "torc-admin node zone NODE NAME|--none [OPTIONS]",
+        "Puts NODE into the zone NAME, such as a rack or a data centre. Zones count once every\n"
+        "node has one. No replica moves until `replica balance`. If the node has the setting "
+        "zone,\n"
+        "that setting decides instead.\n" ADMIN_NODE_HELP "\n"
+        "Exit status: 0, it is stored; 1, it is not; 2, the command line is wrong.\n"
+        "Fields of --json: done, elapsed_ms.\n",
+        "  torc-admin node zone 2 rack-b --nodes tcp://10.0.0.1:7380\n"
+        "  torc-admin node zone 2 --none\n",
+        1, 2};
+    return admin_order_main(&usage, &none, set_zone, argc, argv);
+}

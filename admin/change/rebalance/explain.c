@@ -1,0 +1,178 @@
+#include "admin/change/rebalance/explain.h"
+
+#include <jansson.h>
+#include <string.h>
+
+#include "admin/cli/decision.h"
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
+#include "admin/client/figures_show.h"
+#include "admin/client/look.h"
+#include "admin/client/read.h"
+#include "admin/change/rebalance/move_list.h"
+#include "lib/base/log.h"
+#include "ring/token.h"
+
+enum { KEY_SIZE_MAX = 4096 };
+
+struct admin_explanation admin_explain(const struct admin_status *status,
+                                       const struct admin_moves *moves, struct base_bytes key)
+{
+    const Torc__Wire__Ring *ring = status->map->ring;
+    uint32_t vnode = ring_vnode(ring_token(key, ring->vnode_bits), ring->vnode_bits);
+    struct admin_explanation explanation = {
+        .key = key,
+        .move = &moves->items[vnode],
+        .owner = ring->owners[vnode],
+        .target = vnode < ring->n_targets ? ring->targets[vnode] : ring->owners[vnode],
+    };
+    for (uint32_t v = 0; v < moves->count; v++)
+        explanation.others += v != vnode && v < ring->n_targets &&
+                              ring->owners[v] == explanation.owner &&
+                              ring->targets[v] != explanation.owner;
+    return explanation;
+}
+
+static void move_print(const struct admin_explanation *explanation,
+                       const struct admin_reasons *reasons, FILE *out)
+{
+    char bytes[ADMIN_NUMBER_SIZE], keys[ADMIN_NUMBER_SIZE], others[ADMIN_NUMBER_SIZE];
+    const struct admin_move *move = explanation->move;
+    fprintf(out, "move    from shard %u to %u: it %s", move->from, move->to,
+            admin_move_step_text(move));
+    if (reasons->count == 0 && move->step == ADMIN_MOVE_WAITS)
+        fprintf(out, "; shard %u gives %s other vnodes away", explanation->owner,
+                admin_count(explanation->others, others));
+    else if (reasons->count == 0 && move->since_ms != 0)
+        fprintf(out, "; %s keys, %s sent", admin_count(move->sent_rows, keys),
+                admin_bytes(move->sent_bytes, bytes));
+    fprintf(out, "\n");
+    for (size_t i = 0; i < reasons->count; i++)
+        admin_print(out, "%s%s\n", i == 0 ? "because " : "        ", reasons->items[i]);
+}
+
+void admin_explain_print(const struct admin_explanation *explanation,
+                         const struct admin_status *status, const struct admin_moves *moves,
+                         FILE *out)
+{
+    static struct admin_reasons reasons;
+    char key[512];
+    uint32_t node;
+    base_log_quote(key, sizeof(key), (const char *)explanation->key.data, explanation->key.size);
+    fprintf(out, "key     %s\nvnode   %u\nowner   shard %u", key, explanation->move->vnode,
+            explanation->owner);
+    const char *address = admin_read_leader(status, status->map, explanation->owner, &node);
+    if (address == NULL)
+        fprintf(out, ", which has no leader\n");
+    else
+        fprintf(out, ", led by node %u at %s\n", node, address);
+    fprintf(out, "target  shard %u\n", explanation->target);
+    admin_moves_explain_one(status, moves, explanation->move, &reasons);
+    if (explanation->move->step == ADMIN_MOVE_NONE)
+        fprintf(out, "move    none: the key is where it should be\n");
+    else
+        move_print(explanation, &reasons, out);
+    struct cluster_decision decision;
+    char text[ADMIN_DECISION_TEXT_SIZE];
+    if (admin_decision_of(status->map, explanation->move->vnode, &decision))
+        fprintf(out, "reason  %s\n", admin_decision_text(&decision, text));
+}
+
+static void figure_print(const struct admin_figures *figures, uint32_t vnode)
+{
+    char texts[5][ADMIN_NUMBER_SIZE];
+    const struct admin_figure *figure = &figures->vnodes[vnode];
+    const struct ring_usage *usage = &figure->usage;
+    if (figure->knows_bytes)
+        printf("size    the vnode has %s in %s key%s\n", admin_bytes(usage->bytes, texts[0]),
+               admin_count(usage->keys, texts[1]), usage->keys == 1 ? "" : "s");
+    if (figure->knows_load)
+        printf("load    %s/s, from %s reads/s (%s/s) and %s writes/s (%s/s)\n",
+               admin_figure_rate(ring_usage_load(usage), texts[0]),
+               admin_figure_rate(usage->traffic.reads, texts[1]),
+               admin_bytes(usage->traffic.read_bytes / 60, texts[2]),
+               admin_figure_rate(usage->traffic.writes, texts[3]),
+               admin_bytes(usage->traffic.written_bytes / 60, texts[4]));
+    if (!figure->knows_bytes || !figure->knows_load)
+        admin_print(stdout, "%s    not known: %s\n", figure->knows_bytes ? "load" : "size",
+                    figures->missing);
+}
+
+/* Returns 0, or 1 after it has printed what is wrong. */
+static int explanation_print_json(const struct admin_explanation *explanation,
+                                  const struct admin_status *status,
+                                  const struct admin_moves *moves,
+                                  const struct admin_figures *figures)
+{
+    static struct admin_reasons reasons;
+    struct cluster_decision decision;
+    uint32_t vnode = explanation->move->vnode;
+    admin_moves_explain_one(status, moves, explanation->move, &reasons);
+    json_t *json =
+        json_pack("{s:o, s:I, s:I, s:I, s:o, s:o}", "key",
+                  json_stringn((const char *)explanation->key.data, explanation->key.size), "vnode",
+                  (json_int_t)vnode, "owner", (json_int_t)explanation->owner, "target",
+                  (json_int_t)explanation->target, "move",
+                  explanation->move->step == ADMIN_MOVE_NONE ? json_null()
+                                                             : admin_move_json(explanation->move),
+                  "because", admin_reasons_json(&reasons));
+    if (json == NULL)
+        return admin_fail("the key is not UTF-8 and cannot stand in JSON");
+    json_object_set_new(json, "decision",
+                        admin_decision_of(status->map, vnode, &decision)
+                            ? admin_decision_json(&decision)
+                            : json_null());
+    json_object_set_new(json, "usage", admin_figure_json(&figures->vnodes[vnode]));
+    admin_json_print(json);
+    return 0;
+}
+
+int admin_explain_main(int argc, char **argv)
+{
+    static const struct admin_usage usage = {
+        "torc-admin explain KEY [--nodes ADDRESSES | --dir DIR] [--json]",
+        "Shows which shard has a key, which one should have it, whether it moves there and what "
+        "it\n"
+        "waits for. It also gives the reason for the last move of the key's vnode, and that "
+        "vnode's\n"
+        "size and load. `torc-admin key` shows the value's size, version and expiry.\n"
+        "\n"
+        "Fields of --json:\n"
+        "  key, vnode     the key, and the part of the ring that it is in\n"
+        "  owner, target  the shard that has it by the cluster map, and the one that should\n"
+        "  move           null: it is where it should be; else as `torc-admin move list --json`\n"
+        "  because[]      why the move is blocked; empty if it runs, or waits for its turn\n"
+        "  usage          of the whole vnode:\n" ADMIN_FIGURE_FIELDS_HELP
+        "  decision       the last one to move the vnode; null: the map keeps none for "
+        "it\n" ADMIN_DECISION_FIELDS_HELP,
+        "  torc-admin explain bash\n"
+        "  torc-admin explain user:1000 --json\n",
+        1, 1};
+    static struct admin_target target;
+    static struct admin_status status;
+    struct admin_moves moves;
+    struct admin_command_line line;
+    int code = admin_command_line_read(&usage, NULL, argc, argv, &line);
+    if (code >= 0)
+        return code;
+    struct base_bytes key = base_bytes_text(argv[1]);
+    if (key.size == 0 || key.size > KEY_SIZE_MAX)
+        return admin_refuse("the key has %zu bytes; it must have 1 to %d", key.size, KEY_SIZE_MAX);
+    code = admin_look(&line.where, &target, &status);
+    if (code != 0)
+        return code;
+    admin_moves_read(&status, &moves);
+    struct admin_explanation explanation = admin_explain(&status, &moves, key);
+    struct admin_figures figures;
+    admin_figures_ask(&status, status.map, &figures);
+    if (line.json) {
+        code = explanation_print_json(&explanation, &status, &moves, &figures);
+    } else {
+        admin_explain_print(&explanation, &status, &moves, stdout);
+        figure_print(&figures, explanation.move->vnode);
+    }
+    admin_figures_free(&figures);
+    admin_moves_free(&moves);
+    admin_status_free(&status);
+    return code;
+}

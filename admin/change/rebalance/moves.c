@@ -1,0 +1,358 @@
+#include "admin/change/rebalance/moves.h"
+
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "admin/cli/report.h"
+#include "ring/balancer/moves.h"
+#include "lib/base/assert.h"
+#include "ring/cluster/codec.h"
+
+enum { LEVEL_MOVES = 2 };
+enum { STATE_RECEIVING = 1, STATE_SEALED = 3, STATE_LEAVING }; /* enum move_state. */
+
+const char *admin_move_step_text(const struct admin_move *move)
+{
+    switch (move->step) {
+    case ADMIN_MOVE_NONE:
+        break;
+    case ADMIN_MOVE_WAITS:
+        return "waits for its turn";
+    case ADMIN_MOVE_COPIED:
+        return move->sent_bytes == 0 && move->obstacle != NULL ? "has not begun" : "is copied";
+    case ADMIN_MOVE_SEALED:
+        return "is handed over";
+    case ADMIN_MOVE_CLEANED: /* An obstacle keeps the old copy. */
+        return move->obstacle == NULL ? "has moved; the old copy is deleted" : "has moved";
+    }
+    return "";
+}
+
+/* ---- Reading ---- */
+
+static enum admin_move_step step_of(const Torc__Wire__MoveStatus *row)
+{
+    switch (row->state) {
+    case STATE_SEALED:
+        return ADMIN_MOVE_SEALED;
+    case STATE_LEAVING:
+        return ADMIN_MOVE_CLEANED;
+    case STATE_RECEIVING: /* The destination keeps this state when the source's leader is lost. */
+        return ADMIN_MOVE_NONE;
+    default: /* The source owns the vnode until the seal. */
+        return row->since_ms != 0 ? ADMIN_MOVE_COPIED : ADMIN_MOVE_WAITS;
+    }
+}
+
+/* Both the source and the destination report a vnode. The source knows how much was sent, and
+ * either of them may know an obstacle. The later step counts, because the other report is older. */
+static void row_take(struct admin_move *move, const Torc__Wire__MoveStatus *row, uint32_t group)
+{
+    enum admin_move_step step = step_of(row);
+    if (step > move->step) {
+        move->step = step;
+        move->from = row->from;
+        move->to = row->to;
+    }
+    if (group == row->from) {
+        move->sent_bytes = row->sent_bytes;
+        move->sent_rows = row->sent_rows;
+        move->since_ms = row->since_ms;
+    }
+    if (row->obstacle[0] != '\0')
+        move->obstacle = row->obstacle;
+    move->differs |= row->differs;
+}
+
+static void rows_take(const struct admin_status *status, struct admin_moves *moves)
+{
+    for (size_t i = 0; i < status->count; i++) {
+        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
+        for (size_t j = 0; reply != NULL && j < reply->n_replicas; j++) {
+            const Torc__Wire__ReplicaStatus *replica = reply->replicas[j];
+            size_t node;
+            if (replica->n_moves == 0 ||
+                admin_status_leader(status, replica->group, &node) != replica)
+                continue;
+            for (size_t k = 0; k < replica->n_moves; k++) {
+                if (replica->moves[k]->vnode < moves->count)
+                    row_take(&moves->items[replica->moves[k]->vnode], replica->moves[k],
+                             replica->group);
+            }
+        }
+    }
+}
+
+/* Takes the throttle and the window of automatic balancing, if they hold for the present moves. */
+static void automatic_take(const Torc__Wire__Map *message, struct admin_moves *moves)
+{
+    struct cluster_map map;
+    if (moves->left == 0 || message->balancing == NULL)
+        return;
+    cluster_map_init(&map, base_allocator_system());
+    if (cluster_map_read(message, &map) == TORC_OK && balancer_moves_are_automatic(&map)) {
+        moves->bytes_max = balancer_moves_bytes_max(&map);
+        moves->balancer_throttles = moves->bytes_max != map.moves.bytes_max;
+        moves->window_wait_ms = balancer_moves_wait_ms(&map, admin_unix_ms());
+        moves->has_window =
+            map.balancing.automatic.window_from_minute != map.balancing.automatic.window_to_minute;
+    }
+    cluster_map_fini(&map);
+}
+
+void admin_moves_read(const struct admin_status *status, struct admin_moves *ret_moves)
+{
+    const Torc__Wire__Map *map = status->map;
+    const Torc__Wire__Ring *ring = map->ring;
+    *ret_moves =
+        (struct admin_moves){.map_version = map->version, .count = (uint32_t)ring->n_owners};
+    ret_moves->items = calloc(ring->n_owners, sizeof(*ret_moves->items));
+    TORC_ASSERT(ret_moves->items != NULL);
+    for (uint32_t v = 0; v < ret_moves->count; v++) {
+        uint32_t from = ring->owners[v], to = v < ring->n_targets ? ring->targets[v] : from;
+        ret_moves->items[v] = (struct admin_move){
+            .vnode = v,
+            .from = from,
+            .to = to,
+            .step = from == to ? ADMIN_MOVE_NONE : ADMIN_MOVE_WAITS,
+        };
+        ret_moves->left += from != to;
+    }
+    ret_moves->may_be_missing = admin_moves_may_be_missing(status);
+    rows_take(status, ret_moves);
+    for (uint32_t v = 0; v < ret_moves->count; v++) {
+        const struct admin_move *move = &ret_moves->items[v];
+        ret_moves->copied += move->step == ADMIN_MOVE_COPIED;
+        ret_moves->sealed += move->step == ADMIN_MOVE_SEALED;
+        ret_moves->differing += move->differs;
+        if (move->step == ADMIN_MOVE_COPIED || move->step == ADMIN_MOVE_SEALED)
+            ret_moves->sent_bytes += move->sent_bytes;
+    }
+    if (map->moves != NULL) {
+        ret_moves->paused = map->moves->paused;
+        ret_moves->bytes_max = map->moves->bytes_max;
+    }
+    automatic_take(map, ret_moves);
+}
+
+void admin_moves_free(struct admin_moves *moves)
+{
+    free(moves->items);
+    moves->items = NULL;
+    moves->count = 0;
+}
+
+/* ---- Why nothing moves ---- */
+
+__attribute__((format(printf, 2, 3))) static void reason_add(struct admin_reasons *reasons,
+                                                             const char *format, ...)
+{
+    va_list arguments;
+    if (reasons->count == ADMIN_REASONS_MAX)
+        return;
+    va_start(arguments, format);
+    vsnprintf(reasons->items[reasons->count++], ADMIN_REASON_SIZE, format, arguments);
+    va_end(arguments);
+}
+
+struct obstacle { /* Vnodes with the same obstacle. */
+    const struct admin_move *first;
+    uint32_t count;
+};
+
+/* Adds the obstacles of the vnodes that leave shard `from`. 0: any shard. */
+static void obstacles_add(const struct admin_moves *moves, uint32_t from,
+                          struct admin_reasons *reasons)
+{
+    struct obstacle obstacles[ADMIN_REASONS_MAX] = {{NULL, 0}};
+    for (uint32_t v = 0; v < moves->count; v++) {
+        const struct admin_move *move = &moves->items[v];
+        size_t i = 0;
+        if (move->obstacle == NULL || (from != 0 && move->from != from))
+            continue;
+        while (i < ADMIN_REASONS_MAX && obstacles[i].first != NULL &&
+               strcmp(obstacles[i].first->obstacle, move->obstacle) != 0)
+            i++;
+        if (i == ADMIN_REASONS_MAX)
+            continue;
+        if (obstacles[i].count++ == 0)
+            obstacles[i].first = move;
+    }
+    for (size_t i = 0; i < ADMIN_REASONS_MAX && obstacles[i].first != NULL; i++) {
+        const struct admin_move *first = obstacles[i].first;
+        char more[32] = "";
+        if (obstacles[i].count > 1)
+            snprintf(more, sizeof(more), " (and %u more)", obstacles[i].count - 1);
+        reason_add(reasons, "vnode %u from shard %u to %u%s: %s", first->vnode, first->from,
+                   first->to, more, first->obstacle);
+    }
+}
+
+/* Returns true if a vnode should move from or to the group. */
+static bool group_moves(const struct admin_moves *moves, uint32_t group)
+{
+    for (uint32_t v = 0; v < moves->count; v++) {
+        const struct admin_move *move = &moves->items[v];
+        if (move->step != ADMIN_MOVE_NONE && (move->from == group || move->to == group))
+            return true;
+    }
+    return false;
+}
+
+bool admin_moves_are_restrained(const struct admin_status *status)
+{
+    struct admin_moves moves;
+    admin_moves_read(status, &moves);
+    bool are_restrained = moves.balancer_throttles || moves.has_window;
+    admin_moves_free(&moves);
+    return are_restrained;
+}
+
+bool admin_moves_may_be_missing(const struct admin_status *status)
+{
+    size_t node;
+    return admin_status_leader(status, 0, &node) == NULL;
+}
+
+/* Gives one reason for all shards without a leader. If most nodes are down, that is every shard. */
+static void leaders_add(const struct admin_status *status, const struct admin_moves *moves,
+                        const struct admin_move *only, struct admin_reasons *reasons)
+{
+    char shards[ADMIN_REASON_SIZE / 2] = "";
+    size_t node, size = 0, count = 0;
+    if (admin_moves_may_be_missing(status))
+        reason_add(reasons, "the placement group (group 0) has no leader, so nobody takes note of "
+                            "what has moved; `torc-admin status` says what is wrong");
+    for (size_t i = 0; i < status->map->n_groups; i++) {
+        uint32_t group = status->map->groups[i]->id;
+        if (group == 0 || admin_status_leader(status, group, &node) != NULL)
+            continue;
+        bool is_needed =
+            only == NULL ? group_moves(moves, group) : only->from == group || only->to == group;
+        if (!is_needed)
+            continue;
+        if (size < sizeof(shards))
+            size += (size_t)snprintf(shards + size, sizeof(shards) - size, "%s%u",
+                                     count == 0 ? "" : ", ", group);
+        count++;
+    }
+    if (count > 0)
+        reason_add(reasons,
+                   "%s %s %s no leader that serves; `torc-admin status` says what is wrong",
+                   count == 1 ? "shard" : "shards", shards, count == 1 ? "has" : "have");
+}
+
+/* Returns true if the node has a replica of a shard that is to get a vnode, or this vnode. */
+static bool node_gets(const Torc__Wire__StatusReply *node, const struct admin_moves *moves,
+                      const struct admin_move *only)
+{
+    for (uint32_t v = 0; v < moves->count; v++) {
+        const struct admin_move *move = &moves->items[v];
+        bool is_to_come = move->step == ADMIN_MOVE_WAITS || move->step == ADMIN_MOVE_COPIED;
+        for (size_t i = 0; is_to_come && (only == NULL || only == move) && i < node->n_replicas;
+             i++) {
+            if (node->replicas[i]->group == move->to)
+                return true;
+        }
+    }
+    return false;
+}
+
+static void disks_add(const struct admin_status *status, const struct admin_moves *moves,
+                      const struct admin_move *only, struct admin_reasons *reasons)
+{
+    for (size_t i = 0; i < status->count; i++) {
+        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
+        char free[ADMIN_NUMBER_SIZE], needed[ADMIN_NUMBER_SIZE];
+        uint64_t missing = reply == NULL ? 0 : admin_status_counter(reply, "moves_missing_bytes");
+        if (reply == NULL || (!reply->disk_full && missing == 0) || !node_gets(reply, moves, only))
+            continue;
+        if (!reply->disk_full)
+            reason_add(
+                reasons,
+                "at least %s of room are missing on the disk of node %u, and shards with a replica "
+                "there take no more vnodes; make room on it",
+                admin_bytes(missing, needed), reply->node);
+        else
+            reason_add(
+                reasons,
+                "the disk of node %u is full (%s free, %s needed), and shards with a replica "
+                "there take no more vnodes; make room on it",
+                reply->node, admin_bytes(reply->disk_free_bytes, free),
+                admin_bytes(reply->disk_needed_bytes, needed));
+    }
+}
+
+void admin_moves_faults(const struct admin_status *status, const struct admin_moves *moves,
+                        const struct admin_move *only, struct admin_reasons *ret_reasons)
+{
+    ret_reasons->count = 0;
+    if (moves->left == 0 && admin_moves_may_be_missing(status))
+        reason_add(ret_reasons, ADMIN_MOVES_MISSING_TEXT);
+    if (moves->left == 0)
+        return;
+    leaders_add(status, moves, only, ret_reasons);
+    disks_add(status, moves, only, ret_reasons);
+}
+
+void admin_moves_explain(const struct admin_status *status, const struct admin_moves *moves,
+                         struct admin_reasons *ret_reasons)
+{
+    char wait[ADMIN_NUMBER_SIZE];
+    ret_reasons->count = 0;
+    if (moves->window_wait_ms > 0)
+        reason_add(ret_reasons,
+                   "automatic balancing has ordered these moves, and its window opens in %s; "
+                   "`torc-admin balance --window always` lets them continue now",
+                   admin_duration(moves->window_wait_ms, wait));
+    /* If copies differ, resuming would delete the old ones, which are needed. */
+    if (moves->paused && moves->differing == 0)
+        reason_add(ret_reasons,
+                   "moves are paused; `torc-admin rebalance --resume` lets them continue");
+    if (status->map->feature_level < LEVEL_MOVES)
+        reason_add(ret_reasons,
+                   "the cluster runs at feature level %u, and vnodes move from level %u on; "
+                   "`torc-admin upgrade` raises it",
+                   status->map->feature_level, LEVEL_MOVES);
+    leaders_add(status, moves, NULL /* only */, ret_reasons);
+    disks_add(status, moves, NULL /* only */, ret_reasons);
+    obstacles_add(moves, 0 /* any shard */, ret_reasons);
+    if (ret_reasons->count == 0)
+        reason_add(ret_reasons,
+                   "the shards' leaders name no reason; if this lasts, `torc-admin status` and the "
+                   "nodes' logs may say more");
+}
+
+/* Returns true if the shard has begun to copy vnodes, and an obstacle holds up each of them. */
+static bool is_held_up(const struct admin_moves *moves, uint32_t shard)
+{
+    bool any = false;
+    for (uint32_t v = 0; v < moves->count; v++) {
+        const struct admin_move *move = &moves->items[v];
+        if (move->from != shard || move->step != ADMIN_MOVE_COPIED)
+            continue;
+        if (move->obstacle == NULL)
+            return false;
+        any = true;
+    }
+    return any;
+}
+
+void admin_moves_explain_one(const struct admin_status *status, const struct admin_moves *moves,
+                             const struct admin_move *move, struct admin_reasons *ret_reasons)
+{
+    bool waits = move->step == ADMIN_MOVE_WAITS && move->obstacle == NULL;
+    ret_reasons->count = 0;
+    if (move->step == ADMIN_MOVE_NONE)
+        return;
+    if (waits && (moves->paused || moves->copied + moves->sealed == 0)) {
+        admin_moves_explain(status, moves, ret_reasons);
+        return;
+    }
+    admin_moves_faults(status, moves, move, ret_reasons);
+    if (move->obstacle != NULL)
+        reason_add(ret_reasons, "%s", move->obstacle);
+    else if (waits && is_held_up(moves, move->from))
+        obstacles_add(moves, move->from, ret_reasons);
+}

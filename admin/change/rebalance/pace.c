@@ -1,0 +1,98 @@
+#include "admin/change/rebalance/pace.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "admin/cli/report.h"
+
+/* Within these bounds, the pause between two looks is a quarter of the time that is left. */
+enum { LOOK_MS_MAX = 500, LOOK_MS_MIN = 50, LOOKS_LEFT = 4 };
+
+void admin_pace_start(struct admin_pace *pace, const struct admin_moves *moves, uint64_t now_ms)
+{
+    *pace = (struct admin_pace){.start_ms = now_ms,
+                                .changed_ms = now_ms,
+                                .total = moves->left,
+                                .left = moves->left,
+                                .sent_bytes = moves->sent_bytes};
+}
+
+void admin_pace_take(struct admin_pace *pace, const struct admin_moves *moves, uint64_t now_ms)
+{
+    if (moves->left != pace->left || moves->sent_bytes != pace->sent_bytes)
+        pace->changed_ms = now_ms;
+    if (moves->left > pace->left)
+        pace->total += moves->left - pace->left;
+    pace->left = moves->left;
+    pace->sent_bytes = moves->sent_bytes;
+}
+
+bool admin_pace_is_still(const struct admin_pace *pace, uint64_t now_ms)
+{
+    return pace->left > 0 && now_ms - pace->changed_ms >= ADMIN_PACE_STILL_MS;
+}
+
+unsigned admin_pace_look_ms(const struct admin_pace *pace)
+{
+    uint32_t moved = pace->total - pace->left;
+    if (moved == 0)
+        return LOOK_MS_MAX;
+    uint64_t ms = (pace->changed_ms - pace->start_ms) * pace->left / moved / LOOKS_LEFT;
+    return ms < LOOK_MS_MIN ? LOOK_MS_MIN : ms > LOOK_MS_MAX ? LOOK_MS_MAX : (unsigned)ms;
+}
+
+/* Returns the bytes of a unit such as "MiB" or "mb/s". 0: the text is none. */
+static uint64_t unit_read(const char *text)
+{
+    static const struct {
+        const char *name;
+        uint64_t bytes;
+    } units[] = {{"KiB", 1 << 10}, {"MiB", 1 << 20}, {"GiB", 1 << 30},
+                 {"kB", 1000},     {"MB", 1000000},  {"GB", 1000000000}};
+    for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++) {
+        size_t size = strlen(units[i].name);
+        if (strncasecmp(text, units[i].name, size) == 0 &&
+            (text[size] == '\0' || strcmp(text + size, "/s") == 0))
+            return units[i].bytes;
+    }
+    return 0;
+}
+
+const struct admin_throttle admin_throttles[ADMIN_THROTTLE_COUNT] = {
+    {"auto", MOVE_PACE_AUTO, "moves get a share of a busy node, and all of an idle one"},
+    {"gentle", MOVE_PACE_GENTLE, "each shard sends so slowly that clients hardly notice it"},
+    {"off", MOVE_PACE_UNLIMITED, "each shard sends as fast as it can, whatever clients notice"},
+};
+
+const char *admin_rate_text(uint64_t bytes_max, char buffer[ADMIN_RATE_TEXT_SIZE])
+{
+    char rate[ADMIN_NUMBER_SIZE];
+    for (size_t i = 0; i < ADMIN_THROTTLE_COUNT; i++) {
+        if (bytes_max == admin_throttles[i].bytes_max)
+            return admin_throttles[i].text;
+    }
+    snprintf(buffer, ADMIN_RATE_TEXT_SIZE, "each shard sends at most %s per second",
+             admin_bytes(bytes_max, rate));
+    return buffer;
+}
+
+bool admin_rate_read(const char *text, uint64_t *ret_bytes_max)
+{
+    for (size_t i = 0; i < ADMIN_THROTTLE_COUNT; i++) {
+        if (strcmp(text, admin_throttles[i].name) == 0) {
+            *ret_bytes_max = admin_throttles[i].bytes_max;
+            return true;
+        }
+    }
+    char *end;
+    double number = strtod(text, &end);
+    double bytes = number * (double)unit_read(end + (*end == ' '));
+    /* strtod also takes signs, exponents and "nan". */
+    if (end != text + strspn(text, "0123456789.") || number >= 1000000 || bytes < 1)
+        return false;
+    /* One rate stands for the gentle throttle, so it becomes a byte less. */
+    *ret_bytes_max = (uint64_t)bytes - ((uint64_t)bytes == MOVE_PACE_GENTLE);
+    return true;
+}

@@ -1,0 +1,117 @@
+#include "admin/change/rebalance/past_moves.h"
+
+#include <string.h>
+
+/* ---- Summing ---- */
+
+static void outage_add(struct admin_past_moves *past, uint32_t ms, uint64_t vnodes)
+{
+    size_t at = 0;
+    while (at < past->outage_count && past->outages[at].ms < ms)
+        at++;
+    if (at == past->outage_count || past->outages[at].ms != ms) {
+        if (past->outage_count == ADMIN_OUTAGES_MAX) /* No node has so many buckets. */
+            return;
+        memmove(&past->outages[at + 1], &past->outages[at],
+                (past->outage_count - at) * sizeof(past->outages[0]));
+        past->outages[at] = (struct admin_outage){.ms = ms};
+        past->outage_count++;
+    }
+    past->outages[at].vnodes += vnodes;
+    past->vnodes += vnodes;
+}
+
+/* Finds the replica in an earlier status of the same process, which has counted on since then.
+ * Returns NULL if there is none. */
+static const Torc__Wire__ReplicaStatus *replica_before(const struct admin_status *before,
+                                                       const Torc__Wire__StatusReply *reply,
+                                                       const Torc__Wire__ReplicaStatus *replica)
+{
+    for (size_t i = 0; before != NULL && i < before->count; i++) {
+        const Torc__Wire__StatusReply *earlier = before->nodes[i].reply;
+        if (earlier == NULL || earlier->node != reply->node ||
+            earlier->incarnation != reply->incarnation)
+            continue;
+        for (size_t j = 0; j < earlier->n_replicas; j++) {
+            if (earlier->replicas[j]->group == replica->group &&
+                earlier->replicas[j]->replica == replica->replica)
+                return earlier->replicas[j];
+        }
+    }
+    return NULL;
+}
+
+static uint64_t vnodes_before(const Torc__Wire__ReplicaStatus *before, uint32_t ms)
+{
+    for (size_t i = 0; i < before->n_outages; i++) {
+        if (before->outages[i]->ms == ms)
+            return before->outages[i]->vnodes;
+    }
+    return 0;
+}
+
+static uint64_t rise(uint64_t before, uint64_t now)
+{
+    return now > before ? now - before : 0;
+}
+
+static void replica_take(struct admin_past_moves *past, const Torc__Wire__ReplicaStatus *replica,
+                         const Torc__Wire__ReplicaStatus *before)
+{
+    static const Torc__Wire__ReplicaStatus nothing = TORC__WIRE__REPLICA_STATUS__INIT;
+    if (before == NULL)
+        before = &nothing;
+    past->uncompared += rise(before->uncompared, replica->uncompared);
+    past->counted_vnodes += rise(before->moved_vnodes, replica->moved_vnodes);
+    past->keys += rise(before->moved_keys, replica->moved_keys);
+    past->bytes += rise(before->moved_bytes, replica->moved_bytes);
+    for (size_t i = 0; i < replica->n_outages; i++) {
+        const Torc__Wire__Outage *outage = replica->outages[i];
+        uint64_t vnodes = vnodes_before(before, outage->ms);
+        if (outage->vnodes > vnodes)
+            outage_add(past, outage->ms, outage->vnodes - vnodes);
+    }
+}
+
+void admin_past_moves_read(const struct admin_status *status, const struct admin_status *before,
+                           uint32_t shard, struct admin_past_moves *ret_past)
+{
+    *ret_past = (struct admin_past_moves){.vnodes = 0};
+    for (size_t i = 0; i < status->count; i++) {
+        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
+        for (size_t j = 0; reply != NULL && j < reply->n_replicas; j++) {
+            const Torc__Wire__ReplicaStatus *replica = reply->replicas[j];
+            if (shard == 0 || replica->group == shard)
+                replica_take(ret_past, replica, replica_before(before, reply, replica));
+        }
+    }
+}
+
+/* ---- Telling ---- */
+
+uint32_t admin_past_moves_median_ms(const struct admin_past_moves *past)
+{
+    uint64_t vnodes = 0;
+    for (size_t i = 0; i < past->outage_count; i++) {
+        vnodes += past->outages[i].vnodes;
+        if (vnodes >= past->vnodes - vnodes)
+            return past->outages[i].ms;
+    }
+    return 0;
+}
+
+uint32_t admin_past_moves_worst_ms(const struct admin_past_moves *past)
+{
+    return past->outage_count == 0 ? 0 : past->outages[past->outage_count - 1].ms;
+}
+
+json_t *admin_past_moves_json(const struct admin_past_moves *past)
+{
+    json_t *times = json_array();
+    for (size_t i = 0; i < past->outage_count; i++)
+        json_array_append_new(times, json_pack("{s:I, s:I}", "ms", (json_int_t)past->outages[i].ms,
+                                               "vnodes", (json_int_t)past->outages[i].vnodes));
+    return json_pack("{s:I, s:I, s:I, s:o}", "vnodes", (json_int_t)past->vnodes, "median_ms",
+                     (json_int_t)admin_past_moves_median_ms(past), "worst_ms",
+                     (json_int_t)admin_past_moves_worst_ms(past), "times", times);
+}

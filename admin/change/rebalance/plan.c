@@ -1,0 +1,348 @@
+#include "admin/change/rebalance/plan.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "admin/change/rebalance/plan_amounts.h"
+#include "lib/base/assert.h"
+#include "ring/cluster/map.h"
+#include "ring/plan/vnodes/checker.h"
+
+/* ---- What is given ---- */
+
+static bool number_read(const char **text, uint32_t *ret_number)
+{
+    uint64_t number = 0;
+    const char *at = *text;
+    for (; *at >= '0' && *at <= '9' && number < 1000000; at++)
+        number = number * 10 + (uint64_t)(*at - '0');
+    if (at == *text || number >= 1000000)
+        return false;
+    *text = at;
+    *ret_number = (uint32_t)number;
+    return true;
+}
+
+bool admin_weights_add(struct admin_weights *weights, const char *text)
+{
+    struct ring_group_weight item;
+    if (weights->count == ADMIN_WEIGHTS_MAX || !number_read(&text, &item.group) || *text++ != '=' ||
+        !number_read(&text, &item.weight) || *text != '\0')
+        return false;
+    weights->items[weights->count++] = item;
+    return true;
+}
+
+/* ---- Planning ---- */
+
+static void *array_new(size_t count, size_t item_size)
+{
+    void *array = calloc(count, item_size);
+    TORC_ASSERT(array != NULL);
+    return array;
+}
+
+static void nodes_take(const Torc__Wire__Map *map, const Torc__Wire__Group *group,
+                       struct admin_plan_shard *shard)
+{
+    for (uint32_t n = 0; n < map->n_nodes && shard->node_count < RING_SHARD_DISKS_MAX; n++) {
+        bool has_replica = false;
+        for (size_t r = 0; r < group->n_replicas; r++)
+            has_replica |= group->replicas[r]->node == map->nodes[n]->id;
+        if (has_replica)
+            shard->nodes[shard->node_count++] = n;
+    }
+}
+
+/* Returns NULL if no operator has chosen. */
+static const Torc__Wire__BalanceChoice *choice_of(const Torc__Wire__Map *map)
+{
+    return map->balancing == NULL ? NULL : map->balancing->choice;
+}
+
+enum cluster_measure admin_plan_measure(const Torc__Wire__Map *map,
+                                        const struct admin_plan_wish *wish)
+{
+    const Torc__Wire__BalanceChoice *choice = choice_of(map);
+    if (wish != NULL && wish->has_by)
+        return wish->by;
+    return choice == NULL ? CLUSTER_BY_VNODES : (enum cluster_measure)choice->by;
+}
+
+/* Copies owners and targets from the map, and the weights that it keeps. */
+static void plan_begin(const Torc__Wire__Map *map, struct admin_plan *plan)
+{
+    const Torc__Wire__Ring *ring = map->ring;
+    *plan = (struct admin_plan){.map_version = map->version,
+                                .vnode_count = (uint32_t)ring->n_owners,
+                                .by = admin_plan_measure(map, NULL),
+                                .shard_count = map->n_groups - 1,
+                                .node_count = map->n_nodes};
+    const Torc__Wire__BalanceChoice *choice = choice_of(map);
+    plan->data = array_new(ring->n_owners, sizeof(*plan->data));
+    plan->places = array_new(ring->n_owners, sizeof(*plan->places));
+    plan->targets = array_new(ring->n_owners, sizeof(*plan->targets));
+    plan->shards = array_new(plan->shard_count, sizeof(*plan->shards));
+    for (uint32_t v = 0; v < plan->vnode_count; v++) {
+        plan->places[v].owner = ring->owners[v];
+        plan->places[v].target = ring->n_targets == 0 ? ring->owners[v] : ring->targets[v];
+    }
+    for (size_t i = 0; i < plan->shard_count; i++) {
+        plan->shards[i] = (struct admin_plan_shard){.id = map->groups[i + 1]->id, .weight = 1};
+        nodes_take(map, map->groups[i + 1], &plan->shards[i]);
+    }
+    for (size_t i = 0; choice != NULL && i < choice->n_groups && i < choice->n_weights; i++) {
+        struct admin_plan_shard *shard = admin_plan_shard(plan, choice->groups[i]);
+        if (shard != NULL)
+            shard->weight = choice->weights[i];
+    }
+    for (uint32_t v = 0; v < plan->vnode_count; v++) {
+        struct admin_plan_shard *owner = admin_plan_shard(plan, plan->places[v].owner);
+        struct admin_plan_shard *target = admin_plan_shard(plan, plan->places[v].target);
+        if (owner != NULL)
+            owner->owns++;
+        if (target != NULL)
+            target->wanted++;
+    }
+}
+
+/* Finds shards that somebody is emptying: they own vnodes, and all of these were ordered away.
+ * Their weight becomes 0, so that the plan sends nothing back. */
+static void emptied_find(struct admin_plan *plan)
+{
+    for (size_t i = 0; i < plan->shard_count; i++) {
+        struct admin_plan_shard *shard = &plan->shards[i];
+        shard->emptied = shard->owns > 0 && shard->wanted == 0;
+        if (shard->emptied)
+            shard->weight = 0;
+    }
+}
+
+static const char *weights_take(struct admin_plan *plan, const struct admin_weights *weights,
+                                char *text)
+{
+    for (size_t i = 0; i < weights->count; i++) {
+        struct admin_plan_shard *shard = admin_plan_shard(plan, weights->items[i].group);
+        if (shard != NULL) {
+            shard->weight = weights->items[i].weight;
+            shard->emptied = false;
+            continue;
+        }
+        int size = snprintf(text, ADMIN_PLAN_TEXT_SIZE, "there is no shard %u; the cluster has",
+                            weights->items[i].group);
+        for (size_t s = 0; s < plan->shard_count && size < ADMIN_PLAN_TEXT_SIZE; s++)
+            size += snprintf(text + size, ADMIN_PLAN_TEXT_SIZE - (size_t)size, "%s %u",
+                             s == 0 ? "" : ",", plan->shards[s].id);
+        return text;
+    }
+    return NULL;
+}
+
+/* Notes whether the order is to carry the measure and the weights, and whether the map has other ones. */
+static void choice_take(const Torc__Wire__Map *map, const struct admin_plan_wish *wish,
+                        struct admin_plan *plan)
+{
+    const Torc__Wire__BalanceChoice *choice = choice_of(map);
+    plan->by = admin_plan_measure(map, wish);
+    plan->sizes_first = wish->sizes_first;
+    plan->chooses = map->feature_level >= CLUSTER_LEVEL_BALANCE && (wish->has_by || choice != NULL);
+    plan->changes_choice = plan->chooses && (choice == NULL || choice->by != plan->by);
+    if (!plan->chooses || plan->changes_choice)
+        return;
+    size_t unusual = 0;
+    for (size_t i = 0; i < plan->shard_count; i++)
+        unusual += plan->shards[i].weight != 1;
+    for (size_t i = 0; i < choice->n_groups && i < choice->n_weights; i++) {
+        const struct admin_plan_shard *shard = admin_plan_shard(plan, choice->groups[i]);
+        if (shard == NULL)
+            continue; /* The caller plans for a map without this shard. */
+        plan->changes_choice |= shard->weight != choice->weights[i];
+        unusual -= shard->weight != 1;
+    }
+    plan->changes_choice |= unusual != 0;
+}
+
+static void usage_take(struct admin_plan *plan, const struct admin_ring_usage *usage)
+{
+    if (usage == NULL || usage->vnode_count != plan->vnode_count || !usage->knows_bytes)
+        return;
+    plan->knows_bytes = true;
+    plan->knows_load = usage->knows_load;
+    for (uint32_t v = 0; v < plan->vnode_count; v++) {
+        const struct ring_usage *used = &usage->vnodes[v].usage;
+        plan->data[v] =
+            (struct admin_plan_data){.keys = used->keys,
+                                     .bytes = used->bytes,
+                                     .load = usage->knows_load ? ring_usage_load(used) : 0};
+    }
+}
+
+static void data_add(struct admin_plan_data *sum, struct admin_plan_data data)
+{
+    sum->keys += data.keys;
+    sum->bytes += data.bytes;
+    sum->load += data.load;
+}
+
+static uint64_t amount_of(const struct admin_plan *plan, uint64_t vnodes,
+                          struct admin_plan_data data)
+{
+    return plan->by == CLUSTER_BY_SIZE   ? data.bytes
+           : plan->by == CLUSTER_BY_LOAD ? data.load
+                                         : vnodes;
+}
+
+static void moves_count(struct admin_plan *plan)
+{
+    for (size_t i = 0; i < plan->shard_count; i++) {
+        plan->shards[i].knows_size = plan->knows_bytes;
+        plan->weights += plan->shards[i].weight;
+    }
+    for (uint32_t v = 0; v < plan->vnode_count; v++) {
+        struct admin_plan_shard *from = admin_plan_shard(plan, plan->places[v].owner);
+        struct admin_plan_shard *to = admin_plan_shard(plan, plan->targets[v]);
+        plan->changes += plan->targets[v] != plan->places[v].target;
+        plan->moves += plan->targets[v] != plan->places[v].owner;
+        plan->total += amount_of(plan, 1 /* vnode */, plan->data[v]);
+        if (from != NULL)
+            data_add(&from->now, plan->data[v]);
+        if (from == to || from == NULL || to == NULL)
+            continue;
+        from->gives++;
+        to->gets++;
+        data_add(&from->given, plan->data[v]);
+        data_add(&to->got, plan->data[v]);
+    }
+}
+
+/* Plans the targets, and lets the checker confirm them. Returns NULL, or the reason in `text`. */
+static const char *vnodes_spread(struct admin_plan *plan, char *text)
+{
+    const struct base_allocator *system = base_allocator_system();
+    struct ring_group_weight *groups = array_new(plan->shard_count, sizeof(*groups));
+    uint32_t *existing = array_new(plan->shard_count, sizeof(*existing));
+    struct ring_plan_request wish = {.existing = existing,
+                                     .existing_count = plan->shard_count,
+                                     .groups = groups,
+                                     .places = plan->places,
+                                     .vnode_count = plan->vnode_count};
+    struct ring_flaw flaw = {.kind = RING_FLAW_REQUEST};
+    for (size_t i = 0; i < plan->shard_count; i++) {
+        existing[i] = plan->shards[i].id;
+        if (plan->shards[i].weight > 0)
+            groups[wish.group_count++] =
+                (struct ring_group_weight){plan->shards[i].id, plan->shards[i].weight};
+    }
+    bool good = ring_plan_rebalance(system, groups, wish.group_count, plan->places,
+                                    plan->vnode_count, plan->targets) == TORC_OK &&
+                ring_plan_right(system, &wish, plan->targets, &flaw);
+    if (!good)
+        ring_format_flaw(&flaw, text, ADMIN_PLAN_TEXT_SIZE);
+    free(groups);
+    free(existing);
+    return good ? NULL : text;
+}
+
+static const char *targets_make(const Torc__Wire__Map *map, struct admin_plan_facts facts,
+                                struct admin_plan *plan, char *text)
+{
+    bool has_weight = false;
+    for (size_t i = 0; i < plan->shard_count; i++)
+        has_weight |= plan->shards[i].weight > 0;
+    if (!has_weight)
+        return "every shard has the weight 0; at least one must keep the data";
+    if (plan->by == CLUSTER_BY_VNODES)
+        return vnodes_spread(plan, text);
+    if (!plan->knows_bytes || (plan->by == CLUSTER_BY_LOAD && !plan->knows_load))
+        return "the leaders have not told the size and the load of all vnodes";
+    const char *flaw = admin_plan_amounts(map, facts, plan, text);
+    return flaw == NULL && plan->balance.stranded > 0 ? admin_plan_no_room : flaw;
+}
+
+const char admin_plan_no_room[] =
+    "the disks of the other shards have no room for the data of the shards with the weight 0; "
+    "`torc-admin node list` shows the free space";
+
+const char *admin_plan_make(const Torc__Wire__Map *map, const struct admin_plan_wish *wish,
+                            struct admin_plan_facts facts, struct admin_plan *ret_plan, char *text)
+{
+    struct admin_plan plan;
+    plan_begin(map, &plan);
+    emptied_find(&plan);
+    usage_take(&plan, facts.usage);
+    const char *flaw = weights_take(&plan, &wish->weights, text);
+    choice_take(map, wish, &plan);
+    if (flaw == NULL)
+        flaw = targets_make(map, facts, &plan, text);
+    if (flaw != NULL) {
+        admin_plan_free(&plan);
+        return flaw;
+    }
+    moves_count(&plan);
+    *ret_plan = plan;
+    return NULL;
+}
+
+void admin_plan_stay(const Torc__Wire__Map *map, struct admin_plan *ret_plan)
+{
+    plan_begin(map, ret_plan);
+    for (uint32_t v = 0; v < ret_plan->vnode_count; v++)
+        ret_plan->targets[v] = ret_plan->places[v].owner;
+    moves_count(ret_plan);
+}
+
+void admin_plan_free(struct admin_plan *plan)
+{
+    free(plan->places);
+    free(plan->targets);
+    free(plan->data);
+    free(plan->shards);
+    memset(plan, 0, sizeof(*plan));
+}
+
+/* ---- What it does ---- */
+
+struct admin_plan_data admin_plan_then(const struct admin_plan_shard *shard)
+{
+    return (struct admin_plan_data){.keys = shard->now.keys - shard->given.keys + shard->got.keys,
+                                    .bytes =
+                                        shard->now.bytes - shard->given.bytes + shard->got.bytes,
+                                    .load = shard->now.load - shard->given.load + shard->got.load};
+}
+
+uint32_t admin_plan_per_mille(const struct admin_plan *plan, const struct admin_plan_shard *shard,
+                              bool is_after)
+{
+    uint32_t vnodes = is_after ? shard->owns - shard->gives + shard->gets : shard->owns;
+    uint64_t amount = amount_of(plan, vnodes, is_after ? admin_plan_then(shard) : shard->now);
+    if (shard->weight == 0)
+        return vnodes == 0 ? 0 : UINT32_MAX;
+    if (amount == 0)
+        return 0;
+    double part =
+        1000.0 * (double)amount / (double)plan->total * (double)plan->weights / shard->weight;
+    return part < UINT32_MAX - 2 ? (uint32_t)(part + 0.5) : UINT32_MAX - 1;
+}
+
+struct cluster_decision admin_plan_decision(const struct admin_plan *plan, enum cluster_cause cause)
+{
+    struct cluster_decision decision = {
+        .cause = cause, .moves = CLUSTER_MOVES_VNODES, .by = plan->by, .count = plan->changes};
+    if (cause == CLUSTER_CAUSE_CANCEL)
+        return decision;
+    for (uint32_t v = 0; v < plan->vnode_count; v++) {
+        if (plan->targets[v] != plan->places[v].target && plan->targets[v] != plan->places[v].owner)
+            decision.bytes += plan->data[v].bytes;
+    }
+    for (size_t i = 0; i < plan->shard_count; i++) {
+        uint32_t before = admin_plan_per_mille(plan, &plan->shards[i], false /* is_after */);
+        uint32_t after = admin_plan_per_mille(plan, &plan->shards[i], true /* is_after */);
+        if (before > decision.before_per_mille) {
+            decision.subject = plan->shards[i].id;
+            decision.before_per_mille = before;
+        }
+        if (after > decision.after_per_mille)
+            decision.after_per_mille = after;
+    }
+    return decision;
+}

@@ -1,0 +1,159 @@
+/*
+ * admin/change/rebalance/plan -- decides which vnodes a rebalance moves. A pure function of the cluster's map, the
+ * operator's wish and the usage of the vnodes. ring/plan/vnodes/planner makes a plan by vnodes, ring/plan/vnodes/balancer one by size or
+ * load, and their checkers check it. The map must be valid (admin_map_is_valid).
+ */
+#ifndef TORC_ADMIN_CHANGE_REBALANCE_PLAN_H
+#define TORC_ADMIN_CHANGE_REBALANCE_PLAN_H
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+
+#include "admin/client/usage.h"
+#include "admin/change/rebalance/pace.h"
+#include "lib/base/search.h"
+#include "ring/cluster/balancing.h"
+#include "shard/move/pace.h"
+#include "ring/plan/vnodes/balancer.h"
+#include "ring/plan/vnodes/planner.h"
+#include "lib/wire/torc.pb-c.h"
+
+enum {
+    ADMIN_WEIGHTS_MAX = RING_BALANCE_SHARDS_MAX,
+    ADMIN_PLAN_TEXT_SIZE = 512,
+    ADMIN_PLAN_NAME_SIZE = 128
+};
+
+struct admin_weights { /* A weight of 0 empties the shard. */
+    struct ring_group_weight items[ADMIN_WEIGHTS_MAX];
+    size_t count;
+};
+
+/* The operator's wish. Where it says nothing, the map's choice holds. All zero: a plain `rebalance`. */
+struct admin_plan_wish {
+    bool has_by;
+    enum cluster_measure by;
+    bool
+        sizes_first; /* A plan by load begins with even sizes. It moves more bytes, and fills new disks. */
+    struct admin_weights weights;
+};
+
+/* Facts about the cluster beside its map. */
+struct admin_plan_facts {
+    const struct admin_ring_usage
+        *usage;                        /* NULL: not known, which is enough for a plan by vnodes. */
+    const struct admin_status *status; /* The disks. NULL, or a node that it lacks: no limit. */
+};
+
+struct admin_plan_data {
+    uint64_t keys, bytes;
+    uint64_t load; /* As ring_usage_load. */
+};
+
+struct admin_plan_shard {
+    uint32_t id;
+    uint32_t weight;       /* 0: the shard should own nothing. */
+    bool emptied;          /* All vnodes of the shard were ordered away before (`shard remove`). */
+    uint32_t owns, wanted; /* Vnodes that the map gives the shard now, and as their target. */
+    uint32_t gives, gets;  /* Vnodes that the plan moves away from the shard, and to it. */
+    bool knows_size; /* The sizes below are known. They are exact if the plan `knows_bytes`. */
+    struct admin_plan_data now, given, got;
+    uint32_t node_count;
+    uint32_t nodes[RING_SHARD_DISKS_MAX]; /* Its nodes, as positions in the map's list. */
+    struct move_load load;                /* How busy its leader is. admin_measure sets it. */
+};
+
+struct admin_plan_speed { /* The results of admin/change/rebalance/measure. */
+    uint64_t
+        trip_us; /* How long a leader takes for a question about no rows. 0: nothing is known. */
+    uint64_t read_keys, read_bytes; /* Leaders have read so much, */
+    uint64_t read_us;               /* in so much time beside that of the questions. */
+    uint32_t entry_ms;              /* How long a log takes to decide an entry. */
+};
+
+struct admin_plan {
+    uint64_t map_version;
+    enum cluster_measure by;
+    bool sizes_first;    /* As in the wish. */
+    bool chooses;        /* The order carries `by` and the weights, and the map keeps them. */
+    bool changes_choice; /* The map has other ones so far. */
+    uint32_t vnode_count;
+    struct ring_vnode_place *places; /* Owners and targets in the map. */
+    uint32_t *targets;               /* One for each vnode. */
+    bool knows_bytes, knows_load;    /* The leaders have told these for each vnode. */
+    struct admin_plan_data *data;    /* One for each vnode. What is not known is 0. */
+    struct admin_plan_shard *shards; /* Ascending by id. */
+    size_t shard_count, node_count;
+    uint64_t weights,
+        total;        /* The sums of the shards' weights, and of what they have by the measure. */
+    uint32_t moves;   /* Vnodes whose target is not their owner. */
+    uint32_t changes; /* Vnodes whose target differs from the one in the map. */
+    struct ring_balance_result balance; /* All zero in a plan by vnodes. */
+    /* The hash tag or key of each oversized vnode, if admin_oversized_name has found it. */
+    char oversized_names[RING_OVERSIZED_MAX][ADMIN_PLAN_NAME_SIZE];
+    struct admin_plan_speed speed;
+};
+
+/* Adds a weight such as "3=2": weight 2 for shard 3. Returns false if the text is not valid, or if
+ * there are too many weights. */
+bool admin_weights_add(struct admin_weights *weights, const char *text);
+
+/* Returns the measure of the wish, or else that of the map. */
+enum cluster_measure admin_plan_measure(const Torc__Wire__Map *map,
+                                        const struct admin_plan_wish *wish);
+
+/* Plans targets that give each shard its share. The map may have shards and nodes that do not exist yet. Returns
+ * NULL, and the caller frees the plan. Otherwise returns the reason, which may be in `text` (ADMIN_PLAN_TEXT_SIZE
+ * bytes). */
+const char *admin_plan_make(const Torc__Wire__Map *map, const struct admin_plan_wish *wish,
+                            struct admin_plan_facts facts, struct admin_plan *ret_plan, char *text);
+/* The one reason that is no fault of the wish. */
+extern const char admin_plan_no_room[];
+/* Makes the plan that stops all moves: every vnode stays where it is. The caller frees it. */
+void admin_plan_stay(const Torc__Wire__Map *map, struct admin_plan *ret_plan);
+void admin_plan_free(struct admin_plan *plan);
+
+/* Returns NULL if the plan has no such shard. */
+static inline struct admin_plan_shard *admin_plan_shard(const struct admin_plan *plan, uint32_t id)
+{
+    size_t at = BASE_LOWER_BOUND(i, plan->shard_count, plan->shards[i].id < id);
+    return at < plan->shard_count && plan->shards[at].id == id ? &plan->shards[at] : NULL;
+}
+
+/* Returns what the shard has when all moves are done. */
+struct admin_plan_data admin_plan_then(const struct admin_plan_shard *shard);
+/* Returns the thousandths of its share that the shard has, now or after the moves, by the plan's measure.
+ * UINT32_MAX: it has something, and the weight 0. */
+uint32_t admin_plan_per_mille(const struct admin_plan *plan, const struct admin_plan_shard *shard,
+                              bool is_after);
+/* Returns the figures of the plan, as the map keeps them. The time is not set. */
+struct cluster_decision admin_plan_decision(const struct admin_plan *plan,
+                                            enum cluster_cause cause);
+
+/* An estimate of the data that will move, and of the time. */
+struct admin_plan_forecast {
+    bool size_known;
+    bool size_counted; /* The leaders have counted keys and bytes. False: both are estimates. */
+    uint64_t keys, bytes;
+    bool time_known;
+    uint64_t ms;
+    uint64_t throttle_ms[ADMIN_THROTTLE_COUNT]; /* The time with each of admin_throttles. */
+};
+/* Estimates the moves of a plan. The time is known only after admin_measure. `bytes_max` is a limit of
+ * shard/move/pace.h. In forecast.c. */
+struct admin_plan_forecast admin_plan_forecast(const struct admin_plan *plan, uint64_t bytes_max);
+
+/* Prints the vnodes that each shard gives and gets, then the forecast. In plan_print.c, as are the
+ * next two. */
+void admin_plan_print(const struct admin_plan *plan, const struct admin_plan_forecast *forecast,
+                      FILE *out);
+/* Prints the forecast beside the measured result. */
+void admin_plan_print_outcome(const struct admin_plan_forecast *expected,
+                              const struct admin_plan_forecast *measured, FILE *out);
+/* Returns the plan as JSON, with each vnode that moves. The caller releases it with json_decref. */
+json_t *admin_plan_json(const struct admin_plan *plan, const struct admin_plan_forecast *forecast);
+
+#endif /* TORC_ADMIN_CHANGE_REBALANCE_PLAN_H */

@@ -1,0 +1,189 @@
+#include "admin/change/rebalance/plan_amounts.h"
+
+#include <string.h>
+
+#include "admin/client/facts.h"
+#include "lib/base/alloc.h"
+#include "ring/plan/nodes/room.h"
+#include "ring/plan/vnodes/balancer_check.h"
+
+enum {
+    SIZE_TOLERANCE_PER_MILLE = 40,
+    SIZE_NOISE = 4096,
+    LOAD_TOLERANCE_PER_MILLE = 100,
+    LOAD_NOISE_MIN = 10 * 60, /* Ten reads per second. */
+};
+
+uint64_t admin_plan_disk_room(const Torc__Wire__StatusReply *reply, enum cluster_measure by)
+{
+    if (reply != NULL && reply->disk_full)
+        return 0;
+    /* A plan by size may be the way to relieve a disk. Load is no reason to come near the limit. */
+    enum cluster_reserve reserve =
+        by == CLUSTER_BY_LOAD ? CLUSTER_RESERVE_AMPLE : CLUSTER_RESERVE_LEAST;
+    const struct cluster_disk disk = admin_facts_disk(reply);
+    return cluster_room_bytes(cluster_room_of(&disk, reserve), reserve);
+}
+
+static const Torc__Wire__StatusReply *reply_of(const struct admin_status *status, uint32_t node)
+{
+    for (size_t i = 0; status != NULL && i < status->count; i++) {
+        if (status->nodes[i].reply != NULL && status->nodes[i].reply->node == node)
+            return status->nodes[i].reply;
+    }
+    return NULL;
+}
+
+static bool is_same_host(const Torc__Wire__Node *a, const Torc__Wire__Node *b)
+{
+    return a == b || (a->host != NULL && b->host != NULL && a->host[0] != '\0' &&
+                      strcmp(a->host, b->host) == 0);
+}
+
+/* The nodes of one disk all report its free space, so each gets only its part of the room. */
+static uint64_t node_room(const Torc__Wire__Map *map, const struct admin_status *status,
+                          const Torc__Wire__Node *node, enum cluster_measure by)
+{
+    const Torc__Wire__StatusReply *reply = reply_of(status, node->id);
+    uint64_t room = admin_plan_disk_room(reply, by), sharers = 0;
+    if (room == UINT64_MAX)
+        return room;
+    for (size_t n = 0; n < map->n_nodes; n++) {
+        const Torc__Wire__StatusReply *other =
+            is_same_host(node, map->nodes[n]) ? reply_of(status, map->nodes[n]->id) : NULL;
+        sharers += other != NULL && other->disk_id == reply->disk_id &&
+                   other->disk_size_bytes == reply->disk_size_bytes;
+    }
+    return room / sharers;
+}
+
+/* Requests come by chance, so a count of N is off by about its root. Returns four such errors of a shard's load. */
+static uint64_t load_noise(const struct admin_plan *plan, uint32_t span_ms)
+{
+    uint64_t total = 0, root = 0;
+    for (uint32_t v = 0; v < plan->vnode_count; v++)
+        total += plan->data[v].load;
+    double variance = (double)total / (double)plan->shard_count * 60000 / (span_ms + 1.0);
+    for (uint64_t bit = UINT64_C(1) << 40; bit > 0; bit /= 2)
+        root += (double)(root + bit) * (double)(root + bit) <= variance ? bit : 0;
+    return LOAD_NOISE_MIN + 4 * root;
+}
+
+static const char *checked_balance(const struct ring_balance_request *request,
+                                   uint32_t *ret_targets, struct ring_balance_result *ret_result,
+                                   char *text)
+{
+    const struct base_allocator *system = base_allocator_system();
+    const char *flaw = ring_balance(system, request, ret_targets, ret_result) == TORC_OK
+                           ? ring_balance_flaw(system, request, ret_targets, ret_result)
+                           : "the map names a shard that it does not have";
+    if (flaw != NULL)
+        snprintf(text, ADMIN_PLAN_TEXT_SIZE, "no safe plan was found: %s", flaw);
+    return flaw == NULL ? NULL : text;
+}
+
+static uint64_t bytes_moving(const struct admin_plan *plan, const uint32_t *targets)
+{
+    uint64_t bytes = 0;
+    for (uint32_t v = 0; v < plan->vnode_count; v++)
+        bytes += targets[v] == plan->places[v].owner ? 0 : plan->data[v].bytes;
+    return bytes;
+}
+
+/* The balancer builds on the moves that are under way. If those were ordered for another measure or other weights,
+ * giving them up can be far cheaper. Takes that plan if it saves a quarter of the bytes. */
+static void fresh_plan_try(const struct ring_balance_request *request,
+                           struct ring_balance_vnode *vnodes, struct admin_plan *plan, char *text)
+{
+    const struct base_allocator *system = base_allocator_system();
+    struct ring_balance_result result;
+    bool any_moves = false;
+    for (uint32_t v = 0; v < plan->vnode_count; v++) {
+        any_moves |= vnodes[v].target != vnodes[v].owner;
+        vnodes[v].target = vnodes[v].owner;
+    }
+    if (!any_moves || plan->balance.changes == 0)
+        return;
+    size_t size = plan->vnode_count * sizeof(*plan->targets);
+    uint32_t *targets = base_alloc(system, size);
+    if (checked_balance(request, targets, &result, text) == NULL && result.stranded == 0 &&
+        result.bytes < bytes_moving(plan, plan->targets) / 4 * 3) {
+        memcpy(plan->targets, targets, size);
+        plan->balance = result;
+    }
+    base_free(system, targets, size);
+}
+
+/* Changes a request by load as if a plan by size had been carried out. A vnode that both plans move is still copied
+ * only once. */
+static void sizes_even(const struct ring_balance_request *by_load,
+                       struct ring_balance_vnode *vnodes, uint64_t *rooms, struct admin_plan *plan,
+                       char *text)
+{
+    struct ring_balance_request by_size = *by_load;
+    by_size.by_load = false;
+    by_size.tolerance_per_mille = SIZE_TOLERANCE_PER_MILLE;
+    by_size.goal_per_mille = SIZE_TOLERANCE_PER_MILLE / 2;
+    by_size.noise = SIZE_NOISE;
+    for (uint32_t v = 0; v < plan->vnode_count; v++)
+        vnodes[v].amount = vnodes[v].bytes;
+    bool is_planned = checked_balance(&by_size, plan->targets, &plan->balance, text) == NULL;
+    for (uint32_t v = 0; v < plan->vnode_count; v++) {
+        vnodes[v].amount = plan->data[v].load;
+        if (!is_planned)
+            continue;
+        const struct admin_plan_shard *to = admin_plan_shard(plan, plan->targets[v]);
+        for (uint32_t i = 0; i < to->node_count && to->id != vnodes[v].owner; i++) {
+            uint64_t *room = &rooms[to->nodes[i]];
+            if (*room != UINT64_MAX)
+                *room -= *room < vnodes[v].bytes ? *room : vnodes[v].bytes;
+        }
+        vnodes[v].owner = vnodes[v].target = to->id;
+    }
+}
+
+const char *admin_plan_amounts(const Torc__Wire__Map *map, struct admin_plan_facts facts,
+                               struct admin_plan *plan, char *text)
+{
+    const struct base_allocator *system = base_allocator_system();
+    bool by_load = plan->by == CLUSTER_BY_LOAD;
+    struct ring_balance_vnode *vnodes = base_alloc(system, plan->vnode_count * sizeof(*vnodes));
+    struct ring_balance_shard *shards = base_alloc(system, plan->shard_count * sizeof(*shards));
+    uint64_t *rooms = base_alloc(system, (map->n_nodes + 1) * sizeof(*rooms));
+    for (uint32_t v = 0; v < plan->vnode_count; v++) {
+        vnodes[v] = (struct ring_balance_vnode){.owner = plan->places[v].owner,
+                                                .target = plan->places[v].target,
+                                                .bytes = plan->data[v].bytes,
+                                                .amount = by_load ? plan->data[v].load
+                                                                  : plan->data[v].bytes};
+    }
+    for (size_t i = 0; i < plan->shard_count; i++) {
+        const struct admin_plan_shard *shard = &plan->shards[i];
+        shards[i] = (struct ring_balance_shard){
+            .id = shard->id, .weight = shard->weight, .disk_count = shard->node_count};
+        memcpy(shards[i].disks, shard->nodes, sizeof(shard->nodes));
+    }
+    for (size_t n = 0; n < map->n_nodes; n++)
+        rooms[n] = node_room(map, facts.status, map->nodes[n], plan->by);
+    uint32_t tolerance = by_load ? LOAD_TOLERANCE_PER_MILLE : SIZE_TOLERANCE_PER_MILLE;
+    const struct ring_balance_request request = {
+        .by_load = by_load,
+        .vnodes = vnodes,
+        .vnode_count = plan->vnode_count,
+        .shards = shards,
+        .shard_count = (uint32_t)plan->shard_count,
+        .disk_rooms = rooms,
+        .disk_count = (uint32_t)map->n_nodes,
+        .tolerance_per_mille = tolerance,
+        .goal_per_mille = tolerance / 2,
+        .noise = by_load ? load_noise(plan, facts.usage->load_span_ms) : SIZE_NOISE};
+    if (by_load && plan->sizes_first)
+        sizes_even(&request, vnodes, rooms, plan, text);
+    const char *flaw = checked_balance(&request, plan->targets, &plan->balance, text);
+    if (flaw == NULL)
+        fresh_plan_try(&request, vnodes, plan, text);
+    base_free(system, vnodes, plan->vnode_count * sizeof(*vnodes));
+    base_free(system, shards, plan->shard_count * sizeof(*shards));
+    base_free(system, rooms, (map->n_nodes + 1) * sizeof(*rooms));
+    return flaw;
+}

@@ -1,0 +1,285 @@
+#include "admin/change/recover/print.h"
+
+#include "lib/access/record.h"
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
+#include "lib/base/assert.h"
+
+enum { RANGES_SHOWN_MAX = 48, RANGES_IN_A_LINE = 8 };
+
+#define TIMES_HELP                                                                                 \
+    "A shard's time is 2 s before the last write which its replica knows to be complete, or\n"     \
+    "before its oldest lock. A shard that was idle has an early time, and may have lost "          \
+    "nothing.\n"                                                                                   \
+    "* A later write may be missing although it was acknowledged, or be there although it "        \
+    "failed.\n"                                                                                    \
+    "* A later transaction over several shards may be half applied, in any of its shards.\n"       \
+    "* `torc-admin explain KEY` names the vnode and the shard of a key. If vnodes were moving\n"   \
+    "  between shards, go by the earliest time.\n"
+
+const char *admin_recover_list(const uint32_t *ids, size_t count, const char *separator,
+                               char text[ADMIN_RECOVER_LIST_SIZE])
+{
+    TORC_ASSERT(count <= CLUSTER_GROUPS_MAX);
+    text[0] = '\0';
+    for (size_t i = 0; i < count; i++)
+        admin_text_add(text, ADMIN_RECOVER_LIST_SIZE, "%s%u", i > 0 ? separator : "", ids[i]);
+    return text;
+}
+
+static void list_print(const char *title, const uint32_t *ids, size_t count, FILE *out)
+{
+    static char text[ADMIN_RECOVER_LIST_SIZE];
+    if (count > 0)
+        fprintf(out, "%s%s\n", title, admin_recover_list(ids, count, ", ", text));
+}
+
+static json_t *list_json(const uint32_t *ids, size_t count)
+{
+    json_t *list = json_array();
+    for (size_t i = 0; i < count; i++)
+        json_array_append_new(list, json_integer(ids[i]));
+    return list;
+}
+
+/* Ends a line of a table. The date leaves the milliseconds out, which only makes it earlier. */
+static void loss_print(uint64_t time_ms, FILE *out)
+{
+    char date[ADMIN_NUMBER_SIZE];
+    if (admin_date(time_ms, NULL, date) == NULL)
+        fprintf(out, "writes of any age\n");
+    else
+        fprintf(out, "writes from %s (UTC) on\n", date);
+}
+
+static json_t *loss_json(uint32_t group, uint64_t time_ms)
+{
+    char date[ADMIN_NUMBER_SIZE];
+    return json_pack("{s:I, s:o, s:s?}", "group", (json_int_t)group, "time_ms",
+                     admin_json_number(time_ms != 0, time_ms), "time",
+                     admin_date(time_ms, NULL, date));
+}
+
+/* ---- The plan ---- */
+
+static size_t list_untouched(const struct admin_recover_plan *plan,
+                             uint32_t ret_groups[CLUSTER_GROUPS_MAX])
+{
+    size_t count = 0;
+    for (uint32_t i = 0; i < plan->group_count; i++) {
+        if (plan->groups[i].fate == ADMIN_RECOVER_KEEPS_MAJORITY)
+            ret_groups[count++] = plan->groups[i].id;
+    }
+    return count;
+}
+
+/* Returns whether a shard with keys is among the groups. */
+static bool groups_print(const struct admin_recover_plan *plan, FILE *out)
+{
+    bool has_shard = false;
+    fprintf(out, "\nThese shards have lost their majority. Each continues from one replica:\n"
+                 "shard  on node  what may be lost\n");
+    for (const struct admin_recover_group *group = plan->groups;
+         group < plan->groups + plan->group_count; group++) {
+        if (group->fate == ADMIN_RECOVER_KEEPS_MAJORITY)
+            continue;
+        has_shard |= group->id != CLUSTER_PLACEMENT_GROUP;
+        fprintf(out, "%5u  %7u  ", group->id, group->node);
+        if (group->id == CLUSTER_PLACEMENT_GROUP)
+            fprintf(out, "the last changes of the cluster map, of access keys and of users\n");
+        else if (group->is_empty)
+            fprintf(out, "ALL ITS KEYS: no replica is left, so the shard begins empty\n");
+        else
+            loss_print(group->time_ms, out);
+    }
+    return has_shard;
+}
+
+void admin_recover_plan_print(const struct admin_recover_plan *plan, FILE *out)
+{
+    uint32_t untouched[CLUSTER_GROUPS_MAX];
+    size_t untouched_count = list_untouched(plan, untouched);
+    fprintf(out, "Plan %08x %s\n", plan->id,
+            plan->is_unfinished ? "finishes a recovery that an earlier run has begun."
+                                : "recovers from a lost majority.");
+    list_print("Lost nodes:      ", plan->lost, plan->lost_count, out);
+    list_print("Surviving nodes: ", plan->survivors, plan->survivor_count, out);
+    bool has_shard = untouched_count < plan->group_count && groups_print(plan, out);
+    list_print("These shards keep their majority: ", untouched, untouched_count, out);
+    if (plan->incomplete_count > 0)
+        fprintf(
+            out,
+            "\nAbout %u of the %u vnodes have no whole copy left. They may lack KEYS OF ANY AGE,\n"
+            "whatever the times above say. The report at the end lists them.\n",
+            plan->incomplete_count, plan->vnode_count);
+    if (has_shard)
+        admin_print(out, "\n" TIMES_HELP "* The report at the end has the final times.\n");
+    fprintf(out, "\nTransactions over several shards wait during the recovery, and a rebalance is "
+                 "cancelled.\n");
+    if (!plan->is_unfinished)
+        fprintf(out, "A recovery cannot be undone, and the lost nodes can never join again. If one "
+                     "of them can still\nbe started with its data, do that instead: it loses "
+                     "nothing.\n");
+    fprintf(out, "The lost nodes must be switched off, and stay off. Together they could serve "
+                 "old data.\n");
+}
+
+json_t *admin_recover_plan_json(const struct admin_recover_plan *plan)
+{
+    uint32_t untouched[CLUSTER_GROUPS_MAX];
+    json_t *groups = json_array();
+    for (const struct admin_recover_group *group = plan->groups;
+         group < plan->groups + plan->group_count; group++) {
+        if (group->fate == ADMIN_RECOVER_KEEPS_MAJORITY)
+            continue;
+        json_t *json = loss_json(group->id, group->time_ms);
+        json_object_set_new(json, "node", json_integer(group->node));
+        json_object_set_new(json, "empty", json_boolean(group->is_empty));
+        json_array_append_new(groups, json);
+    }
+    return json_pack("{s:s, s:o, s:b, s:o, s:o, s:o, s:o, s:I}", "outcome", "planned", "plan",
+                     json_sprintf("%08x", plan->id), "unfinished", plan->is_unfinished, "lost",
+                     list_json(plan->lost, plan->lost_count), "survivors",
+                     list_json(plan->survivors, plan->survivor_count), "groups", groups,
+                     "untouched", list_json(untouched, list_untouched(plan, untouched)),
+                     "incomplete_vnodes", (json_int_t)plan->incomplete_count);
+}
+
+/* ---- The report ---- */
+
+/* Prints ascending vnodes as ranges, such as "3, 7-9". */
+static void vnodes_print(const uint32_t *vnodes, size_t count, FILE *out)
+{
+    size_t at = 0;
+    for (size_t shown = 0; at < count && shown < RANGES_SHOWN_MAX; shown++) {
+        size_t first = at++;
+        while (at < count && vnodes[at] == vnodes[at - 1] + 1)
+            at++;
+        fprintf(out, "%s%s%u", shown > 0 ? "," : "", shown % RANGES_IN_A_LINE == 0 ? "\n  " : " ",
+                vnodes[first]);
+        if (at - first > 1)
+            fprintf(out, "-%u", vnodes[at - 1]);
+    }
+    if (at < count)
+        admin_print(out, "\n  and %zu more: `torc-admin recover --report --json` has all",
+                    count - at);
+    fputc('\n', out);
+}
+
+static void times_print(const struct cluster_map_report *report, FILE *out)
+{
+    char date[ADMIN_NUMBER_SIZE];
+    uint64_t earliest_ms = UINT64_MAX;
+    fprintf(out, "\nshard  what may be lost\n");
+    for (uint32_t i = 0; i < report->group_count; i++) {
+        fprintf(out, "%5u  ", report->groups[i]);
+        loss_print(report->times_ms[i], out);
+        if (report->times_ms[i] < earliest_ms)
+            earliest_ms = report->times_ms[i];
+    }
+    if (admin_date(earliest_ms, NULL, date) != NULL)
+        fprintf(out, "\nEvery write that was acknowledged before %s (UTC) is kept%s.", date,
+                report->listed_count > 0 ? ",\nexcept in the vnodes below" : "");
+    admin_print(out, "\n" TIMES_HELP);
+}
+
+void admin_recover_report_print(const struct cluster_map *map, FILE *out)
+{
+    const struct cluster_map_report *report = &map->recovery.report;
+    char text[ADMIN_NUMBER_SIZE];
+    TORC_ASSERT(map->recovery.ended > 0);
+    fprintf(out, "Recovery %u ended at %s (UTC).\n", map->recovery.ended,
+            admin_date(report->ended_ms, "an unknown time", text));
+    list_print("Lost nodes: ", report->lost, report->lost_count, out);
+    if (report->group_count > 0)
+        times_print(report, out);
+    else
+        fprintf(out, "\nAll shards with keys have kept their majority.\n");
+    if (report->listed_count == 0) {
+        fprintf(out, "\nEach vnode had a whole copy, so no %s.\n",
+                report->group_count > 0 ? "vnode is listed as incomplete" : "write is lost");
+        return;
+    }
+    fprintf(
+        out,
+        "\nListed vnodes (%u of %zu). No whole copy of their newest state was left, so they may "
+        "lack\nkeys of any age, or have older values:",
+        report->listed_count, (size_t)1 << map->vnode_bits);
+    vnodes_print(report->listed, report->listed_count, out);
+}
+
+json_t *admin_recover_report_json(const struct cluster_map *map)
+{
+    const struct cluster_map_report *report = &map->recovery.report;
+    json_t *groups = json_array();
+    for (uint32_t i = 0; i < report->group_count; i++)
+        json_array_append_new(groups, loss_json(report->groups[i], report->times_ms[i]));
+    return json_pack("{s:s, s:I, s:I, s:o, s:o, s:o}", "outcome", "recovered", "recovery",
+                     (json_int_t)map->recovery.ended, "ended_ms", (json_int_t)report->ended_ms,
+                     "lost", list_json(report->lost, report->lost_count), "groups", groups,
+                     "listed_vnodes", list_json(report->listed, report->listed_count));
+}
+
+/* ---- What to do next ---- */
+
+static void name_print(ProtobufCBinaryData name, FILE *out)
+{
+    json_t *escaped = admin_json_escaped(base_bytes_of(name.data, name.len));
+    fputs(json_string_value(escaped), out);
+    json_decref(escaped);
+}
+
+static void access_print(const Torc__Wire__AccessRecord *access, FILE *out)
+{
+    admin_print(out, "* Revoked access keys and old passwords may be back. Check these with\n"
+                     "  `torc-admin access list` and `torc-admin user list`:\n");
+    for (size_t i = 0; i < access->n_keys; i++) {
+        const Torc__Wire__AccessKey *key = access->keys[i];
+        fprintf(out, "    key  %s (%s)\n", access_key_name_fits(key->name) ? key->name : "?",
+                access_role_name((enum access_role)key->role));
+    }
+    for (size_t i = 0; i < access->n_users; i++) {
+        fprintf(out, "    user ");
+        name_print(access->users[i]->name, out);
+        fputc('\n', out);
+    }
+}
+
+void admin_recover_advice_print(const struct cluster_map *map,
+                                const struct admin_recover_plan *plan,
+                                const Torc__Wire__AccessRecord *access, FILE *out)
+{
+    size_t places = 0, active = 0;
+    bool lacks_nodes = false;
+    for (uint32_t i = 0; i < map->node_count; i++)
+        active += map->nodes[i].state == CLUSTER_NODE_ACTIVE;
+    for (uint32_t g = 0; g < map->group_count; g++) {
+        lacks_nodes |= map->groups[g].replica_count > active;
+        for (uint32_t i = 0; i < map->groups[g].replica_count; i++)
+            places += cluster_map_find_node(map, map->groups[g].replicas[i].node)->lost;
+    }
+    fprintf(out, "\nThe cluster serves again. What to do now:\n");
+    if (places > 0 && !lacks_nodes)
+        admin_print(out, "* Shards lack replicas, and grow back on the surviving nodes where hosts "
+                         "and zones allow.\n  Stop no node meanwhile.\n");
+    if (places > 0 && lacks_nodes)
+        admin_print(out,
+                    "* Shards lack replicas, and may have only one. Start new, empty nodes, and "
+                    "run\n  `torc-admin node add ADDRESS` for each. The shards then grow back.\n");
+    admin_print(out,
+                "* Keep the lost nodes off: together they could serve old data. Their disks may "
+                "have the\n  lost writes, so copy them if you need those. Wipe each disk before "
+                "its machine\n  joins the network again.\n"
+                "* Take a backup. `torc-admin status` shows when the cluster is healthy, and\n"
+                "  `torc-admin recover --report` prints this report again.\n");
+    fprintf(out,
+            "* The next new shard gets the number %u, since lost nodes may have used lower ones.\n",
+            map->next_group);
+    if (plan->groups[0].fate == ADMIN_RECOVER_KEEPS_MAJORITY)
+        return;
+    if (access != NULL && access->n_keys + access->n_users > 0)
+        access_print(access, out);
+    fprintf(out,
+            "* Repeat the changes of limits, nodes, keys and users that you made shortly before "
+            "the loss.\n");
+}

@@ -1,0 +1,194 @@
+/* The command `router forget`. */
+#include <string.h>
+
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
+#include "admin/client/call.h"
+#include "admin/client/routers.h"
+#include "admin/change/routers/commands.h"
+
+enum { FORGET_TIMEOUT_MS = 5000 };
+
+struct plan {
+    const struct admin_router *routers[WIRE_ROUTERS_MAX];
+    uint32_t instances[WIRE_ROUTERS_MAX];
+    size_t count;
+    bool expects_none;
+};
+
+/* A host or an IP address names all routers of that machine. */
+static bool is_named(const struct admin_router *router, const char *name)
+{
+    char instance[ADMIN_ROUTER_INSTANCE_SIZE];
+    const char *port = strrchr(router->address, ':');
+    size_t size = strlen(name);
+    if (strncmp(name, router->address, size) == 0 && port == router->address + size)
+        return true;
+    return strcmp(name, router->address) == 0 || strcmp(name, router->peer) == 0 ||
+           strcmp(name, admin_router_instance(router, instance)) == 0 ||
+           (router->report != NULL && strcmp(name, router->report->host) == 0);
+}
+
+/* `name` NULL: all routers that do not serve. Returns an exit status. */
+static int plan_make(const struct admin_routers *routers, const char *name, struct plan *plan)
+{
+    bool names_any = false;
+    for (size_t i = 0; i < routers->count && plan->count < WIRE_ROUTERS_MAX; i++) {
+        const struct admin_router *router = &routers->list[i];
+        if (name != NULL && !is_named(router, name))
+            continue;
+        names_any = true;
+        if (router->state == WIRE_ROUTER_SERVING)
+            continue;
+        plan->routers[plan->count] = router;
+        plan->instances[plan->count++] = router->instance;
+    }
+    if (name != NULL && !names_any)
+        return admin_fail("no router is known as '%s': `torc-admin status --verbose` lists their "
+                          "addresses",
+                          name);
+    if (name != NULL && plan->count == 0)
+        return admin_fail("the router '%s' serves, and would be listed again within a second: stop "
+                          "it first",
+                          name);
+    plan->expects_none =
+        name == NULL && routers->is_expected && routers->counts[WIRE_ROUTER_SERVING] == 0;
+    return 0;
+}
+
+/* Returns NULL, or why the node has not done it, in words that follow "node N". */
+static const char *node_tell(struct admin_caller *caller, const struct admin_status_node *node,
+                             struct plan *plan)
+{
+    Torc__Wire__ForgetRouters forget = TORC__WIRE__FORGET_ROUTERS__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    forget.instances = plan->instances;
+    forget.n_instances = plan->count;
+    forget.expects_none = plan->expects_none;
+    place.id = 1;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_FORGET_ROUTERS;
+    place.forget_routers = &forget;
+    const struct admin_question question = {.address = node->address,
+                                            .node = node->reply->node,
+                                            .type = WIRE_TYPE_PLACE,
+                                            .body = &place.base,
+                                            .answer_type = WIRE_TYPE_RESULT,
+                                            .timeout_ms = FORGET_TIMEOUT_MS};
+    struct wire_envelope answer;
+    enum torc_status status = admin_caller_ask(caller, &question, &answer);
+    if (status != TORC_OK)
+        return admin_caller_failure(caller, status);
+    Torc__Wire__Result *result =
+        torc__wire__result__unpack(NULL, answer.body.size, answer.body.data);
+    bool is_done = result != NULL && result->status == TORC_OK;
+    if (result != NULL)
+        torc__wire__result__free_unpacked(result, NULL);
+    return is_done ? NULL : "refuses the request";
+}
+
+static bool keeps_list(const struct admin_status *status, const struct admin_status_node *node)
+{
+    const Torc__Wire__Group *group = admin_status_map_group(status, 0);
+    for (size_t i = 0; node->reply == NULL && group != NULL && i < group->n_replicas; i++) {
+        if (group->replicas[i]->node == node->id)
+            return true;
+    }
+    return node->reply != NULL && node->reply->routers != NULL;
+}
+
+/* Tells every node that it can, also after a failure. Returns an exit status. */
+static int nodes_tell(const struct admin_status *status, struct plan *plan)
+{
+    struct admin_caller *caller = admin_caller_new(&status->cluster);
+    int code = 0;
+    for (size_t i = 0; i < status->count; i++) {
+        const struct admin_status_node *node = &status->nodes[i];
+        if (!keeps_list(status, node))
+            continue;
+        const char *failure = node->reply == NULL ? node->reason : node_tell(caller, node, plan);
+        if (failure != NULL)
+            code = admin_fail("node %u %s, so it may still remember the routers: run the command "
+                              "again when that is fixed",
+                              admin_status_node_id(node), failure);
+    }
+    admin_caller_free(caller);
+    return code;
+}
+
+static void plan_print(const struct plan *plan, bool dry_run, bool json)
+{
+    if (json) {
+        json_t *routers = json_array();
+        for (size_t i = 0; i < plan->count; i++)
+            json_array_append_new(routers, admin_router_json(plan->routers[i]));
+        admin_json_print(json_pack("{s:o,s:b,s:b}", "routers", routers, "expects_none",
+                                   plan->expects_none, "dry_run", dry_run));
+        return;
+    }
+    for (size_t i = 0; i < plan->count; i++)
+        printf("%s the %s router at %s.\n", dry_run ? "Would forget" : "Forgot",
+               wire_router_state_name(plan->routers[i]->state), plan->routers[i]->address);
+    if (plan->expects_none)
+        printf("No router serves. That %s a problem, until a router has run again.\n",
+               dry_run ? "would no longer be" : "is no longer");
+    else if (plan->count == 0)
+        puts("There is no router to forget.");
+}
+
+static int forget(const struct admin_status *status, const char *name, bool dry_run, bool json)
+{
+    static struct plan plan;
+    struct admin_routers routers;
+    if (status->map == NULL)
+        return admin_fail("no node of a cluster answers: `torc-admin status` says more");
+    plan.count = 0;
+    admin_routers_join(status, &routers);
+    int code = plan_make(&routers, name, &plan);
+    if (code == 0 && !dry_run && (plan.count > 0 || plan.expects_none))
+        code = nodes_tell(status, &plan);
+    if (code == 0)
+        plan_print(&plan, dry_run, json);
+    admin_routers_free(&routers);
+    return code;
+}
+
+int admin_router_forget_main(int argc, char **argv)
+{
+    struct admin_target_options where = {NULL, NULL};
+    bool dry_run = false, json = false;
+    const struct admin_option options[] = {
+        ADMIN_TARGET_OPTIONS(where),
+        {"--dry-run", ADMIN_OPTION_FLAG, NULL, "only say what would be forgotten", &dry_run, 0, 0},
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
+    };
+    static const struct admin_usage usage = {
+        "torc-admin router forget [ROUTER] [OPTIONS]",
+        "Removes routers that are gone for good from `torc-admin status`, with their problems.\n"
+        "ROUTER is an address as `status` shows it, a host name, an IP address or an instance.\n"
+        "Without ROUTER it forgets all routers that do not serve. If none serves, that is then no\n"
+        "longer a problem, which suits a cluster that only libtorc programs use.\n"
+        "The command stops no process and revokes no key. A router that reports is listed again.\n"
+        "\n"
+        "Exit status: 0, the routers are forgotten; 1, ROUTER is unknown or serves, or a node of\n"
+        "shard 0 did not answer.\n"
+        "\n"
+        "Fields of --json: routers[] (as in `status --json`), expects_none (the lack of routers\n"
+        "is no longer a problem), dry_run\n",
+        "  torc-admin router forget 10.0.1.4:7379 --nodes tcp://10.0.1.1:7380\n"
+        "  torc-admin router forget --dry-run\n",
+        0, 1};
+    size_t count;
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &count);
+    if (code >= 0)
+        return code;
+    static struct admin_target target;
+    static struct admin_status status;
+    code = admin_target_find(&where, &target);
+    if (code != 0)
+        return code;
+    admin_status_discover(&target, &status);
+    code = forget(&status, count == 1 ? argv[1] : NULL, dry_run, json);
+    admin_status_free(&status);
+    return code;
+}

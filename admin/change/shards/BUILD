@@ -1,0 +1,19 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+
+# Commands that list, add and remove shards.
+cc_library(
+    name = "shards",
+    srcs = glob(["*.c"]),
+    hdrs = glob(["*.h"]),
+    visibility = [
+        "//admin/change/grow:__pkg__",
+        "//admin/main:__pkg__",
+        "//tests:__subpackages__",
+    ],
+    deps = [
+        "//admin/cli",
+        "//admin/client",
+        "//lib/base",
+        "//ring/cluster",
+    ],
+)

@@ -1,0 +1,240 @@
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "admin/cli/agree.h"
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
+#include "admin/client/call.h"
+#include "admin/client/look.h"
+#include "admin/change/shards/shard.h"
+
+enum {
+    LEVEL_CLOSES = 3, /* From this feature level on, the shard itself decides whether it can go. */
+    /* Below that level: a leader tells the map in less time that it owns a vnode. */
+    PUBLISHED_MS = 1000,
+    WATCH_MS = 200,
+    TIMEOUT_S_DEFAULT = 60,
+};
+
+/* ---- Whether it is needed ---- */
+
+/* Returns true if a vnode is moving from or to the shard, or if its old copy is still deleted. */
+static bool moves_involve(const struct admin_status *status, uint32_t shard)
+{
+    for (size_t i = 0; i < status->count; i++) {
+        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
+        for (size_t j = 0; reply != NULL && j < reply->n_replicas; j++) {
+            for (size_t k = 0; k < reply->replicas[j]->n_moves; k++) {
+                const Torc__Wire__MoveStatus *move = reply->replicas[j]->moves[k];
+                if (move->from == shard || move->to == shard)
+                    return true;
+            }
+        }
+    }
+    return false;
+}
+
+const char *admin_shard_needed(const struct admin_status *status, uint32_t shard, char *buffer,
+                               size_t buffer_size)
+{
+    const Torc__Wire__Map *map = status->map;
+    struct admin_shard_vnodes vnodes = admin_shard_vnodes_of(map, shard);
+    if (vnodes.wanted > 0) {
+        snprintf(buffer, buffer_size,
+                 "it owns %u vnodes, and %u are to be there. `torc-admin rebalance --weight %u=0` "
+                 "moves them to the other shards",
+                 vnodes.owned, vnodes.wanted, shard);
+        return buffer;
+    }
+    bool is_asked = map->feature_level >= LEVEL_CLOSES;
+    if (vnodes.owned > 0 || (!is_asked && moves_involve(status, shard))) {
+        snprintf(buffer, buffer_size,
+                 "vnodes are still moving away from it, %u of them have not left. `torc-admin move "
+                 "list` shows them; try again when they are gone",
+                 vnodes.owned);
+        return buffer;
+    }
+    for (size_t i = 0; !is_asked && i < status->count; i++) {
+        const struct admin_status_node *node = &status->nodes[i];
+        if (node->reply != NULL && node->reply->map_version >= map->version)
+            continue;
+        snprintf(buffer, buffer_size,
+                 "node %u at %s %s. All nodes must know that nothing is to move to the shard any "
+                 "more",
+                 admin_status_node_id(node), node->address,
+                 node->reply == NULL ? node->reason : "has an older cluster map");
+        return buffer;
+    }
+    return NULL;
+}
+
+/*
+ * Looks again after a while. A vnode may have reached the shard just before its move was cancelled,
+ * and the map may not know that yet. A removed shard could not give the vnode back. Returns
+ * true and writes the reason if the shard is needed.
+ */
+static bool is_still_needed(const struct admin_target *target, uint32_t shard, char *text,
+                            size_t text_size)
+{
+    static struct admin_status status;
+    admin_sleep_ms(PUBLISHED_MS);
+    admin_status_discover(target, &status);
+    const char *reason = "the nodes do not answer any more; try again";
+    if (status.map != NULL)
+        reason = admin_shard_needed(&status, shard, text, text_size);
+    if (reason != NULL && reason != text)
+        snprintf(text, text_size, "%s", reason);
+    admin_status_free(&status);
+    return reason != NULL;
+}
+
+/* ---- The command ---- */
+
+/* Returns why the shard cannot go, or NULL. Below LEVEL_CLOSES, only the map and the nodes tell, so
+ * this takes a second look. From that level on the shard decides by itself. */
+static const char *obstacle(const struct admin_target *target,
+                            const struct admin_shard_removal *removal, const Torc__Wire__Map *map,
+                            char *text, size_t text_size)
+{
+    if (map->feature_level >= LEVEL_CLOSES ||
+        !is_still_needed(target, removal->shard, text, text_size))
+        return NULL;
+    return text;
+}
+
+/* Orders the removal if the operator agrees. Returns 0, or 1 after it has printed what is wrong. */
+static int order_removal(const struct admin_target *target, const struct admin_status *status,
+                         const struct admin_shard_removal *removal)
+{
+    char text[ADMIN_SHARD_TEXT_SIZE], question[64];
+    const Torc__Wire__Map *map = status->map;
+    Torc__Wire__RemoveGroup change = TORC__WIRE__REMOVE_GROUP__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    if (admin_shard_needed(status, removal->shard, text, sizeof(text)) != NULL)
+        return admin_fail("shard %u is not removed: %s", removal->shard, text);
+    snprintf(question, sizeof(question), "Shard %u owns nothing. Remove it?", removal->shard);
+    if (!admin_agree(removal->agreed, question))
+        return 1;
+    if (obstacle(target, removal, map, text, sizeof(text)) != NULL)
+        return admin_fail("shard %u is not removed: %s", removal->shard, text);
+    change.id = removal->shard;
+    place.id = removal->shard;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_REMOVE_GROUP;
+    place.remove_group = &change;
+    if (admin_place(map, &place, ADMIN_PLACE_TIMEOUT_MS, text) != TORC_OK)
+        return admin_fail("shard %u is not removed: %s", removal->shard, text);
+    return 0;
+}
+
+/* Returns what a shard that is being removed still waits for. */
+static const char *wait_reason(const struct admin_status *status, uint32_t shard)
+{
+    size_t leader;
+    if (admin_status_leader(status, shard, &leader) == NULL)
+        return "it has no leader that could say whether it still owns anything; "
+               "`torc-admin status` names the nodes that are missing";
+    if (admin_shard_vnodes_of(status->map, shard).owned > 0)
+        return "it still has vnodes that the cluster map did not know of, and moves them to other "
+               "shards";
+    return "it still has unfinished transactions with other shards, or old copies to delete";
+}
+
+/* Waits until the map lacks the shard. Prints what the shard waits for if that takes a while. */
+static int wait_until_gone(const struct admin_shard_removal *removal)
+{
+    enum { PATIENCE_MS = 2000 };
+    static struct admin_target target;
+    static struct admin_status status;
+    const char *shown = NULL;
+    uint64_t began_ms = admin_now_ms(), deadline_ms = began_ms + removal->timeout_s * 1000;
+    for (;;) {
+        int code = admin_look(&removal->where, &target, &status);
+        if (code != 0)
+            return code;
+        bool gone = admin_status_map_group(&status, removal->shard) == NULL;
+        const char *reason = gone ? NULL : wait_reason(&status, removal->shard);
+        admin_status_free(&status);
+        if (gone)
+            return 0;
+        if (admin_now_ms() >= deadline_ms)
+            return admin_fail("shard %u is being removed and is still there: %s. It will go by "
+                              "itself after that",
+                              removal->shard, reason);
+        if (reason != shown && admin_now_ms() - began_ms >= PATIENCE_MS) {
+            admin_print(stderr, "waiting for shard %u: %s\n", removal->shard, reason);
+            shown = reason;
+        }
+        admin_sleep_ms(WATCH_MS);
+    }
+}
+
+int admin_shard_remove(const struct admin_shard_removal *removal)
+{
+    static struct admin_target target;
+    static struct admin_status status;
+    int code = admin_look(&removal->where, &target, &status);
+    if (code != 0)
+        return code;
+    const Torc__Wire__Group *group = admin_status_map_group(&status, removal->shard);
+    code = admin_shard_level_check(status.map);
+    if (code == 0 && removal->shard >= status.map->next_group)
+        code =
+            admin_fail("there is no shard %u; `torc-admin shard list` shows them", removal->shard);
+    if (code == 0 && group != NULL && !group->closing)
+        code = order_removal(&target, &status, removal);
+    admin_status_free(&status);
+    return code != 0 || removal->detach ? code : wait_until_gone(removal);
+}
+
+int admin_shard_remove_main(int argc, char **argv)
+{
+    struct admin_shard_removal removal = {.timeout_s = TIMEOUT_S_DEFAULT};
+    bool json = false;
+    const struct admin_option options[] = {
+        ADMIN_TARGET_OPTIONS(removal.where),
+        ADMIN_YES_OPTION(removal.agreed),
+        {"--detach", ADMIN_OPTION_FLAG, NULL, "do not wait until it has gone", &removal.detach, 0,
+         0},
+        {"--timeout", ADMIN_OPTION_NUMBER, "SECONDS", "how long to wait for that (60)",
+         &removal.timeout_s, 1, 3600},
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
+    };
+    static const struct admin_usage usage = {
+        "torc-admin shard remove ID [--yes] [OPTIONS]",
+        "Removes a shard that owns nothing from a running cluster. `torc-admin rebalance --weight\n"
+        "ID=0` empties it before. The shard itself is asked whether it owns anything, and goes\n"
+        "when it does not; then its nodes delete what they have of it. Its id is never used\n"
+        "again. Called again, it does nothing. Once it has asked, Ctrl-C stops only the waiting.\n"
+        "\n"
+        "Exit status:\n"
+        "  0  the shard is not there any more (with --detach: is being removed)\n"
+        "  1  it is still needed, or something did not work, or the answer was not yes\n"
+        "  2  the command line or a file is wrong, and nothing was done\n"
+        "\n"
+        "Field of --json: removed, the shard's id.\n",
+        "  torc-admin shard remove 4\n"
+        "  torc-admin shard remove 4 --yes --nodes tcp://10.0.0.1:7380\n",
+        1, 1};
+    size_t count;
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &count);
+    if (code >= 0)
+        return code;
+    char *end;
+    errno = 0;
+    unsigned long shard = strtoul(argv[1], &end, 10);
+    if (argv[1][0] < '0' || argv[1][0] > '9' || *end != '\0' || errno != 0 || shard == 0 ||
+        shard > UINT32_MAX)
+        return admin_refuse("'%s' is not a shard; it must be a number from 1 on, such as 4. "
+                            "`torc-admin shard list` shows them",
+                            argv[1]);
+    removal.shard = (uint32_t)shard;
+    code = admin_shard_remove(&removal);
+    if (code == 0 && json)
+        admin_json_print(json_pack("{s:I}", "removed", (json_int_t)shard));
+    else if (code == 0)
+        printf("Shard %lu is %s.\n", shard, removal.detach ? "being removed" : "removed");
+    return code;
+}

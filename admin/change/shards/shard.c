@@ -1,0 +1,410 @@
+#include "admin/change/shards/shard.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+
+#include "admin/cli/agree.h"
+#include "admin/cli/json.h"
+#include "admin/cli/protocols.h"
+#include "admin/cli/report.h"
+#include "admin/client/call.h"
+#include "admin/client/look.h"
+#include "lib/base/assert.h"
+#include "ring/cluster/map.h"
+#include "ring/cluster/recovery.h"
+
+enum {
+    SAFE_REPLICAS = 3, /* With three replicas, the shard still has a majority after one is lost. */
+    ADD_COUNT_MAX = 64,
+    WATCH_MS = 200,
+    TIMEOUT_S_DEFAULT = 60,
+};
+
+/* ---- What is there ---- */
+
+struct admin_shard_vnodes admin_shard_vnodes_of(const Torc__Wire__Map *map, uint32_t shard)
+{
+    const Torc__Wire__Ring *ring = map->ring;
+    struct admin_shard_vnodes vnodes = {0, 0};
+    /* Maps of feature level 1 have no targets. */
+    bool targets = ring->n_targets == ring->n_owners;
+    for (size_t i = 0; i < ring->n_owners; i++) {
+        vnodes.owned += ring->owners[i] == shard;
+        vnodes.wanted += (targets ? ring->targets[i] : ring->owners[i]) == shard;
+    }
+    return vnodes;
+}
+
+static bool replica_runs(const struct admin_status *status, const Torc__Wire__Replica *replica)
+{
+    for (size_t i = 0; i < status->count; i++) {
+        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
+        for (size_t j = 0; reply != NULL && j < reply->n_replicas; j++) {
+            const Torc__Wire__ReplicaStatus *found = reply->replicas[j];
+            if (found->replica == replica->id)
+                return found->role != 0 && (found->serving || found->trouble[0] == '\0');
+        }
+    }
+    return false;
+}
+
+const char *admin_shard_lack(const struct admin_status *status, uint32_t shard, char *buffer,
+                             size_t buffer_size)
+{
+    const Torc__Wire__Group *group = admin_status_map_group(status, shard);
+    size_t running = 0, leader;
+    if (group == NULL) {
+        snprintf(buffer, buffer_size, "no node that answers knows it yet");
+        return buffer;
+    }
+    if (group->closing) {
+        snprintf(buffer, buffer_size, "it is being removed");
+        return buffer;
+    }
+    for (size_t i = 0; i < group->n_replicas; i++)
+        running += replica_runs(status, group->replicas[i]);
+    bool leads = admin_status_leader(status, shard, &leader) != NULL;
+    if (leads && running == group->n_replicas)
+        return NULL;
+    snprintf(buffer, buffer_size, "%zu of %zu replicas run, %s", running, group->n_replicas,
+             leads ? "one leads" : "none leads yet");
+    return buffer;
+}
+
+/* ---- Adding ---- */
+
+struct additions {
+    struct admin_shard_addition items[ADD_COUNT_MAX];
+    uint32_t count, replica_count;
+    uint32_t consensus; /* enum cluster_consensus. 0 until it is chosen, unless it was given. */
+    uint64_t command;   /* Random, and not 0. Tells this command's shards from those of others. */
+    bool may_crowd, is_crowded; /* --force was given; it was needed. */
+};
+
+int admin_shard_level_check(const Torc__Wire__Map *map)
+{
+    enum { LEVEL_MOVES = 2 };
+    if (map->feature_level >= LEVEL_MOVES)
+        return 0;
+    return admin_fail("the cluster has feature level %u, and shards come and go from level %d on. "
+                      "`torc-admin upgrade` raises it, when all nodes run a version that knows it",
+                      map->feature_level, LEVEL_MOVES);
+}
+
+/* Chooses the placement group's protocol, unless one was given. Returns 0, or 1 after it has printed
+ * that the map's level is too low. */
+static int consensus_choose(const Torc__Wire__Map *map, struct additions *additions)
+{
+    if (additions->consensus == 0)
+        additions->consensus = map->groups[0]->consensus;
+    uint32_t level = cluster_protocols_level(additions->consensus, CLUSTER_COMMIT_TWO_PHASE);
+    if (map->feature_level >= level)
+        return 0;
+    return admin_fail("the cluster has feature level %u, and --consensus %s needs level %u. "
+                      "`torc-admin upgrade` raises it, when all nodes run a version that knows it",
+                      map->feature_level, admin_consensus_name(additions->consensus), level);
+}
+
+/* Raises the limits of the rule by the least step, first for zones. False: they forbid nothing any more. */
+static bool loosen(struct cluster_spread *rule, uint32_t size)
+{
+    struct cluster_spread_limit *limit = &rule->limits[size];
+    if (limit->zone < size)
+        limit->zone++;
+    else if (limit->host < size)
+        limit->host++;
+    else
+        return false;
+    return true;
+}
+
+static int refuse_for_nodes(const struct admin_shard_nodes *nodes, uint32_t replica_count,
+                            bool force_helps)
+{
+    if (force_helps)
+        admin_fail("the nodes that can take a replica are on too few hosts or in too few zones. "
+                   "Start or repair the nodes below, or add --force");
+    else
+        admin_fail("%u replicas need %u nodes, and fewer can take one. Start or repair the nodes "
+                   "below, or give a lower number with --replicas",
+                   replica_count, replica_count);
+    for (size_t j = 0; j < nodes->count; j++) {
+        if (nodes->items[j].obstacle != NULL)
+            fprintf(stderr, "  node %u takes no replica: it %s\n", nodes->items[j].id,
+                    nodes->items[j].obstacle);
+    }
+    return 1;
+}
+
+static int additions_place(const struct admin_status *status, struct additions *additions)
+{
+    static struct admin_shard_nodes nodes;
+    admin_shard_nodes_read(status, &nodes);
+    for (uint32_t i = 0; i < additions->count; i++) {
+        struct admin_shard_addition *addition = &additions->items[i];
+        *addition = (struct admin_shard_addition){.id = status->map->next_group + i,
+                                                  .replica_count = additions->replica_count,
+                                                  .consensus = additions->consensus,
+                                                  .command = additions->command};
+        while (!admin_shard_nodes_choose(&nodes, additions->replica_count, addition->nodes)) {
+            if (!loosen(&nodes.rule, additions->replica_count))
+                return refuse_for_nodes(&nodes, additions->replica_count, false /* force_helps */);
+            additions->is_crowded = true;
+        }
+    }
+    return additions->is_crowded && !additions->may_crowd
+               ? refuse_for_nodes(&nodes, additions->replica_count, true /* force_helps */)
+               : 0;
+}
+
+/* Chooses nodes for all new shards. Returns 0, or 1 after it has printed what is wrong. */
+static int additions_plan(const struct admin_status *status, struct additions *additions)
+{
+    const Torc__Wire__Map *map = status->map;
+    if (additions->replica_count == 0) { /* As many replicas as the newest shard keeps. */
+        const Torc__Wire__Group *newest = map->groups[map->n_groups - 1];
+        for (size_t i = 0; i < newest->n_replicas; i++)
+            additions->replica_count += newest->replicas[i]->fate != CLUSTER_LEAVES;
+    }
+    if (additions->replica_count > ADMIN_SHARD_REPLICAS_MAX)
+        additions->replica_count = ADMIN_SHARD_REPLICAS_MAX;
+    return additions_place(status, additions);
+}
+
+void admin_shard_explain_number(uint32_t id, FILE *out)
+{
+    if (id % cluster_recovery_group_base(1) == 0)
+        fprintf(out,
+                "Shard numbers continue at %u after the recovery, since lost nodes may have used "
+                "lower ones.\n",
+                id);
+}
+
+static void additions_print(const struct additions *additions, FILE *out)
+{
+    fprintf(out, "To be added, %u %s:\n", additions->count,
+            additions->count == 1 ? "shard" : "shards");
+    for (uint32_t i = 0; i < additions->count; i++) {
+        fprintf(out, "  shard %u, with replicas on nodes", additions->items[i].id);
+        for (uint32_t j = 0; j < additions->replica_count; j++)
+            fprintf(out, " %u", additions->items[i].nodes[j]);
+        fprintf(out, " (%s)\n", admin_consensus_name(additions->consensus));
+    }
+    admin_shard_explain_number(additions->items[0].id, out);
+    if (additions->is_crowded)
+        admin_print(
+            out,
+            "WARNING: that is too many replicas on one host or in one zone. `torc-admin replica "
+            "balance` moves them once all nodes are back\n");
+    if (additions->replica_count < SAFE_REPLICAS)
+        fprintf(out,
+                "WARNING: with %u %s a shard stops serving when one node stops, and the loss of a "
+                "disk can lose its data; with %d or more it continues\n",
+                additions->replica_count, additions->replica_count == 1 ? "replica" : "replicas",
+                SAFE_REPLICAS);
+}
+
+/* Below CLUSTER_LEVEL_GUARDS the map does not name the command that added a shard. Then a shard with
+ * the planned nodes and protocol counts as this command's. */
+static bool is_own(const Torc__Wire__Map *map, const Torc__Wire__Group *group,
+                   const struct admin_shard_addition *addition)
+{
+    if (group->added_by != 0 || map->feature_level >= CLUSTER_LEVEL_GUARDS)
+        return group->added_by == addition->command;
+    bool same =
+        group->n_replicas == addition->replica_count && group->consensus == addition->consensus;
+    for (uint32_t i = 0; same && i < addition->replica_count; i++)
+        same = group->replicas[i]->node == addition->nodes[i];
+    return same;
+}
+
+/* Returns true if an earlier try of this command has added the shard, and only the answer was lost.
+ * `map` is the one from before the first try. */
+static bool is_made(const struct admin_target_options *where, const Torc__Wire__Map *map,
+                    const struct admin_shard_addition *addition)
+{
+    static struct admin_target target;
+    static struct admin_status status;
+    if (admin_look(where, &target, &status) != 0)
+        return false;
+    const Torc__Wire__Group *group = admin_status_map_group(&status, addition->id);
+    bool own = group != NULL && is_own(map, group, addition);
+    admin_status_free(&status);
+    return own;
+}
+
+enum torc_status admin_shard_add(const Torc__Wire__Map *map, struct admin_shard_addition addition,
+                                 char ret_text[ADMIN_PLACE_TEXT_SIZE], bool *ret_repeated)
+{
+    Torc__Wire__AddGroup change = TORC__WIRE__ADD_GROUP__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    place.id = addition.id;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_ADD_GROUP;
+    place.add_group = &change;
+    change.id = addition.id;
+    change.consensus = addition.consensus;
+    change.nodes = addition.nodes;
+    change.n_nodes = addition.replica_count;
+    change.command = addition.command;
+    return admin_place_repeated(map, &place, ADMIN_PLACE_TIMEOUT_MS, ret_text, ret_repeated);
+}
+
+static int additions_make(const struct admin_target_options *where, const Torc__Wire__Map *map,
+                          const struct additions *additions)
+{
+    char text[ADMIN_PLACE_TEXT_SIZE];
+    for (uint32_t i = 0; i < additions->count; i++) {
+        const struct admin_shard_addition *addition = &additions->items[i];
+        bool repeated;
+        enum torc_status status = admin_shard_add(map, *addition, text, &repeated);
+        if (status == TORC_OK ||
+            (status == TORC_EXISTS && repeated && is_made(where, map, addition)))
+            continue;
+        if (status == TORC_EXISTS || status == TORC_STALE)
+            snprintf(text, sizeof(text), "another command changed the shards meanwhile");
+        return admin_fail("shard %u was not added, %u others were: %s. `torc-admin shard list` "
+                          "shows what is there",
+                          addition->id, i, text);
+    }
+    return 0;
+}
+
+int admin_shard_wait(const struct admin_target_options *where, uint32_t shard, uint64_t deadline_ms)
+{
+    static struct admin_target target;
+    static struct admin_status status;
+    char shown[ADMIN_SHARD_TEXT_SIZE] = "", line[ADMIN_SHARD_TEXT_SIZE];
+    for (;; admin_sleep_ms(WATCH_MS)) {
+        char lack[ADMIN_SHARD_TEXT_SIZE / 2];
+        int code = admin_look(where, &target, &status);
+        if (code != 0)
+            return code;
+        bool ready = admin_shard_lack(&status, shard, lack, sizeof(lack)) == NULL;
+        admin_status_free(&status);
+        snprintf(line, sizeof(line), "shard %u: %s", shard, ready ? "serves" : lack);
+        if (strcmp(line, shown) != 0)
+            fprintf(stderr, "%s\n", line);
+        memcpy(shown, line, sizeof(shown));
+        if (ready)
+            return 0;
+        if (admin_now_ms() >= deadline_ms)
+            return admin_fail("%s. The shard is added, and will serve by itself when nothing "
+                              "prevents it; `torc-admin status` says what is wrong",
+                              line);
+    }
+}
+
+static void additions_print_json(const struct additions *additions, bool serving)
+{
+    json_t *shards = json_array();
+    for (uint32_t i = 0; i < additions->count; i++) {
+        json_t *nodes = json_array();
+        for (uint32_t j = 0; j < additions->replica_count; j++)
+            json_array_append_new(nodes, json_integer(additions->items[i].nodes[j]));
+        json_array_append_new(shards,
+                              json_pack("{s:I, s:o, s:s}", "shard",
+                                        (json_int_t)additions->items[i].id, "nodes", nodes,
+                                        "consensus", admin_consensus_name(additions->consensus)));
+    }
+    admin_json_print(json_pack("{s:o, s:b}", "added", shards, "serving", (int)serving));
+}
+
+struct add_options {
+    struct admin_target_options where;
+    uint64_t timeout_s;
+    bool agreed, detach, json;
+};
+
+static int add(const struct add_options *options, struct additions *additions)
+{
+    static struct admin_target target;
+    static struct admin_status status;
+    int code = admin_look(&options->where, &target, &status);
+    if (code != 0)
+        return code;
+    code = admin_shard_level_check(status.map);
+    if (code == 0)
+        code = consensus_choose(status.map, additions);
+    if (code == 0)
+        code = additions_plan(&status, additions);
+    if (code == 0) {
+        additions_print(additions, options->json ? stderr : stdout);
+        code = admin_agree(options->agreed, "Add them?") ? 0 : 1;
+    }
+    if (code == 0)
+        code = additions_make(&options->where, status.map, additions);
+    admin_status_free(&status);
+    uint64_t deadline_ms = admin_now_ms() + options->timeout_s * 1000;
+    for (uint32_t i = 0; i < additions->count && code == 0 && !options->detach; i++)
+        code = admin_shard_wait(&options->where, additions->items[i].id, deadline_ms);
+    if (code != 0)
+        return code;
+    if (options->json)
+        additions_print_json(additions, !options->detach);
+    else
+        admin_print(
+            stdout,
+            "Added. The new shards own no keys yet: `torc-admin rebalance` gives them their "
+            "share.\n");
+    return 0;
+}
+
+int admin_shard_add_main(int argc, char **argv)
+{
+    static struct additions additions;
+    struct add_options add_options = {.timeout_s = TIMEOUT_S_DEFAULT};
+    uint64_t count = 1, replicas = 0;
+    const char *consensus = NULL;
+    bool force = false;
+    const struct admin_option options[] = {
+        ADMIN_TARGET_OPTIONS(add_options.where),
+        {"--count", ADMIN_OPTION_NUMBER, "N", "how many shards (1)", &count, 1, ADD_COUNT_MAX},
+        {"--replicas", ADMIN_OPTION_NUMBER, "R", "replicas of each (as the newest shard has)",
+         &replicas, 1, ADMIN_SHARD_REPLICAS_MAX},
+        {"--consensus", ADMIN_OPTION_TEXT, "NAME", "paxos or raft, for ever (as `init` chose)",
+         &consensus, 0, 0},
+        {"--force", ADMIN_OPTION_FLAG, NULL,
+         "even if too few hosts or zones are up to keep replicas apart", &force, 0, 0},
+        ADMIN_YES_OPTION(add_options.agreed),
+        {"--detach", ADMIN_OPTION_FLAG, NULL, "do not wait until they serve", &add_options.detach,
+         0, 0},
+        {"--timeout", ADMIN_OPTION_NUMBER, "SECONDS", "how long to wait for that (60)",
+         &add_options.timeout_s, 1, 3600},
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &add_options.json, 0, 0},
+    };
+    static const struct admin_usage usage = {
+        "torc-admin shard add [--count N] [--replicas R] [--consensus NAME] [OPTIONS]",
+        "Adds shards to a running cluster, on the nodes that have the fewest replicas. It shows\n"
+        "what it will do and asks, then waits until the new shards serve. Clients notice nothing.\n"
+        "A new shard owns no keys: `torc-admin rebalance` gives it its share. Called again, it\n"
+        "adds more. Of two commands that plan the same shard at once, one adds it and the other\n"
+        "fails. Once it has asked, Ctrl-C stops only the waiting.\n"
+        "\n"
+        "Exit status:\n"
+        "  0  they were added, and serve (with --detach: were added)\n"
+        "  1  something did not work, or the answer was not yes; it says what was done\n"
+        "  2  the command line or a file is wrong, and nothing was done\n"
+        "\n"
+        "Fields of --json:\n"
+        "  added[]  shard (its id), nodes (with its replicas) and consensus\n"
+        "  serving  true: they were seen to serve; false with --detach\n",
+        "  torc-admin shard add\n"
+        "  torc-admin shard add --count 3 --yes --json\n"
+        "  torc-admin shard add --consensus raft\n"
+        "  torc-admin shard add --nodes tcp://10.0.0.1:7380 --replicas 5 --detach\n",
+        0, 0};
+    size_t none;
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &none);
+    if (code >= 0)
+        return code;
+    additions = (struct additions){
+        .count = (uint32_t)count, .replica_count = (uint32_t)replicas, .may_crowd = force};
+    ssize_t drawn = getrandom(&additions.command, sizeof(additions.command), 0);
+    TORC_ASSERT(drawn == (ssize_t)sizeof(additions.command));
+    additions.command |= 1;
+    code = admin_consensus_option(consensus, &additions.consensus);
+    return code != 0 ? code : add(&add_options, &additions);
+}

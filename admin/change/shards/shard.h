@@ -1,0 +1,79 @@
+/*
+ * admin/change/shards/shard -- `shard list`, `shard add` and `shard remove`. The shards of a cluster are all of
+ * its groups except the placement group.
+ */
+#ifndef TORC_ADMIN_CHANGE_SHARDS_SHARD_H
+#define TORC_ADMIN_CHANGE_SHARDS_SHARD_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+
+#include "admin/client/status.h"
+#include "admin/change/shards/shard_nodes.h"
+
+enum { ADMIN_SHARD_TEXT_SIZE = 1024 };
+
+/* Numbers of vnodes that the map gives a shard now, and as their target. */
+struct admin_shard_vnodes {
+    uint32_t owned, wanted;
+};
+struct admin_shard_vnodes admin_shard_vnodes_of(const Torc__Wire__Map *map, uint32_t shard);
+
+/* Returns what keeps a shard from serving: a replica does not run, or none leads. The text is in
+ * `buffer`. Returns NULL if the shard serves and all its replicas run. */
+const char *admin_shard_lack(const struct admin_status *status, uint32_t shard, char *buffer,
+                             size_t buffer_size);
+
+/*
+ * Returns why a shard cannot be removed now, with a remedy, or NULL if it can. The text is in
+ * `buffer`.
+ *
+ * From feature level 3 on, the shard itself decides whether it can go. Below that level, a leader
+ * with an old map might still send a vnode to the removed shard. So every node must have this map,
+ * and no vnode may be on its way from or to the shard.
+ */
+const char *admin_shard_needed(const struct admin_status *status, uint32_t shard, char *buffer,
+                               size_t buffer_size);
+
+/* Shards can be added and removed from a certain feature level on. Returns 0, or 1 after it has
+ * printed that the map's level is too low. */
+int admin_shard_level_check(const Torc__Wire__Map *map);
+
+struct admin_shard_addition {
+    uint32_t id, nodes[ADMIN_SHARD_REPLICAS_MAX];
+    uint32_t replica_count;
+    uint32_t consensus; /* enum cluster_consensus. */
+    uint64_t command;   /* See added_by in ring/cluster/map.h. */
+};
+
+/* Asks the placement group to add the shard, and returns as admin_place_repeated does. TORC_EXISTS: another
+ * command has taken the id, or this one in an earlier try. */
+enum torc_status admin_shard_add(const Torc__Wire__Map *map, struct admin_shard_addition addition,
+                                 char ret_text[ADMIN_PLACE_TEXT_SIZE],
+                                 bool *ret_repeated) TORC_MUST_CHECK;
+/* Waits until a new shard serves, and prints what it still lacks whenever that changes. Returns 0, or the exit
+ * status after it has printed what is wrong. */
+int admin_shard_wait(const struct admin_target_options *where, uint32_t shard,
+                     uint64_t deadline_ms);
+
+struct admin_shard_removal {
+    struct admin_target_options where;
+    uint32_t shard;
+    uint64_t timeout_s;
+    bool agreed, detach;
+};
+
+/* Does the work of `shard remove`, and returns its exit status. Prints nothing on standard output. */
+int admin_shard_remove(const struct admin_shard_removal *removal);
+
+/* The main functions of the commands. */
+int admin_shard_list_main(int argc, char **argv);
+int admin_shard_add_main(int argc, char **argv);
+int admin_shard_remove_main(int argc, char **argv);
+
+/* Prints why a new shard has such a high number, if it is the first after a recovery. */
+void admin_shard_explain_number(uint32_t id, FILE *out);
+
+#endif /* TORC_ADMIN_CHANGE_SHARDS_SHARD_H */

@@ -1,0 +1,103 @@
+#include "admin/configure/access/admission.h"
+
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "lib/access/codec.h"
+#include "router/acl/user.h"
+#include "admin/cli/report.h"
+#include "lib/base/assert.h"
+#include "lib/base/text.h"
+
+void admin_admission_init(struct admin_admission *plan, const struct access_record *record)
+{
+    *plan = (struct admin_admission){.change = TORC__WIRE__CHANGE_ACCESS__INIT,
+                                     .record = record,
+                                     .rules = base_builder_empty(base_allocator_system())};
+    plan->change.version = record->version;
+    plan->change.add_keys = plan->key_list;
+    plan->change.set_users = &plan->user_list;
+    plan->user_list = &plan->user;
+}
+
+void admin_admission_fini(struct admin_admission *plan)
+{
+    base_builder_fini(&plan->rules);
+}
+
+const char *admin_admission_add_key(struct admin_admission *plan, const struct net_key *key,
+                                    enum access_role role)
+{
+    if (access_record_find_key(plan->record, key->bytes) != NULL)
+        return NULL;
+    size_t at = plan->change.n_add_keys++;
+    TORC_ASSERT(at < ADMIN_ADMISSION_KEYS_MAX);
+    struct access_key *added = &plan->keys[at];
+    added->role = role;
+    memcpy(added->key, key->bytes, ACCESS_KEY_SIZE);
+    (void)snprintf(added->name, sizeof(added->name), "%s", access_role_name(role));
+    for (unsigned i = 2; access_record_find_key_name(plan->record, added->name) != NULL; i++)
+        (void)snprintf(added->name, sizeof(added->name), "%s-%u", access_role_name(role), i);
+    plan->key_messages[at] = access_key_message(added);
+    plan->key_list[at] = &plan->key_messages[at];
+    return added->name;
+}
+
+bool admin_admission_has_named(const struct access_key *key)
+{
+    const char *role = access_role_name(key->role), *rest = key->name + strlen(role);
+    if ((key->role != ACCESS_ROLE_ROUTER && key->role != ACCESS_ROLE_ADMIN) ||
+        strncmp(key->name, role, strlen(role)) != 0)
+        return false;
+    return rest[0] == '\0' ||
+           (rest[0] == '-' && rest[1] != '\0' && rest[1 + strspn(rest + 1, "0123456789")] == '\0');
+}
+
+int admin_admission_set_password(struct admin_admission *plan, const char *password)
+{
+    char rule[ADMIN_PASSWORD_SIZE + 1];
+    (void)snprintf(rule, sizeof(rule), ">%s", password);
+    const struct base_bytes name = base_bytes_text(ACL_DEFAULT_NAME);
+    const struct access_user *stored = access_record_find_user(plan->record, name);
+    const struct base_bytes rules[] = {base_bytes_text("on"), base_bytes_text("resetpass"),
+                                       base_bytes_text(rule)};
+    struct acl_change change = {.text = stored ? stored->rules : base_bytes_text(ACL_DEFAULT_TEXT),
+                                .rules = rules,
+                                .rule_count = sizeof(rules) / sizeof(rules[0])};
+    if (!acl_rules_apply(&change, &plan->rules))
+        return admin_fail("the user default cannot get a password: %.*s", (int)plan->rules.size,
+                          plan->rules.data);
+    plan->user = access_user_message(&(struct access_user){name, base_builder_bytes(&plan->rules)});
+    plan->change.n_set_users = 1;
+    return 0;
+}
+
+bool admin_password_read(const char *path, char ret_password[ADMIN_PASSWORD_SIZE])
+{
+    uint8_t file[4 * ADMIN_PASSWORD_SIZE], text[BASE_TEXT_ROOM(sizeof(file))];
+    size_t size = 0;
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    ssize_t file_size = fd >= 0 ? read(fd, file, sizeof(file)) : 0;
+    if (fd >= 0)
+        close(fd);
+    bool fits = file_size > 0 && (size_t)file_size < sizeof(file) &&
+                base_text_read(base_bytes_of(file, (size_t)file_size), BASE_TEXT_VALUES, text,
+                               &size) == NULL &&
+                size < ADMIN_PASSWORD_SIZE - 1;
+    (void)snprintf(ret_password, ADMIN_PASSWORD_SIZE, "%.*s", fits ? (int)size : 0,
+                   (const char *)text);
+    ret_password[strcspn(ret_password, "\r\n")] = '\0';
+    explicit_bzero(file, sizeof(file));
+    explicit_bzero(text, sizeof(text));
+    return ret_password[0] != '\0';
+}
+
+/* The password goes through the environment, since other users can read a process's arguments. */
+void admin_admission_print_client(const char *password_path, const char *authority_path, FILE *out)
+{
+    (void)fputs("REDISCLI_AUTH=$(cat ", out);
+    admin_word_write(password_path, out);
+    (void)fputs(") redis-cli --tls --cacert ", out);
+    admin_word_write(authority_path, out);
+}

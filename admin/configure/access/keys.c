@@ -1,0 +1,278 @@
+/* The commands `access add` and `access revoke`. */
+#include <string.h>
+
+#include "admin/configure/access/commands.h"
+#include "admin/configure/access/harm.h"
+#include "admin/configure/access/record.h"
+#include "admin/cli/agree.h"
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
+#include "admin/client/target.h"
+#include "lib/net/key.h"
+
+_Static_assert((int)NET_KEY_SIZE == (int)ACCESS_KEY_SIZE, "the record has keys of CURVE");
+
+#define RESULT_FIELDS                                                                              \
+    "Fields of --json: name, role, public_key, version (of the access record), "                   \
+    "unconfirmed_nodes\n"
+
+struct job {
+    struct admin_target_options where;
+    bool agreed, json;
+    Torc__Wire__Map *map;
+    struct access_record record;
+    struct access_key key;
+    uint64_t version; /* A record of this version has the change. */
+};
+
+static struct admin_target target;
+
+/* Gets the map and the record. Call job_close in any case. */
+static int job_open(struct job *job)
+{
+    char text[ADMIN_PLACE_TEXT_SIZE];
+    access_record_init(&job->record, base_allocator_system());
+    int code = admin_target_find(&job->where, &target);
+    if (code == 0)
+        code = admin_target_map(&target, &job->map);
+    if (code == 0 && (admin_access_check_level(job->map, text) != TORC_OK ||
+                      admin_access_read(job->map, &job->record, text) != TORC_OK))
+        code = admin_fail("%s", text);
+    return code;
+}
+
+static void job_close(struct job *job)
+{
+    access_record_fini(&job->record);
+    torc__wire__map__free_unpacked(job->map, NULL);
+}
+
+/* Waits for the nodes, and prints the result. `meanwhile` says what an unconfirmed node does. Returns
+ * whether all nodes have confirmed. */
+static bool report(const struct job *job, const char *done, const char *meanwhile)
+{
+    static struct admin_access_survey survey;
+    struct net_key half;
+    char text[NET_KEY_TEXT_SIZE];
+    FILE *out = job->json ? stderr : stdout;
+    memcpy(half.bytes, job->key.key, NET_KEY_SIZE);
+    bool all = admin_access_await(job->map, job->version, &survey);
+    fprintf(out, "The key '%s' with the role %s is %s.%s\n", job->key.name,
+            access_role_name(job->key.role), done, all ? " All nodes have confirmed it." : "");
+    json_t *unconfirmed = json_array();
+    for (size_t i = 0; i < survey.count; i++) {
+        const struct admin_access_node *node = &survey.nodes[i];
+        if (admin_access_has_confirmed(node, job->version))
+            continue;
+        json_array_append_new(unconfirmed, json_integer(node->id));
+        fprintf(out, "Node %u at %s has not confirmed: it %s.\n", node->id, node->address,
+                admin_access_obstacle(node, job->version));
+    }
+    if (!all)
+        admin_print(out, "%s `torc-admin access list` shows which nodes have confirmed.\n",
+                    meanwhile);
+    if (job->json)
+        admin_json_print(json_pack("{s:s, s:s, s:s, s:I, s:O}", "name", job->key.name, "role",
+                                   access_role_name(job->key.role), "public_key",
+                                   net_key_text(&half, text), "version", (json_int_t)job->version,
+                                   "unconfirmed_nodes", unconfirmed));
+    json_decref(unconfirmed);
+    admin_access_survey_fini(&survey);
+    return all;
+}
+
+/* ---- add ---- */
+
+struct add_line {
+    const char *role, *file, *public_key;
+};
+
+/* Fills in job->key. *ret_needs_file: `file` does not exist yet, so the key is still unknown. */
+static int add_line_check(const struct add_line *line, const char *name, struct job *job,
+                          bool *ret_needs_file)
+{
+    char error[NET_KEY_ERROR_SIZE];
+    struct net_key_pair pair = {0};
+    if (!access_key_name_fits(name))
+        return admin_refuse(ACCESS_KEY_NAME_RULE);
+    if (line->role == NULL || (job->key.role = access_role_parse(line->role)) == ACCESS_ROLE_NONE)
+        return admin_refuse("--role must be " ACCESS_ROLE_NAMES);
+    if ((line->file == NULL) == (line->public_key == NULL))
+        return admin_refuse(
+            "give either --file, which is made if it does not exist, or --public-key");
+    if (line->public_key != NULL && !net_key_read(line->public_key, &pair.public_half))
+        return admin_refuse("--public-key must be 64 hexadecimal digits");
+    enum torc_status status =
+        line->file == NULL ? TORC_OK : net_key_file_read(line->file, error, &pair);
+    if (status != TORC_OK && status != TORC_NOT_FOUND)
+        return admin_refuse("%s", error);
+    *ret_needs_file = status == TORC_NOT_FOUND;
+    memcpy(job->key.name, name, strlen(name));
+    memcpy(job->key.key, pair.public_half.bytes, ACCESS_KEY_SIZE);
+    return 0;
+}
+
+/* Nodes never look a cluster key up. In the record it would seem to have a role, and to be revocable. */
+static bool is_cluster_key(const struct access_key *key)
+{
+    const struct net_keys *keys = admin_keys();
+    for (size_t i = 0; keys != NULL && i < keys->file.key_count; i++) {
+        if (memcmp(keys->file.keys[i].bytes, key->key, ACCESS_KEY_SIZE) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* The file comes before the change. So the record never has a key whose secret half is lost, and the same
+ * command can finish an interrupted one. */
+static int make_file(struct job *job, const char *path)
+{
+    char error[NET_KEY_ERROR_SIZE];
+    if (access_record_find_key_name(&job->record, job->key.name) != NULL)
+        return admin_fail("another key has the name '%s'; revoke that one, or choose another name",
+                          job->key.name);
+    const struct net_key_pair pair = net_key_pair_new();
+    if (net_key_file_write(path, &pair, error) != TORC_OK)
+        return admin_fail("%s", error);
+    memcpy(job->key.key, pair.public_half.bytes, ACCESS_KEY_SIZE);
+    return 0;
+}
+
+int admin_access_add_main(int argc, char **argv)
+{
+    struct job job = {0};
+    struct add_line line = {0};
+    const struct admin_option options[] = {
+        {"--role", ADMIN_OPTION_TEXT, "ROLE", ACCESS_ROLE_NAMES, &line.role, 0, 0},
+        {"--file", ADMIN_OPTION_TEXT, "FILE",
+         "the file of the key to add; made if it does not exist", &line.file, 0, 0},
+        {"--public-key", ADMIN_OPTION_TEXT, "DIGITS", "instead: its public half", &line.public_key,
+         0, 0},
+        ADMIN_TARGET_OPTIONS(job.where),
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &job.json, 0, 0},
+    };
+    static const struct admin_usage usage = {
+        "torc-admin access add NAME --role ROLE --file FILE [OPTIONS]",
+        "Has the nodes admit an access key. The same command again changes nothing.\n"
+        "\n"
+        "  client  reads and writes through libtorc\n"
+        "  reader  only reads through libtorc\n"
+        "  router  runs torc-router\n"
+        "  viewer  runs status, console, hot and other commands that read no data\n"
+        "  backup  runs backup and history record, and so reads all data\n"
+        "  admin   runs all commands\n"
+        "\n"
+        "Exit status:\n"
+        "  0  the cluster has the key\n"
+        "  1  something did not work\n"
+        "  2  the command line or the file is wrong, and nothing was done\n"
+        "\n" RESULT_FIELDS,
+        "  torc-admin access add reports --role reader --file reports.key\n", 1, 1};
+    size_t count;
+    bool needs_file = false;
+    char text[ADMIN_PLACE_TEXT_SIZE];
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &count);
+    if (code >= 0 || (code = add_line_check(&line, argv[1], &job, &needs_file)) != 0)
+        return code;
+    code = job_open(&job);
+    if (code == 0 && is_cluster_key(&job.key))
+        code = admin_refuse("that is the cluster key, which may do everything and has no role");
+    if (code == 0 && needs_file)
+        code = make_file(&job, line.file);
+    if (code == 0 && admin_access_add_key(job.map, &job.key, text, &job.version) != TORC_OK)
+        code = admin_fail("%s", text);
+    if (code == 0)
+        (void)report(&job, "added", "Such a node admits the key once it hears from its peers.");
+    job_close(&job);
+    return code;
+}
+
+/* ---- revoke ---- */
+
+static bool is_agreed(const struct job *job)
+{
+    static struct admin_status status;
+    struct admin_routers routers;
+    if (job->agreed)
+        return true;
+    struct base_builder harm = base_builder_empty(base_allocator_system());
+    admin_status_discover(&target, &status);
+    admin_routers_join(&status, &routers);
+    admin_access_harm(&job->key, &routers, &harm);
+    admin_routers_free(&routers);
+    admin_status_free(&status);
+    bool agreed = admin_agree_to_harm(job->agreed, "Revoke the key?", "%.*s", (int)harm.size,
+                                      (const char *)harm.data);
+    base_builder_fini(&harm);
+    return agreed;
+}
+
+/* An unknown name is an error: after a mistyped name, the operator must not believe that the key is gone. */
+static int revoke_key(struct job *job, const char *name)
+{
+    char text[ADMIN_PLACE_TEXT_SIZE], *names = job->key.name;
+    const struct access_key *key = access_record_find_key_name(&job->record, name);
+    if (key == NULL)
+        return admin_fail("no key has the name '%s'. `torc-admin access list` shows the keys, and "
+                          "whether all nodes have confirmed them",
+                          name);
+    job->key = *key;
+    if (!is_agreed(job))
+        return 1;
+    Torc__Wire__ChangeAccess change = TORC__WIRE__CHANGE_ACCESS__INIT;
+    change.revoke_keys = &names;
+    change.n_revoke_keys = 1;
+    if (admin_access_change(job->map, &change, text, &job->version) != TORC_OK)
+        return admin_fail("%s", text);
+    return report(job, "revoked", "Such a node may admit the key until it hears from its peers.")
+               ? 0
+               : ADMIN_ACCESS_UNCONFIRMED;
+}
+
+/* Nodes stop answering a key when it is revoked, so the command would never learn its outcome. */
+static bool is_own_key(const struct job *job, const char *name)
+{
+    const struct access_key *key = access_record_find_key_name(&job->record, name);
+    return key != NULL && admin_keys() != NULL &&
+           memcmp(admin_keys()->own.public_half.bytes, key->key, ACCESS_KEY_SIZE) == 0;
+}
+
+int admin_access_revoke_main(int argc, char **argv)
+{
+    static const struct admin_usage usage = {
+        "torc-admin access revoke NAME [OPTIONS]",
+        "Has the nodes refuse an access key, also on connections that are open, and waits until\n"
+        "each node has stored that. On a terminal, it first names the routers that use the key, "
+        "and\n"
+        "asks.\n"
+        "\n"
+        "Exit status:\n"
+        "  0  the key is revoked, and all nodes have confirmed it\n"
+        "  1  no key has this name, something did not work, or the answer was not yes\n"
+        "  2  the command line is wrong, and nothing was done\n"
+        "  3  the key is revoked, but the nodes that are named have not confirmed it\n"
+        "\n" RESULT_FIELDS,
+        "  torc-admin access revoke reports\n", 1, 1};
+    struct job job = {0};
+    const struct admin_option options[] = {
+        ADMIN_TARGET_OPTIONS(job.where),
+        ADMIN_YES_OPTION(job.agreed),
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &job.json, 0, 0},
+    };
+    size_t count;
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &count);
+    if (code >= 0)
+        return code;
+    code = job_open(&job);
+    if (code == 0 && is_own_key(&job, argv[1]))
+        code =
+            admin_refuse("this command uses the key '%s' itself; revoke it with another admin key, "
+                         "or with the cluster key",
+                         argv[1]);
+    if (code == 0)
+        code = revoke_key(&job, argv[1]);
+    job_close(&job);
+    return code;
+}

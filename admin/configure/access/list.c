@@ -1,0 +1,198 @@
+/* The command `access list`. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "admin/configure/access/commands.h"
+#include "admin/configure/access/record.h"
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
+#include "admin/client/target.h"
+#include "lib/net/key.h"
+
+enum { SECOND_LOOK_MS = 100 };
+
+struct listing {
+    struct access_record record;
+    struct access_key by_name[ACCESS_KEYS_MAX];
+    struct admin_access_survey survey;
+};
+
+static const char *key_text(const uint8_t *bytes, char text[NET_KEY_TEXT_SIZE])
+{
+    struct net_key key;
+    memcpy(key.bytes, bytes, NET_KEY_SIZE);
+    return net_key_text(&key, text);
+}
+
+/* NULL: the caller has named no key. */
+static const char *caller_key(const Torc__Wire__KeylessCaller *caller, char text[NET_KEY_TEXT_SIZE])
+{
+    return caller->key.len == NET_KEY_SIZE ? key_text(caller->key.data, text) : NULL;
+}
+
+static size_t caller_count(const struct admin_access_node *node)
+{
+    return node->reply == NULL ? 0 : node->reply->n_keyless;
+}
+
+/* ---- For people ---- */
+
+static void print_node(const struct admin_access_node *node, uint64_t version)
+{
+    char text[NET_KEY_TEXT_SIZE], silence[ADMIN_NUMBER_SIZE];
+    printf("node %u at %s", node->id, node->address);
+    if (node->reply != NULL)
+        printf(" %s, and", node->reply->checks_keys ? "checks keys"
+                           : node->reply->has_key   ? "has the cluster key but admits everybody"
+                                                    : "has no key and admits everybody");
+    printf(" %s\n", admin_access_has_confirmed(node, version)
+                        ? "has confirmed this list"
+                        : admin_access_obstacle(node, version));
+    for (size_t i = 0; i < caller_count(node); i++) {
+        const Torc__Wire__KeylessCaller *caller = node->reply->keyless[i];
+        const char *key = caller_key(caller, text);
+        printf("  a caller from %s has %s%s (last heard %s ago)\n",
+               caller->address[0] == '\0' ? "an unknown address" : caller->address,
+               key == NULL ? "no key" : "a key that is not in this list: ", key == NULL ? "" : key,
+               admin_duration(caller->silent_ms, silence));
+    }
+}
+
+static void print_listing(const struct listing *listing)
+{
+    char text[NET_KEY_TEXT_SIZE];
+    int width = (int)strlen("name");
+    for (uint32_t i = 0; i < listing->record.key_count; i++) {
+        int size = (int)strlen(listing->by_name[i].name);
+        width = size > width ? size : width;
+    }
+    if (listing->record.key_count == 0)
+        puts("The cluster has no access keys.");
+    else
+        printf("%-*s  role    public key\n", width, "name");
+    for (uint32_t i = 0; i < listing->record.key_count; i++) {
+        const struct access_key *key = &listing->by_name[i];
+        printf("%-*s  %-6s  %s\n", width, key->name, access_role_name(key->role),
+               key_text(key->key, text));
+    }
+    putchar('\n');
+    for (size_t i = 0; i < listing->survey.count; i++)
+        print_node(&listing->survey.nodes[i], listing->record.version);
+}
+
+/* ---- For programs ---- */
+
+static json_t *node_json(const struct admin_access_node *node, uint64_t version)
+{
+    const Torc__Wire__AccessReply *reply = node->reply;
+    return json_pack("{s:I, s:s, s:b, s:b, s:o, s:o}", "node", (json_int_t)node->id, "address",
+                     node->address, "answers", reply != NULL, "confirmed",
+                     admin_access_has_confirmed(node, version), "has_key",
+                     reply == NULL ? json_null() : json_boolean(reply->has_key), "checks_keys",
+                     reply == NULL ? json_null() : json_boolean(reply->checks_keys));
+}
+
+static json_t *listing_json(const struct listing *listing)
+{
+    char text[NET_KEY_TEXT_SIZE];
+    json_t *keys = json_array(), *nodes = json_array(), *callers = json_array();
+    for (uint32_t i = 0; i < listing->record.key_count; i++) {
+        const struct access_key *key = &listing->by_name[i];
+        json_array_append_new(keys, json_pack("{s:s, s:s, s:s}", "name", key->name, "role",
+                                              access_role_name(key->role), "public_key",
+                                              key_text(key->key, text)));
+    }
+    for (size_t n = 0; n < listing->survey.count; n++) {
+        const struct admin_access_node *node = &listing->survey.nodes[n];
+        json_array_append_new(nodes, node_json(node, listing->record.version));
+        for (size_t i = 0; i < caller_count(node); i++) {
+            const Torc__Wire__KeylessCaller *caller = node->reply->keyless[i];
+            json_array_append_new(
+                callers,
+                json_pack("{s:I, s:o, s:s?, s:I}", "node", (json_int_t)node->id, "address",
+                          admin_json_escaped(base_bytes_text(caller->address)), "public_key",
+                          caller_key(caller, text), "silent_ms", (json_int_t)caller->silent_ms));
+        }
+    }
+    return json_pack("{s:I, s:o, s:o, s:o}", "version", (json_int_t)listing->record.version, "keys",
+                     keys, "nodes", nodes, "callers_without_key", callers);
+}
+
+/* ---- The command ---- */
+
+static int compare_names(const void *a, const void *b)
+{
+    return strcmp(((const struct access_key *)a)->name, ((const struct access_key *)b)->name);
+}
+
+/* A node notices that a caller has ended only when it is asked for the callers. So it is asked twice. */
+static void survey_callers(const Torc__Wire__Map *map, struct admin_access_survey *survey)
+{
+    size_t count = 0;
+    admin_access_survey(map, true, survey);
+    for (size_t i = 0; i < survey->count; i++)
+        count += caller_count(&survey->nodes[i]);
+    if (count == 0)
+        return;
+    admin_access_survey_fini(survey);
+    admin_sleep_ms(SECOND_LOOK_MS);
+    admin_access_survey(map, true, survey);
+}
+
+static int list(const Torc__Wire__Map *map, bool json, struct listing *listing)
+{
+    char text[ADMIN_PLACE_TEXT_SIZE];
+    if (admin_access_check_level(map, text) != TORC_OK ||
+        admin_access_read(map, &listing->record, text) != TORC_OK)
+        return admin_fail("%s", text);
+    for (uint32_t i = 0; i < listing->record.key_count; i++)
+        listing->by_name[i] = listing->record.keys[i];
+    qsort(listing->by_name, listing->record.key_count, sizeof(listing->by_name[0]), compare_names);
+    survey_callers(map, &listing->survey);
+    if (json)
+        admin_json_print(listing_json(listing));
+    else
+        print_listing(listing);
+    for (size_t i = 0; i < listing->survey.count; i++) {
+        if (!admin_access_has_confirmed(&listing->survey.nodes[i], listing->record.version))
+            return ADMIN_ACCESS_UNCONFIRMED;
+    }
+    return 0;
+}
+
+int admin_access_list_main(int argc, char **argv)
+{
+    static const struct admin_usage usage = {
+        "torc-admin access list [OPTIONS]",
+        "Shows the access keys, and for each node whether it checks keys and has stored this "
+        "list.\n"
+        "For a node that admits everybody, it shows the routers and libtorc programs that the\n"
+        "node would refuse if it checked keys.\n"
+        "\n"
+        "Exit status:\n"
+        "  0  all nodes have confirmed the list\n"
+        "  1  something did not work\n"
+        "  2  the command line is wrong\n"
+        "  3  a node has not confirmed the list\n"
+        "\n"
+        "Fields of --json:\n"
+        "  version                of the access record\n"
+        "  keys[]                 name, role, public_key\n"
+        "  nodes[]                node, address, answers, confirmed, has_key, checks_keys\n"
+        "  callers_without_key[]  node, address, silent_ms, public_key (null: it has none)\n",
+        "  torc-admin access list\n", 0, 0};
+    static struct admin_target target;
+    static struct listing listing;
+    struct admin_command_line line;
+    Torc__Wire__Map *map;
+    int code = admin_command_line_read(&usage, NULL, argc, argv, &line);
+    if (code >= 0 || (code = admin_target_find(&line.where, &target)) != 0 ||
+        (code = admin_target_map(&target, &map)) != 0)
+        return code;
+    access_record_init(&listing.record, base_allocator_system());
+    code = list(map, line.json, &listing);
+    admin_access_survey_fini(&listing.survey);
+    access_record_fini(&listing.record);
+    torc__wire__map__free_unpacked(map, NULL);
+    return code;
+}

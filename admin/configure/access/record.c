@@ -1,0 +1,228 @@
+#include "admin/configure/access/record.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/access/change.h"
+#include "lib/access/codec.h"
+#include "admin/cli/report.h"
+
+enum { ASK_MS = 1000, PAUSE_MS = 50, PATIENCE_MS = 5000 };
+
+static struct wire_id cluster_of(const Torc__Wire__Map *map)
+{
+    struct wire_id cluster = {{0}};
+    if (map->cluster.len == WIRE_ID_SIZE)
+        memcpy(cluster.bytes, map->cluster.data, WIRE_ID_SIZE);
+    return cluster;
+}
+
+static bool ask(struct admin_caller *caller, const struct admin_access_node *node,
+                const Torc__Wire__AccessRequest *request, struct wire_envelope *ret_answer)
+{
+    const struct admin_question question = {.address = node->address,
+                                            .node = node->id,
+                                            .type = WIRE_TYPE_ACCESS_REQUEST,
+                                            .body = &request->base,
+                                            .answer_type = WIRE_TYPE_ACCESS,
+                                            .timeout_ms = ASK_MS,
+                                            .needs_users = true};
+    return admin_caller_ask(caller, &question, ret_answer) == TORC_OK;
+}
+
+/* ---- All nodes ---- */
+
+struct survey_job {
+    struct admin_access_survey *survey;
+    Torc__Wire__AccessRequest request;
+};
+
+static void survey_node(struct admin_caller *caller, size_t index, void *context)
+{
+    const struct survey_job *job = context;
+    struct admin_access_node *node = &job->survey->nodes[index];
+    struct wire_envelope answer;
+    if (ask(caller, node, &job->request, &answer))
+        node->reply = torc__wire__access_reply__unpack(NULL, answer.body.size, answer.body.data);
+}
+
+static void survey_with(const Torc__Wire__Map *map, const Torc__Wire__AccessRequest *request,
+                        struct admin_access_survey *ret_survey)
+{
+    struct survey_job job = {.survey = ret_survey, .request = *request};
+    job.request.known_version = UINT64_MAX;
+    ret_survey->count = 0;
+    for (size_t i = 0; i < map->n_nodes && i < CLUSTER_MAP_NODES_MAX; i++) {
+        const Torc__Wire__Node *node = map->nodes[i];
+        if (strncmp(node->address, CLUSTER_NO_ADDRESS, strlen(CLUSTER_NO_ADDRESS)) != 0)
+            ret_survey->nodes[ret_survey->count++] =
+                (struct admin_access_node){.id = node->id, .address = node->address};
+    }
+    const struct wire_id cluster = cluster_of(map);
+    admin_ask_each(&cluster, ret_survey->count, survey_node, &job);
+}
+
+void admin_access_survey(const Torc__Wire__Map *map, bool wants_callers,
+                         struct admin_access_survey *ret_survey)
+{
+    Torc__Wire__AccessRequest request = TORC__WIRE__ACCESS_REQUEST__INIT;
+    request.wants_keys = true;
+    request.wants_callers = wants_callers;
+    survey_with(map, &request, ret_survey);
+}
+
+void admin_access_survey_fini(struct admin_access_survey *survey)
+{
+    for (size_t i = 0; i < survey->count; i++)
+        torc__wire__access_reply__free_unpacked(survey->nodes[i].reply, NULL);
+    survey->count = 0;
+}
+
+bool admin_access_has_confirmed(const struct admin_access_node *node, uint64_t version)
+{
+    return node->reply != NULL && node->reply->stored_version >= version;
+}
+
+const char *admin_access_obstacle(const struct admin_access_node *node, uint64_t version)
+{
+    if (node->reply == NULL)
+        return "does not answer";
+    return node->reply->version < version ? "has not got the change from its peers"
+                                          : "obeys the change, but has not stored it (see its log)";
+}
+
+bool admin_access_await(const Torc__Wire__Map *map, uint64_t version,
+                        struct admin_access_survey *ret_survey)
+{
+    uint64_t deadline_ms = admin_now_ms() + PATIENCE_MS;
+    while (true) {
+        size_t confirmed = 0, silent = 0;
+        admin_access_survey(map, false, ret_survey);
+        for (size_t i = 0; i < ret_survey->count; i++) {
+            confirmed += admin_access_has_confirmed(&ret_survey->nodes[i], version);
+            silent += ret_survey->nodes[i].reply == NULL;
+        }
+        if (confirmed + silent == ret_survey->count || admin_now_ms() >= deadline_ms)
+            return confirmed == ret_survey->count;
+        admin_access_survey_fini(ret_survey);
+        admin_sleep_ms(PAUSE_MS);
+    }
+}
+
+/* ---- The record ---- */
+
+enum torc_status admin_access_check_level(const Torc__Wire__Map *map,
+                                          char ret_text[ADMIN_PLACE_TEXT_SIZE])
+{
+    if (map->feature_level >= CLUSTER_LEVEL_ACCESS)
+        return TORC_OK;
+    snprintf(ret_text, ADMIN_PLACE_TEXT_SIZE,
+             "the cluster has feature level %u, and access keys and users need level %d. "
+             "`torc-admin upgrade` raises it",
+             map->feature_level, CLUSTER_LEVEL_ACCESS);
+    return TORC_UNSUPPORTED;
+}
+
+/* Fetches the record of the node with the newest one, if that is newer than `record`. */
+static void fetch_newest(const Torc__Wire__Map *map, bool wants_keys, struct access_record *record)
+{
+    struct admin_access_survey survey;
+    const struct admin_access_node *newest = NULL;
+    Torc__Wire__AccessRequest request = TORC__WIRE__ACCESS_REQUEST__INIT;
+    request.known_version = record->version;
+    request.wants_keys = wants_keys;
+    survey_with(map, &request, &survey);
+    for (size_t i = 0; i < survey.count; i++) {
+        const Torc__Wire__AccessReply *reply = survey.nodes[i].reply;
+        if (reply != NULL &&
+            reply->version > (newest == NULL ? record->version : newest->reply->version))
+            newest = &survey.nodes[i];
+    }
+    const struct wire_id cluster = cluster_of(map);
+    struct admin_caller *caller = admin_caller_new(&cluster);
+    struct wire_envelope answer;
+    if (newest != NULL && ask(caller, newest, &request, &answer) && answer.payload.size > 0) {
+        enum torc_status status = access_record_decode(answer.payload, record);
+        (void)status; /* The record then keeps its version, which the callers look at. */
+    }
+    admin_caller_free(caller);
+    admin_access_survey_fini(&survey);
+}
+
+static enum torc_status record_read(const Torc__Wire__Map *map, bool wants_keys,
+                                    struct access_record *record,
+                                    char ret_text[ADMIN_PLACE_TEXT_SIZE])
+{
+    uint64_t deadline_ms = admin_now_ms() + PATIENCE_MS;
+    if (map->feature_level < CLUSTER_LEVEL_ACCESS)
+        return TORC_OK;
+    for (fetch_newest(map, wants_keys, record); record->version < map->access_version;
+         fetch_newest(map, wants_keys, record)) {
+        if (admin_now_ms() >= deadline_ms) {
+            snprintf(ret_text, ADMIN_PLACE_TEXT_SIZE,
+                     "no node that answers has the newest access keys and users; `torc-admin "
+                     "status` says which nodes are missing");
+            return TORC_TIMEOUT;
+        }
+        admin_sleep_ms(PAUSE_MS);
+    }
+    return TORC_OK;
+}
+
+enum torc_status admin_access_read(const Torc__Wire__Map *map, struct access_record *record,
+                                   char ret_text[ADMIN_PLACE_TEXT_SIZE])
+{
+    return record_read(map, true /* wants_keys */, record, ret_text);
+}
+
+enum torc_status admin_access_read_users(const Torc__Wire__Map *map, struct access_record *record,
+                                         char ret_text[ADMIN_PLACE_TEXT_SIZE])
+{
+    return record_read(map, false /* wants_keys */, record, ret_text);
+}
+
+/* The change is applied to the tool's copy too. That gives a lower bound of the new version even if the
+ * leader dies before any node has told the tool of it. */
+static uint64_t version_after(const Torc__Wire__Map *map, struct access_record *record,
+                              const Torc__Wire__ChangeAccess *change)
+{
+    const char *text;
+    enum torc_status status = access_change_apply(record, change, &text);
+    (void)status; /* Only the leader's outcome counts. */
+    fetch_newest(map, true /* wants_keys */, record);
+    return record->version;
+}
+
+enum torc_status admin_access_change(const Torc__Wire__Map *map, Torc__Wire__ChangeAccess *change,
+                                     char ret_text[ADMIN_PLACE_TEXT_SIZE], uint64_t *ret_version)
+{
+    uint64_t deadline_ms = admin_now_ms() + ADMIN_PLACE_TIMEOUT_MS;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    place.id = 1;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_CHANGE_ACCESS;
+    place.change_access = change;
+    struct access_record record;
+    access_record_init(&record, base_allocator_system());
+    enum torc_status status = admin_access_check_level(map, ret_text);
+    while (status == TORC_OK && (status = admin_access_read(map, &record, ret_text)) == TORC_OK) {
+        change->version = record.version;
+        status = admin_place(map, &place, ADMIN_PLACE_TIMEOUT_MS, ret_text);
+        if (status != TORC_STALE || admin_now_ms() >= deadline_ms)
+            break;
+        status = TORC_OK;
+    }
+    if (status == TORC_OK)
+        *ret_version = version_after(map, &record, change);
+    access_record_fini(&record);
+    return status;
+}
+
+enum torc_status admin_access_add_key(const Torc__Wire__Map *map, const struct access_key *key,
+                                      char ret_text[ADMIN_PLACE_TEXT_SIZE], uint64_t *ret_version)
+{
+    Torc__Wire__AccessKey message = access_key_message(key), *list = &message;
+    Torc__Wire__ChangeAccess change = TORC__WIRE__CHANGE_ACCESS__INIT;
+    change.add_keys = &list;
+    change.n_add_keys = 1;
+    return admin_access_change(map, &change, ret_text, ret_version);
+}

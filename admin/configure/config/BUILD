@@ -1,0 +1,57 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+
+# Compares what the processes say about their settings with what the cluster stores.
+cc_library(
+    name = "survey",
+    srcs = [
+        "processes.c",
+        "survey.c",
+    ],
+    hdrs = [
+        "processes.h",
+        "survey.h",
+    ],
+    visibility = [
+        "//admin:__subpackages__",
+        "//tests:__subpackages__",
+    ],
+    deps = [
+        "//admin/cli",
+        "//admin/client",
+        "//lib/base",
+        "//lib/base:jansson",
+        "//ring/cluster:map",
+    ],
+)
+
+# The commands `config get`, `config set` and `config unset`.
+cc_library(
+    name = "config",
+    srcs = [
+        "catalog.c",
+        "change.c",
+        "get.c",
+        "plan.c",
+    ],
+    hdrs = [
+        "catalog.h",
+        "commands.h",
+        "plan.h",
+    ],
+    visibility = [
+        "//admin/main:__pkg__",
+        "//tests:__subpackages__",
+    ],
+    deps = [
+        ":survey",
+        "//admin/cli",
+        "//admin/client",
+        "//lib/base",
+        "//lib/base:jansson",
+        "//lib/base:program",
+        "//lib/base:settings",
+        "//ring/cluster:map",
+        "//router/driver:config",
+        "//shard/driver:config",
+    ],
+)

@@ -1,0 +1,341 @@
+/* The commands `config set` and `config unset`. */
+#include <string.h>
+
+#include "admin/cli/agree.h"
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
+#include "admin/client/call.h"
+#include "admin/client/view.h"
+#include "admin/configure/config/catalog.h"
+#include "admin/configure/config/commands.h"
+#include "admin/configure/config/plan.h"
+#include "admin/configure/config/survey.h"
+
+enum {
+    TRIES_MAX = 20, /* Each failed one means that another command has succeeded. */
+    LOOK_INTERVAL_MS = 100,
+    PATIENCE_MS = 20000,
+    TRY_AGAIN = -1,
+};
+
+struct run {
+    struct admin_view view;
+    struct admin_config_plan plan;
+    struct admin_config_processes processes;
+    bool agreed, dry_run, json;
+    FILE *out;
+    json_t *changes; /* For --json. */
+};
+
+static void look(struct run *run)
+{
+    admin_config_processes_free(&run->processes);
+    admin_config_processes_find(&run->view.status, &run->processes);
+}
+
+/* ---- The plan ---- */
+
+static const char *stored_value(const struct run *run, const struct admin_config_edit *edit)
+{
+    return cluster_config_get(&run->view.map.config.lists[edit->program], edit->setting.name);
+}
+
+static bool is_done(const struct run *run, const struct admin_config_edit *edit)
+{
+    const char *stored = stored_value(run, edit);
+    return edit->unsets ? stored == NULL
+                        : stored != NULL && strcmp(stored, edit->setting.value) == 0;
+}
+
+static void print_value(FILE *out, const struct admin_config_edit *edit, const char *stored)
+{
+    const struct base_settings_item *item = admin_config_item(edit->program, edit->setting.name);
+    if (stored != NULL)
+        fputs(stored, out);
+    else if (item != NULL && item->storage != BASE_SETTINGS_LOCAL)
+        fprintf(out, "%s (default)", item->preset);
+    else
+        fputs("not stored", out);
+}
+
+/* Returns whether an edit is risky. */
+static bool print_plan(struct run *run)
+{
+    bool is_risky = false;
+    json_array_clear(run->changes);
+    for (size_t i = 0; i < run->plan.count; i++) {
+        const struct admin_config_edit *edit = &run->plan.edits[i];
+        const char *after = edit->unsets ? NULL : edit->setting.value;
+        const char *applies = admin_config_applies(edit->program, edit->setting.name);
+        char risk[ADMIN_CONFIG_NOTE_SIZE];
+        fprintf(run->out, "%s of %s: ", edit->setting.name, admin_config_all(edit->program));
+        print_value(run->out, edit, stored_value(run, edit));
+        if (is_done(run, edit)) {
+            fputs(", unchanged\n", run->out);
+            continue;
+        }
+        fputs(" -> ", run->out);
+        print_value(run->out, edit, after);
+        fprintf(run->out, ", applies %s\n",
+                strncmp(applies, "at ", 3) == 0 ? applies : "as the process decides");
+        json_array_append_new(
+            run->changes, json_pack("{s:s, s:s, s:s?, s:s?, s:s}", "name", edit->setting.name,
+                                    "for", admin_config_all(edit->program), "before",
+                                    stored_value(run, edit), "after", after, "applies", applies));
+        if (admin_config_edit_is_risky(edit, &run->processes, risk, sizeof(risk))) {
+            fprintf(run->out, "  Warning: with this value, %s.\n", risk);
+            is_risky = true;
+        }
+    }
+    fflush(run->out);
+    return is_risky;
+}
+
+/* ---- Storing ---- */
+
+static enum torc_status send_plan(struct run *run, char ret_text[ADMIN_PLACE_TEXT_SIZE])
+{
+    Torc__Wire__StoredSetting edits[ADMIN_CONFIG_EDITS_MAX];
+    Torc__Wire__StoredSetting *nodes[ADMIN_CONFIG_EDITS_MAX], *routers[ADMIN_CONFIG_EDITS_MAX];
+    Torc__Wire__Config change = TORC__WIRE__CONFIG__INIT;
+    change.version = run->view.map.config.version;
+    change.nodes = nodes;
+    change.routers = routers;
+    for (size_t i = 0; i < run->plan.count; i++) {
+        struct admin_config_edit *edit = &run->plan.edits[i];
+        torc__wire__stored_setting__init(&edits[i]);
+        edits[i].name = edit->setting.name;
+        edits[i].value = edit->setting.value;
+        edits[i].unset = edit->unsets;
+        if (edit->program == CLUSTER_FOR_NODES)
+            nodes[change.n_nodes++] = &edits[i];
+        else
+            routers[change.n_routers++] = &edits[i];
+    }
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    place.id = 1;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_CONFIG;
+    place.set_config = &change;
+    return admin_place(run->view.status.map, &place, ADMIN_PLACE_TIMEOUT_MS, ret_text);
+}
+
+/* Also sends a plan that changes nothing, since only the leader knows that the map is the newest. */
+static int try_plan(struct run *run)
+{
+    char text[ADMIN_PLACE_TEXT_SIZE];
+    if (run->view.status.map == NULL)
+        return admin_fail("the nodes do not answer any more; `torc-admin status` may say more");
+    look(run);
+    int code = admin_config_plan_check(&run->plan, &run->view.map.config);
+    if (code != 0)
+        return code;
+    bool is_risky = print_plan(run);
+    if (run->dry_run) {
+        fputs("Dry run: nothing was stored.\n", run->out);
+        return 0;
+    }
+    if (is_risky && !admin_agree(run->agreed, "Store these settings?"))
+        return 1;
+    enum torc_status status = send_plan(run, text);
+    if (status != TORC_STALE)
+        return status == TORC_OK ? 0 : admin_fail("%s", text);
+    fputs("Another command has changed the stored settings meanwhile. Checking again.\n", run->out);
+    admin_view_refresh(&run->view);
+    return TRY_AGAIN;
+}
+
+/* ---- The outcome ---- */
+
+/* Returns a process that has not taken the stored settings yet, or NULL. */
+static const struct admin_config_process *process_behind(const struct run *run)
+{
+    for (size_t i = 0; i < run->processes.count; i++) {
+        const struct admin_config_process *process = &run->processes.list[i];
+        if (process->report != NULL && !admin_config_is_current(&run->processes, process))
+            return process;
+    }
+    return NULL;
+}
+
+/* Waits until the map has at least this version of the settings, and the processes have it too. */
+static int await_processes(struct run *run, uint64_t version)
+{
+    uint64_t deadline_ms = admin_now_ms() + PATIENCE_MS;
+    for (;; admin_sleep_ms(LOOK_INTERVAL_MS)) {
+        admin_view_refresh(&run->view);
+        look(run);
+        const struct admin_config_process *behind = process_behind(run);
+        if (behind == NULL && run->processes.stored.version >= version)
+            return 0;
+        if (admin_now_ms() >= deadline_ms)
+            return admin_fail("the settings are stored, but %s %s has not confirmed them; "
+                              "`torc-admin status` may say why",
+                              behind != NULL ? admin_config_one(behind->program) : "shard",
+                              behind != NULL ? behind->name : "0");
+    }
+}
+
+static bool is_edited(const struct run *run, const char *note)
+{
+    for (size_t i = 0; i < run->plan.count; i++) {
+        const char *name = run->plan.edits[i].setting.name;
+        if (strncmp(note, name, strlen(name)) == 0 && note[strlen(name)] == ':')
+            return true;
+    }
+    return false;
+}
+
+/* Fails if a process cannot use a new value. A local value that wins is the operator's own choice. */
+static int check_refusals(const struct run *run)
+{
+    for (size_t i = 0; i < run->processes.count; i++) {
+        const struct admin_config_process *process = &run->processes.list[i];
+        for (size_t j = 0; j < run->plan.count; j++) {
+            const struct admin_config_edit *edit = &run->plan.edits[j];
+            const Torc__Wire__SettingReport *row = admin_config_row(process, edit->setting.name);
+            if (edit->program != process->program || edit->unsets)
+                continue;
+            if (process->report == NULL || (row != NULL && row->refusal[0] != '\0'))
+                return admin_fail("%s is stored, but %s %s runs without it: %s", edit->setting.name,
+                                  admin_config_one(process->program), process->name,
+                                  row != NULL ? row->refusal : "it is older than version 0.17");
+        }
+    }
+    return 0;
+}
+
+static void print_outcome(const struct run *run)
+{
+    static struct admin_config_notes notes;
+    size_t counts[CLUSTER_PROGRAMS] = {0};
+    for (size_t i = 0; i < run->processes.count; i++)
+        counts[run->processes.list[i].program] += run->processes.list[i].report != NULL;
+    fprintf(run->out, "Stored. %zu of %u nodes and %zu router%s have the settings%s.\n",
+            counts[CLUSTER_FOR_NODES], run->view.map.node_count, counts[CLUSTER_FOR_ROUTERS],
+            counts[CLUSTER_FOR_ROUTERS] == 1 ? "" : "s",
+            counts[CLUSTER_FOR_NODES] < run->view.map.node_count
+                ? "; the other nodes get them when they are back"
+                : "");
+    admin_config_notes_find(&run->view.status, &notes);
+    for (size_t i = 0; i < notes.count; i++) {
+        if (is_edited(run, notes.texts[i]))
+            fprintf(run->out, "%s\n", notes.texts[i]);
+    }
+    fflush(run->out);
+}
+
+static int store(struct run *run)
+{
+    if (run->view.map.feature_level < CLUSTER_LEVEL_CONFIG)
+        return admin_fail("the cluster has feature level %u, and stores settings from level %d on. "
+                          "`torc-admin upgrade` raises it",
+                          run->view.map.feature_level, CLUSTER_LEVEL_CONFIG);
+    int code = TRY_AGAIN;
+    for (size_t i = 0; code == TRY_AGAIN && i < TRIES_MAX; i++)
+        code = try_plan(run);
+    if (code == TRY_AGAIN)
+        return admin_fail("other commands keep changing the stored settings; nothing was stored");
+    if (code != 0 || run->dry_run)
+        return code;
+    code = await_processes(run, run->view.map.config.version + (json_array_size(run->changes) > 0));
+    if (code != 0)
+        return code;
+    print_outcome(run);
+    return check_refusals(run);
+}
+
+/* ---- The command line ---- */
+
+/* Takes NAME=VALUE..., and also NAME VALUE as CONFIG SET does. */
+static int read_assignments(struct run *run, unsigned programs, char **words, size_t count)
+{
+    if (count == 2 && strchr(words[0], '=') == NULL && strchr(words[1], '=') == NULL)
+        return admin_config_plan_set(&run->plan, programs, words[0], words[1]);
+    int code = 0;
+    for (size_t i = 0; code == 0 && i < count; i++) {
+        char name[2 * CLUSTER_CONFIG_NAME_SIZE];
+        const char *equals = strchr(words[i], '=');
+        if (equals == NULL)
+            return admin_refuse("'%s' has no value; write NAME=VALUE, such as log.level=debug",
+                                words[i]);
+        snprintf(name, sizeof(name), "%.*s", (int)(equals - words[i]), words[i]);
+        code = admin_config_plan_set(&run->plan, programs, name, equals + 1);
+    }
+    return code;
+}
+
+static int run_command(const struct admin_usage *usage, bool unsets, int argc, char **argv)
+{
+    static struct run run;
+    struct admin_target_options where = {0};
+    const char *whom = NULL;
+    const struct admin_option options[] = {
+        ADMIN_CONFIG_FOR_OPTION(whom),
+        ADMIN_TARGET_OPTIONS(where),
+        {"--dry-run", ADMIN_OPTION_FLAG, NULL, "check and print the change only", &run.dry_run, 0,
+         0},
+        ADMIN_YES_OPTION(run.agreed),
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &run.json, 0, 0},
+    };
+    size_t count;
+    unsigned programs = 0;
+    int code = admin_options_read(usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &count);
+    if (code >= 0)
+        return code;
+    code = admin_config_programs_read(whom, &programs);
+    if (code == 0 && !unsets)
+        code = read_assignments(&run, programs, argv + 1, count);
+    if (code != 0)
+        return code;
+    run.out = run.json ? stderr : stdout;
+    run.changes = json_array();
+    code = admin_view_open(&run.view, &where);
+    for (size_t i = 0; code == 0 && unsets && i < count; i++)
+        code = admin_config_plan_unset(&run.plan, programs, argv[1 + i], &run.view.map.config);
+    if (code == 0)
+        code = store(&run);
+    if (run.json && (code == 0 || json_array_size(run.changes) > 0))
+        admin_json_print(json_pack("{s:O, s:b, s:o, s:o}", "changes", run.changes, "dry_run",
+                                   run.dry_run, "config", admin_config_json(&run.view.status),
+                                   "error", admin_json_error(code)));
+    json_decref(run.changes);
+    admin_config_processes_free(&run.processes);
+    admin_view_close(&run.view);
+    return code;
+}
+
+#define CHANGE_HELP                                                                                \
+    "It makes all changes or none, and waits until the processes have them. It asks only if a\n"   \
+    "value may harm clients. A settings file and --set win over a stored value.\n"                 \
+    "\n"                                                                                           \
+    "Exit status:\n"                                                                               \
+    "  0  the change is stored, and no process refuses it; some may await a restart\n"             \
+    "  1  something did not work, a process runs without a value, or the answer was not yes\n"     \
+    "  2  the command line or a value is wrong, and nothing was done\n"                            \
+    "\n"                                                                                           \
+    "Fields of --json: changes[] (name, for, before, after, applies), dry_run, error, and "        \
+    "config,\n"                                                                                    \
+    "which `torc-admin config get --help` describes.\n"
+
+int admin_config_set_main(int argc, char **argv)
+{
+    static const struct admin_usage usage = {
+        "torc-admin config set NAME=VALUE... [OPTIONS]",
+        "Checks settings, and stores them in the cluster for all nodes or all "
+        "routers.\n" CHANGE_HELP,
+        "  torc-admin config set metrics=on\n"
+        "  torc-admin config set log.level=debug --for routers\n"
+        "  torc-admin config set request_timeout_ms=10s slowlog-max-len=1024\n",
+        1, ADMIN_CONFIG_ARGUMENTS_MAX};
+    return run_command(&usage, false /* unsets */, argc, argv);
+}
+
+int admin_config_unset_main(int argc, char **argv)
+{
+    static const struct admin_usage usage = {
+        "torc-admin config unset NAME... [OPTIONS]",
+        "Removes stored settings, so that nodes and routers return to the defaults.\n" CHANGE_HELP,
+        "  torc-admin config unset log.level\n", 1, ADMIN_CONFIG_ARGUMENTS_MAX};
+    return run_command(&usage, true /* unsets */, argc, argv);
+}

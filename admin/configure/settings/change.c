@@ -1,0 +1,65 @@
+/* Changes the settings in the map, and waits for the shards. */
+#include "admin/cli/report.h"
+#include "admin/client/call.h"
+#include "admin/configure/settings/commands.h"
+
+enum { LOOK_INTERVAL_MS = 20, LOOK_INTERVAL_MAX_MS = 500, PATIENCE_MS = 30000 };
+
+/* Whether a replica has applied the map's settings. Then their entry is decided, and every later
+ * request comes behind it. */
+static bool has_settings(const struct admin_view *view, const struct cluster_map_group *group)
+{
+    const struct cluster_map_replica *leader = admin_view_leader(view, group);
+    return leader != NULL &&
+           admin_view_replica(view, leader)->settings_version >= view->map.settings.version;
+}
+
+/* Returns a group that keeps the settings from being in force, or NULL. */
+static const struct cluster_map_group *group_behind(const struct admin_view *view)
+{
+    /* Without the leader of the placement group, the view may lack the changed map. */
+    if (admin_view_leader(view, &view->map.groups[0]) == NULL)
+        return &view->map.groups[0];
+    for (uint32_t i = 1; i < view->map.group_count; i++) {
+        if (!has_settings(view, &view->map.groups[i]))
+            return &view->map.groups[i];
+    }
+    return NULL;
+}
+
+bool admin_settings_try(struct admin_view *view, Torc__Wire__Place *place,
+                        char ret_text[ADMIN_PLACE_TEXT_SIZE])
+{
+    admin_view_refresh(view);
+    if (view->status.map == NULL) {
+        snprintf(ret_text, ADMIN_PLACE_TEXT_SIZE,
+                 "the nodes do not answer any more; `torc-admin status` may say more");
+        return false;
+    }
+    place->id = 1;
+    if (admin_place(view->status.map, place, ADMIN_PLACE_TIMEOUT_MS, ret_text) != TORC_OK)
+        return false;
+    uint64_t deadline_ms = admin_now_ms() + PATIENCE_MS;
+    for (unsigned pause_ms = LOOK_INTERVAL_MS;;
+         pause_ms += pause_ms < LOOK_INTERVAL_MAX_MS ? pause_ms : 0) {
+        admin_view_refresh(view);
+        const struct cluster_map_group *group = group_behind(view);
+        if (group == NULL)
+            return true;
+        if (admin_now_ms() >= deadline_ms) {
+            snprintf(ret_text, ADMIN_PLACE_TEXT_SIZE,
+                     "the map has the change, but group %u has not confirmed it. The group "
+                     "takes the change as soon as it has a leader; `torc-admin status` says "
+                     "what is wrong",
+                     group->id);
+            return false;
+        }
+        admin_sleep_ms(pause_ms);
+    }
+}
+
+int admin_settings_change(struct admin_view *view, Torc__Wire__Place *place)
+{
+    char text[ADMIN_PLACE_TEXT_SIZE];
+    return admin_settings_try(view, place, text) ? 0 : admin_fail("%s", text);
+}

@@ -1,0 +1,28 @@
+/*
+ * admin/configure/settings/commands -- `limits` and `loading end`, and the loading mark of `restore` and `import`.
+ * They change the map, and the leader of each shard copies the change into its log.
+ *
+ * The functions return 0, or the exit status after they have printed what is wrong.
+ */
+#ifndef TORC_ADMIN_CONFIGURE_SETTINGS_COMMANDS_H
+#define TORC_ADMIN_CONFIGURE_SETTINGS_COMMANDS_H
+
+#include "admin/client/view.h"
+
+int admin_limits_main(int argc, char **argv);
+int admin_loading_end_main(int argc, char **argv);
+
+/* Sets or ends the loading mark of this source, as admin_settings_change does. */
+int admin_loading_set(struct admin_view *view, const char *source, bool begins);
+
+/* Says that the mark of this source is in the way, so that nothing was `undone`, such as "restored". */
+int admin_loading_refuse(const char *source, const char *undone);
+
+/* Has the placement group make the change, and waits until every shard has applied it. The view
+ * then has the new map. */
+int admin_settings_change(struct admin_view *view, Torc__Wire__Place *place);
+/* The same, but it prints nothing. False: ret_text says what is wrong. */
+bool admin_settings_try(struct admin_view *view, Torc__Wire__Place *place,
+                        char ret_text[ADMIN_PLACE_TEXT_SIZE]) TORC_MUST_CHECK;
+
+#endif /* TORC_ADMIN_CONFIGURE_SETTINGS_COMMANDS_H */

@@ -1,0 +1,107 @@
+/* The command `limits`. */
+#include <string.h>
+
+#include "admin/cli/agree.h"
+#include "admin/cli/json.h"
+#include "admin/cli/limit_options.h"
+#include "admin/cli/report.h"
+#include "admin/configure/settings/commands.h"
+#include "ring/cluster/codec.h"
+
+static void print_limit(FILE *out, const char *name, uint32_t before, uint32_t after)
+{
+    char text[ADMIN_NUMBER_SIZE];
+    fprintf(out, "%-17s %s bytes", name, admin_count(before, text));
+    if (after != before)
+        fprintf(out, ", then %s", admin_count(after, text));
+    fputc('\n', out);
+}
+
+static void print_limits(FILE *out, const struct wire_limits *before,
+                         const struct wire_limits *after)
+{
+    print_limit(out, "key_size_max", before->key_size_max, after->key_size_max);
+    print_limit(out, "value_size_max", before->value_size_max, after->value_size_max);
+    print_limit(out, "request_size_max", before->request_size_max, after->request_size_max);
+    if (after->key_size_max < before->key_size_max)
+        fputs("Longer keys stay stored, but count as absent until the limit is raised again.\n",
+              out);
+    if (after->value_size_max < before->value_size_max)
+        fputs("Larger values stay stored, but cannot be changed in place.\n", out);
+    if (after->request_size_max < before->request_size_max)
+        fputs("Values above request_size_max cannot be read until the limit is raised again.\n",
+              out);
+}
+
+static int change(struct admin_view *view, const struct admin_limit_options *given, bool agreed,
+                  FILE *out)
+{
+    struct wire_limits limits = view->map.limits;
+    int code = admin_limit_options_apply(given, &limits);
+    if (code != 0)
+        return code;
+    if (view->map.feature_level < CLUSTER_LEVEL_GUARDS)
+        return admin_fail("the cluster has feature level %u, and limits change from level %d on. "
+                          "`torc-admin upgrade` raises it",
+                          view->map.feature_level, CLUSTER_LEVEL_GUARDS);
+    print_limits(out, &view->map.limits, &limits);
+    bool differs = memcmp(&limits, &view->map.limits, sizeof(limits)) != 0;
+    if (differs && !admin_agree(agreed, "Change the limits?"))
+        return 1;
+    /* Without a difference this waits for the shards, which an earlier run may not have done. */
+    Torc__Wire__Limits message = cluster_limits_message(&limits);
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_LIMITS;
+    place.set_limits = &message;
+    code = admin_settings_change(view, &place);
+    if (code == 0)
+        fputs("All shards have these limits.\n", out);
+    return code;
+}
+
+int admin_limits_main(int argc, char **argv)
+{
+    static struct admin_view view;
+    struct admin_target_options where = {NULL, NULL};
+    struct admin_limit_options given = {0};
+    bool agreed = false, json = false;
+    const struct admin_option options[] = {
+        ADMIN_LIMIT_OPTIONS(given),
+        ADMIN_TARGET_OPTIONS(where),
+        ADMIN_YES_OPTION(agreed),
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
+    };
+    static const struct admin_usage usage = {
+        "torc-admin limits [OPTIONS]",
+        "Shows the largest sizes of a key, a value and a request, or changes them while the "
+        "cluster\n"
+        "serves. A lower limit deletes nothing.\n"
+        "\n"
+        "Exit status:\n"
+        "  0  the limits are shown, or all shards have the new ones\n"
+        "  1  something did not work, or the answer was not yes\n"
+        "  2  the command line is wrong, and nothing was done\n"
+        "\n"
+        "Fields of --json, in bytes: key_size_max, value_size_max, request_size_max\n",
+        "  torc-admin limits\n"
+        "  torc-admin limits --value-size-max 12MiB --key-size-max 16KiB\n",
+        0, 0};
+    size_t none;
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &none);
+    if (code >= 0)
+        return code;
+    const struct wire_limits *limits = &view.map.limits;
+    code = admin_view_open(&view, &where);
+    if (code == 0 && (given.key != 0 || given.value != 0 || given.request != 0))
+        code = change(&view, &given, agreed, json ? stderr : stdout);
+    else if (code == 0 && !json)
+        print_limits(stdout, limits, limits);
+    if (code == 0 && json)
+        admin_json_print(json_pack("{s:I, s:I, s:I}", "key_size_max",
+                                   (json_int_t)limits->key_size_max, "value_size_max",
+                                   (json_int_t)limits->value_size_max, "request_size_max",
+                                   (json_int_t)limits->request_size_max));
+    admin_view_close(&view);
+    return code;
+}

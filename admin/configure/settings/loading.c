@@ -1,0 +1,95 @@
+/* The loading mark, and the command `loading end`. */
+#include <string.h>
+
+#include "admin/cli/agree.h"
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
+#include "admin/client/mark.h"
+#include "admin/configure/settings/commands.h"
+#include "ring/cluster/settings.h"
+
+int admin_loading_set(struct admin_view *view, const char *source, bool begins)
+{
+    char copy[CLUSTER_SOURCE_SIZE]; /* `source` may point into the map, which changes. */
+    Torc__Wire__SetLoading change = TORC__WIRE__SET_LOADING__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    snprintf(copy, sizeof(copy), "%s", source);
+    change.source = copy;
+    change.begins = begins;
+    change.settings_version = view->map.settings.version;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_LOADING;
+    place.set_loading = &change;
+    return admin_settings_change(view, &place);
+}
+
+int admin_loading_refuse(const char *source, const char *undone)
+{
+    if (strcmp(source, CLUSTER_STANDBY_SOURCE) == 0)
+        return admin_fail(
+            "the cluster is a standby, so nothing was %s. `torc-admin standby promote` "
+            "makes it an ordinary cluster",
+            undone);
+    if (admin_mark_is_of_follower(source))
+        return admin_fail("the cluster follows %s, so nothing was %s. End that with `torc-admin "
+                          "import --finish`, or give it up with `torc-admin loading end`",
+                          source, undone);
+    const struct admin_mark_words words = admin_mark_words(source);
+    return admin_fail("the %s of %s has not ended, so nothing was %s. Finish it with the same %s, "
+                      "or give it up with `torc-admin loading end`",
+                      words.command, source, undone, words.input);
+}
+
+static int end(struct admin_view *view, bool agreed, bool json)
+{
+    bool was_loading = cluster_map_is_loading(&view->map);
+    /* Between two points, a standby has parts of transactions, and collections that lack pages. */
+    if (cluster_map_is_standby(&view->map))
+        return admin_loading_refuse(view->map.settings.loading, "changed");
+    if (was_loading) {
+        const char *command = admin_mark_words(view->map.settings.loading).command;
+        fprintf(json ? stderr : stdout,
+                "The %s of %s has not ended, so keys may be missing.\n"
+                "If the %s still runs, it will fail.\n",
+                command, view->map.settings.loading, command);
+        if (!admin_agree(agreed, "Let clients use the cluster as it is?") ||
+            admin_loading_set(view, view->map.settings.loading, false) != 0)
+            return 1;
+    }
+    if (json)
+        admin_json_print(json_pack("{s:b}", "ended", was_loading));
+    else
+        puts(was_loading ? "The cluster is open." : "No restore or import is in progress.");
+    return 0;
+}
+
+int admin_loading_end_main(int argc, char **argv)
+{
+    static struct admin_view view;
+    struct admin_target_options where = {NULL, NULL};
+    bool agreed = false, json = false;
+    const struct admin_option options[] = {
+        ADMIN_TARGET_OPTIONS(where),
+        ADMIN_YES_OPTION(agreed),
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
+    };
+    static const struct admin_usage usage = {
+        "torc-admin loading end [OPTIONS]",
+        "Gives an unfinished restore or import up, and lets clients use the cluster with the keys\n"
+        "that it has. To finish it instead, run it again with the same backup or files.\n"
+        "\n"
+        "Exit status: 0, the cluster is open; 1, something did not work, or the answer was not "
+        "yes.\n"
+        "\n"
+        "Fields of --json: ended (false: no restore was in progress)\n",
+        "  torc-admin loading end --nodes tcp://10.0.1.1:7380\n", 0, 0};
+    size_t none;
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &none);
+    if (code >= 0)
+        return code;
+    code = admin_view_open(&view, &where);
+    if (code == 0)
+        code = end(&view, agreed, json);
+    admin_view_close(&view);
+    return code;
+}

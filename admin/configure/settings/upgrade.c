@@ -1,0 +1,473 @@
+#include "admin/configure/settings/upgrade.h"
+
+#include <inttypes.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "admin/cli/agree.h"
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
+#include "admin/client/names.h"
+#include "ring/cluster/codec.h"
+
+enum {
+    ASK_MS = 2000,
+    PAUSE_MS = 100,
+    TEXT_SIZE = 16384,
+    TIMEOUT_S_DEFAULT = 30,
+    QUESTION_SIZE = 128
+};
+
+/* ---- The levels of the nodes ---- */
+
+static uint32_t level_of(uint32_t said)
+{
+    return said == 0 ? 1 : said;
+}
+
+struct admin_upgrade_levels admin_upgrade_levels_of(const Torc__Wire__StatusReply *reply)
+{
+    return (struct admin_upgrade_levels){.min = level_of(reply->level_min),
+                                         .max = level_of(reply->level_max),
+                                         .stored = level_of(reply->level)};
+}
+
+static bool is_left_out(const struct admin_upgrade_options *options, uint32_t node)
+{
+    size_t i = 0;
+    while (i < options->without_count && options->without[i] != node)
+        i++;
+    return i < options->without_count;
+}
+
+static const struct admin_status_node *node_find(const struct admin_status *status, uint32_t id)
+{
+    for (size_t i = 0; i < status->count; i++) {
+        if (admin_status_node_id(&status->nodes[i]) == id)
+            return &status->nodes[i];
+    }
+    return NULL;
+}
+
+/* Returns the highest level that any node of the map supports. */
+static uint32_t highest_level(const struct admin_status *status)
+{
+    uint32_t highest = level_of(status->map->feature_level);
+    for (size_t i = 0; i < status->map->n_nodes; i++) {
+        const struct admin_status_node *node = node_find(status, status->map->nodes[i]->id);
+        if (node != NULL && node->reply != NULL &&
+            admin_upgrade_levels_of(node->reply).max > highest)
+            highest = admin_upgrade_levels_of(node->reply).max;
+    }
+    return highest;
+}
+
+/* Returns the highest level that the cluster can have with this node. If that is below `highest`,
+ * adds the reason to the text. */
+static uint32_t node_judge(const struct admin_status *status, const Torc__Wire__Node *named,
+                           uint32_t highest, char *text, size_t text_size)
+{
+    const struct admin_status_node *node = node_find(status, named->id);
+    const char *line = text[0] == '\0' ? "" : "\n";
+    uint32_t from = level_of(status->map->feature_level);
+    if (node == NULL || node->reply == NULL) {
+        admin_text_add(text, text_size,
+                       "%snode %u at %s %s: start it, with a torc of this version. If its data is "
+                       "lost, --without %u continues without it",
+                       line, named->id, named->address,
+                       node == NULL ? "does not answer" : node->reason, named->id);
+        return from;
+    }
+    if (node->reply->trouble[0] != '\0') {
+        admin_text_add(
+            text, text_size,
+            "%snode %u at %s takes part in nothing: %s. --without %u continues without it", line,
+            named->id, named->address, node->reply->trouble, named->id);
+        return from;
+    }
+    struct admin_upgrade_levels levels = admin_upgrade_levels_of(node->reply);
+    char version[ADMIN_VERSION_SIZE];
+    if (levels.max < highest)
+        admin_text_add(
+            text, text_size,
+            "%snode %u at %s runs torc %s, which knows feature levels up to %u, and others "
+            "run level %u: stop it, install the newer torc there, and start it again",
+            line, named->id, named->address, admin_status_version(node->reply, version), levels.max,
+            highest);
+    return levels.max;
+}
+
+struct admin_upgrade_plan admin_upgrade_judge(const struct admin_status *status,
+                                              const struct admin_upgrade_options *options,
+                                              char *ret_text, size_t text_size)
+{
+    uint32_t from = level_of(status->map->feature_level), highest = highest_level(status);
+    struct admin_upgrade_plan plan = {.from = from, .to = highest};
+    ret_text[0] = '\0';
+    if (highest == from) /* Nothing would change, so no node has to answer. */
+        return plan;
+    for (size_t i = 0; i < status->map->n_nodes; i++) {
+        const Torc__Wire__Node *named = status->map->nodes[i];
+        if (is_left_out(options, named->id))
+            continue;
+        uint32_t level = node_judge(status, named, highest, ret_text, text_size);
+        if (level < plan.to)
+            plan.to = level;
+    }
+    if (plan.to < from)
+        plan.to = from;
+    plan.held_up = plan.to < highest;
+    return plan;
+}
+
+/* ---- Raising it ---- */
+
+struct raising {
+    struct admin_caller *caller;
+    const struct admin_status *status;
+    const struct admin_upgrade_options *options;
+    Torc__Wire__RaiseLevel change;
+    char *text;
+    size_t text_size;
+};
+
+static Torc__Wire__Place place_of(struct raising *raising)
+{
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    place.id = 1;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_RAISE_LEVEL;
+    place.raise_level = &raising->change;
+    return place;
+}
+
+/* Has one node mark its stored data. Returns TORC_OK if it is marked. Otherwise the text says why
+ * not. */
+static enum torc_status node_mark(struct raising *raising, const Torc__Wire__Node *node)
+{
+    const Torc__Wire__Place place = place_of(raising);
+    struct wire_envelope answer;
+    struct admin_question question = {.address = node->address,
+                                      .node = node->id,
+                                      .type = WIRE_TYPE_PLACE,
+                                      .body = &place.base,
+                                      .answer_type = WIRE_TYPE_RESULT,
+                                      .timeout_ms = ASK_MS};
+    enum torc_status status = admin_caller_ask(raising->caller, &question, &answer);
+    Torc__Wire__Result *result = NULL;
+    if (status == TORC_OK)
+        result = torc__wire__result__unpack(NULL, answer.body.size, answer.body.data);
+    if (status == TORC_OK)
+        status = result == NULL ? TORC_MALFORMED : (enum torc_status)result->status;
+    if (status != TORC_OK)
+        snprintf(raising->text, raising->text_size, "node %u at %s: %s", node->id, node->address,
+                 result != NULL && result->text[0] != '\0'
+                     ? result->text
+                     : admin_caller_failure(raising->caller, status));
+    if (result != NULL)
+        torc__wire__result__free_unpacked(result, NULL);
+    return status;
+}
+
+/* Pauses before another try. Returns false if the deadline has passed. */
+static bool wait_to_retry(const struct raising *raising)
+{
+    if (admin_now_ms() >= raising->options->deadline_ms)
+        return false;
+    admin_sleep_ms(PAUSE_MS);
+    return true;
+}
+
+static bool mark_all(struct raising *raising)
+{
+    const Torc__Wire__Map *map = raising->status->map;
+    raising->change.stored_data = 1;
+    for (size_t i = 0; i < map->n_nodes; i++) {
+        enum torc_status status = TORC_OK;
+        if (is_left_out(raising->options, map->nodes[i]->id))
+            continue;
+        do {
+            status = node_mark(raising, map->nodes[i]);
+        } while ((status == TORC_BUSY || status == TORC_TIMEOUT) && wait_to_retry(raising));
+        if (status != TORC_OK)
+            return false;
+    }
+    return true;
+}
+
+/* Asks the placement group to raise the level of the map. All nodes have marked their data
+ * before. */
+static bool raise_map(struct raising *raising)
+{
+    char why[ADMIN_PLACE_TEXT_SIZE];
+    uint64_t now_ms = admin_now_ms(), deadline_ms = raising->options->deadline_ms;
+    uint64_t rest_ms = now_ms < deadline_ms ? deadline_ms - now_ms : 1;
+    raising->change.stored_data = 0;
+    const Torc__Wire__Place place = place_of(raising);
+    if (admin_place(raising->status->map, &place, (unsigned)rest_ms, why) == TORC_OK)
+        return true;
+    snprintf(raising->text, raising->text_size, "%s", why);
+    return false;
+}
+
+/* Returns true if all nodes, except those left out, have a map of this level. */
+static bool all_have(struct raising *raising, uint32_t level)
+{
+    static struct admin_target target;
+    static struct admin_status now;
+    const Torc__Wire__Map *map = raising->status->map;
+    memset(&target, 0, sizeof(target));
+    target.cluster = raising->status->cluster;
+    for (size_t i = 0; i < map->n_nodes && i < ADMIN_TARGET_NODES_MAX; i++) {
+        target.ids[target.count] = map->nodes[i]->id;
+        snprintf(target.addresses[target.count++], ADMIN_TARGET_ADDRESS_SIZE, "%s",
+                 map->nodes[i]->address);
+    }
+    admin_status_discover(&target, &now);
+    bool all = now.map != NULL && now.map->feature_level >= level;
+    for (size_t i = 0; all && i < map->n_nodes; i++) {
+        const struct admin_status_node *node = node_find(&now, map->nodes[i]->id);
+        if (is_left_out(raising->options, map->nodes[i]->id))
+            continue;
+        all = node != NULL && node->reply != NULL && node->reply->level >= level &&
+              node->reply->map_version >= now.map->version;
+        if (!all)
+            snprintf(raising->text, raising->text_size,
+                     "the cluster has feature level %u, and node %u at %s has not heard of it yet",
+                     level, map->nodes[i]->id, map->nodes[i]->address);
+    }
+    admin_status_free(&now);
+    return all;
+}
+
+bool admin_upgrade_raise(const struct admin_status *status, uint32_t level,
+                         const struct admin_upgrade_options *options, char *ret_text,
+                         size_t text_size)
+{
+    struct raising raising = {.caller = admin_caller_new(&status->cluster),
+                              .status = status,
+                              .options = options,
+                              .text = ret_text,
+                              .text_size = text_size};
+    torc__wire__raise_level__init(&raising.change);
+    raising.change.level = level;
+    ret_text[0] = '\0';
+    bool raised = mark_all(&raising) && raise_map(&raising);
+    admin_caller_free(raising.caller);
+    while (raised && !all_have(&raising, level))
+        raised = wait_to_retry(&raising);
+    return raised;
+}
+
+/* ---- The command ---- */
+
+struct upgrade {
+    struct admin_upgrade_options options;
+    struct admin_upgrade_plan plan;
+    struct admin_status status;
+    bool yes, json;
+    char text[TEXT_SIZE]; /* Reasons why the level cannot be higher. */
+};
+
+static void nodes_print(const struct upgrade *upgrade)
+{
+    const struct admin_status *status = &upgrade->status;
+    printf(" node  %-24s %-10s %6s  %6s\n", "address", "version", "levels", "stored");
+    for (size_t i = 0; i < status->count; i++) {
+        const struct admin_status_node *node = &status->nodes[i];
+        if (node->reply == NULL) {
+            printf("%5u  %-24s %s\n", node->id, node->address, node->reason);
+            continue;
+        }
+        struct admin_upgrade_levels levels = admin_upgrade_levels_of(node->reply);
+        char range[24], version[ADMIN_VERSION_SIZE];
+        snprintf(range, sizeof(range), levels.min == levels.max ? "%u" : "%u-%u", levels.min,
+                 levels.max);
+        printf("%5u  %-24s %-10s %6s  %6u\n", node->reply->node, node->address,
+               admin_status_version(node->reply, version), range, levels.stored);
+    }
+    printf("\nthe cluster has feature level %u\n", upgrade->plan.from);
+}
+
+static json_t *nodes_json(const struct admin_status *status)
+{
+    json_t *list = json_array();
+    for (size_t i = 0; i < status->count; i++) {
+        const struct admin_status_node *node = &status->nodes[i];
+        struct admin_upgrade_levels levels = {0};
+        char version[ADMIN_VERSION_SIZE];
+        if (node->reply != NULL)
+            levels = admin_upgrade_levels_of(node->reply);
+        json_t *json = json_pack("{s:I, s:s, s:b}", "node", (json_int_t)admin_status_node_id(node),
+                                 "address", node->address, "answers", node->reply != NULL);
+        if (node->reply != NULL)
+            json_object_update_new(json, json_pack("{s:s, s:I, s:I, s:I}", "version",
+                                                   admin_status_version(node->reply, version),
+                                                   "level_min", (json_int_t)levels.min, "level_max",
+                                                   (json_int_t)levels.max, "level",
+                                                   (json_int_t)levels.stored));
+        json_array_append_new(list, json);
+    }
+    return list;
+}
+
+/* Returns the lines of the text as a JSON array. */
+static json_t *problems_json(const char *text)
+{
+    json_t *list = json_array();
+    while (*text != '\0') {
+        size_t size = strcspn(text, "\n");
+        json_t *line = json_stringn(text, size);
+        json_array_append_new(list, line != NULL ? line : json_string("(not UTF-8)"));
+        text += size + (text[size] == '\n');
+    }
+    return list;
+}
+
+static void json_print(const struct upgrade *upgrade, uint32_t level, const char *problems)
+{
+    json_t *json = json_pack("{s:I, s:I, s:o, s:o}", "level", (json_int_t)level, "possible",
+                             (json_int_t)upgrade->plan.to, "nodes", nodes_json(&upgrade->status),
+                             "problems", problems_json(problems));
+    admin_json_write(json, JSON_INDENT(2), stdout);
+}
+
+static bool is_agreed(const struct upgrade *upgrade)
+{
+    char question[QUESTION_SIZE];
+    if (upgrade->yes)
+        return true;
+    if (upgrade->json || !admin_has_terminal())
+        return false;
+    admin_agree_name_cluster(NULL /* where */, upgrade->status.cluster.bytes);
+    snprintf(question, sizeof(question),
+             "Raise it to %u? From then on no older torc can start on the nodes' data.",
+             upgrade->plan.to);
+    return admin_ask(question);
+}
+
+/* Returns the exit status: 0 if the cluster has the highest level that any of its nodes
+ * supports. */
+static int upgrade_run(struct upgrade *upgrade)
+{
+    char why[TEXT_SIZE / 4] = "";
+    const struct admin_upgrade_plan *plan = &upgrade->plan;
+    bool wanted = plan->to > plan->from, agreed = wanted && is_agreed(upgrade);
+    bool raised = agreed && admin_upgrade_raise(&upgrade->status, plan->to, &upgrade->options, why,
+                                                sizeof(why));
+    if (upgrade->json) {
+        const char *problems = why[0] != '\0' && !raised ? why : upgrade->text;
+        json_print(upgrade, raised ? plan->to : plan->from, problems);
+        return (wanted && !raised) || plan->held_up;
+    }
+    if (plan->held_up)
+        admin_fail("these nodes are in the way of a higher level:\n%s", upgrade->text);
+    if (agreed && !raised)
+        return admin_fail("the level is not raised everywhere: %s; run the same command again, "
+                          "which continues from there",
+                          why);
+    if (wanted && !agreed)
+        return admin_fail("nothing was changed; --yes raises the level to %u", plan->to);
+    if (raised)
+        printf("it has feature level %u now, on all nodes\n", plan->to);
+    else if (!plan->held_up)
+        printf("no node runs a higher one: there is nothing to do\n");
+    return plan->held_up;
+}
+
+static int without_add(struct admin_upgrade_options *options, uint32_t id)
+{
+    if (options->without_count == ADMIN_UPGRADE_WITHOUT_MAX)
+        return admin_refuse("--without takes at most %d nodes", ADMIN_UPGRADE_WITHOUT_MAX);
+    options->without[options->without_count++] = id;
+    return 0;
+}
+
+/* Finds the nodes of --without. Returns 0, or 2 after it has printed what is wrong. */
+static int without_read(const struct admin_texts *names, struct upgrade *upgrade)
+{
+    struct cluster_map map;
+    bool named[CLUSTER_MAP_NODES_MAX] = {false};
+    int code = 0;
+    cluster_map_init(&map, base_allocator_system());
+    if (names->count > 0 && cluster_map_read(upgrade->status.map, &map) != TORC_OK)
+        code = admin_refuse("the cluster's map cannot be read; use the torc-admin of the nodes' "
+                            "version");
+    for (size_t i = 0; i < names->count && code == 0; i++) {
+        if (!admin_names_former_node(&map, names->items[i]))
+            code = admin_names_mark(&map, names->items[i], named);
+    }
+    for (uint32_t at = 0; at < map.node_count && code == 0; at++)
+        code = named[at] ? without_add(&upgrade->options, map.nodes[at].id) : 0;
+    cluster_map_fini(&map);
+    return code;
+}
+
+int admin_upgrade_main(int argc, char **argv)
+{
+    static struct upgrade upgrade;
+    static struct admin_target target;
+    struct admin_target_options where = {NULL, NULL};
+    struct admin_texts without = {.count = 0};
+    uint64_t timeout_s = TIMEOUT_S_DEFAULT;
+    const struct admin_option options[] = {
+        ADMIN_TARGET_OPTIONS(where),
+        {"--yes", ADMIN_OPTION_FLAG, NULL, "do not ask", &upgrade.yes, 0, 0},
+        {"--without", ADMIN_OPTION_TEXTS, "NODE",
+         "do not wait for this node or host, whose data is lost; no older torc may ever start on "
+         "it "
+         "again",
+         &without, 0, 0},
+        {"--timeout", ADMIN_OPTION_NUMBER, "SECONDS", "how long to try (30)", &timeout_s, 1, 3600},
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs; without --yes nothing changes",
+         &upgrade.json, 0, 0},
+    };
+    static const struct admin_usage usage = {
+        "torc-admin upgrade [--nodes ADDRESSES | --dir DIR] [--yes] [--json]",
+        "Raises the cluster's feature level, after a newer torc was installed on all nodes.\n"
+        "The level says what nodes store and send: until it is raised, new functions stay off, "
+        "and\n"
+        "each node can go back to the older torc. Afterwards none can. Shows which levels each\n"
+        "node runs, and which node is in the way. The same command again is harmless.\n"
+        "\n"
+        "Exit status:\n"
+        "  0  the cluster has the highest level that any of its nodes runs\n"
+        "  1  it has not: a node is in the way, or nobody agreed\n"
+        "  2  the command line or a file is wrong, and nothing was asked\n"
+        "\n"
+        "Fields of --json:\n"
+        "  level, possible  the cluster's level now, and the highest that it could have\n"
+        "  problems[]       what is in the way, a text each\n"
+        "  nodes[]          node, address, answers; when it answers also its version, level (what\n"
+        "                   its data has), level_min and level_max (what it runs)\n",
+        "  torc-admin upgrade --nodes tcp://10.0.0.1:7380\n"
+        "  torc-admin upgrade --nodes tcp://10.0.0.1:7380 --yes --without 3\n"
+        "  torc-admin upgrade --json\n",
+        0, 0};
+    size_t none;
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &none);
+    if (code >= 0)
+        return code;
+    code = admin_target_find(&where, &target);
+    if (code != 0)
+        return code;
+    upgrade.options.deadline_ms = admin_now_ms() + timeout_s * 1000;
+    admin_status_discover(&target, &upgrade.status);
+    if (upgrade.status.map == NULL) {
+        admin_status_free(&upgrade.status);
+        return admin_fail("no node that answers has a map; `status` says more");
+    }
+    if (without_read(&without, &upgrade) != 0) {
+        admin_status_free(&upgrade.status);
+        return 2;
+    }
+    upgrade.plan =
+        admin_upgrade_judge(&upgrade.status, &upgrade.options, upgrade.text, sizeof(upgrade.text));
+    if (!upgrade.json)
+        nodes_print(&upgrade);
+    code = upgrade_run(&upgrade);
+    admin_status_free(&upgrade.status);
+    return code;
+}

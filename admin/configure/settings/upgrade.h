@@ -1,0 +1,54 @@
+/*
+ * admin/configure/settings/upgrade -- shows which feature levels the nodes of a cluster support, and raises the level
+ * of the cluster.
+ *
+ * First, every node marks its stored data with the new level, so that older versions refuse the
+ * data. Then the map gets the level. An interruption in between loses nothing, and the same command
+ * finishes the work.
+ */
+#ifndef TORC_ADMIN_CONFIGURE_SETTINGS_UPGRADE_H
+#define TORC_ADMIN_CONFIGURE_SETTINGS_UPGRADE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "admin/client/status.h"
+
+/* The levels of a node. Versions that do not report them run level 1. */
+struct admin_upgrade_levels {
+    uint32_t min, max;
+    uint32_t stored; /* The level that its stored data is marked with. */
+};
+struct admin_upgrade_levels admin_upgrade_levels_of(const Torc__Wire__StatusReply *reply);
+
+struct admin_upgrade_plan {
+    uint32_t from; /* The level of the map. */
+    uint32_t to;   /* The highest level that all nodes support, or `from` if nothing changes. */
+    bool held_up;  /* Some node keeps the cluster from a higher level. */
+};
+
+enum { ADMIN_UPGRADE_WITHOUT_MAX = 64 };
+
+struct admin_upgrade_options {
+    uint32_t without[ADMIN_UPGRADE_WITHOUT_MAX]; /* Nodes to leave out: their data is lost. */
+    size_t without_count;
+    uint64_t deadline_ms;
+};
+
+/* Decides what is possible, from the answers of the nodes in the map. *ret_text names each node
+ * that prevents a higher level, with a remedy, one per line, or is "". */
+struct admin_upgrade_plan admin_upgrade_judge(const struct admin_status *status,
+                                              const struct admin_upgrade_options *options,
+                                              char *ret_text, size_t text_size);
+
+/* Raises the level as the plan says, and waits until every node has it. Returns false if that
+ * fails, with the reason in *ret_text. */
+bool admin_upgrade_raise(const struct admin_status *status, uint32_t level,
+                         const struct admin_upgrade_options *options, char *ret_text,
+                         size_t text_size);
+
+/* The main function of the command. */
+int admin_upgrade_main(int argc, char **argv);
+
+#endif /* TORC_ADMIN_CONFIGURE_SETTINGS_UPGRADE_H */

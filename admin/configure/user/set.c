@@ -1,0 +1,182 @@
+/* The commands `user set` and `user delete`. */
+#include <ctype.h>
+#include <stdlib.h>
+
+#include "admin/cli/agree.h"
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
+#include "admin/configure/user/commands.h"
+#include "admin/configure/user/users.h"
+#include "lib/base/assert.h"
+
+/* ---- user set ---- */
+
+struct setting {
+    struct base_bytes name;
+    struct base_bytes *rules;
+    size_t rule_count;
+    struct base_builder password; /* As a rule. */
+    struct base_builder text;
+};
+
+static int set_plan(struct admin_users *users, void *context)
+{
+    struct setting *setting = context;
+    struct base_bytes text = admin_users_text(users, setting->name);
+    const struct acl_change change = {.text = text,
+                                      .born = text.size == 0 ? users->record.version + 1 : 0,
+                                      .rules = setting->rules,
+                                      .rule_count = setting->rule_count};
+    setting->text.size = 0;
+    if (!acl_rules_apply(&change, &setting->text))
+        return admin_refuse("%.*s", (int)setting->text.size, (const char *)setting->text.data);
+    admin_users_set(users, setting->name, base_builder_bytes(&setting->text));
+    return admin_users_agree(users, "Change the user?");
+}
+
+static int password_add(struct setting *setting, const char *path)
+{
+    struct base_builder *text = &setting->text;
+    int code = admin_users_file(path, ACL_TEXT_SIZE_MAX, BASE_TEXT_VALUES, text);
+    if (code != 0)
+        return code;
+    while (text->size > 0 &&
+           (text->data[text->size - 1] == '\n' || text->data[text->size - 1] == '\r'))
+        text->size--;
+    if (text->size == 0 || memchr(text->data, '\n', text->size) != NULL)
+        return admin_refuse("%s must have one line, the password", path);
+    if (isblank(text->data[0]) || isblank(text->data[text->size - 1]))
+        admin_print(stderr,
+                    "warning: the password in %s begins or ends with a blank. Clients must send "
+                    "that too.\n",
+                    path);
+    base_builder_text(&setting->password, ">");
+    base_builder_append(&setting->password, base_builder_bytes(text));
+    setting->rules[setting->rule_count++] = base_bytes_text("resetpass");
+    setting->rules[setting->rule_count++] = base_builder_bytes(&setting->password);
+    return 0;
+}
+
+/* `words` has the name and the rules. */
+static int setting_read(struct setting *setting, char **words, size_t count,
+                        const char *password_file)
+{
+    setting->name = base_bytes_text(words[0]);
+    setting->rules = calloc(count + 2, sizeof(*setting->rules));
+    TORC_ASSERT(setting->rules != NULL);
+    if (acl_name_flaw(setting->name) != NULL)
+        return admin_refuse("%s", acl_name_flaw(setting->name));
+    for (size_t i = 1; i < count; i++) {
+        if (words[i][0] == '>' || words[i][0] == '<')
+            return admin_refuse("all users of this machine can read a command line, so it must "
+                                "have no password; use --password-file, or #HASH and !HASH");
+        setting->rules[setting->rule_count++] = base_bytes_text(words[i]);
+    }
+    return password_file != NULL ? password_add(setting, password_file) : 0;
+}
+
+int admin_user_set_main(int argc, char **argv)
+{
+    static struct admin_users users;
+    struct admin_target_options where = {NULL, NULL};
+    const char *password_file = NULL;
+    bool json = false;
+    const struct admin_option options[] = {
+        ADMIN_TARGET_OPTIONS(where),
+        {"--password-file", ADMIN_OPTION_TEXT, "FILE",
+         "its line becomes the user's only password; -: standard input", &password_file, 0, 0},
+        ADMIN_YES_OPTION(users.agreed),
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
+    };
+    static const struct admin_usage usage = {
+        "torc-admin user set NAME [OPTIONS] [--] [RULE...]",
+        "Creates a user of Redis clients, or adds rules to it, as ACL SETUSER does. Put -- before\n"
+        "the rules if one begins with a minus. All routers follow within 2 s. On a terminal, it\n"
+        "asks before clients lose their login or some of their rights.\n"
+        "\n"
+        "Exit status: 0, done; 1, something did not work, or the answer was not yes; 2, a rule is\n"
+        "wrong, and nothing was done.\n"
+        "\n"
+        "Fields of --json: name, rules\n",
+        "  torc-admin user set default --password-file secret\n"
+        "  torc-admin user set shop --password-file secret -- on '~shop:*' +@all -@dangerous\n",
+        1, SIZE_MAX};
+    size_t count;
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &count);
+    if (code >= 0)
+        return code;
+    struct setting setting = {.password = base_builder_empty(base_allocator_system()),
+                              .text = base_builder_empty(base_allocator_system())};
+    code = setting_read(&setting, argv + 1, count, password_file);
+    if (code == 0) {
+        code = admin_users_open(&users, &where);
+        if (code == 0)
+            code = admin_users_change(&users, set_plan, &setting);
+        admin_users_close(&users);
+    }
+    if (code == 0 && json)
+        admin_json_print(admin_user_json(setting.name, base_builder_bytes(&setting.text)));
+    else if (code == 0)
+        admin_user_print(setting.name, base_builder_bytes(&setting.text));
+    free(setting.rules);
+    base_builder_fini(&setting.password);
+    base_builder_fini(&setting.text);
+    return code;
+}
+
+/* ---- user delete ---- */
+
+struct deletion {
+    struct base_bytes name;
+    bool existed;
+};
+
+static int delete_plan(struct admin_users *users, void *context)
+{
+    struct deletion *deletion = context;
+    deletion->existed = admin_users_text(users, deletion->name).size > 0;
+    admin_users_delete(users, deletion->name);
+    return admin_users_agree(users, "Delete the user?");
+}
+
+int admin_user_delete_main(int argc, char **argv)
+{
+    static struct admin_users users;
+    static const struct admin_usage usage = {
+        "torc-admin user delete NAME [OPTIONS]",
+        "Deletes a user of Redis clients. All routers close its connections within 2 s. On a\n"
+        "terminal, it asks first.\n"
+        "\n"
+        "Exit status: 0, the user does not exist now; 1, something did not work, or the answer "
+        "was\n"
+        "not yes.\n"
+        "\n"
+        "Fields of --json: deleted (false: there was no such user)\n",
+        "  torc-admin user delete shop --nodes tcp://10.0.0.1:7380\n", 1, 1};
+    struct admin_command_line line = {.json = false};
+    const struct admin_option options[] = {
+        ADMIN_TARGET_OPTIONS(line.where),
+        ADMIN_YES_OPTION(users.agreed),
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &line.json, 0, 0},
+    };
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &line.positional_count);
+    if (code >= 0)
+        return code;
+    struct deletion deletion = {.name = base_bytes_text(argv[1])};
+    if (acl_name_flaw(deletion.name) != NULL)
+        return admin_refuse("%s", acl_name_flaw(deletion.name));
+    if (acl_name_is_default(deletion.name))
+        return admin_refuse("the user default cannot be deleted; `torc-admin user set default off` "
+                            "lets nobody log in as it");
+    code = admin_users_open(&users, &line.where);
+    if (code == 0)
+        code = admin_users_change(&users, delete_plan, &deletion);
+    if (code == 0 && line.json)
+        admin_json_print(json_pack("{s:b}", "deleted", deletion.existed));
+    else if (code == 0)
+        puts(deletion.existed ? "Deleted." : "There is no such user, so nothing was deleted.");
+    admin_users_close(&users);
+    return code;
+}

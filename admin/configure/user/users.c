@@ -1,0 +1,235 @@
+#include "admin/configure/user/users.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "lib/access/codec.h"
+#include "admin/configure/access/record.h"
+#include "admin/cli/agree.h"
+#include "admin/cli/report.h"
+#include "admin/configure/user/harm.h"
+#include "lib/base/assert.h"
+
+enum { STALE_PAUSE_MS = 20 };
+
+int admin_users_open(struct admin_users *users, const struct admin_target_options *where)
+{
+    char text[ADMIN_PLACE_TEXT_SIZE];
+    access_record_init(&users->record, base_allocator_system());
+    int code = admin_target_find(where, &users->target);
+    if (code == 0)
+        code = admin_target_map(&users->target, &users->map);
+    if (code == 0 && admin_access_read(users->map, &users->record, text) != TORC_OK)
+        code = admin_fail("%s", text);
+    return code;
+}
+
+static void change_clear(struct admin_users *users)
+{
+    acl_list_clear(base_allocator_system(), &users->set_names);
+    acl_list_clear(base_allocator_system(), &users->set_texts);
+    acl_list_clear(base_allocator_system(), &users->deleted);
+}
+
+void admin_users_close(struct admin_users *users)
+{
+    change_clear(users);
+    access_record_fini(&users->record);
+    torc__wire__map__free_unpacked(users->map, NULL);
+}
+
+struct base_bytes admin_users_text(const struct admin_users *users, struct base_bytes name)
+{
+    const struct access_user *user = access_record_find_user(&users->record, name);
+    return user != NULL ? user->rules
+                        : base_bytes_text(acl_name_is_default(name) ? ACL_DEFAULT_TEXT : "");
+}
+
+/* ---- Changes ---- */
+
+void admin_users_delete(struct admin_users *users, struct base_bytes name)
+{
+    acl_list_add(base_allocator_system(), &users->deleted, (struct acl_item){.word = name});
+}
+
+void admin_users_set(struct admin_users *users, struct base_bytes name, struct base_bytes text)
+{
+    if (acl_user_is_implied(name, text)) {
+        admin_users_delete(users, name);
+        return;
+    }
+    acl_list_add(base_allocator_system(), &users->set_names, (struct acl_item){.word = name});
+    acl_list_add(base_allocator_system(), &users->set_texts, (struct acl_item){.word = text});
+}
+
+struct base_builder admin_users_harm(const struct admin_users *users)
+{
+    struct base_builder harm = base_builder_empty(base_allocator_system());
+    for (size_t i = 0; i < users->deleted.count; i++) {
+        struct base_bytes name = users->deleted.items[i].word;
+        admin_user_harm(name, admin_users_text(users, name),
+                        base_bytes_text(acl_name_is_default(name) ? ACL_DEFAULT_TEXT : ""), &harm);
+    }
+    for (size_t i = 0; i < users->set_names.count; i++) {
+        struct base_bytes name = users->set_names.items[i].word;
+        admin_user_harm(name, admin_users_text(users, name), users->set_texts.items[i].word, &harm);
+    }
+    return harm;
+}
+
+int admin_users_agree(const struct admin_users *users, const char *question)
+{
+    struct base_builder harm = admin_users_harm(users);
+    bool agreed = harm.size == 0 || admin_agree_to_harm(users->agreed, question, "%.*s",
+                                                        (int)harm.size, (const char *)harm.data);
+    base_builder_fini(&harm);
+    return agreed ? 0 : 1;
+}
+
+static enum torc_status change_send(const struct admin_users *users,
+                                    char text[ADMIN_PLACE_TEXT_SIZE], bool *ret_repeated)
+{
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    Torc__Wire__ChangeAccess change = TORC__WIRE__CHANGE_ACCESS__INIT;
+    change.version = users->record.version;
+    change.n_set_users = users->set_names.count;
+    change.n_delete_users = users->deleted.count;
+    Torc__Wire__AccessUser *set = calloc(change.n_set_users + 1, sizeof(*set));
+    change.set_users = calloc(change.n_set_users + 1, sizeof(Torc__Wire__AccessUser *));
+    change.delete_users = calloc(change.n_delete_users + 1, sizeof(*change.delete_users));
+    TORC_ASSERT(set != NULL && change.set_users != NULL && change.delete_users != NULL);
+    for (size_t i = 0; i < change.n_set_users; i++) {
+        set[i] = access_user_message(
+            &(struct access_user){users->set_names.items[i].word, users->set_texts.items[i].word});
+        change.set_users[i] = &set[i];
+    }
+    for (size_t i = 0; i < change.n_delete_users; i++) {
+        struct base_bytes name = users->deleted.items[i].word;
+        change.delete_users[i] = (ProtobufCBinaryData){name.size, (uint8_t *)name.data};
+    }
+    place.id = 1;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_CHANGE_ACCESS;
+    place.change_access = &change;
+    enum torc_status status =
+        admin_place_repeated(users->map, &place, ADMIN_PLACE_TIMEOUT_MS, text, ret_repeated);
+    free(set);
+    free(change.set_users);
+    free(change.delete_users);
+    return status;
+}
+
+int admin_users_change(struct admin_users *users, admin_users_plan *plan, void *context)
+{
+    char text[ADMIN_PLACE_TEXT_SIZE];
+    uint64_t deadline_ms = admin_now_ms() + ADMIN_PLACE_TIMEOUT_MS;
+    enum torc_status status = admin_access_check_level(users->map, text);
+    while (status == TORC_OK) {
+        bool repeated = false;
+        change_clear(users);
+        int code = plan(users, context);
+        if (code != 0)
+            return code;
+        status = change_send(users, text, &repeated);
+        if (status == TORC_OK)
+            return 0;
+        if (status == TORC_STALE && repeated) /* Rules that are applied twice may add a selector. */
+            return admin_fail("another command has changed the users at the same time, and this "
+                              "change may have been made before it; see `torc-admin user list`");
+        if (status != TORC_STALE || admin_now_ms() >= deadline_ms)
+            break;
+        admin_sleep_ms(STALE_PAUSE_MS);
+        status = admin_access_read(users->map, &users->record, text);
+    }
+    return admin_fail("%s", text);
+}
+
+/* ---- Files and output ---- */
+
+static int bytes_read(const char *path, size_t size_max, struct base_builder *out)
+{
+    bool is_input = strcmp(path, "-") == 0;
+    FILE *file = is_input ? stdin : fopen(path, "re");
+    if (file == NULL)
+        return admin_refuse("%s cannot be read: %s", path, strerror(errno));
+    out->size = fread(base_builder_resize(out, size_max + 1), 1, size_max + 1, file);
+    int code = 0;
+    if (ferror(file))
+        code = admin_refuse("%s cannot be read: %s", path, strerror(errno));
+    else if (out->size > size_max)
+        code = admin_refuse("%s has more than %zu bytes", path, size_max);
+    if (!is_input)
+        fclose(file);
+    return code;
+}
+
+static int text_make(const char *path, struct base_bytes bytes, enum base_text_kind kind,
+                     struct base_builder *out)
+{
+    uint8_t *text = base_builder_resize(out, BASE_TEXT_ROOM(bytes.size));
+    const char *flaw = base_text_read(bytes, kind, text, &out->size);
+    if (flaw != NULL)
+        return admin_refuse("%s: %s", path, flaw);
+    if (kind == BASE_TEXT_VALUES && (base_text_has_mark(bytes) || base_text_is_wide(bytes)))
+        admin_print(stderr,
+                    "warning: %s has a byte order mark, or is in UTF-16. Clients must send its "
+                    "text in UTF-8, without the mark.\n",
+                    path);
+    return 0;
+}
+
+int admin_users_file(const char *path, size_t size_max, enum base_text_kind kind,
+                     struct base_builder *out)
+{
+    struct base_builder bytes = base_builder_empty(base_allocator_system());
+    int code = bytes_read(path, size_max, &bytes);
+    if (code == 0)
+        code = text_make(path, base_builder_bytes(&bytes), kind, out);
+    base_builder_fini(&bytes);
+    return code;
+}
+
+/* An unreadable user shows its stored text, which is all that this version knows of it. */
+static struct base_builder line_of(struct base_bytes name, struct base_bytes text)
+{
+    struct base_builder line = base_builder_empty(base_allocator_system());
+    struct acl_user *user = acl_user_new(line.allocator, name, text);
+    acl_user_write(user, &line);
+    if (user->is_unreadable) {
+        line.size = strlen("user  ") + name.size;
+        base_builder_append(&line, text);
+    }
+    acl_user_release(user);
+    return line;
+}
+
+void admin_user_print(struct base_bytes name, struct base_bytes text)
+{
+    struct base_builder line = line_of(name, text);
+    for (size_t i = 0; i < line.size; i++)
+        printf(line.data[i] < ' ' || line.data[i] == 0x7f ? "\\x%02x" : "%c", line.data[i]);
+    putchar('\n');
+    base_builder_fini(&line);
+}
+
+static json_t *escaped(struct base_bytes bytes)
+{
+    struct base_builder text = base_builder_empty(base_allocator_system());
+    for (size_t i = 0; i < bytes.size; i++) {
+        uint8_t byte = bytes.data[i];
+        base_builder_format(&text, byte < ' ' || byte > '~' || byte == '\\' ? "\\x%02x" : "%c",
+                            byte);
+    }
+    json_t *json = json_stringn(text.size > 0 ? (const char *)text.data : "", text.size);
+    base_builder_fini(&text);
+    return json;
+}
+
+json_t *admin_user_json(struct base_bytes name, struct base_bytes text)
+{
+    struct base_builder line = line_of(name, text);
+    struct base_bytes rules =
+        acl_word_from(base_builder_bytes(&line), strlen("user  ") + name.size);
+    json_t *json = json_pack("{s:o, s:o}", "name", escaped(name), "rules", escaped(rules));
+    base_builder_fini(&line);
+    return json;
+}

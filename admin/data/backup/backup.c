@@ -1,0 +1,432 @@
+/*
+ * The command `backup`: takes a cut, and copies its keys into an archive. If a node fails, it begins again.
+ */
+#include <errno.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "admin/configure/access/record.h"
+#include "admin/data/backup/commands.h"
+#include "admin/data/backup/extract.h"
+#include "admin/data/backup/metrics.h"
+#include "admin/data/backup/rotation.h"
+#include "admin/data/backup/spread.h"
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
+#include "admin/client/view.h"
+#include "admin/data/cut/cut.h"
+#include "admin/data/objects/open.h"
+#include "ring/cluster/settings.h"
+
+enum { TRIES_MAX = 8, BUSY_TRIES_MAX = 240, RETRY_PAUSE_MS = 500, TRY_AGAIN = -1, EXIT_UNTIDY = 3 };
+
+struct backup {
+    const char *dir;              /* The archive's directory, or its place in a bucket. */
+    const char *temp_dir;         /* For the spool. NULL: `dir`. */
+    const char *metrics_file;     /* NULL: none. */
+    uint64_t mib_per_second;      /* 0: no limit. */
+    uint64_t keep;                /* 0: the backup belongs to no rotation. */
+    uint64_t began_ms, read_size; /* The nodes have sent so many bytes of rows since that time. */
+    int64_t taken_s;
+    struct admin_rotation rotation;
+    json_t *deleted, *spared; /* Names of older backups. */
+    struct admin_view view;
+    struct admin_cut *cut; /* Only during a try. */
+    /* These describe the last try. */
+    char failure[ADMIN_CUT_TEXT_SIZE];
+    uint64_t held_ms; /* 0: it has taken no cut. */
+    bool is_busy, lacks_sums;
+    struct admin_archive archive;
+    struct admin_spread spread; /* Only with --check. */
+};
+
+static volatile sig_atomic_t is_interrupted;
+
+/* Lets the command release the nodes' views and delete its file. A second signal ends it at once. */
+static void interrupt(int number)
+{
+    is_interrupted = true;
+    signal(number, SIG_DFL);
+}
+
+struct reading {
+    struct backup *backup;
+    const struct admin_row_range *range;
+};
+
+/* The rate counts rows and not records, since all pages of a shard are read before their first record. */
+static bool take_row(void *context, struct base_bytes key, struct base_bytes value)
+{
+    const struct reading *reading = context;
+    struct backup *backup = reading->backup;
+    if (backup->mib_per_second != 0) {
+        uint64_t due_ms =
+            backup->began_ms + backup->read_size * 1000 / (backup->mib_per_second << 20);
+        uint64_t now_ms = admin_now_ms();
+        if (due_ms > now_ms)
+            admin_sleep_ms((unsigned)(due_ms - now_ms));
+    }
+    backup->read_size += key.size + value.size;
+    return !is_interrupted && reading->range->take(reading->range->context, key, value);
+}
+
+static bool read_range(void *context, const struct admin_row_range *range)
+{
+    struct reading reading = {context, range};
+    const struct admin_row_range paced = {range->shard_at, range->first, range->end, take_row,
+                                          &reading};
+    return admin_cut_read(reading.backup->cut, &paced);
+}
+
+/* The parts of a large collection come from the spool, so the nodes get no other question meanwhile. */
+static bool take_record(void *context, const struct admin_record *record)
+{
+    struct backup *backup = context;
+    return !is_interrupted && (!record->is_collection || admin_cut_keep(backup->cut)) &&
+           admin_archive_add(&backup->archive, record);
+}
+
+/* Returns the exit status, or TRY_AGAIN with the reason in `failure`. */
+static int copy_users(struct backup *backup)
+{
+    char text[ADMIN_PLACE_TEXT_SIZE];
+    struct access_record record;
+    int code = TRY_AGAIN;
+    if (backup->view.map.access_version == 0)
+        return 0;
+    access_record_init(&record, base_allocator_system());
+    const Torc__Wire__Map *map = backup->view.status.map;
+    if (map != NULL && admin_access_read_users(map, &record, text) == TORC_OK)
+        code = admin_archive_set_users(&backup->archive, &record) ? 0 : 1;
+    else
+        snprintf(backup->failure, sizeof(backup->failure), "no node has sent the users");
+    access_record_fini(&record);
+    return code;
+}
+
+/* The same for the keys of a cut. */
+static int copy_keys(struct backup *backup, const struct admin_cut_result *taken)
+{
+    const struct cluster_map *map = admin_cut_map(backup->cut);
+    const char *flaw;
+    backup->held_ms = taken->span_us / 1000 + 1;
+    backup->lacks_sums = taken->lacks_sums;
+    backup->began_ms = admin_now_ms();
+    backup->read_size = 0;
+    struct admin_spool spool = {.dir = backup->temp_dir != NULL ? backup->temp_dir : backup->dir};
+    const struct admin_states states = {
+        .shards = taken->shards,
+        .shard_count = taken->shard_count,
+        .vnode_bits = map->vnode_bits,
+        .read = read_range,
+        .context = backup,
+        .clocks = taken->clocks,
+        .spool = map->feature_level >= CLUSTER_LEVEL_COLLECTIONS ? &spool : NULL};
+    if (admin_extract(&states, take_record, backup, &flaw))
+        return 0;
+    snprintf(backup->failure, sizeof(backup->failure), "%s",
+             flaw != NULL ? flaw : admin_cut_failure(backup->cut));
+    return backup->failure[0] != '\0' ? TRY_AGAIN : 1;
+}
+
+/* A backup is rare and should not fail, so its cut may hold for as long as nodes allow. */
+static int copy(struct backup *backup)
+{
+    struct admin_manifest *manifest = &backup->archive.manifest;
+    struct timespec now;
+    struct tm utc;
+    clock_gettime(CLOCK_REALTIME, &now);
+    backup->taken_s = now.tv_sec;
+    strftime(manifest->taken, sizeof(manifest->taken), "%Y-%m-%dT%H:%M:%SZ",
+             gmtime_r(&now.tv_sec, &utc));
+    admin_id_text(backup->view.map.cluster.bytes, WIRE_ID_SIZE, manifest->cluster);
+    backup->cut = admin_cut_new(&backup->view.map);
+    if (backup->cut == NULL)
+        return 1;
+    const struct admin_cut_result *result =
+        admin_cut_take(backup->cut, (struct admin_cut_wish){.hold_ms = ADMIN_HOLD_MS_MAX});
+    backup->is_busy = result->outcome == ADMIN_CUT_LONG_COMMIT;
+    snprintf(backup->failure, sizeof(backup->failure), "%s", result->failure);
+    int code = result->outcome == ADMIN_CUT_TAKEN    ? copy_keys(backup, result)
+               : result->outcome == ADMIN_CUT_DENIED ? admin_fail("%s", result->failure)
+                                                     : TRY_AGAIN;
+    admin_cut_free(backup->cut);
+    backup->cut = NULL;
+    return code;
+}
+
+/* The nodes would drop their views while an upload is slow. */
+static bool is_cancelled(void *context)
+{
+    struct backup *backup = context;
+    return is_interrupted || (backup->cut != NULL && !admin_cut_keep(backup->cut));
+}
+
+static int try_once(struct backup *backup)
+{
+    int code = 2;
+    backup->is_busy = false;
+    if (admin_archive_create(&backup->archive, backup->dir)) {
+        admin_archive_set_cancel(&backup->archive, is_cancelled, backup);
+        code = copy_users(backup);
+        if (code == 0)
+            code = copy(backup);
+    } else if (backup->archive.upload.is_unreadable) {
+        code = 1; /* A service tries again after this status, but not after 2. */
+    }
+    if (code == 0 && !admin_archive_finish(&backup->archive))
+        code = 1;
+    admin_archive_close(&backup->archive);
+    return code;
+}
+
+static int make(struct backup *backup)
+{
+    if (backup->view.map.feature_level < CLUSTER_LEVEL_MEMBERS)
+        return admin_fail("the cluster has feature level %u, and backups need level %d. "
+                          "`torc-admin upgrade` raises it",
+                          backup->view.map.feature_level, CLUSTER_LEVEL_MEMBERS);
+    signal(SIGINT, interrupt);
+    signal(SIGTERM, interrupt);
+    for (int tries = 1, busy_tries = 0;; tries++) {
+        if (cluster_map_is_loading(&backup->view.map))
+            return admin_fail("no backup was made: %s", cluster_loading_text(&backup->view.map));
+        int code = try_once(backup);
+        if (code != 0 && is_interrupted)
+            return admin_fail("interrupted: no backup was made");
+        if (code != TRY_AGAIN)
+            return code;
+        busy_tries += backup->is_busy;
+        if (tries - busy_tries == TRIES_MAX || busy_tries == BUSY_TRIES_MAX)
+            return admin_fail(
+                "no backup was made in %d tries: %s. `torc-admin status` may say more", tries,
+                backup->failure);
+        if (!backup->is_busy || busy_tries == 1)
+            fprintf(stderr, "beginning again: %s\n", backup->failure);
+        admin_sleep_ms(RETRY_PAUSE_MS);
+        admin_view_refresh(&backup->view);
+    }
+}
+
+/* Follows a good backup. `given` is the directory of the command line. Returns the exit status. */
+static int finish(struct backup *backup, const char *given)
+{
+    const struct admin_manifest *manifest = &backup->archive.manifest;
+    if (backup->keep > 0) {
+        if (!admin_rotation_add(&backup->rotation, manifest))
+            return 1;
+        backup->dir = backup->rotation.newest;
+    }
+    bool noted = backup->metrics_file == NULL ||
+                 admin_backup_metrics_write(backup->metrics_file, given, backup->taken_s);
+    bool pruned =
+        backup->keep == 0 || admin_rotation_prune(&backup->rotation, manifest, backup->keep,
+                                                  backup->deleted, backup->spared);
+    return noted && pruned ? 0 : EXIT_UNTIDY;
+}
+
+/* Refuses a bad location before any message or metric quotes it, since it may have a password. */
+static bool check_places(struct backup *backup)
+{
+    if (admin_objects_is_remote(backup->dir)) {
+        const char *usual = getenv("TMPDIR");
+        struct admin_objects *objects = admin_bucket_open(backup->dir);
+        if (objects == NULL)
+            return false;
+        admin_objects_close(objects);
+        if (backup->temp_dir == NULL)
+            backup->temp_dir = usual != NULL && usual[0] != '\0' ? usual : "/var/tmp";
+    }
+    if (backup->temp_dir == NULL)
+        return true;
+    FILE *file = admin_spool_file_make(backup->temp_dir);
+    if (file == NULL) {
+        admin_refuse("%s cannot be written: %s. --temp-dir names another directory for the pages "
+                     "of collections",
+                     backup->temp_dir, strerror(errno));
+        return false;
+    }
+    fclose(file);
+    return true;
+}
+
+static int take(struct backup *backup, const struct admin_target_options *where)
+{
+    const char *given = backup->dir;
+    int code = 2;
+    if (!check_places(backup))
+        return code;
+    /* Trouble with this file must not cost a backup. */
+    if (backup->metrics_file != NULL)
+        (void)admin_backup_metrics_begin(backup->metrics_file, given);
+    if (backup->keep == 0 || admin_rotation_open(&backup->rotation, given)) {
+        backup->dir = backup->keep == 0 ? given : backup->rotation.unfinished;
+        code = admin_view_open(&backup->view, where);
+        if (code == 0)
+            code = make(backup);
+        admin_view_close(&backup->view);
+    } else if (backup->rotation.is_in_bucket) {
+        code = 1;
+    }
+    if (code == 0)
+        code = finish(backup, given);
+    if (backup->keep > 0)
+        admin_rotation_close(&backup->rotation);
+    return code;
+}
+
+static bool note_key(void *context, const struct admin_record *record)
+{
+    if (!record->continues)
+        admin_spread_add(context, record->key);
+    return true;
+}
+
+/* Goes to standard error also with --json, so that the journal or cron's mail has it. */
+static void warn_of_spared(const struct backup *backup)
+{
+    for (size_t i = 0; i < json_array_size(backup->spared); i++)
+        fprintf(stderr,
+                "warning: the older backup %s stays in spite of --keep: it is over twice as "
+                "large as every newer one. If the data was deleted on purpose, delete that "
+                "directory.\n",
+                json_string_value(json_array_get(backup->spared, i)));
+}
+
+static void report(const struct backup *backup, bool json)
+{
+    char keys[ADMIN_NUMBER_SIZE], bytes[ADMIN_NUMBER_SIZE];
+    const struct admin_manifest *manifest = &backup->archive.manifest;
+    uint64_t missing = admin_spread_missing(&backup->spread);
+    if (json) {
+        json_t *result = admin_manifest_json(manifest);
+        json_object_set_new(result, "held_ms", json_integer((json_int_t)backup->held_ms));
+        if (backup->held_ms > 0)
+            json_object_set_new(result, "summed", json_boolean(!backup->lacks_sums));
+        if (missing > 0)
+            json_object_set_new(result, "missing", json_integer((json_int_t)missing));
+        if (backup->keep > 0) {
+            json_object_set_new(result, "name", json_string(strrchr(backup->dir, '/') + 1));
+            json_object_set(result, "deleted", backup->deleted);
+            json_object_set(result, "spared", backup->spared);
+        }
+        admin_json_print(result);
+        return;
+    }
+    printf("%s is verified: %s keys (%s) of cluster %s, as of %s.\n", backup->dir,
+           admin_count(manifest->keys, keys), admin_bytes(manifest->bytes, bytes),
+           manifest->cluster, manifest->taken);
+    for (size_t i = 0; i < json_array_size(backup->deleted); i++)
+        printf("Deleted the older backup %s.\n",
+               json_string_value(json_array_get(backup->deleted, i)));
+    if (manifest->code_rows > 0)
+        puts("It has the cluster's scripts and functions too.");
+    if (manifest->users > 0)
+        printf("Users in it, with the hashes of their passwords: %" PRIu64 ".\n", manifest->users);
+    if (missing > 0)
+        printf("WARNING: its keys are spread unevenly over the ring, as if about %s were missing "
+               "(docs/run/old-versions.md#missing-keys-from-earlier-versions).\n",
+               admin_count(missing, keys));
+    if (backup->held_ms > 0)
+        printf("Requests waited at most %" PRIu64 " ms for the cut.\n", backup->held_ms);
+    if (backup->lacks_sums)
+        printf("Not all shards keep checksums of their rows yet, so a key that a leader has lost "
+               "would "
+               "be missing unnoticed. `torc-admin upgrade` turns them on.\n");
+}
+
+static const struct admin_usage usage = {
+    "torc-admin backup DIRECTORY [OPTIONS]",
+    "Copies all keys of a running cluster, as they were at one instant, into a new directory "
+    "on\n"
+    "this machine. Then it reads the copy back and verifies it. The backup has every write "
+    "that\n"
+    "was acknowledged before, and each transaction whole or not at all. It also has the "
+    "users.\n"
+    "\n"
+    "With --keep, the backup gets a new numbered and dated directory in DIRECTORY. Once it is\n"
+    "verified, the command deletes the oldest of this cluster's backups there, so that N stay.\n"
+    "A backup that is over twice as large as every newer one stays too, with a warning.\n"
+    "\n"
+    "DIRECTORY may be s3://BUCKET/PREFIX. Credentials, region and endpoint come from the AWS_*\n"
+    "variables or from ~/.aws (docs/run/object-storage.md).\n"
+    "\n"
+    "Exit status:\n"
+    "  0  the backup is complete and verified\n"
+    "  1  there is no complete backup\n"
+    "  2  the command line is wrong, or the directory cannot be used\n"
+    "  3  as 0, but an old backup could not be deleted, or the metrics file not be written\n"
+    "\n"
+    "Fields of --json: format, cluster, taken (UTC), keys, bytes, checksum, and\n"
+    "  users    only if the backup has users: so many. users_checksum is that of their file\n"
+    "  collections  only if some keys are no strings: so many\n"
+    "  folder   only in a bucket: the folder that has the keys and users\n"
+    "  held_ms  requests waited at most so long for the cut\n"
+    "  summed   all rows were compared with the checksums that the shards keep\n"
+    "  missing  only with --check, if the backup seems to lack keys: about so many\n"
+    "  name     only with --keep: the new directory. deleted lists the names of the deleted ones,\n"
+    "           and spared those that stay because of their size\n",
+    "  torc-admin backup /backups/monday --nodes tcp://10.0.0.1:7380\n"
+    "  torc-admin backup /backups/monday --check\n"
+    "  torc-admin backup /backups --keep 7 --nodes tcp://10.0.0.1:7380\n"
+    "  torc-admin backup s3://my-bucket/prod --keep 7 --nodes tcp://10.0.0.1:7380\n",
+    1, 1};
+
+/* The suffix also keeps a mistyped path from replacing another file. */
+static bool is_metrics_name(const char *path)
+{
+    const char *dot = strrchr(path, '.');
+    return dot != NULL && strcmp(dot, ".prom") == 0;
+}
+
+int admin_backup_main(int argc, char **argv)
+{
+    static struct backup backup;
+    struct admin_target_options where = {NULL, NULL};
+    bool json = false, check = false;
+    const struct admin_option options[] = {
+        ADMIN_TARGET_OPTIONS(where),
+        {"--rate", ADMIN_OPTION_NUMBER, "MIB", "copy at most so many MiB per second (no limit)",
+         &backup.mib_per_second, 1, 1 << 20},
+        {"--keep", ADMIN_OPTION_NUMBER, "N", "add a backup to DIRECTORY, and keep the newest N",
+         &backup.keep, 1, 100000},
+        {"--metrics-file", ADMIN_OPTION_TEXT, "FILE",
+         "write the time of a good backup to FILE, for node_exporter", &backup.metrics_file, 0, 0},
+        {"--temp-dir", ADMIN_OPTION_TEXT, "DIR",
+         "for one shard's collections (DIRECTORY; for S3 TMPDIR or /var/tmp)", &backup.temp_dir, 0,
+         0},
+        {"--check", ADMIN_OPTION_FLAG, NULL,
+         "only verify the backup that is there; needs no cluster", &check, 0, 0},
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
+    };
+    size_t count;
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &count);
+    if (code >= 0)
+        return code;
+    if (check && (backup.keep > 0 || backup.metrics_file != NULL))
+        return admin_refuse("--check makes no backup, so it takes neither --keep nor "
+                            "--metrics-file. Give it the directory of one backup");
+    if (backup.metrics_file != NULL && !is_metrics_name(backup.metrics_file))
+        return admin_refuse("the name of --metrics-file must end in .prom, such as "
+                            "torc-backup.prom: node_exporter reads no other files");
+    backup.dir = argv[1];
+    backup.deleted = json_array();
+    backup.spared = json_array();
+    if (check) {
+        struct admin_manifest *manifest = &backup.archive.manifest;
+        code = !admin_rotation_named_backup(backup.dir, manifest) ||
+               !admin_archive_read(backup.dir, manifest, "verifying", note_key, &backup.spread);
+    } else {
+        code = take(&backup, &where);
+    }
+    if (code == 0 || code == EXIT_UNTIDY)
+        report(&backup, json);
+    warn_of_spared(&backup);
+    json_decref(backup.spared);
+    json_decref(backup.deleted);
+    return code;
+}

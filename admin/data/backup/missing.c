@@ -1,0 +1,354 @@
+#include "admin/data/backup/missing.h"
+
+#include <inttypes.h>
+#include <signal.h>
+#include <string.h>
+
+#include "admin/data/backup/parts.h"
+#include "admin/data/backup/refill.h"
+#include "admin/data/backup/shift.h"
+#include "admin/data/backup/swaps.h"
+#include "admin/cli/agree.h"
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
+#include "admin/configure/settings/commands.h"
+#include "lib/base/glob.h"
+#include "lib/base/key.h"
+#include "lib/collection/head.h"
+#include "router/resp/empty_key.h"
+
+enum { PASSES_MAX = 3, LEFT_SHOWN_MAX = 20, EXIT_KEYS_LEFT = 3 };
+
+/* A shard holds 4 GiB of long transactions, with the keys of their pages and those of other clients. */
+#define COLLECTION_SIZE_MAX (UINT64_C(3) << 30)
+
+struct missing {
+    const struct admin_missing_wish *wish;
+    struct admin_view *view;
+    char cluster[33];
+    struct admin_ledger ledger;
+    struct admin_refill *refill;
+    /* The verification fills these in. */
+    uint64_t selected, earlier; /* The log of an earlier run has settled so many selected keys. */
+    bool has_databases;
+    struct base_builder too_large, functions;
+    enum admin_functions_fate functions_fate;
+    uint64_t swapped_ms; /* The last SWAPDB before this run. */
+    /* The key that is being read: */
+    uint64_t number, size;
+    bool is_wanted;
+    int pass;
+    uint8_t key[BASE_KEY_HEAD_SIZE + UINT16_MAX];
+};
+
+static volatile sig_atomic_t is_interrupted;
+
+/* Lets the command unlock a collection, and say what it has done. A second signal ends it at once. */
+static void interrupt(int number)
+{
+    is_interrupted = true;
+    signal(number, SIG_DFL);
+}
+
+/* ---- Choosing keys ---- */
+
+static bool is_selected(const struct admin_missing_wish *wish, struct base_key key)
+{
+    bool matches = wish->patterns.count == 0;
+    if (key.kind != BASE_KEY_NAMED ||
+        (wish->database != ADMIN_NO_DATABASE && key.database != wish->database))
+        return false;
+    for (size_t i = 0; i < wish->patterns.count && !matches; i++)
+        matches =
+            base_glob_match(base_bytes_text(wish->patterns.items[i]), router_key_given(key.name));
+    return matches;
+}
+
+/* Call it for each record. Returns the key that the cluster is to have. */
+static struct base_bytes follow(struct missing *run, const struct admin_record *record)
+{
+    struct base_key key = base_key_read(record->key);
+    if (!record->continues) {
+        run->number += key.kind != BASE_KEY_CODE;
+        run->size = 0;
+        run->is_wanted = is_selected(run->wish, key) && key.name.size <= UINT16_MAX;
+    }
+    run->size += record->value.size;
+    return run->is_wanted && run->wish->into != ADMIN_NO_DATABASE
+               ? base_key_write(run->key, (uint8_t)run->wish->into, key.name)
+               : record->key;
+}
+
+static bool fits(const struct missing *run, const struct admin_record *record)
+{
+    const struct cluster_map *map = &run->view->map;
+    if (!record->is_collection)
+        return record->value.size <= map->limits.value_size_max;
+    return admin_part_largest_page(record->value) <=
+               (size_t)map->limits.value_size_max + COLLECTION_PAGE_SLACK &&
+           run->size <= COLLECTION_SIZE_MAX &&
+           (!record->has_more || map->feature_level >= CLUSTER_LEVEL_STAGES);
+}
+
+static bool survey_record(void *context, const struct admin_record *record)
+{
+    struct missing *run = context;
+    struct base_bytes key = follow(run, record);
+    if (base_key_is_code(key) &&
+        base_bytes_equal(base_key_read(key).name, base_bytes_text(BASE_KEY_FUNCTIONS)))
+        base_builder_append(&run->functions, record->value);
+    if (!run->is_wanted)
+        return true;
+    run->selected += !record->continues;
+    run->has_databases |= base_key_is_marked(key);
+    if (!fits(run, record))
+        admin_numbers_add(&run->too_large, run->number);
+    return true;
+}
+
+/* Functions belong to no database, and have no name that a pattern could mean. */
+static bool takes_functions(const struct missing *run)
+{
+    const struct cluster_map *map = &run->view->map;
+    return run->functions.size > 0 && run->wish->patterns.count == 0 &&
+           run->wish->database == ADMIN_NO_DATABASE && map->feature_level >= CLUSTER_LEVEL_CACHES &&
+           run->functions.size <= map->limits.value_size_max;
+}
+
+/* ---- Before the first write ---- */
+
+/* After a swap all keys of both databases seem to be missing, and only the operator knows where they belong. */
+static int check_swaps(struct missing *run)
+{
+    char date[ADMIN_NUMBER_SIZE];
+    const struct admin_missing_wish *wish = run->wish;
+    if (!admin_last_swap(run->view, &run->swapped_ms))
+        return admin_fail("shard %u has no leader that answers, so nothing was restored. "
+                          "`torc-admin status` may say more",
+                          run->view->map.owners[0]);
+    if (wish->into != ADMIN_NO_DATABASE || strcmp(run->cluster, wish->manifest->cluster) != 0 ||
+        run->swapped_ms == 0 || run->swapped_ms < wish->taken_ms)
+        return 0;
+    return admin_fail("a SWAPDB ran at %s, and the backup is of %s, so its keys may belong into "
+                      "other databases now. Nothing was restored. Restore one database at a time, "
+                      "with --database N (its number in the backup) and --into M (its number now)",
+                      admin_date(run->swapped_ms, "an unknown time", date), wish->manifest->taken);
+}
+
+static bool log_open(struct missing *run)
+{
+    char checksum[17];
+    const struct admin_missing_wish *wish = run->wish;
+    snprintf(checksum, sizeof(checksum), "%016" PRIx64, wish->manifest->checksum);
+    json_t *name = json_pack("{s:s, s:s, s:s, s:o}", "backup", checksum, "taken",
+                             wish->manifest->taken, "cluster", run->cluster, "into",
+                             admin_json_number(wish->into != ADMIN_NO_DATABASE, wish->into));
+    bool good = admin_ledger_open(&run->ledger, wish->log, name, wish->manifest->keys);
+    json_decref(name);
+    return good;
+}
+
+static void describe(const struct missing *run, FILE *out)
+{
+    char selected[ADMIN_NUMBER_SIZE], keys[ADMIN_NUMBER_SIZE], shift[ADMIN_NUMBER_SIZE];
+    const struct admin_missing_wish *wish = run->wish;
+    bool is_own = strcmp(run->cluster, wish->manifest->cluster) == 0;
+    fprintf(out, "%s of %s keys are selected, as of %s, from %s%s.\n",
+            admin_count(run->selected, selected), admin_count(wish->manifest->keys, keys),
+            wish->manifest->taken, is_own ? "this cluster" : "ANOTHER cluster, ",
+            is_own ? "" : wish->manifest->cluster);
+    fputs("Missing keys come back, also if they were deleted on purpose.\n", out);
+    if (wish->shift_ms > 0)
+        fprintf(out, "They expire %s later than in the backup.\n",
+                admin_duration(wish->shift_ms, shift));
+    if (takes_functions(run))
+        fputs("The backup's functions come back if the cluster has none.\n", out);
+}
+
+static int prepare(struct missing *run)
+{
+    const struct admin_missing_wish *wish = run->wish;
+    const struct cluster_map *map = &run->view->map;
+    if (cluster_map_is_loading(map))
+        return admin_loading_refuse(map->settings.loading, "restored");
+    int code = check_swaps(run);
+    if (code != 0)
+        return code;
+    if (!admin_archive_read(wish->dir, wish->manifest, "verifying", survey_record, run))
+        return 2;
+    if (run->has_databases && map->feature_level < CLUSTER_LEVEL_DATABASES)
+        return admin_fail("the keys need several databases, and this cluster has only one; run "
+                          "`torc-admin upgrade` first");
+    if (run->selected == 0 && !takes_functions(run))
+        return admin_fail("nothing was restored: %s",
+                          wish->manifest->keys == 0
+                              ? "the backup has no keys. Is it from after the accident?"
+                              : "no key of the backup fits --match and --database");
+    if (wish->log != NULL && !log_open(run))
+        return 2;
+    describe(run, wish->json ? stderr : stdout);
+    return wish->is_dry || admin_agree(wish->agreed, "Restore them?") ? 0 : 1;
+}
+
+/* ---- Restoring ---- */
+
+static bool offer_record(void *context, const struct admin_record *record)
+{
+    struct missing *run = context;
+    struct base_bytes key = follow(run, record);
+    if (is_interrupted)
+        return !admin_fail("interrupted");
+    if (run->is_wanted && !record->continues &&
+        admin_numbers_have(&run->ledger.settled, run->number)) {
+        run->earlier += run->pass == 1;
+        run->is_wanted = false;
+    }
+    if (!run->is_wanted)
+        return true;
+    struct base_builder scratch = base_builder_empty(base_allocator_system());
+    struct admin_offer offer = {.record = admin_record_shift(record, run->wish->shift_ms, &scratch),
+                                .number = run->number,
+                                .is_too_large = admin_numbers_have(&run->too_large, run->number),
+                                .is_last_try = run->pass == PASSES_MAX};
+    offer.record.key = key;
+    bool good = admin_refill_offer(run->refill, &offer);
+    base_builder_fini(&scratch);
+    return good;
+}
+
+static uint64_t unsettled_count(const struct missing *run)
+{
+    uint64_t count = run->selected - run->earlier;
+    for (int fate = 0; fate < ADMIN_FATES; fate++)
+        count -= run->ledger.counts[fate];
+    return count;
+}
+
+/* No part of a collection is kept in memory, so one whose transaction was aborted needs another pass. */
+static bool fill(struct missing *run)
+{
+    const struct admin_missing_wish *wish = run->wish;
+    run->refill = admin_refill_new(run->view, &run->ledger, wish->keys_per_second);
+    bool good = run->refill != NULL;
+    signal(SIGINT, interrupt);
+    signal(SIGTERM, interrupt);
+    run->functions_fate = run->functions.size == 0 ? ADMIN_FUNCTIONS_NONE : ADMIN_FUNCTIONS_SKIPPED;
+    if (good && takes_functions(run))
+        good = admin_refill_functions(run->refill, base_builder_bytes(&run->functions),
+                                      &run->functions_fate);
+    for (run->pass = 1; good && run->pass <= PASSES_MAX && unsettled_count(run) > 0; run->pass++) {
+        const char *label = wish->is_dry ? "comparing" : run->pass == 1 ? "restoring" : "retrying";
+        run->number = 0;
+        good = admin_archive_read(wish->dir, wish->manifest, label, offer_record, run) &&
+               admin_refill_flush(run->refill);
+    }
+    admin_refill_free(run->refill);
+    return good;
+}
+
+/* ---- The report ---- */
+
+static void count_print(uint64_t count, const char *text)
+{
+    char number[ADMIN_NUMBER_SIZE];
+    if (count > 0)
+        admin_print(stdout, "%12s %s\n", admin_count(count, number), text);
+}
+
+static void report_text(const struct missing *run)
+{
+    static const char *const functions[] = {
+        [ADMIN_FUNCTIONS_NONE] = "",
+        [ADMIN_FUNCTIONS_SKIPPED] = "The backup's functions were left out.\n",
+        [ADMIN_FUNCTIONS_RESTORED] = "The backup's functions are restored too.\n",
+        [ADMIN_FUNCTIONS_SAME] = "",
+        [ADMIN_FUNCTIONS_DIFFER] =
+            "The cluster keeps its functions, which differ from the backup's.\n",
+    };
+    char number[ADMIN_NUMBER_SIZE];
+    const uint64_t *counts = run->ledger.counts;
+    printf("%12s %s\n", admin_count(counts[ADMIN_FATE_RESTORED], number),
+           run->wish->is_dry ? "would be restored; this dry run has changed nothing" : "restored");
+    count_print(run->earlier, "skipped: the log has them from an earlier run");
+    count_print(counts[ADMIN_FATE_EXISTS], "already there, and left alone");
+    count_print(counts[ADMIN_FATE_EXPIRED],
+                run->wish->shift_ms > 0 ? "expired"
+                                        : "expired; --shift-expiries would bring them back");
+    count_print(counts[ADMIN_FATE_TOO_LARGE],
+                "NOT restored: too large for a transaction, or for `torc-admin limits`");
+    count_print(counts[ADMIN_FATE_BUSY],
+                "NOT restored: their transactions were aborted; try again");
+    count_print(unsettled_count(run), "NOT reached");
+    if (run->wish->is_dry && run->functions_fate == ADMIN_FUNCTIONS_RESTORED)
+        puts("The backup's functions would be restored too.");
+    else
+        fputs(functions[run->functions_fate], stdout);
+    for (size_t i = 0; i < json_array_size(run->ledger.left) && i < LEFT_SHOWN_MAX; i++) {
+        const json_t *left = json_array_get(run->ledger.left, i);
+        printf("%s: \"%s\" in database %d\n", json_string_value(json_object_get(left, "outcome")),
+               json_string_value(json_object_get(left, "key")),
+               (int)json_integer_value(json_object_get(left, "database")));
+    }
+    if (json_array_size(run->ledger.left) > LEFT_SHOWN_MAX)
+        puts("The file of --log lists all keys.");
+}
+
+static void report_json(const struct missing *run, int code)
+{
+    static const char *const functions[] = {"none", "skipped", "restored", "same", "differ"};
+    const struct admin_missing_wish *wish = run->wish;
+    json_t *result =
+        json_pack("{s:s, s:b, s:I, s:I}", "taken", wish->manifest->taken, "dry_run", wish->is_dry,
+                  "shifted_ms", (json_int_t)wish->shift_ms, "selected", (json_int_t)run->selected);
+    for (int fate = 0; fate < ADMIN_FATES; fate++)
+        json_object_set_new(result, admin_fate_name((enum admin_fate)fate),
+                            json_integer((json_int_t)run->ledger.counts[fate]));
+    if (wish->point != NULL)
+        json_object_update(result, wish->point);
+    json_object_set_new(result, "earlier", json_integer((json_int_t)run->earlier));
+    json_object_set_new(result, "not_reached", json_integer((json_int_t)unsettled_count(run)));
+    json_object_set_new(result, "functions", json_string(functions[run->functions_fate]));
+    json_object_set(result, "left", run->ledger.left);
+    json_object_set_new(result, "error", admin_json_error(code == 1));
+    json_object_set_new(result, "exit_status", json_integer(code));
+    admin_json_print(result);
+}
+
+static int conclude(struct missing *run, bool is_complete)
+{
+    const struct admin_missing_wish *wish = run->wish;
+    const uint64_t *counts = run->ledger.counts;
+    uint64_t swapped_ms;
+    int code = counts[ADMIN_FATE_TOO_LARGE] + counts[ADMIN_FATE_BUSY] > 0 ? EXIT_KEYS_LEFT : 0;
+    if (!is_complete)
+        code = 1;
+    else if (admin_last_swap(run->view, &swapped_ms) && swapped_ms > run->swapped_ms)
+        code = admin_fail("a SWAPDB ran meanwhile, so the keys of a swapped database may be "
+                          "spread over both databases");
+    if (wish->json)
+        report_json(run, code);
+    else
+        report_text(run);
+    if (!is_complete && !wish->is_dry)
+        fprintf(stderr, "Each restored key is whole. Run the command again for the others.\n");
+    return code;
+}
+
+int admin_missing_restore(const struct admin_missing_wish *wish, struct admin_view *view)
+{
+    const struct base_allocator *allocator = base_allocator_system();
+    struct missing *run = base_alloc_zero(allocator, sizeof(*run));
+    run->wish = wish;
+    run->view = view;
+    run->too_large = run->functions = base_builder_empty(allocator);
+    admin_id_text(view->map.cluster.bytes, WIRE_ID_SIZE, run->cluster);
+    admin_ledger_init(&run->ledger, wish->is_dry);
+    int code = prepare(run);
+    if (code == 0)
+        code = conclude(run, fill(run));
+    admin_ledger_fini(&run->ledger);
+    base_builder_fini(&run->functions);
+    base_builder_fini(&run->too_large);
+    base_free(allocator, run, sizeof(*run));
+    return code;
+}

@@ -1,0 +1,27 @@
+/*
+ * admin/data/backup/missing -- `restore --missing`: brings the keys of a backup back that a running cluster lacks.
+ */
+#ifndef TORC_ADMIN_DATA_BACKUP_MISSING_H
+#define TORC_ADMIN_DATA_BACKUP_MISSING_H
+
+#include "admin/data/backup/archive.h"
+#include "admin/client/view.h"
+
+#define ADMIN_NO_DATABASE UINT64_MAX
+
+struct admin_missing_wish {
+    const char *dir;
+    const struct admin_manifest *manifest;
+    json_t *point;               /* Further fields for --json. NULL: none. */
+    struct admin_texts patterns; /* A key has to match one of them, if there are any. */
+    uint64_t database, into;     /* ADMIN_NO_DATABASE: all databases; each into itself. */
+    uint64_t taken_ms, shift_ms;
+    uint64_t keys_per_second; /* 0: no limit. */
+    const char *log;          /* NULL: none. */
+    bool is_dry, agreed, json;
+};
+
+/* Returns the exit status. */
+int admin_missing_restore(const struct admin_missing_wish *wish, struct admin_view *view);
+
+#endif /* TORC_ADMIN_DATA_BACKUP_MISSING_H */

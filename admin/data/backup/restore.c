@@ -1,0 +1,472 @@
+/*
+ * The command `restore`. It writes the keys of a backup as a client does, so the cluster may have any shape.
+ */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "admin/data/backup/commands.h"
+#include "admin/data/backup/missing.h"
+#include "admin/data/backup/parts.h"
+#include "admin/data/backup/rotation.h"
+#include "admin/data/backup/shift.h"
+#include "admin/data/backup/users.h"
+#include "admin/data/backup/writer.h"
+#include "admin/cli/agree.h"
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
+#include "admin/client/view.h"
+#include "admin/configure/settings/commands.h"
+#include "lib/base/key.h"
+#include "lib/collection/head.h"
+
+#define MARK_BACKUP "backup "
+#define MARK_POINT  ", point "
+
+struct restore {
+    const char *dir;
+    bool overwrite, keeps_users, shifts, only_missing, agreed, json;
+    struct admin_missing_wish wish;
+    struct admin_point_wish time;
+    struct admin_point_id point; /* Number 0: the command line names a backup. */
+    uint64_t shift_ms;
+    struct admin_writer *writer;
+    struct admin_manifest manifest;
+    struct admin_view view;
+    char source[CLUSTER_SOURCE_SIZE]; /* Names the backup in the loading mark. */
+    bool marks;                       /* The cluster's feature level has the mark. */
+    bool resumes;                     /* An earlier restore of this backup has left the mark. */
+    uint64_t lasting;                 /* Keys of the backup without an expiry. */
+};
+
+static bool check_record(void *context, const struct admin_record *record)
+{
+    struct restore *restore = context;
+    const struct wire_limits *limits = &restore->view.map.limits;
+    restore->lasting += record->expiry_ms == 0 && !record->continues &&
+                        !base_key_is_code(record->key) &&
+                        (!record->is_collection || admin_part_times(record->value).last_ms == 0);
+    if (base_key_is_marked(record->key) &&
+        restore->view.map.feature_level < CLUSTER_LEVEL_DATABASES) {
+        admin_fail("the backup has several databases, and this cluster only one; run `torc-admin "
+                   "upgrade` first");
+        return false;
+    }
+    size_t size =
+        record->is_collection ? admin_part_largest_page(record->value) : record->value.size;
+    if (base_key_read(record->key).name.size <= limits->key_size_max &&
+        size <=
+            (size_t)limits->value_size_max + (record->is_collection ? COLLECTION_PAGE_SLACK : 0))
+        return true;
+    admin_fail("the backup has a key of %zu bytes with %s %zu, and the cluster's limits "
+               "are %u and %u; `torc-admin limits` raises them",
+               record->key.size, record->is_collection ? "an element of about" : "a value of", size,
+               limits->key_size_max, limits->value_size_max);
+    return false;
+}
+
+static bool sets_users(const struct restore *restore)
+{
+    return restore->manifest.users > 0 && !restore->keeps_users;
+}
+
+/* Whether the cluster's feature level has all kinds of values that the backup has. */
+static int check_types(const struct restore *restore)
+{
+    const struct admin_manifest *manifest = &restore->manifest;
+    const struct cluster_map *map = &restore->view.map;
+    if (manifest->collections > 0 && map->feature_level < CLUSTER_LEVEL_COLLECTIONS)
+        return admin_fail(
+            "the backup has hashes, lists, sets, sorted sets or streams, which need "
+            "feature level %d, so nothing was restored. Run `torc-admin upgrade` first",
+            CLUSTER_LEVEL_COLLECTIONS);
+    if (manifest->timed_hashes > 0 && map->feature_level < CLUSTER_LEVEL_FIELDS)
+        return admin_fail("the backup has hashes whose fields expire, which need feature level %d, "
+                          "so nothing was restored. Run `torc-admin upgrade` first",
+                          CLUSTER_LEVEL_FIELDS);
+    if (manifest->extended_streams > 0 && map->feature_level < CLUSTER_LEVEL_FIELDS)
+        return admin_fail(
+            "the backup has streams that have used idempotent producers, XNACK or CLAIM, "
+            "which need feature level %d, so nothing was restored. Run `torc-admin upgrade` first",
+            CLUSTER_LEVEL_FIELDS);
+    return 0;
+}
+
+/* Whether this cluster may be filled at all. `count` is the number of its keys. */
+static int check_empty(const struct restore *restore, uint64_t count)
+{
+    char number[ADMIN_NUMBER_SIZE], cluster[33];
+    const struct admin_manifest *manifest = &restore->manifest;
+    const struct cluster_map *map = &restore->view.map;
+    admin_id_text(map->cluster.bytes, WIRE_ID_SIZE, cluster);
+    if (cluster_map_is_loading(map) && !restore->resumes)
+        return admin_loading_refuse(map->settings.loading, "restored");
+    bool must_be_empty = !restore->overwrite && !restore->resumes;
+    if (count > 0 && must_be_empty && strcmp(cluster, manifest->cluster) == 0)
+        return admin_fail("this cluster has keys, and the id of the one that the backup is from, "
+                          "so nothing was restored. Name a new cluster with --profile or --nodes, "
+                          "or add --overwrite. --missing brings back only the keys that it lacks");
+    if (count > 0 && must_be_empty)
+        return admin_fail("the cluster has %s keys, so nothing was restored. Restore into a new "
+                          "cluster, or add --overwrite to write the backup's keys over them",
+                          admin_count(count, number));
+    return 0;
+}
+
+/* Whether it may take this backup. */
+static int check_target(const struct restore *restore, uint64_t count)
+{
+    char keys[ADMIN_NUMBER_SIZE], number[ADMIN_NUMBER_SIZE], cluster[33];
+    const struct admin_manifest *manifest = &restore->manifest;
+    const struct cluster_map *map = &restore->view.map;
+    admin_id_text(map->cluster.bytes, WIRE_ID_SIZE, cluster);
+    if (check_empty(restore, count) != 0)
+        return 1;
+    if (sets_users(restore) && map->feature_level < CLUSTER_LEVEL_ACCESS)
+        return admin_fail("the backup has users, which need feature level %d, so nothing was "
+                          "restored. Run `torc-admin upgrade` first, or add --keep-users",
+                          CLUSTER_LEVEL_ACCESS);
+    if (check_types(restore) != 0)
+        return 1;
+    if (manifest->code_rows > 0 && map->feature_level < CLUSTER_LEVEL_CACHES)
+        return admin_fail("the backup has scripts or functions, which need feature level %d, so "
+                          "nothing was restored. Run `torc-admin upgrade` first",
+                          CLUSTER_LEVEL_CACHES);
+    FILE *out = restore->json ? stderr : stdout;
+    fprintf(out, "%s keys of cluster %s, as of %s, go into cluster %s, which has %s.\n",
+            admin_count(manifest->keys, keys), manifest->cluster, manifest->taken, cluster,
+            count == 0 ? "none" : admin_count(count, number));
+    if (count > 0 && !restore->resumes)
+        fputs("Keys that the backup has too lose their present values.\n", out);
+    int code = sets_users(restore) ? admin_backup_users_describe(restore->dir, manifest,
+                                                                 restore->view.status.map, out)
+                                   : 0;
+    if (code != 0)
+        return code;
+    if (manifest->code_rows > 0)
+        fputs("The backup has code too. Its functions, if any, replace those of the cluster.\n",
+              out);
+    if (restore->marks)
+        fputs("Clients get the error LOADING until the restore has ended.\n", out);
+    else
+        admin_print(out,
+                    "Keep clients away: below feature level %d the cluster serves, and looks "
+                    "healthy, also if the restore does not end. `torc-admin upgrade` raises the "
+                    "level.\n",
+                    CLUSTER_LEVEL_GUARDS);
+    return admin_agree(restore->agreed, "Restore them?") ? 0 : 1;
+}
+
+static int mark(struct restore *restore, bool begins)
+{
+    return restore->marks ? admin_loading_set(&restore->view, restore->source, begins) : 0;
+}
+
+static int verify(struct restore *restore)
+{
+    return admin_archive_read(restore->dir, &restore->manifest, "verifying", check_record, restore)
+               ? 0
+               : 2;
+}
+
+/* Verifies the backup, and keeps clients out. An empty cluster gets the mark first, so that it does
+ * not look finished if the long verification is interrupted. A cluster with keys serves until the
+ * backup is known to be good. */
+static int prepare(struct restore *restore, struct admin_writer *writer, uint64_t count)
+{
+    if (count > 0) {
+        int code = verify(restore);
+        return code != 0 ? code : mark(restore, true);
+    }
+    if (mark(restore, true) != 0 || !admin_writer_count(writer, &count))
+        return 1;
+    int code;
+    if (count > 0 && !restore->overwrite && !restore->resumes)
+        code = admin_fail("clients have written keys meanwhile, so nothing was restored. Restore "
+                          "into a new cluster, or add --overwrite");
+    else
+        code = verify(restore);
+    if (code != 0 && !restore->resumes)
+        (void)mark(restore, false); /* If this fails, it says so. */
+    return code;
+}
+
+static bool put_record(void *context, const struct admin_record *record)
+{
+    struct restore *restore = context;
+    struct base_builder scratch = base_builder_empty(base_allocator_system());
+    const struct admin_record shifted = admin_record_shift(record, restore->shift_ms, &scratch);
+    bool good = admin_writer_put(restore->writer, &shifted);
+    base_builder_fini(&scratch);
+    return good;
+}
+
+static void report_json(const struct restore *restore, uint64_t count)
+{
+    const struct admin_manifest *manifest = &restore->manifest;
+    json_t *result = json_pack("{s:I, s:I, s:s}", "restored", (json_int_t)manifest->keys, "keys",
+                               (json_int_t)count, "taken", manifest->taken);
+    if (restore->wish.point != NULL)
+        json_object_update(result, restore->wish.point);
+    admin_json_print(result);
+}
+
+static int fill(struct restore *restore)
+{
+    struct admin_writer *writer = restore->writer;
+    char number[ADMIN_NUMBER_SIZE];
+    const struct admin_manifest *manifest = &restore->manifest;
+    const char *again = restore->marks ? "run it again" : "run it again with --overwrite";
+    uint64_t count;
+    if (!admin_writer_count(writer, &count))
+        return 1;
+    int code = check_target(restore, count);
+    if (code == 0)
+        code = prepare(restore, writer, count);
+    if (code != 0)
+        return code;
+    /* Users come before the keys, so that those are never open to all. */
+    if ((sets_users(restore) &&
+         admin_backup_users_restore(restore->dir, manifest, restore->view.status.map) != 0) ||
+        !admin_archive_read(restore->dir, manifest, "restoring", put_record, restore) ||
+        !admin_writer_count(writer, &count))
+        return admin_fail("the restore is not complete; %s", again);
+    if (count < restore->lasting)
+        return admin_fail("all keys were acknowledged, but the cluster has only %s; stop its "
+                          "clients, and %s",
+                          admin_count(count, number), again);
+    if (mark(restore, false) != 0)
+        return admin_fail("all keys are restored, but clients may still get LOADING; `torc-admin "
+                          "loading end` opens the cluster");
+    if (restore->json)
+        report_json(restore, count);
+    else
+        printf("Restored. The cluster has %s keys%s.\n", admin_count(count, number),
+               count < manifest->keys ? "; the others have expired" : "");
+    return 0;
+}
+
+/* The mark names a point by its cut, since the checksum of its backup is not known before the copy is made. */
+static void name_source(struct restore *restore)
+{
+    char point[ADMIN_NUMBER_SIZE] = "";
+    bool is_point = restore->point.number != 0;
+    if (is_point)
+        snprintf(point, sizeof(point), MARK_POINT "%" PRIu64, restore->point.number);
+    snprintf(restore->source, sizeof(restore->source),
+             MARK_BACKUP "%016" PRIx64 " of cluster %.32s (taken %.24s%.24s)",
+             is_point ? restore->point.cut : restore->manifest.checksum, restore->manifest.cluster,
+             restore->manifest.taken, point);
+    restore->marks = restore->view.map.feature_level >= CLUSTER_LEVEL_GUARDS;
+    restore->resumes = strcmp(restore->view.map.settings.loading, restore->source) == 0;
+}
+
+static struct admin_point_id point_in_mark(const char *source)
+{
+    const char *point = strstr(source, MARK_POINT);
+    if (point == NULL || strncmp(source, MARK_BACKUP, strlen(MARK_BACKUP)) != 0)
+        return (struct admin_point_id){.number = 0};
+    return (struct admin_point_id){.number = strtoull(point + strlen(MARK_POINT), NULL, 10),
+                                   .cut = strtoull(source + strlen(MARK_BACKUP), NULL, 16)};
+}
+
+static int restore_all(struct restore *restore)
+{
+    name_source(restore);
+    restore->writer = admin_writer_new(&restore->view);
+    if (restore->writer == NULL)
+        return 1;
+    int code = fill(restore);
+    admin_writer_free(restore->writer);
+    return code;
+}
+
+/* A manifest has only whole seconds. */
+static uint64_t find_taken_ms(const struct restore *restore)
+{
+    return restore->point.number != 0 ? restore->point.time_ms
+                                      : admin_manifest_taken_ms(&restore->manifest);
+}
+
+static int restore_missing(struct restore *restore)
+{
+    struct admin_missing_wish *wish = &restore->wish;
+    wish->dir = restore->dir;
+    wish->manifest = &restore->manifest;
+    wish->taken_ms = find_taken_ms(restore);
+    wish->shift_ms = restore->shift_ms;
+    wish->agreed = restore->agreed;
+    wish->json = restore->json;
+    return check_types(restore) != 0 ? 1 : admin_missing_restore(wish, &restore->view);
+}
+
+static int check_options(const struct restore *restore)
+{
+    const struct admin_missing_wish *wish = &restore->wish;
+    if (restore->only_missing && restore->overwrite)
+        return admin_refuse("--missing keeps the keys that the cluster has, and --overwrite "
+                            "replaces them; give only one of them");
+    if (wish->into != ADMIN_NO_DATABASE && wish->database == ADMIN_NO_DATABASE)
+        return admin_refuse("--into needs --database, which names the database in the backup");
+    if (!restore->only_missing &&
+        (wish->patterns.count > 0 || wish->database != ADMIN_NO_DATABASE || wish->is_dry ||
+         wish->log != NULL || wish->keys_per_second != 0))
+        return admin_refuse("--match, --database, --dry-run, --log and --rate need --missing, "
+                            "which also works with an empty cluster");
+    return 0;
+}
+
+static int find_shift(struct restore *restore)
+{
+    uint64_t taken_ms = find_taken_ms(restore), now_ms = admin_unix_ms();
+    if (taken_ms == 0 || taken_ms > now_ms)
+        return admin_refuse("the backup's time, %s, is not in the past by this machine's clock, so "
+                            "--shift-expiries cannot tell its age; set the clock right",
+                            restore->manifest.taken);
+    restore->shift_ms = now_ms - taken_ms;
+    return 0;
+}
+
+/* The copy may take hours, so the usual reasons to refuse come first. */
+static int check_early(struct restore *restore)
+{
+    const struct cluster_map *map = &restore->view.map;
+    uint64_t count;
+    if (restore->only_missing)
+        return cluster_map_is_loading(map) ? admin_loading_refuse(map->settings.loading, "restored")
+                                           : 0;
+    name_source(restore);
+    struct admin_writer *writer = admin_writer_new(&restore->view);
+    if (writer == NULL)
+        return 1;
+    int code = admin_writer_count(writer, &count) ? check_empty(restore, count) : 1;
+    admin_writer_free(writer);
+    return code;
+}
+
+/* Makes the backup for --at. */
+static int copy_point(struct restore *restore, const struct admin_point_source *points)
+{
+    int code = points->choose(point_in_mark(restore->view.map.settings.loading), &restore->point,
+                              &restore->manifest);
+    if (code == 0)
+        code = check_early(restore);
+    if (code != 0)
+        return code;
+    if (!restore->wish.is_dry && !admin_has_terminal() && !admin_agree(restore->agreed, ""))
+        return 1;
+    code = points->copy(&restore->dir, &restore->manifest);
+    if (code != 0)
+        return code;
+    restore->wish.point = json_pack("{s:I, s:I}", "point", (json_int_t)restore->point.number,
+                                    "time_ms", (json_int_t)restore->point.time_ms);
+    admin_view_refresh(&restore->view);
+    return 0;
+}
+
+static int run(struct restore *restore, const struct admin_target_options *where,
+               const struct admin_point_source *points)
+{
+    bool has_time = restore->time.at != NULL || restore->time.point != 0;
+    int code = has_time ? points->open(&restore->time) : points->refuse_archive(restore->dir);
+    if (code != 0)
+        return code;
+    if (!has_time && restore->time.temp_dir != NULL)
+        return admin_refuse(
+            "--temp-dir needs --at or --point: a backup is restored without a copy");
+    if (!has_time && (!admin_rotation_named_backup(restore->dir, &restore->manifest) ||
+                      (restore->shifts && find_shift(restore) != 0)))
+        return 2;
+    code = admin_view_open(&restore->view, where);
+    if (code == 0 && has_time)
+        code = copy_point(restore, points);
+    if (code == 0 && has_time && restore->shifts)
+        code = find_shift(restore);
+    if (code == 0)
+        code = restore->only_missing ? restore_missing(restore) : restore_all(restore);
+    admin_view_close(&restore->view);
+    json_decref(restore->wish.point);
+    return code;
+}
+
+static const struct admin_usage usage = {
+    "torc-admin restore DIRECTORY | ARCHIVE --at TIME [OPTIONS]",
+    "Verifies a backup, and fills an empty cluster with it. The cluster may have any number of\n"
+    "nodes, shards and replicas: `torc-admin init` makes it. Clients get the error LOADING until\n"
+    "the end. If the command is interrupted, run it again. If the backup has users, they\n"
+    "replace those of the cluster. The password of a --profile stays valid beside them.\n"
+    "\n"
+    "DIRECTORY may be s3://BUCKET/PREFIX (docs/run/object-storage.md).\n"
+    "\n"
+    "With --missing, the cluster keeps serving, and gets only the keys that it lacks. Each key\n"
+    "appears whole. Keys that exist, and the users, stay as they are. The backup's functions\n"
+    "come back only if the cluster has none, and not with --match or --database.\n"
+    "\n"
+    "With --at, the backup is first extracted from the archive of a history into a temporary\n"
+    "directory. It is of the last complete point at or before TIME: 2026-01-12T14:02:59Z,\n"
+    "'2026-01-12 14:02', 14:02:59, '10m ago' or latest. `history list` helps to choose.\n"
+    "\n"
+    "Exit status:\n"
+    "  0  all keys are restored; with --missing, all others exist or have expired\n"
+    "  1  something did not work, or the answer was not yes; it says what was done\n"
+    "  2  the command line is wrong or the backup is damaged, and nothing was written\n"
+    "  3  with --missing: the listed keys could not be restored, and all others are as for 0\n"
+    "\n"
+    "Fields of --json: restored (keys of the backup), keys (of the cluster now), taken (UTC)\n"
+    "With --at or --point also: point, time_ms\n"
+    "With --missing: taken, dry_run, shifted_ms, error, exit_status, and\n"
+    "  selected   the sum of restored, exists, expired, too_large, busy (its transaction was\n"
+    "             aborted three times), earlier (skipped for --log) and not_reached\n"
+    "  left       the first 1,000 keys that are too_large or busy, as in the file of --log\n"
+    "  functions  none (in the backup), skipped, restored, same or differ\n",
+    "  torc-admin restore /backups/monday --nodes tcp://10.0.1.1:7380\n"
+    "  torc-admin restore /backups/monday --missing --match 'user:*' --dry-run\n"
+    "  torc-admin restore /backups/monday --missing --shift-expiries --log undo.log\n"
+    "  torc-admin restore /archive --at '10m ago' --missing\n",
+    1, 1};
+
+int admin_restore_run(int argc, char **argv, const struct admin_point_source *points)
+{
+    static struct restore restore;
+    struct admin_missing_wish *wish = &restore.wish;
+    struct admin_target_options where = {NULL, NULL};
+    wish->database = wish->into = ADMIN_NO_DATABASE;
+    const struct admin_option options[] = {
+        ADMIN_TARGET_OPTIONS(where),
+        {"--at", ADMIN_OPTION_TEXT, "TIME", "restore this time from the archive of a history",
+         &restore.time.at, 0, 0},
+        {"--point", ADMIN_OPTION_NUMBER, "N", "the same for exactly this point",
+         &restore.time.point, 1, INT64_MAX},
+        {"--temp-dir", ADMIN_OPTION_TEXT, "DIR",
+         "for the copy of that point ($TMPDIR, or /var/tmp)", &restore.time.temp_dir, 0, 0},
+        {"--overwrite", ADMIN_OPTION_FLAG, NULL,
+         "also if the cluster has keys; those not in the backup stay", &restore.overwrite, 0, 0},
+        {"--keep-users", ADMIN_OPTION_FLAG, NULL, "do not replace the users by those of the backup",
+         &restore.keeps_users, 0, 0},
+        {"--shift-expiries", ADMIN_OPTION_FLAG, NULL,
+         "give each key the time to live that it had in the backup", &restore.shifts, 0, 0},
+        {"--missing", ADMIN_OPTION_FLAG, NULL, "only the keys that a running cluster lacks",
+         &restore.only_missing, 0, 0},
+        {"--match", ADMIN_OPTION_TEXTS, "PATTERN",
+         "only keys that match, as in KEYS; may be repeated", &wish->patterns, 0, 0},
+        {"--database", ADMIN_OPTION_NUMBER, "N", "only this database of the backup",
+         &wish->database, 0, BASE_DATABASES_MAX - 1},
+        {"--into", ADMIN_OPTION_NUMBER, "M", "put that database's keys into this one", &wish->into,
+         0, BASE_DATABASES_MAX - 1},
+        {"--dry-run", ADMIN_OPTION_FLAG, NULL, "only count what --missing would do", &wish->is_dry,
+         0, 0},
+        {"--log", ADMIN_OPTION_TEXT, "FILE",
+         "note each key's outcome; a repeat skips the keys that are done", &wish->log, 0, 0},
+        {"--rate", ADMIN_OPTION_NUMBER, "KEYS", "at most so many keys per second (no limit)",
+         &wish->keys_per_second, 1, 1000000000},
+        ADMIN_YES_OPTION(restore.agreed),
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &restore.json, 0, 0},
+    };
+    size_t count;
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &count);
+    if (code >= 0)
+        return code;
+    restore.dir = restore.time.location = argv[1];
+    return check_options(&restore) != 0 ? 2 : run(&restore, &where, points);
+}

@@ -1,0 +1,59 @@
+#include "admin/data/backup/swaps.h"
+
+#include "admin/cli/report.h"
+#include "admin/client/read.h"
+#include "lib/base/hlc.h"
+#include "lib/base/key.h"
+
+enum { TRIES_MAX = 20, RETRY_PAUSE_MS = 500, TIMEOUT_MS = 3000 };
+
+/* Each swap writes the table of databases in every vnode, and the version of a row is the time of its write.
+ * No operation of a client may read a table. But in its vnode it has the lowest token, so the first rows have it. */
+static bool ask(const struct admin_view *view, struct admin_caller *caller, uint64_t *ret_unix_ms)
+{
+    Torc__Wire__VnodeRowsRequest rows = TORC__WIRE__VNODE_ROWS_REQUEST__INIT;
+    Torc__Wire__StatusRequest request = TORC__WIRE__STATUS_REQUEST__INIT;
+    struct wire_envelope answer;
+    uint32_t node;
+    rows.group = view->map.owners[0];
+    request.vnode_rows = &rows;
+    const struct admin_question question = {
+        .address = view->status.map == NULL
+                       ? NULL
+                       : admin_read_leader(&view->status, view->status.map, rows.group, &node),
+        .type = WIRE_TYPE_STATUS_REQUEST,
+        .body = &request.base,
+        .answer_type = WIRE_TYPE_STATUS,
+        .timeout_ms = TIMEOUT_MS};
+    if (question.address == NULL || admin_caller_ask(caller, &question, &answer) != TORC_OK)
+        return false;
+    Torc__Wire__StatusReply *reply =
+        torc__wire__status_reply__unpack(NULL, answer.body.size, answer.body.data);
+    bool has_rows = reply != NULL && reply->vnode_rows != NULL;
+    if (has_rows)
+        *ret_unix_ms = 0;
+    for (size_t i = 0; has_rows && i < reply->vnode_rows->n_rows; i++) {
+        const Torc__Wire__VnodeRow *row = reply->vnode_rows->rows[i];
+        if (base_key_read(base_bytes_of(row->key.data, row->key.len)).kind == BASE_KEY_TABLE)
+            *ret_unix_ms = base_hlc_to_ms(row->version);
+    }
+    torc__wire__status_reply__free_unpacked(reply, NULL);
+    return has_rows;
+}
+
+bool admin_last_swap(struct admin_view *view, uint64_t *ret_unix_ms)
+{
+    if (view->map.feature_level < CLUSTER_LEVEL_DATABASES) {
+        *ret_unix_ms = 0;
+        return true;
+    }
+    struct admin_caller *caller = admin_caller_new(&view->map.cluster);
+    bool is_known = ask(view, caller, ret_unix_ms);
+    for (int tries = 1; !is_known && tries < TRIES_MAX; tries++) {
+        admin_sleep_ms(RETRY_PAUSE_MS);
+        admin_view_refresh(view);
+        is_known = ask(view, caller, ret_unix_ms);
+    }
+    admin_caller_free(caller);
+    return is_known;
+}

@@ -1,0 +1,57 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+
+package(default_visibility = [
+    "//admin/data/backup:__pkg__",
+    "//admin/data/history:__subpackages__",
+    "//admin/data/points:__pkg__",
+    "//admin/services/record:__pkg__",
+    "//admin/services/standby:__pkg__",
+    "//benchmarks/cuts:__pkg__",
+    "//tests:__subpackages__",
+])
+
+# The protocol of a cut, and the budget of a series of cuts. They do no I/O, so tests/cost/traffic runs them too.
+cc_library(
+    name = "instant",
+    srcs = [
+        "budget.c",
+        "instant.c",
+        "survey.c",
+        "survey.h",
+    ],
+    hdrs = [
+        "budget.h",
+        "instant.h",
+        "rows.h",
+    ],
+    deps = [
+        "//lib/base",
+        "//lib/wire:body",
+        "//lib/wire:proto",
+        "//ring/cluster",
+        "//ring/cluster:map",
+    ],
+)
+
+# Takes and reads cuts of a real cluster.
+cc_library(
+    name = "cut",
+    srcs = [
+        "cut.c",
+        "lines.c",
+    ],
+    hdrs = [
+        "cut.h",
+        "lines.h",
+    ],
+    deps = [
+        ":instant",
+        "//admin/cli",
+        "//admin/client",
+        "//lib/base",
+        "//lib/base:descriptors",
+        "//lib/net",
+        "//lib/wire:body",
+        "//ring/cluster:map",
+    ],
+)

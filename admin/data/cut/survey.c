@@ -1,0 +1,119 @@
+#include "admin/data/cut/survey.h"
+
+#include <stdlib.h>
+
+enum { ROLE_LEADER = 3, VOTERS_MAX = CLUSTER_REPLICAS_MAX + 1 };
+
+void admin_cut_survey_fini(struct admin_cut_survey *survey)
+{
+    base_array_free(survey->allocator, survey->replicas, &survey->capacity,
+                    sizeof(*survey->replicas));
+}
+
+static struct admin_seen_replica seen_of(const Torc__Wire__ReplicaStatus *status, uint32_t node)
+{
+    struct admin_seen_replica seen = {
+        .shard = status->group,
+        .node = node,
+        .id = status->replica,
+        .leads = status->role == ROLE_LEADER && status->serving,
+        .is_counting = status->counting,
+        .count_differs = status->count_differs,
+        .commits_long = status->commits_long,
+        .clock = {status->clock, status->clock_ahead_ms, status->clock_behind_ms}};
+    if (status->generation != NULL && !status->lost)
+        seen.generation = (struct base_generation){.round = status->generation->round,
+                                                   .node = status->generation->node,
+                                                   .incarnation = status->generation->incarnation};
+    for (size_t i = 0; i < status->n_members; i++) {
+        if (status->members[i]->voter && seen.voter_count++ < VOTERS_MAX)
+            seen.voters[seen.voter_count - 1] = status->members[i]->id;
+    }
+    return seen;
+}
+
+void admin_cut_survey_add(struct admin_cut_survey *survey, const Torc__Wire__StatusReply *reply)
+{
+    for (size_t i = 0; i < reply->n_replicas && i < CLUSTER_GROUPS_MAX; i++) {
+        survey->replicas =
+            base_array_reserve(survey->allocator, survey->replicas, &survey->capacity,
+                               survey->count + 1, sizeof(*survey->replicas));
+        survey->replicas[survey->count++] = seen_of(reply->replicas[i], reply->node);
+    }
+}
+
+static int compare(const void *first, const void *second)
+{
+    const struct admin_seen_replica *a = first, *b = second;
+    if (a->shard != b->shard)
+        return a->shard < b->shard ? -1 : 1;
+    return (a->node > b->node) - (a->node < b->node);
+}
+
+void admin_cut_survey_sort(struct admin_cut_survey *survey)
+{
+    if (survey->count > 0)
+        qsort(survey->replicas, survey->count, sizeof(*survey->replicas), compare);
+}
+
+/* Returns the position of the shard's first replica, if it has any. */
+static size_t first_of(const struct admin_cut_survey *survey, uint32_t shard)
+{
+    size_t low = 0, high = survey->count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (survey->replicas[middle].shard < shard)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+static const struct admin_seen_replica *find(const struct admin_cut_survey *survey, uint32_t shard,
+                                             uint64_t id)
+{
+    for (size_t i = first_of(survey, shard);
+         i < survey->count && survey->replicas[i].shard == shard; i++) {
+        if (survey->replicas[i].id == id)
+            return &survey->replicas[i];
+    }
+    return NULL;
+}
+
+const struct admin_seen_replica *admin_cut_survey_leader(const struct admin_cut_survey *survey,
+                                                         uint32_t shard)
+{
+    const struct admin_seen_replica *leader = NULL;
+    for (size_t i = first_of(survey, shard);
+         i < survey->count && survey->replicas[i].shard == shard; i++) {
+        const struct admin_seen_replica *seen = &survey->replicas[i];
+        if (seen->leads &&
+            (leader == NULL || base_generation_compare(seen->generation, leader->generation) > 0))
+            leader = seen;
+    }
+    return leader;
+}
+
+bool admin_cut_survey_confirms(const struct admin_cut_survey *survey,
+                               const struct admin_seen_replica *leader)
+{
+    size_t loyal = 0;
+    for (size_t i = 0; i < leader->voter_count && i < VOTERS_MAX; i++) {
+        const struct admin_seen_replica *voter = find(survey, leader->shard, leader->voters[i]);
+        loyal +=
+            voter != NULL && base_generation_compare(voter->generation, leader->generation) == 0;
+    }
+    return loyal > leader->voter_count / 2;
+}
+
+uint32_t admin_cut_survey_differing(const struct admin_cut_survey *survey,
+                                    const struct cluster_map_group *group)
+{
+    for (uint32_t i = 0; i < group->replica_count; i++) {
+        const struct admin_seen_replica *seen = find(survey, group->id, group->replicas[i].id);
+        if (seen != NULL && seen->count_differs)
+            return seen->node;
+    }
+    return 0;
+}

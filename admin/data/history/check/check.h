@@ -1,0 +1,28 @@
+/*
+ * admin/data/history/check/check -- reads every object that some point needs, and finds the points that can be restored.
+ */
+#ifndef TORC_ADMIN_DATA_HISTORY_CHECK_CHECK_H
+#define TORC_ADMIN_DATA_HISTORY_CHECK_CHECK_H
+
+#include "admin/data/history/check/ranges.h"
+#include "admin/data/history/read/reader.h"
+#include "admin/data/redis/sorter.h"
+
+struct admin_history_check {
+    /* The caller sets these. */
+    struct admin_history_reader *reader;
+    struct admin_history_span span;
+    const struct admin_workspace *space; /* NULL: images are not compared. */
+    /* Takes a sentence without a full stop. `culprit` is NULL if images differ. */
+    void (*problem)(void *context, const struct admin_history_object *culprit, const char *text);
+    void *context;
+    /* The results. The caller frees the ranges. */
+    uint64_t points, images, compared_images, bytes;
+    struct admin_ranges restorable;
+};
+
+/* Shows its progress. It goes on after damage, and then still returns TORC_OK. TORC_CLOSED: it has printed what is
+ * wrong. Any other status is the reader's. */
+enum torc_status admin_history_check_run(struct admin_history_check *check) TORC_MUST_CHECK;
+
+#endif /* TORC_ADMIN_DATA_HISTORY_CHECK_CHECK_H */

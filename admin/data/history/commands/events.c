@@ -1,0 +1,81 @@
+#include "admin/data/history/commands/events.h"
+
+#include <inttypes.h>
+#include <jansson.h>
+
+#include "admin/data/history/time/times.h"
+#include "lib/collection/head.h"
+
+static void base64_write(FILE *out, struct base_bytes bytes)
+{
+    static const char letters[] =
+        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+    for (size_t at = 0; at < bytes.size; at += 3) {
+        size_t count = bytes.size - at < 3 ? bytes.size - at : 3;
+        uint32_t group = 0;
+        for (size_t i = 0; i < count; i++)
+            group |= (uint32_t)bytes.data[at + i] << (16 - 8 * i);
+        for (size_t i = 0; i < 4; i++)
+            putc_unlocked(i <= count ? letters[group >> (18 - 6 * i) & 63] : '=', out);
+    }
+}
+
+/* JSON has only Unicode text, and some parsers end a string at a zero. Other bytes get a field of their own. */
+static void bytes_write(FILE *out, const char *field, struct base_bytes bytes)
+{
+    const char *data = bytes.size > 0 ? (const char *)bytes.data : "";
+    json_t *text = memchr(data, 0, bytes.size) == NULL ? json_stringn(data, bytes.size) : NULL;
+    fprintf(out, ",\"%s%s", field, text != NULL ? "\":" : "_base64\":\"");
+    if (text != NULL) {
+        json_dumpf(text, out, JSON_ENCODE_ANY);
+        json_decref(text);
+        return;
+    }
+    base64_write(out, bytes);
+    putc_unlocked('"', out);
+}
+
+static void event_begin(FILE *out, const char *event, uint64_t point)
+{
+    fprintf(out, "{\"event\":\"%s\",\"point\":%" PRIu64, event, point);
+}
+
+void admin_event_key_write(FILE *out, uint64_t point, uint8_t database, struct base_bytes name,
+                           const struct move_row *row)
+{
+    event_begin(out, row->present ? "set" : "delete", point);
+    fprintf(out, ",\"database\":%u", database);
+    bytes_write(out, "key", name);
+    if (row->present) {
+        enum base_type type = row->is_head ? base_summary_type(collection_head_summary(row->value))
+                                           : BASE_TYPE_STRING;
+        fprintf(out, ",\"type\":\"%s\",\"expiry_ms\":", base_type_name(type));
+        if (row->expiry_ms == 0)
+            fputs("null", out);
+        else
+            fprintf(out, "%" PRIu64, row->expiry_ms);
+    }
+    if (row->present && !row->is_head)
+        bytes_write(out, "value", row->value);
+    fputs("}\n", out);
+}
+
+void admin_event_swaps_write(FILE *out, uint64_t point, struct shard_database_table from,
+                             const struct shard_database_table *to)
+{
+    for (unsigned database = 0; database < BASE_DATABASES_MAX; database++) {
+        uint8_t other = shard_database_given(&from, shard_database_stored(to, (uint8_t)database));
+        if (other == database)
+            continue;
+        shard_database_table_swap(&from, (uint8_t)database, other);
+        event_begin(out, "swap", point);
+        fprintf(out, ",\"databases\":[%u,%u]}\n", database, other);
+    }
+}
+
+void admin_event_point_write(FILE *out, const char *event, const struct admin_history_head *head)
+{
+    event_begin(out, event, head->number);
+    fprintf(out, ",\"time\":\"%s\",\"time_ms\":%" PRIu64 "}\n",
+            admin_history_utc_text(head->time_ms).text, head->time_ms);
+}

@@ -1,0 +1,92 @@
+#include "admin/data/history/extract/backup.h"
+
+#include <inttypes.h>
+
+#include "lib/access/codec.h"
+#include "admin/data/backup/extract_keys.h"
+#include "admin/cli/report.h"
+#include "admin/client/view.h"
+
+/* The spool is emptied between two vnodes once it has so many pages, so that its searches stay short. */
+enum { SPOOLED_PAGES_MAX = 1024 };
+
+struct writing {
+    struct admin_spool spool;
+    uint32_t vnode;
+    struct admin_extracted_keys keys;
+};
+
+static bool record_add(void *context, const struct admin_record *record)
+{
+    return admin_archive_add(context, record);
+}
+
+static bool row_take(void *context, uint32_t vnode, const struct move_row *row)
+{
+    struct writing *writing = context;
+    struct base_bytes key = row->key;
+    if (vnode != writing->vnode && writing->spool.count >= SPOOLED_PAGES_MAX)
+        admin_spool_clear(&writing->spool);
+    writing->vnode = vnode;
+    if (base_key_is_page(key))
+        return admin_spool_add(&writing->spool,
+                               (struct admin_page_name){base_key_token(key), base_key_page_id(key),
+                                                        base_key_page_number(key)},
+                               row->value);
+    /* All vnodes have the same table, and that of vnode 0 comes before any key. */
+    if (vnode == 0 && base_key_read(key).kind == BASE_KEY_TABLE &&
+        shard_database_table_read(row->value, &writing->keys.databases) != TORC_OK) {
+        writing->keys.flaw = "the table of databases does not decode";
+        return false;
+    }
+    return admin_extract_key(&writing->keys, row);
+}
+
+static bool users_write(const struct admin_history_state *state, struct admin_archive *backup)
+{
+    struct access_record record;
+    if (state->users.size == 0)
+        return true;
+    access_record_init(&record, base_allocator_system());
+    bool good = access_record_decode(base_builder_bytes(&state->users), &record) == TORC_OK;
+    if (!good)
+        admin_fail("the users of point %" PRIu64 " do not decode; use the torc-admin of the "
+                   "recorder's version",
+                   state->head.number);
+    good = good && admin_archive_set_users(backup, &record);
+    access_record_fini(&record);
+    return good;
+}
+
+void admin_history_manifest_begin(const struct admin_history_head *head,
+                                  struct admin_manifest *manifest)
+{
+    char date[ADMIN_NUMBER_SIZE];
+    admin_id_text(head->cluster, sizeof(head->cluster), manifest->cluster);
+    snprintf(manifest->taken, sizeof(manifest->taken), "%s",
+             admin_date(head->time_ms, "1970-01-01T00:00:00Z", date));
+}
+
+enum torc_status admin_history_backup_write(struct admin_history_reader *reader,
+                                            const struct admin_history_state *state,
+                                            const struct admin_workspace *space,
+                                            struct admin_archive *backup)
+{
+    admin_history_manifest_begin(&state->head, &backup->manifest);
+    if (!users_write(state, backup))
+        return TORC_CLOSED;
+    struct writing *writing = base_alloc_zero(space->allocator, sizeof(*writing));
+    writing->spool.dir = space->dir;
+    writing->keys.vnode_bits = state->head.vnode_bits;
+    writing->keys.spool = &writing->spool;
+    writing->keys.take = record_add;
+    writing->keys.context = backup;
+    enum torc_status status = admin_history_merge(reader, state, space, row_take, writing);
+    if (writing->keys.flaw != NULL)
+        admin_fail("point %" PRIu64 " cannot be extracted, since at that time %s, and choose a "
+                   "later point",
+                   state->head.number, writing->keys.flaw);
+    admin_spool_clear(&writing->spool);
+    base_free(space->allocator, writing, sizeof(*writing));
+    return status != TORC_OK || admin_archive_finish(backup) ? status : TORC_CLOSED;
+}

@@ -1,0 +1,18 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+
+# Deletes what no kept point needs.
+cc_library(
+    name = "prune",
+    srcs = ["prune.c"],
+    hdrs = ["prune.h"],
+    visibility = [
+        "//admin:__subpackages__",
+        "//tests:__subpackages__",
+    ],
+    deps = [
+        "//admin/data/history/read",
+        "//admin/data/objects",
+        "//admin/data/points",
+        "//lib/base",
+    ],
+)

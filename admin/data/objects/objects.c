@@ -1,0 +1,162 @@
+#include "admin/data/objects/objects.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/base/assert.h"
+
+enum { LOCATION_SHOWN_MAX = 300 }; /* Leaves room for the name and the reason. */
+
+bool admin_object_name_is_valid(const char *name)
+{
+    bool begins_part = true;
+    for (const char *at = name; *at != '\0'; at++) {
+        if ((unsigned char)*at < ' ' || *at == 0x7f || (begins_part && (*at == '/' || *at == '.')))
+            return false;
+        begins_part = *at == '/';
+    }
+    return !begins_part && strlen(name) < ADMIN_OBJECT_NAME_SIZE;
+}
+
+enum admin_objects_status admin_objects_fail(struct admin_objects *objects,
+                                             enum admin_objects_status status, const char *name,
+                                             const char *format, ...)
+{
+    va_list arguments;
+    int size =
+        snprintf(objects->failure, sizeof(objects->failure), "%.*s%s%.*s ", LOCATION_SHOWN_MAX,
+                 objects->location, name[0] != '\0' ? "/" : "", ADMIN_OBJECT_NAME_SIZE, name);
+    va_start(arguments, format);
+    vsnprintf(objects->failure + size, sizeof(objects->failure) - (size_t)size, format, arguments);
+    va_end(arguments);
+    return status;
+}
+
+/* Names may come from the contents of other objects, so a bad one is a failure and no assertion. */
+static bool check_name(struct admin_objects *objects, const char *name)
+{
+    bool is_valid = admin_object_name_is_valid(name);
+    if (!is_valid)
+        admin_objects_fail(objects, ADMIN_OBJECTS_FAILED, name, "is no valid name of an object");
+    return is_valid;
+}
+
+struct admin_objects *admin_objects_twin(struct admin_objects *objects)
+{
+    return objects->calls->twin(objects);
+}
+
+void admin_objects_close(struct admin_objects *objects)
+{
+    if (objects != NULL)
+        objects->calls->close(objects);
+}
+
+static enum admin_objects_status put(struct admin_objects *objects, const char *name,
+                                     struct base_bytes bytes, bool must_be_new)
+{
+    if (!check_name(objects, name))
+        return ADMIN_OBJECTS_FAILED;
+    if (bytes.size > ADMIN_OBJECT_SIZE_MAX)
+        return admin_objects_fail(objects, ADMIN_OBJECTS_FAILED, name,
+                                  "cannot be written: it has %zu bytes, and the limit is %d",
+                                  bytes.size, ADMIN_OBJECT_SIZE_MAX);
+    enum admin_objects_status status = objects->calls->put(objects, name, bytes, must_be_new);
+    return status == ADMIN_OBJECTS_EXISTS
+               ? admin_objects_fail(objects, status, name, "exists already")
+               : status;
+}
+
+enum admin_objects_status admin_objects_put(struct admin_objects *objects, const char *name,
+                                            struct base_bytes bytes)
+{
+    return put(objects, name, bytes, false);
+}
+
+enum admin_objects_status admin_objects_put_new(struct admin_objects *objects, const char *name,
+                                                struct base_bytes bytes)
+{
+    return put(objects, name, bytes, true);
+}
+
+enum admin_objects_status admin_objects_get(struct admin_objects *objects, const char *name,
+                                            struct base_builder *bytes)
+{
+    return admin_objects_get_front(objects, name, SIZE_MAX, bytes);
+}
+
+enum admin_objects_status admin_objects_get_front(struct admin_objects *objects, const char *name,
+                                                  size_t size, struct base_builder *bytes)
+{
+    TORC_ASSERT(size > 0);
+    bytes->size = 0;
+    if (!check_name(objects, name))
+        return ADMIN_OBJECTS_FAILED;
+    enum admin_objects_status status =
+        size < ADMIN_OBJECT_SIZE_MAX && objects->calls->get_front != NULL
+            ? objects->calls->get_front(objects, name, size, bytes)
+            : objects->calls->get(objects, name, bytes);
+    if (status != ADMIN_OBJECTS_OK)
+        bytes->size = 0;
+    if (bytes->size > size)
+        bytes->size = size;
+    return status == ADMIN_OBJECTS_NOT_FOUND
+               ? admin_objects_fail(objects, status, name, "is missing")
+               : status;
+}
+
+struct counting {
+    admin_object_taker take;
+    void *context;
+    uint32_t left; /* 0: no limit. */
+};
+
+static bool take_counted(void *context, const char *name, uint64_t size)
+{
+    struct counting *counting = context;
+    return counting->take(counting->context, name, size) &&
+           (counting->left == 0 || --counting->left > 0);
+}
+
+enum admin_objects_status admin_objects_list(struct admin_objects *objects,
+                                             struct admin_objects_query query,
+                                             admin_object_taker take, void *context)
+{
+    char shortest[ADMIN_OBJECT_NAME_SIZE + 1];
+    struct counting counting = {take, context, query.count_max};
+    query.prefix = query.prefix != NULL ? query.prefix : "";
+    query.after = query.after != NULL ? query.after : "";
+    snprintf(shortest, sizeof(shortest), "%sx", query.prefix);
+    if (!admin_object_name_is_valid(shortest) || strlen(query.after) >= ADMIN_OBJECT_NAME_SIZE)
+        return admin_objects_fail(objects, ADMIN_OBJECTS_FAILED, query.prefix,
+                                  "cannot be listed: the prefix or the start is no valid name");
+    return objects->calls->list(objects, &query, take_counted, &counting);
+}
+
+enum admin_objects_status admin_objects_delete(struct admin_objects *objects, const char *name)
+{
+    return check_name(objects, name) ? objects->calls->remove(objects, name) : ADMIN_OBJECTS_FAILED;
+}
+
+enum admin_objects_status admin_objects_probe(struct admin_objects *objects, const char *name)
+{
+    const struct base_bytes first = base_bytes_text("first"), second = base_bytes_text("second");
+    if (admin_objects_put(objects, name, first) != ADMIN_OBJECTS_OK)
+        return ADMIN_OBJECTS_FAILED;
+    struct base_builder seen = base_builder_empty(base_allocator_system());
+    enum admin_objects_status again = admin_objects_put_new(objects, name, second);
+    bool is_answered = (again == ADMIN_OBJECTS_OK || again == ADMIN_OBJECTS_EXISTS) &&
+                       admin_objects_get(objects, name, &seen) == ADMIN_OBJECTS_OK;
+    bool is_kept =
+        again == ADMIN_OBJECTS_EXISTS && base_bytes_equal(base_builder_bytes(&seen), first);
+    base_builder_fini(&seen);
+    /* A delete that succeeds leaves `failure` as it is. */
+    if (admin_objects_delete(objects, name) != ADMIN_OBJECTS_OK || !is_answered)
+        return ADMIN_OBJECTS_FAILED;
+    return is_kept ? ADMIN_OBJECTS_OK
+                   : admin_objects_fail(objects, ADMIN_OBJECTS_FAILED, "",
+                                        "ignores the condition of a PUT (If-None-Match), so two "
+                                        "writers could overwrite each other. Use a store that "
+                                        "supports conditional writes, or a directory");
+}

@@ -1,0 +1,16 @@
+/*
+ * admin/data/objects/open -- opens the store that an operator has named: a directory, or s3://BUCKET/PREFIX.
+ */
+#ifndef TORC_ADMIN_DATA_OBJECTS_OPEN_H
+#define TORC_ADMIN_DATA_OBJECTS_OPEN_H
+
+#include "admin/data/objects/objects.h"
+
+/* Whether the location is a URL, and so no path. */
+bool admin_objects_is_remote(const char *location);
+
+/* `may_create` makes a missing directory, but never a bucket. Sends no request. NULL: `failure` says why. */
+struct admin_objects *admin_objects_open(const char *location, bool may_create,
+                                         char failure[ADMIN_OBJECTS_FAILURE_SIZE]);
+
+#endif /* TORC_ADMIN_DATA_OBJECTS_OPEN_H */

@@ -1,0 +1,150 @@
+#include "admin/data/objects/s3_address.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define LOWER_AND_DIGITS "abcdefghijklmnopqrstuvwxyz0123456789"
+#define ALPHANUMERIC     LOWER_AND_DIGITS "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+
+/* HTTP clients and proxies rewrite a path with these parts. */
+static bool is_special_part(const char *part, size_t size)
+{
+    return size <= 2 && strspn(part, ".") >= size;
+}
+
+const char *admin_s3_address_read(const char *location, struct admin_s3_address *ret_address)
+{
+    if (strncmp(location, "s3://", strlen("s3://")) != 0)
+        return "a location must be a directory or s3://BUCKET/PREFIX. AWS_ENDPOINT_URL names a "
+               "store other than Amazon's";
+    const char *bucket = location + strlen("s3://");
+    size_t bucket_size = strcspn(bucket, "/");
+    if (bucket_size < 3 || bucket_size >= sizeof(ret_address->bucket) ||
+        strspn(bucket, ALPHANUMERIC ".-_") != bucket_size)
+        return "the BUCKET of s3://BUCKET/PREFIX must have 3 to 63 letters, digits, dots or "
+               "hyphens. The host belongs in AWS_ENDPOINT_URL, and credentials in "
+               "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY";
+    const char *prefix = bucket + bucket_size + (bucket[bucket_size] == '/');
+    size_t size = strlen(prefix);
+    while (size > 0 && prefix[size - 1] == '/')
+        size--;
+    if (size + 2 > sizeof(ret_address->prefix))
+        return "the PREFIX of s3://BUCKET/PREFIX may have at most 766 bytes";
+    for (size_t at = 0; at < size; at++) {
+        bool begins_part = at == 0 || prefix[at - 1] == '/';
+        if ((unsigned char)prefix[at] < ' ' ||
+            (begins_part && is_special_part(prefix + at, strcspn(prefix + at, "/"))))
+            return "the PREFIX of s3://BUCKET/PREFIX must have no control character, and no part "
+                   "that is empty, \".\" or \"..\"";
+    }
+    memset(ret_address, 0, sizeof(*ret_address));
+    memcpy(ret_address->bucket, bucket, bucket_size);
+    memcpy(ret_address->prefix, prefix, size);
+    if (size > 0)
+        ret_address->prefix[size] = '/';
+    return NULL;
+}
+
+static void add_escaped(struct base_builder *url, const char *text, bool keeps_slashes)
+{
+    for (; *text != '\0'; text++) {
+        if (strchr(ALPHANUMERIC "-._~", *text) != NULL || (*text == '/' && keeps_slashes))
+            base_builder_append(url, base_bytes_of(text, 1));
+        else
+            base_builder_format(url, "%%%02X", (unsigned char)*text);
+    }
+}
+
+/* Amazon prefers the bucket in the host name, but its certificates match no bucket with a dot. Other stores
+ * seldom have a host name for each bucket. */
+static bool is_in_host(const struct admin_s3_profile *profile, const char *bucket)
+{
+    if (profile->style != ADMIN_S3_STYLE_AUTO)
+        return profile->style == ADMIN_S3_STYLE_VIRTUAL;
+    return profile->endpoint[0] == '\0' && bucket[strspn(bucket, LOWER_AND_DIGITS "-")] == '\0';
+}
+
+/* Writes the URL of the bucket, without a final slash. */
+static void begin_url(const struct admin_s3_profile *profile, const char *bucket,
+                      struct base_builder *url)
+{
+    char amazon[ADMIN_S3_ENDPOINT_SIZE];
+    snprintf(amazon, sizeof(amazon), "https://s3.%s.amazonaws.com%s", profile->region,
+             strncmp(profile->region, "cn-", 3) == 0 ? ".cn" : "");
+    const char *endpoint = profile->endpoint[0] != '\0' ? profile->endpoint : amazon;
+    const char *host = strstr(endpoint, "://") + 3;
+    url->size = 0;
+    if (is_in_host(profile, bucket))
+        base_builder_format(url, "%.*s%s.%s", (int)(host - endpoint), endpoint, bucket, host);
+    else
+        base_builder_format(url, "%s/%s", endpoint, bucket);
+}
+
+void admin_s3_object_url(const struct admin_s3_profile *profile,
+                         const struct admin_s3_address *address, const char *name,
+                         struct base_builder *url)
+{
+    begin_url(profile, address->bucket, url);
+    base_builder_text(url, "/");
+    add_escaped(url, address->prefix, true);
+    add_escaped(url, name, true);
+    *base_builder_grow(url, 1) = '\0';
+}
+
+struct range {
+    char prefix[ADMIN_OBJECT_NAME_SIZE], after[ADMIN_OBJECT_NAME_SIZE + 1];
+};
+
+/*
+ * Returns a range that has all names of the query, and a few more. SeaweedFS 4.18 leaves out names if a start comes
+ * with a prefix that is no whole folder, or if the start is a folder's name without its slash. It also lists the wrong
+ * folders if the start lies inside one.
+ */
+static struct range range_of(const struct admin_objects_query *query)
+{
+    struct range range = {0};
+    snprintf(range.prefix, sizeof(range.prefix), "%s", query->prefix);
+    if (strcmp(query->after, query->prefix) <= 0)
+        return range;
+    size_t folder_size = strlen(range.prefix), size = strlen(query->after);
+    while (folder_size > 0 && range.prefix[folder_size - 1] != '/')
+        range.prefix[--folder_size] = '\0';
+    if (query->folders && strncmp(query->after, range.prefix, folder_size) == 0)
+        size = folder_size + strcspn(query->after + folder_size, "/");
+    memcpy(range.after, query->after, size);
+    if (size > 0 && strchr(ALPHANUMERIC, range.after[size - 1]) != NULL) {
+        char *last = &range.after[size - 1];
+        last[0] = (char)(last[0] == '0' ? '.' : last[0] - 1); /* A slash comes just before the 0. */
+        last[1] = '~';
+    }
+    return range;
+}
+
+void admin_s3_list_url(const struct admin_s3_profile *profile,
+                       const struct admin_s3_address *address,
+                       const struct admin_objects_query *query, const char *token,
+                       struct base_builder *url)
+{
+    const struct range range = range_of(query);
+    begin_url(profile, address->bucket, url);
+    base_builder_text(url, is_in_host(profile, address->bucket) ? "/?" : "?");
+    if (token[0] != '\0') {
+        base_builder_text(url, "continuation-token=");
+        add_escaped(url, token, false);
+        base_builder_text(url, "&");
+    }
+    /* A page of folders also has the objects beside them, so count_max says nothing about its size. One name more
+     * makes up for the earlier start. */
+    bool is_short = !query->folders && query->count_max > 0 && query->count_max < ADMIN_S3_PAGE_MAX;
+    base_builder_format(url, "%sencoding-type=url&list-type=2&max-keys=%u&prefix=",
+                        query->folders ? "delimiter=%2F&" : "",
+                        is_short ? query->count_max + 1 : ADMIN_S3_PAGE_MAX);
+    add_escaped(url, address->prefix, false);
+    add_escaped(url, range.prefix, false);
+    if (token[0] == '\0' && range.after[0] != '\0') {
+        base_builder_text(url, "&start-after=");
+        add_escaped(url, address->prefix, false);
+        add_escaped(url, range.after, false);
+    }
+    *base_builder_grow(url, 1) = '\0';
+}

@@ -1,0 +1,220 @@
+#include "admin/data/objects/s3_answer.h"
+
+#include <ctype.h>
+#include <expat.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/base/assert.h"
+#include "lib/base/number.h"
+
+enum { PATH_SIZE = 256, ENTRIES_MAX = 10 * ADMIN_S3_PAGE_MAX };
+
+/* ---- Elements ---- */
+
+/* Takes an element that has ended, with a path like "/Error/Code". False: the document is bad. */
+typedef bool (*element_taker)(void *context, const char *path, const char *text);
+
+struct reader {
+    XML_Parser parser;
+    element_taker take;
+    void *context;
+    char path[PATH_SIZE], text[ADMIN_S3_TEXT_SIZE]; /* The size of the path limits the depth. */
+    size_t text_size;
+    bool is_bad; /* A stopped parser may still call a handler. */
+};
+
+static void refuse(struct reader *reader)
+{
+    reader->is_bad = true;
+    XML_StopParser(reader->parser, XML_FALSE);
+}
+
+static void on_start(void *context, const char *name, const char **attributes)
+{
+    (void)attributes;
+    struct reader *reader = context;
+    const char *colon = strrchr(name, ':');
+    size_t size = strlen(reader->path), room = sizeof(reader->path) - size;
+    if ((size_t)snprintf(reader->path + size, room, "/%s", colon != NULL ? colon + 1 : name) >=
+        room)
+        refuse(reader);
+    reader->text_size = 0;
+}
+
+static void on_text(void *context, const char *text, int size)
+{
+    struct reader *reader = context;
+    if ((size_t)size >= sizeof(reader->text) - reader->text_size) {
+        refuse(reader);
+        return;
+    }
+    memcpy(reader->text + reader->text_size, text, (size_t)size);
+    reader->text_size += (size_t)size;
+}
+
+static void on_end(void *context, const char *name)
+{
+    (void)name;
+    struct reader *reader = context;
+    if (reader->is_bad)
+        return;
+    reader->text[reader->text_size] = '\0';
+    if (!reader->take(reader->context, reader->path, reader->text))
+        refuse(reader);
+    *strrchr(reader->path, '/') = '\0';
+    reader->text_size = 0;
+}
+
+static void on_doctype(void *context, const char *name, const char *system, const char *public,
+                       int has_subset)
+{
+    (void)name, (void)system, (void)public, (void)has_subset;
+    refuse(context);
+}
+
+static bool elements_read(struct base_bytes xml, element_taker take, void *context)
+{
+    if (xml.size == 0 || xml.size > ADMIN_S3_XML_SIZE_MAX)
+        return false;
+    struct reader reader = {.parser = XML_ParserCreate(NULL), .take = take, .context = context};
+    TORC_ASSERT(reader.parser != NULL);
+    XML_SetUserData(reader.parser, &reader);
+    XML_SetElementHandler(reader.parser, on_start, on_end);
+    XML_SetCharacterDataHandler(reader.parser, on_text);
+    XML_SetStartDoctypeDeclHandler(reader.parser, on_doctype);
+    bool good =
+        XML_Parse(reader.parser, (const char *)xml.data, (int)xml.size, XML_TRUE) == XML_STATUS_OK;
+    XML_ParserFree(reader.parser);
+    return good && !reader.is_bad;
+}
+
+/* ---- Errors ---- */
+
+static void copy_printable(const char *text, char *to, size_t room)
+{
+    size_t size = 0;
+    for (; text[size] != '\0' && size + 1 < room; size++)
+        to[size] = (char)(text[size] >= ' ' && text[size] < 0x7f ? text[size] : '?');
+    to[size] = '\0';
+}
+
+static bool take_of_error(void *context, const char *path, const char *text)
+{
+    struct admin_s3_error *error = context;
+    if (strcmp(path, "/Error/Code") == 0)
+        copy_printable(text, error->code, sizeof(error->code));
+    else if (strcmp(path, "/Error/Message") == 0)
+        copy_printable(text, error->message, sizeof(error->message));
+    else if (strcmp(path, "/Error/Region") == 0)
+        copy_printable(text, error->region, sizeof(error->region));
+    return true;
+}
+
+/* The code comes first, so it counts even if a later element is too long. */
+void admin_s3_error_read(struct base_bytes xml, struct admin_s3_error *ret_error)
+{
+    memset(ret_error, 0, sizeof(*ret_error));
+    (void)elements_read(xml, take_of_error, ret_error);
+}
+
+/* ---- Pages ---- */
+
+struct listing {
+    struct admin_s3_page *page;
+    char key[ADMIN_S3_TEXT_SIZE];
+    uint64_t size;
+    bool has_size, is_escaped, is_last, is_truncated;
+};
+
+static bool add_entry(struct listing *listing, bool is_folder)
+{
+    struct admin_s3_page *page = listing->page;
+    if (listing->key[0] == '\0' || (!is_folder && !listing->has_size) || page->count == ENTRIES_MAX)
+        return false;
+    page->entries = base_array_reserve(base_allocator_system(), page->entries, &page->capacity,
+                                       page->count + 1, sizeof(*page->entries));
+    char *key = strdup(listing->key);
+    TORC_ASSERT(key != NULL);
+    page->entries[page->count++] =
+        (struct admin_s3_entry){key, is_folder ? 0 : listing->size, is_folder};
+    listing->key[0] = '\0';
+    listing->has_size = false;
+    return true;
+}
+
+static bool take_of_page(void *context, const char *path, const char *text)
+{
+    static const char root[] = "/ListBucketResult/";
+    struct listing *listing = context;
+    if (strncmp(path, root, strlen(root)) != 0)
+        return true;
+    path += strlen(root);
+    if (strcmp(path, "Contents") == 0 || strcmp(path, "CommonPrefixes") == 0)
+        return add_entry(listing, strcmp(path, "Contents") != 0);
+    if (strcmp(path, "Contents/Key") == 0 || strcmp(path, "CommonPrefixes/Prefix") == 0) {
+        snprintf(listing->key, sizeof(listing->key), "%s", text);
+    } else if (strcmp(path, "Contents/Size") == 0) {
+        listing->has_size = base_number_read_unsigned(base_bytes_text(text), &listing->size);
+    } else if (strcmp(path, "NextContinuationToken") == 0) {
+        snprintf(listing->page->token, sizeof(listing->page->token), "%s", text);
+    } else if (strcmp(path, "EncodingType") == 0) {
+        listing->is_escaped = strcmp(text, "url") == 0;
+    } else if (strcmp(path, "IsTruncated") == 0) {
+        listing->is_truncated = strcmp(text, "true") == 0;
+        listing->is_last = strcmp(text, "false") == 0;
+    }
+    return true;
+}
+
+/* Amazon writes a blank as "+". A zero byte becomes a control character, which no valid name has either. */
+static bool unescape(char *key)
+{
+    char *to = key;
+    for (const char *at = key; *at != '\0'; at++) {
+        if (*at != '%') {
+            *to++ = (char)(*at == '+' ? ' ' : *at);
+            continue;
+        }
+        if (!isxdigit((unsigned char)at[1]) || !isxdigit((unsigned char)at[2]))
+            return false;
+        unsigned long byte = strtoul((const char[]){at[1], at[2], '\0'}, NULL, 16);
+        *to++ = (char)(byte != 0 ? byte : 1);
+        at += 2;
+    }
+    *to = '\0';
+    return true;
+}
+
+static int compare_entries(const void *a, const void *b)
+{
+    return strcmp(((const struct admin_s3_entry *)a)->key, ((const struct admin_s3_entry *)b)->key);
+}
+
+bool admin_s3_page_read(struct base_bytes xml, struct admin_s3_page *page)
+{
+    struct listing listing = {.page = page};
+    admin_s3_page_fini(page);
+    /* A page that does not say whether it is the last one could hide objects. */
+    bool good = elements_read(xml, take_of_page, &listing) &&
+                (listing.is_last || (listing.is_truncated && page->token[0] != '\0'));
+    for (size_t i = 0; good && listing.is_escaped && i < page->count; i++)
+        good = unescape(page->entries[i].key);
+    if (listing.is_last)
+        page->token[0] = '\0';
+    if (!good)
+        admin_s3_page_fini(page);
+    else if (page->count > 1)
+        qsort(page->entries, page->count, sizeof(*page->entries), compare_entries);
+    return good;
+}
+
+void admin_s3_page_fini(struct admin_s3_page *page)
+{
+    for (size_t i = 0; i < page->count; i++)
+        free(page->entries[i].key);
+    base_array_free(base_allocator_system(), page->entries, &page->capacity,
+                    sizeof(*page->entries));
+    memset(page, 0, sizeof(*page));
+}

@@ -1,0 +1,43 @@
+/*
+ * admin/data/objects/s3_profile -- reads credentials, region and endpoint from the environment variables and the two
+ * files that Amazon's tools use. It asks no metadata service and runs no program.
+ */
+#ifndef TORC_ADMIN_DATA_OBJECTS_S3_PROFILE_H
+#define TORC_ADMIN_DATA_OBJECTS_S3_PROFILE_H
+
+#include <limits.h>
+
+#include "admin/data/objects/objects.h"
+
+enum { ADMIN_S3_REGION_SIZE = 64, ADMIN_S3_ENDPOINT_SIZE = 512, ADMIN_S3_TRIES_DEFAULT = 10 };
+
+struct admin_s3_credentials {
+    char key_id[256], secret[256], token[8192]; /* Visible ASCII. The token may be empty. */
+};
+
+enum admin_s3_style { ADMIN_S3_STYLE_AUTO, ADMIN_S3_STYLE_PATH, ADMIN_S3_STYLE_VIRTUAL };
+
+struct admin_s3_profile {
+    struct admin_s3_credentials credentials;
+    char region[ADMIN_S3_REGION_SIZE];
+    char
+        endpoint[ADMIN_S3_ENDPOINT_SIZE]; /* "": Amazon's. Otherwise a URL without a final slash. */
+    char ca_bundle[PATH_MAX];             /* "": the system's. */
+    enum admin_s3_style style;
+    uint32_t tries_max;
+};
+
+/* False: `failure` says why. It never quotes a value, since a secret may stand in the wrong place. */
+bool admin_s3_profile_read(struct admin_s3_profile *profile,
+                           char failure[ADMIN_OBJECTS_FAILURE_SIZE]);
+/* Reads the credentials again, and returns whether they have changed. Keeps the old ones if a file is unusable. */
+bool admin_s3_credentials_renew(struct admin_s3_credentials *credentials);
+
+bool admin_s3_region_is_valid(const char *region);
+
+/* Finds the last `key` of `[section]` in a text whose lines end with LF. With a `group`, finds the key among the
+ * indented lines below "group =". Returns no bytes if it is missing. */
+struct base_bytes admin_s3_ini_find(struct base_bytes text, const char *section, const char *group,
+                                    const char *key);
+
+#endif /* TORC_ADMIN_DATA_OBJECTS_S3_PROFILE_H */

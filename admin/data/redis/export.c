@@ -1,0 +1,237 @@
+/*
+ * The command `export`. It needs no cluster. The file gets its name only when it is whole and synced.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "admin/data/backup/rotation.h"
+#include "admin/data/backup/shift.h"
+#include "admin/cli/agree.h"
+#include "admin/cli/json.h"
+#include "admin/cli/options.h"
+#include "admin/cli/report.h"
+#include "admin/data/redis/commands.h"
+#include "admin/data/redis/dump.h"
+#include "lib/base/whole_file.h"
+#include "router/rdb/file.h"
+
+enum { DATABASES_DEFAULT = 16 };
+
+/* A value of --for. */
+static const struct server {
+    const char *name;
+    bool is_newer;          /* See struct rdb_dialect. */
+    unsigned timed_version; /* A file with expiring fields has it. 0: the server has none. */
+    bool has_producers;     /* It has all that extended streams have. */
+} servers[] = {{"7.0", false, 0, false},
+               {"8.8", true, RDB_VERSION_TIMED, true},
+               {"valkey", true, RDB_VERSION_VALKEY_MIN, false}};
+
+struct exporting {
+    const char *backup, *path, *server_name;
+    const struct server *server; /* NULL: none was named. */
+    bool overwrite, agreed, json;
+    struct admin_manifest manifest;
+    struct admin_workspace space;
+    char unfinished[PATH_MAX], dir[PATH_MAX];
+};
+
+static int write_fail(const char *path)
+{
+    return admin_fail("%s cannot be written: %s", path, strerror(errno));
+}
+
+/* Another export may have renamed the file between open and flock. */
+static bool is_ours(int fd, const char *path)
+{
+    struct stat opened, named;
+    return (flock(fd, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) && fstat(fd, &opened) == 0 &&
+           lstat(path, &named) == 0 && opened.st_ino == named.st_ino;
+}
+
+/* Takes over the file of an export that was killed. The lock keeps a running one from losing its own. */
+static FILE *unfinished_open(const char *path)
+{
+    int fd = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+    bool is_taken = fd >= 0 && !is_ours(fd, path);
+    FILE *file = fd >= 0 && !is_taken && fchmod(fd, 0600) == 0 && ftruncate(fd, 0) == 0
+                     ? fdopen(fd, "w")
+                     : NULL;
+    if (is_taken)
+        admin_fail("another export is writing %s", path);
+    else if (file == NULL)
+        write_fail(path);
+    if (file == NULL && fd >= 0)
+        close(fd);
+    return file;
+}
+
+/* A directory may be writable without being readable, so a failed sync of it is no error. */
+static int publish(const struct exporting *export, FILE *file)
+{
+    const struct base_whole_file whole = {.path = export->path};
+    if (fsync(fileno(file)) != 0 ||
+        base_whole_file_publish(&whole, export->unfinished) == BASE_WHOLE_FILE_FAILED)
+        return write_fail(export->path);
+    return 0;
+}
+
+static void result_print(const struct exporting *export, const struct admin_dump *dump)
+{
+    char keys[ADMIN_NUMBER_SIZE], size[ADMIN_NUMBER_SIZE];
+    const struct admin_manifest *manifest = &export->manifest;
+    FILE *out = export->json ? stderr : stdout;
+    if (export->json)
+        admin_json_print(json_pack("{s:I, s:I, s:i, s:s}", "keys", (json_int_t)manifest->keys,
+                                   "bytes", (json_int_t)dump->size, "rdb_version",
+                                   (int)dump->version, "taken", manifest->taken));
+    else
+        printf("%s has %s keys (%s), as of %s. %s.\n", export->path,
+               admin_count(manifest->keys, keys), admin_bytes(dump->size, size), manifest->taken,
+               dump->version == RDB_VERSION_WRITTEN   ? "Redis 7.0 or later, and Valkey, load it"
+               : dump->version == RDB_VERSION_TIMED   ? "Redis 7.4 or later loads it"
+               : dump->version == RDB_VERSION_STREAMS ? "Redis 8.8 or later loads it"
+                                                      : "Valkey 9 or later loads it");
+    if (manifest->extended_streams > 0 && dump->version != RDB_VERSION_STREAMS)
+        fputs("note: only Redis 8.8 has idempotent producers, so streams are without theirs\n",
+              out);
+    if (dump->database_count > DATABASES_DEFAULT)
+        fprintf(out, "note: the server needs the setting `databases %u`\n", dump->database_count);
+    if (manifest->users > 0)
+        fputs("note: an RDB file has no users, so those of the backup are left out\n", out);
+}
+
+static int export_run(struct exporting *export)
+{
+    struct admin_dump dump;
+    FILE *file = unfinished_open(export->unfinished);
+    if (file == NULL)
+        return 1;
+    unsigned version =
+        export->manifest.timed_hashes > 0 ? export->server->timed_version : RDB_VERSION_WRITTEN;
+    if (export->manifest.extended_streams > 0 && export->server->has_producers)
+        version = RDB_VERSION_STREAMS;
+    admin_dump_init(&dump, &export->space, file, export->path, version,
+                    admin_manifest_taken_ms(&export->manifest));
+    dump.is_dialect_chosen = export->server != NULL;
+    dump.dialect.is_newer = export->server != NULL && export->server->is_newer;
+    int code = 1;
+    if (!admin_archive_read(export->backup, &export->manifest, "exporting", admin_dump_put, &dump))
+        code = dump.has_failed ? 1 : 2;
+    else if (admin_dump_finish(&dump))
+        code = publish(export, file);
+    if (code == 0)
+        result_print(export, &dump);
+    else
+        unlink(export->unfinished);
+    fclose(file);
+    admin_dump_fini(&dump);
+    return code;
+}
+
+/* Reads the manifest, and makes sure that FILE may be written. Returns 0, or the exit status. */
+static int check_files(struct exporting *export)
+{
+    char size[ADMIN_NUMBER_SIZE], date[ADMIN_NUMBER_SIZE];
+    struct stat facts;
+    bool exists = lstat(export->path, &facts) == 0;
+    if (exists && !S_ISREG(facts.st_mode))
+        return admin_refuse("%s is no regular file; name a new file, such as dump.rdb",
+                            export->path);
+    if (exists && !export->overwrite)
+        return admin_refuse("%s exists; name a new file, or add --overwrite", export->path);
+    if (!admin_rotation_named_backup(export->backup, &export->manifest))
+        return 2;
+    if (export->manifest.timed_hashes > 0 &&
+        (export->server == NULL || export->server->timed_version == 0))
+        return admin_refuse(
+            "the backup has hashes whose fields expire (%s), which Redis 7.0 lacks, "
+            "and which Redis and Valkey store differently. Use --for 8.8 for Redis "
+            "7.4 or later, or --for valkey for Valkey 9. For older servers, remove "
+            "the expiries with HPERSIST and take a new backup",
+            admin_count(export->manifest.timed_hashes, size));
+    if (export->manifest.extended_streams > 0 && export->server == NULL)
+        return admin_refuse("the backup has streams that have used idempotent producers, XNACK or "
+                            "CLAIM (%s). Add --for 8.8 to keep all of that for Redis 8.8. With "
+                            "--for 7.0 or --for valkey the producers are left out",
+                            admin_count(export->manifest.extended_streams, size));
+    if (!exists)
+        return 0;
+    if (admin_archive_owns(export->path))
+        return admin_refuse("%s is a part of a backup; name a new file, such as dump.rdb",
+                            export->path);
+    /* A scheduled export replaces its file each time, which deserves no warning. */
+    return admin_agree_to_harm(export->agreed || !admin_has_terminal(), "Replace it?",
+                               "%s (%s, written %s) will be lost.", export->path,
+                               admin_bytes((uint64_t)facts.st_size, size),
+                               admin_date((uint64_t)facts.st_mtime * 1000, "once", date))
+               ? 0
+               : 1;
+}
+
+static const struct server *server_find(const char *name)
+{
+    for (size_t i = 0; name != NULL && i < sizeof(servers) / sizeof(servers[0]); i++) {
+        if (strcmp(name, servers[i].name) == 0)
+            return &servers[i];
+    }
+    return NULL;
+}
+
+int admin_export_main(int argc, char **argv)
+{
+    static struct exporting export;
+    export.space = (struct admin_workspace){base_allocator_system(), NULL, ADMIN_WORKSPACE_MEMORY};
+    const struct admin_option options[] = {
+        {"--overwrite", ADMIN_OPTION_FLAG, NULL, "replace FILE if it exists", &export.overwrite, 0,
+         0},
+        {"--for", ADMIN_OPTION_TEXT, "SERVER",
+         "7.0, 8.8 or valkey; the command says when the data needs it", &export.server_name, 0, 0},
+        {"--temp-dir", ADMIN_OPTION_TEXT, "DIR", "for large collections (the directory of FILE)",
+         &export.space.dir, 0, 0},
+        ADMIN_YES_OPTION(export.agreed),
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &export.json, 0, 0},
+    };
+    static const struct admin_usage usage = {
+        "torc-admin export BACKUP FILE [OPTIONS]",
+        "Writes a backup as an RDB file, with all types, databases, expiries and functions.\n"
+        "Redis 7.0 or later, and Valkey, load it. Hash fields with an expiry need Redis 7.4\n"
+        "(--for 8.8) or Valkey 9 (--for valkey). Idempotent producers of streams need\n"
+        "Redis 8.8. The command needs no cluster:\n"
+        "`torc-admin backup` makes the backup. Only its owner may read the file.\n"
+        "BACKUP may be s3://BUCKET/PREFIX (docs/run/object-storage.md).\n"
+        "\n"
+        "Exit status:\n"
+        "  0  the file is written and synced\n"
+        "  1  something did not work or the answer was not yes, and FILE is as before\n"
+        "  2  the command line is wrong or the backup is damaged, and FILE is as before\n"
+        "\n"
+        "Fields of --json: keys, bytes, rdb_version, taken (UTC)\n",
+        "  torc-admin export /backups/monday dump.rdb\n", 2, 2};
+    char copy[PATH_MAX];
+    size_t count;
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &count);
+    if (code >= 0)
+        return code;
+    export.server = server_find(export.server_name);
+    if (export.server_name != NULL && export.server == NULL)
+        return admin_refuse(
+            "--for must be 7.0 (Redis 7.0), 8.8 (Redis 8.8) or valkey (Valkey 9.1)");
+    export.backup = argv[1];
+    export.path = argv[2];
+    if (snprintf(export.unfinished, PATH_MAX, "%s.unfinished", export.path) >= PATH_MAX)
+        return admin_refuse("the name of FILE is too long");
+    snprintf(copy, sizeof(copy), "%s", export.path);
+    snprintf(export.dir, sizeof(export.dir), "%s", dirname(copy));
+    if (export.space.dir == NULL)
+        export.space.dir = export.dir;
+    code = check_files(&export);
+    return code != 0 ? code : export_run(&export);
+}

@@ -1,0 +1,311 @@
+#include "admin/data/redis/holdings.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "admin/cli/report.h"
+#include "lib/base/hash.h"
+#include "lib/base/hlc.h"
+#include "router/resp/empty_key.h"
+
+enum { HASH_SIZE = 8, DATABASES_DEFAULT = 16 };
+
+static const struct {
+    const char *code, *text, *advice;
+} lacks[RDB_LACK_COUNT] = {
+    [RDB_LACK_KEY_SIZE] = {"key_size", "keys with a name above the limit",
+                           "`torc-admin limits --key-size-max SIZE` raises it"},
+    [RDB_LACK_VALUE_SIZE] = {"value_size", "keys with a string or an element above the limit",
+                             "`torc-admin limits --value-size-max SIZE` raises it"},
+    [RDB_LACK_DATABASE] = {"database", "keys in a database above 255", "MOVE them to a lower one"},
+    [RDB_LACK_FIELDS_EXPIRE] = {"fields_expire", "hashes whose fields expire",
+                                "they need feature level 18; run `torc-admin upgrade` first"},
+    [RDB_LACK_STREAM_EXTRAS] = {"stream_extras",
+                                "streams with idempotent producers, or with entries that XNACK "
+                                "has released",
+                                "they need feature level 18; run `torc-admin upgrade` first"},
+    [RDB_LACK_ARRAY] = {"array", "arrays", NULL},
+    [RDB_LACK_MODULE_VALUE] = {"module_value", "keys with a module's type", NULL},
+    [RDB_LACK_MODULE_DATA] = {"module_data", "other data of modules", NULL},
+    [RDB_LACK_FUNCTIONS] = {"functions", "libraries of functions",
+                            "they need feature level 13 and different names, and must load as in "
+                            "Redis 7.0. There may be 1,024, "
+                            "of 1 MiB each and 8 MiB in all"},
+};
+
+/* ---- Counting ---- */
+
+static void lack_add(struct admin_holdings *holdings, const struct rdb_entry *entry)
+{
+    struct admin_lacking *lacking = &holdings->lacks[entry->lack];
+    holdings->lack_count++;
+    lacking->count++;
+    if (lacking->example_count == ADMIN_EXAMPLES_MAX || entry->name.size == 0)
+        return;
+    struct admin_example *example = &lacking->examples[lacking->example_count++];
+    example->name_size =
+        entry->name.size < sizeof(example->name) ? entry->name.size : sizeof(example->name);
+    memcpy(example->name, entry->name.data, example->name_size);
+    example->database = entry->database;
+}
+
+void admin_holdings_refuse_library(struct admin_holdings *holdings, struct base_bytes name,
+                                   struct base_bytes why)
+{
+    struct admin_lacking *lacking = &holdings->lacks[RDB_LACK_FUNCTIONS];
+    size_t place = lacking->example_count;
+    lack_add(holdings, &(struct rdb_entry){.lack = RDB_LACK_FUNCTIONS,
+                                           .name = name.size > 0 ? name : base_bytes_text("?")});
+    if (lacking->example_count == place)
+        return;
+    struct admin_example *example = &lacking->examples[place];
+    size_t size = why.size < sizeof(example->why) ? why.size : sizeof(example->why) - 1;
+    for (size_t i = 0; i < size; i++) /* A library chooses the text of its own error. */
+        example->why[i] = (char)(why.data[i] >= ' ' && why.data[i] <= '~' ? why.data[i] : '?');
+}
+
+static void key_add(struct admin_holdings *holdings, const struct rdb_entry *entry)
+{
+    holdings->keys++;
+    holdings->types[entry->type]++;
+    holdings->databases[entry->database]++;
+    holdings->expiring += entry->expires;
+    holdings->timed_hashes += entry->has_timed_fields;
+    holdings->lasting += !entry->expires && !entry->has_timed_fields;
+    holdings->late += entry->expires && entry->expiry_ms > (int64_t)BASE_HLC_MS_MAX;
+}
+
+bool admin_holdings_add(struct admin_holdings *holdings, size_t file, const struct rdb_entry *entry,
+                        struct base_bytes key)
+{
+    uint8_t index[sizeof(uint32_t)];
+    if (entry->expires && entry->expiry_ms <= (int64_t)holdings->now_ms)
+        holdings->expired++;
+    else if (entry->lack != RDB_LACK_NONE)
+        lack_add(holdings, entry);
+    else
+        key_add(holdings, entry);
+    if (entry->lack != RDB_LACK_NONE)
+        return true;
+    /* Names often share a long beginning, so a hash before them makes the comparisons short. */
+    holdings->name.allocator = holdings->names.space->allocator;
+    base_put_le64(base_builder_resize(&holdings->name, HASH_SIZE), base_hash(key));
+    base_builder_append(&holdings->name, key);
+    base_put_le32(index, (uint32_t)file);
+    return admin_sorter_add(&holdings->names,
+                            (struct collection_item){base_builder_bytes(&holdings->name),
+                                                     base_bytes_of(index, sizeof(index))});
+}
+
+/* ---- Keys that come twice ---- */
+
+struct twins {
+    struct admin_holdings *holdings; /* Its `name` is the last item's key. */
+    uint32_t last_file;
+    uint64_t count;
+    json_t *name; /* The next three fields describe the first pair. */
+    unsigned database;
+    uint32_t files[2];
+};
+
+static bool name_take(void *context, struct collection_item item)
+{
+    struct twins *twins = context;
+    struct base_builder *last = &twins->holdings->name;
+    uint32_t file = base_get_le32(item.value.data);
+    if (base_bytes_equal(item.key, base_builder_bytes(last)) && twins->count++ == 0) {
+        struct base_key key =
+            base_key_read(base_bytes_of(item.key.data + HASH_SIZE, item.key.size - HASH_SIZE));
+        twins->name = admin_json_escaped(router_key_given(key.name));
+        twins->database = key.database;
+        twins->files[0] = twins->last_file;
+        twins->files[1] = file;
+    }
+    last->size = 0;
+    base_builder_append(last, item.key);
+    twins->last_file = file;
+    return true;
+}
+
+enum torc_status admin_holdings_check_twins(struct admin_holdings *holdings)
+{
+    char number[ADMIN_NUMBER_SIZE];
+    struct twins twins = {.holdings = holdings};
+    holdings->name.size = 0;
+    bool good = admin_sorter_drain(&holdings->names, name_take, &twins);
+    if (good && twins.count > 0)
+        admin_fail("the key \"%s\" of database %u is in %s and again in %s (repeated keys: %s), "
+                   "so nothing was imported. Name one file for each primary and none of a replica, "
+                   "and save them while no slot moves",
+                   json_string_value(twins.name), twins.database,
+                   holdings->files[twins.files[0]].path, holdings->files[twins.files[1]].path,
+                   admin_count(twins.count, number));
+    json_decref(twins.name);
+    return !good ? TORC_IO : twins.count > 0 ? TORC_MALFORMED : TORC_OK;
+}
+
+void admin_holdings_fini(struct admin_holdings *holdings)
+{
+    admin_sorter_clear(&holdings->names);
+    if (holdings->name.allocator != NULL)
+        base_builder_fini(&holdings->name);
+}
+
+/* ---- For people ---- */
+
+static bool is_of_keys(enum rdb_lack lack)
+{
+    return lack != RDB_LACK_MODULE_DATA && lack != RDB_LACK_FUNCTIONS;
+}
+
+static const char *server_of(const struct rdb_facts *facts)
+{
+    return facts->is_valkey ? "Valkey" : "Redis";
+}
+
+static json_t *name_of(const struct admin_example *example)
+{
+    return admin_json_escaped(base_bytes_of(example->name, example->name_size));
+}
+
+static void file_print(const struct admin_rdb *file, FILE *out)
+{
+    char size[ADMIN_NUMBER_SIZE], date[ADMIN_NUMBER_SIZE];
+    const struct rdb_facts *facts = &file->facts;
+    fprintf(out, "%s: %s, RDB %u", file->path, admin_bytes(file->size, size), facts->version);
+    if (facts->server_version[0] != '\0')
+        fprintf(out, " of %s %s", server_of(facts), facts->server_version);
+    fprintf(out, ", saved %s\n", admin_date(facts->saved_ms, "at an unknown time", date));
+    if (!facts->has_checksum)
+        fputs("  warning: it has no checksum (`rdbchecksum no`), so damage may go unnoticed\n",
+              out);
+    if (facts->is_aof_base)
+        fputs("  warning: it is the base of an append-only file, and lacks all later writes\n",
+              out);
+}
+
+static void keys_print(const struct admin_holdings *holdings, FILE *out)
+{
+    char number[ADMIN_NUMBER_SIZE];
+    unsigned databases = 0;
+    fprintf(out, "Keys that torc can take: %s\n", admin_count(holdings->keys, number));
+    for (enum base_type type = BASE_TYPE_STRING; type <= BASE_TYPE_STREAM; type++) {
+        if (holdings->types[type] > 0)
+            fprintf(out, "  %13s  of type %s\n", admin_count(holdings->types[type], number),
+                    base_type_name(type));
+    }
+    for (unsigned i = 0; i < BASE_DATABASES_MAX; i++) {
+        if (holdings->databases[i] == 0)
+            continue;
+        fprintf(out, "  %13s  in database %u\n", admin_count(holdings->databases[i], number), i);
+        databases = i + 1;
+    }
+    if (holdings->expiring > 0)
+        fprintf(out, "  %13s  with an expiry\n", admin_count(holdings->expiring, number));
+    if (holdings->timed_hashes > 0)
+        fprintf(out, "  %13s  with fields that expire\n",
+                admin_count(holdings->timed_hashes, number));
+    if (holdings->libraries > 0)
+        fprintf(out, "Libraries of functions: %s\n", admin_count(holdings->libraries, number));
+    if (holdings->expired > 0)
+        fprintf(out, "Keys that have expired already: %s\n",
+                admin_count(holdings->expired, number));
+    if (holdings->late > 0)
+        fprintf(out, "note: torc's times end in the year 2527. Keys whose expiry moves there: %s\n",
+                admin_count(holdings->late, number));
+    if (databases > DATABASES_DEFAULT)
+        fprintf(out, "note: routers need the setting `databases: %u` to serve all these keys\n",
+                databases);
+}
+
+static void lack_print(const struct admin_holdings *holdings, enum rdb_lack lack, FILE *out)
+{
+    char number[ADMIN_NUMBER_SIZE];
+    const struct admin_lacking *lacking = &holdings->lacks[lack];
+    fprintf(out, "  %s", lacks[lack].text);
+    if (lack == RDB_LACK_KEY_SIZE || lack == RDB_LACK_VALUE_SIZE)
+        fprintf(out, " of %s",
+                admin_bytes(lack == RDB_LACK_KEY_SIZE ? holdings->key_size_max
+                                                      : holdings->value_size_max,
+                            number));
+    fprintf(out, ": %s\n", admin_count(lacking->count, number));
+    for (size_t i = 0; i < lacking->example_count; i++) {
+        json_t *name = name_of(&lacking->examples[i]);
+        fprintf(out, "    \"%s\"", json_string_value(name));
+        if (is_of_keys(lack))
+            fprintf(out, " in database %" PRIu64, lacking->examples[i].database);
+        if (lacking->examples[i].why[0] != '\0')
+            fprintf(out, ": %s", lacking->examples[i].why);
+        fputc('\n', out);
+        json_decref(name);
+    }
+    if (lacks[lack].advice != NULL)
+        admin_print(out, "    hint: %s\n", lacks[lack].advice);
+}
+
+void admin_holdings_print(const struct admin_holdings *holdings, FILE *out)
+{
+    for (size_t i = 0; i < holdings->file_count; i++)
+        file_print(&holdings->files[i], out);
+    keys_print(holdings, out);
+    if (holdings->lack_count > 0)
+        fputs("torc cannot take:\n", out);
+    for (enum rdb_lack lack = RDB_LACK_NONE; lack < RDB_LACK_COUNT; lack++) {
+        if (holdings->lacks[lack].count > 0)
+            lack_print(holdings, lack, out);
+    }
+}
+
+/* ---- For programs ---- */
+
+static json_t *file_json(const struct admin_rdb *file)
+{
+    char date[ADMIN_NUMBER_SIZE];
+    const struct rdb_facts *facts = &file->facts;
+    json_t *path = json_string(file->path); /* NULL: it is no UTF-8. */
+    return json_pack("{s:o, s:I, s:i, s:s, s:s?, s:s?, s:b}", "path",
+                     path != NULL ? path : admin_json_escaped(base_bytes_text(file->path)), "bytes",
+                     (json_int_t)file->size, "rdb_version", (int)facts->version, "server",
+                     server_of(facts), "server_version",
+                     facts->server_version[0] != '\0' ? facts->server_version : NULL, "saved",
+                     admin_date(facts->saved_ms, NULL, date), "has_checksum", facts->has_checksum);
+}
+
+static json_t *lack_json(const struct admin_lacking *lacking, enum rdb_lack lack)
+{
+    json_t *examples = json_array();
+    for (size_t i = 0; i < lacking->example_count; i++) {
+        const struct admin_example *example = &lacking->examples[i];
+        json_array_append_new(examples,
+                              json_pack("{s:o, s:o}", "name", name_of(example), "database",
+                                        admin_json_number(is_of_keys(lack), example->database)));
+    }
+    return json_pack("{s:s, s:I, s:o}", "kind", lacks[lack].code, "count",
+                     (json_int_t)lacking->count, "examples", examples);
+}
+
+json_t *admin_holdings_json(const struct admin_holdings *holdings)
+{
+    json_t *files = json_array(), *unsupported = json_array();
+    json_t *types = json_object(), *databases = json_object();
+    for (size_t i = 0; i < holdings->file_count; i++)
+        json_array_append_new(files, file_json(&holdings->files[i]));
+    for (enum base_type type = BASE_TYPE_STRING; type <= BASE_TYPE_STREAM; type++)
+        json_object_set_new(types, base_type_name(type),
+                            json_integer((json_int_t)holdings->types[type]));
+    for (unsigned i = 0; i < BASE_DATABASES_MAX; i++) {
+        char name[ADMIN_NUMBER_SIZE];
+        if (holdings->databases[i] > 0)
+            json_object_set_new(databases, admin_count(i, name),
+                                json_integer((json_int_t)holdings->databases[i]));
+    }
+    for (enum rdb_lack lack = RDB_LACK_NONE; lack < RDB_LACK_COUNT; lack++) {
+        if (holdings->lacks[lack].count > 0)
+            json_array_append_new(unsupported, lack_json(&holdings->lacks[lack], lack));
+    }
+    return json_pack("{s:o, s:I, s:o, s:o, s:I, s:I, s:I, s:I, s:o}", "files", files, "importable",
+                     (json_int_t)holdings->keys, "types", types, "databases", databases, "expiring",
+                     (json_int_t)holdings->expiring, "expired", (json_int_t)holdings->expired,
+                     "libraries", (json_int_t)holdings->libraries, "hashes_with_expiring_fields",
+                     (json_int_t)holdings->timed_hashes, "unsupported", unsupported);
+}

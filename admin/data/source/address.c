@@ -1,0 +1,297 @@
+#include "admin/data/source/address.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <termios.h>
+#include <unistd.h>
+
+#include "admin/cli/agree.h"
+#include "admin/cli/report.h"
+#include "admin/data/source/reply.h"
+#include "lib/base/number.h"
+#include "lib/base/text.h"
+#include "router/tls/client.h"
+
+enum { DEFAULT_PORT = 6379 };
+
+#define FORM         "redis://[USER@]HOST[:PORT], or rediss:// for TLS"
+#define ALPHANUMERIC "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
+
+bool admin_source_is_address(const char *text)
+{
+    const char *colon = strchr(text, ':');
+    return strstr(text, "://") != NULL ||
+           (colon != NULL && strchr(colon, '@') != NULL && access(text, F_OK) != 0);
+}
+
+static bool is_host(const char *host)
+{
+    struct in6_addr unused;
+    size_t size = strlen(host);
+    if (strchr(host, ':') != NULL)
+        return inet_pton(AF_INET6, host, &unused) == 1;
+    return size > 0 && size < ADMIN_SOURCE_HOST_SIZE && strspn(host, ALPHANUMERIC "-._") == size;
+}
+
+static bool place_set(struct admin_source *source, bool is_tls, const char *host, uint64_t port)
+{
+    if (!is_host(host) || port == 0 || port > UINT16_MAX)
+        return false;
+    bool is_ipv6 = strchr(host, ':') != NULL;
+    memmove(source->host, host, strlen(host) + 1);
+    source->port = (uint16_t)port;
+    snprintf(source->name, sizeof(source->name), "%s://%s%s%s:%u", is_tls ? "rediss" : "redis",
+             is_ipv6 ? "[" : "", source->host, is_ipv6 ? "]" : "", source->port);
+    return true;
+}
+
+bool admin_source_move(struct admin_source *source, const char *host, uint64_t port)
+{
+    bool is_other = strcmp(host, source->host) != 0;
+    if (!place_set(source, source->tls != NULL, host, port))
+        return false;
+    source->has_moved |= is_other;
+    return true;
+}
+
+/* ---- The address. No message repeats a part of it: a mistyped password could be in any part. ---- */
+
+/* Decodes %XX, since a user's name may have any characters. */
+static bool user_read(struct base_bytes text, char user[ADMIN_SOURCE_USER_SIZE])
+{
+    size_t size = 0;
+    for (size_t i = 0; i < text.size; i++) {
+        long byte = text.data[i];
+        if (byte == '%') {
+            char digits[3] = "";
+            if (i + 2 >= text.size)
+                return false;
+            memcpy(digits, text.data + i + 1, 2);
+            byte = strspn(digits, "0123456789abcdefABCDEF") == 2 ? strtol(digits, NULL, 16) : 0;
+            i += 2;
+        }
+        if (byte <= ' ' || size + 1 == ADMIN_SOURCE_USER_SIZE)
+            return false;
+        user[size++] = (char)byte;
+    }
+    user[size] = '\0';
+    return size > 0;
+}
+
+static bool place_read(struct admin_source *source, bool is_tls, struct base_bytes text)
+{
+    char host[ADMIN_SOURCE_HOST_SIZE] = "";
+    uint64_t port = DEFAULT_PORT;
+    struct base_bytes name;
+    bool has_port;
+    if (admin_source_text_skip(&text, "[")) {
+        if (!admin_source_text_has(text, "]"))
+            return false;
+        name = admin_source_split(&text, ']');
+        has_port = admin_source_text_skip(&text, ":");
+    } else {
+        has_port = admin_source_text_has(text, ":");
+        name = admin_source_split(&text, ':');
+    }
+    if (name.size >= sizeof(host) ||
+        (has_port ? !base_number_read_unsigned(text, &port) : text.size > 0))
+        return false;
+    memcpy(host, name.data, name.size);
+    return place_set(source, is_tls, host, port);
+}
+
+static int address_read(struct admin_source *source, char *address, bool *ret_is_tls)
+{
+    char *scheme_end = strstr(address, "://");
+    char *rest = scheme_end != NULL ? scheme_end + 3 : address;
+    const char *at_sign = strrchr(rest, '@');
+    if (strchr(rest, '?') != NULL ||
+        (at_sign != NULL && memchr(rest, ':', (size_t)(at_sign - rest)) != NULL)) {
+        memset(rest, 'x', strlen(rest));
+        return admin_refuse(
+            "the address must have no password and no parameters, because other users of this "
+            "machine can read arguments. Write " FORM ", and give the password by "
+            "--source-password-file, --source-ask-password or " ADMIN_SOURCE_PASSWORD_VARIABLE);
+    }
+    struct base_bytes text = base_bytes_text(address);
+    *ret_is_tls = admin_source_text_skip(&text, "rediss://");
+    if (!*ret_is_tls && !admin_source_text_skip(&text, "redis://"))
+        return admin_refuse("the address must be " FORM);
+    if (at_sign != NULL) {
+        if (!user_read(base_bytes_of(rest, (size_t)(at_sign - rest)), source->user))
+            return admin_refuse("the address has no valid user before its @; it must be " FORM);
+        text = base_bytes_text(at_sign + 1);
+    }
+    if (!place_read(source, *ret_is_tls, admin_source_split(&text, '/')))
+        return admin_refuse("the address has no valid host and port; it must be " FORM
+                            ". An IPv6 address stands in brackets");
+    if (text.size > 0)
+        return admin_refuse("the address must not name a database, because all databases are "
+                            "imported; it must be " FORM);
+    return 0;
+}
+
+/* ---- The password ---- */
+
+static int password_set(struct admin_source *source, struct base_bytes text, const char *origin)
+{
+    if (text.size > 0 && text.data[text.size - 1] == '\n')
+        text.size--;
+    if (text.size == 0 || text.size >= sizeof(source->password) ||
+        memchr(text.data, '\n', text.size) != NULL || memchr(text.data, '\0', text.size) != NULL)
+        return admin_refuse("%s must give the password alone, as one line of 1 to %d bytes", origin,
+                            ADMIN_SOURCE_PASSWORD_SIZE - 1);
+    memcpy(source->password, text.data, text.size);
+    source->password[text.size] = '\0';
+    return 0;
+}
+
+/* The file may be a pipe. Messages leave its path out, in case the password itself was given for it. */
+static int password_read(struct admin_source *source, const char *path)
+{
+    uint8_t file[4 * ADMIN_SOURCE_PASSWORD_SIZE], text[BASE_TEXT_ROOM(sizeof(file))];
+    size_t size = 0;
+    int fd = open(path, O_RDONLY | O_CLOEXEC), code;
+    ssize_t count = fd < 0 ? -1 : 1;
+    while (count > 0 && size < sizeof(file)) {
+        count = read(fd, file + size, sizeof(file) - size);
+        size += count > 0 ? (size_t)count : 0;
+    }
+    if (count < 0)
+        code = admin_refuse("cannot read the file of --source-password-file: %s", strerror(errno));
+    else if (base_text_read(base_bytes_of(file, size), BASE_TEXT_VALUES, text, &size) != NULL)
+        code = admin_refuse("the file of --source-password-file is not text");
+    else
+        code = password_set(source, base_bytes_of(text, size), "--source-password-file");
+    if (fd >= 0)
+        close(fd);
+    explicit_bzero(file, sizeof(file));
+    explicit_bzero(text, sizeof(text));
+    return code;
+}
+
+static int password_ask(struct admin_source *source)
+{
+    char line[ADMIN_SOURCE_PASSWORD_SIZE + 1];
+    struct termios before, quiet;
+    if (!admin_has_terminal() || tcgetattr(STDIN_FILENO, &before) != 0)
+        return admin_refuse("--source-ask-password needs a terminal; use --source-password-file "
+                            "or " ADMIN_SOURCE_PASSWORD_VARIABLE);
+    /* A signal would leave the terminal without echo. So Ctrl-C only ends the line, and is raised below. */
+    quiet = before;
+    quiet.c_lflag &= ~(tcflag_t)(ECHO | ISIG);
+    quiet.c_cc[VEOL] = before.c_cc[VINTR];
+    (void)tcsetattr(STDIN_FILENO, TCSAFLUSH, &quiet);
+    fprintf(stderr, "Password for %s: ", source->name);
+    ssize_t size = read(STDIN_FILENO, line, sizeof(line));
+    (void)tcsetattr(STDIN_FILENO, TCSAFLUSH, &before);
+    fputc('\n', stderr);
+    if (size > 0 && (cc_t)line[size - 1] == before.c_cc[VINTR]) {
+        size = 0;
+        (void)raise(SIGINT);
+    }
+    int code = password_set(source, base_bytes_of(line, size > 0 ? (size_t)size : 0), "you");
+    explicit_bzero(line, sizeof(line));
+    return code;
+}
+
+static int password_get(struct admin_source *source, const struct admin_source_options *options)
+{
+    const char *variable = getenv(ADMIN_SOURCE_PASSWORD_VARIABLE);
+    if (options->password_file != NULL && options->asks_password)
+        return admin_refuse("give either --source-password-file or --source-ask-password");
+    if (options->password_file != NULL)
+        return password_read(source, options->password_file);
+    if (options->asks_password)
+        return password_ask(source);
+    if (variable != NULL && variable[0] != '\0')
+        return password_set(source, base_bytes_text(variable), ADMIN_SOURCE_PASSWORD_VARIABLE);
+    return 0;
+}
+
+/* ---- TLS ---- */
+
+static int tls_load(struct admin_source *source, bool is_tls,
+                    const struct admin_source_options *options)
+{
+    char text[TLS_TEXT_SIZE];
+    const struct tls_client_config config = {{"--source-ca", options->ca_cert_file},
+                                             {"--source-cert", options->cert_file},
+                                             {"--source-key", options->key_file}};
+    const char *name = options->tls_name != NULL ? options->tls_name : source->host;
+    if (!is_tls && (options->ca_cert_file != NULL || options->cert_file != NULL ||
+                    options->key_file != NULL || options->tls_name != NULL))
+        return admin_refuse("options for TLS are given, but redis:// does not use TLS; begin the "
+                            "address with rediss://");
+    if (!is_tls)
+        return 0;
+    if ((options->cert_file == NULL) != (options->key_file == NULL))
+        return admin_refuse("--source-cert and --source-key belong together; give both");
+    if (!is_host(name))
+        return admin_refuse("--source-tls-name must be a host name or an IP address");
+    snprintf(source->tls_name, sizeof(source->tls_name), "%s", name);
+    source->tls = tls_client_context_load(&config, text);
+    return source->tls != NULL ? 0 : admin_refuse("%s", text);
+}
+
+int admin_source_open(struct admin_source *source, char *address,
+                      const struct admin_source_options *options)
+{
+    bool is_tls = false;
+    memset(source, 0, sizeof(*source));
+    int code = address_read(source, address, &is_tls);
+    if (code == 0)
+        code = tls_load(source, is_tls, options);
+    if (code == 0)
+        code = password_get(source, options);
+    if (code != 0)
+        admin_source_close(source);
+    return code;
+}
+
+void admin_source_close(struct admin_source *source)
+{
+    tls_client_context_free(source->tls);
+    explicit_bzero(source, sizeof(*source));
+}
+
+static void option_write(const char *name, const char *value, FILE *out)
+{
+    fprintf(out, " %s ", name);
+    admin_word_write(value, out);
+}
+
+/* False: there is no such file, or it was a pipe. */
+static bool path_write(const char *name, const char *path, FILE *out)
+{
+    char absolute[PATH_MAX];
+    struct stat facts;
+    if (path == NULL || stat(path, &facts) != 0 || !S_ISREG(facts.st_mode))
+        return false;
+    if (path[0] != '/' && getcwd(absolute, sizeof(absolute)) != NULL) {
+        admin_text_add(absolute, sizeof(absolute), "/%s", path);
+        path = absolute;
+    }
+    option_write(name, path, out);
+    return true;
+}
+
+void admin_source_options_write(const struct admin_source_options *options, FILE *out)
+{
+    const char *variable = getenv(ADMIN_SOURCE_PASSWORD_VARIABLE);
+    if (!path_write("--source-password-file", options->password_file, out) &&
+        (options->password_file != NULL || options->asks_password ||
+         (variable != NULL && variable[0] != '\0')))
+        fputs(" --source-ask-password", out);
+    (void)path_write("--source-ca", options->ca_cert_file, out);
+    (void)path_write("--source-cert", options->cert_file, out);
+    (void)path_write("--source-key", options->key_file, out);
+    if (options->tls_name != NULL)
+        option_write("--source-tls-name", options->tls_name, out);
+}

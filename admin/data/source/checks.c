@@ -1,0 +1,401 @@
+#include "admin/data/source/checks.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
+#include "admin/data/source/disk.h"
+#include "admin/data/source/psync.h"
+#include "lib/base/builder.h"
+#include "lib/base/number.h"
+
+/* The rates are cautious guesses, in bytes of the source's memory per second. */
+enum {
+    MIB = 1 << 20,
+    WATCH_MS = 1000,
+    TRANSFER_RATE = 20 * MIB,
+    IMPORT_RATE = 10 * MIB,
+    TRANSFER_START_S = 10, /* The source waits for more replicas, and forks. */
+    OUTAGE_S = 60,         /* The backlog should last through a restart of the tool. */
+    NAMES_SIZE = 512,
+    COMMAND_NAME_SIZE_MAX = 128,
+};
+
+/* Larger figures from a source are cut to this, so that no product overflows. */
+#define FIGURE_MAX ((uint64_t)1 << 44)
+
+struct examination {
+    const struct admin_source_checks *checks;
+    struct admin_source_link *link;
+    struct base_builder kept; /* A reply that is needed beyond the next call. */
+    struct base_builder info;
+    json_t *findings;
+    bool stops;
+    uint64_t keys, memory, write_rate, spool_needed, spool_room;
+};
+
+__attribute__((format(printf, 4, 5))) static void find(struct examination *exam, const char *code,
+                                                       bool stops, const char *format, ...)
+{
+    char text[ADMIN_SOURCE_ERROR_SIZE];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(text, sizeof(text), format, arguments);
+    va_end(arguments);
+    json_array_append_new(exam->findings,
+                          json_pack("{s:s, s:b, s:s}", "code", code, "stops", stops, "text", text));
+    exam->stops |= stops;
+}
+
+static uint64_t figure(struct base_bytes info, const char *name)
+{
+    uint64_t number = admin_source_info_number(info, name, 0);
+    return number < FIGURE_MAX ? number : FIGURE_MAX;
+}
+
+static void name_add(char names[NAMES_SIZE], struct base_bytes name)
+{
+    char shown[ADMIN_SOURCE_SHOWN_SIZE];
+    admin_text_add(names, NAMES_SIZE, "%s%s", names[0] != '\0' ? ", " : "",
+                   admin_source_show(name, shown));
+}
+
+/* Whether the server has answered, though perhaps with an error. */
+static bool is_answered(enum torc_status status)
+{
+    return status == TORC_OK || status == TORC_DENIED || status == TORC_UNSUPPORTED ||
+           status == TORC_CONDITION;
+}
+
+static enum torc_status text_get(struct examination *exam, const char *command,
+                                 struct base_builder *text)
+{
+    struct admin_source_reply reply;
+    enum torc_status status = admin_source_ask(exam->link, &reply, "%s", command);
+    base_builder_clear(text);
+    if (status == TORC_OK)
+        base_builder_append(text, reply.text);
+    return status;
+}
+
+/* ---- What kind of server it is ---- */
+
+static enum torc_status role_check(struct examination *exam, struct base_bytes info)
+{
+    char shown[ADMIN_SOURCE_SHOWN_SIZE];
+    if (admin_source_is_sentinel(info)) {
+        find(exam, "sentinel", true,
+             "The source is a Sentinel, which has no data. Give the address of the primary; "
+             "SENTINEL MASTERS lists it.");
+    } else if (admin_source_is_replica(info)) {
+        find(exam, "replica", true,
+             "The source is a replica, so it cannot tell when the last write has arrived. Give the "
+             "address of its primary: host %s, port %" PRIu64 ".",
+             admin_source_show(admin_source_info_text(info, "master_host"), shown),
+             figure(info, "master_port"));
+    } else if (figure(info, "cluster_enabled") != 0) {
+        enum torc_status status = text_get(exam, "CLUSTER INFO", &exam->kept);
+        if (status != TORC_OK)
+            return status;
+        uint64_t count = figure(base_builder_bytes(&exam->kept), "cluster_size");
+        if (count > 1)
+            find(exam, "cluster", true,
+                 "The source is a Redis Cluster with %" PRIu64 " primaries. Their streams have no "
+                 "common order, so a key that migrates could be lost. Stop the writers, and import "
+                 "without --follow; that fetches a snapshot of each primary.",
+                 count);
+    }
+    return TORC_OK;
+}
+
+/* ---- What torc cannot take ---- */
+
+static void data_check(struct examination *exam, struct base_bytes info)
+{
+    char modules[NAMES_SIZE] = "", databases[NAMES_SIZE] = "", shown[ADMIN_SOURCE_SHOWN_SIZE];
+    struct base_bytes name, value, policy = admin_source_info_text(info, "maxmemory_policy");
+    for (struct base_bytes rest = info; admin_source_info_next(&rest, &name, &value);) {
+        struct base_bytes module = admin_source_info_part(value, "name");
+        uint64_t database, keys;
+        /* These two are part of the server. The check of the commands notices vector sets. */
+        if (admin_source_text_is(name, "module") && !admin_source_text_is(module, "lua") &&
+            !admin_source_text_is(module, "vectorset"))
+            name_add(modules, module);
+        if (admin_source_text_skip(&name, "db") && base_number_read_unsigned(name, &database) &&
+            base_number_read_unsigned(admin_source_info_part(value, "keys"), &keys)) {
+            exam->keys += keys < FIGURE_MAX ? keys : FIGURE_MAX;
+            if (database >= exam->checks->database_count)
+                name_add(databases, name);
+        }
+    }
+    if (databases[0] != '\0')
+        find(exam, "databases", true,
+             "torc has the databases 0 to %" PRIu64 ", but the source has keys in these: %s. Move "
+             "or delete those keys.",
+             exam->checks->database_count - 1, databases);
+    if (modules[0] != '\0')
+        find(exam, "modules", false,
+             "The source has loaded modules: %s. torc takes neither their values nor their "
+             "commands.",
+             modules);
+    if (figure(info, "maxmemory") != 0 && policy.size > 0 &&
+        !admin_source_text_is(policy, "noeviction"))
+        find(exam, "eviction", false,
+             "The source evicts keys (maxmemory-policy %s). torc evicts none, so after the move "
+             "only "
+             "expiries and deletions limit the data.",
+             admin_source_show(policy, shown));
+    if (admin_source_major_version(info) < 7)
+        find(exam, "old_version", false,
+             "The source is older than Redis 7.0, and following it is not tested. It may send "
+             "scripts "
+             "instead of their effects, and expiries that count from the time of their arrival.");
+    if (admin_source_info_text(info, "min_slaves_good_slaves").size > 0)
+        find(exam, "min_replicas", false,
+             "The source counts the tool as a replica for min-replicas-to-write and WAIT, but the "
+             "tool cannot take over. While it runs, one real replica less satisfies them.");
+}
+
+/* Reads a reply to COMMAND INFO, whose third item lists the command's flags. */
+static bool is_write(struct admin_source_reply reply)
+{
+    struct admin_source_reply command, flags = {.type = ADMIN_SOURCE_NULL}, flag;
+    if (!admin_source_reply_next(&reply, &command))
+        return false;
+    for (int i = 0; i < 3; i++) {
+        if (!admin_source_reply_next(&command, &flags))
+            return false;
+    }
+    while (admin_source_reply_next(&flags, &flag)) {
+        if (admin_source_text_is(flag.text, "write"))
+            return true;
+    }
+    return false;
+}
+
+static enum torc_status commands_check(struct examination *exam)
+{
+    char writes[NAMES_SIZE] = "";
+    struct base_bytes name, value;
+    enum torc_status status = text_get(exam, "INFO commandstats", &exam->kept);
+    struct base_bytes stats = base_builder_bytes(&exam->kept);
+    while (status == TORC_OK && admin_source_info_next(&stats, &name, &value)) {
+        char lower[COMMAND_NAME_SIZE_MAX];
+        struct admin_source_reply reply;
+        if (!admin_source_text_skip(&name, "cmdstat_") || name.size > sizeof(lower) ||
+            admin_source_text_is(admin_source_info_part(value, "calls"), "0"))
+            continue;
+        for (size_t i = 0; i < name.size; i++) /* Modules may name their commands in capitals. */
+            lower[i] = (char)(name.data[i] >= 'A' && name.data[i] <= 'Z' ? name.data[i] | 0x20
+                                                                         : name.data[i]);
+        name = base_bytes_of(lower, name.size);
+        if (exam->checks->has_command(name))
+            continue;
+        const struct base_bytes words[] = {base_bytes_text("COMMAND"), base_bytes_text("INFO"),
+                                           name};
+        status = admin_source_call(exam->link, words, 3, &reply);
+        if (status == TORC_OK && is_write(reply))
+            name_add(writes, name);
+    }
+    if (!is_answered(status))
+        return status;
+    if (status != TORC_OK)
+        find(exam, "commands_unchecked", false, "The source's commands were not checked: %s.",
+             admin_source_link_error(exam->link));
+    if (writes[0] != '\0')
+        find(exam, "commands", true,
+             "The source has run writes that torc lacks: %s. The next such write would stop the "
+             "import. If the application no longer sends them, run CONFIG RESETSTAT on the source.",
+             writes);
+    return TORC_OK;
+}
+
+/* ---- Room ---- */
+
+/* The offset counts only while the source has a backlog. Until then the bytes of all requests stand in for it. */
+static enum torc_status rate_measure(struct examination *exam, struct base_bytes before)
+{
+    uint64_t start_ms = admin_now_ms();
+    admin_sleep_ms(WATCH_MS);
+    enum torc_status status = text_get(exam, "INFO", &exam->kept);
+    struct base_bytes after = base_builder_bytes(&exam->kept);
+    const char *counter =
+        figure(before, "repl_backlog_active") != 0 ? "master_repl_offset" : "total_net_input_bytes";
+    uint64_t first = admin_source_info_number(before, counter, 0),
+             last = admin_source_info_number(after, counter, 0);
+    if (last > first && last - first < FIGURE_MAX / 1000 &&
+        figure(after, "rdb_changes_since_last_save") !=
+            figure(before, "rdb_changes_since_last_save"))
+        exam->write_rate = (last - first) * 1000 / (admin_now_ms() - start_ms + 1);
+    return status;
+}
+
+static void spool_check(struct examination *exam)
+{
+    char needed[ADMIN_NUMBER_SIZE], room[ADMIN_NUMBER_SIZE];
+    const struct admin_source_checks *checks = exam->checks;
+    uint64_t seconds = exam->memory / TRANSFER_RATE + exam->memory / IMPORT_RATE + OUTAGE_S;
+    exam->spool_needed = exam->memory + exam->write_rate * seconds;
+    exam->spool_room = admin_source_disk_room(checks->spool_dir);
+    bool is_limited = checks->spool_size_max != 0 && checks->spool_size_max < exam->spool_room;
+    if (is_limited)
+        exam->spool_room = checks->spool_size_max;
+    if (exam->spool_room < exam->spool_needed)
+        find(exam, "spool_room", false,
+             "The spool may need %s, but has room for %s. The import stops if the spool is full, "
+             "so %s.",
+             admin_bytes(exam->spool_needed, needed), admin_bytes(exam->spool_room, room),
+             is_limited ? "raise --spool-size-max" : "choose a larger disk for --spool");
+}
+
+/* Twice the need, in whole MiB. */
+static uint64_t advised_mib(uint64_t needed)
+{
+    return 2 * (needed / MIB + 1);
+}
+
+static void backlog_check(struct examination *exam, struct base_bytes info)
+{
+    char size[ADMIN_NUMBER_SIZE], duration[ADMIN_NUMBER_SIZE];
+    uint64_t backlog = figure(info, "repl_backlog_size"), needed = exam->write_rate * OUTAGE_S;
+    if (backlog != 0 && backlog < needed)
+        find(exam, "backlog", false,
+             "The source's backlog of %s holds only %s of its writes. If the tool is away for "
+             "longer, the import must begin anew. Run on the source: CONFIG SET repl-backlog-size "
+             "%" PRIu64 "mb",
+             admin_bytes(backlog, size),
+             admin_duration(backlog * 1000 / exam->write_rate, duration), advised_mib(needed));
+}
+
+/* Returns the smaller limit for replicas in "normal 0 0 0 slave HARD SOFT SECONDS ...". UINT64_MAX: none. */
+static uint64_t buffer_limit_read(struct base_bytes text)
+{
+    uint64_t smallest = UINT64_MAX, limit;
+    struct base_bytes word = {NULL, 0};
+    while (text.size > 0 && !admin_source_text_is(word, "slave") &&
+           !admin_source_text_is(word, "replica"))
+        word = admin_source_split(&text, ' ');
+    for (int i = 0; i < 2; i++) {
+        if (base_number_read_unsigned(admin_source_split(&text, ' '), &limit) && limit != 0 &&
+            limit < smallest)
+            smallest = limit;
+    }
+    return smallest;
+}
+
+/* The source keeps the writes in the tool's output buffer until it has sent the snapshot. */
+static enum torc_status buffer_check(struct examination *exam)
+{
+    char sizes[2][ADMIN_NUMBER_SIZE];
+    struct admin_source_reply reply, name, value;
+    uint64_t needed = exam->write_rate * (exam->memory / TRANSFER_RATE + TRANSFER_START_S);
+    enum torc_status status =
+        admin_source_ask(exam->link, &reply, "CONFIG GET client-output-buffer-limit");
+    if (!is_answered(status))
+        return status;
+    if (status != TORC_OK) {
+        find(exam, "buffer_unchecked", false,
+             "The source's client-output-buffer-limit for replicas should be at least %" PRIu64
+             "mb, and was not checked: %s.",
+             advised_mib(needed), admin_source_link_error(exam->link));
+    } else if (admin_source_reply_next(&reply, &name) && admin_source_reply_next(&reply, &value) &&
+               buffer_limit_read(value.text) < needed) {
+        find(exam, "output_buffer", false,
+             "The source may write %s while it sends the snapshot, but drops a replica that is %s "
+             "behind. Run on the source: CONFIG SET client-output-buffer-limit \"replica %" PRIu64
+             "mb 0 0\"",
+             admin_bytes(needed, sizes[0]), admin_bytes(buffer_limit_read(value.text), sizes[1]),
+             advised_mib(needed));
+    }
+    return TORC_OK;
+}
+
+/* ---- All checks ---- */
+
+/* Stops after the role if the server cannot be followed at all, and leaves `spool_needed` 0. */
+static enum torc_status examine(struct examination *exam)
+{
+    enum torc_status status = text_get(exam, "INFO", &exam->info);
+    struct base_bytes info = base_builder_bytes(&exam->info);
+    if (status == TORC_OK)
+        status = role_check(exam, info);
+    if (status != TORC_OK || exam->stops)
+        return status;
+    exam->memory = figure(info, "used_memory");
+    data_check(exam, info);
+    status = admin_source_psync_probe(exam->link, info);
+    if (status == TORC_OK)
+        status = rate_measure(exam, info);
+    if (status == TORC_OK)
+        status = commands_check(exam);
+    if (status != TORC_OK)
+        return status;
+    spool_check(exam);
+    backlog_check(exam, info);
+    return buffer_check(exam);
+}
+
+static json_t *report(const struct examination *exam)
+{
+    char version[ADMIN_SOURCE_SHOWN_SIZE], numbers[3][ADMIN_NUMBER_SIZE];
+    FILE *out = exam->checks->out;
+    struct base_bytes info = base_builder_bytes(&exam->info);
+    bool is_valkey = admin_source_info_text(info, "valkey_version").size > 0;
+    const char *server = is_valkey ? "Valkey" : "Redis";
+    admin_source_show(admin_source_info_text(info, is_valkey ? "valkey_version" : "redis_version"),
+                      version);
+    if (exam->spool_needed != 0) {
+        fprintf(out,
+                "%s is %s %s, with %s keys in %s of memory. It takes %s of writes per second.\n",
+                exam->checks->source->name, server, version, admin_count(exam->keys, numbers[0]),
+                admin_bytes(exam->memory, numbers[1]), admin_bytes(exam->write_rate, numbers[2]));
+        fprintf(out, "The spool needs up to about %s, and has room for %s.\n",
+                admin_bytes(exam->spool_needed, numbers[0]),
+                exam->spool_room == UINT64_MAX ? "an unknown amount"
+                                               : admin_bytes(exam->spool_room, numbers[1]));
+    }
+    for (size_t i = 0; i < json_array_size(exam->findings); i++) {
+        const json_t *finding = json_array_get(exam->findings, i);
+        fprintf(out, "%s: %s\n",
+                json_is_true(json_object_get(finding, "stops")) ? "problem" : "warning",
+                json_string_value(json_object_get(finding, "text")));
+    }
+    fflush(out);
+    return json_pack(
+        "{s:s, s:s, s:I, s:I, s:I, s:I, s:o, s:O}", "server", server, "version", version, "keys",
+        (json_int_t)exam->keys, "memory_bytes", (json_int_t)exam->memory, "write_bytes_per_second",
+        (json_int_t)exam->write_rate, "spool_needed_bytes", (json_int_t)exam->spool_needed,
+        "spool_room_bytes", admin_json_number(exam->spool_room != UINT64_MAX, exam->spool_room),
+        "findings", exam->findings);
+}
+
+int admin_source_check(const struct admin_source_checks *checks, json_t **ret_json)
+{
+    char error[ADMIN_SOURCE_ERROR_SIZE];
+    struct examination exam = {.checks = checks, .spool_room = UINT64_MAX};
+    json_t *json = NULL;
+    int code = 0;
+    if (ret_json != NULL)
+        *ret_json = NULL;
+    if (admin_source_link_open(checks->source, -1, error, &exam.link) != TORC_OK)
+        return admin_fail("%s", error);
+    exam.kept = exam.info = base_builder_empty(base_allocator_system());
+    exam.findings = json_array();
+    if (examine(&exam) != TORC_OK)
+        code = admin_fail("%s", admin_source_link_error(exam.link));
+    else
+        json = report(&exam);
+    if (code == 0 && exam.stops)
+        code = admin_refuse("%s cannot be followed, for the reasons above; nothing was changed",
+                            checks->source->name);
+    if (ret_json != NULL)
+        *ret_json = json;
+    else
+        json_decref(json);
+    json_decref(exam.findings);
+    base_builder_fini(&exam.kept);
+    base_builder_fini(&exam.info);
+    admin_source_link_close(exam.link);
+    return code;
+}

@@ -1,0 +1,33 @@
+/*
+ * admin/data/source/checks -- examines a source before it is followed. It changes nothing there, and starts no
+ * snapshot.
+ */
+#ifndef TORC_ADMIN_DATA_SOURCE_CHECKS_H
+#define TORC_ADMIN_DATA_SOURCE_CHECKS_H
+
+#include <jansson.h>
+#include <stdio.h>
+
+#include "admin/data/source/address.h"
+#include "lib/base/bytes.h"
+
+struct admin_source_checks {
+    const struct admin_source *source;
+    const char *spool_dir;   /* It need not exist yet. */
+    uint64_t spool_size_max; /* 0: only the disk limits the spool. */
+    uint64_t database_count; /* torc has so many. */
+    /* Whether torc can apply a command. The name is in lower case: "set", "xgroup|create". */
+    bool (*has_command)(struct base_bytes name);
+    FILE *out;
+};
+
+/*
+ * Watches the source's writes for a second, and prints what it has found. Returns 0 if following may begin,
+ * perhaps after warnings. Returns 1 if the source does not answer, and 2 if it cannot be followed as it is.
+ *
+ * Unless `ret_json` is NULL, it gets an object or NULL, which the caller releases: server, version, keys,
+ * memory_bytes, write_bytes_per_second, spool_needed_bytes, spool_room_bytes, findings (code, stops, text).
+ */
+int admin_source_check(const struct admin_source_checks *checks, json_t **ret_json);
+
+#endif /* TORC_ADMIN_DATA_SOURCE_CHECKS_H */

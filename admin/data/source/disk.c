@@ -1,0 +1,44 @@
+#include "admin/data/source/disk.h"
+
+#include <errno.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdio.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+static uint64_t room_of(const struct statvfs *facts)
+{
+    uint64_t available = (uint64_t)facts->f_bavail * facts->f_frsize;
+    if (facts->f_blocks == 0) /* Some file systems have no size. */
+        return UINT64_MAX;
+    return available > ADMIN_SOURCE_DISK_RESERVE ? available - ADMIN_SOURCE_DISK_RESERVE : 0;
+}
+
+uint64_t admin_source_disk_room(const char *dir)
+{
+    char copy[PATH_MAX];
+    struct statvfs facts;
+    snprintf(copy, sizeof(copy), "%s", dir);
+    for (char *path = copy; statvfs(path, &facts) != 0; path = dirname(path)) {
+        if (errno != ENOENT || strcmp(path, ".") == 0 || strcmp(path, "/") == 0)
+            return UINT64_MAX;
+    }
+    return room_of(&facts);
+}
+
+bool admin_source_disk_write(int fd, struct base_bytes bytes)
+{
+    struct statvfs facts;
+    if (fstatvfs(fd, &facts) == 0 && room_of(&facts) < bytes.size) {
+        errno = ENOSPC;
+        return false;
+    }
+    for (size_t at = 0; at < bytes.size;) {
+        ssize_t count = write(fd, bytes.data + at, bytes.size - at);
+        if (count < 0 && errno != EINTR)
+            return false;
+        at += count > 0 ? (size_t)count : 0;
+    }
+    return true;
+}

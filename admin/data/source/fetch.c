@@ -1,0 +1,262 @@
+#include "admin/data/source/fetch.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "admin/data/backup/spool.h"
+#include "admin/cli/progress.h"
+#include "admin/cli/report.h"
+#include "admin/data/source/disk.h"
+#include "admin/data/source/psync.h"
+#include "admin/data/source/watcher.h"
+#include "lib/base/hash.h"
+
+enum { MIB = 1 << 20 };
+
+/* The primaries of a Redis Cluster, or the one server. */
+struct layout {
+    struct admin_source_peer primaries[ADMIN_SOURCE_PRIMARIES_MAX];
+    size_t count;
+    bool is_cluster;
+    uint64_t checksum; /* Covers the slots and their primaries. */
+};
+
+static int link_fail(const struct admin_source_link *link)
+{
+    return admin_fail("%s", admin_source_link_error(link));
+}
+
+/* ---- The layout ---- */
+
+/* Reads one item of CLUSTER SLOTS: the first slot, the last one, and then the host and port of their primary. */
+static bool range_read(const struct admin_source *source, struct admin_source_reply range,
+                       struct layout *layout)
+{
+    struct admin_source_reply first, last, node, host, port;
+    struct admin_source_peer peer;
+    if (!admin_source_reply_next(&range, &first) || !admin_source_reply_next(&range, &last) ||
+        !admin_source_reply_next(&range, &node) || !admin_source_reply_next(&node, &host) ||
+        !admin_source_reply_next(&node, &port) ||
+        /* Without a host, the primary has that of the server which has answered. */
+        !admin_source_peer_make(host.text.size > 0 ? host.text : base_bytes_text(source->host),
+                                (uint64_t)port.number, &peer))
+        return false;
+    uint64_t seed = (uint64_t)first.number << 32 | (uint64_t)last.number << 16 | peer.port;
+    layout->checksum += base_hash_seeded(base_bytes_text(peer.host), seed);
+    for (size_t i = 0; i < layout->count; i++) {
+        if (layout->primaries[i].port == peer.port &&
+            strcmp(layout->primaries[i].host, peer.host) == 0)
+            return true;
+    }
+    if (layout->count == ADMIN_SOURCE_PRIMARIES_MAX)
+        return false;
+    layout->primaries[layout->count++] = peer;
+    return true;
+}
+
+static int layout_ask(const struct admin_source *source, struct admin_source_link *link,
+                      struct layout *layout)
+{
+    struct admin_source_reply reply, range;
+    layout->count = 0;
+    layout->checksum = 0;
+    if (admin_source_ask(link, &reply, "INFO") != TORC_OK)
+        return link_fail(link);
+    if (admin_source_is_sentinel(reply.text))
+        return admin_refuse("%s is a Sentinel, which has no data. Give the address of the primary; "
+                            "SENTINEL MASTERS lists it",
+                            source->name);
+    layout->is_cluster = admin_source_info_number(reply.text, "cluster_enabled", 0) != 0;
+    if (!layout->is_cluster) {
+        layout->count =
+            admin_source_peer_make(base_bytes_text(source->host), source->port, layout->primaries);
+        return 0;
+    }
+    if (admin_source_ask(link, &reply, "CLUSTER SLOTS") != TORC_OK)
+        return link_fail(link);
+    while (admin_source_reply_next(&reply, &range)) {
+        if (!range_read(source, range, layout))
+            return admin_fail(
+                "%s answers CLUSTER SLOTS with an invalid address, or with more than %d "
+                "primaries",
+                source->name, ADMIN_SOURCE_PRIMARIES_MAX);
+    }
+    return layout->count > 0
+               ? 0
+               : admin_fail("%s is a node of a Redis Cluster that has no slots", source->name);
+}
+
+static int layout_get(const struct admin_source *source, struct layout *layout)
+{
+    char error[ADMIN_SOURCE_ERROR_SIZE];
+    struct admin_source_link *link = NULL;
+    if (admin_source_link_open(source, -1, error, &link) != TORC_OK)
+        return admin_fail("%s", error);
+    int code = layout_ask(source, link, layout);
+    admin_source_link_close(link);
+    return code;
+}
+
+/* Connects to one server of the layout. Returns NULL after it has printed what is wrong. */
+static struct admin_source_link *primary_connect(const struct admin_source *source,
+                                                 const struct admin_source_peer *peer,
+                                                 int cancel_fd,
+                                                 char ret_name[ADMIN_SOURCE_NAME_SIZE])
+{
+    char error[ADMIN_SOURCE_ERROR_SIZE], shown[ADMIN_SOURCE_SHOWN_SIZE];
+    struct admin_source server = *source;
+    struct admin_source_link *link = NULL;
+    if (!admin_source_move(&server, peer->host, peer->port))
+        admin_fail("%s names a primary '%s', which is no host", source->name,
+                   admin_source_show(base_bytes_text(peer->host), shown));
+    else if (admin_source_link_open(&server, cancel_fd, error, &link) != TORC_OK)
+        admin_fail("%s", error);
+    memcpy(ret_name, server.name, sizeof(server.name));
+    explicit_bzero(&server, sizeof(server));
+    return link;
+}
+
+/* The snapshots are of different instants, so a key that migrates could be in none of them. Only the two
+ * nodes of a migration show it. */
+static int migrations_exclude(const struct admin_source *source, const struct layout *layout)
+{
+    int code = 0;
+    for (size_t i = 0; layout->is_cluster && i < layout->count && code == 0; i++) {
+        char name[ADMIN_SOURCE_NAME_SIZE];
+        struct admin_source_reply nodes;
+        struct admin_source_link *link =
+            primary_connect(source, &layout->primaries[i], -1 /* cancel_fd */, name);
+        if (link == NULL)
+            return 1;
+        if (admin_source_ask(link, &nodes, "CLUSTER NODES") != TORC_OK)
+            code = link_fail(link);
+        else if (admin_source_text_has(nodes.text, "->-") ||
+                 admin_source_text_has(nodes.text, "-<-"))
+            code = admin_fail("%s is migrating a slot, so the snapshots could miss keys. Let the "
+                              "migration finish, and run the command again",
+                              name);
+        admin_source_link_close(link);
+    }
+    return code;
+}
+
+/* ---- One snapshot ---- */
+
+struct download {
+    struct admin_source_snapshot *snapshot;
+    struct admin_progress progress;
+    uint64_t estimate; /* Stands in for the size while that is unknown. */
+    int error_number;
+};
+
+static bool piece_write(void *context, struct base_bytes piece, uint64_t size)
+{
+    struct download *download = context;
+    struct admin_source_snapshot *snapshot = download->snapshot;
+    if (!admin_source_disk_write(snapshot->fd, piece)) {
+        download->error_number = errno;
+        return false;
+    }
+    snapshot->size += piece.size;
+    if (size == 0)
+        size = download->estimate > snapshot->size ? download->estimate : snapshot->size;
+    download->progress.total = size / MIB;
+    admin_progress_show(&download->progress, snapshot->size / MIB);
+    return true;
+}
+
+static int download_run(struct admin_source_link *link, const char *dir,
+                        struct admin_source_snapshot *snapshot)
+{
+    char size[ADMIN_NUMBER_SIZE];
+    struct download download = {.snapshot = snapshot};
+    struct admin_source_reply info;
+    struct admin_source_answer answer;
+    if (admin_source_ask(link, &info, "INFO") != TORC_OK)
+        return link_fail(link);
+    download.estimate = admin_source_info_number(info.text, "used_memory_dataset", 0);
+    const struct admin_source_request request = {.info = info.text, .wants_no_stream = true};
+    fprintf(stderr, "Fetching a snapshot of %s.\n", snapshot->name);
+    if (admin_source_psync(link, &request, &answer) != TORC_OK)
+        return link_fail(link);
+    admin_progress_start(&download.progress, stderr, "fetching", "MiB", 0);
+    enum torc_status status = admin_source_psync_snapshot(link, piece_write, &download);
+    if (status == TORC_OK) {
+        download.progress.total = snapshot->size / MIB;
+        admin_progress_end(&download.progress, download.progress.total);
+        return 0;
+    }
+    admin_progress_break(&download.progress);
+    if (status != TORC_FULL)
+        return link_fail(link);
+    return admin_fail("cannot write more than %s of the snapshot into %s: %s. Choose a directory "
+                      "with more room by --temp-dir",
+                      admin_bytes(snapshot->size, size), dir, strerror(download.error_number));
+}
+
+static int download_watch(const struct admin_source *source, const struct admin_source_peer *peer,
+                          const char *dir, struct admin_source_snapshot *snapshot)
+{
+    struct admin_source_watcher *watcher = admin_source_watcher_start(source, NULL, NULL);
+    if (watcher == NULL)
+        return admin_fail("cannot start a thread: %s", strerror(errno));
+    admin_source_watcher_attach(watcher, peer);
+    struct admin_source_link *link =
+        primary_connect(source, peer, admin_source_watcher_detach_fd(watcher), snapshot->name);
+    int code = link == NULL ? 1 : download_run(link, dir, snapshot);
+    admin_source_link_close(link);
+    admin_source_watcher_stop(watcher);
+    return code;
+}
+
+static int snapshot_fetch(const struct admin_source *source, const struct admin_source_peer *peer,
+                          const char *dir, struct admin_source_snapshot *snapshot)
+{
+    FILE *file = admin_spool_file_make(dir);
+    snapshot->fd = file == NULL ? -1 : fcntl(fileno(file), F_DUPFD_CLOEXEC, 0);
+    snapshot->size = 0;
+    int code =
+        snapshot->fd >= 0 ? 0 : admin_fail("cannot make a file in %s: %s", dir, strerror(errno));
+    if (file != NULL)
+        fclose(file);
+    if (code != 0)
+        return code;
+    code = download_watch(source, peer, dir, snapshot);
+    if (code != 0)
+        close(snapshot->fd);
+    return code;
+}
+
+static int layout_confirm(const struct admin_source *source, struct layout *layout)
+{
+    uint64_t checksum = layout->checksum;
+    int code = layout_get(source, layout);
+    if (code == 0 && layout->checksum != checksum)
+        return admin_fail(
+            "slots of the Redis Cluster have moved while the snapshots were fetched, so "
+            "these could miss keys. Run the command again");
+    return code == 0 ? migrations_exclude(source, layout) : code;
+}
+
+int admin_source_fetch(const struct admin_source *source, const char *dir,
+                       struct admin_source_snapshot ret_snapshots[ADMIN_SOURCE_PRIMARIES_MAX],
+                       size_t *ret_count)
+{
+    struct layout *layout = base_alloc_zero(base_allocator_system(), sizeof(*layout));
+    size_t count = 0;
+    int code = layout_get(source, layout);
+    if (code == 0)
+        code = migrations_exclude(source, layout);
+    while (code == 0 && count < layout->count) {
+        code = snapshot_fetch(source, &layout->primaries[count], dir, &ret_snapshots[count]);
+        count += code == 0;
+    }
+    if (code == 0 && layout->is_cluster)
+        code = layout_confirm(source, layout);
+    while (code != 0 && count > 0)
+        close(ret_snapshots[--count].fd);
+    base_free(base_allocator_system(), layout, sizeof(*layout));
+    *ret_count = count;
+    return code;
+}

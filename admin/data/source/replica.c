@@ -1,0 +1,218 @@
+#include "admin/data/source/replica.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <sys/eventfd.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "admin/data/source/replica_int.h"
+#include "lib/base/assert.h"
+#include "lib/base/thread.h"
+
+/* Far above the largest request that a cluster takes. */
+enum { COMMAND_SIZE_MAX = 64 << 20 };
+
+struct admin_source_replica {
+    struct admin_source_shared shared;
+    pthread_t thread;
+    bool has_thread;
+    struct admin_source_stream stream;
+    uint64_t read_offset; /* The stream has got the bytes before it. */
+    bool has_sought;
+};
+
+enum torc_status admin_source_replica_open(const struct admin_source_replica_config *config,
+                                           char error[ADMIN_SOURCE_ERROR_SIZE],
+                                           struct admin_source_replica **ret_replica)
+{
+    struct admin_source_spool *spool = NULL;
+    pthread_condattr_t attributes;
+    enum torc_status status =
+        admin_source_spool_open(config->dir, config->spool_size_max, error, &spool);
+    if (status != TORC_OK)
+        return status;
+    struct admin_source_replica *replica =
+        base_alloc_zero(base_allocator_system(), sizeof(*replica));
+    struct admin_source_shared *shared = &replica->shared;
+    shared->source = config->source;
+    shared->spool = spool;
+    shared->cancel_fd = -1;
+    memcpy(shared->state.host, config->source->host, sizeof(shared->state.host));
+    shared->state.port = config->source->port;
+    pthread_mutex_init(&shared->mutex, NULL);
+    pthread_condattr_init(&attributes);
+    pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
+    pthread_cond_init(&shared->changed, &attributes);
+    pthread_condattr_destroy(&attributes);
+    admin_source_stream_init(&replica->stream, base_allocator_system(), 0, COMMAND_SIZE_MAX);
+    *ret_replica = replica;
+    return TORC_OK;
+}
+
+void admin_source_replica_start(struct admin_source_replica *replica)
+{
+    struct admin_source_shared *shared = &replica->shared;
+    TORC_ASSERT(shared->cancel_fd < 0);
+    shared->cancel_fd = eventfd(0, EFD_CLOEXEC);
+    if (shared->cancel_fd >= 0)
+        shared->watcher =
+            admin_source_watcher_start(shared->source, admin_source_receiver_on_info, shared);
+    replica->has_thread = shared->watcher != NULL &&
+                          base_thread_start(&replica->thread, admin_source_receiver_run, shared);
+    if (replica->has_thread)
+        return;
+    const char *reason = strerror(errno);
+    pthread_mutex_lock(&shared->mutex);
+    shared->state.has_failed = true;
+    snprintf(shared->state.trouble, sizeof(shared->state.trouble), "cannot start a thread: %s",
+             reason);
+    pthread_mutex_unlock(&shared->mutex);
+}
+
+void admin_source_replica_close(struct admin_source_replica *replica, bool removes)
+{
+    if (replica == NULL)
+        return;
+    struct admin_source_shared *shared = &replica->shared;
+    if (replica->has_thread) { /* The receiver needs this order. */
+        bool is_told = eventfd_write(shared->cancel_fd, 1) == 0 &&
+                       eventfd_write(admin_source_watcher_detach_fd(shared->watcher), 1) == 0;
+        TORC_ASSERT(is_told);
+        pthread_join(replica->thread, NULL);
+    }
+    admin_source_watcher_stop(shared->watcher);
+    if (shared->cancel_fd >= 0)
+        close(shared->cancel_fd);
+    admin_source_spool_close(shared->spool, removes);
+    admin_source_stream_fini(&replica->stream);
+    pthread_cond_destroy(&shared->changed);
+    pthread_mutex_destroy(&shared->mutex);
+    base_free(base_allocator_system(), replica, sizeof(*replica));
+}
+
+void admin_source_replica_state(struct admin_source_replica *replica,
+                                struct admin_source_state *ret_state)
+{
+    struct admin_source_shared *shared = &replica->shared;
+    pthread_mutex_lock(&shared->mutex);
+    struct admin_source_spool_facts facts = admin_source_spool_facts(shared->spool);
+    *ret_state = shared->state;
+    pthread_mutex_unlock(&shared->mutex);
+    ret_state->spool_size = facts.size;
+    if (facts.id == 0)
+        return;
+    ret_state->phase = ADMIN_SOURCE_STREAMING;
+    ret_state->snapshot_received = ret_state->snapshot_size = facts.snapshot_size;
+    ret_state->spool_id = facts.id;
+    ret_state->snapshot_offset = facts.snapshot_offset;
+    ret_state->snapshot_database = facts.snapshot_database;
+    ret_state->has_snapshot = facts.has_snapshot;
+    ret_state->first_offset = facts.first_offset;
+    ret_state->synced_offset = facts.synced.offset;
+    if (ret_state->source_offset < facts.synced.offset)
+        ret_state->source_offset = facts.synced.offset;
+    memcpy(ret_state->replication_id, facts.synced.id, sizeof(facts.synced.id));
+}
+
+const char *admin_source_replica_snapshot_path(const struct admin_source_replica *replica)
+{
+    return admin_source_spool_snapshot_path(replica->shared.spool);
+}
+
+void admin_source_replica_drop_snapshot(struct admin_source_replica *replica)
+{
+    admin_source_spool_drop_snapshot(replica->shared.spool);
+}
+
+void admin_source_replica_release(struct admin_source_replica *replica, uint64_t offset)
+{
+    admin_source_spool_release(replica->shared.spool, offset);
+}
+
+/* ---- Reading ---- */
+
+/* Gives the stream the next bytes of the spool, if there are any. */
+static enum torc_status piece_read(struct admin_source_replica *replica,
+                                   char error[ADMIN_SOURCE_ERROR_SIZE])
+{
+    struct base_bytes piece;
+    enum torc_status status =
+        admin_source_spool_read(replica->shared.spool, replica->read_offset, error, &piece);
+    if (status == TORC_OK) {
+        admin_source_stream_add(&replica->stream, piece);
+        replica->read_offset += piece.size;
+    }
+    return status;
+}
+
+enum torc_status admin_source_replica_seek(struct admin_source_replica *replica, uint64_t offset,
+                                           char error[ADMIN_SOURCE_ERROR_SIZE])
+{
+    admin_source_stream_fini(&replica->stream);
+    admin_source_stream_init(&replica->stream, base_allocator_system(), offset, COMMAND_SIZE_MAX);
+    replica->read_offset = offset;
+    enum torc_status status = piece_read(replica, error);
+    replica->has_sought = status == TORC_OK;
+    return status;
+}
+
+static struct timespec deadline_of(uint64_t timeout_ms)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    uint64_t ns = (uint64_t)now.tv_nsec + timeout_ms % 1000 * 1000000;
+    return (struct timespec){now.tv_sec + (time_t)(timeout_ms / 1000 + ns / 1000000000),
+                             (long)(ns % 1000000000)};
+}
+
+/* Waits until the spool has bytes that the stream lacks. */
+static enum torc_status bytes_await(struct admin_source_replica *replica,
+                                    const struct timespec *deadline,
+                                    char error[ADMIN_SOURCE_ERROR_SIZE])
+{
+    struct admin_source_shared *shared = &replica->shared;
+    enum torc_status status = TORC_OK;
+    pthread_mutex_lock(&shared->mutex);
+    while (status == TORC_OK &&
+           admin_source_spool_facts(shared->spool).synced.offset == replica->read_offset) {
+        if (shared->state.has_failed) {
+            memcpy(error, shared->state.trouble, ADMIN_SOURCE_ERROR_SIZE);
+            status = TORC_CLOSED;
+        } else if (pthread_cond_timedwait(&shared->changed, &shared->mutex, deadline) != 0) {
+            status = TORC_TIMEOUT;
+        }
+    }
+    pthread_mutex_unlock(&shared->mutex);
+    return status;
+}
+
+enum torc_status admin_source_replica_read(struct admin_source_replica *replica,
+                                           uint64_t timeout_ms, char error[ADMIN_SOURCE_ERROR_SIZE],
+                                           struct admin_source_command *ret_command)
+{
+    TORC_ASSERT(replica->has_sought);
+    enum admin_source_parsed parsed = admin_source_stream_next(&replica->stream, ret_command);
+    if (parsed == ADMIN_SOURCE_WHOLE)
+        return TORC_OK;
+    const struct timespec deadline = deadline_of(timeout_ms);
+    while (parsed == ADMIN_SOURCE_PARTIAL) {
+        enum torc_status status = bytes_await(replica, &deadline, error);
+        if (status == TORC_OK)
+            status = piece_read(replica, error);
+        if (status != TORC_OK)
+            return status;
+        parsed = admin_source_stream_next(&replica->stream, ret_command);
+    }
+    if (parsed == ADMIN_SOURCE_WHOLE)
+        return TORC_OK;
+    char shown[ADMIN_SOURCE_SHOWN_SIZE];
+    snprintf(
+        error, ADMIN_SOURCE_ERROR_SIZE,
+        "the source's write at offset %" PRIu64 " is larger than %d MiB or malformed (%s). torc "
+        "cannot apply it. Keep the application from making such writes, and begin the import anew",
+        replica->stream.offset, COMMAND_SIZE_MAX >> 20,
+        admin_source_show(base_bytes_text(replica->stream.flaw), shown));
+    return TORC_MALFORMED;
+}

@@ -1,0 +1,34 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+
+# The commands `torc-admin dev ...`, and the supervisor of their processes.
+cc_library(
+    name = "devcluster",
+    srcs = glob(["*.c"]),
+    hdrs = glob(["*.h"]),
+    visibility = [
+        "//admin/main:__pkg__",
+        "//tests:__subpackages__",
+    ],
+    deps = [
+        "//admin/change/nodes",
+        "//admin/cli",
+        "//admin/client",
+        "//admin/configure/access:admission",
+        "//admin/configure/access:record",
+        "//admin/configure/settings",
+        "//admin/devcluster/data",
+        "//admin/inspect/status",
+        "//admin/install/cluster",
+        "//admin/install/init",
+        "//admin/install/process",
+        "//lib/access",
+        "//lib/base",
+        "//lib/base:cgroup",
+        "//lib/base:hiredis",
+        "//lib/base:jansson",
+        "//ring",
+        "//router/acl",
+        "//router/tls:issue",
+        "//router/tls:probe",
+    ],
+)

@@ -1,0 +1,271 @@
+#include "admin/devcluster/ready.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "admin/cli/report.h"
+#include "admin/client/status.h"
+#include "admin/client/target.h"
+#include "admin/install/init/init.h"
+#include "admin/configure/settings/upgrade.h"
+#include "admin/inspect/status/history.h"
+#include "lib/base/assert.h"
+#include "admin/devcluster/ping.h"
+#include "admin/devcluster/run_file.h"
+#include "admin/devcluster/secure.h"
+#include "admin/devcluster/supervisor.h"
+
+enum {
+    VNODE_COUNT = 4096,
+    PING_MS = 1000,
+    PAUSE_MS = 50,
+    ENDING_MS = 2000, /* Time that a process may take to end after it has failed. */
+    TAIL_LINES = 8,
+};
+
+static void spec_make(const struct admin_dev *dev, struct admin_map_spec *ret_spec)
+{
+    memset(ret_spec, 0, sizeof(*ret_spec));
+    TORC_ASSERT(admin_id_read(dev->cluster, strlen(dev->cluster), &ret_spec->cluster));
+    ret_spec->node_count = dev->node_count;
+    ret_spec->shard_count = dev->shard_count;
+    ret_spec->replica_count = admin_dev_replica_count(dev);
+    ret_spec->vnode_count = VNODE_COUNT;
+    ret_spec->lease_ms = dev->lease_ms;
+    ret_spec->protocols = dev->protocols;
+    ret_spec->just_formatted = true;
+    for (uint32_t i = 0; i < dev->node_count; i++) {
+        char address[ADMIN_DEV_ADDRESS_SIZE];
+        struct cluster_map_node *node = &ret_spec->nodes[i];
+        node->id = i + 1;
+        snprintf(node->address, sizeof(node->address), "%s", admin_dev_address(dev, i, address));
+        TORC_ASSERT(admin_id_read(dev->storage[i], strlen(dev->storage[i]), &node->storage));
+    }
+}
+
+/* Returns true if the process has ended, after it has printed the end of its log. */
+static bool process_ended(const struct admin_dev *dev, size_t index)
+{
+    struct admin_run run;
+    char name[ADMIN_DEV_NAME_SIZE], log[PATH_MAX];
+    admin_run_load(dev, &run);
+    if (admin_run_alive(dev, &run, index))
+        return false;
+    admin_dev_path(dev, index, ".log", log);
+    admin_fail("%s has exited; the last lines of %s:", admin_dev_name(dev, index, name), log);
+    admin_process_print_tail(log, TAIL_LINES, "    ", stderr);
+    return true;
+}
+
+static bool any_ended(const struct admin_dev *dev, bool with_router)
+{
+    for (size_t i = 0; i < dev->node_count + with_router; i++) {
+        if (process_ended(dev, i))
+            return true;
+    }
+    return false;
+}
+
+struct start {
+    const struct admin_dev *dev;
+    const volatile sig_atomic_t *stop;
+    bool reported; /* The end of a process was reported. */
+};
+
+/* Returns true if waiting makes no sense any more: a process has ended, or *stop is set. */
+static bool should_give_up(void *context)
+{
+    struct start *start = context;
+    start->reported = start->reported || any_ended(start->dev, !start->dev->secure);
+    return *start->stop != 0 || start->reported;
+}
+
+/* Reports a process that ends shortly after the map was refused. That is often the cause: a process
+ * whose port is taken cannot start, for example. Returns 1. */
+static int report_failed_process(struct start *start)
+{
+    uint64_t until_ms = admin_now_ms() + ENDING_MS;
+    while (!should_give_up(start) && admin_now_ms() < until_ms)
+        admin_sleep_ms(PAUSE_MS);
+    return 1;
+}
+
+int admin_dev_initialise(struct admin_dev *dev, uint64_t deadline_ms,
+                         const volatile sig_atomic_t *stop)
+{
+    static struct admin_map_spec spec;
+    char reason[512];
+    struct start start = {.dev = dev, .stop = stop};
+    spec_make(dev, &spec);
+    if (admin_init_send(&spec, deadline_ms, should_give_up, &start, reason, sizeof(reason)) != 0) {
+        admin_fail("the initial configuration was not accepted: %s", reason);
+        return report_failed_process(&start);
+    }
+    dev->phase = ADMIN_DEV_READY;
+    return admin_dev_store(dev);
+}
+
+/* Returns true if a node has another storage id than the one formatted here, after it has printed
+ * that. */
+static bool has_foreign_node(const struct admin_dev *dev, const struct admin_status *status)
+{
+    for (size_t i = 0; i < dev->node_count; i++) {
+        char storage[33], dir[PATH_MAX], address[ADMIN_DEV_ADDRESS_SIZE];
+        const Torc__Wire__StatusReply *reply = NULL;
+        for (size_t j = 0; j < status->count; j++) {
+            if (strcmp(status->nodes[j].address, admin_dev_address(dev, i, address)) == 0)
+                reply = status->nodes[j].reply;
+        }
+        if (reply == NULL)
+            continue;
+        admin_id_text(reply->storage.data, reply->storage.len, storage);
+        if (strcmp(storage, dev->storage[i]) == 0)
+            continue;
+        admin_dev_path(dev, i, "", dir);
+        admin_fail("%s holds the data of another node: its storage id is %s, expected is %s; put "
+                   "the right directory back",
+                   dir, storage, dev->storage[i]);
+        return true;
+    }
+    return false;
+}
+
+static void target_make(const struct admin_dev *dev, struct admin_target *ret_target)
+{
+    memset(ret_target, 0, sizeof(*ret_target));
+    TORC_ASSERT(admin_id_read(dev->cluster, strlen(dev->cluster), &ret_target->cluster));
+    for (uint32_t i = 0; i < dev->node_count; i++)
+        admin_dev_address(dev, i, ret_target->addresses[ret_target->count++]);
+}
+
+static bool router_answers(const struct admin_dev *dev)
+{
+    return dev->secure ? admin_secure_ping(dev, PING_MS) : admin_ping(dev->port, PING_MS);
+}
+
+static int secure_router_start(const struct admin_dev *dev)
+{
+    char reason[ADMIN_CONTROL_TEXT_SIZE];
+    if (admin_secure_admit_router(dev) != 0)
+        return 1;
+    if (admin_supervisor_ask(dev, "restart r1", ADMIN_STOP_MS_MAX, reason) != 0)
+        return admin_fail("the supervisor does not start the router: %s", reason);
+    return 0;
+}
+
+int admin_dev_wait_all(const struct admin_dev *dev, uint64_t deadline_ms,
+                       const volatile sig_atomic_t *stop)
+{
+    static struct admin_target target;
+    static struct admin_status status;
+    target_make(dev, &target);
+    for (bool has_router = !dev->secure;;) {
+        char flaw[1024];
+        if (any_ended(dev, has_router))
+            return 1;
+        /* Shards may have been added or removed since the cluster was made, so the map counts. */
+        admin_status_discover(&target, &status);
+        bool foreign = has_foreign_node(dev, &status);
+        uint32_t shards = status.map == NULL ? dev->shard_count : admin_status_group_max(&status);
+        bool served = admin_status_flaw(&status, shards, flaw, sizeof(flaw)) == NULL;
+        admin_status_free(&status);
+        if (foreign)
+            return 1;
+        if (served && !has_router && secure_router_start(dev) != 0)
+            return 1;
+        has_router = has_router || served;
+        if (served && router_answers(dev))
+            return 0;
+        if (*stop != 0)
+            return admin_fail("interrupted before the cluster served");
+        if (admin_now_ms() >= deadline_ms)
+            return admin_fail("the cluster does not serve in time: %s",
+                              served ? "the router does not answer PING" : flaw);
+        admin_sleep_ms(PAUSE_MS);
+    }
+}
+
+void admin_dev_raise_level(const struct admin_dev *dev, uint64_t deadline_ms)
+{
+    static struct admin_target target;
+    static struct admin_status status;
+    const struct admin_upgrade_options options = {.deadline_ms = deadline_ms};
+    char text[1024] = "";
+    target_make(dev, &target);
+    admin_status_discover(&target, &status);
+    struct admin_upgrade_plan plan = {0};
+    if (status.map != NULL)
+        plan = admin_upgrade_judge(&status, &options, text, sizeof(text));
+    if (plan.to > plan.from && admin_upgrade_raise(&status, plan.to, &options, text, sizeof(text)))
+        printf("the cluster was made by an older torc, and has feature level %u now: older "
+               "versions can no longer start on this data\n",
+               plan.to);
+    else if (plan.to > plan.from)
+        admin_fail("the feature level stays %u: %s; the next start tries again", plan.from, text);
+    admin_status_free(&status);
+}
+
+bool admin_dev_has_history(const struct admin_dev *dev)
+{
+    static struct admin_target target;
+    static struct admin_status status;
+    target_make(dev, &target);
+    admin_status_discover(&target, &status);
+    bool is_on = admin_map_has_history(status.map);
+    admin_status_free(&status);
+    return is_on;
+}
+
+/* The first point of a large cluster takes as long as a backup, so a recorder without one has not failed. */
+static int recorder_wait(const struct admin_dev *dev, size_t index, uint64_t deadline_ms)
+{
+    static struct admin_target target;
+    static struct admin_status status;
+    const uint64_t began_ms = admin_unix_ms();
+    target_make(dev, &target);
+    while (!process_ended(dev, index)) {
+        admin_status_gather(&target, &status);
+        bool has_point = admin_history_point_ms(&status) >= began_ms;
+        admin_status_free(&status);
+        if (has_point)
+            return 0;
+        if (admin_now_ms() >= deadline_ms) {
+            admin_print(stdout, "the recorder has no new point yet; `torc-admin dev status` shows "
+                                "its progress\n");
+            return 0;
+        }
+        admin_sleep_ms(PAUSE_MS);
+    }
+    return 1;
+}
+
+int admin_dev_wait_process(const struct admin_dev *dev, size_t index, uint64_t deadline_ms)
+{
+    static struct admin_target target;
+    static struct admin_status status;
+    char name[ADMIN_DEV_NAME_SIZE];
+    if (admin_dev_is_recorder(dev, index))
+        return recorder_wait(dev, index, deadline_ms);
+    target_make(dev, &target);
+    if (!admin_dev_is_router(dev, index)) {
+        memmove(target.addresses[0], target.addresses[index], sizeof(target.addresses[0]));
+        target.count = 1;
+    }
+    for (;;) {
+        bool answers;
+        if (process_ended(dev, index))
+            return 1;
+        if (admin_dev_is_router(dev, index)) {
+            answers = router_answers(dev);
+        } else {
+            admin_status_gather(&target, &status);
+            answers = status.nodes[0].reply != NULL;
+            admin_status_free(&status);
+        }
+        if (answers)
+            return 0;
+        if (admin_now_ms() >= deadline_ms)
+            return admin_fail("%s runs and does not answer", admin_dev_name(dev, index, name));
+        admin_sleep_ms(PAUSE_MS);
+    }
+}

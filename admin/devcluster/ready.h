@@ -1,0 +1,36 @@
+/*
+ * admin/devcluster/ready -- waits until a dev cluster, or one process of it, serves.
+ */
+#ifndef TORC_ADMIN_DEVCLUSTER_READY_H
+#define TORC_ADMIN_DEVCLUSTER_READY_H
+
+#include <signal.h>
+
+#include "admin/client/dev_file.h"
+
+/* Sends the first map until all nodes have accepted it. Returns 0, or 1 after it has printed why it
+ * gave up. */
+int admin_dev_initialise(struct admin_dev *dev, uint64_t deadline_ms,
+                         const volatile sig_atomic_t *stop);
+
+/*
+ * Waits until every group has a leader that serves, and the router answers. The router of a secure cluster
+ * is started in between (admin/devcluster/secure.h). Returns 0. Returns
+ * 1 after it has printed the reason if a process ends, a node has another storage id than the one
+ * that was formatted for it, the deadline (admin_now_ms) passes, or *stop becomes non-zero.
+ */
+int admin_dev_wait_all(const struct admin_dev *dev, uint64_t deadline_ms,
+                       const volatile sig_atomic_t *stop);
+
+/* Raises the feature level of a cluster that an older version made, and prints that it did. On one
+ * machine, all nodes run the same version, so no older node needs the lower level. */
+void admin_dev_raise_level(const struct admin_dev *dev, uint64_t deadline_ms);
+
+/* Whether the map of the running cluster has a history. */
+bool admin_dev_has_history(const struct admin_dev *dev);
+
+/* Waits until the process at `index` answers, or the recorder has stored a point. Returns 0, or 1 after it has printed that the process
+ * ended or the deadline passed. */
+int admin_dev_wait_process(const struct admin_dev *dev, size_t index, uint64_t deadline_ms);
+
+#endif /* TORC_ADMIN_DEVCLUSTER_READY_H */

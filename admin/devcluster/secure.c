@@ -1,0 +1,199 @@
+#include "admin/devcluster/secure.h"
+
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "router/acl/user.h"
+#include "admin/configure/access/admission.h"
+#include "admin/configure/access/record.h"
+#include "admin/cli/report.h"
+#include "admin/client/target.h"
+#include "admin/install/cluster/files.h"
+#include "lib/base/assert.h"
+#include "lib/net/small_file.h"
+#include "router/tls/issue.h"
+#include "router/tls/probe.h"
+
+enum { AUTHORITY_DAYS = 3650, CERTIFICATE_DAYS = 365, NAME_SIZE = 64 };
+
+/* ---- Files ---- */
+
+static int make_keys(const struct admin_dev *dev)
+{
+    static struct admin_cluster_files files;
+    struct wire_id id;
+    char dir[PATH_MAX];
+    bool is_id = admin_id_read(dev->cluster, strlen(dev->cluster), &id);
+    TORC_ASSERT(is_id);
+    memset(&files, 0, sizeof(files));
+    memcpy(files.cluster.cluster, id.bytes, WIRE_ID_SIZE);
+    for (uint32_t i = 0; i < dev->node_count; i++)
+        admin_dev_address(dev, i, files.cluster.seeds[files.cluster.seed_count++]);
+    admin_dev_file_path(dev, "keys", dir);
+    return admin_cluster_files_make(dir, &files);
+}
+
+static int make_certificates(const struct admin_dev *dev)
+{
+    static const char *const hosts[] = {"localhost", "127.0.0.1", NULL};
+    char ca_cert[PATH_MAX], ca_key[PATH_MAX], cert[PATH_MAX], key[PATH_MAX];
+    char name[NAME_SIZE], text[TLS_TEXT_SIZE];
+    const struct tls_issue_files authority = {ca_cert, ca_key}, router = {cert, key};
+    admin_dev_file_path(dev, ADMIN_SECURE_CA_CERT, ca_cert);
+    admin_dev_file_path(dev, ADMIN_SECURE_CA_KEY, ca_key);
+    admin_dev_file_path(dev, ADMIN_SECURE_TLS_CERT, cert);
+    admin_dev_file_path(dev, ADMIN_SECURE_TLS_KEY, key);
+    (void)snprintf(name, sizeof(name), "torc dev %s", dev->cluster);
+    if ((access(ca_cert, F_OK) != 0 || access(ca_key, F_OK) != 0) &&
+        tls_issue_authority(&authority, name, AUTHORITY_DAYS, text) != TORC_OK)
+        return admin_fail("%s", text);
+    enum torc_status status = tls_issue_server(&router, &authority, hosts, CERTIFICATE_DAYS, text);
+    if (status == TORC_INVALID)
+        return admin_fail("%s; delete %s, and the next start makes a new CA", text, ca_cert);
+    return status == TORC_OK ? 0 : admin_fail("%s", text);
+}
+
+int admin_secure_make_files(const struct admin_dev *dev)
+{
+    TORC_ASSERT(dev->secure);
+    int code = make_keys(dev);
+    return code == 0 ? make_certificates(dev) : code;
+}
+
+/* ---- The password ---- */
+
+static bool password_read(const struct admin_dev *dev, char password[ADMIN_PASSWORD_SIZE])
+{
+    char path[PATH_MAX];
+    admin_dev_file_path(dev, ADMIN_SECURE_PASSWORD, path);
+    return admin_password_read(path, password);
+}
+
+/* The file has no line end, so that programs can take all of it. */
+static int password_write(const struct admin_dev *dev, const char *password)
+{
+    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
+    admin_dev_file_path(dev, ADMIN_SECURE_PASSWORD, path);
+    enum torc_status status = net_small_file_replace(path, base_bytes_text(password),
+                                                     S_IRUSR | S_IWUSR, NULL /* owner */, error);
+    return status == TORC_OK ? 0 : admin_fail("%s", error);
+}
+
+/* ---- The access record ---- */
+
+/* Plans to add the key in keys/NAME.key, unless the record has it. */
+static int plan_key(struct admin_admission *plan, const struct admin_dev *dev,
+                    enum access_role role)
+{
+    struct net_key public_half;
+    char name[NAME_SIZE], path[PATH_MAX];
+    (void)snprintf(name, sizeof(name), "keys/%s.key", access_role_name(role));
+    admin_dev_file_path(dev, name, path);
+    int code = admin_cluster_key_make(path, &public_half);
+    const char *added = code != 0 ? NULL : admin_admission_add_key(plan, &public_half, role);
+    if (added != NULL && plan->record->version > 0)
+        printf("the cluster lacks the key in %s, and gets it as `%s`\n", path, added);
+    return code;
+}
+
+static bool default_is_open(const struct access_record *record)
+{
+    const struct access_user *stored =
+        access_record_find_user(record, base_bytes_text(ACL_DEFAULT_NAME));
+    if (stored == NULL)
+        return true;
+    struct acl_user *user = acl_user_new(base_allocator_system(), stored->name, stored->rules);
+    bool is_open = acl_user_is_open(user);
+    acl_user_release(user);
+    return is_open;
+}
+
+/* A new password is written last. After a crash its file is missing, and the next start sets another. */
+static int admit(struct admin_admission *plan, const struct admin_dev *dev,
+                 const Torc__Wire__Map *map)
+{
+    static struct admin_access_survey survey;
+    char text[ADMIN_PLACE_TEXT_SIZE], password[ADMIN_PASSWORD_SIZE];
+    uint64_t version;
+    bool password_is_new = !password_read(dev, password);
+    if (password_is_new)
+        admin_cluster_password_make(password);
+    int code = plan_key(plan, dev, ACCESS_ROLE_ROUTER);
+    if (code == 0 && plan->record->version == 0)
+        code = plan_key(plan, dev, ACCESS_ROLE_ADMIN);
+    if (code == 0 && (password_is_new || default_is_open(plan->record)))
+        code = admin_admission_set_password(plan, password);
+    if (code != 0 || plan->change.n_add_keys + plan->change.n_set_users == 0)
+        return code;
+    if (admin_access_change(map, &plan->change, text, &version) != TORC_OK)
+        return admin_fail("the router's key and the password cannot be stored: %s", text);
+    (void)admin_access_await(map, version, &survey); /* A late node refuses the router meanwhile. */
+    admin_access_survey_fini(&survey);
+    return password_is_new ? password_write(dev, password) : 0;
+}
+
+int admin_secure_admit_router(const struct admin_dev *dev)
+{
+    static struct admin_target target;
+    char text[ADMIN_PLACE_TEXT_SIZE];
+    struct admin_admission plan;
+    struct access_record record;
+    Torc__Wire__Map *map;
+    int code = admin_target_find(&(struct admin_target_options){.dir = dev->dir}, &target);
+    if (code == 0)
+        code = admin_target_map(&target, &map);
+    if (code != 0)
+        return code;
+    access_record_init(&record, base_allocator_system());
+    if (admin_access_read(map, &record, text) != TORC_OK)
+        code = admin_fail("the keys and users of the cluster cannot be read: %s", text);
+    admin_admission_init(&plan, &record);
+    if (code == 0)
+        code = admit(&plan, dev, map);
+    admin_admission_fini(&plan);
+    access_record_fini(&record);
+    torc__wire__map__free_unpacked(map, NULL);
+    return code;
+}
+
+/* ---- Clients ---- */
+
+static bool begins_with(const char *text, const char *word)
+{
+    return strncmp(text, word, strlen(word)) == 0;
+}
+
+bool admin_secure_ping(const struct admin_dev *dev, unsigned timeout_ms)
+{
+    char ca_cert[PATH_MAX], password[ADMIN_PASSWORD_SIZE], question[2 * ADMIN_PASSWORD_SIZE];
+    char text[TLS_TEXT_SIZE];
+    admin_dev_file_path(dev, ADMIN_SECURE_CA_CERT, ca_cert);
+    (void)password_read(dev, password);
+    (void)snprintf(question, sizeof(question),
+                   "*3\r\n$4\r\nAUTH\r\n$7\r\ndefault\r\n$%zu\r\n%s\r\n", strlen(password),
+                   password);
+    (void)signal(SIGPIPE, SIG_IGN);
+    enum tls_probe_result result =
+        tls_probe(&(struct tls_probe){dev->port, ca_cert, question, timeout_ms}, text);
+    if (result == TLS_PROBE_REFUSED)
+        printf("note: the router does not take a client that has only %s: %s\n", ca_cert, text);
+    else if (begins_with(text, "-WRONGPASS"))
+        printf("note: %s/" ADMIN_SECURE_PASSWORD
+               " no longer admits the user default; if you delete "
+               "the file, the next `up` sets a new password\n",
+               dev->dir);
+    return result == TLS_PROBE_REFUSED || begins_with(text, "-WRONGPASS") ||
+           begins_with(text, "+OK");
+}
+
+void admin_secure_print_client(const struct admin_dev *dev, FILE *out)
+{
+    char password[PATH_MAX], ca_cert[PATH_MAX];
+    admin_dev_file_path(dev, ADMIN_SECURE_PASSWORD, password);
+    admin_dev_file_path(dev, ADMIN_SECURE_CA_CERT, ca_cert);
+    admin_admission_print_client(password, ca_cert, out);
+    (void)fprintf(out, " -p %u", dev->port);
+}

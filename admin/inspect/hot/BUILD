@@ -1,0 +1,21 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+
+# The command `hot`.
+cc_library(
+    name = "hot",
+    srcs = glob(["*.c"]),
+    hdrs = glob(["*.h"]),
+    visibility = [
+        "//admin/main:__pkg__",
+        "//admin/services/console:__pkg__",
+        "//tests:__subpackages__",
+    ],
+    deps = [
+        "//admin/cli",
+        "//admin/client",
+        "//lib/base",
+        "//lib/base:jansson",
+        "//lib/wire:proto",
+        "//ring/cluster:map",
+    ],
+)

@@ -1,0 +1,194 @@
+/*
+ * admin/inspect/hot/show -- `hot`. It adds the sizes and loads of shards and vnodes to the sampled operations.
+ */
+#include <stdlib.h>
+
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
+#include "admin/client/figures_show.h"
+#include "admin/client/look.h"
+#include "admin/inspect/hot/commands.h"
+#include "admin/inspect/hot/hot.h"
+
+enum { EXIT_INCOMPLETE = 3, LIMIT = 10, LIMIT_MAX = 100000 };
+
+static long long number_of(const json_t *object, const char *name)
+{
+    return json_integer_value(json_object_get(object, name));
+}
+
+static const char *text_of(const json_t *object, const char *name)
+{
+    return json_string_value(json_object_get(object, name));
+}
+
+static void count_print(const json_t *row, const char *name)
+{
+    char text[ADMIN_NUMBER_SIZE];
+    printf("  %9s", admin_count((uint64_t)number_of(row, name), text));
+}
+
+#define COLUMNS "shard  leader      share      ops/s    reads/s   writes/s"
+
+/* Prints the COLUMNS, which keys and shards have alike. */
+static void columns_print(const json_t *row, long long total)
+{
+    char leader[ADMIN_NUMBER_SIZE] = "none";
+    if (!json_is_null(json_object_get(row, "leader")))
+        snprintf(leader, sizeof(leader), "node %lld", number_of(row, "leader"));
+    double operations = (double)number_of(row, "operations_per_second");
+    printf("%5lld  %-8s  %5.1f %%", number_of(row, "shard"), leader,
+           operations < (double)total ? 100 * operations / (double)total : 100);
+    count_print(row, "operations_per_second");
+    count_print(row, "reads_per_second");
+    count_print(row, "writes_per_second");
+}
+
+static void rest_print(long long count, size_t listed)
+{
+    if (count > (long long)listed)
+        printf("and %lld more; --limit lists them\n", count - (long long)listed);
+}
+
+static void keys_print(const json_t *result, long long total)
+{
+    const json_t *keys = json_object_get(result, "keys");
+    printf("\n%s\n",
+           json_array_size(keys) == 0 ? "no key stands out" : COLUMNS "    error/s   db  key");
+    for (size_t i = 0; i < json_array_size(keys); i++) {
+        const json_t *key = json_array_get(keys, i);
+        columns_print(key, total);
+        count_print(key, "error_per_second");
+        printf("  %3lld  \"%s\"", number_of(key, "database"), text_of(key, "key"));
+        if (json_is_true(json_object_get(key, "cut")))
+            printf("... (%lld bytes)", number_of(key, "size"));
+        printf("\n");
+    }
+    rest_print(number_of(result, "key_count"), json_array_size(keys));
+}
+
+static void result_print(const json_t *result)
+{
+    char text[ADMIN_NUMBER_SIZE];
+    long long total = number_of(result, "operations_per_second");
+    const json_t *shards = json_object_get(result, "shards");
+    if (total == 0) {
+        printf("no recent operations were found\n");
+        return;
+    }
+    printf("about %s operations per second, mostly of the last 20 s\n\n" COLUMNS "\n",
+           admin_count((uint64_t)total, text));
+    for (size_t i = 0; i < json_array_size(shards); i++) {
+        columns_print(json_array_get(shards, i), total);
+        printf("\n");
+    }
+    rest_print(number_of(result, "shard_count"), json_array_size(shards));
+    keys_print(result, total);
+}
+
+static void figures_print(const struct admin_figures *figures, size_t limit)
+{
+    admin_figures_print_top(figures, "shards by load", figures->shards, figures->shard_count,
+                            CLUSTER_BY_LOAD, limit, stdout);
+    admin_figures_print_top(figures, "vnodes by load", figures->vnodes, figures->vnode_count,
+                            CLUSTER_BY_LOAD, limit, stdout);
+    admin_figures_print_missing(figures, stdout);
+}
+
+static void figures_add(json_t *result, const struct admin_figures *figures, size_t limit)
+{
+    size_t i, count;
+    json_t *shard, *vnodes = json_array();
+    json_array_foreach(json_object_get(result, "shards"), i, shard)
+    {
+        /* A node may still count the operations of a shard that was removed. */
+        const struct admin_figure *figure =
+            admin_figures_shard(figures, (uint32_t)number_of(shard, "shard"));
+        json_object_set_new(shard, "usage",
+                            figure == NULL ? json_null() : admin_figure_json(figure));
+    }
+    struct admin_figure *top =
+        admin_figures_top(figures->vnodes, figures->vnode_count, CLUSTER_BY_LOAD, limit, &count);
+    for (i = 0; i < count; i++)
+        json_array_append_new(
+            vnodes, json_pack("{s:I, s:I, s:o}", "vnode", (json_int_t)top[i].vnode, "shard",
+                              (json_int_t)top[i].shard, "usage", admin_figure_json(&top[i])));
+    free(top);
+    json_object_set_new(result, "vnodes", vnodes);
+    json_object_set_new(result, "usage_missing", admin_json_label(figures->missing));
+}
+
+static void missing_print(const json_t *missing)
+{
+    fflush(stdout);
+    for (size_t i = 0; i < json_array_size(missing); i++) {
+        const json_t *node = json_array_get(missing, i);
+        char name[ADMIN_NUMBER_SIZE] = "the node";
+        if (number_of(node, "node") != 0)
+            snprintf(name, sizeof(name), "node %lld", number_of(node, "node"));
+        admin_print(stderr, "%s at %s %s, so its operations are missing\n", name,
+                    text_of(node, "address"), text_of(node, "why"));
+    }
+}
+
+static const struct admin_usage usage = {
+    "torc-admin hot [--nodes ADDRESSES | --dir DIR] [--limit N] [--json]",
+    "Lists the shards and keys that get the most operations. Leaders always sample one operation "
+    "in\n"
+    "64, and halve their counts every 10 s, so the rates are estimates of the recent past. A key "
+    "is\n"
+    "listed only if it stands out on its node. docs/run/hot-keys.md says what to do about it.\n"
+    "Two more tables have the shards and vnodes with the highest load, which also counts bytes.\n"
+    "\n"
+    "Exit status: 0, all nodes answered; 3, some did not or are too old, and are named; 1, no "
+    "node\n"
+    "answers; 2, the command line is wrong.\n"
+    "\n"
+    "Fields of --json:\n" ADMIN_HOT_FIELDS_HELP
+    "  vnodes[]               the highest load first: vnode, shard, usage\n"
+    "  usage_missing          why some sizes or loads are not known, or null\n"
+    "  usage                  in shards[] and vnodes[]:\n" ADMIN_FIGURE_FIELDS_HELP
+        ADMIN_FIGURE_RATIOS_HELP,
+    "  torc-admin hot\n"
+    "  torc-admin hot --limit 1 --json | jq '.keys[0].key'\n",
+    0, 0};
+
+int admin_hot_main(int argc, char **argv)
+{
+    static struct admin_target target;
+    static struct admin_status status;
+    bool json = false;
+    uint64_t limit = LIMIT;
+    struct admin_target_options where = {NULL, NULL};
+    const struct admin_option options[] = {
+        ADMIN_TARGET_OPTIONS(where),
+        {"--limit", ADMIN_OPTION_NUMBER, "N", "list at most so many shards, vnodes and keys (10)",
+         &limit, 1, LIMIT_MAX},
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
+    };
+    size_t none;
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &none);
+    if (code >= 0)
+        return code;
+    code = admin_look(&where, &target, &status);
+    if (code != 0)
+        return code;
+    json_t *result = admin_hot_gather(&status, (size_t)limit);
+    struct admin_figures figures;
+    admin_figures_ask(&status, status.map, &figures);
+    admin_status_free(&status);
+    if (json) {
+        figures_add(result, &figures, (size_t)limit);
+        admin_json_print(json_incref(result));
+    } else {
+        result_print(result);
+        figures_print(&figures, (size_t)limit);
+    }
+    admin_figures_free(&figures);
+    const json_t *missing = json_object_get(result, "missing");
+    missing_print(missing);
+    code = json_array_size(missing) > 0 ? EXIT_INCOMPLETE : 0;
+    json_decref(result);
+    return code;
+}

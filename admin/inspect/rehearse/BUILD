@@ -1,0 +1,21 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+
+# The command `rehearse`.
+cc_library(
+    name = "rehearse",
+    srcs = glob(["*.c"]),
+    hdrs = glob(["*.h"]),
+    visibility = [
+        "//admin/main:__pkg__",
+        "//tests:__subpackages__",
+    ],
+    deps = [
+        "//admin/cli",
+        "//admin/client",
+        "//lib/base",
+        "//lib/base:jansson",
+        "//ring/cluster",
+        "//ring/cluster:map",
+        "//ring/plan/nodes",
+    ],
+)

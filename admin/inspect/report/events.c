@@ -1,0 +1,75 @@
+#include "admin/inspect/report/events.h"
+
+#include <stdbool.h>
+#include <string.h>
+
+#include "lib/base/log_json.h"
+
+enum { LINE_SIZE = 8192 }; /* Twice that of torc's longest line. */
+
+static void conceal(json_t *event, const char *field)
+{
+    if (json_object_get(event, field) != NULL)
+        json_object_set_new(event, field, json_string("(left out)"));
+}
+
+static json_t *parse(const char *line)
+{
+    char converted[4 * LINE_SIZE];
+    const char *json = strstr(line, "{\"ts\":"), *logfmt = strstr(line, "ts=");
+    if (json != NULL && (logfmt == NULL || json < logfmt))
+        return json_loads(json, 0, NULL);
+    if (logfmt == NULL || (logfmt > line && logfmt[-1] != ' '))
+        return NULL;
+    size_t size = base_log_json(logfmt, strlen(logfmt), converted, sizeof(converted));
+    json_t *event = json_loadb(converted, size, 0, NULL);
+    /* jansson refuses integers from 2^63 on. */
+    return event != NULL ? event : json_loadb(converted, size, JSON_DECODE_INT_AS_REAL, NULL);
+}
+
+json_t *admin_report_event(const char *line)
+{
+    json_t *event = parse(line);
+    const char *name = json_string_value(json_object_get(event, "event"));
+    if (name == NULL || json_object_get(event, "level") == NULL) {
+        const char *assertion = event == NULL ? strstr(line, "assertion failed: ") : NULL;
+        json_decref(event);
+        return assertion == NULL ? NULL : json_pack("{s:s}", "assertion", assertion);
+    }
+    if (strncmp(name, "audit_", strlen("audit_")) == 0) {
+        conceal(event, "user");
+        conceal(event, "object");
+    }
+    if (json_object_get(event, "program") != NULL)
+        conceal(event, "why");
+    return event;
+}
+
+/* Returns false at the end. A line that is too long comes back empty. */
+static bool line_read(FILE *log, char line[LINE_SIZE])
+{
+    size_t size = 0;
+    int byte;
+    while ((byte = getc(log)) != EOF && byte != '\n') {
+        if (size < LINE_SIZE)
+            line[size++] = (char)byte;
+    }
+    line[size < LINE_SIZE ? size : 0] = '\0';
+    return byte != EOF || size > 0;
+}
+
+json_t *admin_report_events(FILE *log)
+{
+    char line[LINE_SIZE];
+    json_t *events = json_array();
+    json_int_t line_count = 0;
+    for (; line_read(log, line); line_count++) {
+        json_t *event = admin_report_event(line);
+        if (event != NULL)
+            json_array_append_new(events, event);
+        if (json_array_size(events) > ADMIN_REPORT_EVENTS_MAX)
+            json_array_remove(events, 0);
+    }
+    return json_pack("{s:o, s:I}", "events", events, "lines_left_out",
+                     line_count - (json_int_t)json_array_size(events));
+}

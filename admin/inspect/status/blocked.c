@@ -1,0 +1,81 @@
+#include "admin/inspect/status/blocked.h"
+
+#include "ring/cluster/codec.h"
+
+static const Torc__Wire__StatusReply *reply_of(const struct admin_status *status, uint32_t id)
+{
+    for (size_t i = 0; i < status->count; i++) {
+        if (status->nodes[i].reply != NULL && status->nodes[i].reply->node == id)
+            return status->nodes[i].reply;
+    }
+    return NULL;
+}
+
+static enum cluster_liveness liveness_of(const struct admin_status *status,
+                                         const Torc__Wire__StatusReply *judge, uint32_t id)
+{
+    const Torc__Wire__StatusReply *reply = reply_of(status, id);
+    /* A node that has just started is heard in a moment, and a damaged one rebuilds its replicas itself. */
+    bool returns =
+        reply != NULL && (reply->uptime_ms <= ADMIN_STARTED_MS || reply->trouble[0] != '\0');
+    for (size_t i = 0; i < judge->n_silent_peers; i++) {
+        if (judge->silent_peers[i]->node != id)
+            continue;
+        bool is_overdue = judge->replace_after_ms != 0 &&
+                          judge->silent_peers[i]->silent_ms >= judge->replace_after_ms;
+        return is_overdue && !returns ? CLUSTER_DEAD : CLUSTER_SILENT;
+    }
+    return reply != NULL && reply->disk_full ? CLUSTER_FULL : CLUSTER_ALIVE;
+}
+
+static struct admin_blocked blocked_on(const struct cluster_spread *spread,
+                                       const enum cluster_liveness *liveness, uint32_t node)
+{
+    const struct cluster_map *map = spread->map;
+    struct admin_blocked blocked = {.node = node};
+    for (uint32_t g = 0; g < map->group_count; g++) {
+        const struct cluster_map_group *group = &map->groups[g];
+        const struct cluster_map_replica *replica = cluster_map_replica_on(group, node);
+        if (replica == NULL || replica->fate == CLUSTER_LEAVES)
+            continue; /* A replica that leaves has its successor. */
+        enum cluster_obstacle obstacle = cluster_repair_obstacle(spread, liveness, group, replica);
+        if (obstacle != CLUSTER_NO_OBSTACLE && blocked.replicas++ == 0) {
+            blocked.group = group->id;
+            blocked.obstacle = obstacle;
+        }
+    }
+    return blocked;
+}
+
+bool admin_blocked_liveness(const struct admin_status *status, const struct cluster_map *map,
+                            enum cluster_liveness ret_liveness[CLUSTER_MAP_NODES_MAX])
+{
+    size_t leader;
+    if (admin_status_leader(status, CLUSTER_PLACEMENT_GROUP, &leader) == NULL)
+        return false;
+    for (uint32_t i = 0; i < map->node_count; i++)
+        ret_liveness[i] = liveness_of(status, status->nodes[leader].reply, map->nodes[i].id);
+    return true;
+}
+
+size_t admin_blocked_find(const struct admin_status *status,
+                          struct admin_blocked ret_blocked[CLUSTER_MAP_NODES_MAX])
+{
+    enum cluster_liveness liveness[CLUSTER_MAP_NODES_MAX];
+    struct cluster_map map;
+    struct cluster_spread spread;
+    size_t count = 0;
+    cluster_map_init(&map, base_allocator_system());
+    if (status->map == NULL || cluster_map_read(status->map, &map) != TORC_OK)
+        return 0;
+    cluster_spread_init(&spread, &map);
+    bool has_leader = admin_blocked_liveness(status, &map, liveness);
+    for (uint32_t i = 0; has_leader && i < map.node_count; i++) {
+        if (liveness[i] != CLUSTER_DEAD && map.nodes[i].state == CLUSTER_NODE_ACTIVE)
+            continue;
+        ret_blocked[count] = blocked_on(&spread, liveness, map.nodes[i].id);
+        count += ret_blocked[count].replicas > 0;
+    }
+    cluster_map_fini(&map);
+    return count;
+}

@@ -1,0 +1,875 @@
+#include "admin/inspect/status/health.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "admin/cli/report.h"
+#include "admin/client/keys.h"
+#include "admin/client/mark.h"
+#include "admin/client/target.h"
+#include "admin/inspect/status/blocked.h"
+#include "admin/inspect/status/rebuilds.h"
+#include "admin/inspect/status/history.h"
+#include "admin/inspect/status/room.h"
+#include "admin/inspect/status/routers.h"
+#include "lib/base/troubles.h"
+#include "lib/wire/op.h"
+#include "ring/cluster/map.h"
+
+enum {
+    CLOCK_OFFSET_MS_MAX = 2000,
+    /* A failover and a request's usual timeout are both shorter. problems.def names both limits. */
+    LOCK_AGE_MS_MAX = 10000,
+    LOST_NAMED_MAX = 16,
+    HELP_SIZE = 480,
+};
+
+const char *admin_health_name(enum admin_health_state state)
+{
+    return state == ADMIN_HEALTHY    ? "healthy"
+           : state == ADMIN_DEGRADED ? "degraded"
+                                     : "unavailable";
+}
+
+static struct admin_about of_group(enum admin_code code, uint32_t group)
+{
+    return (struct admin_about){.code = code, .node = ADMIN_NO_NODE, .group = group};
+}
+
+static struct admin_about of_replica(enum admin_code code, uint32_t node, uint32_t group)
+{
+    return (struct admin_about){.code = code, .node = node, .group = group};
+}
+
+static bool begins(const char *text, const char *beginning)
+{
+    return strncmp(text, beginning, strlen(beginning)) == 0;
+}
+
+static enum admin_code node_trouble_code(const char *trouble)
+{
+    return begins(trouble, BASE_TROUBLE_STATE_DAMAGED) ? ADMIN_STATE_DAMAGED
+           : begins(trouble, BASE_TROUBLE_REMOVED)     ? ADMIN_NODE_REMOVED
+                                                       : ADMIN_NODE_INACTIVE;
+}
+
+static enum admin_code replica_trouble_code(const Torc__Wire__ReplicaStatus *replica)
+{
+    if (begins(replica->trouble, BASE_TROUBLE_REFUSES_WRITES))
+        return ADMIN_WRITES_REFUSED;
+    if (begins(replica->trouble, BASE_TROUBLE_NO_ROOM))
+        return ADMIN_DISK_FULL;
+    if (begins(replica->trouble, BASE_TROUBLE_LOST))
+        return ADMIN_REPLICA_LOST;
+    /* Nodes from before feature level 4 do not send `lost`. */
+    return replica->lost || begins(replica->trouble, BASE_TROUBLE_LOG_DAMAGED)
+               ? ADMIN_STATE_DAMAGED
+               : ADMIN_GROUP_DEGRADED;
+}
+
+/* Both sides report a contradiction. If the leader does, one problem is enough, and it names the side that does not serve. */
+static void contradiction_judge(const struct admin_status *status, uint32_t node,
+                                const Torc__Wire__ReplicaStatus *replica,
+                                struct admin_health *health)
+{
+    size_t leader_node;
+    const Torc__Wire__ReplicaStatus *leader =
+        admin_status_leader(status, replica->group, &leader_node);
+    uint32_t other = replica->contradicted_by;
+    if (leader == replica) {
+        other = node;
+        node = replica->contradicted_by;
+    } else if (leader != NULL &&
+               (leader->contradicted_by == node || leader->contradicted_by == other)) {
+        return;
+    }
+    admin_health_add(health, of_replica(ADMIN_LOG_CONTRADICTED, node, replica->group),
+                     "node %u has decided other entries of group %u than node %u, so acknowledged "
+                     "writes may be missing: " ADMIN_ADVICE
+                     "copy its data directory before you replace anything (docs/run/repair.md)",
+                     node, replica->group, other);
+}
+
+/* Reports vnodes of which a move has lost or changed keys, as the leader says. */
+static void copies_judge(const Torc__Wire__ReplicaStatus *leader, struct admin_health *health)
+{
+    for (size_t i = 0; i < leader->n_moves; i++) {
+        const Torc__Wire__MoveStatus *move = leader->moves[i];
+        if (!move->differs)
+            continue;
+        admin_health_add(
+            health, of_group(ADMIN_COPY_DIFFERS, leader->group),
+            "vnode %u has moved from shard %u to %u, and what arrived there is not what "
+            "left. The old copy is kept, and moves are paused. " ADMIN_ADVICE
+            "Do not resume them before "
+            "you have read \"A moved vnode that differs\" in docs/run/repair.md",
+            move->vnode, move->from, move->to);
+    }
+}
+
+static const Torc__Wire__Node *map_node(const Torc__Wire__Map *map, uint32_t id)
+{
+    for (size_t i = 0; map != NULL && i < map->n_nodes; i++) {
+        if (map->nodes[i]->id == id)
+            return map->nodes[i];
+    }
+    return NULL;
+}
+
+/* Returns an address at which the node has answered with its data, or NULL. */
+static const char *other_address(const struct admin_status *status, uint32_t id)
+{
+    for (size_t i = 0; i < status->count; i++) {
+        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
+        if (reply != NULL && reply->node == id && reply->initialised)
+            return status->nodes[i].address;
+    }
+    return NULL;
+}
+
+/* Counts the voters of a group of the map, which may be NULL, and those that no node reports. */
+static size_t voters_missing(const struct admin_status *status, const Torc__Wire__Group *group,
+                             size_t *ret_voters)
+{
+    size_t voters = 0, missing = 0;
+    for (size_t i = 0; group != NULL && i < group->n_replicas; i++) {
+        if (group->order > 0 && !group->replicas[i]->voter)
+            continue;
+        voters++;
+        missing += admin_status_missing(status, group->id, group->replicas[i]) != NULL;
+    }
+    *ret_voters = voters;
+    return missing;
+}
+
+/* Returns false if group 0, or a group with a replica on the node, has no majority. */
+static bool can_be_replaced(const struct admin_status *status, uint32_t node)
+{
+    for (size_t g = 0; status->map != NULL && g < status->map->n_groups; g++) {
+        const Torc__Wire__Group *group = status->map->groups[g];
+        bool is_needed = group->id == CLUSTER_PLACEMENT_GROUP;
+        size_t voters, at;
+        for (size_t i = 0; i < group->n_replicas; i++)
+            is_needed |= group->replicas[i]->node == node;
+        if (!is_needed || admin_status_leader(status, group->id, &at) != NULL)
+            continue;
+        size_t missing = voters_missing(status, group, &voters);
+        if (missing > 0 && voters - missing <= voters / 2)
+            return false;
+    }
+    return true;
+}
+
+/* Returns the advice for a cluster that has lost a majority, with the nodes that are missing. */
+static const char *no_majority_help(const struct admin_status *status, char text[HELP_SIZE])
+{
+    char lost[HELP_SIZE] = "";
+    size_t count = 0;
+    for (size_t i = 0; status->map != NULL && i < status->map->n_nodes; i++) {
+        const Torc__Wire__Node *node = status->map->nodes[i];
+        if (!node->lost && other_address(status, node->id) == NULL && count++ < LOST_NAMED_MAX)
+            admin_text_add(lost, sizeof(lost), "%s%u", count == 1 ? "" : ",", node->id);
+    }
+    snprintf(text, HELP_SIZE,
+             "No node can be replaced without a majority. If the data of the missing nodes is "
+             "gone, `torc-admin recover --lost %.200s` prints a plan",
+             count == 0 || count > LOST_NAMED_MAX ? "NODES" : lost);
+    return text;
+}
+
+bool admin_health_group_starts(const struct admin_status *status, uint32_t id)
+{
+    const Torc__Wire__Group *group = admin_status_map_group(status, id);
+    size_t at, answering = 0;
+    if (id == CLUSTER_PLACEMENT_GROUP || group == NULL || status->map->ring == NULL ||
+        admin_status_leader(status, id, &at) != NULL)
+        return false;
+    const Torc__Wire__Ring *ring = status->map->ring;
+    for (size_t v = 0; v < ring->n_owners; v++) {
+        if (ring->owners[v] == id || (v < ring->n_targets && ring->targets[v] == id))
+            return false;
+    }
+    for (size_t i = 0; i < group->n_replicas; i++)
+        answering += other_address(status, group->replicas[i]->node) != NULL;
+    return answering > group->n_replicas / 2;
+}
+
+/* A group needs a leader without trouble, and for that a majority of its replicas in the map. */
+static void group_judge(const struct admin_status *status, uint32_t id, struct admin_health *health)
+{
+    const Torc__Wire__Group *group = admin_status_map_group(status, id);
+    size_t leader_node, voters;
+    const Torc__Wire__ReplicaStatus *leader = admin_status_leader(status, id, &leader_node);
+    if (leader != NULL) {
+        uint32_t node = admin_status_node_id(&status->nodes[leader_node]);
+        if (leader->trouble[0] != '\0')
+            admin_health_add(health,
+                             admin_about_outage(of_replica(replica_trouble_code(leader), node, id)),
+                             "node %u, group %u: %s", node, id, leader->trouble);
+        copies_judge(leader, health);
+        char offset[ADMIN_NUMBER_SIZE];
+        if (leader->clock_ahead_ms > 0)
+            admin_health_add(health, of_group(ADMIN_GROUP_CLOCK_WRONG, id),
+                             "the clock of shard %u is %s ahead of the nodes' clocks, so its keys "
+                             "expire late (docs/run/clocks.md)",
+                             id, admin_duration(leader->clock_ahead_ms, offset));
+        if (leader->clock_behind_ms > 0)
+            admin_health_add(
+                health, of_group(ADMIN_GROUP_CLOCK_WRONG, id),
+                "the clock of shard %u is %s behind the nodes' clocks, so absolute expiries "
+                "come late (docs/run/old-versions.md#a-shard-that-is-behind)",
+                id, admin_duration(leader->clock_behind_ms, offset));
+        if (leader->lock_age_ms > LOCK_AGE_MS_MAX)
+            admin_health_add(health, of_group(ADMIN_TRANSACTION_OLD, id),
+                             "a transaction that group %u coordinates has held locks in group %u "
+                             "for %s: " ADMIN_ADVICE
+                             "`torc-admin txn list` says what it waits for (docs/run/locks.md)",
+                             leader->lock_coordinator, id,
+                             admin_duration(leader->lock_age_ms, offset));
+        return;
+    }
+    if (admin_health_group_starts(status, id))
+        return;
+    size_t missing = voters_missing(status, group, &voters);
+    if (missing == 0)
+        admin_health_add(health, admin_about_outage(of_group(ADMIN_GROUP_LEADERLESS, id)),
+                         "group %u has no leader that serves", id);
+    else
+        admin_health_add(
+            health, admin_about_outage(of_group(ADMIN_GROUP_LEADERLESS, id)),
+            "group %u has no leader that serves: %zu of its %zu replicas are missing, and "
+            "it needs %zu",
+            id, missing, voters, voters / 2 + 1);
+}
+
+/*
+ * Reports a disk as "nearly full" when its free space is less than twice what the node needs, so
+ * that the operator has time to act. One full disk stops no writes while the other nodes have room.
+ * Leaders report when the writes of their groups stop.
+ */
+static void disk_judge(const struct admin_status_node *node, struct admin_health *health)
+{
+    const Torc__Wire__StatusReply *reply = node->reply;
+    char free[ADMIN_NUMBER_SIZE], needed[ADMIN_NUMBER_SIZE];
+    admin_bytes(reply->disk_free_bytes, free);
+    admin_bytes(reply->disk_needed_bytes, needed);
+    if (reply->disk_full)
+        admin_health_add(
+            health, admin_about_node(ADMIN_DISK_FULL, reply->node),
+            "the disk of node %u at %s is full: %s are free and it needs %s; " ADMIN_ADVICE
+            "delete keys or "
+            "free space before other disks are full too",
+            reply->node, node->address, free, needed);
+    else if (reply->disk_free_bytes / 2 < reply->disk_needed_bytes)
+        admin_health_add(
+            health, admin_about_node(ADMIN_DISK_LOW, reply->node),
+            "the disk of node %u at %s is nearly full: %s are free, and with less than %s "
+            "it counts as full",
+            reply->node, node->address, free, needed);
+}
+
+/* Explains why a node has no map. `format` draws a new storage id. So a node whose id differs from the one in the
+ * map was formatted again. */
+static void mapless_judge(const struct admin_status *status, const struct admin_status_node *node,
+                          struct admin_health *health)
+{
+#define MAPLESS "node %u at %s has no map"
+    char help[HELP_SIZE];
+    const ProtobufCBinaryData storage = node->reply->storage;
+    const uint32_t id = node->reply->node;
+    const struct admin_about about = admin_about_node(ADMIN_NODE_MAPLESS, id);
+    const Torc__Wire__Node *known = map_node(status->map, id);
+    bool is_same = known != NULL && known->storage.len == storage.len &&
+                   memcmp(known->storage.data, storage.data, storage.len) == 0;
+    if (status->map == NULL)
+        admin_health_add(health, about, MAPLESS ". " ADMIN_ADVICE ADMIN_MAPLESS_HELP, id,
+                         node->address);
+    else if (is_same && known->joined)
+        admin_health_add(health, about,
+                         MAPLESS " yet: " ADMIN_ADVICE "the other nodes must reach its address", id,
+                         node->address);
+    else if (is_same)
+        admin_health_add(health, about,
+                         MAPLESS ": `init` did not reach it; " ADMIN_ADVICE
+                                 "repeat the same `init`",
+                         id, node->address);
+    else if (known != NULL)
+        admin_health_add(
+            health, about,
+            MAPLESS ": it was formatted again after its data was lost. " ADMIN_ADVICE "%s", id,
+            node->address,
+            can_be_replaced(status, id) ? ADMIN_LOST_HELP : no_majority_help(status, help));
+    else if (!can_be_replaced(status, id))
+        admin_health_add(health, about,
+                         MAPLESS ", and the cluster's map does not have this node. " ADMIN_ADVICE
+                                 "It can join when group 0 has a majority again",
+                         id, node->address);
+    else
+        admin_health_add(health, about,
+                         MAPLESS ", and the cluster's map does not have this node: " ADMIN_ADVICE
+                                 "`torc-admin grow %s` or `torc-admin node replace ID --with "
+                                 "%s` takes it in",
+                         id, node->address, node->address, node->address);
+#undef MAPLESS
+}
+
+/* Writes since when the other nodes have not heard the node, and when they replace its replicas. */
+static const char *silence_text(const struct admin_status *status, uint32_t id,
+                                char text[HELP_SIZE])
+{
+    char silent[ADMIN_NUMBER_SIZE], after[ADMIN_NUMBER_SIZE];
+    size_t at;
+    text[0] = '\0';
+    if (admin_status_leader(status, CLUSTER_PLACEMENT_GROUP, &at) == NULL)
+        return text;
+    const Torc__Wire__StatusReply *judge = status->nodes[at].reply;
+    for (size_t i = 0; i < judge->n_silent_peers && judge->replace_after_ms > 0; i++) {
+        if (judge->silent_peers[i]->node == id)
+            snprintf(text, HELP_SIZE,
+                     ". It has been unreachable for %s; after %s, other nodes take its replicas if "
+                     "there are enough of them",
+                     admin_duration(judge->silent_peers[i]->silent_ms, silent),
+                     admin_duration(judge->replace_after_ms, after));
+    }
+    return text;
+}
+
+static uint32_t state_of(const Torc__Wire__Map *map, uint32_t id)
+{
+    const Torc__Wire__Node *node = map_node(map, id);
+    return node == NULL ? CLUSTER_NODE_ACTIVE : node->state;
+}
+
+/* Whether a recovery has left the node out. Its replicas in the map only keep places for their replacements. */
+static bool is_lost(const Torc__Wire__Map *map, uint32_t id)
+{
+    const Torc__Wire__Node *node = map_node(map, id);
+    return node != NULL && node->lost;
+}
+
+static uint32_t replicas_on(const Torc__Wire__Map *map, uint32_t id)
+{
+    uint32_t count = 0;
+    for (size_t g = 0; map != NULL && g < map->n_groups; g++) {
+        for (size_t i = 0; i < map->groups[g]->n_replicas; i++)
+            count += map->groups[g]->replicas[i]->node == id;
+    }
+    return count;
+}
+
+/* Whether a node without a number answers at the address. */
+static bool is_new_at(const struct admin_status *status, const char *address)
+{
+    for (size_t i = 0; i < status->count; i++) {
+        const struct admin_status_node *node = &status->nodes[i];
+        if (node->reply != NULL && node->reply->node == 0 && strcmp(node->address, address) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* A node with an empty data directory has no access record, so it admits only the cluster key. It refuses a key
+ * that the nodes with a map admit, such as the admin key of a profile. */
+static bool seems_new(const struct admin_status *status, const struct admin_status_node *node)
+{
+    return node->reply == NULL && status->map != NULL &&
+           admin_failure_refusal(node->reason) == NET_REFUSAL_STRANGER;
+}
+
+/* If the map has a node at this address, silent_judge reports that one. */
+static void numberless_judge(const struct admin_status *status,
+                             const struct admin_status_node *node, struct admin_health *health)
+{
+    const struct admin_about about = admin_about_node(ADMIN_NODE_MAPLESS, ADMIN_NO_NODE);
+    if (status->map == NULL)
+        admin_health_add(health, about,
+                         "the node at %s is new, and waits for `init` of a new cluster, or for "
+                         "`grow` or `node replace` of one that exists",
+                         node->address);
+    else if (node->id == 0 || state_of(status->map, node->id) == CLUSTER_NODE_REMOVED)
+        admin_health_add(health, about,
+                         "the node at %s %s new, and waits for `torc-admin grow %s` or "
+                         "`torc-admin node replace ID --with %s`",
+                         node->address,
+                         node->reply != NULL ? "is" : "does not admit this key, so it is probably",
+                         node->address, node->address);
+}
+
+/* Returns how to start the node. Whoever has a profile has installed the machines with torc-setup. */
+static const char *start_help(const struct admin_status_node *node, char text[HELP_SIZE])
+{
+    const char *port = strrchr(node->address, ':'), *host = strstr(node->address, "//");
+    if (admin_keys_profile() == NULL || host == NULL || port == NULL || port < host)
+        return "start it again";
+    snprintf(text, HELP_SIZE, "run `torc-setup start` on %.*s", (int)(port - host - 2), host + 2);
+    return text;
+}
+
+/* Reports a node of the map at whose address a node with an empty data directory runs. */
+static void wiped_judge(const struct admin_status *status, const struct admin_status_node *node,
+                        struct admin_health *health)
+{
+    char help[HELP_SIZE];
+    if (can_be_replaced(status, node->id))
+        snprintf(help, sizeof(help),
+                 "If the data is lost, run `torc-admin node replace %u --with %s`", node->id,
+                 node->address);
+    else
+        no_majority_help(status, help);
+    admin_health_add(health, admin_about_node(ADMIN_NODE_SILENT, node->id),
+                     "node %u at %s %s. " ADMIN_ADVICE
+                     "If the disk is only not mounted, mount it and restart the node. %s",
+                     node->id, node->address,
+                     seems_new(status, node)
+                         ? "does not admit this key, though other nodes do, so its data directory "
+                           "is probably empty"
+                         : "does not answer, but a new node with an empty data directory does",
+                     help);
+}
+
+static void down_judge(const struct admin_status *status, const struct admin_status_node *node,
+                       struct admin_health *health)
+{
+    char start[HELP_SIZE], more[HELP_SIZE];
+    const struct admin_about silent = admin_about_node(ADMIN_NODE_SILENT, node->id);
+    if (!can_be_replaced(status, node->id))
+        admin_health_add(health, silent,
+                         "node %u at %s %s: " ADMIN_ADVICE
+                         "%s; if it exits, its log says why. If it has another address now, run "
+                         "`torc-admin node address %u ADDRESS`. %s",
+                         node->id, node->address, node->reason, start_help(node, start), node->id,
+                         no_majority_help(status, more));
+    else if (status->map != NULL && replicas_on(status->map, node->id) == 0)
+        admin_health_add(health, silent,
+                         "node %u at %s %s, and has no replicas: " ADMIN_ADVICE
+                         "%s, or run `torc-admin node remove %u --dead`",
+                         node->id, node->address, node->reason, start_help(node, start), node->id);
+    else
+        admin_health_add(health, silent,
+                         "node %u at %s %s: " ADMIN_ADVICE
+                         "%s; if it exits, its log says why. If it runs, check its address and the "
+                         "firewall. If it is gone for good, run "
+                         "`torc-admin node replace %u --with ADDRESS`%s",
+                         node->id, node->address, node->reason, start_help(node, start), node->id,
+                         silence_text(status, node->id, more));
+}
+
+static void silent_judge(const struct admin_status *status, const struct admin_status_node *node,
+                         struct admin_health *health)
+{
+    if (state_of(status->map, node->id) == CLUSTER_NODE_REMOVED)
+        return;
+    const struct admin_about silent = admin_about_node(ADMIN_NODE_SILENT, node->id);
+    const char *other = other_address(status, node->id);
+    if (admin_failure_is_of_key(node->reason) && !seems_new(status, node))
+        admin_health_add(health, silent, "node %u at %s %s", node->id, node->address, node->reason);
+    else if (admin_failure_is_of_name(node->reason))
+        admin_health_add(
+            health, silent,
+            "node %u at %s %s: " ADMIN_ADVICE ADMIN_NAME_HELP
+            ". If the node has another address now, run `torc-admin node address %u ADDRESS`",
+            node->id, node->address, node->reason, node->id);
+    else if (other != NULL)
+        admin_health_add(health, admin_about_node(ADMIN_NODE_ADDRESS_WRONG, node->id),
+                         "node %u runs at %s, but the cluster looks for it at %s: " ADMIN_ADVICE
+                         "if it has moved, run `torc-admin node address %u %s`",
+                         node->id, other, node->address, node->id, other);
+    else if (admin_status_has_unfinished_recovery(status))
+        admin_health_add(health, silent,
+                         "node %u at %s %s. " ADMIN_ADVICE
+                         "If the unfinished recovery has left it out, keep it off. Otherwise start "
+                         "it again with its data",
+                         node->id, node->address, node->reason);
+    else if (is_new_at(status, node->address) || seems_new(status, node))
+        wiped_judge(status, node, health);
+    else
+        down_judge(status, node, health);
+}
+
+bool admin_health_is_stray(const struct admin_status *status, const struct admin_status_node *node)
+{
+    return status->map != NULL && node->reply == NULL && node->id == 0 && !node->younger &&
+           (begins(node->reason, "does not answer") || admin_failure_is_of_name(node->reason) ||
+            admin_failure_refusal(node->reason) == NET_REFUSAL_CLOSED);
+}
+
+/* Reports what the node has measured about itself and its peers. */
+static void measures_judge(const struct admin_status *status, const Torc__Wire__StatusReply *reply,
+                           struct admin_health *health)
+{
+    char text[ADMIN_REBUILDS_TEXT_SIZE];
+    struct admin_rebuilds rebuilds = {0};
+    admin_rebuilds_add(&rebuilds, reply);
+    if (rebuilds.count > 0 && rebuilds.missing_bytes > 0)
+        admin_health_add(health, admin_about_node(ADMIN_NODE_COPYING, reply->node),
+                         "node %u is %s. " ADMIN_ADVICE
+                         "Free space there, or choose another node with `torc-admin replica "
+                         "replace SHARD %u --to NODE`",
+                         reply->node, admin_rebuilds_text(&rebuilds, text), reply->node);
+    else if (rebuilds.count > 0)
+        admin_health_add(health, admin_about_node(ADMIN_NODE_COPYING, reply->node), "node %u is %s",
+                         reply->node, admin_rebuilds_text(&rebuilds, text));
+    for (size_t i = 0; i < reply->n_replicas; i++) {
+        if (reply->replicas[i]->count_differs)
+            admin_health_add(
+                health, of_replica(ADMIN_REPLICA_DIFFERS, reply->node, reply->replicas[i]->group),
+                "shard %u has other rows on node %u than on its leader, so one of the two "
+                "has lost keys: " ADMIN_ADVICE "run `torc-admin verify` "
+                "(docs/run/old-versions.md#missing-keys-from-earlier-versions)",
+                reply->replicas[i]->group, reply->node);
+    }
+    if (reply->refuses_requesters)
+        admin_health_add(
+            health, admin_about_node(ADMIN_REQUESTERS_REFUSED, reply->node),
+            "node %u refuses further routers and libtorc programs: it serves %u; " ADMIN_ADVICE
+            "stop some, "
+            "or let programs share a router (docs/use/limits.md#the-cluster)",
+            reply->node, reply->requesters);
+    if (reply->slow)
+        admin_health_add(
+            health, admin_about_node(ADMIN_NODE_SLOW, reply->node),
+            "node %u is slow, and lets others lead: a sync takes %u ms, a round trip %u ms "
+            "(docs/run/nodes.md#a-slow-disk-or-link)",
+            reply->node, reply->disk_ms, reply->link_ms);
+    if (reply->no_time[0] != '\0' && reply->uptime_ms <= ADMIN_STARTED_MS)
+        admin_health_add(health, admin_about_node(ADMIN_TIME_UNKNOWN, reply->node),
+                         "node %u sets no expiry: %s. " ADMIN_ADVICE
+                         "It has only just started, so look again in a few seconds",
+                         reply->node, reply->no_time);
+    else if (reply->no_time[0] != '\0')
+        admin_health_add(health, admin_about_node(ADMIN_TIME_UNKNOWN, reply->node),
+                         "node %u sets no expiry: %s (docs/run/clocks.md)", reply->node,
+                         reply->no_time);
+    uint64_t offset_ms = reply->clock_ahead_ms < 0 ? -(uint64_t)reply->clock_ahead_ms
+                                                   : (uint64_t)reply->clock_ahead_ms;
+    if (offset_ms > CLOCK_OFFSET_MS_MAX)
+        admin_health_add(health, admin_about_node(ADMIN_CLOCK_WRONG, reply->node),
+                         "the clock of node %u is %s %s the others (docs/run/clocks.md)",
+                         reply->node, admin_duration(offset_ms, text),
+                         reply->clock_ahead_ms < 0 ? "behind" : "ahead of");
+    for (size_t i = 0; i < reply->n_silent_peers; i++) {
+        const Torc__Wire__SilentPeer *silent = reply->silent_peers[i];
+        for (size_t j = 0; j < status->count; j++) {
+            const Torc__Wire__StatusReply *peer = status->nodes[j].reply;
+            if (peer != NULL && peer->node == silent->node && peer->initialised &&
+                peer->trouble[0] == '\0' && peer->uptime_ms > ADMIN_STARTED_MS)
+                admin_health_add(
+                    health, admin_about_node(ADMIN_LINK_DOWN, peer->node),
+                    "node %u has not heard node %u for %s, though both run: " ADMIN_ADVICE
+                    "check the "
+                    "network between them, and that node %u finds node %u at its address",
+                    reply->node, peer->node, admin_duration(silent->silent_ms, text), peer->node,
+                    reply->node);
+        }
+    }
+}
+
+static void node_judge(const struct admin_status *status, const struct admin_status_node *node,
+                       struct admin_health *health)
+{
+    uint32_t id = admin_status_node_id(node);
+    if (node->younger)
+        return; /* births_judge reports this node. */
+    if (admin_health_is_stray(status, node))
+        return; /* notes_add reports this address. */
+    if (id == 0 && (node->reply != NULL || seems_new(status, node))) {
+        numberless_judge(status, node, health);
+        return;
+    }
+    if (state_of(status->map, id) != CLUSTER_NODE_ACTIVE && replicas_on(status->map, id) > 0 &&
+        !is_lost(status->map, id))
+        admin_health_add(health, admin_about_node(ADMIN_GROUP_MISPLACED, id),
+                         "node %u%s gives its replicas up, and still has %u; " ADMIN_ADVICE
+                         "`torc-admin node drain %u` "
+                         "follows that, and says what blocks it",
+                         id, node->reply == NULL ? ", which is unreachable," : "",
+                         replicas_on(status->map, id), id);
+    if (node->reply == NULL && id != 0) {
+        silent_judge(status, node, health);
+        return;
+    }
+    if (node->reply == NULL) {
+        admin_health_add(health, admin_about_node(ADMIN_NODE_SILENT, ADMIN_NO_NODE),
+                         "the node at %s %s", node->address, node->reason);
+        return;
+    }
+    if (!node->reply->initialised)
+        mapless_judge(status, node, health);
+    if (node->reply->trouble[0] != '\0')
+        admin_health_add(health, admin_about_node(node_trouble_code(node->reply->trouble), id),
+                         "node %u at %s: %s", id, node->address, node->reply->trouble);
+    disk_judge(node, health);
+    measures_judge(status, node->reply, health);
+    for (size_t i = 0; i < node->reply->n_replicas; i++) {
+        const Torc__Wire__ReplicaStatus *replica = node->reply->replicas[i];
+        size_t leader_node;
+        if (replica->contradicted_by != 0)
+            contradiction_judge(status, id, replica, health);
+        if (replica->trouble[0] == '\0' || replica->rebuild != NULL ||
+            (replica->contradicted_by != 0 &&
+             replica_trouble_code(replica) == ADMIN_GROUP_DEGRADED))
+            continue;
+        bool is_new = replica_trouble_code(replica) == ADMIN_GROUP_DEGRADED &&
+                      admin_health_group_starts(status, replica->group);
+        if (!is_new && admin_status_leader(status, replica->group, &leader_node) != replica)
+            admin_health_add(health, of_replica(replica_trouble_code(replica), id, replica->group),
+                             "node %u, group %u: %s", id, replica->group, replica->trouble);
+    }
+}
+
+static void births_judge(const struct admin_status *status, struct admin_health *health)
+{
+    char text[ADMIN_BIRTHS_TEXT_SIZE];
+    if (admin_births_text(status, text))
+        admin_health_add(health, admin_about_cluster(ADMIN_CLUSTER_ID_SHARED), "%s", text);
+}
+
+bool admin_health_is_known(const struct admin_status *status)
+{
+    for (size_t i = 0; i < status->count; i++) {
+        if (status->nodes[i].reply != NULL)
+            return true;
+    }
+    return false;
+}
+
+static void groups_judge(const struct admin_status *status, struct admin_health *health)
+{
+    uint32_t group_max = admin_status_group_max(status);
+    for (uint32_t group = 0; group <= group_max; group = admin_status_group_after(status, group))
+        group_judge(status, group, health);
+}
+
+/* Reports shards whose new replicas do not vote yet. Between two steps of a rebuild no node reports
+ * anything, so only the map shows that such a shard would not survive a further loss. */
+static void voters_judge(const Torc__Wire__Map *map, struct admin_health *health)
+{
+    for (size_t g = 0; map != NULL && g < map->n_groups; g++) {
+        const Torc__Wire__Group *group = map->groups[g];
+        size_t voters = 0, wanted = 0, places = 0;
+        for (size_t i = 0; i < group->n_replicas; i++) {
+            /* A shard that has kept its majority still lists the voter of a lost node. */
+            const bool is_gone = is_lost(map, group->replicas[i]->node);
+            voters += !is_gone && (group->order == 0 || group->replicas[i]->voter);
+            wanted += group->replicas[i]->fate != CLUSTER_LEAVES;
+            places += group->replicas[i]->fate != CLUSTER_LEAVES && is_gone;
+        }
+        if (voters < wanted && places > 0)
+            admin_health_add(
+                health, of_group(ADMIN_GROUP_DEGRADED, group->id),
+                "shard %u has %zu of its %zu voters since a recovery, and grows back on "
+                "nodes that have no replica of it: " ADMIN_ADVICE "stop no node until it has",
+                group->id, voters, wanted);
+        else if (voters < wanted)
+            admin_health_add(
+                health, of_group(ADMIN_GROUP_DEGRADED, group->id),
+                "shard %u has %zu of its %zu voters, because a new replica does not vote "
+                "yet: " ADMIN_ADVICE "stop no node until it does",
+                group->id, voters, wanted);
+    }
+}
+
+static void replacements_judge(const struct admin_status *status, struct admin_health *health)
+{
+    static const char *const reasons[] = {
+        [CLUSTER_NO_MAJORITY] = "has no majority; " ADMIN_ADVICE "start its nodes",
+        [CLUSTER_NO_NODE] = "finds no node that answers, has room and has no replica of it yet; "
+                            "`torc-admin node add ADDRESS` adds one",
+        [CLUSTER_NO_PLACE] =
+            "would have too many replicas on one host or in one zone; " ADMIN_ADVICE "bring the "
+            "missing nodes back, or add one (docs/run/zones.md)",
+    };
+    struct admin_blocked list[CLUSTER_MAP_NODES_MAX];
+    size_t count = admin_blocked_find(status, list);
+    for (const struct admin_blocked *blocked = list; blocked < list + count; blocked++)
+        admin_health_add(health,
+                         of_replica(ADMIN_REPLACEMENT_BLOCKED, blocked->node, blocked->group),
+                         "the cluster cannot move %u %s from node %u to other nodes: group %u %s",
+                         blocked->replicas, blocked->replicas == 1 ? "replica" : "replicas",
+                         blocked->node, blocked->group, reasons[blocked->obstacle]);
+}
+
+static bool has_problem(const struct admin_health *health, enum admin_code code)
+{
+    for (size_t i = 0; i < health->count; i++) {
+        if (health->problems[i].code == code)
+            return true;
+    }
+    return false;
+}
+
+/* Reminds the operator of paused moves: the cluster stays uneven until somebody resumes them. A copy that
+ * differs pauses the moves too. To resume them then would delete the old copy, so no note advises that. */
+static void pause_note(const struct admin_status *status, struct admin_health *health)
+{
+    const Torc__Wire__Map *map = status->map;
+    char waiting[ADMIN_NUMBER_SIZE];
+    if (map == NULL || map->moves == NULL || !map->moves->paused ||
+        has_problem(health, ADMIN_COPY_DIFFERS))
+        return;
+    uint32_t count = admin_ring_moves_left(map->ring);
+    admin_health_note(health,
+                      "moves between shards are paused, and %s %s; `torc-admin rebalance --resume` "
+                      "resumes them",
+                      count == 0 ? "no" : admin_count(count, waiting),
+                      count == 1 ? "vnode waits" : "vnodes wait");
+}
+
+/* `node add` takes replicas only from nodes that have at least two more than the added node. */
+static bool has_replicas_to_share(const Torc__Wire__Map *map)
+{
+    for (size_t i = 0; i < map->n_nodes; i++) {
+        if (replicas_on(map, map->nodes[i]->id) > 1)
+            return true;
+    }
+    return false;
+}
+
+/* Names the command that gives replicas to a node of the map that runs and has none. The cluster never does
+ * that by itself. */
+static void idle_note(const struct admin_status *status, const Torc__Wire__Node *node,
+                      struct admin_health *health)
+{
+    if (other_address(status, node->id) == NULL || node->state == CLUSTER_NODE_REMOVED ||
+        replicas_on(status->map, node->id) > 0)
+        return;
+    if (node->state != CLUSTER_NODE_ACTIVE)
+        admin_health_note(
+            health,
+            "node %u is drained and has no replicas; `torc-admin node remove %u` takes it out, "
+            "and `torc-admin node drain %u --cancel` lets it get replicas again",
+            node->id, node->id, node->id);
+    else if (has_replicas_to_share(status->map))
+        admin_health_note(health,
+                          "node %u has no replicas; `torc-admin node add %s` gives it its share",
+                          node->id, node->address);
+    else
+        admin_health_note(
+            health,
+            "node %u has no replicas, and no other node has more than one; `torc-admin shard "
+            "add` puts a new shard on the nodes that have the fewest",
+            node->id);
+}
+
+static void notes_add(const struct admin_status *status, struct admin_health *health)
+{
+    pause_note(status, health);
+    if (status->former_node != 0)
+        admin_health_note(
+            health,
+            "node %u was removed from the cluster, and still runs: stop it, and delete its "
+            "data directory",
+            status->former_node);
+    for (size_t i = 0; i < status->count; i++) {
+        if (admin_health_is_stray(status, &status->nodes[i]))
+            admin_health_note(health,
+                              "%s is no node of the cluster, and %s. Unless a node is to join "
+                              "there, remove the address from --nodes or from the seeds in "
+                              "cluster.yaml: each command waits for it",
+                              status->nodes[i].address, status->nodes[i].reason);
+    }
+    const Torc__Wire__Map *map = status->map;
+    for (size_t i = 0; map != NULL && i < map->n_nodes && i < ADMIN_TARGET_NODES_MAX; i++)
+        idle_note(status, map->nodes[i], health);
+}
+
+const char *admin_loading_text(const Torc__Wire__Map *map, char text[ADMIN_LOADING_TEXT_SIZE])
+{
+    if (map == NULL || map->settings == NULL || map->settings->loading[0] == '\0' ||
+        map->settings->mark == WIRE_MARK_PAUSED)
+        return NULL;
+    if (admin_map_is_standby(map)) {
+        (void)snprintf(text, ADMIN_LOADING_TEXT_SIZE,
+                       "the cluster is a standby, which may be between two points, and clients get "
+                       "LOADING. `torc-admin standby pause` lets them read");
+        return text;
+    }
+    if (admin_map_follows_redis(map)) {
+        (void)snprintf(
+            text, ADMIN_LOADING_TEXT_SIZE,
+            "the cluster follows %s, and clients get LOADING. Once it has caught up, stop "
+            "the source's writers, and run `torc-admin import --finish` with the follower's "
+            "--source- options",
+            map->settings->loading);
+        return text;
+    }
+    const struct admin_mark_words words = admin_mark_words(map->settings->loading);
+    snprintf(text, ADMIN_LOADING_TEXT_SIZE,
+             "the %s of %s has not ended, so keys may be missing, and clients get LOADING. If "
+             "the %s no longer runs, repeat it with the same %s. `torc-admin loading end` "
+             "opens the cluster as it is",
+             words.command, map->settings->loading, words.command, words.input);
+    return text;
+}
+
+static void loading_judge(const struct admin_status *status, struct admin_health *health)
+{
+    char text[ADMIN_LOADING_TEXT_SIZE];
+    if (!admin_map_is_standby(status->map) && admin_loading_text(status->map, text) != NULL)
+        admin_health_add(health, admin_about_outage(admin_about_cluster(ADMIN_RESTORE_UNFINISHED)),
+                         "%s", text);
+}
+
+static void recovery_judge(const struct admin_status *status, struct admin_health *health)
+{
+    if (admin_status_has_unfinished_recovery(status))
+        admin_health_add(
+            health, admin_about_outage(admin_about_cluster(ADMIN_RECOVERY_UNFINISHED)),
+            "a recovery from a lost majority has not finished, so transactions over several "
+            "shards wait, and some shards may not serve. " ADMIN_ADVICE
+            "If the command no longer runs, "
+            "`torc-admin recover --lost NODES` prints the plan that finishes it");
+}
+
+static bool has_refusal(const struct admin_status *status, enum net_refusal refusal)
+{
+    for (size_t i = 0; i < status->count; i++) {
+        if (admin_failure_refusal(status->nodes[i].reason) == refusal)
+            return true;
+    }
+    return false;
+}
+
+/* Reports that no node has given its status. A node that refuses the key runs, so it needs other advice. */
+static void unknown_judge(const struct admin_status *status, struct admin_health *health)
+{
+    const struct admin_about about =
+        admin_about_outage(admin_about_cluster(ADMIN_CLUSTER_UNREACHABLE));
+    if (has_refusal(status, NET_REFUSAL_STRANGER))
+        admin_health_add(health, about,
+                         "no node admits this key. " ADMIN_ADVICE
+                         "If the cluster is new, set up all its machines and run `torc-admin "
+                         "init`. Otherwise the key was revoked or never added, or the nodes' disks "
+                         "are empty: --key-file with the cluster key shows which");
+    else if (has_refusal(status, NET_REFUSAL_CLOSED))
+        admin_health_add(
+            health, about,
+            "no node completes the handshake, though the cluster may serve: " ADMIN_ADVICE
+            "check that the profile or cluster file is this cluster's, and not a copy "
+            "from before a rotation of keys");
+    else
+        admin_health_add(health, about,
+                         "no node answers at the addresses that were asked. The cluster may serve "
+                         "at others: " ADMIN_ADVICE
+                         "check the addresses, and whether the nodes run");
+}
+
+void admin_health_judge(const struct admin_status *status, struct admin_health *ret_health)
+{
+    admin_health_clear(ret_health);
+    births_judge(status, ret_health);
+    loading_judge(status, ret_health);
+    recovery_judge(status, ret_health);
+    if (admin_health_is_known(status))
+        groups_judge(status, ret_health);
+    else
+        unknown_judge(status, ret_health);
+    for (size_t i = 0; i < status->count; i++)
+        node_judge(status, &status->nodes[i], ret_health);
+    voters_judge(status->map, ret_health);
+    replacements_judge(status, ret_health);
+    admin_room_judge(status, ret_health);
+    admin_routers_judge(status, ret_health);
+    admin_history_judge(status, admin_unix_ms(), ret_health);
+    notes_add(status, ret_health);
+}

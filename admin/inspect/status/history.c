@@ -1,0 +1,416 @@
+#include "admin/inspect/status/history.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
+#include "lib/wire/op.h"
+
+/* The times and the percentage are in problems.def too. */
+enum {
+    SILENT_MS = 30000, /* The tools report every few seconds. */
+    LATE_INTERVALS = 3,
+    LATE_MS = 30000,
+    /* One failed try, as during an election, is no problem yet. */
+    TROUBLE_MS = 5000,
+    IMPORT_FRESH_MS = 3000, /* A follower reports each second. */
+    IMPORT_CLOSE_MS = 2000, /* From this lag on, the follower itself says "catching up". */
+    FULL_PERCENT = 80,
+    TEXT_SIZE = 512,
+};
+
+/* The recorder, the standby's loader or the follower of a Redis, as its newest report describes it. */
+struct tool {
+    const Torc__Wire__ToolReport *report; /* NULL: no node has one. */
+    uint64_t silent_ms;                   /* Without a report: the longest uptime of a node. */
+    bool has_point;
+    uint64_t lag_ms;
+    char phase[TEXT_SIZE], trouble[TEXT_SIZE];
+};
+
+/* A report may quote an object store, so its bytes are fit for neither a terminal nor JSON. */
+static void printable_copy(const char *text, char copy[TEXT_SIZE])
+{
+    size_t size = 0;
+    for (; size + 1 < TEXT_SIZE && text[size] != '\0'; size++)
+        copy[size] = (char)(text[size] >= ' ' && text[size] <= '~' ? text[size] : '?');
+    copy[size] = '\0';
+}
+
+static struct tool tool_of(const struct admin_status *status, Torc__Wire__ToolReport__Kind kind,
+                           uint64_t unix_ms)
+{
+    struct tool tool = {.report = NULL};
+    for (size_t i = 0; i < status->count; i++) {
+        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
+        if (reply != NULL && reply->uptime_ms > tool.silent_ms)
+            tool.silent_ms = reply->uptime_ms;
+        for (size_t j = 0; reply != NULL && j < reply->n_tools; j++) {
+            const Torc__Wire__ToolReport *report = reply->tools[j];
+            if (report->kind == kind &&
+                (tool.report == NULL || report->age_ms < tool.report->age_ms))
+                tool.report = report;
+        }
+    }
+    if (tool.report == NULL)
+        return tool;
+    tool.silent_ms = tool.report->age_ms;
+    tool.has_point = tool.report->point != 0;
+    if (tool.has_point && unix_ms > tool.report->point_ms)
+        tool.lag_ms = unix_ms - tool.report->point_ms;
+    printable_copy(tool.report->phase, tool.phase);
+    printable_copy(tool.report->trouble, tool.trouble);
+    return tool;
+}
+
+bool admin_map_has_history(const Torc__Wire__Map *map)
+{
+    return map != NULL && map->settings != NULL && map->settings->history != 0;
+}
+
+bool admin_map_is_standby(const Torc__Wire__Map *map)
+{
+    return map != NULL && map->settings != NULL &&
+           (map->settings->mark == WIRE_MARK_STANDBY || map->settings->mark == WIRE_MARK_PAUSED);
+}
+
+bool admin_map_follows_redis(const Torc__Wire__Map *map)
+{
+    return map != NULL && map->settings != NULL && map->settings->mark == WIRE_MARK_FOLLOWS;
+}
+
+static bool is_paused(const Torc__Wire__Map *map)
+{
+    return map->settings->mark == WIRE_MARK_PAUSED;
+}
+
+uint64_t admin_history_point_ms(const struct admin_status *status)
+{
+    const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__RECORDER, 0);
+    return tool.has_point ? tool.report->point_ms : 0;
+}
+
+struct journal {
+    uint64_t bytes;
+    uint32_t group;
+};
+
+/* Only leaders count: a replica that lags has not applied the latest trims. */
+static struct journal fullest_journal(const struct admin_status *status)
+{
+    struct journal fullest = {0};
+    for (size_t i = 0; i < status->count; i++) {
+        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
+        for (size_t j = 0; reply != NULL && j < reply->n_replicas; j++) {
+            const Torc__Wire__ReplicaStatus *replica = reply->replicas[j];
+            if (admin_status_leads(replica) && replica->journal_bytes > fullest.bytes)
+                fullest = (struct journal){replica->journal_bytes, replica->group};
+        }
+    }
+    return fullest;
+}
+
+/* ---- For people ---- */
+
+/* Writes, and returns, what the tool is busy with, as the end of a sentence. It may be empty. */
+static const char *work_text(const struct tool *tool, char text[TEXT_SIZE])
+{
+    char count[ADMIN_NUMBER_SIZE];
+    uint32_t missing = tool->report->vnodes_missing;
+    text[0] = '\0';
+    if (missing > 0)
+        admin_text_add(text, TEXT_SIZE, "; %s %s an image", admin_count(missing, count),
+                       missing == 1 ? "vnode needs" : "vnodes need");
+    if (tool->trouble[0] != '\0')
+        admin_text_add(text, TEXT_SIZE, "; the last try failed");
+    return text;
+}
+
+static void history_show(const struct tool *tool, const char *archive, struct admin_screen *screen)
+{
+    char oldest[ADMIN_NUMBER_SIZE], lag[ADMIN_NUMBER_SIZE], work[TEXT_SIZE];
+    if (tool->report == NULL)
+        admin_screen_text(screen, "history:  no report from a recorder; archive %s", archive);
+    else if (!tool->has_point)
+        admin_screen_text(screen, "history:  no complete point yet%s; archive %s",
+                          work_text(tool, work), archive);
+    else
+        admin_screen_text(screen, "history:  restorable from %s until %s ago%s; archive %s",
+                          admin_date(tool->report->oldest_ms, "?", oldest),
+                          admin_duration(tool->lag_ms, lag), work_text(tool, work), archive);
+}
+
+static void standby_show(const struct tool *tool, bool paused, struct admin_screen *screen)
+{
+    char date[ADMIN_NUMBER_SIZE], lag[ADMIN_NUMBER_SIZE], work[TEXT_SIZE];
+    const char *state = paused ? "paused, clients may read" : "following";
+    if (tool->report == NULL)
+        admin_screen_text(screen, "standby:  %s; no report from a loader", state);
+    else if (!tool->has_point)
+        admin_screen_text(screen, "standby:  %s; no complete point yet%s", state,
+                          work_text(tool, work));
+    else
+        admin_screen_text(screen, "standby:  %s; at point %" PRIu64 " of %s, %s behind%s", state,
+                          tool->report->point, admin_date(tool->report->point_ms, "?", date),
+                          admin_duration(tool->lag_ms, lag), work_text(tool, work));
+}
+
+/* The source may have been written since the report. */
+static uint64_t import_lag_ms(const struct tool *tool)
+{
+    return tool->report->lag_ms + (tool->silent_ms > IMPORT_FRESH_MS ? tool->silent_ms : 0);
+}
+
+static bool import_catches_up(const struct tool *tool)
+{
+    return tool->report->catches_up && tool->silent_ms <= IMPORT_FRESH_MS;
+}
+
+static void import_show(const struct tool *tool, const char *source, struct admin_screen *screen)
+{
+    char bytes[ADMIN_NUMBER_SIZE], lag[ADMIN_NUMBER_SIZE];
+    if (tool->report == NULL) {
+        admin_screen_text(screen, "import:   from %s; no report from a follower", source);
+        return;
+    }
+    const char *state = strcmp(tool->phase, "applying") != 0    ? tool->phase
+                        : !import_catches_up(tool)              ? "not catching up"
+                        : import_lag_ms(tool) < IMPORT_CLOSE_MS ? "caught up"
+                                                                : "catching up";
+    admin_screen_text(screen, "import:   from %s; %s, %s and %s behind", source, state,
+                      admin_bytes(tool->report->lag_bytes, bytes),
+                      admin_duration(import_lag_ms(tool), lag));
+}
+
+void admin_history_show(const struct admin_status *status, uint64_t unix_ms,
+                        struct admin_screen *screen)
+{
+    if (admin_map_has_history(status->map)) {
+        const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__RECORDER, unix_ms);
+        history_show(&tool, status->map->settings->archive, screen);
+    }
+    if (admin_map_is_standby(status->map)) {
+        const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__STANDBY, unix_ms);
+        standby_show(&tool, is_paused(status->map), screen);
+    }
+    if (admin_map_follows_redis(status->map)) {
+        const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__IMPORT, unix_ms);
+        import_show(&tool, status->map->settings->loading, screen);
+    }
+}
+
+/* ---- For programs ---- */
+
+static json_t *printable_json(const char *text)
+{
+    char copy[TEXT_SIZE];
+    printable_copy(text, copy);
+    return json_string(copy);
+}
+
+static json_t *tool_json(const struct tool *tool)
+{
+    static const Torc__Wire__ToolReport none = TORC__WIRE__TOOL_REPORT__INIT;
+    const bool is_known = tool->report != NULL;
+    const Torc__Wire__ToolReport *report = is_known ? tool->report : &none;
+    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "point",
+                     admin_json_number(tool->has_point, report->point), "point_ms",
+                     admin_json_number(tool->has_point, report->point_ms), "lag_ms",
+                     admin_json_number(tool->has_point, tool->lag_ms), "report_age_ms",
+                     admin_json_number(is_known, report->age_ms), "interval_ms",
+                     admin_json_number(report->interval_ms != 0, report->interval_ms),
+                     "vnodes_missing", admin_json_number(is_known, report->vnodes_missing), "phase",
+                     admin_json_label(tool->phase), "trouble", admin_json_label(tool->trouble));
+}
+
+static json_t *history_json(const struct admin_status *status, uint64_t unix_ms)
+{
+    const Torc__Wire__MapSettings *settings = status->map->settings;
+    const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__RECORDER, unix_ms);
+    json_t *json = tool_json(&tool);
+    json_object_set_new(json, "archive", printable_json(settings->archive));
+    json_object_set_new(json, "oldest_ms",
+                        tool.has_point ? admin_json_number(true, tool.report->oldest_ms)
+                                       : json_null());
+    json_object_set_new(json, "journal_bytes",
+                        admin_json_number(true, fullest_journal(status).bytes));
+    json_object_set_new(json, "journal_size_max",
+                        admin_json_number(true, settings->journal_size_max));
+    return json;
+}
+
+static json_t *standby_json(const struct admin_status *status, uint64_t unix_ms)
+{
+    const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__STANDBY, unix_ms);
+    json_t *json = tool_json(&tool);
+    json_object_set_new(json, "paused", json_boolean(is_paused(status->map)));
+    return json;
+}
+
+static json_t *import_json(const struct admin_status *status, uint64_t unix_ms)
+{
+    const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__IMPORT, unix_ms);
+    const bool is_known = tool.report != NULL;
+    return json_pack("{s:o, s:o, s:o, s:b, s:o, s:o, s:o}", "source",
+                     printable_json(status->map->settings->loading), "lag_bytes",
+                     admin_json_number(is_known, is_known ? tool.report->lag_bytes : 0), "lag_ms",
+                     admin_json_number(is_known, is_known ? import_lag_ms(&tool) : 0), "catches_up",
+                     is_known && import_catches_up(&tool), "report_age_ms",
+                     admin_json_number(is_known, tool.silent_ms), "phase",
+                     admin_json_label(tool.phase), "trouble", admin_json_label(tool.trouble));
+}
+
+void admin_history_json_add(json_t *json, const struct admin_status *status, uint64_t unix_ms)
+{
+    json_object_set_new(json, "import",
+                        admin_map_follows_redis(status->map) ? import_json(status, unix_ms)
+                                                             : json_null());
+    json_object_set_new(json, "history",
+                        admin_map_has_history(status->map) ? history_json(status, unix_ms)
+                                                           : json_null());
+    json_object_set_new(json, "standby",
+                        admin_map_is_standby(status->map) ? standby_json(status, unix_ms)
+                                                          : json_null());
+}
+
+/* ---- Problems ---- */
+
+/* A tool has one problem at most: the first of these, which explains the later ones. */
+enum state { WELL, MISSING, STUCK, INCOMPLETE, LATE };
+
+/* Divides, since the product of an interval from outside could overflow. */
+static bool is_later_than(const struct tool *tool, uint64_t extra_ms)
+{
+    return tool->lag_ms > extra_ms &&
+           (tool->lag_ms - extra_ms) / LATE_INTERVALS > tool->report->interval_ms;
+}
+
+static enum state state_of(const struct tool *tool)
+{
+    if (tool->silent_ms >= SILENT_MS)
+        return MISSING;
+    if (tool->report == NULL) /* All nodes have just started. */
+        return WELL;
+    if (tool->trouble[0] != '\0' && (!tool->has_point || is_later_than(tool, TROUBLE_MS)))
+        return STUCK;
+    if (!tool->has_point)
+        return INCOMPLETE;
+    return is_later_than(tool, LATE_MS) ? LATE : WELL;
+}
+
+static const char *silence_text(const struct tool *tool, char text[TEXT_SIZE])
+{
+    char time[ADMIN_NUMBER_SIZE];
+    (void)snprintf(text, TEXT_SIZE, "%s %s", tool->report != NULL ? "for" : "since the nodes",
+                   tool->report != NULL ? admin_duration(tool->silent_ms, time) : "started");
+    return text;
+}
+
+static void recorder_judge(const struct tool *tool, const char *archive,
+                           struct admin_health *health)
+{
+    char lag[ADMIN_NUMBER_SIZE], text[TEXT_SIZE];
+    switch (state_of(tool)) {
+    case MISSING:
+        admin_health_add(health, admin_about_cluster(ADMIN_RECORDER_MISSING),
+                         "no recorder has reported %s, so new writes cannot be "
+                         "restored: " ADMIN_ADVICE "start the recorder of %s again, or turn the "
+                         "history off with `torc-admin history stop`",
+                         silence_text(tool, text), archive);
+        break;
+    case STUCK:
+        admin_health_add(health, admin_about_cluster(ADMIN_RECORDER_STUCK),
+                         "the recorder stores no new point: %s", tool->trouble);
+        break;
+    case INCOMPLETE:
+        admin_health_add(health, admin_about_cluster(ADMIN_HISTORY_INCOMPLETE),
+                         "the history has no complete point yet, so nothing can be restored from "
+                         "it%s: " ADMIN_ADVICE "wait until the recorder has read all vnodes",
+                         work_text(tool, text));
+        break;
+    case LATE:
+        admin_health_add(health, admin_about_cluster(ADMIN_HISTORY_BEHIND),
+                         "the newest complete point of the history is %s old, and later writes "
+                         "cannot be restored yet%s",
+                         admin_duration(tool->lag_ms, lag), work_text(tool, text));
+        break;
+    case WELL:
+        break;
+    }
+}
+
+static void journals_judge(const struct admin_status *status, struct admin_health *health)
+{
+    char sizes[2][ADMIN_NUMBER_SIZE];
+    const struct journal fullest = fullest_journal(status);
+    const uint64_t size_max = status->map->settings->journal_size_max;
+    struct admin_about about = admin_about_cluster(ADMIN_JOURNAL_FULL);
+    about.group = fullest.group;
+    if (fullest.bytes > size_max / 100 * FULL_PERCENT)
+        admin_health_add(health, about,
+                         "the journal of shard %u has %s of at most %s, and the history gets a gap "
+                         "when it overflows: " ADMIN_ADVICE
+                         "get the recorder to store points again, or give it a larger "
+                         "--journal-size",
+                         fullest.group, admin_bytes(fullest.bytes, sizes[0]),
+                         admin_bytes(size_max, sizes[1]));
+}
+
+static void standby_judge(const struct tool *tool, bool paused, struct admin_health *health)
+{
+    char lag[ADMIN_NUMBER_SIZE], text[TEXT_SIZE];
+    enum state state = state_of(tool);
+    if (paused)
+        admin_health_note(health, "the standby is paused, and falls further behind; `torc-admin "
+                                  "standby resume` resumes it");
+    if (state == MISSING)
+        admin_health_add(health, admin_about_cluster(ADMIN_STANDBY_LOADER_MISSING),
+                         "the standby's loader has not reported %s, so the standby falls "
+                         "behind: " ADMIN_ADVICE "start `torc-admin standby follow ARCHIVE` again",
+                         silence_text(tool, text));
+    else if (state == STUCK)
+        admin_health_add(health, admin_about_cluster(ADMIN_STANDBY_STUCK),
+                         "the standby loads no new point: %s", tool->trouble);
+    else if (state == INCOMPLETE)
+        admin_health_add(health, admin_about_cluster(ADMIN_STANDBY_BEHIND),
+                         "the standby has no complete point yet, so it cannot take over%s",
+                         work_text(tool, text));
+    else if (state == LATE && !paused)
+        admin_health_add(health, admin_about_cluster(ADMIN_STANDBY_BEHIND),
+                         "the standby is %s behind its source%s", admin_duration(tool->lag_ms, lag),
+                         work_text(tool, text));
+}
+
+static void import_judge(const struct tool *tool, struct admin_health *health)
+{
+    char text[TEXT_SIZE];
+    const struct admin_about about = admin_about_cluster(ADMIN_IMPORT_STOPPED);
+    if (tool->silent_ms >= SILENT_MS && strcmp(tool->phase, "stopped") != 0)
+        admin_health_add(health, about,
+                         "the follower has not reported %s, and the source keeps its writes only "
+                         "for a while: " ADMIN_ADVICE
+                         "start `torc-admin import ADDRESS --follow` again, "
+                         "with the same spool",
+                         silence_text(tool, text));
+    else if (tool->trouble[0] != '\0')
+        admin_health_add(health, about, "the follower makes no progress: %s", tool->trouble);
+}
+
+void admin_history_judge(const struct admin_status *status, uint64_t unix_ms,
+                         struct admin_health *health)
+{
+    if (admin_map_follows_redis(status->map)) {
+        const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__IMPORT, unix_ms);
+        import_judge(&tool, health);
+    }
+    if (admin_map_has_history(status->map)) {
+        const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__RECORDER, unix_ms);
+        recorder_judge(&tool, status->map->settings->archive, health);
+        journals_judge(status, health);
+    }
+    if (admin_map_is_standby(status->map)) {
+        const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__STANDBY, unix_ms);
+        standby_judge(&tool, is_paused(status->map), health);
+    }
+}

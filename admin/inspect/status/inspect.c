@@ -1,0 +1,177 @@
+#include "admin/inspect/status/inspect.h"
+
+#include <inttypes.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
+#include "admin/client/read.h"
+#include "admin/client/status.h"
+#include "admin/client/target.h"
+#include "lib/base/hlc.h"
+#include "lib/base/log.h"
+#include "lib/base/type.h"
+#include "ring/token.h"
+#include "lib/wire/op.h"
+
+/* Facts about a key. `problem` says why the value could not be read, or is NULL. */
+struct key_facts {
+    struct base_bytes key;
+    uint64_t token;
+    uint32_t vnode, group;
+    uint64_t epoch;
+    const Torc__Wire__Group *replicas;
+    uint32_t leader; /* Node id. 0: no known leader. */
+    const char *problem;
+    bool exists;
+    enum base_type type;
+    uint64_t size, version, expiry_ms;
+};
+
+/* Asks the leader for type, size, version and expiry. Returns NULL, or why that failed. */
+static const char *value_ask(const struct admin_target *target, const char *address,
+                             struct key_facts *facts)
+{
+    struct wire_op op = {.type = WIRE_OP_STAT, .key = facts->key};
+    struct admin_reading reading = {
+        .address = address, .group = facts->group, .ops = &op, .op_count = 1};
+    struct wire_answer answer;
+    struct wire_result result;
+    size_t cursor = 0;
+    struct admin_caller *caller = admin_caller_new(&target->cluster);
+    const char *problem = admin_read_ask(caller, &reading, &answer);
+    if (problem == NULL && !wire_result_next(&answer, &cursor, &result))
+        problem = "the leader refused the question";
+    if (problem == NULL) {
+        facts->exists = result.kind == WIRE_RESULT_STAT && result.bytes.size == sizeof(uint64_t);
+        facts->version = result.version;
+        uint64_t summary = facts->exists ? base_get_le64(result.bytes.data) : 0;
+        facts->type = facts->exists ? base_summary_type(summary) : BASE_TYPE_NONE;
+        facts->size = base_summary_size(summary);
+        facts->expiry_ms = facts->exists ? result.number : 0;
+    }
+    admin_caller_free(caller);
+    return problem;
+}
+
+static void facts_gather(const struct admin_target *target, const Torc__Wire__Map *map,
+                         struct key_facts *facts)
+{
+    static struct admin_status status;
+    facts->token = ring_token(facts->key, map->ring->vnode_bits);
+    facts->vnode = ring_vnode(facts->token, map->ring->vnode_bits);
+    facts->group = map->ring->owners[facts->vnode];
+    facts->epoch = facts->vnode < map->ring->n_epochs ? map->ring->epochs[facts->vnode] : 0;
+    for (size_t i = 0; i < map->n_groups; i++) {
+        if (map->groups[i]->id == facts->group)
+            facts->replicas = map->groups[i];
+    }
+    admin_status_gather(target, &status);
+    const char *address = admin_read_leader(&status, map, facts->group, &facts->leader);
+    facts->problem = facts->leader == 0 ? "no replica leads the group"
+                     : address == NULL  ? "the leader is not in the map"
+                                        : value_ask(target, address, facts);
+    admin_status_free(&status);
+}
+
+static void facts_print(const struct key_facts *facts)
+{
+    char key[512], size[ADMIN_NUMBER_SIZE], left[ADMIN_NUMBER_SIZE];
+    base_log_quote(key, sizeof(key), (const char *)facts->key.data, facts->key.size);
+    printf("key      %s\ntoken    %016" PRIx64 "\nvnode    %u (epoch %" PRIu64 ")\nshard    %u\n",
+           key, facts->token, facts->vnode, facts->epoch, facts->group);
+    if (facts->leader == 0)
+        printf("leader   none\n");
+    else
+        printf("leader   node %u\n", facts->leader);
+    printf("replicas");
+    for (size_t i = 0; facts->replicas != NULL && i < facts->replicas->n_replicas; i++)
+        printf("%s node %u", i == 0 ? "" : ",", facts->replicas->replicas[i]->node);
+    printf("\n");
+    if (facts->problem != NULL) {
+        admin_print(stdout, "value    not known: %s\n", facts->problem);
+    } else if (!facts->exists) {
+        printf("value    absent (version %" PRIu64 ")\n", facts->version);
+    } else {
+        printf("type     %s\nvalue    %s\nversion  %" PRIu64 "\n", base_type_name(facts->type),
+               admin_bytes(facts->size, size), facts->version);
+        uint64_t now_ms = base_hlc_to_ms(facts->version);
+        if (facts->expiry_ms == 0)
+            printf("expiry   none\n");
+        else
+            printf("expiry   Unix time %" PRIu64 " ms (%s after its last write)\n",
+                   facts->expiry_ms,
+                   admin_duration(facts->expiry_ms > now_ms ? facts->expiry_ms - now_ms : 0, left));
+    }
+}
+
+/* Returns 0, or 1 after it has printed what is wrong. */
+static int facts_print_json(const struct key_facts *facts)
+{
+    json_t *replicas = json_array();
+    for (size_t i = 0; facts->replicas != NULL && i < facts->replicas->n_replicas; i++)
+        json_array_append_new(replicas, json_integer(facts->replicas->replicas[i]->node));
+    json_t *value = json_null();
+    if (facts->problem == NULL)
+        value = json_pack("{s:b, s:s, s:I, s:I, s:o}", "exists", (int)facts->exists, "type",
+                          base_type_name(facts->type), "size", (json_int_t)facts->size, "version",
+                          (json_int_t)facts->version, "expiry_ms",
+                          facts->expiry_ms == 0 ? json_null()
+                                                : json_integer((json_int_t)facts->expiry_ms));
+    json_t *json = json_pack(
+        "{s:o, s:o, s:I, s:I, s:I, s:o, s:o, s:o, s:s}", "key",
+        json_stringn((const char *)facts->key.data, facts->key.size), "token",
+        json_sprintf("%016" PRIx64, facts->token), "vnode", (json_int_t)facts->vnode, "epoch",
+        (json_int_t)facts->epoch, "group", (json_int_t)facts->group, "leader",
+        facts->leader == 0 ? json_null() : json_integer(facts->leader), "replicas", replicas,
+        "value", value, "problem", facts->problem == NULL ? "" : facts->problem);
+    if (json == NULL)
+        return admin_fail("the key is not UTF-8 and cannot stand in JSON");
+    admin_json_write(json, JSON_INDENT(2), stdout);
+    return 0;
+}
+
+int admin_key_main(int argc, char **argv)
+{
+    static const struct admin_usage usage = {
+        "torc-admin key NAME [--nodes ADDRESSES | --dir DIR] [--json]",
+        "Shows where a key lives (token, vnode, shard, leader, replicas) and its value's type,\n"
+        "size, version and expiry, read from the leader.\n"
+        "\n"
+        "Fields of --json:\n"
+        "  key, token      the key, and its place on the ring\n"
+        "  vnode, epoch    the part of the ring, and the version of its ownership\n"
+        "  group, leader   the shard that has it, and the node that leads that (or null)\n"
+        "  replicas[]      the nodes with replicas of the shard\n"
+        "  value           exists, type (as the command TYPE has it), size in bytes, version,\n"
+        "                  expiry_ms (Unix time, or null); null when it could not be read\n"
+        "  problem         why it could not be read; \"\": it could\n",
+        "  torc-admin key bash\n"
+        "  torc-admin key user:1000 --json\n"
+        "  torc-admin key --nodes tcp://10.0.0.1:7380 -- --odd-name\n",
+        1, 1};
+    struct admin_command_line line;
+    int code = admin_command_line_read(&usage, NULL /* json_help */, argc, argv, &line);
+    if (code >= 0)
+        return code;
+    static struct admin_target target;
+    Torc__Wire__Map *map;
+    struct key_facts facts = {.key = base_bytes_text(argv[1])};
+    if (facts.key.size == 0 || facts.key.size > 4096)
+        return admin_refuse("the key has %zu bytes; it must have 1 to 4096", facts.key.size);
+    code = admin_target_find(&line.where, &target);
+    if (code == 0)
+        code = admin_target_map(&target, &map);
+    if (code != 0)
+        return code;
+    facts_gather(&target, map, &facts);
+    if (line.json)
+        code = facts_print_json(&facts);
+    else
+        facts_print(&facts);
+    torc__wire__map__free_unpacked(map, NULL);
+    return facts.problem == NULL ? code : 1;
+}

@@ -1,0 +1,196 @@
+#include "admin/inspect/status/places.h"
+
+#include <string.h>
+
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
+#include "ring/cluster/codec.h"
+#include "ring/cluster/spread.h"
+#include "lib/net/address.h"
+
+enum { NUMBERS_SHOWN_MAX = 8, PLACES_SHOWN_MAX = 3, TEXT_SIZE = 2048 };
+
+struct kind {
+    const char *name, *list; /* "host", "hosts" */
+    bool is_zone;
+};
+static const struct kind host = {"host", "hosts", false}, zone = {"zone", "zones", true};
+
+static const char *label_of(const struct cluster_map_node *node, const struct kind *kind)
+{
+    return kind->is_zone ? node->zone : node->host;
+}
+
+/* ---- Facts ---- */
+
+/* Describes the host or zone of the node at `first`, and marks its nodes in `listed`. */
+static json_t *place_json(const struct cluster_map *map, const struct kind *kind, uint32_t first,
+                          bool *listed)
+{
+    const char *label = label_of(&map->nodes[first], kind);
+    bool lost[CLUSTER_MAP_NODES_MAX] = {false};
+    json_t *nodes = json_array(), *stops = json_array();
+    for (uint32_t at = first; at < map->node_count; at++) {
+        if (strcmp(label_of(&map->nodes[at], kind), label) != 0)
+            continue;
+        lost[at] = listed[at] = true;
+        json_array_append_new(nodes, json_integer(map->nodes[at].id));
+    }
+    for (uint32_t g = 0; g < map->group_count; g++) {
+        if (!cluster_spread_survives(map, &map->groups[g], lost))
+            json_array_append_new(stops, json_integer(map->groups[g].id));
+    }
+    return json_pack("{s:s, s:o, s:o}", kind->name, label, "nodes", nodes, "loss_stops", stops);
+}
+
+static json_t *places_json(const struct cluster_map *map, const struct kind *kind)
+{
+    bool listed[CLUSTER_MAP_NODES_MAX] = {false};
+    json_t *list = json_array();
+    for (uint32_t at = 0; at < map->node_count; at++) {
+        if (!listed[at] && label_of(&map->nodes[at], kind)[0] != '\0')
+            json_array_append_new(list, place_json(map, kind, at, listed));
+    }
+    return list;
+}
+
+static bool is_all_on_loopback(const struct cluster_map *map)
+{
+    for (uint32_t at = 0; at < map->node_count; at++) {
+        const char *address = map->nodes[at].address;
+        if (cluster_node_has_address(&map->nodes[at]) &&
+            net_address_flaw(address, false /* insecure */) != NULL &&
+            strstr(address, "tcp://localhost:") != address)
+            return false;
+    }
+    return true;
+}
+
+/* ---- Warnings ---- */
+
+/* Appends "shard 1" or "shards 1, 2 and 5 more". */
+static void numbers_add(char text[TEXT_SIZE], const char *noun, const json_t *numbers, size_t max)
+{
+    size_t count = json_array_size(numbers);
+    admin_text_add(text, TEXT_SIZE, "%s%s", noun, count == 1 ? "" : "s");
+    for (size_t i = 0; i < count && i < max; i++)
+        admin_text_add(text, TEXT_SIZE, "%s %lld", i == 0 ? "" : ",",
+                       json_integer_value(json_array_get(numbers, i)));
+    if (count > max)
+        admin_text_add(text, TEXT_SIZE, " and %zu more", count - max);
+}
+
+static void warn_of_losses(const json_t *places, const struct kind *kind, json_t *warnings)
+{
+    char text[TEXT_SIZE] = "";
+    size_t i, count = 0;
+    const json_t *place;
+    json_array_foreach(json_object_get(places, kind->list), i, place)
+    {
+        const json_t *stops = json_object_get(place, "loss_stops");
+        if (json_array_size(stops) == 0 || count++ >= PLACES_SHOWN_MAX)
+            continue;
+        admin_text_add(text, TEXT_SIZE, "%s %s %s (", count == 1 ? "" : ", or of", kind->name,
+                       json_string_value(json_object_get(place, kind->name)));
+        numbers_add(text, "shard", stops, NUMBERS_SHOWN_MAX);
+        admin_text_add(text, TEXT_SIZE, " would stop)");
+    }
+    if (count > PLACES_SHOWN_MAX)
+        admin_text_add(text, TEXT_SIZE, ", or of any of %zu more", count - PLACES_SHOWN_MAX);
+    if (count > 0)
+        json_array_append_new(
+            warnings,
+            json_sprintf("the cluster would not survive the loss of%s; see docs/run/zones.md",
+                         text));
+}
+
+/* Returns the groups that break the rule. */
+static json_t *judge_crowds(const struct cluster_spread *spread, json_t *warnings)
+{
+    const struct cluster_map *map = spread->map;
+    json_t *groups = json_array();
+    for (uint32_t g = 0; g < map->group_count; g++) {
+        const struct cluster_spread_set set = cluster_spread_set_of(map, &map->groups[g]);
+        if (cluster_spread_is_violated(spread, &set))
+            json_array_append_new(groups, json_integer(map->groups[g].id));
+    }
+    if (json_array_size(groups) == 0)
+        return groups;
+    char text[TEXT_SIZE] = "";
+    numbers_add(text, "shard", groups, NUMBERS_SHOWN_MAX);
+    json_array_append_new(warnings,
+                          json_sprintf("%s %s more replicas on one host or in one zone than "
+                                       "necessary; `torc-admin replica balance` fixes that",
+                                       text, json_array_size(groups) == 1 ? "has" : "have"));
+    return groups;
+}
+
+static void warn_of_unused_zones(const struct cluster_spread *spread, json_t *warnings)
+{
+    const struct cluster_map *map = spread->map;
+    if (spread->zone_spoiler == 0)
+        return;
+    char text[TEXT_SIZE] = "";
+    json_t *bare = json_array();
+    for (uint32_t at = 0; at < map->node_count; at++) {
+        if (map->nodes[at].state == CLUSTER_NODE_ACTIVE && map->nodes[at].zone[0] == '\0')
+            json_array_append_new(bare, json_integer(map->nodes[at].id));
+    }
+    if (json_array_size(bare) > 0) {
+        numbers_add(text, "node", bare, NUMBERS_SHOWN_MAX);
+        admin_text_add(text, TEXT_SIZE, " %s no zone", json_array_size(bare) == 1 ? "has" : "have");
+    } else {
+        admin_text_add(text, TEXT_SIZE, "the nodes on host %s are in different zones",
+                       cluster_map_find_node(map, spread->zone_spoiler)->host);
+    }
+    json_decref(bare);
+    json_array_append_new(warnings,
+                          json_sprintf("replicas are placed without regard to zones, because %s; "
+                                       "`torc-admin node zone NODE ZONE` sets a node's zone",
+                                       text));
+}
+
+json_t *admin_places_judge(const Torc__Wire__Map *message, json_t *warnings)
+{
+    struct cluster_map map;
+    struct cluster_spread spread;
+    cluster_map_init(&map, base_allocator_system());
+    if (message == NULL || cluster_map_read(message, &map) != TORC_OK)
+        return json_pack("{s:[], s:[], s:n, s:[]}", host.list, zone.list, "preferred_zone",
+                         "crowded_groups");
+    json_t *places =
+        json_pack("{s:o, s:o, s:o}", host.list, places_json(&map, &host), zone.list,
+                  places_json(&map, &zone), "preferred_zone", admin_json_label(map.preferred_zone));
+    if (!is_all_on_loopback(&map))
+        warn_of_losses(places, &host, warnings);
+    warn_of_losses(places, &zone, warnings);
+    cluster_spread_init(&spread, &map);
+    json_object_set_new(places, "crowded_groups", judge_crowds(&spread, warnings));
+    warn_of_unused_zones(&spread, warnings);
+    cluster_map_fini(&map);
+    return places;
+}
+
+/* ---- Printing ---- */
+
+static void print_kind(const json_t *places, const struct kind *kind, FILE *out)
+{
+    size_t i;
+    const json_t *place;
+    json_array_foreach(json_object_get(places, kind->list), i, place)
+    {
+        char text[TEXT_SIZE] = "";
+        numbers_add(text, "node", json_object_get(place, "nodes"), CLUSTER_MAP_NODES_MAX);
+        (void)fprintf(out, "%s %s: %s\n", kind->name,
+                      json_string_value(json_object_get(place, kind->name)), text);
+    }
+}
+
+void admin_places_print(const json_t *places, FILE *out)
+{
+    const char *preferred = json_string_value(json_object_get(places, "preferred_zone"));
+    print_kind(places, &host, out);
+    print_kind(places, &zone, out);
+    if (preferred != NULL)
+        (void)fprintf(out, "preferred zone for leaders: %s\n", preferred);
+}

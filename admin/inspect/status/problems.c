@@ -1,0 +1,150 @@
+#include "admin/inspect/status/problems.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/base/assert.h"
+
+_Static_assert((int)ADMIN_CODE_COUNT <= (int)ADMIN_PROBLEMS_MAX, "a full list shows every code");
+
+static const struct admin_code_row rows[] = {
+#define PROBLEM(name, code, meaning, advice, ...) {#code, (advice), "docs/run/problems.md#" #code},
+#include "admin/inspect/status/problems.def"
+#undef PROBLEM
+};
+
+const struct admin_code_row *admin_code_row(enum admin_code code)
+{
+    TORC_ASSERT(code < ADMIN_CODE_COUNT);
+    return &rows[code];
+}
+
+/* Returns the place of the problem that gives way to one more with this code. ADMIN_PROBLEMS_MAX: none does. */
+static size_t least_needed(const struct admin_problem list[ADMIN_PROBLEMS_MAX],
+                           enum admin_code code)
+{
+    size_t counts[ADMIN_CODE_COUNT] = {0}, place = 0;
+    for (size_t i = 0; i < ADMIN_PROBLEMS_MAX; i++) {
+        if (++counts[list[i].code] >= counts[list[place].code])
+            place = i;
+    }
+    return counts[list[place].code] > counts[code] + 1 ? place : ADMIN_PROBLEMS_MAX;
+}
+
+void admin_problems_add(struct admin_problem list[ADMIN_PROBLEMS_MAX], size_t *count,
+                        size_t *left_out, const struct admin_problem *problem)
+{
+    TORC_ASSERT(problem->code < ADMIN_CODE_COUNT);
+    if (*count == ADMIN_PROBLEMS_MAX) {
+        size_t place = least_needed(list, problem->code);
+        ++*left_out;
+        if (place == ADMIN_PROBLEMS_MAX)
+            return;
+        memmove(&list[place], &list[place + 1], (--*count - place) * sizeof(*list));
+    }
+    list[(*count)++] = *problem;
+}
+
+/* Texts that nodes send have no mark, but their advice names a command. */
+bool admin_problem_has_advice(const struct admin_problem *problem)
+{
+    return problem->advice_at != 0 || strstr(problem->text, "`torc-") != NULL;
+}
+
+/* ---- The health of a cluster ---- */
+
+struct admin_about admin_about_cluster(enum admin_code code)
+{
+    return admin_about_node(code, ADMIN_NO_NODE);
+}
+
+struct admin_about admin_about_node(enum admin_code code, uint32_t node)
+{
+    return (struct admin_about){.code = code, .node = node, .group = ADMIN_NO_GROUP};
+}
+
+struct admin_about admin_about_outage(struct admin_about about)
+{
+    about.is_outage = true;
+    return about;
+}
+
+void admin_health_clear(struct admin_health *health)
+{
+    health->state = ADMIN_HEALTHY;
+    health->count = health->left_out = health->kind_count = health->note_count = 0;
+}
+
+static void add_distinct(uint32_t *list, size_t *count, size_t count_max, uint32_t number)
+{
+    for (size_t i = 0; i < *count; i++) {
+        if (list[i] == number)
+            return;
+    }
+    if (*count < count_max)
+        list[(*count)++] = number;
+}
+
+/* Returns NULL if the kind is new, and there is no room for it. */
+static struct admin_problem_kind *kind_of(struct admin_health *health,
+                                          const struct admin_problem *problem, const char *format)
+{
+    struct admin_problem_kind *kind = health->kinds;
+    for (; kind < health->kinds + health->kind_count; kind++) {
+        if (kind->first.code == problem->code && kind->first.state == problem->state &&
+            strcmp(kind->format, format) == 0)
+            return kind;
+    }
+    if (health->kind_count == ADMIN_KINDS_MAX)
+        return NULL;
+    health->kind_count++;
+    *kind = (struct admin_problem_kind){.first = *problem, .format = format};
+    return kind;
+}
+
+static void take_advice_mark(struct admin_problem *problem)
+{
+    char *mark = strchr(problem->text, ADMIN_ADVICE[0]);
+    if (mark == NULL)
+        return;
+    problem->advice_at = (size_t)(mark - problem->text);
+    memmove(mark, mark + 1, strlen(mark));
+}
+
+void admin_health_add(struct admin_health *health, struct admin_about about, const char *format,
+                      ...)
+{
+    struct admin_problem problem = {.code = about.code,
+                                    .state = about.is_outage ? ADMIN_UNAVAILABLE : ADMIN_DEGRADED,
+                                    .node = about.node,
+                                    .group = about.group};
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(problem.text, sizeof(problem.text), format, arguments);
+    va_end(arguments);
+    take_advice_mark(&problem);
+    if (health->state != ADMIN_UNAVAILABLE)
+        health->state = problem.state;
+    admin_problems_add(health->problems, &health->count, &health->left_out, &problem);
+
+    struct admin_problem_kind *kind = kind_of(health, &problem, format);
+    if (kind == NULL)
+        return;
+    kind->count++;
+    if (about.node != ADMIN_NO_NODE)
+        add_distinct(kind->nodes, &kind->node_count, ADMIN_KIND_NODES_MAX, about.node);
+    if (about.group != ADMIN_NO_GROUP)
+        add_distinct(kind->groups, &kind->group_count, ADMIN_KIND_GROUPS_MAX, about.group);
+}
+
+void admin_health_note(struct admin_health *health, const char *format, ...)
+{
+    if (health->note_count == ADMIN_NOTES_MAX)
+        return;
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(health->notes[health->note_count], ADMIN_NOTE_SIZE, format, arguments);
+    va_end(arguments);
+    health->note_formats[health->note_count++] = format;
+}

@@ -1,0 +1,109 @@
+/*
+ * admin/inspect/status/problems -- the codes of a cluster's problems (problems.def), and the lists that collect them.
+ */
+#ifndef TORC_ADMIN_INSPECT_STATUS_PROBLEMS_H
+#define TORC_ADMIN_INSPECT_STATUS_PROBLEMS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+enum admin_code {
+#define PROBLEM(name, ...) ADMIN_##name,
+#include "admin/inspect/status/problems.def"
+#undef PROBLEM
+    ADMIN_CODE_COUNT
+};
+
+struct admin_code_row {
+    const char *code, *advice;
+    const char *manual; /* The code's section in the manual, from the root of the tree. */
+};
+const struct admin_code_row *admin_code_row(enum admin_code code);
+
+/* The values are exit statuses of `status --check`. 2 is left out: it means a wrong command
+ * line. */
+enum admin_health_state {
+    ADMIN_HEALTHY = 0,
+    ADMIN_UNAVAILABLE = 1, /* Some keys cannot be read or written. */
+    ADMIN_DEGRADED = 3,    /* All keys can be used, but one more failure may change that. */
+};
+
+enum { ADMIN_PROBLEMS_MAX = 64, ADMIN_PROBLEM_SIZE = 2048 };
+#define ADMIN_NO_NODE  UINT32_C(0)
+#define ADMIN_NO_GROUP UINT32_MAX
+
+struct admin_problem {
+    enum admin_code code;
+    enum admin_health_state state; /* The health of a cluster that has only this problem. */
+    uint32_t node, group;
+    char text[ADMIN_PROBLEM_SIZE];
+    size_t advice_at; /* Where the advice in the text begins. 0: no place is marked. */
+};
+
+/* Appends the problem to the `*count` problems in `list`. If the list is full, the code with the most problems
+ * loses its last one, and *left_out rises. So a thousand groups without a leader do not hide the two unreachable nodes
+ * that are the cause. */
+void admin_problems_add(struct admin_problem list[ADMIN_PROBLEMS_MAX], size_t *count,
+                        size_t *left_out, const struct admin_problem *problem);
+
+/* Whether the text itself says what to do. If not, readers need the advice of the code. */
+bool admin_problem_has_advice(const struct admin_problem *problem);
+
+/* ---- The health of a cluster ---- */
+
+enum {
+    ADMIN_NOTES_MAX = 256 + 8, /* One for each node, and some for the cluster. */
+    ADMIN_NOTE_SIZE = 480,
+    ADMIN_KINDS_MAX = 64,
+    ADMIN_KIND_NODES_MAX = 256,
+    ADMIN_KIND_GROUPS_MAX = 6,
+};
+
+/* Problems with the same code, state and format string. They differ only in numbers and names, so one of them
+ * can stand for all. A kind also counts the problems for which the list has no room. */
+struct admin_problem_kind {
+    struct admin_problem first;
+    const char *format;
+    size_t count;
+    /* Distinct nodes, and the first distinct groups. */
+    uint32_t nodes[ADMIN_KIND_NODES_MAX], groups[ADMIN_KIND_GROUPS_MAX];
+    size_t node_count, group_count;
+};
+
+struct admin_health { /* It is large: keep it in static memory. */
+    enum admin_health_state state;
+    /* Problems of groups come before problems of single nodes. */
+    struct admin_problem problems[ADMIN_PROBLEMS_MAX];
+    size_t count, left_out; /* left_out: problems for which there was no room. */
+    struct admin_problem_kind kinds[ADMIN_KINDS_MAX];
+    size_t kind_count;
+    /* Notes remind the operator of commands that may be forgotten, such as the end of a pause of moves. They
+     * are no faults, so they do not change `state`. */
+    char notes[ADMIN_NOTES_MAX][ADMIN_NOTE_SIZE];
+    const char *note_formats[ADMIN_NOTES_MAX];
+    size_t note_count;
+};
+
+/* Everything about a problem but its text. */
+struct admin_about {
+    enum admin_code code;
+    uint32_t node, group;
+    bool is_outage; /* Some keys cannot be read or written. */
+};
+
+struct admin_about admin_about_cluster(enum admin_code code);
+struct admin_about admin_about_node(enum admin_code code, uint32_t node);
+struct admin_about admin_about_outage(struct admin_about about);
+
+/* In the format of a problem, this mark stands between what is wrong and what to do. It is not printed. */
+#define ADMIN_ADVICE "\037"
+
+void admin_health_clear(struct admin_health *health);
+/* Both keep `format`, which must be a literal. A note for which there is no room is dropped. */
+void admin_health_add(struct admin_health *health, struct admin_about about, const char *format,
+                      ...) __attribute__((format(printf, 3, 4)));
+void admin_health_note(struct admin_health *health, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
+#endif /* TORC_ADMIN_INSPECT_STATUS_PROBLEMS_H */

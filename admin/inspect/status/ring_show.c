@@ -1,0 +1,209 @@
+/*
+ * admin/inspect/status/ring_show -- `ring show`: the vnodes, bytes and load of each shard, and the last decisions.
+ */
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "admin/cli/decision.h"
+#include "admin/cli/json.h"
+#include "admin/client/figures_show.h"
+#include "admin/inspect/status/inspect.h"
+#include "lib/base/assert.h"
+#include "ring/cluster/balancing_codec.h"
+
+enum { LIMIT = 5, LIMIT_MAX = 100000 };
+
+struct ring_facts {
+    const Torc__Wire__Map *map;
+    uint32_t *counts; /* The number of vnodes of each of the map's groups. */
+    struct admin_figures figures;
+};
+
+static size_t decision_count(const Torc__Wire__Map *map)
+{
+    return map->balancing == NULL ? 0 : map->balancing->n_decisions;
+}
+
+/* ---- For people ---- */
+
+static void owners_print(const struct ring_facts *facts)
+{
+    const Torc__Wire__Map *map = facts->map;
+    printf("map version %" PRIu64 ", %zu vnodes\n\nshard  vnodes   share  nodes\n", map->version,
+           map->ring->n_owners);
+    for (size_t i = 0; i < map->n_groups; i++) {
+        const Torc__Wire__Group *group = map->groups[i];
+        if (group->id == 0)
+            continue;
+        printf("%5u  %6u  %5.1f%%  ", group->id, facts->counts[i],
+               100.0 * facts->counts[i] / (double)map->ring->n_owners);
+        for (size_t j = 0; j < group->n_replicas; j++)
+            printf("%s%u", j == 0 ? "" : " ", group->replicas[j]->node);
+        printf("\n");
+    }
+    uint32_t moves = admin_ring_moves_left(map->ring);
+    if (moves > 0)
+        admin_print(stdout, "\n%u %s to move; `torc-admin move list` shows them\n", moves,
+                    moves == 1 ? "vnode is" : "vnodes are");
+}
+
+static void excess_print(const struct admin_figures *figures)
+{
+    const struct admin_figure *fullest = figures->shards, *busiest = figures->shards;
+    for (size_t i = 1; i < figures->shard_count; i++) {
+        const struct admin_figure *shard = &figures->shards[i];
+        fullest = shard->size_ratio > fullest->size_ratio ? shard : fullest;
+        busiest = shard->load_ratio > busiest->load_ratio ? shard : busiest;
+    }
+    if (fullest->size_ratio > 0)
+        printf("the fullest is shard %u, with %.2f times its share of the data\n", fullest->shard,
+               fullest->size_ratio);
+    if (busiest->load_ratio > 0)
+        printf("the busiest is shard %u, with %.2f times its share of the load\n", busiest->shard,
+               busiest->load_ratio);
+}
+
+static void figures_print(const struct admin_figures *figures, size_t limit)
+{
+    if (figures->knows_any) {
+        admin_figures_print(figures, "size and load", figures->shards, figures->shard_count,
+                            stdout);
+        excess_print(figures);
+        admin_figures_print_top(figures, "largest vnodes", figures->vnodes, figures->vnode_count,
+                                CLUSTER_BY_SIZE, limit, stdout);
+        admin_figures_print_top(figures, "busiest vnodes", figures->vnodes, figures->vnode_count,
+                                CLUSTER_BY_LOAD, limit, stdout);
+    }
+    admin_figures_print_missing(figures, stdout);
+}
+
+static void decisions_print(const Torc__Wire__Map *map, size_t limit)
+{
+    char text[ADMIN_DECISION_TEXT_SIZE];
+    size_t count = decision_count(map), first = count > limit ? count - limit : 0;
+    for (size_t i = first; i < count; i++) {
+        struct cluster_decision decision = cluster_decision_read(map->balancing->decisions[i]);
+        printf("%s%s\n", i == first ? "\n" : "", admin_decision_text(&decision, text));
+    }
+}
+
+/* ---- For programs ---- */
+
+static json_t *groups_json(const struct ring_facts *facts)
+{
+    const Torc__Wire__Map *map = facts->map;
+    json_t *groups = json_array();
+    for (size_t i = 0; i < map->n_groups; i++) {
+        const Torc__Wire__Group *group = map->groups[i];
+        if (group->id == 0)
+            continue;
+        json_t *nodes = json_array();
+        for (size_t j = 0; j < group->n_replicas; j++)
+            json_array_append_new(nodes, json_integer(group->replicas[j]->node));
+        json_array_append_new(
+            groups,
+            json_pack("{s:I, s:I, s:f, s:o, s:o}", "group", (json_int_t)group->id, "vnodes",
+                      (json_int_t)facts->counts[i], "share",
+                      facts->counts[i] / (double)map->ring->n_owners, "nodes", nodes, "usage",
+                      admin_figure_json(admin_figures_shard(&facts->figures, group->id))));
+    }
+    return groups;
+}
+
+static void ring_print_json(const struct ring_facts *facts)
+{
+    const Torc__Wire__Map *map = facts->map;
+    struct cluster_decision decision;
+    json_t *owners = json_array(), *decisions = json_array(), *decided_by = json_array();
+    for (uint32_t v = 0; v < map->ring->n_owners; v++) {
+        json_array_append_new(owners, json_integer(map->ring->owners[v]));
+        json_array_append_new(decided_by, admin_decision_of(map, v, &decision)
+                                              ? json_integer(decision.number)
+                                              : json_null());
+    }
+    for (size_t i = 0; i < decision_count(map); i++) {
+        decision = cluster_decision_read(map->balancing->decisions[i]);
+        json_array_append_new(decisions, admin_decision_json(&decision));
+    }
+    admin_json_print(json_pack("{s:I, s:I, s:I, s:o, s:o, s:o, s:o, s:o, s:o}", "map_version",
+                               (json_int_t)map->version, "vnodes", (json_int_t)map->ring->n_owners,
+                               "moves", (json_int_t)admin_ring_moves_left(map->ring), "groups",
+                               groups_json(facts), "owners", owners, "vnode_usage",
+                               admin_figures_columns_json(&facts->figures), "usage_missing",
+                               admin_json_label(facts->figures.missing), "decisions", decisions,
+                               "decided_by", decided_by));
+}
+
+/* ---- The command ---- */
+
+static void ring_show(const struct admin_target *target, const Torc__Wire__Map *map, bool json,
+                      size_t limit)
+{
+    static struct admin_status status;
+    struct ring_facts facts = {.map = map, .counts = calloc(map->n_groups + 1, sizeof(uint32_t))};
+    TORC_ASSERT(facts.counts != NULL);
+    for (size_t vnode = 0; vnode < map->ring->n_owners; vnode++) {
+        for (size_t i = 0; i < map->n_groups; i++)
+            facts.counts[i] += map->groups[i]->id == map->ring->owners[vnode];
+    }
+    admin_status_discover(target, &status);
+    admin_figures_ask(&status, map, &facts.figures);
+    admin_status_free(&status);
+    if (json) {
+        ring_print_json(&facts);
+    } else {
+        owners_print(&facts);
+        figures_print(&facts.figures, limit);
+        decisions_print(map, limit);
+    }
+    admin_figures_free(&facts.figures);
+    free(facts.counts);
+}
+
+static const struct admin_usage usage = {
+    "torc-admin ring show [--nodes ADDRESSES | --dir DIR] [--limit N] [--json]",
+    "Shows each shard's vnodes, nodes, size and load, the largest and the busiest vnodes, and\n"
+    "the last decisions to move something. The load counts reads, writes and their bytes, as the\n"
+    "number of small reads that cost as much. Nodes before 0.16.0 report neither size nor load.\n"
+    "\n"
+    "Fields of --json:\n"
+    "  map_version, vnodes  version of the cluster map; how many vnodes there are\n"
+    "  moves                how many of them are to move to another shard\n"
+    "  groups[]             of each shard: group (its id), vnodes, share (0 to 1), nodes, and\n"
+    "                       usage:\n" ADMIN_FIGURE_FIELDS_HELP ADMIN_FIGURE_RATIOS_HELP
+    "  owners[]             the shard of each vnode, from vnode 0 on\n"
+    "  vnode_usage          the fields of usage, each an array like owners; null: none is known\n"
+    "  usage_missing        why some sizes or loads are not known, or null\n"
+    "  decided_by[]         like owners: the number of the vnode's last decision, or null\n"
+    "  decisions[]          the last 64, the oldest first:\n" ADMIN_DECISION_FIELDS_HELP,
+    "  torc-admin ring show\n"
+    "  torc-admin ring show --json | jq '.groups'\n",
+    0, 0};
+
+int admin_ring_main(int argc, char **argv)
+{
+    static struct admin_target target;
+    bool json = false;
+    uint64_t limit = LIMIT;
+    struct admin_target_options where = {NULL, NULL};
+    const struct admin_option options[] = {
+        ADMIN_TARGET_OPTIONS(where),
+        {"--limit", ADMIN_OPTION_NUMBER, "N", "list at most so many vnodes and decisions (5)",
+         &limit, 0, LIMIT_MAX},
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs, with every vnode", &json, 0, 0},
+    };
+    size_t none;
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &none);
+    if (code >= 0)
+        return code;
+    Torc__Wire__Map *map;
+    code = admin_target_find(&where, &target);
+    if (code == 0)
+        code = admin_target_map(&target, &map);
+    if (code != 0)
+        return code;
+    ring_show(&target, map, json, (size_t)limit);
+    torc__wire__map__free_unpacked(map, NULL);
+    return 0;
+}

@@ -1,0 +1,218 @@
+#include "admin/inspect/status/room.h"
+
+#include <stdio.h>
+
+#include "admin/cli/report.h"
+#include "admin/client/facts.h"
+#include "admin/inspect/status/blocked.h"
+
+struct survey { /* It is large, and points into itself. */
+    struct admin_view view;
+    struct admin_facts facts;
+    struct cluster_spread spread;
+    struct cluster_disks disks;
+};
+
+void admin_room_without(const struct admin_view *view, uint32_t node,
+                        struct cluster_shortfall *ret_shortfall)
+{
+    static struct admin_facts facts;
+    struct cluster_map map;
+    admin_facts_of(view, NULL /* usage */, &facts);
+    cluster_map_init(&map, view->map.allocator);
+    cluster_map_copy(&map, &view->map);
+    map.nodes[cluster_spread_position(&map, node)].state = CLUSTER_NODE_DRAINING;
+    facts.facts.map = &map;
+    cluster_shortfall_find(&facts.facts, ret_shortfall);
+    facts.facts.map = NULL;
+    cluster_map_fini(&map);
+}
+
+const char *admin_room_text(const struct cluster_map *map,
+                            const struct cluster_shortfall *shortfall,
+                            char text[ADMIN_ROOM_TEXT_SIZE])
+{
+    char total[ADMIN_NUMBER_SIZE], most[ADMIN_NUMBER_SIZE];
+    uint32_t node = map->nodes[shortfall->worst].id;
+    admin_bytes(shortfall->total, total);
+    if (shortfall->disk_count == 1)
+        (void)snprintf(text, ADMIN_ROOM_TEXT_SIZE, "%s of room are missing on the disk of node %u",
+                       total, node);
+    else
+        (void)snprintf(text, ADMIN_ROOM_TEXT_SIZE,
+                       "%s of room are missing on %u disks, most on node %u (%s)", total,
+                       shortfall->disk_count, node,
+                       admin_bytes(shortfall->missing[shortfall->worst], most));
+    return text;
+}
+
+/* ---- Copies that wait ---- */
+
+static void repairs_judge(const struct survey *survey, struct admin_health *health)
+{
+    const struct cluster_map *map = &survey->view.map;
+    struct cluster_shortfall shortfall;
+    char text[ADMIN_ROOM_TEXT_SIZE];
+    cluster_shortfall_find(&survey->facts.facts, &shortfall);
+    for (uint32_t at = 0; at < map->node_count && shortfall.count > 0; at++) {
+        struct admin_about about = admin_about_node(ADMIN_REPLACEMENT_BLOCKED, map->nodes[at].id);
+        uint32_t count = 0;
+        for (uint32_t g = 0; g < map->group_count; g++) {
+            if (cluster_shortfall_has(&shortfall, map, g, about.node) && count++ == 0)
+                about.group = map->groups[g].id;
+        }
+        if (count > 0)
+            admin_health_add(
+                health, about,
+                "the cluster cannot move %u %s from node %u to other nodes: %s. " ADMIN_ADVICE
+                    ADMIN_ROOM_HELP,
+                count, count == 1 ? "replica" : "replicas", about.node,
+                admin_room_text(map, &shortfall, text));
+    }
+}
+
+static bool gets_vnodes(const struct cluster_map *map, uint32_t node)
+{
+    for (uint32_t v = 0; v < UINT32_C(1) << map->vnode_bits; v++) {
+        const struct cluster_map_group *target =
+            map->targets[v] == map->owners[v] ? NULL : cluster_map_find_group(map, map->targets[v]);
+        if (target != NULL && cluster_map_replica_on(target, node) != NULL)
+            return true;
+    }
+    return false;
+}
+
+static void moves_note(const struct admin_view *view, struct admin_health *health)
+{
+    char text[ADMIN_NUMBER_SIZE];
+    for (uint32_t at = 0; at < view->map.node_count; at++) {
+        const Torc__Wire__StatusReply *reply = view->replies[at];
+        uint64_t missing = reply == NULL ? 0 : admin_status_counter(reply, "moves_missing_bytes");
+        if (missing > 0 && gets_vnodes(&view->map, reply->node))
+            admin_health_note(
+                health,
+                "moves between shards wait: %s of room are missing on the disk of node %u, beside "
+                "the room for the vnodes "
+                "themselves. Free space there, or run `torc-admin rebalance --cancel`",
+                admin_bytes(missing, text), reply->node);
+    }
+}
+
+/* ---- The loss of a machine ---- */
+
+/* Returns the position of the first node of the node's machine. A cluster on one host cannot outlive that host, so
+ * there each node stands for a machine. */
+static uint32_t machine_of(const struct survey *survey, uint32_t at)
+{
+    return survey->spread.host_count > 1 ? survey->spread.hosts[at] : at;
+}
+
+/* Whether each disk could take all data of the machine. That saves most clusters a plan for each machine. */
+static bool fits_anywhere(const struct survey *survey, uint32_t machine)
+{
+    uint32_t count = survey->view.map.node_count;
+    uint64_t bytes = 0;
+    for (uint32_t at = 0; at < count; at++) {
+        uint32_t first = survey->disks.firsts[at];
+        if (machine_of(survey, at) == machine)
+            bytes += survey->disks.held[first] + survey->disks.taken[first];
+    }
+    for (uint32_t at = 0; at < count; at++) {
+        if (cluster_disks_missing(&survey->disks, at, bytes, CLUSTER_RESERVE_LEAST) > 0)
+            return false;
+    }
+    return true;
+}
+
+static void lose(const struct survey *survey, uint32_t machine,
+                 struct cluster_shortfall *ret_shortfall)
+{
+    const struct cluster_facts *now = &survey->facts.facts;
+    enum cluster_liveness liveness[CLUSTER_MAP_NODES_MAX];
+    struct cluster_disk disks[CLUSTER_MAP_NODES_MAX];
+    for (uint32_t at = 0; at < now->map->node_count; at++) {
+        bool is_lost = machine_of(survey, at) == machine;
+        liveness[at] = is_lost ? CLUSTER_DEAD : now->liveness[at];
+        disks[at] = is_lost ? (struct cluster_disk){.size = 0} : now->disks[at];
+    }
+    cluster_shortfall_find(&(struct cluster_facts){now->map, liveness, now->shards, disks},
+                           ret_shortfall);
+}
+
+/* Names the machine whose loss would be the worst. */
+static void loss_warn(const struct survey *survey, json_t *warnings)
+{
+    const struct cluster_map *map = &survey->view.map;
+    const struct cluster_map_node *node = NULL;
+    struct cluster_shortfall shortfall;
+    char text[ADMIN_ROOM_TEXT_SIZE], name[sizeof(node->host) + ADMIN_NUMBER_SIZE];
+    uint64_t most = 0;
+    for (uint32_t at = 0; at < map->node_count; at++) {
+        if (machine_of(survey, at) != at || fits_anywhere(survey, at))
+            continue;
+        lose(survey, at, &shortfall);
+        if (shortfall.total <= most)
+            continue;
+        most = shortfall.total;
+        node = &map->nodes[at];
+        admin_room_text(map, &shortfall, text);
+    }
+    if (node == NULL)
+        return;
+    if (survey->spread.host_count > 1 && node->host[0] != '\0')
+        (void)snprintf(name, sizeof(name), "host:%s", node->host);
+    else
+        (void)snprintf(name, sizeof(name), "node:%u", node->id);
+    json_array_append_new(
+        warnings,
+        json_sprintf(
+            "the cluster could not absorb the loss of a machine: to rebuild its replicas, %s; "
+            "`torc-admin rehearse --lose %s` shows the disks",
+            text, name));
+}
+
+/* ---- The survey ---- */
+
+static void survey_free(struct survey *survey)
+{
+    cluster_map_fini(&survey->view.map);
+    base_free(base_allocator_system(), survey, sizeof(*survey));
+}
+
+/* Returns NULL without a valid map, or without a leader of the placement group. */
+static struct survey *survey_new(const struct admin_status *status)
+{
+    struct survey *survey = base_alloc_zero(base_allocator_system(), sizeof(*survey));
+    struct admin_view *view = &survey->view;
+    if (!admin_view_borrow(view, status) ||
+        !admin_blocked_liveness(status, &view->map, view->liveness)) {
+        survey_free(survey);
+        return NULL;
+    }
+    admin_facts_of(view, NULL /* usage */, &survey->facts);
+    cluster_spread_init(&survey->spread, &view->map);
+    cluster_disks_init(&survey->disks, &survey->facts.facts, &survey->spread);
+    return survey;
+}
+
+void admin_room_judge(const struct admin_status *status, struct admin_health *health)
+{
+    struct survey *survey = survey_new(status);
+    if (survey == NULL)
+        return;
+    repairs_judge(survey, health);
+    moves_note(&survey->view, health);
+    survey_free(survey);
+}
+
+void admin_room_warn(const struct admin_status *status, json_t *warnings)
+{
+    struct cluster_shortfall now;
+    struct survey *survey = survey_new(status);
+    if (survey == NULL)
+        return;
+    cluster_shortfall_find(&survey->facts.facts, &now);
+    if (now.count == 0) /* Otherwise a problem says what is missing. */
+        loss_warn(survey, warnings);
+    survey_free(survey);
+}

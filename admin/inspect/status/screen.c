@@ -1,0 +1,94 @@
+#include "admin/inspect/status/screen.h"
+
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+
+#include "admin/cli/report.h"
+#include "lib/base/assert.h"
+
+enum { INDENT = 4, ROW_SIZE = 1024 };
+
+struct admin_screen admin_screen_of(FILE *out)
+{
+    struct admin_screen screen = {.out = out, .columns = ADMIN_SCREEN_COLUMNS};
+    struct winsize size = {0};
+    screen.wraps = fileno(out) >= 0 && ioctl(fileno(out), TIOCGWINSZ, &size) == 0;
+    if (size.ws_col >= ADMIN_SCREEN_COLUMNS_MIN && size.ws_col < ADMIN_SCREEN_COLUMNS)
+        screen.columns = size.ws_col;
+    return screen;
+}
+
+/* Returns the size of the next word, with the spaces before it. A command in back quotes is one word. */
+static size_t word_size(const char *text)
+{
+    size_t size = strspn(text, " ");
+    for (; text[size] != '\0' && text[size] != ' '; size++) {
+        const char *closing = text[size] == '`' ? strchr(text + size + 1, '`') : NULL;
+        if (closing != NULL)
+            size = (size_t)(closing - text);
+    }
+    return size;
+}
+
+static void words_print(struct admin_screen *screen, const char *text)
+{
+    size_t column = 0;
+    while (*text != '\0') {
+        size_t size = word_size(text);
+        if (column > INDENT && column + size > screen->columns) {
+            screen->rows += (column + screen->columns - 1) / screen->columns;
+            column = INDENT - 1; /* The word brings one space along. */
+            if (screen->out != NULL && screen->wraps)
+                (void)fprintf(screen->out, "\n%*s", INDENT - 1, "");
+        }
+        if (screen->out != NULL)
+            (void)fwrite(text, 1, size, screen->out);
+        column += size;
+        text += size;
+    }
+    screen->rows += column == 0 ? 0 : (column - 1) / screen->columns;
+    admin_screen_gap(screen);
+}
+
+void admin_screen_text(struct admin_screen *screen, const char *format, ...)
+{
+    char *plain, *shown;
+    size_t size;
+    va_list arguments;
+    va_start(arguments, format);
+    int plain_size = vasprintf(&plain, format, arguments);
+    va_end(arguments);
+    FILE *memory = open_memstream(&shown, &size);
+    TORC_ASSERT(plain_size >= 0 && memory != NULL);
+    admin_print(memory, "%s", plain);
+    (void)fclose(memory);
+    words_print(screen, shown);
+    free(shown);
+    free(plain);
+}
+
+void admin_screen_row(struct admin_screen *screen, const char *format, ...)
+{
+    char row[ROW_SIZE];
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(row, sizeof(row), format, arguments);
+    va_end(arguments);
+    size_t size = strlen(row);
+    while (size > 0 && row[size - 1] == ' ')
+        size--;
+    bool is_cut = size > screen->columns;
+    if (screen->out != NULL)
+        (void)fprintf(screen->out, "%.*s%s", (int)(is_cut ? screen->columns - 3 : size), row,
+                      is_cut ? "..." : "");
+    admin_screen_gap(screen);
+}
+
+void admin_screen_gap(struct admin_screen *screen)
+{
+    if (screen->out != NULL)
+        (void)fputc('\n', screen->out);
+    screen->rows++;
+}

@@ -1,0 +1,263 @@
+#include "admin/inspect/status/tables.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "admin/cli/report.h"
+#include "admin/inspect/status/health.h"
+#include "lib/base/assert.h"
+#include "ring/cluster/map.h"
+
+enum { ADDRESS_WIDTH_MIN = 24, ZONE_WIDTH_MAX = 20, CELL_SIZE = 48 };
+
+static int wider(int width, const char *text)
+{
+    return strlen(text) > (size_t)width ? (int)strlen(text) : width;
+}
+
+/* ---- Nodes ---- */
+
+struct figures { /* They describe one node, or all nodes in a zone. */
+    const char *zone;
+    size_t nodes, up, replicas, leaders;
+    uint64_t free_bytes_min; /* UINT64_MAX: unknown. */
+    uint64_t memory_max;     /* 0: unknown. */
+};
+
+static const Torc__Wire__Node *map_node(const struct admin_status *status,
+                                        const struct admin_status_node *node)
+{
+    for (size_t i = 0; status->map != NULL && i < status->map->n_nodes; i++) {
+        if (status->map->nodes[i]->id == admin_status_node_id(node))
+            return status->map->nodes[i];
+    }
+    return NULL;
+}
+
+static const char *zone_of(const struct admin_status *status, const struct admin_status_node *node)
+{
+    const Torc__Wire__Node *known = map_node(status, node);
+    return known == NULL ? "" : known->zone;
+}
+
+static void figures_add(struct figures *figures, const Torc__Wire__StatusReply *reply)
+{
+    figures->nodes++;
+    if (reply == NULL)
+        return;
+    figures->up += reply->initialised && reply->trouble[0] == '\0';
+    figures->replicas += reply->n_replicas;
+    for (size_t i = 0; i < reply->n_replicas; i++)
+        figures->leaders += admin_status_leads(reply->replicas[i]);
+    /* Nodes of earlier versions do not report their disk. */
+    if (reply->disk_needed_bytes > 0 && reply->disk_free_bytes < figures->free_bytes_min)
+        figures->free_bytes_min = reply->disk_free_bytes;
+    if (admin_status_counter(reply, "memory_resident") > figures->memory_max)
+        figures->memory_max = admin_status_counter(reply, "memory_resident");
+}
+
+static const char *free_text(const struct figures *figures, char text[ADMIN_NUMBER_SIZE])
+{
+    return figures->free_bytes_min == UINT64_MAX ? "-" : admin_bytes(figures->free_bytes_min, text);
+}
+
+static const char *memory_text(const struct figures *figures, char text[ADMIN_NUMBER_SIZE])
+{
+    return figures->memory_max == 0 ? "-" : admin_bytes(figures->memory_max, text);
+}
+
+/* Returns why the node has no figures to show, or NULL. */
+static const char *absence_of(const struct admin_status_node *node)
+{
+    return node->reply == NULL               ? node->reason
+           : node->reply->node == 0          ? "is new, and has no number yet"
+           : !node->reply->initialised       ? "has no map yet"
+           : node->reply->trouble[0] != '\0' ? "runs, but takes part in no shard"
+                                             : NULL;
+}
+
+static const char *state_text(const struct admin_status *status,
+                              const struct admin_status_node *node, char text[CELL_SIZE])
+{
+    char uptime[ADMIN_NUMBER_SIZE];
+    const Torc__Wire__Node *known = map_node(status, node);
+    if (known != NULL && known->state != CLUSTER_NODE_ACTIVE)
+        return known->state == CLUSTER_NODE_DRAINING ? "draining" : "leaving";
+    (void)snprintf(text, CELL_SIZE, "up %s", admin_duration(node->reply->uptime_ms, uptime));
+    return text;
+}
+
+#define NODE_HEAD    "%5s  %-*s %-*.*s"
+#define NODE_FIGURES "%-14s %8s %7s %10s %10s"
+
+static void each_node_print(const struct admin_status *status, struct admin_screen *screen)
+{
+    int address_width = ADDRESS_WIDTH_MIN, zone_width = 0;
+    for (size_t i = 0; i < status->count; i++) {
+        address_width = wider(address_width, status->nodes[i].address);
+        zone_width = wider(zone_width, zone_of(status, &status->nodes[i]));
+    }
+    zone_width = zone_width > ZONE_WIDTH_MAX ? ZONE_WIDTH_MAX : zone_width;
+    zone_width = zone_width == 0 ? 0 : wider(zone_width, "zone");
+    const int zone_room = zone_width == 0 ? 0 : zone_width + 2;
+    admin_screen_row(screen, NODE_HEAD NODE_FIGURES, "node", address_width, "address", zone_room,
+                     zone_width, "zone", "state", "replicas", "leaders", "disk free", "memory");
+    for (const struct admin_status_node *node = status->nodes; node < status->nodes + status->count;
+         node++) {
+        char id[12], state[CELL_SIZE], numbers[4][ADMIN_NUMBER_SIZE];
+        struct figures figures = {.free_bytes_min = UINT64_MAX};
+        if (admin_health_is_stray(status, node))
+            continue;
+        figures_add(&figures, node->reply);
+        (void)snprintf(id, sizeof(id), "%u", admin_status_node_id(node));
+        if (absence_of(node) != NULL)
+            admin_screen_row(screen, NODE_HEAD "%s", admin_status_node_id(node) == 0 ? "-" : id,
+                             address_width, node->address, zone_room, zone_width,
+                             zone_of(status, node), absence_of(node));
+        else
+            admin_screen_row(
+                screen, NODE_HEAD NODE_FIGURES, id, address_width, node->address, zone_room,
+                zone_width, zone_of(status, node), state_text(status, node, state),
+                admin_count(figures.replicas, numbers[0]), admin_count(figures.leaders, numbers[1]),
+                free_text(&figures, numbers[2]), memory_text(&figures, numbers[3]));
+    }
+}
+
+#define ZONE_ROW "%-20.20s %12s %9s %8s %16s %12s"
+
+static void zone_print(const struct figures *zone, const char *name, struct admin_screen *screen)
+{
+    char up[CELL_SIZE], numbers[4][ADMIN_NUMBER_SIZE];
+    (void)snprintf(up, sizeof(up), "%zu of %zu", zone->up, zone->nodes);
+    admin_screen_row(screen, ZONE_ROW, name, up, admin_count(zone->replicas, numbers[0]),
+                     admin_count(zone->leaders, numbers[1]), free_text(zone, numbers[2]),
+                     memory_text(zone, numbers[3]));
+}
+
+static size_t zones_find(const struct admin_status *status,
+                         struct figures zones[ADMIN_TARGET_NODES_MAX])
+{
+    size_t count = 0;
+    for (size_t i = 0; i < status->count; i++) {
+        const char *zone = zone_of(status, &status->nodes[i]);
+        size_t at = 0;
+        if (admin_health_is_stray(status, &status->nodes[i]))
+            continue;
+        while (at < count && strcmp(zones[at].zone, zone) != 0)
+            at++;
+        if (at == count)
+            zones[count++] = (struct figures){.zone = zone, .free_bytes_min = UINT64_MAX};
+        figures_add(&zones[at], status->nodes[i].reply);
+    }
+    return count;
+}
+
+static int zones_compare(const void *left, const void *right)
+{
+    const struct figures *a = left, *b = right;
+    size_t a_down = a->nodes - a->up, b_down = b->nodes - b->up;
+    return a_down != b_down ? (a_down > b_down ? -1 : 1) : strcmp(a->zone, b->zone);
+}
+
+static void each_zone_print(const struct admin_status *status, size_t rows_max,
+                            struct admin_screen *screen)
+{
+    struct figures zones[ADMIN_TARGET_NODES_MAX];
+    const size_t count = zones_find(status, zones);
+    const size_t shown = count <= rows_max ? count : rows_max - 1;
+    qsort(zones, count, sizeof(*zones), zones_compare);
+    admin_screen_row(screen, ZONE_ROW, "zone", "nodes up", "replicas", "leaders", "least disk free",
+                     "most memory");
+    for (size_t i = 0; i < shown; i++)
+        zone_print(&zones[i], zones[i].zone[0] == '\0' ? "(none)" : zones[i].zone, screen);
+    if (shown < count)
+        admin_screen_row(screen, "and %zu more zones", count - shown);
+}
+
+void admin_nodes_table_print(const struct admin_status *status, size_t rows_max,
+                             struct admin_screen *screen)
+{
+    size_t count = 0;
+    TORC_ASSERT(rows_max >= 2);
+    for (size_t i = 0; i < status->count; i++)
+        count += !admin_health_is_stray(status, &status->nodes[i]);
+    if (count <= rows_max)
+        each_node_print(status, screen);
+    else
+        each_zone_print(status, rows_max, screen);
+}
+
+/* ---- Routers ---- */
+
+#define ROUTER_ROW "%-*s %-*.*s %-11s %-7s %7s %10s  %s"
+
+static void router_print(const struct admin_router *router, int address_width, int zone_width,
+                         struct admin_screen *screen)
+{
+    char clients[ADMIN_NUMBER_SIZE], rate[ADMIN_NUMBER_SIZE], date[ADMIN_NUMBER_SIZE];
+    const Torc__Wire__RouterReport *report = router->report;
+    bool has_figures = report != NULL && router->state == WIRE_ROUTER_SERVING;
+    if (admin_date(admin_router_expiry_ms(router), NULL, date) == NULL)
+        (void)snprintf(date, sizeof(date), "-");
+    date[strcspn(date, "T")] = '\0';
+    admin_screen_row(screen, ROUTER_ROW, address_width, router->address, zone_width, zone_width,
+                     router->zone[0] == '\0' ? "-" : router->zone,
+                     wire_router_state_name(router->state),
+                     report == NULL ? "old" : report->version,
+                     has_figures ? admin_count(report->clients, clients) : "-",
+                     has_figures ? admin_count(report->commands_per_s, rate) : "-", date);
+}
+
+/* A client needs only a few addresses, and learns the others from them. */
+static void cluster_ports_print(const struct admin_routers *routers, struct admin_screen *screen)
+{
+    const char *shown[2] = {"", ""};
+    size_t count = 0;
+    for (size_t i = 0; i < routers->count; i++) {
+        const struct admin_router *router = &routers->list[i];
+        if (router->state != WIRE_ROUTER_SERVING || router->report == NULL ||
+            router->report->cluster_address[0] == '\0')
+            continue;
+        if (count < 2)
+            shown[count] = router->report->cluster_address;
+        count++;
+    }
+    if (count > 2)
+        admin_screen_row(screen, "cluster ports: %s, %s and %zu more", shown[0], shown[1],
+                         count - 2);
+    else if (count > 0)
+        admin_screen_row(screen, "cluster ports: %s%s%s", shown[0], count > 1 ? ", " : "",
+                         shown[1]);
+}
+
+void admin_routers_table_print(const struct admin_routers *routers, size_t rows_max,
+                               struct admin_screen *screen)
+{
+    int address_width = ADDRESS_WIDTH_MIN, zone_width = (int)strlen("zone");
+    TORC_ASSERT(rows_max >= 2);
+    if (routers->count == 0)
+        return;
+    for (size_t i = 0; i < routers->count; i++) {
+        address_width = wider(address_width, routers->list[i].address);
+        zone_width = wider(zone_width, routers->list[i].zone);
+    }
+    zone_width = zone_width > ZONE_WIDTH_MAX ? ZONE_WIDTH_MAX : zone_width;
+    admin_screen_gap(screen);
+    admin_screen_row(screen, ROUTER_ROW, address_width, "router", zone_width, zone_width, "zone",
+                     "state", "version", "clients", "commands/s", "cert expires");
+    const bool all_fit = routers->count <= rows_max;
+    const size_t shown_max = all_fit ? routers->count : rows_max - 1;
+    size_t shown = 0;
+    for (int is_later = 0; is_later <= 1; is_later++) {
+        for (size_t i = 0; i < routers->count && shown < shown_max; i++) {
+            if ((all_fit || routers->list[i].state == WIRE_ROUTER_SERVING) != is_later)
+                continue;
+            router_print(&routers->list[i], address_width, zone_width, screen);
+            shown++;
+        }
+    }
+    if (!all_fit)
+        admin_screen_row(screen, "and %zu more routers", routers->count - shown);
+    if (routers->count < rows_max)
+        cluster_ports_print(routers, screen);
+}

@@ -1,0 +1,180 @@
+#include "admin/inspect/stop/machines.h"
+
+#include <netdb.h>
+#include <string.h>
+#include <strings.h>
+
+#include "admin/cli/report.h"
+#include "admin/client/names.h"
+
+enum { CLUE_COUNT = 3, IP_SIZE = 64 };
+
+/* Takes "tcp://db1:7401", "[::1]:7379" or "10.0.0.1:7379". */
+static const char *host_of(const char *address, char host[CLUSTER_HOST_SIZE])
+{
+    const char *scheme_end = strstr(address, "://");
+    const char *begin = scheme_end != NULL ? scheme_end + strlen("://") : address;
+    bool has_brackets = begin[0] == '[';
+    begin += has_brackets;
+    (void)snprintf(host, CLUSTER_HOST_SIZE, "%.*s", (int)strcspn(begin, has_brackets ? "]" : ":"),
+                   begin);
+    return host;
+}
+
+/* A name that does not resolve has no addresses. */
+static void resolve(const char *host, char ips[ADMIN_STOP_IPS_SIZE])
+{
+    struct addrinfo *list;
+    if (getaddrinfo(host, NULL, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &list) != 0)
+        return;
+    for (const struct addrinfo *at = list; at != NULL; at = at->ai_next) {
+        char ip[IP_SIZE];
+        if (getnameinfo(at->ai_addr, at->ai_addrlen, ip, sizeof(ip), NULL, 0, NI_NUMERICHOST) == 0)
+            admin_text_add(ips, ADMIN_STOP_IPS_SIZE, " %s ", ip);
+    }
+    freeaddrinfo(list);
+}
+
+static bool has_ip(const char *ips, const char *text)
+{
+    char wanted[CLUSTER_HOST_SIZE + 2];
+    (void)snprintf(wanted, sizeof(wanted), " %s ", text);
+    return strstr(ips, wanted) != NULL;
+}
+
+static bool is_on(const struct cluster_map_node *node, const char *name)
+{
+    char host[CLUSTER_HOST_SIZE];
+    return name[0] != '\0' &&
+           (strcmp(node->host, name) == 0 || strcasecmp(host_of(node->address, host), name) == 0);
+}
+
+/* The first clue that fits any machine decides. The host name comes last, since containers and network
+ * namespaces may share one. */
+static bool has_router(const void *context, const struct admin_router *router)
+{
+    const struct admin_stop_machines *machines = context;
+    char host[CLUSTER_HOST_SIZE];
+    const char *const clues[CLUE_COUNT] = {
+        router->report != NULL ? host_of(router->address, host) : "", router->peer,
+        router->report != NULL ? router->report->host : ""};
+    for (size_t c = 0; c < CLUE_COUNT; c++) {
+        bool is_elsewhere = false;
+        for (size_t i = 0; i < machines->place_count; i++) {
+            const char *name = machines->places[i].name;
+            if (strcasecmp(name, clues[c]) == 0 || has_ip(machines->places[i].ips, clues[c]) ||
+                strcmp(name, router->zone) == 0)
+                return true;
+        }
+        for (size_t at = 0; at < machines->node_count; at++) {
+            if (!is_on(&machines->nodes[at].node, clues[c]) &&
+                !has_ip(machines->nodes[at].ips, clues[c]))
+                continue;
+            if (machines->nodes[at].stops_with_machine)
+                return true;
+            is_elsewhere = true;
+        }
+        if (is_elsewhere)
+            return false;
+    }
+    return false;
+}
+
+static bool shares_ip(const char *ips, const char *others)
+{
+    char ip[IP_SIZE];
+    for (int used; sscanf(ips, "%63s%n", ip, &used) == 1; ips += used) {
+        if (has_ip(others, ip))
+            return true;
+    }
+    return false;
+}
+
+/*
+ * Finds a machine by a name that the map lacks: it has only routers, or its nodes know it by another name.
+ * Marks those nodes, which must not go unchecked. Returns false if no node or router is there.
+ */
+static bool find_unmapped(const struct admin_stop_machines *machines,
+                          const struct admin_routers *routers, const char *name,
+                          char ret_ips[ADMIN_STOP_IPS_SIZE], bool ret_named[CLUSTER_MAP_NODES_MAX])
+{
+    char host[CLUSTER_HOST_SIZE], peers[ADMIN_STOP_IPS_SIZE] = "";
+    bool is_found = false;
+    resolve(name, ret_ips);
+    for (size_t i = 0; i < routers->count; i++) {
+        const struct admin_router *router = &routers->list[i];
+        if (!has_ip(ret_ips, router->peer) && !has_ip(ret_ips, host_of(router->address, host)) &&
+            (router->report == NULL || strcasecmp(router->report->host, name) != 0))
+            continue;
+        is_found = true;
+        if (router->peer[0] != '\0' && !has_ip(peers, router->peer))
+            admin_text_add(peers, sizeof(peers), " %s ", router->peer);
+    }
+    for (size_t at = 0; at < machines->node_count; at++) {
+        ret_named[at] = shares_ip(ret_ips, machines->nodes[at].ips) ||
+                        shares_ip(peers, machines->nodes[at].ips);
+        is_found |= ret_named[at];
+    }
+    return is_found;
+}
+
+static int add_name(struct admin_stop_machines *machines, const struct cluster_map *map,
+                    const struct admin_routers *routers, const char *typed)
+{
+    bool named[CLUSTER_MAP_NODES_MAX] = {false}, has_nodes = false;
+    bool has_prefix = strncmp(typed, "host:", strlen("host:")) == 0 ||
+                      strncmp(typed, "zone:", strlen("zone:")) == 0;
+    const char *name = has_prefix ? strchr(typed, ':') + 1 : typed;
+    char ips[ADMIN_STOP_IPS_SIZE] = "";
+    for (uint32_t at = 0; at < map->node_count && name[0] != '\0'; at++)
+        has_nodes |= is_on(&map->nodes[at], name) || strcmp(map->nodes[at].zone, name) == 0;
+    bool is_of_node = name[strspn(name, "0123456789")] == '\0' || strchr(name, ':') != NULL;
+    bool is_known = !has_nodes && !is_of_node && find_unmapped(machines, routers, name, ips, named);
+    if (!is_known && admin_names_mark_with_zones(map, typed, named) != 0)
+        return 2;
+    bool is_place = is_known || has_nodes;
+    for (uint32_t at = 0; at < map->node_count; at++) {
+        machines->nodes[at].stops |= named[at];
+        machines->nodes[at].stops_with_machine |= named[at] && is_place;
+    }
+    if (!is_place)
+        return 0;
+    if (machines->place_count == ADMIN_STOP_NAMES_MAX)
+        return admin_refuse("name at most %d hosts and zones", ADMIN_STOP_NAMES_MAX);
+    (void)snprintf(machines->places[machines->place_count].name, CLUSTER_HOST_SIZE, "%s", name);
+    memcpy(machines->places[machines->place_count++].ips, ips, sizeof(ips));
+    return 0;
+}
+
+int admin_stop_machines_find(struct admin_stop_machines *machines, const struct cluster_map *map,
+                             const struct admin_routers *routers, char *const *names,
+                             size_t name_count, struct admin_stop_subject *subject)
+{
+    char text[CLUSTER_HOST_SIZE];
+    machines->node_count = map->node_count;
+    for (uint32_t at = 0; at < map->node_count; at++) {
+        machines->nodes[at].node = map->nodes[at];
+        if (cluster_node_has_address(&map->nodes[at]) &&
+            !admin_address_is_lost(map->nodes[at].address))
+            resolve(host_of(map->nodes[at].address, text), machines->nodes[at].ips);
+    }
+    for (size_t i = 0; i < name_count; i++) {
+        for (const char *rest = names[i];; rest++) {
+            size_t size = strcspn(rest, ",");
+            (void)snprintf(text, sizeof(text), "%.*s", (int)size, rest);
+            if (add_name(machines, map, routers, text) != 0)
+                return 2;
+            rest += size;
+            if (rest[0] == '\0')
+                break;
+        }
+    }
+    subject->node_count = 0;
+    for (uint32_t at = 0; at < map->node_count; at++) {
+        if (machines->nodes[at].stops)
+            subject->nodes[subject->node_count++] = map->nodes[at].id;
+    }
+    subject->has_router = machines->place_count > 0 ? has_router : NULL;
+    subject->context = machines;
+    return 0;
+}

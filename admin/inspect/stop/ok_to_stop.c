@@ -1,0 +1,158 @@
+/*
+ * The command `ok-to-stop`.
+ */
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
+#include "admin/inspect/stop/check.h"
+#include "admin/inspect/stop/commands.h"
+#include "admin/inspect/stop/machines.h"
+#include "lib/base/deadline.h"
+
+enum { DAY_S = 86400 };
+
+struct command {
+    bool waits, reserves, ignores_routers, json;
+    uint64_t timeout_s, settle_s;
+    char *const *names;
+    size_t name_count;
+    struct admin_view view;
+    struct admin_stop_machines machines;
+    struct admin_stop_subject subject;
+    struct admin_stop_verdict verdict;
+};
+
+static void print_json(const struct command *command)
+{
+    const struct admin_stop_verdict *verdict = &command->verdict;
+    json_t *nodes = json_array();
+    for (size_t i = 0; i < command->subject.node_count; i++)
+        json_array_append_new(nodes, json_integer(command->subject.nodes[i]));
+    admin_json_print(json_pack("{s:b, s:s, s:s, s:o, s:I}", "ok", verdict->answer == ADMIN_STOP_YES,
+                               "reason", verdict->reason, "text", verdict->text, "nodes", nodes,
+                               "groups", (json_int_t)verdict->group_count));
+}
+
+static void print_text(const struct command *command)
+{
+    const struct admin_stop_verdict *verdict = &command->verdict;
+    for (size_t i = 0; i < command->name_count; i++)
+        printf("%s%s", i == 0 ? "" : ", ", command->names[i]);
+    for (size_t i = 0; i < command->subject.node_count; i++)
+        printf("%s%u%s",
+               i > 0                             ? ", "
+               : command->subject.node_count > 1 ? " (nodes "
+                                                 : " (node ",
+               command->subject.nodes[i], i + 1 == command->subject.node_count ? ")" : "");
+    admin_print(stdout, " %s: %s.\n",
+                verdict->answer == ADMIN_STOP_YES       ? "may stop"
+                : verdict->answer == ADMIN_STOP_NOT_NOW ? "may not stop now"
+                                                        : "cannot stop without an outage",
+                verdict->text);
+    if (verdict->group_count > 1)
+        printf("%u shards forbid the stop.\n", verdict->group_count);
+    if (verdict->answer == ADMIN_STOP_NOT_NOW)
+        admin_print(stdout, "%s`torc-admin status` says what is wrong.\n",
+                    command->waits ? "The time of --timeout is over. " : "--wait waits. ");
+}
+
+/* A yes that rests on less than the operator expects must say so. */
+static void print_notes(const struct command *command)
+{
+    struct admin_routers routers;
+    admin_routers_join(&command->view.status, &routers);
+    if (command->subject.has_router != NULL && routers.count == 0 && !routers.is_complete)
+        (void)fputs("note: the nodes know no routers, so make sure that another one serves\n",
+                    stderr);
+    admin_routers_free(&routers);
+    for (size_t i = 0; i < command->subject.node_count && command->reserves; i++) {
+        const Torc__Wire__StatusReply *reply =
+            admin_view_node(&command->view, command->subject.nodes[i]);
+        if (reply != NULL && !reply->stop_reserved)
+            (void)fprintf(stderr,
+                          "note: node %u is too old to hold a reservation, so make sure that "
+                          "nobody else stops a machine now\n",
+                          reply->node);
+    }
+}
+
+static int run(struct command *command)
+{
+    struct admin_routers routers;
+    admin_routers_join(&command->view.status, &routers);
+    int code = admin_stop_machines_find(&command->machines, &command->view.map, &routers,
+                                        command->names, command->name_count, &command->subject);
+    admin_routers_free(&routers);
+    if (code != 0)
+        return code;
+    if (command->ignores_routers)
+        command->subject.has_router = NULL;
+    command->subject.settle_ms = command->settle_s * 1000;
+    const struct admin_stop_manner manner = {.wait_ms = !command->waits ? 0
+                                                        : command->timeout_s == 0
+                                                            ? BASE_NEVER
+                                                            : command->timeout_s * 1000,
+                                             .reserves = command->reserves};
+    admin_stop_check(&command->view, &command->subject, manner, &command->verdict);
+    if (command->verdict.answer == ADMIN_STOP_YES)
+        print_notes(command);
+    if (command->json)
+        print_json(command);
+    else
+        print_text(command);
+    return (int)command->verdict.answer;
+}
+
+static const struct admin_usage usage = {
+    "torc-admin ok-to-stop HOST|NODE|ZONE... [--wait] [--reserve] [OPTIONS]",
+    "Says whether these machines may stop now without an outage, or else why not. Each of their\n"
+    "shards must keep a majority of replicas that have caught up, and another router must serve.\n"
+    "A host or zone stands for its nodes and routers; a number or address for one node.\n"
+    "\n"
+    "Two people who ask at once may both get a yes. --reserve prevents that: after its yes, all\n"
+    "other checks count the nodes as stopped, until they restart or 60 s have passed.\n"
+    "\n"
+    "Exit status:\n"
+    "  0  they may stop\n"
+    "  1  no node answers, or there is no cluster yet\n"
+    "  2  the command line is wrong, or the cluster has nothing of such a name\n"
+    "  3  not now; with --wait, not within --timeout\n"
+    "  4  waiting would not help: other machines have too few replicas, or no router\n"
+    "\n"
+    "Fields of --json: ok, text, nodes (those that would stop), groups (how many shards forbid\n"
+    "it), and reason: ok, no_leader, no_majority, too_few_replicas, last_router or not_reserved\n",
+    "  torc-admin ok-to-stop db2 --profile prod\n"
+    "  torc-admin ok-to-stop db2 --wait --reserve --profile prod && ssh db2 sudo reboot\n"
+    "  torc-admin ok-to-stop 4 5 --json\n",
+    1, CLUSTER_MAP_NODES_MAX};
+
+int admin_ok_to_stop_main(int argc, char **argv)
+{
+    static struct command command;
+    command.timeout_s = ADMIN_STOP_TIMEOUT_S;
+    command.settle_s = ADMIN_STOP_SETTLE_S;
+    struct admin_target_options where = {NULL, NULL};
+    const struct admin_option options[] = {
+        {"--wait", ADMIN_OPTION_FLAG, NULL, "wait until they may stop", &command.waits, 0, 0},
+        {"--timeout", ADMIN_OPTION_NUMBER, "SECONDS", "with --wait; 0: no limit (600)",
+         &command.timeout_s, 0, DAY_S},
+        {"--reserve", ADMIN_OPTION_FLAG, NULL, "keep others from stopping a second machine",
+         &command.reserves, 0, 0},
+        {"--settle", ADMIN_OPTION_NUMBER, "SECONDS",
+         "other nodes and routers count only after they have run for so long (10)",
+         &command.settle_s, 0, DAY_S},
+        {"--ignore-routers", ADMIN_OPTION_FLAG, NULL, "let the last router stop too",
+         &command.ignores_routers, 0, 0},
+        ADMIN_TARGET_OPTIONS(where),
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &command.json, 0, 0},
+    };
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &command.name_count);
+    if (code >= 0)
+        return code;
+    command.names = argv + 1;
+    code = admin_view_open(&command.view, &where);
+    if (code == 0)
+        code = run(&command);
+    admin_view_close(&command.view);
+    return code;
+}

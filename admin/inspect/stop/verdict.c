@@ -1,0 +1,335 @@
+#include "admin/inspect/stop/verdict.h"
+
+#include <stdio.h>
+
+#include "admin/cli/report.h"
+
+enum {
+    MEMBERS_MAX = 2 * CLUSTER_REPLICAS_MAX, /* The map and the log may have different ones. */
+    ROUTER_SILENT_MS = 3000,                /* A router reports every second. */
+};
+
+struct member {
+    uint64_t id;
+    uint32_t node;
+    bool votes, stays, stops;
+    const char *flaw; /* Why it does not count for a majority; follows "node 3". NULL: it counts. */
+};
+
+struct group {
+    const struct admin_view *view;
+    const struct admin_stop_subject *subject;
+    uint32_t id;
+    const Torc__Wire__ReplicaStatus *leader; /* NULL: there is none. */
+    struct member members[MEMBERS_MAX];
+    size_t count;
+};
+
+/* While replicas are replaced, a group has these sets of voters in turn. It may move on at any moment. */
+enum stage { NOW, JOINED, AT_LAST, STAGE_COUNT };
+
+bool admin_stop_has_node(const struct admin_stop_subject *subject, uint32_t node)
+{
+    size_t i = 0;
+    while (i < subject->node_count && subject->nodes[i] != node)
+        i++;
+    return i < subject->node_count;
+}
+
+static const Torc__Wire__ReplicaStatus *leader_of(const struct admin_view *view, uint32_t group)
+{
+    size_t node;
+    return admin_status_leader(&view->status, group, &node);
+}
+
+void admin_stop_mark(const struct admin_view *view, struct admin_stop_marks *ret_marks)
+{
+    ret_marks->count = 0;
+    for (uint32_t g = 0; g < view->map.group_count; g++) {
+        const Torc__Wire__ReplicaStatus *leader = leader_of(view, view->map.groups[g].id);
+        if (leader == NULL)
+            continue;
+        ret_marks->list[ret_marks->count].group = leader->group;
+        ret_marks->list[ret_marks->count++].applied = leader->applied;
+    }
+}
+
+static bool find_mark(const struct admin_stop_marks *marks, uint32_t group, uint64_t *ret_applied)
+{
+    for (size_t i = 0; i < marks->count; i++) {
+        if (marks->list[i].group == group) {
+            *ret_applied = marks->list[i].applied;
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- Members ---- */
+
+static struct member *member_of(struct group *group, uint64_t id, uint32_t node)
+{
+    size_t i = 0;
+    while (i < group->count && group->members[i].id != id)
+        i++;
+    if (i == MEMBERS_MAX)
+        return NULL;
+    if (i == group->count)
+        group->members[group->count++] = (struct member){
+            .id = id, .node = node, .stops = admin_stop_has_node(group->subject, node)};
+    return &group->members[i];
+}
+
+/* The map says which replicas stay. The log says which vote, and the map learns that only later. */
+static void list_members(struct group *group, const struct cluster_map_group *mapped)
+{
+    size_t logged = group->leader == NULL ? 0 : group->leader->n_members;
+    for (uint32_t i = 0; i < mapped->replica_count; i++) {
+        const struct cluster_map_replica *replica = &mapped->replicas[i];
+        struct member *member = member_of(group, replica->id, replica->node);
+        member->votes = logged == 0 && (replica->voter || mapped->order == 0);
+        member->stays = replica->fate == CLUSTER_STAYS;
+    }
+    for (size_t i = 0; i < logged; i++) {
+        const Torc__Wire__Replica *replica = group->leader->members[i];
+        struct member *member = member_of(group, replica->id, replica->node);
+        if (member != NULL)
+            member->votes = replica->voter;
+    }
+}
+
+static const Torc__Wire__ReplicaStatus *replica_of(const struct group *group,
+                                                   const struct member *member)
+{
+    return admin_view_replica(
+        group->view, &(struct cluster_map_replica){.id = member->id, .node = member->node});
+}
+
+/* A node that does not answer may still serve, behind a fault of this machine's network. So only its own word
+ * shows that its stop takes nothing from the group. */
+static bool is_out_already(const struct group *group, const struct member *member)
+{
+    const Torc__Wire__ReplicaStatus *replica = replica_of(group, member);
+    return admin_view_is_in_trouble(group->view, member->node) ||
+           (replica != NULL && replica->lost);
+}
+
+static const char *flaw_of(const struct group *group, const struct member *member, uint64_t mark)
+{
+    const Torc__Wire__StatusReply *node = admin_view_node(group->view, member->node);
+    const Torc__Wire__ReplicaStatus *replica = replica_of(group, member);
+    if (is_out_already(group, member))
+        return "has lost its replica, or is damaged";
+    if (node == NULL)
+        return "is unreachable";
+    if (node->stopping)
+        return "is stopping";
+    if (node->stop_reserved)
+        return "is about to stop (somebody has reserved that)";
+    if (node->uptime_ms < group->subject->settle_ms)
+        return "has only just started";
+    if (node->disk_full)
+        return "has a nearly full disk";
+    if (!member->votes)
+        return NULL; /* It becomes a voter only after it has caught up. */
+    if (replica == NULL || replica->rebuild != NULL || replica->applied < mark ||
+        replica->leader != group->leader->replica)
+        return "has not caught up";
+    return replica != group->leader && replica->trouble[0] != '\0'
+               ? "has a replica that cannot vote"
+               : NULL;
+}
+
+static bool counts(const struct member *member)
+{
+    return !member->stops && member->flaw == NULL;
+}
+
+/* The replicas that are left must elect a leader among themselves. */
+static void find_cut_links(struct group *group)
+{
+    for (size_t i = 0; i < group->count; i++) {
+        if (!counts(&group->members[i]))
+            continue;
+        const Torc__Wire__StatusReply *node = admin_view_node(group->view, group->members[i].node);
+        for (size_t j = 0; j < group->count; j++) {
+            for (size_t k = 0; k < node->n_silent_peers && counts(&group->members[j]); k++) {
+                if (node->silent_peers[k]->node == group->members[j].node)
+                    group->members[j].flaw = "is cut off from another node";
+            }
+        }
+    }
+}
+
+/* ---- Groups ---- */
+
+static bool votes_at(const struct member *member, enum stage stage)
+{
+    return stage == NOW      ? member->votes
+           : stage == JOINED ? member->votes || member->stays
+                             : member->stays;
+}
+
+struct tally {
+    uint32_t voters, left, needed;
+};
+
+static struct tally tally_of(const struct group *group, enum stage stage)
+{
+    struct tally tally = {0};
+    for (size_t i = 0; i < group->count; i++) {
+        tally.voters += votes_at(&group->members[i], stage);
+        tally.left += votes_at(&group->members[i], stage) && counts(&group->members[i]);
+    }
+    tally.needed = tally.voters / 2 + 1;
+    return tally;
+}
+
+static bool is_affected(const struct group *group)
+{
+    for (size_t i = 0; i < group->count; i++) {
+        if (group->members[i].stops && !is_out_already(group, &group->members[i]))
+            return true;
+    }
+    return false;
+}
+
+static bool is_changing(const struct group *group)
+{
+    for (size_t i = 0; i < group->count; i++) {
+        if (group->members[i].votes != group->members[i].stays)
+            return true;
+    }
+    return false;
+}
+
+/* Returns whether the caller is to write the text. That is so for the first of the worst refusals. */
+static bool refuse(struct admin_stop_verdict *verdict, enum admin_stop_answer answer,
+                   const char *reason)
+{
+    if (answer <= verdict->answer)
+        return false;
+    verdict->answer = answer;
+    verdict->reason = reason;
+    verdict->text[0] = '\0';
+    return true;
+}
+
+static void describe_minority(const struct group *group, enum stage stage, char *text)
+{
+    struct tally tally = tally_of(group, stage);
+    admin_text_add(text, ADMIN_STOP_TEXT_SIZE,
+                   "shard %u would have %u of %u voters%s, and needs %u", group->id, tally.left,
+                   tally.voters, stage == NOW ? "" : " while it replaces a replica", tally.needed);
+    for (size_t i = 0; i < group->count; i++) {
+        const struct member *member = &group->members[i];
+        if (!votes_at(member, stage) || member->stops || member->flaw == NULL)
+            continue;
+        const struct cluster_map_node *node =
+            cluster_map_find_node(&group->view->map, member->node);
+        admin_text_add(text, ADMIN_STOP_TEXT_SIZE, "; node %u", member->node);
+        if (node != NULL && node->host[0] != '\0')
+            admin_text_add(text, ADMIN_STOP_TEXT_SIZE, " on %s", node->host);
+        admin_text_add(text, ADMIN_STOP_TEXT_SIZE, " %s", member->flaw);
+    }
+}
+
+/* Returns whether the group allows the stop. */
+static bool judge_group(struct group *group, const struct admin_stop_marks *marks,
+                        struct admin_stop_verdict *verdict)
+{
+    uint64_t mark;
+    if (!is_affected(group))
+        return true;
+    struct tally at_best = tally_of(group, NOW); /* No member has a flaw yet. */
+    if (at_best.left < at_best.needed && !is_changing(group)) {
+        if (refuse(verdict, ADMIN_STOP_NEVER, "too_few_replicas"))
+            admin_text_add(verdict->text, ADMIN_STOP_TEXT_SIZE,
+                           "shard %u would lose %u of its %u replica%s, and with that its "
+                           "majority. %s",
+                           group->id, at_best.voters - at_best.left, at_best.voters,
+                           at_best.voters == 1 ? "" : "s",
+                           at_best.voters >= 3
+                               ? "Stop fewer nodes at a time"
+                               : "To stop without an outage, a shard needs three replicas on "
+                                 "different machines");
+        return false;
+    }
+    if (group->leader == NULL || !find_mark(marks, group->id, &mark)) {
+        if (refuse(verdict, ADMIN_STOP_NOT_NOW, "no_leader"))
+            admin_text_add(verdict->text, ADMIN_STOP_TEXT_SIZE,
+                           "shard %u has no leader, or had none a moment ago", group->id);
+        return false;
+    }
+    for (size_t i = 0; i < group->count; i++)
+        group->members[i].flaw = flaw_of(group, &group->members[i], mark);
+    find_cut_links(group);
+    for (enum stage stage = NOW; stage < STAGE_COUNT; stage++) {
+        struct tally tally = tally_of(group, stage);
+        if (tally.left >= tally.needed)
+            continue;
+        if (refuse(verdict, ADMIN_STOP_NOT_NOW, "no_majority"))
+            describe_minority(group, stage, verdict->text);
+        return false;
+    }
+    return true;
+}
+
+/* ---- Routers ---- */
+
+static const char *router_flaw(const struct admin_router *router, uint64_t settle_ms)
+{
+    if (router->state != WIRE_ROUTER_SERVING || router->silent_ms > ROUTER_SILENT_MS)
+        return "does not serve";
+    bool is_new = router->report != NULL && router->report->uptime_ms < settle_ms;
+    return is_new ? "has only just started" : NULL;
+}
+
+static void judge_routers(const struct admin_routers *routers,
+                          const struct admin_stop_subject *subject,
+                          struct admin_stop_verdict *verdict)
+{
+    const struct admin_router *stopping = NULL, *other = NULL;
+    for (size_t i = 0; i < routers->count; i++) {
+        const struct admin_router *router = &routers->list[i];
+        bool serves = router->state == WIRE_ROUTER_SERVING;
+        if (subject->has_router(subject->context, router))
+            stopping = serves ? router : stopping;
+        else if (router_flaw(router, subject->settle_ms) == NULL)
+            return;
+        else if (other == NULL || serves)
+            other = router;
+    }
+    bool is_only = other == NULL && routers->is_complete;
+    if (stopping == NULL ||
+        !refuse(verdict, is_only ? ADMIN_STOP_NEVER : ADMIN_STOP_NOT_NOW, "last_router"))
+        return;
+    admin_text_add(verdict->text, ADMIN_STOP_TEXT_SIZE,
+                   "without the router at %s, Redis clients would have none", stopping->address);
+    if (other != NULL)
+        admin_text_add(verdict->text, ADMIN_STOP_TEXT_SIZE, "; the router at %s %s", other->address,
+                       router_flaw(other, subject->settle_ms));
+    else
+        admin_text_add(verdict->text, ADMIN_STOP_TEXT_SIZE, "%s",
+                       is_only ? ". Start a router on another machine first"
+                               : " that the nodes know yet");
+}
+
+void admin_stop_judge(const struct admin_view *view, const struct admin_routers *routers,
+                      const struct admin_stop_marks *marks,
+                      const struct admin_stop_subject *subject,
+                      struct admin_stop_verdict *ret_verdict)
+{
+    *ret_verdict = (struct admin_stop_verdict){
+        .answer = ADMIN_STOP_YES,
+        .reason = "ok",
+        .text = "each of its shards keeps a majority that has caught up"};
+    for (uint32_t g = 0; g < view->map.group_count; g++) {
+        const struct cluster_map_group *mapped = &view->map.groups[g];
+        struct group group = {view, subject, mapped->id, leader_of(view, mapped->id), .count = 0};
+        list_members(&group, mapped);
+        ret_verdict->group_count += !judge_group(&group, marks, ret_verdict);
+    }
+    if (subject->has_router != NULL)
+        judge_routers(routers, subject, ret_verdict);
+}

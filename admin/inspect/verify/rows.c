@@ -1,0 +1,317 @@
+#include "admin/inspect/verify/rows.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+
+#include "admin/cli/report.h"
+#include "admin/client/call.h"
+#include "lib/base/assert.h"
+
+enum {
+    LEVEL_WITH_AUDITS = 7, /* A node that can run this level knows the steps. */
+    STEP_TIMEOUT_MS = 1000,
+    SUM_TIMEOUT_MS = 20000,
+    CATCH_UP_MS = 5000, /* A replica gets so long to apply what the others have applied. */
+    TRIES_MAX = 4,
+    SUM_SIZE = 16,
+    LINE_INTERVAL_MS = 5000,
+};
+
+struct replica {
+    uint32_t node;
+    const char *address;
+    struct admin_caller *caller;
+    /* The status of the last step. TORC_OK, TORC_BUSY: the replica still takes part. */
+    enum torc_status status;
+    char refusal[ADMIN_ROWS_REFUSAL_SIZE]; /* The end of a sentence that begins with "node N". */
+    uint8_t *sums;                         /* The result of shard/snapshot/audit.h, or NULL. */
+};
+
+struct comparison {
+    uint32_t shard;
+    uint64_t id, questions, slot;
+    size_t sums_size;
+    struct replica *replicas;
+    size_t count;
+    json_t *flaws, *uncompared;
+    FILE *out; /* For lines of progress, or NULL. */
+    uint64_t began_ms, line_ms;
+};
+
+static void fail(struct replica *replica, enum torc_status status, const char *refusal)
+{
+    replica->status = status;
+    snprintf(replica->refusal, sizeof(replica->refusal), "%s", refusal);
+}
+
+/* Sets the replica's status, and returns the payload of the answer. */
+static struct base_bytes ask(struct comparison *run, struct replica *replica,
+                             Torc__Wire__Backup__Step step)
+{
+    Torc__Wire__Backup request = TORC__WIRE__BACKUP__INIT;
+    request.id = ++run->questions;
+    request.cut = run->id;
+    request.step = step;
+    request.group = run->shard;
+    request.slot = run->slot;
+    const struct admin_question question = {
+        .address = replica->address,
+        .type = WIRE_TYPE_BACKUP,
+        .body = &request.base,
+        .answer_type = WIRE_TYPE_BACKUP_REPLY,
+        .timeout_ms = step == TORC__WIRE__BACKUP__STEP__SUM ? SUM_TIMEOUT_MS : STEP_TIMEOUT_MS};
+    struct wire_envelope answer = {0};
+    Torc__Wire__Result *result = NULL;
+    if (admin_caller_ask(replica->caller, &question, &answer) == TORC_OK &&
+        answer.node == replica->node)
+        result = torc__wire__result__unpack(NULL, answer.body.size, answer.body.data);
+    if (result == NULL || result->id != request.id)
+        fail(replica, TORC_TIMEOUT, "does not answer");
+    else
+        fail(replica, (enum torc_status)result->status, result->text);
+    if (result != NULL)
+        torc__wire__result__free_unpacked(result, NULL);
+    return answer.payload;
+}
+
+/* ---- Views at one slot ---- */
+
+static void pause_all(struct comparison *run)
+{
+    for (size_t i = 0; i < run->count; i++) {
+        struct replica *replica = &run->replicas[i];
+        struct base_bytes slot = ask(run, replica, TORC__WIRE__BACKUP__STEP__PAUSE);
+        if (replica->status != TORC_OK)
+            continue;
+        replica->status = TORC_BUSY;
+        if (slot.size == sizeof(run->slot) && base_get_le64(slot.data) > run->slot)
+            run->slot = base_get_le64(slot.data);
+    }
+}
+
+/* Returns false if a replica has missed the slot, and another try may help. */
+static bool take_views(struct comparison *run)
+{
+    /* DROP opens the connections, so that clients do not wait for that. */
+    for (size_t i = 0; i < run->count; i++)
+        (void)ask(run, &run->replicas[i], TORC__WIRE__BACKUP__STEP__DROP);
+    pause_all(run);
+    uint64_t end_ms = admin_now_ms() + CATCH_UP_MS;
+    for (bool waits = true; waits && admin_now_ms() < end_ms;) {
+        waits = false;
+        for (size_t i = 0; i < run->count; i++) {
+            if (run->replicas[i].status == TORC_BUSY)
+                (void)ask(run, &run->replicas[i], TORC__WIRE__BACKUP__STEP__VIEW);
+            waits |= run->replicas[i].status == TORC_BUSY;
+        }
+        if (waits)
+            admin_sleep_ms(1);
+    }
+    bool missed = false;
+    for (size_t i = 0; i < run->count; i++)
+        missed |= run->replicas[i].status == TORC_STALE || run->replicas[i].status == TORC_TIMEOUT;
+    return !missed;
+}
+
+static void show_progress(struct comparison *run, uint32_t node)
+{
+    char took[ADMIN_NUMBER_SIZE];
+    if (run->out == NULL || admin_now_ms() - run->line_ms < LINE_INTERVAL_MS)
+        return;
+    run->line_ms = admin_now_ms();
+    admin_print(run->out, "node %u has been reading its rows for %s\n", node,
+                admin_duration(run->line_ms - run->began_ms, took));
+}
+
+/* The replicas take turns, so that no view stays unused for long. */
+static void read_views(struct comparison *run)
+{
+    for (size_t i = 0; i < run->count; i++) {
+        enum torc_status *status = &run->replicas[i].status;
+        *status = *status == TORC_OK ? TORC_BUSY : *status == TORC_BUSY ? TORC_TIMEOUT : *status;
+    }
+    for (bool reads = true; reads;) {
+        reads = false;
+        for (size_t i = 0; i < run->count; i++) {
+            struct replica *replica = &run->replicas[i];
+            if (replica->status != TORC_BUSY)
+                continue;
+            struct base_bytes sums = ask(run, replica, TORC__WIRE__BACKUP__STEP__SUM);
+            reads |= replica->status == TORC_BUSY;
+            show_progress(run, replica->node);
+            if (replica->status == TORC_OK && sums.size != run->sums_size)
+                fail(replica, TORC_MALFORMED, "gives an answer that cannot be read");
+            if (replica->status != TORC_OK)
+                continue;
+            replica->sums = malloc(sums.size);
+            TORC_ASSERT(replica->sums != NULL);
+            memcpy(replica->sums, sums.data, sums.size);
+            (void)ask(run, replica, TORC__WIRE__BACKUP__STEP__DROP);
+        }
+    }
+}
+
+/* ---- Judging ---- */
+
+static const char *keys_text(struct base_bytes sums, char text[ADMIN_NUMBER_SIZE])
+{
+    uint64_t keys = 0;
+    for (size_t at = SUM_SIZE; at < sums.size; at += SUM_SIZE)
+        keys += base_get_le64(sums.data + at);
+    return admin_count(keys, text);
+}
+
+json_t *admin_rows_difference(uint32_t shard, struct admin_stored_rows one,
+                              struct admin_stored_rows other)
+{
+    TORC_ASSERT(one.sums.size == other.sums.size);
+    char keys[ADMIN_NUMBER_SIZE], other_keys[ADMIN_NUMBER_SIZE];
+    size_t vnodes = 0, first = 0;
+    if (base_bytes_equal(one.sums, other.sums))
+        return NULL;
+    for (size_t at = SUM_SIZE; at < one.sums.size; at += SUM_SIZE) {
+        if (memcmp(one.sums.data + at, other.sums.data + at, SUM_SIZE) != 0 && vnodes++ == 0)
+            first = at / SUM_SIZE - 1;
+    }
+    if (vnodes == 0)
+        return json_sprintf("shard %u: nodes %u and %u have the same keys, but another expiry "
+                            "index, or other request records or transactions",
+                            shard, one.node, other.node);
+    return json_sprintf("shard %u: node %u has %s keys and node %u has %s; their rows differ in "
+                        "%zu vnodes, from vnode %zu on",
+                        shard, one.node, keys_text(one.sums, keys), other.node,
+                        keys_text(other.sums, other_keys), vnodes, first);
+}
+
+static void compare(struct comparison *run, const struct replica *one, const struct replica *other)
+{
+    json_t *flaw = admin_rows_difference(
+        run->shard, (struct admin_stored_rows){one->node, base_bytes_of(one->sums, run->sums_size)},
+        (struct admin_stored_rows){other->node, base_bytes_of(other->sums, run->sums_size)});
+    if (flaw != NULL)
+        json_array_append_new(run->flaws, flaw);
+}
+
+static void leave_out(struct comparison *run, uint32_t node, const char *reason)
+{
+    json_array_append_new(run->uncompared,
+                          json_sprintf("shard %u: node %u %s", run->shard, node, reason));
+}
+
+static void judge(struct comparison *run)
+{
+    for (size_t i = 0; i < run->count; i++) {
+        const struct replica *replica = &run->replicas[i];
+        if (replica->sums == NULL && replica->status == TORC_DAMAGED)
+            json_array_append_new(run->flaws, json_sprintf("shard %u: node %u %s", run->shard,
+                                                           replica->node, replica->refusal));
+        else if (replica->sums == NULL)
+            leave_out(run, replica->node, replica->refusal);
+        for (size_t j = 0; j < i && replica->sums != NULL; j++) {
+            if (run->replicas[j].sums != NULL)
+                compare(run, &run->replicas[j], replica);
+        }
+    }
+}
+
+/* ---- The replicas ---- */
+
+static const struct admin_status_node *find_node(const struct admin_status *status, uint32_t id)
+{
+    for (size_t i = 0; i < status->count; i++) {
+        if (status->nodes[i].reply != NULL && status->nodes[i].reply->node == id)
+            return &status->nodes[i];
+    }
+    return NULL;
+}
+
+/* Returns why the node's replica has stopped for good, or NULL. */
+static const char *damage_of(const Torc__Wire__StatusReply *reply, uint32_t shard)
+{
+    for (size_t i = 0; i < reply->n_replicas; i++) {
+        if (reply->replicas[i]->group == shard && reply->replicas[i]->lost)
+            return reply->replicas[i]->trouble;
+    }
+    return reply->trouble[0] == '\0' ? NULL : reply->trouble;
+}
+
+static void add_replica(struct comparison *run, const struct admin_status *status, uint32_t id)
+{
+    const struct admin_status_node *node = find_node(status, id);
+    const char *damage = node == NULL ? NULL : damage_of(node->reply, run->shard);
+    if (node == NULL)
+        leave_out(run, id, "does not answer");
+    else if (damage != NULL)
+        json_array_append_new(
+            run->flaws,
+            json_sprintf("shard %u: the replica on node %u is lost: %s", run->shard, id, damage));
+    else if (node->reply->level_max < LEVEL_WITH_AUDITS)
+        leave_out(run, id, "runs an older torc");
+    else
+        run->replicas[run->count++] = (struct replica){
+            .node = id, .address = node->address, .caller = admin_caller_new(&status->cluster)};
+}
+
+static struct comparison comparison_of(const struct admin_status *status, uint32_t shard,
+                                       size_t replicas_max)
+{
+    struct comparison run = {.shard = shard,
+                             .sums_size = (1 + status->map->ring->n_owners) * SUM_SIZE,
+                             .replicas = calloc(replicas_max + 1, sizeof(struct replica))};
+    TORC_ASSERT(run.replicas != NULL);
+    TORC_ASSERT(getrandom(&run.id, sizeof(run.id), 0) == sizeof(run.id));
+    return run;
+}
+
+static void read_rows(struct comparison *run)
+{
+    for (int tries = 1; !take_views(run) && tries < TRIES_MAX; tries++)
+        continue;
+    read_views(run);
+}
+
+static void comparison_fini(struct comparison *run)
+{
+    for (size_t i = 0; i < run->count; i++) {
+        admin_caller_free(run->replicas[i].caller);
+        free(run->replicas[i].sums);
+    }
+    free(run->replicas);
+}
+
+void admin_verify_rows(const struct admin_status *status, const Torc__Wire__Group *group,
+                       json_t *flaws, json_t *uncompared)
+{
+    struct comparison run = comparison_of(status, group->id, group->n_replicas);
+    run.flaws = flaws;
+    run.uncompared = uncompared;
+    for (size_t i = 0; i < group->n_replicas; i++)
+        add_replica(&run, status, group->replicas[i]->node);
+    read_rows(&run);
+    judge(&run);
+    comparison_fini(&run);
+}
+
+enum torc_status admin_rows_read(const struct admin_status *status, uint32_t shard, uint32_t node,
+                                 FILE *out, char ret_refusal[ADMIN_ROWS_REFUSAL_SIZE])
+{
+    const struct admin_status_node *asked = find_node(status, node);
+    snprintf(ret_refusal, ADMIN_ROWS_REFUSAL_SIZE, "does not answer");
+    if (asked == NULL)
+        return TORC_TIMEOUT;
+    if (asked->reply->level_max < LEVEL_WITH_AUDITS) {
+        admin_print(out, "Node %u runs an older torc, and cannot check its rows.\n", node);
+        return TORC_OK;
+    }
+    struct comparison run = comparison_of(status, shard, 1);
+    run.out = out;
+    run.began_ms = run.line_ms = admin_now_ms();
+    run.replicas[run.count++] = (struct replica){
+        .node = node, .address = asked->address, .caller = admin_caller_new(&status->cluster)};
+    read_rows(&run);
+    enum torc_status result = run.replicas[0].sums != NULL ? TORC_OK : run.replicas[0].status;
+    memcpy(ret_refusal, run.replicas[0].refusal, ADMIN_ROWS_REFUSAL_SIZE);
+    comparison_fini(&run);
+    return result;
+}

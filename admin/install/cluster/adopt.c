@@ -1,0 +1,263 @@
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "lib/access/codec.h"
+#include "admin/configure/access/record.h"
+#include "admin/cli/report.h"
+#include "admin/client/target.h"
+#include "admin/install/cluster/commands.h"
+#include "admin/install/cluster/files.h"
+#include "lib/base/log.h"
+#include "ring/cluster/addresses.h"
+#include "lib/net/address.h"
+#include "lib/net/small_file.h"
+
+enum { EXIT_LOOK = 3 }; /* The operator has something to look at. */
+
+struct adoption {
+    const char *dir;
+    char cluster_path[PATH_MAX], record_path[PATH_MAX];
+    Torc__Wire__Map *map;
+    struct access_record record;
+};
+
+static void key_print(const char *change, const struct access_key *key)
+{
+    struct net_key half;
+    char text[NET_KEY_TEXT_SIZE];
+    memcpy(half.bytes, key->key, NET_KEY_SIZE);
+    printf("  %skey '%s', role %s, %s\n", change, key->name, access_role_name(key->role),
+           net_key_text(&half, text));
+}
+
+static void user_print(const char *change, const struct access_user *user)
+{
+    char name[4 * ACCESS_USER_NAME_SIZE_MAX + 8];
+    printf("  %suser %s\n", change,
+           base_log_quote(name, sizeof(name), (const char *)user->name.data, user->name.size));
+}
+
+/* ---- Adopting ---- */
+
+static int files_make(const struct adoption *adoption, struct admin_cluster_files *files)
+{
+    const Torc__Wire__Map *map = adoption->map;
+    struct net_cluster_file *file = &files->cluster;
+    /* A new cluster key would be one that no node has. */
+    if (admin_keys() != NULL && access(adoption->cluster_path, F_OK) != 0)
+        return admin_refuse("this cluster has keys already, and %s has no cluster.yaml: name the "
+                            "directory that has its files",
+                            adoption->dir);
+    memcpy(file->cluster, map->cluster.data, NET_CLUSTER_ID_SIZE);
+    for (size_t i = 0; i < map->n_nodes && file->seed_count < NET_CLUSTER_SEEDS_MAX; i++) {
+        const char *address = map->nodes[i]->address;
+        if (net_address_is_peer(address) && !cluster_address_is_placeholder(address))
+            snprintf(file->seeds[file->seed_count++], NET_CLUSTER_SEED_SIZE, "%s", address);
+    }
+    return admin_cluster_files_make(adoption->dir, files);
+}
+
+/* The key gets the name of its role. */
+static int key_add(const struct adoption *adoption, const struct net_key *half,
+                   enum access_role role, uint64_t *ret_version)
+{
+    char text[ADMIN_PLACE_TEXT_SIZE];
+    struct access_key key = {.role = role};
+    memcpy(key.key, half->bytes, NET_KEY_SIZE);
+    snprintf(key.name, sizeof(key.name), "%s", access_role_name(role));
+    if (admin_access_add_key(adoption->map, &key, text, ret_version) != TORC_OK)
+        return admin_fail("%s/%s.key was not added: %s", adoption->dir, key.name, text);
+    return 0;
+}
+
+/* Keeps the record of the first run. That of a later one would hide the changes between them. */
+static int record_keep(struct adoption *adoption, uint64_t version)
+{
+    static struct admin_access_survey survey;
+    char text[ADMIN_PLACE_TEXT_SIZE], error[NET_KEY_ERROR_SIZE];
+    bool confirmed = admin_access_await(adoption->map, version, &survey);
+    admin_access_survey_fini(&survey);
+    adoption->map->access_version = version;
+    if (admin_access_read(adoption->map, &adoption->record, text) != TORC_OK)
+        return admin_fail("%s; run the command again", text);
+    struct base_builder bytes = base_builder_empty(base_allocator_system());
+    access_record_encode(&adoption->record, &bytes);
+    enum torc_status status = net_small_file_make(adoption->record_path, base_builder_bytes(&bytes),
+                                                  S_IRUSR | S_IWUSR, error);
+    base_builder_fini(&bytes);
+    if (status != TORC_OK && status != TORC_EXISTS)
+        return admin_fail("%s", error);
+    if (!confirmed)
+        admin_print(stderr, "Not all nodes have confirmed the keys yet. `torc-admin access list` "
+                            "shows which have.\n");
+    return 0;
+}
+
+static int adopt(struct adoption *adoption)
+{
+    struct admin_cluster_files files = {0};
+    uint64_t version = 0;
+    int code = files_make(adoption, &files);
+    if (code == 0)
+        code = key_add(adoption, &files.router, ACCESS_ROLE_ROUTER, &version);
+    if (code == 0)
+        code = key_add(adoption, &files.admin, ACCESS_ROLE_ADMIN, &version);
+    if (code == 0)
+        code = record_keep(adoption, version);
+    if (code != 0)
+        return code;
+    admin_cluster_files_print(adoption->dir);
+    printf("The access record has these entries. Make sure that you know each:\n");
+    for (uint32_t i = 0; i < adoption->record.key_count; i++)
+        key_print("", &adoption->record.keys[i]);
+    for (uint32_t i = 0; i < adoption->record.user_count; i++)
+        user_print("", &adoption->record.users[i]);
+    if (admin_keys() == NULL)
+        printf("No process uses the keys yet. Next, restart each with its key and key_rollout: 1 "
+               "(docs/run/starting.md#keys-by-hand).\n");
+    return 0;
+}
+
+/* ---- Checking ---- */
+
+static int kept_record_read(const struct adoption *adoption, struct access_record *record)
+{
+    static uint8_t bytes[ACCESS_ENCODED_SIZE_MAX];
+    char error[NET_KEY_ERROR_SIZE];
+    struct net_cluster_file cluster;
+    if (net_cluster_file_read(adoption->cluster_path, error, &cluster) != TORC_OK)
+        return admin_refuse("%s", error);
+    if (memcmp(cluster.cluster, adoption->map->cluster.data, NET_CLUSTER_ID_SIZE) != 0)
+        return admin_refuse("%s belongs to another cluster", adoption->dir);
+    FILE *file = fopen(adoption->record_path, "rbe");
+    if (file == NULL)
+        return admin_refuse("cannot read %s: %s; the command without --check makes that file",
+                            adoption->record_path, strerror(errno));
+    size_t size = fread(bytes, 1, sizeof(bytes), file);
+    fclose(file);
+    if (access_record_decode(base_bytes_of(bytes, size), record) != TORC_OK)
+        return admin_refuse("%s is damaged", adoption->record_path);
+    return 0;
+}
+
+/* Prints each key and user of `one` that `other` lacks; if `with_changed`, also those that differ there.
+ * Returns their number. */
+static size_t differences_print(const struct access_record *one, const struct access_record *other,
+                                const char *lacking, bool with_changed)
+{
+    size_t count = 0;
+    for (uint32_t i = 0; i < one->key_count; i++) {
+        const struct access_key *key = &one->keys[i];
+        const struct access_key *same = access_record_find_key(other, key->key);
+        if (same == NULL ||
+            (with_changed && (same->role != key->role || strcmp(same->name, key->name) != 0))) {
+            key_print(same == NULL ? lacking : "changed: ", key);
+            count++;
+        }
+    }
+    for (uint32_t i = 0; i < one->user_count; i++) {
+        const struct access_user *user = &one->users[i];
+        const struct access_user *same = access_record_find_user(other, user->name);
+        if (same == NULL || (with_changed && !base_bytes_equal(same->rules, user->rules))) {
+            user_print(same == NULL ? lacking : "changed: ", user);
+            count++;
+        }
+    }
+    return count;
+}
+
+/* Prints the nodes at which anybody may still make changes, and returns their number. */
+static size_t open_nodes_print(const Torc__Wire__Map *map)
+{
+    static struct admin_access_survey survey;
+    size_t count = 0;
+    admin_access_survey(map, true /* wants_callers: only then a node says how it listens */,
+                        &survey);
+    for (size_t i = 0; i < survey.count; i++) {
+        const struct admin_access_node *node = &survey.nodes[i];
+        if (node->reply != NULL && node->reply->checks_keys)
+            continue;
+        printf("Node %u at %s %s without keys. Check again when it listens with its key.\n",
+               node->id, node->address,
+               node->reply == NULL ? "does not answer, and may listen" : "still listens");
+        count++;
+    }
+    admin_access_survey_fini(&survey);
+    return count;
+}
+
+/* The nodes come first: once they all check keys, no unauthenticated client can change the record after it was read. */
+static int check(struct adoption *adoption)
+{
+    char text[ADMIN_PLACE_TEXT_SIZE];
+    struct access_record kept;
+    access_record_init(&kept, base_allocator_system());
+    int code = kept_record_read(adoption, &kept);
+    size_t open_count = code == 0 ? open_nodes_print(adoption->map) : 0;
+    if (code == 0 && admin_access_read(adoption->map, &adoption->record, text) != TORC_OK)
+        code = admin_fail("%s", text);
+    if (code == 0) {
+        printf("Changes to the access record since the adoption (version %llu, now %llu):\n",
+               (unsigned long long)kept.version, (unsigned long long)adoption->record.version);
+        size_t count = differences_print(&adoption->record, &kept, "added: ", true);
+        count += differences_print(&kept, &adoption->record, "removed: ", false);
+        puts(count == 0 ? "  none"
+                        : "While a node listened without keys, anybody could make them. Undo those "
+                          "that you do not know.");
+        code = count + open_count > 0 ? EXIT_LOOK : 0;
+    }
+    access_record_fini(&kept);
+    return code;
+}
+
+int admin_cluster_adopt_main(int argc, char **argv)
+{
+    struct admin_target_options where = {NULL, NULL};
+    bool checks = false;
+    const struct admin_option options[] = {
+        ADMIN_TARGET_OPTIONS(where),
+        {"--check", ADMIN_OPTION_FLAG, NULL, "only list what has changed since the first run",
+         &checks, 0, 0},
+    };
+    static const struct admin_usage usage = {
+        "torc-admin cluster adopt DIR [--check] [--nodes ADDRESSES]",
+        "Makes the key files of a running cluster in DIR, and adds the routers' key and an admin\n"
+        "key to its access record. It changes no file that DIR has already, so it can be "
+        "repeated.\n"
+        "The cluster continues as before until its processes are restarted with the keys\n"
+        "(docs/run/starting.md#keys-by-hand).\n"
+        "\n"
+        "With --check, the exit status is 3 if keys or users have changed since the first run, or\n"
+        "if a node may still listen without keys.\n",
+        "  torc-admin cluster adopt prod --nodes tcp://10.0.0.1:7401\n"
+        "  torc-admin cluster adopt prod --check --cluster-file prod/cluster.yaml \\\n"
+        "      --key-file prod/admin.key\n",
+        1, 1};
+    size_t count;
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &count);
+    if (code >= 0)
+        return code;
+    static struct admin_target target;
+    struct adoption adoption = {.dir = argv[1]};
+    char text[ADMIN_PLACE_TEXT_SIZE];
+    snprintf(adoption.cluster_path, PATH_MAX, "%s/cluster.yaml", adoption.dir);
+    snprintf(adoption.record_path, PATH_MAX, "%s/adopted", adoption.dir);
+    code = admin_target_find(&where, &target);
+    if (code == 0)
+        code = admin_target_map(&target, &adoption.map);
+    if (code != 0)
+        return code;
+    access_record_init(&adoption.record, base_allocator_system());
+    if (admin_access_check_level(adoption.map, text) != TORC_OK)
+        code = admin_fail("%s", text);
+    else
+        code = checks ? check(&adoption) : adopt(&adoption);
+    access_record_fini(&adoption.record);
+    torc__wire__map__free_unpacked(adoption.map, NULL);
+    return code;
+}

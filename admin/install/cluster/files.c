@@ -1,0 +1,120 @@
+#include "admin/install/cluster/files.h"
+
+#include <errno.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/random.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "admin/cli/report.h"
+#include "admin/client/target.h"
+#include "lib/base/assert.h"
+#include "lib/net/fields.h"
+
+const struct net_file_owner *admin_cluster_files_owner(const char *dir,
+                                                       struct net_file_owner *buffer)
+{
+    struct stat facts;
+    if (geteuid() != 0 || stat(dir, &facts) != 0 || facts.st_uid == 0)
+        return NULL;
+    *buffer = (struct net_file_owner){facts.st_uid, facts.st_gid};
+    return buffer;
+}
+
+/* Gives a new file to the owner of its directory, if that is a cluster's. Any other directory may belong to
+ * somebody who must not read the file. */
+static int hand_over(const char *path)
+{
+    char copy[PATH_MAX], cluster_file[PATH_MAX];
+    struct net_file_owner buffer;
+    snprintf(copy, sizeof(copy), "%s", path);
+    const char *dir = dirname(copy);
+    snprintf(cluster_file, sizeof(cluster_file), "%s/cluster.yaml", dir);
+    const struct net_file_owner *owner = admin_cluster_files_owner(dir, &buffer);
+    struct stat facts;
+    if (owner == NULL || lstat(cluster_file, &facts) != 0 || facts.st_uid != owner->user ||
+        lchown(path, owner->user, owner->group) == 0)
+        return 0;
+    return admin_fail("cannot give %s to the owner of %s: %s", path, dir, strerror(errno));
+}
+
+int admin_cluster_key_make(const char *path, struct net_key *ret_key)
+{
+    char error[NET_KEY_ERROR_SIZE];
+    struct net_key_pair pair;
+    enum torc_status status = net_key_file_read(path, error, &pair);
+    bool is_new = status == TORC_NOT_FOUND;
+    if (is_new) {
+        pair = net_key_pair_new();
+        status = net_key_file_write(path, &pair, error);
+    }
+    if (status == TORC_OK)
+        *ret_key = pair.public_half;
+    explicit_bzero(&pair, sizeof(pair));
+    if (status == TORC_OK && is_new)
+        return hand_over(path);
+    return status == TORC_OK        ? 0
+           : status == TORC_INVALID ? admin_refuse("%s", error)
+                                    : admin_fail("%s", error);
+}
+
+static int key_make(const char *dir, const char *name, struct net_key *ret_key)
+{
+    char path[PATH_MAX];
+    snprintf(path, sizeof(path), "%s/%s", dir, name);
+    return admin_cluster_key_make(path, ret_key);
+}
+
+/* The key comes first: a cluster file never lists a key that was not stored. */
+static int cluster_file_make(const char *dir, struct net_cluster_file *file)
+{
+    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE], id[33];
+    struct net_cluster_file found;
+    snprintf(path, sizeof(path), "%s/cluster.yaml", dir);
+    enum torc_status status = net_cluster_file_read(path, error, &found);
+    if (status == TORC_OK && memcmp(found.cluster, file->cluster, sizeof(found.cluster)) != 0)
+        return admin_refuse("%s belongs to another cluster, %s; name a new directory", dir,
+                            admin_id_text(found.cluster, sizeof(found.cluster), id));
+    if (status == TORC_OK) {
+        *file = found;
+        return 0;
+    }
+    if (status != TORC_NOT_FOUND)
+        return admin_refuse("%s", error);
+    file->key_count = 1;
+    int code = key_make(dir, "cluster.key", &file->keys[0]);
+    if (code == 0 && net_cluster_file_write(path, file, error) != TORC_OK)
+        code = admin_fail("%s", error);
+    return code;
+}
+
+int admin_cluster_files_make(const char *dir, struct admin_cluster_files *files)
+{
+    if (mkdir(dir, S_IRWXU) != 0 && errno != EEXIST)
+        return admin_fail("cannot make the directory %s: %s", dir, strerror(errno));
+    int code = cluster_file_make(dir, &files->cluster);
+    if (code == 0)
+        code = key_make(dir, "router.key", &files->router);
+    return code != 0 ? code : key_make(dir, "admin.key", &files->admin);
+}
+
+void admin_cluster_files_print(const char *dir)
+{
+    printf("%s has these files:\n"
+           "  cluster.yaml  for every process (cluster_file); it holds no secret\n"
+           "  cluster.key   for the nodes (key_file); it grants everything\n"
+           "  router.key    for the routers (key_file)\n"
+           "  admin.key     for torc-admin (--key-file)\n",
+           dir);
+}
+
+void admin_cluster_password_make(char password[ADMIN_CLUSTER_PASSWORD_SIZE])
+{
+    uint8_t bytes[ADMIN_CLUSTER_PASSWORD_SIZE / 2];
+    ssize_t got = getrandom(bytes, sizeof(bytes), 0);
+    TORC_ASSERT(got == (ssize_t)sizeof(bytes));
+    net_fields_hex(bytes, sizeof(bytes), password);
+}

@@ -1,0 +1,194 @@
+#include "admin/install/cluster/invite.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "lib/base/hash.h"
+#include "lib/base/text.h"
+
+#define HEADING "== "
+#define MADE    "== made "
+
+enum { LINE_SIZE = 32 /* Holds the last two lines. */, INVITE_SIZE_MAX = 256 << 10 };
+
+const char *const admin_invite_names[ADMIN_INVITE_FILES] = {"cluster.yaml", "cluster.key",
+                                                            "router.key", "tls.key", "tls.crt"};
+
+/* Removes the prefix if the line has it. */
+static bool take_prefix(struct base_bytes *line, const char *prefix)
+{
+    size_t size = strlen(prefix);
+    if (line->size < size || memcmp(line->data, prefix, size) != 0)
+        return false;
+    *line = base_bytes_of(line->data + size, line->size - size);
+    return true;
+}
+
+/* Takes the next line that is not empty off the text. */
+static bool take_line(struct base_bytes *text, struct base_bytes *ret_line)
+{
+    while (text->size > 0) {
+        const uint8_t *end = memchr(text->data, '\n', text->size);
+        size_t size = end != NULL ? (size_t)(end - text->data) + 1 : text->size;
+        struct base_bytes line = base_bytes_of(text->data, size);
+        *text = base_bytes_of(text->data + size, text->size - size);
+        while (line.size > 0 && memchr(" \t\r\n", line.data[line.size - 1], 4) != NULL)
+            line.size--;
+        *ret_line = line;
+        if (line.size > 0)
+            return true;
+    }
+    return false;
+}
+
+static struct base_bytes last_line(uint64_t checksum, char buffer[LINE_SIZE])
+{
+    snprintf(buffer, LINE_SIZE, ADMIN_INVITE_END "%016" PRIx64, checksum);
+    return base_bytes_text(buffer);
+}
+
+void admin_invite_write(const struct admin_invite *invite, struct base_builder *out)
+{
+    base_builder_text(out, "# An invite to a torc cluster, for torc-setup. Keep it secret.\n");
+    size_t begin = out->size;
+    struct base_bytes line;
+    for (enum admin_invite_file file = 0; file < ADMIN_INVITE_FILES; file++) {
+        struct base_bytes content = admin_invite_content(invite, file);
+        if (content.size > 0)
+            base_builder_format(out, HEADING "%s\n", admin_invite_names[file]);
+        while (take_line(&content, &line)) {
+            base_builder_append(out, line);
+            base_builder_text(out, "\n");
+        }
+    }
+    base_builder_format(out, MADE "%" PRIu64 "\n", invite->made_ms);
+    struct base_bytes written = base_bytes_of(out->data + begin, out->size - begin);
+    uint64_t checksum = 0;
+    char buffer[LINE_SIZE];
+    while (take_line(&written, &line))
+        checksum = base_hash_seeded(line, checksum);
+    base_builder_append(out, last_line(checksum, buffer));
+    base_builder_text(out, "\n");
+}
+
+/* Returns the file that the line begins. NULL: it begins none. */
+static struct net_small_file *file_of(struct base_bytes line, struct admin_invite *invite)
+{
+    if (!take_prefix(&line, HEADING))
+        return NULL;
+    for (size_t i = 0; i < ADMIN_INVITE_FILES; i++) {
+        if (base_bytes_equal(line, base_bytes_text(admin_invite_names[i])))
+            return &invite->files[i];
+    }
+    return NULL;
+}
+
+/* Returns NULL, or what is wrong. */
+static const char *split(struct base_bytes text, struct admin_invite *invite)
+{
+    struct net_small_file *file = NULL;
+    struct base_bytes line;
+    uint64_t checksum = 0;
+    char buffer[LINE_SIZE];
+    while (take_line(&text, &line)) {
+        struct net_small_file *next = file_of(line, invite);
+        struct base_bytes rest = line;
+        if (file == NULL && next == NULL)
+            continue;
+        if (take_prefix(&rest, ADMIN_INVITE_END))
+            return base_bytes_equal(line, last_line(checksum, buffer))
+                       ? NULL
+                       : "its checksum is wrong, so a line was changed or lost";
+        checksum = base_hash_seeded(line, checksum);
+        if (next != NULL) {
+            file = next;
+        } else if (take_prefix(&rest, MADE) && rest.size < LINE_SIZE) {
+            snprintf(buffer, sizeof(buffer), "%.*s", (int)rest.size, (const char *)rest.data);
+            invite->made_ms = strtoull(buffer, NULL, 10);
+        } else if (line.size >= sizeof(file->bytes) - file->size) {
+            return "one of its files has more than 16KiB";
+        } else {
+            memcpy(file->bytes + file->size, line.data, line.size);
+            file->size += line.size;
+            file->bytes[file->size++] = '\n';
+        }
+    }
+    return file == NULL ? "it lacks the line `== cluster.yaml`"
+                        : "it is cut off before the line `== end`";
+}
+
+/* False: `flaw` says what is wrong with the file. */
+static bool check(struct admin_invite *invite, enum admin_invite_file file,
+                  char flaw[NET_KEY_ERROR_SIZE])
+{
+    struct base_bytes content = admin_invite_content(invite, file);
+    struct net_key_pair pair;
+    snprintf(flaw, NET_KEY_ERROR_SIZE, "it is missing");
+    if (content.size == 0)
+        return file == ADMIN_INVITE_CLUSTER_KEY;
+    if (file == ADMIN_INVITE_CLUSTER_FILE)
+        return net_cluster_file_parse(content, flaw, &invite->cluster);
+    if (file == ADMIN_INVITE_TLS_KEY || file == ADMIN_INVITE_TLS_CERT)
+        return true;
+    if (!net_key_pair_parse(content, flaw, &pair))
+        return false;
+    explicit_bzero(pair.secret, sizeof(pair.secret));
+    bool is_listed = net_cluster_file_lists(&invite->cluster, &pair.public_half);
+    snprintf(flaw, NET_KEY_ERROR_SIZE, "%s",
+             is_listed ? "it is a cluster key, which routers must not have"
+                       : "`cluster_keys` of cluster.yaml lacks its public half");
+    return is_listed == (file == ADMIN_INVITE_CLUSTER_KEY);
+}
+
+bool admin_invite_parse(struct base_bytes text, char error[NET_KEY_ERROR_SIZE],
+                        struct admin_invite *invite)
+{
+    char flaw[NET_KEY_ERROR_SIZE];
+    memset(invite, 0, sizeof(*invite));
+    size_t size, room = BASE_TEXT_ROOM(text.size);
+    uint8_t *plain = base_alloc(base_allocator_system(), room);
+    const char *damage = base_text_read(text, BASE_TEXT_WORDS, plain, &size);
+    if (damage == NULL)
+        damage = split(base_bytes_of(plain, size), invite);
+    explicit_bzero(plain, room);
+    base_free(base_allocator_system(), plain, room);
+    if (damage != NULL) {
+        snprintf(error, NET_KEY_ERROR_SIZE, "%s", damage);
+        return false;
+    }
+    for (enum admin_invite_file file = 0; file < ADMIN_INVITE_FILES; file++) {
+        if (!check(invite, file, flaw)) {
+            snprintf(error, NET_KEY_ERROR_SIZE, "%s: %.400s", admin_invite_names[file], flaw);
+            return false;
+        }
+    }
+    return true;
+}
+
+bool admin_invite_read(FILE *in, char error[NET_KEY_ERROR_SIZE], struct admin_invite *invite)
+{
+    static char text[INVITE_SIZE_MAX];
+    size_t size = 0, line = 0;
+    for (int byte; size < sizeof(text) - 1 && (byte = getc(in)) != EOF;) {
+        text[size++] = (char)byte;
+        if (byte == '\n' && strncmp(text + line, ADMIN_INVITE_END, strlen(ADMIN_INVITE_END)) == 0)
+            break;
+        line = byte == '\n' ? size : line;
+    }
+    bool is_invite = admin_invite_parse(base_bytes_of(text, size), error, invite);
+    explicit_bzero(text, size);
+    return is_invite;
+}
+
+bool admin_invite_cluster_key(const struct admin_invite *invite, struct net_key *ret_key)
+{
+    char flaw[NET_KEY_ERROR_SIZE];
+    struct net_key_pair pair;
+    struct base_bytes content = admin_invite_content(invite, ADMIN_INVITE_CLUSTER_KEY);
+    if (content.size == 0 || !net_key_pair_parse(content, flaw, &pair))
+        return false;
+    *ret_key = pair.public_half;
+    explicit_bzero(&pair, sizeof(pair));
+    return true;
+}

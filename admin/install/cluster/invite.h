@@ -1,0 +1,59 @@
+/*
+ * admin/install/cluster/invite -- the text that carries a cluster's files from its profile to a machine.
+ *
+ *   == cluster.yaml
+ *   ...the lines of that file, and so on for the other files...
+ *   == made 1767225600000
+ *   == end 5f0c2e1d4b3a6978
+ *
+ * The last line has a checksum of the lines before it, so that a paste that lost or changed a line is
+ * noticed. It is no signature. The encoding, the ends of lines (lib/base/text.h), empty lines, and whatever stands
+ * before the first file or after the last line do not count.
+ */
+#ifndef TORC_ADMIN_INSTALL_CLUSTER_INVITE_H
+#define TORC_ADMIN_INSTALL_CLUSTER_INVITE_H
+
+#include <stdio.h>
+
+#include "lib/base/builder.h"
+#include "lib/net/cluster_file.h"
+#include "lib/net/small_file.h"
+
+#define ADMIN_INVITE_END "== end " /* The last line begins so. */
+
+enum admin_invite_file {
+    ADMIN_INVITE_CLUSTER_FILE,
+    ADMIN_INVITE_CLUSTER_KEY, /* Empty in an invite for routers alone. */
+    ADMIN_INVITE_ROUTER_KEY,
+    ADMIN_INVITE_TLS_KEY,
+    ADMIN_INVITE_TLS_CERT,
+    ADMIN_INVITE_FILES
+};
+extern const char *const admin_invite_names[ADMIN_INVITE_FILES];
+
+struct admin_invite {
+    struct net_small_file files[ADMIN_INVITE_FILES];
+    uint64_t made_ms;                /* Unix time. */
+    struct net_cluster_file cluster; /* The content of the first file. */
+};
+
+/* Appends the text for the files and the time. It leaves out empty files. */
+void admin_invite_write(const struct admin_invite *invite, struct base_builder *out);
+
+/* False: `error` says what is wrong, and quotes nothing. *invite then has the lines that were read. */
+bool admin_invite_parse(struct base_bytes text, char error[NET_KEY_ERROR_SIZE],
+                        struct admin_invite *invite);
+
+/* Reads and parses an invite. Stops after its last line, so that a paste needs no Ctrl-D. */
+bool admin_invite_read(FILE *in, char error[NET_KEY_ERROR_SIZE], struct admin_invite *invite);
+
+/* Finds the public half of the invite's cluster key. False: the invite is for routers alone. */
+bool admin_invite_cluster_key(const struct admin_invite *invite, struct net_key *ret_key);
+
+static inline struct base_bytes admin_invite_content(const struct admin_invite *invite,
+                                                     enum admin_invite_file file)
+{
+    return base_bytes_of(invite->files[file].bytes, invite->files[file].size);
+}
+
+#endif /* TORC_ADMIN_INSTALL_CLUSTER_INVITE_H */

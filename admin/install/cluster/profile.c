@@ -1,0 +1,701 @@
+/* The commands that make a profile and keep its certificate and invites up to date. */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <netdb.h>
+#include <stdlib.h>
+#include <sys/file.h>
+#include <sys/random.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "admin/cli/agree.h"
+#include "admin/cli/report.h"
+#include "admin/client/target.h"
+#include "admin/install/cluster/batch.h"
+#include "admin/install/cluster/commands.h"
+#include "admin/install/cluster/files.h"
+#include "admin/install/cluster/hosts.h"
+#include "admin/install/cluster/review.h"
+#include "lib/base/assert.h"
+#include "router/tls/issue.h"
+
+enum {
+    AUTHORITY_DAYS = 3650,
+    CERTIFICATE_DAYS = 365,
+    NODE_PORT = 7401,
+    NAMES_MAX = 300,
+    DIR_SIZE = 1024,
+    LOCAL_NAMES = 3,
+};
+
+#define HOST_SEPARATORS ", \t\r\n"
+
+struct profile {
+    char dir[DIR_SIZE];
+    struct net_cluster_file cluster;
+    /* The certificate has these names, beside the hosts of the seeds. */
+    char names[NAMES_MAX][NET_ADDRESS_HOST_SIZE];
+    size_t name_count;
+    int lock_fd;
+
+    /* The content of the next invite. A file that is marked as new is not yet on the disk. */
+    struct admin_invite invite;
+    struct change {
+        bool is_new, keeps_old;
+    } changes[ADMIN_INVITE_FILES];
+    bool has_new_names;
+    int64_t expiry_s; /* Known once the invites are written. */
+};
+
+struct request {
+    const char *hosts, *names;
+    uint64_t port, days; /* 0 days: the default. */
+    bool replaces, force, agreed;
+};
+/* clang-format off */
+#define CERTIFICATE_OPTIONS(request)                                                               \
+    {"--names", ADMIN_OPTION_TEXT, "NAMES",                                                        \
+     "further names or IP addresses by which clients reach routers, such as a load balancer's",    \
+     &(request).names, 0, 0},                                                                      \
+    {"--days", ADMIN_OPTION_NUMBER, "N", "how long the routers' certificate is valid (365)",       \
+     &(request).days, 1, AUTHORITY_DAYS}
+#define PROFILE_OPTION                                                                             \
+    {"--profile", ADMIN_OPTION_CLUSTER, "DIR",                                                     \
+     "the directory that `cluster new` made (TORC_PROFILE)", &admin_key_options.profile, 0, 0}
+/* clang-format on */
+
+static const char *path_of(const struct profile *profile, const char *name, char path[PATH_MAX])
+{
+    snprintf(path, PATH_MAX, "%s/%s", profile->dir, name);
+    return path;
+}
+
+/* ---- Hosts and names ---- */
+
+static int add_name(struct profile *profile, const char *name)
+{
+    char address[NET_CLUSTER_SEED_SIZE];
+    if (!admin_host_address(strncmp(name, "*.", 2) == 0 ? name + 2 : name, 1, address))
+        return admin_refuse("'%s' cannot be in a certificate; it must be a name such as "
+                            "db.example.org or *.example.org, or an IP address",
+                            name);
+    for (size_t i = 0; i < profile->name_count; i++) {
+        if (strcasecmp(profile->names[i], name) == 0)
+            return 0;
+    }
+    if (profile->name_count == NAMES_MAX)
+        return admin_refuse("the certificate takes at most %d further names; use a wildcard such "
+                            "as *.example.org",
+                            NAMES_MAX);
+    snprintf(profile->names[profile->name_count++], NET_ADDRESS_HOST_SIZE, "%s", name);
+    return 0;
+}
+
+/* A host for which the seeds have no room is only a name of the certificate. */
+static int add_host(struct profile *profile, const char *host, unsigned port)
+{
+    struct net_cluster_file *file = &profile->cluster;
+    char address[NET_CLUSTER_SEED_SIZE];
+    if (!admin_host_address(host, port, address))
+        return admin_refuse("--hosts: '%s' is no host; it must be a name or an IP address of at "
+                            "most %d characters, without a port, such as db1.example.org",
+                            host, NET_CLUSTER_SEED_SIZE - (int)sizeof("tcp://:65535"));
+    if (admin_host_port(file, host) != 0)
+        return 0;
+    if (file->seed_count == NET_CLUSTER_SEEDS_MAX)
+        return add_name(profile, host);
+    memcpy(file->seeds[file->seed_count++], address, sizeof(address));
+    return 0;
+}
+
+/* Adds each word of a list: as a host whose first node has this port, or as a name if the port is 0. */
+static int add_each(struct profile *profile, const char *list, unsigned port)
+{
+    char *copy = strdup(list != NULL ? list : ""), *rest = copy, *word;
+    int code = 0;
+    TORC_ASSERT(copy != NULL);
+    while (code == 0 && (word = strsep(&rest, HOST_SEPARATORS)) != NULL) {
+        if (word[0] != '\0')
+            code = port != 0 ? add_host(profile, word, port) : add_name(profile, word);
+    }
+    free(copy);
+    return code;
+}
+
+static int add_requested(struct profile *profile, const struct request *request)
+{
+    int code = add_each(profile, request->hosts, (unsigned)request->port);
+    return code != 0 ? code : add_each(profile, request->names, 0 /* port */);
+}
+
+static int read_names(struct profile *profile)
+{
+    static struct net_small_file file;
+    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE], text[sizeof(file.bytes) + 1];
+    enum torc_status status =
+        net_small_file_read_text(path_of(profile, "names", path), error, &file);
+    if (status != TORC_OK)
+        return status == TORC_NOT_FOUND ? 0 : admin_refuse("%s", error);
+    snprintf(text, sizeof(text), "%.*s", (int)file.size, (const char *)file.bytes);
+    return add_each(profile, text, 0 /* port */);
+}
+
+/* Returns localhost's names, the hosts of the seeds and the further names, followed by NULL. */
+static const char *const *all_names(const struct profile *profile, size_t *ret_count)
+{
+    static char hosts[NET_CLUSTER_SEEDS_MAX][NET_ADDRESS_HOST_SIZE];
+    static const char *all[LOCAL_NAMES + NET_CLUSTER_SEEDS_MAX + NAMES_MAX + 1] = {
+        "localhost", "127.0.0.1", "::1"};
+    size_t count = LOCAL_NAMES;
+    for (size_t i = 0; i < profile->cluster.seed_count; i++) {
+        admin_host_of(profile->cluster.seeds[i], hosts[i]);
+        all[count++] = hosts[i];
+    }
+    for (size_t i = 0; i < profile->name_count; i++)
+        all[count++] = profile->names[i];
+    all[count] = NULL;
+    *ret_count = count;
+    return all;
+}
+
+/* Valid until the profile gets further hosts or names. */
+static struct admin_review_hosts hosts_of(const struct profile *profile)
+{
+    size_t count;
+    const char *const *all = all_names(profile, &count);
+    return (struct admin_review_hosts){all + LOCAL_NAMES, count - LOCAL_NAMES};
+}
+
+/* ---- New contents, in memory ---- */
+
+static int put(struct profile *profile, enum admin_invite_file which,
+               const struct base_builder *content, bool keeps_old)
+{
+    struct net_small_file *file = &profile->invite.files[which];
+    if (content->size > sizeof(file->bytes))
+        return admin_refuse("%s would have more than 16KiB; use fewer or shorter names, or a "
+                            "wildcard such as *.example.org",
+                            admin_invite_names[which]);
+    memcpy(file->bytes, content->data, content->size);
+    file->size = content->size;
+    profile->changes[which] = (struct change){.is_new = true, .keeps_old = keeps_old};
+    return 0;
+}
+
+static int issue(struct profile *profile, uint64_t days, bool keeps_old)
+{
+    char ca_cert[PATH_MAX], ca_key[PATH_MAX], text[TLS_TEXT_SIZE];
+    const struct tls_issue_files authority = {path_of(profile, "ca.crt", ca_cert),
+                                              path_of(profile, "ca.key", ca_key)};
+    struct tls_issue_texts texts = tls_issue_texts_empty();
+    size_t count;
+    if (tls_issue_server_texts(&authority, all_names(profile, &count),
+                               days != 0 ? (uint32_t)days : CERTIFICATE_DAYS, text,
+                               &texts) != TORC_OK)
+        return admin_fail("%s", text);
+    int code = put(profile, ADMIN_INVITE_TLS_KEY, &texts.key, keeps_old);
+    if (code == 0)
+        code = put(profile, ADMIN_INVITE_TLS_CERT, &texts.cert, keeps_old);
+    tls_issue_texts_fini(&texts);
+    return code;
+}
+
+/* The new text lacks the operator's comments, so a file with any edits is kept. */
+static int put_cluster_file(struct profile *profile, const struct net_cluster_file *before)
+{
+    static struct net_small_file found;
+    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
+    struct base_builder text = base_builder_empty(base_allocator_system());
+    net_cluster_file_format(before, &text);
+    bool is_plain =
+        net_small_file_read_text(path_of(profile, "cluster.yaml", path), error, &found) ==
+            TORC_OK &&
+        base_bytes_equal(base_bytes_of(found.bytes, found.size), base_builder_bytes(&text));
+    base_builder_clear(&text);
+    net_cluster_file_format(&profile->cluster, &text);
+    int code = put(profile, ADMIN_INVITE_CLUSTER_FILE, &text, !is_plain);
+    base_builder_fini(&text);
+    return code;
+}
+
+static int read_other_files(struct profile *profile)
+{
+    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
+    for (size_t i = 0; i < ADMIN_INVITE_FILES; i++) {
+        if (!profile->changes[i].is_new &&
+            net_small_file_read_text(path_of(profile, admin_invite_names[i], path), error,
+                                     &profile->invite.files[i]) != TORC_OK)
+            return admin_refuse("%s", error);
+    }
+    return 0;
+}
+
+/* ---- The invites ---- */
+
+/* NULL: the profile has no invite of this cluster. */
+static const struct admin_invite *previous_invite(const struct profile *profile)
+{
+    static struct admin_invite previous;
+    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
+    FILE *in = fopen(path_of(profile, "invite", path), "re");
+    if (in == NULL)
+        return NULL;
+    bool is_read = admin_invite_read(in, error, &previous);
+    fclose(in);
+    return is_read && memcmp(previous.cluster.cluster, profile->cluster.cluster,
+                             NET_CLUSTER_ID_SIZE) == 0
+               ? &previous
+               : NULL;
+}
+
+static int add_file(const struct profile *profile, struct admin_batch *batch, const char *name,
+                    struct admin_batch_file file)
+{
+    char path[PATH_MAX];
+    struct net_file_owner owner;
+    file.path = path_of(profile, name, path);
+    file.owner = admin_cluster_files_owner(profile->dir, &owner);
+    file.mode = strcmp(name, "cluster.yaml") == 0 || strcmp(name, "tls.crt") == 0
+                    ? ADMIN_BATCH_PUBLIC
+                    : ADMIN_BATCH_SECRET;
+    return admin_batch_add(batch, &file);
+}
+
+/* Empties the text. */
+static int add_text(const struct profile *profile, struct admin_batch *batch, const char *name,
+                    struct base_builder *text)
+{
+    int code = add_file(profile, batch, name,
+                        (struct admin_batch_file){.content = base_builder_bytes(text)});
+    base_builder_clear(text);
+    return code;
+}
+
+static int add_files(struct profile *profile, struct admin_batch *batch, struct base_builder *text)
+{
+    for (enum admin_invite_file i = 0; i < ADMIN_INVITE_FILES; i++) {
+        const struct admin_batch_file file = {.content = admin_invite_content(&profile->invite, i),
+                                              .keeps_old = profile->changes[i].keeps_old};
+        if (profile->changes[i].is_new &&
+            add_file(profile, batch, admin_invite_names[i], file) != 0)
+            return 1;
+    }
+    for (size_t i = 0; profile->has_new_names && i < profile->name_count; i++)
+        base_builder_format(text, "%s\n", profile->names[i]);
+    if (profile->has_new_names && add_text(profile, batch, "names", text) != 0)
+        return 1;
+    admin_invite_write(&profile->invite, text);
+    if (add_text(profile, batch, "invite", text) != 0)
+        return 1;
+    profile->invite.files[ADMIN_INVITE_CLUSTER_KEY].size = 0;
+    admin_invite_write(&profile->invite, text);
+    return add_text(profile, batch, "invite-router", text);
+}
+
+/* Checks the profile as it would be, and only then writes its new files and both invites. */
+static int publish(struct profile *profile, bool agreed)
+{
+    static struct admin_invite parsed;
+    struct admin_batch batch;
+    char error[NET_KEY_ERROR_SIZE];
+    if (read_other_files(profile) != 0)
+        return 2;
+    const struct admin_invite *previous = previous_invite(profile);
+    /* Machines refuse an older invite, and this machine's clock may have been ahead. */
+    profile->invite.made_ms = admin_unix_ms();
+    if (previous != NULL && previous->made_ms >= profile->invite.made_ms)
+        profile->invite.made_ms = previous->made_ms + 1;
+    profile->invite.cluster = profile->cluster;
+    struct base_builder text = base_builder_empty(base_allocator_system());
+    admin_invite_write(&profile->invite, &text);
+    int code = admin_invite_parse(base_builder_bytes(&text), error, &parsed)
+                   ? admin_review_invite(&profile->invite, previous, profile->dir,
+                                         hosts_of(profile), agreed, &profile->expiry_s)
+                   : admin_refuse("the files of %s make no invite: %s", profile->dir, error);
+    base_builder_clear(&text);
+    if (code == 0) {
+        admin_batch_begin(&batch);
+        code = admin_batch_end(&batch, add_files(profile, &batch, &text));
+    }
+    base_builder_fini(&text);
+    return code;
+}
+
+/* ---- cluster new ---- */
+
+static int make_authority(const struct profile *profile)
+{
+    char cert[PATH_MAX], key[PATH_MAX], text[TLS_TEXT_SIZE], id[33], subject[64];
+    const struct tls_issue_files files = {path_of(profile, "ca.crt", cert),
+                                          path_of(profile, "ca.key", key)};
+    snprintf(subject, sizeof(subject), "torc %s",
+             admin_id_text(profile->cluster.cluster, NET_CLUSTER_ID_SIZE, id));
+    if (tls_issue_authority(&files, subject, AUTHORITY_DAYS, text) != TORC_OK)
+        return admin_fail("%s", text);
+    return 0;
+}
+
+static int fill(struct profile *profile, uint64_t days)
+{
+    static struct admin_cluster_files files;
+    char password[ADMIN_CLUSTER_PASSWORD_SIZE], path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
+    ssize_t got = getrandom(profile->cluster.cluster, NET_CLUSTER_ID_SIZE, 0);
+    TORC_ASSERT(got == NET_CLUSTER_ID_SIZE);
+    files.cluster = profile->cluster;
+    admin_cluster_password_make(password);
+    int code = admin_cluster_files_make(profile->dir, &files);
+    profile->cluster = files.cluster;
+    profile->has_new_names = true;
+    if (code == 0 &&
+        net_small_file_make(path_of(profile, "password", path), base_bytes_text(password),
+                            ADMIN_BATCH_SECRET, error) != TORC_OK)
+        code = admin_fail("%s", error);
+    if (code == 0)
+        code = make_authority(profile);
+    if (code == 0)
+        code = issue(profile, days, false /* keeps_old */);
+    return code != 0 ? code : publish(profile, true /* agreed */);
+}
+
+static void remove_unfinished(const char *dir)
+{
+    DIR *entries = opendir(dir);
+    if (entries == NULL)
+        return;
+    for (const struct dirent *entry; (entry = readdir(entries)) != NULL;)
+        unlinkat(dirfd(entries), entry->d_name, 0);
+    closedir(entries);
+    rmdir(dir);
+}
+
+/* Fills another directory and renames it, so that a profile is whole or missing. */
+static int make(struct profile *profile, const char *dir, uint64_t days)
+{
+    char path[PATH_MAX];
+    snprintf(profile->dir, sizeof(profile->dir), "%s.unfinished-XXXXXX", dir);
+    if (mkdtemp(profile->dir) == NULL)
+        return admin_refuse("cannot make the directory %s: %s", dir, strerror(errno));
+    int code = fill(profile, days);
+    int parent = open(path_of(profile, "..", path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (code == 0 && rename(profile->dir, dir) != 0)
+        code = admin_refuse("cannot make the profile %s: %s; name a directory that does not exist",
+                            dir, strerror(errno));
+    if (code != 0)
+        remove_unfinished(profile->dir);
+    else if (parent < 0 || fsync(parent) != 0)
+        code = admin_fail("cannot sync the directory that has %s: %s", dir, strerror(errno));
+    if (parent >= 0)
+        close(parent);
+    return code;
+}
+
+/* Prints the commands that take an invite to the hosts. */
+static void print_setups(const struct profile *profile, const char *dir)
+{
+    for (size_t i = 0; i < profile->cluster.seed_count; i++) {
+        char host[NET_ADDRESS_HOST_SIZE];
+        admin_host_of(profile->cluster.seeds[i], host);
+        printf("  ssh %s sudo torc-setup <", host);
+        admin_word_write(dir, stdout);
+        printf("/invite\n");
+    }
+}
+
+static void print_next_steps(const struct profile *profile, const char *dir)
+{
+    char id[33];
+    printf("%s is the profile of the new cluster %s.\n"
+           "It has the cluster's keys and password: keep it secret, and keep a copy.\n",
+           dir, admin_id_text(profile->cluster.cluster, NET_CLUSTER_ID_SIZE, id));
+    if (profile->cluster.seed_count < 3)
+        printf("note: a cluster needs three hosts to keep serving when one of them fails\n");
+    printf("\nNext, set up each machine (without root: torc-setup --dir DIR):\n");
+    print_setups(profile, dir);
+    printf("Then create the cluster:\n  torc-admin init --profile ");
+    admin_word_write(dir, stdout);
+    printf("\n");
+}
+
+int admin_cluster_new_main(int argc, char **argv)
+{
+    static struct profile profile;
+    struct request request = {.port = NODE_PORT};
+    const struct admin_option options[] = {
+        {"--hosts", ADMIN_OPTION_TEXT, "HOSTS",
+         "names or IP addresses of the machines that will run nodes, with commas between",
+         &request.hosts, 0, 0},
+        {"--port", ADMIN_OPTION_NUMBER, "PORT", "the port of the first node on each host (7401)",
+         &request.port, 1024, ADMIN_HOST_PORT_MAX},
+        CERTIFICATE_OPTIONS(request),
+    };
+    static const struct admin_usage usage = {
+        "torc-admin cluster new DIR --hosts HOSTS [OPTIONS]",
+        "Makes the profile of a new cluster: a directory with its id, keys, certificate authority\n"
+        "and password, and the invites that torc-setup reads. It asks no machine.\n"
+        "docs/run/first-cluster.md has the next steps.\n",
+        "  torc-admin cluster new prod --hosts a,b,c\n"
+        "  torc-admin cluster new prod --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --names db.example.org\n",
+        1, 1};
+    size_t count;
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &count);
+    if (code >= 0)
+        return code;
+    char *dir = argv[1], path[PATH_MAX];
+    memset(&profile, 0, sizeof(profile));
+    for (size_t size = strlen(dir); size > 1 && dir[size - 1] == '/'; size--)
+        dir[size - 1] = '\0';
+    if (dir[0] == '\0' || strlen(dir) > DIR_SIZE - sizeof(".unfinished-XXXXXX"))
+        return admin_refuse("DIR must be the name of a new directory, such as prod");
+    snprintf(path, sizeof(path), "%s/cluster.yaml", dir);
+    if (access(path, F_OK) == 0)
+        return admin_refuse(
+            "%s has the files of a cluster already, and stays as it is. Continue with "
+            "torc-setup, or name a new directory",
+            dir);
+    code = add_requested(&profile, &request);
+    if (code == 0 && profile.cluster.seed_count == 0)
+        code = admin_refuse("--hosts must name the machines, such as --hosts a,b,c");
+    if (code == 0 && profile.name_count > 0 && request.names == NULL)
+        printf("note: only the first %d hosts are seeds; the others need `torc-setup --host`, and "
+               "`grow` after `init`\n",
+               NET_CLUSTER_SEEDS_MAX);
+    sigset_t signals;
+    admin_interrupts_hold(&signals); /* An unfinished directory would stay, with secrets in it. */
+    if (code == 0)
+        code = make(&profile, dir, request.days);
+    admin_interrupts_restore(&signals);
+    if (code == 0)
+        print_next_steps(&profile, dir);
+    return code;
+}
+
+/* ---- cluster cert, cluster invite ---- */
+
+/* Call close_profile afterwards, also after a failure. */
+static int open_profile(struct profile *profile, const char *dir, bool locks)
+{
+    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
+    memset(profile, 0, sizeof(*profile));
+    profile->lock_fd = -1;
+    if (dir == NULL || strlen(dir) >= DIR_SIZE)
+        return admin_refuse("--profile (or TORC_PROFILE) must be the directory that `cluster new` "
+                            "made");
+    snprintf(profile->dir, sizeof(profile->dir), "%s", dir);
+    profile->lock_fd = locks ? open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+    /* Some network file systems have no locks for directories. */
+    if (profile->lock_fd >= 0 && flock(profile->lock_fd, LOCK_EX | LOCK_NB) != 0 &&
+        errno == EWOULDBLOCK)
+        return admin_fail("another command uses the profile %s; wait until it has finished", dir);
+    if (net_cluster_file_read(path_of(profile, "cluster.yaml", path), error, &profile->cluster) !=
+        TORC_OK)
+        return admin_refuse("%s", error);
+    return read_names(profile);
+}
+
+static void close_profile(struct profile *profile)
+{
+    if (profile->lock_fd >= 0)
+        close(profile->lock_fd);
+    explicit_bzero(profile, sizeof(*profile));
+}
+
+int admin_cluster_invites_write(const char *dir)
+{
+    static struct profile profile;
+    int code = open_profile(&profile, dir, false /* locks */);
+    if (code == 0)
+        code = publish(&profile, true /* agreed */);
+    close_profile(&profile);
+    return code;
+}
+
+static int renew_invites(struct profile *profile, bool agreed)
+{
+    char date[ADMIN_NUMBER_SIZE];
+    int code = publish(profile, agreed);
+    if (code != 0)
+        return code;
+    printf("%s/tls.crt %s valid until %s.\n", profile->dir,
+           profile->changes[ADMIN_INVITE_TLS_CERT].is_new ? "is new, and" : "is",
+           admin_date((uint64_t)profile->expiry_s * 1000, "an unknown date", date));
+    printf("The invites in %s are new. Give one to each machine, also to those with routers "
+           "alone:\n",
+           profile->dir);
+    print_setups(profile, profile->dir);
+    return 0;
+}
+
+#define OWN_HELP                                                                                   \
+    "from your CA, put it and its key into the profile as tls.crt and tls.key, and run "
+#define REPLACE_HELP                                                                               \
+    "--replace makes one with the profile's CA instead, which clients must then trust"
+
+/* Checks that the operator's certificate has the names that the request adds. `had_hosts`: it has one of the
+ * earlier seeds. If it has none, clients reach the routers in another way, as through a load balancer. */
+static int check_own_names(const struct profile *profile, const struct request *request,
+                           const struct tls_context *context, bool had_hosts)
+{
+    static struct profile added;
+    char lacking[TLS_TEXT_SIZE];
+    const struct request needed = {
+        .hosts = had_hosts ? request->hosts : NULL, .names = request->names, .port = request->port};
+    memset(&added, 0, sizeof(added));
+    if (add_requested(&added, &needed) != 0)
+        return 2;
+    if (request->force || admin_review_lacking(context, NULL, hosts_of(&added), lacking) == 0)
+        return 0;
+    return admin_refuse(
+        "%s/tls.crt is your own certificate, and lacks %s; nothing was changed. Get "
+        "one with all names " OWN_HELP "this command again. --force continues "
+        "without these names, and " REPLACE_HELP,
+        profile->dir, lacking);
+}
+
+/* The profile cannot make the operator's certificate again. So it stays, and only the lists grow. */
+static int keep_own_certificate(struct profile *profile, const struct request *request)
+{
+    char text[TLS_TEXT_SIZE];
+    if (request->days != 0 || (request->hosts == NULL && request->names == NULL))
+        return admin_refuse("%s/tls.crt is not from the profile's CA, so this command cannot renew "
+                            "it; nothing was changed. Get a new one " OWN_HELP
+                            "`torc-admin cluster invite`. " REPLACE_HELP,
+                            profile->dir);
+    if (read_other_files(profile) != 0)
+        return 2;
+    struct tls_context *context = admin_review_load(&profile->invite, profile->dir, text);
+    if (context == NULL)
+        return admin_refuse("no router could start: %s; nothing was changed", text);
+    struct admin_review_hosts seeds = {hosts_of(profile).items, profile->cluster.seed_count};
+    bool had_hosts = admin_review_lacking(context, NULL /* old */, seeds, text) < seeds.count;
+    int code = check_own_names(profile, request, context, had_hosts);
+    tls_context_free(context);
+    return code != 0 ? code : add_requested(profile, request);
+}
+
+/* A key that does not match may be the operator's, whose certificate was still to come. */
+static bool has_matching_key(const struct profile *profile)
+{
+    char cert[PATH_MAX], key[PATH_MAX], text[TLS_TEXT_SIZE];
+    const struct tls_context_config files = {.cert_file = path_of(profile, "tls.crt", cert),
+                                             .key_file = path_of(profile, "tls.key", key)};
+    struct tls_context *context;
+    if (tls_context_load(&files, text, &context) != TORC_OK)
+        return false;
+    tls_context_free(context);
+    return true;
+}
+
+/* A machine may get its name later, so this is no error. */
+static void warn_of_unresolved(const char *hosts)
+{
+    char *copy = strdup(hosts != NULL ? hosts : ""), *rest = copy, *host;
+    TORC_ASSERT(copy != NULL);
+    while ((host = strsep(&rest, HOST_SEPARATORS)) != NULL) {
+        struct addrinfo *found;
+        if (host[0] == '\0')
+            continue;
+        if (getaddrinfo(host, NULL, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &found) == 0)
+            freeaddrinfo(found);
+        else
+            admin_print(stderr,
+                        "warning: the host '%s' does not resolve on this machine. If it is a typo, "
+                        "delete it from the profile's cluster.yaml or names, and run this command "
+                        "with the right name.\n",
+                        host);
+    }
+    free(copy);
+}
+
+static int renew_certificate(struct profile *profile, struct request *request)
+{
+    static struct net_cluster_file before;
+    char cert[PATH_MAX], ca_cert[PATH_MAX], host[NET_ADDRESS_HOST_SIZE];
+    size_t name_count = profile->name_count;
+    before = profile->cluster;
+    request->port = admin_host_of(before.seeds[0], host);
+    bool is_made_here =
+        tls_issue_has_made(path_of(profile, "tls.crt", cert), path_of(profile, "ca.crt", ca_cert));
+    int code;
+    if (is_made_here || request->replaces || (access(cert, F_OK) != 0 && errno == ENOENT)) {
+        code = add_requested(profile, request);
+        if (code == 0)
+            code = issue(profile, request->days, !is_made_here || !has_matching_key(profile));
+    } else {
+        code = keep_own_certificate(profile, request);
+    }
+    profile->has_new_names = profile->name_count > name_count;
+    if (code == 0 && profile->cluster.seed_count > before.seed_count)
+        code = put_cluster_file(profile, &before);
+    if (code == 0)
+        code = renew_invites(profile, request->agreed);
+    if (code == 0)
+        warn_of_unresolved(request->hosts);
+    return code;
+}
+
+int admin_cluster_cert_main(int argc, char **argv)
+{
+    static struct profile profile;
+    struct request request = {0};
+    const struct admin_option options[] = {
+        PROFILE_OPTION,
+        {"--hosts", ADMIN_OPTION_TEXT, "HOSTS",
+         "further machines that will run nodes; they also become seeds", &request.hosts, 0, 0},
+        CERTIFICATE_OPTIONS(request),
+        {"--replace", ADMIN_OPTION_FLAG, NULL,
+         "replace your own certificate by one from the profile's CA; yours stays as tls.crt.old",
+         &request.replaces, 0, 0},
+        {"--force", ADMIN_OPTION_FLAG, NULL, "add hosts and names that your own certificate lacks",
+         &request.force, 0, 0},
+        ADMIN_YES_OPTION(request.agreed),
+    };
+    static const struct admin_usage usage = {
+        "torc-admin cluster cert --profile DIR [OPTIONS]",
+        "Makes a new certificate for the routers, and new invites. The certificate is for "
+        "localhost,\n"
+        "the seeds of DIR/cluster.yaml and the lines of DIR/names; the options add to those "
+        "files.\n"
+        "A machine gets it when torc-setup reads a new invite, and its routers load it without a\n"
+        "restart. Clients keep their ca.crt.\n\n"
+        "A certificate from your own CA stays as it is, and --hosts only adds the seeds.\n",
+        "  torc-admin cluster cert --profile prod\n"
+        "  torc-admin cluster cert --profile prod --hosts d\n",
+        0, 0};
+    size_t count;
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &count);
+    if (code >= 0)
+        return code;
+    code = open_profile(&profile, admin_keys_profile(), true /* locks */);
+    if (code == 0)
+        code = renew_certificate(&profile, &request);
+    close_profile(&profile);
+    return code;
+}
+
+int admin_cluster_invite_main(int argc, char **argv)
+{
+    static struct profile profile;
+    bool agreed = false;
+    const struct admin_option options[] = {PROFILE_OPTION, ADMIN_YES_OPTION(agreed)};
+    static const struct admin_usage usage = {
+        "torc-admin cluster invite --profile DIR [--yes]",
+        "Writes DIR/invite and DIR/invite-router again. Run it when you have changed "
+        "cluster.yaml,\n"
+        "cluster.key, router.key, tls.crt or tls.key in DIR.\n\n"
+        "It refuses files with which no router could serve. If the change can lock clients or\n"
+        "nodes out, as another CA does, it asks on a terminal, and warns otherwise.\n",
+        "  torc-admin cluster invite --profile prod\n", 0, 0};
+    size_t count;
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &count);
+    if (code >= 0)
+        return code;
+    code = open_profile(&profile, admin_keys_profile(), true /* locks */);
+    if (code == 0)
+        code = renew_invites(&profile, agreed);
+    close_profile(&profile);
+    return code;
+}

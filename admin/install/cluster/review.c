@@ -1,0 +1,143 @@
+#include "admin/install/cluster/review.h"
+
+#include <limits.h>
+
+#include "admin/cli/agree.h"
+#include "admin/cli/report.h"
+#include "router/tls/inspect.h"
+
+#define UNCHANGED "; nothing was changed"
+
+struct tls_context *admin_review_load(const struct admin_invite *invite, const char *place,
+                                      char text[TLS_TEXT_SIZE])
+{
+    char cert[PATH_MAX], key[PATH_MAX];
+    struct tls_context *context;
+    snprintf(cert, sizeof(cert), "%s/tls.crt", place);
+    snprintf(key, sizeof(key), "%s/tls.key", place);
+    const struct tls_context_config names = {.cert_file = cert, .key_file = key};
+    const struct tls_context_texts texts = {admin_invite_content(invite, ADMIN_INVITE_TLS_CERT),
+                                            admin_invite_content(invite, ADMIN_INVITE_TLS_KEY)};
+    return tls_context_parse(&names, &texts, text, &context) == TORC_OK ? context : NULL;
+}
+
+bool admin_review_is_usable(const struct tls_context *context, char text[TLS_TEXT_SIZE])
+{
+    return tls_context_is_usable(context, (int64_t)(admin_unix_ms() / 1000), text);
+}
+
+size_t admin_review_lacking(const struct tls_context *context, const struct tls_context *old,
+                            struct admin_review_hosts hosts, char ret_list[TLS_TEXT_SIZE])
+{
+    size_t count = 0;
+    ret_list[0] = '\0';
+    for (size_t i = 0; i < hosts.count; i++) {
+        const char *host = hosts.items[i];
+        if (!tls_inspect_has_name(context, host) &&
+            (old == NULL || tls_inspect_has_name(old, host)))
+            admin_text_add(ret_list, TLS_TEXT_SIZE, "%s%s", count++ == 0 ? "" : ", ", host);
+    }
+    return count;
+}
+
+void admin_review_lockouts(const struct tls_context *old, const struct tls_context *fresh,
+                           struct admin_review_hosts hosts, char harm[ADMIN_REVIEW_TEXT_SIZE])
+{
+    char before[TLS_TEXT_SIZE], after[TLS_TEXT_SIZE], lost[TLS_TEXT_SIZE];
+    if (!tls_inspect_same_issuer(old, fresh))
+        admin_text_add(harm, ADMIN_REVIEW_TEXT_SIZE,
+                       "The new certificate is from another CA (%s). Clients that trust only the "
+                       "former CA (%s) will be unable to connect.\n",
+                       tls_inspect_issuer(fresh, after), tls_inspect_issuer(old, before));
+    if (admin_review_lacking(fresh, old, hosts, lost) > 0)
+        admin_text_add(harm, ADMIN_REVIEW_TEXT_SIZE,
+                       "The new certificate lacks names of the former one. Clients that dial %s "
+                       "will be unable to connect.\n",
+                       lost);
+}
+
+bool admin_review_agree(bool agreed, const char *question, const char *harm)
+{
+    int size = (int)strlen(harm);
+    if (size == 0)
+        return true;
+    size -= harm[size - 1] == '\n';
+    if (!agreed && admin_has_terminal())
+        return admin_agree_to_harm(agreed, question, "%.*s", size, harm);
+    fflush(stdout);
+    admin_print(stderr, "warning: %.*s\n", size, harm);
+    return true;
+}
+
+/* ---- An invite ---- */
+
+/* A chain that lacks an intermediate certificate looks the same as one with a private root. */
+static int check_chain(const struct tls_context *context, const char *dir,
+                       char harm[ADMIN_REVIEW_TEXT_SIZE], int64_t *ret_expiry_s)
+{
+    char path[PATH_MAX], text[TLS_TEXT_SIZE];
+    snprintf(path, sizeof(path), "%s/ca.crt", dir);
+    *ret_expiry_s = tls_context_expiry_s(context);
+    enum tls_trust trust = tls_inspect_trust(context, path, text, ret_expiry_s);
+    if (trust == TLS_TRUST_BROKEN)
+        return admin_refuse("clients would refuse the chain of %s/tls.crt and %s (%s)" UNCHANGED,
+                            dir, path, text);
+    if (trust == TLS_TRUST_UNKNOWN)
+        admin_text_add(harm, ADMIN_REVIEW_TEXT_SIZE,
+                       "The certificate's chain ends at %s, which is neither in %s nor among this "
+                       "machine's CAs. If that is an intermediate CA, clients will be unable to "
+                       "connect: append its certificate to tls.crt. If it is your root CA, append "
+                       "it to ca.crt.\n",
+                       tls_inspect_issuer(context, text), path);
+    return 0;
+}
+
+static void compare_cluster_keys(const struct admin_invite *invite,
+                                 const struct admin_invite *previous,
+                                 char harm[ADMIN_REVIEW_TEXT_SIZE])
+{
+    struct net_key used;
+    if (admin_invite_cluster_key(previous, &used) &&
+        !net_cluster_file_lists(&invite->cluster, &used))
+        admin_text_add(harm, ADMIN_REVIEW_TEXT_SIZE,
+                       "cluster.yaml no longer lists the cluster key of the previous invite. Nodes "
+                       "that run with that key will be cut off from other nodes and from routers: "
+                       "keep both keys listed until every node has restarted.\n");
+}
+
+static int review(const struct tls_context *context, const struct admin_invite *invite,
+                  const struct admin_invite *previous, const char *dir,
+                  char harm[ADMIN_REVIEW_TEXT_SIZE], struct admin_review_hosts hosts)
+{
+    char text[TLS_TEXT_SIZE];
+    if (!admin_review_is_usable(context, text))
+        return admin_refuse("clients would refuse %s/tls.crt: %s" UNCHANGED, dir, text);
+    if (admin_review_lacking(context, NULL /* old */, hosts, text) > 0)
+        printf("note: the certificate lacks %s; clients must reach routers by other names\n", text);
+    if (previous == NULL)
+        return 0;
+    struct tls_context *old = admin_review_load(previous, dir, text);
+    if (old != NULL)
+        admin_review_lockouts(old, context, hosts, harm);
+    tls_context_free(old);
+    compare_cluster_keys(invite, previous, harm);
+    return 0;
+}
+
+int admin_review_invite(const struct admin_invite *invite, const struct admin_invite *previous,
+                        const char *dir, struct admin_review_hosts hosts, bool agreed,
+                        int64_t *ret_expiry_s)
+{
+    char text[TLS_TEXT_SIZE], harm[ADMIN_REVIEW_TEXT_SIZE] = "";
+    struct tls_context *context = admin_review_load(invite, dir, text);
+    if (context == NULL)
+        return admin_refuse("no router could start: %s" UNCHANGED, text);
+    int code = review(context, invite, previous, dir, harm, hosts);
+    if (code == 0)
+        code = check_chain(context, dir, harm, ret_expiry_s);
+    tls_context_free(context);
+    admin_agree_name_cluster(dir, invite->cluster.cluster);
+    if (code == 0 && !admin_review_agree(agreed, "Write the invites?", harm))
+        code = 1;
+    return code;
+}

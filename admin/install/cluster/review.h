@@ -1,0 +1,47 @@
+/*
+ * admin/install/cluster/review -- checks new keys and certificates before they replace the old ones. The profile's
+ * commands use it before they write an invite, and torc-setup before it installs one.
+ */
+#ifndef TORC_ADMIN_INSTALL_CLUSTER_REVIEW_H
+#define TORC_ADMIN_INSTALL_CLUSTER_REVIEW_H
+
+#include "admin/install/cluster/invite.h"
+#include "router/tls/context.h"
+
+enum { ADMIN_REVIEW_TEXT_SIZE = 4096 };
+
+/* The names and IP addresses by which clients may reach routers. */
+struct admin_review_hosts {
+    const char *const *items;
+    size_t count;
+};
+
+/* Loads the invite's certificate and key as a router would. NULL: `text` says what is wrong, and calls the
+ * files PLACE/tls.crt and PLACE/tls.key. */
+struct tls_context *admin_review_load(const struct admin_invite *invite, const char *place,
+                                      char text[TLS_TEXT_SIZE]);
+/* Whether clients accept the certificate at this moment. If not, `text` says why. */
+bool admin_review_is_usable(const struct tls_context *context, char text[TLS_TEXT_SIZE]);
+
+/* Lists the hosts that the certificate lacks, with commas between, and returns their number. If `old` is not
+ * NULL, only those count that it has. */
+size_t admin_review_lacking(const struct tls_context *context, const struct tls_context *old,
+                            struct admin_review_hosts hosts, char ret_list[TLS_TEXT_SIZE]);
+/* Appends a sentence for each kind of client that accepts `old` and will refuse `fresh`. */
+void admin_review_lockouts(const struct tls_context *old, const struct tls_context *fresh,
+                           struct admin_review_hosts hosts, char harm[ADMIN_REVIEW_TEXT_SIZE]);
+
+/* Returns whether to continue in spite of the harm, which may be empty. Asks on a terminal, unless `agreed`.
+ * Otherwise it prints a warning and returns true, so that scripts keep working. */
+bool admin_review_agree(bool agreed, const char *question, const char *harm);
+
+/*
+ * Checks the invite that the profile in `dir` is about to write, by itself and against `previous`, which may
+ * be NULL. Returns 0 and the time at which clients will stop accepting the certificate, or the exit status
+ * after it has printed what is wrong.
+ */
+int admin_review_invite(const struct admin_invite *invite, const struct admin_invite *previous,
+                        const char *dir, struct admin_review_hosts hosts, bool agreed,
+                        int64_t *ret_expiry_s);
+
+#endif /* TORC_ADMIN_INSTALL_CLUSTER_REVIEW_H */

@@ -1,0 +1,167 @@
+#include "admin/install/init/nodes.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "admin/cli/report.h"
+#include "admin/client/numbers.h"
+#include "admin/client/status.h"
+#include "ring/cluster/codec.h"
+
+enum { FLAWS_SIZE = 32768 };
+
+/* ---- With numbers and storage ids ---- */
+
+static int numbered_read(const char *text, struct admin_map_spec *spec)
+{
+    static const struct wire_id none;
+    if (memcmp(&spec->cluster, &none, sizeof(none)) == 0)
+        return admin_refuse(ADMIN_INIT_CLUSTER_HELP);
+    while (*text != '\0') {
+        size_t size = strcspn(text, ",");
+        struct cluster_map_node node = {0};
+        char storage[40], one[2 * CLUSTER_ADDRESS_SIZE];
+        int end = 0;
+        if (spec->node_count == CLUSTER_MAP_NODES_MAX)
+            return admin_refuse("--nodes: more than %d nodes", CLUSTER_MAP_NODES_MAX);
+        snprintf(one, sizeof(one), "%.*s", (int)size, text);
+        _Static_assert(CLUSTER_ADDRESS_SIZE == 256, "the format has the size");
+        if (sscanf(one, "%u=%255[^=]=%39s%n", &node.id, node.address, storage, &end) != 3 ||
+            one[end] != '\0' || strncmp(node.address, "tcp://", 6) != 0 ||
+            !admin_id_read(storage, strlen(storage), &node.storage))
+            return admin_refuse(
+                "--nodes: '%.*s' is not a node; it must be ID=ADDRESS=STORAGE, such "
+                "as 1=tcp://127.0.0.1:7380=00112233445566778899aabbccddeeff (what "
+                "`format` printed). Or give only the addresses of all nodes",
+                (int)size, text);
+        spec->nodes[spec->node_count++] = node;
+        text += size + (text[size] == ',' ? 1 : 0);
+    }
+    return 0;
+}
+
+/* ---- Plain addresses ---- */
+
+static int addresses_read(const char *text, struct admin_discovery *discovery)
+{
+    const struct net_keys *keys = admin_keys();
+    int code = 0;
+    for (size_t i = 0; text == NULL && keys != NULL && i < keys->file.seed_count && code == 0; i++)
+        code = admin_discovery_add(discovery, keys->file.seeds[i], strlen(keys->file.seeds[i]));
+    while (text != NULL && *text != '\0' && code == 0) {
+        size_t size = strcspn(text, ",");
+        code = admin_discovery_add(discovery, text, size);
+        text += size + (text[size] == ',' ? 1 : 0);
+    }
+    if (code == 0 && discovery->count == 0)
+        return admin_refuse("--nodes is missing: the addresses of the nodes, such as "
+                            "db1,db2,db3:7402. Or give --profile DIR");
+    return code;
+}
+
+/* Reports all nodes that are silent or of another cluster. */
+static int answers_check(const struct admin_discovery *discovery, struct wire_id *cluster)
+{
+    static char text[FLAWS_SIZE];
+    char found_id[33], wanted_id[33];
+    text[0] = '\0';
+    for (size_t i = 0; i < discovery->count; i++) {
+        const struct admin_found *found = &discovery->found[i];
+        if (found->reply == NULL)
+            admin_text_add(text, sizeof(text), "\n  the node at %s%s %s%s", found->reached,
+                           found->is_named ? "" : " (from the setting host_ports)", found->failure,
+                           admin_failure_is_of_name(found->failure) ? ": " ADMIN_NAME_HELP : "");
+        else if (!admin_status_belongs(cluster, &found->cluster))
+            admin_text_add(text, sizeof(text),
+                           "\n  the node at %s was formatted for cluster %s, and not for %s",
+                           found->reached,
+                           admin_id_text(found->cluster.bytes, WIRE_ID_SIZE, found_id),
+                           admin_id_text(cluster->bytes, WIRE_ID_SIZE, wanted_id));
+    }
+    if (text[0] == '\0')
+        return 0;
+    return admin_fail("init: no node has changed. All nodes must run, with one cluster id; if one "
+                      "has exited, the last lines of its log say why:%s",
+                      text);
+}
+
+/* If some of the nodes are a cluster already, new nodes avoid the numbers of its map. */
+static void numbers_choose(struct admin_discovery *discovery, const struct wire_id *cluster)
+{
+    struct cluster_map map;
+    struct admin_caller *caller = admin_caller_new(cluster);
+    cluster_map_init(&map, base_allocator_system());
+    for (size_t i = 0; i < discovery->count && map.version == 0; i++) {
+        const struct admin_found *found = &discovery->found[i];
+        Torc__Wire__Map *message =
+            found->reply->initialised ? admin_target_map_of(caller, found->reached) : NULL;
+        enum torc_status status = message == NULL ? TORC_OK : cluster_map_read(message, &map);
+        (void)status; /* The map then stays empty. */
+        admin_map_free(message);
+    }
+    admin_caller_free(caller);
+    admin_numbers_choose(discovery, &map);
+    cluster_map_fini(&map);
+}
+
+static int by_id(const void *a, const void *b)
+{
+    const struct cluster_map_node *x = a, *y = b;
+    return (x->id > y->id) - (x->id < y->id);
+}
+
+static bool nodes_take(const struct admin_discovery *discovery, struct admin_map_spec *spec)
+{
+    bool is_new = false;
+    for (size_t i = 0; i < discovery->count; i++) {
+        spec->nodes[spec->node_count++] = discovery->found[i].node;
+        is_new |= !discovery->found[i].reply->initialised;
+    }
+    qsort(spec->nodes, spec->node_count, sizeof(*spec->nodes), by_id);
+    spec->chooses_numbers = true;
+    return is_new;
+}
+
+int admin_init_nodes(const char *text, uint64_t deadline_ms, struct admin_map_spec *spec,
+                     bool *ret_is_new)
+{
+    static struct admin_discovery discovery;
+    *ret_is_new = true;
+    if (text != NULL && strchr(text, '=') != NULL)
+        return numbered_read(text, spec);
+    int code = addresses_read(text, &discovery);
+    if (code == 0)
+        code = admin_discover(&discovery, true /* whole_machines */, deadline_ms);
+    if (code == 0)
+        code = answers_check(&discovery, &spec->cluster);
+    if (code == 0) {
+        numbers_choose(&discovery, &spec->cluster);
+        *ret_is_new = nodes_take(&discovery, spec);
+    }
+    admin_discovery_free(&discovery);
+    return code;
+}
+
+/* ---- The table ---- */
+
+static int wider(int width, const char *text)
+{
+    return (int)strlen(text) > width ? (int)strlen(text) : width;
+}
+
+void admin_init_nodes_print(const struct admin_map_spec *spec, FILE *out)
+{
+    const struct cluster_map_node *nodes = spec->nodes;
+    size_t count = spec->node_count;
+    int host_width = wider(0, "host"), zone_width = wider(0, "zone");
+    for (size_t i = 0; i < count; i++) {
+        host_width = wider(host_width, nodes[i].host);
+        zone_width = wider(zone_width, nodes[i].zone);
+    }
+    fprintf(out, "node  %-*s  %-*s  address\n", host_width, "host", zone_width, "zone");
+    for (const struct cluster_map_node *node = nodes; node < nodes + count; node++)
+        fprintf(out, "%4u  %-*s  %-*s  %s\n", node->id, host_width,
+                node->host[0] == '\0' ? "-" : node->host, zone_width,
+                node->zone[0] == '\0' ? "-" : node->zone, node->address);
+}

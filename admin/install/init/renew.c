@@ -1,0 +1,328 @@
+#include "admin/install/init/renew.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/random.h>
+
+#include "admin/cli/agree.h"
+#include "admin/cli/report.h"
+#include "admin/client/births.h"
+#include "admin/client/call.h"
+#include "admin/client/target.h"
+#include "admin/install/init/compare.h"
+#include "lib/base/assert.h"
+#include "lib/wire/torc.pb-c.h"
+
+enum { ASK_MS = 1000, PAUSE_MS = 100, DIFFERENCES_SIZE = 1024 };
+
+struct answer {
+    enum torc_status status; /* Status of the call. TORC_OK: the node has set the other fields. */
+    uint32_t node;
+    struct wire_id storage;
+    enum torc_status finding; /* TORC_OK: no client ever wrote to the node's groups. */
+    char text[256];
+    uint32_t group;
+    Torc__Wire__RenewalState state;
+    uint64_t token, birth, made_ms;
+    Torc__Wire__Map *map; /* NULL unless the question asked for it. */
+};
+
+struct renewal {
+    const struct admin_map_spec *spec;
+    const struct admin_renew_options *options;
+    struct admin_caller *caller;
+    uint64_t token, birth, made_ms;
+    Torc__Wire__Map *map;                                   /* The old map, to be given up. */
+    struct cluster_map_node members[CLUSTER_MAP_NODES_MAX]; /* The nodes in `map`. */
+    uint32_t member_count;
+    char *reason;
+    size_t reason_size;
+};
+
+/* ---- One question ---- */
+
+static void answer_read(const Torc__Wire__Result *result, bool wants_map, struct answer *answer)
+{
+    const Torc__Wire__Renewal *renewal = result->renewal;
+    answer->finding = (enum torc_status)result->status;
+    snprintf(answer->text, sizeof(answer->text), "%s", result->text);
+    answer->group = renewal->group;
+    answer->state = renewal->state;
+    answer->token = renewal->token;
+    answer->birth = renewal->birth;
+    answer->made_ms = renewal->made_ms;
+    if (wants_map && renewal->map.len > 0)
+        answer->map = torc__wire__map__unpack(NULL, renewal->map.len, renewal->map.data);
+}
+
+static struct answer ask(struct renewal *renewal, const struct cluster_map_node *node,
+                         Torc__Wire__RenewalStep step, uint64_t token, bool wants_map)
+{
+    struct answer answer = {0};
+    struct wire_envelope envelope;
+    Torc__Wire__Renewal wanted = TORC__WIRE__RENEWAL__INIT;
+    Torc__Wire__Init init = TORC__WIRE__INIT__INIT;
+    wanted.step = step;
+    wanted.token = token;
+    wanted.birth = renewal->birth;
+    init.renewal = &wanted;
+    struct admin_question question = {.address = node->address,
+                                      .type = WIRE_TYPE_INIT,
+                                      .body = &init.base,
+                                      .answer_type = WIRE_TYPE_RESULT,
+                                      .timeout_ms = ASK_MS};
+    answer.status = admin_caller_ask(renewal->caller, &question, &envelope);
+    if (answer.status != TORC_OK)
+        return answer;
+    Torc__Wire__Result *result =
+        torc__wire__result__unpack(NULL, envelope.body.size, envelope.body.data);
+    answer.node = envelope.node;
+    answer.storage = envelope.storage;
+    if (result == NULL || result->renewal == NULL)
+        answer.status = TORC_INVALID; /* An earlier version, or a damaged node. */
+    else
+        answer_read(result, wants_map, &answer);
+    if (result != NULL)
+        torc__wire__result__free_unpacked(result, NULL);
+    return answer;
+}
+
+static bool is_meant(const struct answer *answer, const struct cluster_map_node *node)
+{
+    return answer->node == node->id &&
+           memcmp(&answer->storage, &node->storage, sizeof(node->storage)) == 0;
+}
+
+static bool wait_to_retry(const struct renewal *renewal)
+{
+    if (admin_now_ms() >= renewal->options->deadline_ms)
+        return false;
+    admin_sleep_ms(PAUSE_MS);
+    return true;
+}
+
+/* Adds a line to the reason. */
+static void __attribute__((format(printf, 2, 3)))
+explain(const struct renewal *renewal, const char *format, ...)
+{
+    size_t used = strlen(renewal->reason);
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(renewal->reason + used, renewal->reason_size - used, format, arguments);
+    va_end(arguments);
+}
+
+static void explain_answer(const struct renewal *renewal, const struct cluster_map_node *node,
+                           const struct answer *answer)
+{
+    explain(renewal, "\n  node %u at %s: ", node->id, node->address);
+    if (answer->status == TORC_INVALID)
+        explain(renewal, "it cannot say whether it has data (an earlier version, or damaged)");
+    else if (answer->status != TORC_OK)
+        explain(renewal, "%s",
+                answer->status == TORC_TIMEOUT ? "does not answer"
+                                               : torc_status_text(answer->status));
+    else if (!is_meant(answer, node))
+        explain(renewal, "another node or data directory answers than the cluster had here");
+    else if (answer->birth != renewal->birth && answer->state != TORC__WIRE__RENEWAL_STATE__MAPLESS)
+        explain(renewal, "it is part of yet another cluster");
+    else if (answer->group != 0)
+        explain(renewal, "shard %u: %s", answer->group, answer->text);
+    else
+        explain(renewal, "%s", answer->text);
+}
+
+/* ---- Finding the old cluster ---- */
+
+/* Returns a node of the old map. If the spec has the same node, takes its address from there, since
+ * the node answers at that address now. */
+static struct cluster_map_node member_of(const struct admin_map_spec *spec,
+                                         const Torc__Wire__Node *node)
+{
+    struct cluster_map_node member = {.id = node->id};
+    memcpy(member.storage.bytes, node->storage.data, WIRE_ID_SIZE);
+    snprintf(member.address, sizeof(member.address), "%s", node->address);
+    for (uint32_t i = 0; i < spec->node_count; i++) {
+        if (spec->nodes[i].id == node->id &&
+            memcmp(&spec->nodes[i].storage, &member.storage, WIRE_ID_SIZE) == 0)
+            return spec->nodes[i];
+    }
+    return member;
+}
+
+/*
+ * Lists the nodes of the old map, and puts those that the new map lacks first. Nodes are emptied in
+ * this order. So until the last of those is empty, the nodes given to `init` keep the old map, and
+ * a repeated `init` finds it there.
+ */
+static bool members_take(struct renewal *renewal)
+{
+    const struct admin_map_spec *spec = renewal->spec;
+    const Torc__Wire__Map *map = renewal->map;
+    if (!admin_map_is_valid(map))
+        return false;
+    for (int given = 0; given < 2; given++) {
+        for (size_t i = 0; i < map->n_nodes; i++) {
+            uint32_t at = 0;
+            while (at < spec->node_count && spec->nodes[at].id != map->nodes[i]->id)
+                at++;
+            if ((at < spec->node_count) == (given == 1))
+                renewal->members[renewal->member_count++] = member_of(spec, map->nodes[i]);
+        }
+    }
+    return true;
+}
+
+/* Finds the old map. Returns false if a node is not as given, or if none has a map. */
+static bool find_map(struct renewal *renewal)
+{
+    const struct admin_map_spec *spec = renewal->spec;
+    for (uint32_t i = 0; i < spec->node_count; i++) {
+        struct answer answer =
+            ask(renewal, &spec->nodes[i], TORC__WIRE__RENEWAL_STEP__ASK, 0, renewal->map == NULL);
+        if (answer.map != NULL) {
+            renewal->map = answer.map;
+            renewal->birth = answer.birth;
+            renewal->made_ms = answer.made_ms;
+        }
+        if (answer.state == TORC__WIRE__RENEWAL_STATE__MAPLESS &&
+            (answer.node == 0 || spec->chooses_numbers))
+            answer.node = spec->nodes[i].id; /* It gets this number with the new map. */
+        if (answer.status != TORC_OK || !is_meant(&answer, &spec->nodes[i]))
+            return false;
+    }
+    return renewal->map != NULL && members_take(renewal);
+}
+
+/*
+ * Tells nodes that have given up the old map for an `init` to use it again. Call this only after a
+ * node was found that still keeps the map: then not all nodes have given it up, so none was
+ * emptied.
+ */
+static void resume(struct renewal *renewal)
+{
+    for (uint32_t i = 0; i < renewal->member_count; i++) {
+        const struct cluster_map_node *member = &renewal->members[i];
+        struct answer answer = ask(renewal, member, TORC__WIRE__RENEWAL_STEP__ASK, 0, false);
+        if (answer.status == TORC_OK && answer.state == TORC__WIRE__RENEWAL_STATE__RETIRED)
+            ask(renewal, member, TORC__WIRE__RENEWAL_STEP__RESUME, answer.token, false);
+    }
+}
+
+/* ---- Steps that all nodes take ---- */
+
+/* Returns true if the node has taken this step or a later one. */
+static bool is_done(const struct renewal *renewal, Torc__Wire__RenewalStep step,
+                    const struct answer *answer)
+{
+    if (answer->finding != TORC_OK)
+        return false;
+    if (step == TORC__WIRE__RENEWAL_STEP__ASK ||
+        answer->state == TORC__WIRE__RENEWAL_STATE__MAPLESS)
+        return true;
+    return step == TORC__WIRE__RENEWAL_STEP__RETIRE &&
+           answer->state == TORC__WIRE__RENEWAL_STATE__RETIRED && answer->token == renewal->token;
+}
+
+static bool is_final(const struct renewal *renewal, const struct cluster_map_node *member,
+                     const struct answer *answer)
+{
+    if (answer->status != TORC_OK)
+        return answer->status != TORC_TIMEOUT;
+    return !is_meant(answer, member) ||
+           (answer->birth != renewal->birth &&
+            answer->state != TORC__WIRE__RENEWAL_STATE__MAPLESS) ||
+           (answer->finding != TORC_OK && answer->finding != TORC_BUSY);
+}
+
+/* Has one node take the step. Repeats the request until the node confirms the step. */
+static bool member_step(struct renewal *renewal, const struct cluster_map_node *member,
+                        Torc__Wire__RenewalStep step)
+{
+    for (;;) {
+        struct answer answer = ask(renewal, member, step, renewal->token, false);
+        bool final = is_final(renewal, member, &answer);
+        if (!final && answer.status == TORC_OK && is_done(renewal, step, &answer))
+            return true;
+        if (!final && wait_to_retry(renewal))
+            continue;
+        explain_answer(renewal, member, &answer);
+        if (step != TORC__WIRE__RENEWAL_STEP__RESET && answer.status == TORC_OK &&
+            answer.state == TORC__WIRE__RENEWAL_STATE__IN_CLUSTER && answer.birth == renewal->birth)
+            resume(renewal);
+        return false;
+    }
+}
+
+static bool all_step(struct renewal *renewal, Torc__Wire__RenewalStep step)
+{
+    for (uint32_t i = 0; i < renewal->member_count; i++) {
+        if (!member_step(renewal, &renewal->members[i], step))
+            return false;
+    }
+    return true;
+}
+
+/* ---- The steps in order ---- */
+
+static bool is_agreed(const struct renewal *renewal)
+{
+    char differences[DIFFERENCES_SIZE] = "";
+    Torc__Wire__Map *given;
+    if (admin_map_make(renewal->spec, &given) != NULL)
+        return false;
+    admin_map_compare(renewal->map, given, differences, sizeof(differences));
+    admin_map_free(given);
+    fprintf(stderr,
+            "These nodes are a cluster already (birth %016" PRIx64 "), and no client ever wrote to "
+            "it.\nIt is not the one given: %s.\n" ADMIN_BIRTH_HELP ".\n",
+            renewal->birth, differences[0] == '\0' ? "it was being replaced" : differences);
+    if (renewal->options->agreed)
+        return true;
+    if (!admin_has_terminal()) {
+        explain(renewal, "\n  No client ever wrote to that cluster: the same command with --yes "
+                         "gives it up and makes the one given");
+        return false;
+    }
+    admin_agree_name_cluster(NULL /* where */, renewal->spec->cluster.bytes);
+    if (admin_ask("Give it up and make the one given?"))
+        return true;
+    explain(renewal, "\n  Nothing was changed");
+    return false;
+}
+
+static enum admin_renew_outcome renew(struct renewal *renewal)
+{
+    if (!find_map(renewal))
+        return ADMIN_RENEW_UNFIT;
+    if (!all_step(renewal, TORC__WIRE__RENEWAL_STEP__ASK) || !is_agreed(renewal))
+        return ADMIN_RENEW_REFUSED;
+    if (!all_step(renewal, TORC__WIRE__RENEWAL_STEP__RETIRE) ||
+        !all_step(renewal, TORC__WIRE__RENEWAL_STEP__RESET))
+        return ADMIN_RENEW_REFUSED;
+    return ADMIN_RENEW_DONE;
+}
+
+enum admin_renew_outcome admin_renew(struct admin_map_spec *spec,
+                                     const struct admin_renew_options *options, char *ret_reason,
+                                     size_t reason_size)
+{
+    static struct renewal renewal;
+    renewal = (struct renewal){.spec = spec,
+                               .options = options,
+                               .caller = admin_caller_new(&spec->cluster),
+                               .reason = ret_reason,
+                               .reason_size = reason_size};
+    ssize_t got = getrandom(&renewal.token, sizeof(renewal.token), 0);
+    /* getrandom returns up to 256 bytes at once. */
+    TORC_ASSERT(got == (ssize_t)sizeof(renewal.token));
+    enum admin_renew_outcome outcome = renew(&renewal);
+    if (outcome == ADMIN_RENEW_DONE && renewal.made_ms > 1)
+        spec->made_ms = renewal.made_ms - 1;
+    if (renewal.map != NULL)
+        torc__wire__map__free_unpacked(renewal.map, NULL);
+    admin_caller_free(renewal.caller);
+    return outcome;
+}

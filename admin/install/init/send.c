@@ -1,0 +1,234 @@
+#include "admin/install/init/send.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "admin/cli/report.h"
+#include "admin/client/births.h"
+#include "admin/client/numbers.h"
+#include "admin/client/target.h"
+#include "admin/install/init/compare.h"
+#include "admin/install/init/saved.h"
+#include "admin/install/init/survey.h"
+#include "lib/base/assert.h"
+
+enum { TRY_MS = 2000, PAUSE_MS = 50, YOUNG_MS_MAX = 6000, RESTART_MS_MIN = 10000 };
+
+/* Sends the first map to a node. Returns true if the node accepts it. Otherwise writes the reason,
+ * and sets *ret_final if another try cannot help. */
+static bool node_send(struct admin_caller *caller, const struct cluster_map_node *node,
+                      const Torc__Wire__Init *first, bool *ret_final, char *ret_reason,
+                      size_t reason_size)
+{
+    struct wire_envelope answer;
+    struct admin_question question = {.address = node->address,
+                                      .type = WIRE_TYPE_INIT,
+                                      .body = &first->base,
+                                      .answer_type = WIRE_TYPE_RESULT,
+                                      .timeout_ms = TRY_MS};
+    *ret_final = false;
+    enum torc_status status = admin_caller_ask(caller, &question, &answer);
+    if (status != TORC_OK) {
+        snprintf(ret_reason, reason_size, "node %u at %s: %s", node->id, node->address,
+                 admin_caller_failure(caller, status));
+        return false;
+    }
+    Torc__Wire__Result *result =
+        torc__wire__result__unpack(NULL, answer.body.size, answer.body.data);
+    bool good = result != NULL && result->status == TORC_OK;
+    if (!good) {
+        const char *text = result == NULL            ? "its answer cannot be read"
+                           : result->text[0] != '\0' ? result->text
+                                                     : torc_status_text(result->status);
+        snprintf(ret_reason, reason_size, "node %u at %s: %s", node->id, node->address, text);
+        *ret_final =
+            result != NULL && result->status != TORC_BUSY && result->status != TORC_TIMEOUT;
+    }
+    if (result != NULL)
+        torc__wire__result__free_unpacked(result, NULL);
+    return good;
+}
+
+/* Nodes that start need some seconds, even if the caller's deadline is shorter. */
+static struct admin_sending extended(const struct admin_sending *sending, uint64_t least_ms)
+{
+    struct admin_sending longer = *sending;
+    if (longer.deadline_ms < admin_now_ms() + least_ms)
+        longer.deadline_ms = admin_now_ms() + least_ms;
+    return longer;
+}
+
+/* Pauses before another try. Returns false if there is no more time for one. */
+static bool wait_to_retry(const struct admin_sending *sending)
+{
+    if (admin_now_ms() >= sending->deadline_ms ||
+        (sending->stop != NULL && sending->stop(sending->context)))
+        return false;
+    admin_sleep_ms(PAUSE_MS);
+    return true;
+}
+
+/* Adds to the refusal of a node that has a map: to which cluster the node belongs, how that cluster
+ * differs from the one given, and what the operator can do. */
+static void explain_existing(struct admin_caller *caller, const struct admin_map_spec *spec,
+                             const struct admin_survey_answer *answers, uint32_t at,
+                             const Torc__Wire__Init *first, char *reason, size_t reason_size)
+{
+    char birth[ADMIN_BIRTH_TEXT_SIZE], differences[1024] = "";
+    Torc__Wire__Map *existing = admin_target_map_of(caller, spec->nodes[at].address);
+    if (existing != NULL) {
+        admin_map_compare(existing, first->map, differences, sizeof(differences));
+        torc__wire__map__free_unpacked(existing, NULL);
+    }
+    admin_text_add(
+        reason, reason_size,
+        ". No node has changed.\n  It is part of a cluster (%s)%s%s.\n  " ADMIN_BIRTH_HELP ".",
+        admin_birth_text(answers[at].made_ms, answers[at].birth, birth),
+        differences[0] == '\0' ? "" : " that is not the one given: ", differences);
+    uint32_t lost = 0;
+    for (uint32_t i = 0; i < spec->node_count; i++) {
+        lost += !answers[i].initialised;
+        if (!answers[i].initialised)
+            admin_text_add(
+                reason, reason_size,
+                "\n  node %u at %s has no map: if it belonged to that cluster, its data was "
+                "lost. " ADMIN_LOST_HELP ".",
+                spec->nodes[i].id, spec->nodes[i].address);
+    }
+    if (lost == 0)
+        admin_text_add(reason, reason_size,
+                       "\n  A cluster with data keeps what it was made with. If nothing in it is "
+                       "needed, make it anew: stop its nodes, remove their data directories, "
+                       "`format` them again, and run `init` again");
+}
+
+/* Sends the map to each node that has one, or to each node that has none. Returns false and writes
+ * the reason if a node does not accept it. */
+static bool nodes_send(struct admin_caller *caller, const struct admin_map_spec *spec,
+                       const struct admin_survey_answer *answers, bool initialised,
+                       const Torc__Wire__Init *first, const struct admin_sending *sending,
+                       char *ret_reason, size_t reason_size)
+{
+    for (uint32_t i = 0; i < spec->node_count; i++) {
+        bool final = false;
+        if (answers[i].initialised != initialised)
+            continue;
+        while (!node_send(caller, &spec->nodes[i], first, &final, ret_reason, reason_size)) {
+            if (final && initialised)
+                explain_existing(caller, spec, answers, i, first, ret_reason, reason_size);
+            if (final || !wait_to_retry(sending))
+                return false;
+        }
+    }
+    return true;
+}
+
+/* Gives the nodes the numbers of the spec, if they run with others or with none. */
+static bool numbers_send(const struct admin_map_spec *spec,
+                         const struct admin_survey_answer *answers,
+                         const struct admin_sending *sending, char *ret_reason, size_t reason_size)
+{
+    const struct cluster_map_node *nodes[CLUSTER_MAP_NODES_MAX];
+    size_t count = 0;
+    for (uint32_t i = 0; i < spec->node_count; i++) {
+        if (answers[i].node != spec->nodes[i].id)
+            nodes[count++] = &spec->nodes[i];
+    }
+    return admin_numbers_give(&spec->cluster, nodes, count,
+                              extended(sending, RESTART_MS_MIN).deadline_ms, ret_reason,
+                              reason_size);
+}
+
+enum outcome { ACCEPTED, OTHER_MAP, FAILED };
+
+/* A node that has a map changes nothing, and only says whether this is the same map. So those nodes are
+ * asked first: no other node may store a number or a map if they refuse. */
+static enum outcome map_send(const struct admin_map_spec *spec,
+                             const struct admin_survey_answer *answers,
+                             const Torc__Wire__Init *first, const struct admin_sending *sending,
+                             char *ret_reason, size_t reason_size)
+{
+    struct admin_caller *caller = admin_caller_new(&spec->cluster);
+    bool must_save = sending->profile != NULL && sending->saved == NULL;
+    enum outcome outcome = FAILED;
+    if (!nodes_send(caller, spec, answers, true /* initialised */, first, sending, ret_reason,
+                    reason_size))
+        outcome = OTHER_MAP;
+    else if ((!must_save || admin_saved_write(sending->profile, first, ret_reason, reason_size)) &&
+             numbers_send(spec, answers, sending, ret_reason, reason_size) &&
+             nodes_send(caller, spec, answers, false /* initialised */, first, sending, ret_reason,
+                        reason_size))
+        outcome = ACCEPTED;
+    admin_caller_free(caller);
+    return outcome;
+}
+
+/*
+ * Makes and sends the first map, with the highest feature level that all nodes support. An existing
+ * cluster may have been made with a lower level. So if nodes already have a map, this looks for the
+ * level at which they recognise the map as theirs.
+ */
+static enum outcome new_map_send(const struct admin_map_spec *spec,
+                                 const struct admin_survey_answer *answers,
+                                 const struct admin_sending *sending, char *ret_reason,
+                                 size_t reason_size)
+{
+    static struct admin_map_spec levelled;
+    Torc__Wire__Init first = TORC__WIRE__INIT__INIT;
+    first.made_ms =
+        admin_survey_made_ms(spec, answers, spec->made_ms != 0 ? spec->made_ms : admin_unix_ms());
+    levelled = *spec;
+    for (uint32_t i = 0; i < spec->node_count; i++) {
+        memcpy(levelled.nodes[i].host, answers[i].host, CLUSTER_HOST_SIZE);
+        memcpy(levelled.nodes[i].zone, answers[i].zone, CLUSTER_ZONE_SIZE);
+    }
+    enum outcome outcome = OTHER_MAP;
+    for (uint32_t level = admin_survey_level(spec, answers);
+         level >= admin_map_level_min(spec) && outcome == OTHER_MAP; level--) {
+        levelled.feature_level = level;
+        const char *flaw = admin_map_make(&levelled, &first.map);
+        TORC_ASSERT(flaw ==
+                    NULL); /* The spec was checked, and the survey has checked the labels. */
+        outcome = map_send(spec, answers, &first, sending, ret_reason, reason_size);
+        admin_map_free(first.map);
+    }
+    return outcome;
+}
+
+int admin_init_send_with(const struct admin_map_spec *spec, const struct admin_sending *sending,
+                         char *ret_reason, size_t reason_size)
+{
+    static struct admin_survey_answer answers[CLUSTER_MAP_NODES_MAX];
+    Torc__Wire__Map *map;
+    const char *flaw = admin_map_make(spec, &map);
+    if (flaw != NULL) {
+        snprintf(ret_reason, reason_size, "%s", flaw);
+        return 1;
+    }
+    admin_map_free(map);
+    const struct admin_sending young = extended(sending, YOUNG_MS_MAX);
+    enum admin_survey_verdict verdict;
+    do {
+        admin_survey_ask(spec, answers);
+        verdict = admin_survey_judge(spec, answers, ret_reason, reason_size);
+    } while ((verdict == ADMIN_SURVEY_SILENT && wait_to_retry(sending)) ||
+             (verdict == ADMIN_SURVEY_YOUNG && wait_to_retry(&young)));
+    if (admin_survey_has_old_node(spec, answers, ret_reason, reason_size))
+        return ADMIN_INIT_OLD_NODE;
+    if (verdict != ADMIN_SURVEY_FITS)
+        return 1;
+    enum outcome outcome =
+        sending->saved != NULL
+            ? map_send(spec, answers, sending->saved, sending, ret_reason, reason_size)
+            : new_map_send(spec, answers, sending, ret_reason, reason_size);
+    return outcome == ACCEPTED ? 0 : 1;
+}
+
+int admin_init_send(const struct admin_map_spec *spec, uint64_t deadline_ms,
+                    bool (*stop)(void *context), void *context, char *ret_reason,
+                    size_t reason_size)
+{
+    const struct admin_sending sending = {
+        .deadline_ms = deadline_ms, .stop = stop, .context = context};
+    return admin_init_send_with(spec, &sending, ret_reason, reason_size);
+}

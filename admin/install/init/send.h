@@ -1,0 +1,37 @@
+/*
+ * admin/install/init/send -- checks the nodes of a new cluster, and gives them their numbers and the first map.
+ */
+#ifndef TORC_ADMIN_INSTALL_INIT_SEND_H
+#define TORC_ADMIN_INSTALL_INIT_SEND_H
+
+#include <stdbool.h>
+
+#include "admin/install/init/map.h"
+
+enum { ADMIN_INIT_OLD_NODE = 2 };
+
+/*
+ * Asks all nodes of `spec` whether they are as given. Only if they are, sends each of them the map,
+ * until all have accepted it or `deadline_ms` (admin_now_ms) has passed. A node that already has
+ * the same map accepts it. Returns 0, or 1 with everything that is wrong in ret_reason, cut to its
+ * size. Calls `stop` after each failed try, and gives up if it returns true. `stop` may be NULL.
+ * Returns ADMIN_INIT_OLD_NODE, with a reason, if a node cannot run the feature level that `spec` needs.
+ * Hosts and zones in the map are those that the nodes report.
+ */
+int admin_init_send(const struct admin_map_spec *spec, uint64_t deadline_ms,
+                    bool (*stop)(void *context), void *context, char *ret_reason,
+                    size_t reason_size);
+
+struct admin_sending {
+    uint64_t deadline_ms;
+    bool (*stop)(void *context);
+    void *context;
+    const char *profile;           /* Not NULL: the map is saved there before any node changes. */
+    const Torc__Wire__Init *saved; /* Not NULL: this map is sent, and `spec` describes it. */
+};
+
+/* Does the same as admin_init_send. */
+int admin_init_send_with(const struct admin_map_spec *spec, const struct admin_sending *sending,
+                         char *ret_reason, size_t reason_size);
+
+#endif /* TORC_ADMIN_INSTALL_INIT_SEND_H */

@@ -1,0 +1,211 @@
+#include "admin/install/init/survey.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "admin/cli/report.h"
+#include "admin/client/call.h"
+#include "admin/client/target.h"
+#include "lib/base/version.h"
+#include "lib/wire/torc.pb-c.h"
+
+enum {
+    SURVEY_TIMEOUT_MS = 2000,
+    LINE_SIZE_MAX = 512,
+    UPTIME_MS_MIN = 3000, /* Nodes reconnect to each other within a second. */
+};
+
+static void node_ask(struct admin_caller *caller, const struct cluster_map_node *node,
+                     struct admin_survey_answer *ret_answer)
+{
+    Torc__Wire__StatusRequest request = TORC__WIRE__STATUS_REQUEST__INIT;
+    struct wire_envelope envelope;
+    struct admin_question question = {.address = node->address,
+                                      .type = WIRE_TYPE_STATUS_REQUEST,
+                                      .body = &request.base,
+                                      .answer_type = WIRE_TYPE_STATUS,
+                                      .timeout_ms = SURVEY_TIMEOUT_MS};
+    memset(ret_answer, 0, sizeof(*ret_answer));
+    ret_answer->status = admin_caller_ask(caller, &question, &envelope);
+    if (ret_answer->status != TORC_OK) {
+        ret_answer->failure = admin_caller_failure(caller, ret_answer->status);
+        return;
+    }
+    Torc__Wire__StatusReply *reply =
+        torc__wire__status_reply__unpack(NULL, envelope.body.size, envelope.body.data);
+    if (reply == NULL || reply->storage.len != WIRE_ID_SIZE ||
+        !cluster_label_fits(reply->host, CLUSTER_HOST_SIZE) ||
+        !cluster_label_fits(reply->zone, CLUSTER_ZONE_SIZE)) {
+        ret_answer->status = TORC_MALFORMED;
+    } else {
+        ret_answer->cluster = envelope.cluster;
+        memcpy(ret_answer->storage.bytes, reply->storage.data, WIRE_ID_SIZE);
+        ret_answer->node = reply->node;
+        snprintf(ret_answer->host, sizeof(ret_answer->host), "%s", reply->host);
+        snprintf(ret_answer->zone, sizeof(ret_answer->zone), "%s", reply->zone);
+        ret_answer->initialised = reply->initialised;
+        ret_answer->uptime_ms = reply->uptime_ms;
+        ret_answer->level_max = reply->level_max == 0 ? TORC_LEVEL_MIN : reply->level_max;
+    }
+    if (reply != NULL)
+        torc__wire__status_reply__free_unpacked(reply, NULL);
+}
+
+/* Asks for the facts that the answer to MAP_REQUEST has beside the map. */
+static void birth_ask(struct admin_caller *caller, const struct cluster_map_node *node,
+                      struct admin_survey_answer *answer)
+{
+    Torc__Wire__MapReply *reply;
+    answer->status =
+        admin_caller_ask_map(caller, node->address, ADMIN_WITHOUT_MAP, SURVEY_TIMEOUT_MS, &reply);
+    if (answer->status != TORC_OK)
+        return;
+    answer->made_ms = reply->made_ms;
+    answer->birth = reply->first_entry_hash;
+    answer->heard_node = reply->heard_node;
+    torc__wire__map_reply__free_unpacked(reply, NULL);
+}
+
+struct asking {
+    const struct admin_map_spec *spec;
+    struct admin_survey_answer *answers;
+};
+
+static void both_ask(struct admin_caller *caller, size_t index, void *context)
+{
+    const struct asking *asking = context;
+    node_ask(caller, &asking->spec->nodes[index], &asking->answers[index]);
+    if (asking->answers[index].status == TORC_OK)
+        birth_ask(caller, &asking->spec->nodes[index], &asking->answers[index]);
+}
+
+void admin_survey_ask(const struct admin_map_spec *spec, struct admin_survey_answer *ret_answers)
+{
+    /* Without a cluster id, nodes of other clusters answer too, and the report can name them. */
+    static const struct wire_id any;
+    admin_ask_each(&any, spec->node_count, both_ask, &(struct asking){spec, ret_answers});
+}
+
+uint32_t admin_survey_level(const struct admin_map_spec *spec,
+                            const struct admin_survey_answer *answers)
+{
+    uint32_t level = TORC_LEVEL_MAX;
+    for (uint32_t i = 0; i < spec->node_count; i++) {
+        if (answers[i].level_max < level)
+            level = answers[i].level_max;
+    }
+    return level;
+}
+
+bool admin_survey_has_old_node(const struct admin_map_spec *spec,
+                               const struct admin_survey_answer *answers, char *ret_text,
+                               size_t text_size)
+{
+    for (uint32_t i = 0; i < spec->node_count; i++) {
+        if (answers[i].level_max == 0 || answers[i].level_max >= admin_map_level_min(spec))
+            continue;
+        bool is_long = admin_map_level_min(spec) == CLUSTER_LEVEL_PLACES;
+        snprintf(ret_text, text_size,
+                 "%s need feature level %u, and node %u at %s runs levels up to %u. Start a newer "
+                 "torc-shard there, or %s. No node has changed",
+                 is_long ? "addresses of more than 63 bytes" : "Raft and three-phase commit",
+                 admin_map_level_min(spec), spec->nodes[i].id, spec->nodes[i].address,
+                 answers[i].level_max,
+                 is_long ? "use shorter names" : "leave out --consensus and --commit");
+        return true;
+    }
+    return false;
+}
+
+uint64_t admin_survey_made_ms(const struct admin_map_spec *spec,
+                              const struct admin_survey_answer *answers, uint64_t now_ms)
+{
+    for (uint32_t i = 0; i < spec->node_count; i++) {
+        if (answers[i].initialised && answers[i].made_ms != 0)
+            return answers[i].made_ms;
+    }
+    return now_ms;
+}
+
+/* ---- Judging ---- */
+
+static bool id_equal(const struct wire_id *a, const struct wire_id *b)
+{
+    return memcmp(a, b, sizeof(*a)) == 0;
+}
+
+/* Returns true if node `id` is in the spec and has a map. Such a node may send messages to one
+ * without a map, for example after an `init` that was interrupted. That is no flaw: before `init`
+ * changes anything, it asks the node whether its map is the same one. */
+static bool will_be_asked(const struct admin_map_spec *spec,
+                          const struct admin_survey_answer *answers, uint32_t id)
+{
+    for (uint32_t i = 0; i < spec->node_count; i++) {
+        if (spec->nodes[i].id == id)
+            return answers[i].status == TORC_OK && answers[i].initialised;
+    }
+    return false;
+}
+
+/* Writes what is wrong with one node into `buffer`. Returns false if nothing is. */
+static bool node_flaw(const struct admin_map_spec *spec, uint32_t at,
+                      const struct admin_survey_answer *answers, char *buffer, size_t buffer_size)
+{
+    const struct cluster_map_node *node = &spec->nodes[at];
+    const struct admin_survey_answer *answer = &answers[at];
+    char found[33], given[33];
+    bool takes_number = !answer->initialised && (answer->node == 0 || spec->chooses_numbers);
+    if (answer->status != TORC_OK)
+        snprintf(buffer, buffer_size, "%s",
+                 answer->failure != NULL          ? answer->failure
+                 : answer->status == TORC_TIMEOUT ? "does not answer"
+                                                  : torc_status_text(answer->status));
+    else if (!id_equal(&answer->cluster, &spec->cluster))
+        snprintf(buffer, buffer_size, "was formatted for cluster %s; given was cluster %s",
+                 admin_id_text(answer->cluster.bytes, WIRE_ID_SIZE, found),
+                 admin_id_text(spec->cluster.bytes, WIRE_ID_SIZE, given));
+    else if (answer->node != node->id && !takes_number)
+        snprintf(buffer, buffer_size, "node %u answers at this address", answer->node);
+    else if (!id_equal(&answer->storage, &node->storage))
+        snprintf(buffer, buffer_size, "its storage id is %s; given was %s",
+                 admin_id_text(answer->storage.bytes, WIRE_ID_SIZE, found),
+                 admin_id_text(node->storage.bytes, WIRE_ID_SIZE, given));
+    else if (answer->heard_node != 0 && !will_be_asked(spec, answers, answer->heard_node))
+        snprintf(buffer, buffer_size,
+                 "it has no map, but node %u of this cluster speaks to it: the cluster exists, and "
+                 "this node's data was lost. " ADMIN_LOST_HELP,
+                 answer->heard_node);
+    else
+        return false;
+    return true;
+}
+
+enum admin_survey_verdict admin_survey_judge(const struct admin_map_spec *spec,
+                                             const struct admin_survey_answer *answers,
+                                             char *ret_text, size_t text_size)
+{
+    char line[LINE_SIZE_MAX];
+    uint32_t flaw_count = 0, silent_count = 0, young_count = 0;
+    ret_text[0] = '\0';
+    for (uint32_t i = 0; i < spec->node_count; i++) {
+        silent_count += answers[i].status == TORC_TIMEOUT;
+        young_count += !spec->just_formatted && !answers[i].initialised &&
+                       answers[i].uptime_ms < UPTIME_MS_MIN;
+        flaw_count += node_flaw(spec, i, answers, line, sizeof(line));
+    }
+    if (flaw_count == 0 && young_count > 0)
+        admin_text_add(ret_text, text_size, "%u nodes have only just started", young_count);
+    if (flaw_count == 0)
+        return young_count > 0 ? ADMIN_SURVEY_YOUNG : ADMIN_SURVEY_FITS;
+    if (flaw_count > 1)
+        admin_text_add(ret_text, text_size,
+                       "%u nodes are not as given, and no node was sent the map:", flaw_count);
+    for (uint32_t i = 0; i < spec->node_count; i++) {
+        if (node_flaw(spec, i, answers, line, sizeof(line)))
+            admin_text_add(ret_text, text_size, "%snode %u at %s: %s", flaw_count > 1 ? "\n  " : "",
+                           spec->nodes[i].id, spec->nodes[i].address, line);
+    }
+    return flaw_count == silent_count ? ADMIN_SURVEY_SILENT : ADMIN_SURVEY_FLAWED;
+}

@@ -1,0 +1,175 @@
+#include "admin/install/rotate/certificates.h"
+
+#include <string.h>
+
+#include "admin/cli/report.h"
+#include "admin/install/cluster/commands.h"
+#include "admin/install/cluster/hosts.h"
+#include "lib/net/small_file.h"
+#include "router/tls/facts.h"
+#include "router/tls/issue.h"
+
+enum { CA_DAYS = 3650, CERTIFICATE_DAYS = 365, CA_NAME_SIZE = 65 };
+
+static struct tls_facts present; /* Describes the profile's tls.crt. */
+
+/* Writes the name that `cluster new` gives to the CA. The names of its successors begin with that. */
+static void ca_name_begin(char name[CA_NAME_SIZE])
+{
+    char id[33];
+    snprintf(name, CA_NAME_SIZE, "torc %s",
+             admin_id_text(admin_keys()->file.cluster, NET_CLUSTER_ID_SIZE, id));
+}
+
+/* *ret_is_own: a CA of this cluster's profile has issued it. The CA itself may be lost, so the name decides. */
+static int present_read(const struct admin_rotate *rotation, bool *ret_is_own)
+{
+    char path[PATH_MAX], text[TLS_TEXT_SIZE], name[CA_NAME_SIZE];
+    if (!tls_facts_read(admin_rotate_path(rotation->folder.profile, "tls.crt", path), text,
+                        &present))
+        return admin_fail("%s", text);
+    ca_name_begin(name);
+    *ret_is_own = strncmp(present.issuer, name, strlen(name)) == 0;
+    return 0;
+}
+
+bool admin_certificates_rotate(const struct admin_rotate *rotation)
+{
+    return admin_rotate_exists(rotation->folder.own, "ca.crt");
+}
+
+/* Joins files of the rotation's folder into the profile's ca.crt. A rebuilt profile has no old CA. */
+static int bundle_write(const struct admin_rotate_folder *folder, const char *first,
+                        const char *second)
+{
+    static struct net_small_file file;
+    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
+    struct base_builder bundle = base_builder_empty(base_allocator_system());
+    int code = 0;
+    for (size_t i = 0; i < 2 && code == 0; i++) {
+        admin_rotate_path(folder->own, i == 0 ? first : second, path);
+        enum torc_status status = net_small_file_read_text(path, error, &file);
+        if (status == TORC_OK)
+            base_builder_append(&bundle, base_bytes_of(file.bytes, file.size));
+        else if (status != TORC_NOT_FOUND)
+            code = admin_fail("%s", error);
+        if (bundle.size > 0 && bundle.data[bundle.size - 1] != '\n')
+            base_builder_text(&bundle, "\n");
+    }
+    if (code == 0)
+        code = admin_rotate_write(folder->profile, "ca.crt", base_builder_bytes(&bundle));
+    base_builder_fini(&bundle);
+    return code;
+}
+
+/* The new CA gets another name, since some clients try only the first CA of a name. */
+static int authority_make(const struct admin_rotate_folder *folder)
+{
+    char cert[PATH_MAX], key[PATH_MAX], text[TLS_TEXT_SIZE], date[ADMIN_NUMBER_SIZE];
+    char name[CA_NAME_SIZE];
+    const struct tls_issue_files files = {admin_rotate_path(folder->own, "ca.crt", cert),
+                                          admin_rotate_path(folder->own, "ca.key", key)};
+    if (admin_rotate_keep_old(folder, "ca.crt") != 0 ||
+        admin_rotate_keep_old(folder, "ca.key") != 0)
+        return 1;
+    ca_name_begin(name);
+    admin_text_add(name, sizeof(name), " %s", admin_date(admin_unix_ms(), "new", date));
+    if (tls_issue_authority(&files, name, CA_DAYS, text) != TORC_OK)
+        return admin_fail("%s", text);
+    return 0;
+}
+
+int admin_certificates_add(const struct admin_rotate *rotation)
+{
+    bool is_own = false;
+    if (present_read(rotation, &is_own) != 0)
+        return 1;
+    if (!is_own)
+        return 0;
+    if (!admin_certificates_rotate(rotation) && authority_make(&rotation->folder) != 0)
+        return 1;
+    return bundle_write(&rotation->folder, "old-ca.crt", "ca.crt");
+}
+
+/* `cluster cert` takes the further names from this file, which a rebuilt profile lacks. */
+static int names_restore(const char *profile)
+{
+    if (admin_rotate_exists(profile, "names"))
+        return 0;
+    struct base_builder text = base_builder_empty(base_allocator_system());
+    for (size_t i = 0; i < present.name_count; i++) {
+        const char *name = present.names[i];
+        if (admin_host_port(&admin_keys()->file, name) == 0 && strcmp(name, "localhost") != 0 &&
+            strcmp(name, "127.0.0.1") != 0 && strcmp(name, "::1") != 0)
+            base_builder_format(&text, "%s\n", name);
+    }
+    int code = admin_rotate_write(profile, "names", base_builder_bytes(&text));
+    base_builder_fini(&text);
+    return code;
+}
+
+static int server_issue(const struct admin_rotate_folder *folder)
+{
+    char paths[4][PATH_MAX], text[TLS_TEXT_SIZE];
+    const char *hosts[TLS_FACTS_NAMES_MAX + 1] = {"localhost"};
+    const struct tls_issue_files authority = {admin_rotate_path(folder->own, "ca.crt", paths[0]),
+                                              admin_rotate_path(folder->own, "ca.key", paths[1])};
+    const struct tls_issue_files server = {admin_rotate_path(folder->own, "tls.crt", paths[2]),
+                                           admin_rotate_path(folder->own, "tls.key", paths[3])};
+    for (size_t i = 0; i < present.name_count; i++)
+        hosts[i] = present.names[i];
+    if (tls_issue_server(&server, &authority, hosts, CERTIFICATE_DAYS, text) != TORC_OK)
+        return admin_fail("%s", text);
+    return 0;
+}
+
+int admin_certificates_switch(const struct admin_rotate *rotation)
+{
+    static const char *const files[] = {"ca.key", "tls.key", "tls.crt"};
+    const struct admin_rotate_folder *folder = &rotation->folder;
+    bool is_own = false;
+    if (present_read(rotation, &is_own) != 0)
+        return 1;
+    if (!is_own || !admin_certificates_rotate(rotation))
+        return 0;
+    if (server_issue(folder) != 0 || names_restore(folder->profile) != 0 ||
+        bundle_write(folder, "ca.crt", "old-ca.crt") != 0)
+        return 1;
+    for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
+        if (admin_rotate_copy(folder->own, files[i], folder->profile, files[i]) != 0)
+            return 1;
+    }
+    return admin_cluster_invites_write(folder->profile);
+}
+
+/* Routers report only when their certificate expires. That differs between two certificates, unless they were
+ * issued within one second. */
+int admin_certificates_check(struct admin_rotate *rotation)
+{
+    bool is_own = false;
+    if (present_read(rotation, &is_own) != 0)
+        return 1;
+    if (!is_own || !admin_certificates_rotate(rotation))
+        return 0;
+    admin_rotate_need_routers(rotation);
+    for (size_t i = 0; i < rotation->routers.count; i++) {
+        const struct admin_router *router = &rotation->routers.list[i];
+        uint64_t expiry_s = router->report != NULL ? router->report->certificate_expiry_s : 0;
+        if (admin_rotate_has_router(rotation, router) && expiry_s != 0 &&
+            expiry_s != (uint64_t)present.expiry_s)
+            admin_rotate_wait_for(rotation, "the router at %s still has another certificate",
+                                  router->address);
+    }
+    return 0;
+}
+
+int admin_certificates_retire(const struct admin_rotate *rotation)
+{
+    const struct admin_rotate_folder *folder = &rotation->folder;
+    if (!admin_certificates_rotate(rotation))
+        return 0;
+    /* If the operator has brought a certificate meanwhile, the switch has not installed the CA's key. */
+    if (admin_rotate_copy(folder->own, "ca.key", folder->profile, "ca.key") != 0)
+        return 1;
+    return admin_rotate_copy(folder->own, "ca.crt", folder->profile, "ca.crt");
+}

@@ -1,0 +1,147 @@
+#include "admin/install/rotate/folder.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "admin/cli/report.h"
+#include "admin/install/cluster/files.h"
+#include "admin/install/cluster/invite.h"
+#include "lib/base/whole_file.h"
+
+enum { SECRET = S_IRUSR | S_IWUSR, PUBLIC = SECRET | S_IRGRP | S_IROTH };
+
+#define FIRST_MAP "first-map" /* See admin/install/init/saved.h. */
+
+const char *admin_rotate_path(const char *dir, const char *name, char path[PATH_MAX])
+{
+    snprintf(path, PATH_MAX, "%s/%s", dir, name);
+    return path;
+}
+
+bool admin_rotate_exists(const char *dir, const char *name)
+{
+    char path[PATH_MAX];
+    return access(admin_rotate_path(dir, name, path), F_OK) == 0;
+}
+
+int admin_rotate_write(const char *dir, const char *name, struct base_bytes content)
+{
+    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
+    struct net_file_owner owner;
+    if (net_small_file_replace(admin_rotate_path(dir, name, path), content,
+                               strstr(name, ".crt") != NULL ? PUBLIC : SECRET,
+                               admin_cluster_files_owner(dir, &owner), error) != TORC_OK)
+        return admin_fail("%s", error);
+    return 0;
+}
+
+int admin_rotate_copy(const char *from_dir, const char *from, const char *dir, const char *name)
+{
+    static struct net_small_file file;
+    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
+    if (net_small_file_read(admin_rotate_path(from_dir, from, path), error, &file) != TORC_OK)
+        return admin_fail("%s", error);
+    return admin_rotate_write(dir, name, base_bytes_of(file.bytes, file.size));
+}
+
+int admin_rotate_keep_old(const struct admin_rotate_folder *folder, const char *name)
+{
+    char old[NAME_MAX];
+    snprintf(old, sizeof(old), "old-%s", name);
+    return admin_rotate_exists(folder->profile, name)
+               ? admin_rotate_copy(folder->profile, name, folder->own, old)
+               : 0;
+}
+
+static int read_taken(struct admin_rotate_folder *folder)
+{
+    static struct net_small_file file;
+    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
+    enum torc_status status =
+        net_small_file_read(admin_rotate_path(folder->own, "step", path), error, &file);
+    folder->taken = 0;
+    if (status != TORC_OK)
+        return status == TORC_NOT_FOUND ? 0 : admin_refuse("%s", error);
+    if (file.size != 2 || file.bytes[0] < '1' || file.bytes[0] > '9')
+        return admin_refuse("%s is damaged; it must have the number of the last step", path);
+    folder->taken = (unsigned)(file.bytes[0] - '0');
+    return 0;
+}
+
+int admin_rotate_folder_open(struct admin_rotate_folder *folder, const char *profile,
+                             const char *name)
+{
+    folder->profile = profile;
+    if (snprintf(folder->own, sizeof(folder->own), "%s/rotation-%s", profile, name) >=
+        (int)sizeof(folder->own))
+        return admin_refuse("the path of the profile is too long");
+    for (size_t i = 0; i < ADMIN_INVITE_FILES; i++) {
+        if (!admin_rotate_exists(profile, admin_invite_names[i]))
+            return admin_refuse(
+                "%s has no %s. If the profile is lost, fill an empty directory from a machine with "
+                "a node and a router:\n  ssh HOST sudo tar -C /etc/torc -c cluster.yaml "
+                "cluster.key router.key tls.crt tls.key | tar -C DIR -x",
+                profile, admin_invite_names[i]);
+    }
+    /* Some network file systems have no locks for directories. */
+    int fd = open(profile, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+        return admin_fail("another command uses the profile %s; wait until it has finished",
+                          profile);
+    return read_taken(folder);
+}
+
+static bool remove_folder(const char *dir)
+{
+    DIR *entries = opendir(dir);
+    if (entries == NULL)
+        return errno == ENOENT;
+    for (const struct dirent *entry; (entry = readdir(entries)) != NULL;)
+        unlinkat(dirfd(entries), entry->d_name, 0);
+    closedir(entries);
+    return rmdir(dir) == 0;
+}
+
+int admin_rotate_folder_make(const struct admin_rotate_folder *folder)
+{
+    struct stat facts;
+    if ((mkdir(folder->own, S_IRWXU) != 0 && errno != EEXIST) ||
+        stat(folder->profile, &facts) != 0 ||
+        (geteuid() == 0 && chown(folder->own, facts.st_uid, facts.st_gid) != 0) ||
+        !base_directory_sync(folder->profile))
+        return admin_fail("cannot make the directory %s: %s", folder->own, strerror(errno));
+    /* A profile that was rebuilt from a machine lacks this file. With it, `init` refuses to found a second
+     * cluster on wiped disks, even if the file has no map. */
+    return admin_rotate_exists(folder->profile, FIRST_MAP)
+               ? 0
+               : admin_rotate_write(folder->profile, FIRST_MAP,
+                                    base_bytes_text("The cluster exists already.\n"));
+}
+
+/* The folder is renamed first. If a crash left its keys without the number, the next rotation would take them
+ * for new ones. */
+static int end(const struct admin_rotate_folder *folder)
+{
+    char ended[PATH_MAX];
+    snprintf(ended, sizeof(ended), "%s.ended", folder->own);
+    if (!remove_folder(ended) || rename(folder->own, ended) != 0 ||
+        !base_directory_sync(folder->profile) || !remove_folder(ended))
+        return admin_fail("cannot delete %s: %s", folder->own, strerror(errno));
+    return 0;
+}
+
+int admin_rotate_folder_advance(struct admin_rotate_folder *folder, bool is_last)
+{
+    char text[ADMIN_NUMBER_SIZE];
+    snprintf(text, sizeof(text), "%u\n", folder->taken + 1);
+    int code =
+        is_last ? end(folder) : admin_rotate_write(folder->own, "step", base_bytes_text(text));
+    folder->taken += code == 0;
+    return code;
+}

@@ -1,0 +1,331 @@
+/*
+ * The steps of `cluster rotate keys`. The rotation's folder has the new cluster.key, router.key and admin.key,
+ * and the old ones as old-cluster.key and so on. A profile that was rebuilt from a machine had no admin key.
+ */
+#include <string.h>
+
+#include "admin/configure/access/admission.h"
+#include "admin/configure/access/record.h"
+#include "admin/cli/agree.h"
+#include "admin/cli/report.h"
+#include "admin/install/cluster/commands.h"
+#include "admin/install/cluster/files.h"
+#include "admin/install/rotate/probe.h"
+
+enum key { CLUSTER, ROUTER, ADMIN, KEY_COUNT };
+static const char *const new_files[KEY_COUNT] = {"cluster.key", "router.key", "admin.key"};
+static const char *const old_files[KEY_COUNT] = {"old-cluster.key", "old-router.key",
+                                                 "old-admin.key"};
+
+struct keys {
+    struct net_key_pair old[KEY_COUNT], new[KEY_COUNT];
+    bool is_rebuilt; /* The old admin key is unknown. */
+};
+
+static int keys_read(const struct admin_rotate *rotation, struct keys *ret_keys)
+{
+    const char *own = rotation->folder.own;
+    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
+    *ret_keys = (struct keys){.is_rebuilt = !admin_rotate_exists(own, old_files[ADMIN])};
+    for (enum key key = CLUSTER; key < KEY_COUNT; key++) {
+        if (net_key_file_read(admin_rotate_path(own, new_files[key], path), error,
+                              &ret_keys->new[key]) != TORC_OK)
+            return admin_fail("%s", error);
+        if ((key != ADMIN || !ret_keys->is_rebuilt) &&
+            net_key_file_read(admin_rotate_path(own, old_files[key], path), error,
+                              &ret_keys->old[key]) != TORC_OK)
+            return admin_fail("%s", error);
+    }
+    return 0;
+}
+
+static bool is_among(const struct access_key *key, const struct net_key_pair pairs[KEY_COUNT])
+{
+    for (enum key i = CLUSTER; i < KEY_COUNT; i++) {
+        if (memcmp(key->key, pairs[i].public_half.bytes, ACCESS_KEY_SIZE) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* A lost profile may have had further keys, from a rotation that was under way. */
+static bool is_old(const struct keys *keys, const struct access_key *key)
+{
+    return !is_among(key, keys->new) &&
+           (is_among(key, keys->old) || (keys->is_rebuilt && admin_admission_has_named(key)));
+}
+
+static int install(const struct admin_rotate *rotation, enum key key)
+{
+    const struct admin_rotate_folder *folder = &rotation->folder;
+    return admin_rotate_copy(folder->own, new_files[key], folder->profile, new_files[key]);
+}
+
+static int cluster_file_write(const struct admin_rotate *rotation,
+                              const struct net_cluster_file *file)
+{
+    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
+    admin_rotate_path(rotation->folder.profile, "cluster.yaml", path);
+    if (net_cluster_file_replace(path, file, error) != TORC_OK)
+        return admin_fail("%s", error);
+    return admin_cluster_invites_write(rotation->folder.profile);
+}
+
+/* ---- Checks ---- */
+
+static const Torc__Wire__StatusReply *reply_of(const struct admin_rotate *rotation, uint32_t id)
+{
+    for (size_t i = 0; i < rotation->status.count; i++) {
+        const Torc__Wire__StatusReply *reply = rotation->status.nodes[i].reply;
+        if (reply != NULL && reply->node == id)
+            return reply;
+    }
+    return NULL;
+}
+
+/* Waits for the nodes that do not answer, or lack the newest access record. */
+static void need_nodes(struct admin_rotate *rotation)
+{
+    for (uint32_t at = 0; at < rotation->map.node_count; at++) {
+        const struct cluster_map_node *node = &rotation->map.nodes[at];
+        const Torc__Wire__StatusReply *reply = reply_of(rotation, node->id);
+        if (admin_rotate_has_node(rotation, node) &&
+            (reply == NULL || reply->access_stored_version < rotation->users.record.version))
+            admin_rotate_wait_for(rotation, "node %u at %s %s", node->id, node->address,
+                                  reply == NULL ? "does not answer"
+                                                : "has not stored the newest access keys");
+    }
+}
+
+/* Also waits for the nodes that a dialer with the new cluster key does not reach. */
+static void need_new_key(struct admin_rotate *rotation, const struct keys *keys,
+                         const struct net_key *listener, const char *lack)
+{
+    const char *failures[CLUSTER_MAP_NODES_MAX];
+    need_nodes(rotation);
+    admin_rotate_probe(rotation, &keys->new[CLUSTER], listener, failures);
+    for (uint32_t at = 0; at < rotation->map.node_count; at++) {
+        const struct cluster_map_node *node = &rotation->map.nodes[at];
+        if (failures[at] != NULL && reply_of(rotation, node->id) != NULL)
+            admin_rotate_wait_for(rotation, "node %u at %s %s", node->id, node->address, lack);
+    }
+}
+
+/* ---- Step 1 ---- */
+
+/* The old keys are kept before the first new one exists. Later, the profile may have a new one. */
+static int make_keys(const struct admin_rotate_folder *folder)
+{
+    char path[PATH_MAX];
+    struct net_key half;
+    int code = admin_rotate_folder_make(folder);
+    bool has_begun = admin_rotate_exists(folder->own, new_files[CLUSTER]);
+    for (enum key key = CLUSTER; key < KEY_COUNT && code == 0 && !has_begun; key++)
+        code = admin_rotate_keep_old(folder, new_files[key]);
+    for (enum key key = CLUSTER; key < KEY_COUNT && code == 0; key++)
+        code = admin_cluster_key_make(admin_rotate_path(folder->own, new_files[key], path), &half);
+    return code;
+}
+
+static int admit(const struct admin_rotate *rotation, const struct keys *keys)
+{
+    static struct admin_access_survey survey;
+    char text[ADMIN_PLACE_TEXT_SIZE];
+    struct admin_admission plan;
+    uint64_t version = 0;
+    int code = 0;
+    admin_admission_init(&plan, &rotation->users.record);
+    admin_admission_add_key(&plan, &keys->new[ROUTER].public_half, ACCESS_ROLE_ROUTER);
+    admin_admission_add_key(&plan, &keys->new[ADMIN].public_half, ACCESS_ROLE_ADMIN);
+    if (plan.change.n_add_keys > 0 &&
+        admin_access_change(rotation->users.map, &plan.change, text, &version) != TORC_OK)
+        code = admin_fail("%s", text);
+    admin_admission_fini(&plan);
+    if (code == 0 && version > 0) {
+        (void)admin_access_await(rotation->users.map, version, &survey); /* Step 2 checks it. */
+        admin_access_survey_fini(&survey);
+    }
+    return code;
+}
+
+static int add_new(struct admin_rotate *rotation)
+{
+    struct net_cluster_file file = admin_keys()->file;
+    struct keys keys;
+    if (!admin_agree(rotation->agreed, "Every node and router will have to restart. Begin?"))
+        return 1;
+    if (make_keys(&rotation->folder) != 0 || keys_read(rotation, &keys) != 0)
+        return 1;
+    if (!net_cluster_file_lists(&file, &keys.new[CLUSTER].public_half)) {
+        if (file.key_count == NET_CLUSTER_KEYS_MAX)
+            return admin_fail("%s/cluster.yaml lists %d cluster keys, and has no room for a new "
+                              "one; remove those that no node uses",
+                              rotation->folder.profile, NET_CLUSTER_KEYS_MAX);
+        file.keys[file.key_count++] = keys.new[CLUSTER].public_half;
+    }
+    if (admit(rotation, &keys) != 0 || install(rotation, ADMIN) != 0)
+        return 1;
+    return cluster_file_write(rotation, &file);
+}
+
+static void advise_of_cluster_file(const struct admin_rotate *rotation)
+{
+    admin_rotate_print_install(rotation, false /* restarts */);
+    fprintf(rotation->out, "libtorc programs and other operators need the new %s/cluster.yaml.\n",
+            rotation->folder.profile);
+}
+
+/* ---- Step 2 ---- */
+
+static int check_admitted(struct admin_rotate *rotation)
+{
+    struct keys keys;
+    if (keys_read(rotation, &keys) != 0)
+        return 1;
+    need_new_key(rotation, &keys, NULL /* listener */, "does not admit the new cluster key");
+    return 0;
+}
+
+static int switch_to_new(struct admin_rotate *rotation)
+{
+    struct keys keys;
+    /* Somebody may have revoked a new key, and no router would start with it. */
+    if (keys_read(rotation, &keys) != 0 || admit(rotation, &keys) != 0 ||
+        install(rotation, CLUSTER) != 0 || install(rotation, ROUTER) != 0)
+        return 1;
+    return admin_cluster_invites_write(rotation->folder.profile);
+}
+
+static void advise_restart(const struct admin_rotate *rotation)
+{
+    admin_rotate_print_install(rotation, true /* restarts */);
+}
+
+/* ---- Step 3 ---- */
+
+static int check_switched(struct admin_rotate *rotation)
+{
+    struct keys keys;
+    if (keys_read(rotation, &keys) != 0)
+        return 1;
+    need_new_key(rotation, &keys, &keys.new[CLUSTER].public_half,
+                 "still runs with the old cluster key");
+    admin_rotate_need_routers(rotation);
+    for (size_t i = 0; i < rotation->routers.count; i++) {
+        const struct admin_router *router = &rotation->routers.list[i];
+        const struct access_key *key =
+            access_record_find_key_name(&rotation->users.record, router->key);
+        if (admin_rotate_has_router(rotation, router) && key != NULL && is_old(&keys, key))
+            admin_rotate_wait_for(rotation, "the router at %s still runs with the old key '%s'",
+                                  router->address, key->name);
+    }
+    return 0;
+}
+
+/* The names are borrowed from the record. */
+static Torc__Wire__ChangeAccess revocation_of(const struct admin_rotate *rotation,
+                                              const struct keys *keys)
+{
+    static char *names[ACCESS_KEYS_MAX];
+    const struct access_record *record = &rotation->users.record;
+    Torc__Wire__ChangeAccess change = TORC__WIRE__CHANGE_ACCESS__INIT;
+    change.revoke_keys = names;
+    for (uint32_t i = 0; i < record->key_count; i++) {
+        if (is_old(keys, &record->keys[i]))
+            names[change.n_revoke_keys++] = (char *)(uintptr_t)record->keys[i].name;
+    }
+    return change;
+}
+
+static int lock_old_out(struct admin_rotate *rotation)
+{
+    char text[ADMIN_PLACE_TEXT_SIZE];
+    struct net_cluster_file file = admin_keys()->file;
+    struct keys keys;
+    uint64_t version;
+    if (keys_read(rotation, &keys) != 0)
+        return 1;
+    Torc__Wire__ChangeAccess change = revocation_of(rotation, &keys);
+    fputs("This locks out the old cluster key", rotation->out);
+    for (size_t i = 0; i < change.n_revoke_keys; i++)
+        fprintf(rotation->out, ", the access key '%s'", change.revoke_keys[i]);
+    fputs(", and so all older copies of the profile.\n", rotation->out);
+    for (size_t i = 0; i < rotation->without.count; i++)
+        fprintf(rotation->out, "That includes %s.\n", rotation->without.items[i]);
+    if (!rotation->routers.is_complete)
+        fputs("WARNING: these nodes cannot tell whether all routers have the new key.\n",
+              rotation->out);
+    if (!admin_agree(rotation->agreed, "Lock them out?"))
+        return 1;
+    if (change.n_revoke_keys > 0 &&
+        admin_access_change(rotation->users.map, &change, text, &version) != TORC_OK)
+        return admin_fail("%s", text);
+    file.keys[0] = keys.new[CLUSTER].public_half;
+    file.key_count = 1;
+    return cluster_file_write(rotation, &file);
+}
+
+/* ---- Step 4 ---- */
+
+static int check_refused(struct admin_rotate *rotation)
+{
+    const char *failures[CLUSTER_MAP_NODES_MAX];
+    struct keys keys;
+    if (keys_read(rotation, &keys) != 0)
+        return 1;
+    need_nodes(rotation);
+    const Torc__Wire__ChangeAccess back = revocation_of(rotation, &keys);
+    for (size_t i = 0; i < back.n_revoke_keys; i++)
+        admin_rotate_wait_for(rotation,
+                              "somebody has added an old key again: `torc-admin access revoke %s`",
+                              back.revoke_keys[i]);
+    /* Silence proves nothing: the node must say that it refuses the key. */
+    admin_rotate_probe(rotation, &keys.old[CLUSTER], &keys.new[CLUSTER].public_half, failures);
+    for (uint32_t at = 0; at < rotation->map.node_count; at++) {
+        const struct cluster_map_node *node = &rotation->map.nodes[at];
+        if (admin_rotate_has_node(rotation, node) && reply_of(rotation, node->id) != NULL &&
+            (failures[at] == NULL || admin_failure_refusal(failures[at]) != NET_REFUSAL_STRANGER))
+            admin_rotate_wait_for(rotation, "node %u at %s does not refuse the old cluster key",
+                                  node->id, node->address);
+    }
+    return 0;
+}
+
+static int list_others(struct admin_rotate *rotation)
+{
+    const struct access_record *record = &rotation->users.record;
+    struct keys keys;
+    size_t count = 0;
+    if (keys_read(rotation, &keys) != 0)
+        return 1;
+    for (uint32_t i = 0; i < record->key_count; i++) {
+        if (is_among(&record->keys[i], keys.new))
+            continue;
+        if (count++ == 0)
+            admin_print(rotation->out,
+                        "These access keys stay. Run `torc-admin access revoke NAME` for each that "
+                        "you do not know, or that was lost too:\n");
+        fprintf(rotation->out, "  %s (%s)\n", record->keys[i].name,
+                access_role_name(record->keys[i].role));
+    }
+    return 0;
+}
+
+static void advise_at_end(const struct admin_rotate *rotation)
+{
+    fputs("The keys are rotated, and every node refuses the old ones. Make a new copy of the "
+          "profile.\n",
+          rotation->out);
+}
+
+static const struct admin_rotate_step steps[] = {
+    {"make new keys, and admit them beside the old ones", NULL, add_new, advise_of_cluster_file,
+     false},
+    {"give the nodes and routers their new keys", check_admitted, switch_to_new, advise_restart,
+     false},
+    {"lock the old keys out", check_switched, lock_old_out, advise_of_cluster_file, false},
+    {"delete the old keys", check_refused, list_others, advise_at_end, false},
+};
+
+const struct admin_rotate_kind admin_rotate_of_keys = {"keys", steps,
+                                                       sizeof(steps) / sizeof(steps[0])};

@@ -1,0 +1,187 @@
+/*
+ * The command `cluster rotate`: reads the command line, waits until the next step is safe, and takes it.
+ */
+#include <string.h>
+
+#include "admin/cli/agree.h"
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
+#include "admin/install/rotate/commands.h"
+#include "admin/install/rotate/rotation.h"
+
+enum { PATIENCE_S = 20, PAUSE_MS = 200, OBSTACLES_SHOWN_MAX = 12 };
+
+struct command {
+    const struct admin_rotate_kind *kind;
+    struct admin_rotate rotation;
+    uint64_t patience_s;
+    bool dry_run, json;
+};
+
+static void print_next(const struct command *command)
+{
+    const struct admin_rotate *rotation = &command->rotation;
+    const struct admin_rotate_kind *kind = command->kind;
+    unsigned taken = rotation->folder.taken;
+    kind->steps[taken - 1].advise(rotation);
+    if (taken == kind->step_count)
+        return;
+    char without[ADMIN_SAID_SIZE] = "";
+    for (size_t i = 0; i < rotation->without.count; i++)
+        admin_text_add(without, sizeof(without), " --without %s", rotation->without.items[i]);
+    admin_print(rotation->out, "Then run `torc-admin cluster rotate %s%s%s`.\n", kind->name,
+                kind->steps[taken].needs_finish ? " --finish" : "", without);
+}
+
+static int refuse_unsafe(const struct command *command)
+{
+    const struct admin_rotate *rotation = &command->rotation;
+    size_t count = json_array_size(rotation->obstacles);
+    admin_fail("step %u of %u is not safe yet, so nothing was changed:", rotation->folder.taken + 1,
+               command->kind->step_count);
+    for (size_t i = 0; i < count && i < OBSTACLES_SHOWN_MAX; i++)
+        admin_print(stderr, "  %s\n", json_string_value(json_array_get(rotation->obstacles, i)));
+    if (count > OBSTACLES_SHOWN_MAX)
+        fprintf(stderr, "  and %zu more\n", count - OBSTACLES_SHOWN_MAX);
+    fputs("If a machine is gone for good, leave it out with --without HOST.\n", stderr);
+    if (rotation->folder.taken > 0)
+        print_next(command);
+    return ADMIN_ROTATE_WAITS;
+}
+
+/* Processes need some seconds to follow a new invite. */
+static int await_safe(struct command *command, const struct admin_rotate_step *step)
+{
+    struct admin_rotate *rotation = &command->rotation;
+    uint64_t deadline_ms = admin_now_ms() + command->patience_s * 1000;
+    for (;; admin_sleep_ms(PAUSE_MS)) {
+        int code = admin_rotate_look(rotation);
+        if (code == 0 && step->check != NULL)
+            code = step->check(rotation);
+        if (code != 0 || json_array_size(rotation->obstacles) == 0)
+            return code;
+        if (admin_now_ms() >= deadline_ms)
+            return refuse_unsafe(command);
+    }
+}
+
+static int take_next(struct command *command)
+{
+    struct admin_rotate *rotation = &command->rotation;
+    const struct admin_rotate_kind *kind = command->kind;
+    unsigned number = rotation->folder.taken + 1;
+    if (number > kind->step_count)
+        return admin_refuse("%s is of a newer torc-admin; continue with that one",
+                            rotation->folder.own);
+    if (rotation->finishes && number == 1)
+        return admin_refuse("no rotation is under way; `torc-admin cluster rotate %s` begins one",
+                            kind->name);
+    const struct admin_rotate_step *step = &kind->steps[number - 1];
+    int code = await_safe(command, step);
+    if (code != 0)
+        return code;
+    if (step->needs_finish && !rotation->finishes) {
+        fprintf(rotation->out, "Step %u of %u was done before, and nothing was changed.\n",
+                number - 1, kind->step_count);
+        print_next(command);
+        return 0;
+    }
+    fprintf(rotation->out, "Step %u of %u: %s.\n", number, kind->step_count, step->what);
+    if (command->dry_run) {
+        fputs("The step can be taken now. Nothing was changed.\n", rotation->out);
+        return 0;
+    }
+    code = step->take(rotation);
+    if (code == 0)
+        code = admin_rotate_folder_advance(&rotation->folder, number == kind->step_count);
+    if (code == 0)
+        print_next(command);
+    return code;
+}
+
+static int run(struct command *command, const struct admin_target_options *where)
+{
+    struct admin_rotate *rotation = &command->rotation;
+    /* The profile's files are changed, so no variable may name other keys. */
+    admin_key_options.profile = admin_keys_profile();
+    if (admin_key_options.profile == NULL)
+        return admin_refuse("--profile (or TORC_PROFILE) is missing: the directory of the cluster");
+    int code =
+        admin_rotate_folder_open(&rotation->folder, admin_key_options.profile, command->kind->name);
+    if (code != 0)
+        return code;
+    rotation->out = command->json ? stderr : stdout;
+    admin_keys_need_cluster_key();
+    code = admin_users_open(&rotation->users, where);
+    if (code == 0)
+        code = take_next(command);
+    if (command->json && (code == 0 || code == ADMIN_ROTATE_WAITS))
+        admin_json_print(json_pack("{s:I, s:I, s:b, s:O}", "step",
+                                   (json_int_t)rotation->folder.taken, "steps",
+                                   (json_int_t)command->kind->step_count, "done",
+                                   rotation->folder.taken == command->kind->step_count,
+                                   "waiting_for", rotation->obstacles));
+    admin_rotate_close(rotation);
+    admin_users_close(&rotation->users);
+    return code;
+}
+
+static const struct admin_usage usage = {
+    "torc-admin cluster rotate keys|clients --profile DIR [OPTIONS]",
+    "Replaces a cluster's secrets while it serves. After a lost profile or a lost machine, rotate\n"
+    "both (docs/run/lost-secrets.md).\n"
+    "\n"
+    "  keys     the cluster key, the routers' key and the profile's admin key; 4 steps\n"
+    "  clients  the CA, the routers' TLS key and the passwords of all users; 3 steps\n"
+    "\n"
+    "Each run checks that the cluster has followed the last step, takes the next one, and prints\n"
+    "what you do then. So you can repeat it at any time, also after Ctrl-C. It asks before it\n"
+    "begins, and before it locks anybody out.\n"
+    "\n"
+    "Exit status:\n"
+    "  0  the step is done; the output says whether it was the last one\n"
+    "  1  something did not work, or the answer was not yes\n"
+    "  2  the command line or the profile is wrong, and nothing was done\n"
+    "  3  the next step is not safe yet, and nothing was done\n"
+    "\n"
+    "Fields of --json: step (the last that is done), steps, done, waiting_for[] (texts)\n",
+    "  torc-admin cluster rotate keys --profile prod\n"
+    "  torc-admin cluster rotate keys --profile prod --without db3\n"
+    "  torc-admin cluster rotate clients --profile prod\n"
+    "  torc-admin cluster rotate clients --profile prod --finish\n",
+    1, 1};
+
+int admin_cluster_rotate_main(int argc, char **argv)
+{
+    static struct command command = {.patience_s = PATIENCE_S};
+    struct admin_rotate *rotation = &command.rotation;
+    struct admin_target_options where = {NULL, NULL};
+    const struct admin_option options[] = {
+        {"--profile", ADMIN_OPTION_CLUSTER, "DIR", "the cluster's profile (TORC_PROFILE)",
+         &admin_key_options.profile, 0, 0},
+        {"--nodes", ADMIN_OPTION_CLUSTER, "ADDRESSES", "nodes to ask (the profile's seeds)",
+         &where.nodes, 0, 0},
+        {"--finish", ADMIN_OPTION_FLAG, NULL,
+         "for `clients`: all of them have the new ca.crt and passwords", &rotation->finishes, 0, 0},
+        {"--without", ADMIN_OPTION_TEXTS, "HOST",
+         "do not wait for this host, node or router, which is lost; it is locked out",
+         &rotation->without, 0, 0},
+        {"--patience", ADMIN_OPTION_NUMBER, "SECONDS", "how long to wait until a step is safe (20)",
+         &command.patience_s, 0, 86400},
+        {"--dry-run", ADMIN_OPTION_FLAG, NULL, "only check the next step", &command.dry_run, 0, 0},
+        ADMIN_YES_OPTION(rotation->agreed),
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &command.json, 0, 0},
+    };
+    size_t count;
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &count);
+    if (code >= 0)
+        return code;
+    bool of_keys = strcmp(argv[1], admin_rotate_of_keys.name) == 0;
+    command.kind = of_keys ? &admin_rotate_of_keys : &admin_rotate_of_clients;
+    if (strcmp(argv[1], command.kind->name) != 0)
+        return admin_refuse("'%s' cannot be rotated; it must be keys or clients", argv[1]);
+    if (of_keys && rotation->finishes)
+        return admin_refuse("--finish is for `cluster rotate clients`; leave it out");
+    return run(&command, &where);
+}

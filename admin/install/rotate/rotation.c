@@ -1,0 +1,116 @@
+#include "admin/install/rotate/rotation.h"
+
+#include <stdarg.h>
+#include <strings.h>
+
+#include "admin/configure/access/record.h"
+#include "admin/cli/report.h"
+#include "admin/client/names.h"
+#include "admin/install/cluster/hosts.h"
+#include "ring/cluster/codec.h"
+
+void admin_rotate_close(struct admin_rotate *rotation)
+{
+    if (rotation->obstacles == NULL)
+        return;
+    admin_routers_free(&rotation->routers);
+    admin_status_free(&rotation->status);
+    cluster_map_fini(&rotation->map);
+    json_decref(rotation->obstacles);
+    rotation->obstacles = NULL;
+}
+
+int admin_rotate_look(struct admin_rotate *rotation)
+{
+    struct admin_users *users = &rotation->users;
+    char text[ADMIN_PLACE_TEXT_SIZE];
+    admin_rotate_close(rotation);
+    rotation->obstacles = json_array();
+    cluster_map_init(&rotation->map, base_allocator_system());
+    admin_status_discover(&users->target, &rotation->status);
+    admin_routers_join(&rotation->status, &rotation->routers);
+    const Torc__Wire__Map *map = rotation->status.map != NULL ? rotation->status.map : users->map;
+    if (cluster_map_read(map, &rotation->map) != TORC_OK)
+        return admin_fail("the cluster's map cannot be read; use the torc-admin of the nodes' "
+                          "version");
+    if (admin_access_check_level(map, text) != TORC_OK ||
+        admin_access_read(map, &users->record, text) != TORC_OK)
+        return admin_fail("%s", text);
+    return 0;
+}
+
+void admin_rotate_wait_for(struct admin_rotate *rotation, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    json_array_append_new(rotation->obstacles, json_vsprintf(format, arguments));
+    va_end(arguments);
+}
+
+bool admin_rotate_has_node(const struct admin_rotate *rotation, const struct cluster_map_node *node)
+{
+    for (size_t i = 0; i < rotation->without.count; i++) {
+        if (admin_names_match(node, rotation->without.items[i]))
+            return false;
+    }
+    return cluster_node_has_address(node);
+}
+
+bool admin_rotate_has_router(const struct admin_rotate *rotation, const struct admin_router *router)
+{
+    for (size_t i = 0; i < rotation->without.count; i++) {
+        const char *name = rotation->without.items[i];
+        if (name[0] != '\0' &&
+            (strcasecmp(name, router->address) == 0 || strcasecmp(name, router->peer) == 0 ||
+             (router->report != NULL && strcasecmp(name, router->report->host) == 0)))
+            return false;
+    }
+    return router->state == WIRE_ROUTER_SERVING;
+}
+
+void admin_rotate_need_routers(struct admin_rotate *rotation)
+{
+    for (size_t i = 0; i < rotation->status.count; i++) {
+        const Torc__Wire__StatusReply *reply = rotation->status.nodes[i].reply;
+        if (reply != NULL && reply->level_max < CLUSTER_LEVEL_CONFIG)
+            return;
+    }
+    if (!rotation->routers.is_complete)
+        admin_rotate_wait_for(rotation, "the nodes of shard 0 are down or have only just "
+                                        "started, so they may not know all routers");
+}
+
+static void print_loop(const struct admin_rotate *rotation)
+{
+    static char hosts[CLUSTER_MAP_NODES_MAX][NET_ADDRESS_HOST_SIZE];
+    size_t count = 0;
+    fputs("  for host in", rotation->out);
+    for (uint32_t at = 0; at < rotation->map.node_count; at++) {
+        const struct cluster_map_node *node = &rotation->map.nodes[at];
+        if (!admin_rotate_has_node(rotation, node) || !net_address_is_peer(node->address))
+            continue;
+        size_t first = 0;
+        admin_host_of(node->address, hosts[count]);
+        while (strcasecmp(hosts[first], hosts[count]) != 0)
+            first++;
+        if (first == count)
+            fprintf(rotation->out, " %s", hosts[count++]);
+    }
+    fputs("; do ssh $host sudo torc-setup ", rotation->out);
+}
+
+void admin_rotate_print_install(const struct admin_rotate *rotation, bool restarts)
+{
+    fprintf(rotation->out, "Install the new invite on every machine%s:\n",
+            restarts ? ", and then restart one after the other" : "");
+    print_loop(rotation);
+    fputc('<', rotation->out);
+    admin_word_write(rotation->folder.profile, rotation->out);
+    fputs("/invite; done\n", rotation->out);
+    if (restarts) {
+        print_loop(rotation);
+        fputs("restart --wait || break; done\n", rotation->out);
+    }
+    fputs("Machines that have only routers need the same, with the file invite-router.\n",
+          rotation->out);
+}

@@ -1,0 +1,218 @@
+#include "admin/install/setup/guard.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "admin/cli/agree.h"
+#include "admin/cli/report.h"
+#include "admin/install/cluster/review.h"
+#include "admin/install/setup/data.h"
+#include "admin/install/setup/host.h"
+#include "admin/install/setup/run.h"
+#include "admin/inspect/stop/check.h"
+#include "lib/base/deadline.h"
+
+enum { ADDRESSES_SIZE = (NET_CLUSTER_SEEDS_MAX + 1) * NET_CLUSTER_SEED_SIZE };
+enum { CALLS = 5, CALLS_WITH_WAIT = 20 }; /* Each waits for ADMIN_STATUS_TIMEOUT_MS. */
+
+struct stop {
+    const struct admin_setup_machine *machine;
+    const struct admin_setup_guard *guard;
+    const struct admin_setup_process *running[ADMIN_SETUP_PROCESSES_MAX];
+    size_t count;
+    struct admin_view view;
+    struct admin_stop_subject subject;
+    struct admin_stop_verdict verdict;
+};
+
+/* Setups in network namespaces, or on several loopback addresses, share the name of their machine. */
+static bool has_router(const void *context, const struct admin_router *router)
+{
+    const struct stop *stop = context;
+    const Torc__Wire__RouterReport *report = router->report;
+    char value[ADMIN_SETUP_VALUE_SIZE], name[NET_ADDRESS_HOST_SIZE] = "";
+    (void)gethostname(name, sizeof(name) - 1);
+    if ((report != NULL && strcmp(report->host, name) != 0) ||
+        (router->peer[0] != '\0' ? admin_setup_host_rank(router->peer) == 0 : report == NULL))
+        return false;
+    for (size_t i = 0; i < stop->count; i++) {
+        const struct admin_setup_process *process = stop->running[i];
+        if (process->kind != ADMIN_SETUP_ROUTER)
+            continue;
+        if (report == NULL)
+            return true;
+        admin_setup_setting(process, "resp.tls_listen", value);
+        bool is_elsewhere =
+            strncmp(value, "127.", 4) == 0 && strcmp(value, report->tls_listen) != 0;
+        admin_setup_setting(process, "id", value);
+        if (!is_elsewhere && (value[0] == '\0' || strcmp(value, report->id) == 0))
+            return true;
+    }
+    return false;
+}
+
+/* A node's number in the cluster is not its number on the machine. Its disk tells which one it is. */
+static void subject_find(struct stop *stop)
+{
+    const struct cluster_map *map = &stop->view.map;
+    struct admin_stop_subject *subject = &stop->subject;
+    subject->settle_ms = ADMIN_STOP_SETTLE_S * UINT64_C(1000);
+    subject->context = stop;
+    for (size_t i = 0; i < stop->count; i++) {
+        const struct admin_setup_process *process = stop->running[i];
+        char dir[ADMIN_SETUP_VALUE_SIZE], address[ADMIN_SETUP_VALUE_SIZE];
+        struct wire_id storage;
+        if (process->kind == ADMIN_SETUP_ROUTER) {
+            subject->has_router = has_router;
+            continue;
+        }
+        bool has_storage =
+            admin_setup_data_storage(admin_setup_setting(process, "dir", dir), storage.bytes);
+        admin_setup_setting(process, "advertise", address);
+        for (uint32_t at = 0; at < map->node_count; at++) {
+            const struct cluster_map_node *node = &map->nodes[at];
+            bool is_it = has_storage ? memcmp(&node->storage, &storage, sizeof(storage)) == 0
+                                     : address[0] != '\0' && strcmp(node->address, address) == 0;
+            if (is_it && !admin_stop_has_node(subject, node->id))
+                subject->nodes[subject->node_count++] = node->id;
+        }
+    }
+}
+
+/* All seeds may have left the cluster since the invite, so a node of this machine is asked too. */
+static const char *addresses_of(const struct stop *stop, char list[ADDRESSES_SIZE])
+{
+    const struct net_cluster_file *file = &admin_keys()->file;
+    char own[ADMIN_SETUP_VALUE_SIZE] = "";
+    if (stop->running[0]->kind == ADMIN_SETUP_NODE)
+        admin_setup_setting(stop->running[0], "advertise", own);
+    snprintf(list, ADDRESSES_SIZE, "%s", net_address_is_peer(own) ? own : "");
+    for (size_t i = 0; i < file->seed_count; i++) {
+        if (strcmp(file->seeds[i], own) != 0)
+            admin_text_add(list, ADDRESSES_SIZE, "%s%s", list[0] != '\0' ? "," : "",
+                           file->seeds[i]);
+    }
+    return list;
+}
+
+enum reach { REACHED, NO_CLUSTER, NO_ANSWER };
+
+static enum reach view_open(struct stop *stop, const char *key_file)
+{
+    static char cluster_file[PATH_MAX], addresses[ADDRESSES_SIZE];
+    struct admin_view *view = &stop->view;
+    admin_keys_ignore_environment();
+    admin_key_options = (struct admin_key_options){
+        .key_file = key_file,
+        .cluster_file = admin_setup_path(cluster_file, "%s/cluster.yaml", stop->machine->etc)};
+    if (admin_keys_load(NULL /* dev_dir */) != 0)
+        return NO_ANSWER;
+    const struct admin_target_options where = {.nodes = addresses_of(stop, addresses)};
+    if (admin_target_find(&where, &view->target) != 0)
+        return NO_ANSWER;
+    /* admin_view_open would report an error before `init`. A busy node may miss one call. */
+    bool has_map = false, has_answer = false;
+    for (unsigned calls = stop->guard->waits ? CALLS_WITH_WAIT : CALLS; calls > 0 && !has_answer;
+         calls--) {
+        admin_status_discover(&view->target, &view->status);
+        has_map = view->status.map != NULL;
+        for (size_t i = 0; i < view->status.count; i++)
+            has_answer = has_answer || view->status.nodes[i].reply != NULL;
+        admin_status_free(&view->status);
+    }
+    if (!has_map)
+        return has_answer ? NO_CLUSTER : NO_ANSWER;
+    return admin_view_open(view, &where) == 0 ? REACHED : NO_ANSWER;
+}
+
+/* With --wait, the operator has asked for a safe stop. Only an explicit yes overrides that. */
+static int ask(const struct stop *stop, const char *harm)
+{
+    const struct admin_setup_guard *guard = stop->guard;
+    if (guard->waits && !guard->agreed && !admin_has_terminal())
+        return admin_fail("%s Waiting would not help, so nothing was stopped; --yes continues",
+                          harm);
+    admin_agree_name_cluster(stop->machine->etc, NULL /* id */);
+    return admin_review_agree(guard->agreed, guard->question, harm) ? 0 : 1;
+}
+
+static int check(struct stop *stop)
+{
+    const struct admin_setup_guard *guard = stop->guard;
+    char harm[ADMIN_REVIEW_TEXT_SIZE];
+    uint64_t wait_ms = guard->timeout_s == 0 ? BASE_NEVER : guard->timeout_s * 1000;
+    const struct admin_stop_manner manner = {.wait_ms = guard->waits ? wait_ms : 0,
+                                             .reserves = guard->waits};
+    admin_stop_check(&stop->view, &stop->subject, manner, &stop->verdict);
+    if (stop->verdict.answer == ADMIN_STOP_YES)
+        return 0;
+    bool may_pass = stop->verdict.answer == ADMIN_STOP_NOT_NOW;
+    if (may_pass && guard->waits)
+        return admin_fail(
+            "nothing was stopped, since that has not become safe within --timeout: %s",
+            stop->verdict.text);
+    snprintf(harm, sizeof(harm), "Clients may be unable to read and write during this stop: %s.%s",
+             stop->verdict.text, may_pass ? " --wait waits until the stop is safe." : "");
+    return ask(stop, harm);
+}
+
+static int decide(struct stop *stop, const char *key_file)
+{
+    enum reach reach = view_open(stop, key_file);
+    if (reach == NO_ANSWER)
+        return ask(stop, "No node tells the cluster's state, so this stop cannot be checked.");
+    if (reach == NO_CLUSTER)
+        return 0;
+    subject_find(stop);
+    if (stop->subject.node_count == 0 && stop->subject.has_router == NULL)
+        return 0;
+    int code = check(stop);
+    /* The operator has accepted a pause of the only router, which has hidden the state of the shards. */
+    if (code == 0 && stop->verdict.answer == ADMIN_STOP_NEVER && stop->subject.node_count > 0 &&
+        strcmp(stop->verdict.reason, "last_router") == 0) {
+        stop->subject.has_router = NULL;
+        code = check(stop);
+    }
+    return code;
+}
+
+int admin_setup_guard(const struct admin_setup_machine *machine,
+                      const struct admin_setup_process *processes, size_t count,
+                      const struct admin_setup_guard *guard)
+{
+    static struct stop stop;
+    char key_file[PATH_MAX];
+    int status;
+    stop.machine = machine;
+    stop.guard = guard;
+    stop.count = 0;
+    for (size_t i = 0; i < count; i++) {
+        if (admin_setup_runs(machine, &processes[i]))
+            stop.running[stop.count++] = &processes[i];
+    }
+    if (stop.count == 0)
+        return 0;
+    if (access(admin_setup_path(key_file, "%s/cluster.key", machine->etc), F_OK) != 0) {
+        if (guard->waits)
+            printf("note: a machine without nodes cannot ask whether another router serves; "
+                   "`torc-admin ok-to-stop` can\n");
+        return 0;
+    }
+    /* The calls start threads. This process must have none, since it forks the servers. */
+    fflush(stdout);
+    pid_t pid = fork();
+    if (pid == 0) {
+        (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
+        int code = decide(&stop, key_file);
+        fflush(stdout);
+        _exit(code);
+    }
+    if (pid < 0 || waitpid(pid, &status, 0) != pid)
+        return admin_fail("cannot ask the cluster: %s", strerror(errno));
+    if (!WIFEXITED(status))
+        return admin_fail("the check has got signal %d; nothing was stopped", WTERMSIG(status));
+    return WEXITSTATUS(status) != 0;
+}

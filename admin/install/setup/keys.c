@@ -1,0 +1,225 @@
+#include "admin/install/setup/keys.h"
+
+#include <stdlib.h>
+
+#include "admin/cli/agree.h"
+#include "admin/cli/report.h"
+#include "admin/install/cluster/review.h"
+#include "admin/install/setup/run.h"
+#include "lib/net/fields.h"
+#include "router/tls/inspect.h"
+
+struct plan {
+    const struct admin_setup_machine *machine;
+    const struct admin_setup_writer *writer;
+    const struct admin_setup_wishes *wishes;
+    const struct admin_invite *invite;
+    struct admin_setup_file *files;
+};
+
+int admin_setup_keys_check_invite(const struct admin_setup_machine *machine,
+                                  const struct admin_setup_writer *writer,
+                                  const struct admin_invite *invite)
+{
+    static struct net_cluster_file found;
+    static struct net_small_file note;
+    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE], text[2 * NET_CLUSTER_ID_SIZE + 1];
+    char id[sizeof(text)], made[ADMIN_NUMBER_SIZE], last[ADMIN_NUMBER_SIZE];
+    admin_setup_path(path, "%s/cluster.yaml", machine->etc);
+    if (net_cluster_file_read(path, error, &found) == TORC_OK &&
+        memcmp(found.cluster, invite->cluster.cluster, NET_CLUSTER_ID_SIZE) != 0)
+        return admin_refuse("%s belongs to another cluster, %s, and the invite is for %s. Check "
+                            "the machine and the profile. To give the machine's cluster up, run "
+                            "`torc-setup stop`, and delete this directory and the nodes' data",
+                            machine->etc, net_fields_hex(found.cluster, NET_CLUSTER_ID_SIZE, text),
+                            net_fields_hex(invite->cluster.cluster, NET_CLUSTER_ID_SIZE, id));
+    admin_setup_path(path, "%s/invite-made", machine->notes);
+    if (writer->force || net_small_file_read(path, error, &note) != TORC_OK)
+        return 0;
+    snprintf(text, sizeof(text), "%.*s", (int)(note.size < 20 ? note.size : 20),
+             (const char *)note.bytes);
+    uint64_t last_ms = strtoull(text, NULL, 10);
+    if (invite->made_ms >= last_ms)
+        return 0;
+    return admin_refuse("this machine has read a newer invite (%s), and this one (%s) could bring "
+                        "back a key that was replaced; give the newest invite of the profile",
+                        admin_date(last_ms, "no date", last),
+                        admin_date(invite->made_ms, "no date", made));
+}
+
+/* ---- Cluster keys ---- */
+
+static bool lists_all(const struct net_cluster_file *file, const struct net_cluster_file *other)
+{
+    size_t i = 0;
+    while (i < other->key_count && net_cluster_file_lists(file, &other->keys[i]))
+        i++;
+    return i == other->key_count;
+}
+
+static bool installed_key(const struct plan *plan, struct net_key *ret_key)
+{
+    char error[NET_KEY_ERROR_SIZE];
+    struct net_key_pair pair;
+    if (net_key_file_read(plan->files[ADMIN_INVITE_CLUSTER_KEY].path, error, &pair) != TORC_OK)
+        return false;
+    *ret_key = pair.public_half;
+    explicit_bzero(&pair, sizeof(pair));
+    return true;
+}
+
+/* A rotation that skips this machine unnoticed cuts its processes off at a later step. */
+static int check_kept_keys(const struct plan *plan, const struct net_cluster_file *installed)
+{
+    const struct net_cluster_file *wanted = &plan->invite->cluster;
+    const struct admin_setup_file *list = &plan->files[ADMIN_INVITE_CLUSTER_FILE];
+    const struct admin_setup_file *key = &plan->files[ADMIN_INVITE_CLUSTER_KEY], *differing = NULL;
+    struct net_key own, invited;
+    if (key->outcome == ADMIN_SETUP_KEPT &&
+        (!installed_key(plan, &own) || !admin_invite_cluster_key(plan->invite, &invited) ||
+         !net_key_equal(&own, &invited)))
+        differing = key;
+    if (list->outcome == ADMIN_SETUP_KEPT &&
+        (installed == NULL || !lists_all(installed, wanted) || !lists_all(wanted, installed)))
+        differing = list;
+    if (differing == NULL)
+        return 0;
+    return admin_refuse("%s was edited, and does not have the invite's cluster keys; nothing was "
+                        "changed. Make the same change there, or move the file away and run this "
+                        "command again",
+                        differing->path);
+}
+
+/* Nodes load cluster.yaml at once, and their key only at a start. */
+static int check_running_nodes(const struct plan *plan, const struct net_cluster_file *installed)
+{
+    const struct net_cluster_file *wanted = &plan->invite->cluster;
+    struct net_key own;
+    if (installed == NULL || lists_all(wanted, installed) || plan->wishes->nodes == 0)
+        return 0;
+    bool is_dropped = installed_key(plan, &own) && !net_cluster_file_lists(wanted, &own);
+    for (unsigned number = 1; number <= plan->wishes->nodes; number++) {
+        struct admin_setup_process node;
+        admin_setup_process_of(plan->machine, plan->wishes, ADMIN_SETUP_NODE, number, &node);
+        if (!admin_setup_runs(plan->machine, &node))
+            continue;
+        if (is_dropped)
+            return admin_refuse(
+                "%s runs with a cluster key that this invite no longer lists, and would be cut "
+                "off; nothing was changed. First give every machine an invite that lists both "
+                "keys, and restart them. If the other machines have dropped the key already, run "
+                "`torc-setup stop`, and then this command",
+                node.name);
+        if (admin_setup_began_before(plan->machine, &node,
+                                     plan->files[ADMIN_INVITE_CLUSTER_KEY].path))
+            return admin_refuse("%s still runs with its former cluster key, which this invite no "
+                                "longer lists; nothing was changed. First run `torc-setup "
+                                "restart` on every machine",
+                                node.name);
+    }
+    return 0;
+}
+
+static int check_cluster_keys(const struct plan *plan)
+{
+    static struct net_cluster_file found;
+    char error[NET_KEY_ERROR_SIZE];
+    const char *path = plan->files[ADMIN_INVITE_CLUSTER_FILE].path;
+    const struct net_cluster_file *installed =
+        net_cluster_file_read(path, error, &found) == TORC_OK ? &found : NULL;
+    return check_kept_keys(plan, installed) != 0 ? 2 : check_running_nodes(plan, installed);
+}
+
+/* ---- The certificate ---- */
+
+static int compare_certificates(const struct plan *plan, const struct tls_context *fresh)
+{
+    struct admin_setup_file *cert = &plan->files[ADMIN_INVITE_TLS_CERT];
+    struct admin_setup_file *key = &plan->files[ADMIN_INVITE_TLS_KEY];
+    const struct tls_context_config files = {.cert_file = cert->path, .key_file = key->path};
+    const struct admin_review_hosts own = {&plan->wishes->host, plan->wishes->host != NULL};
+    char text[TLS_TEXT_SIZE], harm[ADMIN_REVIEW_TEXT_SIZE] = "";
+    struct tls_context *old;
+    if (tls_context_load(&files, text, &old) != TORC_OK)
+        return 0;
+    admin_review_lockouts(old, fresh, own, harm);
+    tls_context_free(old);
+    /* This may be the last copy of the pair that clients accept. */
+    if (harm[0] != '\0')
+        cert->keeps_old = key->keeps_old = true;
+    admin_agree_name_cluster(plan->machine->etc, plan->invite->cluster.cluster);
+    return admin_review_agree(plan->writer->agreed || plan->writer->dry_run,
+                              "Install the new certificate?", harm)
+               ? 0
+               : 1;
+}
+
+static int check_certificate(const struct plan *plan, uint64_t *ret_expiry_ms)
+{
+    enum admin_setup_outcome of_key = plan->files[ADMIN_INVITE_TLS_KEY].outcome;
+    enum admin_setup_outcome of_cert = plan->files[ADMIN_INVITE_TLS_CERT].outcome;
+    const char *host = plan->wishes->host;
+    char text[TLS_TEXT_SIZE];
+    if (of_key == ADMIN_SETUP_KEPT || of_cert == ADMIN_SETUP_KEPT)
+        return 0;
+    /* A pair that the machine has already must not keep the operator from repairing a node. */
+    bool is_new = of_key == ADMIN_SETUP_WRITTEN || of_cert == ADMIN_SETUP_WRITTEN;
+    struct tls_context *fresh = admin_review_load(plan->invite, "invite", text);
+    int code = 0;
+    if (is_new && (fresh == NULL || !admin_review_is_usable(fresh, text)))
+        code = admin_refuse("routers cannot serve with the invite's certificate, so nothing was "
+                            "changed: %s. `torc-admin cluster cert` and `cluster invite` write new "
+                            "invites",
+                            text);
+    else if (is_new)
+        code = compare_certificates(plan, fresh);
+    if (code == 0 && fresh != NULL)
+        *ret_expiry_ms = (uint64_t)tls_context_expiry_s(fresh) * 1000;
+    if (code == 0 && fresh != NULL && host != NULL && !tls_inspect_has_name(fresh, host))
+        printf("note: the certificate lacks %s, so clients that dial this name refuse the routers. "
+               "To add it:\n  torc-admin cluster cert --%s %s --profile PROFILE\n",
+               host, plan->wishes->nodes > 0 ? "hosts" : "names", host);
+    tls_context_free(fresh);
+    return code;
+}
+
+/* ---- All files ---- */
+
+/* A machine gets only the secrets that its processes need. */
+static void files_init(const struct plan *plan)
+{
+    static const char private_key[] = "PRIVATE KEY-----";
+    const struct admin_setup_user *users = plan->machine->users;
+    for (enum admin_invite_file i = 0; i < ADMIN_INVITE_FILES; i++) {
+        struct admin_setup_file *file = &plan->files[i];
+        *file = (struct admin_setup_file){.content = admin_invite_content(plan->invite, i),
+                                          .is_settings = i == ADMIN_INVITE_CLUSTER_FILE};
+        bool is_of_node = i == ADMIN_INVITE_CLUSTER_KEY;
+        if (file->is_settings || (is_of_node ? plan->wishes->nodes : plan->wishes->routers) > 0)
+            admin_setup_path(file->path, "%s/%s", plan->machine->etc, admin_invite_names[i]);
+        /* Some CAs deliver the certificate and its key in one file. */
+        bool has_key = memmem(file->content.data, file->content.size, private_key,
+                              strlen(private_key)) != NULL;
+        if (!file->is_settings && (i != ADMIN_INVITE_TLS_CERT || has_key))
+            file->owner = &users[is_of_node ? ADMIN_SETUP_NODE : ADMIN_SETUP_ROUTER].owner;
+    }
+}
+
+int admin_setup_keys_plan(const struct admin_setup_machine *machine,
+                          const struct admin_setup_writer *writer,
+                          const struct admin_setup_wishes *wishes,
+                          const struct admin_invite *invite, struct admin_setup_keys *ret_keys)
+{
+    const struct plan plan = {machine, writer, wishes, invite, ret_keys->files};
+    _Static_assert(ADMIN_INVITE_TLS_CERT == ADMIN_INVITE_TLS_KEY + 1, "they go together");
+    ret_keys->expiry_ms = 0;
+    files_init(&plan);
+    for (enum admin_invite_file i = 0; i < ADMIN_INVITE_TLS_CERT; i++) {
+        if (plan.files[i].path[0] != '\0' &&
+            admin_setup_files_plan(writer, &plan.files[i], i == ADMIN_INVITE_TLS_KEY ? 2 : 1) != 0)
+            return 1;
+    }
+    if (check_cluster_keys(&plan) != 0)
+        return 2;
+    return wishes->routers > 0 ? check_certificate(&plan, &ret_keys->expiry_ms) : 0;
+}

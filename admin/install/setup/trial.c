@@ -1,0 +1,77 @@
+#include "admin/install/setup/trial.h"
+
+#include <unistd.h>
+
+#include "admin/install/cluster/review.h"
+#include "admin/install/setup/lines.h"
+#include "admin/install/setup/run.h"
+#include "lib/net/tcp.h"
+
+/* The process may hold its port, so the trial lets the system choose another. */
+static bool can_listen(struct base_bytes values, const char *name,
+                       char text[ADMIN_SETUP_TRIAL_TEXT_SIZE])
+{
+    char value[ADMIN_SETUP_VALUE_SIZE], address[ADMIN_SETUP_VALUE_SIZE], why[NET_TCP_TEXT_SIZE];
+    struct net_tcp_listener listener;
+    const char *host = admin_setup_lines_value(values, name, value), *colon = strrchr(host, ':');
+    if (strncmp(host, "tcp://", strlen("tcp://")) == 0)
+        host += strlen("tcp://");
+    if (colon == NULL || colon < host)
+        return true;
+    snprintf(address, sizeof(address), "%.*s:*", (int)(colon - host), host);
+    enum torc_status status = net_tcp_listen(address, 1 /* backlog */, why, &listener);
+    if (status == TORC_OK)
+        close(listener.fd);
+    if (status == TORC_IO)
+        snprintf(text, ADMIN_SETUP_TRIAL_TEXT_SIZE,
+                 "%s is %s, which must be an IP address of this machine: %s", name, value, why);
+    return status != TORC_IO;
+}
+
+/* Servers run in the root directory. */
+static const char *file_of(struct base_bytes values, const char *name, char path[PATH_MAX])
+{
+    char value[ADMIN_SETUP_VALUE_SIZE];
+    admin_setup_lines_value(values, name, value);
+    return admin_setup_path(path, "%s%s", value[0] == '/' ? "" : "/", value);
+}
+
+static bool has_usable_certificate(struct base_bytes values, char text[ADMIN_SETUP_TRIAL_TEXT_SIZE])
+{
+    _Static_assert((int)ADMIN_SETUP_TRIAL_TEXT_SIZE >= (int)TLS_TEXT_SIZE, "the text fits");
+    char value[ADMIN_SETUP_VALUE_SIZE], cert[PATH_MAX], key[PATH_MAX];
+    struct tls_context *context;
+    if (admin_setup_lines_value(values, "resp.tls_listen", value)[0] == '\0')
+        return true;
+    const struct tls_context_config files = {.cert_file = file_of(values, "tls-cert-file", cert),
+                                             .key_file = file_of(values, "tls-key-file", key)};
+    if (tls_context_load(&files, text, &context) != TORC_OK)
+        return false;
+    bool is_usable = admin_review_is_usable(context, text);
+    tls_context_free(context);
+    return is_usable;
+}
+
+bool admin_setup_trial(const struct admin_setup_machine *machine,
+                       const struct admin_setup_process *process, const char *settings,
+                       char text[ADMIN_SETUP_TRIAL_TEXT_SIZE])
+{
+    static const char *const addresses[] = {"listen", "resp.listen", "resp.tls_listen",
+                                            "resp.cluster_listen", "http.listen"};
+    const char *const words[] = {admin_setup_program(machine, process), "--config", settings,
+                                 "--check-config", NULL};
+    struct base_builder said = base_builder_empty(base_allocator_system());
+    bool is_good = admin_setup_call_for(words, &machine->users[process->kind].owner, &said);
+    while (!is_good && said.size > 0 && said.data[said.size - 1] == '\n')
+        said.size--;
+    if (!is_good && said.size == 0)
+        base_builder_format(&said, "`%s --check-config` has failed without a message", words[0]);
+    if (!is_good)
+        snprintf(text, ADMIN_SETUP_TRIAL_TEXT_SIZE, "%.*s", (int)said.size,
+                 (const char *)said.data);
+    for (size_t i = 0; is_good && i < sizeof(addresses) / sizeof(addresses[0]); i++)
+        is_good = can_listen(base_builder_bytes(&said), addresses[i], text);
+    is_good = is_good && has_usable_certificate(base_builder_bytes(&said), text);
+    base_builder_fini(&said);
+    return is_good;
+}

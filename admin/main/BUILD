@@ -1,0 +1,43 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+
+# The main function of torc-admin. Its table joins the commands of admin/ with those of admin/devcluster/, which
+# uses admin/. So it stands above both.
+cc_library(
+    name = "main",
+    srcs = ["main.c"],
+    visibility = ["//admin:__pkg__"],
+    deps = [
+        "//admin/change/balance",
+        "//admin/change/grow",
+        "//admin/change/nodes",
+        "//admin/change/rebalance",
+        "//admin/change/recover",
+        "//admin/change/routers",
+        "//admin/change/shards",
+        "//admin/cli",
+        "//admin/client",
+        "//admin/configure/access",
+        "//admin/configure/config",
+        "//admin/configure/settings",
+        "//admin/configure/user",
+        "//admin/data/backup",
+        "//admin/data/history/commands",
+        "//admin/data/redis",
+        "//admin/devcluster",
+        "//admin/inspect/hot",
+        "//admin/inspect/rehearse",
+        "//admin/inspect/report",
+        "//admin/inspect/status",
+        "//admin/inspect/stop",
+        "//admin/inspect/txn",
+        "//admin/inspect/verify",
+        "//admin/install/cluster",
+        "//admin/install/init",
+        "//admin/install/rotate",
+        "//admin/services/console",
+        "//admin/services/follow",
+        "//admin/services/record:commands",
+        "//admin/services/standby",
+        "//lib/base:program",
+    ],
+)

@@ -1,9 +1,0 @@
-/*
- * admin/routers/commands -- the command `router forget`.
- */
-#ifndef TORC_ADMIN_ROUTERS_COMMANDS_H
-#define TORC_ADMIN_ROUTERS_COMMANDS_H
-
-int admin_router_forget_main(int argc, char **argv);
-
-#endif /* TORC_ADMIN_ROUTERS_COMMANDS_H */

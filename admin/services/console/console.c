@@ -1,0 +1,151 @@
+/*
+ * One thread asks the cluster, and may wait seconds for silent nodes. The loop of the main thread serves the
+ * last report meanwhile. The two share only the next texts to serve, and whether a page is open.
+ */
+#include "admin/services/console/console.h"
+
+#include <pthread.h>
+#include <signal.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "admin/cli/report.h"
+#include "admin/services/console/site.h"
+#include "admin/services/console/watch.h"
+#include "lib/base/assert.h"
+
+enum { LOOK_MS = 1000, PAUSE_MS_MIN = 200, CONNECTION_MS = 10000 };
+
+struct served {
+    _Atomic(char *) next; /* A text that the loop has not taken yet, or NULL. */
+    char *text;           /* The one that the site serves. */
+};
+
+struct console {
+    struct admin_watch watch; /* Belongs to the thread that asks. */
+    struct served report, usage;
+    atomic_bool is_watched; /* A page has got the report since the last look. */
+    struct admin_site site;
+};
+
+/* `text` may be NULL. */
+static void served_offer(struct served *served, char *text)
+{
+    if (text != NULL)
+        free(atomic_exchange(&served->next, text));
+}
+
+static void served_take(struct served *served, struct base_bytes *bytes)
+{
+    char *next = atomic_exchange(&served->next, NULL);
+    if (next == NULL)
+        return;
+    free(served->text);
+    served->text = next;
+    *bytes = base_bytes_text(next);
+}
+
+static void *watch_run(void *context)
+{
+    struct console *console = context;
+    for (uint64_t took_ms = 0;;) {
+        admin_sleep_ms(took_ms + PAUSE_MS_MIN < LOOK_MS ? (unsigned)(LOOK_MS - took_ms)
+                                                        : PAUSE_MS_MIN);
+        uint64_t began_ms = admin_now_ms();
+        served_offer(&console->report, admin_watch_look(&console->watch));
+        /* The console keeps no history of the usage, so without a page the nodes need not tell it. */
+        if (atomic_exchange(&console->is_watched, false))
+            served_offer(&console->usage, admin_watch_usage(&console->watch));
+        took_ms = admin_now_ms() - began_ms;
+    }
+    return NULL;
+}
+
+static struct http_response answer(void *context, const struct http_request *request)
+{
+    struct console *console = context;
+    served_take(&console->report, &console->site.report);
+    served_take(&console->usage, &console->site.usage);
+    const struct admin_site_request asked = {.path = request->path,
+                                             .host = http_request_header(request, "Host"),
+                                             .authorization =
+                                                 http_request_header(request, "Authorization")};
+    struct http_response response = admin_site_answer(&console->site, &asked);
+    if (response.body.data == console->site.report.data)
+        console->is_watched = true;
+    return response;
+}
+
+/* The console has nothing to save. It ends without the handlers of exit, which would pull libraries from
+ * under the thread that asks. */
+static void on_signal(int number)
+{
+    (void)number;
+    _exit(0);
+}
+
+/* Returns only if the port cannot be opened. */
+static int serve(struct console *console, uint64_t port)
+{
+    char address[NET_TCP_ADDRESS_SIZE] = "127.0.0.1:*", text[NET_TCP_TEXT_SIZE];
+    if (port != 0)
+        snprintf(address, sizeof(address), "127.0.0.1:%u", (unsigned)port);
+    const struct http_server_config config = {.address = address,
+                                              .timeout_ms = CONNECTION_MS,
+                                              .security_policy = admin_site_policy,
+                                              .answer = answer,
+                                              .context = console};
+    struct http_server *server;
+    pthread_t thread;
+    if (http_server_open(uv_default_loop(), &config, text, &server) != TORC_OK)
+        return admin_fail("%s; without --port, the system chooses a free one", text);
+    admin_site_init(&console->site);
+    served_offer(&console->report, admin_watch_look(&console->watch));
+    signal(SIGPIPE, SIG_IGN);
+    signal(SIGINT, on_signal);
+    signal(SIGTERM, on_signal);
+    if (pthread_create(&thread, NULL, watch_run, console) != 0)
+        return admin_fail("the system has no thread to spare");
+    printf("the console is at http://%s/#%s\nCtrl-C stops it\n", http_server_address(server),
+           console->site.token);
+    fflush(stdout);
+    uv_run(uv_default_loop(), UV_RUN_DEFAULT);
+    TORC_ASSERT(false); /* The server always has an active handle. */
+    return 1;
+}
+
+int admin_console_main(int argc, char **argv)
+{
+    static struct console console;
+    uint64_t port = 0;
+    struct admin_target_options where = {NULL, NULL};
+    const struct admin_option options[] = {
+        ADMIN_TARGET_OPTIONS(where),
+        {"--port", ADMIN_OPTION_NUMBER, "P", "the port on 127.0.0.1 (a free one)", &port, 1, 65535},
+    };
+    static const struct admin_usage usage = {
+        "torc-admin console [--nodes ADDRESSES | --dir DIR] [--port P]",
+        "Serves a web page about the cluster until Ctrl-C, and prints its address: the ring, "
+        "nodes,\n"
+        "shards, rates, problems, transactions, hot keys, why vnodes have moved, and what has\n"
+        "happened in the last hour while the console ran. The page changes nothing in the "
+        "cluster.\n"
+        "\n"
+        "The console listens only on 127.0.0.1. Its address has a random token: whoever has that\n"
+        "sees the names of hot and locked keys. From another machine, use `ssh -L "
+        "P:127.0.0.1:P`.\n",
+        "  torc-admin console\n"
+        "  torc-admin console --nodes tcp://10.0.0.1:7380 --port 7400\n",
+        0, 0};
+    size_t none;
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &none);
+    if (code >= 0)
+        return code;
+    code = admin_watch_open(&console.watch, &where);
+    if (code == 0)
+        code = serve(&console, port);
+    admin_watch_close(&console.watch);
+    return code;
+}

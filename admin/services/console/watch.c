@@ -1,0 +1,237 @@
+#include "admin/services/console/watch.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "admin/cli/report.h"
+#include "admin/services/console/fields.h"
+#include "admin/services/console/series.h"
+#include "admin/services/console/state.h"
+#include "admin/services/console/usage.h"
+#include "admin/inspect/hot/hot.h"
+#include "admin/inspect/status/health.h"
+#include "admin/inspect/txn/ask.h"
+#include "lib/base/assert.h"
+
+enum { TXN_SHARDS_MAX = 16, TXNS_SHOWN_MAX = 50, HOT_SHOWN_MAX = 20, GAP_MS_MAX = 2500 };
+enum { NAMING_INTERVAL_MS = 60000 }; /* Naming reads thousands of keys. */
+
+/* ---- Transactions ---- */
+
+struct txn_asking {
+    const struct admin_status *status;
+    uint64_t locks_of;
+    struct admin_txn_answer answers[TXN_SHARDS_MAX];
+    const char *failures[TXN_SHARDS_MAX];
+    size_t count;
+};
+
+static void shard_choose(struct txn_asking *asking, uint32_t shard)
+{
+    for (size_t i = 0; i < asking->count; i++) {
+        if (asking->answers[i].shard == shard)
+            return;
+    }
+    if (shard != CLUSTER_PLACEMENT_GROUP && asking->count < TXN_SHARDS_MAX)
+        asking->answers[asking->count++].shard = shard;
+}
+
+/* Each answer repeats the whole status of its node, so a thousand questions a second would load the cluster.
+ * With many shards, only those with the oldest locks are asked, and their coordinators. Returns whether
+ * all shards are asked. */
+static bool shards_choose(struct txn_asking *asking, const struct cluster_map *map)
+{
+    const struct admin_status *status = asking->status;
+    if (map->group_count <= TXN_SHARDS_MAX + 1) {
+        for (uint32_t i = 0; i < map->group_count; i++)
+            shard_choose(asking, map->groups[i].id);
+        return true;
+    }
+    const Torc__Wire__ReplicaStatus *taken[TXN_SHARDS_MAX / 2];
+    for (size_t count = 0; count < TXN_SHARDS_MAX / 2; count++) {
+        const Torc__Wire__ReplicaStatus *oldest = NULL;
+        for (size_t i = 0; i < status->count; i++) {
+            const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
+            for (size_t j = 0; reply != NULL && j < reply->n_replicas; j++) {
+                const Torc__Wire__ReplicaStatus *replica = reply->replicas[j];
+                bool is_older = replica->lock_age_ms > (oldest == NULL ? 0 : oldest->lock_age_ms);
+                for (size_t k = 0; k < count; k++)
+                    is_older = is_older && taken[k] != replica;
+                oldest = is_older ? replica : oldest;
+            }
+        }
+        if (oldest == NULL)
+            break;
+        taken[count] = oldest;
+        shard_choose(asking, oldest->group);
+        shard_choose(asking, oldest->lock_coordinator);
+    }
+    return false;
+}
+
+static void shard_ask(struct admin_caller *caller, size_t index, void *context)
+{
+    struct txn_asking *asking = context;
+    asking->failures[index] =
+        admin_txn_ask(caller, asking->status, asking->locks_of, &asking->answers[index]);
+}
+
+/* Also gets the locks of the transaction that was the oldest in `before`, if it is still there. */
+static json_t *txns_gather(const struct admin_view *view, const json_t *before)
+{
+    const json_t *oldest = json_array_get(json_object_get(before, "list"), 0);
+    struct txn_asking asking = {.status = &view->status,
+                                .locks_of = strtoull(field_text(oldest, "id"), NULL, 16)};
+    bool is_whole = shards_choose(&asking, &view->map);
+    admin_ask_each(&view->status.cluster, asking.count, shard_ask, &asking);
+    json_t *missing = json_array();
+    size_t answered = 0;
+    for (size_t i = 0; i < asking.count; i++) {
+        if (asking.failures[i] != NULL)
+            json_array_append_new(missing, json_pack("{s:I, s:s}", "shard",
+                                                     (json_int_t)asking.answers[i].shard, "why",
+                                                     asking.failures[i]));
+        if (asking.answers[i].txns != NULL)
+            asking.answers[answered++] = asking.answers[i];
+    }
+    json_t *list = admin_txn_join(asking.answers, answered);
+    size_t count = json_array_size(list);
+    while (json_array_size(list) > TXNS_SHOWN_MAX)
+        json_array_remove(list, json_array_size(list) - 1);
+    for (size_t i = 0; i < answered; i++)
+        torc__wire__txns__free_unpacked(asking.answers[i].txns, NULL);
+    return json_pack("{s:o, s:I, s:b, s:o}", "list", list, "count", (json_int_t)count, "all_asked",
+                     is_whole, "missing", missing);
+}
+
+/* ---- The watch ---- */
+
+int admin_watch_open(struct admin_watch *watch, const struct admin_target_options *where)
+{
+    admin_timeline_init(&watch->timeline);
+    watch->series = admin_series_new();
+    watch->state = watch->activity = watch->names = NULL;
+    watch->looked_ms = watch->usage_ms = watch->named_ms = 0;
+    snprintf(watch->address, sizeof(watch->address), "%s",
+             where->nodes == NULL ? "" : where->nodes);
+    return admin_view_open(&watch->view, where);
+}
+
+void admin_watch_close(struct admin_watch *watch)
+{
+    admin_view_close(&watch->view);
+    admin_timeline_fini(&watch->timeline);
+    json_decref(watch->series);
+    json_decref(watch->state);
+    json_decref(watch->activity);
+    json_decref(watch->names);
+}
+
+static uint64_t wall_ms(void)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_REALTIME, &now);
+    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+}
+
+/* Commands in the advice must name a node that answers. The one on the command line may be the dead one. */
+static void address_renew(struct admin_watch *watch)
+{
+    const struct admin_view *view = &watch->view;
+    for (uint32_t i = 0; watch->address[0] != '\0' && i < view->map.node_count; i++) {
+        if (view->replies[i] == NULL)
+            continue;
+        snprintf(watch->address, sizeof(watch->address), "%s", view->map.nodes[i].address);
+        admin_cluster_option_add("--nodes", watch->address);
+        return;
+    }
+}
+
+static void activity_gather(struct admin_watch *watch)
+{
+    json_t *txns = watch->view.status.map == NULL
+                       ? json_null()
+                       : txns_gather(&watch->view, json_object_get(watch->activity, "txns"));
+    json_decref(watch->activity);
+    watch->activity = json_pack("{s:o, s:o}", "txns", txns, "hot",
+                                admin_hot_gather(&watch->view.status, HOT_SHOWN_MAX));
+}
+
+/* A node that dies just after its first answer lets each further question of that look time out, and only the
+ * next look finds it silent. So events after a long look get the time of its beginning. */
+static uint64_t events_time(struct admin_watch *watch, uint64_t at_ms)
+{
+    uint64_t last_ms = watch->looked_ms;
+    watch->looked_ms = at_ms;
+    return last_ms != 0 && at_ms > last_ms + GAP_MS_MAX ? last_ms + 1 : at_ms;
+}
+
+/* Gives the new state the shard that each vnode had before its present one. The map does not keep that, so only
+ * the moves that the console has seen are known. The zeroes at the end are left out. */
+static void origins_add(const json_t *before, json_t *state)
+{
+    const json_t *old_ring = json_object_get(before, "ring");
+    const json_t *old_owners = json_object_get(old_ring, "owners");
+    const json_t *old_origins = json_object_get(old_ring, "came_from");
+    json_t *ring = json_object_get(state, "ring"), *origins = json_array();
+    const json_t *owners = json_object_get(ring, "owners");
+    for (size_t v = 0; v < json_array_size(owners); v++) {
+        json_t *origin = json_array_get(old_owners, v);
+        if (json_equal(origin, json_array_get(owners, v)))
+            origin = json_array_get(old_origins, v);
+        if (json_integer_value(origin) == 0)
+            continue;
+        while (json_array_size(origins) < v)
+            json_array_append_new(origins, json_integer(0));
+        json_array_append(origins, origin);
+    }
+    json_object_set_new(ring, "came_from", origins);
+}
+
+char *admin_watch_look(struct admin_watch *watch)
+{
+    uint64_t at_ms = wall_ms();
+    admin_view_refresh(&watch->view);
+    address_renew(watch);
+    json_t *state = admin_health_is_known(&watch->view.status)
+                        ? admin_console_state(&watch->view, at_ms)
+                        : NULL;
+    admin_timeline_add(&watch->timeline, events_time(watch, at_ms), watch->state, state);
+    admin_series_add(watch->series, at_ms, watch->state, state);
+    if (state != NULL) {
+        origins_add(watch->state, state);
+        json_decref(watch->state);
+        watch->state = state;
+        activity_gather(watch);
+    }
+    json_t *report = json_pack(
+        "{s:I, s:I, s:I, s:O?, s:O?, s:O, s:O}", "at_ms", (json_int_t)at_ms, "usage_ms",
+        (json_int_t)watch->usage_ms, "lost_ms", watch->timeline.lost_ms, "cluster", watch->state,
+        "activity", watch->activity, "series", watch->series, "events", watch->timeline.events);
+    char *text = json_dumps(report, JSON_COMPACT);
+    TORC_ASSERT(text != NULL);
+    json_decref(report);
+    return text;
+}
+
+char *admin_watch_usage(struct admin_watch *watch)
+{
+    const struct admin_status *status = &watch->view.status;
+    uint64_t at_ms = wall_ms();
+    /* If the clock was set back, the difference is huge, and the usage is due. */
+    if (status->map == NULL ||
+        at_ms - watch->usage_ms < admin_console_usage_interval_ms(status->map->ring->n_owners))
+        return NULL;
+    struct admin_figures figures;
+    watch->usage_ms = at_ms;
+    admin_figures_ask(status, status->map, &figures);
+    if (figures.knows_any && at_ms - watch->named_ms >= NAMING_INTERVAL_MS) {
+        watch->named_ms = at_ms;
+        json_decref(watch->names);
+        watch->names = admin_console_usage_names(status, &figures);
+    }
+    char *text = admin_console_usage(&figures, watch->names);
+    admin_figures_free(&figures);
+    return text;
+}

@@ -1,0 +1,30 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+
+# The command `import`, and the cluster's side of following a live Redis.
+cc_library(
+    name = "follow",
+    srcs = glob(["*.c"]),
+    hdrs = glob(["*.h"]),
+    visibility = [
+        "//admin/main:__pkg__",
+        "//tests:__subpackages__",
+    ],
+    deps = [
+        "//admin/cli",
+        "//admin/client",
+        "//admin/configure/settings",
+        "//admin/data/backup",
+        "//admin/data/history/time",
+        "//admin/data/redis",
+        "//admin/data/source",
+        "//lib/base",
+        "//lib/base:jansson",
+        "//lib/base:thread",
+        "//lib/collection",
+        "//ring/cluster:map",
+        "//router:torc_h",
+        "//router/dispatch",
+        "//router/libtorc/driver:commands",
+        "//router/resp",
+    ],
+)

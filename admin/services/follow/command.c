@@ -1,0 +1,208 @@
+#include "admin/services/follow/command.h"
+
+#include <stdlib.h>
+
+#include "admin/data/backup/spool.h"
+#include "admin/cli/agree.h"
+#include "admin/cli/report.h"
+#include "admin/services/follow/wish.h"
+#include "admin/data/history/time/times.h"
+#include "admin/data/source/fetch.h"
+
+enum {
+    FILES_MAX = ADMIN_SOURCE_PRIMARIES_MAX,
+    SPOOL_SIZE_MIN = 1 << 20,
+    PAUSE_MIN_MS = 10000,
+};
+
+struct command {
+    struct admin_follow_wish wish;
+    struct admin_target_options where;
+    struct admin_view view;
+    bool follows, finishes;
+    const char *pause;
+    struct admin_rdb files[FILES_MAX];
+    struct admin_source_snapshot snapshots[FILES_MAX];
+};
+
+static const struct admin_usage usage = {
+    "torc-admin import ADDRESS --follow --spool DIR [OPTIONS]\n"
+    "       torc-admin import [ADDRESS] --finish [OPTIONS]\n"
+    "       torc-admin import ADDRESS|FILE... [OPTIONS]",
+    "Fills an empty cluster from Redis or Valkey, with all types, databases, expiries and\n"
+    "functions. ADDRESS is redis://[USER@]HOST[:PORT], or rediss://... for TLS. The command first\n"
+    "says what torc cannot take. Clients of the cluster then get the error LOADING until the end.\n"
+    "If the command is interrupted, run it again.\n"
+    "\n"
+    "--follow loads a snapshot, and then applies the source's writes while its clients work. Once\n"
+    "it has caught up, stop the writers, and run --finish beside it. That waits for the last\n"
+    "write, compares the two sides, and opens the cluster. It knows the address, but needs the\n"
+    "same password and TLS options.\n"
+    "\n"
+    "Without --follow, it imports one snapshot of the address, or RDB files. For a Redis Cluster,\n"
+    "name any node, or one file of each primary.\n"
+    "\n"
+    "Exit status:\n"
+    "  0  all keys are imported, except those that --skip-unsupported leaves out\n"
+    "  1  something did not work, or the answer was not yes; it says what was done\n"
+    "  2  the command line is wrong, or the data is damaged or has what torc cannot take, and\n"
+    "     no key was written\n"
+    "  3  --finish has opened the cluster, but the source was written or failed over just then\n"
+    "\n"
+    "Fields of --json: files (path, bytes, rdb_version, server, server_version, saved,\n"
+    "has_checksum), importable (keys), types, databases, expiring, expired, libraries,\n"
+    "hashes_with_expiring_fields, unsupported (kind, count, examples), keys (of the cluster now),\n"
+    "error\n"
+    "With --follow, a line for the checks (findings, ...), and then one each second: phase,\n"
+    "lag_bytes, lag_ms, catches_up, caught_up, writes, snapshot_bytes, spool_bytes, trouble\n"
+    "With --finish: keys, sampled, took_ms, paused_until_ms, error\n",
+    "  torc-admin import redis://old-redis:6379 --follow --spool /var/tmp/spool\n"
+    "  torc-admin import --finish\n"
+    "  torc-admin import rediss://mover@old-redis:6380 --follow --spool spool --source-ca ca.crt "
+    "\\\n"
+    "      --source-password-file password\n"
+    "  torc-admin import dump.rdb --nodes tcp://10.0.1.1:7380\n"
+    "  torc-admin import primary1.rdb primary2.rdb primary3.rdb --check\n",
+    0, FILES_MAX};
+
+/* Only the second reading may need a temporary file, and a failure would then leave the mark. */
+static bool workspace_check(const struct admin_workspace *space)
+{
+    FILE *file = admin_spool_file_make(space->dir);
+    if (file == NULL)
+        return admin_workspace_fail(space);
+    fclose(file);
+    return true;
+}
+
+static int options_check(struct command *command, size_t count, size_t address_count)
+{
+    struct admin_follow_wish *wish = &command->wish;
+    const struct admin_import_wish *import = &wish->import;
+    if (address_count > 0 && count > 1)
+        return admin_refuse("name either one address or files");
+    if (command->follows && command->finishes)
+        return admin_refuse("run --follow first, and --finish as another command beside it");
+    if (count == 0 && !command->finishes)
+        return admin_refuse("name an address such as redis://HOST:6379, or RDB files; `torc-admin "
+                            "import --help` has examples");
+    if ((command->follows || command->finishes) && count > address_count)
+        return admin_refuse("--follow and --finish take an address such as redis://HOST:6379, and "
+                            "no file");
+    if (command->follows && wish->spool == NULL)
+        return admin_refuse("--follow needs --spool DIR, a directory on a local disk for the "
+                            "snapshot and for the writes that the cluster does not have yet");
+    if (!command->follows && (wish->spool != NULL || wish->spool_size_max != 0 || wish->restarts))
+        return admin_refuse("--spool, --spool-size-max and --restart belong to --follow");
+    if ((command->follows || command->finishes) && (import->overwrite || import->skips))
+        return admin_refuse("a cluster that follows must have exactly the source's keys, so "
+                            "--overwrite and --skip-unsupported are only for one snapshot");
+    if (command->finishes && import->only_checks)
+        return admin_refuse("--finish has no --check; `torc-admin status` shows the lag");
+    if ((command->pause != NULL || wish->sample_keys != 0) && !command->finishes)
+        return admin_refuse("--pause-writers and --sample belong to --finish");
+    if (command->pause != NULL && (!admin_history_duration_read(command->pause, &wish->pause_ms) ||
+                                   wish->pause_ms < PAUSE_MIN_MS))
+        return admin_refuse("--pause-writers takes a duration of at least 10s, such as 1h");
+    return 0;
+}
+
+static int snapshots_fetch(void *context, struct admin_import_wish *import)
+{
+    struct command *command = context;
+    int code = admin_source_fetch(&command->wish.source, import->space.dir, command->snapshots,
+                                  &import->file_count);
+    for (size_t i = 0; i < import->file_count; i++) {
+        const struct admin_source_snapshot *snapshot = &command->snapshots[i];
+        command->files[i] =
+            (struct admin_rdb){.path = snapshot->name, .fd = snapshot->fd, .size = snapshot->size};
+    }
+    return code;
+}
+
+static int run(struct command *command, char **words, size_t count, bool has_address)
+{
+    struct admin_follow_wish *wish = &command->wish;
+    struct admin_import_wish *import = &wish->import;
+    if (has_address && admin_source_open(&wish->source, words[0], &wish->login) != 0)
+        return 2;
+    for (; !has_address && import->file_count < count; import->file_count++) {
+        if (!admin_rdb_open(&command->files[import->file_count], words[import->file_count]))
+            return 2;
+    }
+    if (!command->finishes && !workspace_check(&import->space))
+        return 2;
+    int code = admin_view_open(&command->view, &command->where);
+    if (code == 0)
+        code = command->finishes ? admin_follow_finish(wish)
+               : command->follows
+                   ? admin_follow_run(wish)
+                   : admin_import_files(import, has_address ? snapshots_fetch : NULL, command);
+    admin_view_close(&command->view);
+    return code;
+}
+
+static int options_read(struct command *command, int argc, char **argv, size_t *ret_count)
+{
+    struct admin_follow_wish *wish = &command->wish;
+    struct admin_import_wish *import = &wish->import;
+    const struct admin_option options[] = {
+        ADMIN_TARGET_OPTIONS(command->where),
+        {"--follow", ADMIN_OPTION_FLAG, NULL, "apply the source's writes until --finish",
+         &command->follows, 0, 0},
+        {"--spool", ADMIN_OPTION_TEXT, "DIR", "--follow: for the snapshot, and for waiting writes",
+         &wish->spool, 0, 0},
+        {"--spool-size-max", ADMIN_OPTION_SIZE, "SIZE", "--follow: stop if the spool needs more",
+         &wish->spool_size_max, SPOOL_SIZE_MIN, INT64_MAX},
+        {"--restart", ADMIN_OPTION_FLAG, NULL,
+         "--follow: drop what was imported, and take a new snapshot", &wish->restarts, 0, 0},
+        {"--finish", ADMIN_OPTION_FLAG, NULL, "wait for the last write, and open the cluster",
+         &command->finishes, 0, 0},
+        {"--pause-writers", ADMIN_OPTION_TEXT, "TIME",
+         "--finish: make the source's writers wait for so long, such as 1h", &command->pause, 0, 0},
+        {"--sample", ADMIN_OPTION_NUMBER, "KEYS",
+         "--finish: compare so many keys (as many as half a second allows)", &wish->sample_keys, 1,
+         UINT32_MAX},
+        ADMIN_SOURCE_OPTIONS(wish->login),
+        {"--check", ADMIN_OPTION_FLAG, NULL,
+         "only check the data; with --follow, only the source's commands and settings",
+         &import->only_checks, 0, 0},
+        {"--skip-unsupported", ADMIN_OPTION_FLAG, NULL, "leave out what torc cannot take",
+         &import->skips, 0, 0},
+        {"--overwrite", ADMIN_OPTION_FLAG, NULL,
+         "also if the cluster has keys; those not in the files stay", &import->overwrite, 0, 0},
+        {"--temp-dir", ADMIN_OPTION_TEXT, "DIR",
+         "for the names of keys, and for large collections ($TMPDIR, or /var/tmp)",
+         &import->space.dir, 0, 0},
+        ADMIN_YES_OPTION(import->agreed),
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &import->json, 0, 0},
+    };
+    return admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                              ret_count);
+}
+
+int admin_import_main(int argc, char **argv)
+{
+    static struct command command;
+    struct admin_import_wish *import = &command.wish.import;
+    const char *dir = getenv("TMPDIR");
+    size_t count, address_count = 0;
+    /* The usual directory for temporary files is often in memory. */
+    import->space = (struct admin_workspace){base_allocator_system(),
+                                             dir != NULL && dir[0] != '\0' ? dir : "/var/tmp",
+                                             ADMIN_WORKSPACE_MEMORY};
+    import->view = &command.view;
+    import->files = command.files;
+    int code = options_read(&command, argc, argv, &count);
+    if (code >= 0)
+        return code;
+    for (size_t i = 0; i < count; i++)
+        address_count += admin_source_is_address(argv[1 + i]);
+    code = options_check(&command, count, address_count);
+    if (code == 0)
+        code = run(&command, argv + 1, count, address_count > 0);
+    for (size_t i = 0; i < import->file_count; i++)
+        admin_rdb_close(&command.files[i]);
+    admin_source_close(&command.wish.source);
+    return code;
+}

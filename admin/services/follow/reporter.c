@@ -1,0 +1,261 @@
+#include "admin/services/follow/reporter.h"
+
+#include <string.h>
+
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
+#include "admin/client/tool_report.h"
+#include "admin/services/follow/lag.h"
+#include "admin/data/source/promotions.h"
+#include "lib/base/thread.h"
+
+enum {
+    LOOK_MS = 100,
+    REPORT_MS = 1000,
+    LINE_MS = 5000,
+    CALM_LINE_MS = 60000, /* For a cluster that has caught up. */
+    LINE_SIZE = ADMIN_SOURCE_ERROR_SIZE + 256,
+};
+
+static const char *const phase_names[] = {"waiting", "receiving", "checking",
+                                          "loading", "applying",  "stopped"};
+
+/* The content of a line or a report. */
+struct sight {
+    enum admin_follow_phase phase;
+    uint64_t write_count;
+    uint64_t lag_bytes, lag_ms;
+    bool catches_up;
+    char trouble[ADMIN_SOURCE_ERROR_SIZE];
+};
+
+struct admin_reporter {
+    struct admin_source_replica *replica;
+    bool json;
+    pthread_t thread;
+
+    pthread_mutex_t mutex; /* For the next six fields. */
+    struct admin_follow_progress progress;
+    char trouble[ADMIN_SOURCE_ERROR_SIZE];
+    struct cluster_map next_map;
+    bool has_next_map, stops;
+    uint64_t reached_ms;
+
+    /* These belong to the thread. */
+    struct cluster_map map;
+    struct admin_source_state source;
+    struct admin_lag lag;
+    struct sight shown;
+    uint64_t shown_ms, reported_ms;
+};
+
+/* False: the reporter is to stop. */
+static bool look(struct admin_reporter *reporter, struct sight *ret_sight)
+{
+    const struct admin_source_state *source = &reporter->source;
+    admin_source_replica_state(reporter->replica, &reporter->source);
+    pthread_mutex_lock(&reporter->mutex);
+    const struct admin_follow_progress progress = reporter->progress;
+    bool streams = source->phase == ADMIN_SOURCE_STREAMING;
+    uint64_t source_offset = source->source_offset > source->synced_offset ? source->source_offset
+                                                                           : source->synced_offset;
+    /* One is added to the offsets, so that 0 stands for a cluster that lacks the snapshot. */
+    admin_lag_update(
+        &reporter->lag,
+        (struct admin_lag_sight){.now_ms = admin_unix_ms(),
+                                 .applied_offset = progress.has_snapshot ? progress.offset + 1 : 0,
+                                 .source_offset = streams ? source_offset + 1 : 0,
+                                 .is_connected = streams && source->is_connected});
+    *ret_sight = (struct sight){
+        .phase = progress.phase == ADMIN_PHASE_WAITING && source->phase != ADMIN_SOURCE_WAITING
+                     ? ADMIN_PHASE_RECEIVING
+                     : progress.phase,
+        .write_count = progress.write_count,
+        .lag_bytes = progress.has_snapshot ? reporter->lag.bytes
+                     : streams             ? source_offset - source->snapshot_offset
+                                           : 0,
+        .lag_ms = reporter->lag.ms,
+        .catches_up = progress.phase == ADMIN_PHASE_APPLYING && reporter->lag.catches_up};
+    snprintf(ret_sight->trouble, sizeof(ret_sight->trouble), "%s",
+             reporter->trouble[0] != '\0' ? reporter->trouble : source->trouble);
+    ret_sight->catches_up &= ret_sight->trouble[0] == '\0';
+    if (ret_sight->trouble[0] == '\0' && source->promoted.port != 0)
+        snprintf(ret_sight->trouble, sizeof(ret_sight->trouble), ADMIN_SOURCE_PROMOTED ": %s:%u",
+                 source->promoted.host, source->promoted.port);
+    reporter->reached_ms = reporter->lag.reached_ms;
+    if (reporter->has_next_map)
+        cluster_map_copy(&reporter->map, &reporter->next_map);
+    reporter->has_next_map = false;
+    bool goes_on = !reporter->stops;
+    pthread_mutex_unlock(&reporter->mutex);
+    return goes_on;
+}
+
+static bool has_caught_up(const struct sight *sight)
+{
+    return sight->catches_up && sight->lag_ms < ADMIN_LAG_CLOSE_MS;
+}
+
+static void line_print(const struct admin_reporter *reporter, const struct sight *sight,
+                       uint64_t passed_ms)
+{
+    char line[LINE_SIZE] = "", a[ADMIN_NUMBER_SIZE], b[ADMIN_NUMBER_SIZE], c[ADMIN_NUMBER_SIZE];
+    const struct admin_source_state *source = &reporter->source;
+    uint64_t rate = (sight->write_count - reporter->shown.write_count) * 1000 / (passed_ms + 1);
+    if (sight->phase == ADMIN_PHASE_WAITING)
+        admin_text_add(line, sizeof(line), "waiting for the snapshot%s",
+                       sight->trouble[0] != '\0'
+                           ? ""
+                           : ", which the source begins after its repl-diskless-sync-delay");
+    else if (sight->phase == ADMIN_PHASE_RECEIVING)
+        admin_text_add(line, sizeof(line), "receiving the snapshot: %s%s%s",
+                       admin_bytes(source->snapshot_received, a),
+                       source->snapshot_size != 0 ? " of " : "",
+                       source->snapshot_size != 0 ? admin_bytes(source->snapshot_size, b) : "");
+    else if (sight->phase != ADMIN_PHASE_APPLYING)
+        admin_text_add(line, sizeof(line), "%s the snapshot", phase_names[sight->phase]);
+    else
+        admin_text_add(line, sizeof(line), "%s: %s and %s behind, %s writes per second",
+                       has_caught_up(sight) ? "caught up"
+                       : sight->catches_up  ? "catching up"
+                                            : "not catching up",
+                       admin_bytes(sight->lag_bytes, a), admin_duration(sight->lag_ms, b),
+                       admin_count(rate, c));
+    if (sight->trouble[0] != '\0')
+        admin_text_add(line, sizeof(line), "; %s", sight->trouble);
+    printf("%s %s\n", admin_date(admin_unix_ms(), "", a), line);
+}
+
+static void json_print(const struct admin_reporter *reporter, const struct sight *sight)
+{
+    json_t *json = json_pack(
+        "{s:s, s:o, s:o, s:b, s:b, s:o, s:o, s:o, s:o}", "phase", phase_names[sight->phase],
+        "lag_bytes", admin_json_number(true, sight->lag_bytes), "lag_ms",
+        admin_json_number(true, sight->lag_ms), "catches_up", sight->catches_up, "caught_up",
+        has_caught_up(sight), "writes", admin_json_number(true, sight->write_count),
+        "snapshot_bytes", admin_json_number(true, reporter->source.snapshot_received),
+        "spool_bytes", admin_json_number(true, reporter->source.spool_size), "trouble",
+        admin_json_label(sight->trouble));
+    admin_json_print(json);
+}
+
+static void show(struct admin_reporter *reporter, const struct sight *sight, uint64_t now_ms)
+{
+    const struct sight *shown = &reporter->shown;
+    uint64_t passed_ms = now_ms - reporter->shown_ms;
+    /* The reading of the snapshot has a progress bar. */
+    bool has_bar = sight->phase == ADMIN_PHASE_CHECKING || sight->phase == ADMIN_PHASE_LOADING;
+    bool has_changed = sight->phase != shown->phase ||
+                       has_caught_up(sight) != has_caught_up(shown) ||
+                       (sight->trouble[0] == '\0') != (shown->trouble[0] == '\0');
+    uint64_t due_ms = reporter->json         ? REPORT_MS
+                      : has_bar              ? UINT64_MAX
+                      : has_caught_up(sight) ? CALM_LINE_MS
+                                             : LINE_MS;
+    if (sight->phase == ADMIN_PHASE_STOPPED || (!has_changed && passed_ms < due_ms))
+        return;
+    if (reporter->json)
+        json_print(reporter, sight);
+    else if (!has_bar || sight->trouble[0] != '\0')
+        line_print(reporter, sight, passed_ms);
+    fflush(stdout);
+    reporter->shown = *sight;
+    reporter->shown_ms = now_ms;
+}
+
+static void report_send(const struct admin_reporter *reporter, struct sight *sight)
+{
+    Torc__Wire__ToolReport report = TORC__WIRE__TOOL_REPORT__INIT;
+    report.kind = TORC__WIRE__TOOL_REPORT__KIND__IMPORT;
+    report.phase = (char *)(uintptr_t)phase_names[sight->phase];
+    report.trouble = sight->trouble;
+    report.lag_bytes = sight->lag_bytes;
+    report.lag_ms = sight->lag_ms;
+    report.point_ms = reporter->lag.reached_ms;
+    report.catches_up = sight->catches_up;
+    (void)admin_tool_report_send(&reporter->map, &report);
+}
+
+static void *run(void *context)
+{
+    struct admin_reporter *reporter = context;
+    struct sight sight;
+    for (admin_sleep_ms(LOOK_MS); look(reporter, &sight); admin_sleep_ms(LOOK_MS)) {
+        uint64_t now_ms = admin_now_ms();
+        /* `--finish` must hear of a promotion at once. */
+        bool is_news = (sight.trouble[0] == '\0') != (reporter->shown.trouble[0] == '\0');
+        show(reporter, &sight, now_ms);
+        if (is_news || now_ms - reporter->reported_ms >= REPORT_MS) {
+            reporter->reported_ms = now_ms;
+            report_send(reporter, &sight);
+        }
+    }
+    if (sight.phase == ADMIN_PHASE_STOPPED)
+        report_send(reporter, &sight);
+    return NULL;
+}
+
+static void reporter_free(struct admin_reporter *reporter)
+{
+    cluster_map_fini(&reporter->map);
+    cluster_map_fini(&reporter->next_map);
+    pthread_mutex_destroy(&reporter->mutex);
+    base_free(base_allocator_system(), reporter, sizeof(*reporter));
+}
+
+struct admin_reporter *admin_reporter_start(struct admin_source_replica *replica,
+                                            const struct cluster_map *map, uint64_t reached_unix_ms,
+                                            bool json)
+{
+    struct admin_reporter *reporter = base_alloc_zero(base_allocator_system(), sizeof(*reporter));
+    reporter->replica = replica;
+    reporter->json = json;
+    reporter->reached_ms = reporter->lag.reached_ms = reached_unix_ms;
+    reporter->shown.phase = ADMIN_PHASE_STOPPED;
+    reporter->shown_ms = admin_now_ms();
+    pthread_mutex_init(&reporter->mutex, NULL);
+    cluster_map_init(&reporter->map, base_allocator_system());
+    cluster_map_init(&reporter->next_map, base_allocator_system());
+    admin_reporter_set_map(reporter, map);
+    if (base_thread_start(&reporter->thread, run, reporter))
+        return reporter;
+    reporter_free(reporter);
+    return NULL;
+}
+
+void admin_reporter_stop(struct admin_reporter *reporter)
+{
+    if (reporter == NULL)
+        return;
+    pthread_mutex_lock(&reporter->mutex);
+    reporter->stops = true;
+    pthread_mutex_unlock(&reporter->mutex);
+    pthread_join(reporter->thread, NULL);
+    reporter_free(reporter);
+}
+
+void admin_reporter_tell(struct admin_reporter *reporter, struct admin_follow_progress progress)
+{
+    pthread_mutex_lock(&reporter->mutex);
+    snprintf(reporter->trouble, sizeof(reporter->trouble), "%s",
+             progress.trouble != NULL ? progress.trouble : "");
+    progress.trouble = NULL;
+    reporter->progress = progress;
+    pthread_mutex_unlock(&reporter->mutex);
+}
+
+void admin_reporter_set_map(struct admin_reporter *reporter, const struct cluster_map *map)
+{
+    pthread_mutex_lock(&reporter->mutex);
+    cluster_map_copy(&reporter->next_map, map);
+    reporter->has_next_map = true;
+    pthread_mutex_unlock(&reporter->mutex);
+}
+
+uint64_t admin_reporter_reached_ms(struct admin_reporter *reporter)
+{
+    pthread_mutex_lock(&reporter->mutex);
+    uint64_t reached_ms = reporter->reached_ms;
+    pthread_mutex_unlock(&reporter->mutex);
+    return reached_ms;
+}

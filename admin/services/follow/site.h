@@ -1,0 +1,88 @@
+/*
+ * admin/services/follow/site -- the cluster that follows a Redis: its mark, its position, and the loader's handle.
+ *
+ * No function prints. After a failure, `trouble` says what is wrong.
+ */
+#ifndef TORC_ADMIN_SERVICES_FOLLOW_SITE_H
+#define TORC_ADMIN_SERVICES_FOLLOW_SITE_H
+
+#include "admin/client/view.h"
+#include "admin/services/follow/position.h"
+#include "router/torc.h"
+
+enum admin_follow_outcome {
+    ADMIN_FOLLOW_DONE,
+    /* It may or may not have taken effect. The site must be taken again before the next write. */
+    ADMIN_FOLLOW_AGAIN,
+    ADMIN_FOLLOW_REFUSED, /* A command has failed, and nothing was done. */
+    ADMIN_FOLLOW_OPEN,    /* The cluster does not follow a Redis any more. */
+    ADMIN_FOLLOW_STOPPED, /* No further try can help. */
+};
+
+enum { ADMIN_FOLLOW_WORDS_MAX = 6 };
+
+struct admin_follow_command {
+    struct base_bytes words[ADMIN_FOLLOW_WORDS_MAX];
+    size_t count;
+};
+
+/* All zero at first, except for the view, which is borrowed. */
+struct admin_follow_site {
+    struct admin_view *view;
+    struct torc *torc;
+    struct admin_follow_position position; /* As it was last read or written. */
+    uint64_t swaps;                        /* The cluster's number of SWAPDBs at the last read. */
+    char trouble[ADMIN_SOURCE_ERROR_SIZE];
+};
+
+static inline bool admin_follow_is_marked(const struct admin_view *view)
+{
+    return view->map.settings.mark == WIRE_MARK_FOLLOWS;
+}
+
+/* A recovery from a lost majority may lose writes in one shard that the position in another one counts. */
+static inline bool admin_follow_site_has_recovered(const struct admin_follow_site *site)
+{
+    return site->position.recovery != site->view->map.recovery.begun;
+}
+
+void admin_follow_site_close(struct admin_follow_site *site);
+
+/* Sets the mark on an open cluster. `source` is the address, for people. */
+bool admin_follow_site_mark(struct admin_follow_site *site, const char *source) TORC_MUST_CHECK;
+/* Ends the mark, unless the settings have changed since the view was refreshed. */
+bool admin_follow_site_open_cluster(struct admin_follow_site *site) TORC_MUST_CHECK;
+
+/* Reads the position. */
+enum admin_follow_outcome admin_follow_site_read(struct admin_follow_site *site) TORC_MUST_CHECK;
+/* Makes all earlier requests void, whichever process has sent them, and then reads the position. Only then may
+ * the site be written. */
+enum admin_follow_outcome admin_follow_site_take(struct admin_follow_site *site) TORC_MUST_CHECK;
+
+/* Runs the commands of `resp`, and replaces the position, all in one transaction. */
+enum admin_follow_outcome
+admin_follow_site_commit(struct admin_follow_site *site, struct base_bytes resp,
+                         const struct admin_follow_position *next) TORC_MUST_CHECK;
+/* Runs one command of up to ADMIN_FOLLOW_WORDS_MAX words. Unless `ret_reply` is NULL, the caller frees that after DONE. */
+enum admin_follow_outcome admin_follow_site_run(struct admin_follow_site *site, uint32_t database,
+                                                const struct base_bytes *words, size_t count,
+                                                struct torc_reply **ret_reply) TORC_MUST_CHECK;
+
+/* Runs commands as one transaction. After DONE, the caller frees the reply, which is an array. */
+enum admin_follow_outcome admin_follow_site_run_all(struct admin_follow_site *site,
+                                                    uint32_t database,
+                                                    const struct admin_follow_command *commands,
+                                                    size_t count,
+                                                    struct torc_reply **ret_reply) TORC_MUST_CHECK;
+
+bool admin_follow_site_find_functions(struct admin_follow_site *site,
+                                      bool *ret_has_some) TORC_MUST_CHECK;
+/* Adds up the shards' own counts of keys, without the row of the functions. Its time does not depend on the data.
+ * It includes the position and stored scripts, and may lack the last commit. */
+bool admin_follow_site_count_rows(struct admin_follow_site *site,
+                                  uint64_t *ret_count) TORC_MUST_CHECK;
+/* Counts exactly, by a walk over all keys. */
+bool admin_follow_site_count_keys(struct admin_follow_site *site,
+                                  uint64_t *ret_count) TORC_MUST_CHECK;
+
+#endif /* TORC_ADMIN_SERVICES_FOLLOW_SITE_H */

@@ -1,0 +1,79 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+
+DRIVER = [
+    "commands.c",
+    "log.c",
+    "log.h",
+    "needs.c",
+    "needs.h",
+    "pruning.c",
+    "pruning.h",
+    "service.c",
+    "service.h",
+    "workers.c",
+    "workers.h",
+]
+
+# The recorder. It does no I/O, so the simulator runs it too.
+cc_library(
+    name = "core",
+    srcs = glob(
+        [
+            "*.c",
+            "*.h",
+        ],
+        exclude = DRIVER + [
+            "commands.h",
+            "recorder.h",
+        ],
+    ),
+    hdrs = ["recorder.h"],
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        "//admin/data/cut:instant",
+        "//admin/data/objects",
+        "//admin/data/points",
+        "//lib/access",
+        "//lib/base",
+        "//lib/wire:proto",
+        "//ring",
+        "//ring/cluster",
+        "//ring/cluster:map",
+        "//shard/machine",
+        "//shard/node/backup:steps",
+    ],
+)
+
+# The commands `history record` and `history stop`.
+cc_library(
+    name = "commands",
+    srcs = DRIVER,
+    hdrs = ["commands.h"],
+    visibility = [
+        "//admin/main:__pkg__",
+        "//admin/services/standby:__subpackages__",
+        "//tests:__subpackages__",
+    ],
+    deps = [
+        ":core",
+        "//admin/cli",
+        "//admin/client",
+        "//admin/configure/settings",
+        "//admin/data/cut",
+        "//admin/data/history/prune",
+        "//admin/data/history/read",
+        "//admin/data/history/time",
+        "//admin/data/objects:open",
+        "//lib/base",
+        "//lib/base:jansson",
+        "//lib/base:thread",
+        "//ring/cluster",
+    ],
+)
+
+# tests/sim/models checks that the functions named in docs/models/README.md are in these files.
+filegroup(
+    name = "sources",
+    srcs = glob(["*.c"]),
+    visibility = ["//tests/sim/models:__pkg__"],
+)

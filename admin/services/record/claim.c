@@ -1,0 +1,139 @@
+#include "admin/services/record/claim.h"
+
+#include "ring/cluster/settings.h"
+#include "shard/node/backup/steps.h"
+
+/* Returns the limit of one journal, so that those of the node with the most replicas fit into theirs. */
+static uint64_t share_of(const struct recorder_context *context)
+{
+    const struct cluster_map *map = context->map;
+    uint32_t counts[CLUSTER_MAP_NODES_MAX] = {0}, most = 1;
+    for (uint32_t g = 1; g < map->group_count; g++) {
+        for (uint32_t r = 0; r < map->groups[g].replica_count; r++) {
+            const struct cluster_map_node *node =
+                cluster_map_find_node(map, map->groups[g].replicas[r].node);
+            if (node != NULL && ++counts[node - map->nodes] > most)
+                most++;
+        }
+    }
+    uint64_t share = context->config.journal_size / most;
+    return share > CLUSTER_JOURNAL_LIMIT_MIN ? share : CLUSTER_JOURNAL_LIMIT_MIN;
+}
+
+/* Only the leader of the placement group acts on the request, and only if the settings are still those of this map.
+ * The next map shows the outcome. */
+static void history_set(struct recorder_context *context, uint64_t history, const char *archive)
+{
+    const struct cluster_map_group *placement = &context->map->groups[0];
+    Torc__Wire__SetHistory change = TORC__WIRE__SET_HISTORY__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    change.id = history;
+    change.journal_size_max = share_of(context);
+    change.archive = (char *)(uintptr_t)archive;
+    change.settings_version = context->map->settings.version;
+    place.id = ++context->question;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_HISTORY;
+    place.set_history = &change;
+    for (uint32_t r = 0; r < placement->replica_count; r++)
+        (void)recorder_send(context, placement->replicas[r].node, WIRE_TYPE_PLACE, &place.base);
+}
+
+/* Replicas that move change the share again and again. So a limit that is a little too low stays. */
+static void settings_follow(struct recorder_claim *claim, struct recorder_context *context)
+{
+    const struct cluster_map_settings *settings = &context->map->settings;
+    uint64_t share = share_of(context), limit = settings->history.journal_size_max;
+    claim->is_settled |= limit == share && strcmp(settings->archive, context->config.archive) == 0;
+    if (!claim->is_settled)
+        history_set(context, claim->history, context->config.archive);
+    else if (limit > share || limit < share / 4 * 3)
+        history_set(context, claim->history, settings->archive);
+}
+
+/* Returns false, and says why, if the archive can never have points of this cluster. */
+static bool cluster_fits(const struct cluster_map *map, const struct admin_history_head *head,
+                         struct recorder_failure *failure)
+{
+    if (map->feature_level < CLUSTER_LEVEL_HISTORY)
+        (void)recorder_fail(failure,
+                            "the cluster has feature level %u, and a history needs level %d. "
+                            "`torc-admin upgrade` raises it",
+                            map->feature_level, CLUSTER_LEVEL_HISTORY);
+    else if (head->number != 0 && (memcmp(head->cluster, map->cluster.bytes, WIRE_ID_SIZE) != 0 ||
+                                   head->vnode_bits != map->vnode_bits))
+        (void)recorder_fail(failure, "the archive has the history of another cluster. Give each "
+                                     "cluster an archive of its own");
+    else if (head->recovery > map->recovery.ended)
+        (void)recorder_fail(failure,
+                            "the archive has points from after a recovery that these nodes have "
+                            "missed. Name the nodes of the recovered cluster");
+    return failure->text[0] == '\0';
+}
+
+static enum recorder_step end_with(struct recorder_context *context, enum admin_recorder_end end)
+{
+    context->status.end = end;
+    return RECORDER_FAILED;
+}
+
+static enum recorder_step wait_for(struct recorder_failure *failure, const char *reason)
+{
+    (void)recorder_fail(failure, "%s", reason);
+    return RECORDER_WAITS;
+}
+
+static enum recorder_step history_begin(struct recorder_claim *claim,
+                                        struct recorder_context *context,
+                                        struct recorder_failure *failure)
+{
+    const struct cluster_map *map = context->map;
+    const struct admin_recorder_config *config = &context->config;
+    /* A recovery may go back to a map from before the history. */
+    bool is_lost = context->status.has_history && claim->recovery != map->recovery.ended;
+    if (!is_lost && (context->status.has_history || !config->may_begin)) {
+        (void)recorder_fail(failure, "the history was stopped");
+        return end_with(context, ADMIN_RECORDER_STOPPED);
+    }
+    if (cluster_map_is_loading(map) && !config->is_for_switch)
+        return wait_for(failure, "the history begins when the cluster is open to clients. It is a "
+                                 "standby, or a restore or an import has not ended");
+    history_set(context, claim->history, config->archive);
+    return wait_for(failure, "the cluster map does not have the history yet");
+}
+
+enum recorder_step recorder_claim_check(struct recorder_claim *claim,
+                                        struct recorder_context *context,
+                                        const struct admin_history_head *head,
+                                        struct recorder_failure *failure)
+{
+    const struct cluster_map *map = context->map;
+    const struct cluster_map_settings *settings = &map->settings;
+    uint64_t history = settings->history.id;
+    if (!cluster_fits(map, head, failure))
+        return end_with(context, ADMIN_RECORDER_REFUSED);
+    if (history == 0)
+        return history_begin(claim, context, failure);
+    if (history != claim->history && context->status.has_history) {
+        (void)recorder_fail(failure, "the history was stopped, and another one has begun");
+        return end_with(context, ADMIN_RECORDER_STOPPED);
+    }
+    /* With the same name, an earlier recorder has begun the history, and has ended before its first point. */
+    if (history != claim->history && history != head->history &&
+        strcmp(settings->archive, context->config.archive) != 0) {
+        (void)recorder_fail(failure,
+                            "the cluster has a history in another archive, %s. Name that archive, "
+                            "or end that history with `torc-admin history stop`",
+                            settings->archive);
+        return end_with(context, ADMIN_RECORDER_REFUSED);
+    }
+    claim->history = history;
+    claim->recovery = map->recovery.ended;
+    context->status.has_history = true;
+    /* A change of the settings would make the shards refuse a tool that loads them. */
+    if (!cluster_map_is_loading(map) && !context->config.is_for_switch)
+        settings_follow(claim, context);
+    if (cluster_map_is_loading(map) && !node_mark_allows_holds(settings->mark))
+        return wait_for(failure, "a restore or an import has not ended. The next point will have "
+                                 "all its keys");
+    return RECORDER_DONE;
+}

@@ -1,0 +1,193 @@
+#include "admin/services/record/commands.h"
+
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
+#include "admin/data/cut/budget.h"
+#include "admin/services/record/log.h"
+#include "admin/services/record/service.h"
+#include "admin/data/history/time/times.h"
+#include "admin/data/objects/open.h"
+#include "admin/configure/settings/commands.h"
+#include "ring/cluster/settings.h"
+
+enum { INTERVAL_MS_MAX = 3600000, KEEP_MS_MIN = 1000, RETRY_MS = 500 };
+
+#define JOURNAL_SIZE     (UINT64_C(4) << 30)
+#define JOURNAL_SIZE_MAX (UINT64_C(1) << 40)
+
+/* ---- history record ---- */
+
+/* A service starts with its machine, perhaps before any node. False: a signal has come. */
+static bool cluster_await(struct admin_view *view)
+{
+    for (uint64_t warned_ms = 0; !recorder_is_signalled(); admin_sleep_ms(RETRY_MS)) {
+        admin_status_discover(&view->target, &view->status);
+        const struct admin_status_node *first = &view->status.nodes[0];
+        bool has_map = view->status.map != NULL;
+        if (!has_map && recorder_log_is_due(&warned_ms))
+            recorder_log("history_waits", true, "waiting for the cluster: the node at %s %s",
+                         first->address, first->reply == NULL ? first->reason : "has no map");
+        admin_status_free(&view->status);
+        if (has_map)
+            return true;
+    }
+    return false;
+}
+
+static int record(struct recorder_order *order, const struct admin_target_options *where)
+{
+    static struct admin_view view;
+    char failure[ADMIN_OBJECTS_FAILURE_SIZE], every[ADMIN_NUMBER_SIZE];
+    int code = admin_target_find(where, &view.target);
+    if (code != 0)
+        return code;
+    order->objects = admin_objects_open(order->location, true /* may_create */, failure);
+    if (order->objects == NULL)
+        return admin_refuse("%s", failure);
+    recorder_signals_catch();
+    recorder_log("history_starting", false, "recording a point every %s into %s",
+                 admin_duration(order->interval_ms, every), order->objects->location);
+    if (cluster_await(&view)) {
+        code = admin_view_open(&view, where);
+        if (code == 0)
+            code = recorder_service_run(order, &view.map);
+        admin_view_close(&view);
+    }
+    if (code == 0 && recorder_is_signalled())
+        recorder_log("history_exiting", false,
+                     "the history stays on, and the shards keep their journals for the next "
+                     "recorder. `torc-admin history stop` ends it");
+    admin_objects_close(order->objects);
+    return code;
+}
+
+static const struct admin_usage record_usage = {
+    "torc-admin history record ARCHIVE [OPTIONS]",
+    "Records the cluster's history: it adds a point to the archive again and again, and the\n"
+    "cluster can later be restored to each point. ARCHIVE is a directory, or s3://BUCKET/PREFIX.\n"
+    "\n"
+    "Run it as a service. It begins the history if the cluster has none, and continues it after\n"
+    "a restart. It waits while the nodes or the archive are unreachable, or the archive is full.\n"
+    "A second recorder on the same archive stands by, and takes over when the first one stops.\n"
+    "No write of a client waits for the recorder.\n"
+    "\n"
+    "Exit status: 0, SIGTERM or SIGINT, or the history was stopped; 1, this cluster cannot be\n"
+    "recorded into this archive; 2, the command line is wrong.\n",
+    "  torc-admin history record /var/lib/torc/history --profile prod\n"
+    "  torc-admin history record s3://backups/prod --every 10s --keep 30d --profile prod\n",
+    1, 1};
+
+int admin_history_record_main(int argc, char **argv)
+{
+    struct admin_target_options where = {NULL, NULL};
+    struct recorder_order order = {.journal_size = JOURNAL_SIZE};
+    const char *every = "1s", *keep = "7d";
+    const struct admin_option options[] = {
+        ADMIN_TARGET_OPTIONS(where),
+        {"--every", ADMIN_OPTION_TEXT, "TIME", "between two points, from 100ms to 1h (1s)", &every,
+         0, 0},
+        {"--keep", ADMIN_OPTION_TEXT, "TIME", "delete older points, unless it is `forever` (7d)",
+         &keep, 0, 0},
+        {"--journal-size", ADMIN_OPTION_SIZE, "SIZE",
+         "disk space on each node for changes that are not recorded yet (4GiB)",
+         &order.journal_size, CLUSTER_JOURNAL_LIMIT_MIN, JOURNAL_SIZE_MAX},
+    };
+    size_t count;
+    int code = admin_options_read(&record_usage, options, sizeof(options) / sizeof(options[0]),
+                                  argc, argv, &count);
+    if (code >= 0)
+        return code;
+    if (!admin_history_duration_read(every, &order.interval_ms) ||
+        order.interval_ms < ADMIN_CUT_INTERVAL_MS_MIN || order.interval_ms > INTERVAL_MS_MAX)
+        return admin_refuse("--every takes a time from 100ms to 1h, such as 1s or 10s, not \"%s\"",
+                            every);
+    order.keep_ms = UINT64_MAX;
+    if (strcmp(keep, "forever") != 0 &&
+        (!admin_history_duration_read(keep, &order.keep_ms) || order.keep_ms < KEEP_MS_MIN))
+        return admin_refuse("--keep takes a time of at least 1s, such as 12h or 7d, or `forever`, "
+                            "not \"%s\"",
+                            keep);
+    order.location = argv[1];
+    return record(&order, &where);
+}
+
+int admin_history_record_once(struct admin_view *view, const char *archive,
+                              struct admin_history_head *ret_head)
+{
+    char failure[ADMIN_OBJECTS_FAILURE_SIZE];
+    const struct recorder_order order = {
+        .objects = admin_objects_open(archive, true /* may_create */, failure),
+        .location = archive,
+        .interval_ms = ADMIN_CUT_INTERVAL_MS,
+        .keep_ms = UINT64_MAX,
+        .journal_size = JOURNAL_SIZE,
+        .ret_single = ret_head};
+    if (order.objects == NULL)
+        return admin_fail("%s", failure);
+    int code = recorder_service_run(&order, &view->map);
+    admin_objects_close(order.objects);
+    admin_view_refresh(view);
+    return code;
+}
+
+/* ---- history stop ---- */
+
+int admin_history_end(struct admin_view *view)
+{
+    Torc__Wire__SetHistory change = TORC__WIRE__SET_HISTORY__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    if (view->map.settings.history.id == 0)
+        return 0;
+    change.id = view->map.settings.history.id;
+    change.ends = true;
+    change.settings_version = view->map.settings.version;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_HISTORY;
+    place.set_history = &change;
+    return admin_settings_change(view, &place);
+}
+
+static int stop(struct admin_view *view, bool json)
+{
+    char archive[CLUSTER_SOURCE_SIZE];
+    bool was_on = view->map.settings.history.id != 0;
+    memcpy(archive, view->map.settings.archive, sizeof(archive));
+    int code = admin_history_end(view);
+    if (code != 0)
+        return code;
+    if (json)
+        admin_json_print(
+            json_pack("{s:b, s:s?}", "stopped", was_on, "archive", was_on ? archive : NULL));
+    else if (was_on)
+        admin_print(stdout,
+                    "The history is stopped: the shards drop their journals, and the recorder "
+                    "exits.\nThe points in %s can still be restored.\n",
+                    archive);
+    else
+        puts("The cluster has no history.");
+    return 0;
+}
+
+int admin_history_stop_main(int argc, char **argv)
+{
+    static struct admin_view view;
+    static const struct admin_usage usage = {
+        "torc-admin history stop [OPTIONS]",
+        "Ends the cluster's history. The shards drop their journals, and a running recorder "
+        "exits.\n"
+        "The archive stays as it is. `history record` begins a new history, also in the same\n"
+        "archive, and then reads all keys again.\n"
+        "\n"
+        "Exit status: 0, the cluster has no history now; 1, something did not work.\n"
+        "\n"
+        "Fields of --json: stopped (false: no history was on), archive\n",
+        "  torc-admin history stop --profile prod\n", 0, 0};
+    struct admin_command_line line;
+    int code = admin_command_line_read(&usage, NULL, argc, argv, &line);
+    if (code >= 0)
+        return code;
+    code = admin_view_open(&view, &line.where);
+    if (code == 0)
+        code = stop(&view, line.json);
+    admin_view_close(&view);
+    return code;
+}

@@ -1,0 +1,30 @@
+#include "admin/services/record/commit.h"
+
+enum recorder_step recorder_commit_store(struct recorder_commit *commit,
+                                         struct recorder_context *context, uint64_t number,
+                                         struct recorder_failure *failure)
+{
+    struct base_bytes bytes = base_builder_bytes(&commit->bytes);
+    if (commit->job == NULL)
+        commit->job = recorder_job_begin(context, ADMIN_RECORD_PUT_NEW,
+                                         admin_history_point_name(number), bytes);
+    struct recorder_job *last = commit->job;
+    const struct admin_record_job *job = &last->job;
+    enum recorder_step step = RECORDER_DONE;
+    if (!last->is_done)
+        return RECORDER_WAITS;
+    commit->job = NULL;
+    if (job->status == ADMIN_OBJECTS_EXISTS) {
+        commit->job =
+            recorder_job_begin(context, ADMIN_RECORD_GET, job->name, base_bytes_of(NULL, 0));
+        step = RECORDER_WAITS;
+    } else if (job->status != ADMIN_OBJECTS_OK) {
+        step = recorder_job_fail(last, failure);
+    } else if (job->kind == ADMIN_RECORD_GET &&
+               !base_bytes_equal(base_builder_bytes(&job->bytes), bytes)) {
+        context->status.end = ADMIN_RECORDER_OVERTAKEN;
+        step = recorder_fail(failure, "another recorder writes to this archive");
+    }
+    recorder_job_drop(context, last);
+    return step;
+}

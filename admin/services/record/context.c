@@ -1,0 +1,149 @@
+#include "admin/services/record/context.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+enum { KEEP_INTERVAL_US = 4000000 }; /* Nodes wait five times as long. */
+
+enum recorder_step recorder_fail(struct recorder_failure *failure, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    if (failure->text[0] == '\0')
+        vsnprintf(failure->text, sizeof(failure->text), format, arguments);
+    va_end(arguments);
+    return RECORDER_FAILED;
+}
+
+void recorder_note(const struct recorder_context *context, const char *event, bool is_warning,
+                   const char *format, ...)
+{
+    char text[2 * ADMIN_RECORDER_TEXT_SIZE];
+    va_list arguments;
+    if (context->config.note == NULL)
+        return;
+    va_start(arguments, format);
+    vsnprintf(text, sizeof(text), format, arguments);
+    va_end(arguments);
+    context->config.note(context->config.context, event, is_warning, text);
+}
+
+/* ---- Nodes ---- */
+
+bool recorder_send(const struct recorder_context *context, uint32_t node, enum wire_type type,
+                   const ProtobufCMessage *body)
+{
+    const struct cluster_map_node *to = cluster_map_find_node(context->map, node);
+    return to != NULL && cluster_node_has_address(to) &&
+           context->config.send(context->config.context, to, type, body);
+}
+
+void recorder_tell(struct recorder_context *context, uint32_t node, Torc__Wire__Backup *step)
+{
+    step->id = ++context->question;
+    (void)recorder_send(context, node, WIRE_TYPE_BACKUP, &step->base);
+}
+
+static void views_tell(struct recorder_context *context, const struct recorder_views *views,
+                       Torc__Wire__Backup__Step what)
+{
+    Torc__Wire__Backup step = TORC__WIRE__BACKUP__INIT;
+    step.cut = views->cut;
+    step.step = what;
+    for (size_t i = 0; i < views->count; i++)
+        recorder_tell(context, views->nodes[i], &step);
+}
+
+void recorder_views_keep(struct recorder_context *context, struct recorder_views *views)
+{
+    if (views->count == 0)
+        return;
+    if (context->now_us - views->kept_us >= KEEP_INTERVAL_US) {
+        views->kept_us = context->now_us;
+        views_tell(context, views, TORC__WIRE__BACKUP__STEP__KEEP);
+    }
+    recorder_wake_at(context, views->kept_us + KEEP_INTERVAL_US);
+}
+
+void recorder_views_end(struct recorder_context *context, struct recorder_views *views)
+{
+    views_tell(context, views, TORC__WIRE__BACKUP__STEP__END);
+    views->count = 0;
+}
+
+/* ---- The archive ---- */
+
+void admin_record_job_run(struct admin_record_job *job, struct admin_objects *objects)
+{
+    const char *name = job->name.text;
+    struct base_bytes bytes = base_builder_bytes(&job->bytes);
+    job->status = job->kind == ADMIN_RECORD_PUT       ? admin_objects_put(objects, name, bytes)
+                  : job->kind == ADMIN_RECORD_PUT_NEW ? admin_objects_put_new(objects, name, bytes)
+                  : job->kind == ADMIN_RECORD_GET ? admin_objects_get(objects, name, &job->bytes)
+                                                  : admin_objects_delete(objects, name);
+    if (job->status != ADMIN_OBJECTS_OK)
+        memcpy(job->failure, objects->failure, sizeof(job->failure));
+}
+
+struct recorder_job *recorder_job_begin(struct recorder_context *context,
+                                        enum admin_record_job_kind kind,
+                                        struct admin_history_name name, struct base_bytes bytes)
+{
+    struct recorder_job *job = base_alloc(context->allocator, sizeof(*job));
+    *job = (struct recorder_job){
+        .job = {.kind = kind, .name = name, .bytes = base_builder_empty(context->allocator)},
+        .next = context->jobs,
+        .link = &context->jobs};
+    if (job->next != NULL)
+        job->next->link = &job->next;
+    context->jobs = job;
+    base_builder_append(&job->job.bytes, bytes);
+    context->config.store(context->config.context, &job->job);
+    return job;
+}
+
+static void job_free(struct recorder_context *context, struct recorder_job *job)
+{
+    *job->link = job->next;
+    if (job->next != NULL)
+        job->next->link = job->link;
+    base_builder_fini(&job->job.bytes);
+    base_free(context->allocator, job, sizeof(*job));
+}
+
+void recorder_job_return(struct recorder_context *context, struct recorder_job *job)
+{
+    if (!job->is_dropped) {
+        job->is_done = true;
+    } else if (job->job.kind == ADMIN_RECORD_PUT && job->job.status != ADMIN_OBJECTS_FAILED) {
+        job->job.kind = ADMIN_RECORD_DELETE;
+        base_builder_fini(&job->job.bytes);
+        context->config.store(context->config.context, &job->job);
+    } else {
+        job_free(context, job);
+    }
+}
+
+void recorder_job_drop(struct recorder_context *context, struct recorder_job *job)
+{
+    if (job != NULL && job->is_done)
+        job_free(context, job);
+    else if (job != NULL)
+        job->is_dropped = true;
+}
+
+void recorder_jobs_free(struct recorder_context *context)
+{
+    for (struct recorder_job *job = context->jobs, *next; job != NULL; job = next) {
+        next = job->next;
+        job_free(context, job);
+    }
+}
+
+enum recorder_step recorder_job_fail(const struct recorder_job *job,
+                                     struct recorder_failure *failure)
+{
+    failure->is_of_archive |= failure->text[0] == '\0';
+    return recorder_fail(failure, "%s",
+                         job->job.failure[0] != '\0' ? job->job.failure : "the archive has failed");
+}

@@ -1,0 +1,136 @@
+#include "admin/services/record/gaps.h"
+
+#include "lib/base/mutant.h"
+
+static void gap_add(struct recorder_gaps *gaps, uint32_t vnode, const char *reason)
+{
+    if (gaps->survey->vnodes[vnode].has_gap)
+        return;
+    gaps->survey->vnodes[vnode].has_gap = true;
+    if (gaps->count++ == 0)
+        gaps->reason = reason;
+}
+
+/* Each change of the owner raises the epoch, so this also finds a vnode that has left and come back. */
+static bool has_moved(const struct recorder_gaps *gaps, uint32_t vnode)
+{
+    const struct recorder_vnode *now = &gaps->survey->vnodes[vnode];
+    const struct admin_history_vnode *then = &gaps->before->vnodes[vnode];
+    return then->epoch != now->epoch || then->shard != gaps->survey->shards[now->shard_at].id;
+}
+
+/* Any shard may have owned a moved vnode in between, so its changes may be in any journal. */
+static void journals_judge(struct recorder_gaps *gaps)
+{
+    const struct recorder_survey *survey = gaps->survey;
+    bool lacks_any = gaps->has_lost_journal;
+    for (size_t i = 0; i < survey->shard_count; i++)
+        lacks_any |= !survey->shards[i].is_covered;
+    for (uint32_t vnode = 0; lacks_any && vnode < recorder_vnode_count(survey); vnode++) {
+        if (survey->vnodes[vnode].has_gap)
+            continue;
+        if (!survey->shards[survey->vnodes[vnode].shard_at].is_covered)
+            gap_add(gaps, vnode,
+                    "a journal has dropped changes, because it has reached its share of "
+                    "--journal-size, or a disk is nearly full");
+        else if (has_moved(gaps, vnode) && !TORC_MUTANT(HISTORY_OVERFLOW_IGNORED))
+            gap_add(gaps, vnode, "they have moved, and a shard's journal is incomplete or gone");
+    }
+}
+
+static void positions_find(struct recorder_gaps *gaps, uint64_t next_group,
+                           const struct cluster_map *map)
+{
+    struct recorder_survey *survey = gaps->survey;
+    const struct admin_history_state *before = gaps->before;
+    uint64_t added_count = 0;
+    for (size_t i = 0; i < before->journal_count; i++) {
+        struct recorder_shard *shard = recorder_survey_find(survey, before->journals[i].shard);
+        if (shard != NULL)
+            shard->position = before->journals[i].position;
+        gaps->has_lost_journal |= shard == NULL;
+    }
+    for (size_t i = 0; i < survey->shard_count; i++) {
+        struct recorder_shard *shard = &survey->shards[i];
+        shard->is_covered =
+            shard_journal_covers(&shard->journal, before->head.history, shard->position);
+        added_count += shard->id >= next_group;
+    }
+    /* Shards get their ids in order, so one that has come and gone leaves a hole. */
+    if (next_group + added_count != map->next_group &&
+        !(TORC_MUTANT(HISTORY_NO_GAP_AFTER_RECOVER) &&
+          before->head.recovery != map->recovery.ended))
+        gaps->has_lost_journal = true;
+}
+
+void recorder_gaps_begin(struct recorder_gaps *gaps, struct recorder_survey *survey,
+                         const struct admin_history_state *before, uint64_t next_group,
+                         const struct cluster_map *map)
+{
+    *gaps = (struct recorder_gaps){.survey = survey,
+                                   .before = before,
+                                   .is_first = before->head.number == 0 ||
+                                               before->head.history != map->settings.history.id};
+    /* A recovery can take a journal back, and lose a commit that a point has laid over the rows. */
+    bool has_recovered = before->head.recovery != map->recovery.ended;
+    if (gaps->is_first || (has_recovered && !TORC_MUTANT(HISTORY_NO_GAP_AFTER_RECOVER))) {
+        for (uint32_t vnode = 0; vnode < recorder_vnode_count(survey); vnode++)
+            gap_add(gaps, vnode, "the cluster was recovered from a lost majority");
+        return;
+    }
+    positions_find(gaps, next_group, map);
+    journals_judge(gaps);
+}
+
+void recorder_gaps_give_up(struct recorder_gaps *gaps, uint32_t first_vnode)
+{
+    for (uint32_t vnode = first_vnode; vnode < recorder_vnode_count(gaps->survey); vnode++)
+        gap_add(gaps, vnode, "so many keys have changed that new images cost less");
+}
+
+/* The hash of a row includes the id of its shard, so the checksums of two owners cannot be compared. */
+void recorder_gaps_finish(struct recorder_gaps *gaps)
+{
+    journals_judge(gaps);
+    for (uint32_t vnode = 0; vnode < recorder_vnode_count(gaps->survey); vnode++) {
+        struct recorder_vnode *now = &gaps->survey->vnodes[vnode];
+        if (now->has_gap || has_moved(gaps, vnode))
+            continue;
+        const struct admin_history_vnode *then = &gaps->before->vnodes[vnode];
+        struct shard_sum keys = {then->key_rows, then->key_hash};
+        struct shard_sum pages = {then->page_rows, then->page_hash};
+        shard_sum_add(&keys, now->growth[RECORDER_KEYS]);
+        shard_sum_add(&pages, now->growth[RECORDER_PAGES]);
+        if (shard_sum_equal(keys, now->sums[RECORDER_KEYS]) &&
+            shard_sum_equal(pages, now->sums[RECORDER_PAGES]))
+            continue;
+        now->has_mismatch = true;
+        gaps->mismatch_count++;
+        gap_add(gaps, vnode,
+                "their changes do not add up to the shard's checksums; run `torc-admin verify`");
+    }
+}
+
+void recorder_gaps_apply(const struct recorder_gaps *gaps, struct admin_history_state *after)
+{
+    const struct recorder_survey *survey = gaps->survey;
+    for (uint32_t vnode = 0; vnode < recorder_vnode_count(survey); vnode++) {
+        const struct recorder_vnode *from = &survey->vnodes[vnode];
+        struct admin_history_vnode *to = &after->vnodes[vnode];
+        to->gap = from->has_gap ? after->head.number : to->gap;
+        to->shard = survey->shards[from->shard_at].id;
+        to->epoch = from->epoch;
+        to->key_rows = from->sums[RECORDER_KEYS].rows;
+        to->key_hash = from->sums[RECORDER_KEYS].hash;
+        to->page_rows = from->sums[RECORDER_PAGES].rows;
+        to->page_hash = from->sums[RECORDER_PAGES].hash;
+        to->rows = to->key_rows + to->page_rows + from->overlay_rows;
+    }
+    size_t size = survey->shard_count * sizeof(struct admin_history_journal);
+    struct admin_history_journal *journals = base_alloc(survey->allocator, size);
+    for (size_t i = 0; i < survey->shard_count; i++)
+        journals[i] =
+            (struct admin_history_journal){survey->shards[i].id, survey->shards[i].journal.end};
+    admin_history_state_set_journals(after, journals, survey->shard_count);
+    base_free(survey->allocator, journals, size);
+}

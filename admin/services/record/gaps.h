@@ -1,0 +1,31 @@
+/*
+ * admin/services/record/gaps -- decides for each vnode whether a point has all its changes since the point before.
+ * A vnode for which that is not certain has a *gap*, and needs a new image.
+ */
+#ifndef TORC_ADMIN_SERVICES_RECORD_GAPS_H
+#define TORC_ADMIN_SERVICES_RECORD_GAPS_H
+
+#include "admin/services/record/survey.h"
+
+struct recorder_gaps {
+    struct recorder_survey *survey;
+    const struct admin_history_state *before;
+    bool is_first;         /* The point is the first of its history, so all vnodes have a gap. */
+    bool has_lost_journal; /* A shard has been removed since the point before. */
+    uint32_t count, mismatch_count;
+    const char *reason; /* That of the first gap. */
+};
+
+/* Finds where each journal must be read from, and the gaps that follow from that. `next_group` is the field of the
+ * cluster map at the point before. */
+void recorder_gaps_begin(struct recorder_gaps *gaps, struct recorder_survey *survey,
+                         const struct admin_history_state *before, uint64_t next_group,
+                         const struct cluster_map *map);
+/* The recorder does not read the changes of this vnode and of all later ones. */
+void recorder_gaps_give_up(struct recorder_gaps *gaps, uint32_t first_vnode);
+/* Adds the gaps of journals that could not be read, and compares the checksums. */
+void recorder_gaps_finish(struct recorder_gaps *gaps);
+/* Sets the vnodes and journals of a new point, whose head has its number. */
+void recorder_gaps_apply(const struct recorder_gaps *gaps, struct admin_history_state *after);
+
+#endif /* TORC_ADMIN_SERVICES_RECORD_GAPS_H */

@@ -1,0 +1,129 @@
+#include "admin/services/record/progress.h"
+
+#include <inttypes.h>
+
+enum {
+    TROUBLE_US = 3000000, /* Longer than an election. */
+    WARN_US_MIN = 10000000,
+    WARN_US_MAX = 300000000,
+    GAP_WARN_US = 60000000,
+    REPORT_US = 2000000,
+};
+
+static bool is_in_trouble(const struct recorder_progress *progress)
+{
+    return progress->failing_us != BASE_NEVER &&
+           progress->context->now_us - progress->failing_us >= TROUBLE_US;
+}
+
+void recorder_progress_failed(struct recorder_progress *progress,
+                              const struct recorder_failure *failure, uint64_t began_us)
+{
+    struct recorder_context *context = progress->context;
+    memcpy(context->status.failure, failure->text, sizeof(failure->text));
+    context->status.failed_tries++;
+    progress->is_of_archive = failure->is_of_archive;
+    progress->failing_us = base_earlier(progress->failing_us, began_us);
+    uint64_t pause_us = strcmp(progress->warned, failure->text) == 0 ? WARN_US_MAX : WARN_US_MIN;
+    if (!is_in_trouble(progress) || context->status.end != ADMIN_RECORDER_RUNS ||
+        (progress->warned_us != 0 && context->now_us - progress->warned_us < pause_us))
+        return;
+    progress->warned_us = context->now_us;
+    progress->report_at_us = 0;
+    memcpy(progress->warned, failure->text, sizeof(failure->text));
+    recorder_note(context, "history_waits", true, "no point for %" PRIu64 " s: %s",
+                  (context->now_us - progress->failing_us) / 1000000, failure->text);
+}
+
+/* Journals that are too small for the load make a gap in each point, and the log must not get a line for each. */
+static void gaps_tell(struct recorder_progress *progress, const struct admin_history_head *head,
+                      const struct recorder_gaps *gaps)
+{
+    struct recorder_context *context = progress->context;
+    bool is_repeated = progress->gap_reason == gaps->reason;
+    progress->gap_reason = gaps->count > 0 && !gaps->is_first ? gaps->reason : NULL;
+    progress->has_lasting_gaps = is_repeated && progress->gap_reason != NULL;
+    if (gaps->is_first)
+        recorder_note(context, "history_begun", false, "point %" PRIu64 " begins the history%s",
+                      head->number,
+                      head->vnodes_missing > 0 ? "; the recorder now reads all keys" : "");
+    if (progress->gap_reason == NULL)
+        return;
+    context->status.gaps += gaps->count;
+    context->status.mismatches += gaps->mismatch_count;
+    if (!progress->is_known_complete && context->now_us < progress->tell_gap_at_us)
+        return;
+    progress->tell_gap_at_us = context->now_us + GAP_WARN_US;
+    progress->is_known_complete = false;
+    recorder_note(context, "history_gap", true,
+                  "at point %" PRIu64 ", %u vnodes need a new image: %s", head->number, gaps->count,
+                  gaps->reason);
+}
+
+void recorder_progress_recorded(struct recorder_progress *progress,
+                                const struct admin_history_head *head,
+                                const struct recorder_gaps *gaps)
+{
+    struct recorder_context *context = progress->context;
+    if (progress->warned_us != 0)
+        recorder_note(context, "history_resumed", false,
+                      "point %" PRIu64 " is recorded, after %" PRIu64 " s without one",
+                      head->number, (context->now_us - progress->failing_us) / 1000000);
+    gaps_tell(progress, head, gaps);
+    if (head->vnodes_missing == 0 && !progress->is_known_complete)
+        recorder_note(context, "history_complete", false,
+                      "point %" PRIu64 " and the following ones can be restored", head->number);
+    progress->is_known_complete |= head->vnodes_missing == 0;
+    if (progress->oldest_ms == 0 && head->last_complete == head->number &&
+        gaps->before->head.last_complete == 0)
+        progress->oldest_ms = head->time_ms;
+    context->status.points++;
+    context->status.failure[0] = '\0';
+    progress->failing_us = BASE_NEVER;
+    progress->warned_us = progress->report_at_us = 0;
+}
+
+static const char *phase_of(const struct recorder_progress *progress,
+                            const struct recorder_images *images)
+{
+    if (is_in_trouble(progress))
+        return progress->is_of_archive ? "waiting for the archive" : "waiting for the cluster";
+    if (progress->slow_phase != NULL)
+        return progress->slow_phase;
+    return images->burst != NULL ? "recording, and reading images" : "recording";
+}
+
+void recorder_progress_report(struct recorder_progress *progress,
+                              const struct admin_history_head *head,
+                              const struct recorder_images *images)
+{
+    struct recorder_context *context = progress->context;
+    const struct cluster_map *map = context->map;
+    /* A recorder that the cluster will refuse must not replace the report of the right one. */
+    if (context->config.is_for_switch || !context->status.has_history)
+        return;
+    if (context->now_us >= progress->report_at_us) {
+        Torc__Wire__ToolReport report = TORC__WIRE__TOOL_REPORT__INIT;
+        Torc__Wire__Backup step = TORC__WIRE__BACKUP__INIT;
+        report.kind = TORC__WIRE__TOOL_REPORT__KIND__RECORDER;
+        report.phase = (char *)(uintptr_t)phase_of(progress, images);
+        if (is_in_trouble(progress))
+            report.trouble = context->status.failure;
+        else if (progress->has_lasting_gaps)
+            report.trouble = (char *)(uintptr_t)progress->gap_reason;
+        else if (head->vnodes_missing > 0)
+            report.trouble = (char *)(uintptr_t)images->failure.text;
+        report.interval_ms = context->config.interval_ms;
+        report.point = head->last_complete;
+        report.point_ms = head->last_complete_ms;
+        report.oldest_ms = progress->oldest_ms;
+        report.vnodes_missing =
+            head->number == 0 ? UINT32_C(1) << map->vnode_bits : head->vnodes_missing;
+        step.step = TORC__WIRE__BACKUP__STEP__REPORT;
+        step.report = &report;
+        for (uint32_t i = 0; i < map->node_count; i++)
+            recorder_tell(context, map->nodes[i].id, &step);
+        progress->report_at_us = context->now_us + REPORT_US;
+    }
+    recorder_wake_at(context, progress->report_at_us);
+}

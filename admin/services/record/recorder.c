@@ -1,0 +1,466 @@
+#include "admin/services/record/recorder.h"
+
+#include <stdio.h>
+
+#include "admin/data/cut/budget.h"
+#include "admin/services/record/changes.h"
+#include "admin/services/record/claim.h"
+#include "admin/services/record/commit.h"
+#include "admin/services/record/progress.h"
+#include "admin/services/record/reader.h"
+#include "admin/services/record/times.h"
+#include "admin/services/record/users.h"
+#include "lib/base/assert.h"
+#include "lib/base/prng.h"
+
+enum {
+    NAMES_SIZE = 96 << 20,
+    BURST_MS = 60000,
+    REST_MS = 10000,
+    ROUND_SIZE = 256 << 20,
+    /* The pause before a try doubles between these two while the cluster is not ready, or the archive fails. */
+    RETRY_US_MIN = 50000,
+    RETRY_US_MAX = 1000000,
+    ARCHIVE_RETRY_US_MAX = 5000000,
+    /* Between two points, the recorder looks whether its history was stopped. */
+    LOOK_US = 5000000,
+    SLOW_TRY_US = 3000000,
+    /* A point's notes: u64 next_group of the cluster map, u64 owed_ms of the images. */
+    NOTES_SIZE = 16,
+};
+
+/* The questions of admin/data/cut/instant count from 1 on. */
+#define FIRST_QUESTION (UINT64_C(1) << 63)
+
+enum stage { RESTS, LOOKS, CUTS, READS, COMMITS };
+
+struct admin_recorder {
+    struct recorder_context context;
+    char archive[CLUSTER_SOURCE_SIZE];
+    struct base_prng prng;
+    struct admin_instant *instant;
+    struct admin_budget budget;
+    enum stage stage;
+    uint64_t retry_at_us, retry_us, look_at_us;
+    /* No node is asked to hold until a look has brought a map that allows a point. */
+    bool waits_for_map;
+    /* The archive: */
+    struct admin_history_state state;
+    uint64_t newest, next_group;
+    /* The try: */
+    uint64_t cut, time_ms;
+    struct recorder_failure failure;
+    struct recorder_changes *changes;
+    struct admin_history_state after;
+    struct recorder_gaps gaps;
+    struct recorder_commit commit;
+
+    struct recorder_claim claim;
+    struct recorder_survey survey;
+    struct recorder_times times;
+    struct recorder_users users;
+    struct recorder_images images;
+    struct recorder_progress progress;
+};
+
+/* ---- Failures ---- */
+
+static void retry_later(struct admin_recorder *recorder)
+{
+    uint64_t most_us = recorder->failure.is_of_archive ? ARCHIVE_RETRY_US_MAX : RETRY_US_MAX;
+    recorder->retry_us = base_earlier(2 * recorder->retry_us + RETRY_US_MIN, most_us);
+    recorder->retry_at_us = recorder->context.now_us + recorder->retry_us;
+}
+
+static void failure_tell(struct admin_recorder *recorder)
+{
+    bool has_cut = recorder->stage == READS || recorder->stage == COMMITS;
+    recorder_progress_failed(&recorder->progress, &recorder->failure,
+                             has_cut ? recorder->survey.views.taken_us : recorder->context.now_us);
+    recorder->failure = (struct recorder_failure){.text = ""};
+}
+
+/* The next point covers more. */
+static enum stage try_drop(struct admin_recorder *recorder)
+{
+    recorder_changes_free(recorder->changes, true /* discards */);
+    recorder->changes = NULL;
+    recorder_views_end(&recorder->context, &recorder->survey.views);
+    admin_budget_hurry(&recorder->budget);
+    if (recorder->failure.is_of_archive)
+        retry_later(recorder);
+    failure_tell(recorder);
+    return RESTS;
+}
+
+/* ---- The stages. Each returns the next one, or its own while it waits. ---- */
+
+static enum stage look_begin(struct admin_recorder *recorder)
+{
+    admin_instant_look(recorder->instant, recorder->context.now_us);
+    return LOOKS;
+}
+
+static enum stage rest(struct admin_recorder *recorder)
+{
+    struct recorder_context *context = &recorder->context;
+    uint64_t due_us = recorder->budget.due_us > recorder->retry_at_us ? recorder->budget.due_us
+                                                                      : recorder->retry_at_us;
+    if (context->now_us < due_us) {
+        recorder_wake_at(context, base_earlier(due_us, recorder->look_at_us));
+        return context->now_us < recorder->look_at_us ? RESTS : look_begin(recorder);
+    }
+    if (recorder->waits_for_map)
+        return look_begin(recorder);
+    struct admin_cut_wish wish = admin_budget_begin(&recorder->budget, context->now_us);
+    wish.history = recorder->claim.history;
+    recorder->cut = base_prng_next(&recorder->prng);
+    admin_instant_begin(recorder->instant, recorder->cut, wish, context->now_us);
+    return CUTS;
+}
+
+static bool instant_waits(struct admin_recorder *recorder)
+{
+    uint64_t at_us = admin_instant_tick(recorder->instant, recorder->context.now_us);
+    recorder_wake_at(&recorder->context, at_us);
+    return at_us != BASE_NEVER;
+}
+
+/* Judges the map that a look or a cut has brought. False: `failure` says why the cluster cannot be recorded now. */
+static bool map_admits(struct admin_recorder *recorder)
+{
+    recorder->look_at_us = recorder->context.now_us + LOOK_US;
+    recorder->waits_for_map =
+        recorder_claim_check(&recorder->claim, &recorder->context, &recorder->state.head,
+                             &recorder->failure) != RECORDER_DONE;
+    if (recorder->waits_for_map)
+        retry_later(recorder);
+    return !recorder->waits_for_map;
+}
+
+static enum stage look(struct admin_recorder *recorder)
+{
+    const struct admin_cut_result *result = admin_instant_result(recorder->instant);
+    if (instant_waits(recorder))
+        return LOOKS;
+    if (map_admits(recorder))
+        return RESTS;
+    /* While a shard has no leader, the map may be old, and the missing leader is the better reason. */
+    if (result->outcome != ADMIN_CUT_TAKEN && recorder->context.status.end == ADMIN_RECORDER_RUNS)
+        snprintf(recorder->failure.text, sizeof(recorder->failure.text), "%s", result->failure);
+    failure_tell(recorder);
+    return RESTS;
+}
+
+static enum stage cut(struct admin_recorder *recorder)
+{
+    struct recorder_context *context = &recorder->context;
+    const struct admin_cut_result *result = admin_instant_result(recorder->instant);
+    if (instant_waits(recorder))
+        return CUTS;
+    admin_budget_end(&recorder->budget, result->outcome, result->paused_us);
+    if (result->outcome == ADMIN_CUT_TAKEN) {
+        admin_instant_hand_over(recorder->instant);
+        recorder_survey_begin(&recorder->survey, recorder->cut, result, context->now_us);
+    }
+    if (!map_admits(recorder) || result->outcome != ADMIN_CUT_TAKEN) {
+        (void)recorder_fail(&recorder->failure, "%s", result->failure);
+        return try_drop(recorder);
+    }
+    recorder->time_ms = recorder_times_unix_ms(&recorder->times, context, result->instant_us);
+    recorder->changes =
+        recorder_changes_new(&(struct recorder_try){.context = context,
+                                                    .survey = &recorder->survey,
+                                                    .before = &recorder->state,
+                                                    .number = recorder->newest + 1,
+                                                    .next_group = recorder->next_group,
+                                                    .failure = &recorder->failure});
+    return READS;
+}
+
+static struct admin_history_head head_make(const struct admin_recorder *recorder)
+{
+    const struct cluster_map *map = recorder->context.map;
+    const struct admin_history_packer *packer = recorder_changes_packer(recorder->changes);
+    uint64_t last_ms = recorder->state.head.time_ms;
+    struct admin_history_head head = {.number = recorder->newest + 1,
+                                      .cut = recorder->cut,
+                                      .history = recorder->claim.history,
+                                      .time_ms =
+                                          recorder->time_ms > last_ms ? recorder->time_ms : last_ms,
+                                      .interval_ms = recorder->context.config.interval_ms,
+                                      .clock = recorder->survey.clock,
+                                      .recovery = map->recovery.ended,
+                                      .feature_level = map->feature_level,
+                                      .vnode_bits = map->vnode_bits,
+                                      .limits = map->limits,
+                                      .keys = recorder_survey_key_count(&recorder->survey),
+                                      .changed_keys = packer->changed_keys,
+                                      .deleted_keys = packer->deleted_keys};
+    memcpy(head.cluster, map->cluster.bytes, sizeof(head.cluster));
+    return head;
+}
+
+static void point_make(struct admin_recorder *recorder)
+{
+    const struct admin_history_packer *packer = recorder_changes_packer(recorder->changes);
+    const struct admin_history_state *before = &recorder->state;
+    struct admin_history_state *after = &recorder->after;
+    admin_history_state_copy(after, before);
+    if (after->vnodes == NULL)
+        admin_history_state_begin(after, recorder->context.map->vnode_bits);
+    after->head = head_make(recorder);
+    recorder->gaps = *recorder_changes_gaps(recorder->changes);
+    recorder_gaps_apply(&recorder->gaps, after);
+    recorder_images_list(&recorder->images, &recorder->survey, before, after, packer->size);
+    after->users.size = 0;
+    base_builder_append(&after->users, base_builder_bytes(&recorder->users.encoded));
+    uint8_t *notes = base_builder_resize(&after->notes, NOTES_SIZE);
+    base_put_le64(notes, recorder->context.map->next_group);
+    base_put_le64(notes + 8, recorder->images.owed_ms);
+    admin_history_point_write(before, after, packer, &recorder->commit.bytes);
+}
+
+static enum stage changes_read(struct admin_recorder *recorder)
+{
+    enum recorder_step step = recorder_changes_read(recorder->changes);
+    if (step == RECORDER_DONE)
+        step = recorder_users_fetch(&recorder->users, &recorder->context, &recorder->failure);
+    if (step != RECORDER_DONE)
+        return step == RECORDER_FAILED ? try_drop(recorder) : READS;
+    point_make(recorder);
+    recorder_changes_free(recorder->changes, false /* discards */);
+    recorder->changes = NULL;
+    recorder->retry_at_us = 0;
+    return COMMITS;
+}
+
+/* A shard keeps its open row, so one that has filled no row gets no message. */
+static void journals_trim(struct admin_recorder *recorder, const struct recorder_views *views)
+{
+    const struct recorder_survey *survey = &recorder->survey;
+    struct base_builder arguments = base_builder_empty(survey->allocator);
+    for (uint32_t node_at = 0; node_at < views->count; node_at++) {
+        Torc__Wire__Backup step = TORC__WIRE__BACKUP__INIT;
+        base_put_le64(base_builder_resize(&arguments, 8), recorder->claim.history);
+        for (size_t i = 0; i < survey->shard_count; i++) {
+            const struct recorder_shard *shard = &survey->shards[i];
+            if (shard->node_at == node_at && shard->journal.end / SHARD_JOURNAL_ROW_SIZE >
+                                                 shard->journal.first / SHARD_JOURNAL_ROW_SIZE)
+                node_step_pair_add(&arguments,
+                                   (struct node_step_pair){shard->id, shard->journal.end});
+        }
+        step.step = TORC__WIRE__BACKUP__STEP__TRIM;
+        step.arguments = (ProtobufCBinaryData){arguments.size, arguments.data};
+        if (arguments.size > 8)
+            recorder_tell(&recorder->context, views->nodes[node_at], &step);
+    }
+    base_builder_fini(&arguments);
+}
+
+static void notes_read(struct admin_recorder *recorder)
+{
+    const struct base_builder *notes = &recorder->state.notes;
+    if (notes->size < NOTES_SIZE)
+        return;
+    recorder->next_group = base_get_le64(notes->data);
+    recorder->images.owed_ms =
+        base_earlier(base_get_le64(notes->data + 8), recorder->context.config.round_ms);
+}
+
+static enum stage commit(struct admin_recorder *recorder)
+{
+    struct recorder_context *context = &recorder->context;
+    struct recorder_views *views = &recorder->survey.views;
+    if (context->now_us < recorder->retry_at_us) {
+        recorder_wake_at(context, recorder->retry_at_us);
+        return COMMITS;
+    }
+    enum recorder_step step =
+        recorder_commit_store(&recorder->commit, context, recorder->newest + 1, &recorder->failure);
+    if (step == RECORDER_FAILED) {
+        /* The archive may stay away for long, and nodes free no space while they keep a view. */
+        recorder_views_end(context, views);
+        retry_later(recorder);
+        failure_tell(recorder);
+        recorder_wake_at(context, recorder->retry_at_us);
+    }
+    if (step != RECORDER_DONE)
+        return COMMITS;
+    recorder_progress_recorded(&recorder->progress, &recorder->after.head, &recorder->gaps);
+    const struct admin_history_state before = recorder->state;
+    recorder->state = recorder->after;
+    recorder->after = before;
+    recorder->newest++;
+    recorder->retry_us = 0;
+    notes_read(recorder);
+    base_builder_clear(&recorder->commit.bytes);
+    journals_trim(recorder, views);
+    recorder_images_plan(&recorder->images, &recorder->survey, &recorder->state);
+    recorder_views_end(context, views);
+    if (context->config.recorded != NULL)
+        context->config.recorded(context->config.context, &recorder->state);
+    return RESTS;
+}
+
+/* ---- Driving ---- */
+
+static const char *slow_phase(const struct admin_recorder *recorder)
+{
+    if (recorder->context.now_us - recorder->survey.views.taken_us < SLOW_TRY_US)
+        return NULL;
+    return recorder->stage == READS     ? "reading a backlog of changes"
+           : recorder->stage == COMMITS ? "waiting for the archive"
+                                        : NULL;
+}
+
+uint64_t admin_recorder_tick(struct admin_recorder *recorder, uint64_t now_us, uint64_t unix_us)
+{
+    static enum stage (*const stages[])(struct admin_recorder *) = {
+        [RESTS] = rest, [LOOKS] = look, [CUTS] = cut, [READS] = changes_read, [COMMITS] = commit};
+    struct recorder_context *context = &recorder->context;
+    context->now_us = now_us;
+    context->due_us = BASE_NEVER;
+    recorder->times.ahead_us = unix_us - now_us;
+    while (context->status.end == ADMIN_RECORDER_RUNS) {
+        enum stage stage = recorder->stage;
+        recorder->stage = stages[stage](recorder);
+        if (recorder->stage == stage)
+            break;
+    }
+    if (context->status.end != ADMIN_RECORDER_RUNS)
+        return BASE_NEVER;
+    /* The whole cluster waits for the recorder while the nodes hold, so no other work may come between. */
+    if (!admin_instant_holds(recorder->instant)) {
+        recorder_images_read(&recorder->images);
+        recorder_views_keep(context, &recorder->survey.views);
+        recorder->progress.slow_phase = slow_phase(recorder);
+        recorder_progress_report(&recorder->progress, &recorder->state.head, &recorder->images);
+    }
+    return base_earlier(context->due_us, now_us + LOOK_US);
+}
+
+void admin_recorder_receive(struct admin_recorder *recorder, const struct wire_envelope *envelope,
+                            const ProtobufCMessage *body, uint64_t now_us)
+{
+    struct recorder_context *context = &recorder->context;
+    const Torc__Wire__Result *result = (const Torc__Wire__Result *)body;
+    context->now_us = now_us;
+    if (memcmp(&envelope->cluster, &context->map->cluster, WIRE_ID_SIZE) != 0 ||
+        context->status.end != ADMIN_RECORDER_RUNS)
+        return;
+    if (envelope->type == WIRE_TYPE_DENIED) {
+        context->status.end = ADMIN_RECORDER_REFUSED;
+        snprintf(context->status.failure, sizeof(context->status.failure), "%s", result->text);
+    } else if (envelope->type == WIRE_TYPE_ACCESS) {
+        recorder_users_take(&recorder->users, envelope->payload);
+    } else if (envelope->type == WIRE_TYPE_BACKUP_REPLY && result->id >= FIRST_QUESTION) {
+        recorder_readers_receive(context, result, envelope->payload);
+    } else {
+        recorder_times_hear(&recorder->times, context, envelope);
+        admin_instant_receive(recorder->instant, envelope, body, now_us);
+    }
+}
+
+void admin_recorder_job_done(struct admin_recorder *recorder, struct admin_record_job *job)
+{
+    recorder_job_return(&recorder->context, (struct recorder_job *)job);
+}
+
+void admin_recorder_leave(struct admin_recorder *recorder)
+{
+    struct recorder_context *context = &recorder->context;
+    struct recorder_views *views = &recorder->survey.views;
+    if (recorder->stage == CUTS) { /* Any node may hold. */
+        *views = (struct recorder_views){.cut = recorder->cut};
+        for (; views->count < context->map->node_count; views->count++)
+            views->nodes[views->count] = context->map->nodes[views->count].id;
+    }
+    recorder_views_end(context, views);
+    if (recorder->images.burst != NULL)
+        recorder_burst_leave(recorder->images.burst);
+}
+
+void admin_recorder_set_oldest(struct admin_recorder *recorder, uint64_t oldest_ms)
+{
+    recorder->progress.oldest_ms = oldest_ms;
+}
+
+const struct admin_recorder_status *admin_recorder_status(const struct admin_recorder *recorder)
+{
+    return &recorder->context.status;
+}
+
+const struct admin_history_state *admin_recorder_state(const struct admin_recorder *recorder)
+{
+    return &recorder->state;
+}
+
+const struct cluster_map *admin_recorder_map(const struct admin_recorder *recorder)
+{
+    return recorder->context.map;
+}
+
+/* ---- Life ---- */
+
+static struct admin_recorder_sizes sizes_complete(struct admin_recorder_sizes sizes)
+{
+    return (struct admin_recorder_sizes){
+        .object_size = sizes.object_size != 0 ? sizes.object_size : ADMIN_HISTORY_OBJECT_SIZE,
+        .names_size = sizes.names_size != 0 ? sizes.names_size : NAMES_SIZE,
+        .burst_ms = sizes.burst_ms != 0 ? sizes.burst_ms : BURST_MS,
+        .rest_ms = sizes.rest_ms != 0 ? sizes.rest_ms : REST_MS,
+        .round_size = sizes.round_size != 0 ? sizes.round_size : ROUND_SIZE};
+}
+
+struct admin_recorder *admin_recorder_new(const struct admin_recorder_config *config,
+                                          uint64_t now_us)
+{
+    const struct base_allocator *allocator = config->allocator;
+    TORC_ASSERT(config->round_ms > 0 && config->round_ms <= ADMIN_RECORDER_ROUND_MS_MAX);
+    TORC_ASSERT(config->state->head.number == 0 || config->state->head.number == config->newest);
+    struct admin_recorder *recorder = base_alloc_zero(allocator, sizeof(*recorder));
+    struct recorder_context *context = &recorder->context;
+    recorder->instant = admin_instant_new(
+        &(struct admin_instant_config){allocator, config->map, config->send, config->context});
+    *context = (struct recorder_context){.config = *config,
+                                         .allocator = allocator,
+                                         .map = admin_instant_map(recorder->instant),
+                                         .now_us = now_us,
+                                         .question = FIRST_QUESTION};
+    snprintf(recorder->archive, sizeof(recorder->archive), "%s", config->archive);
+    context->config.archive = recorder->archive;
+    context->config.sizes = sizes_complete(config->sizes);
+    recorder->prng = base_prng_seeded(config->seed);
+    /* A late answer to an earlier recorder on the same connections must not match a question. */
+    context->question += base_prng_next(&recorder->prng) >> 2;
+    admin_budget_init(&recorder->budget, config->interval_ms, now_us);
+    admin_history_state_init(&recorder->state, allocator);
+    admin_history_state_init(&recorder->after, allocator);
+    admin_history_state_copy(&recorder->state, config->state);
+    recorder->newest = config->newest;
+    recorder->waits_for_map = true;
+    recorder->claim.history = base_prng_next(&recorder->prng) | 1;
+    recorder_survey_init(&recorder->survey, allocator, config->map->vnode_bits);
+    recorder->users.encoded = recorder->commit.bytes = base_builder_empty(allocator);
+    recorder->images.context = context;
+    recorder->progress = (struct recorder_progress){.context = context, .failing_us = BASE_NEVER};
+    notes_read(recorder);
+    return recorder;
+}
+
+void admin_recorder_free(struct admin_recorder *recorder)
+{
+    if (recorder == NULL)
+        return;
+    recorder_changes_free(recorder->changes, false /* discards */);
+    recorder_images_fini(&recorder->images);
+    recorder_jobs_free(&recorder->context);
+    recorder_survey_fini(&recorder->survey);
+    base_builder_fini(&recorder->users.encoded);
+    base_builder_fini(&recorder->commit.bytes);
+    admin_history_state_fini(&recorder->state);
+    admin_history_state_fini(&recorder->after);
+    admin_instant_free(recorder->instant);
+    base_free(recorder->context.allocator, recorder, sizeof(*recorder));
+}

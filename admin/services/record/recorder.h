@@ -1,0 +1,115 @@
+/*
+ * admin/services/record/recorder -- turns the shards' journals into the points of an archive. README.md has the steps.
+ *
+ * It is a machine without I/O or clock. The driver passes it the nodes' messages and the outcomes of its jobs, and
+ * calls admin_recorder_tick after each of them, and when it is due. No callback may call the recorder.
+ */
+#ifndef TORC_ADMIN_SERVICES_RECORD_RECORDER_H
+#define TORC_ADMIN_SERVICES_RECORD_RECORDER_H
+
+#include "admin/data/cut/instant.h"
+#include "admin/data/points/names.h"
+#include "admin/data/points/point.h"
+#include "admin/data/objects/objects.h"
+
+enum { ADMIN_RECORDER_TEXT_SIZE = 400, ADMIN_RECORDER_ROUND_MS_MAX = 24 * 3600 * 1000 };
+
+/* A call of admin/data/objects/objects.h. The driver may run jobs side by side, and finish them in any order. */
+struct admin_record_job {
+    enum admin_record_job_kind {
+        ADMIN_RECORD_PUT,
+        ADMIN_RECORD_PUT_NEW,
+        ADMIN_RECORD_GET,
+        ADMIN_RECORD_DELETE
+    } kind;
+    struct admin_history_name name;
+    struct base_builder bytes;
+    /* admin_record_job_run sets these. */
+    enum admin_objects_status status;
+    char failure[ADMIN_OBJECTS_FAILURE_SIZE];
+};
+
+/* Makes the call. Any thread may do that, if the recorder's allocator allows it. */
+void admin_record_job_run(struct admin_record_job *job, struct admin_objects *objects);
+
+struct admin_recorder_sizes { /* Tests make these small. 0: the default. */
+    size_t object_size;
+    size_t names_size; /* The memory for changed names. More names need further passes. */
+    uint64_t burst_ms, rest_ms;
+    uint64_t round_size; /* Fewer bytes of changes never hasten the round of images. */
+};
+
+struct admin_recorder_config {
+    const struct base_allocator *allocator;
+    const struct cluster_map *map; /* It is copied. */
+    /* The state of the archive's newest point, which is copied. It is empty if there is none, or if that point
+     * cannot be read. */
+    const struct admin_history_state *state;
+    uint64_t newest; /* The number of that point. 0: there is none. */
+    const char *
+        archive; /* Names the archive in the cluster map. It fits cluster_source_fits, and is copied. */
+    /* False: if the cluster has no history, somebody has stopped it, and the recorder ends. */
+    bool may_begin;
+    /* For `standby switch`: the recorder reads no images, sends no reports, and may begin under a loading mark. */
+    bool is_for_switch;
+    uint64_t interval_ms;
+    uint64_t round_ms;     /* Each vnode gets a new image at least so often. */
+    uint64_t journal_size; /* The limit for all journals of a node. */
+    struct admin_recorder_sizes sizes;
+    uint64_t seed; /* Random. The ids of the history and of the cuts come from it. */
+
+    /* False: there is no connection, and nothing was sent. */
+    bool (*send)(void *context, const struct cluster_map_node *node, enum wire_type type,
+                 const ProtobufCMessage *body);
+    /* Lends a job to the driver until admin_recorder_job_done. */
+    void (*store)(void *context, struct admin_record_job *job);
+    /* May be NULL. Tells of a point that has become durable. The state's head has the id of its cut. */
+    void (*recorded)(void *context, const struct admin_history_state *state);
+    /* May be NULL. Tells of something that an operator may want to know. `text` is a sentence without a full stop. */
+    void (*note)(void *context, const char *event, bool is_warning, const char *text);
+    void *context;
+};
+
+enum admin_recorder_end {
+    ADMIN_RECORDER_RUNS,
+    ADMIN_RECORDER_STOPPED, /* The cluster's history was ended. */
+    ADMIN_RECORDER_OVERTAKEN, /* Another recorder has written the next point. A new recorder may go on from there. */
+    ADMIN_RECORDER_REFUSED, /* It cannot record this cluster into this archive. `failure` says why. */
+};
+
+struct admin_recorder_status {
+    enum admin_recorder_end end;
+    char failure[ADMIN_RECORDER_TEXT_SIZE]; /* Why the last try has failed. "": it has not. */
+    bool has_history; /* The recorder has seen its history in the cluster map. */
+    uint64_t points, failed_tries, images;
+    /* The gaps of single vnodes, apart from those of a history's first point, and the gaps from a wrong checksum. */
+    uint64_t gaps, mismatches;
+    uint64_t passes; /* The passes over the journals. */
+};
+
+struct admin_recorder; /* Opaque. */
+
+struct admin_recorder *admin_recorder_new(const struct admin_recorder_config *config,
+                                          uint64_t now_us);
+/* Also frees the jobs that the driver has not returned, which it must no longer use. NULL is a no-op. */
+void admin_recorder_free(struct admin_recorder *recorder);
+
+/* Takes any message of a node. */
+void admin_recorder_receive(struct admin_recorder *recorder, const struct wire_envelope *envelope,
+                            const ProtobufCMessage *body, uint64_t now_us);
+void admin_recorder_job_done(struct admin_recorder *recorder, struct admin_record_job *job);
+/* `now_us` is monotonic, and `unix_us` is the wall clock at that time. Returns when the recorder is due again.
+ * BASE_NEVER: it has ended. */
+uint64_t admin_recorder_tick(struct admin_recorder *recorder, uint64_t now_us, uint64_t unix_us);
+/* Tells the nodes to drop the recorder's views. Only admin_recorder_free may follow. */
+void admin_recorder_leave(struct admin_recorder *recorder);
+
+/* For the reports to the nodes: the Unix time of the oldest point that pruning has left. */
+void admin_recorder_set_oldest(struct admin_recorder *recorder, uint64_t oldest_ms);
+
+/* These stay at their addresses. */
+const struct admin_recorder_status *admin_recorder_status(const struct admin_recorder *recorder);
+const struct admin_history_state *admin_recorder_state(const struct admin_recorder *recorder);
+const struct cluster_map *admin_recorder_map(const struct admin_recorder *recorder);
+
+#endif /* TORC_ADMIN_SERVICES_RECORD_RECORDER_H */

@@ -1,0 +1,399 @@
+#include "admin/services/record/service.h"
+
+#include <inttypes.h>
+#include <limits.h>
+#include <signal.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <sys/random.h>
+#include <time.h>
+
+#include "admin/cli/report.h"
+#include "admin/client/tool_report.h"
+#include "admin/data/cut/cut.h"
+#include "admin/data/history/read/reader.h"
+#include "admin/services/record/log.h"
+#include "admin/services/record/needs.h"
+#include "admin/services/record/pruning.h"
+#include "admin/services/record/workers.h"
+#include "admin/data/objects/open.h"
+#include "lib/base/assert.h"
+#include "lib/base/hash.h"
+
+enum {
+    GOES_ON = -1, /* In the place of an exit status. */
+    SINGLE_POINT_MS = 60000,
+    RETRY_MS = 1000,
+    FLUSH_US = 20000,
+    /* A recorder that stands by takes over when the other has missed so many points. */
+    RIVAL_INTERVALS = 2,
+};
+
+struct service {
+    const struct recorder_order *order;
+    char name[CLUSTER_SOURCE_SIZE];
+    uint64_t deadline_ms;
+    struct cluster_map map; /* The newest that an earlier recorder has seen. */
+    struct admin_lines *lines;
+    struct admin_history_reader *reader;
+    struct admin_history_state state;
+    uint64_t newest;
+    bool has_seen_history, has_single_point;
+    char failure[ADMIN_OBJECTS_FAILURE_SIZE];
+    /* Only while a recorder runs: */
+    struct admin_recorder *recorder;
+    struct recorder_workers *workers;
+    struct recorder_pruning *pruning;
+};
+
+/* ---- Signals ---- */
+
+static atomic_bool is_signalled;
+static _Atomic(struct admin_lines *) signalled_lines;
+
+static void on_signal(int number)
+{
+    struct admin_lines *lines = signalled_lines;
+    is_signalled = true;
+    signal(number, SIG_DFL);
+    if (lines != NULL)
+        admin_lines_wake(lines); /* NOLINT(bugprone-signal-handler): libuv allows it. */
+}
+
+void recorder_signals_catch(void)
+{
+    signal(SIGTERM, on_signal);
+    signal(SIGINT, on_signal);
+    signal(SIGXFSZ, SIG_IGN); /* A limit on the size of files then counts as a full archive. */
+}
+
+bool recorder_is_signalled(void)
+{
+    return is_signalled;
+}
+
+static bool must_end(void *context)
+{
+    const struct service *service = context;
+    return is_signalled || admin_now_ms() >= service->deadline_ms;
+}
+
+static void pause_for(struct service *service, uint64_t ms)
+{
+    uint64_t until_ms = base_earlier(admin_now_ms() + ms, service->deadline_ms);
+    for (uint64_t now_ms; !is_signalled && (now_ms = admin_now_ms()) < until_ms;)
+        admin_lines_wait(service->lines, (until_ms - now_ms) * 1000);
+}
+
+/* ---- The archive ---- */
+
+static uint64_t random_number(void)
+{
+    uint64_t number;
+    ssize_t drawn = getrandom(&number, sizeof(number), 0);
+    TORC_ASSERT(drawn == sizeof(number));
+    return number;
+}
+
+/* The cluster map takes only a short text in ASCII. The hash keeps two long names apart. */
+static void name_make(const struct recorder_order *order, char name[CLUSTER_SOURCE_SIZE])
+{
+    enum { TAIL_SIZE = CLUSTER_SOURCE_SIZE - 24 };
+    char path[PATH_MAX];
+    const char *whole =
+        admin_objects_is_remote(order->location) || realpath(order->location, path) == NULL
+            ? order->objects->location
+            : path;
+    size_t size = strlen(whole);
+    if (size < CLUSTER_SOURCE_SIZE)
+        memcpy(name, whole, size + 1);
+    else
+        snprintf(name, CLUSTER_SOURCE_SIZE, "...%.*s (%08" PRIx32 ")", (int)TAIL_SIZE,
+                 whole + size - TAIL_SIZE, (uint32_t)base_hash(base_bytes_text(whole)));
+    for (char *at = name; *at != '\0'; at++) {
+        if (*at < ' ' || *at > '~')
+            *at = '?';
+    }
+}
+
+/* Without its state, the recorder cannot tell whose archive this is. The head of some point still can. */
+static int damage_accept(struct service *service, uint64_t oldest)
+{
+    struct admin_history_head head;
+    enum torc_status status = TORC_DAMAGED;
+    for (uint64_t number = service->newest;
+         number >= oldest && (status == TORC_DAMAGED || status == TORC_NOT_FOUND); number--)
+        status = admin_history_read_head(service->reader, number, &head);
+    if (status == TORC_OK && memcmp(head.cluster, service->map.cluster.bytes, WIRE_ID_SIZE) != 0)
+        return admin_fail("the archive has the history of another cluster. Give each cluster an "
+                          "archive of its own");
+    if (status != TORC_OK && status != TORC_DAMAGED && status != TORC_NOT_FOUND)
+        return GOES_ON;
+    recorder_log("history_archive_damaged", true,
+                 "%s. The history continues with new images of all vnodes", service->failure);
+    admin_history_state_fini(&service->state);
+    return 0;
+}
+
+/* A switch has no time for new images, and its standby needs only the changes. */
+static int loss_accept(struct service *service, uint64_t oldest)
+{
+    struct admin_objects *objects = service->order->objects;
+    const struct recorder_needs needs = recorder_needs_of(&service->state);
+    if (service->order->ret_single != NULL || !recorder_needs_are_lost(&needs, objects))
+        return 0;
+    memcpy(service->failure, objects->failure, sizeof(service->failure));
+    return damage_accept(service, oldest);
+}
+
+/* Returns 0, the exit status, or GOES_ON with `failure`. */
+static int archive_try(struct service *service)
+{
+    struct admin_objects *objects = service->order->objects;
+    struct admin_history_span span = {.newest = 0};
+    char probe[32];
+    enum torc_status status = admin_history_read_span(service->reader, &span);
+    service->newest = span.newest;
+    if (status == TORC_OK && span.newest == 0) {
+        snprintf(probe, sizeof(probe), "probe-%016" PRIx64, random_number());
+        admin_history_state_fini(&service->state);
+        if (admin_objects_probe(objects, probe) == ADMIN_OBJECTS_OK)
+            return 0;
+        memcpy(service->failure, objects->failure, sizeof(service->failure));
+        return GOES_ON;
+    }
+    if (status == TORC_OK)
+        status = admin_history_read_state(service->reader, span.newest, &service->state);
+    if (status == TORC_OK)
+        return loss_accept(service, span.kept.floor);
+    snprintf(service->failure, sizeof(service->failure), "%s",
+             admin_history_reader_failure(service->reader));
+    if (status == TORC_NEWER)
+        return admin_fail("%s", service->failure);
+    return span.newest != 0 && (status == TORC_DAMAGED || status == TORC_NOT_FOUND)
+               ? damage_accept(service, span.kept.floor)
+               : GOES_ON;
+}
+
+static void trouble_report(struct service *service)
+{
+    Torc__Wire__ToolReport report = TORC__WIRE__TOOL_REPORT__INIT;
+    report.kind = TORC__WIRE__TOOL_REPORT__KIND__RECORDER;
+    report.phase = (char *)(uintptr_t) "waiting for the archive";
+    report.trouble = service->failure;
+    report.interval_ms = service->order->interval_ms;
+    if (service->order->ret_single == NULL &&
+        strcmp(service->map.settings.archive, service->name) == 0)
+        (void)admin_tool_report_send(&service->map, &report);
+}
+
+/* Reads the state of the newest point. Returns 0, also if the service must end, or the exit status. */
+static int archive_read(struct service *service)
+{
+    for (uint64_t warned_ms = 0; !must_end(service); pause_for(service, RETRY_MS)) {
+        int code = archive_try(service);
+        if (code != GOES_ON)
+            return code;
+        if (!must_end(service) && recorder_log_is_due(&warned_ms))
+            recorder_log("history_waits", true, "waiting for the archive: %s", service->failure);
+        trouble_report(service);
+    }
+    return 0;
+}
+
+/* Returns when the other recorder has missed some points. If it was only slow, one of the two loses the next put. */
+static void stand_by(struct service *service)
+{
+    struct admin_history_head head = {.number = service->newest,
+                                      .interval_ms = service->order->interval_ms};
+    recorder_log("history_stands_by", true,
+                 "another recorder writes to this archive; this one takes over if that one stops");
+    for (uint64_t newest; !must_end(service);) {
+        if (admin_history_read_newest(service->reader, head.number, &newest) != TORC_OK ||
+            newest == head.number ||
+            admin_history_read_head(service->reader, newest, &head) != TORC_OK)
+            break;
+        pause_for(service, RIVAL_INTERVALS * head.interval_ms + RETRY_MS / 2);
+    }
+    if (!must_end(service))
+        recorder_log("history_takes_over", false, "the other recorder writes no points any more");
+}
+
+/* ---- One recorder ---- */
+
+static bool on_send(void *context, const struct cluster_map_node *node, enum wire_type type,
+                    const ProtobufCMessage *body)
+{
+    return admin_lines_send(((struct service *)context)->lines, node, type, body);
+}
+
+static void on_receive(void *context, const struct wire_envelope *envelope,
+                       const ProtobufCMessage *body)
+{
+    struct service *service = context;
+    if (service->recorder != NULL)
+        admin_recorder_receive(service->recorder, envelope, body, admin_cut_now_us());
+}
+
+static void on_store(void *context, struct admin_record_job *job)
+{
+    recorder_workers_add(((struct service *)context)->workers, job);
+}
+
+static void on_recorded(void *context, const struct admin_history_state *state)
+{
+    struct service *service = context;
+    service->has_single_point = service->order->ret_single != NULL;
+    if (service->has_single_point)
+        *service->order->ret_single = state->head;
+}
+
+static void on_note(void *context, const char *event, bool is_warning, const char *text)
+{
+    if (is_warning || ((struct service *)context)->order->ret_single == NULL)
+        recorder_log(event, is_warning, "%s", text);
+}
+
+static struct admin_recorder *recorder_make(struct service *service)
+{
+    const struct recorder_order *order = service->order;
+    const struct admin_history_head *head = &service->state.head;
+    bool is_single = order->ret_single != NULL;
+    const struct admin_recorder_config config = {
+        .allocator = base_allocator_system(),
+        .map = &service->map,
+        .state = &service->state,
+        .newest = service->newest,
+        .archive = service->name,
+        .may_begin = !service->has_seen_history,
+        .is_for_switch = is_single,
+        .interval_ms = is_single && head->interval_ms > order->interval_ms ? head->interval_ms
+                                                                           : order->interval_ms,
+        /* Pruning must keep all points since the oldest image, so a longer round would defeat `--keep`. */
+        .round_ms = base_earlier(order->keep_ms, ADMIN_RECORDER_ROUND_MS_MAX),
+        .journal_size = order->journal_size,
+        .seed = random_number(),
+        .send = on_send,
+        .store = on_store,
+        .recorded = on_recorded,
+        .note = on_note,
+        .context = service};
+    return admin_recorder_new(&config, admin_cut_now_us());
+}
+
+/* Nothing is deleted before the recorder has found that the archive is that of this cluster's history. */
+static void pruning_follow(struct service *service)
+{
+    const struct recorder_order *order = service->order;
+    if (!admin_recorder_status(service->recorder)->has_history || order->ret_single != NULL)
+        return;
+    if (service->pruning == NULL)
+        service->pruning = recorder_pruning_start(order->objects, order->keep_ms);
+    if (service->pruning != NULL && recorder_pruning_oldest_ms(service->pruning) != 0)
+        admin_recorder_set_oldest(service->recorder, recorder_pruning_oldest_ms(service->pruning));
+}
+
+static void recorder_drive(struct service *service)
+{
+    while (!must_end(service)) {
+        struct timespec unix_time;
+        for (struct admin_record_job *job; (job = recorder_workers_take(service->workers)) != NULL;)
+            admin_recorder_job_done(service->recorder, job);
+        pruning_follow(service);
+        if (service->pruning != NULL &&
+            !recorder_pruning_watch(service->pruning, admin_recorder_state(service->recorder)))
+            return; /* The next recorder reads the archive anew. */
+        clock_gettime(CLOCK_REALTIME, &unix_time);
+        uint64_t at_us = admin_recorder_tick(service->recorder, admin_cut_now_us(),
+                                             (uint64_t)unix_time.tv_sec * 1000000 +
+                                                 (uint64_t)unix_time.tv_nsec / 1000);
+        if (at_us == BASE_NEVER || service->has_single_point)
+            return;
+        uint64_t now_us = admin_cut_now_us();
+        admin_lines_wait(service->lines, at_us > now_us ? at_us - now_us : 0);
+    }
+}
+
+/* Returns the recorder's last status. */
+static struct admin_recorder_status recorder_run(struct service *service)
+{
+    service->workers = recorder_workers_new(service->order->objects, service->lines);
+    if (service->workers == NULL)
+        return (struct admin_recorder_status){.end = ADMIN_RECORDER_REFUSED,
+                                              .failure = "the system has no thread to spare"};
+    struct admin_recorder *recorder = service->recorder = recorder_make(service);
+    recorder_drive(service);
+    admin_recorder_leave(recorder);
+    service->recorder = NULL;
+    admin_lines_wait(service->lines, FLUSH_US);
+    recorder_workers_free(service->workers);
+    recorder_pruning_stop(service->pruning);
+    service->pruning = NULL;
+    struct admin_recorder_status status = *admin_recorder_status(recorder);
+    service->has_seen_history |= status.has_history;
+    service->newest = admin_recorder_state(recorder)->head.number;
+    cluster_map_copy(&service->map, admin_recorder_map(recorder));
+    admin_history_state_copy(&service->state, admin_recorder_state(recorder));
+    admin_recorder_free(recorder);
+    return status;
+}
+
+static int serve(struct service *service)
+{
+    bool is_single = service->order->ret_single != NULL;
+    while (!must_end(service)) {
+        int code = archive_read(service);
+        if (code != 0)
+            return code;
+        if (must_end(service))
+            break;
+        struct admin_recorder_status status = recorder_run(service);
+        memcpy(service->failure, status.failure, sizeof(status.failure));
+        if (service->has_single_point)
+            return 0;
+        if (status.end == ADMIN_RECORDER_REFUSED ||
+            (status.end == ADMIN_RECORDER_STOPPED && is_single))
+            return admin_fail("%s", status.failure);
+        if (status.end == ADMIN_RECORDER_STOPPED) {
+            recorder_log("history_stopped", false, "%s; the archive stays as it is",
+                         status.failure);
+            return 0;
+        }
+        if (status.end == ADMIN_RECORDER_OVERTAKEN && !is_single)
+            stand_by(service);
+    }
+    if (is_single)
+        return admin_fail("no point was recorded into %s within a minute: %s", service->name,
+                          service->failure[0] != '\0' ? service->failure : "the try has not ended");
+    return 0;
+}
+
+int recorder_service_run(const struct recorder_order *order, const struct cluster_map *map)
+{
+    const struct base_allocator *allocator = base_allocator_system();
+    struct service *service = base_alloc_zero(allocator, sizeof(*service));
+    int code = 1;
+    service->order = order;
+    service->deadline_ms =
+        order->ret_single != NULL ? admin_now_ms() + SINGLE_POINT_MS : BASE_NEVER;
+    name_make(order, service->name);
+    order->objects->is_cancelled = must_end;
+    order->objects->cancel_context = service;
+    service->lines = admin_lines_new(&map->cluster, on_receive, service);
+    if (service->lines != NULL) {
+        signalled_lines = service->lines;
+        cluster_map_init(&service->map, allocator);
+        cluster_map_copy(&service->map, map);
+        admin_history_state_init(&service->state, allocator);
+        service->reader = admin_history_reader_new(order->objects, ADMIN_HISTORY_THREADS);
+        code = serve(service);
+        admin_history_reader_free(service->reader);
+        admin_history_state_fini(&service->state);
+        cluster_map_fini(&service->map);
+        signalled_lines = NULL;
+        admin_lines_free(service->lines);
+    }
+    order->objects->is_cancelled = NULL;
+    base_free(allocator, service, sizeof(*service));
+    return code;
+}

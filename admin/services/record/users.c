@@ -1,0 +1,41 @@
+#include "admin/services/record/users.h"
+
+#include "lib/access/codec.h"
+
+enum { ASK_INTERVAL_US = 200000, ASKS_PER_TRY = 16 };
+
+enum recorder_step recorder_users_fetch(struct recorder_users *users,
+                                        struct recorder_context *context,
+                                        struct recorder_failure *failure)
+{
+    const struct cluster_map *map = context->map;
+    if (users->version >= map->access_version)
+        return RECORDER_DONE;
+    if (context->now_us >= users->ask_at_us) {
+        Torc__Wire__AccessRequest request = TORC__WIRE__ACCESS_REQUEST__INIT;
+        request.known_version = users->version;
+        if (++users->ask_count % ASKS_PER_TRY == 0)
+            return recorder_fail(failure, "no node has sent the users");
+        (void)recorder_send(context, map->nodes[users->ask_count % map->node_count].id,
+                            WIRE_TYPE_ACCESS_REQUEST, &request.base);
+        users->ask_at_us = context->now_us + ASK_INTERVAL_US;
+    }
+    recorder_wake_at(context, users->ask_at_us);
+    return RECORDER_WAITS;
+}
+
+void recorder_users_take(struct recorder_users *users, struct base_bytes payload)
+{
+    struct access_record record;
+    access_record_init(&record, users->encoded.allocator);
+    if (payload.size > 0 && access_record_decode(payload, &record) == TORC_OK &&
+        record.version > users->version) {
+        struct access_record without_keys = record;
+        without_keys.key_count = 0;
+        users->version = record.version;
+        users->encoded.size = users->ask_at_us = 0;
+        if (record.user_count > 0)
+            access_record_encode(&without_keys, &users->encoded);
+    }
+    access_record_fini(&record);
+}

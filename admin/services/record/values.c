@@ -1,0 +1,188 @@
+#include "admin/services/record/values.h"
+
+#include "admin/data/points/unix_time.h"
+#include "lib/base/key.h"
+
+enum { VALUE_SIZE_MAX = 64 << 20 }; /* Above every limit that an operator can set. */
+
+struct head { /* In `heads`, its key in the state and its stored row follow. */
+    struct shard_data stored;
+    struct shard_change change;
+    bool has_change;
+    struct admin_shard_clock clock;
+    size_t key_size, row_size;
+};
+
+void recorder_values_init(struct recorder_values *values, struct recorder_reader *reader,
+                          struct admin_history_packer *packer)
+{
+    struct base_builder empty = base_builder_empty(reader->context->allocator);
+    *values = (struct recorder_values){
+        .reader = reader, .packer = packer, .heads = empty, .changed = empty, .shifted = empty};
+}
+
+void recorder_values_fini(struct recorder_values *values)
+{
+    if (values->is_joining)
+        store_value_release(&values->join.whole);
+    base_builder_fini(&values->heads);
+    base_builder_fini(&values->changed);
+    base_builder_fini(&values->shifted);
+    recorder_values_init(values, values->reader, values->packer);
+}
+
+static enum recorder_step fail_damaged(const struct recorder_values *values)
+{
+    return recorder_fail(values->reader->failure,
+                         "node %u has a row that is damaged, or lacks pieces of a large value; run "
+                         "`torc-admin verify`",
+                         values->reader->node);
+}
+
+static struct base_bytes name_of(struct base_bytes state_key)
+{
+    return base_bytes_of(state_key.data + SHARD_KEY_DATA_SIZE,
+                         state_key.size - SHARD_KEY_DATA_SIZE);
+}
+
+static void pack(struct recorder_values *values, const struct head *head,
+                 struct base_bytes state_key, struct base_bytes value)
+{
+    const struct shard_data *data = head->has_change ? &head->change.data : &head->stored;
+    struct move_row row = {.key = name_of(state_key),
+                           .present = true,
+                           .is_head = data->is_head,
+                           .version = data->version,
+                           .expiry_ms = data->expiry_ms,
+                           .value = value};
+    admin_row_to_unix(&head->clock, !head->has_change, &row, &values->shifted);
+    admin_history_packer_add(values->packer, &row);
+}
+
+enum recorder_step recorder_values_add(struct recorder_values *values,
+                                       const struct recorder_row *row)
+{
+    struct head head = {.has_change = row->change != NULL,
+                        .clock = row->clock,
+                        .key_size = row->state_key.size,
+                        .row_size = row->stored.size};
+    if (row->stored.data != NULL && shard_data_read(row->stored, &head.stored) != TORC_OK)
+        return fail_damaged(values);
+    if (head.has_change ? row->change->deleted : row->stored.data == NULL) {
+        admin_history_packer_add(values->packer,
+                                 &(struct move_row){.key = name_of(row->state_key)});
+        return RECORDER_GOES_ON;
+    }
+    if (head.has_change)
+        head.change = *row->change;
+    const struct shard_data *data = head.has_change ? &head.change.data : &head.stored;
+    if (data->version == 0 || data->value.size > VALUE_SIZE_MAX)
+        return fail_damaged(values);
+    if (data->piece_size == 0) {
+        pack(values, &head, row->state_key, data->value);
+        return RECORDER_GOES_ON;
+    }
+    /* The key's lock keeps the stored pieces as the change has seen them. */
+    if (row->state_key.data[0] != 'd' || shard_piece_count(&head.stored) == 0 ||
+        head.stored.value.size > data->value.size ||
+        shard_pieces_hash(&head.stored) != shard_pieces_hash(data))
+        return fail_damaged(values);
+    base_builder_append(&values->heads, base_bytes_of(&head, sizeof(head)));
+    base_builder_append(&values->heads, row->state_key);
+    base_builder_append(&values->heads, row->stored);
+    return RECORDER_GOES_ON;
+}
+
+/* Returns the head's key. */
+static struct base_bytes head_at(const struct recorder_values *values, size_t at,
+                                 struct head *ret_head)
+{
+    memcpy(ret_head, values->heads.data + at, sizeof(*ret_head));
+    return base_bytes_of(values->heads.data + at + sizeof(*ret_head), ret_head->key_size);
+}
+
+/* The pieces of two keys with one token may be in another order than their heads. So a question ends there. */
+static void pieces_ask(struct recorder_values *values)
+{
+    struct recorder_reader *reader = values->reader;
+    struct base_bytes last = {0};
+    while (values->asked_at < values->heads.size && !recorder_reader_is_full(reader)) {
+        struct head head;
+        struct base_bytes key = head_at(values, values->asked_at, &head);
+        if (last.size > 0 && memcmp(last.data, key.data, SHARD_KEY_DATA_SIZE) >= 0)
+            return;
+        last = key;
+        struct shard_piece_keys keys = shard_piece_keys_new(values->heads.allocator, key);
+        uint32_t count = shard_piece_count(&head.stored);
+        while (values->asked_index < count && !recorder_reader_is_full(reader))
+            memcpy(recorder_reader_add_key(reader, keys.size),
+                   shard_piece_key(&keys, values->asked_index++).data, keys.size);
+        shard_piece_keys_free(&keys);
+        if (values->asked_index == count) {
+            values->asked_at += sizeof(head) + key.size + head.row_size;
+            values->asked_index = 0;
+        }
+    }
+}
+
+/* Lays the changed pieces over the stored value. False: they leave a hole. */
+static bool change_apply(const struct shard_change *change, struct base_bytes stored,
+                         struct base_builder *value)
+{
+    struct base_bytes piece;
+    uint32_t index;
+    value->size = 0;
+    base_builder_append(value, stored);
+    for (size_t cursor = 0;
+         shard_changed_piece_next(&change->data, change->pieces, &cursor, &index, &piece);) {
+        size_t at = (size_t)index * change->data.piece_size;
+        if (at > value->size)
+            return false;
+        if (at + piece.size > value->size)
+            (void)base_builder_resize(value, at + piece.size);
+        memcpy(value->data + at, piece.data, piece.size);
+    }
+    return value->size == change->data.value.size;
+}
+
+static enum recorder_step piece_take(struct recorder_values *values, struct base_bytes piece_key,
+                                     struct base_bytes piece)
+{
+    struct head head;
+    struct base_bytes key = head_at(values, values->joined_at, &head);
+    if (!values->is_joining) {
+        values->join = shard_join_begin(values->heads.allocator, &head.stored);
+        shard_join_pending(&values->join, base_bytes_of(key.data + key.size, head.row_size));
+        values->is_joining = true;
+    }
+    if (piece.data == NULL || !shard_join_add(&values->join, piece_key, piece))
+        return fail_damaged(values);
+    if (values->join.count < shard_piece_count(&head.stored))
+        return RECORDER_GOES_ON;
+    struct base_bytes stored = values->join.whole.bytes;
+    if (!shard_join_is_whole(&values->join) ||
+        (head.has_change && !change_apply(&head.change, stored, &values->changed)))
+        return fail_damaged(values);
+    pack(values, &head, key, head.has_change ? base_builder_bytes(&values->changed) : stored);
+    base_builder_clear(&values->changed);
+    store_value_release(&values->join.whole);
+    values->is_joining = false;
+    values->joined_at += sizeof(head) + key.size + head.row_size;
+    return RECORDER_GOES_ON;
+}
+
+enum recorder_step recorder_values_join(struct recorder_values *values)
+{
+    struct base_bytes key, piece;
+    enum recorder_step step = recorder_reader_next(values->reader, &key, &piece);
+    if (step == RECORDER_GOES_ON)
+        return piece_take(values, key, piece);
+    if (step != RECORDER_DONE)
+        return step;
+    if (values->joined_at == values->heads.size) {
+        values->heads.size = values->joined_at = values->asked_at = 0;
+        return RECORDER_DONE;
+    }
+    pieces_ask(values);
+    return RECORDER_GOES_ON;
+}

@@ -1,0 +1,84 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+load("//:torc.bzl", "TORC_CORE_COPTS")
+
+package(default_visibility = ["//tests:__subpackages__"])
+
+# The position of a shard, and the requests that bring items to the shards. Pure.
+cc_library(
+    name = "feeder",
+    srcs = [
+        "feeder.c",
+        "position.c",
+    ],
+    hdrs = [
+        "feeder.h",
+        "position.h",
+    ],
+    copts = TORC_CORE_COPTS,
+    deps = [
+        "//lib/base",
+        "//lib/wire:body",
+        "//lib/wire:envelope",
+        "//ring/cluster:map",
+        "//shard/machine/format",
+    ],
+)
+
+# Takes a standby from point to point. It does no I/O of its own, so tests run it against simulated nodes.
+cc_library(
+    name = "loader",
+    srcs = [
+        "changes.c",
+        "images.c",
+        "loader.c",
+        "loader_int.h",
+        "spool.c",
+        "step.c",
+    ],
+    hdrs = [
+        "loader.h",
+        "spool.h",
+    ],
+    deps = [
+        ":feeder",
+        "//admin/data/history/read",
+        "//admin/data/objects",
+        "//lib/base",
+        "//ring",
+        "//ring/cluster",
+        "//shard/machine/format",
+    ],
+)
+
+# The commands `standby ...`.
+cc_library(
+    name = "standby",
+    srcs = [
+        "follow.c",
+        "pause.c",
+        "promote.c",
+        "site.c",
+        "site.h",
+        "switch.c",
+        "verify.c",
+    ],
+    hdrs = ["commands.h"],
+    visibility = ["//admin/main:__pkg__"],
+    deps = [
+        ":loader",
+        "//admin/cli",
+        "//admin/client",
+        "//admin/configure/settings",
+        "//admin/data/backup",
+        "//admin/data/cut",
+        "//admin/data/history/extract",
+        "//admin/data/history/time",
+        "//admin/data/objects:open",
+        "//admin/services/record:commands",
+        "//lib/base",
+        "//lib/base:jansson",
+        "//ring",
+        "//ring/cluster",
+        "//shard/machine/format",
+    ],
+)

@@ -1,0 +1,331 @@
+/* The command `standby follow`. */
+#include <signal.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "admin/cli/agree.h"
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
+#include "admin/services/record/commands.h"
+#include "admin/data/objects/open.h"
+#include "admin/configure/settings/commands.h"
+#include "admin/services/standby/commands.h"
+#include "admin/services/standby/site.h"
+#include "lib/base/deadline.h"
+#include "ring/cluster/settings.h"
+
+enum {
+    GOES_ON = -1, /* In the place of an exit status. */
+    POLL_MIN_MS = 100,
+    POLL_MAX_MS = 1000,
+    POLLS_PER_INTERVAL = 10,
+    RETRY_MIN_MS = 250,
+    RETRY_MAX_MS = 5000,
+};
+
+struct follower {
+    struct admin_site site;
+    char archive[ADMIN_POSITION_TEXT_SIZE];
+    bool agreed, json;
+    bool was_standby;
+    bool has_checked; /* The archive fits the cluster, and the cluster's keys may go. */
+    bool has_taken;   /* The standby was taken once since the start or the last pause. */
+    uint64_t version; /* That of the settings when it was last taken. */
+    uint64_t retry_ms;
+    char trouble[ADMIN_LOADER_TEXT_SIZE];
+    const char *shown_phase;
+    uint64_t shown_point;
+};
+
+/* ---- What the follower says ---- */
+
+/* People get a line when the phase or the trouble changes, and programs also one for each point. */
+static void show(struct follower *follower, const char *phase, const char *trouble)
+{
+    struct admin_standby_point point = follower->site.standby->position.base;
+    char text[ADMIN_POINT_TEXT_SIZE];
+    bool is_new = follower->shown_phase == NULL || strcmp(phase, follower->shown_phase) != 0 ||
+                  strncmp(trouble, follower->trouble, sizeof(follower->trouble) - 1) != 0;
+    if (is_new)
+        snprintf(follower->trouble, sizeof(follower->trouble), "%s", trouble);
+    if (follower->json && (is_new || point.number != follower->shown_point)) {
+        json_t *line = admin_standby_point_json(point);
+        json_object_set_new(line, "phase", json_string(phase));
+        json_object_set_new(line, "trouble", admin_json_label(follower->trouble));
+        admin_json_print(line);
+    } else if (is_new) {
+        admin_print(stdout, "%s, with %s%s%s\n", phase,
+                    point.number != 0 ? admin_standby_point_text(point, text) : "no point",
+                    trouble[0] != '\0' ? ": " : "", trouble);
+    }
+    fflush(stdout);
+    follower->shown_phase = phase;
+    follower->shown_point = point.number;
+}
+
+/* Also tells the nodes. */
+static int rest(struct follower *follower, const char *phase, const char *trouble, uint64_t wait_ms)
+{
+    show(follower, phase, trouble);
+    follower->site.phase = phase;
+    follower->site.trouble = follower->trouble;
+    admin_site_wait(&follower->site, wait_ms);
+    return GOES_ON;
+}
+
+static int retry(struct follower *follower, const char *trouble)
+{
+    uint64_t wait_ms = follower->retry_ms = base_earlier(2 * follower->retry_ms, RETRY_MAX_MS);
+    /* The nodes of a cluster that is no standby would only raise an alarm. */
+    if (!follower->was_standby) {
+        show(follower, "waiting", trouble);
+        admin_site_wait(&follower->site, wait_ms);
+        return GOES_ON;
+    }
+    return rest(follower, "waiting", trouble, wait_ms);
+}
+
+/* ---- Becoming a standby ---- */
+
+static int ask(struct follower *follower, const struct admin_history_head *head, uint64_t keys)
+{
+    const struct cluster_map_settings *settings = &follower->site.view.map.settings;
+    char count[ADMIN_NUMBER_SIZE], source[33];
+    admin_id_text(head->cluster, WIRE_ID_SIZE, source);
+    if (keys > 0)
+        fprintf(stderr,
+                "This cluster has %s keys. They are deleted, and it gets those of cluster %s.\n",
+                admin_count(keys, count), source);
+    else
+        fprintf(stderr, "This cluster gets the keys of cluster %s.\n", source);
+    if (settings->history.id != 0)
+        fprintf(stderr, "Its own history in %s ends.\n", settings->archive);
+    fputs("Its clients get the error LOADING from now on.\n", stderr);
+    if (admin_agree(follower->agreed, "Make it a standby of that cluster?"))
+        return GOES_ON;
+    if (follower->was_standby)
+        admin_print(stderr,
+                    "`torc-admin standby promote --as-is` opens it with its present keys.\n");
+    return 2;
+}
+
+/* Checks the archive against the cluster, and asks before any key is lost. */
+static int check(struct follower *follower)
+{
+    struct admin_site *site = &follower->site;
+    const struct cluster_map *map = &site->view.map;
+    struct admin_history_head head;
+    if (site->input.reader == NULL || !admin_site_newest(site, &head))
+        return retry(follower, site->archive_failure);
+    if (head.number == 0)
+        return retry(follower, "the archive has no point yet; `history record` stores them");
+    enum admin_loader_status status = admin_loader_check(site->loader, &head);
+    if (status == ADMIN_LOADER_UNFIT)
+        return admin_refuse("%s", admin_loader_failure(site->loader));
+    if (status != ADMIN_LOADER_OK)
+        return retry(follower, admin_loader_failure(site->loader));
+    admin_view_refresh(&site->view);
+    if (cluster_map_is_standby(map) != follower->was_standby)
+        return GOES_ON;
+    uint64_t keys = admin_site_key_count(site);
+    if (keys == UINT64_MAX)
+        return retry(follower, "a group has no leader; `torc-admin status` says more");
+    if (admin_ring_moves_left(site->view.status.map != NULL ? site->view.status.map->ring : NULL) >
+        0)
+        return retry(follower, "vnodes are moving; `torc-admin move list` shows them");
+    if ((keys > 0 || map->settings.history.id != 0) && !site->input.may_replace) {
+        if (ask(follower, &head, keys) != GOES_ON)
+            return 2;
+        site->input.may_replace = true;
+    }
+    if (follower->was_standby) {
+        follower->has_checked = site->input.may_replace = true;
+        return GOES_ON;
+    }
+    /* A client may write until the mark is set, so the keys are counted again after that. */
+    return admin_history_end(&site->view) == 0 && admin_site_mark(site) == 0
+               ? GOES_ON
+               : retry(follower, admin_said());
+}
+
+/* ---- Following ---- */
+
+static int load(struct follower *follower)
+{
+    struct admin_site *site = &follower->site;
+    const struct admin_standby *standby = site->standby;
+    if (standby->is_blank && !follower->has_checked)
+        return check(follower);
+    enum admin_loader_status status = admin_loader_step(site->loader, &site->input, UINT64_MAX);
+    /* The log must not end with the progress of images. */
+    if (status == ADMIN_LOADER_OK && site->progress.total != 0)
+        follower->shown_phase = NULL;
+    uint64_t poll_ms =
+        base_earlier(standby->position.interval_ms / POLLS_PER_INTERVAL, POLL_MAX_MS);
+    if (status == ADMIN_LOADER_UNFIT)
+        return admin_refuse("%s", admin_loader_failure(site->loader));
+    if (status == ADMIN_LOADER_FOREIGN)
+        return check(follower);
+    if (status == ADMIN_LOADER_FAILED)
+        return retry(follower, site->input.reader == NULL ? site->archive_failure
+                                                          : admin_loader_failure(site->loader));
+    if (status == ADMIN_LOADER_REPLACED) {
+        admin_view_refresh(&site->view);
+        return GOES_ON;
+    }
+    follower->retry_ms = RETRY_MIN_MS;
+    /* The operator has agreed for the keys of that moment, and not for any that come later. */
+    if (status == ADMIN_LOADER_OK)
+        follower->agreed = follower->has_checked = site->input.may_replace = false;
+    return rest(follower,
+                standby->images_awaited != 0 ? "waiting for images"
+                : standby->is_blank          ? "waiting"
+                                             : "following",
+                "",
+                status == ADMIN_LOADER_OK ? 0
+                : poll_ms > POLL_MIN_MS   ? poll_ms
+                                          : POLL_MIN_MS);
+}
+
+/* A command or a second follower that has taken the standby keeps it for as long as it reports. So this follower must
+ * be silent meanwhile. */
+static int take(struct follower *follower)
+{
+    struct admin_site *site = &follower->site;
+    bool was_replaced = site->view.map.settings.version != follower->version;
+    if (follower->has_taken && was_replaced) {
+        site->phase = NULL;
+        admin_view_refresh(&site->view);
+        if (admin_site_has_loader(site)) {
+            show(follower, "giving way to another command", "");
+            admin_site_wait(site, POLL_MAX_MS);
+            return GOES_ON;
+        }
+    }
+    if (site->view.map.settings.history.id != 0 ||
+        site->view.map.settings.mark != WIRE_MARK_STANDBY)
+        return GOES_ON;
+    follower->has_taken = true;
+    follower->version = site->view.map.settings.version + 1;
+    site->phase = "following";
+    enum admin_loader_status status = admin_loader_take(site->loader);
+    if (status == ADMIN_LOADER_FAILED && site->view.map.settings.version < follower->version)
+        follower->version--;
+    return status == ADMIN_LOADER_FAILED ? retry(follower, admin_loader_failure(site->loader))
+                                         : GOES_ON;
+}
+
+static int turn(struct follower *follower)
+{
+    struct admin_site *site = &follower->site;
+    const struct cluster_map_settings *settings = &site->view.map.settings;
+    if (!cluster_map_is_standby(&site->view.map) && follower->was_standby) {
+        show(follower, "promoted", "");
+        admin_site_delete_spool(site);
+        return 0;
+    }
+    follower->was_standby = cluster_map_is_standby(&site->view.map);
+    if (site->input.reader == NULL)
+        (void)admin_site_open_archive(site, follower->archive);
+    if (!follower->was_standby && cluster_map_is_loading(&site->view.map)) {
+        (void)admin_loading_refuse(settings->loading, "changed");
+        return 2;
+    }
+    if (!follower->was_standby)
+        return check(follower);
+    if (settings->mark == WIRE_MARK_PAUSED) {
+        if (follower->shown_phase == NULL || strcmp(follower->shown_phase, "paused") != 0)
+            (void)!admin_loader_look(site->loader);
+        follower->has_taken = false;
+        return rest(follower, "paused", "", POLL_MIN_MS);
+    }
+    if (settings->history.id != 0)
+        return rest(follower, "waiting",
+                    "a switch has not ended. Run `torc-admin standby switch` again", POLL_MIN_MS);
+    return admin_loader_has_taken(site->loader) ? load(follower) : take(follower);
+}
+
+/* The shards know how far the loader has come, so it may end at any moment. */
+static void on_signal(int number)
+{
+    (void)number;
+    _exit(0);
+}
+
+static int follow(struct follower *follower, const struct admin_target_options *where,
+                  const char *spool, const struct admin_loader_input *wish)
+{
+    struct admin_site *site = &follower->site;
+    char failure[ADMIN_OBJECTS_FAILURE_SIZE];
+    int code;
+    if (admin_objects_is_remote(
+            follower->archive)) { /* That sends no request, so waiting is of no use. */
+        struct admin_objects *objects = admin_objects_open(follower->archive, false, failure);
+        if (objects == NULL)
+            return admin_refuse("%s", failure);
+        admin_objects_close(objects);
+    }
+    signal(SIGTERM, on_signal);
+    signal(SIGINT, on_signal);
+    while ((code = admin_site_open(site, where)) == 1) {
+        admin_site_close(site);
+        admin_sleep_ms(RETRY_MAX_MS);
+    }
+    if (code != 0 || (code = admin_site_open_spool(site, spool)) != 0)
+        return code;
+    site->input.keeps_users = wish->keeps_users;
+    site->input.accepted_recovery = wish->accepted_recovery;
+    follower->retry_ms = RETRY_MIN_MS;
+    do
+        code = turn(follower);
+    while (code == GOES_ON);
+    return code;
+}
+
+int admin_standby_follow_main(int argc, char **argv)
+{
+    static struct follower follower;
+    struct admin_target_options where = {NULL, NULL};
+    struct admin_loader_input wish = {0};
+    const char *spool = NULL;
+    const struct admin_option options[] = {
+        {"--keep-users", ADMIN_OPTION_FLAG, NULL, "do not copy the users of the source",
+         &wish.keeps_users, 0, 0},
+        {"--spool", ADMIN_OPTION_TEXT, "DIR",
+         "for changes on their way ($STATE_DIRECTORY, $TMPDIR or /var/tmp)", &spool, 0, 0},
+        {"--accept-recovery", ADMIN_OPTION_NUMBER, "N",
+         "continue after this recovery of the source, and drop what it has lost",
+         &wish.accepted_recovery, 1, UINT32_MAX},
+        ADMIN_TARGET_OPTIONS(where),
+        ADMIN_YES_OPTION(follower.agreed),
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs: a line for each point", &follower.json,
+         0, 0},
+    };
+    static const struct admin_usage usage = {
+        "torc-admin standby follow ARCHIVE [OPTIONS]",
+        "Makes this cluster a standby of the one whose history is in ARCHIVE, and loads each new\n"
+        "point. ARCHIVE is a directory or s3://BUCKET/PREFIX. Both clusters need the same number "
+        "of\n"
+        "vnodes. Clients get the error LOADING until the standby is paused or promoted.\n"
+        "\n"
+        "It runs until the standby is promoted, and waits while the archive or the cluster does\n"
+        "not answer. You can stop it at any time. It asks before it deletes the keys of a cluster\n"
+        "that is in use, so never give --yes to a service: that starts again after a promotion.\n"
+        "\n"
+        "Exit status: 0, promoted or stopped; 2, this cluster may not follow this archive.\n"
+        "\n"
+        "Fields of --json: point and time_ms (what the standby has), phase, trouble\n",
+        "  torc-admin standby follow s3://backups/prod --profile dr\n"
+        "  torc-admin standby follow /mnt/history --profile dr --keep-users\n",
+        1, 1};
+    size_t count;
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &count);
+    if (code >= 0)
+        return code;
+    code = admin_site_name_archive(argv[1], follower.archive);
+    if (code == 0)
+        code = follow(&follower, &where, spool, &wish);
+    admin_site_close(&follower.site);
+    return code;
+}

@@ -1,0 +1,491 @@
+/* Reads and writes the positions of the shards, and changes the mark. */
+#include "admin/services/standby/loader.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "admin/services/standby/loader_int.h"
+#include "lib/base/assert.h"
+#include "lib/base/deadline.h"
+#include "lib/base/hash.h"
+#include "lib/base/hlc.h"
+#include "lib/base/mutant.h"
+#include "ring/cluster/settings.h"
+
+enum { BREATH_MS = 200, CLOCK_LOOK_MS = 100, FEEDER_NUMBER_BITS = 40 };
+
+struct admin_loader *admin_loader_new(const struct admin_loader_config *config)
+{
+    struct admin_loader *loader = base_alloc_zero(config->allocator, sizeof(*loader));
+    loader->config = *config;
+    loader->bytes = base_builder_empty(config->allocator);
+    admin_history_state_init(&loader->state, config->allocator);
+    return loader;
+}
+
+void admin_loader_free(struct admin_loader *loader)
+{
+    if (loader == NULL)
+        return;
+    const struct base_allocator *allocator = loader->config.allocator;
+    admin_feeder_free(loader->feeder);
+    admin_history_state_fini(&loader->state);
+    base_builder_fini(&loader->bytes);
+    base_array_free(allocator, loader->shards, &loader->shard_capacity, sizeof(*loader->shards));
+    base_free(allocator, loader, sizeof(*loader));
+}
+
+static uint64_t now_ms(const struct admin_loader *loader)
+{
+    return loader->config.now_ms(loader->config.context);
+}
+
+void admin_loader_receive(struct admin_loader *loader, const struct wire_envelope *envelope,
+                          const ProtobufCMessage *body)
+{
+    if (loader->feeder != NULL)
+        admin_feeder_receive(loader->feeder, envelope, body, now_ms(loader));
+}
+
+const struct admin_standby *admin_loader_standby(const struct admin_loader *loader)
+{
+    return &loader->standby;
+}
+
+const char *admin_loader_failure(const struct admin_loader *loader)
+{
+    return loader->failure;
+}
+
+bool loader_fail(struct admin_loader *loader, enum admin_loader_status status, const char *format,
+                 ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(loader->failure, sizeof(loader->failure), format, arguments);
+    va_end(arguments);
+    loader->status = status;
+    return false;
+}
+
+bool loader_fail_reading(struct admin_loader *loader, const struct admin_loader_input *input)
+{
+    return loader->status == ADMIN_LOADER_OK &&
+           loader_fail(loader, ADMIN_LOADER_FAILED, "%s",
+                       admin_history_reader_failure(input->reader));
+}
+
+void loader_abandon(struct admin_loader *loader)
+{
+    admin_feeder_free(loader->feeder);
+    loader->feeder = NULL;
+    loader->version = 0;
+}
+
+/* ---- Driving the feeder ---- */
+
+static bool wait_for(struct admin_loader *loader, uint64_t wait_ms)
+{
+    bool goes_on = loader->config.wait(loader->config.context, wait_ms);
+    loader->waited_ms = now_ms(loader);
+    return goes_on || loader_fail(loader, ADMIN_LOADER_FAILED, "the loader was stopped");
+}
+
+bool loader_breathe(struct admin_loader *loader)
+{
+    return now_ms(loader) - loader->waited_ms < BREATH_MS || wait_for(loader, 0);
+}
+
+static bool feeder_is_well(struct admin_loader *loader)
+{
+    struct admin_feeder_failure failure =
+        admin_feeder_failure(loader->feeder, loader->config.patience_ms, now_ms(loader));
+    if (failure.status == ADMIN_FEEDER_OK)
+        return true;
+    uint32_t group = admin_feeder_shard(loader->feeder, failure.shard_at).group;
+    if (failure.status == ADMIN_FEEDER_COUNT_DIFFERS)
+        loader->miscounted_group = group;
+    return loader_fail(loader,
+                       failure.status == ADMIN_FEEDER_REPLACED ? ADMIN_LOADER_REPLACED
+                                                               : ADMIN_LOADER_FAILED,
+                       "group %u %s", group, failure.text);
+}
+
+/* Drives the feeder until that shard's queue has room, or with SIZE_MAX until all requests are answered. */
+static bool drive(struct admin_loader *loader, size_t shard_at)
+{
+    bool flushes = shard_at == SIZE_MAX;
+    if (!loader_breathe(loader)) /* Answers may have waited while the loader was reading. */
+        return false;
+    while (feeder_is_well(loader)) {
+        uint64_t now = now_ms(loader), due_ms = admin_feeder_tick(loader->feeder, flushes, now);
+        if (flushes ? due_ms == BASE_NEVER : admin_feeder_has_room(loader->feeder, shard_at))
+            return true;
+        if (!wait_for(loader, base_earlier(due_ms - now, BREATH_MS)))
+            return false;
+    }
+    return false;
+}
+
+static bool add(struct admin_loader *loader, size_t shard_at, const struct shard_load_item *item)
+{
+    return !admin_feeder_add(loader->feeder, shard_at, item) || drive(loader, shard_at);
+}
+
+bool loader_add(struct admin_loader *loader, uint32_t vnode, const struct shard_load_item *item)
+{
+    return add(loader, admin_feeder_shard_of(loader->feeder, vnode), item);
+}
+
+/* ---- Reading positions ---- */
+
+/* *ret_position is all zero if the shard has none. */
+static bool position_of(struct admin_loader *loader, size_t at, struct admin_position *ret_position)
+{
+    struct admin_feeder_shard shard = admin_feeder_shard(loader->feeder, at);
+    *ret_position = (struct admin_position){0};
+    return shard.position.size == 0 ||
+           admin_position_read(shard.position, ret_position) == TORC_OK ||
+           loader_fail(loader, ADMIN_LOADER_FAILED,
+                       "group %u has a position that this torc-admin cannot read; use that of the "
+                       "nodes' version",
+                       shard.group);
+}
+
+static bool latest_find(struct admin_loader *loader)
+{
+    struct admin_standby *standby = &loader->standby;
+    struct admin_position position;
+    standby->is_blank = true;
+    standby->position = (struct admin_position){0};
+    standby->clock = UINT64_MAX;
+    for (size_t at = 0; at < admin_feeder_shard_count(loader->feeder); at++) {
+        struct admin_feeder_shard shard = admin_feeder_shard(loader->feeder, at);
+        standby->clock = base_earlier(standby->clock, shard.clock);
+        if (!position_of(loader, at, &position))
+            return false;
+        if (shard.position.size > 0 &&
+            (standby->is_blank || position.target.number > standby->position.target.number)) {
+            standby->position = position;
+            standby->is_blank = false;
+        }
+    }
+    return true;
+}
+
+static bool positions_take(struct admin_loader *loader)
+{
+    struct admin_position *latest = &loader->standby.position, position;
+    size_t count = admin_feeder_shard_count(loader->feeder);
+    bool is_whole = true;
+    loader->standby.is_whole = false;
+    if (!latest_find(loader))
+        return false;
+    loader->shards = base_array_reserve(loader->config.allocator, loader->shards,
+                                        &loader->shard_capacity, count, sizeof(*loader->shards));
+    for (size_t at = 0; at < count; at++) {
+        struct admin_feeder_shard shard = admin_feeder_shard(loader->feeder, at);
+        if (!position_of(loader, at, &position))
+            return false;
+        if (position.origin != latest->origin || position.layout != shard.layout ||
+            shard.group == loader->miscounted_group)
+            position = (struct admin_position){0};
+        loader->shards[at] =
+            (struct loader_shard){position.base, position.checksum, position.last_image};
+        is_whole &= position.is_reached && position.target.number == latest->target.number;
+        if (position.base.number < latest->base.number)
+            latest->base = position.base;
+    }
+    loader->standby.is_whole = latest->is_reached = is_whole;
+    return true;
+}
+
+enum admin_loader_status admin_loader_look(struct admin_loader *loader)
+{
+    const struct admin_loader_config *config = &loader->config;
+    loader->status = ADMIN_LOADER_OK;
+    if (loader->feeder == NULL)
+        loader->feeder = admin_feeder_new(&(struct admin_feeder_config){
+            .allocator = config->allocator,
+            .map = config->map,
+            .client = config->seed,
+            .number = config->seed + (loader->feeder_count++ << FEEDER_NUMBER_BITS),
+            .version = loader->version,
+            .batch_size = config->batch_size,
+            .send = config->send,
+            .context = config->context});
+    admin_feeder_ask(loader->feeder);
+    if (!drive(loader, SIZE_MAX) || !positions_take(loader))
+        loader_abandon(loader);
+    return loader->status;
+}
+
+/* ---- The mark ---- */
+
+/* The change is made only if the settings still have this version. */
+static bool mark_set(struct admin_loader *loader, uint64_t version, bool begins,
+                     enum wire_mark mark)
+{
+    char source[] = CLUSTER_STANDBY_SOURCE;
+    Torc__Wire__SetLoading change = TORC__WIRE__SET_LOADING__INIT;
+    change.source = source;
+    change.begins = change.renews = begins;
+    change.mark = mark;
+    change.settings_version = version;
+    loader_abandon(loader);
+    const char *failure = loader->config.set_mark(loader->config.context, &change);
+    return failure == NULL ||
+           loader_fail(loader,
+                       loader->config.map->settings.version != version ? ADMIN_LOADER_REPLACED
+                                                                       : ADMIN_LOADER_FAILED,
+                       "%s", failure);
+}
+
+enum admin_loader_status admin_loader_take(struct admin_loader *loader)
+{
+    const struct cluster_map_settings *settings = &loader->config.map->settings;
+    uint64_t version = settings->version;
+    loader->status = ADMIN_LOADER_OK;
+    if (!cluster_map_is_standby(loader->config.map)) {
+        loader_abandon(loader);
+        loader_fail(loader, ADMIN_LOADER_REPLACED, "another command has promoted the standby");
+    } else if (mark_set(loader, version, true /* begins */, settings->mark)) {
+        loader->version = version + 1; /* The map may already have that of a later loader. */
+        loader->has_counted = false;
+        loader->standby.images_awaited = 0;
+        return admin_loader_look(loader);
+    }
+    return loader->status;
+}
+
+bool admin_loader_has_taken(const struct admin_loader *loader)
+{
+    return loader->version != 0 && loader->version >= loader->config.map->settings.version;
+}
+
+static bool must_be_whole(struct admin_loader *loader)
+{
+    return loader->standby.is_whole || TORC_MUTANT(STANDBY_PROMOTED_MID_LOAD) ||
+           loader_fail(loader, ADMIN_LOADER_FAILED, "the standby has not reached a point");
+}
+
+enum admin_loader_status admin_loader_check_clocks(struct admin_loader *loader)
+{
+    const struct admin_standby *standby = &loader->standby;
+    uint64_t source_ms = base_hlc_to_ms(standby->position.clock),
+             own_ms = base_hlc_to_ms(standby->clock);
+    loader->status = ADMIN_LOADER_OK;
+    if (source_ms > own_ms + ADMIN_LOADER_CLOCK_WAIT_MAX_MS)
+        loader_fail(
+            loader, ADMIN_LOADER_FAILED,
+            "the source's clocks were %" PRIu64 " s ahead of the standby's present ones, so a "
+            "new collection could get the id of an old one. Wait for so long, or restore the "
+            "archive into another cluster",
+            (source_ms - own_ms) / 1000);
+    return loader->status;
+}
+
+enum admin_loader_status admin_loader_await_clocks(struct admin_loader *loader)
+{
+    const struct admin_standby *standby = &loader->standby;
+    TORC_ASSERT(loader->version != 0);
+    while (admin_loader_look(loader) == ADMIN_LOADER_OK &&
+           admin_loader_check_clocks(loader) == ADMIN_LOADER_OK &&
+           standby->clock <= standby->position.clock && !TORC_MUTANT(STANDBY_ID_REUSED)) {
+        for (uint64_t end_ms = now_ms(loader) + CLOCK_LOOK_MS; now_ms(loader) < end_ms;) {
+            if (!wait_for(loader, CLOCK_LOOK_MS))
+                return loader->status;
+        }
+    }
+    return loader->status;
+}
+
+enum admin_loader_status admin_loader_pause(struct admin_loader *loader)
+{
+    TORC_ASSERT(loader->version != 0);
+    loader->status = ADMIN_LOADER_OK;
+    if (must_be_whole(loader))
+        (void)mark_set(loader, loader->version, true /* begins */, WIRE_MARK_PAUSED);
+    return loader->status;
+}
+
+enum admin_loader_status admin_loader_open(struct admin_loader *loader)
+{
+    /* Shards take no rows while a history is on, and none begins on mixed rows. */
+    if (admin_loader_await_clocks(loader) == ADMIN_LOADER_OK &&
+        (loader->standby.is_blank || loader->config.map->settings.history.id != 0 ||
+         must_be_whole(loader)))
+        (void)mark_set(loader, loader->version, false /* begins */, WIRE_MARK_STANDBY);
+    return loader->status;
+}
+
+/* ---- Which points the standby may get ---- */
+
+static bool fits(struct admin_loader *loader, const struct admin_history_head *head)
+{
+    const struct cluster_map *map = loader->config.map;
+    const struct wire_limits *limits = &head->limits;
+    if (memcmp(head->cluster, map->cluster.bytes, WIRE_ID_SIZE) == 0)
+        return loader_fail(loader, ADMIN_LOADER_UNFIT,
+                           "the archive has the history of this very cluster. A standby is another "
+                           "cluster, with an id of its own");
+    if (head->vnode_bits != map->vnode_bits)
+        return loader_fail(loader, ADMIN_LOADER_UNFIT,
+                           "the source has %u vnodes, and this cluster has %u. Make the standby "
+                           "with the same number",
+                           1U << head->vnode_bits, 1U << map->vnode_bits);
+    if (head->feature_level > map->feature_level)
+        return loader_fail(loader, ADMIN_LOADER_FAILED,
+                           "point %" PRIu64 " needs feature level %u, and the standby has %u. "
+                           "Upgrade it, and run `torc-admin upgrade`",
+                           head->number, head->feature_level, map->feature_level);
+    if (!cluster_limits_cover(&map->limits, limits))
+        return loader_fail(loader, ADMIN_LOADER_FAILED,
+                           "point %" PRIu64 " needs higher limits: key_size_max %u, value_size_max "
+                           "%u, request_size_max %u. `torc-admin limits` raises them",
+                           head->number, limits->key_size_max, limits->value_size_max,
+                           limits->request_size_max);
+    return true;
+}
+
+enum admin_loader_status admin_loader_check(struct admin_loader *loader,
+                                            const struct admin_history_head *head)
+{
+    return fits(loader, head) ? ADMIN_LOADER_OK : loader->status;
+}
+
+bool loader_admits(struct admin_loader *loader, const struct admin_loader_input *input,
+                   const struct admin_history_head *head)
+{
+    const struct admin_position *position = &loader->standby.position;
+    if (!fits(loader, head))
+        return false;
+    if (loader->standby.is_blank)
+        return true;
+    if (memcmp(head->cluster, position->source.bytes, WIRE_ID_SIZE) != 0)
+        return input->may_replace ||
+               loader_fail(loader, ADMIN_LOADER_FOREIGN,
+                           "the standby has the keys of another cluster than the archive");
+    return head->recovery <= position->recovery || head->recovery == input->accepted_recovery ||
+           loader_fail(loader, ADMIN_LOADER_FAILED,
+                       "the source has had a recovery, so the standby may have writes that the "
+                       "source has lost. Promote the standby to keep them, or follow with "
+                       "--accept-recovery %" PRIu64 " to drop them",
+                       head->recovery);
+}
+
+bool loader_find_target(struct admin_loader *loader, const struct admin_loader_input *input,
+                        bool *ret_is_found)
+{
+    const struct admin_position *position = &loader->standby.position;
+    struct admin_history_state *state = &loader->state;
+    uint64_t target = position->target.number;
+    *ret_is_found = false;
+    if (target == 0 || target > loader->standby.newest)
+        return true;
+    if (state->head.number != target) {
+        enum torc_status status = admin_history_read_state(input->reader, target, state);
+        if (status != TORC_OK)
+            return admin_history_is_damage(status) || loader_fail_reading(loader, input);
+    }
+    *ret_is_found = state->checksum == position->checksum;
+    return true;
+}
+
+/* ---- Writing positions ---- */
+
+bool loader_aim(struct admin_loader *loader, const struct admin_loader_input *input,
+                uint64_t origin, struct admin_position *ret_position)
+{
+    const struct admin_history_state *state = &loader->state;
+    struct base_bytes users = base_builder_bytes(&state->users);
+    *ret_position = (struct admin_position){
+        .base = loader->standby.position.base,
+        .target = {state->head.number, state->head.time_ms},
+        .origin = origin,
+        .checksum = state->checksum,
+        .clock = state->head.clock,
+        .recovery = state->head.recovery,
+        .interval_ms = state->head.interval_ms,
+        .users = input->keeps_users || users.size == 0 ? 0 : base_hash(users) | 1,
+        .keeps_users = input->keeps_users};
+    memcpy(ret_position->source.bytes, state->head.cluster, WIRE_ID_SIZE);
+    snprintf(ret_position->archive, sizeof(ret_position->archive), "%s", input->archive_name);
+    snprintf(ret_position->spool, sizeof(ret_position->spool), "%s", input->spool_name);
+    if (input->keeps_users || ret_position->users == loader->standby.position.users)
+        return true;
+    const char *failure = loader->config.set_users(loader->config.context, users);
+    return failure == NULL || loader_fail(loader, ADMIN_LOADER_FAILED, "%s", failure);
+}
+
+bool loader_note(struct admin_loader *loader, size_t shard_at)
+{
+    struct admin_position position = loader->standby.position;
+    position.base = loader->shards[shard_at].base;
+    position.last_image = loader->shards[shard_at].last_image;
+    position.layout = admin_feeder_shard(loader->feeder, shard_at).layout;
+    loader->bytes.size = 0;
+    admin_position_write(&position, &loader->bytes);
+    return add(loader, shard_at,
+               &(struct shard_load_item){.kind = SHARD_LOAD_POSITION,
+                                         .position = base_builder_bytes(&loader->bytes)});
+}
+
+bool loader_begin(struct admin_loader *loader, const struct admin_position *position)
+{
+    struct admin_standby *standby = &loader->standby;
+    TORC_ASSERT(loader->version != 0);
+    loader->is_loading = true;
+    standby->position = *position;
+    standby->position.is_reached = standby->is_whole = standby->is_blank = false;
+    for (size_t at = 0; at < admin_feeder_shard_count(loader->feeder); at++) {
+        loader->shards[at].checksum = position->checksum;
+        if (!loader_note(loader, at))
+            return false;
+    }
+    loader->miscounted_group = 0;
+    return true;
+}
+
+bool loader_end(struct admin_loader *loader)
+{
+    struct admin_position *position = &loader->standby.position;
+    position->is_reached = true;
+    for (size_t at = 0; at < admin_feeder_shard_count(loader->feeder); at++) {
+        loader->shards[at].base = position->target;
+        loader->shards[at].last_image = 0;
+        if (!loader_note(loader, at))
+            return false;
+    }
+    if (!drive(loader, SIZE_MAX))
+        return false;
+    position->base = position->target;
+    loader->standby.is_whole = true;
+    return true;
+}
+
+enum admin_loader_status admin_loader_declare(struct admin_loader *loader,
+                                              const struct admin_position *position)
+{
+    TORC_ASSERT(loader->version != 0 && position->is_reached);
+    loader->status = ADMIN_LOADER_OK;
+    loader->standby.position = *position;
+    loader->standby.is_whole = loader->standby.is_blank = false;
+    if (!loader_end(loader))
+        loader_abandon(loader);
+    return loader->status;
+}
+
+enum admin_loader_status admin_loader_empty(struct admin_loader *loader)
+{
+    loader->status = ADMIN_LOADER_OK;
+    memset(loader->shards, 0, admin_feeder_shard_count(loader->feeder) * sizeof(*loader->shards));
+    bool goes_on = loader_begin(loader, &(struct admin_position){0});
+    for (uint32_t vnode = 0; goes_on && vnode >> loader->config.map->vnode_bits == 0; vnode++)
+        goes_on = loader_add(loader, vnode,
+                             &(struct shard_load_item){.kind = SHARD_LOAD_EMPTY, .vnode = vnode});
+    if (!goes_on || !loader_end(loader))
+        loader_abandon(loader);
+    return loader->status;
+}

@@ -1,0 +1,102 @@
+/* The commands `standby pause` and `standby resume`. */
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
+#include "admin/services/standby/commands.h"
+#include "admin/services/standby/site.h"
+
+static int pause_run(struct admin_site *site, const char *archive, bool json)
+{
+    const struct admin_position *position = &site->standby->position;
+    struct admin_history_head newest;
+    char text[ADMIN_POINT_TEXT_SIZE];
+    int code = admin_site_look(site);
+    if (code == 0 && site->view.map.settings.mark != WIRE_MARK_PAUSED) {
+        if (position->base.number == 0)
+            return admin_fail("the standby has no point yet; `torc-admin status` shows how far its "
+                              "loader is");
+        if ((code = admin_site_equip(site, archive, &newest)) != 0)
+            return code;
+        site->phase = "pausing";
+        code = admin_site_reach(site, 0 /* any point */) == ADMIN_LOADER_OK
+                   ? admin_site_conclude(site, admin_loader_pause)
+                   : admin_fail("%s", admin_loader_failure(site->loader));
+    }
+    if (code == 0 && json)
+        admin_json_print(admin_standby_point_json(position->target));
+    else if (code == 0)
+        admin_print(stdout,
+                    "The standby is paused at %s. Clients may read.\n"
+                    "It falls behind until you run `torc-admin standby resume`.\n",
+                    admin_standby_point_text(position->target, text));
+    return code;
+}
+
+int admin_standby_pause_main(int argc, char **argv)
+{
+    static struct admin_site site;
+    struct admin_target_options where = {NULL, NULL};
+    const char *archive = NULL;
+    bool json = false;
+    const struct admin_option options[] = {
+        ADMIN_STANDBY_ARCHIVE_OPTION(archive),
+        ADMIN_TARGET_OPTIONS(where),
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
+    };
+    static const struct admin_usage usage = {
+        "torc-admin standby pause [OPTIONS]",
+        "Stops a standby at the point that it has or is loading, and lets clients read. Writes "
+        "get\n"
+        "the error READONLY. Keys still expire at their times.\n"
+        "\n"
+        "Exit status: 0, the standby is paused; 1, something did not work.\n"
+        "\n"
+        "Fields of --json: point, time_ms (its Unix time)\n",
+        "  torc-admin standby pause --profile dr\n", 0, 0};
+    size_t none;
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &none);
+    if (code >= 0)
+        return code;
+    code = admin_site_open(&site, &where);
+    if (code == 0)
+        code = pause_run(&site, archive, json);
+    admin_site_close(&site);
+    return code;
+}
+
+static int resume_run(struct admin_site *site, bool json)
+{
+    bool was_paused = site->view.map.settings.mark == WIRE_MARK_PAUSED;
+    bool has_loader = admin_site_has_loader(site);
+    if (admin_site_look(site) != 0 || admin_site_mark(site) != 0)
+        return 1;
+    if (json)
+        admin_json_print(json_pack("{s:b, s:b}", "resumed", was_paused, "has_loader", has_loader));
+    else
+        printf("%s Clients get the error LOADING.\n%s",
+               was_paused ? "The standby may load points again." : "The standby was not paused.",
+               has_loader ? "" : "No loader runs for it; start `standby follow`.\n");
+    return 0;
+}
+
+int admin_standby_resume_main(int argc, char **argv)
+{
+    static struct admin_site site;
+    static const struct admin_usage usage = {
+        "torc-admin standby resume [OPTIONS]",
+        "Keeps clients out of a paused standby again, so that `standby follow` continues.\n"
+        "\n"
+        "Exit status: 0, the standby is not paused; 1, something did not work.\n"
+        "\n"
+        "Fields of --json: resumed (false: it was not paused), has_loader\n",
+        "  torc-admin standby resume --profile dr\n", 0, 0};
+    struct admin_command_line line;
+    int code = admin_command_line_read(&usage, NULL, argc, argv, &line);
+    if (code >= 0)
+        return code;
+    code = admin_site_open(&site, &line.where);
+    if (code == 0)
+        code = resume_run(&site, line.json);
+    admin_site_close(&site);
+    return code;
+}

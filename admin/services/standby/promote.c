@@ -1,0 +1,217 @@
+/* The command `standby promote`. */
+#include <string.h>
+
+#include "admin/cli/agree.h"
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
+#include "admin/configure/settings/commands.h"
+#include "admin/services/standby/commands.h"
+#include "admin/services/standby/site.h"
+#include "ring/cluster/settings.h"
+
+struct promotion {
+    struct admin_site site;
+    const char *archive;
+    bool is_as_is, empties, agreed, json;
+    FILE *out;
+    struct admin_history_head newest; /* Number 0: the archive has no point, or does not answer. */
+};
+
+static const char old_source_text[] =
+    "This does not stop the old source or its recorder. If they still run, keep clients away from "
+    "them.\n";
+
+/* ---- Without a point ---- */
+
+static int open_unloaded(struct promotion *promotion)
+{
+    struct admin_site *site = &promotion->site;
+    if (promotion->empties)
+        fputs("All keys of the standby are deleted, and clients may use the empty cluster.\n",
+              promotion->out);
+    else if (site->view.map.settings.history.id != 0)
+        fputs(
+            "A switch has closed this cluster, and has not ended. The cluster opens with the keys "
+            "that it has.\nMake sure that the switch no longer runs, and leave the other cluster "
+            "closed.\n",
+            promotion->out);
+    else
+        fputs("The standby has loaded no point. It opens with the keys that it had before.\n",
+              promotion->out);
+    if (!admin_agree(promotion->agreed, "Let clients use this cluster?"))
+        return 1;
+    if (admin_site_mark(site) != 0 || admin_site_take(site) != 0)
+        return 1;
+    if (!promotion->empties && site->view.map.settings.history.id == 0 &&
+        !site->standby->is_blank && !site->standby->is_whole)
+        return admin_fail("a loader has begun meanwhile; stop it, and try again");
+    return promotion->empties ? admin_site_conclude(site, admin_loader_empty) : 0;
+}
+
+/* ---- At a point ---- */
+
+static void plan_print(const struct promotion *promotion)
+{
+    const struct admin_site *site = &promotion->site;
+    const struct admin_position *position = &site->standby->position;
+    const struct admin_history_head *newest = &promotion->newest;
+    char text[ADMIN_POINT_TEXT_SIZE];
+    if (position->target.number != 0)
+        fprintf(promotion->out, "The standby %s %s.\n",
+                site->standby->is_whole ? "has" : "is loading",
+                admin_standby_point_text(position->target, text));
+    if (site->input.reader == NULL)
+        admin_print(promotion->out,
+                    "The archive cannot be read, so no later point is loaded: %s.\n",
+                    site->archive_failure);
+    else if (newest->number > position->target.number)
+        fprintf(promotion->out, "The archive has %s, which %s.\n",
+                admin_standby_point_text(
+                    (struct admin_standby_point){newest->number, newest->time_ms}, text),
+                promotion->is_as_is ? "is not loaded" : "is loaded first; --as-is leaves it out");
+    fprintf(promotion->out, "All later writes of the source are lost. %s", old_source_text);
+}
+
+static int reach(struct promotion *promotion)
+{
+    struct admin_site *site = &promotion->site;
+    char text[ADMIN_POINT_TEXT_SIZE];
+    plan_print(promotion);
+    if (!admin_agree(promotion->agreed, "Promote the standby?"))
+        return 1;
+    if (site->input.reader != NULL && !admin_site_newest(site, &promotion->newest))
+        promotion->newest.number = 0;
+    /* With --as-is a paused standby stays so, since its follower would load the next point at once. */
+    uint64_t last = promotion->is_as_is ? 0 : promotion->newest.number;
+    if (site->view.map.settings.mark == WIRE_MARK_PAUSED &&
+        last > site->standby->position.target.number && admin_site_mark(site) != 0)
+        return 1;
+    if (admin_site_reach(site, last) == ADMIN_LOADER_OK)
+        return 0;
+    if (!site->standby->is_whole && site->input.reader != NULL)
+        return admin_fail(
+            "the standby has not reached a point, so it is not promoted: %s. Fix that "
+            "cause, and try again. --as-is may still work, if no shard has begun with the next "
+            "point",
+            admin_loader_failure(site->loader));
+    if (!site->standby->is_whole)
+        return admin_fail("the standby is between two points, so it cannot be promoted: %s; %s. "
+                          "Try again when the archive can be read, or on the machine that has the "
+                          "spool %s",
+                          admin_loader_failure(site->loader), site->archive_failure,
+                          site->standby->position.spool);
+    admin_print(promotion->out, "The standby cannot get beyond %s: %s.\n",
+                admin_standby_point_text(site->standby->position.target, text),
+                admin_loader_failure(site->loader));
+    return !admin_agree(promotion->agreed, "Promote it at that point?");
+}
+
+static void result_print(const struct promotion *promotion, bool was_standby,
+                         struct admin_standby_point point)
+{
+    char text[ADMIN_POINT_TEXT_SIZE];
+    if (promotion->json) {
+        json_t *result = admin_standby_point_json(point);
+        json_object_set_new(result, "promoted", json_boolean(was_standby));
+        json_object_set_new(
+            result, "archive_point",
+            admin_json_number(promotion->newest.number != 0, promotion->newest.number));
+        admin_json_print(result);
+    } else if (!was_standby) {
+        puts("The cluster is no standby, and is open.");
+    } else if (point.number == 0) {
+        puts("The cluster is open.");
+    } else {
+        admin_print(
+            stdout,
+            "The cluster is open. It has the source's keys as of %s; later writes are lost.\n"
+            "It has no history yet: start `torc-admin history record` with a new archive.\n",
+            admin_standby_point_text(point, text));
+    }
+}
+
+static int promote(struct promotion *promotion)
+{
+    struct admin_site *site = &promotion->site;
+    const struct cluster_map *map = &site->view.map;
+    const struct admin_standby *standby = site->standby;
+    if (!cluster_map_is_loading(map)) {
+        result_print(promotion, false /* was_standby */, (struct admin_standby_point){0});
+        return 0;
+    }
+    if (!cluster_map_is_standby(map))
+        return admin_loading_refuse(map->settings.loading, "promoted");
+    int code = admin_site_look(site);
+    if (code != 0)
+        return code;
+    bool has_no_point =
+        standby->is_blank || (standby->is_whole && standby->position.target.number == 0);
+    bool loads = !promotion->empties && map->settings.history.id == 0 &&
+                 !(has_no_point && promotion->is_as_is);
+    if (loads && (code = admin_site_equip(site, promotion->archive, &promotion->newest)) != 0)
+        return code;
+    if (loads && has_no_point)
+        return admin_fail("the standby has loaded no point. Run `torc-admin standby follow` first, "
+                          "or add --as-is to open it with the keys that it had before");
+    if (!promotion->empties && admin_loader_check_clocks(site->loader) != ADMIN_LOADER_OK)
+        return admin_fail("%s", admin_loader_failure(site->loader));
+    site->phase = "promoting";
+    code = loads ? reach(promotion) : open_unloaded(promotion);
+    if (code == 0)
+        code = admin_site_conclude(site, admin_loader_open);
+    if (code != 0)
+        return code;
+    admin_site_delete_spool(site);
+    result_print(promotion, true /* was_standby */,
+                 loads ? standby->position.target : (struct admin_standby_point){0});
+    return 0;
+}
+
+int admin_standby_promote_main(int argc, char **argv)
+{
+    static struct promotion promotion;
+    struct admin_target_options where = {NULL, NULL};
+    const struct admin_option options[] = {
+        {"--as-is", ADMIN_OPTION_FLAG, NULL, "load no later point from the archive",
+         &promotion.is_as_is, 0, 0},
+        {"--empty", ADMIN_OPTION_FLAG, NULL, "give the standby up: delete all keys, and open it",
+         &promotion.empties, 0, 0},
+        ADMIN_STANDBY_ARCHIVE_OPTION(promotion.archive),
+        ADMIN_TARGET_OPTIONS(where),
+        ADMIN_YES_OPTION(promotion.agreed),
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &promotion.json, 0, 0},
+    };
+    static const struct admin_usage usage = {
+        "torc-admin standby promote [OPTIONS]",
+        "Makes a standby an ordinary cluster, after its source is lost. It first loads the newest\n"
+        "point, if the archive can be read. The source's writes after that point are lost. While "
+        "the\n"
+        "source still works, `standby switch` loses nothing.\n"
+        "\n"
+        "`standby follow` may still run, and then exits. You can repeat this command at any time.\n"
+        "\n"
+        "Exit status: 0, the cluster is open; 1, something did not work, or the answer was not "
+        "yes.\n"
+        "\n"
+        "Fields of --json:\n"
+        "  promoted        false: the cluster was open already\n"
+        "  point, time_ms  the point that it has, and its Unix time\n"
+        "  archive_point   the newest one in the archive; null: the archive was not read\n",
+        "  torc-admin standby promote --profile dr\n"
+        "  torc-admin standby promote --profile dr --as-is\n",
+        0, 0};
+    size_t none;
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &none);
+    if (code >= 0)
+        return code;
+    if (promotion.is_as_is && promotion.empties)
+        return admin_refuse(
+            "--as-is keeps the keys, and --empty deletes them; give only one of them");
+    promotion.out = promotion.json ? stderr : stdout;
+    code = admin_site_open(&promotion.site, &where);
+    if (code == 0)
+        code = promote(&promotion);
+    admin_site_close(&promotion.site);
+    return code;
+}

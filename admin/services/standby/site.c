@@ -1,0 +1,479 @@
+#include "admin/services/standby/site.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "admin/data/backup/users.h"
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
+#include "admin/client/tool_report.h"
+#include "admin/data/cut/lines.h"
+#include "admin/data/history/time/times.h"
+#include "admin/data/objects/open.h"
+#include "admin/configure/settings/commands.h"
+#include "admin/services/standby/spool.h"
+#include "lib/base/assert.h"
+#include "lib/base/deadline.h"
+#include "ring/cluster/settings.h"
+
+enum {
+    BEAT_MS = 1000,
+    REPORT_LIFE_MS = 5000,
+    PATIENCE_MS = 30000,
+    TRIES_MAX = 8,    /* To take the standby from a follower. */
+    AWAIT_MS = 60000, /* For a follower that has what this process lacks. */
+    LOOK_MS = 20,
+    /* For the newest point. A store that swallows requests would otherwise delay a promotion by minutes. */
+    ARCHIVE_TELL_MS = 2000,
+    ARCHIVE_PATIENCE_MS = 15000,
+};
+
+/* ---- Reports and maps ---- */
+
+static Torc__Wire__ToolReport report_of(const struct admin_site *site)
+{
+    const struct admin_standby *standby = site->standby;
+    Torc__Wire__ToolReport report = TORC__WIRE__TOOL_REPORT__INIT;
+    report.kind = TORC__WIRE__TOOL_REPORT__KIND__STANDBY;
+    report.phase = (char *)(uintptr_t)(standby->images_total > 0 ? "loading images" : site->phase);
+    report.trouble = (char *)(uintptr_t)(site->trouble != NULL ? site->trouble : "");
+    report.interval_ms = standby->position.interval_ms;
+    report.point = standby->position.base.number;
+    report.point_ms = standby->position.base.time_ms;
+    report.vnodes_missing = standby->images_awaited + standby->images_total - standby->images_done;
+    return report;
+}
+
+/* It waits for no answer, so a node that is down does not slow the loader. */
+static void beat(struct admin_site *site)
+{
+    const struct cluster_map *map = &site->view.map;
+    Torc__Wire__ToolReport report = report_of(site);
+    Torc__Wire__Backup step = TORC__WIRE__BACKUP__INIT;
+    Torc__Wire__MapRequest question = TORC__WIRE__MAP_REQUEST__INIT;
+    step.id = 1;
+    step.step = TORC__WIRE__BACKUP__STEP__REPORT;
+    step.report = &report;
+    question.known_version = ADMIN_WITHOUT_MAP;
+    site->beat_ms = admin_now_ms();
+    for (const struct cluster_map_node *node = map->nodes; node < map->nodes + map->node_count;
+         node++) {
+        if (!cluster_node_has_address(node))
+            continue;
+        (void)admin_lines_send(site->lines, node, WIRE_TYPE_MAP_REQUEST, &question.base);
+        if (site->phase != NULL)
+            (void)admin_lines_send(site->lines, node, WIRE_TYPE_BACKUP, &step.base);
+    }
+}
+
+static void on_message(void *context, const struct wire_envelope *envelope,
+                       const ProtobufCMessage *body)
+{
+    struct admin_site *site = context;
+    if (envelope->type == WIRE_TYPE_MAP)
+        site->has_old_map |= ((const Torc__Wire__MapReply *)body)->version > site->view.map.version;
+    admin_loader_receive(site->loader, envelope, body);
+}
+
+static void progress_show(struct admin_site *site)
+{
+    struct admin_progress *progress = &site->progress;
+    uint32_t total = site->standby->images_total;
+    if (progress->total != 0 && total == 0)
+        admin_progress_break(progress);
+    if (progress->total != total)
+        admin_progress_start(progress, stderr, "loading images", "vnodes", total);
+    if (total != 0)
+        admin_progress_show(progress, site->standby->images_done);
+}
+
+static bool on_wait(void *context, uint64_t wait_ms)
+{
+    struct admin_site *site = context;
+    if (admin_now_ms() - site->beat_ms >= BEAT_MS)
+        beat(site);
+    admin_lines_wait(site->lines, base_earlier(wait_ms, BEAT_MS) * 1000);
+    if (site->has_old_map)
+        admin_view_refresh(&site->view);
+    site->has_old_map = false;
+    progress_show(site);
+    return true;
+}
+
+void admin_site_wait(struct admin_site *site, uint64_t wait_ms)
+{
+    uint64_t now_ms = admin_now_ms(), end_ms = now_ms + wait_ms;
+    for (; now_ms < end_ms; now_ms = admin_now_ms())
+        (void)on_wait(site, end_ms - now_ms);
+}
+
+void admin_site_announce(struct admin_site *site, const char *phase)
+{
+    site->phase = phase;
+    const Torc__Wire__ToolReport report = report_of(site);
+    (void)admin_tool_report_send(&site->view.map, &report);
+}
+
+bool admin_site_has_loader(const struct admin_site *site)
+{
+    for (uint32_t at = 0; at < site->view.map.node_count; at++) {
+        const Torc__Wire__StatusReply *reply = site->view.replies[at];
+        for (size_t i = 0; reply != NULL && i < reply->n_tools; i++) {
+            if (reply->tools[i]->kind == TORC__WIRE__TOOL_REPORT__KIND__STANDBY &&
+                reply->tools[i]->age_ms < REPORT_LIFE_MS)
+                return true;
+        }
+    }
+    return false;
+}
+
+uint64_t admin_site_key_count(const struct admin_site *site)
+{
+    uint64_t count = 0;
+    for (uint32_t i = 1; i < site->view.map.group_count; i++) {
+        const struct cluster_map_replica *leader =
+            admin_view_leader(&site->view, &site->view.map.groups[i]);
+        if (leader == NULL || !admin_view_replica(&site->view, leader)->knows_keys)
+            return UINT64_MAX;
+        count += admin_view_replica(&site->view, leader)->keys;
+    }
+    return count;
+}
+
+/* ---- The loader's configuration ---- */
+
+static uint64_t on_now(void *context)
+{
+    (void)context;
+    return admin_now_ms();
+}
+
+static void on_send(void *context, const struct cluster_map_node *node,
+                    const ProtobufCMessage *body, struct base_bytes payload)
+{
+    const struct admin_site *site = context;
+    if (cluster_node_has_address(node))
+        (void)admin_lines_send_with(site->lines, node, WIRE_TYPE_REQUEST, body, payload);
+}
+
+static const char *on_set_mark(void *context, Torc__Wire__SetLoading *change)
+{
+    static char text[ADMIN_PLACE_TEXT_SIZE];
+    struct admin_site *site = context;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_LOADING;
+    place.set_loading = change;
+    if (admin_settings_try(&site->view, &place, text))
+        return NULL;
+    admin_view_refresh(&site->view);
+    return text;
+}
+
+static const char *on_set_users(void *context, struct base_bytes record)
+{
+    struct admin_site *site = context;
+    admin_view_refresh(&site->view);
+    return admin_backup_users_replace(record, site->view.status.map) == 0 ? NULL : admin_said();
+}
+
+int admin_site_open(struct admin_site *site, const struct admin_target_options *where)
+{
+    struct admin_loader_config config = {.allocator = base_allocator_system(),
+                                         .map = &site->view.map,
+                                         .patience_ms = PATIENCE_MS,
+                                         .context = site,
+                                         .now_ms = on_now,
+                                         .send = on_send,
+                                         .wait = on_wait,
+                                         .set_mark = on_set_mark,
+                                         .set_users = on_set_users};
+    int code = admin_view_open(&site->view, where);
+    if (code != 0)
+        return code;
+    if (site->view.map.feature_level < CLUSTER_LEVEL_HISTORY)
+        return admin_refuse("the cluster has feature level %u, and a standby needs level %d. "
+                            "`torc-admin upgrade` raises it",
+                            site->view.map.feature_level, CLUSTER_LEVEL_HISTORY);
+    ssize_t drawn = getrandom(&config.seed, sizeof(config.seed), 0);
+    TORC_ASSERT(drawn == (ssize_t)sizeof(config.seed));
+    site->loader = admin_loader_new(&config);
+    site->standby = admin_loader_standby(site->loader);
+    site->input.archive_name = site->archive_name;
+    site->input.spool_name = site->spool_name;
+    site->lines = admin_lines_new(&site->view.map.cluster, on_message, site);
+    return site->lines == NULL;
+}
+
+static void archive_close(struct admin_site *site)
+{
+    admin_history_reader_free(site->input.reader);
+    admin_objects_close(site->archive);
+    site->input.reader = NULL;
+    site->archive = NULL;
+}
+
+void admin_site_close(struct admin_site *site)
+{
+    archive_close(site);
+    admin_objects_close(site->input.spool);
+    admin_objects_close(site->input.earlier_spool);
+    if (site->lines != NULL)
+        admin_lines_free(site->lines);
+    admin_loader_free(site->loader);
+    if (site->view.map.allocator != NULL)
+        admin_view_close(&site->view);
+    memset(site, 0, sizeof(*site));
+}
+
+/* ---- Archive and spool ---- */
+
+static int name_make(const char *location, bool is_path, char ret_name[ADMIN_POSITION_TEXT_SIZE])
+{
+    char here[PATH_MAX] = "";
+    if (is_path && location[0] != '/' && getcwd(here, sizeof(here)) == NULL)
+        return admin_refuse("the working directory cannot be found: %s", strerror(errno));
+    int size = snprintf(ret_name, ADMIN_POSITION_TEXT_SIZE, "%s%s%s", here,
+                        here[0] != '\0' ? "/" : "", location);
+    bool fits = location[0] != '\0' && size < ADMIN_POSITION_TEXT_SIZE;
+    for (const char *at = ret_name; fits && *at != '\0'; at++)
+        fits = (uint8_t)*at >= ' ' && *at != 0x7f;
+    return fits
+               ? 0
+               : admin_refuse("the name of an archive or a spool has 1 to %d bytes, and no control "
+                              "characters",
+                              ADMIN_POSITION_TEXT_SIZE - 1);
+}
+
+int admin_site_name_archive(const char *location, char ret_name[ADMIN_POSITION_TEXT_SIZE])
+{
+    return name_make(location, !admin_objects_is_remote(location), ret_name);
+}
+
+/* A store that does not answer must not make the loader look dead. */
+static bool on_store_wait(void *context)
+{
+    struct admin_site *site = context;
+    if (admin_now_ms() - site->beat_ms >= BEAT_MS)
+        beat(site);
+    uint64_t waited_ms = site->asked_ms != 0 ? admin_now_ms() - site->asked_ms : 0;
+    if (site->tells_wait && waited_ms >= ARCHIVE_TELL_MS) {
+        fprintf(stderr, "Waiting up to %d s for %s.\n", ARCHIVE_PATIENCE_MS / 1000,
+                site->archive_name);
+        site->tells_wait = false;
+    }
+    return waited_ms >= ARCHIVE_PATIENCE_MS;
+}
+
+bool admin_site_open_archive(struct admin_site *site, const char *name)
+{
+    archive_close(site);
+    snprintf(site->archive_name, sizeof(site->archive_name), "%s",
+             name != NULL ? name : site->standby->position.archive);
+    if (site->archive_name[0] == '\0') {
+        snprintf(site->archive_failure, sizeof(site->archive_failure),
+                 "the standby has not followed an archive");
+        return false;
+    }
+    site->archive =
+        admin_objects_open(site->archive_name, false /* may_create */, site->archive_failure);
+    if (site->archive == NULL)
+        return false;
+    site->archive->is_cancelled = on_store_wait;
+    site->archive->cancel_context = site;
+    site->input.reader = admin_history_reader_new(site->archive, ADMIN_HISTORY_THREADS);
+    return true;
+}
+
+bool admin_site_newest(struct admin_site *site, struct admin_history_head *ret_head)
+{
+    struct admin_history_reader *reader = site->input.reader;
+    struct admin_history_span span;
+    *ret_head = (struct admin_history_head){0};
+    site->asked_ms = admin_now_ms();
+    bool is_read =
+        admin_history_read_span(reader, &span) == TORC_OK &&
+        (span.newest == 0 || admin_history_read_head(reader, span.newest, ret_head) == TORC_OK);
+    bool is_late = admin_now_ms() - site->asked_ms >= ARCHIVE_PATIENCE_MS;
+    site->asked_ms = 0;
+    if (is_read)
+        return true;
+    site->archive_failure[0] = '\0';
+    if (is_late)
+        admin_text_add(site->archive_failure, sizeof(site->archive_failure),
+                       "%s has given no useful answer within %d s", site->archive_name,
+                       ARCHIVE_PATIENCE_MS / 1000);
+    else
+        admin_text_add(site->archive_failure, sizeof(site->archive_failure), "%s",
+                       admin_history_reader_failure(reader));
+    archive_close(site);
+    return false;
+}
+
+static const char *variable(const char *name)
+{
+    const char *value = getenv(name);
+    return value != NULL && value[0] != '\0' ? value : NULL;
+}
+
+/* The spool has clients' data, and its parent may be open to all users. */
+int admin_site_open_spool(struct admin_site *site, const char *dir)
+{
+    char path[PATH_MAX], id[33], failure[ADMIN_OBJECTS_FAILURE_SIZE];
+    struct stat found;
+    dir = dir != NULL ? dir : variable("STATE_DIRECTORY");
+    dir = dir != NULL ? dir : variable("TMPDIR");
+    snprintf(path, sizeof(path), "%s/torc-spool-%s-%u", dir != NULL ? dir : "/var/tmp",
+             admin_id_text(site->view.map.cluster.bytes, WIRE_ID_SIZE, id), (unsigned)geteuid());
+    if (name_make(path, true /* is_path */, site->spool_name) != 0)
+        return 2;
+    if ((mkdir(path, 0700) != 0 && errno != EEXIST) || lstat(path, &found) != 0)
+        return admin_refuse("the spool %s cannot be made: %s", path, strerror(errno));
+    if (!S_ISDIR(found.st_mode) || found.st_uid != geteuid() || (found.st_mode & 077) != 0)
+        return admin_refuse("the spool %s must be a directory that only this user can use", path);
+    site->input.spool = admin_objects_directory(site->spool_name, false /* may_create */, failure);
+    return site->input.spool != NULL ? 0 : admin_refuse("%s", failure);
+}
+
+void admin_site_delete_spool(struct admin_site *site)
+{
+    if (site->input.spool == NULL)
+        return;
+    admin_standby_spool_delete(site->input.spool);
+    (void)rmdir(site->spool_name);
+}
+
+int admin_site_equip(struct admin_site *site, const char *archive,
+                     struct admin_history_head *ret_newest)
+{
+    const struct admin_position *position = &site->standby->position;
+    char name[ADMIN_POSITION_TEXT_SIZE], failure[ADMIN_OBJECTS_FAILURE_SIZE];
+    *ret_newest = (struct admin_history_head){0};
+    if (archive != NULL && admin_site_name_archive(archive, name) != 0)
+        return 2;
+    site->tells_wait = true;
+    if (admin_site_open_archive(site, archive != NULL ? name : NULL))
+        (void)admin_site_newest(site, ret_newest);
+    site->input.keeps_users = position->keeps_users;
+    if (position->spool[0] != '\0')
+        site->input.earlier_spool =
+            admin_objects_directory(position->spool, false /* may_create */, failure);
+    return admin_site_open_spool(site, NULL);
+}
+
+/* ---- Taking the standby ---- */
+
+int admin_site_mark(struct admin_site *site)
+{
+    char source[] = CLUSTER_STANDBY_SOURCE;
+    Torc__Wire__SetLoading change = TORC__WIRE__SET_LOADING__INIT;
+    change.source = source;
+    change.begins = true;
+    change.mark = WIRE_MARK_STANDBY;
+    change.settings_version = site->view.map.settings.version;
+    const char *failure = on_set_mark(site, &change);
+    return failure == NULL ? 0 : admin_fail("%s", failure);
+}
+
+int admin_site_look(struct admin_site *site)
+{
+    if (!cluster_map_is_standby(&site->view.map))
+        return admin_fail("the cluster is no standby; `torc-admin standby follow` makes it one");
+    return admin_loader_look(site->loader) == ADMIN_LOADER_OK
+               ? 0
+               : admin_fail("%s", admin_loader_failure(site->loader));
+}
+
+static enum admin_loader_status take(struct admin_site *site)
+{
+    enum admin_loader_status status = ADMIN_LOADER_REPLACED;
+    for (int i = 0; i < TRIES_MAX && status == ADMIN_LOADER_REPLACED; i++) {
+        if (site->phase != NULL)
+            admin_site_announce(site, site->phase);
+        status = admin_loader_take(site->loader);
+        if (status == ADMIN_LOADER_REPLACED)
+            admin_view_refresh(&site->view);
+    }
+    return status;
+}
+
+int admin_site_take(struct admin_site *site)
+{
+    return take(site) == ADMIN_LOADER_OK ? 0 : admin_fail("%s", admin_loader_failure(site->loader));
+}
+
+/* Without the archive, this process may be unable to finish what the follower has begun. So it waits for a moment
+ * between two points. It does not report meanwhile, so that a follower that it has stopped goes on. */
+static void await_whole(struct admin_site *site, uint64_t deadline_ms)
+{
+    const char *phase = site->phase;
+    site->phase = NULL;
+    while (admin_now_ms() < deadline_ms && admin_loader_look(site->loader) == ADMIN_LOADER_OK &&
+           !site->standby->is_whole)
+        admin_site_wait(site, LOOK_MS);
+    site->phase = phase;
+}
+
+enum admin_loader_status admin_site_reach(struct admin_site *site, uint64_t last)
+{
+    const struct admin_standby *standby = site->standby;
+    uint64_t deadline_ms = admin_now_ms() + AWAIT_MS;
+    bool has_follower = admin_site_has_loader(site);
+    enum admin_loader_status status = ADMIN_LOADER_OK;
+    for (int tries = 0; tries < TRIES_MAX;) {
+        status = admin_loader_has_taken(site->loader) ? ADMIN_LOADER_OK : take(site);
+        if (status != ADMIN_LOADER_OK ||
+            (standby->is_whole && standby->position.target.number >= last))
+            break;
+        status = admin_loader_step(site->loader, &site->input, last);
+        progress_show(site);
+        if (status == ADMIN_LOADER_REPLACED)
+            admin_view_refresh(&site->view);
+        else if (status != ADMIN_LOADER_OK && (standby->is_whole || site->input.reader != NULL ||
+                                               !has_follower || admin_now_ms() >= deadline_ms))
+            break;
+        else if (status != ADMIN_LOADER_OK)
+            await_whole(site, deadline_ms);
+        tries += status != ADMIN_LOADER_OK;
+    }
+    return status;
+}
+
+int admin_site_conclude(struct admin_site *site,
+                        enum admin_loader_status (*conclude)(struct admin_loader *loader))
+{
+    enum admin_loader_status status = ADMIN_LOADER_REPLACED;
+    for (int i = 0; i < TRIES_MAX && status == ADMIN_LOADER_REPLACED; i++) {
+        status = admin_loader_has_taken(site->loader) ? ADMIN_LOADER_OK : take(site);
+        if (status == ADMIN_LOADER_OK && conclude != admin_loader_empty &&
+            !site->standby->is_whole && !site->standby->is_blank &&
+            site->view.map.settings.history.id == 0)
+            (void)admin_site_reach(site, 0 /* any point */);
+        if (status == ADMIN_LOADER_OK && !admin_loader_has_taken(site->loader))
+            status = ADMIN_LOADER_REPLACED;
+        else if (status == ADMIN_LOADER_OK)
+            status = conclude(site->loader);
+    }
+    return status == ADMIN_LOADER_OK ? 0 : admin_fail("%s", admin_loader_failure(site->loader));
+}
+
+/* ---- Points ---- */
+
+const char *admin_standby_point_text(struct admin_standby_point point,
+                                     char text[ADMIN_POINT_TEXT_SIZE])
+{
+    snprintf(text, ADMIN_POINT_TEXT_SIZE, "point %" PRIu64 " of %s", point.number,
+             admin_history_time_text(point.time_ms).text);
+    return text;
+}
+
+json_t *admin_standby_point_json(struct admin_standby_point point)
+{
+    return json_pack("{s:o, s:o}", "point", admin_json_number(point.number != 0, point.number),
+                     "time_ms", admin_json_number(point.number != 0, point.time_ms));
+}

@@ -1,0 +1,412 @@
+/*
+ * The command `standby switch`. README.md has its steps. The two clusters hold all its state, and it opens the standby
+ * last. So it can be killed and repeated, and at most one cluster is open.
+ */
+#include <limits.h>
+#include <string.h>
+#include <sys/random.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "admin/cli/agree.h"
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
+#include "admin/services/record/commands.h"
+#include "admin/data/objects/open.h"
+#include "admin/services/standby/commands.h"
+#include "admin/services/standby/site.h"
+#include "lib/base/assert.h"
+#include "ring/cluster/settings.h"
+
+struct end {
+    struct admin_site site;
+    const char *name;   /* As the operator has typed it. */
+    const char *option; /* The one that names this cluster for other commands. */
+    const char *profile;
+    struct admin_target_options where;
+};
+
+struct handover {
+    struct end from, to;
+    const char *archive, *new_archive;
+    char new_name[ADMIN_POSITION_TEXT_SIZE];
+    bool agreed, json;
+    uint64_t closed_ms; /* When this run began to close the source. 0: it has not. */
+    struct admin_standby_point point;
+};
+
+/* ---- Two clusters in one process ---- */
+
+/* The process has one set of keys, so each step first loads those of its cluster. Returns NULL after it has printed
+ * what is wrong. */
+static struct admin_site *enter(struct end *end)
+{
+    admin_key_options = (struct admin_key_options){.profile = end->profile};
+    admin_agree_name_cluster(end->name, end->site.view.map.cluster.bytes);
+    return admin_keys_load(end->where.dir) == 0 ? &end->site : NULL;
+}
+
+static bool has_file(const char *dir, const char *name)
+{
+    char path[PATH_MAX];
+    return snprintf(path, sizeof(path), "%s/%s", dir, name) < PATH_MAX && access(path, F_OK) == 0;
+}
+
+static int end_open(struct end *end)
+{
+    struct stat found;
+    bool is_dir = stat(end->name, &found) == 0 && S_ISDIR(found.st_mode);
+    if (is_dir && has_file(end->name, "cluster.json")) {
+        end->option = "--dir";
+        end->where.dir = end->name;
+    } else if (is_dir || strchr(end->name, ':') == NULL) {
+        end->option = "--profile";
+        end->profile = end->name;
+    } else {
+        end->option = "--nodes";
+        end->where.nodes = end->name;
+    }
+    admin_key_options = (struct admin_key_options){.profile = end->profile};
+    return admin_site_open(&end->site, &end->where);
+}
+
+static bool is_of(const struct admin_standby *standby, const struct end *end)
+{
+    return !standby->is_blank && memcmp(&standby->position.source, &end->site.view.map.cluster,
+                                        sizeof(struct wire_id)) == 0;
+}
+
+/* ---- Before anything changes ---- */
+
+static int source_check(struct handover *handover)
+{
+    struct admin_site *site = enter(&handover->from);
+    if (site == NULL)
+        return 2;
+    const struct cluster_map *map = &site->view.map;
+    const char *name = handover->from.name;
+    if (cluster_map_is_loading(map) && map->settings.mark != WIRE_MARK_STANDBY)
+        return admin_fail("%s cannot hand over: %s", name, cluster_loading_text(map));
+    if (map->settings.history.id == 0)
+        return admin_fail("%s has no history, so the standby cannot get its last writes", name);
+    if (site->view.status.map == NULL || admin_ring_moves_left(site->view.status.map->ring) > 0 ||
+        admin_site_key_count(site) == UINT64_MAX)
+        return admin_fail(
+            "%s moves vnodes, or has a group without a leader. Wait until that is over", name);
+    if (cluster_map_is_standby(map) && !site->standby->is_blank &&
+        !is_of(site->standby, &handover->from) && !is_of(site->standby, &handover->to))
+        return admin_fail("another switch hands %s over to a third cluster", name);
+    return 0;
+}
+
+/* Makes sure that the standby's history can begin, since the source is closed by then. */
+static int new_archive_check(struct handover *handover)
+{
+    char failure[ADMIN_OBJECTS_FAILURE_SIZE];
+    struct admin_history_span span;
+    struct admin_history_head head = {0};
+    if (admin_site_name_archive(handover->new_archive, handover->new_name) != 0)
+        return 2;
+    struct admin_objects *objects =
+        admin_objects_open(handover->new_name, true /* may_create */, failure);
+    if (objects == NULL)
+        return admin_refuse("%s", failure);
+    struct admin_history_reader *reader = admin_history_reader_new(objects, 0 /* threads */);
+    int code = 0;
+    if (admin_history_read_span(reader, &span) != TORC_OK ||
+        (span.newest != 0 && admin_history_read_head(reader, span.newest, &head) != TORC_OK))
+        code = admin_fail("%s", admin_history_reader_failure(reader));
+    else if (head.number != 0 &&
+             memcmp(head.cluster, handover->to.site.view.map.cluster.bytes, WIRE_ID_SIZE) != 0)
+        code = admin_refuse("%s has the history of another cluster than %s; each cluster needs an "
+                            "archive of its own",
+                            handover->new_archive, handover->to.name);
+    else if (admin_objects_probe(objects, "probe-of-switch") != ADMIN_OBJECTS_OK)
+        code = admin_fail("%s", objects->failure);
+    admin_history_reader_free(reader);
+    admin_objects_close(objects);
+    return code;
+}
+
+static int standby_check(struct handover *handover, struct admin_history_head *ret_newest)
+{
+    struct admin_site *site = enter(&handover->to);
+    int code = site == NULL ? 2 : admin_site_equip(site, handover->archive, ret_newest);
+    if (code != 0)
+        return code;
+    if (site->input.reader == NULL)
+        return admin_fail("%s. --archive says where this machine finds the archive of %s",
+                          site->archive_failure, handover->from.name);
+    if (ret_newest->history != handover->from.site.view.map.settings.history.id)
+        return admin_fail("%s does not have the present history of %s, which is in %s",
+                          site->archive_name, handover->from.name,
+                          handover->from.site.view.map.settings.archive);
+    if (handover->new_archive == NULL && site->view.map.settings.history.id != 0 &&
+        cluster_map_is_standby(&handover->from.site.view.map))
+        return admin_refuse("this switch began with --new-archive %s; give that again",
+                            site->view.map.settings.archive);
+    return handover->new_archive != NULL ? new_archive_check(handover) : 0;
+}
+
+static int ask(const struct handover *handover)
+{
+    const char *from = handover->from.name, *to = handover->to.name;
+    FILE *out = handover->json ? stderr : stdout;
+    fprintf(out,
+            "%s closes, and its history ends. %s gets its last writes, and opens.\n"
+            "Clients get the error LOADING from %s from now on, so they must move to %s.\n",
+            from, to, from, to);
+    if (handover->new_archive != NULL)
+        fprintf(out, "The history of %s begins in %s.\n", to, handover->new_archive);
+    else
+        fprintf(
+            out,
+            "Without --new-archive, %s has no history, and %s must later load all keys again.\n",
+            to, from);
+    return !admin_agree(handover->agreed, "Switch to this cluster?");
+}
+
+/* ---- The steps ---- */
+
+static int standby_reach(struct handover *handover, uint64_t point)
+{
+    struct admin_site *site = enter(&handover->to);
+    if (site == NULL)
+        return 1;
+    if (admin_site_reach(site, point) != ADMIN_LOADER_OK)
+        return admin_fail("%s has not reached the last point: %s", handover->to.name,
+                          admin_loader_failure(site->loader));
+    handover->point = site->standby->position.target;
+    return admin_site_conclude(site, admin_loader_await_clocks);
+}
+
+/* The standby catches up while clients still use the source. An earlier switch that was given up may have left it a
+ * history, which would keep all rows out. */
+static int standby_prepare(struct handover *handover, uint64_t point)
+{
+    struct admin_site *site = enter(&handover->to);
+    if (site == NULL)
+        return 1;
+    site->phase = "switching";
+    admin_site_announce(site, site->phase);
+    return admin_site_mark(site) != 0 || admin_history_end(&site->view) != 0
+               ? 1
+               : standby_reach(handover, point);
+}
+
+/* A shard runs a LOAD only when it has no locks, and the mark lets no new ones come. So no key changes after this.
+ * Opening the cluster deletes the position. So `token` later shows that it has been closed ever since. */
+static int source_close(struct handover *handover, uint64_t token,
+                        struct admin_history_head *ret_last)
+{
+    struct admin_site *site = enter(&handover->from);
+    if (site == NULL)
+        return 1;
+    const struct admin_position closed = {
+        .source = site->view.map.cluster, .is_reached = true, .origin = token};
+    admin_view_refresh(&site->view);
+    if (source_check(handover) != 0)
+        return 1;
+    handover->closed_ms = admin_now_ms();
+    if (admin_site_mark(site) != 0 || admin_site_take(site) != 0 || source_check(handover) != 0)
+        return 1;
+    if (admin_loader_declare(site->loader, &closed) != ADMIN_LOADER_OK)
+        return admin_fail("%s", admin_loader_failure(site->loader));
+    return admin_history_record_once(&site->view, handover->to.site.archive_name, ret_last);
+}
+
+/* Both clusters have the same rows now. So the first point of the standby's history is also the position of the old
+ * source, which needs no images to follow. */
+static int history_begin(struct handover *handover, struct admin_position *ret_position)
+{
+    struct admin_site *site = enter(&handover->to);
+    struct admin_history_head head;
+    struct admin_history_state state;
+    if (site == NULL)
+        return 1;
+    *ret_position = (struct admin_position){.source = site->view.map.cluster,
+                                            .target.time_ms = handover->point.time_ms,
+                                            .is_reached = true,
+                                            .recovery = site->view.map.recovery.begun};
+    if (handover->new_archive == NULL)
+        return 0;
+    if (admin_history_record_once(&site->view, handover->new_name, &head) != 0)
+        return 1;
+    if (!admin_site_open_archive(site, handover->new_name))
+        return admin_fail("%s", site->archive_failure);
+    admin_history_state_init(&state, base_allocator_system());
+    enum torc_status status = admin_history_read_state(site->input.reader, head.number, &state);
+    ret_position->base = ret_position->target =
+        (struct admin_standby_point){head.number, head.time_ms};
+    ret_position->origin = ret_position->checksum = state.checksum;
+    ret_position->clock = head.clock;
+    ret_position->recovery = head.recovery;
+    ret_position->interval_ms = head.interval_ms;
+    memcpy(ret_position->archive, handover->new_name, sizeof(ret_position->archive));
+    admin_history_state_fini(&state);
+    return status == TORC_OK ? 0
+                             : admin_fail("%s", admin_history_reader_failure(site->input.reader));
+}
+
+/* From the end of its history on, the source counts as a standby of the other cluster. */
+static int source_retire(struct handover *handover, uint64_t token,
+                         const struct admin_position *position)
+{
+    struct admin_site *site = enter(&handover->from);
+    if (site == NULL || admin_site_take(site) != 0)
+        return 1;
+    if (!site->standby->is_whole || site->standby->position.origin != token)
+        return admin_fail("another command has opened or switched %s meanwhile",
+                          handover->from.name);
+    if (admin_loader_declare(site->loader, position) != ADMIN_LOADER_OK)
+        return admin_fail("%s", admin_loader_failure(site->loader));
+    if (admin_history_end(&site->view) != 0)
+        return 1;
+    return cluster_map_is_standby(&site->view.map)
+               ? 0
+               : admin_fail("another command has opened %s meanwhile", handover->from.name);
+}
+
+static int hand_over(struct handover *handover)
+{
+    struct admin_history_head head;
+    struct admin_position position;
+    uint64_t token;
+    ssize_t drawn = getrandom(&token, sizeof(token), 0);
+    TORC_ASSERT(drawn == (ssize_t)sizeof(token));
+    int code = source_check(handover);
+    if (code != 0 || (code = standby_check(handover, &head)) != 0 || (code = ask(handover)) != 0)
+        return code;
+    return standby_prepare(handover, head.number) != 0 ||
+           source_close(handover, token, &head) != 0 || standby_reach(handover, head.number) != 0 ||
+           history_begin(handover, &position) != 0 ||
+           source_retire(handover, token, &position) != 0;
+}
+
+static void result_print(const struct handover *handover, bool has_switched)
+{
+    const struct end *from = &handover->from, *to = &handover->to;
+    const struct cluster_map_settings *settings = &to->site.view.map.settings;
+    char text[ADMIN_NUMBER_SIZE];
+    uint64_t closed_ms = admin_now_ms() - handover->closed_ms;
+    if (handover->json) {
+        json_t *result = admin_standby_point_json(handover->point);
+        json_object_set_new(result, "switched", json_boolean(has_switched));
+        json_object_set_new(result, "closed_ms",
+                            admin_json_number(handover->closed_ms != 0, closed_ms));
+        admin_json_print(result);
+        return;
+    }
+    if (!has_switched) /* The operator may have exchanged the two names. */
+        admin_print(stdout,
+                    "Nothing was changed: %s is open already, and %s is its standby.\n"
+                    "If you meant the other way, exchange --from and --to.\n",
+                    to->name, from->name);
+    else
+        printf("%s is open, with all writes of %s, which is a standby now.\n", to->name,
+               from->name);
+    if (handover->closed_ms != 0)
+        printf("Both were closed for %s.\n", admin_duration(closed_ms, text));
+    const char *archive = settings->history.id != 0 ? settings->archive : "ARCHIVE";
+    admin_print(stdout,
+                "%s these two commands running:\n"
+                "  `torc-admin history record %s %s %s`\n"
+                "  `torc-admin standby follow %s %s %s`\n",
+                has_switched ? "Move the clients, and keep" : "Keep", archive, to->option, to->name,
+                archive, from->option, from->name);
+}
+
+static int switch_run(struct handover *handover)
+{
+    struct end *from = &handover->from, *to = &handover->to;
+    const struct cluster_map *source = &from->site.view.map, *standby = &to->site.view.map;
+    int code = end_open(from);
+    if (code != 0 ||
+        (cluster_map_is_standby(source) && (code = admin_site_look(&from->site)) != 0) ||
+        (code = end_open(to)) != 0)
+        return code;
+    if (memcmp(&source->cluster, &standby->cluster, sizeof(struct wire_id)) == 0)
+        return admin_refuse("--from and --to name the same cluster");
+    bool is_retired = cluster_map_is_standby(source) && source->settings.history.id == 0 &&
+                      is_of(from->site.standby, to);
+    if (is_retired && !cluster_map_is_loading(standby)) {
+        result_print(handover, false /* has_switched */);
+        return 0;
+    }
+    if (cluster_map_is_standby(standby) && (code = admin_site_look(&to->site)) != 0)
+        return code;
+    if (!cluster_map_is_standby(standby) || !is_of(to->site.standby, from))
+        return admin_fail(
+            "%s is no standby of %s; `torc-admin standby follow ARCHIVE %s %s` makes it one",
+            to->name, from->name, to->option, to->name);
+    handover->point = to->site.standby->position.target;
+    to->site.phase = is_retired ? "switching" : NULL;
+    if (is_retired && (code = admin_site_equip(&to->site, handover->archive,
+                                               &(struct admin_history_head){0})) != 0)
+        return code;
+    code = is_retired ? !admin_agree(handover->agreed, "Finish the switch to this cluster?")
+                      : hand_over(handover);
+    if (code == 0)
+        code = enter(to) == NULL || admin_site_conclude(&to->site, admin_loader_open) != 0;
+    if (code == 0) {
+        admin_site_delete_spool(&to->site);
+        result_print(handover, true /* has_switched */);
+        return 0;
+    }
+    if (cluster_map_is_standby(source))
+        admin_print(stderr,
+                    "%s is closed. Run this command again. Or give the switch up with "
+                    "`torc-admin standby promote --as-is %s %s`, unless %s is open.\n",
+                    from->name, from->option, from->name, to->name);
+    return code;
+}
+
+int admin_standby_switch_main(int argc, char **argv)
+{
+    static struct handover handover;
+    const struct admin_option options[] = {
+        {"--from", ADMIN_OPTION_TEXT, "CLUSTER", "the cluster that clients use now",
+         &handover.from.name, 0, 0},
+        {"--to", ADMIN_OPTION_TEXT, "CLUSTER", "its standby", &handover.to.name, 0, 0},
+        {"--new-archive", ADMIN_OPTION_TEXT, "ARCHIVE",
+         "begin the standby's own history there, so that the old source can follow it",
+         &handover.new_archive, 0, 0},
+        ADMIN_STANDBY_ARCHIVE_OPTION(handover.archive),
+        ADMIN_YES_OPTION(handover.agreed),
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &handover.json, 0, 0},
+    };
+    static const struct admin_usage usage = {
+        "torc-admin standby switch --from CLUSTER --to CLUSTER [OPTIONS]",
+        "Exchanges the roles of a cluster and its standby, and loses no write. It closes the "
+        "source,\n"
+        "records and loads a last point, and opens the standby. The old source is then a standby.\n"
+        "At most one of them is open at any time. If the command is interrupted, run it again.\n"
+        "\n"
+        "CLUSTER is a profile, the directory of a dev cluster, or HOST:PORT of a node without "
+        "keys.\n"
+        "The command writes to both archives, so run it as a user who may.\n"
+        "\n"
+        "Exit status:\n"
+        "  0  the standby is open\n"
+        "  1  something did not work, or the answer was not yes\n"
+        "  2  the command line is wrong, and nothing was done\n"
+        "\n"
+        "Fields of --json: switched (false: an earlier run has), point and time_ms (the source's\n"
+        "last point), closed_ms (for how long this run had both clusters closed)\n",
+        "  torc-admin standby switch --from prod --to dr --new-archive s3://backups/dr\n"
+        "  torc-admin standby switch --from dr --to prod --new-archive s3://backups/prod\n",
+        0, 0};
+    size_t none;
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &none);
+    if (code >= 0)
+        return code;
+    if (handover.from.name == NULL || handover.to.name == NULL)
+        return admin_refuse("--from and --to must name the two clusters; usage: %s",
+                            usage.synopsis);
+    admin_keys_ignore_environment();
+    code = switch_run(&handover);
+    admin_site_close(&handover.from.site);
+    admin_site_close(&handover.to.site);
+    return code;
+}

@@ -1,0 +1,37 @@
+#include "lib/base/descriptors.h"
+
+#include <inttypes.h>
+#include <sys/resource.h>
+
+#include "lib/base/log.h"
+
+/* Descriptors that the process requests beyond its needs. If the hard limit is too low for them, it
+ * runs without them. */
+enum { SPARE = 1024 };
+
+uint64_t base_descriptors_raise(uint64_t wanted)
+{
+    struct rlimit limit;
+    if (getrlimit(RLIMIT_NOFILE, &limit) != 0)
+        return UINT64_MAX;
+    if (limit.rlim_cur >= wanted)
+        return limit.rlim_cur;
+    struct rlimit raised = limit;
+    raised.rlim_cur = limit.rlim_max < wanted ? limit.rlim_max : wanted;
+    return setrlimit(RLIMIT_NOFILE, &raised) == 0 ? raised.rlim_cur : limit.rlim_cur;
+}
+
+uint64_t base_descriptors_fit(uint64_t others, const char *name, uint64_t count)
+{
+    uint64_t wanted = others + count, limit = base_descriptors_raise(wanted + SPARE);
+    if (limit >= wanted)
+        return count;
+    uint64_t room = limit > others ? limit - others : 0;
+    base_log(
+        BASE_LOG_WARN, "open_files_limited",
+        "limit=%" PRIu64 " needed=%" PRIu64 " why=\"%s is lowered from %" PRIu64 " to %" PRIu64
+        ": this process may have no more files and sockets open\" remedy=\"raise the hard limit "
+        "to %" PRIu64 ": ulimit -n, or LimitNOFILE= of the systemd unit\"",
+        limit, wanted, name, count, room, wanted);
+    return room;
+}

@@ -1,0 +1,118 @@
+/*
+ * lib/base/key -- the form of a key in requests and in the state: its database and its name.
+ *
+ *     name                            a key of database 0
+ *     mark 'k' u8 database, name      a key of another database, or a name that begins with the mark
+ *     mark 't' 0, u16 top of a token  a vnode's table of databases (shard/machine/requests/databases.c)
+ *     mark 'p' 0, the same, be64 id, be64 number    a page of a collection (shard/machine/rows/pages.h)
+ *     mark 's' 0, the same, be64 time, be64 number  a stage of a long transaction (shard/machine/locks/stages.h)
+ *     mark 'c' 0, name                code: a script, or the functions (router/transaction/code/catalog.h)
+ *
+ * The mark has 12 bytes, 7 of them drawn at random, so no key from before databases begins with it.
+ * Each pair of database and name has exactly one form, and no two pairs have the same. The other
+ * letters are free for further kinds of rows. Stored data has these forms, so they must never change.
+ */
+#ifndef TORC_LIB_BASE_KEY_H
+#define TORC_LIB_BASE_KEY_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "lib/base/bytes.h"
+
+#define BASE_KEY_MARK "\xfftorc\x9e\x1c\xd3\x87\xf6\x05\xb2"
+
+enum {
+    BASE_KEY_MARK_SIZE = sizeof(BASE_KEY_MARK) - 1,
+    BASE_KEY_HEAD_SIZE = BASE_KEY_MARK_SIZE + 2,
+    BASE_KEY_TABLE_SIZE = BASE_KEY_HEAD_SIZE + 2,
+    BASE_KEY_PAGE_SIZE = BASE_KEY_TABLE_SIZE + 16,
+    BASE_KEY_STAGE_SIZE = BASE_KEY_PAGE_SIZE,
+    BASE_DATABASES_MAX = 256,
+};
+
+enum base_key_kind {
+    BASE_KEY_NAMED = 1,
+    BASE_KEY_TABLE,
+    BASE_KEY_PAGE,
+    BASE_KEY_STAGE,
+    BASE_KEY_CODE,
+    BASE_KEY_INVALID
+};
+
+struct base_key {
+    enum base_key_kind kind;
+    uint8_t database;       /* 0 unless it is NAMED. */
+    struct base_bytes name; /* Borrowed. All bytes of the key, unless it is NAMED or CODE. */
+};
+
+static inline bool base_key_is_marked(struct base_bytes key)
+{
+    return key.size >= BASE_KEY_MARK_SIZE &&
+           memcmp(key.data, BASE_KEY_MARK, BASE_KEY_MARK_SIZE) == 0;
+}
+
+struct base_key base_key_read(struct base_bytes key);
+
+/* Returns how many bytes stand before the name: 0 or BASE_KEY_HEAD_SIZE. */
+static inline size_t base_key_head_size(uint8_t database, struct base_bytes name)
+{
+    return database != 0 || base_key_is_marked(name) ? BASE_KEY_HEAD_SIZE : 0;
+}
+
+/* Writes a key to `at`, which has room for head and name, and returns it. The name is not empty. */
+struct base_bytes base_key_write(uint8_t *at, uint8_t database, struct base_bytes name);
+
+/* Writes the key of the table in the vnode that begins with `token`. The key has that token. */
+struct base_bytes base_key_table_write(uint8_t at[BASE_KEY_TABLE_SIZE], uint64_t token);
+
+/* The same for a page. */
+struct base_bytes base_key_page_write(uint8_t at[BASE_KEY_PAGE_SIZE], uint64_t token, uint64_t id,
+                                      uint64_t number);
+
+static inline bool base_key_is_page(struct base_bytes key)
+{
+    return key.size == BASE_KEY_PAGE_SIZE && base_key_is_marked(key) &&
+           key.data[BASE_KEY_MARK_SIZE] == 'p' && key.data[BASE_KEY_MARK_SIZE + 1] == 0;
+}
+
+static inline uint64_t base_key_page_id(struct base_bytes key)
+{
+    return base_get_be64(key.data + BASE_KEY_TABLE_SIZE);
+}
+
+static inline uint64_t base_key_page_number(struct base_bytes key)
+{
+    return base_get_be64(key.data + BASE_KEY_TABLE_SIZE + 8);
+}
+
+/* All stages of one try of a long transaction have the same id. A lower time makes it older. */
+struct base_stage_id {
+    uint64_t time, number;
+};
+
+struct base_bytes base_key_stage_write(uint8_t at[BASE_KEY_STAGE_SIZE], uint64_t token,
+                                       struct base_stage_id id);
+
+static inline struct base_stage_id base_key_stage_id(struct base_bytes key)
+{
+    return (struct base_stage_id){base_key_page_id(key), base_key_page_number(key)};
+}
+
+/* Rows of code take the operations of strings, and belong to no database. Their names give their tokens. */
+struct base_bytes base_key_code_write(uint8_t *at, struct base_bytes name);
+
+static inline bool base_key_is_code(struct base_bytes key)
+{
+    return key.size > BASE_KEY_HEAD_SIZE && base_key_is_marked(key) &&
+           key.data[BASE_KEY_MARK_SIZE] == 'c' && key.data[BASE_KEY_MARK_SIZE + 1] == 0;
+}
+
+/* The name of the row with all libraries of functions, in the form of router/rdb/library.h. */
+#define BASE_KEY_FUNCTIONS "{code}functions"
+
+/* The token of a table, a page or a stage. */
+uint64_t base_key_token(struct base_bytes key);
+
+#endif /* TORC_LIB_BASE_KEY_H */

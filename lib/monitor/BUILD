@@ -1,0 +1,35 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+load("//:torc.bzl", "TORC_CORE_COPTS")
+
+package_group(
+    name = "users",
+    packages = [
+        "//admin/services/console",
+        "//lib/monitor/driver",
+        "//router/command",
+        "//router/dispatch",
+        "//router/driver",
+        "//shard/...",
+        "-//shard/move/...",
+        "-//shard/store/...",
+        "-//shard/txn/...",
+        "//tests/...",
+    ],
+)
+
+# The list of metrics, histograms, and Prometheus's text format. Pure.
+cc_library(
+    name = "monitor",
+    srcs = [
+        "histogram.c",
+        "page.c",
+    ],
+    hdrs = [
+        "histogram.h",
+        "page.h",
+    ],
+    copts = TORC_CORE_COPTS,
+    textual_hdrs = ["metrics.def"],
+    visibility = [":users"],
+    deps = ["//lib/base"],
+)

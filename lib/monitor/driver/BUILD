@@ -1,0 +1,23 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+
+# /metrics, /healthz and /readyz of a node or router.
+cc_library(
+    name = "driver",
+    srcs = ["endpoint.c"],
+    hdrs = ["endpoint.h"],
+    visibility = [
+        "//router/driver:__pkg__",
+        "//shard/driver:__pkg__",
+        "//tests:__subpackages__",
+    ],
+    deps = [
+        "//lib/base",
+        "//lib/base:log",
+        "//lib/base:settings",
+        "//lib/base:uv",
+        "//lib/http",
+        "//lib/monitor",
+        "//lib/net",
+        "//lib/net:address",
+    ],
+)

@@ -1,0 +1,31 @@
+/*
+ * lib/net/routes -- gives each sender on a ROUTER socket a number, and finds the sender's identity by
+ * that number. With more than `count_max` senders, the one that was silent for longest is
+ * forgotten.
+ */
+#ifndef TORC_LIB_NET_ROUTES_H
+#define TORC_LIB_NET_ROUTES_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "lib/base/bytes.h"
+
+struct net_routes; /* Opaque. */
+
+struct net_routes *net_routes_new(size_t count_max);
+void net_routes_free(struct net_routes *routes); /* NULL is a no-op. */
+
+/* The longest identity that libzmq allows for its own sockets. */
+enum { NET_IDENTITY_SIZE_MAX = 255 };
+
+/* Returns the sender's number, giving it one if necessary. Numbers are never reused. 0: the
+ * identity is too long, so the sender is not a torc process (libzmq accepts any length from a
+ * peer). */
+uint64_t net_routes_of(struct net_routes *routes, struct base_bytes identity);
+/* The identity with this number. Valid until the next net_routes_of. Size 0: unknown, or
+ * forgotten. */
+struct base_bytes net_routes_identity(const struct net_routes *routes, uint64_t number);
+size_t net_routes_count(const struct net_routes *routes);
+
+#endif /* TORC_LIB_NET_ROUTES_H */

@@ -1,0 +1,104 @@
+#include "lib/net/tcp.h"
+
+#include <errno.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include <uv.h>
+
+void net_tcp_address_write(const struct sockaddr_storage *address, char text[NET_TCP_ADDRESS_SIZE])
+{
+    char host[NET_TCP_ADDRESS_SIZE - 16] = "";
+    bool six = address->ss_family == AF_INET6;
+    uint16_t port;
+    if (six) {
+        const struct sockaddr_in6 *in = (const struct sockaddr_in6 *)address;
+        uv_ip6_name(in, host, sizeof(host));
+        port = ntohs(in->sin6_port);
+    } else {
+        const struct sockaddr_in *in = (const struct sockaddr_in *)address;
+        uv_ip4_name(in, host, sizeof(host));
+        port = ntohs(in->sin_port);
+    }
+    snprintf(text, NET_TCP_ADDRESS_SIZE, six ? "[%s]:%u" : "%s:%u", host, port);
+}
+
+static bool address_read(const char *text, struct sockaddr_storage *ret_address)
+{
+    char host[NET_TCP_ADDRESS_SIZE];
+    const char *colon = strrchr(text, ':');
+    char *end;
+    if (colon == NULL || colon[1] == '\0')
+        return false;
+    bool any = strcmp(colon, ":*") == 0;
+    unsigned long port = any ? 0 : strtoul(colon + 1, &end, 10);
+    size_t size = (size_t)(colon - text);
+    if ((!any && *end != '\0') || port > 65535 || size == 0 || size >= sizeof(host))
+        return false;
+    memcpy(host, text, size);
+    host[size] = '\0';
+    if (host[0] == '[' && host[size - 1] == ']') {
+        host[size - 1] = '\0';
+        return uv_ip6_addr(host + 1, (int)port, (struct sockaddr_in6 *)ret_address) == 0;
+    }
+    return uv_ip4_addr(strcmp(host, "*") == 0 ? "0.0.0.0" : host, (int)port,
+                       (struct sockaddr_in *)ret_address) == 0;
+}
+
+/* Returns a listening socket, or -1 with errno. */
+static int socket_listen(const struct sockaddr_storage *address, int backlog, bool shared)
+{
+    const int one = 1, zero = 0;
+    bool six = address->ss_family == AF_INET6;
+    socklen_t size = six ? sizeof(struct sockaddr_in6) : sizeof(struct sockaddr_in);
+    int fd = socket(address->ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (fd < 0)
+        return -1;
+    if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one)) == 0 &&
+        (!shared || setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &one, sizeof(one)) == 0) &&
+        (!six || setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &zero, sizeof(zero)) == 0) &&
+        bind(fd, (const struct sockaddr *)address, size) == 0 && listen(fd, backlog) == 0)
+        return fd;
+    int error = errno;
+    close(fd);
+    errno = error;
+    return -1;
+}
+
+static enum torc_status listen_on(const char *address, int backlog, bool shared,
+                                  char text[NET_TCP_TEXT_SIZE],
+                                  struct net_tcp_listener *ret_listener)
+{
+    struct sockaddr_storage bound;
+    if (!address_read(address, &bound)) {
+        snprintf(text, NET_TCP_TEXT_SIZE, "%s: not an address such as 127.0.0.1:7379", address);
+        return TORC_INVALID;
+    }
+    int fd = socket_listen(&bound, backlog, shared);
+    if (fd < 0) {
+        int error = errno;
+        snprintf(text, NET_TCP_TEXT_SIZE, "cannot listen on %s: %s", address,
+                 uv_strerror(uv_translate_sys_error(error)));
+        return error == EADDRINUSE ? TORC_LOCKED : TORC_IO;
+    }
+    *ret_listener = (struct net_tcp_listener){.fd = fd};
+    socklen_t size = sizeof(bound);
+    if (getsockname(fd, (struct sockaddr *)&bound, &size) == 0)
+        net_tcp_address_write(&bound, ret_listener->address);
+    return TORC_OK;
+}
+
+enum torc_status net_tcp_listen(const char *address, int backlog, char text[NET_TCP_TEXT_SIZE],
+                                struct net_tcp_listener *ret_listener)
+{
+    return listen_on(address, backlog, false /* shared */, text, ret_listener);
+}
+
+enum torc_status net_tcp_listen_shared(const char *address, int backlog,
+                                       char text[NET_TCP_TEXT_SIZE],
+                                       struct net_tcp_listener *ret_listener)
+{
+    return listen_on(address, backlog, true /* shared */, text, ret_listener);
+}

@@ -1,0 +1,32 @@
+/*
+ * lib/net/tcp -- listening TCP sockets for the protocols that do not use ZeroMQ: RESP and HTTP.
+ */
+#ifndef TORC_LIB_NET_TCP_H
+#define TORC_LIB_NET_TCP_H
+
+#include <sys/socket.h>
+
+#include "lib/base/status.h"
+
+enum { NET_TCP_ADDRESS_SIZE = 64, NET_TCP_TEXT_SIZE = 256 };
+
+struct net_tcp_listener {
+    int fd;                             /* It does not block, and the caller closes it. */
+    char address[NET_TCP_ADDRESS_SIZE]; /* With the real port. */
+};
+
+/* Listens on an address such as "127.0.0.1:7379" or "[::1]:7379". Host *: all IPv4 addresses. Port *:
+ * the system chooses one. TORC_INVALID: it is no address. TORC_LOCKED: it is in use. TORC_IO: the system
+ * refused it. `text` then says what is wrong. */
+enum torc_status net_tcp_listen(const char *address, int backlog, char text[NET_TCP_TEXT_SIZE],
+                                struct net_tcp_listener *ret_listener) TORC_MUST_CHECK;
+/* The same with SO_REUSEPORT: further sockets of this kind and this user may have the address, and the
+ * system deals the connections out to them. */
+enum torc_status net_tcp_listen_shared(const char *address, int backlog,
+                                       char text[NET_TCP_TEXT_SIZE],
+                                       struct net_tcp_listener *ret_listener) TORC_MUST_CHECK;
+
+/* Writes an address like "127.0.0.1:7379" or "[::1]:7379". */
+void net_tcp_address_write(const struct sockaddr_storage *address, char text[NET_TCP_ADDRESS_SIZE]);
+
+#endif /* TORC_LIB_NET_TCP_H */

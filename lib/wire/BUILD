@@ -1,0 +1,193 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+load("//:torc.bzl", "TORC_CORE_COPTS")
+
+package(default_visibility = ["//visibility:private"])
+
+# Tests plant bugs in these files.
+exports_files(
+    [
+        "body.c",
+        "bundle.c",
+        "changes.c",
+        "confirm.c",
+        "cover.c",
+        "envelope.c",
+        "op.c",
+        "relay.c",
+        "routers.c",
+        "skim.c",
+        "waits.c",
+    ],
+    visibility = ["//tests:__subpackages__"],
+)
+
+package_group(
+    name = "users",
+    packages = [
+        "//admin/...",
+        "//admin/devcluster/...",
+        "//benchmarks/...",
+        "//lib/access",
+        "//lib/net/...",
+        "//lib/value",
+        "//ring/balancer",
+        "//ring/cluster/...",
+        "//router/...",
+        "//shard/...",
+        "-//shard/move/...",
+        "-//shard/store/...",
+        "-//shard/txn/...",
+        "//tests/...",
+    ],
+)
+
+# Operation lists, log entries and answers: one encoding from the client to the state. Pure.
+cc_library(
+    name = "op",
+    srcs = [
+        "changes.c",
+        "confirm.c",
+        "cover.c",
+        "op.c",
+        "waits.c",
+    ],
+    hdrs = [
+        "changes.h",
+        "confirm.h",
+        "cover.h",
+        "loader.h",
+        "op.h",
+        "statistics.h",
+        "waits.h",
+    ],
+    copts = TORC_CORE_COPTS,
+    textual_hdrs = ["ops.def"],
+    visibility = [":users"],
+    deps = ["//lib/base"],
+)
+
+# Picks single operations out of unchecked requests, for statistics. Pure.
+cc_library(
+    name = "skim",
+    srcs = ["skim.c"],
+    hdrs = ["skim.h"],
+    copts = TORC_CORE_COPTS,
+    visibility = [":users"],
+    deps = [":op"],
+)
+
+# The head of every message, and which messages a receiver accepts. Pure.
+cc_library(
+    name = "envelope",
+    srcs = [
+        "dedup.c",
+        "envelope.c",
+    ],
+    hdrs = [
+        "dedup.h",
+        "envelope.h",
+    ],
+    copts = TORC_CORE_COPTS,
+    visibility = [":users"],
+    deps = ["//lib/base"],
+)
+
+# Batches of published messages. Pure.
+cc_library(
+    name = "relay",
+    srcs = ["relay.c"],
+    hdrs = ["relay.h"],
+    copts = TORC_CORE_COPTS,
+    visibility = [":users"],
+    deps = ["//lib/base"],
+)
+
+# The bodies, unpacked into an arena, and bundles of them. Pure.
+cc_library(
+    name = "body",
+    srcs = [
+        "body.c",
+        "bundle.c",
+    ],
+    hdrs = [
+        "body.h",
+        "bundle.h",
+    ],
+    copts = TORC_CORE_COPTS,
+    visibility = [":users"],
+    deps = [
+        ":envelope",
+        ":proto",
+        "//lib/base",
+    ],
+)
+
+# The rules for the reports of routers. Pure.
+cc_library(
+    name = "routers",
+    srcs = ["routers.c"],
+    hdrs = ["routers.h"],
+    copts = TORC_CORE_COPTS,
+    visibility = [":users"],
+    deps = [
+        ":proto",
+        "//lib/base",
+    ],
+)
+
+# The counters that have fields in the messages of STATUS.
+cc_library(
+    name = "status_counters",
+    hdrs = ["status_counters.h"],
+    visibility = [":users"],
+)
+
+genrule(
+    name = "proto_generate",
+    srcs = [
+        "backup.proto",
+        "map.proto",
+        "routers.proto",
+        "torc.proto",
+        "usage.proto",
+    ],
+    outs = [
+        "backup.pb-c.c",
+        "backup.pb-c.h",
+        "map.pb-c.c",
+        "map.pb-c.h",
+        "routers.pb-c.c",
+        "routers.pb-c.h",
+        "torc.pb-c.c",
+        "torc.pb-c.h",
+        "usage.pb-c.c",
+        "usage.pb-c.h",
+    ],
+    # The root of this repository is not "." when another workspace builds libtorc.
+    cmd = "protoc-c --proto_path=$$(dirname $$(dirname $$(dirname $(location torc.proto)))) --c_out=$(RULEDIR)/../.. $(SRCS)",
+)
+
+# The schema as generated C code. The generator's code does not meet our warnings and checks.
+cc_library(
+    name = "proto",
+    srcs = [
+        "backup.pb-c.c",
+        "map.pb-c.c",
+        "routers.pb-c.c",
+        "torc.pb-c.c",
+        "usage.pb-c.c",
+    ],
+    hdrs = [
+        "backup.pb-c.h",
+        "map.pb-c.h",
+        "routers.pb-c.h",
+        "torc.pb-c.h",
+        "usage.pb-c.h",
+    ],
+    copts = [
+        "-w",
+        "-DNDEBUG",
+    ],
+    visibility = [":users"],
+    deps = ["//lib/base:protobuf_c"],
+)

@@ -1,0 +1,50 @@
+/*
+ * lib/wire/dedup -- decides which messages a receiver accepts: each at most once, and only those
+ * addressed to it.
+ *
+ * ZeroMQ loses messages when it reconnects, so protocols send them again. For each sender on a
+ * socket, the receiver therefore remembers which of the latest message numbers it has seen. A
+ * sender counts its messages per receiver, starting again with each incarnation. Numbers that are
+ * too old to remember count as seen. A protocol that needs an answer sends again with a new number.
+ */
+#ifndef TORC_LIB_WIRE_DEDUP_H
+#define TORC_LIB_WIRE_DEDUP_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "lib/wire/envelope.h"
+
+/* The highest number and the ones below it, in which seen numbers are remembered. */
+enum { WIRE_WINDOW_SIZE = 1024 };
+
+/* The window of one sender. All zero: nothing seen. Only dedup.c uses the fields. */
+struct wire_window {
+    uint64_t highest; /* 0: nothing seen of this incarnation. */
+    uint32_t incarnation;
+    /* Bit n % WIRE_WINDOW_SIZE is set if number n was seen. */
+    uint64_t seen[WIRE_WINDOW_SIZE / 64];
+};
+
+/* Records a message number. Returns true if it is new. Returns false for number 0, for a number
+ * that was seen or is too old, and for an earlier incarnation. A later incarnation starts with an
+ * empty window. */
+bool wire_window_take(struct wire_window *window, uint32_t incarnation, uint64_t number);
+
+/* The window of whichever node answers at one address. All zero: nothing seen. */
+struct wire_address_window {
+    struct wire_id storage;
+    struct wire_window window;
+};
+
+/* As wire_window_take. A node that replaces another at the address counts from the beginning, so it starts
+ * with an empty window. */
+bool wire_address_window_take(struct wire_address_window *window,
+                              const struct wire_envelope *envelope);
+
+/* True if the message is addressed to this node in this incarnation. A sender may leave either of
+ * them open. */
+bool wire_envelope_is_for(const struct wire_envelope *envelope, uint32_t node,
+                          uint32_t incarnation);
+
+#endif /* TORC_LIB_WIRE_DEDUP_H */

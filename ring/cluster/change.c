@@ -1,0 +1,591 @@
+#include "ring/cluster/change.h"
+
+#include <string.h>
+
+#include "lib/access/change.h"
+#include "lib/base/version.h"
+#include "ring/cluster/balancing_change.h"
+#include "ring/cluster/codec.h"
+#include "ring/cluster/config_codec.h"
+#include "ring/cluster/nodes.h"
+#include "ring/cluster/recovery.h"
+#include "ring/cluster/settings.h"
+
+/* Epochs and orders from outside must be lower, so that the next ones never overflow. */
+#define CHANGE_EPOCH_MAX (UINT64_C(1) << 62)
+
+static const char level_text[] = "the cluster's feature level is too low for this change; "
+                                 "`torc-admin upgrade` raises it when all nodes run a new version";
+
+static const char full_text[] = "the map has no room for more groups";
+
+/* ---- Replicas ---- */
+
+/* A node builds a replica only after this change. So a replica whose data is lost is never built a
+ * second time: it would have forgotten what it promised. */
+static enum torc_status mark_used(struct cluster_map *map, const Torc__Wire__MarkUsed *change,
+                                  const char **ret_text)
+{
+    struct cluster_map_replica *replica = cluster_map_find_replica(map, change->replica);
+    const struct cluster_map_node *node = cluster_map_find_node(map, change->node);
+    if (replica == NULL || node == NULL || replica->node != change->node) {
+        *ret_text = "the map has no such replica on that node";
+        return TORC_NOT_FOUND;
+    }
+    if (change->storage.len != WIRE_ID_SIZE ||
+        memcmp(change->storage.data, node->storage.bytes, WIRE_ID_SIZE) != 0) {
+        *ret_text = "the node's storage id is not the one in the map";
+        return TORC_FOREIGN;
+    }
+    if (replica->used) {
+        /* The same incarnation asks again, because it missed the answer. It has built nothing
+         * yet. */
+        if (replica->used_by != 0 && replica->used_by == change->incarnation)
+            return TORC_OK;
+        *ret_text = "the replica was built before, and is never built again under the same id";
+        return TORC_EXISTS;
+    }
+    replica->used = true;
+    replica->used_by = change->incarnation;
+    map->version++;
+    return TORC_OK;
+}
+
+static enum torc_status mark_all_used(struct cluster_map *map,
+                                      const Torc__Wire__MarkAllUsed *change)
+{
+    uint64_t version = map->version;
+    const char *ignored; /* The node learns from the next map which of its marks were taken. */
+    for (size_t i = 0; i < change->n_marks; i++)
+        mark_used(map, change->marks[i], &ignored);
+    map->version = version + (map->version != version);
+    return TORC_OK;
+}
+
+/* ---- The feature level ---- */
+
+static uint32_t next_group(const struct cluster_map *map)
+{
+    return map->feature_level >= CLUSTER_LEVEL_MOVES ? map->next_group
+                                                     : map->groups[map->group_count - 1].id + 1;
+}
+
+/* Sets the fields that a map has from CLUSTER_LEVEL_MOVES on, so that nothing moves. */
+static void begin_moves(struct cluster_map *map)
+{
+    size_t vnodes = (size_t)1 << map->vnode_bits;
+    memcpy(map->targets, map->owners, vnodes * sizeof(*map->targets));
+    memset(map->orders, 0, vnodes * sizeof(*map->orders));
+    map->next_group = next_group(map);
+    map->moves = (struct cluster_map_moves){0};
+}
+
+/* Lists the groups that were removed below CLUSTER_LEVEL_CLOSES. The map may have been old, so any
+ * of them may still own a vnode. Their leaders ask for their return (return_group). */
+static enum torc_status begin_closing(struct cluster_map *map, const char **ret_text)
+{
+    uint32_t ids[CLUSTER_UNASKED_MAX], count = 0;
+    for (uint32_t id = 1; id < next_group(map); id++) {
+        if (cluster_map_find_group(map, id) != NULL)
+            continue;
+        if (count == CLUSTER_UNASKED_MAX) {
+            *ret_text = "more than 4096 groups were removed below this feature level: the map "
+                        "cannot list them";
+            return TORC_FULL;
+        }
+        ids[count++] = id;
+    }
+    cluster_map_set_unasked(map, ids, count);
+    return TORC_OK;
+}
+
+static enum torc_status raise_level(struct cluster_map *map, const Torc__Wire__RaiseLevel *change,
+                                    const char **ret_text)
+{
+    if (change->level > TORC_LEVEL_MAX) {
+        *ret_text = "this feature level needs a newer version than torc " TORC_VERSION;
+        return TORC_NEWER;
+    }
+    if (change->level < map->feature_level) {
+        *ret_text = "the cluster's feature level is higher already, and never goes down";
+        return TORC_STALE;
+    }
+    if (change->level == map->feature_level)
+        return TORC_OK;
+    if (map->feature_level < CLUSTER_LEVEL_CLOSES && change->level >= CLUSTER_LEVEL_CLOSES) {
+        enum torc_status status = begin_closing(map, ret_text);
+        if (status != TORC_OK)
+            return status;
+    }
+    if (map->feature_level < CLUSTER_LEVEL_MOVES && change->level >= CLUSTER_LEVEL_MOVES)
+        begin_moves(map);
+    map->feature_level = change->level;
+    map->version++;
+    return TORC_OK;
+}
+
+/* ---- Groups ---- */
+
+/* Whether the nodes can have one voter each of a new group. */
+static enum torc_status check_nodes(const struct cluster_map *map,
+                                    const Torc__Wire__AddGroup *change, const char **ret_text)
+{
+    if (change->n_nodes == 0 || change->n_nodes > CLUSTER_NEW_REPLICAS_MAX) {
+        *ret_text = "a group has 1 to 7 replicas";
+        return TORC_INVALID;
+    }
+    for (size_t i = 0; i < change->n_nodes; i++) {
+        if (cluster_map_find_node(map, change->nodes[i]) == NULL) {
+            *ret_text = "the map does not have one of the nodes; `torc-admin status` lists them";
+            return TORC_NOT_FOUND;
+        }
+        if (cluster_map_find_node(map, change->nodes[i])->state != CLUSTER_NODE_ACTIVE) {
+            *ret_text = "one of the nodes is being drained, and gets no replicas";
+            return TORC_CONDITION;
+        }
+        for (size_t j = 0; j < i; j++) {
+            if (change->nodes[j] == change->nodes[i]) {
+                *ret_text = "the replicas of a group lie on distinct nodes";
+                return TORC_INVALID;
+            }
+        }
+    }
+    return TORC_OK;
+}
+
+static enum torc_status check_new_id(const struct cluster_map *map, uint32_t id,
+                                     const char **ret_text)
+{
+    if (id < map->next_group) {
+        *ret_text = "the group's id was given out before";
+        return TORC_EXISTS;
+    }
+    if (id > map->next_group) {
+        *ret_text = "the group's id is not the next one of the map";
+        return TORC_STALE;
+    }
+    if (map->group_count == CLUSTER_GROUPS_MAX || id == UINT32_MAX) {
+        *ret_text = full_text;
+        return TORC_FULL;
+    }
+    return TORC_OK;
+}
+
+static enum torc_status check_consensus(const struct cluster_map *map, uint32_t consensus,
+                                        const char **ret_text)
+{
+    uint32_t level = cluster_protocols_level(consensus, map->commit);
+    if (level == 0) {
+        *ret_text =
+            "torc " TORC_VERSION " knows only Multi-Paxos (1) and Raft (2) as a group's consensus";
+        return TORC_INVALID;
+    }
+    if (level > map->feature_level) {
+        *ret_text = level_text;
+        return TORC_UNSUPPORTED;
+    }
+    return TORC_OK;
+}
+
+static enum torc_status add_group(struct cluster_map *map, const Torc__Wire__AddGroup *change,
+                                  const char **ret_text)
+{
+    struct cluster_map_group group = {.id = change->id,
+                                      .consensus = change->consensus == 0 ? map->groups[0].consensus
+                                                                          : change->consensus,
+                                      .replica_count = (uint32_t)change->n_nodes};
+    enum torc_status status = check_consensus(map, group.consensus, ret_text);
+    if (status == TORC_OK)
+        status = check_nodes(map, change, ret_text);
+    if (status == TORC_OK)
+        status = check_new_id(map, change->id, ret_text);
+    if (status != TORC_OK)
+        return status;
+    for (uint32_t i = 0; i < group.replica_count; i++)
+        group.replicas[i] = (struct cluster_map_replica){
+            .id = map->next_replica++, .node = change->nodes[i], .voter = true};
+    if (map->feature_level >= CLUSTER_LEVEL_GUARDS)
+        group.added_by = change->command;
+    cluster_map_add_group(map, &group);
+    map->next_group++;
+    map->version++;
+    return TORC_OK;
+}
+
+/* Whether no vnode has the group as its owner or target in the map. */
+static enum torc_status check_unneeded(const struct cluster_map *map, uint32_t group,
+                                       const char **ret_text)
+{
+    for (size_t vnode = 0; vnode < (size_t)1 << map->vnode_bits; vnode++) {
+        if (map->owners[vnode] == group) {
+            *ret_text = "the group still owns vnodes";
+            return TORC_CONDITION;
+        }
+        if (map->targets[vnode] == group) {
+            *ret_text = "vnodes are to move to the group";
+            return TORC_CONDITION;
+        }
+    }
+    return TORC_OK;
+}
+
+/* Marks the group as closing. The map may lag behind the groups' logs, so the group leaves the map
+ * only after its leader has closed its log (close_group). */
+static enum torc_status remove_group(struct cluster_map *map, const Torc__Wire__RemoveGroup *change,
+                                     const char **ret_text)
+{
+    if (change->id == CLUSTER_PLACEMENT_GROUP) {
+        *ret_text = "group 0 holds the cluster map and is never removed";
+        return TORC_INVALID;
+    }
+    if (change->id >= map->next_group) {
+        *ret_text = "there was never a group with this id";
+        return TORC_NOT_FOUND;
+    }
+    const struct cluster_map_group *group = cluster_map_find_group(map, change->id);
+    if (group == NULL || group->closing)
+        return TORC_OK; /* It was removed before. */
+    enum torc_status status = check_unneeded(map, change->id, ret_text);
+    if (status != TORC_OK)
+        return status;
+    if (map->feature_level < CLUSTER_LEVEL_CLOSES)
+        cluster_map_remove_group(map, change->id);
+    else
+        map->groups[group - map->groups].closing = true;
+    map->version++;
+    return TORC_OK;
+}
+
+static enum torc_status close_group(struct cluster_map *map, const Torc__Wire__CloseGroup *change,
+                                    const char **ret_text)
+{
+    const struct cluster_map_group *group = cluster_map_find_group(map, change->id);
+    if (group == NULL)
+        return TORC_OK; /* It was removed before. */
+    if (!group->closing) {
+        *ret_text = "the removal of the group was not asked for";
+        return TORC_INVALID;
+    }
+    enum torc_status status = check_unneeded(map, change->id, ret_text);
+    if (status != TORC_OK)
+        return status;
+    cluster_map_remove_group(map, change->id);
+    cluster_nodes_drop_removed(map);
+    map->version++;
+    return TORC_OK;
+}
+
+static bool is_unasked(const struct cluster_map *map, uint32_t id)
+{
+    return id > 0 && id < map->next_group && cluster_map_find_group(map, id) == NULL &&
+           !cluster_map_has_closed(map, id);
+}
+
+/* Takes back a group that was removed below CLUSTER_LEVEL_CLOSES, as a closing one. So its log is
+ * closed before it goes for good. */
+static enum torc_status return_group(struct cluster_map *map, const Torc__Wire__ReturnGroup *change,
+                                     const char **ret_text)
+{
+    struct cluster_map_group group;
+    if (change->group == NULL || !cluster_group_read(change->group, &group)) {
+        *ret_text = "the change does not say which group comes back";
+        return TORC_INVALID;
+    }
+    if (!is_unasked(map, group.id))
+        return TORC_OK; /* It came back before, or its log is closed. */
+    if (map->group_count == CLUSTER_GROUPS_MAX) {
+        *ret_text = full_text;
+        return TORC_FULL;
+    }
+    uint32_t unasked[CLUSTER_UNASKED_MAX], unasked_count = map->unasked_count;
+    memcpy(unasked, map->unasked, unasked_count * sizeof(*unasked));
+    group.closing = true;
+    for (uint32_t i = 0; i < group.replica_count; i++)
+        group.replicas[i].used = true;
+    cluster_map_add_group(map, &group);
+    cluster_map_unlist_unasked(map, group.id);
+    if (cluster_map_flaw(map) != NULL) {
+        cluster_map_remove_group(map, group.id);
+        cluster_map_set_unasked(map, unasked, unasked_count);
+        *ret_text = "the group that comes back does not fit into the map";
+        return TORC_INVALID;
+    }
+    map->version++;
+    return TORC_OK;
+}
+
+/* ---- Vnodes ---- */
+
+/* Whether there is such a vnode, and the group can own it. */
+static enum torc_status check_owner(const struct cluster_map *map, uint32_t vnode, uint32_t group,
+                                    const char **ret_text)
+{
+    if (vnode >> map->vnode_bits != 0) {
+        *ret_text = "the ring does not have one of the vnodes";
+        return TORC_INVALID;
+    }
+    if (group == CLUSTER_PLACEMENT_GROUP) {
+        *ret_text = "group 0 holds the cluster map and never owns vnodes";
+        return TORC_INVALID;
+    }
+    if (cluster_map_find_group(map, group) == NULL) {
+        *ret_text = "the map does not have one of the groups";
+        return TORC_NOT_FOUND;
+    }
+    return TORC_OK;
+}
+
+/* Numbers a new target: the lowest even number above the vnode's earlier orders and epochs. */
+static void give_order(struct cluster_map *map, uint32_t vnode)
+{
+    uint64_t order = map->orders[vnode], epoch = map->epochs[vnode];
+    map->orders[vnode] = ((order > epoch ? order : epoch) + 2) & ~UINT64_C(1);
+}
+
+static enum torc_status set_targets(struct cluster_map *map, const Torc__Wire__SetTargets *change,
+                                    const char **ret_text)
+{
+    if (change->map_version != 0 && change->map_version != map->version) {
+        *ret_text = "the map has changed since the targets were planned; plan them again";
+        return TORC_STALE;
+    }
+    if (change->n_vnodes != change->n_targets) {
+        *ret_text = "there must be one target for each vnode";
+        return TORC_INVALID;
+    }
+    for (size_t i = 0; i < change->n_vnodes; i++) {
+        enum torc_status status = check_owner(map, change->vnodes[i], change->targets[i], ret_text);
+        if (status != TORC_OK)
+            return status;
+        if (cluster_map_find_group(map, change->targets[i])->closing) {
+            *ret_text = "one of the groups is being removed";
+            return TORC_CONDITION;
+        }
+    }
+    bool remembers = map->feature_level >= CLUSTER_LEVEL_BALANCE, chose = false;
+    if (remembers && change->choice != NULL) {
+        enum torc_status status = cluster_balancing_choose(map, change->choice, &chose, ret_text);
+        if (status != TORC_OK)
+            return status;
+    }
+    uint32_t count = 0;
+    for (size_t i = 0; i < change->n_vnodes; i++)
+        count += map->targets[change->vnodes[i]] != change->targets[i];
+    uint32_t decision = cluster_balancing_note(map, change->decision, CLUSTER_MOVES_VNODES, count);
+    for (size_t i = 0; i < change->n_vnodes; i++) {
+        uint32_t vnode = change->vnodes[i];
+        if (map->targets[vnode] == change->targets[i])
+            continue;
+        map->targets[vnode] = change->targets[i];
+        map->decided_by[vnode] = decision;
+        give_order(map, vnode);
+    }
+    map->version += count > 0 || chose;
+    return TORC_OK;
+}
+
+/* Whether the map knows this owner or a later one. Such a row may name a group that was removed
+ * since. */
+static bool is_known(const struct cluster_map *map, const Torc__Wire__VnodeOwner *row)
+{
+    return row->vnode >> map->vnode_bits == 0 && row->epoch <= map->epochs[row->vnode];
+}
+
+/* Whether the row is skipped because its group is no longer in the map. Below CLUSTER_LEVEL_CLOSES
+ * such a row has all rows refused. */
+static bool names_missing_group(const struct cluster_map *map, const Torc__Wire__VnodeOwner *row)
+{
+    return map->feature_level >= CLUSTER_LEVEL_CLOSES &&
+           cluster_map_find_group(map, row->group) == NULL;
+}
+
+static enum torc_status publish(struct cluster_map *map, const Torc__Wire__Publish *change,
+                                const char **ret_text)
+{
+    for (size_t i = 0; i < change->n_owners; i++) {
+        const Torc__Wire__VnodeOwner *row = change->owners[i];
+        if (row->epoch >= CHANGE_EPOCH_MAX) {
+            *ret_text = "no vnode has so high an epoch";
+            return TORC_INVALID;
+        }
+        if (is_known(map, row) || names_missing_group(map, row))
+            continue;
+        enum torc_status status = check_owner(map, row->vnode, row->group, ret_text);
+        if (status != TORC_OK)
+            return status;
+    }
+    bool changed = false;
+    for (size_t i = 0; i < change->n_owners; i++) {
+        const Torc__Wire__VnodeOwner *row = change->owners[i];
+        uint32_t vnode = row->vnode;
+        if (names_missing_group(map, row) || row->epoch <= map->epochs[vnode])
+            continue;
+        map->owners[vnode] = row->group;
+        map->epochs[vnode] = row->epoch;
+        /* The vnode is not at its target, and its owner ignores orders that are not above its
+         * epoch. Without a new order it would stay there for ever. */
+        if (row->epoch >= map->orders[vnode] && row->group != map->targets[vnode])
+            give_order(map, vnode);
+        changed = true;
+    }
+    map->version += changed;
+    return TORC_OK;
+}
+
+static enum torc_status set_moves(struct cluster_map *map, const Torc__Wire__MoveSettings *change)
+{
+    if (map->moves.paused == (change->paused != 0) && map->moves.bytes_max == change->bytes_max)
+        return TORC_OK;
+    map->moves =
+        (struct cluster_map_moves){.paused = change->paused != 0, .bytes_max = change->bytes_max};
+    map->version++;
+    return TORC_OK;
+}
+
+static enum torc_status set_keyspace_events(struct cluster_map *map, uint32_t classes)
+{
+    map->version += map->keyspace_events != classes;
+    map->keyspace_events = classes;
+    return TORC_OK;
+}
+
+static enum torc_status set_config(struct cluster_map *map, const Torc__Wire__Config *change,
+                                   const char **ret_text)
+{
+    uint64_t version = map->config.version;
+    enum torc_status status = cluster_config_change(&map->config, change, map->allocator, ret_text);
+    map->version += map->config.version != version;
+    return status;
+}
+
+/* ---- Any change ---- */
+
+const char *cluster_change_unknown(const Torc__Wire__Place *place)
+{
+    if (place->change_case == TORC__WIRE__PLACE__CHANGE__NOT_SET)
+        return "torc " TORC_VERSION " does not know this change of the cluster map; a newer "
+               "version may";
+    if (place->change_case == TORC__WIRE__PLACE__CHANGE_CHANGE_ACCESS &&
+        access_change_is_unknown(place->change_access))
+        return "torc " TORC_VERSION " does not know this change of keys or users; a newer version "
+               "may";
+    if (place->change_case == TORC__WIRE__PLACE__CHANGE_RAISE_LEVEL &&
+        place->raise_level->level > TORC_LEVEL_MAX)
+        return "this feature level needs a newer version than torc " TORC_VERSION
+               ", which leads the placement group; replace the program on all nodes first";
+    return NULL;
+}
+
+/* The lowest feature level at which a change does something. */
+static uint32_t level_of(Torc__Wire__Place__ChangeCase change)
+{
+    if (change == TORC__WIRE__PLACE__CHANGE_SET_HISTORY)
+        return CLUSTER_LEVEL_HISTORY;
+    if (change >= TORC__WIRE__PLACE__CHANGE_SET_CONFIG)
+        return CLUSTER_LEVEL_CONFIG;
+    if (change >= TORC__WIRE__PLACE__CHANGE_SET_AUTO_BALANCE)
+        return CLUSTER_LEVEL_BALANCE;
+    if (change == TORC__WIRE__PLACE__CHANGE_SET_KEYSPACE_EVENTS)
+        return CLUSTER_LEVEL_CACHES;
+    if (change >= TORC__WIRE__PLACE__CHANGE_LABEL_NODE)
+        return CLUSTER_LEVEL_PLACES;
+    if (change == TORC__WIRE__PLACE__CHANGE_CHANGE_ACCESS)
+        return CLUSTER_LEVEL_ACCESS;
+    if (change >= TORC__WIRE__PLACE__CHANGE_SET_LIMITS)
+        return CLUSTER_LEVEL_GUARDS;
+    if (change >= TORC__WIRE__PLACE__CHANGE_ADD_NODE)
+        return CLUSTER_LEVEL_MEMBERS;
+    return change == TORC__WIRE__PLACE__CHANGE_CLOSE_GROUP ||
+                   change == TORC__WIRE__PLACE__CHANGE_RETURN_GROUP
+               ? CLUSTER_LEVEL_CLOSES
+               : CLUSTER_LEVEL_MOVES;
+}
+
+/* Whether an operator orders other shards, or other owners of vnodes. Orders that were given before
+ * the loading mark still end: all groups have the mark. */
+static bool reshapes(Torc__Wire__Place__ChangeCase change)
+{
+    return change == TORC__WIRE__PLACE__CHANGE_ADD_GROUP ||
+           change == TORC__WIRE__PLACE__CHANGE_REMOVE_GROUP ||
+           change == TORC__WIRE__PLACE__CHANGE_SET_TARGETS;
+}
+
+enum torc_status cluster_change_apply(struct cluster_map *map, const Torc__Wire__Place *place,
+                                      const char **ret_text)
+{
+    *ret_text = "";
+    if (place->change_case == TORC__WIRE__PLACE__CHANGE_MARK_USED)
+        return mark_used(map, place->mark_used, ret_text);
+    if (place->change_case == TORC__WIRE__PLACE__CHANGE_RAISE_LEVEL)
+        return raise_level(map, place->raise_level, ret_text);
+    if (place->change_case != TORC__WIRE__PLACE__CHANGE__NOT_SET &&
+        map->feature_level < level_of(place->change_case)) {
+        *ret_text = level_text;
+        return TORC_UNSUPPORTED;
+    }
+    if (cluster_map_is_loading(map) && reshapes(place->change_case)) {
+        *ret_text = cluster_loading_text(map);
+        return TORC_CONDITION;
+    }
+    switch (place->change_case) {
+    case TORC__WIRE__PLACE__CHANGE_SET_LIMITS:
+        return cluster_settings_set_limits(map, place->set_limits, ret_text);
+    case TORC__WIRE__PLACE__CHANGE_SET_LOADING:
+        return cluster_settings_set_loading(map, place->set_loading, ret_text);
+    case TORC__WIRE__PLACE__CHANGE_SET_HISTORY:
+        return cluster_settings_set_history(map, place->set_history, ret_text);
+    case TORC__WIRE__PLACE__CHANGE_ADD_GROUP:
+        return add_group(map, place->add_group, ret_text);
+    case TORC__WIRE__PLACE__CHANGE_REMOVE_GROUP:
+        return remove_group(map, place->remove_group, ret_text);
+    case TORC__WIRE__PLACE__CHANGE_SET_TARGETS:
+        return set_targets(map, place->set_targets, ret_text);
+    case TORC__WIRE__PLACE__CHANGE_PUBLISH:
+        return publish(map, place->publish, ret_text);
+    case TORC__WIRE__PLACE__CHANGE_SET_MOVES:
+        return set_moves(map, place->set_moves);
+    case TORC__WIRE__PLACE__CHANGE_SET_KEYSPACE_EVENTS:
+        return set_keyspace_events(map, place->set_keyspace_events->classes);
+    case TORC__WIRE__PLACE__CHANGE_SET_AUTO_BALANCE:
+        return cluster_balancing_set_auto(map, place->set_auto_balance, ret_text);
+    case TORC__WIRE__PLACE__CHANGE_SET_LEADERS:
+        return cluster_balancing_set_leaders(map, place->set_leaders, ret_text);
+    case TORC__WIRE__PLACE__CHANGE_SET_CONFIG:
+        return set_config(map, place->set_config, ret_text);
+    case TORC__WIRE__PLACE__CHANGE_CLOSE_GROUP:
+        return close_group(map, place->close_group, ret_text);
+    case TORC__WIRE__PLACE__CHANGE_RETURN_GROUP:
+        return return_group(map, place->return_group, ret_text);
+    case TORC__WIRE__PLACE__CHANGE_MARK_ALL_USED:
+        return mark_all_used(map, place->mark_all_used);
+    case TORC__WIRE__PLACE__CHANGE_RECOVER_OPEN:
+        return cluster_recovery_end(map, place->recover_open, ret_text);
+    case TORC__WIRE__PLACE__CHANGE__NOT_SET:
+        *ret_text = cluster_change_unknown(place);
+        return TORC_UNSUPPORTED;
+    default:
+        return cluster_nodes_change(map, place, ret_text);
+    }
+}
+
+enum torc_status cluster_change_access(struct cluster_map *map, struct access_record *record,
+                                       const Torc__Wire__ChangeAccess *change,
+                                       const char **ret_text)
+{
+    if (map->feature_level < CLUSTER_LEVEL_ACCESS) {
+        *ret_text = level_text;
+        return TORC_UNSUPPORTED;
+    }
+    for (size_t i = 0; i < change->n_add_keys; i++) {
+        /* An older node could not read a record that has this role. */
+        if (change->add_keys[i]->role == ACCESS_ROLE_BACKUP &&
+            map->feature_level < CLUSTER_LEVEL_HISTORY) {
+            *ret_text = level_text;
+            return TORC_UNSUPPORTED;
+        }
+    }
+    enum torc_status status = access_change_apply(record, change, ret_text);
+    map->version += record->version != map->access_version;
+    map->access_version = record->version;
+    return status;
+}

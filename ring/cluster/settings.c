@@ -1,0 +1,149 @@
+#include "ring/cluster/settings.h"
+
+#include <string.h>
+
+#include "ring/cluster/codec.h"
+
+const char *cluster_limits_flaw(const struct wire_limits *limits)
+{
+    if (limits->key_size_max < CLUSTER_KEY_LIMIT_MIN ||
+        limits->key_size_max > CLUSTER_KEY_LIMIT_MAX)
+        return "key_size_max must be from 64 bytes to 32 KiB";
+    if (limits->value_size_max < CLUSTER_VALUE_LIMIT_MIN ||
+        limits->value_size_max > CLUSTER_VALUE_LIMIT_MAX)
+        return "value_size_max must be from 1 KiB to 14 MiB";
+    if (limits->request_size_max < limits->value_size_max + CLUSTER_REQUEST_ROOM ||
+        limits->request_size_max > CLUSTER_REQUEST_LIMIT_MAX)
+        return "request_size_max must be at least 1 MiB more than value_size_max, and at most "
+               "15 MiB";
+    return NULL;
+}
+
+bool cluster_limits_cover(const struct wire_limits *limits, const struct wire_limits *others)
+{
+    return limits->key_size_max >= others->key_size_max &&
+           limits->value_size_max >= others->value_size_max &&
+           limits->request_size_max >= others->request_size_max;
+}
+
+const char *cluster_loading_text(const struct cluster_map *map)
+{
+    return cluster_map_is_standby(map)
+               ? "the cluster is a standby; `torc-admin standby promote` makes it an ordinary one"
+               : CLUSTER_LOADING_TEXT;
+}
+
+static const char stale_text[] =
+    "another command has changed the limits or the state of a restore meanwhile; look at "
+    "`torc-admin status`, and try again";
+
+/* Call it before the map gets other settings. */
+static void begin_change(struct cluster_map *map)
+{
+    map->settings.first_limits = *cluster_map_first_limits(map);
+    map->settings.version++;
+    map->version++;
+}
+
+enum torc_status cluster_settings_set_limits(struct cluster_map *map,
+                                             const Torc__Wire__Limits *change,
+                                             const char **ret_text)
+{
+    const struct wire_limits limits = cluster_limits_read(change);
+    const char *flaw = cluster_limits_flaw(&limits);
+    if (flaw != NULL) {
+        *ret_text = flaw;
+        return TORC_INVALID;
+    }
+    if (memcmp(&limits, &map->limits, sizeof(limits)) == 0)
+        return TORC_OK;
+    /* A loader has checked its data against the limits. A cluster that follows a source must keep up with that. */
+    bool follows = cluster_map_is_standby(map) || map->settings.mark == WIRE_MARK_FOLLOWS;
+    if (cluster_map_is_loading(map) && !(follows && cluster_limits_cover(&limits, &map->limits))) {
+        *ret_text = cluster_map_is_standby(map) ? "the limits of a standby may only rise"
+                    : follows ? "the limits may only rise while the cluster follows a Redis"
+                              : CLUSTER_LOADING_TEXT;
+        return TORC_CONDITION;
+    }
+    begin_change(map);
+    map->limits = limits;
+    return TORC_OK;
+}
+
+/* Only the source of the mark can end it, and a change that was made for older settings is refused.
+ * So neither a second tool nor a late copy of a message opens or closes the cluster. */
+enum torc_status cluster_settings_set_loading(struct cluster_map *map,
+                                              const Torc__Wire__SetLoading *change,
+                                              const char **ret_text)
+{
+    if (!cluster_source_fits(change->source) || change->source[0] == '\0') {
+        *ret_text = "the source of a load has 1 to 127 printable ASCII characters";
+        return TORC_INVALID;
+    }
+    if ((change->mark != 0 || change->renews) &&
+        (map->feature_level < CLUSTER_LEVEL_HISTORY || change->mark >= WIRE_MARK_COUNT)) {
+        *ret_text = "this needs a higher feature level; see `torc-admin upgrade`";
+        return TORC_UNSUPPORTED;
+    }
+    bool is_loading = cluster_map_is_loading(map);
+    if (is_loading && strcmp(map->settings.loading, change->source) != 0) {
+        *ret_text = "the cluster is being loaded from another source; `torc-admin status` names it";
+        return TORC_EXISTS;
+    }
+    /* The `loading end` of version 0.18.0 takes a standby for an unfinished restore. It would open the standby between
+     * two points, with parts of transactions and of collections. */
+    if (cluster_map_is_standby(map) && change->mark == WIRE_MARK_RESTORE) {
+        *ret_text = "the cluster is a standby; `torc-admin standby promote` of version 0.19.0 or "
+                    "later opens it";
+        return TORC_CONDITION;
+    }
+    if (change->begins ? is_loading && change->mark == map->settings.mark && !change->renews
+                       : !is_loading)
+        return TORC_OK;
+    if (change->settings_version != map->settings.version) {
+        *ret_text = stale_text;
+        return TORC_STALE;
+    }
+    begin_change(map);
+    memset(map->settings.loading, 0, sizeof(map->settings.loading));
+    map->settings.mark = change->begins ? (enum wire_mark)change->mark : WIRE_MARK_RESTORE;
+    if (change->begins)
+        memcpy(map->settings.loading, change->source, strlen(change->source));
+    return TORC_OK;
+}
+
+/* A cluster has one history, because a recorder trims the journals that another one would need. */
+enum torc_status cluster_settings_set_history(struct cluster_map *map,
+                                              const Torc__Wire__SetHistory *change,
+                                              const char **ret_text)
+{
+    struct cluster_map_settings *settings = &map->settings;
+    if (change->id == 0 ||
+        (!change->ends && (change->journal_size_max < CLUSTER_JOURNAL_LIMIT_MIN ||
+                           !cluster_source_fits(change->archive) || change->archive[0] == '\0'))) {
+        *ret_text =
+            "a history needs an id, journals of at least 4 KiB, and the name of its archive "
+            "in 1 to 127 printable ASCII characters";
+        return TORC_INVALID;
+    }
+    if (settings->history.id != 0 && settings->history.id != change->id) {
+        *ret_text = "the cluster has another history; `torc-admin status` names its archive";
+        return TORC_EXISTS;
+    }
+    if (change->ends ? settings->history.id == 0
+                     : settings->history.journal_size_max == change->journal_size_max &&
+                           strcmp(settings->archive, change->archive) == 0)
+        return TORC_OK;
+    if (change->settings_version != settings->version) {
+        *ret_text = stale_text;
+        return TORC_STALE;
+    }
+    begin_change(map);
+    memset(settings->archive, 0, sizeof(settings->archive));
+    settings->history = (struct wire_history){0};
+    if (!change->ends) {
+        settings->history = (struct wire_history){change->id, change->journal_size_max};
+        memcpy(settings->archive, change->archive, strlen(change->archive));
+    }
+    return TORC_OK;
+}

@@ -1,0 +1,299 @@
+/*
+ * Each vnode is placed in one of three passes: by its amount, or by its bytes if it has no amount, or by number if it
+ * is empty. A pass repeats its steps until they change nothing.
+ */
+#include "ring/plan/vnodes/balancer.h"
+
+#include <string.h>
+
+#include "ring/plan/vnodes/balancer_int.h"
+#include "ring/token.h"
+
+enum {
+    STEPS_DEFAULT = 60 * 1000 * 1000,
+    ROUNDS_MAX = 32,
+    PLANS_MAX = 8,
+    TRIMMED_ROUNDS =
+        4, /* Trimming can give the next round something to do, so it has to end first. */
+    /* Writes fill empty vnodes by chance. So a shard may be off by this part of ALL its vnodes. */
+    EMPTY_TOLERANCE_PER_MILLE = 100,
+};
+
+static bool shard_is_valid(const struct ring_balance_request *request, uint32_t at)
+{
+    const struct ring_balance_shard *shard = &request->shards[at];
+    if (shard->id <= (at == 0 ? 0 : request->shards[at - 1].id) ||
+        shard->weight > RING_BALANCE_WEIGHT_MAX || shard->disk_count > RING_SHARD_DISKS_MAX)
+        return false;
+    for (uint32_t i = 0; i < shard->disk_count; i++) {
+        for (uint32_t earlier = 0; earlier < i; earlier++) {
+            if (shard->disks[earlier] == shard->disks[i])
+                return false;
+        }
+        if (shard->disks[i] >= request->disk_count)
+            return false;
+    }
+    return true;
+}
+
+static bool request_is_valid(const struct ring_balance_request *request)
+{
+    bool has_weight = false;
+    if (request->vnode_count == 0 || request->vnode_count > RING_VNODE_COUNT_MAX ||
+        request->shard_count > RING_BALANCE_SHARDS_MAX ||
+        request->tolerance_per_mille > RING_BALANCE_TOLERANCE_MAX ||
+        request->goal_per_mille > request->tolerance_per_mille)
+        return false;
+    for (uint32_t s = 0; s < request->shard_count; s++) {
+        if (!shard_is_valid(request, s))
+            return false;
+        has_weight |= request->shards[s].weight > 0;
+    }
+    return has_weight;
+}
+
+static uint64_t amount_of(const struct ring_board *board, uint32_t vnode)
+{
+    return ring_min(board->request->vnodes[vnode].amount, RING_BALANCE_AMOUNT_MAX);
+}
+
+static uint64_t noise_of(const struct ring_board *board)
+{
+    return ring_min(board->request->noise, RING_BALANCE_AMOUNT_MAX);
+}
+
+/* ---- What all passes do ---- */
+
+/* Divides the shards' amounts by their weights, and returns the sum of these. With `skips_isolated`, the shards of
+ * oversized vnodes have the weight 0. */
+static uint64_t bounds_set(struct ring_board *board, uint64_t noise, bool skips_isolated)
+{
+    uint64_t total = 0, weights = 0;
+    for (uint32_t s = 0; s < board->shard_count; s++) {
+        bool is_skipped = skips_isolated && board->is_isolated[s];
+        uint32_t weight = is_skipped ? 0 : board->request->shards[s].weight;
+        board->bounds[s] = (struct ring_bounds){
+            .weight = weight, .sheds = true, .asks = true, .is_closed = weight == 0};
+        total += board->now.held[s];
+        weights += weight;
+    }
+    TORC_ASSERT(weights > 0);
+    for (uint32_t s = 0; s < board->shard_count; s++) {
+        struct ring_bounds *bounds = &board->bounds[s];
+        bounds->center = total * bounds->weight / weights;
+        bounds->share = ring_max((total * bounds->weight + weights - 1) / weights, 1);
+        bounds->tolerance = ring_part(bounds->share, board->tolerance_per_mille) + noise;
+    }
+    board->slack = noise / 2;
+    return weights;
+}
+
+/* Returns true if a full disk has left a shard unbalanced. */
+static bool rounds_run(struct ring_board *board)
+{
+    board->steps_left = board->request->steps_max == 0 ? STEPS_DEFAULT : board->request->steps_max;
+    ring_board_list(board);
+    for (unsigned round = 0; round < ROUNDS_MAX && board->movable_count > 0; round++) {
+        ring_balancer_fill(board, ring_balancer_shed(board));
+        if (memcmp(board->now.at, board->base.at, board->vnode_count * sizeof(uint32_t)) == 0)
+            break;
+        if (round < TRIMMED_ROUNDS)
+            ring_balancer_trim(board);
+        if (!ring_board_spend(board, 4 * (uint64_t)board->vnode_count))
+            break;
+    }
+    bool is_unbalanced = false;
+    for (uint32_t s = 0; s < board->shard_count; s++) {
+        const struct ring_bounds *bounds = &board->bounds[s];
+        is_unbalanced |= ring_board_is_high(board, s) || ring_board_is_low(board, s) ||
+                         (bounds->is_closed && board->now.held[s] > bounds->cap);
+    }
+    bool lacks_room = is_unbalanced && board->was_blocked;
+    board->was_blocked = false;
+    return lacks_room;
+}
+
+/* ---- The first pass: vnodes with an amount ---- */
+
+/* Gives the board the request's amounts and bounds. Returns the noise in the board's unit. */
+static uint64_t amounts_take(struct ring_board *board)
+{
+    const struct ring_balance_request *request = board->request;
+    for (uint32_t v = 0; v < board->vnode_count; v++) {
+        board->amounts[v] = amount_of(board, v);
+        board->is_movable[v] = board->amounts[v] > 0 && !request->vnodes[v].stays;
+    }
+    uint64_t noise = noise_of(board) >> ring_board_weigh(board);
+    board->tolerance_per_mille = request->tolerance_per_mille;
+    board->goal_per_mille = request->goal_per_mille;
+    board->has_prices = request->by_load;
+    (void)bounds_set(board, noise, false /* skips_isolated */);
+    return noise;
+}
+
+/* Sums up what each shard had before the plan. */
+static void start_weigh(const struct ring_board *board, uint64_t *ret_held)
+{
+    memset(ret_held, 0, board->shard_count * sizeof(*ret_held));
+    for (uint32_t v = 0; v < board->vnode_count; v++)
+        ret_held[board->start[v]] += board->amounts[v];
+}
+
+/* Isolating can raise the peak, if full disks keep the other vnodes from leaving, or if only shards with small
+ * weights can take them. Emptying a shard may raise it, since the operator has asked for that. */
+static bool has_raised_peak(const struct ring_board *board)
+{
+    uint64_t *before = board->shard_numbers[0];
+    start_weigh(board, before);
+    uint32_t fullest = ring_board_fullest(board, before);
+    bool is_raised = false;
+    for (uint32_t s = 0; s < board->shard_count; s++) {
+        const struct ring_bounds *bounds = &board->bounds[s];
+        uint64_t held = board->now.held[s];
+        if (bounds->weight == 0 && held < before[s])
+            return false;
+        is_raised |= held > before[s] && held > bounds->share + bounds->tolerance &&
+                     ring_board_is_fuller(board, s, held, fullest, before[fullest]);
+    }
+    return is_raised;
+}
+
+static void amounts_balance(struct ring_board *board, struct ring_balance_result *result)
+{
+    ring_balancer_isolate(board, amounts_take(board), result);
+    result->lacks_room |= rounds_run(board);
+    if (!has_raised_peak(board))
+        return;
+    for (uint32_t v = 0; v < board->vnode_count; v++)
+        ring_board_move(board, v, board->start[v]);
+    memset(board->is_isolated, 0, board->shard_count * sizeof(*board->is_isolated));
+}
+
+/* ---- The second pass: data without load ---- */
+
+/* Such data leaves the shards that are emptied, and fills shards that have no data. It stays where it is otherwise: a
+ * plan at night must not undo the balance of the day. */
+static void idle_data_balance(struct ring_board *board, struct ring_balance_result *result)
+{
+    uint64_t *before = board->shard_numbers[0];
+    for (uint32_t v = 0; v < board->vnode_count; v++) {
+        board->amounts[v] = ring_board_bytes(board, v);
+        board->is_movable[v] = board->amounts[v] > 0 && !board->request->vnodes[v].stays &&
+                               (result->is_faint || amount_of(board, v) == 0);
+    }
+    (void)ring_board_weigh(board);
+    board->tolerance_per_mille = board->goal_per_mille = 0;
+    board->has_prices = false;
+    (void)bounds_set(board, 0 /* noise */, false /* skips_isolated */);
+    start_weigh(board, before);
+    for (uint32_t s = 0; s < board->shard_count; s++) {
+        board->bounds[s].sheds = false;
+        board->bounds[s].asks = before[s] == 0 || board->now.held[s] == 0;
+    }
+    result->lacks_room |= rounds_run(board);
+}
+
+/* ---- The third pass: empty vnodes ---- */
+
+/* New data goes to the shards that have the empty vnodes. So the shard of a vnode that is too large gives them away.
+ * That of a hot vnode keeps them, since hot spots wander, and each move makes a new map. */
+static void empties_balance(struct ring_board *board, struct ring_balance_result *result)
+{
+    for (uint32_t v = 0; v < board->vnode_count; v++) {
+        bool counts = ring_board_bytes(board, v) == 0 &&
+                      (result->is_faint || amount_of(board, v) == 0) &&
+                      !(board->request->by_load && board->is_isolated[board->now.at[v]]);
+        board->amounts[v] = counts;
+        board->is_movable[v] = counts && !board->request->vnodes[v].stays;
+    }
+    (void)ring_board_weigh(board);
+    board->tolerance_per_mille = EMPTY_TOLERANCE_PER_MILLE;
+    board->goal_per_mille = 0;
+    board->has_prices = false;
+    uint64_t weights = bounds_set(board, 0 /* noise */, true /* skips_isolated */);
+    for (uint32_t s = 0; s < board->shard_count; s++) {
+        uint64_t vnodes = (uint64_t)board->vnode_count * board->bounds[s].weight / weights;
+        board->bounds[s].tolerance = ring_part(vnodes, EMPTY_TOLERANCE_PER_MILLE);
+    }
+    result->lacks_room |= rounds_run(board);
+}
+
+/* ---- All passes ---- */
+
+/* A later pass can give an earlier one something new to do. So this also makes the second plan, and further ones,
+ * until one is empty. */
+static void passes_run(struct ring_board *board, struct ring_balance_result *result)
+{
+    size_t size = board->vnode_count * sizeof(*board->start);
+    uint32_t *first_start = ring_board_array(board, board->vnode_count, sizeof(*first_start));
+    memcpy(first_start, board->start, size);
+    for (unsigned plan = 0; plan < PLANS_MAX; plan++) {
+        result->lacks_room = false;
+        if (!result->is_faint)
+            amounts_balance(board, result);
+        idle_data_balance(board, result);
+        empties_balance(board, result);
+        if (board->ran_out || memcmp(board->now.at, board->start, size) == 0)
+            break;
+        ring_board_start(board, board->now.at);
+    }
+    ring_board_start(board, first_start);
+}
+
+/* ---- The result ---- */
+
+static bool is_faint(const struct ring_board *board)
+{
+    uint64_t total = 0, noise = 0;
+    for (uint32_t v = 0; v < board->vnode_count; v++)
+        total += amount_of(board, v);
+    for (uint32_t s = 0; s < board->shard_count; s++)
+        noise += board->request->shards[s].weight > 0 ? noise_of(board) : 0;
+    return total <= noise;
+}
+
+static uint32_t per_mille_of(const struct ring_board *board, uint32_t shard, const uint64_t *held)
+{
+    return (uint32_t)ring_min(held[shard] * 1000 / board->bounds[shard].share, UINT32_MAX - 1);
+}
+
+static void result_count(const struct ring_board *board, uint32_t *ret_targets,
+                         struct ring_balance_result *result)
+{
+    const struct ring_balance_shard *shards = board->request->shards;
+    uint64_t *before = board->shard_numbers[0];
+    for (uint32_t v = 0; v < board->vnode_count; v++) {
+        uint32_t at = board->now.at[v];
+        ret_targets[v] = shards[at].id;
+        result->stranded += shards[at].weight == 0;
+        result->changes += at != board->start[v];
+        if (at != board->start[v] && at != board->owner[v])
+            result->bytes += ring_board_bytes(board, v);
+    }
+    start_weigh(board, before);
+    uint32_t fullest = ring_board_fullest(board, before);
+    result->fullest = before[fullest] == 0 ? 0 : shards[fullest].id;
+    result->before_per_mille = per_mille_of(board, fullest, before);
+    result->after_per_mille =
+        per_mille_of(board, ring_board_fullest(board, board->now.held), board->now.held);
+}
+
+enum torc_status ring_balance(const struct base_allocator *allocator,
+                              const struct ring_balance_request *request, uint32_t *ret_targets,
+                              struct ring_balance_result *ret_result)
+{
+    struct ring_board board;
+    if (!request_is_valid(request))
+        return TORC_INVALID;
+    bool is_valid = ring_board_init(&board, allocator, request);
+    if (is_valid) {
+        struct ring_balance_result result = {.is_faint = is_faint(&board)};
+        passes_run(&board, &result);
+        (void)amounts_take(&board);
+        result.is_cut = ring_balancer_cut(&board);
+        result_count(&board, ret_targets, &result);
+        *ret_result = result;
+    }
+    ring_board_fini(&board);
+    return is_valid ? TORC_OK : TORC_INVALID;
+}

@@ -1,0 +1,56 @@
+#include "shard/store/driver/background.h"
+
+#include <time.h>
+
+#include "lib/base/assert.h"
+#include "lib/base/thread.h"
+
+uint64_t store_background_now_ms(void)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+}
+
+void store_background_start(struct store_background *background, void *(*body)(void *context),
+                            void *context)
+{
+    pthread_condattr_t attributes;
+    pthread_condattr_init(&attributes);
+    pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
+    pthread_cond_init(&background->wake, &attributes);
+    pthread_condattr_destroy(&attributes);
+    pthread_mutex_init(&background->mutex, NULL);
+    background->stopping = false;
+    bool created = base_thread_start(&background->thread, body, context);
+    TORC_ASSERT(created);
+}
+
+bool store_background_pause(struct store_background *background, uint64_t ms)
+{
+    uint64_t until_ms = store_background_now_ms() + ms;
+    struct timespec until = {.tv_sec = (time_t)(until_ms / 1000),
+                             .tv_nsec = (long)(until_ms % 1000) * 1000000};
+    pthread_mutex_lock(&background->mutex);
+    if (!background->stopping && ms > 0)
+        (void)pthread_cond_timedwait(&background->wake, &background->mutex, &until);
+    bool go_on = !background->stopping;
+    pthread_mutex_unlock(&background->mutex);
+    return go_on;
+}
+
+void store_background_wake(struct store_background *background)
+{
+    pthread_cond_signal(&background->wake);
+}
+
+void store_background_stop(struct store_background *background)
+{
+    pthread_mutex_lock(&background->mutex);
+    background->stopping = true;
+    pthread_cond_signal(&background->wake);
+    pthread_mutex_unlock(&background->mutex);
+    pthread_join(background->thread, NULL);
+    pthread_cond_destroy(&background->wake);
+    pthread_mutex_destroy(&background->mutex);
+}

@@ -1,0 +1,24 @@
+load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+
+# Clusters that get and lose machines. No case measures a time.
+[
+    sh_test(
+        name = name,
+        size = "large" if tags else "medium",
+        srcs = [script],
+        args = cases,
+        data = CLUSTER_BINARIES + [
+            "machines.py",
+            "//tests/cluster/shard/by_hand:libnames.so",
+            "//tests/cluster/shard/by_hand:processes.py",
+        ],
+        tags = ["process"] + tags,
+    )
+    for name, script, cases, tags in [
+        ("adds_test", "adds.py", [], ["long"]),
+        ("resize_test", "resize.py", ["a_loaded_cluster_grows_and_shrinks"], []),
+        ("interrupted_test", "resize.py", ["commands_are_killed_and_repeated", "ctrl_c_leaves_the_moves_running"], ["long"]),
+        ("at_once_test", "resize.py", ["two_commands_run_at_once"], ["long"]),
+        ("zones_test", "resize.py", ["zones_stay_apart"], ["long"]),
+    ]
+]

@@ -1,0 +1,186 @@
+#!/usr/bin/python3 -B
+"""`grow` and `shrink` on a cluster whose tenants differ in size and load, while clients work (docs/run/growing.md)."""
+
+import re
+import signal
+import sys
+import threading
+
+sys.path[:0] = ["tests/cluster/shard/by_hand", "tests/cluster/change/resize"]
+from machines import Machines  # noqa: E402
+from processes import run, wait_until  # noqa: E402
+
+TENANTS, READS, VALUE = 60, 100, b"v" * 2000
+
+
+class Loaded(Machines):
+    """The tenants' sizes fall as 1/n, and the busy ones are all in shard 1."""
+
+    def admin(self, *words, **more):
+        return super().admin(*words, *(["--vnodes", 256] if words[0] == "init" else []), **more)
+
+    def fill(self, shards=3):
+        self.create(shards=shards)
+        self.keys = [f"{{tenant{n}}}:{i}" for n in range(1, TENANTS + 1) for i in range(600 // (n + 4))]
+        for at in range(0, len(self.keys), 200):
+            assert self.client().mset(dict.fromkeys(self.keys[at : at + 200], VALUE))
+        tags = (f"{{busy{n}}}" for n in range(1000))
+        self.counts = {}
+        while len(self.counts) < 10:
+            tag = next(tags)
+            if self.shard_of(tag) == 1:
+                self.counts[tag] = 0
+        self.failures, self.ended = [], threading.Event()
+        self.worker = threading.Thread(target=self.work, daemon=True)
+        self.worker.start()
+        # By then the busy tenants outweigh the writes of the filling, however slow the machine is.
+        wait_until(lambda: min(self.counts.values()) >= 30 or self.failures, "the load has lasted")
+
+    def work(self):
+        client = self.client()
+        while not self.ended.wait(0.1):
+            pipeline = client.pipeline(transaction=False)
+            for tag in self.counts:
+                self.counts[tag] += 1
+                pipeline.incr(tag).mget([tag] * READS)
+            replies = pipeline.execute(raise_on_error=False)
+            if replies != [reply for count in self.counts.values() for reply in (count, [b"%d" % count] * READS)]:
+                self.failures.append(replies)
+
+    def check_data(self):
+        assert self.worker.is_alive()
+        self.ended.set()
+        self.worker.join()
+        assert not self.failures, self.failures[0]
+        assert self.client().mget(self.keys) == [VALUE] * len(self.keys)
+
+    def layout(self):
+        ring = self.json("ring", "show")
+        return ring["owners"], {shard["group"]: sorted(shard["nodes"]) for shard in ring["groups"]}
+
+    def causes(self, moves):
+        return [row["cause"] for row in self.json("ring", "show")["decisions"] if row["moves"] == moves]
+
+    def check_size(self, nodes, shards):
+        owners, places = self.layout()
+        assert len(self.nodes()) == nodes and len(places) == shards and set(owners) == set(places), places
+        assert all(len(set(replicas)) == 3 for replicas in places.values()), places
+        assert {node for replicas in places.values() for node in replicas} == set(self.nodes()), places
+
+    def check_repeat(self, *words):
+        """An election may have left a new node without leaders. The first repeat then moves leaders, and no data."""
+        before = self.layout()
+        wait_until(lambda: self.json(*words, "--yes")["plan"] is None, "a repeat has nothing to do")
+        assert self.layout() == before
+
+
+def a_loaded_cluster_grows_and_shrinks(cluster):
+    cluster.fill()
+    grow = ["grow", *cluster.boot(4, 5)]
+    before = cluster.layout()
+    plan = cluster.json(*grow, "--dry-run")["plan"]
+    assert (plan["by"], plan["shards_then"]) == ("load", 5) and plan["bytes"] > 0 and plan["ms"] > 3000, plan
+    assert [node["node"] for node in plan["nodes"] if node["joins"]] == [4, 5], plan
+    assert cluster.layout() == before and len(cluster.nodes()) == 3
+
+    # The second command has chosen the number 4 for the other node, and has to choose again.
+    first, second = (cluster.run(*words).wait_for_question() for words in (grow, ["grow", grow[2]]))
+    text = first.answer().finish()
+    print(first.output.read_text())
+    assert f"The node at {grow[2]} is node 5" in second.answer().finish()
+    assert text.count("[yes/no]") == 1 and "from 3 to 5 shards" in text, text
+    cluster.check_size(nodes=5, shards=5)
+    shards = [cluster.shard_of(tag) for tag in cluster.counts]
+    assert max(map(shards.count, shards)) <= 4, shards
+    moved = next(tag for tag, shard in zip(cluster.counts, shards) if shard != 1)
+    assert "grow" in cluster.run("explain", moved).finish()
+    cluster.check_repeat(*grow)
+
+    assert "needs 3 nodes" in cluster.run("shrink", 3, 4, 5, "--yes").finish(expect=1)
+    assert cluster.json("shrink", 4, 5, "--yes")["done"]
+    cluster.check_size(nodes=3, shards=3)
+    assert cluster.causes("vnodes") == ["grow", "shrink"]
+    cluster.check_repeat("shrink", 4, 5)
+    cluster.check_data()
+
+
+def kill_at_each_step(cluster, *words):
+    """Repeats the command until it ends by itself. Each run is killed when it reports a new step."""
+    seen = set()
+    while True:
+        command = cluster.run(*words, "--yes", "--json")
+        new = []
+        while not new and command.read_some():
+            new = [line for line in re.findall(r"((?:Node|Shard|Moving) \d.*)\n", command.said) if line not in seen]
+        if not new:
+            assert command.json()["done"]
+            print(*sorted(seen), sep="\n")
+            return len(seen)
+        command.process.kill()
+        command.process.wait()
+        seen.add(new[0])
+        assert len(seen) < 30, seen
+
+
+def commands_are_killed_and_repeated(cluster):
+    cluster.fill(shards=6)
+    grow = ["grow", *cluster.boot(4, 5), "--by", "size"]
+    assert kill_at_each_step(cluster, *grow) >= 4
+    cluster.check_size(nodes=5, shards=10)
+    assert all(row["replicas"] >= 5 for row in cluster.nodes().values()), cluster.nodes()
+    assert cluster.causes("vnodes") == ["grow"]
+    cluster.check_repeat(*grow)
+    assert kill_at_each_step(cluster, "shrink", 4, 5, "--shards", 6) >= 3
+    cluster.check_size(nodes=3, shards=6)
+    assert cluster.causes("vnodes") == ["grow", "shrink"]
+    cluster.check_data()
+
+
+def ctrl_c_leaves_the_moves_running(cluster):
+    cluster.fill()
+    grow = ["grow", *cluster.boot(4, 5), "--yes", "--json"]
+    command = cluster.run(*grow, "--throttle", "20KiB")
+    assert command.read_until("vnodes left"), command.said
+    command.process.send_signal(signal.SIGINT)
+    assert not command.json(expect=3)["done"]
+    assert cluster.run(*grow, "--throttle", "off").json()["done"]
+    cluster.check_size(nodes=5, shards=5)
+    assert cluster.causes("vnodes") == ["grow"]
+    cluster.check_data()
+
+
+def run_at_once(cluster, *lines):
+    commands = [cluster.run(*words).wait_for_question() for words in lines]
+    for command in [command.answer() for command in commands]:
+        assert "format" not in command.finish()
+
+
+def two_commands_run_at_once(cluster):
+    cluster.fill()
+    cluster.run("balance", "on", "--after", "1s", "--yes").finish()
+    four, five, six, seven = cluster.boot(4, 5, 6, 7)
+    run_at_once(cluster, ["grow", four, five], ["grow", five, four])
+    cluster.check_size(nodes=5, shards=5)
+    run_at_once(cluster, ["grow", six], ["grow", seven])
+    cluster.check_size(nodes=7, shards=7)
+    run_at_once(cluster, ["shrink", 4, 5, 6, 7], ["shrink", 7, 6, 5, 4])
+    cluster.check_size(nodes=3, shards=6)
+    cluster.check_data()
+
+
+def zones_stay_apart(cluster):
+    cluster.zones = {1: "a", 2: "b", 3: "c", 4: "a", 5: "b"}
+    cluster.fill()
+    four, five, without_zone = cluster.boot(4, 5, 6)
+    assert "has no zone" in cluster.run("grow", without_zone, "--yes").finish(expect=1)
+    assert cluster.json("grow", four, five, "--yes")["done"]
+    cluster.check_size(nodes=5, shards=5)
+    assert all(sorted(map(cluster.zones.get, nodes)) == list("abc") for nodes in cluster.layout()[1].values())
+    assert "too few zones" in cluster.run("shrink", 3, "--yes").finish(expect=1)
+    cluster.check_data()
+    cluster.stop(4)
+    assert "node remove 4 --dead" in cluster.run("shrink", 5, "--by=vnodes", "--yes", "--patience=1").finish(expect=1)
+
+
+run(a_loaded_cluster_grows_and_shrinks, commands_are_killed_and_repeated, ctrl_c_leaves_the_moves_running,
+    two_commands_run_at_once, zones_stay_apart, kind=Loaded)

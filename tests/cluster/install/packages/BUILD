@@ -1,0 +1,42 @@
+load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+
+# The Debian packages and `./dev install`.
+[
+    sh_test(
+        name = name,
+        size = size,
+        srcs = [script],
+        args = cases,
+        data = CLUSTER_BINARIES + [
+            "machines.py",
+            "packaged.py",
+            "program.c",
+            "systemctl.py",
+            "//admin:torc-setup",
+            "//admin/services/console:page/uplot/LICENSE",
+            "//lib/base:version.h",
+            "//docs:man",
+            "//docs:packaged",
+            "//packaging:alerts.yml",
+            "//packaging:dashboard.json",
+            "//packaging:files",
+            "//router:torc.h",
+            "//router/libtorc:install.sh",
+            "//router/libtorc:libtorc.a",
+            "//router/libtorc:libtorc.so.0",
+            "//router/libtorc:torc.pc.in",
+        ],
+        tags = ["process"] + tags,
+    )
+    for name, size, script, cases, tags in [
+        ("unpacked_test", "medium", "unpacked.py", [], []),
+        ("first_cluster_test", "medium", "first_cluster.py", ["as_a_user"], []),
+        ("killed_test", "large", "first_cluster.py", ["killed_at_each_step"], ["long"]),
+        # It measures how soon the cluster serves.
+        ("life_test", "large", "first_cluster.py", ["life_of_a_cluster"], ["exclusive", "long"]),
+        ("tools_test", "large", "tools.py", ["lintian", "systemd_analyze", "cmake", "zsh"], ["long"]),
+        ("system_test", "large", "system.py", [], ["long"]),
+        # "external": it reads the last commit, of which Bazel does not know.
+        ("bazel_test", "large", "tools.py", ["bazel"], ["external", "long"]),
+    ]
+]

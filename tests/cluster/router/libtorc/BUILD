@@ -1,0 +1,48 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+load("//tests/cluster:defs.bzl", "torc_cluster_test")
+load("//tests/cluster/install/keys:defs.bzl", "KEYED_DATA")
+
+# These tests use the library that is installed, so they notice a call of a function that it lacks.
+cc_library(
+    name = "shared",
+    testonly = True,
+    srcs = ["shared.c"],
+    hdrs = ["shared.h"],
+    linkstatic = True,
+    deps = [
+        "//lib/base",
+        "//router:torc_h",
+        "//router/libtorc:whole",
+        "//tests/cluster/lib:cluster",
+        "//tests/cluster/lib:redis",
+        "//tests/cluster/lib:seeds",
+    ],
+)
+
+torc_cluster_test(
+    name = "commands_test",
+    args = ["$(location //router/libtorc/examples:jobs)"],
+    data = ["//router/libtorc/examples:jobs"],
+    deps = [
+        ":shared",
+        "//lib/base:jansson",
+    ],
+)
+
+torc_cluster_test(
+    name = "same_as_router_test",
+    deps = [
+        ":shared",
+        "//router/resp",
+        "//tests/cluster/lib:grammar",
+        "//tests/lib:long",
+    ],
+)
+
+sh_test(
+    name = "roles_test",
+    size = "medium",
+    srcs = ["roles.py"],
+    data = KEYED_DATA + ["//router/libtorc:libtorc.so.0"],
+    tags = ["process"],
+)

@@ -1,0 +1,278 @@
+#!/usr/bin/python3
+"""A browser shows the console while a cluster rebalances, loses its nodes one by one, and gets them back."""
+
+import http.client
+import re
+import subprocess
+import sys
+import threading
+import time
+from pathlib import Path
+
+import redis
+from browser import Browser
+from selenium.webdriver import ActionChains
+from selenium.webdriver.common.keys import Keys
+
+sys.path.insert(0, "tests/cluster/shard/by_hand")
+from processes import ADMIN, run, wait_until  # noqa: E402
+
+# Each key, and how the page must show it.
+KEYS = {
+    b"<img src=x onerror=alert(1)>": "<img src=x onerror=alert(1)>",
+    b"</td>'\"`&amp;": "</td>'\\x22`&amp;",
+    b"\xff\x00\n\x1b[2J": "\\xff\\x00\\x0a\\x1b[2J",
+}
+
+
+def get(address, path, **headers):
+    connection = http.client.HTTPConnection(address, timeout=30)
+    connection.request("GET", path, headers=headers)
+    response = connection.getresponse()
+    return response.status, response.read(), response.headers
+
+
+def use_keys(cluster, stop):
+    while not stop.wait(0.02):
+        pipeline = cluster.client().pipeline(transaction=False)
+        for key in list(KEYS) * 30:
+            pipeline.get(key)
+        try:
+            pipeline.incr("count").execute()
+        except redis.RedisError:
+            pass  # The test ends this load before it kills nodes, but a move may be slow.
+
+
+class Page(Browser):
+    def open(self, page):
+        self.press(f"nav a[href$='/{page}']", Keys.ENTER)
+        wait_until(lambda: self.run(f"return document.getElementById('{page}').checkVisibility()"), page)
+
+    def wait_for(self, selector, pattern):
+        try:
+            wait_until(lambda: re.search(pattern, self.text(selector), flags=re.S), f"{selector} shows {pattern}")
+        except AssertionError:
+            print(self.text("body"), *self.errors(), sep="\n")
+            raise
+
+    def point_at_ring(self, x, y):
+        """The ring reaches from -1 to 1."""
+        ring = self.driver.find_element("id", "ring")
+        self.run("arguments[0].scrollIntoView({block: 'center'})", ring)
+        radius = ring.size["width"] / 2
+        ActionChains(self.driver, duration=0).move_to_element_with_offset(ring, x * radius, y * radius).perform()
+
+    def ring_moves(self):
+        """Whether the ring changes between two frames in which the page takes no report."""
+        return self.driver.execute_async_script(
+            """const done = arguments[0], picture = () => document.getElementById("ring").toDataURL();
+               const pair = () => new Promise((end) => requestAnimationFrame(() => {
+                 const first = picture();
+                 requestAnimationFrame(() => end(first !== picture()));
+               }));
+               (async () => done(await pair() && await pair() && await pair()))();"""
+        )
+
+
+def strangers_are_refused(address, token):
+    bearer = f"Bearer {token}"
+    status, body, _ = get(address, "/report", Authorization=bearer)
+    assert status == 200 and b'"health":"healthy"' in body, body
+    assert re.search("default-src 'none'.*frame-ancestors 'none'", get(address, "/")[2]["Content-Security-Policy"])
+    assert get(address, "/report")[0] == 403 and get(address, "/usage")[0] == 403
+    assert get(address, "/report", Authorization="Bearer " + "0" * len(token))[0] == 403
+    assert get(address, "/report", Authorization=bearer, Host="rebound.test")[0] == 403
+
+
+def keys_stay_text(page):
+    page.wait_for("#router-rows tbody", r"127\.\d+\.\d+\.200:\d+.*serving")
+    page.wait_for("#tiles", r"Requests per second\s+[1-9].*Mean commit\s+[\d.]+ m?s")
+    page.open("activity")
+    wait_until(lambda: set(KEYS.values()) <= set(page.text("#hot-keys .key").split("\n")), "the hot keys are shown")
+    assert page.run("return document.querySelectorAll('main img, .key *').length") == 0
+    page.keep_picture("activity")
+
+
+def vnodes_travel(cluster, page):
+    page.open("overview")
+    cluster.admin("shard", "add", "--yes", expect=0)
+    cluster.admin("rebalance", "--yes", "--detach", "--throttle", "64KiB", expect=0)
+    page.wait_for("#ring-centre", "vnodes to move")
+    wait_until(page.ring_moves, "vnodes travel")
+    page.keep_picture("rebalance")
+    page.emulate(motion="reduce")
+    assert not page.ring_moves()
+    page.emulate()
+    cluster.admin("rebalance", "--cancel", "--yes", expect=0)
+    page.wait_for("#recent", "The rebalance has ended")
+
+
+def keys_alone_tell_why_a_vnode_moved(cluster, page):
+    cluster.admin("rebalance", "--by", "size", "--weight", "4=3", "--yes", "--throttle", "off", expect=0)
+    page.open("balance")
+    page.wait_for("#balance-tiles", r"Balanced by\s+size.*Fullest: shard \d\s+\d\.\d\d . share")
+    page.wait_for("#balancer-mode", "off")
+    cluster.admin("balance", "recommend", expect=0)
+    page.wait_for("#balancer", r"By size, when a shard or node has been more than \d+ % above")
+    why = r"An operator decided to move [\d,]+ vnodes? \(.*B\) to even out the data: shard \d had \d\.\d\d times"
+    page.wait_for("#decisions li:first-child", why)
+    page.press("#decisions button", Keys.ENTER)
+    page.wait_for("#vnodes-title", "The vnodes of decision")
+    page.wait_for("#vnode-rows tbody tr:first-child", "KiB")
+    page.press("#vnode-rows button", Keys.ENTER)
+    page.wait_for("#vnode", r"Size\s+[\d.]+ KiB in \d+ key.*Why\s+Decision \d.*" + why)
+    page.press("#ring-colour", Keys.DOWN)
+    page.wait_for("#heat-legend", "as wide as its size.*KiB")
+    page.keep_picture("balance")
+    page.press("#decisions button", Keys.ENTER)
+    page.press("#ring-colour", Keys.DOWN)
+    page.wait_for("#heat-legend", r"as wide as its load.*\d/s")
+    page.press("#ring", Keys.HOME)
+    page.wait_for("#vnode", r"is in\s+shard 1")
+    page.press("#ring", Keys.PAGE_DOWN)
+    page.wait_for("#vnode", r"is in\s+shard 2")
+    page.press("#ring", Keys.ESCAPE)
+    page.press("#vnode-order", Keys.DOWN)
+    page.wait_for("#vnode-rows tbody tr:first-child td:nth-child(6)", "^[1-9]")
+    page.open("overview")
+    page.keep_picture("load")
+    cluster.admin("balance", "off", expect=0)
+    page.press("#ring-colour", Keys.HOME)
+
+
+def nodes_die(cluster, page, address, token):
+    """Node 1 dies first. It is the only node whose address the console was given."""
+    cluster.admin("leader", "transfer", 1, 1, expect=0)
+    page.wait_for("#node-rows tbody tr:first-child .leader", "1")
+    cluster.stop(1)
+    page.wait_for("#problems", r"node_silent.*Node 1 at \S+ does not answer.*What to do: Start it again")
+    page.wait_for("#problems code", f"node replace 1 --with ADDRESS --nodes {cluster.at(2)}")
+    assert page.text("#problems").count("node replace") == 1
+    page.wait_for("#health", "degraded")
+    page.wait_for("#rate-chart .shades", "cluster degraded")
+    page.keep_picture("degraded")
+    cluster.stop(2)
+    page.wait_for("#problems", "2 of its 3 replicas are missing")
+    assert page.text("#health") == "unavailable"
+    page.keep_picture("unavailable")
+    cluster.stop(3)
+    page.wait_for("#banner", "The console has lost the cluster")
+    assert page.text("#health") == "no contact"
+    page.keep_picture("lost")
+
+    # The console now waits for silent nodes nearly all the time, a second each time.
+    times = []
+    for _ in range(5):
+        began = time.monotonic()
+        assert get(address, "/report", Authorization=f"Bearer {token}")[0] == 200
+        times.append(time.monotonic() - began)
+    assert min(times) < 0.5, times
+
+    for node in cluster.places:
+        cluster.start(node, node)
+    page.wait_for("#health", "healthy")
+    assert page.text("#banner") == ""
+    page.wait_for("#latency-chart .shades", "cluster unavailable.*cluster out of reach")
+    page.open("timeline")
+    story = [  # The newest first.
+        "The cluster is healthy again",
+        "The console has lost the cluster",
+        # The console may see the shards lose their leaders in two looks, and then writes two lines.
+        r"No majority, and so no leader, for shards? [^:]*: only 1 of 3 replicas answers",
+        r"Node \d was elected to lead shard",
+        "The rebalance has ended",
+        "A rebalance has begun",
+    ]
+    page.wait_for("#events", ".*".join(story))
+    for event in (r"Node 1 at \S+ does not answer", "Node 1 answers again", "has added shard 4"):
+        page.wait_for("#events", event)
+    page.keep_picture("timeline")
+
+
+def replacements_say_who_wanted_them(cluster, page):
+    cluster.start(4, 4)
+    cluster.admin("node", "add", cluster.at(4), "--empty", "--yes", expect=0)
+    cluster.admin("replica", "replace", 1, 2, "--to", 4, "--yes", expect=0)
+    page.wait_for("#events", "Ordered replacement: an operator's command replaces node 2 in shard 1")
+    cluster.stop(3)
+    page.wait_for("#events", r"Automatic replacement: node 3 has been unreachable for 3\.0 s")
+    page.keep_picture("replacements")
+
+
+def nodes_stand_in_their_zones(cluster, page):
+    """Node 3 is dead by now."""
+    page.open("nodes")
+    assert page.text("#nodes .zone") == ""
+    for node, zone in ((4, "east"), (1, "west"), (2, "east")):
+        cluster.admin("node", "zone", node, zone, expect=0)
+    cluster.admin("leader", "prefer", "west", expect=0)
+    order = r"Zone east\s+2 of 2 nodes.*Node 2.*Node 4.*Zone west.*preferred.*Node 1.*No zone\s+0 of 1 node.*Node 3"
+    page.wait_for("#nodes", order)
+    page.keep_picture("zones")
+    page.open("overview")
+    page.wait_for("#node-rows tbody", r"east\s+2.*east\s+4.*west\s+1")
+    page.wait_for("#problems", "would not survive the loss of zone east.*node 3 has no zone")
+    for table in ("node-rows", "router-rows"):
+        assert page.run(f"const e = document.getElementById('{table}'); return e.scrollWidth <= e.clientWidth"), table
+    page.keep_picture("overview")
+
+
+def many_shards_fit_a_narrow_screen(page):
+    page.run(Path(__file__).with_name("large.js").read_text())
+    page.emulate(width=360, scheme="dark")
+    page.open("shards")
+    page.wait_for("#shard-rows tbody tr:first-child", r"^\s*777\s+no leader")
+    page.press("#next", Keys.SPACE)
+    page.wait_for("#shard-range", "51 to 100 of 1,001")
+    page.press("#shard-number", "999")
+    page.wait_for("#shard-rows tbody", r"^\s*999\s")
+    page.open("balance")
+    page.wait_for("#vnode-rows tbody tr:first-child", r"^\s*65535\s+\{<i>tenant</i>\}.*64\.0 GiB")
+    page.press("#ring-colour", Keys.DOWN)
+    page.point_at_ring(0, 0.9)  # The one large vnode has nearly all of the ring.
+    page.wait_for("#vnode", r"Vnode 65535.*came from\s+shard 42.*64\.0 GiB.*Decision 1000.*<b>markup</b>.*<i>tenant")
+    page.press("#vnode-number", "40000")
+    page.wait_for("#vnode", r"Vnode 40000.*1\.0 KiB.*No decision has moved this vnode")
+    for name in ("shards", "nodes", "balance", "timeline", "overview", "activity"):
+        page.open(name)
+        assert page.run("return document.documentElement.scrollWidth") <= 360, name
+    page.wait_for("#txns .key", re.escape("<img src=x onerror=alert(2)>"))
+
+
+def incident(cluster):
+    cluster.settings = {"replace_after": "3s", "slow_handover": False}
+    cluster.create()
+    cluster.client().mset({f"{{{i}}}": "x" * 4000 for i in range(200)})
+    words = [ADMIN, "console", "--nodes", cluster.at(1)]
+    console = cluster.running["console"] = subprocess.Popen(words, stdout=subprocess.PIPE, text=True)
+    url, address, token = re.search(r"(http://(127\.0\.0\.1:\d+)/#(\w{32}))", console.stdout.readline()).groups()
+    stop = threading.Event()
+    threading.Thread(target=use_keys, args=(cluster, stop), daemon=True).start()
+    page = Page(cluster.dir)
+    try:
+        page.driver.get(url)
+        page.wait_for("#health", "healthy")
+        strangers_are_refused(address, token)
+        keys_stay_text(page)
+        vnodes_travel(cluster, page)
+        keys_alone_tell_why_a_vnode_moved(cluster, page)
+        stop.set()
+        nodes_die(cluster, page, address, token)
+        replacements_say_who_wanted_them(cluster, page)
+        nodes_stand_in_their_zones(cluster, page)
+        many_shards_fit_a_narrow_screen(page)
+        assert page.errors() == []
+
+        page.driver.get(f"http://{address}/?again#wrong")
+        page.wait_for("#banner", "The token is missing or wrong")
+        assert page.text("main") == ""
+        page.driver.get(url)
+        page.wait_for("#health", "degraded")
+        assert cluster.stop("console", number=2) == [0]
+        page.wait_for("#banner", "This page has lost the console process")
+    finally:
+        stop.set()
+        page.driver.quit()
+
+
+run(incident)

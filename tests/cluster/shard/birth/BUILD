@@ -1,0 +1,74 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES", "torc_cluster_test")
+
+# A cluster that is made by hand, with `format` and `init`, as on several machines.
+cc_library(
+    name = "operator",
+    testonly = True,
+    srcs = ["operator.c"],
+    hdrs = ["operator.h"],
+    deps = [
+        "//lib/base",
+        "//tests/cluster/lib:cluster",
+        "//tests/lib:scratch",
+    ],
+)
+
+torc_cluster_test(
+    name = "init_test",
+    deps = [":operator"],
+)
+
+torc_cluster_test(
+    name = "limits_test",
+    deps = [":operator"],
+)
+
+torc_cluster_test(
+    name = "lost_node_test",
+    deps = [":operator"],
+)
+
+torc_cluster_test(
+    name = "protocols_test",
+    tags = ["long"],  # renew_test makes a cluster anew with other shards.
+    deps = [":operator"],
+)
+
+torc_cluster_test(
+    name = "renew_test",
+    deps = [
+        ":operator",
+        "//admin/client",
+        "//admin/install/init",
+        "//lib/wire:proto",
+        "//tests/lib:long",
+    ],
+)
+
+torc_cluster_test(
+    name = "two_clusters_test",
+    deps = [":operator"],
+)
+
+# Nodes that are formatted without numbers.
+[
+    sh_test(
+        name = name,
+        size = "medium",
+        srcs = ["no_numbers.py"],
+        args = cases,
+        data = CLUSTER_BINARIES + [
+            "//tests/cluster/shard/by_hand:libnames.so",
+            "//tests/cluster/shard/by_hand:processes.py",
+        ],
+        tags = ["process"] + tags,
+    )
+    for name, cases, tags in [
+        ("no_numbers_test", ["a_new_node_waits", "machines_join"], []),
+        ("profile_test", ["init_is_killed_at_each_step"], []),
+        ("no_numbers_wiped_test", ["a_wiped_node_founds_no_cluster", "clones_are_refused"], ["long"]),
+        ("no_numbers_renew_test", ["an_empty_cluster_is_made_anew", "an_unsent_map_is_given_up"], ["long"]),
+        ("long_addresses_test", ["long_names_work_everywhere"], ["long"]),
+    ]
+]

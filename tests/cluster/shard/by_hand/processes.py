@@ -1,0 +1,160 @@
+"""Nodes and a router that a test starts one by one, as docs/run/starting.md does."""
+
+import json
+import os
+import random
+import re
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+from pathlib import Path
+
+import redis
+
+PROGRAMS = Path(os.environ.get("TORC_BIN_DIR", ".")).resolve()
+SHARD = PROGRAMS / "shard/driver/torc-shard"
+ROUTER = PROGRAMS / "router/driver/torc-router"
+ADMIN = PROGRAMS / "admin/torc-admin"
+NAMES = Path("tests/cluster/shard/by_hand/libnames.so").resolve()
+
+
+def wait_until(condition, what, seconds=60):
+    deadline = time.monotonic() + seconds
+    while not condition():
+        assert time.monotonic() < deadline, f"not within {seconds} s: {what}"
+        time.sleep(0.1)
+
+
+class Cluster:
+    """Each place is an address 127.X.Y.PLACE. All use one port, as pods do."""
+
+    def __init__(self):
+        self.dir = Path(tempfile.mkdtemp(dir=os.environ.get("TEST_TMPDIR")))
+        self.id = os.urandom(16).hex()
+        self.net = f"127.{random.randrange(1, 255)}.{random.randrange(1, 255)}"
+        # The port stays reserved on an address that no place has.
+        self.reserved = socket.create_server((f"{self.net}.254", int(os.environ.get("TORC_PORT", 0))))
+        self.port = self.reserved.getsockname()[1]
+        self.running, self.places, self.storages = {}, {}, {}
+        self.settings, self.router_settings = {}, {}  # Further settings of the nodes, and of the router.
+        (self.dir / "names").mkdir()
+        self.env = dict(os.environ, LD_PRELOAD=str(NAMES), TORC_TEST_NAMES=str(self.dir / "names"))
+        self.env["ASAN_OPTIONS"] = os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"
+
+    def at(self, place):
+        return f"tcp://{self.net}.{place}:{self.port}"
+
+    def name(self, node):
+        return f"tcp://node{node}.test:{self.port}"
+
+    def resolve(self, node, place):
+        (self.dir / "name").write_text(f"{self.net}.{place}")
+        (self.dir / "name").rename(self.dir / f"names/node{node}.test")
+
+    def launch(self, key, program, settings, stderr):
+        config = self.dir / f"{key}.yaml"
+        config.write_text("".join(f"{name}: {json.dumps(value)}\n" for name, value in settings.items()))
+        with open(self.dir / f"{key}.log", "ab") as log:
+            self.running[key] = subprocess.Popen([program, "--config", config], env=self.env, stderr=stderr or log)
+
+    def start(self, node, place, stderr=None):
+        directory = str(self.dir / f"data{node}")
+        if node not in self.storages:
+            words = [SHARD, "format", "--dir", directory, "--cluster", self.id, "--node", str(node)]
+            printed = subprocess.check_output(words + ["--segment-size", "20971520"], text=True)
+            self.storages[node] = printed.strip().removeprefix("storage=")
+        self.places[node] = place
+        settings = {"cluster": self.id, "node": node, "dir": directory, "listen": self.at(place), **self.settings}
+        self.launch(node, SHARD, settings, stderr)
+        wait_until(lambda: self.listens(place), f"node {node} listens")
+
+    def start_router(self, seeds, stderr=None):
+        settings = {"cluster": self.id, "seeds": seeds, "resp.listen": f"{self.net}.200:{self.port}"}
+        self.launch("router", ROUTER, {**settings, **self.router_settings}, stderr)
+
+    def create(self, count=3, named=False, shards=3, stderr=None, after_init=lambda: None):
+        addresses = {node: self.name(node) if named else self.at(node) for node in range(1, count + 1)}
+        for node in addresses:
+            self.resolve(node, node)
+            self.start(node, node, stderr)
+        listed = ",".join(f"{node}={address}={self.storages[node]}" for node, address in addresses.items())
+        self.admin("init", "--cluster", self.id, "--shards", shards, nodes=[listed], expect=0)
+        after_init()
+        self.start_router(list(addresses.values()), stderr)
+        wait_until(self.serves, "the new cluster serves")
+
+    def stop(self, *keys, number=signal.SIGKILL):
+        for key in keys:
+            self.running[key].send_signal(number)
+        return [self.running.pop(key).wait(30) for key in keys]
+
+    def addresses(self):
+        return [self.at(place) for node, place in self.places.items() if node in self.running]
+
+    def admin(self, *words, nodes=None, expect=None):
+        """Returns the exit status, and all output with single blanks between its words."""
+        words = [ADMIN, *map(str, words), "--nodes", ",".join(nodes or self.addresses())]
+        done = subprocess.run(words, env=self.env, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        assert expect in (None, done.returncode), done
+        return done.returncode, " ".join(done.stdout.split())
+
+    def status(self, nodes=None):
+        return json.loads(self.admin("status", "--json", nodes=nodes)[1])
+
+    def problems(self, nodes=None):
+        """Returns the code and node of each problem."""
+        return [(problem["code"], problem["node"]) for problem in self.status(nodes)["problem_details"]]
+
+    def wait_problem(self, code, node=None, nodes=None):
+        wait_until(lambda: (code, node) in self.problems(nodes), f"the problem {code} begins")
+
+    def wait_problem_ends(self, code, nodes=None):
+        wait_until(lambda: code not in dict(self.problems(nodes)), f"the problem {code} ends")
+
+    def listens(self, place):
+        with socket.socket() as probe:
+            return probe.connect_ex((f"{self.net}.{place}", self.port)) == 0
+
+    def is_healthy(self, nodes=None):
+        return self.status(nodes)["health"] == "healthy"
+
+    def client(self):
+        return redis.Redis(host=f"{self.net}.200", port=self.port, socket_timeout=30)
+
+    def serves(self, shards=all):
+        """Whether all shards take writes; or any."""
+        pipeline = self.client().pipeline(transaction=False)
+        for i in range(40):
+            pipeline.set(f"key{i}", i)
+        try:
+            return shards(reply is True for reply in pipeline.execute(raise_on_error=False))
+        except redis.RedisError:
+            return False
+
+    def log(self, key):
+        return (self.dir / f"{key}.log").read_text()
+
+    def wait_logged(self, key, pattern):
+        wait_until(lambda: re.search(pattern, self.log(key)), f"{key} logs {pattern}")
+
+
+def run(*cases, kind=Cluster):
+    """Runs the cases that the command line names, or all, each with a cluster of its own."""
+    by_name = {case.__name__: case for case in cases}
+    for name in sys.argv[1:] or by_name:
+        cluster, began = kind(), time.monotonic()
+        try:
+            by_name[name](cluster)
+            print(f"{name}: passed in {time.monotonic() - began:.0f} s")
+        except BaseException:
+            for log in sorted(cluster.dir.glob("*.log")):
+                print(f"--- {log.name}", *log.read_text().splitlines()[-15:], sep="\n")
+            raise
+        finally:
+            cluster.stop(*cluster.running)
+            cluster.reserved.close()
+            shutil.rmtree(cluster.dir)

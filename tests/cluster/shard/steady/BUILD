@@ -1,0 +1,75 @@
+load("@rules_cc//cc:defs.bzl", "cc_binary")
+load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+
+# Builds a torc-shard whose background work falls behind. The linker prefers the changed files to the originals.
+[
+    genrule(
+        name = "plant_" + name,
+        testonly = True,
+        srcs = [
+            "planted.sed",
+            source,
+        ],
+        outs = ["planted_%s.c" % name],
+        cmd = ("sed -f $(location planted.sed) $(location {0}) >$@ && " +
+               "test $$(diff $(location {0}) $@ | grep -c '^>') -eq 1").format(source),
+    )
+    for name, source in [
+        ("ops", "//shard/machine/requests:ops.c"),
+        ("pages", "//shard/machine/rows:pages.c"),
+        ("pace", "//shard/leader:pace.c"),
+    ]
+]
+
+cc_binary(
+    name = "torc-shard-planted",
+    testonly = True,
+    srcs = [
+        "planted_ops.c",
+        "planted_pace.c",
+        "planted_pages.c",
+        "//shard/driver:main.c",
+    ],
+    deps = [
+        "//lib/base:heap",
+        "//lib/base:log",
+        "//lib/base:scheduling",
+        "//lib/net:process_id",
+        "//shard/driver:config",
+        "//shard/driver:format",
+        "//shard/driver:host",
+        "//shard/leader",
+        "//shard/machine",
+    ],
+)
+
+# Workloads on a constant amount of live data: two short ones, three against the planted bugs, and all for minutes on three nodes.
+# Without --long only the first runs.
+[
+    sh_test(
+        name = name,
+        size = size,
+        srcs = ["steady.py"],
+        args = args,
+        data = CLUSTER_BINARIES + data + [
+            "workloads.py",
+            "//tests/cluster/shard/by_hand:libnames.so",
+            "//tests/cluster/shard/by_hand:processes.py",
+            "//tests/cluster/inspect/monitor:watched.py",
+            "//tests/cluster/router/users:talk.py",
+        ],
+        tags = ["process"] + tags,
+    )
+    for name, size, args, data, tags in [
+        ("steady_test", "large", ["sessions"], [], []),
+        ("capped_log_test", "large", ["capped_log"], [], ["long"]),
+        (
+            "planted_test",
+            "large",
+            ["--planted=$(location :torc-shard-planted)", "sessions", "rate_limiter", "capped_log"],
+            [":torc-shard-planted"],
+            ["long"],
+        ),
+        ("steady_long_test", "enormous", ["--times=10", "--nodes=3"], [], ["exclusive", "long"]),
+    ]
+]

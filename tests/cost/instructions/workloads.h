@@ -1,0 +1,28 @@
+/*
+ * tests/cost/instructions/workloads -- the operations whose cost is counted. README.md describes each.
+ */
+#ifndef TORC_TESTS_COST_INSTRUCTIONS_WORKLOADS_H
+#define TORC_TESTS_COST_INSTRUCTIONS_WORKLOADS_H
+
+#include <stddef.h>
+
+#include "tests/cost/instructions/clients.h"
+
+enum { WORKLOAD_FEW_SHARDS = 3, WORKLOAD_MANY_SHARDS = 24 };
+
+struct workload {
+    const char *name;
+    operation_make *make;
+    uint32_t count; /* Operations that are counted. */
+    bool has_many_shards;
+    bool has_history; /* Shards keep their key journals. No recorder runs. */
+    bool is_planted;  /* It runs only if it is named. */
+};
+
+extern const struct workload workloads[];
+extern const size_t workload_count;
+
+/* Returns a cluster with the keys and scripts that its workloads expect. */
+struct clients *workloads_cluster_new(bool has_many_shards);
+
+#endif /* TORC_TESTS_COST_INSTRUCTIONS_WORKLOADS_H */

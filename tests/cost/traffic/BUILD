@@ -1,0 +1,84 @@
+load("@rules_cc//cc:defs.bzl", "cc_binary", "cc_library")
+load("//tests:defs.bzl", "torc_unit_test")
+
+cc_library(
+    name = "cluster",
+    testonly = True,
+    srcs = ["cluster.c"],
+    hdrs = ["cluster.h"],
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        "//lib/base",
+        "//ring",
+        "//ring/cluster",
+        "//ring/plan/nodes",
+        "//router",
+        "//shard/store/state:cache",
+        "//shard/store/state:gather",
+        "//shard/store/state:kv",
+        "//tests/lib/presets",
+        "//tests/sim/store:sim_kv",
+    ],
+)
+
+cc_library(
+    name = "measure",
+    testonly = True,
+    srcs = ["traffic.c"],
+    hdrs = ["traffic.h"],
+    deps = [
+        ":cluster",
+        "//lib/base",
+        "//ring/cluster:map",
+    ],
+)
+
+# ./dev bench --capacity runs it.
+cc_binary(
+    name = "traffic",
+    testonly = True,
+    srcs = ["main.c"],
+    deps = [
+        ":measure",
+        "//ring/cluster:map",
+    ],
+)
+
+torc_unit_test(
+    name = "traffic_test",
+    deps = [":measure"],
+)
+
+torc_unit_test(
+    name = "reads_test",
+    deps = [":cluster"],
+)
+
+cc_library(
+    name = "measure_cuts",
+    testonly = True,
+    srcs = ["cuts.c"],
+    hdrs = ["cuts.h"],
+    deps = [
+        ":cluster",
+        "//admin/data/cut:instant",
+        "//lib/base",
+    ],
+)
+
+# benchmarks/cuts runs it.
+cc_binary(
+    name = "cuts",
+    testonly = True,
+    srcs = ["cuts_main.c"],
+    deps = [
+        ":cluster",
+        ":measure_cuts",
+        "//admin/data/cut:instant",
+    ],
+)
+
+torc_unit_test(
+    name = "cuts_test",
+    deps = [":measure_cuts"],
+)

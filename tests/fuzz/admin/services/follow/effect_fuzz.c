@@ -1,0 +1,40 @@
+/*
+ * Any bytes are read as a position, and as a command whose words have blanks between them. An accepted position must
+ * give the same bytes again, since the guard of a batch compares these.
+ */
+#include "admin/services/follow/effect.h"
+
+#include "admin/services/follow/position.h"
+#include "lib/base/assert.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+enum { WORDS_MAX = 64 };
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    struct base_builder out = base_builder_empty(base_allocator_system());
+    struct admin_follow_position position;
+    struct base_bytes words[WORDS_MAX];
+    size_t count = 0;
+    if (admin_follow_position_read(base_bytes_of(data, size), &position)) {
+        admin_follow_position_write(&position, &out);
+        TORC_ASSERT(base_bytes_equal(base_builder_bytes(&out), base_bytes_of(data, size)));
+        base_builder_clear(&out);
+    }
+    for (size_t at = 0, first = 0; at <= size && count < WORDS_MAX; at++) {
+        if (at == size || data[at] == ' ') {
+            words[count++] = base_bytes_of(data + first, at - first);
+            first = at + 1;
+        }
+    }
+    const struct admin_effect effect = admin_effect_of(words, count, &out);
+    TORC_ASSERT((out.size > 0) == (effect.kind == ADMIN_EFFECT_REFUSED));
+    if (effect.kind == ADMIN_EFFECT_WRITE) {
+        admin_effect_write(words, count, &out);
+        TORC_ASSERT(out.size <= effect.size && effect.key_count > 0);
+    }
+    (void)admin_effect_is_known(words[0]);
+    base_builder_fini(&out);
+    return 0;
+}

@@ -1,0 +1,115 @@
+#!/usr/bin/python3
+"""Tests ./dev figures, with a script in place of the benchmarks."""
+
+import contextlib
+import io
+import os
+import shlex
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+from unittest import mock
+
+ROOT = Path(__file__).resolve().parents[3]
+sys.path.insert(0, str(ROOT / "benchmarks/run"))
+
+import bench  # noqa: E402
+import figures  # noqa: E402
+import pages  # noqa: E402
+
+MACHINE = {"cpus": 2, "cpu": "Z80", "memory_mib": 4096, "file_system": "ext4 on /dev/a, at /", "etcd": "?",
+           "redis": "Redis server v=7.0.15 sha=0"}
+PAGE = "top\n<!-- figures a: --a 1 -->\nold a\n<!-- end -->\nunfair\n<!-- figures b: --b -->\nold b\n<!-- end -->\n"
+SCRIPT = """import os, sys
+open("runs", "a").write(sys.argv[1])
+print("progress\\n| x | Redis |\\n|---|---|\\n| \\\\1 | 2 |\\nwritten")
+sys.exit(sys.argv[1] == "--a" and os.path.exists("a fails"))
+"""
+
+
+class RenewalTest(unittest.TestCase):
+    def setUp(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        self.enterContext(contextlib.chdir(folder))
+        os.mkdir("benchmarks")
+        Path(pages.PAGE).write_text(PAGE)
+        Path("script.py").write_text(SCRIPT)
+        self.enterContext(mock.patch.dict(os.environ, {"PATH": os.environ["PATH"]}, clear=True))
+        for words in "init -q", "add .", "-c user.name=a -c user.email=a@example.com commit -qm a":
+            subprocess.run(["git", *words.split()], check=True)
+        self.enterContext(mock.patch.multiple(bench, ROOT=folder, __file__="script.py", machine=lambda _: MACHINE))
+        self.enterContext(mock.patch("signal.signal"))
+        self.is_busy = self.enterContext(mock.patch.object(pages, "is_busy", return_value=False))
+        self.enterContext(contextlib.redirect_stdout(io.StringIO()))
+        self.errors = self.enterContext(contextlib.redirect_stderr(io.StringIO()))
+
+    def test_each_block_gets_its_tables_with_their_origin(self):
+        self.assertEqual(pages.main([]), 0)
+        new = (f"took 1 min beside Redis 7.0.15, at commit `{pages.clean_commit()}`, on 2 CPUs (Z80), 4 GiB of memory"
+               " and ext4.\n\n| x | Redis |\n|---|---|\n| \\1 | 2 |")
+        wanted = PAGE.replace("old a", f"`./dev bench --a 1` {new}").replace("old b", f"`./dev bench --b` {new}")
+        self.assertEqual(Path(pages.PAGE).read_text(), wanted)
+
+    def test_a_failed_run_keeps_its_tables_and_only_it_is_repeated(self):
+        Path("a fails").touch()
+        self.assertEqual(pages.main([]), 1)
+        self.assertIn("old a", Path(pages.PAGE).read_text())
+        self.assertNotIn("old b", Path(pages.PAGE).read_text())
+        os.remove("a fails")
+        self.assertEqual(pages.main([]), 0)
+        self.assertEqual(Path("runs").read_text(), "--a--b--a")
+
+    def test_the_page_says_if_the_machine_was_busy(self):
+        self.is_busy.side_effect = [False, True]
+        self.assertEqual(pages.main(["b"]), 0)
+        self.assertRegex(Path(pages.PAGE).read_text(), r"(?s)old a.*Other programs loaded the machine")
+
+    def test_a_changed_tree_and_a_wrong_name_are_refused(self):
+        self.assertEqual(pages.main(["c"]), 2)
+        Path("script.py").write_text(SCRIPT + "\n")
+        self.assertEqual(pages.main([]), 2)
+        self.assertRegex(self.errors.getvalue(), "there are a, b\n.*script.py has changes")
+        self.assertFalse(Path("runs").exists())
+
+
+class PagesTest(unittest.TestCase):
+    def test_tables_are_found_also_without_a_line_between_them(self):
+        first, second = "| a |\n|---|\n| 1 |", "| b | c |\n|---|---|\n| 2 | 3 |"
+        empty = "| d |\n|---|\n| not measured |"
+        self.assertEqual(pages.tables_in(f"| no table\nx\n{first}\n{second}\n\n{empty}"), [first, second])
+
+    def test_the_comparison_has_the_faster_client_of_etcd(self):
+        rows = figures.summarize([
+            {"op": op, "clients": 64, "pipeline": 1, "choice": "uniform", "pinned": False, "peer": peer, "errors": 0,
+             **dict.fromkeys(figures.MEASURED, 2), "ops_s": rate * times, "syncs_s": {}}
+            for op, times in (("set", 1), ("get", 10))
+            for peer, rate in {"torc": 900, "etcd-c": 200, "etcd-go": 300, "redis": 700}.items()])
+        self.assertIn("| SET | 900 | 300 | 700 |\n| GET | 9,000 | 3,000 | 7,000 |",
+                      pages.comparison_summary({"rows": rows, "settings": {"value": 256}}))
+        self.assertIn("| 900 (900-900) | 300 (300-300) | 700 (700-700) |", figures.peer_table(rows))
+
+    def test_the_summary_of_scaling_says_where_the_nodes_were_not_the_limit(self):
+        rows = [{"store": store, "case": case, "nodes": 12, "times": times, "limit": limit}
+                for store, case, times, limit in (("torc", "SET", 3.51, "the nodes"), ("torc", "GET", 2, "the router"),
+                                                  ("etcd", "SET", 1, "the load generator"))]
+        summary = " ".join(pages.capacity_summary({"rows": rows, "settings": {"quota_percent": 8}}).split())
+        self.assertRegex(summary, r"by 3.5 for SET and 2.0 for GET\. .* limited GET on 12 nodes \(the router\)\. !")
+
+    def test_the_real_pages_have_only_blocks_that_can_be_renewed(self):
+        text = (ROOT / pages.PAGE).read_text()
+        blocks = pages.blocks_of(text)
+        self.assertEqual(len({block.name for block in blocks}), text.count("<!-- figures"))
+        for block in blocks:
+            bench.read_options([*shlex.split(block.options), "--json", "x.json"])
+        front = [block.name for block in pages.blocks_of((ROOT / pages.FRONT_PAGE).read_text())]
+        self.assertEqual(front, list(pages.SUMMARIES))
+        self.assertLessEqual(set(front), {block.name for block in blocks})
+
+    def test_no_table_stands_outside_the_blocks(self):
+        self.assertEqual(pages.tables_in(pages.BLOCK.sub("", (ROOT / pages.PAGE).read_text())), [])
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,9 +1,0 @@
-load("//tests:defs.bzl", "torc_unit_test")
-
-torc_unit_test(
-    name = "wish_test",
-    deps = [
-        "//admin/balance",
-        "//admin/cli",
-    ],
-)

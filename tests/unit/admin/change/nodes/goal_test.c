@@ -1,0 +1,83 @@
+/* Node 1 is drained from a group on nodes 1 to 3. Node 2 leads, and node 4 has the successor. */
+#include "admin/change/nodes/goal.h"
+
+#include <criterion/criterion.h>
+#include <string.h>
+
+enum { NODES = 4 };
+
+static struct admin_view view;
+static struct cluster_map_node nodes[NODES];
+static struct cluster_map_group group = {.replica_count = NODES};
+static Torc__Wire__StatusReply replies[NODES];
+static Torc__Wire__ReplicaStatus statuses[NODES], *pointers[NODES];
+
+static void start(void)
+{
+    static uint32_t ring[1];
+    static uint64_t epochs[1];
+    view.map = (struct cluster_map){.allocator = base_allocator_system(),
+                                    .version = 1,
+                                    .owners = ring,
+                                    .decided_by = ring,
+                                    .targets = ring,
+                                    .epochs = epochs,
+                                    .orders = epochs,
+                                    .nodes = nodes,
+                                    .node_count = NODES,
+                                    .groups = &group,
+                                    .group_count = 1};
+    view.status.count = NODES;
+    for (uint32_t i = 0; i < NODES; i++) {
+        nodes[i].id = i + 1;
+        group.replicas[i] =
+            (struct cluster_map_replica){.id = i + 1, .node = i + 1, .voter = i < 3};
+        torc__wire__replica_status__init(pointers[i] = &statuses[i]);
+        statuses[i].replica = i + 1;
+        torc__wire__status_reply__init(&replies[i]);
+        replies[i].node = i + 1;
+        replies[i].replicas = &pointers[i];
+        replies[i].n_replicas = 1;
+        view.replies[i] = view.status.nodes[i].reply = &replies[i];
+    }
+    nodes[0].state = CLUSTER_NODE_DRAINING;
+    group.replicas[0].fate = CLUSTER_LEAVES;
+    statuses[1].role = CONSENSUS_LEADER;
+    statuses[1].serving = true;
+}
+
+TestSuite(admin_goal, .init = start);
+
+static void expect(uint32_t blocked, const char *text)
+{
+    struct admin_goal_rest rest;
+    admin_goal_rest(&view, &(struct admin_goal){.leaver = 1}, &rest);
+    cr_assert(rest.groups == 1 && rest.blocked == blocked && strstr(rest.text, text) != NULL, "%s",
+              rest.text);
+}
+
+/* Each cause is named with its command, the most basic one first. */
+Test(admin_goal, a_blocker_comes_with_its_remedy)
+{
+    expect(0, "");
+    replies[3].disk_full = true;
+    expect(1, "replica replace 0 4 --to NODE`");
+    statuses[3].lost = true;
+    expect(1, "replica replace 0 4`");
+    view.replies[3] = NULL;
+    expect(1, "node remove 4 --dead`");
+    char trouble[] = "its state is damaged";
+    replies[3].trouble = trouble;
+    expect(1, "needs node 4, which runs but is damaged");
+    group.replicas[0].fate = CLUSTER_STAYS;
+    expect(1, "node add ADDRESS`");
+    statuses[1].serving = false;
+    expect(1, "has no leader");
+}
+
+/* The others are a majority without it. */
+Test(admin_goal, one_silent_voter_blocks_nothing)
+{
+    view.replies[2] = NULL;
+    expect(0, "");
+}

@@ -1,0 +1,48 @@
+#include "admin/change/nodes/rule.h"
+
+#include <criterion/criterion.h>
+#include <string.h>
+
+#include "tests/lib/simple_map.h"
+
+static struct cluster_map map;
+static char said[1024];
+
+/* Each letter is the zone of a node. '-': the node has none. Every group has a replica on every node. */
+static FILE *begin(const char *zones)
+{
+    simple_map_init(&map, (uint32_t)strlen(zones), 1, 1);
+    map.feature_level = CLUSTER_LEVEL_PLACES;
+    for (uint32_t i = 0; i < map.node_count; i++)
+        map.nodes[i].zone[0] = (char)(zones[i] == '-' ? '\0' : zones[i]);
+    return fmemopen(said, sizeof(said), "w");
+}
+
+static void end(FILE *out, const char *wanted)
+{
+    fclose(out);
+    cluster_map_fini(&map);
+    cr_assert(wanted == NULL ? said[0] == '\0' : strstr(said, wanted) != NULL, "%s", said);
+}
+
+Test(admin_rule, a_successor_in_the_same_zone_needs_no_warning)
+{
+    FILE *out = begin("xyz");
+    admin_rule_warn(out, &map, 3, &(struct cluster_map_node){.id = 4, .zone = "z"});
+    admin_rule_advise(out, &map);
+    end(out, NULL);
+}
+
+Test(admin_rule, the_loss_of_a_zone_is_announced)
+{
+    FILE *out = begin("xyz");
+    admin_rule_warn(out, &map, 3, &(struct cluster_map_node){.id = 4, .zone = "y"});
+    end(out, "2 of its 3 replicas in one zone, instead of 1");
+}
+
+Test(admin_rule, a_node_without_a_zone_is_named_with_its_remedy)
+{
+    FILE *out = begin("xy-");
+    admin_rule_advise(out, &map);
+    end(out, "node zone 3 NAME");
+}

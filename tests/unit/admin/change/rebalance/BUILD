@@ -1,0 +1,50 @@
+load("//tests:defs.bzl", "torc_unit_test")
+
+[
+    torc_unit_test(
+        name = name,
+        deps = [
+            "//admin/change/rebalance",
+            "//ring",
+            "//tests/unit/admin:mock",
+        ],
+    )
+    for name in [
+        "explain_test",
+        "move_compare_test",
+    ]
+]
+
+[
+    torc_unit_test(
+        name = name,
+        deps = [
+            "//admin/change/rebalance",
+            "//tests/unit/admin:mock",
+        ],
+    )
+    for name in [
+        "move_list_test",
+        "order_test",
+        "rebalance_test",
+        "ring_plan_test",
+        "watch_test",
+    ]
+]
+
+[
+    torc_unit_test(
+        name = name,
+        deps = ["//admin/change/rebalance"],
+    )
+    for name in [
+        "measure_test",
+        "moves_test",
+        "oversized_test",
+        "pace_test",
+        "past_moves_test",
+        "plan_amounts_test",
+        "plan_test",
+        "time_left_test",
+    ]
+]

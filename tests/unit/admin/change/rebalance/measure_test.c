@@ -1,0 +1,66 @@
+#include "admin/change/rebalance/measure.h"
+
+#include <criterion/criterion.h>
+
+/* The status of a cluster whose one node leads shard 1. */
+static struct one_leader {
+    struct admin_status status;
+    Torc__Wire__StatusReply node;
+    Torc__Wire__ReplicaStatus replica, *replicas[1];
+    Torc__Wire__Counter requests, *counters[1];
+    Torc__Wire__Generation generation;
+} before, after;
+
+static void leader_init(struct one_leader *leader, uint64_t uptime_ms, uint32_t busy_percent)
+{
+    static char name[] = "request_messages";
+    leader->replica = (Torc__Wire__ReplicaStatus){
+        .group = 1, .role = 3, .serving = true, .generation = &leader->generation};
+    leader->requests = (Torc__Wire__Counter){.name = name, .value = 7};
+    leader->replicas[0] = &leader->replica;
+    leader->counters[0] = &leader->requests;
+    leader->node = (Torc__Wire__StatusReply){.uptime_ms = uptime_ms,
+                                             .processors = 2,
+                                             .processors_busy_percent = busy_percent,
+                                             .n_replicas = 1,
+                                             .replicas = leader->replicas,
+                                             .n_counters = 1,
+                                             .counters = leader->counters};
+    leader->status.count = 1;
+    leader->status.nodes[0].reply = &leader->node;
+}
+
+static bool is_busy(void)
+{
+    return move_load_is_busy(admin_measure_load(&before.status, &after.status, 1));
+}
+
+Test(measure, busy_processors_count_only_with_requests)
+{
+    leader_init(&before, 1000, 90);
+    leader_init(&after, 1500, 90);
+    cr_assert_not(is_busy());
+    after.requests.value++;
+    cr_assert(is_busy());
+    before.node.processors_busy_percent =
+        10; /* The measurement itself keeps them busy afterwards. */
+    cr_assert_not(is_busy());
+}
+
+/* Nodes of earlier versions have no counters, and the first ones report no load at all. */
+Test(measure, writes_show_on_older_nodes)
+{
+    leader_init(&before, 1000, 10);
+    leader_init(&after, 1500, 10);
+    before.node.n_counters = after.node.n_counters = 0;
+    after.replica.writing_ms = 400;
+    cr_assert_eq(admin_measure_load(&before.status, &after.status, 1).writing_percent, 80);
+    cr_assert(is_busy());
+    after.replica.writing_ms = 0;
+    before.node.processors = after.node.processors = 0;
+    cr_assert_not(is_busy());
+    after.replica.decided = 100;
+    cr_assert(is_busy());
+    after.replica.replica = 2; /* Another leader's numbers are not comparable. */
+    cr_assert_not(is_busy());
+}

@@ -1,0 +1,213 @@
+#include "admin/change/rebalance/moves.h"
+
+#include <criterion/criterion.h>
+#include <string.h>
+
+enum { VNODES = 8 };
+
+static struct admin_status status;
+static Torc__Wire__Map map;
+static Torc__Wire__MoveSettings settings;
+static Torc__Wire__Ring ring;
+static Torc__Wire__Group groups[3], *group_pointers[3];
+static uint32_t owners[VNODES], targets[VNODES];
+static Torc__Wire__StatusReply reply;
+static Torc__Wire__ReplicaStatus replicas[3], *replica_pointers[3];
+static Torc__Wire__MoveStatus rows[2], *row_pointers[2][1];
+static struct admin_moves moves;
+static struct admin_reasons reasons;
+
+/* One node leads groups 0 to 2. Vnodes 0 to 3 should move from group 1 to group 2. */
+static void set_up(void)
+{
+    torc__wire__map__init(&map);
+    torc__wire__ring__init(&ring);
+    torc__wire__move_settings__init(&settings);
+    torc__wire__status_reply__init(&reply);
+    for (uint32_t i = 0; i < 3; i++) {
+        torc__wire__group__init(&groups[i]);
+        torc__wire__replica_status__init(&replicas[i]);
+        groups[i].id = replicas[i].group = i;
+        replicas[i].role = 3;
+        replicas[i].serving = 1;
+        group_pointers[i] = &groups[i];
+        replica_pointers[i] = &replicas[i];
+    }
+    for (uint32_t i = 0; i < 2; i++) {
+        torc__wire__move_status__init(&rows[i]);
+        rows[i].from = 1;
+        rows[i].to = 2;
+        row_pointers[i][0] = &rows[i];
+        replicas[i + 1].moves = row_pointers[i];
+    }
+    for (uint32_t v = 0; v < VNODES; v++) {
+        owners[v] = 1;
+        targets[v] = v < 4 ? 2 : 1;
+    }
+    map.feature_level = 2;
+    map.n_groups = 3;
+    map.groups = group_pointers;
+    map.moves = &settings;
+    map.ring = &ring;
+    ring.n_owners = ring.n_targets = VNODES;
+    ring.owners = owners;
+    ring.targets = targets;
+    reply.node = 1;
+    reply.n_replicas = 3;
+    reply.replicas = replica_pointers;
+    status = (struct admin_status){.count = 1, .map = &map};
+    status.nodes[0].reply = &reply;
+}
+
+static void expect_reason(const char *text)
+{
+    admin_moves_read(&status, &moves);
+    admin_moves_explain(&status, &moves, &reasons);
+    cr_assert_eq(reasons.count, 1);
+    cr_assert_not_null(strstr(reasons.items[0], text), "%s", reasons.items[0]);
+    admin_moves_free(&moves);
+}
+
+/* The map says which vnodes should move, and the leaders say how far each move is. */
+Test(moves, map_and_leaders_are_read_together, .init = set_up)
+{
+    rows[0].vnode = 1;
+    rows[0].state = 2; /* The source owns the vnode and copies it. */
+    rows[0].since_ms = 5;
+    rows[0].sent_bytes = 700;
+    rows[1].vnode = 1;
+    rows[1].state = 1; /* The destination receives the vnode. */
+    replicas[1].n_moves = replicas[2].n_moves = 1;
+    settings.bytes_max = 9;
+    admin_moves_read(&status, &moves);
+    cr_assert_eq(moves.left, 4);
+    cr_assert_eq(moves.copied, 1);
+    cr_assert_eq(moves.sent_bytes, 700);
+    cr_assert_eq(moves.bytes_max, 9);
+    cr_assert_eq(moves.items[0].step, ADMIN_MOVE_WAITS);
+    cr_assert_eq(moves.items[1].step, ADMIN_MOVE_COPIED);
+    cr_assert_eq(moves.items[1].since_ms, 5);
+    cr_assert_eq(moves.items[4].step, ADMIN_MOVE_NONE);
+    admin_moves_free(&moves);
+}
+
+/* If two leaders report different steps, the later one counts: the source has sealed the vnode, and
+ * the destination still reports it as received. */
+Test(moves, the_later_step_counts, .init = set_up)
+{
+    rows[0].vnode = rows[1].vnode = 2;
+    rows[0].state = 3;
+    rows[1].state = 1;
+    replicas[1].n_moves = replicas[2].n_moves = 1;
+    admin_moves_read(&status, &moves);
+    cr_assert_eq(moves.items[2].step, ADMIN_MOVE_SEALED);
+    cr_assert_eq(moves.sealed, 1);
+    admin_moves_free(&moves);
+}
+
+/* Reports of followers, which may be late, do not count. Neither do vnodes that the map does not
+ * have. */
+Test(moves, only_leaders_count, .init = set_up)
+{
+    rows[0].state = 3;
+    replicas[1].n_moves = 1;
+    replicas[1].role = 1;
+    admin_moves_read(&status, &moves);
+    cr_assert_eq(moves.sealed, 0);
+    admin_moves_free(&moves);
+    replicas[1].role = 3;
+    rows[0].vnode = VNODES;
+    admin_moves_read(&status, &moves);
+    cr_assert_eq(moves.sealed, 0);
+    admin_moves_free(&moves);
+}
+
+/* Each reason comes with a remedy. */
+Test(moves, reasons_are_named, .init = set_up)
+{
+    static char full[] = "the disk of a replica is full";
+    expect_reason("name no reason");
+    settings.paused = 1;
+    expect_reason("moves are paused; `torc-admin rebalance --resume`");
+    /* The reason must not advise to resume: that would delete the old copy. */
+    rows[0].obstacle = full;
+    rows[0].differs = 1;
+    replicas[1].n_moves = 1;
+    expect_reason("vnode 0 from shard 1 to 2: the disk");
+    rows[0].differs = 0;
+    replicas[1].n_moves = 0;
+    settings.paused = 0;
+    map.feature_level = 1;
+    expect_reason("feature level 1, and vnodes move from level 2 on; `torc-admin upgrade`");
+    map.feature_level = 2;
+    replicas[2].serving = 0;
+    expect_reason("shard 2 has no leader that serves");
+    replicas[1].serving = 0;
+    expect_reason("shards 1, 2 have no leader that serves");
+    replicas[1].serving = replicas[2].serving = 1;
+    replicas[0].serving = 0;
+    expect_reason("the placement group (group 0) has no leader");
+    replicas[0].serving = 1;
+    reply.disk_full = 1;
+    expect_reason("the disk of node 1 is full");
+    reply.disk_full = 0;
+    rows[0].vnode = 3;
+    rows[0].obstacle = full;
+    replicas[1].n_moves = 1;
+    expect_reason("vnode 3 from shard 1 to 2: the disk of a replica is full");
+}
+
+/* A shard without a leader holds up the moves in which it has a part, and no others. */
+Test(moves, faults_concern_the_moves_that_need_the_shard, .init = set_up)
+{
+    admin_moves_read(&status, &moves);
+    admin_moves_faults(&status, &moves, NULL, &reasons);
+    cr_assert_eq(reasons.count, 0);
+    replicas[2].serving = 0;
+    admin_moves_faults(&status, &moves, &moves.items[0], &reasons);
+    cr_assert_eq(reasons.count, 1);
+    admin_moves_faults(&status, &moves, &(struct admin_move){.from = 1, .to = 3}, &reasons);
+    cr_assert_eq(reasons.count, 0);
+    admin_moves_free(&moves);
+}
+
+/* A vnode that has not begun waits behind the copies of its shard, so their obstacle is its own. */
+Test(moves, a_waiting_vnode_has_the_obstacle_of_those_before_it, .init = set_up)
+{
+    static char locked[] = "a key is locked";
+    rows[0].since_ms = 1;
+    replicas[1].n_moves = 1;
+    for (size_t count = 0; count < 2; count++) {
+        admin_moves_read(&status, &moves);
+        admin_moves_explain_one(&status, &moves, &moves.items[2], &reasons);
+        cr_assert_eq(reasons.count, count);
+        admin_moves_free(&moves);
+        rows[0].obstacle = locked;
+    }
+    cr_assert_str_eq(reasons.items[0], "vnode 0 from shard 1 to 2: a key is locked");
+}
+
+/* A full disk holds moves up only if the node has a replica of their destination. */
+Test(moves, full_disks_concern_destinations, .init = set_up)
+{
+    reply.disk_full = 1;
+    admin_moves_read(&status, &moves);
+    admin_moves_explain_one(&status, &moves, &moves.items[2], &reasons);
+    cr_assert_not_null(strstr(reasons.items[0], "the disk of node 1 is full"));
+    reply.n_replicas = 2;
+    admin_moves_faults(&status, &moves, NULL, &reasons);
+    for (size_t i = 0; i < reasons.count; i++)
+        cr_assert_null(strstr(reasons.items[i], "disk"));
+    admin_moves_free(&moves);
+}
+
+/* Vnodes with the same obstacle give one reason. */
+Test(moves, equal_obstacles_are_one_reason, .init = set_up)
+{
+    static char busy[] = "busy";
+    rows[0].vnode = 1;
+    rows[1].vnode = 3;
+    rows[0].obstacle = rows[1].obstacle = busy;
+    replicas[1].n_moves = replicas[2].n_moves = 1;
+    expect_reason("vnode 1 from shard 1 to 2 (and 1 more): busy");
+}

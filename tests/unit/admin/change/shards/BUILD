@@ -1,0 +1,14 @@
+load("//tests:defs.bzl", "torc_unit_test")
+
+torc_unit_test(
+    name = "shard_nodes_test",
+    deps = ["//admin/change/shards"],
+)
+
+torc_unit_test(
+    name = "shard_test",
+    deps = [
+        "//admin/change/shards",
+        "//tests/lib:mock_cluster",
+    ],
+)

@@ -1,0 +1,97 @@
+#include "admin/change/shards/shard_nodes.h"
+
+#include <criterion/criterion.h>
+#include <string.h>
+
+static struct admin_shard_nodes nodes;
+static uint32_t ids[ADMIN_SHARD_REPLICAS_MAX];
+
+static void fill(const struct admin_shard_node *items, size_t count)
+{
+    memcpy(nodes.items, items, count * sizeof(*items));
+    nodes.count = count;
+    nodes.map = (struct cluster_map){.nodes = nodes.places, .node_count = (uint32_t)count};
+    cluster_spread_init(&nodes.rule, &nodes.map);
+}
+
+/* The nodes with the fewest replicas are chosen, and the lower id on a tie. Each choice counts for
+ * the next one. */
+Test(shard_nodes, the_emptiest_are_chosen)
+{
+    const struct admin_shard_node items[] = {
+        {1, 4, NULL}, {2, 4, NULL}, {5, 0, NULL}, {7, 3, NULL}};
+    const uint32_t expected[][2] = {{5, 7}, {5, 1}, {5, 2}, {5, 7}, {5, 1}};
+    fill(items, 4);
+    for (size_t i = 0; i < sizeof(expected) / sizeof(expected[0]); i++) {
+        cr_assert(admin_shard_nodes_choose(&nodes, 2, ids));
+        cr_assert_eq(ids[0], expected[i][0], "%zu", i);
+        cr_assert_eq(ids[1], expected[i][1], "%zu", i);
+    }
+}
+
+/* Nodes with an obstacle are skipped. If too few are left, nothing is chosen. */
+Test(shard_nodes, obstacles_are_passed_over)
+{
+    const struct admin_shard_node items[] = {{1, 0, "does not answer"}, {2, 9, NULL}, {3, 9, NULL}};
+    fill(items, 3);
+    cr_assert_not(admin_shard_nodes_choose(&nodes, 3, ids));
+    cr_assert_eq(nodes.items[1].replica_count, 9);
+    cr_assert(admin_shard_nodes_choose(&nodes, 2, ids));
+    cr_assert_eq(ids[0], 2);
+    cr_assert_eq(ids[1], 3);
+}
+
+/* The two emptiest nodes share a host, so only one of them is chosen. */
+Test(shard_nodes, a_host_gets_one_replica)
+{
+    const struct admin_shard_node items[] = {{1, 0, NULL}, {2, 0, NULL}, {3, 9, NULL}};
+    nodes.places[0].host[0] = nodes.places[1].host[0] = 'a';
+    fill(items, 3);
+    cr_assert(admin_shard_nodes_choose(&nodes, 2, ids));
+    cr_assert(ids[0] == 1 && ids[1] == 3);
+    nodes.items[2].obstacle = "does not answer";
+    cr_assert_not(admin_shard_nodes_choose(&nodes, 2, ids));
+}
+
+/* Replicas of all groups count. A node's own status decides whether it can take another one. */
+Test(shard_nodes, they_are_read_from_the_status)
+{
+    static char address[] = "tcp://127.0.0.1:7380", trouble[] = "damaged";
+    static struct admin_status status;
+    Torc__Wire__Node items[4], *list[4];
+    Torc__Wire__StatusReply replies[3];
+    Torc__Wire__Replica replica = TORC__WIRE__REPLICA__INIT, *replicas[] = {&replica};
+    Torc__Wire__Group group = TORC__WIRE__GROUP__INIT, *groups[] = {&group, &group};
+    Torc__Wire__Map map = TORC__WIRE__MAP__INIT;
+    for (uint32_t i = 0; i < 4; i++) {
+        torc__wire__node__init(&items[i]);
+        items[i].id = i + 1;
+        items[i].address = address;
+        list[i] = &items[i];
+    }
+    for (uint32_t i = 0; i < 3; i++) {
+        torc__wire__status_reply__init(&replies[i]);
+        replies[i].node = i + 1;
+        status.nodes[i].reply = &replies[i];
+    }
+    status.nodes[3] = (struct admin_status_node){.id = 4, .reason = "does not answer"};
+    status.count = 4;
+    replies[1].trouble = trouble;
+    replies[2].disk_full = 1;
+    replica.node = 1;
+    group.replicas = replicas;
+    group.n_replicas = 1;
+    map.nodes = list;
+    map.n_nodes = 4;
+    map.groups = groups;
+    map.n_groups = 2;
+    status.map = &map;
+    admin_shard_nodes_read(&status, &nodes);
+    cr_assert_eq(nodes.count, 4);
+    cr_assert_eq(nodes.items[0].replica_count, 2);
+    cr_assert_null(nodes.items[0].obstacle);
+    cr_assert_eq(nodes.items[1].replica_count, 0);
+    cr_assert_str_eq(nodes.items[1].obstacle, "takes part in nothing");
+    cr_assert_str_eq(nodes.items[2].obstacle, "has a full disk");
+    cr_assert_str_eq(nodes.items[3].obstacle, "does not answer");
+}

@@ -1,0 +1,19 @@
+load("//tests:defs.bzl", "torc_unit_test")
+
+torc_unit_test(
+    name = "record_test",
+    deps = ["//admin/configure/access:record"],
+)
+
+torc_unit_test(
+    name = "admission_test",
+    deps = [
+        "//admin/configure/access:admission",
+        "//tests/lib:scratch",
+    ],
+)
+
+torc_unit_test(
+    name = "harm_test",
+    deps = ["//admin/configure/access"],
+)

@@ -1,0 +1,34 @@
+/* tests/cluster/configure/access/roles.py changes the record of real nodes. */
+#include <criterion/criterion.h>
+
+#include "admin/configure/access/record.h"
+
+/* A node has confirmed only what it has stored, and the obstacle says how far it has come. */
+Test(admin_access, only_a_stored_version_is_confirmed)
+{
+    Torc__Wire__AccessReply reply = TORC__WIRE__ACCESS_REPLY__INIT;
+    struct admin_access_node node = {.id = 1};
+    cr_assert(!admin_access_has_confirmed(&node, 0));
+    cr_assert_str_eq(admin_access_obstacle(&node, 1), "does not answer");
+    node.reply = &reply;
+    reply.version = 5;
+    reply.stored_version = 4;
+    cr_assert(admin_access_has_confirmed(&node, 4) && !admin_access_has_confirmed(&node, 5));
+    cr_assert_not_null(strstr(admin_access_obstacle(&node, 5), "not stored"));
+    cr_assert_not_null(strstr(admin_access_obstacle(&node, 6), "not got"));
+}
+
+/* Older nodes would not answer, so below level 9 none is asked: the record is empty, and a change is refused. */
+Test(admin_access, a_lower_level_has_no_record)
+{
+    char text[ADMIN_PLACE_TEXT_SIZE];
+    uint64_t version;
+    struct access_record record;
+    Torc__Wire__Map map = TORC__WIRE__MAP__INIT;
+    map.feature_level = CLUSTER_LEVEL_PIECES;
+    access_record_init(&record, base_allocator_system());
+    cr_assert(admin_access_read(&map, &record, text) == TORC_OK && record.version == 0);
+    const struct access_key key = {{1}, ACCESS_ROLE_ADMIN, "a"};
+    cr_assert_eq(admin_access_add_key(&map, &key, text, &version), TORC_UNSUPPORTED);
+    cr_assert_not_null(strstr(text, "`torc-admin upgrade`"));
+}

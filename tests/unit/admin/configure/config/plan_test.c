@@ -1,0 +1,50 @@
+#include "admin/configure/config/plan.h"
+
+#include <criterion/criterion.h>
+
+#include "admin/configure/config/catalog.h"
+
+static struct admin_config_plan plan;
+static struct admin_config_processes processes;
+
+Test(plan, a_setting_goes_to_each_program_that_has_it)
+{
+    cr_assert_eq(admin_config_plan_set(&plan, ADMIN_CONFIG_BOTH, "metrics", "ON"), 0);
+    cr_assert_eq(admin_config_plan_set(&plan, ADMIN_CONFIG_BOTH, "timeout", "5"), 0);
+    cr_assert(plan.count == 3 && plan.edits[2].program == CLUSTER_FOR_ROUTERS);
+    cr_assert_str_eq(plan.edits[0].setting.value, "true");
+}
+
+Test(plan, settings_of_a_later_version_block_nothing_and_can_be_unset)
+{
+    struct cluster_config *stored = &processes.stored;
+    struct cluster_stored_list *list = &stored->lists[CLUSTER_FOR_NODES];
+    cr_assert(cluster_config_put(list, "later", "1", base_allocator_system()));
+    cr_assert(cluster_config_put(list, "log.level", "trace", base_allocator_system()));
+    cr_assert_eq(admin_config_plan_unset(&plan, ADMIN_CONFIG_BOTH, "later", stored), 0);
+    cr_assert_eq(admin_config_plan_check(&plan, stored), 0);
+    cr_assert_eq(admin_config_plan_unset(&plan, ADMIN_CONFIG_BOTH, "never", stored), 2);
+    cluster_config_fini(stored, base_allocator_system());
+}
+
+static bool is_risky(const char *name, const char *value)
+{
+    char text[512];
+    plan.count = 0;
+    cr_assert_eq(admin_config_plan_set(&plan, ADMIN_CONFIG_BOTH, name, value), 0);
+    return admin_config_edit_is_risky(&plan.edits[0], &processes, text, sizeof(text));
+}
+
+Test(plan, values_that_may_harm_clients_are_risky)
+{
+    struct admin_config_process list[] = {
+        {.program = CLUSTER_FOR_NODES, .disk_free_bytes = 1 << 30},
+        {.program = CLUSTER_FOR_ROUTERS, .clients = 500}};
+    processes = (struct admin_config_processes){.list = list, .count = 2};
+    cr_assert(is_risky("clients_max", "500") && !is_risky("clients_max", "501"));
+    cr_assert(is_risky("state.free_size_min", "1GiB") && !is_risky("state.free_size_min", "1MiB"));
+    cr_assert(is_risky("replace_after", "5s") && !is_risky("replace_after", "0s"));
+    cr_assert(is_risky("databases", "15") && !is_risky("databases", "17"));
+    cr_assert(is_risky("heartbeat_interval_ms", "101") &&
+              !is_risky("heartbeat_interval_ms", "100"));
+}

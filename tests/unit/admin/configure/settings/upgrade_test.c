@@ -1,0 +1,117 @@
+#include "admin/configure/settings/upgrade.h"
+
+#include <criterion/criterion.h>
+#include <stdio.h>
+#include <string.h>
+
+enum { NODES = 3 };
+
+static struct admin_status status;
+static struct admin_upgrade_options options;
+static Torc__Wire__StatusReply replies[NODES];
+static Torc__Wire__Map map;
+static Torc__Wire__Node nodes[NODES], *named[NODES];
+static char addresses[NODES][32], text[4096];
+
+/* Three nodes that support levels 1 and 2, in a cluster of level 1. */
+static void set_up(void)
+{
+    static char no_text[] = "", version[] = "0.1.0";
+    memset(&status, 0, sizeof(status));
+    memset(&options, 0, sizeof(options));
+    torc__wire__map__init(&map);
+    map.feature_level = 1;
+    map.n_nodes = NODES;
+    map.nodes = named;
+    status.map = &map;
+    status.count = NODES;
+    for (uint32_t i = 0; i < NODES; i++) {
+        snprintf(addresses[i], sizeof(addresses[i]), "tcp://127.0.0.1:%u", 7001 + i);
+        torc__wire__node__init(&nodes[i]);
+        nodes[i].id = i + 1;
+        nodes[i].address = addresses[i];
+        named[i] = &nodes[i];
+        torc__wire__status_reply__init(&replies[i]);
+        replies[i].node = i + 1;
+        replies[i].trouble = no_text;
+        replies[i].version = version;
+        replies[i].level_min = replies[i].level = 1;
+        replies[i].level_max = 2;
+        status.nodes[i] =
+            (struct admin_status_node){.address = addresses[i], .reply = &replies[i], .id = i + 1};
+    }
+}
+
+static struct admin_upgrade_plan judge(void)
+{
+    return admin_upgrade_judge(&status, &options, text, sizeof(text));
+}
+
+Test(upgrade, all_nodes_can_run_the_next_level, .init = set_up)
+{
+    struct admin_upgrade_plan plan = judge();
+    cr_assert(plan.from == 1 && plan.to == 2 && !plan.held_up);
+    cr_assert_str_eq(text, "");
+}
+
+/* A cluster at the highest level has nothing to do. */
+Test(upgrade, a_raised_cluster_stays_as_it_is, .init = set_up)
+{
+    map.feature_level = 2;
+    status.nodes[2].reply = NULL; /* Then it does not matter whether all nodes answer. */
+    struct admin_upgrade_plan plan = judge();
+    cr_assert(plan.from == 2 && plan.to == 2 && !plan.held_up);
+    cr_assert_str_eq(text, "");
+}
+
+/* A node that does not report its levels runs a version from before they existed. */
+Test(upgrade, an_older_node_is_named, .init = set_up)
+{
+    replies[1].level_min = replies[1].level_max = replies[1].level = 0;
+    struct admin_upgrade_plan plan = judge();
+    cr_assert(plan.from == 1 && plan.to == 1 && plan.held_up);
+    cr_assert_not_null(strstr(text, "node 2 at tcp://127.0.0.1:7002 runs torc 0.1.0, which knows "
+                                    "feature levels up to 1, and others run level 2"));
+    cr_assert_null(strchr(text, '\n'));
+}
+
+/* The cluster gets the highest level that all of its nodes support. */
+Test(upgrade, the_level_that_all_run_is_chosen, .init = set_up)
+{
+    replies[0].level_max = 4;
+    replies[2].level_max = 3;
+    struct admin_upgrade_plan plan = judge();
+    cr_assert(plan.from == 1 && plan.to == 2 && plan.held_up);
+    cr_assert_not_null(strstr(text, "node 2"));
+    cr_assert_not_null(strstr(text, "\nnode 3"));
+    cr_assert_null(strstr(text, "node 1"));
+}
+
+/* Nothing is known about a node that does not answer, and a damaged node cannot mark its data. Only
+ * the operator can rule out that such a node comes back with an older version. */
+Test(upgrade, silent_and_damaged_nodes_prevent_it, .init = set_up)
+{
+    static char damaged[] = "its state is damaged";
+    status.nodes[2].reply = NULL;
+    status.nodes[2].reason = "does not answer";
+    replies[0].trouble = damaged;
+    struct admin_upgrade_plan plan = judge();
+    cr_assert(plan.to == 1 && plan.held_up);
+    cr_assert_not_null(strstr(text, "node 3 at tcp://127.0.0.1:7003 does not answer: start it"));
+    cr_assert_not_null(strstr(text, "--without 3"));
+    cr_assert_not_null(strstr(text, "node 1 at tcp://127.0.0.1:7001 takes part in nothing: its "
+                                    "state is damaged"));
+    options.without[0] = 3;
+    options.without[1] = 1;
+    options.without_count = 2;
+    plan = judge();
+    cr_assert(plan.to == 2 && !plan.held_up);
+    cr_assert_str_eq(text, "");
+}
+
+/* A wrong command line is refused before any node is asked. */
+Test(upgrade, a_wrong_command_line_is_refused)
+{
+    char *too_long[] = {"upgrade", "--nodes", "tcp://127.0.0.1:1", "--timeout", "0"};
+    cr_assert_eq(admin_upgrade_main(5, too_long), 2);
+}

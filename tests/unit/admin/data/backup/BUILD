@@ -1,0 +1,93 @@
+load("//tests:defs.bzl", "torc_unit_test")
+
+torc_unit_test(
+    name = "archive_test",
+    data = ["//tests/released:backups"],
+    deps = [
+        "//admin/data/backup:archive",
+        "//lib/collection",
+        "//router/acl",
+        "//tests/lib:scratch",
+    ],
+)
+
+torc_unit_test(
+    name = "extract_test",
+    srcs = [
+        "extract_keys_test.c",
+        "extract_test.c",
+    ],
+    deps = [
+        "//admin/data/backup",
+        "//lib/collection",
+        "//ring",
+        "//shard/machine",
+        "//tests/lib:scratch",
+        "//tests/lib:trio_map",
+        "//tests/lib:trio_txn",
+    ],
+)
+
+torc_unit_test(
+    name = "parts_test",
+    deps = [
+        "//admin/data/backup",
+        "//lib/collection",
+    ],
+)
+
+torc_unit_test(
+    name = "spool_test",
+    deps = [
+        "//admin/data/backup",
+        "//tests/lib:scratch",
+    ],
+)
+
+torc_unit_test(
+    name = "spread_test",
+    deps = [
+        "//admin/data/backup",
+        "//ring",
+    ],
+)
+
+torc_unit_test(
+    name = "metrics_test",
+    deps = [
+        "//admin/data/backup",
+        "//lib/net:key",
+        "//tests/lib:scratch",
+    ],
+)
+
+torc_unit_test(
+    name = "rotation_test",
+    deps = [
+        "//admin/cli",
+        "//admin/data/backup",
+        "//tests/lib:scratch",
+    ],
+)
+
+torc_unit_test(
+    name = "users_test",
+    deps = [
+        "//admin/data/backup",
+        "//ring/cluster:map",
+        "//tests/lib:scratch",
+    ],
+)
+
+torc_unit_test(
+    name = "ledger_test",
+    deps = ["//admin/data/backup"],
+)
+
+torc_unit_test(
+    name = "archive_bucket_test",
+    deps = [
+        "//admin/data/backup:archive",
+        "//tests/lib:scratch",
+    ],
+)

@@ -1,0 +1,56 @@
+load("//tests:defs.bzl", "torc_unit_test")
+
+[
+    torc_unit_test(
+        name = name,
+        deps = ["//admin/inspect/status"],
+    )
+    for name in [
+        "health_test",
+        "history_test",
+        "logins_test",
+        "problems_test",
+        "rebuilds_test",
+        "routers_test",
+    ]
+]
+
+[
+    torc_unit_test(
+        name = name,
+        deps = [
+            "//admin/inspect/status",
+            "//tests/lib:simple_map",
+        ],
+    )
+    for name in [
+        "blocked_test",
+        "places_test",
+        "room_test",
+        "summary_test",
+    ]
+]
+
+torc_unit_test(
+    name = "show_test",
+    deps = [
+        "//admin/inspect/status",
+        "//tests/unit/admin:three_nodes",
+    ],
+)
+
+torc_unit_test(
+    name = "ring_show_test",
+    deps = [
+        "//admin/inspect/status",
+        "//tests/unit/admin:mock",
+    ],
+)
+
+torc_unit_test(
+    name = "balancer_test",
+    deps = [
+        "//admin/inspect/status",
+        "//tests/unit/admin:three_nodes",
+    ],
+)

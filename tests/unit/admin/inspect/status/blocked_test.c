@@ -1,0 +1,123 @@
+/* Groups 0 and 1 are on nodes 1 to 3, and node 4 has no replicas. Node 1 leads both. */
+#include "admin/inspect/status/blocked.h"
+
+#include <criterion/criterion.h>
+#include <string.h>
+
+#include "admin/inspect/status/health.h"
+#include "tests/lib/simple_map.h"
+
+enum { NODES = 4, REPLACE_AFTER_MS = 60000 };
+
+static struct cluster_map map;
+static struct admin_status status;
+static struct admin_health health;
+static struct admin_blocked blocked[CLUSTER_MAP_NODES_MAX];
+static Torc__Wire__StatusReply replies[NODES];
+static Torc__Wire__ReplicaStatus leaders[2], *leader_pointers[2];
+static Torc__Wire__SilentPeer silent[NODES], *silent_pointers[NODES];
+
+static void start(void)
+{
+    simple_map_init(&map, NODES, 1 /* shard */, 4 /* vnode_bits */);
+    map.version = 2;
+    map.feature_level = CLUSTER_LEVEL_MEMBERS;
+    status.count = NODES;
+    for (uint32_t i = 0; i < NODES; i++) {
+        torc__wire__status_reply__init(&replies[i]);
+        replies[i].node = i + 1;
+        replies[i].initialised = true;
+        replies[i].uptime_ms = 10 * (uint64_t)REPLACE_AFTER_MS;
+        status.nodes[i] = (struct admin_status_node){
+            .address = map.nodes[i].address, .reply = &replies[i], .id = i + 1};
+    }
+    for (uint32_t group = 0; group < 2; group++) {
+        map.groups[group].replica_count = 3;
+        torc__wire__replica_status__init(leader_pointers[group] = &leaders[group]);
+        leaders[group].group = group;
+        leaders[group].role = CONSENSUS_LEADER;
+        leaders[group].serving = true;
+    }
+    replies[0].replicas = leader_pointers;
+    replies[0].n_replicas = 2;
+    replies[0].silent_peers = silent_pointers;
+    replies[0].replace_after_ms = REPLACE_AFTER_MS;
+}
+
+static void finish(void)
+{
+    torc__wire__map__free_unpacked(status.map, NULL);
+    cluster_map_fini(&map);
+}
+
+TestSuite(blocked, .init = start, .fini = finish);
+
+static Torc__Wire__SilentPeer *silence(uint32_t node, uint64_t ms)
+{
+    Torc__Wire__SilentPeer *peer = &silent[replies[0].n_silent_peers];
+    torc__wire__silent_peer__init(silent_pointers[replies[0].n_silent_peers++] = peer);
+    peer->node = node;
+    peer->silent_ms = ms;
+    status.nodes[node - 1].reply = NULL;
+    status.nodes[node - 1].reason = "does not answer";
+    return peer;
+}
+
+/* Also judges the health. */
+static size_t find(void)
+{
+    torc__wire__map__free_unpacked(status.map, NULL);
+    status.map = simple_map_message(&map);
+    admin_health_judge(&status, &health);
+    return admin_blocked_find(&status, blocked);
+}
+
+/* A silent node is blocked only when it is overdue, and no other node can take its replicas. */
+Test(blocked, a_dead_node_needs_a_free_one)
+{
+    Torc__Wire__SilentPeer *dead = silence(3, REPLACE_AFTER_MS);
+    cr_assert_eq(find(), 0);
+    replies[3].disk_full = true;
+    cr_assert_eq(find(), 1);
+    cr_assert(blocked[0].node == 3 && blocked[0].replicas == 2 && blocked[0].group == 0 &&
+              blocked[0].obstacle == CLUSTER_NO_NODE);
+    const struct admin_problem *last = &health.problems[health.count - 1];
+    cr_assert(last->code == ADMIN_REPLACEMENT_BLOCKED && last->node == 3 && last->group == 0);
+    cr_assert_not_null(strstr(last->text, "cannot move 2 replicas from node 3"), "%s", last->text);
+
+    replies[0].replace_after_ms = 0;
+    cr_assert_eq(find(), 0);
+    replies[0].replace_after_ms = REPLACE_AFTER_MS;
+    dead->silent_ms--;
+    cr_assert_eq(find(), 0);
+}
+
+/* The leader has not heard the restarted node yet, but nothing is wrong any more. */
+Test(blocked, a_node_that_returns_is_not_blocked)
+{
+    replies[3].disk_full = true;
+    (void)silence(3, REPLACE_AFTER_MS);
+    status.nodes[2].reply = &replies[2];
+    cr_assert_eq(find(), 1, "the node is cut off from the leader");
+    replies[2].uptime_ms = 100;
+    cr_assert_eq(find(), 0);
+}
+
+Test(blocked, a_drain_needs_a_majority)
+{
+    map.nodes[0].state = CLUSTER_NODE_DRAINING;
+    cr_assert_eq(find(), 0);
+    (void)silence(2, 4000);
+    (void)silence(3, 4000);
+    cr_assert(find() == 1 && blocked[0].node == 1 && blocked[0].obstacle == CLUSTER_NO_MAJORITY);
+    map.groups[0].replicas[0].fate = CLUSTER_LEAVES;
+    cr_assert(find() == 1 && blocked[0].replicas == 1 && blocked[0].group == 1);
+}
+
+/* The rules assert that the nodes of replicas exist, so a map that is not valid must not reach them. */
+Test(blocked, a_broken_map_is_not_judged)
+{
+    map.nodes[0].state = CLUSTER_NODE_DRAINING;
+    map.groups[1].replicas[2].node = 9;
+    cr_assert_eq(find(), 0);
+}

@@ -1,0 +1,533 @@
+#include "admin/inspect/status/health.h"
+
+#include <criterion/criterion.h>
+#include <string.h>
+
+#include "ring/cluster/map.h"
+
+enum { NODES = 3 };
+
+static struct admin_status status;
+static struct admin_health health;
+static Torc__Wire__StatusReply replies[NODES];
+static Torc__Wire__ReplicaStatus reported[NODES], *pointers[NODES];
+static Torc__Wire__Map map;
+static Torc__Wire__Group group, *groups[1] = {&group};
+static Torc__Wire__Replica replicas[NODES], *members[NODES];
+
+/* Three nodes with one group, which node 1 leads. */
+static void set_up(void)
+{
+    static char no_text[] = "";
+    memset(&status, 0, sizeof(status));
+    torc__wire__map__init(&map);
+    torc__wire__group__init(&group);
+    map.n_groups = 1;
+    map.groups = groups;
+    group.n_replicas = NODES;
+    group.replicas = members;
+    status.map = &map;
+    status.count = NODES;
+    for (uint32_t i = 0; i < NODES; i++) {
+        torc__wire__replica__init(&replicas[i]);
+        replicas[i].id = 10 + i;
+        replicas[i].node = i + 1;
+        members[i] = &replicas[i];
+        torc__wire__replica_status__init(&reported[i]);
+        reported[i].role = i == 0 ? 3 : 1;
+        reported[i].serving = i == 0;
+        reported[i].trouble = no_text;
+        pointers[i] = &reported[i];
+        torc__wire__status_reply__init(&replies[i]);
+        replies[i].node = i + 1;
+        replies[i].initialised = 1;
+        replies[i].n_replicas = 1;
+        replies[i].replicas = &pointers[i];
+        status.nodes[i] =
+            (struct admin_status_node){.address = "tcp://127.0.0.1:7380", .reply = &replies[i]};
+    }
+}
+
+static void silence(uint32_t node)
+{
+    status.nodes[node - 1].reply = NULL;
+    status.nodes[node - 1].reason = "does not answer";
+    status.nodes[node - 1].id = node;
+}
+
+#define NONE ADMIN_NO_GROUP
+
+/* Judges the status, and expects exactly one problem with this code. */
+static void expect_code(const char *code, uint32_t node, uint32_t in_group,
+                        enum admin_health_state state)
+{
+    size_t found = 0;
+    admin_health_judge(&status, &health);
+    for (const struct admin_problem *problem = health.problems;
+         problem < health.problems + health.count; problem++) {
+        if (strcmp(admin_code_row(problem->code)->code, code) != 0)
+            continue;
+        cr_assert(problem->node == node && problem->group == in_group && problem->state == state,
+                  "%s: node %u, group %u, state %d", code, problem->node, problem->group,
+                  problem->state);
+        found++;
+    }
+    cr_assert_eq(found, 1, "%zu problems have the code %s", found, code);
+}
+
+/* Gives the map this many nodes. Only the first three have replicas, and all answer. */
+static Torc__Wire__Node *map_nodes(size_t count)
+{
+    static Torc__Wire__Node nodes[NODES + 1], *node_pointers[NODES + 1];
+    static Torc__Wire__StatusReply fourth = TORC__WIRE__STATUS_REPLY__INIT;
+    static char address[] = "tcp://127.0.0.1:7384";
+    for (uint32_t i = 0; i < count; i++) {
+        torc__wire__node__init(node_pointers[i] = &nodes[i]);
+        nodes[i].id = i + 1;
+        nodes[i].address = address;
+    }
+    map.nodes = node_pointers;
+    status.count = map.n_nodes = count;
+    fourth.node = NODES + 1;
+    fourth.initialised = 1;
+    status.nodes[NODES] = (struct admin_status_node){.address = address, .reply = &fourth};
+    return nodes;
+}
+
+/* A healthy cluster has no problems. */
+Test(health, whole_cluster_is_healthy, .init = set_up)
+{
+    admin_health_judge(&status, &health);
+    cr_assert_eq(health.state, ADMIN_HEALTHY);
+    cr_assert_eq(health.count, 0);
+}
+
+/* If one node does not answer, the cluster still serves, and the problem names the node. */
+Test(health, silent_node_degrades, .init = set_up)
+{
+    silence(3);
+    admin_health_judge(&status, &health);
+    cr_assert_eq(health.state, ADMIN_DEGRADED);
+    cr_assert_eq(health.count, 1);
+    cr_assert_not_null(
+        strstr(health.problems[0].text, "node 3 at tcp://127.0.0.1:7380 does not answer"), "%s",
+        health.problems[0].text);
+    expect_code("node_silent", 3, NONE, ADMIN_DEGRADED);
+    status.nodes[2].id = 0;
+    status.map = NULL;
+    expect_code("node_silent", ADMIN_NO_NODE, NONE, ADMIN_DEGRADED);
+}
+
+/* The seeds of a profile keep the address of a machine that was removed. */
+Test(health, an_address_that_the_map_lacks_is_only_noted, .init = set_up)
+{
+    status.nodes[status.count++] =
+        (struct admin_status_node){.address = "tcp://gone:7380", .reason = "does not answer"};
+    admin_health_judge(&status, &health);
+    cr_assert(health.state == ADMIN_HEALTHY && health.note_count == 1);
+    cr_assert_not_null(strstr(health.notes[0], "tcp://gone:7380 is no node of the cluster"));
+    /* The machine may even run again, with the keys from before a rotation. */
+    status.nodes[NODES].reason = net_refusal_text(NET_REFUSAL_CLOSED);
+    admin_health_judge(&status, &health);
+    cr_assert(health.state == ADMIN_HEALTHY && health.note_count == 1);
+}
+
+static void expect_advice(const char *part)
+{
+    admin_health_judge(&status, &health);
+    const struct admin_problem *last = &health.problems[health.count - 1];
+    cr_assert(last->advice_at > 0 && strstr(last->text + last->advice_at, part) != NULL, "%s",
+              last->text);
+}
+
+/* A wiped node refuses the admin key of a profile, since it has no access record. */
+Test(health, a_wiped_node_is_recognised_without_the_cluster_key, .init = set_up)
+{
+    map_nodes(NODES);
+    silence(3);
+    status.nodes[2].reason = net_refusal_text(NET_REFUSAL_STRANGER);
+    expect_advice("`torc-admin node replace 3 --with tcp://127.0.0.1:7380`");
+    silence(1);
+    expect_advice("`torc-admin recover --lost 1,3`");
+    cr_assert_null(strstr(health.problems[health.count - 1].text, "node replace"));
+}
+
+Test(health, advice_names_the_tool_of_a_profile, .init = set_up)
+{
+    silence(3);
+    status.nodes[2].address = "tcp://db3:7380";
+    expect_advice("start it again");
+    admin_key_options.profile = "prod";
+    expect_advice("run `torc-setup start` on db3;");
+}
+
+/* After `shard add` the map has the shard before its nodes report it. No key is in it. */
+Test(health, a_new_shard_without_a_leader_is_no_outage, .init = set_up)
+{
+    static Torc__Wire__Ring ring = TORC__WIRE__RING__INIT;
+    Torc__Wire__Group added = group, *both[] = {&group, &added};
+    static char building[] = "it is being built";
+    uint32_t owner = 7, target = 7;
+    added.id = 1;
+    map.groups = both;
+    map.n_groups = 2;
+    ring.n_owners = ring.n_targets = 1;
+    ring.owners = &owner;
+    ring.targets = &target;
+    map.ring = &ring;
+    reported[1].group = 1;
+    reported[1].trouble = building;
+    admin_health_judge(&status, &health);
+    cr_assert_eq(health.state, ADMIN_HEALTHY);
+    target = 1;
+    expect_code("group_leaderless", ADMIN_NO_NODE, 1, ADMIN_UNAVAILABLE);
+    target = 7;
+    silence(2);
+    silence(3);
+    expect_code("group_leaderless", ADMIN_NO_NODE, 1, ADMIN_UNAVAILABLE);
+}
+
+/* A group without a majority comes first, with the numbers of missing and needed replicas. */
+Test(health, group_without_majority_is_unavailable, .init = set_up)
+{
+    silence(1);
+    silence(3);
+    admin_health_judge(&status, &health);
+    cr_assert_eq(health.state, ADMIN_UNAVAILABLE);
+    cr_assert_eq(health.count, 3);
+    cr_assert_str_eq(health.problems[0].text,
+                     "group 0 has no leader that serves: 2 of its 3 replicas are missing, and it "
+                     "needs 2");
+    expect_code("group_leaderless", ADMIN_NO_NODE, 0, ADMIN_UNAVAILABLE);
+}
+
+/* The problem of a replica that does not vote names its node and group. */
+Test(health, replica_in_trouble_degrades, .init = set_up)
+{
+    static char trouble[] = "its log is damaged";
+    reported[1].trouble = trouble;
+    admin_health_judge(&status, &health);
+    cr_assert_eq(health.state, ADMIN_DEGRADED);
+    cr_assert_str_eq(health.problems[0].text, "node 2, group 0: its log is damaged");
+}
+
+/* Between two steps of a rebuild no node has anything to report. Whoever took that moment for healthy
+ * would stop the next node, and the shard with it. */
+Test(health, a_shard_that_lacks_a_voter_degrades, .init = set_up)
+{
+    group.order = 1;
+    replicas[0].voter = replicas[1].voter = true;
+    replies[2].n_replicas = 0;
+    admin_health_judge(&status, &health);
+    cr_assert_eq(health.state, ADMIN_DEGRADED);
+    cr_assert_not_null(strstr(health.problems[0].text, "shard 0 has 2 of its 3 voters"), "%s",
+                       health.problems[0].text);
+    expect_code("group_degraded", ADMIN_NO_NODE, 0, ADMIN_DEGRADED);
+
+    replies[2].n_replicas = 1;
+    admin_health_judge(&status, &health);
+    cr_assert_eq(health.state, ADMIN_DEGRADED, "a learner is no voter");
+
+    replicas[2].voter = true;
+    admin_health_judge(&status, &health);
+    cr_assert_eq(health.state, ADMIN_HEALTHY);
+}
+
+/* While a replica moves, the one that leaves votes until its successor does. */
+Test(health, a_replica_that_moves_takes_no_vote_away, .init = set_up)
+{
+    group.order = 1;
+    replicas[0].voter = replicas[1].voter = true;
+    replicas[1].fate = CLUSTER_LEAVES;
+    admin_health_judge(&status, &health);
+    cr_assert_eq(health.state, ADMIN_HEALTHY);
+}
+
+/* A disk is reported as nearly full before it is full, with the free and the needed space. */
+Test(health, disks_are_judged, .init = set_up)
+{
+    replies[2].disk_needed_bytes = UINT64_C(2) << 30;
+    replies[2].disk_free_bytes = UINT64_C(4) << 30;
+    admin_health_judge(&status, &health);
+    cr_assert_eq(health.state, ADMIN_HEALTHY);
+    replies[2].disk_free_bytes = UINT64_C(3) << 30;
+    admin_health_judge(&status, &health);
+    cr_assert_eq(health.state, ADMIN_DEGRADED);
+    cr_assert_not_null(strstr(health.problems[0].text, "nearly full: 3.0 GiB are free"), "%s",
+                       health.problems[0].text);
+    expect_code("disk_low", 3, NONE, ADMIN_DEGRADED);
+    replies[2].disk_free_bytes = UINT64_C(1) << 30;
+    replies[2].disk_full = 1;
+    expect_code("disk_full", 3, NONE, ADMIN_DEGRADED);
+    cr_assert_eq(health.state, ADMIN_DEGRADED);
+    cr_assert_not_null(strstr(health.problems[0].text, "1.0 GiB are free and it needs 2.0 GiB"),
+                       "%s", health.problems[0].text);
+}
+
+/* A leader that refuses writes makes its group unavailable, and is reported once. */
+Test(health, leader_in_trouble_is_unavailable, .init = set_up)
+{
+    static char trouble[] = "it refuses writes";
+    reported[0].trouble = trouble;
+    admin_health_judge(&status, &health);
+    cr_assert_eq(health.state, ADMIN_UNAVAILABLE);
+    cr_assert_eq(health.count, 1);
+    cr_assert_str_eq(health.problems[0].text, "node 1, group 0: it refuses writes");
+    expect_code("writes_refused", 1, 0, ADMIN_UNAVAILABLE);
+}
+
+/* Node 3 answers and has no map. Its storage id shows whether `init` missed it or its data was
+ * lost, and the problem names only that cause. */
+Test(health, mapless_nodes_are_told_apart, .init = set_up)
+{
+    static uint8_t storages[2][WIRE_ID_SIZE] = {{1}, {2}};
+    static Torc__Wire__Node node, *nodes[1] = {&node};
+    torc__wire__node__init(&node);
+    node.id = 3;
+    node.storage = (ProtobufCBinaryData){.len = WIRE_ID_SIZE, .data = storages[0]};
+    map.n_nodes = 1;
+    map.nodes = nodes;
+    replies[2].initialised = 0;
+    replies[2].storage = (ProtobufCBinaryData){.len = WIRE_ID_SIZE, .data = storages[0]};
+    admin_health_judge(&status, &health);
+    cr_assert_eq(health.state, ADMIN_DEGRADED);
+    cr_assert_not_null(strstr(health.problems[0].text, "repeat the same `init`"));
+    cr_assert_null(strstr(health.problems[0].text, "lost"), "%s", health.problems[0].text);
+    replies[2].storage.data = storages[1];
+    expect_code("node_mapless", 3, NONE, ADMIN_DEGRADED);
+    cr_assert_not_null(strstr(health.problems[0].text, "formatted again after its data was lost"));
+    cr_assert_null(strstr(health.problems[0].text, "repeat"), "%s", health.problems[0].text);
+}
+
+/* If no node answers, the address may be wrong, so no problem blames a group. */
+Test(health, silence_says_nothing_of_groups, .init = set_up)
+{
+    for (uint32_t id = 1; id <= NODES; id++)
+        silence(id);
+    status.map = NULL;
+    expect_code("cluster_unreachable", ADMIN_NO_NODE, NONE, ADMIN_UNAVAILABLE);
+    cr_assert_eq(health.state, ADMIN_UNAVAILABLE);
+    cr_assert_not_null(strstr(health.problems[0].text, "no node answers at the addresses"));
+    for (size_t i = 0; i < health.count; i++)
+        cr_assert_null(strstr(health.problems[i].text, "group"), "%s", health.problems[i].text);
+}
+
+/* Nodes that refuse the key do run. Before `init`, all refuse the admin key of a profile. */
+Test(health, refusals_are_not_blamed_on_the_addresses, .init = set_up)
+{
+    for (uint32_t id = 1; id <= NODES; id++)
+        silence(id);
+    status.map = NULL;
+    status.nodes[1].reason = net_refusal_text(NET_REFUSAL_CLOSED);
+    expect_code("cluster_unreachable", ADMIN_NO_NODE, NONE, ADMIN_UNAVAILABLE);
+    cr_assert_not_null(strstr(health.problems[0].text, "check that the profile"));
+    status.nodes[1].reason = net_refusal_text(NET_REFUSAL_STRANGER);
+    expect_code("cluster_unreachable", ADMIN_NO_NODE, NONE, ADMIN_UNAVAILABLE);
+    cr_assert_not_null(strstr(health.problems[0].text, "`torc-admin init`"));
+}
+
+/* Each restart has a moment in which the node has heard no peer. Its clock is not at fault. */
+Test(health, a_starting_node_gets_time_to_check_its_clock, .init = set_up)
+{
+    static char why[] = "it hears no other node";
+    replies[1].no_time = why;
+    expect_advice("only just started");
+    replies[1].uptime_ms = 60000;
+    expect_code("time_unknown", 2, NONE, ADMIN_DEGRADED);
+    cr_assert_null(strstr(health.problems[0].text, "only just started"));
+}
+
+Test(health, an_unreachable_node_may_run, .init = set_up)
+{
+    map_nodes(NODES);
+    silence(3);
+    expect_advice("If it runs, check its address and the firewall");
+}
+
+/* Paused moves are not a fault, but a note reminds the operator of them. */
+Test(health, paused_moves_are_noted, .init = set_up)
+{
+    static Torc__Wire__MoveSettings moves;
+    static Torc__Wire__Ring ring;
+    uint32_t owners[3] = {1, 1, 2}, targets[3] = {1, 2, 3};
+    torc__wire__move_settings__init(&moves);
+    torc__wire__ring__init(&ring);
+    ring.n_owners = ring.n_targets = 3;
+    ring.owners = owners;
+    ring.targets = targets;
+    map.ring = &ring;
+    map.moves = &moves;
+    admin_health_judge(&status, &health);
+    cr_assert_eq(health.note_count, 0);
+    moves.paused = 1;
+    admin_health_judge(&status, &health);
+    cr_assert_eq(health.state, ADMIN_HEALTHY);
+    cr_assert_eq(health.count, 0);
+    cr_assert_str_eq(health.notes[0], "moves between shards are paused, and 2 vnodes wait; "
+                                      "`torc-admin rebalance --resume` resumes them");
+}
+
+/* A copy that differs is a problem, and then no note advises to resume the moves. */
+Test(health, a_copy_that_differs_is_named, .init = set_up)
+{
+    static Torc__Wire__MoveSettings settings;
+    static Torc__Wire__MoveStatus move, *moves[] = {&move};
+    torc__wire__move_settings__init(&settings);
+    torc__wire__move_status__init(&move);
+    settings.paused = 1;
+    map.moves = &settings;
+    move.vnode = 17;
+    move.from = 1;
+    move.to = 4;
+    reported[0].moves = moves;
+    reported[0].n_moves = 1;
+    admin_health_judge(&status, &health);
+    cr_assert_eq(health.state, ADMIN_HEALTHY);
+    move.differs = 1;
+    expect_code("copy_differs", ADMIN_NO_NODE, 0, ADMIN_DEGRADED);
+    cr_assert_eq(health.state, ADMIN_DEGRADED);
+    cr_assert_eq(health.count, 1);
+    cr_assert_not_null(strstr(health.problems[0].text, "vnode 17 has moved from shard 1 to 4"));
+    cr_assert_not_null(strstr(health.problems[0].text, "docs/run/repair.md"));
+    cr_assert_eq(health.note_count, 0);
+}
+
+/* Problems for which there is no room are counted. */
+Test(health, problems_are_bounded, .init = set_up)
+{
+    for (uint32_t i = 0; i < ADMIN_PROBLEMS_MAX + 5; i++)
+        status.nodes[NODES + i] = (struct admin_status_node){
+            .address = "tcp://127.0.0.1:1", .reason = "does not answer", .id = 10 + i};
+    status.count = NODES + ADMIN_PROBLEMS_MAX + 5;
+    admin_health_judge(&status, &health);
+    cr_assert_eq(health.count, ADMIN_PROBLEMS_MAX);
+    cr_assert_eq(health.left_out, 5);
+    cr_assert(health.kind_count == 1 && health.kinds[0].node_count == ADMIN_PROBLEMS_MAX + 5);
+}
+
+/* These are the beginnings of the texts that nodes send. */
+Test(health, troubles_have_codes, .init = set_up)
+{
+    static const struct {
+        const char *trouble, *code;
+        bool lost;
+    } of_nodes[] = {{"its state is damaged, so it does not vote", "state_damaged", false},
+                    {"it was removed from the cluster: stop it", "node_removed", false},
+                    {"it has given up its cluster's first map", "node_inactive", false}},
+      of_replicas[] = {{"its rows are damaged: they do not read back", "state_damaged", true},
+                       {"its log is damaged: it never votes again", "state_damaged", false},
+                       {"it was built once and has no data here", "replica_lost", true},
+                       {"the disk has no room for its state", "disk_full", false},
+                       {"it is being built", "group_degraded", false}};
+    for (size_t i = 0; i < sizeof(of_replicas) / sizeof(of_replicas[0]); i++) {
+        reported[1].trouble = (char *)(uintptr_t)of_replicas[i].trouble;
+        reported[1].lost = of_replicas[i].lost;
+        expect_code(of_replicas[i].code, 2, 0, ADMIN_DEGRADED);
+    }
+    for (size_t i = 0; i < sizeof(of_nodes) / sizeof(of_nodes[0]); i++) {
+        replies[2].trouble = (char *)(uintptr_t)of_nodes[i].trouble;
+        expect_code(of_nodes[i].code, 3, NONE, ADMIN_DEGRADED);
+    }
+}
+
+Test(health, measures_of_a_node_have_codes, .init = set_up)
+{
+    static Torc__Wire__Rebuild rebuild = TORC__WIRE__REBUILD__INIT;
+    static Torc__Wire__SilentPeer peer = TORC__WIRE__SILENT_PEER__INIT, *peers[] = {&peer};
+    static char why[] = "it hears no other clock";
+    replies[1].slow = 1;
+    expect_code("node_slow", 2, NONE, ADMIN_DEGRADED);
+    replies[1].clock_ahead_ms = -2001;
+    expect_code("clock_wrong", 2, NONE, ADMIN_DEGRADED);
+    replies[1].no_time = why;
+    expect_code("time_unknown", 2, NONE, ADMIN_DEGRADED);
+    replies[1].refuses_requesters = 1;
+    expect_code("requesters_refused", 2, NONE, ADMIN_DEGRADED);
+    reported[1].count_differs = 1;
+    expect_code("replica_differs", 2, 0, ADMIN_DEGRADED);
+    reported[1].rebuild = &rebuild;
+    expect_code("node_copying", 2, NONE, ADMIN_DEGRADED);
+    peer.node = 3;
+    replies[1].silent_peers = peers;
+    replies[1].n_silent_peers = 1;
+    replies[2].uptime_ms = 60000;
+    expect_code("link_down", 3, NONE, ADMIN_DEGRADED);
+}
+
+Test(health, measures_of_a_leader_have_codes, .init = set_up)
+{
+    reported[0].lock_age_ms = 10000;
+    admin_health_judge(&status, &health);
+    cr_assert_eq(health.state, ADMIN_HEALTHY);
+    reported[0].lock_age_ms++;
+    expect_code("transaction_old", ADMIN_NO_NODE, 0, ADMIN_DEGRADED);
+    reported[0].clock_ahead_ms = 5000;
+    expect_code("group_clock_wrong", ADMIN_NO_NODE, 0, ADMIN_DEGRADED);
+}
+
+Test(health, facts_of_the_map_have_codes, .init = set_up)
+{
+    static Torc__Wire__MapSettings settings = TORC__WIRE__MAP_SETTINGS__INIT;
+    static char source[] = "a backup";
+    map_nodes(NODES)[1].state = CLUSTER_NODE_DRAINING;
+    expect_code("group_misplaced", 2, NONE, ADMIN_DEGRADED);
+    settings.loading = source;
+    map.settings = &settings;
+    expect_code("restore_unfinished", ADMIN_NO_NODE, NONE, ADMIN_UNAVAILABLE);
+    status.nodes[status.count++] = status.nodes[2];
+    silence(3);
+    expect_code("node_address_wrong", 3, NONE, ADMIN_DEGRADED);
+}
+
+/* A node that still holds for a recovery which the newest map has ended is only behind. */
+Test(health, a_recovery_is_unfinished_until_the_map_says_otherwise, .init = set_up)
+{
+    static Torc__Wire__MapRecovery recovery = TORC__WIRE__MAP_RECOVERY__INIT;
+    replies[1].hold = 1;
+    expect_code("recovery_unfinished", ADMIN_NO_NODE, NONE, ADMIN_UNAVAILABLE);
+    map.recovery = &recovery;
+    recovery.begun = recovery.ended = 1;
+    admin_health_judge(&status, &health);
+    cr_assert_eq(health.state, ADMIN_HEALTHY);
+    recovery.begun = 2;
+    expect_code("recovery_unfinished", ADMIN_NO_NODE, NONE, ADMIN_UNAVAILABLE);
+}
+
+/* A lost node has no replicas that could be drained. */
+Test(health, a_place_on_a_lost_node_is_a_missing_voter, .init = set_up)
+{
+    Torc__Wire__Node *lost = &map_nodes(NODES)[2];
+    lost->state = CLUSTER_NODE_REMOVED;
+    lost->lost = true;
+    silence(3);
+    group.order = 1;
+    replicas[0].voter = replicas[1].voter = true;
+    expect_code("group_degraded", ADMIN_NO_NODE, 0, ADMIN_DEGRADED);
+    cr_assert_eq(health.count, 1);
+    cr_assert_not_null(strstr(health.problems[0].text, "2 of its 3 voters since a recovery"));
+    replicas[2].voter = true; /* The shard has kept its majority, and so its members. */
+    expect_code("group_degraded", ADMIN_NO_NODE, 0, ADMIN_DEGRADED);
+}
+
+static void expect_hint(const char *command)
+{
+    admin_health_judge(&status, &health);
+    cr_assert(health.state == ADMIN_HEALTHY && health.count == 0 && health.note_count == 1);
+    cr_assert_not_null(strstr(health.notes[0], command), "%s", health.notes[0]);
+}
+
+/* The hint names a command that has an effect in this cluster, and it leaves the cluster healthy. */
+Test(health, a_node_without_replicas_gets_a_hint, .init = set_up)
+{
+    Torc__Wire__Group *two_groups[] = {&group, &group};
+    Torc__Wire__Node *idle = &map_nodes(NODES + 1)[NODES];
+    expect_hint("`torc-admin shard add`");
+    map.groups = two_groups;
+    map.n_groups = 2;
+    expect_hint("node 4 has no replicas; `torc-admin node add tcp://127.0.0.1:7384`");
+    idle->state = CLUSTER_NODE_DRAINING;
+    expect_hint("`torc-admin node drain 4 --cancel`");
+    silence(NODES + 1);
+    admin_health_judge(&status, &health);
+    cr_assert_eq(health.note_count, 0, "a silent node is a problem, and can take no replicas");
+}

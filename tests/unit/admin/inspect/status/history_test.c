@@ -1,0 +1,184 @@
+/* Two nodes tell what the recorder and a standby's loader have reported. */
+#include "admin/inspect/status/history.h"
+
+#include <criterion/criterion.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "admin/cli/report.h"
+#include "admin/inspect/status/health.h"
+#include "lib/wire/op.h"
+
+enum { NODES = 2, INTERVAL_MS = 10000 };
+#define NOW_MS UINT64_C(1767323045000) /* 2026-01-02T03:04:05Z */
+
+static struct admin_status status;
+static struct admin_health health;
+static Torc__Wire__Map map;
+static Torc__Wire__MapSettings settings;
+static Torc__Wire__StatusReply replies[NODES];
+static Torc__Wire__ToolReport reports[NODES], *pointers[NODES];
+
+static char *text(const char *constant)
+{
+    return (char *)(uintptr_t)constant;
+}
+
+static void set_up(void)
+{
+    torc__wire__map__init(status.map = &map);
+    torc__wire__map_settings__init(map.settings = &settings);
+    settings.history = 7;
+    settings.journal_size_max = 100000;
+    settings.archive = text("s3://a/b");
+    status.count = NODES;
+    for (size_t i = 0; i < NODES; i++) {
+        torc__wire__status_reply__init(status.nodes[i].reply = &replies[i]);
+        torc__wire__tool_report__init(pointers[i] = &reports[i]);
+        replies[i].tools = &pointers[i];
+        replies[i].n_tools = 1;
+        reports[i].interval_ms = INTERVAL_MS;
+        reports[i].point = 81;
+        reports[i].point_ms = NOW_MS - 1500;
+        reports[i].oldest_ms = NOW_MS - 86400000;
+    }
+    reports[1].age_ms = 100000; /* The tool no longer reaches this node. */
+    reports[1].point = 0;
+}
+
+TestSuite(admin_status_history, .init = set_up);
+
+static void make_standby(enum wire_mark mark)
+{
+    settings.history = 0;
+    settings.mark = mark;
+    settings.loading = text("standby");
+    reports[0].kind = reports[1].kind = TORC__WIRE__TOOL_REPORT__KIND__STANDBY;
+}
+
+/* Returns the only problem's code, or "". */
+static const char *judge(void)
+{
+    admin_health_clear(&health);
+    admin_history_judge(&status, NOW_MS, &health);
+    cr_assert_leq(health.count, 1);
+    cr_assert_neq(health.state, ADMIN_UNAVAILABLE);
+    return health.count == 0 ? "" : admin_code_row(health.problems[0].code)->code;
+}
+
+static const char *shown(void)
+{
+    static char line[512];
+    FILE *out = fmemopen(memset(line, 0, sizeof(line)), sizeof(line), "w");
+    admin_history_show(&status, NOW_MS, &(struct admin_screen){.out = out, .columns = 100});
+    cr_assert_eq(fclose(out), 0);
+    return line;
+}
+
+/* The report of the second node is outdated, and no report counts once the history is off. */
+Test(admin_status_history, the_newest_report_counts)
+{
+    cr_assert_str_eq(judge(), "");
+    cr_assert_eq(admin_history_point_ms(&status), NOW_MS - 1500);
+    cr_assert_str_eq(
+        shown(),
+        "history:  restorable from 2026-01-01T03:04:05Z until 1.5 s ago; archive s3://a/b\n");
+    settings.history = 0;
+    reports[0].age_ms = 100000;
+    cr_assert_str_eq(judge(), "");
+    cr_assert_str_eq(shown(), "");
+}
+
+/* Nodes forget the reports when they restart, so a cluster that has just started misses no recorder. */
+Test(admin_status_history, a_recorder_is_missing_after_30_seconds)
+{
+    reports[0].age_ms = 29999;
+    cr_assert_str_eq(judge(), "");
+    reports[0].age_ms = 30000;
+    cr_assert_str_eq(judge(), "recorder_missing");
+    replies[0].n_tools = replies[1].n_tools = 0;
+    cr_assert_str_eq(judge(), "");
+    replies[1].uptime_ms = 30000;
+    cr_assert_str_eq(judge(), "recorder_missing");
+}
+
+/* Trouble counts sooner than mere lateness, but not at once. A point from a clock that is ahead has no age. */
+Test(admin_status_history, the_age_of_a_point_counts_in_intervals)
+{
+    reports[0].point_ms = NOW_MS - 3 * INTERVAL_MS - 30000;
+    cr_assert_str_eq(judge(), "");
+    reports[0].point_ms -= 10;
+    cr_assert_str_eq(judge(), "history_behind");
+    reports[0].trouble = text("the archive is full");
+    reports[0].point_ms = NOW_MS - 3 * INTERVAL_MS - 5010;
+    cr_assert_str_eq(judge(), "recorder_stuck");
+    reports[0].point_ms += 10;
+    cr_assert_str_eq(judge(), "");
+    reports[0].point_ms = NOW_MS + 1000;
+    cr_assert_str_eq(judge(), "");
+    reports[0].point = 0;
+    cr_assert_str_eq(judge(), "recorder_stuck");
+    reports[0].trouble = text("");
+    cr_assert_str_eq(judge(), "history_incomplete");
+}
+
+/* A paused standby falls behind on purpose, and gets a note. No standby is an unfinished restore. */
+Test(admin_status_history, a_standby_is_judged_by_its_lag)
+{
+    make_standby(WIRE_MARK_STANDBY);
+    cr_assert_str_eq(judge(), "");
+    cr_assert_str_eq(shown(),
+                     "standby:  following; at point 81 of 2026-01-02T03:04:03Z, 1.5 s behind\n");
+    admin_health_judge(&status, &health);
+    for (size_t i = 0; i < health.count; i++)
+        cr_assert_neq(health.problems[i].code, ADMIN_RESTORE_UNFINISHED);
+    reports[0].point_ms = NOW_MS - 3600000;
+    cr_assert_str_eq(judge(), "standby_behind");
+    make_standby(WIRE_MARK_PAUSED);
+    cr_assert_str_eq(judge(), "");
+    cr_assert_eq(health.note_count, 1);
+    reports[0].age_ms = 30000;
+    cr_assert_str_eq(judge(), "standby_loader_missing");
+}
+
+/* An old report of a follower says nothing about the source's later writes. */
+Test(admin_status_history, a_follower_of_a_redis_is_judged_by_its_reports)
+{
+    settings.history = 0;
+    settings.mark = WIRE_MARK_FOLLOWS;
+    settings.loading = text("redis://old:6379");
+    reports[0].kind = reports[1].kind = TORC__WIRE__TOOL_REPORT__KIND__IMPORT;
+    reports[0].phase = text("applying");
+    reports[0].lag_bytes = 2048;
+    reports[0].lag_ms = 500;
+    reports[0].catches_up = true;
+    cr_assert_str_eq(judge(), "");
+    cr_assert_not_null(strstr(shown(), "from redis://old:6379; caught up, 2.0 KiB and "));
+    reports[0].age_ms = 30000;
+    cr_assert_str_eq(judge(), "import_stopped");
+    cr_assert_not_null(strstr(shown(), "not catching up, 2.0 KiB and 30"));
+    reports[0].age_ms = 0;
+    reports[0].trouble = text("the spool is full");
+    cr_assert_str_eq(judge(), "import_stopped");
+}
+
+/* A report may have any bytes, and JSON has null for what is not known. */
+Test(admin_status_history, json_takes_any_report)
+{
+    json_t *json = json_object();
+    const char *trouble;
+    json_int_t lag_ms;
+    reports[0].trouble = text("a\033[2J\xff");
+    admin_history_json_add(json, &status, NOW_MS);
+    cr_assert_eq(json_unpack(json, "{s:{s:s, s:I, s:n}, s:n}", "history", "trouble", &trouble,
+                             "lag_ms", &lag_ms, "phase", "standby"),
+                 0);
+    cr_assert_str_eq(trouble, "a?[2J?");
+    cr_assert_eq(lag_ms, 1500);
+    replies[0].n_tools = replies[1].n_tools = 0;
+    admin_history_json_add(json, &status, NOW_MS);
+    cr_assert_eq(
+        json_unpack(json, "{s:{s:n, s:n, s:n}}", "history", "point", "oldest_ms", "report_age_ms"),
+        0);
+    json_decref(json);
+}

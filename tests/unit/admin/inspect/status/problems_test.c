@@ -1,0 +1,60 @@
+#include "admin/inspect/status/problems.h"
+
+#include <criterion/criterion.h>
+#include <stdio.h>
+#include <string.h>
+
+static struct admin_problem list[ADMIN_PROBLEMS_MAX];
+static size_t count, left_out;
+
+static void add(enum admin_code code, uint32_t first_group, uint32_t groups)
+{
+    for (uint32_t group = first_group; group < first_group + groups; group++)
+        admin_problems_add(list, &count, &left_out,
+                           &(struct admin_problem){.code = code, .group = group});
+}
+
+/* Scripts and alert rules rely on these codes. A new code joins this list, and none ever leaves it. */
+Test(problems, released_codes_stay)
+{
+    char all[1024] = "";
+    for (enum admin_code code = 0; code < ADMIN_CODE_COUNT; code++) {
+        const struct admin_code_row *row = admin_code_row(code);
+        snprintf(all + strlen(all), sizeof(all) - strlen(all), "%s ", row->code);
+        cr_assert_str_eq(row->manual + strlen("docs/run/problems.md#"), row->code);
+        cr_assert_null(strstr(row->advice, "]("), "advice is plain text: %s", row->advice);
+    }
+    cr_assert_str_eq(
+        all,
+        "certificate_expiring "
+        "clock_wrong cluster_id_shared cluster_unreachable copy_differs disk_full "
+        "disk_low group_clock_wrong group_degraded group_leaderless "
+        "group_misplaced history_behind history_incomplete import_stopped "
+        "journal_full link_down log_contradicted no_router "
+        "node_address_wrong node_copying node_inactive "
+        "node_mapless node_removed node_silent node_slow recorder_missing recorder_stuck "
+        "recovery_unfinished "
+        "replacement_blocked "
+        "replica_differs replica_lost requesters_refused restore_unfinished "
+        "router_refused router_unreachable standby_behind standby_loader_missing standby_stuck "
+        "state_damaged time_unknown transaction_old writes_refused ");
+}
+
+/* The causes of an outage come after its thousand effects, and are still listed. The order stays. */
+Test(problems, a_full_list_shows_every_code)
+{
+    add(ADMIN_GROUP_LEADERLESS, 0, 1000);
+    add(ADMIN_NODE_SILENT, 0, 2);
+    cr_assert(count == ADMIN_PROBLEMS_MAX && left_out == 1002 - ADMIN_PROBLEMS_MAX);
+    for (size_t i = 0; i < count - 2; i++)
+        cr_assert(list[i].code == ADMIN_GROUP_LEADERLESS && list[i].group == i);
+    cr_assert(list[count - 2].code == ADMIN_NODE_SILENT && list[count - 1].group == 1);
+
+    add(ADMIN_GROUP_DEGRADED, 0, 1000);
+    size_t counts[ADMIN_CODE_COUNT] = {0};
+    for (size_t i = 0; i < count; i++)
+        counts[list[i].code]++;
+    cr_assert_eq(counts[ADMIN_NODE_SILENT], 2);
+    cr_assert(counts[ADMIN_GROUP_LEADERLESS] == 31 && counts[ADMIN_GROUP_DEGRADED] == 31);
+    cr_assert_eq(count + left_out, 2002);
+}

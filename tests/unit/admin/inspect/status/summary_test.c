@@ -1,0 +1,181 @@
+/* Node N is in zone (N - 1) % 3. Each shard has one replica in each zone, and the first that runs leads. */
+#include "admin/inspect/status/summary.h"
+
+#include <criterion/criterion.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "admin/cli/report.h"
+#include "tests/lib/simple_map.h"
+#include "lib/wire/routers.h"
+
+enum { NODES_MAX = 256, SHARDS_MAX = 1024, PER_NODE_MAX = 16, ROUTERS_MAX = 100, ZONES = 3 };
+
+static struct cluster_map map;
+static struct admin_status status;
+static Torc__Wire__StatusReply replies[NODES_MAX];
+static Torc__Wire__ReplicaStatus replicas[NODES_MAX][PER_NODE_MAX],
+    *replica_pointers[NODES_MAX][PER_NODE_MAX];
+static Torc__Wire__RouterTable table = TORC__WIRE__ROUTER_TABLE__INIT;
+static Torc__Wire__KnownRouter routers[ROUTERS_MAX], *router_pointers[ROUTERS_MAX];
+static char shown[16384];
+
+static void map_make(uint32_t nodes, uint32_t shards)
+{
+    simple_map_init(&map, ZONES, shards, 12 /* vnode_bits */);
+    map.version = 2;
+    map.feature_level = CLUSTER_LEVEL_CONFIG;
+    Torc__Wire__Map *small = simple_map_message(&map);
+    cluster_map_fini(&map);
+    /* A simple map has a replica of each shard on each node, so the nodes are added to its message. */
+    static Torc__Wire__Node list[NODES_MAX], *pointers[NODES_MAX];
+    static char addresses[NODES_MAX][48], *zones[] = {"a", "b", "c"};
+    static uint8_t storages[NODES_MAX][WIRE_ID_SIZE];
+    for (uint32_t i = 0; i < nodes; i++) {
+        torc__wire__node__init(pointers[i] = &list[i]);
+        (void)snprintf(addresses[i], sizeof(addresses[i]), "tcp://db%u.example.test:7380", i + 1);
+        storages[i][0] = 1, storages[i][1] = (uint8_t)i;
+        list[i].id = i + 1;
+        list[i].address = addresses[i];
+        list[i].zone = zones[i % ZONES];
+        list[i].storage = (ProtobufCBinaryData){WIRE_ID_SIZE, storages[i]};
+    }
+    for (uint32_t g = 0; g <= shards; g++) {
+        for (uint32_t i = 0; i < ZONES; i++)
+            small->groups[g]->replicas[i]->node =
+                ZONES * (g % ((nodes + ZONES - 1 - i) / ZONES)) + i + 1;
+    }
+    small->nodes = pointers;
+    small->n_nodes = nodes;
+    status.map = small;
+}
+
+static void routers_make(uint32_t count)
+{
+    static uint8_t packed[ROUTERS_MAX][128];
+    for (uint32_t i = 0; i < count; i++) {
+        char listen[32];
+        Torc__Wire__RouterReport report = TORC__WIRE__ROUTER_REPORT__INIT;
+        (void)snprintf(listen, sizeof(listen), "10.0.0.%u:7379", i + 1);
+        report.listen = listen;
+        report.version = "0.17.0";
+        report.clients = 20;
+        report.commands_per_s = 1000;
+        torc__wire__known_router__init(router_pointers[i] = &routers[i]);
+        routers[i].instance = i + 1;
+        routers[i].report.len = torc__wire__router_report__pack(&report, packed[i]);
+        routers[i].report.data = packed[i];
+    }
+    table.routers = router_pointers;
+    table.n_routers = count;
+    table.is_complete = table.expects_routers = true;
+}
+
+/* The first `zones_down` zones do not answer. */
+static void cluster_make(uint32_t nodes, uint32_t shards, uint32_t router_count,
+                         uint32_t zones_down)
+{
+    map_make(nodes, shards);
+    routers_make(router_count);
+    status.count = nodes;
+    status.cluster.bytes[0] = 7;
+    for (uint32_t i = 0; i < nodes; i++) {
+        torc__wire__status_reply__init(&replies[i]);
+        replies[i].node = i + 1;
+        replies[i].initialised = true;
+        replies[i].version = "0.17.0";
+        replies[i].uptime_ms = 7200000;
+        replies[i].replicas = replica_pointers[i];
+        replies[i].routers = i < ZONES ? &table : NULL;
+        status.nodes[i] =
+            (struct admin_status_node){.address = status.map->nodes[i]->address,
+                                       .id = i + 1,
+                                       .reason = "does not answer",
+                                       .reply = i % ZONES < zones_down ? NULL : &replies[i]};
+    }
+    for (uint32_t g = 0; g <= shards; g++) {
+        for (uint32_t i = 0; i < ZONES; i++) {
+            uint32_t at = status.map->groups[g]->replicas[i]->node - 1;
+            Torc__Wire__ReplicaStatus *replica = &replicas[at][replies[at].n_replicas];
+            torc__wire__replica_status__init(replica_pointers[at][replies[at].n_replicas++] =
+                                                 replica);
+            replica->group = g;
+            replica->serving = i == zones_down && zones_down < 2;
+            replica->role = replica->serving ? CONSENSUS_LEADER : CONSENSUS_FOLLOWER;
+            replica->knows_keys = g > 0;
+            replica->keys = 1000;
+        }
+    }
+}
+
+/* Returns the number of lines, none of which may be too wide. */
+static size_t show(bool wraps)
+{
+    size_t lines = 0;
+    FILE *out = fmemopen(shown, sizeof(shown), "w");
+    admin_summary_print(&status, (struct admin_screen){
+                                     .out = out, .columns = ADMIN_SCREEN_COLUMNS, .wraps = wraps});
+    cr_assert_eq(fclose(out), 0);
+    for (const char *line = shown; *line != '\0'; line = strchr(line, '\n') + 1, lines++)
+        cr_assert(!wraps || strcspn(line, "\n") <= ADMIN_SCREEN_COLUMNS, "%s", line);
+    return lines;
+}
+
+#define SAYS(words) cr_assert_not_null(strstr(shown, words), "%s in:\n%s", words, shown)
+
+Test(summary, twelve_nodes_are_listed_one_by_one)
+{
+    static const char first[] = "cluster 07000000000000000000000000000000\n\n";
+    cluster_make(12, 48, 3, 0 /* zones_down */);
+    cr_assert_leq(show(true), 26);
+    cr_assert_eq(strncmp(shown, first, strlen(first)), 0);
+    SAYS("\n   12  tcp://db12.example.test:7380 c     up 2 h 0 min");
+    SAYS("\n10.0.0.3:7379 ");
+    SAYS("routers:  3 of 3 serving; 60 clients, 3,000 commands/s\n");
+    SAYS("shards:   48 of 48 serving; 48,000 keys\n");
+    cr_assert_str_eq(strstr(shown, "\nthe cluster is"), "\nthe cluster is healthy\n");
+}
+
+Test(summary, a_zone_that_is_down_is_one_problem)
+{
+    cluster_make(NODES_MAX, SHARDS_MAX, ROUTERS_MAX, 1 /* zones_down */);
+    routers[77].state = WIRE_ROUTER_UNREACHABLE;
+    cr_assert_leq(show(true), ADMIN_SCREEN_ROWS);
+    show(false);
+    SAYS(" 0 of 86 ");
+    SAYS("cert expires\n10.0.0.78:7379 ");
+    SAYS("\nthe cluster is degraded\n  all 86 nodes of zone a (1, 4, 7, 10, 13, 16, ...), such as: "
+         "node 1 at tcp://db1.example.test:7380 does not answer");
+    SAYS("--with ADDRESS` [node_silent]\n");
+}
+
+/* A command is never broken, although the option makes it long. */
+Test(summary, many_kinds_of_problems_fit_with_the_worst_first)
+{
+    admin_cluster_option_add("--profile", "profiles/of/the/company/production");
+    cluster_make(NODES_MAX, SHARDS_MAX, ROUTERS_MAX, 2 /* zones_down */);
+    for (uint32_t i = 0; i < NODES_MAX; i++) {
+        replies[i].slow = replies[i].refuses_requesters = true;
+        replies[i].disk_needed_bytes = 1 << 30;
+        replies[i].disk_full = i % 2 == 0;
+        replies[i].clock_ahead_ms = 9000;
+        replies[i].no_time = "the clocks disagree";
+        replicas[i][1].count_differs = true;
+    }
+    cr_assert_leq(show(true), ADMIN_SCREEN_ROWS);
+    SAYS(
+        "the cluster is unavailable\n  1,025 shards (0, 1, 2, 3, 4, 5, ...), such as: shard 0 has");
+    SAYS("`torc-admin recover --lost NODES --profile profiles/of/the/company/production`");
+    SAYS("`torc-admin status --verbose --profile profiles/of/the/company/production` shows "
+         "more\n");
+    cr_assert_lt(strstr(shown, "[node_silent]"), strstr(shown, "[disk_full]"));
+    SAYS("[node_slow]\n");
+}
+
+Test(summary, like_notes_share_a_line)
+{
+    cluster_make(NODES_MAX, 1, 1, 0 /* zones_down */);
+    cr_assert_leq(show(true), ADMIN_SCREEN_ROWS);
+    show(false);
+    SAYS("(and 249 more like it)\n");
+}

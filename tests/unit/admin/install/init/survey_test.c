@@ -1,0 +1,184 @@
+#include "admin/install/init/survey.h"
+
+#include <criterion/criterion.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/base/version.h"
+
+enum { NODES = 3 };
+
+static struct admin_map_spec spec;
+static struct admin_survey_answer answers[NODES];
+static char text[2048];
+
+/* Three nodes that answer exactly as the operator's spec says. */
+static void fill(void)
+{
+    memset(&spec, 0, sizeof(spec));
+    spec.cluster.bytes[0] = 0xcc;
+    spec.node_count = NODES;
+    for (uint32_t i = 0; i < NODES; i++) {
+        spec.nodes[i].id = i + 1;
+        spec.nodes[i].storage.bytes[0] = (uint8_t)(i + 1);
+        snprintf(spec.nodes[i].address, CLUSTER_ADDRESS_SIZE, "tcp://127.0.0.1:%u", 7000 + i);
+        answers[i] = (struct admin_survey_answer){.status = TORC_OK,
+                                                  .cluster = spec.cluster,
+                                                  .storage = spec.nodes[i].storage,
+                                                  .node = i + 1,
+                                                  .uptime_ms = 60000};
+    }
+}
+
+static enum admin_survey_verdict judge(void)
+{
+    return admin_survey_judge(&spec, answers, text, sizeof(text));
+}
+
+Test(survey, nodes_that_are_as_given_fit)
+{
+    fill();
+    cr_assert_eq(judge(), ADMIN_SURVEY_FITS);
+    cr_assert_str_eq(text, "");
+}
+
+/* The cluster begins with the highest feature level that all of its nodes run. */
+Test(survey, the_oldest_node_sets_the_level)
+{
+    fill();
+    for (uint32_t i = 0; i < NODES; i++)
+        answers[i].level_max = 2;
+    cr_assert_eq(admin_survey_level(&spec, answers), 2);
+    answers[1].level_max = 1;
+    cr_assert_eq(admin_survey_level(&spec, answers), 1);
+    for (uint32_t i = 0; i < NODES; i++)
+        /* The map must not have a higher level than this program supports. */
+        answers[i].level_max = 1000;
+    cr_assert_eq(admin_survey_level(&spec, answers), TORC_LEVEL_MAX);
+}
+
+/* A node below feature level 6 is in the way only of Raft and of three-phase commit. */
+Test(survey, an_old_node_runs_only_the_default_protocols)
+{
+    fill();
+    answers[0].level_max = CLUSTER_LEVEL_PROTOCOLS; /* Node 2 is silent. */
+    answers[2].level_max = CLUSTER_LEVEL_PROTOCOLS - 1;
+    cr_assert_not(admin_survey_has_old_node(&spec, answers, text, sizeof(text)));
+    spec.protocols = (struct admin_protocols){.commit = CLUSTER_COMMIT_THREE_PHASE};
+    cr_assert(admin_survey_has_old_node(&spec, answers, text, sizeof(text)));
+    spec.protocols = (struct admin_protocols){.consensus = CLUSTER_CONSENSUS_RAFT};
+    cr_assert(admin_survey_has_old_node(&spec, answers, text, sizeof(text)));
+    cr_assert_not_null(strstr(text, "need feature level 6, and node 3 at"), "%s", text);
+    answers[2].level_max = CLUSTER_LEVEL_PROTOCOLS;
+    cr_assert_not(admin_survey_has_old_node(&spec, answers, text, sizeof(text)));
+}
+
+/* Each of two swapped addresses is reported, with the node that answers there. */
+Test(survey, swapped_addresses_are_both_named)
+{
+    fill();
+    struct admin_survey_answer second = answers[1];
+    answers[1] = answers[2];
+    answers[2] = second;
+    cr_assert_eq(judge(), ADMIN_SURVEY_FLAWED);
+    cr_assert_not_null(strstr(text, "node 2 at tcp://127.0.0.1:7001: node 3 answers at this"));
+    cr_assert_not_null(strstr(text, "node 3 at tcp://127.0.0.1:7002: node 2 answers at this"));
+}
+
+Test(survey, a_wrong_storage_id_shows_both)
+{
+    fill();
+    answers[1].storage.bytes[15] = 0xab;
+    cr_assert_eq(judge(), ADMIN_SURVEY_FLAWED);
+    cr_assert_str_eq(
+        text, "node 2 at tcp://127.0.0.1:7001: its storage id is "
+              "020000000000000000000000000000ab; given was 02000000000000000000000000000000");
+}
+
+/* All flaws come in one report, so that one correction is enough. */
+Test(survey, all_flaws_are_reported_at_once)
+{
+    fill();
+    answers[0].status = TORC_TIMEOUT;
+    answers[1].cluster.bytes[0] = 0xdd;
+    answers[2].storage.bytes[0] = 9;
+    cr_assert_eq(judge(), ADMIN_SURVEY_FLAWED);
+    cr_assert_not_null(strstr(text, "3 nodes are not as given"));
+    cr_assert_not_null(strstr(text, "node 1 at tcp://127.0.0.1:7000: does not answer"));
+    cr_assert_not_null(strstr(text, "was formatted for cluster dd"));
+    cr_assert_not_null(strstr(text, "its storage id is 09"));
+}
+
+/* A node that does not answer may be starting, so `init` waits. With another flaw, waiting would
+ * not help. */
+Test(survey, a_silent_node_may_be_starting)
+{
+    fill();
+    answers[2].status = TORC_TIMEOUT;
+    cr_assert_eq(judge(), ADMIN_SURVEY_SILENT);
+    answers[0].node = 7;
+    cr_assert_eq(judge(), ADMIN_SURVEY_FLAWED);
+}
+
+/* A node that has just started may have lost its data, and the other nodes may not have spoken to
+ * it yet. `dev up` has just formatted its nodes, so it need not wait. */
+Test(survey, young_nodes_are_asked_again)
+{
+    fill();
+    answers[1].uptime_ms = 200;
+    cr_assert_eq(judge(), ADMIN_SURVEY_YOUNG);
+    answers[1].initialised = true;
+    cr_assert_eq(judge(), ADMIN_SURVEY_FITS);
+    answers[1].initialised = false;
+    spec.just_formatted = true;
+    cr_assert_eq(judge(), ADMIN_SURVEY_FITS);
+}
+
+/* Node 3 speaks to node 2, so node 3 has a map in which node 2 is. If node 3 is not among the nodes
+ * with a map here, node 2 must have lost its data. */
+Test(survey, lost_data_is_reported)
+{
+    fill();
+    answers[1].heard_node = 3;
+    cr_assert_eq(judge(), ADMIN_SURVEY_FLAWED);
+    cr_assert_not_null(strstr(text, "node 3 of this cluster speaks to it"));
+    cr_assert_not_null(strstr(text, "node replace ID --with"));
+    answers[2].initialised = true; /* Node 3 itself then says whether the map is the wanted one. */
+    cr_assert_eq(judge(), ADMIN_SURVEY_FITS);
+}
+
+/* A report that is too long for the buffer is cut. */
+Test(survey, a_long_report_is_cut)
+{
+    char small[40];
+    fill();
+    for (uint32_t i = 0; i < NODES; i++)
+        answers[i].node = 7;
+    cr_assert_eq(admin_survey_judge(&spec, answers, small, sizeof(small)), ADMIN_SURVEY_FLAWED);
+    cr_assert_eq(strlen(small), sizeof(small) - 1);
+}
+
+/* A node without a map may have no number. It may have another one only if the tool chooses the numbers. */
+Test(survey, a_node_without_a_map_takes_a_number)
+{
+    fill();
+    answers[0].node = 0;
+    cr_assert_eq(judge(), ADMIN_SURVEY_FITS);
+    answers[0].node = 9;
+    cr_assert_eq(judge(), ADMIN_SURVEY_FLAWED);
+    spec.chooses_numbers = true;
+    cr_assert_eq(judge(), ADMIN_SURVEY_FITS);
+    answers[0].initialised = true;
+    cr_assert_eq(judge(), ADMIN_SURVEY_FLAWED);
+}
+
+Test(survey, an_old_node_takes_no_long_address)
+{
+    fill();
+    answers[2].level_max = CLUSTER_LEVEL_PLACES - 1;
+    snprintf(spec.nodes[0].address, CLUSTER_ADDRESS_SIZE, "tcp://%055d:1", 0);
+    cr_assert_not(admin_survey_has_old_node(&spec, answers, text, sizeof(text)));
+    snprintf(spec.nodes[0].address, CLUSTER_ADDRESS_SIZE, "tcp://%056d:1", 0);
+    cr_assert(admin_survey_has_old_node(&spec, answers, text, sizeof(text)));
+    cr_assert_not_null(strstr(text, "more than 63 bytes need feature level 10"), "%s", text);
+}

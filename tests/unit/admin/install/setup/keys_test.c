@@ -1,0 +1,79 @@
+#include "admin/install/setup/keys.h"
+
+#include "admin/cli/report.h"
+#include "tests/unit/admin/install/setup/fixture.h"
+
+static struct admin_setup_keys keys;
+
+/* Installs the invite's files. */
+static int take(void)
+{
+    struct admin_batch batch;
+    int code = admin_setup_keys_plan(&machine, &writer, &wishes, &invite, &keys);
+    admin_batch_begin(&batch);
+    for (size_t i = 0; code == 0 && i < ADMIN_INVITE_FILES; i++)
+        code = admin_setup_file_stage(&writer, &keys.files[i], &batch);
+    return admin_batch_end(&batch, code);
+}
+
+static void format_cluster_file(void)
+{
+    struct base_builder text = base_builder_empty(base_allocator_system());
+    net_cluster_file_format(&invite.cluster, &text);
+    memcpy(invite.files[ADMIN_INVITE_CLUSTER_FILE].bytes, text.data, text.size);
+    invite.files[ADMIN_INVITE_CLUSTER_FILE].size = text.size;
+    base_builder_fini(&text);
+}
+
+static void begin(void)
+{
+    fixture_begin("");
+    invite.cluster.key_count = 1;
+    format_cluster_file();
+    cr_assert(admin_setup_wishes_complete(&wishes, &earlier, &invite) == 0 && take() == 0);
+}
+
+Test(admin_setup_keys, an_unusable_certificate_does_not_replace_a_good_one)
+{
+    begin();
+    fixture_certificate((struct craft){.shift_days = -5});
+    cr_assert(take() == 2 && strstr(admin_said(), "has expired") != NULL);
+    fixture_certificate((struct craft){.shift_days = 5});
+    cr_assert(take() == 2 && strstr(admin_said(), "not valid before") != NULL);
+    invite.files[ADMIN_INVITE_TLS_KEY] = invite.files[ADMIN_INVITE_ROUTER_KEY];
+    cr_assert(take() == 2 && strstr(admin_said(), "no complete private key") != NULL);
+}
+
+Test(admin_setup_keys, the_pair_of_another_ca_is_kept)
+{
+    begin();
+    fixture_certificate((struct craft){0});
+    cr_assert(take() == 0 && access("tls.key.old", F_OK) != 0);
+    craft((struct craft){.name = "ca"});
+    fixture_certificate((struct craft){0});
+    cr_assert(take() == 0 && access("tls.key.old", F_OK) == 0 && access("tls.crt.old", F_OK) == 0);
+}
+
+Test(admin_setup_keys, a_certificate_file_with_a_key_is_a_secret)
+{
+    struct net_small_file *cert = &invite.files[ADMIN_INVITE_TLS_CERT];
+    const struct net_small_file *key = &invite.files[ADMIN_INVITE_TLS_KEY];
+    struct stat facts;
+    begin();
+    memcpy(cert->bytes + cert->size, key->bytes, key->size);
+    cert->size += key->size;
+    cr_assert(take() == 0 && stat("tls.crt", &facts) == 0 && (facts.st_mode & 0777) == 0600);
+}
+
+Test(admin_setup_keys, an_edited_cluster_file_does_not_miss_a_rotation)
+{
+    begin();
+    FILE *file = fopen("cluster.yaml", "ae");
+    cr_assert(fputs("# mine\n", file) >= 0 && fclose(file) == 0);
+    cr_assert(take() == 0 && keys.files[ADMIN_INVITE_CLUSTER_FILE].outcome == ADMIN_SETUP_KEPT);
+    invite.cluster.keys[invite.cluster.key_count++].bytes[0] = 1;
+    format_cluster_file();
+    cr_assert_eq(take(), 2);
+    writer.force = true;
+    cr_assert(take() == 0 && access("cluster.yaml.old", F_OK) == 0);
+}

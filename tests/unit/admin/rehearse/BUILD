@@ -1,9 +1,0 @@
-load("//tests:defs.bzl", "torc_unit_test")
-
-torc_unit_test(
-    name = "forecast_test",
-    deps = [
-        "//admin/rehearse",
-        "//tests/lib:simple_map",
-    ],
-)

@@ -1,0 +1,44 @@
+load("//tests:defs.bzl", "torc_unit_test")
+
+torc_unit_test(
+    name = "follow_test",
+    srcs = [
+        "effect_test.c",
+        "lag_test.c",
+        "position_test.c",
+        "reporter_test.c",
+        "sample_test.c",
+        "spooled.h",
+    ],
+    deps = [
+        "//admin/services/follow",
+        "//tests/lib:scratch",
+        "//tests/unit/admin/data/source:mock",
+    ],
+)
+
+torc_unit_test(
+    name = "applier_test",
+    srcs = [
+        "applier_test.c",
+        "spooled.h",
+    ],
+    deps = [
+        "//admin/services/follow",
+        "//tests/lib:scratch",
+        "//tests/unit/admin/data/source:mock",
+    ],
+)
+
+# These have a mock of the cluster.
+torc_unit_test(
+    name = "site_test",
+    srcs = [
+        "command_test.c",
+        "site_test.c",
+    ],
+    deps = [
+        "//admin/services/follow",
+        "//tests/unit/admin:mock",
+    ],
+)

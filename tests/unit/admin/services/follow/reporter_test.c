@@ -1,0 +1,27 @@
+#include "admin/services/follow/reporter.h"
+
+#include "tests/unit/admin/services/follow/spooled.h"
+
+/* The time that the position records stands still until the cluster has all that the spool has. */
+Test(reporter, the_reached_time_follows_the_offset)
+{
+    static const char ping[] = "*1\r\n$4\r\nPING\r\n";
+    static struct cluster_map map;
+    struct admin_follow_progress progress = {
+        .phase = ADMIN_PHASE_APPLYING, .has_snapshot = true, .offset = SNAPSHOT_OFFSET};
+    cluster_map_init(&map, base_allocator_system());
+    cluster_map_reserve(&map, 1 /* node, without an address */, 1 /* group */, 1 /* vnode bit */);
+    spool(ping);
+    struct admin_reporter *reporter = admin_reporter_start(replica, &map, 5, true /* json */);
+    admin_reporter_tell(reporter, progress);
+    admin_sleep_ms(300);
+    cr_assert_eq(admin_reporter_reached_ms(reporter), 5);
+    progress.offset += strlen(ping);
+    admin_reporter_tell(reporter, progress);
+    for (uint64_t end_ms = admin_now_ms() + 30000; admin_reporter_reached_ms(reporter) == 5;
+         admin_sleep_ms(10))
+        cr_assert_lt(admin_now_ms(), end_ms);
+    admin_reporter_stop(reporter);
+    spool_remove();
+    cluster_map_fini(&map);
+}

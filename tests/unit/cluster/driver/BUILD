@@ -1,9 +1,0 @@
-load("//tests:defs.bzl", "torc_unit_test")
-
-torc_unit_test(
-    name = "follower_test",
-    deps = [
-        "//cluster/driver:follower",
-        "//shard/driver:config",
-    ],
-)

@@ -3,10 +3,10 @@ package(default_visibility = ["//visibility:private"])
 # Compared with what it is made from, and typed in by a test.
 exports_files(
     [
-        "run/alerts.md",
-        "run/starting.md",
+        "reference/alerts.md",
+        "run/first-cluster.md",
         "understand/protocols.md",
-        "use/commands.md",
+        "reference/commands.md",
     ],
     visibility = ["//tests:__subpackages__"],
 )
@@ -21,11 +21,11 @@ filegroup(
 # Made from the lists of settings, counters, log events, metrics and problems.
 exports_files(
     [
-        "run/counters.md",
-        "run/events.md",
-        "run/metrics.md",
-        "run/problems.md",
-        "run/settings.md",
+        "reference/counters.md",
+        "reference/events.md",
+        "reference/metrics.md",
+        "reference/problems.md",
+        "reference/settings.md",
     ],
     visibility = ["//tests:__subpackages__"],
 )
@@ -34,6 +34,7 @@ exports_files(
 filegroup(
     name = "packaged",
     srcs = glob([
+        "reference/*.md",
         "run/*.md",
         "use/*.md",
     ]),

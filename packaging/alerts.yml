@@ -16,7 +16,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "No node of {{ $labels.job }} answers"
-          runbook_url: docs/run/alerts.md#torcclusterdown
+          runbook_url: docs/reference/alerts.md#torcclusterdown
 
       # Nodes know whether a router serves. If no node says so, as before 0.17, the routers' own metrics tell.
       - alert: TorcNoRouter
@@ -28,7 +28,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "No router of {{ $labels.job }} serves Redis clients"
-          runbook_url: docs/run/alerts.md#torcnorouter
+          runbook_url: docs/reference/alerts.md#torcnorouter
 
       # One node that is cut off knows no leader, though the others have one. And a leader may be missing
       # from the sum only because its scrape has failed. So both signs are needed.
@@ -40,7 +40,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "Shards of {{ $labels.job }} have no leader: {{ $value }}"
-          runbook_url: docs/run/alerts.md#torcshardleaderless
+          runbook_url: docs/reference/alerts.md#torcshardleaderless
 
       # Only routers have torc_groups_unreachable. A router without a map reaches no shard.
       - alert: TorcShardUnreachable
@@ -49,7 +49,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "The router {{ $labels.instance }} cannot reach all shards"
-          runbook_url: docs/run/alerts.md#torcshardunreachable
+          runbook_url: docs/reference/alerts.md#torcshardunreachable
 
       - alert: TorcCommandsTimeOut
         expr: >-
@@ -59,7 +59,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $value | humanizePercentage }} of the commands in {{ $labels.job }} time out"
-          runbook_url: docs/run/alerts.md#torccommandstimeout
+          runbook_url: docs/reference/alerts.md#torccommandstimeout
 
       - alert: TorcDiskFull
         expr: torc_disk_free_bytes < torc_disk_needed_bytes
@@ -67,7 +67,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "The disk of {{ $labels.instance }} has only {{ $value | humanize1024 }}B free"
-          runbook_url: docs/run/alerts.md#torcdiskfull
+          runbook_url: docs/reference/alerts.md#torcdiskfull
 
       # A damaged node may begin its rebuild after 15 seconds, and somebody must hear of it all the same.
       - alert: TorcStateDamaged
@@ -75,21 +75,21 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "The node {{ $labels.instance }} has found damaged data"
-          runbook_url: docs/run/alerts.md#torcstatedamaged
+          runbook_url: docs/reference/alerts.md#torcstatedamaged
 
       - alert: TorcCopyDiffers
         expr: torc_copies_differing > 0
         labels: {severity: page}
         annotations:
           summary: "The node {{ $labels.instance }} has data that differs from its other copy"
-          runbook_url: docs/run/alerts.md#torccopydiffers
+          runbook_url: docs/reference/alerts.md#torccopydiffers
 
       - alert: TorcTransactionOld
         expr: torc_transaction_oldest_seconds > 60
         labels: {severity: page}
         annotations:
           summary: "A transaction on {{ $labels.instance }} has not ended for {{ $value | humanizeDuration }}"
-          runbook_url: docs/run/alerts.md#torctransactionold
+          runbook_url: docs/reference/alerts.md#torctransactionold
 
   - name: torc-ticket
     rules:
@@ -102,7 +102,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The process {{ $labels.instance }} does not answer"
-          runbook_url: docs/run/alerts.md#torcprocessdown
+          runbook_url: docs/reference/alerts.md#torcprocessdown
 
       # This also finds a router that Prometheus does not scrape, or no longer.
       - alert: TorcRouterNotServing
@@ -111,7 +111,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "A router of {{ $labels.job }} is unreachable, or its key is refused"
-          runbook_url: docs/run/alerts.md#torcrouternotserving
+          runbook_url: docs/reference/alerts.md#torcrouternotserving
 
       - alert: TorcShardDegraded
         expr: sum by (job) (torc_groups_degraded) > 0
@@ -119,7 +119,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "Shards of {{ $labels.job }} lack a voter: {{ $value }}"
-          runbook_url: docs/run/alerts.md#torcsharddegraded
+          runbook_url: docs/reference/alerts.md#torcsharddegraded
 
       - alert: TorcShardMisplaced
         expr: sum by (job) (torc_groups_misplaced) > 0
@@ -127,7 +127,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "Shards of {{ $labels.job }} have a replica that should have left its node: {{ $value }}"
-          runbook_url: docs/run/alerts.md#torcshardmisplaced
+          runbook_url: docs/reference/alerts.md#torcshardmisplaced
 
       - alert: TorcDiskFillsUp
         expr: >-
@@ -137,7 +137,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The disk of {{ $labels.instance }} will be full within a day"
-          runbook_url: docs/run/alerts.md#torcdiskfillsup
+          runbook_url: docs/reference/alerts.md#torcdiskfillsup
 
       - alert: TorcSyncSlow
         expr: histogram_quantile(0.99, rate(torc_log_sync_seconds_bucket[5m])) > 0.1
@@ -145,7 +145,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "One in a hundred syncs on {{ $labels.instance }} takes more than 100 ms"
-          runbook_url: docs/run/alerts.md#torcsyncslow
+          runbook_url: docs/reference/alerts.md#torcsyncslow
 
       - alert: TorcClockWrong
         expr: abs(torc_clock_offset_seconds) > 2
@@ -153,14 +153,14 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The clock of {{ $labels.instance }} is {{ $value | humanizeDuration }} off the others"
-          runbook_url: docs/run/alerts.md#torcclockwrong
+          runbook_url: docs/reference/alerts.md#torcclockwrong
 
       - alert: TorcCertificateExpires
         expr: (torc_tls_expiry_timestamp_seconds > 0) - time() < 14 * 86400
         labels: {severity: ticket}
         annotations:
           summary: "The certificate of {{ $labels.instance }} has {{ $value | humanizeDuration }} left"
-          runbook_url: docs/run/alerts.md#torccertificateexpires
+          runbook_url: docs/reference/alerts.md#torccertificateexpires
 
       - alert: TorcCertificateNotLoaded
         expr: torc_tls_reload_ok == 0
@@ -168,7 +168,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The TLS files of {{ $labels.instance }} are wrong, and older ones are in force"
-          runbook_url: docs/run/alerts.md#torccertificatenotloaded
+          runbook_url: docs/reference/alerts.md#torccertificatenotloaded
 
       # A time in the future, from a wrong clock, would hide that later backups fail.
       - alert: TorcBackupOld
@@ -176,7 +176,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The last good backup in {{ $labels.directory }} on {{ $labels.instance }} is {{ $value | humanizeDuration }} old"
-          runbook_url: docs/run/alerts.md#torcbackupold
+          runbook_url: docs/reference/alerts.md#torcbackupold
 
       # The metric comes from node_exporter, so it lacks the cluster's job. A history or a standby needs no backups.
       - alert: TorcBackupMissing
@@ -188,7 +188,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "No good backup is known ({{ $labels.job }})"
-          runbook_url: docs/run/alerts.md#torcbackupmissing
+          runbook_url: docs/reference/alerts.md#torcbackupmissing
 
       # Nodes keep the last report of a recorder that has died, so this rule notices that too. Without any report
       # the time is 0. A time in the future, from a wrong clock, would hide that later points fail.
@@ -201,7 +201,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The history of {{ $labels.job }} has no recent complete point"
-          runbook_url: docs/run/alerts.md#torchistorybehind
+          runbook_url: docs/reference/alerts.md#torchistorybehind
 
       - alert: TorcJournalFillsUp
         expr: max by (job) (torc_journal_fill_percent) > 50
@@ -209,7 +209,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "A journal of {{ $labels.job }} is at {{ $value }} % of its limit"
-          runbook_url: docs/run/alerts.md#torcjournalfillsup
+          runbook_url: docs/reference/alerts.md#torcjournalfillsup
 
       # A pause may last an hour, so that a test of the standby raises no alert, and a forgotten pause does.
       - alert: TorcStandbyBehind
@@ -221,4 +221,4 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The standby {{ $labels.job }} has no recent point of its source"
-          runbook_url: docs/run/alerts.md#torcstandbybehind
+          runbook_url: docs/reference/alerts.md#torcstandbybehind

@@ -45,6 +45,7 @@ lay_out() {
     mv usr/share/zsh/{site-functions,vendor-completions}
     install -D -m 644 -t usr/share/doc/torc-admin/run "$root"/docs/run/*.md
     install -D -m 644 -t usr/share/doc/torc-admin/use "$root"/docs/use/*.md
+    install -D -m 644 -t usr/share/doc/torc-admin/reference "$root"/docs/reference/*.md
     # The programs keep their symbols, so that perf and core dumps name functions.
     strip --strip-debug usr/bin/* "$lib/libtorc.a"
     strip --strip-unneeded "$lib"/libtorc.so.*.*

@@ -242,7 +242,7 @@ enum consensus_read_mode {
     /* Uses the lease. Without a valid lease, the read runs as a quorum read. */
     CONSENSUS_READ_LEASE,
     /* No round. The read is linearizable only once a majority of the voters has told its client that it follows this
-     * generation (docs/understand/confirmed-reads.md). No map names this mode. */
+     * generation (docs/understand/reads.md#reads-in-one-round-trip). No map names this mode. */
     CONSENSUS_READ_CLAIM,
 };
 

@@ -1,6 +1,6 @@
 /*
  * ring/usage -- how much data a vnode has and how busy it is, and the one number that is its load. Sums over
- * the vnodes of a shard or node have the same form. docs/understand/usage.md says how nodes count.
+ * the vnodes of a shard or node have the same form. docs/understand/balancing.md#the-size-and-load-of-a-vnode says how nodes count.
  */
 #ifndef TORC_RING_USAGE_H
 #define TORC_RING_USAGE_H

@@ -20,7 +20,7 @@
  *        bytes of a ROUTER_WRITE stay until router_connection_written for that connection, or its
  *        ROUTER_CLOSE.
  *
- * docs/use/commands.md says what replies promise.
+ * docs/reference/commands.md says what replies promise.
  */
 #ifndef TORC_ROUTER_ROUTER_H
 #define TORC_ROUTER_ROUTER_H

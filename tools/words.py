@@ -6,7 +6,7 @@ from collections.abc import Iterator
 MANUAL = "docs/run/"
 MANUAL_WORDS_MAX = 22300
 GENERATED = "<!-- Made from the lists in the code."
-PAGES = (MANUAL, "docs/use/", "docs/README.md", "README.md")
+PAGES = (MANUAL, "docs/reference/", "docs/use/", "docs/README.md", "README.md")
 NO_MESSAGES = ("tests/", "benchmarks/", "tools/demo/")
 
 # Only expressions that are wrong wherever they stand. "Ends", "sums" and "silent" alone also have good uses.

@@ -1,5 +1,5 @@
 /*
- * Reads that the router confirms (docs/understand/confirmed-reads.md), in a group that runs Multi-Paxos, or Raft with -DRAFT.
+ * Reads that the router confirms (docs/understand/reads.md), in a group that runs Multi-Paxos, or Raft with -DRAFT.
  *
  * The group has one write, and three changes of voters: {0,1,2}, {0,1,2,3}, {0,2,3}, {0,2,3,4}. Replica 4 is the successor of
  * replica 1 on the same node. No leader steps down by a timeout, so a deposed leader answers for as long as nobody tells it.

@@ -1,5 +1,5 @@
 /*
- * lib/access/roles -- who has sent a message to a node, and what each role may send (docs/run/access.md).
+ * lib/access/roles -- who has sent a message to a node, and what each role may send (docs/run/keys.md#access-keys-and-roles).
  */
 #ifndef TORC_LIB_ACCESS_ROLES_H
 #define TORC_LIB_ACCESS_ROLES_H

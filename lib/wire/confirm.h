@@ -1,5 +1,5 @@
 /*
- * lib/wire/confirm -- reads that the router confirms (docs/understand/confirmed-reads.md).
+ * lib/wire/confirm -- reads that the router confirms (docs/understand/reads.md#reads-in-one-round-trip).
  *
  * A leader that answers without a round adds a *claim*: the answer is right if the leadership that the claim names
  * had not ended when the read began. The router asks other voters a *question*, and each sends a *confirmation* with

@@ -1,5 +1,5 @@
 /*
- * ring/cluster/spread -- the rule that keeps the replicas of a group apart (docs/run/zones.md).
+ * ring/cluster/spread -- the rule that keeps the replicas of a group apart (docs/run/sizing.md#hosts-and-zones).
  *
  * A group has on one host at most the smallest number of replicas with which it fits on the active nodes.
  * Given that limit, the same holds for zones. Dead nodes are active, so a failure never loosens the rule.

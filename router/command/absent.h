@@ -1,6 +1,6 @@
 /*
  * router/command/absent -- the commands of Redis 8.8 and Valkey 9.1 that have no row in commands.def, with the reasons.
- * Errors and docs/use/commands.md give these reasons. tests/cluster/router/servers compares the names with the real servers'.
+ * Errors and docs/reference/commands.md give these reasons. tests/cluster/router/servers compares the names with the real servers'.
  */
 #ifndef TORC_ROUTER_COMMAND_ABSENT_H
 #define TORC_ROUTER_COMMAND_ABSENT_H

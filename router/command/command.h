@@ -167,13 +167,14 @@ struct router_command {
     /* Replaces passwords among the words, so that SLOWLOG does not show them. */
     void (*hide_passwords)(struct base_bytes *args, size_t arg_count);
 
-    /* For COMMAND DOCS and docs/use/commands.md. */
+    /* For COMMAND DOCS and docs/reference/commands.md. */
     const char *group;
     const char *since; /* The first version of Redis with this command. */
     const char *complexity;
     const char *usage;   /* The words behind the name. NULL: there are none. */
     const char *summary; /* One sentence. */
-    const char *differs; /* The differences from Redis, for docs/use/commands.md. NULL: none. */
+    const char
+        *differs; /* The differences from Redis, for docs/reference/commands.md. NULL: none. */
 };
 
 /* router/dispatch/commands.h has the one table. */
@@ -251,7 +252,7 @@ bool router_command_has_key_patterns(const struct router_command *command,
 
 /* ---- document.c ---- */
 
-/* The text of docs/use/commands.md. */
+/* The text of docs/reference/commands.md. */
 void router_command_document(const struct router_command_table *table, struct base_builder *out);
 
 #endif /* TORC_ROUTER_COMMAND_COMMAND_H */

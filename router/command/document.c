@@ -1,5 +1,5 @@
 /*
- * router/command/document -- the table as the text of docs/use/commands.md.
+ * router/command/document -- the table as the text of docs/reference/commands.md.
  */
 #include "router/command/command.h"
 
@@ -11,22 +11,24 @@ static const char introduction[] =
     "# Commands\n"
     "\n"
     "The commands of `torc-router`, in RESP2 and RESP3. Replies and errors are those of\n"
-    "[Redis](compatibility.md), unless a difference is named. This page is made from the table in\n"
+    "[Redis](../use/clients.md#versions-of-redis-and-valkey), unless a difference is named. This "
+    "page is made from the table in\n"
     "`router/command/commands.def`, and a test compares the two. To make it again:\n"
     "\n"
-    "    bazel run //tests/unit/router:commands_document > docs/use/commands.md\n"
+    "    bazel run //tests/unit/router:commands_document > docs/reference/commands.md\n"
     "\n"
     "## All commands\n"
     "\n"
     "* **One key.** Every command on one key is linearizable.\n"
     "* **Several keys.** Commands that name several keys, EXEC and scripts are atomic over all\n"
-    "  shards ([transactions.md](transactions.md)). SCAN, KEYS, DBSIZE and FLUSHALL continue step\n"
+    "  shards ([transactions.md](../use/transactions.md)). SCAN, KEYS, DBSIZE and FLUSHALL "
+    "continue step\n"
     "  by step.\n"
     "* **Order.** A client may send many commands before it reads a reply (a pipeline). Those on\n"
     "  a common key take effect in their order, and others run side by side. The replies come in\n"
     "  the order of the commands. Commands over all keys (SCAN, DBSIZE and so on), EXEC and\n"
     "  scripts take effect after all earlier commands, and before all later ones. A push\n"
-    "  [waits for earlier writes](collections.md#order-in-a-pipeline).\n"
+    "  [waits for earlier writes](../use/collections.md#order-in-a-pipeline).\n"
     "* **Errors at the deadline** (`request_timeout_ms`). `-TIMEOUT nothing was done: ...`: the\n"
     "  write was not done, and will not be. `-UNKNOWN outcome unknown: ...`: nobody knows whether\n"
     "  the write was done. It may also be done a little later. Read the key, then decide.\n"
@@ -68,7 +70,8 @@ static const char other_differences[] =
     "use patterns of keys |\n"
     "| `rdb_changes_since_last_save` and other fields of INFO about forks and files | left out |\n"
     "\n"
-    "Sizes and times have [other limits](limits.md) than in Redis. `./dev compare --suite` runs\n"
+    "Sizes and times have [other limits](../use/limits.md) than in Redis. `./dev compare --suite` "
+    "runs\n"
     "Redis's own tests against a cluster. `tests/compat/suite/suite.def` lists those that do not "
     "pass,\n"
     "with their reasons.\n";

@@ -1,5 +1,5 @@
 /*
- * router/command/keyspace -- the setting of keyspace notifications, and a router's events (docs/use/notifications.md).
+ * router/command/keyspace -- the setting of keyspace notifications, and a router's events (docs/use/pubsub.md#keyspace-notifications).
  *
  * The cluster map has the classes that are on. router/transaction/state/events makes the events of commands.
  */

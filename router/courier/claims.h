@@ -1,6 +1,6 @@
 /*
  * router/courier/claims -- keeps the answers that a leader has given without a round, until a majority of its voters
- * has confirmed them (docs/understand/confirmed-reads.md). Nothing may use such an answer before: it may be that of a
+ * has confirmed them (docs/understand/reads.md#reads-in-one-round-trip). Nothing may use such an answer before: it may be that of a
  * deposed leader.
  */
 #ifndef TORC_ROUTER_COURIER_CLAIMS_H

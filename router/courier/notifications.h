@@ -1,6 +1,6 @@
 /*
  * router/courier/notifications -- the classes of keyspace notifications, and the messages of an event
- * (docs/use/notifications.md). Routers and libtorc share them.
+ * (docs/use/pubsub.md#keyspace-notifications). Routers and libtorc share them.
  */
 #ifndef TORC_ROUTER_COURIER_NOTIFICATIONS_H
 #define TORC_ROUTER_COURIER_NOTIFICATIONS_H

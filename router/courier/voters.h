@@ -1,6 +1,6 @@
 /*
  * router/courier/voters -- decides whether the reads of a turn go without a round, and which voters are asked to
- * confirm them (docs/understand/confirmed-reads.md). Only speed depends on this. claims.h has the rules of safety.
+ * confirm them (docs/understand/reads.md#reads-in-one-round-trip). Only speed depends on this. claims.h has the rules of safety.
  */
 #ifndef TORC_ROUTER_COURIER_VOTERS_H
 #define TORC_ROUTER_COURIER_VOTERS_H

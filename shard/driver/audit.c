@@ -42,7 +42,7 @@ static void log_one(uint64_t node, const struct shard_audit *audit)
         base_log(BASE_LOG_WARN, "access_denied",
                  "node=%" PRIu64
                  " %s why=\"the caller may not %s\" remedy=\"give the program a key "
-                 "with the right role, or a newer version (docs/run/access.md)\"",
+                 "with the right role, or a newer version (docs/run/keys.md)\"",
                  node, who, audit->what);
     else if (audit->status == TORC_OK)
         base_log(BASE_LOG_INFO, "audit_change", "node=%" PRIu64 " %s what=%s outcome=done", node,

@@ -1,6 +1,6 @@
 /*
  * shard/leader/service_claim -- what a leader says about itself when it answers reads without a round
- * (docs/understand/confirmed-reads.md).
+ * (docs/understand/reads.md#reads-in-one-round-trip).
  */
 #include "lib/base/assert.h"
 #include "shard/leader/service_int.h"

@@ -585,7 +585,7 @@ static const char *obstacle_there(enum move_obstacle obstacle)
         return "the group that is to get it takes other vnodes first";
     case MOVE_OBSTACLE_CLOCK:
         return "the clock of the group that is to get it is ahead, and would expire its keys early "
-               "(docs/run/clocks.md#a-shard-that-is-ahead)";
+               "(docs/run/repair.md#a-shard-that-is-ahead)";
     }
     return NULL;
 }
@@ -662,7 +662,7 @@ static void one_turn(struct move_mover *mover, struct mover_copy *copy,
     if (turn->clock_is_ahead && (copy->stage == MOVER_OFFER || copy->stage == MOVER_COPY))
         copy_fail(mover, copy, turn->now_ms,
                   "the clock of its group is ahead, and would expire keys of the other group early "
-                  "(docs/run/clocks.md#a-shard-that-is-ahead)");
+                  "(docs/run/repair.md#a-shard-that-is-ahead)");
     if (copy->stage == MOVER_OFFER && copy->accepted && mover_stalls_grant_snapshot(mover))
         mover_rows_begin(mover, copy);
     /* The copy's snapshot keeps deleted rows on the disks, and the destination may wait for that very space. */

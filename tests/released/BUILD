@@ -31,7 +31,7 @@ filegroup(
     visibility = ["//tests:__subpackages__"],
 )
 
-# A cluster of feature level 3, for the test of docs/run/old-versions.md.
+# A cluster of feature level 3, for the test of docs/reference/old-versions.md.
 exports_files(
     [
         "c16b9f9.tar.xz",

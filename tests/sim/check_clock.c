@@ -11,7 +11,7 @@
 enum {
     CLOCK_SLACK_MS = 150,       /* Right clocks differ a little, and messages take time. */
     CLOCK_LATE_SLACK_MS = 2500, /* With faults that delay messages, which make clocks look slow. */
-    /* A node cannot tell a small gain of its monotonic clock from late messages (docs/run/clocks.md). */
+    /* A node cannot tell a small gain of its monotonic clock from late messages (docs/run/repair.md#wrong-clocks). */
     CLOCK_GAIN_MS = 4000,
 };
 

@@ -1,5 +1,5 @@
 /*
- * Checks the rules of reads that routers confirm (docs/understand/confirmed-reads.md). shard/leader/service_claim.c,
+ * Checks the rules of reads that routers confirm (docs/understand/reads.md#reads-in-one-round-trip). shard/leader/service_claim.c,
  * shard/node/core/confirm.c and router/courier/claims.c keep them.
  *
  * A broken rule gives a stale read only if a leader is deposed at the right moment, which few runs bring about. So this

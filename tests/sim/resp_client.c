@@ -1,5 +1,5 @@
 /* A Redis client: writes operations as commands, and reads replies as outcomes.
- * docs/use/commands.md and router/router.h say what replies promise. */
+ * docs/reference/commands.md and router/router.h say what replies promise. */
 #include <string.h>
 
 #include "lib/base/assert.h"

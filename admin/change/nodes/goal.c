@@ -47,7 +47,7 @@ static bool lacks_leader(const struct admin_view *view, const struct cluster_map
     return admin_view_leader(view, group) == NULL &&
            block(rest,
                  "group %u has no leader. `torc-admin status` shows which of its nodes must be "
-                 "started; if their data is gone, see docs/run/nodes.md#a-lost-majority",
+                 "started; if their data is gone, see docs/run/repair.md#a-lost-majority",
                  group->id);
 }
 

@@ -1,5 +1,5 @@
 /*
- * admin/configure/user/commands -- the commands about the users of Redis clients (docs/run/users.md). They talk to the
+ * admin/configure/user/commands -- the commands about the users of Redis clients (docs/run/security.md#users-of-redis-clients). They talk to the
  * nodes, so they need no router and no password. Each returns the exit status.
  */
 #ifndef TORC_ADMIN_CONFIGURE_USER_COMMANDS_H

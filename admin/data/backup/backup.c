@@ -328,7 +328,7 @@ static void report(const struct backup *backup, bool json)
         printf("Users in it, with the hashes of their passwords: %" PRIu64 ".\n", manifest->users);
     if (missing > 0)
         printf("WARNING: its keys are spread unevenly over the ring, as if about %s were missing "
-               "(docs/run/old-versions.md#missing-keys-from-earlier-versions).\n",
+               "(docs/reference/old-versions.md#missing-keys-from-earlier-versions).\n",
                admin_count(missing, keys));
     if (backup->held_ms > 0)
         printf("Requests waited at most %" PRIu64 " ms for the cut.\n", backup->held_ms);
@@ -352,7 +352,7 @@ static const struct admin_usage usage = {
     "A backup that is over twice as large as every newer one stays too, with a warning.\n"
     "\n"
     "DIRECTORY may be s3://BUCKET/PREFIX. Credentials, region and endpoint come from the AWS_*\n"
-    "variables or from ~/.aws (docs/run/object-storage.md).\n"
+    "variables or from ~/.aws (docs/run/backups.md).\n"
     "\n"
     "Exit status:\n"
     "  0  the backup is complete and verified\n"

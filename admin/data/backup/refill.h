@@ -3,7 +3,7 @@
  * if it is absent at that instant.
  *
  * It asks which keys of a batch exist, and sends only the others, each with a condition. A collection of several
- * parts is one long transaction (docs/understand/long-transactions.md), whose parts come straight from the backup.
+ * parts is one long transaction (docs/understand/two-phase-commit.md#long-transactions), whose parts come straight from the backup.
  * Only one request is under way at a time, so the cluster bears no more than one client's load.
  *
  * Functions that return false or NULL have printed what is wrong.

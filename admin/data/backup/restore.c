@@ -396,7 +396,7 @@ static const struct admin_usage usage = {
     "the end. If the command is interrupted, run it again. If the backup has users, they\n"
     "replace those of the cluster. The password of a --profile stays valid beside them.\n"
     "\n"
-    "DIRECTORY may be s3://BUCKET/PREFIX (docs/run/object-storage.md).\n"
+    "DIRECTORY may be s3://BUCKET/PREFIX (docs/run/backups.md).\n"
     "\n"
     "With --missing, the cluster keeps serving, and gets only the keys that it lacks. Each key\n"
     "appears whole. Keys that exist, and the users, stay as they are. The backup's functions\n"

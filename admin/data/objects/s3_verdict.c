@@ -12,7 +12,7 @@ static const struct {
     const char *code, *advice;
 } advice[] = {
     {"NoSuchBucket", "Create the bucket first"},
-    {"AccessDenied", "docs/run/object-storage.md lists the permissions"},
+    {"AccessDenied", "docs/run/backups.md lists the permissions"},
     {"InvalidAccessKeyId", "Check the access key, and AWS_ENDPOINT_URL"},
     {"SignatureDoesNotMatch", "Check the secret key"},
     {"ExpiredToken", "Renew the credentials"},

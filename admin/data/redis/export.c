@@ -205,7 +205,7 @@ int admin_export_main(int argc, char **argv)
         "(--for 8.8) or Valkey 9 (--for valkey). Idempotent producers of streams need\n"
         "Redis 8.8. The command needs no cluster:\n"
         "`torc-admin backup` makes the backup. Only its owner may read the file.\n"
-        "BACKUP may be s3://BUCKET/PREFIX (docs/run/object-storage.md).\n"
+        "BACKUP may be s3://BUCKET/PREFIX (docs/run/backups.md).\n"
         "\n"
         "Exit status:\n"
         "  0  the file is written and synced\n"

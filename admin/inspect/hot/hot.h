@@ -1,6 +1,6 @@
 /*
  * admin/inspect/hot/hot -- asks every node for its busiest keys and shards, and merges the answers. The
- * result is most of `torc-admin hot --json`. docs/run/hot-keys.md says how nodes count.
+ * result is most of `torc-admin hot --json`. docs/run/troubleshooting.md#hot-keys-and-shards says how nodes count.
  */
 #ifndef TORC_ADMIN_INSPECT_HOT_HOT_H
 #define TORC_ADMIN_INSPECT_HOT_HOT_H

@@ -135,7 +135,7 @@ static void print_text(const struct rehearsal *rehearsal)
     if (forecast->stop_count > 0)
         printf("\nThe cluster would not survive this loss. If the nodes stayed away, only "
                "torc-admin recover or a\nbackup would help, and writes could be lost "
-               "(docs/run/nodes.md#a-lost-majority).\n");
+               "(docs/run/repair.md#a-lost-majority).\n");
     else if (forecast->full_count > 0)
         printf("\nThe cluster would serve, but the disks would not hold the new replicas.\n");
     else if (forecast->wait_count > 0)

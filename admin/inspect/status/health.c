@@ -211,21 +211,21 @@ static void group_judge(const struct admin_status *status, uint32_t id, struct a
         if (leader->clock_ahead_ms > 0)
             admin_health_add(health, of_group(ADMIN_GROUP_CLOCK_WRONG, id),
                              "the clock of shard %u is %s ahead of the nodes' clocks, so its keys "
-                             "expire late (docs/run/clocks.md)",
+                             "expire late (docs/run/repair.md)",
                              id, admin_duration(leader->clock_ahead_ms, offset));
         if (leader->clock_behind_ms > 0)
             admin_health_add(
                 health, of_group(ADMIN_GROUP_CLOCK_WRONG, id),
                 "the clock of shard %u is %s behind the nodes' clocks, so absolute expiries "
-                "come late (docs/run/old-versions.md#a-shard-that-is-behind)",
+                "come late (docs/reference/old-versions.md#a-shard-that-is-behind)",
                 id, admin_duration(leader->clock_behind_ms, offset));
         if (leader->lock_age_ms > LOCK_AGE_MS_MAX)
-            admin_health_add(health, of_group(ADMIN_TRANSACTION_OLD, id),
-                             "a transaction that group %u coordinates has held locks in group %u "
-                             "for %s: " ADMIN_ADVICE
-                             "`torc-admin txn list` says what it waits for (docs/run/locks.md)",
-                             leader->lock_coordinator, id,
-                             admin_duration(leader->lock_age_ms, offset));
+            admin_health_add(
+                health, of_group(ADMIN_TRANSACTION_OLD, id),
+                "a transaction that group %u coordinates has held locks in group %u "
+                "for %s: " ADMIN_ADVICE
+                "`torc-admin txn list` says what it waits for (docs/run/troubleshooting.md)",
+                leader->lock_coordinator, id, admin_duration(leader->lock_age_ms, offset));
         return;
     }
     if (admin_health_group_starts(status, id))
@@ -515,7 +515,7 @@ static void measures_judge(const struct admin_status *status, const Torc__Wire__
                 health, of_replica(ADMIN_REPLICA_DIFFERS, reply->node, reply->replicas[i]->group),
                 "shard %u has other rows on node %u than on its leader, so one of the two "
                 "has lost keys: " ADMIN_ADVICE "run `torc-admin verify` "
-                "(docs/run/old-versions.md#missing-keys-from-earlier-versions)",
+                "(docs/reference/old-versions.md#missing-keys-from-earlier-versions)",
                 reply->replicas[i]->group, reply->node);
     }
     if (reply->refuses_requesters)
@@ -529,7 +529,7 @@ static void measures_judge(const struct admin_status *status, const Torc__Wire__
         admin_health_add(
             health, admin_about_node(ADMIN_NODE_SLOW, reply->node),
             "node %u is slow, and lets others lead: a sync takes %u ms, a round trip %u ms "
-            "(docs/run/nodes.md#a-slow-disk-or-link)",
+            "(docs/run/repair.md#a-slow-disk-or-link)",
             reply->node, reply->disk_ms, reply->link_ms);
     if (reply->no_time[0] != '\0' && reply->uptime_ms <= ADMIN_STARTED_MS)
         admin_health_add(health, admin_about_node(ADMIN_TIME_UNKNOWN, reply->node),
@@ -538,13 +538,13 @@ static void measures_judge(const struct admin_status *status, const Torc__Wire__
                          reply->node, reply->no_time);
     else if (reply->no_time[0] != '\0')
         admin_health_add(health, admin_about_node(ADMIN_TIME_UNKNOWN, reply->node),
-                         "node %u sets no expiry: %s (docs/run/clocks.md)", reply->node,
+                         "node %u sets no expiry: %s (docs/run/repair.md)", reply->node,
                          reply->no_time);
     uint64_t offset_ms = reply->clock_ahead_ms < 0 ? -(uint64_t)reply->clock_ahead_ms
                                                    : (uint64_t)reply->clock_ahead_ms;
     if (offset_ms > CLOCK_OFFSET_MS_MAX)
         admin_health_add(health, admin_about_node(ADMIN_CLOCK_WRONG, reply->node),
-                         "the clock of node %u is %s %s the others (docs/run/clocks.md)",
+                         "the clock of node %u is %s %s the others (docs/run/repair.md)",
                          reply->node, admin_duration(offset_ms, text),
                          reply->clock_ahead_ms < 0 ? "behind" : "ahead of");
     for (size_t i = 0; i < reply->n_silent_peers; i++) {
@@ -677,7 +677,7 @@ static void replacements_judge(const struct admin_status *status, struct admin_h
                             "`torc-admin node add ADDRESS` adds one",
         [CLUSTER_NO_PLACE] =
             "would have too many replicas on one host or in one zone; " ADMIN_ADVICE "bring the "
-            "missing nodes back, or add one (docs/run/zones.md)",
+            "missing nodes back, or add one (docs/run/sizing.md)",
     };
     struct admin_blocked list[CLUSTER_MAP_NODES_MAX];
     size_t count = admin_blocked_find(status, list);

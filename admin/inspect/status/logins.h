@@ -10,7 +10,7 @@
 #define ADMIN_LOCKOUT_WARNING                                                                      \
     "no user can log in and run commands, so all new Redis clients are refused: "                  \
     "`torc-admin user list` shows the rules, and `torc-admin user set NAME on` turns a user on. "  \
-    "A user also needs a password and commands (docs/run/users.md)"
+    "A user also needs a password and commands (docs/run/security.md)"
 
 /* Whether no user of the record can log in and run a command. */
 bool admin_logins_lock_all_out(const struct access_record *record);

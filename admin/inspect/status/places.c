@@ -100,7 +100,7 @@ static void warn_of_losses(const json_t *places, const struct kind *kind, json_t
     if (count > 0)
         json_array_append_new(
             warnings,
-            json_sprintf("the cluster would not survive the loss of%s; see docs/run/zones.md",
+            json_sprintf("the cluster would not survive the loss of%s; see docs/run/sizing.md",
                          text));
 }
 

@@ -9,7 +9,8 @@
 _Static_assert((int)ADMIN_CODE_COUNT <= (int)ADMIN_PROBLEMS_MAX, "a full list shows every code");
 
 static const struct admin_code_row rows[] = {
-#define PROBLEM(name, code, meaning, advice, ...) {#code, (advice), "docs/run/problems.md#" #code},
+#define PROBLEM(name, code, meaning, advice, ...)                                                  \
+    {#code, (advice), "docs/reference/problems.md#" #code},
 #include "admin/inspect/status/problems.def"
 #undef PROBLEM
 };

@@ -11,7 +11,7 @@ enum {
 
 #define RENEWAL_HELP                                                                               \
     "`torc-admin cluster cert` issues a new one; your own goes into the router's tls-cert-file "   \
-    "(docs/run/tls.md#renewing-a-certificate)"
+    "(docs/run/security.md#renewing-a-certificate)"
 
 /* Such a node may serve routers of its own version, of which nobody else knows. */
 static bool has_earlier_node(const struct admin_status *status)

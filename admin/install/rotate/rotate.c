@@ -129,7 +129,7 @@ static int run(struct command *command, const struct admin_target_options *where
 static const struct admin_usage usage = {
     "torc-admin cluster rotate keys|clients --profile DIR [OPTIONS]",
     "Replaces a cluster's secrets while it serves. After a lost profile or a lost machine, rotate\n"
-    "both (docs/run/lost-secrets.md).\n"
+    "both (docs/run/keys.md).\n"
     "\n"
     "  keys     the cluster key, the routers' key and the profile's admin key; 4 steps\n"
     "  clients  the CA, the routers' TLS key and the passwords of all users; 3 steps\n"

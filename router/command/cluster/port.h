@@ -1,6 +1,6 @@
 /*
  * router/command/cluster/port -- the cluster port, on which routers look like the masters of a Redis Cluster, and
- * like Sentinels (docs/use/cluster-clients.md).
+ * like Sentinels (docs/use/clients.md#cluster-and-sentinel-clients).
  *
  * Every router serves every key there too. Clients send some commands to all masters, and add up the replies. So
  * the oldest live router answers those for all keys, and the others for none (ADR 67).

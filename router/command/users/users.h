@@ -1,5 +1,5 @@
 /*
- * router/command/users/users -- the users that a router admits (docs/run/users.md).
+ * router/command/users/users -- the users that a router admits (docs/run/security.md#users-of-redis-clients).
  *
  *     users.c    makes them from the courier's copy of the access record, and closes clients that lose rights
  *     guard.c    checks commands

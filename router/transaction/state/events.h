@@ -1,5 +1,5 @@
 /*
- * router/transaction/state/events -- makes the keyspace notifications of commands (docs/use/notifications.md).
+ * router/transaction/state/events -- makes the keyspace notifications of commands (docs/use/pubsub.md#keyspace-notifications).
  *
  * An event depends on what a command has done: whether it has changed its key, made it, or left it empty. Only a
  * workspace tells that for all commands alike. So a command whose events are on runs as a transaction on the router.

@@ -1,5 +1,5 @@
 /*
- * shard/machine/state/bytes -- keeps the size of the keys and values of each vnode (docs/understand/usage.md).
+ * shard/machine/state/bytes -- keeps the size of the keys and values of each vnode (docs/understand/balancing.md#the-size-and-load-of-a-vnode).
  *
  * Every write changes the number of its vnode. The numbers are only advice, and each replica has its own: they
  * are in no sum, no running hash and no snapshot, and no entry reads them. A replica that lacks them, or cannot

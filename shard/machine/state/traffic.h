@@ -1,6 +1,6 @@
 /*
  * shard/machine/state/traffic -- counts the operations of clients on each vnode while the replica leads
- * (docs/understand/usage.md). The counts are only in memory, and no entry reads them.
+ * (docs/understand/balancing.md#the-size-and-load-of-a-vnode). The counts are only in memory, and no entry reads them.
  *
  * Every four seconds the weight with which operations and time count rises by a seventh. So counts over time are
  * a rate in which the last half minute weighs most, and older counts fade without being touched. In all calls

@@ -1,5 +1,5 @@
 /*
- * Answers a router that asks which leader a replica follows (docs/understand/confirmed-reads.md). The answer counts
+ * Answers a router that asks which leader a replica follows (docs/understand/reads.md#reads-in-one-round-trip). The answer counts
  * like one to the leader's heartbeat, and needs no sync either: a crash can only lose a promise that nobody has
  * been told of.
  */

@@ -1,6 +1,6 @@
 /*
  * tests/cluster/lib/known -- decides whether two replies to a command are equal. Lists the few
- * differences from Redis that docs/use/commands.md names, each with commands that show it.
+ * differences from Redis that docs/reference/commands.md names, each with commands that show it.
  */
 #ifndef TORC_TESTS_CLUSTER_LIB_KNOWN_H
 #define TORC_TESTS_CLUSTER_LIB_KNOWN_H

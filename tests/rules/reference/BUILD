@@ -42,11 +42,11 @@ sh_test(
     args = ["$(location :reference)"],
     data = [
         ":reference",
-        "//docs:run/counters.md",
-        "//docs:run/events.md",
-        "//docs:run/metrics.md",
-        "//docs:run/problems.md",
-        "//docs:run/settings.md",
+        "//docs:reference/counters.md",
+        "//docs:reference/events.md",
+        "//docs:reference/metrics.md",
+        "//docs:reference/problems.md",
+        "//docs:reference/settings.md",
     ],
     tags = ["unit"],
 )

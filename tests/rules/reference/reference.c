@@ -59,15 +59,16 @@ static void print_settings(void)
     struct shard_driver_config shard = {0};
     struct router_driver_config router = {0};
     print_title("Settings");
-    puts("A server reads its settings when it starts: from the YAML file of `--config FILE`, and "
-         "then from each `--set NAME=VALUE`.\n"
-         "`--check-config` says whether a start would take them, and prints their effective "
-         "values. A router also shows them in\nCONFIG GET.\n\n"
-         "The column `stored` says whether [`torc-admin config`](configuring.md) can store a "
-         "setting for the whole cluster, and when\na process applies a new value. A file and "
-         "`--set` win over a stored value.\n\n"
-         "Sizes have a unit (B, KiB, MiB, GiB, TiB), and so have durations (ms, s, m, h). In a "
-         "file `log.level: warn` may also be\nwritten as `log: {level: warn}`.");
+    puts(
+        "A server reads its settings when it starts: from the YAML file of `--config FILE`, and "
+        "then from each `--set NAME=VALUE`.\n"
+        "`--check-config` says whether a start would take them, and prints their effective "
+        "values. A router also shows them in\nCONFIG GET.\n\n"
+        "The column `stored` says whether [`torc-admin config`](../run/configuring.md) can store a "
+        "setting for the whole cluster, and when\na process applies a new value. A file and "
+        "`--set` win over a stored value.\n\n"
+        "Sizes have a unit (B, KiB, MiB, GiB, TiB), and so have durations (ms, s, m, h). In a "
+        "file `log.level: warn` may also be\nwritten as `log: {level: warn}`.");
     print_program("torc-shard", shard_driver_settings(&shard));
     print_program("torc-router", router_driver_settings(&router));
     print_limits();
@@ -186,7 +187,8 @@ static void print_events(void)
 #undef EVENT
     };
     print_title("Log events");
-    puts("Nodes and routers write one line for each event to their [log](logs.md):\n\n"
+    puts("Nodes and routers write one line for each event to their "
+         "[log](../run/monitoring.md#reading-the-logs):\n\n"
          "```\nts=2026-01-02T03:04:05.678Z level=info event=level_raised node=1 "
          "feature_level=8\n```\n\n"
          "Most warnings and errors have the field `why`, and many say in `remedy` what to do.\n\n"
@@ -216,7 +218,7 @@ static void print_problems(void)
          "changes its meaning, but later\nversions may add codes. `node` and `group` are fields of "
          "the "
          "problem in `status --json`, and null where they do not apply.\n"
-         "[admin.md](admin.md#problems) has an example.");
+         "[admin](../run/monitoring.md#problems) has an example.");
     for (size_t i = 0; i < COUNT(problems); i++)
         printf("\n## %s\n\n%s\n\n**What to do:** %s See [%s](%s).\n", problems[i].code,
                problems[i].meaning, problems[i].advice, problems[i].title, problems[i].page);
@@ -239,12 +241,12 @@ static void print_metrics(void)
 #undef METRIC
     };
     print_title("Metrics");
-    printf(
-        "Nodes and routers serve these at [`/metrics`](monitoring.md). In their names a *group* is "
-        "a shard. A node whose state is damaged has\nonly `torc_state_damaged` and some metrics "
-        "of the first table. CONFIG RESETSTAT sets a router's counters of commands, errors\nand "
-        "bytes of "
-        "clients to 0.\n\nThe buckets of all histograms end at");
+    printf("Nodes and routers serve these at [`/metrics`](../run/monitoring.md). In their names a "
+           "*group* is "
+           "a shard. A node whose state is damaged has\nonly `torc_state_damaged` and some metrics "
+           "of the first table. CONFIG RESETSTAT sets a router's counters of commands, errors\nand "
+           "bytes of "
+           "clients to 0.\n\nThe buckets of all histograms end at");
     for (size_t i = 0; i + 1 < MONITOR_BUCKETS; i++)
         printf("%s %g", i == 0 ? "" : ",", (double)monitor_bucket_us(i) / 1e6);
     puts(" and +Inf seconds.");

@@ -394,7 +394,7 @@ torc_unit_test(
     ],
 )
 
-# ---- docs/use/commands.md comes from the table of commands ----
+# ---- docs/reference/commands.md comes from the table of commands ----
 
 cc_binary(
     name = "commands_document",
@@ -412,11 +412,11 @@ sh_test(
     srcs = ["commands_document_test.sh"],
     args = [
         "$(location :commands_document)",
-        "$(location //docs:use/commands.md)",
+        "$(location //docs:reference/commands.md)",
     ],
     data = [
         ":commands_document",
-        "//docs:use/commands.md",
+        "//docs:reference/commands.md",
     ],
     tags = ["unit"],
 )

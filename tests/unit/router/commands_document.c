@@ -1,4 +1,4 @@
-/* Prints docs/use/commands.md. */
+/* Prints docs/reference/commands.md. */
 #include <stdio.h>
 
 #include "router/dispatch/commands.h"

@@ -1,7 +1,7 @@
 #!/bin/bash
-# commands_document_test.sh PROGRAM FILE -- compares docs/use/commands.md with the table of commands.
+# commands_document_test.sh PROGRAM FILE -- compares docs/reference/commands.md with the table of commands.
 set -euo pipefail
 diff -u "$2" <("$1") || {
-    echo "Run: bazel run //tests/unit/router:commands_document > docs/use/commands.md"
+    echo "Run: bazel run //tests/unit/router:commands_document > docs/reference/commands.md"
     exit 1
 }

@@ -1,6 +1,6 @@
 /*
  * grow_test [long] -- while clients use a cluster, it grows from three shards to six and shrinks
- * again, with the commands of docs/run/rebalancing.md. Nodes and a router are killed during the
+ * again, with the commands of docs/run/growing.md#shards-and-rebalancing. Nodes and a router are killed during the
  * moves. load.h says what the clients check. At the end, the disks must have released the space of
  * the moved data.
  */

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""The rule for hosts and zones, with six real nodes (docs/run/zones.md)."""
+"""The rule for hosts and zones, with six real nodes (docs/run/sizing.md)."""
 
 import json
 import signal

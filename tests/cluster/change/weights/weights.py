@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""`replica balance` and `leader balance` by size and load, with real nodes (docs/run/zones.md)."""
+"""`replica balance` and `leader balance` by size and load, with real nodes (docs/run/sizing.md)."""
 
 import json
 import subprocess

@@ -15,7 +15,7 @@ sh_test(
     tags = ["process"],
 )
 
-# The commands of docs/run/old-versions.md, as a reader types them.
+# The commands of docs/reference/old-versions.md, as a reader types them.
 sh_test(
     name = "copying_test",
     size = "large",

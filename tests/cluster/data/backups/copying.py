@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""Types the commands of docs/run/old-versions.md. The test has its own network: the archive fixes the ports."""
+"""Types the commands of docs/reference/old-versions.md. The test has its own network: the archive fixes the ports."""
 
 import json
 import os
@@ -18,7 +18,7 @@ import released  # noqa: E402
 from processes import wait_until  # noqa: E402
 
 ARCHIVE = "tests/released/c16b9f9.tar.xz"
-PAGE = Path("docs/run/old-versions.md").read_text()
+PAGE = Path("docs/reference/old-versions.md").read_text()
 PACK, NOTES, OPEN, GO_BACK = map(textwrap.dedent, re.findall(r"^ *```sh\n(.*?)^ *```", PAGE, re.M | re.S))
 NODES = 1, 2, 3
 

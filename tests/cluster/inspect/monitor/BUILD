@@ -30,7 +30,7 @@ cc_binary(
         (
             "endpoint",
             CLUSTER_BINARIES + [
-                "//docs:run/metrics.md",
+                "//docs:reference/metrics.md",
                 "//tests/cluster/shard/by_hand:libnames.so",
                 "//tests/cluster/shard/by_hand:processes.py",
             ],
@@ -50,7 +50,7 @@ cc_binary(
         (
             "rules",
             [
-                "//docs:run/alerts.md",
+                "//docs:reference/alerts.md",
                 "//packaging:alerts.yml",
                 "//tests/cluster/shard/by_hand:processes.py",
             ],

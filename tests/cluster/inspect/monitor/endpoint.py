@@ -19,7 +19,7 @@ ODD = b'<b>odd"} 1\n\\\xff\x00'
 
 
 def documented(heading):
-    part = Path("docs/run/metrics.md").read_text().split(f"\n## {heading}\n")[1].split("\n## ")[0]
+    part = Path("docs/reference/metrics.md").read_text().split(f"\n## {heading}\n")[1].split("\n## ")[0]
     return set(re.findall(r"^\| `(\w+)", part, flags=re.M))
 
 

@@ -175,8 +175,8 @@ def main():
     rules = ALERTS.read_text()
     alerts = re.findall(r"- alert: (\w+)", rules)
     assert set(alerts) == {alert for alert, _, _, firing in CASES + SLOW_CASES if firing}
-    assert re.findall(r"runbook_url: (.*)", rules) == [f"docs/run/alerts.md#{alert.lower()}" for alert in alerts]
-    assert re.findall(r"^### (.*)", Path("docs/run/alerts.md").read_text(), flags=re.M) == alerts
+    assert re.findall(r"runbook_url: (.*)", rules) == [f"docs/reference/alerts.md#{alert.lower()}" for alert in alerts]
+    assert re.findall(r"^### (.*)", Path("docs/reference/alerts.md").read_text(), flags=re.M) == alerts
 
     subprocess.run([program("promtool"), "check", "rules", "--lint-fatal", ALERTS], check=True)
     for cases, unit in (CASES, "s"), (SLOW_CASES, "m"):

@@ -12,7 +12,7 @@ load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
         tags = ["process"],
     )
     for name, data in [
-        # `ok-to-stop`, and the loop of docs/run/restarting.md.
+        # `ok-to-stop`, and the loop of docs/run/upgrading.md.
         (
             "rolling",
             ["//docs:packaged"],

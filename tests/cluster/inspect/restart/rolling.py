@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""Types the loop of docs/run/restarting.md under load, and asks `ok-to-stop` when it must say no.
+"""Types the loop of docs/run/upgrading.md under load, and asks `ok-to-stop` when it must say no.
 
 The machines a, b and c each have a node and a router. The test plays what `ssh HOST sudo torc-setup restart` does.
 """
@@ -21,7 +21,7 @@ sys.path.insert(0, "tests/cluster/shard/by_hand")
 import processes  # noqa: E402
 from processes import wait_until  # noqa: E402
 
-LOOP = re.search(r"## A rolling restart\n.*?```sh\n(.*?)```", Path("docs/run/restarting.md").read_text(), re.S)[1]
+LOOP = re.search(r"## A rolling restart\n.*?```sh\n(.*?)```", Path("docs/run/upgrading.md").read_text(), re.S)[1]
 NODES = {"a": 1, "b": 2, "c": 3}
 # The loop gets its exit status for each ssh from standard input.
 SHELL = """

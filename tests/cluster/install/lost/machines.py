@@ -19,7 +19,7 @@ import redis
 
 BUILT = Path(os.environ.get("TORC_BIN_DIR", ".")).resolve()
 PROGRAMS = ["admin/torc-admin", "admin/torc-setup", "shard/driver/torc-shard", "router/driver/torc-router"]
-MANUAL = Path("docs/run/lost-secrets.md").resolve()
+MANUAL = Path("docs/run/keys.md").resolve()
 
 SSH = """#!/bin/bash
 host=$1

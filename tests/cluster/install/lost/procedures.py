@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Types the procedures of docs/run/lost-secrets.md while a client writes. Each case needs a cluster of its own."""
+"""Types the procedures of docs/run/keys.md while a client writes. Each case needs a cluster of its own."""
 
 import shutil
 

@@ -1,17 +1,17 @@
-# The commands of docs/run/starting.md, as a reader types them.
+# The commands of docs/run/first-cluster.md, as a reader types them.
 sh_test(
     name = "running_test",
     size = "medium",
     srcs = ["running_test.sh"],
     args = [
-        "$(location //docs:run/starting.md)",
+        "$(location //docs:run/first-cluster.md)",
         "$(location //shard/driver:torc-shard)",
         "$(location //router/driver:torc-router)",
         "$(location //admin:torc-admin)",
     ],
     data = [
         "//admin:torc-admin",
-        "//docs:run/starting.md",
+        "//docs:run/first-cluster.md",
         "//router/driver:torc-router",
         "//shard/driver:torc-shard",
     ],

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Routers as the masters of a Redis Cluster, and as Sentinels (docs/use/cluster-clients.md)."""
+"""Routers as the masters of a Redis Cluster, and as Sentinels (docs/use/clients.md)."""
 
 import collections
 import contextlib

@@ -33,7 +33,7 @@ sh_test(
     srcs = ["names.py"],
     data = [
         "servers.py",
-        "//docs:use/commands.md",
+        "//docs:reference/commands.md",
         "//router/settings:list.h",
     ],
     tags = [

@@ -20,7 +20,7 @@ DATA_GROUPS = {"string", "bitmap", "hyperloglog", "hash", "list", "set", "sorted
 
 def table():
     """Returns whether each name of the table is present."""
-    section = Path("docs/use/commands.md").read_text().split("\n## Present and absent commands\n")[1].split("\n## ")[0]
+    section = Path("docs/reference/commands.md").read_text().split("\n## Present and absent commands\n")[1].split("\n## ")[0]
     names = []
     for cell, state in re.findall(r"^\| (.+?) \| (present|refused|absent) \|", section, re.MULTILINE):
         plain = re.sub(r"\[(.+?)\]\(.+?\)", r"\1", cell)

@@ -1,4 +1,4 @@
-"""Nodes and a router that a test starts one by one, as docs/run/starting.md does."""
+"""Nodes and a router that a test starts one by one, as docs/run/first-cluster.md does."""
 
 import json
 import os

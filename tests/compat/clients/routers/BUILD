@@ -1,4 +1,4 @@
-# Cluster and Sentinel clients while routers are killed; docs/use/cluster-clients.md has the results.
+# Cluster and Sentinel clients while routers are killed; docs/use/clients.md has the results.
 [
     sh_test(
         name = name + "_test",

@@ -21,7 +21,7 @@ Test(problems, released_codes_stay)
     for (enum admin_code code = 0; code < ADMIN_CODE_COUNT; code++) {
         const struct admin_code_row *row = admin_code_row(code);
         snprintf(all + strlen(all), sizeof(all) - strlen(all), "%s ", row->code);
-        cr_assert_str_eq(row->manual + strlen("docs/run/problems.md#"), row->code);
+        cr_assert_str_eq(row->manual + strlen("docs/reference/problems.md#"), row->code);
         cr_assert_null(strstr(row->advice, "]("), "advice is plain text: %s", row->advice);
     }
     cr_assert_str_eq(

@@ -246,9 +246,9 @@ Test(show, json_has_the_details_of_problems, .init = set_up)
         "[{s:s, s:n, s:i, s:s, s:s, s:s, s:s}, {s:s, s:i, s:n, s:s, s:s, s:s, s:s}]", "code",
         "group_leaderless", "node", "group", 0, "health", "unavailable", "text", texts[0], "advice",
         admin_code_row(ADMIN_GROUP_LEADERLESS)->advice, "manual",
-        "docs/run/problems.md#group_leaderless", "code", "node_slow", "node", 3, "group", "health",
-        "degraded", "text", texts[1], "advice", admin_code_row(ADMIN_NODE_SLOW)->advice, "manual",
-        "docs/run/problems.md#node_slow");
+        "docs/reference/problems.md#group_leaderless", "code", "node_slow", "node", 3, "group",
+        "health", "degraded", "text", texts[1], "advice", admin_code_row(ADMIN_NODE_SLOW)->advice,
+        "manual", "docs/reference/problems.md#node_slow");
     cr_assert(json_equal(details, expected));
     expect_number(json, "problems_left_out", 0);
     json_decref(expected);

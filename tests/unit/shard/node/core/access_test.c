@@ -104,7 +104,7 @@ static enum torc_status give(uint32_t id, uint32_t from, enum wire_type type,
 #define BODY(text) {(const uint8_t *)(text), sizeof(text) - 1}
 /* clang-format on */
 
-/* The table of docs/run/access.md. `roles` has the first letters of those that may send the message, and
+/* The table of docs/run/keys.md#access-keys-and-roles. `roles` has the first letters of those that may send the message, and
  * 'o' for the router. Types without a row are for nodes only. */
 static const struct row {
     enum wire_type type;

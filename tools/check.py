@@ -25,6 +25,7 @@ Tree = dict[str, str]  # Path: text.
 
 MODULE_TESTS_EXEMPT = ("tests/", "benchmarks/")
 LINES_MAX = 1000
+ROOTS = "admin benchmarks docs lib packaging paxos ring router shard tests tools".split()
 NODE_CORE = "shard/node/core/"
 NOT_BROWSER_SCRIPTS = ("tests/compat/clients/", "admin/services/console/page/uplot/")
 ESLINT_CONFIG = os.path.join(os.path.dirname(os.path.abspath(__file__)), "eslint.json")
@@ -174,8 +175,14 @@ def rule_dead_files(tree: Tree) -> Iterator[str]:
             yield f"{path}:1: not named in {folder or '.'}/BUILD"
 
 
+def rule_roots(tree: Tree) -> Iterator[str]:
+    """The root has only the folders that the README explains."""
+    for root in sorted({path.partition("/")[0] for path in tree if "/" in path} - {".ci", *ROOTS}):
+        yield f"{root}/:1: a new root folder; docs/change/tree.md says where a folder belongs"
+
+
 def rule_cycles(tree: Tree) -> Iterator[str]:
-    """The modules, folders and files of the product form no cycle, except for the files in tools/cycles.txt."""
+    """The folders and files of the product form no cycle, except for the files in tools/cycles.txt."""
     sources = {path: text for path, text in tree.items() if is_c(path) and not path.startswith("tests/")}
     return cycles.findings(sources, tree.get(cycles.LIST, ""), code_only)
 

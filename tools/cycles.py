@@ -5,13 +5,15 @@ names. Bazel refuses a cycle between libraries. But it sees neither folders insi
 call of a function whose declaration is in a lower header. So this module reads the sources.
 It leaves out the tables in .def files: each layer expands only the columns that it may use.
 
-Modules, folders and files must each form no cycle. tools/cycles.txt lists the cycles of files that are
-older than this rule. The list must be exact, so a file that has left a cycle cannot come back unnoticed.
+Sibling folders, each with all that lies below it, must form no cycle at any depth. Files must form none either.
+tools/cycles.txt lists the cycles of files that are older than this rule.
+The list must be exact, so a file that has left a cycle cannot come back unnoticed.
 """
 
-import os
 import re
 from collections.abc import Callable, Iterator
+from functools import partial
+from pathlib import PurePath
 
 Graph = dict[str, dict[str, str]]  # For each user: all that it uses, each with one example.
 
@@ -121,17 +123,25 @@ def file_findings(graph: Graph, exceptions: dict[int, list[str]]) -> Iterator[st
             yield f"{LIST}:{number}: {' '.join(sorted(members))} are a cycle of their own now: list them apart"
 
 
+def folder_of(path: str, depth: int, parents: set[str]) -> str:
+    """Returns the folder at this depth that contains the file. A file that lies higher counts for its own folder.
+
+    A folder may have both the interface that its subfolders implement, and the code that joins them. So beside its
+    subfolders, its own headers count apart from its own sources.
+    """
+    folders = path.split("/")[:-1]
+    folder = "/".join(folders[:depth])
+    return f"{folder}/*{path[-2:]}" if len(folders) < depth and folder in parents else f"{folder}/"
+
+
 def findings(sources: dict[str, str], exceptions: str, code_only: Callable[[str], str]) -> Iterator[str]:
-    """`exceptions` is the text of the list. Cycles of modules and of folders have no exceptions."""
+    """`exceptions` is the text of the list. Cycles of folders have no exceptions."""
     graph = file_graph(sources, code_only)
-    parents = {os.path.dirname(os.path.dirname(path)) for path in sources}
-
-    def folder_of(path: str) -> str:
-        """A folder may have both the interface that its subfolders implement, and the code that joins them."""
-        folder = os.path.dirname(path)
-        return f"{folder}/*.h" if folder in parents and path.endswith(".h") else folder
-
-    for joined in merged(graph, lambda path: path.partition("/")[0] + "/"), merged(graph, folder_of):
+    parents = {str(folder) for path in sources for folder in PurePath(path).parent.parents}
+    found = {}  # A cycle of innermost folders shows again at each greater depth.
+    for depth in range(1, max((path.count("/") for path in sources), default=0) + 1):
+        joined = merged(graph, partial(folder_of, depth=depth, parents=parents))
         for members in cycles_of(joined):
-            yield f"{min(members)}:1: a cycle: {steps_of(joined, min(members))}"
+            found[min(members)] = steps_of(joined, min(members))
+    yield from (f"{folder}:1: a cycle: {steps}" for folder, steps in found.items())
     yield from file_findings(merged(graph, lambda path: path), read_exceptions(exceptions))

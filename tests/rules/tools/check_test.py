@@ -150,6 +150,7 @@ SAMPLES = {
         [{"a/x.c": f"int y;\nx = {call} (1);\n"} for call in check.BANNED_CALLS]
         + [{"tests/unit/a/x_test.c": f"{call}(1);\n"} for call in check.BANNED_CALLS_IN_TESTS],
     ),
+    "roots": ([{"dev": "", ".ci/run": "", "shard/store/x.c": ""}], [{"store/x.c": ""}]),
     "cycles": (
         [
             {"a/x.c": function("a_x", "b_y()"), "b/y.c": function("b_y", "struct a_x z; /* a_x() */")},
@@ -162,6 +163,8 @@ SAMPLES = {
             {"a/x.c": function("a_x", "b_y()"), "b/y.c": function("b_y", "c_z()"), "c/z.c": function("c_z", "f(a_x)")},
             {"a/a.c": function("a_a", "a_b()"), "a/b/b.c": function("a_b", "a_a()")},
             {"a/x.c": function("a_x", "a_y()"), "a/y.c": function("a_y", "a_x()")},
+            # Neither the root folders nor the innermost folders show this cycle of a/b and a/c.
+            {"a/b/d/x.h": '#include "a/c/y.h"\n', "a/c/y.h": '#include "a/b/e/z.h"\n', "a/b/e/z.h": ""},
         ],
     ),
     "planted-bugs": (

@@ -1,7 +1,7 @@
 /*
  * ring/plan/vnodes/balancer -- decides which vnodes move, so that each shard has its share of the bytes or of the
  * load. Pure: it uses integers only, and the same request gives the same plan on every machine.
- * ring/README.md says how it works, and ring/plan/vnodes/balancer_check.h checks its plans.
+ * ring/plan/README.md says how it works, and ring/plan/vnodes/balancer_check.h checks its plans.
  *
  * A vnode's *amount* is its bytes or its load, whichever is balanced. A shard's *share* is the sum of all
  * amounts, divided by the weights. A vnode that is moving counts at its target.

@@ -8,11 +8,9 @@
 #ifndef TORC_ADMIN_CLIENT_BIRTHS_H
 #define TORC_ADMIN_CLIENT_BIRTHS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct admin_caller;
-struct admin_status;
 
 struct admin_birth {
     /* Unix time of `init`. 0: the version that made the cluster did not store it. */
@@ -23,25 +21,13 @@ struct admin_birth {
 /* A sentence for each message that shows a birth. */
 #define ADMIN_BIRTH_HELP "A birth is a fingerprint that a cluster gets when it is made"
 
-enum { ADMIN_BIRTHS_TEXT_SIZE = 1024 };
-
 /* Writes "made 2026-01-02T03:04:05Z, birth 0123456789abcdef" into buffer, and returns buffer. */
 enum { ADMIN_BIRTH_TEXT_SIZE = 80 };
 const char *admin_birth_text(uint64_t made_ms, uint64_t birth, char buffer[ADMIN_BIRTH_TEXT_SIZE]);
 
 /* Asks the node at this address to which cluster it belongs. All fields are 0 if it does not
  * answer. */
-struct admin_birth admin_birth_ask(struct admin_caller *caller, const char *address);
-
-/*
- * Removes the answers of nodes that belong to a younger cluster from the status, and marks these
- * nodes. Call it again when more nodes have answered. Returns true if an answer has shown an older
- * cluster than the oldest one known before: the status then has the map of the wrong cluster.
- */
-bool admin_births_part(struct admin_status *status);
-
-/* Describes the two clusters with this id: when each was made, its nodes, and what the operator can
- * do. Returns false if there is only one. */
-bool admin_births_text(const struct admin_status *status, char ret_text[ADMIN_BIRTHS_TEXT_SIZE]);
+struct admin_birth admin_birth_ask(struct admin_caller *caller, const char *address,
+                                   unsigned timeout_ms);
 
 #endif /* TORC_ADMIN_CLIENT_BIRTHS_H */

@@ -44,6 +44,18 @@ void admin_status_gather(const struct admin_target *target, struct admin_status 
 void admin_status_discover(const struct admin_target *target, struct admin_status *ret_status);
 void admin_status_free(struct admin_status *status);
 
+/*
+ * Removes the answers of nodes that belong to a younger cluster from the status, and marks these
+ * nodes. Call it again when more nodes have answered. Returns true if an answer has shown an older
+ * cluster than the oldest one known before: the status then has the map of the wrong cluster.
+ */
+bool admin_births_part(struct admin_status *status);
+
+enum { ADMIN_BIRTHS_TEXT_SIZE = 1024 };
+/* Describes the two clusters with this id: when each was made, its nodes, and what the operator can
+ * do. Returns false if there is only one. */
+bool admin_births_text(const struct admin_status *status, char ret_text[ADMIN_BIRTHS_TEXT_SIZE]);
+
 /* The node's id, from its answer or the map. 0: unknown. */
 uint32_t admin_status_node_id(const struct admin_status_node *node);
 /* Why the node of a replica in the map does not report it (static memory). NULL: it does. */

@@ -9,10 +9,113 @@
 #include "admin/cli/report.h"
 #include "lib/base/assert.h"
 #include "lib/base/program.h"
-#include "lib/base/settings.h"
 #include "lib/base/wording.h"
 
 enum { HELP_INDENT = 23 }; /* Column where the help of an option begins. */
+
+/* ---- Amounts ---- */
+
+static const struct amount {
+    enum base_quantity quantity;
+    uint64_t bare;
+    const char *bare_name, *noun, *units;
+} amounts[] = {
+    [ADMIN_OPTION_DURATION] = {BASE_MILLISECONDS, 0, NULL, "a duration", BASE_DURATION_UNITS},
+    [ADMIN_OPTION_DURATION_OR_MS] = {BASE_MILLISECONDS, 1, "milliseconds", "a duration",
+                                     BASE_DURATION_UNITS},
+    [ADMIN_OPTION_DURATION_OR_SECONDS] = {BASE_MILLISECONDS, BASE_SECOND_MS, "seconds",
+                                          "a duration", BASE_DURATION_UNITS},
+    [ADMIN_OPTION_DURATION_OR_DAYS] = {BASE_MILLISECONDS, BASE_DAY_MS, "days", "whole days",
+                                       "h, d, w"},
+    [ADMIN_OPTION_SIZE] = {BASE_BYTES, 1, "bytes", "a size", BASE_SIZE_UNITS},
+    [ADMIN_OPTION_RATE] = {BASE_BYTES_PER_SECOND, 0, NULL, "a size per second", BASE_SIZE_UNITS},
+    [ADMIN_OPTION_RATE_OR_MIB] = {BASE_BYTES_PER_SECOND, 1 << 20, "MiB", "a size per second",
+                                  BASE_SIZE_UNITS},
+    [ADMIN_OPTION_COUNT_RATE] = {BASE_COUNT_PER_SECOND, 1, NULL, "a whole number", "/s, or none"},
+};
+
+static const char *bound_text(enum base_quantity quantity, uint64_t bound,
+                              char buffer[BASE_UNITS_SIZE])
+{
+    if (quantity == BASE_COUNT_PER_SECOND || bound == 0)
+        snprintf(buffer, BASE_UNITS_SIZE, "%" PRIu64, bound);
+    else if (quantity != BASE_MILLISECONDS)
+        base_spell_size(bound, buffer);
+    else if (bound % BASE_DAY_MS == 0)
+        snprintf(buffer, BASE_UNITS_SIZE, "%" PRIu64 "d", bound / BASE_DAY_MS);
+    else
+        base_spell_duration(bound, buffer);
+    return buffer;
+}
+
+static const char *range_flaw(const struct admin_option *option, uint64_t value)
+{
+    if (value < option->min)
+        return "is too small";
+    if (value > option->max)
+        return "is too large";
+    if (option->type == ADMIN_OPTION_DURATION_OR_DAYS && value % BASE_DAY_MS != 0)
+        return "has a fraction of a day";
+    return NULL;
+}
+
+int admin_option_read_amount(const struct admin_option *option, const char *words, const char *text)
+{
+    const struct amount *amount = &amounts[option->type];
+    TORC_ASSERT(amount->noun != NULL);
+    TORC_ASSERT(option->min < option->max);
+    /* `--keep 6M` must not delete all but six minutes of a history. */
+    const struct base_units_form form = {.quantity = amount->quantity,
+                                         .bare = amount->bare,
+                                         .refuses_months = option->max >= 28 * BASE_DAY_MS};
+    uint64_t value;
+    const char *flaw = base_units_read(form, text, &value);
+    if (flaw == NULL)
+        flaw = range_flaw(option, value);
+    if (flaw == NULL) {
+        *(uint64_t *)option->target = value;
+        return 0;
+    }
+    char min[BASE_UNITS_SIZE], max[BASE_UNITS_SIZE], bare[64] = "";
+    if (amount->bare_name != NULL)
+        snprintf(bare, sizeof(bare), "; a bare number counts %s", amount->bare_name);
+    return admin_refuse("%s is '%s', which %s; it must be %s%s%s from %s to %s (units: %s%s)",
+                        option->name, text, flaw, words, words[0] != '\0' ? ", or " : "",
+                        amount->noun, bound_text(form.quantity, option->min, min),
+                        bound_text(form.quantity, option->max, max), amount->units, bare);
+}
+
+/* Explains each kind of amount that the command takes. */
+static void units_help_print(const struct admin_option *options, size_t option_count)
+{
+    static const char *const kinds[][2] = {
+        {"DURATION", "500ms, 30s, 10m, 1.5h or 1d12h"},
+        {"SIZE", "64KiB, 1.5GiB or 20MB (20,000,000 bytes)"},
+        {"RATE", "20MiB, 20MiB/s or 20MB (20,000,000 bytes per second)"},
+    };
+    const char *gap = "\n";
+    for (size_t kind = 0; kind < sizeof(kinds) / sizeof(kinds[0]); kind++) {
+        char text[512] = "";
+        for (size_t i = 0; i < option_count; i++) {
+            const struct amount *amount = &amounts[options[i].type];
+            if (options[i].value == NULL || strcmp(options[i].value, kinds[kind][0]) != 0)
+                continue;
+            if (text[0] == '\0')
+                admin_text_add(text, sizeof(text), "Write a %s as %s.", kinds[kind][0],
+                               kinds[kind][1]);
+            if (amount->bare_name != NULL && amount->quantity != BASE_BYTES)
+                admin_text_add(text, sizeof(text), " Without a unit, %s counts %s.",
+                               options[i].name, amount->bare_name);
+        }
+        if (text[0] == '\0')
+            continue;
+        fputs(gap, stdout);
+        base_program_print_text(stdout, text, 0 /* column */, 0 /* indent */);
+        gap = "";
+    }
+}
+
+/* ---- Help ---- */
 
 /* Returns `text` with the commands as the user types them. The result is valid until the next
  * call. */
@@ -66,6 +169,7 @@ static void help_print(const struct admin_usage *usage, const struct admin_optio
     if (ignores_yes(options, option_count))
         printf("  %-20s %s\n", "--yes", "has no effect: this command does not ask");
     printf("  %-20s %s\n", "-h, --help", "this text");
+    units_help_print(options, option_count);
     if (has_option(options, option_count, "--json")) {
         if (strstr(usage->description, "Exit status") == NULL)
             printf("\nExit status: 0, it worked; 1, something did not work; 2, the command line is "
@@ -76,6 +180,8 @@ static void help_print(const struct admin_usage *usage, const struct admin_optio
     }
     printf("\nExamples:\n%s", as_typed(usage->examples));
 }
+
+/* ---- The command line ---- */
 
 static bool number_read(const char *text, uint64_t *ret_number)
 {
@@ -107,17 +213,6 @@ static int option_take(const struct admin_option *option, const char *value)
         *(uint64_t *)option->target = number;
         return 0;
     }
-    case ADMIN_OPTION_SIZE: {
-        char min[BASE_SETTINGS_NUMBER_SIZE], max[BASE_SETTINGS_NUMBER_SIZE];
-        uint64_t size;
-        if (!base_settings_size_read(value, &size) || size < option->min || size > option->max)
-            return admin_refuse(
-                "%s is '%s'; it must be a whole number of B, KiB, MiB or GiB from %s to %s",
-                option->name, value, base_settings_size(option->min, min),
-                base_settings_size(option->max, max));
-        *(uint64_t *)option->target = size;
-        return 0;
-    }
     case ADMIN_OPTION_CLUSTER:
     case ADMIN_OPTION_TEXT:
         if (*value == '\0')
@@ -133,8 +228,9 @@ static int option_take(const struct admin_option *option, const char *value)
         texts->items[texts->count++] = value;
         return 0;
     }
+    default:
+        return admin_option_read_amount(option, "" /* words */, value);
     }
-    return 2;
 }
 
 /* Finds the option that argv[*i] names, and its value. Moves *i to the last word of the option.

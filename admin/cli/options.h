@@ -8,7 +8,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "lib/base/units.h"
+
 enum { ADMIN_TEXTS_MAX = 64 };
+
+#define ADMIN_DURATION_MS_MAX (36525 * BASE_DAY_MS) /* 100 years */
 
 struct admin_texts { /* An option that may be given several times. */
     const char *items[ADMIN_TEXTS_MAX];
@@ -18,11 +22,21 @@ struct admin_texts { /* An option that may be given several times. */
 enum admin_option_type {
     ADMIN_OPTION_FLAG,   /* --json             -> bool */
     ADMIN_OPTION_NUMBER, /* --port P           -> uint64_t, in min..max */
-    ADMIN_OPTION_SIZE,   /* --key-size-max 4KiB -> uint64_t, bytes in min..max */
     ADMIN_OPTION_TEXT,   /* --dir DIR          -> const char *, borrowed from argv */
     /* --nodes ADDRESSES, --dir DIR: as a text. Commands that a message suggests get it too. */
     ADMIN_OPTION_CLUSTER,
-    ADMIN_OPTION_TEXTS /* --set NAME=VALUE   -> struct admin_texts */
+    ADMIN_OPTION_TEXTS, /* --set NAME=VALUE   -> struct admin_texts */
+
+    /* Amounts with units (lib/base/units.h) -> uint64_t, in min..max. Call the value DURATION, SIZE or RATE, and
+     * --help explains the units. */
+    ADMIN_OPTION_DURATION,            /* --after 1d -> milliseconds. A unit is required. */
+    ADMIN_OPTION_DURATION_OR_MS,      /* The same, but a bare number counts milliseconds, */
+    ADMIN_OPTION_DURATION_OR_SECONDS, /* or seconds, */
+    ADMIN_OPTION_DURATION_OR_DAYS,    /* or days. This type takes only whole days. */
+    ADMIN_OPTION_SIZE,                /* --memory 4GiB -> bytes. A bare number counts bytes. */
+    ADMIN_OPTION_RATE,        /* --throttle 20MiB/s -> bytes per second. A unit is required. */
+    ADMIN_OPTION_RATE_OR_MIB, /* The same, but a bare number counts MiB. */
+    ADMIN_OPTION_COUNT_RATE,  /* --rate 1000/s, or 1000 -> a count per second. */
 };
 
 struct admin_option {
@@ -48,5 +62,12 @@ struct admin_usage {
  */
 int admin_options_read(const struct admin_usage *usage, const struct admin_option *options,
                        size_t option_count, int argc, char **argv, size_t *ret_positional_count);
+
+/*
+ * Reads an amount into the option's target. A command calls this for a text option that takes either an amount or
+ * some `words`, such as "forever", which the error then names. Returns 0, or 2 after it has printed what is wrong.
+ */
+int admin_option_read_amount(const struct admin_option *option, const char *words,
+                             const char *text);
 
 #endif /* TORC_ADMIN_CLI_OPTIONS_H */

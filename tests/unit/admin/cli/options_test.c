@@ -118,3 +118,42 @@ Test(options, help_succeeds)
     cr_assert_eq(READ("tool", "--help"), 0);
     cr_assert_eq(READ("tool", "name", "-h"), 0);
 }
+
+/* Returns 0 if the option refuses the text. */
+static uint64_t amount_of(enum admin_option_type type, uint64_t max, char *given)
+{
+    uint64_t value = 0;
+    const struct admin_option option = {"--x", type, "X", "", &value, 1, max};
+    int code = admin_options_read(&usage, &option, 1, 3, (char *[]){"tool", "--x", given},
+                                  &positional_count);
+    cr_assert_eq(code, value == 0 ? 2 : -1);
+    return value;
+}
+
+Test(options, the_type_gives_a_bare_number_its_unit)
+{
+    cr_assert_eq(amount_of(ADMIN_OPTION_DURATION, INT64_MAX, "2"), 0);
+    cr_assert_eq(amount_of(ADMIN_OPTION_DURATION_OR_MS, INT64_MAX, "2"), 2);
+    cr_assert_eq(amount_of(ADMIN_OPTION_DURATION_OR_SECONDS, INT64_MAX, "2"), 2000);
+    cr_assert_eq(amount_of(ADMIN_OPTION_DURATION_OR_DAYS, INT64_MAX, "2"), 172800000);
+    cr_assert_eq(amount_of(ADMIN_OPTION_SIZE, INT64_MAX, "2"), 2);
+    cr_assert_eq(amount_of(ADMIN_OPTION_RATE, INT64_MAX, "2"), 0);
+    cr_assert_eq(amount_of(ADMIN_OPTION_RATE_OR_MIB, INT64_MAX, "2"), 2 << 20);
+    cr_assert_eq(amount_of(ADMIN_OPTION_COUNT_RATE, INT64_MAX, "2"), 2);
+}
+
+Test(options, a_capital_m_means_minutes_only_where_no_month_fits)
+{
+    cr_assert_eq(amount_of(ADMIN_OPTION_DURATION, 7 * BASE_DAY_MS, "6M"), 360000);
+    cr_assert_eq(amount_of(ADMIN_OPTION_DURATION, ADMIN_DURATION_MS_MAX, "6M"), 0);
+}
+
+Test(options, a_refused_amount_gets_its_reason_and_the_range)
+{
+    cr_assert_eq(amount_of(ADMIN_OPTION_DURATION_OR_DAYS, INT64_MAX, "36h"), 0);
+    cr_assert_eq(amount_of(ADMIN_OPTION_DURATION_OR_SECONDS, BASE_DAY_MS, "0"), 0);
+    cr_assert_eq(amount_of(ADMIN_OPTION_DURATION_OR_SECONDS, BASE_DAY_MS, "25h"), 0);
+    cr_assert_str_eq(admin_said(),
+                     "--x is '25h', which is too large; it must be a duration from 1ms to 1d "
+                     "(units: ms, s, m, h, d, w; a bare number counts seconds)");
+}

@@ -8,11 +8,13 @@ load("//tests:defs.bzl", "torc_unit_test")
     for name in [
         "agree_test",
         "decision_test",
+        "interrupt_test",
         "options_test",
         "progress_test",
         "protocols_test",
         "report_test",
         "speed_test",
+        "wait_test",
     ]
 ]
 

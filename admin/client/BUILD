@@ -1,47 +1,35 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 
+# The search for a leader. It does no I/O, so the simulator links it too.
+cc_library(
+    name = "leader",
+    srcs = ["leader.c"],
+    hdrs = ["leader.h"],
+    visibility = [
+        "//admin:__subpackages__",
+        "//tests:__subpackages__",
+    ],
+    deps = ["//lib/base"],
+)
+
 # Finds a cluster, and asks its nodes.
 cc_library(
     name = "client",
-    srcs = glob(["*.c"]),
-    hdrs = glob(["*.h"]),
+    srcs = glob(
+        ["*.c"],
+        exclude = ["leader.c"],
+    ),
+    hdrs = glob(
+        ["*.h"],
+        exclude = ["leader.h"],
+    ),
     visibility = [
-        "//admin/change/balance:__pkg__",
-        "//admin/change/grow:__pkg__",
-        "//admin/change/nodes:__pkg__",
-        "//admin/change/rebalance:__pkg__",
-        "//admin/change/recover:__pkg__",
-        "//admin/change/routers:__pkg__",
-        "//admin/change/shards:__pkg__",
-        "//admin/configure/access:__pkg__",
-        "//admin/configure/config:__pkg__",
-        "//admin/configure/settings:__pkg__",
-        "//admin/configure/user:__pkg__",
-        "//admin/data/backup:__pkg__",
-        "//admin/data/cut:__pkg__",
-        "//admin/data/history:__subpackages__",
-        "//admin/data/redis:__pkg__",
-        "//admin/devcluster:__pkg__",
-        "//admin/inspect/hot:__pkg__",
-        "//admin/inspect/rehearse:__pkg__",
-        "//admin/inspect/report:__pkg__",
-        "//admin/inspect/status:__pkg__",
-        "//admin/inspect/stop:__pkg__",
-        "//admin/inspect/txn:__pkg__",
-        "//admin/inspect/verify:__pkg__",
-        "//admin/install/cluster:__pkg__",
-        "//admin/install/init:__pkg__",
-        "//admin/install/rotate:__pkg__",
-        "//admin/install/setup:__pkg__",
-        "//admin/main:__pkg__",
-        "//admin/services/console:__pkg__",
-        "//admin/services/follow:__pkg__",
-        "//admin/services/record:__pkg__",
-        "//admin/services/standby:__pkg__",
+        "//admin:__subpackages__",
         "//benchmarks/cuts:__pkg__",
         "//tests:__subpackages__",
     ],
     deps = [
+        ":leader",
         "//admin/cli",
         "//lib/base",
         "//lib/base:jansson",

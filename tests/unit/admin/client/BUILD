@@ -94,3 +94,8 @@ torc_unit_test(
         "//tests/lib:simple_map",
     ],
 )
+
+torc_unit_test(
+    name = "leader_test",
+    deps = ["//admin/client:leader"],
+)

@@ -481,7 +481,7 @@ def say(words: str) -> None:
 
 
 def write_report(report: Row, path: str) -> bool:
-    """Prints the targets, and writes the report. Returns True if all files were written."""
+    """Prints the main figures, and writes the report. Returns True if all files were written."""
     stem = path.removesuffix(".json")
     commit = report["machine"]["commit"]
     rounds = report["settings"]["rounds"]

@@ -137,6 +137,11 @@ def number(value: Optional[float]) -> str:
     return f"{value:.3g}"
 
 
+def measured(value: Optional[float]) -> str:
+    """./dev figures leaves out the rows that say "not measured"."""
+    return "not measured" if value is None else number(value)
+
+
 def range_text(values: Row) -> str:
     return f"{number(values['median'])} ({number(values['least'])}-{number(values['most'])})"
 
@@ -186,13 +191,9 @@ def ratio_table(listed: list[Row]) -> str:
 
 
 def bar_table(listed: list[Row]) -> str:
-    lines = ["| figure | wanted | through the router | through libtorc | |", "|---|---|---|---|---|"]
+    lines = ["| figure | through the router | through libtorc |", "|---|---|---|"]
     for one in listed:
-        met = "not measured" if one["met"] is None else "met" if one["met"] else "MISSED"
-        lines.append(
-            f"| {one['name']} | {one['relation']} {one['bound']} | {number(one['router'])}"
-            f" | {number(one['libtorc'])} | {met} |"
-        )
+        lines.append(f"| {one['name']} | {measured(one['router'])} | {number(one['libtorc'])} |")
     return "\n".join(lines)
 
 

@@ -88,9 +88,8 @@ def judged(listed: Sequence[tuple[str, Optional[str], Optional[float], Optional[
 
 
 def bar_table(listed: list[Found]) -> str:
-    lines = ["| figure | wanted | measured | |", "|---|---|---|---|"]
+    """Only the JSON file has the bounds, since this table goes into benchmarks/README.md."""
+    lines = ["| figure | measured |", "|---|---|"]
     for one in listed:
-        wanted = "" if one["bound"] is None else f"{one['relation']} {one['bound']}"
-        met = {True: "met", False: "MISSED"}.get(one["met"], "" if one["bound"] is None else "not measured")
-        lines.append(f"| {one['name']} | {wanted} | {figures.number(one['value'])} | {met} |")
+        lines.append(f"| {one['name']} | {figures.measured(one['value'])} |")
     return "\n".join(lines)

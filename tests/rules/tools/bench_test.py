@@ -132,7 +132,7 @@ class BenchTest(unittest.TestCase):
         del found["store_mib_s"]
         bars = move.bars(found)
         self.assertEqual([bar["met"] for bar in bars[:4]], [False, False, False, None])
-        self.assertIn("MISSED", move.bar_table(bars))
+        self.assertIn("| beside clients: MiB moved in a second | 7.5 |\n", move.bar_table(bars))
 
     def test_runs_of_a_turn_count_by_their_length(self):
         def clients(figure):

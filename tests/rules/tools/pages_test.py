@@ -17,6 +17,7 @@ sys.path.insert(0, str(ROOT / "benchmarks/run"))
 
 import bench  # noqa: E402
 import figures  # noqa: E402
+import filled  # noqa: E402
 import pages  # noqa: E402
 
 MACHINE = {"cpus": 2, "cpu": "Z80", "memory_mib": 4096, "file_system": "ext4 on /dev/a, at /", "etcd": "?",
@@ -79,6 +80,19 @@ class PagesTest(unittest.TestCase):
         first, second = "| a |\n|---|\n| 1 |", "| b | c |\n|---|---|\n| 2 | 3 |"
         empty = "| d |\n|---|\n| not measured |"
         self.assertEqual(pages.tables_in(f"| no table\nx\n{first}\n{second}\n\n{empty}"), [first, second])
+
+    def test_a_page_gets_good_and_bad_figures_without_their_bounds(self):
+        bars = filled.judged([("good", "<=", 1, 0), ("bad", "<=", 1, 172), ("free", None, None, 3),
+                              ("skipped", "<=", 1, None)])
+        self.assertEqual(pages.tables_in(filled.bar_table(bars)),
+                         ["| figure | measured |\n|---|---|\n| good | 0 |\n| bad | 172 |\n| free | 3 |"])
+
+    def test_a_page_gets_the_ratios_of_the_comparison_without_their_bounds(self):
+        bars = figures.bars([], None)
+        bars[0].update(router=2.72, met=False)
+        self.assertEqual(pages.tables_in(figures.bar_table(bars)), [
+            "| figure | through the router | through libtorc |\n|---|---|---|\n"
+            "| SET, 64 clients, x etcd | 2.72 | none |"])
 
     def test_the_comparison_has_the_faster_client_of_etcd(self):
         rows = figures.summarize([

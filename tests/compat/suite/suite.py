@@ -20,7 +20,7 @@ import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
+ROOT = Path(__file__).resolve().parents[3]
 LIST = "tests/compat/suite/suite.def"
 TYPE_UNITS = ("string", "incr", "hash", "list", "list-3", "set", "zset", "stream", "stream-cgroups")
 UNITS = (*TYPE_UNITS, "sort", "expire", "keyspace", "scan", "bitops", "bitfield", "dump", "protocol", "multi",

@@ -26,3 +26,33 @@ def torc_cluster_test(name, srcs = None, deps = [], data = [], size = "medium", 
             "//tests/cluster/lib:cluster",
         ],
     )
+
+def torc_python_test(name, script, args = [], data = [], size = "medium", tags = [], env = {}, alone = False, with_cluster = False):
+    """A script that may import the package tests.cluster.lib and the Python files of its own folder.
+
+    With `with_cluster`, lib/run_script.c starts a development cluster before it runs the script.
+    """
+    data = data + [file for file in native.glob(["*.py"]) if file not in data] + ["//tests/cluster/lib:python"]
+    if with_cluster:
+        if env:
+            fail("a test with `with_cluster` takes no `env`")
+        torc_cluster_test(
+            name = name,
+            srcs = ["//tests/cluster/lib:run_script.c"],
+            args = ["$(location %s)" % script] + args,
+            data = data,
+            size = size,
+            tags = tags,
+            alone = alone,
+        )
+    else:
+        native.sh_test(
+            name = name,
+            srcs = [script],
+            args = args,
+            data = CLUSTER_BINARIES + data,
+            # A test starts in the root of its runfiles. Python makes the path absolute before the script runs.
+            env = dict(env, PYTHONPATH = ".", PYTHONDONTWRITEBYTECODE = "1"),
+            size = size,
+            tags = ["process"] + (["exclusive"] if alone else []) + tags,
+        )

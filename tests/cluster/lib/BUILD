@@ -121,3 +121,17 @@ cc_library(
         "//router/resp",
     ],
 )
+
+# The Python package tests.cluster.lib, and the files that its modules read.
+filegroup(
+    name = "python",
+    testonly = True,
+    srcs = glob(["*.py"]) + [
+        "//packaging:alerts.yml",
+        "//tests:__init__.py",
+        "//tests/cluster/lib/preload",
+    ],
+)
+
+# The main() of a torc_python_test that has `with_cluster`.
+exports_files(["run_script.c"])

@@ -6,7 +6,7 @@ exports_files(
     visibility = ["//tests:__subpackages__"],
 )
 
-# Each client against a cluster; docs/use/clients.md says what is tried.
+# Each client against a cluster; tests/compat/clients/README.md says what is tried.
 NODE = glob([
     "node/*",
     "node/.npmrc",

@@ -1,12 +1,6 @@
-load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
-sh_test(
+torc_python_test(
     name = "automatic_test",
-    size = "medium",
-    srcs = ["automatic.py"],
-    data = CLUSTER_BINARIES + [
-        "//tests/cluster/shard/by_hand:libnames.so",
-        "//tests/cluster/shard/by_hand:processes.py",
-    ],
-    tags = ["process"],
+    script = "automatic.py",
 )

@@ -5,11 +5,10 @@ import itertools
 import json
 import os
 import re
-import sys
 import time
 
-sys.path.insert(0, "tests/cluster/shard/by_hand")
-from processes import run, wait_until  # noqa: E402
+from tests.cluster.lib.processes import run
+from tests.cluster.lib.waiting import wait_until
 
 TENANTS, KEYS, VALUE_SIZE = 12, 10, 60000
 # For so long the test watches that nothing moves. tests/unit/shard/node/balancer does that in simulated time.

@@ -1,19 +1,15 @@
-load("//tests/cluster:defs.bzl", "torc_cluster_test")
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
 # `rebalance --by load` and `--by size`. The number is that of the largest tenant's keys.
 [
-    torc_cluster_test(
+    torc_python_test(
         name = name,
         size = size,
-        srcs = ["//tests/cluster/router/transactions:main.c"],
+        script = "tenants.py",
+        with_cluster = True,
         args = [
-            "$(location tenants.py)",
             keys,
             "long_timeouts",  # The test is not about elections, and a busy machine would cause some.
-        ],
-        data = [
-            "tenants.py",
-            "//tests/cluster/router/transactions:running.py",
         ],
         tags = tags,
     )

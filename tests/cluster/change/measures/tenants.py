@@ -5,8 +5,8 @@ import itertools
 import sys
 import time
 
-sys.path.insert(0, "tests/cluster/router/transactions")
-from running import admin, admin_json, connect, repeating, wait_until  # noqa: E402
+from tests.cluster.lib.running import admin, admin_json, connect, repeating
+from tests.cluster.lib.waiting import wait_until
 
 LARGEST, VALUE, TENANTS = int(sys.argv[1]), b"v" * 1000, range(1, 61)
 client = connect()

@@ -1,14 +1,13 @@
-load("//tests/cluster/install/keys:defs.bzl", "KEYED_DATA")
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
 # `torc-admin recover` with real processes. A test without a list of cases runs all of its file.
 [
-    sh_test(
+    torc_python_test(
         name = name,
         size = "large" if tags else "medium",
-        srcs = [script],
+        script = script,
         args = cases,
-        data = KEYED_DATA + ["disaster.py"],
-        tags = ["process"] + tags,
+        tags = tags,
     )
     for name, script, cases, tags in [
         (

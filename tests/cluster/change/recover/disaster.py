@@ -7,17 +7,15 @@ import json
 import shutil
 import signal
 import subprocess
-import sys
 import threading
 import time
 import uuid
 
 import redis
 
-sys.path[:0] = ["tests/cluster/shard/by_hand", "tests/cluster/install/keys"]
-import keyed  # noqa: E402
-import processes  # noqa: E402
-from processes import ADMIN, SHARD, wait_until  # noqa: E402
+from tests.cluster.lib import keyed, processes
+from tests.cluster.lib.processes import ADMIN, SHARD
+from tests.cluster.lib.waiting import wait_until
 
 # The shortest silence of the lost nodes that `recover` accepts. Its default is a minute.
 SILENCE = ["--silence", 3]

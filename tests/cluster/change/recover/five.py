@@ -2,10 +2,9 @@
 """`torc-admin recover` in a cluster of five nodes, where only some shards lose their majority."""
 
 import itertools
-import sys
 
-sys.path.insert(0, "tests/cluster/change/recover")
-from disaster import Writers, now_ms, run, times_of, wait_until  # noqa: E402
+from disaster import Writers, now_ms, run, times_of
+from tests.cluster.lib.waiting import wait_until
 
 NODES = {1, 2, 3, 4, 5}
 

@@ -2,12 +2,11 @@
 """`torc-admin recover` in a cluster of three nodes, of which one survives (docs/run/recover.md)."""
 
 import signal
-import sys
 
 import redis
 
-sys.path.insert(0, "tests/cluster/change/recover")
-from disaster import MARGIN_MS, SILENCE, Writers, now_ms, run, times_of, wait_until  # noqa: E402
+from disaster import MARGIN_MS, SILENCE, Writers, now_ms, run, times_of
+from tests.cluster.lib.waiting import wait_until
 
 
 def two_of_three_are_wiped(cluster):

@@ -1,5 +1,5 @@
-load("@rules_cc//cc:defs.bzl", "cc_binary", "cc_library")
-load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES", "torc_cluster_test")
+load("@rules_cc//cc:defs.bzl", "cc_library")
+load("//tests/cluster:defs.bzl", "torc_cluster_test", "torc_python_test")
 
 cc_library(
     name = "support",
@@ -21,15 +21,6 @@ cc_library(
     ],
 )
 
-# A library for LD_PRELOAD that makes the syncs of a node's log slow.
-cc_binary(
-    name = "libslow_disk.so",
-    testonly = True,
-    srcs = ["slow_disk.c"],
-    linkshared = True,
-    visibility = ["//tests/cluster:__subpackages__"],
-)
-
 torc_cluster_test(
     name = "nodes_test",
     deps = [
@@ -41,8 +32,8 @@ torc_cluster_test(
 torc_cluster_test(
     name = "slow_test",
     alone = True,  # Bounds the time until a slow leader hands over.
-    args = ["$(location :libslow_disk.so)"],
-    data = [":libslow_disk.so"],
+    args = ["$(location //tests/cluster/lib/preload:libslow_disk.so)"],
+    data = ["//tests/cluster/lib/preload:libslow_disk.so"],
     deps = [
         ":support",
         "//tests/cluster/lib:workload",
@@ -88,26 +79,14 @@ torc_cluster_test(
     ],
 )
 
-sh_test(
+torc_python_test(
     name = "room_test",
-    size = "medium",
-    srcs = ["room.py"],
-    data = CLUSTER_BINARIES + [
-        "//tests/cluster/shard/by_hand:libnames.so",
-        "//tests/cluster/shard/by_hand:processes.py",
-    ],
-    tags = ["process"],
+    script = "room.py",
 )
 
-sh_test(
+torc_python_test(
     name = "silent_voter_test",
-    size = "medium",
-    srcs = ["silent_voter.py"],
-    data = CLUSTER_BINARIES + [
-        "//tests/cluster/shard/by_hand:libnames.so",
-        "//tests/cluster/shard/by_hand:processes.py",
-    ],
-    tags = ["process"],
+    script = "silent_voter.py",
 )
 
 torc_cluster_test(

@@ -8,8 +8,8 @@ import shutil
 import subprocess
 import sys
 
-sys.path.insert(0, "tests/cluster/shard/by_hand")
-from processes import Cluster, run, wait_until  # noqa: E402
+from tests.cluster.lib.processes import Cluster, run
+from tests.cluster.lib.waiting import wait_until
 
 MIB = 1 << 20
 VALUE_SIZE = 50000

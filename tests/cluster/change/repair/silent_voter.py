@@ -2,10 +2,9 @@
 """`replica replace` in place, while another voter cannot vote. The order is placed, and waits for that voter."""
 
 import json
-import sys
 
-sys.path.insert(0, "tests/cluster/shard/by_hand")
-from processes import run, wait_until  # noqa: E402
+from tests.cluster.lib.processes import run
+from tests.cluster.lib.waiting import wait_until
 
 
 def replica_on(cluster, node):

@@ -1,18 +1,13 @@
-load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
 # Clusters that get and lose machines. No case measures a time.
 [
-    sh_test(
+    torc_python_test(
         name = name,
         size = "large" if tags else "medium",
-        srcs = [script],
+        script = script,
         args = cases,
-        data = CLUSTER_BINARIES + [
-            "machines.py",
-            "//tests/cluster/shard/by_hand:libnames.so",
-            "//tests/cluster/shard/by_hand:processes.py",
-        ],
-        tags = ["process"] + tags,
+        tags = tags,
     )
     for name, script, cases, tags in [
         ("adds_test", "adds.py", [], ["long"]),

@@ -1,11 +1,8 @@
 #!/usr/bin/python3 -B
 """Several `node add` at once. Each has chosen its numbers when it asks, so the order of the answers makes the race."""
 
-import sys
-
-sys.path[:0] = ["tests/cluster/shard/by_hand", "tests/cluster/change/resize"]
-from machines import Machines  # noqa: E402
-from processes import run  # noqa: E402
+from machines import Machines
+from tests.cluster.lib.processes import run
 
 
 def two_commands_choose_one_number(cluster):

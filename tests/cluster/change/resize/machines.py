@@ -5,11 +5,10 @@ import os
 import pty
 import select
 import subprocess
-import sys
 import time
 
-sys.path.insert(0, "tests/cluster/shard/by_hand")
-from processes import ADMIN, SHARD, Cluster, wait_until  # noqa: E402
+from tests.cluster.lib.processes import ADMIN, SHARD, Cluster
+from tests.cluster.lib.waiting import wait_until
 
 COMMAND_SECONDS = 240
 

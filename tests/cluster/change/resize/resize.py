@@ -3,12 +3,11 @@
 
 import re
 import signal
-import sys
 import threading
 
-sys.path[:0] = ["tests/cluster/shard/by_hand", "tests/cluster/change/resize"]
-from machines import Machines  # noqa: E402
-from processes import run, wait_until  # noqa: E402
+from machines import Machines
+from tests.cluster.lib.processes import run
+from tests.cluster.lib.waiting import wait_until
 
 TENANTS, READS, VALUE = 60, 100, b"v" * 2000
 

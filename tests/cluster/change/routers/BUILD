@@ -1,16 +1,11 @@
-load("//tests/cluster/install/keys:defs.bzl", "KEYED_DATA")
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
 [
-    sh_test(
+    torc_python_test(
         name = name + "_test",
-        size = "medium",
-        srcs = ["routers.py"],
+        script = "routers.py",
         args = cases,
-        data = KEYED_DATA + [
-            "//packaging:alerts.yml",
-            "//tests/cluster/inspect/monitor:watched.py",
-        ],
-        tags = ["process"] + tags,
+        tags = tags,
     )
     for name, cases, tags in [
         ("life", ["routers_come_and_go"], []),

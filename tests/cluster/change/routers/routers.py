@@ -4,13 +4,10 @@
 import json
 import signal
 import subprocess
-import sys
 import time
 
-sys.path[:0] = ["tests/cluster/install/keys", "tests/cluster/inspect/monitor"]
-import keyed  # noqa: E402
-import watched  # noqa: E402
-from keyed import processes, wait_until  # noqa: E402
+from tests.cluster.lib import keyed, processes, watched
+from tests.cluster.lib.waiting import wait_until
 
 
 class Cluster(keyed.KeyedCluster):

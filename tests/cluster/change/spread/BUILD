@@ -1,17 +1,12 @@
-load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
 # Six nodes on loopback whose settings name hosts and zones. No case measures a time.
 [
-    sh_test(
+    torc_python_test(
         name = name,
-        size = "medium",
-        srcs = ["spread.py"],
+        script = "spread.py",
         args = cases,
-        data = CLUSTER_BINARIES + [
-            "//tests/cluster/shard/by_hand:libnames.so",
-            "//tests/cluster/shard/by_hand:processes.py",
-        ],
-        tags = ["process"] + tags,
+        tags = tags,
     )
     for name, cases, tags in [
         ("labels_test", ["labels_change"], []),

@@ -4,11 +4,10 @@
 import json
 import signal
 import subprocess
-import sys
 from collections import Counter
 
-sys.path.insert(0, "tests/cluster/shard/by_hand")
-from processes import ADMIN, Cluster, run, wait_until  # noqa: E402
+from tests.cluster.lib.processes import ADMIN, Cluster, run
+from tests.cluster.lib.waiting import wait_until
 
 
 class Labelled(Cluster):

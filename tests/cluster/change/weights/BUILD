@@ -1,18 +1,12 @@
-load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
 # Replicas and leaders that are placed by bytes and load. No case measures a time.
 [
-    sh_test(
+    torc_python_test(
         name = name,
-        size = "medium",
-        srcs = ["weights.py"],
+        script = "weights.py",
         args = [case],
-        data = CLUSTER_BINARIES + [
-            "//tests/cluster/shard/by_hand:libnames.so",
-            "//tests/cluster/shard/by_hand:processes.py",
-            "//tests/cluster/shard/disk:libsmall_disk.so",
-        ],
-        tags = ["process"] + tags,
+        tags = tags,
     )
     for name, case, tags in [
         ("weights_test", "nodes_are_weighed", []),

@@ -3,11 +3,9 @@
 
 import json
 import subprocess
-import sys
-from pathlib import Path
 
-sys.path.insert(0, "tests/cluster/shard/by_hand")
-from processes import ADMIN, Cluster, run, wait_until  # noqa: E402
+from tests.cluster.lib.processes import ADMIN, Cluster, run
+from tests.cluster.lib.waiting import wait_until
 
 SHARDS = 8
 KIB, GIB = 1 << 10, 1 << 30
@@ -18,7 +16,7 @@ class Weighed(Cluster):
 
     def __init__(self):
         super().__init__()
-        self.env["LD_PRELOAD"] += f":{Path('tests/cluster/shard/disk/libsmall_disk.so').resolve()}"
+        self.preload("small_disk")
         self.settings = {"memory": "256MiB", "leader_balance": False, "slow_handover": False}
         self.router_settings = {"memory": "256MiB"}
 

@@ -1,4 +1,4 @@
-load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES", "torc_cluster_test")
+load("//tests/cluster:defs.bzl", "torc_cluster_test", "torc_python_test")
 
 torc_cluster_test(
     name = "cut_test",
@@ -17,13 +17,7 @@ torc_cluster_test(
     deps = ["//tests/cluster/change/repair:support"],
 )
 
-sh_test(
+torc_python_test(
     name = "rehearse_test",
-    size = "medium",
-    srcs = ["rehearse.py"],
-    data = CLUSTER_BINARIES + [
-        "//tests/cluster/shard/by_hand:libnames.so",
-        "//tests/cluster/shard/by_hand:processes.py",
-    ],
-    tags = ["process"],
+    script = "rehearse.py",
 )

@@ -1,5 +1,5 @@
 load("@rules_cc//cc:defs.bzl", "cc_binary")
-load("//tests/cluster/install/keys:defs.bzl", "KEYED_DATA")
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
 cc_binary(
     name = "caller",
@@ -23,13 +23,11 @@ cc_binary(
     ],
 )
 
-sh_test(
+torc_python_test(
     name = "roles_test",
-    size = "medium",
-    srcs = ["roles.py"],
-    data = KEYED_DATA + [
+    script = "roles.py",
+    data = [
         ":caller",
         ":forge",
     ],
-    tags = ["process"],
 )

@@ -3,11 +3,11 @@
 
 import json
 import subprocess
-import sys
 from concurrent.futures import ThreadPoolExecutor
 
-sys.path.insert(0, "tests/cluster/install/keys")
-from keyed import ADMIN, run, wait_until  # noqa: E402
+from tests.cluster.lib.keyed import run
+from tests.cluster.lib.processes import ADMIN
+from tests.cluster.lib.waiting import wait_until
 
 LONG_MS = 45000
 REFUSED = "does not admit this key"

@@ -1,16 +1,10 @@
-load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
 [
-    sh_test(
+    torc_python_test(
         name = name + "_test",
-        size = "medium",
-        srcs = ["stored.py"],
+        script = "stored.py",
         args = [name],
-        data = CLUSTER_BINARIES + [
-            "//tests/cluster/shard/by_hand:libnames.so",
-            "//tests/cluster/shard/by_hand:processes.py",
-        ],
-        tags = ["process"],
     )
     for name in [
         "at_once",

@@ -4,15 +4,13 @@
 import json
 import re
 import socket
-import sys
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
 import redis
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, "tests/cluster/shard/by_hand")
-from processes import run, wait_until  # noqa: E402
+from tests.cluster.lib.processes import run
+from tests.cluster.lib.waiting import wait_until
 
 
 def config(cluster, *words, expect=0):

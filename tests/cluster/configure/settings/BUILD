@@ -1,14 +1,11 @@
-load("//tests/cluster:defs.bzl", "torc_cluster_test")
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
 [
-    torc_cluster_test(
+    torc_python_test(
         name = name + "_test",
-        srcs = ["//tests/cluster/router/transactions:main.c"],
-        args = ["$(location %s.py)" % name] + (["long_timeouts"] if name == "limits" else []),
-        data = [
-            name + ".py",
-            "//tests/cluster/router/transactions:running.py",
-        ],
+        script = name + ".py",
+        with_cluster = True,
+        args = ["long_timeouts"] if name == "limits" else [],
     )
     for name in [
         "limits",

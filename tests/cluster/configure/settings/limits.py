@@ -1,12 +1,11 @@
 """`torc-admin limits` changes the limits of a serving cluster, and the largest ones work everywhere."""
 
 import os
-import sys
 
 import redis
 
-sys.path.insert(0, "tests/cluster/router/transactions")
-from running import DIR, admin, admin_json, connect, wait_until  # noqa: E402
+from tests.cluster.lib.running import DIR, admin, admin_json, connect
+from tests.cluster.lib.waiting import wait_until
 
 KIB, MIB = 1 << 10, 1 << 20
 client = connect()
@@ -31,7 +30,7 @@ assert "value_size_max" in error_of(lambda: client.setrange("grown", 10 * MIB, "
 assert admin_json("limits", "--value-size-max", "14MiB", "--key-size-max", "32KiB", "--yes") == {
     "key_size_max": 32 * KIB, "value_size_max": 14 * MIB, "request_size_max": 15 * MIB}
 key, value = b"k" * (32 * KIB), os.urandom(14 * MIB)
-wait_until(lambda: error_of(lambda: client.set(key, "x")) == "", "the router has the new limits")
+wait_until(lambda: error_of(lambda: client.set(key, "x")) == "", "the router has the new limits", 30)
 client.mset({key: value, **{f"small{i}": "s" * (40 * KIB) for i in range(20)}})
 assert client.getset(key, value) == value
 assert "key_size_max is 32768" in error_of(lambda: client.set(key + b"k", "x"))
@@ -51,7 +50,7 @@ assert client.setrange("grown", 10 * MIB, "x") == 10 * MIB + 1
 
 # Lower limits delete nothing.
 admin("limits", "--value-size-max", "1KiB", "--key-size-max", "64", "--request-size-max", "2MiB", "--yes")
-wait_until(lambda: "value_size_max is 1024" in error_of(lambda: client.set("a", "x" * 1025)), "the router has them")
+wait_until(lambda: "value_size_max is 1024" in error_of(lambda: client.set("a", "x" * 1025)), "the router has them", 30)
 assert "value_size_max" in error_of(lambda: client.append("small1", "x"))
 assert client.get("small1") == b"s" * (40 * KIB) and client.get(key) is None
 assert error_of(lambda: client.get("grown")) != ""
@@ -62,5 +61,5 @@ assert client.exists("small1", "grown", "other") == 2
 assert client.eval("return redis.call('EXPIRE', ARGV[1], 3600)", 0, "grown") == 1  # It writes no value.
 client.swapdb(1, 2)
 admin("limits", "--value-size-max", "14MiB", "--key-size-max", "32KiB", "--yes")
-wait_until(lambda: client.get(key) == value, "the long key is back")
+wait_until(lambda: client.get(key) == value, "the long key is back", 30)
 admin("verify")

@@ -4,12 +4,11 @@ import os
 import shutil
 import signal
 import subprocess
-import sys
 
 import redis
 
-sys.path.insert(0, "tests/cluster/router/transactions")
-from running import DIR, admin, admin_json, connect, wait_problem, wait_problem_ends, wait_until  # noqa: E402
+from tests.cluster.lib.running import DIR, admin, admin_json, connect, wait_problem, wait_problem_ends
+from tests.cluster.lib.waiting import wait_until
 
 KEYS = 60000
 BACKUP, OTHER, DAMAGED = (f"{DIR}-{name}" for name in ("backup", "other", "damaged"))
@@ -34,7 +33,7 @@ def assert_closed():
              lambda: client.eval("return redis.call('GET', 'key:1')", 0), lambda: client.swapdb(0, 1), transaction]
     for i, call in enumerate(calls):
         assert is_loading(call), i
-    wait_until(lambda: is_loading(client.ping), "PING gets LOADING")
+    wait_until(lambda: is_loading(client.ping), "PING gets LOADING", 30)
     assert client.info("persistence")["loading"] == 1
     wait_problem("restore_unfinished")
     for words in (["status", "--check"], ["verify"], ["backup", f"{DIR}-half"], ["shard", "add", "--yes"],
@@ -90,7 +89,7 @@ assert_closed()
 assert admin_json("restore", BACKUP, "--yes")["keys"] == KEYS
 assert client.dbsize() == KEYS and client.get("key:7") == b"%0500d" % 7
 transaction()
-wait_until(lambda: not is_loading(client.ping), "PING is answered")
+wait_until(lambda: not is_loading(client.ping), "PING is answered", 30)
 wait_problem_ends("restore_unfinished")
 admin("verify")
 

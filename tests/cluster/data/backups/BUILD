@@ -1,80 +1,44 @@
-load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
 # `backup --keep` with its metric and alerts.
-sh_test(
+torc_python_test(
     name = "keep_test",
-    size = "medium",
-    srcs = ["keep.py"],
-    data = CLUSTER_BINARIES + [
-        "//packaging:alerts.yml",
-        "//tests/cluster/inspect/monitor:watched.py",
-        "//tests/cluster/shard/by_hand:libnames.so",
-        "//tests/cluster/shard/by_hand:processes.py",
-        "//tests/cluster/shard/clocks:libwrong_clock.so",
-    ],
-    tags = ["process"],
+    script = "keep.py",
 )
 
 # The commands of docs/reference/old-versions.md, as a reader types them.
-sh_test(
+torc_python_test(
     name = "copying_test",
     size = "large",
-    srcs = ["copying.py"],
-    data = CLUSTER_BINARIES + [
+    script = "copying.py",
+    data = [
         "//docs:packaged",
-        "//tests/cluster/shard/by_hand:libnames.so",
-        "//tests/cluster/shard/by_hand:processes.py",
         "//tests/released:c16b9f9.tar.xz",
         "//tests/released:released.py",
     ],
-    tags = [
-        "long",
-        "process",
-    ],
+    tags = ["long"],
 )
 
 # Collections through moves, a rebuild, a backup and restores.
-sh_test(
+torc_python_test(
     name = "collections_test",
     size = "large",
-    srcs = ["kept_collections.py"],
-    data = CLUSTER_BINARIES + [
-        "//tests/cluster/shard/by_hand:libnames.so",
-        "//tests/cluster/shard/by_hand:processes.py",
-        "//tests/released:backups",
-    ],
-    tags = [
-        "long",
-        "process",
-    ],
+    script = "kept_collections.py",
+    data = ["//tests/released:backups"],
+    tags = ["long"],
 )
 
 # `restore --missing` beside a running application.
-sh_test(
+torc_python_test(
     name = "missing_test",
-    size = "medium",
-    srcs = ["missing.py"],
-    data = CLUSTER_BINARIES + [
-        "//tests/cluster/shard/by_hand:libnames.so",
-        "//tests/cluster/shard/by_hand:processes.py",
-        "//tests/cluster/shard/clocks:libwrong_clock.so",
-        "//tests/released:backups",
-    ],
-    tags = ["process"],
+    script = "missing.py",
+    data = ["//tests/released:backups"],
 )
 
 # Cuts in a series, over the same connections.
-sh_test(
+torc_python_test(
     name = "series_test",
-    size = "medium",
-    srcs = ["series.py"],
-    data = CLUSTER_BINARIES + [
-        "//benchmarks/cuts:series",
-        "//tests/cluster/shard/by_hand:libnames.so",
-        "//tests/cluster/shard/by_hand:processes.py",
-    ],
-    tags = [
-        "long",
-        "process",
-    ],
+    script = "series.py",
+    data = ["//benchmarks/cuts:series"],
+    tags = ["long"],
 )

@@ -7,19 +7,17 @@ import re
 import signal
 import subprocess
 import sys
-import textwrap
-from pathlib import Path
 
 import redis
 
-sys.path[:0] = ["tests/cluster/shard/by_hand", "tests/released"]
-import processes  # noqa: E402
-import released  # noqa: E402
-from processes import wait_until  # noqa: E402
+from tests.cluster.lib import processes
+from tests.cluster.lib.manual import blocks_under, text_under
+from tests.cluster.lib.waiting import wait_until
+from tests.released import released
 
 ARCHIVE = "tests/released/c16b9f9.tar.xz"
-PAGE = Path("docs/reference/old-versions.md").read_text()
-PACK, NOTES, OPEN, GO_BACK = map(textwrap.dedent, re.findall(r"^ *```sh\n(.*?)^ *```", PAGE, re.M | re.S))
+SECTION = "docs/reference/old-versions.md", "Copying a stopped cluster"
+PACK, NOTES, OPEN, GO_BACK = blocks_under(*SECTION)
 NODES = 1, 2, 3
 
 
@@ -130,7 +128,7 @@ def nodes_with_names(cluster):
     stop_all(cluster)
     assert [on_node(cluster, node, PACK) for node in NODES] == [0] * 3
     (cluster.dir / "hosts").write_text("".join(f"10.0.0.{node} node{node}.test\n" for node in NODES))
-    mount = re.search(r"`(mount --bind .*?)`", PAGE)[1]
+    mount = re.search(r"`(mount --bind .*?)`", text_under(*SECTION))[1]
     lines = "".join(f"{node} 10.0.0.{node} {cluster.port}\n" for node in NODES)
     copy_to_backup(cluster, lines, OPEN.replace("while read", f"{mount}\nwhile read"))
     assert json.loads((cluster.dir / "from-copy/backup.json").read_text())["keys"] == 40

@@ -8,14 +8,14 @@ import os
 import signal
 import struct
 import subprocess
-import sys
 import threading
 import time
 from pathlib import Path
 
-sys.path.insert(0, "tests/cluster/inspect/monitor")
-import watched  # noqa: E402
-from watched import Prometheus, get, processes  # noqa: E402
+from tests.cluster.lib import processes, watched
+from tests.cluster.lib.processes import library
+from tests.cluster.lib.waiting import wait_until
+from tests.cluster.lib.watched import Prometheus, get
 
 DAY = 86400
 
@@ -28,8 +28,7 @@ class Backups:
         clock = self.cluster.dir / "clock"
         clock.unlink(missing_ok=True)  # An earlier run may still use it.
         clock.write_bytes(struct.pack("q", clock_error_s))
-        library = Path("tests/cluster/shard/clocks/libwrong_clock.so").resolve()
-        env = dict(self.cluster.env, LD_PRELOAD=str(library), TORC_TEST_CLOCK=str(clock))
+        env = dict(self.cluster.env, LD_PRELOAD=library("wrong_clock"), TORC_TEST_CLOCK=str(clock))
         words = [processes.ADMIN, "backup", self.dir, "--keep", "2", "--json", "--nodes", self.cluster.at(1), *more]
         words += [] if "--metrics-file" in more else ["--metrics-file", self.metrics]
         return subprocess.Popen(words, env=env, stdout=subprocess.PIPE)
@@ -71,7 +70,7 @@ def alerts_follow_the_backups(cluster, backups):
     threading.Thread(target=exporter.serve_forever, daemon=True).start()
     instance = "%s:%d" % exporter.server_address
     prometheus = Prometheus(cluster, {"torc": [cluster.http(1)], "node": [instance]})
-    processes.wait_until(lambda: get(prometheus.address, "/-/ready")[0] == 200, "Prometheus is ready")
+    wait_until(lambda: get(prometheus.address, "/-/ready")[0] == 200, "Prometheus is ready")
     prometheus.wait_for(("TorcBackupMissing", "torc"))
 
     backups.dir.write_text("a file is in the way")
@@ -95,7 +94,7 @@ def a_killed_run_costs_nothing(cluster, backups, names):
     before, unfinished = backups.time(), backups.dir / ".torc-unfinished/keys.torc"
     cluster.client().mset({f"large{i}": os.urandom(100_000) for i in range(50)})
     cluster.running["backup"] = backups.start("--rate", "1")
-    processes.wait_until(lambda: unfinished.exists() and unfinished.stat().st_size > 0, "the backup copies")
+    wait_until(lambda: unfinished.exists() and unfinished.stat().st_size > 0, "the backup copies")
     cluster.running["backup"].send_signal(signal.SIGSTOP)
     assert "is being written by another backup" in backups.take(expect=2)["error"]
     cluster.stop("backup")
@@ -123,4 +122,4 @@ def backups_are_kept(cluster):
     assert backups.names() == names and backups.time() == before
 
 
-watched.run(watched.Cluster, backups_are_kept)
+processes.run(backups_are_kept, kind=watched.Cluster)

@@ -7,15 +7,13 @@ import os
 import shutil
 import signal
 import subprocess
-import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import redis
 
-sys.path.insert(0, "tests/cluster/shard/by_hand")
-import processes  # noqa: E402
-from processes import wait_until  # noqa: E402
+from tests.cluster.lib import processes
+from tests.cluster.lib.waiting import wait_until
 
 COUNT, STEP = 4000, 500  # With these words a tree has two levels of pages below its root.
 LARGE = os.urandom(1500_000)

@@ -5,19 +5,17 @@ import json
 import os
 import signal
 import subprocess
-import sys
 import threading
 
 import redis
 
-sys.path.insert(0, "tests/cluster/shard/by_hand")
-import processes  # noqa: E402
-from processes import wait_until  # noqa: E402
+from tests.cluster.lib import processes
+from tests.cluster.lib.processes import library
+from tests.cluster.lib.waiting import wait_until
 
 USERS, RACES, ELEMENTS = 1500, 2000, 15000  # So many elements take several parts.
 LARGE = os.urandom(1500_000)
 HOUR_MS = 3600_000
-WRONG_CLOCK = os.path.abspath("tests/cluster/shard/clocks/libwrong_clock.so")
 LIBRARY = "#!lua name=undo\nredis.register_function('answer', function() return %d end)"
 
 
@@ -238,7 +236,7 @@ def shifts(cluster):
     call, clock = cluster.database(), cluster.dir / "clock"
     clock.write_bytes((7200).to_bytes(8, "little"))
     right, keys = cluster.env, ["kept:long", "kept:large"]
-    cluster.env = dict(right, LD_PRELOAD=str(WRONG_CLOCK), TORC_TEST_CLOCK=str(clock))
+    cluster.env = dict(right, LD_PRELOAD=library("wrong_clock"), TORC_TEST_CLOCK=str(clock))
     call("FLUSHALL")
     assert cluster.restore("--match", "kept:l*")["expired"] == 2 and call("DBSIZE") == 0
     done = cluster.restore("--match", "kept:[ls]*", "--shift-expiries")

@@ -3,11 +3,10 @@
 
 import json
 import subprocess
-import sys
 import time
 
-sys.path.insert(0, "tests/cluster/shard/by_hand")
-import processes  # noqa: E402
+from tests.cluster.lib import processes
+from tests.cluster.lib.waiting import wait_until
 
 
 def await_cuts(series, first_us, count):
@@ -30,7 +29,7 @@ def outlasts_restarts(cluster):
         cluster.stop(node)
         await_cuts(series, (time.monotonic() - began) * 1e6, 2)
         cluster.start(node, node)
-        processes.wait_until(cluster.is_healthy, "the node is back")
+        wait_until(cluster.is_healthy, "the node is back")
     assert cluster.serves()
 
 

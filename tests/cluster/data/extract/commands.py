@@ -7,14 +7,12 @@ import os
 import shutil
 import signal
 import subprocess
-import sys
 import tempfile
 import threading
 import time
 from pathlib import Path
 
-sys.path.insert(0, "tests/cluster/data/objects")
-import mock_s3  # noqa: E402
+from tests.cluster.lib import mock_s3
 
 ADMIN = Path(os.environ.get("TORC_BIN_DIR", "."), "admin/torc-admin").resolve()
 MADE = Path(os.environ.get("TORC_BIN_DIR", "."), "tests/cluster/data/extract/made").resolve()

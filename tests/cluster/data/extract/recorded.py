@@ -5,14 +5,12 @@ import base64
 import json
 import os
 import subprocess
-import sys
 import time
 
 import redis
 
-sys.path.insert(0, "tests/cluster/shard/by_hand")
-import processes  # noqa: E402
-from processes import wait_until  # noqa: E402
+from tests.cluster.lib import processes
+from tests.cluster.lib.waiting import wait_until
 
 HOUR_MS = 3600_000
 LIBRARY = "#!lua name=undo\nredis.register_function('answer', function() return 42 end)"

@@ -8,12 +8,9 @@ import sys
 import tempfile
 from pathlib import Path
 
-sys.path[:0] = ["tests/compat/clients/queues"] + [
-    f"tests/cluster/{name}" for name in
-    ("shard/by_hand", "services/follow", "router/payloads", "data/redis_files", "router/users")]
-from following import SOURCE, finish, follower_start, source_address, source_start, wait_caught_up  # noqa: E402
-from processes import run  # noqa: E402
-from queues import APPLICATIONS, PRODUCERS, Application, Torc, version_of  # noqa: E402
+from tests.cluster.lib.following import SOURCE, finish, follower_start, source_address, source_start, wait_caught_up
+from tests.cluster.lib.processes import run
+from tests.compat.clients.queues.queues import APPLICATIONS, PRODUCERS, Application, Torc, version_of
 
 NAME, JOBS = sys.argv.pop(1), 10000
 
@@ -94,7 +91,7 @@ def move(cluster):
 
 
 with tempfile.TemporaryDirectory(dir=os.environ.get("TEST_TMPDIR")) as folder:
-    os.environ.update(TEST_TMPDIR=str(Path(folder).resolve()), PYTHONDONTWRITEBYTECODE="1")
+    os.environ.update(TEST_TMPDIR=str(Path(folder).resolve()))
     version = version_of(NAME)
     print(version)
     if not version.startswith("SKIPPED"):

@@ -15,13 +15,12 @@ import sys
 import threading
 from pathlib import Path
 
-sys.path[:0] = [f"tests/cluster/{name}" for name in
-                ("shard/by_hand", "services/follow", "router/payloads", "data/redis_files", "router/users")]
-from following import (SOURCE, assert_same, finish, follow_words, follower_end, follower_lines,  # noqa: E402
-                       follower_start, is_closed, source_address, source_start, wait_caught_up)
-from processes import run, wait_until  # noqa: E402
-from servers import DEBIAN, LATER, Server, admin_json, admin_words, create, do  # noqa: E402
-from talk import Client, address  # noqa: E402
+from tests.cluster.lib.following import (SOURCE, assert_same, finish, follow_words, follower_end, follower_lines,
+                                         follower_start, is_closed, source_address, source_start, wait_caught_up)
+from tests.cluster.lib.processes import run
+from tests.cluster.lib.redis_servers import DEBIAN, LATER, Server, admin_json, admin_words, create, do
+from tests.cluster.lib.talk import Client, address
+from tests.cluster.lib.waiting import wait_until
 
 PASSWORD = "correct horse 81f3"
 VARIABLE = "TORC_SOURCE_PASSWORD"

@@ -1,19 +1,8 @@
 load("@rules_cc//cc:defs.bzl", "cc_binary")
 load("//tests:defs.bzl", "torc_program_test")
-load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
-# S3 servers for tests: SeaweedFS, and a mock that fails on demand.
-filegroup(
-    name = "servers",
-    srcs = [
-        "mock_s3.py",
-        "seaweed.py",
-        "signing.py",
-    ],
-    visibility = ["//tests:__subpackages__"],
-)
-
-# Alone it checks memory and a directory. The tests below run it against both servers.
+# Alone it checks memory and a directory. The tests below run it against SeaweedFS and the mock of S3.
 torc_program_test(
     name = "contract_test",
     size = "small",
@@ -33,31 +22,22 @@ cc_binary(
     deps = ["//admin/data/objects:s3"],
 )
 
-sh_test(
+torc_python_test(
     name = "faults_test",
-    size = "medium",
-    srcs = ["faults.py"],
+    script = "faults.py",
     data = [
         ":calls",
         ":contract_test",
-        ":servers",
     ],
-    tags = ["process"],
 )
 
 [
-    sh_test(
+    torc_python_test(
         name = name,
-        size = "medium",
-        srcs = ["backups.py"],
+        script = "backups.py",
         args = [case],
-        data = CLUSTER_BINARIES + [
-            ":contract_test",
-            ":servers",
-            "//tests/cluster/shard/by_hand:libnames.so",
-            "//tests/cluster/shard/by_hand:processes.py",
-        ],
-        tags = ["process"] + tags,
+        data = [":contract_test"],
+        tags = tags,
     )
     for name, case, tags in [
         ("backups_test", "failing_server", []),

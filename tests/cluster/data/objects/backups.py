@@ -6,15 +6,12 @@ import json
 import os
 import signal
 import subprocess
-import sys
 import threading
 import time
 
-sys.path[:0] = ["tests/cluster/shard/by_hand", "tests/cluster/data/objects"]
-import processes  # noqa: E402
-import seaweed  # noqa: E402
-import signing  # noqa: E402
-from mock_s3 import MockS3, Request, error  # noqa: E402
+from tests.cluster.lib import processes, seaweed, signing
+from tests.cluster.lib.mock_s3 import MockS3, Request, error
+from tests.cluster.lib.waiting import wait_until
 
 BUCKET = "s3://torc-test"
 
@@ -90,8 +87,8 @@ def real_server(cluster):
         assert cluster.contents() == {**before, b"large0": b"newer"}
         cluster.client().execute_command("ACL", "DELUSER", "reader")
         cluster.run("restore", place, "--overwrite", "--yes")
-        processes.wait_until(lambda: "reader" in cluster.client().acl_users(), "the user is back")
-        processes.wait_until(cluster.serves, "the cluster is open")
+        wait_until(lambda: "reader" in cluster.client().acl_users(), "the user is back")
+        wait_until(cluster.serves, "the cluster is open")
         assert cluster.contents() == before
         cluster.run("export", place, cluster.dir / "dump.rdb")
         assert before[b"large17"] in (cluster.dir / "dump.rdb").read_bytes()

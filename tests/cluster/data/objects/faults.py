@@ -5,14 +5,12 @@ import os
 import signal
 import socket
 import subprocess
-import sys
 import tempfile
 import unittest
 from pathlib import Path
 
-sys.path.insert(0, "tests/cluster/data/objects")
-import signing  # noqa: E402
-from mock_s3 import MockS3, Request, error  # noqa: E402
+from tests.cluster.lib import signing
+from tests.cluster.lib.mock_s3 import MockS3, Request, error
 
 SLOW_DOWN, BROKEN = error(503, "SlowDown"), error(500, "InternalError")
 

@@ -8,10 +8,8 @@ import sys
 import time
 from pathlib import Path
 
-sys.path[:0] = [f"tests/cluster/{name}" for name in
-                ("shard/by_hand", "router/payloads", "data/redis_files", "router/users")]
-from processes import Cluster, run  # noqa: E402
-from servers import Server, admin_words, create, large_fill, lua  # noqa: E402
+from tests.cluster.lib.processes import Cluster, run
+from tests.cluster.lib.redis_servers import Server, admin_words, create, large_fill, lua
 
 SCALE = float(os.environ.get("TORC_SCALE", 1))
 MEMORY_MAX_MIB = 128

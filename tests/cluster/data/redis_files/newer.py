@@ -2,12 +2,9 @@
 """Moves data from newer servers into a cluster and back. TORC_REDIS_SERVERS has their paths, with colons between."""
 
 import os
-import sys
 
-sys.path[:0] = [f"tests/cluster/{name}" for name in
-                ("shard/by_hand", "router/payloads", "data/redis_files", "router/users")]
-from processes import run  # noqa: E402
-from servers import Server, admin_json, create, do, fill, primaries, there_and_back  # noqa: E402
+from tests.cluster.lib.processes import run
+from tests.cluster.lib.redis_servers import Server, admin_json, create, do, fill, primaries, there_and_back
 
 PROGRAMS = [path for path in os.environ.get("TORC_REDIS_SERVERS", "").split(":") if path]
 # Each row makes one key that torc lacks, on a server that knows its last command.

@@ -4,14 +4,12 @@
 import gzip
 import signal
 import subprocess
-import sys
 import time
 
-sys.path[:0] = [f"tests/cluster/{name}" for name in
-                ("shard/by_hand", "router/payloads", "data/redis_files", "router/users")]
-from processes import run, wait_until  # noqa: E402
-from servers import Server, admin_json, admin_words, create, do, exported, fill, lua  # noqa: E402
-from servers import primaries, there_and_back  # noqa: E402
+from tests.cluster.lib.processes import run
+from tests.cluster.lib.redis_servers import (Server, admin_json, admin_words, create, do, exported, fill, lua,
+                                             primaries, there_and_back)
+from tests.cluster.lib.waiting import wait_until
 
 
 def refused(cluster, torc, words, *texts, status=2):

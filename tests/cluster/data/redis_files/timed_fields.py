@@ -7,15 +7,13 @@ TORC_REDIS_SERVERS may name newer servers, as for newer.py. They then get and gi
 import os
 import shutil
 import struct
-import sys
 import time
 from pathlib import Path
 
-sys.path[:0] = [f"tests/cluster/{name}" for name in
-                ("shard/by_hand", "router/payloads", "data/redis_files", "router/users")]
-from processes import run, wait_until  # noqa: E402
-from servers import LATER, Server, admin_json, create, do  # noqa: E402
-from talk import pairs  # noqa: E402
+from tests.cluster.lib.processes import run
+from tests.cluster.lib.redis_servers import LATER, Server, admin_json, create, do
+from tests.cluster.lib.talk import pairs
+from tests.cluster.lib.waiting import wait_until
 
 PROGRAMS = [path for path in os.environ.get("TORC_REDIS_SERVERS", "").split(":") if path]
 LARGE = 6000  # So many fields need several portions of an import, and several parts of a backup.
@@ -128,7 +126,7 @@ def clocks_are_converted(cluster):
         os.pwrite(clock.fileno(), struct.pack("q", error_s), 0)
 
     clock_set(3600)
-    cluster.env["LD_PRELOAD"] += f" {Path('tests/cluster/shard/clocks/libwrong_clock.so').resolve()}"
+    cluster.preload("wrong_clock")
     cluster.env["TORC_TEST_CLOCK"] = clock.name
     torc = create(cluster)
     clock_set(0)

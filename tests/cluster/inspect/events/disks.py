@@ -6,10 +6,11 @@ import os
 import re
 
 import redis
-from faults import allow_failing_calls, fail_calls, flip, heal_calls, preload, processes, replace_text, run
-from faults import write_until_logged
 
-wait_until = processes.wait_until
+from tests.cluster.lib.faults import (allow_failing_calls, fail_calls, flip, heal_calls, replace_text, run,
+                                      write_until_logged)
+from tests.cluster.lib.waiting import wait_until
+
 MARK = b"the test damages this value"
 MARKED = bytes(8192) + MARK * 2 + bytes(8192)  # The block with the mark has no header of a record.
 
@@ -84,7 +85,7 @@ def the_log_finds_no_room(cluster):
 
 
 def another_program_takes_the_room_of_a_flush(cluster):
-    preload(cluster, "disk/libsmall_disk.so")
+    cluster.preload("small_disk")
     create(cluster)
     fail_calls(cluster, "write", errno.ENOSPC, "*.sst")
     write_until_logged(cluster, 1, "event=state_full")

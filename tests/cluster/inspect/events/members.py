@@ -11,9 +11,9 @@ import struct
 import subprocess
 import threading
 
-from faults import allow_failing_calls, fail_calls, heal_calls, metric, metrics_setting, preload, processes, run
-
-wait_until = processes.wait_until
+from tests.cluster.lib import processes
+from tests.cluster.lib.faults import allow_failing_calls, fail_calls, heal_calls, metric, metrics_setting, run
+from tests.cluster.lib.waiting import wait_until
 
 
 def listed(cluster, addresses):
@@ -118,7 +118,7 @@ def a_shard_that_is_ahead_catches_up(cluster):
 
     clock = cluster.dir / "clock"
     clock.write_bytes(struct.pack("q", 6))
-    preload(cluster, "clocks/libwrong_clock.so")
+    cluster.preload("wrong_clock")
     cluster.env["TORC_TEST_CLOCK"] = str(clock)
     cluster.create(count=1, shards=1)
     set_clock(0)

@@ -6,9 +6,9 @@ import shutil
 import signal
 import subprocess
 
-from faults import processes, run
+from tests.cluster.lib.faults import run
+from tests.cluster.lib.waiting import wait_until
 
-wait_until = processes.wait_until
 INTACT, OLD, THIRD = 1, 2, 3
 KEYS = [f"paid{i}" for i in range(30)]
 

@@ -10,9 +10,11 @@ import socket
 import threading
 
 import redis
-from faults import allow_failing_calls, fail_calls, metric, metrics_setting, processes, run
 
-wait_until = processes.wait_until
+from tests.cluster.lib import processes
+from tests.cluster.lib.faults import allow_failing_calls, fail_calls, metric, metrics_setting, run
+from tests.cluster.lib.waiting import wait_until
+
 ODD_KEYS = [b"<img src=x onerror=alert(1)>", b'oddkey" level=error x="\\', b"\xff\x00\n\x1b[2J"]
 
 

@@ -5,10 +5,9 @@ It compares rates only with each other, since the speed of the machine decides t
 """
 
 import re
-import sys
 
-sys.path.insert(0, "tests/cluster/router/transactions")
-from running import admin, admin_json, connect, wait_until  # noqa: E402
+from tests.cluster.lib.running import admin, admin_json, connect
+from tests.cluster.lib.waiting import wait_until
 
 ODD = b"<b>\"a'\\\x1b[2J\n\x00\xff\xc3</b>"
 ODD_TEXT = r"<b>\x22a'\x5c\x1b[2J\x0a\x00\xff\xc3</b>"
@@ -77,5 +76,5 @@ def finds_the_large_vnode():
             and re.search(r"\nsize    the vnode has 4\d\d\.\d KiB in ", admin("explain", "{big}").stdout))
 
 
-wait_until(finds_the_busy_vnode, "hot lists the busy vnode")
-wait_until(finds_the_large_vnode, "ring show lists the large vnode")
+wait_until(finds_the_busy_vnode, "hot lists the busy vnode", 30)
+wait_until(finds_the_large_vnode, "ring show lists the large vnode", 30)

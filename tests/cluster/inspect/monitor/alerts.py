@@ -13,10 +13,13 @@ import time
 from pathlib import Path
 
 import redis
-import watched
-from watched import Prometheus, get, processes
 
-LIBRARIES = ["clocks/libwrong_clock.so", "disk/libsmall_disk.so", "repair/libslow_disk.so"]
+from tests.cluster.lib import processes, watched
+from tests.cluster.lib.processes import library
+from tests.cluster.lib.waiting import wait_until
+from tests.cluster.lib.watched import Prometheus, get
+
+LIBRARIES = ["wrong_clock", "small_disk", "slow_disk"]
 GIB = 1 << 30
 
 
@@ -28,7 +31,7 @@ class Cluster(watched.Cluster):
             settings = {**settings, "request_timeout_ms": 1500}
         self.set_clock(key, 0)
         self.set_free(key, 9 * GIB)
-        self.env["LD_PRELOAD"] = " ".join(str(Path("tests/cluster", name).resolve()) for name in LIBRARIES)
+        self.env["LD_PRELOAD"] = " ".join(map(library, LIBRARIES))
         self.env["TORC_TEST_CLOCK"] = str(self.dir / f"clock{key}")
         self.env["TORC_TEST_DIR"] = str(self.dir / f"data{key}")
         super().launch(key, binary, settings, stderr)
@@ -88,7 +91,7 @@ def nodes_fail(cluster, prometheus):
     (cluster.dir / "data3/damaged").unlink()
     cluster.start(2, 2)
     cluster.start(3, 3)
-    processes.wait_until(cluster.is_healthy, "the cluster is healthy")
+    wait_until(cluster.is_healthy, "the cluster is healthy")
     prometheus.wait_for_end(*damage, *outage)
 
 
@@ -116,10 +119,10 @@ def faults_raise_alerts(cluster):
         pair.create(count=2, shards=2)
         for one in cluster, pair:
             threading.Thread(target=write_until, args=(over, one.client()), daemon=True).start()
-        processes.wait_until(lambda: get(prometheus.address, "/-/ready")[0] == 200, "Prometheus is ready")
-        processes.wait_until(lambda: len(prometheus.ask("query", query="torc_ready == 1")["result"]) == 7, "scrapes")
+        wait_until(lambda: get(prometheus.address, "/-/ready")[0] == 200, "Prometheus is ready")
+        wait_until(lambda: len(prometheus.ask("query", query="torc_ready == 1")["result"]) == 7, "scrapes")
         unsaved = {("TorcBackupMissing", job) for job in jobs}
-        processes.wait_until(lambda: prometheus.firing() == unsaved, "healthy clusters lack only backups")
+        wait_until(lambda: prometheus.firing() == unsaved, "healthy clusters lack only backups")
         machines_fail(cluster, pair, prometheus)
         nodes_fail(cluster, prometheus)
         dashboard_finds_data(prometheus, since)
@@ -131,4 +134,4 @@ def faults_raise_alerts(cluster):
         shutil.rmtree(pair.dir)
 
 
-watched.run(Cluster, faults_raise_alerts)
+processes.run(faults_raise_alerts, kind=Cluster)

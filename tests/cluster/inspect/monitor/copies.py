@@ -6,9 +6,10 @@ import os
 import signal
 import subprocess
 
-from watched import Cluster, Prometheus, get, processes, run
+from tests.cluster.lib import processes
+from tests.cluster.lib.waiting import wait_until
+from tests.cluster.lib.watched import Cluster, Prometheus, get
 
-wait_until = processes.wait_until
 HOLE = 3  # The node that loses the key.
 
 
@@ -85,4 +86,4 @@ def a_key_is_lost(cluster):
     a_replica_differs(cluster, prometheus)
 
 
-run(Cluster, a_key_is_lost)
+processes.run(a_key_is_lost, kind=Cluster)

@@ -12,14 +12,17 @@ import time
 from pathlib import Path
 
 import redis
-from watched import Cluster, get, processes, program, run, scrape
 
-wait_until = processes.wait_until
+from tests.cluster.lib import processes
+from tests.cluster.lib.manual import text_under
+from tests.cluster.lib.waiting import wait_until
+from tests.cluster.lib.watched import Cluster, get, program, scrape
+
 ODD = b'<b>odd"} 1\n\\\xff\x00'
 
 
 def documented(heading):
-    part = Path("docs/reference/metrics.md").read_text().split(f"\n## {heading}\n")[1].split("\n## ")[0]
+    part = text_under("docs/reference/metrics.md", heading)
     return set(re.findall(r"^\| `(\w+)", part, flags=re.M))
 
 
@@ -217,11 +220,6 @@ def two_ports():
     raise AssertionError("no two ports are free")
 
 
-run(
-    Cluster,
-    readiness_follows_the_life_of_a_process,
-    pages_have_all_metrics_and_no_byte_of_a_client,
-    floods_get_a_small_share_of_the_loop,
-    a_wrong_address_is_explained,
-    dev_up_gives_ports_to_programs_that_know_the_setting,
-)
+processes.run(readiness_follows_the_life_of_a_process, pages_have_all_metrics_and_no_byte_of_a_client,
+              floods_get_a_small_share_of_the_loop, a_wrong_address_is_explained,
+              dev_up_gives_ports_to_programs_that_know_the_setting, kind=Cluster)

@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-from watched import ALERTS, program
+from tests.cluster.lib.watched import ALERTS, program
 
 STEP_S = 30
 BACKUP = 'torc_backup_timestamp_seconds{job="node"}'

@@ -1,15 +1,10 @@
-load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
 [
-    sh_test(
+    torc_python_test(
         name = name + "_test",
-        size = "medium",
-        srcs = [name + ".py"],
-        data = CLUSTER_BINARIES + data + [
-            "//tests/cluster/shard/by_hand:libnames.so",
-            "//tests/cluster/shard/by_hand:processes.py",
-        ],
-        tags = ["process"],
+        script = name + ".py",
+        data = data,
     )
     for name, data in [
         # `ok-to-stop`, and the loop of docs/run/upgrading.md.

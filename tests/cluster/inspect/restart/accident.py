@@ -6,13 +6,11 @@ import os
 import pty
 import re
 import subprocess
-import sys
 
 import redis
 
-sys.path.insert(0, "tests/cluster/shard/by_hand")
-import processes  # noqa: E402
-from processes import wait_until  # noqa: E402
+from tests.cluster.lib import processes
+from tests.cluster.lib.waiting import wait_until
 
 LIBRARY = "#!lua name=lib\nredis.register_function('f', function() return 1 end)"
 

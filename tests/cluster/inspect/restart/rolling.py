@@ -6,22 +6,19 @@ The machines a, b and c each have a node and a router. The test plays what `ssh 
 
 import itertools
 import json
-import re
 import signal
 import socket
 import subprocess
-import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
 import redis
 
-sys.path.insert(0, "tests/cluster/shard/by_hand")
-import processes  # noqa: E402
-from processes import wait_until  # noqa: E402
+from tests.cluster.lib import processes
+from tests.cluster.lib.manual import blocks_under
+from tests.cluster.lib.waiting import wait_until
 
-LOOP = re.search(r"## A rolling restart\n.*?```sh\n(.*?)```", Path("docs/run/upgrading.md").read_text(), re.S)[1]
+LOOP = blocks_under("docs/run/upgrading.md", "A rolling restart")[0]
 NODES = {"a": 1, "b": 2, "c": 3}
 # The loop gets its exit status for each ssh from standard input.
 SHELL = """

@@ -1,10 +1,5 @@
 load("@rules_cc//cc:defs.bzl", "cc_binary")
-load(":defs.bzl", "KEYED_DATA")
-
-exports_files(
-    ["keyed.py"],
-    visibility = ["//tests:__subpackages__"],
-)
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
 cc_binary(
     name = "put",
@@ -18,13 +13,12 @@ cc_binary(
 )
 
 [
-    sh_test(
+    torc_python_test(
         name = name,
-        size = "medium",
-        srcs = [script],
+        script = script,
         args = cases,
-        data = KEYED_DATA + [":put"],
-        tags = ["process"] + tags,
+        data = [":put"],
+        tags = tags,
     )
     for name, script, cases, tags in [
         ("refusals_test", "refusals.py", [], []),

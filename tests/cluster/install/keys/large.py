@@ -3,12 +3,11 @@
 
 import os
 import re
-import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-sys.path.insert(0, "tests/cluster/install/keys")
-from keyed import run, wait_until  # noqa: E402
+from tests.cluster.lib.keyed import run
+from tests.cluster.lib.waiting import wait_until
 
 CLIENTS, ROUNDS = 6, 4
 

@@ -5,12 +5,11 @@ import os
 import re
 import shutil
 import subprocess
-import sys
 from concurrent.futures import ThreadPoolExecutor
 
-sys.path.insert(0, "tests/cluster/install/keys")
-from keyed import ADMIN, run, wait_until  # noqa: E402
-from processes import ROUTER, SHARD  # noqa: E402
+from tests.cluster.lib.keyed import run
+from tests.cluster.lib.processes import ADMIN, ROUTER, SHARD
+from tests.cluster.lib.waiting import wait_until
 
 PUT = "tests/cluster/install/keys/put"
 

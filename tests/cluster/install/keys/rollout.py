@@ -2,12 +2,11 @@
 """The two procedures of docs/run/keys.md, under a load of which no request may fail."""
 
 import signal
-import sys
 
 import redis
 
-sys.path.insert(0, "tests/cluster/install/keys")
-from keyed import Load, run, wait_until  # noqa: E402
+from tests.cluster.lib.keyed import Load, run
+from tests.cluster.lib.waiting import wait_until
 
 NODES = 1, 2, 3
 

@@ -3,11 +3,10 @@
 
 import contextlib
 import socket
-import sys
 import threading
 
-sys.path.insert(0, "tests/cluster/install/keys")
-from keyed import run, wait_until  # noqa: E402
+from tests.cluster.lib.keyed import run
+from tests.cluster.lib.waiting import wait_until
 
 KEY, VALUE = b"a-telltale-key", b"a-telltale-value"
 BEHIND = 10  # A node listens so many places behind its proxy.

@@ -1,18 +1,13 @@
-load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
 # The commands of docs/run/kubernetes.md, and the pods of packaging/kubernetes. It needs root.
-sh_test(
+torc_python_test(
     name = "pods_test",
     size = "large",
-    srcs = ["pods.py"],
-    data = CLUSTER_BINARIES + [
-        "kubectl.py",
-        "kubelet.py",
+    script = "pods.py",
+    data = [
         "//docs:packaged",
         "//packaging:files",
     ],
-    tags = [
-        "long",
-        "process",
-    ],
+    tags = ["long"],
 )

@@ -13,7 +13,9 @@ from concurrent.futures import ThreadPoolExecutor, as_completed
 from pathlib import Path
 
 import yaml
-from kubelet import STATE, Pod, load, load_all, store, wait_until
+
+from kubelet import STATE, WAIT_S, Pod, load, load_all, store
+from tests.cluster.lib.waiting import wait_until
 
 KINDS = {"statefulset": "StatefulSet", "deployment": "Deployment"}
 
@@ -79,7 +81,7 @@ def start_missing():
             if ordinal not in there:
                 pod = start(owner, ordinal)
                 if owner["kind"] == "StatefulSet" and owner["spec"].get("podManagementPolicy") != "Parallel":
-                    wait_until(pod.is_ready, f"{pod.name} is ready")
+                    wait_until(pod.is_ready, f"{pod.name} is ready", WAIT_S)
 
 
 def create(words):
@@ -116,7 +118,7 @@ def rollout(verb, kind, name):
         if is_outdated and stops_first:
             stop(old)
         pod = start(owner, old.item["ordinal"]) if is_outdated else old
-        wait_until(pod.is_ready, f"{pod.name} is ready")
+        wait_until(pod.is_ready, f"{pod.name} is ready", WAIT_S)
         if is_outdated and not stops_first:
             stop(old)
     publish_names()

@@ -16,17 +16,13 @@ import time
 import urllib.request
 from pathlib import Path
 
+from tests.cluster.lib.waiting import wait_until
+
 STATE = Path("/run/kube")  # The test has its own /run.
 NET = "10.244.0"
 SETTLE_S = 6
+WAIT_S = 180
 PROGRAMS = "shard/driver/torc-shard", "router/driver/torc-router", "admin/torc-admin"
-
-
-def wait_until(condition, what, seconds=180):
-    deadline = time.monotonic() + seconds
-    while not condition():
-        assert time.monotonic() < deadline, f"not within {seconds} s: {what}"
-        time.sleep(0.2)
 
 
 def load(kind, name):
@@ -153,7 +149,7 @@ class Pod:
         with open(STATE / "disk" / f"{self.name}.log", "ab") as log:
             subprocess.Popen(["sh", "-c", outer, "\n".join(script)], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         store(self.item)
-        wait_until(lambda: self.status() is not None or self.pid(), f"{self.name} starts")
+        wait_until(lambda: self.status() is not None or self.pid(), f"{self.name} starts", WAIT_S)
 
     def number_in(self, name):
         text = (self.dir / name).read_text() if (self.dir / name).exists() else ""

@@ -5,26 +5,26 @@ The test has its own mounts, processes and network. It needs root, since the pod
 """
 
 import os
-import re
 import signal
 import ssl
 import subprocess
 import sys
 import tempfile
-import textwrap
 import threading
 import time
 from pathlib import Path
 
-import kubelet
 import redis
+
+import kubelet
 from kubectl import pods_of, publish_names
-from kubelet import STATE, wait_until
+from kubelet import STATE, WAIT_S
+from tests.cluster.lib.manual import blocks_under
+from tests.cluster.lib.waiting import wait_until
 
 TREE = Path.cwd()
-PAGE = (TREE / "docs/run/kubernetes.md").read_text()
-COPY, PROFILE, START, INIT, RESTART, WIPE, REPLACE, GROW, ADD, ZONE, RENEW = map(
-    textwrap.dedent, re.findall(r"^ *```sh\n(.*?)^ *```", PAGE, re.M | re.S))
+COPY, PROFILE, START, INIT, RESTART, WIPE, REPLACE, GROW, ADD, ZONE, RENEW = blocks_under(
+    "docs/run/kubernetes.md", "Kubernetes")
 SERVICE = "torc.torc.svc", 7379
 
 
@@ -59,7 +59,7 @@ class Writer:
 
     def wait_for_writes(self):
         wanted = len(self.acknowledged) + 20
-        wait_until(lambda: len(self.acknowledged) >= wanted, "the cluster takes writes")
+        wait_until(lambda: len(self.acknowledged) >= wanted, "the cluster takes writes", WAIT_S)
 
     def check(self):
         self.over.set()
@@ -71,14 +71,14 @@ class Writer:
 
 def all_become_ready():
     for pod in pods_of():
-        wait_until(pod.is_ready, f"{pod.name} is ready")
+        wait_until(pod.is_ready, f"{pod.name} is ready", WAIT_S)
     publish_names()
     wait_until(lambda: subprocess.run("kubectl exec deployment/torc-admin -- torc-admin status --check".split(),
-                                      stdout=subprocess.DEVNULL).returncode == 0, "the cluster is healthy")
+                                      stdout=subprocess.DEVNULL).returncode == 0, "the cluster is healthy", WAIT_S)
 
 
 def waits_for_its_number(pod):
-    wait_until(lambda: pod.get("/healthz"), f"{pod.name} answers")
+    wait_until(lambda: pod.get("/healthz"), f"{pod.name} answers", WAIT_S)
     assert not pod.is_ready()
 
 
@@ -135,7 +135,7 @@ def all_nodes_die():
     """They come back at new addresses, and the routers that run find them."""
     for pod in pods_of("torc-node"):
         os.kill(pod.pid(), signal.SIGKILL)
-        wait_until(pod.status, f"{pod.name} is dead")
+        wait_until(pod.status, f"{pod.name} is dead", WAIT_S)
     type_in("kubectl delete pod torc-node-0 torc-node-1 torc-node-2")
 
 
@@ -161,7 +161,8 @@ def the_certificate_is_renewed():
     new = Path("prod/tls.crt").read_text()
     assert new != old
     for pod in pods_of("torc-router"):
-        wait_until(lambda: ssl.get_server_certificate((pod.ip, SERVICE[1])) in new, "the new certificate is in force")
+        wait_until(lambda: ssl.get_server_certificate((pod.ip, SERVICE[1])) in new,
+                   "the new certificate is in force", WAIT_S)
 
 
 def life_of_a_cluster():
@@ -192,6 +193,7 @@ def set_up(folder):
         ip link add name pods up type bridge
         ip address add {kubelet.NET}.1/24 dev pods""", folder], check=True)
     os.environ["PATH"] = f"{STATE}/bin:{os.environ['PATH']}"
+    os.environ["PYTHONPATH"] = str(TREE)  # kubectl.py starts in the new working directory.
     os.chdir(folder)
 
 
@@ -218,7 +220,7 @@ def main():
             for pod in pods_of():
                 if pod.status() is None:
                     os.kill(pod.pid(), signal.SIGKILL)
-                    wait_until(pod.status, f"{pod.name} is dead")
+                    wait_until(pod.status, f"{pod.name} is dead", WAIT_S)
 
 
 main()

@@ -1,18 +1,16 @@
-load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
 # Lost secrets, the questions before harm, and the bug report.
 [
-    sh_test(
+    torc_python_test(
         name = name,
-        size = "medium",
-        srcs = [script],
+        script = script,
         args = cases,
-        data = CLUSTER_BINARIES + [
-            "machines.py",
+        data = [
             "//admin:torc-setup",
             "//docs:packaged",
         ],
-        tags = ["process"] + tags,
+        tags = tags,
     )
     for name, script, cases, tags in [
         ("profile_test", "procedures.py", ["a_lost_profile"], []),

@@ -8,7 +8,7 @@ import re
 import redis
 
 import machines
-from machines import wait_until
+from tests.cluster.lib.waiting import wait_until
 
 PASSWORD, TYPO, NAME, VALUE = "shop-s3cret", "typed-as-a-user-name", "session:4711-t0ken", "card-4111-1111"
 

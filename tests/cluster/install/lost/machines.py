@@ -17,9 +17,10 @@ from pathlib import Path
 
 import redis
 
+from tests.cluster.lib.waiting import wait_until
+
 BUILT = Path(os.environ.get("TORC_BIN_DIR", ".")).resolve()
 PROGRAMS = ["admin/torc-admin", "admin/torc-setup", "shard/driver/torc-shard", "router/driver/torc-router"]
-MANUAL = Path("docs/run/keys.md").resolve()
 
 SSH = """#!/bin/bash
 host=$1
@@ -28,20 +29,6 @@ shift 2
 [[ $# == 1 ]] && exec "$@" --dir "$host" --host "$host" --resp-port {port} --memory 1GiB
 exec "$@" --dir "$host"
 """
-
-
-def wait_until(condition, what):
-    deadline = time.monotonic() + 60
-    while not condition():
-        assert time.monotonic() < deadline, f"not within 60 s: {what}"
-        time.sleep(0.1)
-
-
-def blocks_under(heading):
-    text = MANUAL.read_text().partition(f"## {heading}\n")[2].partition("\n## ")[0]
-    blocks = re.findall(r"^```sh\n(.*?)^```", text, re.M | re.S)
-    assert blocks, heading
-    return blocks
 
 
 class Site:

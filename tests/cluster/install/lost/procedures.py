@@ -4,7 +4,11 @@
 import shutil
 
 import machines
-from machines import Load, blocks_under, wait_until
+from machines import Load
+from tests.cluster.lib.manual import blocks_under
+from tests.cluster.lib.waiting import wait_until
+
+PAGE = "docs/run/keys.md"
 
 KEYS = ["cluster.key", "router.key", "admin.key"]
 ROTATE = "torc-admin cluster rotate keys --profile prod --yes"
@@ -16,9 +20,9 @@ def add_shop(site):
 
 def replace_all(site, load, hosts, own_ca=""):
     """`own_ca` is what the clients have beside the profile's ca.crt."""
-    text = site.type(blocks_under("Replacing the keys")[0].replace("a b d", " ".join(hosts)))
+    text = site.type(blocks_under(PAGE, "Replacing the keys")[0].replace("a b d", " ".join(hosts)))
     assert "every node refuses the old ones" in text
-    begin, finish = blocks_under("Replacing the clients' secrets")
+    begin, finish = blocks_under(PAGE, "Replacing the clients' secrets")
     site.type(begin)
     assert site.admits("a", **site.secrets("old")), "the old secrets work until --finish"
     assert "nothing was changed" in site.run(begin)
@@ -52,7 +56,7 @@ def a_lost_profile(site):
     add_shop(site)
     load = Load(site, "abc")
     (site.dir / "prod").rename(site.dir / "old")
-    site.type(blocks_under("A lost profile")[0])
+    site.type(blocks_under(PAGE, "A lost profile")[0])
     replace_all(site, load, "abc", own_ca=site.secrets("old")["ssl_ca_data"])
     check_old_secrets_are_refused(site, "abc")
     # The profile does all that the old one did, but founds no second cluster.
@@ -67,7 +71,7 @@ def a_stolen_machine(site):
              "torc-admin node zone c north --profile prod")
     site.kill("c")
     load = Load(site, "ab")
-    site.type(blocks_under("A lost or stolen machine")[0])
+    site.type(blocks_under(PAGE, "A lost or stolen machine")[0])
     zones = {node["host"]: node["zone"] for node in site.admin("status")["nodes"]}
     assert zones[site.hosts["d"]] == "north", zones
     replace_all(site, load, "abd")

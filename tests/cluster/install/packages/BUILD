@@ -1,17 +1,14 @@
-load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
 # The Debian packages and `./dev install`.
 [
-    sh_test(
+    torc_python_test(
         name = name,
         size = size,
-        srcs = [script],
+        script = script,
         args = cases,
-        data = CLUSTER_BINARIES + [
-            "machines.py",
-            "packaged.py",
+        data = [
             "program.c",
-            "systemctl.py",
             "//admin:torc-setup",
             "//admin/services/console:page/uplot/LICENSE",
             "//lib/base:version.h",
@@ -26,7 +23,7 @@ load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
             "//router/libtorc:libtorc.so.0",
             "//router/libtorc:torc.pc.in",
         ],
-        tags = ["process"] + tags,
+        tags = tags,
     )
     for name, size, script, cases, tags in [
         ("unpacked_test", "medium", "unpacked.py", [], []),

@@ -7,22 +7,23 @@ import os
 import shutil
 import socket
 import ssl
-import sys
 import time
 from pathlib import Path
 
 import redis
 
-sys.path.insert(0, "tests/cluster/install/packages")
-import machines  # noqa: E402
-import packaged  # noqa: E402
-from machines import HOME, Load, Network, client, commands_under  # noqa: E402
-from packaged import succeeds, wait_until  # noqa: E402
+import machines
+import packaged
+from machines import HOME, Load, Network, client
+from packaged import succeeds
+from tests.cluster.lib.manual import blocks_under
+from tests.cluster.lib.waiting import wait_until
 
-NEW, SET_UP, INIT = commands_under("The three commands")[0].splitlines()
-SET_UP_AS_USER = commands_under("Without root, or in network namespaces")[0]
-SET_UP_AGAIN, REPLACE = commands_under("A wiped disk", "nodes.md")[0].splitlines()
-RESTART = commands_under("A rolling restart", "restarting.md")[0]
+PAGE = "docs/run/first-cluster.md"
+NEW, SET_UP, INIT = blocks_under(PAGE, "The three commands")[0].splitlines()
+SET_UP_AS_USER = blocks_under(PAGE, "Without root, or in network namespaces")[0]
+SET_UP_AGAIN, REPLACE = blocks_under("docs/run/repair.md", "A wiped disk")[0].splitlines()
+RESTART = blocks_under("docs/run/upgrading.md", "A rolling restart")[0]
 HEALTHY = "until torc-admin status --check --profile prod >/dev/null; do sleep 0.2; done"
 
 
@@ -42,10 +43,10 @@ def create(network):
     began = time.monotonic()
     network.type(INIT)
     for host in "abc":
-        wait_until(lambda: succeeds(client(host).set, "greeting", host), f"{host} serves")
+        wait_until(lambda: succeeds(client(host).set, "greeting", host), f"{host} serves", pause_s=0.05)
     seconds = time.monotonic() - began
     print(f"all routers serve {seconds:.1f} s after `init` began")
-    assert network.type(commands_under("The three commands")[1]).endswith("OK\n")
+    assert network.type(blocks_under(PAGE, "The three commands")[1]).endswith("OK\n")
     assert "NOAUTH" in network.type("redis-cli --tls --cacert prod/ca.crt -h b -p 7379 GET greeting")
     return seconds
 
@@ -269,7 +270,7 @@ def life_of_a_cluster(folder):
         check_users(network, "a")
         check_spread(network, 6)
         load = Load("a")
-        network.type(commands_under("Adding machines", "growing.md")[0] + HEALTHY)
+        network.type(blocks_under("docs/run/growing.md", "Adding machines")[0] + HEALTHY)
         check_spread(network, 7)
         load.move("d")
         network.type("torc-admin cluster cert --profile prod --names e; ssh e sudo torc-setup <prod/invite-router")

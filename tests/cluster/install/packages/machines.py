@@ -6,7 +6,6 @@ The commands of the manual run in a shell whose `ssh` enters a machine.
 
 import os
 import pty
-import re
 import shlex
 import subprocess
 import sys
@@ -17,7 +16,8 @@ from pathlib import Path
 import redis
 
 import packaged
-from packaged import run, succeeds, wait_until
+from packaged import run, succeeds
+from tests.cluster.lib.waiting import wait_until
 
 HOSTS = "abcde"
 HOME = Path("/run/home")  # The folder of the case. Users other than root cannot reach its real path.
@@ -58,14 +58,6 @@ def isolate():
     os.environ["TORC_TEST_ISOLATED"] = "root" if os.geteuid() == 0 else "user"
     # The shell is process 1, and collects the servers that have ended.
     os.execvp("unshare", [*words, "bash", "-c", '"$@"; exit $?', "init", sys.executable, *sys.argv])
-
-
-def commands_under(heading, page="first-cluster.md"):
-    """Returns the blocks of commands in a section of the manual."""
-    text = (packaged.ROOT / "docs/run" / page).read_text().partition(f"## {heading}\n")[2].partition("\n## ")[0]
-    blocks = re.findall(r"^ *```sh\n(.*?)^ *```", text, re.M | re.S)
-    assert blocks, heading
-    return blocks
 
 
 class Network:

@@ -23,13 +23,6 @@ def run(*words, expect=0, env=None, **options):
     return done.stdout
 
 
-def wait_until(condition, what):
-    deadline = time.monotonic() + 60
-    while not condition():
-        assert time.monotonic() < deadline, f"not within 60 s: {what}"
-        time.sleep(0.05)
-
-
 def succeeds(function, *arguments):
     try:
         return function(*arguments)

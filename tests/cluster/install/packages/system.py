@@ -10,9 +10,9 @@ import re
 import shutil
 import sys
 
-sys.path.insert(0, "tests/cluster/install/packages")
-import packaged  # noqa: E402
-from packaged import run  # noqa: E402
+import packaged
+from packaged import run
+from tests.cluster.lib.manual import blocks_under
 
 ENTER = """
 cd "$1"
@@ -155,10 +155,6 @@ def containerfile(folder):
         torc-admin format --dir /var/lib/torc/node-1 --node 1 --cluster {"1" * 32}""")
 
 
-def commands_of(page):
-    return "".join(re.findall(r"^```sh\n(.*?)^```", (packaged.ROOT / "docs/run" / page).read_text(), re.M | re.S))
-
-
 def life_of_the_packages(folder):
     test = make_overlay(folder) / "test"
     test.mkdir()
@@ -166,7 +162,10 @@ def life_of_the_packages(folder):
     packaged.make(test / "new", TORC_PACKAGE_VERSION="2")
     shutil.copy(packaged.PROGRAM, test)
     shutil.copy(packaged.PROGRAM.parent / "systemctl.py", test / "systemctl")
-    services = HISTORY.replace("PAGE", commands_of("history.md")) + BACKUPS.replace("PAGE", commands_of("backups.md"))
+    history = blocks_under("docs/run/history.md", "Turning it on")
+    backups = blocks_under("docs/run/backups.md", "A backup every day")
+    backups += blocks_under("docs/run/backups.md", "The age of the last backup")
+    services = HISTORY.replace("PAGE", "".join(history)) + BACKUPS.replace("PAGE", "".join(backups))
     enter(folder, INSTALL + SET_UP + services + AFTERWARDS)
 
 

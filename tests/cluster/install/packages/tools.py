@@ -3,18 +3,12 @@
 
 import re
 import shutil
-import sys
 
-sys.path.insert(0, "tests/cluster/install/packages")
-import packaged  # noqa: E402
-from packaged import run  # noqa: E402
+import packaged
+from packaged import run
+from tests.cluster.lib.manual import blocks_under
 
 VERSION = re.search(r'TORC_VERSION "(.*)"', (packaged.ROOT / "lib/base/version.h").read_text()).group(1)
-
-
-def example(language):
-    """Returns the blocks of this language in the manual."""
-    return re.findall(rf"^```{language}\n(.*?)^```", (packaged.ROOT / "docs/use/libtorc.md").read_text(), re.M | re.S)
 
 
 def lintian(folder):
@@ -39,7 +33,7 @@ def systemd_analyze(folder):
 
 def cmake(folder):
     packaged.need("cmake", "make")
-    (folder / "CMakeLists.txt").write_text(example("cmake")[0])
+    (folder / "CMakeLists.txt").write_text(blocks_under("docs/use/libtorc.md", "CMake and Bazel", "cmake")[0])
     shutil.copy(packaged.PROGRAM, folder)
     unpacked = packaged.unpack(packaged.make(folder), folder / "root")
     for number, prefix in enumerate([unpacked / "usr", packaged.install(folder / "a prefix")]):
@@ -74,7 +68,7 @@ def bazel(folder):
     packaged.need("bazel", "git")
     tree = packaged.PROGRAM.resolve().parents[4]
     commit = run("git", "-C", tree, "rev-parse", "HEAD").strip()
-    workspace, build = example("starlark")
+    workspace, build = blocks_under("docs/use/libtorc.md", "CMake and Bazel", "starlark")
     (folder / "user").mkdir()
     (folder / "user/WORKSPACE").write_text(workspace.replace("/path/to/torc", str(tree)).replace("COMMIT", commit))
     (folder / "user/BUILD").write_text(build)

@@ -8,15 +8,14 @@ import re
 import shlex
 import socket
 import subprocess
-import sys
 import tempfile
 
 import redis
 
-sys.path.insert(0, "tests/cluster/install/packages")
-import packaged  # noqa: E402
-import systemctl  # noqa: E402
-from packaged import run, succeeds, wait_until  # noqa: E402
+import packaged
+import systemctl
+from packaged import run, succeeds
+from tests.cluster.lib.waiting import wait_until
 
 
 def check_packages(packages):

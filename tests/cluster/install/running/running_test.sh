@@ -3,7 +3,7 @@
 # folder and with free ports. Checks that they have the results that the page describes.
 set -euo pipefail
 
-page=$PWD/$1
+tree=$PWD page=$1
 shift
 for program in "$@"; do
     PATH=$PWD/$(dirname "$program"):$PATH
@@ -35,12 +35,17 @@ until free "$digits"; do
     digits=$((3001 + digits % 200))
 done
 
-# commands N -- prints the commands in the page's Nth block.
+# commands N -- prints the commands in the section's Nth block.
 commands() {
-    awk -v wanted="$1" '/^ *```sh$/ { block++; on = 1; next } /^ *```$/ { on = 0 }
-        on && block == wanted { sub(/^   /, ""); print }' "$page" | sed "s/740/$digits/g"
+    env -C "$tree" /usr/bin/python3 - "$page" "$1" <<'END' | sed "s/740/$digits/g"
+import sys
+from tests.cluster.lib.manual import blocks_under
+blocks = blocks_under(sys.argv[1], "Three nodes and a router")
+assert len(blocks) == 6, blocks
+print(blocks[int(sys.argv[2]) - 1], end="")
+END
 }
-[[ -n $(commands 6) && -z $(commands 7) ]] || fail "the page does not have six blocks, as this test expects"
+[[ -n $(commands 6) ]] || fail "the section does not have six blocks, as this test expects"
 for block in 1 2 3 4 5; do
     # shellcheck source=/dev/null
     source <(commands "$block") || fail "block $block"

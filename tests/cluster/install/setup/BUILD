@@ -1,14 +1,12 @@
-load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
 # The mistakes of an operator with torc-setup, on machines that run.
 [
-    sh_test(
+    torc_python_test(
         name = name + "_test",
-        size = "medium",
-        srcs = ["mistakes.py"],
+        script = "mistakes.py",
         args = [name],
-        data = CLUSTER_BINARIES + ["//admin:torc-setup"],
-        tags = ["process"],
+        data = ["//admin:torc-setup"],
     )
     for name in [
         "one_machine",

@@ -2,10 +2,9 @@
 """The bytes that writes have counted are exact, survive kill -9, and are those that a recount finds in RocksDB."""
 
 import os
-import sys
 
-sys.path.insert(0, "tests/cluster/shard/by_hand")
-from processes import run, wait_until  # noqa: E402
+from tests.cluster.lib.processes import run
+from tests.cluster.lib.waiting import wait_until
 
 TENANTS, LARGEST = 60, 1_000_000
 

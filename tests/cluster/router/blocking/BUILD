@@ -1,18 +1,12 @@
-load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
 # Blocking commands and the order of pipelines.
 [
-    sh_test(
+    torc_python_test(
         name = name,
-        size = "medium",
-        srcs = ["blocking.py"],
+        script = "blocking.py",
         args = cases,
-        data = CLUSTER_BINARIES + [
-            "//tests/cluster/router/users:talk.py",
-            "//tests/cluster/shard/by_hand:libnames.so",
-            "//tests/cluster/shard/by_hand:processes.py",
-        ],
-        tags = ["process"] + tags,
+        tags = tags,
     )
     for name, cases, tags in [
         ("blocking_test", ["without_faults"], []),

@@ -7,14 +7,13 @@ import os
 import random
 import select
 import signal
-import sys
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-sys.path[:0] = ["tests/cluster/shard/by_hand", "tests/cluster/router/users"]
-from processes import run, wait_until  # noqa: E402
-from talk import Client, add_router, address  # noqa: E402
+from tests.cluster.lib.processes import run
+from tests.cluster.lib.talk import Client, add_router, address
+from tests.cluster.lib.waiting import wait_until
 
 
 class Router:
@@ -195,10 +194,6 @@ def names_follow_jobs(cluster, a, b):
         assert not any(str(writer.read()).startswith("-") for _ in commands)
 
 
-def chosen(cluster):
-    return [max(replica["chosen"] for replica in group["replicas"]) for group in cluster.status()["groups"][1:]]
-
-
 def idle_waiters_write_nothing(cluster, a, b):
     b.ask("XGROUP", "CREATE", "idle", "g", "$", "MKSTREAM")
     waiters = [router.block(command) for router in (a, b) for command in [
@@ -206,9 +201,9 @@ def idle_waiters_write_nothing(cluster, a, b):
         ["XREADGROUP", "GROUP", "g", "c", "BLOCK", 0, "STREAMS", "idle", ">"]]]
 
     def logs_rest():
-        before = chosen(cluster)
+        before = cluster.chosen()
         assert a.ask("BLPOP", "idle1", 2.2) is None  # Long enough for two renewals.
-        return chosen(cluster) == before
+        return cluster.chosen() == before
     wait_until(logs_rest, "the logs do not grow")
     for waiter in waiters:
         leave(waiter)

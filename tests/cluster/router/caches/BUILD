@@ -1,18 +1,12 @@
-load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
 # The router's cache, CLIENT TRACKING and keyspace notifications, with two routers.
 [
-    sh_test(
+    torc_python_test(
         name = name + "_test",
-        size = "medium",
-        srcs = [name + ".py"],
-        data = CLUSTER_BINARIES + data + [
-            "two_routers.py",
-            "//tests/cluster/shard/by_hand:libnames.so",
-            "//tests/cluster/shard/by_hand:processes.py",
-            "//tests/cluster/router/users:talk.py",
-        ],
-        tags = ["process"] + tags,
+        script = name + ".py",
+        data = data,
+        tags = tags,
     )
     for name, data, tags in [
         ("readcache", [], []),
@@ -24,7 +18,6 @@ load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
             [
                 "//tests/compat/clients:node.sh",
                 "//tests/compat/clients:node_packages",
-                "redis_py.py",
             ],
             ["long"],
         ),

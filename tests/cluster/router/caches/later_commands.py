@@ -3,7 +3,10 @@
 
 from concurrent.futures import ThreadPoolExecutor
 
-from two_routers import OTHER_ROUTER, Client, expect, run, talk, wait_until
+from tests.cluster.lib import talk
+from tests.cluster.lib.talk import expect
+from tests.cluster.lib.waiting import wait_until
+from two_routers import OTHER_ROUTER, Client, run
 
 ROUNDS = 40
 

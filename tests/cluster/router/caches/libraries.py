@@ -9,7 +9,10 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from two_routers import expect, run, talk, wait_until
+from tests.cluster.lib import talk
+from tests.cluster.lib.talk import expect
+from tests.cluster.lib.waiting import wait_until
+from two_routers import run
 
 
 def check(cluster, command):

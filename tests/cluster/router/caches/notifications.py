@@ -1,10 +1,12 @@
 #!/usr/bin/python3 -B
 """Keyspace notifications. The events of each command must be those of redis-server."""
 
-import subprocess
 import time
 
-from two_routers import Client, expect, run, talk, wait_until
+from tests.cluster.lib.redis_servers import start_redis
+from tests.cluster.lib.talk import expect
+from tests.cluster.lib.waiting import wait_until
+from two_routers import Client, run
 
 SETTING = "notify-keyspace-events"
 COMMANDS = """
@@ -55,11 +57,7 @@ def events_of(client, listener, setting):
 
 
 def events_are_those_of_redis(cluster):
-    address = talk.address(cluster, 210)
-    words = ["redis-server", "--bind", address[0], "--port", str(address[1]), "--save", "", "--dir", cluster.dir,
-             "--protected-mode", "no"]
-    cluster.running["redis"] = subprocess.Popen(words, executable="redis-check-rdb", stdout=subprocess.DEVNULL)
-    wait_until(lambda: cluster.listens(210), "Redis listens")
+    address = start_redis(cluster, 210)
     for setting in ("KEAnm", "Kg", "Elz", "A"):
         wanted = events_of(Client(address), subscriber(Client(address), "*"), setting)
         found = events_of(cluster.first(), subscriber(cluster.first(), "*"), setting)

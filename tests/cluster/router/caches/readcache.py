@@ -5,7 +5,10 @@ import contextlib
 import threading
 import time
 
-from two_routers import OTHER_ROUTER, expect, run, talk, wait_until
+from tests.cluster.lib import talk
+from tests.cluster.lib.talk import expect
+from tests.cluster.lib.waiting import wait_until
+from two_routers import OTHER_ROUTER, run
 
 HOUR = 3600000  # With this bound, only a report can make the cache drop a result.
 

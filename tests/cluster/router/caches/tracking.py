@@ -3,7 +3,9 @@
 
 import subprocess
 
-from two_routers import expect, run, wait_until
+from tests.cluster.lib.talk import expect
+from tests.cluster.lib.waiting import wait_until
+from two_routers import run
 
 KEYS = [f"k{i}" for i in range(8)]  # They lie in all shards.
 ALL = "all keys"

@@ -2,19 +2,12 @@
 
 import contextlib
 import signal
-import sys
 import time
 
-sys.path[:0] = ["tests/cluster/shard/by_hand", "tests/cluster/router/users"]
-import processes  # noqa: E402
-import talk  # noqa: E402
+from tests.cluster.lib import processes, talk
+from tests.cluster.lib.talk import expect
 
-wait_until = processes.wait_until
 OTHER_ROUTER = 202
-
-
-def expect(found, expected):
-    assert found == expected, f"{found!r:.600}, expected {expected!r:.600}"
 
 
 class Push(list):

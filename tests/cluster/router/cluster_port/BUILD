@@ -1,24 +1,12 @@
-load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
-
-filegroup(
-    name = "three_routers",
-    testonly = True,
-    srcs = CLUSTER_BINARIES + [
-        "three_routers.py",
-        "//tests/cluster/shard/by_hand:libnames.so",
-        "//tests/cluster/shard/by_hand:processes.py",
-    ],
-    visibility = ["//tests/compat/clients/routers:__pkg__"],
-)
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
 [
-    sh_test(
+    torc_python_test(
         name = name + "_test",
         size = "large",
-        srcs = ["cluster_port.py"],
+        script = "cluster_port.py",
         args = cases,
-        data = [":three_routers"],
-        tags = ["process"] + tags,
+        tags = tags,
     )
     for name, cases, tags in [
         ("clients", ["clients_survive_a_router"], []),
@@ -29,13 +17,12 @@ filegroup(
 ]
 
 [
-    sh_test(
+    torc_python_test(
         name = name + "_test",
         size = "large",
-        srcs = ["receipts.py"],
+        script = "receipts.py",
         args = cases,
-        data = [":three_routers"],
-        tags = ["process"] + tags,
+        tags = tags,
     )
     for name, cases, tags in [
         ("receipts", ["elements_outlive_their_router"], []),

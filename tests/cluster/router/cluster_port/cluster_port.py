@@ -5,15 +5,15 @@ import collections
 import contextlib
 import logging
 import signal
-import sys
 import threading
 import time
 
 import redis
 from redis.sentinel import Sentinel
 
-sys.path.insert(0, "tests/cluster/router/cluster_port")
-from three_routers import ROUTERS, Cluster, answers, processes, wait_until  # noqa: E402
+from tests.cluster.lib import processes
+from tests.cluster.lib.three_routers import ROUTERS, Cluster, answers
+from tests.cluster.lib.waiting import wait_until
 
 KEYS = sorted(f"key{i}" for i in range(300))
 LIBRARY = "#!lua name=one\nredis.register_function('one', function() return 1 end)"

@@ -5,15 +5,14 @@ import select
 import signal
 import socket
 import subprocess
-import sys
 import threading
 import time
 
 import redis
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, "tests/cluster/router/cluster_port")
-from three_routers import ROUTERS, Cluster, processes, wait_until  # noqa: E402
+from tests.cluster.lib import processes
+from tests.cluster.lib.three_routers import ROUTERS, Cluster
+from tests.cluster.lib.waiting import wait_until
 
 HOLD_SECONDS = 3
 

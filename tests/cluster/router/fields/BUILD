@@ -1,13 +1,6 @@
-load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
-sh_test(
+torc_python_test(
     name = "fields_test",
-    size = "medium",
-    srcs = ["fields.py"],
-    data = CLUSTER_BINARIES + [
-        "//tests/cluster/router/users:talk.py",
-        "//tests/cluster/shard/by_hand:libnames.so",
-        "//tests/cluster/shard/by_hand:processes.py",
-    ],
-    tags = ["process"],
+    script = "fields.py",
 )

@@ -1,11 +1,8 @@
 #!/usr/bin/python3 -B
 """Fields of hashes expire on real processes: at once for clients, and then in the background."""
 
-import sys
-
-sys.path[:0] = ["tests/cluster/shard/by_hand", "tests/cluster/router/users"]
-import processes  # noqa: E402
-import talk  # noqa: E402
+from tests.cluster.lib import processes, talk
+from tests.cluster.lib.waiting import wait_until
 
 FIELDS = 20000
 SCRIPT = "redis.call('hlen', KEYS[1]) return redis.call('hset', KEYS[1], 'stays', ARGV[1])"
@@ -19,7 +16,7 @@ def ask(client, *words):
         replies.append(client(*words))
         return not str(replies[-1]).startswith(("-UNKNOWN", "-TIMEOUT", "-TRYAGAIN", "-BUSY", "-CLUSTERDOWN"))
 
-    processes.wait_until(is_answered, f"{words[0]} is answered")
+    wait_until(is_answered, f"{words[0]} is answered")
     return replies[-1]
 
 
@@ -54,10 +51,10 @@ def a_mass_expiry_is_exact(cluster, client):
         assert length in (1, FIELDS + 1), length
         return length == 1
 
-    processes.wait_until(has_ended, "the fields expire")
+    wait_until(has_ended, "the fields expire")
     assert ask(client, "HGET", "copy", "f7") is None and ask(client, "HRANDFIELD", "copy", -2) == ["stays"] * 2
     assert ask(client, "EVAL", SCRIPT, 1, "copy", "x") == 0 and ask(client, "HGETALL", "copy") == ["stays", "x"]
-    processes.wait_until(lambda: is_clean(client, "copy"), "the leader removes the fields")
+    wait_until(lambda: is_clean(client, "copy"), "the leader removes the fields")
     assert ask(client, "HLEN", "mass") == FIELDS + 1
 
 
@@ -69,8 +66,8 @@ def removal_survives_a_restart(cluster, client):
     cluster.stop(1, 2, 3)
     for node in (1, 2, 3):
         cluster.start(node, node)
-    processes.wait_until(lambda: is_clean(client, "later"), "a new leader removes the fields")
-    processes.wait_until(lambda: ask(client, "TYPE", "whole") == "none", "the hash ends with its fields")
+    wait_until(lambda: is_clean(client, "later"), "a new leader removes the fields")
+    wait_until(lambda: ask(client, "TYPE", "whole") == "none", "the hash ends with its fields")
     assert ask(client, "HKEYS", "later") == ["stays"] and ask(client, "RPUSH", "whole", "x") > 0
 
 
@@ -87,7 +84,7 @@ def subscribers_hear_of_expiries(cluster, client):
             events.append(message[2])
         return "hset hexpire hexpired del" in " ".join(events)
 
-    processes.wait_until(has_heard, "the events arrive")
+    wait_until(has_heard, "the events arrive")
 
 
 def fields_expire(cluster):

@@ -2,13 +2,11 @@
 """Scripts and functions are the same on two routers, and outlive restarts, moves, backups and RDB files."""
 
 import hashlib
-import sys
 
-sys.path[:0] = [f"tests/cluster/{name}" for name in
-                ("shard/by_hand", "router/payloads", "data/redis_files", "router/users")]
-from processes import Cluster, run, wait_until  # noqa: E402
-from servers import Server, admin_json, exported  # noqa: E402
-from talk import Client, add_router, address  # noqa: E402
+from tests.cluster.lib.processes import Cluster, run
+from tests.cluster.lib.redis_servers import Server, admin_json, exported
+from tests.cluster.lib.talk import Client, add_router, address
+from tests.cluster.lib.waiting import wait_until
 
 LOADED = [f"return 'loaded {i}'" for i in range(12)]
 EVALUATED = [f"return 'evaluated {i}'" for i in range(12)]

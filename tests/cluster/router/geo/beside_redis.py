@@ -5,12 +5,9 @@ The members are scattered, so no two have the same distance from a centre, and t
 """
 
 import random
-import subprocess
-import sys
 
-sys.path[:0] = ["tests/cluster/shard/by_hand", "tests/cluster/router/users"]
-import processes  # noqa: E402
-import talk  # noqa: E402
+from tests.cluster.lib import processes, talk
+from tests.cluster.lib.redis_servers import start_redis
 
 MEMBERS = 1500
 SCRIPT = "return redis.pcall(unpack(ARGV))"
@@ -92,11 +89,7 @@ def reply_of(client, way, words):
 def replies_are_those_of_redis(cluster):
     cluster.router_settings = {"request_timeout_ms": 30000}  # A busy machine must not look like a fault.
     cluster.create()
-    host, port = talk.address(cluster, 210)
-    words = ["redis-server", "--bind", host, "--port", str(port), "--save", "", "--dir", cluster.dir,
-             "--protected-mode", "no"]
-    cluster.running["redis"] = subprocess.Popen(words, executable="redis-check-rdb", stdout=subprocess.DEVNULL)
-    processes.wait_until(lambda: cluster.listens(210), "Redis listens")
+    host, port = start_redis(cluster, 210)
     torc, redis = Client(talk.address(cluster)), Client((host, port))
     for seed, (way, protocol) in enumerate([("alone", 2), ("alone", 3), ("multi", 3), ("script", 2)]):
         for client in (torc, redis):

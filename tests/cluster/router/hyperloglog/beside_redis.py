@@ -1,27 +1,18 @@
 #!/usr/bin/python3 -B
 """HyperLogLogs give the replies of redis-server, and go on counting after they have moved there or back."""
 
-import os
 import random
-import subprocess
-import sys
 
-sys.path[:0] = ["tests/cluster/shard/by_hand", "tests/cluster/router/users"]
-import processes  # noqa: E402
-import talk  # noqa: E402
+from tests.cluster.lib import processes, talk
+from tests.cluster.lib.redis_servers import start_redis
 
-REDIS = os.environ.get("TORC_REDIS_SERVER", "redis-check-rdb")  # tests/cluster/lib/redis.c explains the name.
 SCRIPT = "return redis.call(unpack(ARGV))"
 NOT_ONE = "-WRONGTYPE Key is not a valid HyperLogLog string value."
 
 
 class Both:
     def __init__(self, cluster):
-        address = talk.address(cluster, 210)
-        words = ["redis-server", "--bind", address[0], "--port", str(address[1]), "--save", "", "--dir", cluster.dir,
-                 "--protected-mode", "no"]
-        cluster.running["redis"] = subprocess.Popen(words, executable=REDIS, stdout=subprocess.DEVNULL)
-        processes.wait_until(lambda: cluster.listens(210), "Redis listens")
+        address = start_redis(cluster, 210)
         self.redis, self.torc = talk.Client(address), talk.Client(talk.address(cluster))
         self.random, self.cluster = random.Random(1), cluster
 

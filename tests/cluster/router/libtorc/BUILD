@@ -1,6 +1,5 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
-load("//tests/cluster:defs.bzl", "torc_cluster_test")
-load("//tests/cluster/install/keys:defs.bzl", "KEYED_DATA")
+load("//tests/cluster:defs.bzl", "torc_cluster_test", "torc_python_test")
 
 # These tests use the library that is installed, so they notice a call of a function that it lacks.
 cc_library(
@@ -39,10 +38,8 @@ torc_cluster_test(
     ],
 )
 
-sh_test(
+torc_python_test(
     name = "roles_test",
-    size = "medium",
-    srcs = ["roles.py"],
-    data = KEYED_DATA + ["//router/libtorc:libtorc.so.0"],
-    tags = ["process"],
+    script = "roles.py",
+    data = ["//router/libtorc:libtorc.so.0"],
 )

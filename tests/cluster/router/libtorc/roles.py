@@ -3,10 +3,9 @@
 
 import contextlib
 import ctypes as c
-import sys
 
-sys.path.insert(0, "tests/cluster/install/keys")
-from keyed import run, wait_until  # noqa: E402
+from tests.cluster.lib.keyed import run
+from tests.cluster.lib.waiting import wait_until
 
 
 class Bytes(c.Structure):

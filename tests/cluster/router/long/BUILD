@@ -1,20 +1,13 @@
-load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
 # Transactions that commit in parts.
 [
-    sh_test(
+    torc_python_test(
         name = name,
         size = "large" if tags else "medium",
-        srcs = [script],
+        script = script,
         args = cases,
-        data = CLUSTER_BINARIES + [
-            "staged.py",
-            "//tests/cluster/shard/by_hand:libnames.so",
-            "//tests/cluster/shard/by_hand:processes.py",
-            "//tests/cluster/shard/disk:libsmall_disk.so",
-            "//tests/cluster/router/users:talk.py",
-        ],
-        tags = ["process"] + tags,
+        tags = tags,
     )
     for name, script, cases, tags in [
         ("commands_test", "commands.py", ["basics"], []),

@@ -3,9 +3,10 @@
 
 import random
 import time
-from pathlib import Path
 
-from staged import ADD, DELETE, FEW, MANY, Client, add_router, expect, fill, names, repeating, run, wait_until
+from staged import ADD, DELETE, FEW, MANY, fill, names, repeating, run
+from tests.cluster.lib.talk import Client, add_router, expect
+from tests.cluster.lib.waiting import wait_until
 
 SCAN_AND_DELETE = """local at, gone = '0', 0
 repeat
@@ -85,7 +86,7 @@ def the_timeout_undoes_all(cluster):
 
 
 def basics(cluster):
-    cluster.env["LD_PRELOAD"] += f" {Path('tests/cluster/shard/disk/libsmall_disk.so').resolve()}"
+    cluster.preload("small_disk")
     cluster.begin(nodes=1)
     cluster.run_parts(scripts_delete_by_pattern, readers_see_all_or_nothing, a_large_list_is_renamed,
                       the_timeout_undoes_all, a_worker_goes_on_while_the_disk_is_nearly_full)

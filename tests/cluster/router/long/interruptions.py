@@ -3,7 +3,9 @@
 
 import json
 
-from staged import ADD, FEW, MANY, Client, add_router, expect, fill, names, repeating, run, wait_until
+from staged import ADD, FEW, MANY, fill, names, repeating, run
+from tests.cluster.lib.talk import Client, add_router, expect
+from tests.cluster.lib.waiting import wait_until
 
 
 def the_router_dies(cluster):

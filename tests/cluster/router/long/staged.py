@@ -5,16 +5,14 @@ import json
 import os
 import select
 import signal
-import sys
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-sys.path[:0] = ["tests/cluster/shard/by_hand", "tests/cluster/router/users"]
-import processes  # noqa: E402
-from talk import Client, add_router, address  # noqa: E402
+from tests.cluster.lib import processes
+from tests.cluster.lib.talk import Client, add_router, address, expect
+from tests.cluster.lib.waiting import wait_until
 
-wait_until = processes.wait_until
 FEW = 4200  # So many keys make a transaction long.
 MANY = 15000  # Each of three shards gets five parts.
 OTHER_ROUTER = 202
@@ -23,10 +21,6 @@ ADD = "for i = ARGV[2], ARGV[3], ARGV[4] do redis.call('INCR', ARGV[1] .. i) end
 DELETE = """local names = redis.call('KEYS', ARGV[1])
 for i = 1, #names, 1000 do redis.call('DEL', unpack(names, i, math.min(i + 999, #names))) end
 return #names"""
-
-
-def expect(found, expected):
-    assert found == expected, f"{found!r:.400}, expected {expected!r:.400}"
 
 
 def names(prefix, count):

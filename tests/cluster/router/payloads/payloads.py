@@ -1,13 +1,10 @@
 #!/usr/bin/python3
 """Copies collections from redis-server to a cluster and back, with DUMP and RESTORE."""
 
-import subprocess
-import sys
-
-sys.path[:0] = ["tests/cluster/shard/by_hand", "tests/cluster/router/payloads", "tests/cluster/router/users"]
-from processes import run, wait_until  # noqa: E402
-from samples import DRAW, collections, content, details  # noqa: E402
-from talk import Client, address  # noqa: E402
+from tests.cluster.lib.processes import run
+from tests.cluster.lib.redis_servers import start_redis
+from tests.cluster.lib.samples import DRAW, collections, content, details
+from tests.cluster.lib.talk import Client, address
 
 
 def copy(source, target, keys):
@@ -77,13 +74,7 @@ def limits(torc, redis):
 def beside_redis(cluster):
     cluster.router_settings["long_timeout_ms"] = 0  # So request_size_max limits a collection.
     cluster.create(count=1)
-    host, port = address(cluster, 201)
-    words = ["redis-server", "--bind", host, "--port", str(port), "--save", "", "--protected-mode", "no",
-             "--enable-debug-command", "yes", "--sanitize-dump-payload", "yes"]
-    # tests/cluster/lib/redis.c says why the executable has another name.
-    cluster.running["redis"] = subprocess.Popen(words, cwd=cluster.dir, stdout=subprocess.DEVNULL,
-                                                executable="redis-check-rdb")
-    wait_until(lambda: cluster.listens(201), "redis-server listens")
+    host, port = start_redis(cluster, 201, "--enable-debug-command", "yes", "--sanitize-dump-payload", "yes")
     for part in (there_and_back, options, limits):
         part(Client(address(cluster)), Client((host, port)))
 

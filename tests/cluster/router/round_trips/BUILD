@@ -1,17 +1,12 @@
-load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
 # The messages and round trips of a GET. tests/cost/traffic counts both on a virtual clock.
 [
-    sh_test(
+    torc_python_test(
         name = name,
-        size = "medium",
-        srcs = ["round_trips.py"],
+        script = "round_trips.py",
         args = cases,
-        data = CLUSTER_BINARIES + [
-            "//tests/cluster/shard/by_hand:libnames.so",
-            "//tests/cluster/shard/by_hand:processes.py",
-        ],
-        tags = ["process"] + tags,
+        tags = tags,
     )
     for name, cases, tags in [
         ("voters_test", ["reads_outlive_a_voter"], []),

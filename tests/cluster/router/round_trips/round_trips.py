@@ -6,14 +6,12 @@ import signal
 import socket
 import statistics
 import subprocess
-import sys
 import threading
 import time
 
-sys.path[:0] = ["tests/cluster/shard/by_hand"]
-import processes  # noqa: E402
+from tests.cluster.lib import processes
+from tests.cluster.lib.waiting import wait_until
 
-wait_until = processes.wait_until
 DELAY = 0.005
 RELAYS = 100  # The relay of node N has the place RELAYS + N.
 KEYS = [f"key{i}" for i in range(40)]

@@ -1,25 +1,18 @@
-load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
 # Tests beside conda-forge's Redis 8.8 and Valkey 9.1. The servers are no inputs, so the tag `external` keeps Bazel from
 # caching that a test was skipped.
 
 [
-    sh_test(
+    torc_python_test(
         name = server + "_test",
-        size = "medium",
-        srcs = ["differential.py"],
+        script = "differential.py",
         args = [
             "$(location //tests/cluster:differential_test)",
             server,
         ],
-        data = CLUSTER_BINARIES + [
-            "servers.py",
-            "//tests/cluster:differential_test",
-        ],
-        tags = [
-            "external",
-            "process",
-        ],
+        data = ["//tests/cluster:differential_test"],
+        tags = ["external"],
     )
     for server in [
         "redis8",
@@ -27,18 +20,16 @@ load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
     ]
 ]
 
-sh_test(
+torc_python_test(
     name = "names_test",
     size = "small",
-    srcs = ["names.py"],
+    script = "names.py",
     data = [
-        "servers.py",
         "//docs:reference/commands.md",
         "//router/settings:list.h",
     ],
     tags = [
         "external",
-        "process",
         "quick",
     ],
 )

@@ -12,7 +12,10 @@ import time
 from pathlib import Path
 
 import redis
+
 from servers import path_of
+from tests.cluster.lib.manual import text_under
+from tests.cluster.lib.talk import pairs
 
 OWN = {"client|readcache"}
 DATA_GROUPS = {"string", "bitmap", "hyperloglog", "hash", "list", "set", "sorted-set", "geo", "stream", "array"}
@@ -20,7 +23,7 @@ DATA_GROUPS = {"string", "bitmap", "hyperloglog", "hash", "list", "set", "sorted
 
 def table():
     """Returns whether each name of the table is present."""
-    section = Path("docs/reference/commands.md").read_text().split("\n## Present and absent commands\n")[1].split("\n## ")[0]
+    section = text_under("docs/reference/commands.md", "Present and absent commands")
     names = []
     for cell, state in re.findall(r"^\| (.+?) \| (present|refused|absent) \|", section, re.MULTILINE):
         plain = re.sub(r"\[(.+?)\]\(.+?\)", r"\1", cell)
@@ -46,10 +49,6 @@ def ask(server, *commands):
                         time.sleep(0.05)
             finally:
                 process.kill()
-
-
-def pairs(words):
-    return dict(zip(words[::2], words[1::2]))
 
 
 def numbers(version):

@@ -1,13 +1,6 @@
-load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
-sh_test(
+torc_python_test(
     name = "causes_test",
-    size = "medium",
-    srcs = ["causes.py"],
-    data = CLUSTER_BINARIES + [
-        "//tests/cluster/change/repair:libslow_disk.so",
-        "//tests/cluster/shard/by_hand:libnames.so",
-        "//tests/cluster/shard/by_hand:processes.py",
-    ],
-    tags = ["process"],
+    script = "causes.py",
 )

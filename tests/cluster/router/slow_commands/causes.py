@@ -4,12 +4,10 @@
 A busy machine adds causes of its own. So each case repeats its command until an entry has mostly the wanted cause.
 """
 
-import sys
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
-sys.path.insert(0, "tests/cluster/shard/by_hand")
-import processes  # noqa: E402
+from tests.cluster.lib import processes
+from tests.cluster.lib.waiting import wait_until
 
 SYNC_US = 100000  # libslow_disk.so adds so much to each sync.
 
@@ -38,12 +36,12 @@ def provoke(cluster, act, command, cause, least_us):
                       if name == command and next(iter(causes)) == cause and causes[cause] >= least_us)
         return wanted
 
-    processes.wait_until(is_seen, f"{command} waits for {cause}")
+    wait_until(is_seen, f"{command} waits for {cause}")
     return wanted[0]
 
 
 def causes(cluster):
-    cluster.env["LD_PRELOAD"] += f" {Path('tests/cluster/change/repair/libslow_disk.so').resolve()}"
+    cluster.preload("slow_disk")
     cluster.env["TORC_TEST_DIR"] = str(cluster.dir / "disks")
     cluster.create()
     client = cluster.client()

@@ -3,13 +3,11 @@
 
 import os
 import random
-import sys
 
-sys.path[:0] = [f"tests/cluster/{name}" for name in
-                ("shard/by_hand", "router/payloads", "data/redis_files", "router/users")]
-from processes import run, wait_until  # noqa: E402
-from servers import Server, admin_json, create, do  # noqa: E402
-from talk import Client, address, pairs  # noqa: E402
+from tests.cluster.lib.processes import run
+from tests.cluster.lib.redis_servers import Server, admin_json, create, do
+from tests.cluster.lib.talk import Client, address, pairs
+from tests.cluster.lib.waiting import wait_until
 
 NEWEST = [path for path in os.environ.get("TORC_REDIS_SERVERS", "").split(":") if path.endswith("redis-server")]
 COUNT = 6000  # An import takes so many entries and producers in several portions.

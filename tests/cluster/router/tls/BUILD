@@ -1,32 +1,16 @@
-load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
-exports_files(
-    ["secured.py"],
-    visibility = ["//tests/cluster:__subpackages__"],
-)
-
-sh_test(
+torc_python_test(
     name = "tls_test",
-    size = "medium",
-    srcs = ["tls.py"],
-    data = CLUSTER_BINARIES + [
-        "secured.py",
-        "//packaging:alerts.yml",
-        "//tests/cluster/shard/by_hand:libnames.so",
-        "//tests/cluster/shard/by_hand:processes.py",
-        "//tests/cluster/inspect/monitor:watched.py",
-    ],
-    tags = ["process"],
+    script = "tls.py",
 )
 
 [
-    sh_test(
+    torc_python_test(
         name = name,
-        size = "medium",
-        srcs = ["dev_secure.py"],
+        script = "dev_secure.py",
         args = args,
-        data = CLUSTER_BINARIES + ["//tests/cluster/shard/by_hand:processes.py"],
-        tags = ["process"] + tags,
+        tags = tags,
     )
     for name, args, tags in [
         ("dev_secure_test", [], []),

@@ -3,10 +3,8 @@
 
 import json
 import os
-import random
 import re
 import shutil
-import socket
 import subprocess
 import sys
 import tempfile
@@ -16,23 +14,10 @@ from pathlib import Path
 
 import redis
 
-sys.path.insert(0, "tests/cluster/shard/by_hand")
-from processes import ADMIN, SHARD  # noqa: E402
+from tests.cluster.lib.processes import ADMIN, SHARD, free_ports
 
 SCRATCH = Path(tempfile.mkdtemp(dir=os.environ.get("TEST_TMPDIR")))
 DIR = SCRATCH / "it's secure"
-
-
-def free_ports(count):
-    """Returns the first. They lie below the ports that the system hands out."""
-    while True:
-        first = random.randrange(10000, 30000)
-        try:
-            for port in range(first, first + count):
-                socket.create_server(("127.0.0.1", port)).close()
-            return first
-        except OSError:
-            pass
 
 
 PORT = free_ports(5)

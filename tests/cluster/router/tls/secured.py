@@ -3,12 +3,11 @@
 import socket
 import ssl
 import subprocess
-import sys
 
 import redis
 
-sys.path.insert(0, "tests/cluster/inspect/monitor")
-import watched  # noqa: E402
+from tests.cluster.lib import watched
+from tests.cluster.lib.waiting import wait_until
 
 P256 = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256"]
 
@@ -40,7 +39,7 @@ class Cluster(watched.Cluster):
         """Starts a router without nodes."""
         self.router_settings.update(settings)
         self.start_router([self.at(1)])
-        watched.processes.wait_until(lambda: self.listens(201), "the router listens")
+        wait_until(lambda: self.listens(201), "the router listens")
 
     def connect(self, name=None, version=ssl.TLSVersion.TLSv1_3, receive_buffer=None, source="127.0.0.1"):
         """Returns a TLS socket, on which an end without TLS's notice is an error. `name`: its certificate."""

@@ -11,9 +11,11 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 import redis
-from secured import Cluster, watched
 
-wait_until = watched.processes.wait_until
+from secured import Cluster
+from tests.cluster.lib import processes, watched
+from tests.cluster.lib.waiting import wait_until
+
 VERSIONS = ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3
 FULL = b"-ERR max number of clients reached\r\n"
 
@@ -243,7 +245,7 @@ def wrong_settings_are_explained(cluster):
     def check(status, pattern, **changes):
         settings = {"cluster": cluster.id, "seeds": cluster.at(1), **cluster.router_settings, **changes}
         words = [word for name, value in settings.items() for word in ("--set", f"{name}={value}")]
-        done = subprocess.run([watched.processes.ROUTER, *words, "--check-config"], cwd=cluster.dir, text=True,
+        done = subprocess.run([processes.ROUTER, *words, "--check-config"], cwd=cluster.dir, text=True,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=60)
         assert done.returncode == status and re.search(pattern, done.stdout), done.stdout
 
@@ -271,5 +273,5 @@ def wrong_settings_are_explained(cluster):
     assert is_admitted(cluster)
 
 
-watched.run(Cluster, clients_are_served, certificates_admit_clients, other_machines_need_a_password, limits_hold,
-            wrong_settings_are_explained)
+processes.run(clients_are_served, certificates_admit_clients, other_machines_need_a_password, limits_hold,
+              wrong_settings_are_explained, kind=Cluster)

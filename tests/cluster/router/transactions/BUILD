@@ -1,14 +1,14 @@
-load("//tests/cluster:defs.bzl", "torc_cluster_test")
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
 [
-    torc_cluster_test(
+    torc_python_test(
         name = name,
         size = size,
         # bank.py bounds the time for which locks outlive a restart. commands.py races the time limit of scripts.
         alone = name.startswith("bank") or name == "commands_test",
-        srcs = ["main.c"],
-        args = ["$(location %s)" % script] + args,
-        data = glob(["*.py"]),
+        script = script,
+        with_cluster = True,
+        args = args,
         tags = tags,
     )
     for name, script, args, size, tags in [
@@ -21,9 +21,3 @@ load("//tests/cluster:defs.bzl", "torc_cluster_test")
         ("bank_long_test", "bank.py", ["100"], "large", ["long"]),
     ]
 ]
-
-# Other packages run their scripts against a cluster in the same way.
-exports_files([
-    "main.c",
-    "running.py",
-])

@@ -16,7 +16,9 @@ import sys
 import time
 
 import redis
-from running import admin, admin_json, connect, repeating, wait_until
+
+from tests.cluster.lib.running import admin, admin_json, connect, repeating
+from tests.cluster.lib.waiting import wait_until
 
 ACCOUNTS = [f"account{i}" for i in range(40)]
 TOTAL = 100 * len(ACCOUNTS)
@@ -86,7 +88,8 @@ def kill_and_restart(names):
     for process in admin_json("dev", "ps"):
         if process["id"] in names:
             os.kill(process["pid"], signal.SIGKILL)
-    wait_until(lambda: all(one["state"] != "running" for one in admin_json("dev", "ps") if one["id"] in names), "kill")
+    wait_until(lambda: all(one["state"] != "running" for one in admin_json("dev", "ps") if one["id"] in names),
+               "kill", 30)
     for name in names:
         admin("dev", "restart", name)
     back = time.monotonic()
@@ -116,7 +119,7 @@ def main():
     with repeating(*(worker(*item) for item in workers.items())):
         for number in range(kills):
             before = done.copy()
-            wait_until(lambda: all(done[name] > before[name] for name in workers), "all clients get on")
+            wait_until(lambda: all(done[name] > before[name] for name in workers), "all clients get on", 30)
             longest = max(longest, kill_and_restart(victims(number, draw)))
     audit(connect())
     assert json.loads(admin("txn", "list", "--json", check=False).stdout)["splits"] == 0

@@ -9,7 +9,9 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 import redis
-from running import PORT, admin, connect, repeating, wait_until
+
+from tests.cluster.lib.running import PORT, admin, connect, repeating
+from tests.cluster.lib.waiting import wait_until
 
 COUNT = "local n = (redis.call('GET', ARGV[1]) or 0) + 1 redis.call('SET', ARGV[1], n) return n"
 MARK = b"\xfftorc\x9e\x1c\xd3\x87\xf6\x05\xb2"
@@ -74,7 +76,7 @@ class Commands(unittest.TestCase):
             running = pool.submit(connect().eval, endless, 1, "n")
             self.assertEqual([self.client.eval(COUNT, 1, "n", "n") for _ in range(50)], list(range(1, 51)))
             self.assertFalse(running.done())
-            wait_until(self.kill, "the script is killed")
+            wait_until(self.kill, "the script is killed", 30, pause_s=0.05)
             self.assertRaisesRegex(redis.ResponseError, "killed by user", running.result)
         self.client.config_set("busy-reply-threshold", 100)
         self.assertRaisesRegex(redis.ResponseError, "busy-reply-threshold", self.client.eval, endless, 1, "n")
@@ -98,7 +100,8 @@ class Commands(unittest.TestCase):
             stack.callback(wait_until, self.kill, "the other scripts are killed")
             for _ in range(1024):
                 stack.enter_context(socket.create_connection(("127.0.0.1", PORT))).sendall(b"EVAL 'while 1 do end' 0\n")
-            wait_until(lambda: self.counter("transaction_batches") >= before + 1024, "all scripts run")
+            wait_until(lambda: self.counter("transaction_batches") >= before + 1024,
+                       "all scripts run", 30, pause_s=0.05)
             self.assertEqual(self.client.eval("return 1", 0), 1)
             time.sleep(1)  # SCRIPT KILL spares younger ones.
 

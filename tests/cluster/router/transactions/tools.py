@@ -1,6 +1,6 @@
 """The operator's tools read keys that transactions over several shards keep locking."""
 
-from running import admin, connect, repeating
+from tests.cluster.lib.running import admin, connect, repeating
 
 KEYS = {f"key:{i}": i for i in range(12)}
 

@@ -4,7 +4,9 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 import redis
-from running import connect, repeating, wait_until
+
+from tests.cluster.lib.running import connect, repeating
+from tests.cluster.lib.waiting import wait_until
 
 SPREAD = [f"k{i}" for i in range(12)]  # In several shards.
 
@@ -43,7 +45,7 @@ class Watches(unittest.TestCase):
 
     def expire(self, key):
         self.client.set(key, 1, px=1)
-        wait_until(lambda: not self.client.exists(key), "the key expires")
+        wait_until(lambda: not self.client.exists(key), "the key expires", 30, pause_s=0.05)
 
     def swap_twice(self, a, b):
         self.client.swapdb(a, b)
@@ -89,7 +91,8 @@ class Watches(unittest.TestCase):
             before = errors()
             done = pool.submit(runner.eval, script, 0)
             for reached, gate in enumerate(("before", "after"), 1):
-                wait_until(lambda: errors() >= before + reached, f"the script is at the gate '{gate}'")
+                wait_until(lambda: errors() >= before + reached,
+                           f"the script is at the gate '{gate}'", 30, pause_s=0.05)
                 self.client.swapdb(0, 1)
                 gates.subscribe(gate)
             done.result()

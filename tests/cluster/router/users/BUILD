@@ -1,17 +1,10 @@
-load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
 # Users of Redis clients, with real nodes and routers.
 [
-    sh_test(
+    torc_python_test(
         name = name + "_test",
-        size = "medium",
-        srcs = [name + ".py"],
-        data = CLUSTER_BINARIES + [
-            "talk.py",
-            "//tests/cluster/shard/by_hand:libnames.so",
-            "//tests/cluster/shard/by_hand:processes.py",
-        ],
-        tags = ["process"],
+        script = name + ".py",
     )
     for name in [
         "beside_redis",
@@ -20,8 +13,3 @@ load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
         "users",
     ]
 ]
-
-exports_files(
-    ["talk.py"],
-    visibility = ["//tests/cluster:__subpackages__"],
-)

@@ -7,12 +7,10 @@ TORC_SEED (1) and TORC_ROUNDS (150) choose them.
 import os
 import random
 import re
-import subprocess
-import sys
 
-sys.path[:0] = ["tests/cluster/shard/by_hand", "tests/cluster/router/users"]
-from processes import run, wait_until  # noqa: E402
-from talk import Client, address, pairs  # noqa: E402
+from tests.cluster.lib.processes import run
+from tests.cluster.lib.redis_servers import start_redis
+from tests.cluster.lib.talk import Client, address, pairs
 
 NAMES = ["a", "ab", "b", "ba", "c"]
 PATTERNS = ["a", "a*", "*a", "b?", "[bc]", "*b*"]
@@ -123,12 +121,7 @@ def compare(cluster, addresses):
 
 def same_as_redis(cluster):
     cluster.create(count=1)
-    # tests/cluster/lib/redis.c says why the executable has another name.
-    words = ["redis-server", "--bind", address(cluster, 201)[0], "--port", str(cluster.port), "--save", ""]
-    cluster.running["redis"] = subprocess.Popen(words + ["--protected-mode", "no"], cwd=cluster.dir,
-                                                executable="redis-check-rdb", stdout=subprocess.DEVNULL)
-    wait_until(lambda: cluster.listens(201), "redis-server listens")
-    compare(cluster, [address(cluster), address(cluster, 201)])
+    compare(cluster, [address(cluster), start_redis(cluster, 201)])
 
 
 run(same_as_redis)

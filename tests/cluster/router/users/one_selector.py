@@ -1,11 +1,8 @@
 #!/usr/bin/python3
 """Rights to keys that a command does not name: those of BCAST tracking, and those of the patterns of SORT."""
 
-import sys
-
-sys.path[:0] = ["tests/cluster/shard/by_hand", "tests/cluster/router/users"]
-from processes import run  # noqa: E402
-from talk import Client, address  # noqa: E402
+from tests.cluster.lib.processes import run
+from tests.cluster.lib.talk import Client, address
 
 
 def user(admin, cluster, *rules):

@@ -3,10 +3,8 @@
 
 import hashlib
 import json
-import sys
 
-sys.path[:0] = ["tests/cluster/shard/by_hand"]
-from processes import run  # noqa: E402
+from tests.cluster.lib.processes import run
 
 FORMS = [("utf-8-sig", "\r\n"), ("utf-16", "\r\n"), ("utf-16-be", "\n"), ("utf-8", "\r")]
 PASSWORD = "s\u00e9cret"

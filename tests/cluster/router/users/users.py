@@ -4,11 +4,10 @@
 import json
 import shutil
 import signal
-import sys
 
-sys.path[:0] = ["tests/cluster/shard/by_hand", "tests/cluster/router/users"]
-from processes import ROUTER, run, wait_until  # noqa: E402
-from talk import Client, add_router, address, pairs  # noqa: E402
+from tests.cluster.lib.processes import ROUTER, run
+from tests.cluster.lib.talk import Client, add_router, address, pairs
+from tests.cluster.lib.waiting import wait_until
 
 SECRET = "s3cret-word"
 

@@ -1,20 +1,8 @@
-load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
-
-exports_files(
-    ["browser.py"],
-    visibility = ["//tests/cluster:__subpackages__"],
-)
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
 # Debian's Chromium drives the console of a real cluster.
-sh_test(
+torc_python_test(
     name = "browser_test",
-    size = "medium",
-    srcs = ["incident.py"],
-    data = CLUSTER_BINARIES + [
-        "browser.py",
-        "large.js",
-        "//tests/cluster/shard/by_hand:libnames.so",
-        "//tests/cluster/shard/by_hand:processes.py",
-    ],
-    tags = ["process"],
+    script = "incident.py",
+    data = ["large.js"],
 )

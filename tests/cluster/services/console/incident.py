@@ -4,18 +4,17 @@
 import http.client
 import re
 import subprocess
-import sys
 import threading
 import time
 from pathlib import Path
 
 import redis
-from browser import Browser
 from selenium.webdriver import ActionChains
 from selenium.webdriver.common.keys import Keys
 
-sys.path.insert(0, "tests/cluster/shard/by_hand")
-from processes import ADMIN, run, wait_until  # noqa: E402
+from tests.cluster.lib.browser import Browser
+from tests.cluster.lib.processes import ADMIN, run
+from tests.cluster.lib.waiting import wait_until
 
 # Each key, and how the page must show it.
 KEYS = {

@@ -2,15 +2,13 @@
 """`--finish` provokes no failover of its source, and refuses while another of its servers may take writes."""
 
 import subprocess
-import sys
 
-sys.path[:0] = [f"tests/cluster/{name}" for name in
-                ("shard/by_hand", "services/follow", "router/payloads", "data/redis_files", "router/users")]
-from following import SOURCE, finish, follower_lines, follower_start, is_closed, source_start  # noqa: E402
-from following import wait_caught_up  # noqa: E402
-from processes import run, wait_until  # noqa: E402
-from servers import DEBIAN, Server, admin_json, create, do  # noqa: E402
-from talk import Client, address, pairs  # noqa: E402
+from tests.cluster.lib.following import (SOURCE, finish, follower_lines, follower_start, is_closed, source_start,
+                                         wait_caught_up)
+from tests.cluster.lib.processes import run
+from tests.cluster.lib.redis_servers import DEBIAN, Server, admin_json, create, do
+from tests.cluster.lib.talk import Client, address, pairs
+from tests.cluster.lib.waiting import wait_until
 
 REPLICA, SENTINEL = 202, 203
 PAUSE = ["--pause-writers", "1h"]

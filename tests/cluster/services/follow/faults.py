@@ -7,17 +7,15 @@ TORC_FOLLOW_KILLS is the number of faults. TORC_REDIS_SERVERS has further server
 import os
 import random
 import subprocess
-import sys
 import threading
 import time
 
-sys.path[:0] = [f"tests/cluster/{name}" for name in
-                ("shard/by_hand", "services/follow", "router/payloads", "data/redis_files", "router/users")]
-from following import (SOURCE, assert_same, finish, follower_lines, follower_start, is_closed,  # noqa: E402
-                       source_start, wait_caught_up)
-from processes import PROGRAMS, run, wait_until  # noqa: E402
-from servers import DEBIAN, create, do  # noqa: E402
-from talk import Client, address  # noqa: E402
+from tests.cluster.lib.following import (SOURCE, assert_same, finish, follower_lines, follower_start, is_closed,
+                                         source_start, wait_caught_up)
+from tests.cluster.lib.processes import PROGRAMS, run
+from tests.cluster.lib.redis_servers import DEBIAN, create, do
+from tests.cluster.lib.talk import Client, address
+from tests.cluster.lib.waiting import wait_until
 
 KILLS = int(os.environ.get("TORC_FOLLOW_KILLS", 6))
 SEED = int(os.environ.get("TORC_SEED", random.randrange(10 ** 9) if "TORC_TEST_LONG" in os.environ else 1))

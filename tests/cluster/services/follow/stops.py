@@ -4,17 +4,15 @@
 import json
 import os
 import subprocess
-import sys
 import threading
 import time
 
-sys.path[:0] = [f"tests/cluster/{name}" for name in
-                ("shard/by_hand", "services/follow", "router/payloads", "data/redis_files", "router/users")]
-from following import (SOURCE, assert_same, finish, follow_words, follower_end, follower_start,  # noqa: E402
-                       is_closed, source_address, source_start, wait_caught_up)
-from processes import run, wait_until  # noqa: E402
-from servers import admin_json, admin_words, create, do  # noqa: E402
-from talk import Client, address  # noqa: E402
+from tests.cluster.lib.following import (SOURCE, assert_same, finish, follow_words, follower_end, follower_start,
+                                         is_closed, source_address, source_start, wait_caught_up)
+from tests.cluster.lib.processes import run
+from tests.cluster.lib.redis_servers import admin_json, admin_words, create, do
+from tests.cluster.lib.talk import Client, address
+from tests.cluster.lib.waiting import wait_until
 
 UNSENT = "redis.set_repl(redis.REPL_NONE) return redis.call(unpack(ARGV))"
 

@@ -1,13 +1,7 @@
-load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
 # `history record` as a service, and `history stop`.
-sh_test(
+torc_python_test(
     name = "record_test",
-    size = "medium",
-    srcs = ["record.py"],
-    data = CLUSTER_BINARIES + [
-        "//tests/cluster/shard/by_hand:libnames.so",
-        "//tests/cluster/shard/by_hand:processes.py",
-    ],
-    tags = ["process"],
+    script = "record.py",
 )

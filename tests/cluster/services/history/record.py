@@ -6,11 +6,10 @@ import os
 import shutil
 import signal
 import subprocess
-import sys
 import time
 
-sys.path.insert(0, "tests/cluster/shard/by_hand")
-import processes  # noqa: E402
+from tests.cluster.lib import processes
+from tests.cluster.lib.waiting import wait_until
 
 
 def record(cluster, key, *options, archive="archive", nodes=None):
@@ -28,7 +27,7 @@ def listed(cluster, end):
 def await_point(cluster):
     """Returns the number of a complete point whose cut comes after the call."""
     began_ms = time.time() * 1000
-    processes.wait_until(lambda: listed(cluster, "newest")["time_ms"] > began_ms, "a new point is complete")
+    wait_until(lambda: listed(cluster, "newest")["time_ms"] > began_ms, "a new point is complete")
     return listed(cluster, "newest")["point"]
 
 
@@ -94,11 +93,11 @@ def runs_as_a_service(cluster):
     cluster.wait_logged("first", "waiting for the cluster")
     cluster.create()
     point = await_point(cluster)
-    processes.wait_until(lambda: listed(cluster, "oldest")["point"] > point, "the first points are pruned")
+    wait_until(lambda: listed(cluster, "oldest")["point"] > point, "the first points are pruned")
 
     record(cluster, "second", "--keep", "2s")
     losers = lambda: [key for key in ("first", "second") if "history_stands_by" in cluster.log(key)]  # noqa: E731
-    processes.wait_until(losers, "one of two recorders stands by")
+    wait_until(losers, "one of two recorders stands by")
     heir = losers()[0]
     cluster.stop("first" if heir == "second" else "second")
     await_point(cluster)
@@ -144,11 +143,11 @@ def notices_lost_objects(cluster):
     cluster.client().mset({f"key{i}": i for i in range(100)})
     record(cluster, "recorder", "--keep", "19s")  # It looks each second.
     for count, folder in enumerate(["rows", "points"], 1):
-        processes.wait_until(extracts, "the newest point can be restored")
+        wait_until(extracts, "the newest point can be restored")
         (archive / folder).rename(cluster.dir / folder)
-        processes.wait_until(lambda: cluster.log("recorder").count("history_begun") > count,  # noqa: B023
-                             "it begins again")
-    processes.wait_until(extracts, "the newest point can be restored")
+        wait_until(lambda: cluster.log("recorder").count("history_begun") > count,  # noqa: B023
+                   "it begins again")
+    wait_until(extracts, "the newest point can be restored")
     assert "history_archive_damaged" in cluster.log("recorder")
 
 

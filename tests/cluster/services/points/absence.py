@@ -6,8 +6,9 @@ import os
 import time
 
 import recorded
-from recorded import faults, wait_until
-from workload import Workload
+from tests.cluster.lib import faults, processes
+from tests.cluster.lib.waiting import wait_until
+from tests.cluster.lib.workload import Workload
 
 JOURNAL_SIZE, MIB = 256 << 10, 1 << 20
 
@@ -66,7 +67,7 @@ def state_size(cluster):
 
 def deleting_frees_space(cluster):
     """The keys are long and their values empty, so a journal that kept all names would take more than the keys free."""
-    faults.preload(cluster, "disk/libsmall_disk.so")
+    cluster.preload("small_disk")
     cluster.settings["flush_bytes"] = 8 * MIB
     cluster.create(count=1, shards=1)
     cluster.start_recorder()
@@ -93,4 +94,4 @@ def deleting_frees_space(cluster):
         assert sorted(target.client().keys()) == sorted(client.keys())
 
 
-faults.processes.run(gaps_end, deleting_frees_space, kind=recorded.Cluster)
+processes.run(gaps_end, deleting_frees_space, kind=recorded.Cluster)

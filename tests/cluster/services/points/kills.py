@@ -7,15 +7,13 @@ Each restore must have exactly the writes that were acknowledged before its poin
 import contextlib
 import os
 import random
-import sys
 import time
 
 import recorded
-from recorded import wait_until
-from workload import Workload
-
-sys.path.insert(0, "tests/cluster/data/objects")
-from seaweed import Seaweed  # noqa: E402
+from tests.cluster.lib import processes
+from tests.cluster.lib.seaweed import Seaweed
+from tests.cluster.lib.waiting import wait_until
+from tests.cluster.lib.workload import Workload
 
 SEED = int(os.environ.get("TORC_TEST_SEED") or random.randrange(1 << 32))
 draw = random.Random(SEED)
@@ -99,4 +97,4 @@ def in_seaweedfs(cluster):
 
 
 print(f"TORC_TEST_SEED={SEED}")
-recorded.faults.processes.run(in_a_directory, in_seaweedfs, kind=recorded.Cluster)
+processes.run(in_a_directory, in_seaweedfs, kind=recorded.Cluster)

@@ -6,12 +6,10 @@ tests/cluster/install/packages/system.py has the commands that need root.
 
 import json
 import os
-import random
 import re
 import shlex
 import shutil
 import signal
-import socket
 import subprocess
 import tempfile
 import threading
@@ -19,25 +17,16 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-import recorded
 import redis
-from recorded import ADMIN, wait_until
+
+import recorded
+from tests.cluster.lib.manual import blocks_under
+from tests.cluster.lib.processes import ADMIN, free_ports
+from tests.cluster.lib.waiting import wait_until
 
 SCRATCH = Path(tempfile.mkdtemp(dir=os.environ.get("TEST_TMPDIR")))
 USERS = {f"user:{i}".encode(): b"%d" % i for i in range(500)}
 COUNTERS = [f"visits:page {i}" for i in range(6)]
-
-
-def free_ports(count):
-    """Returns the first. They lie below the ports that the system hands out."""
-    while True:
-        first = int(os.environ.get("TORC_PORT") or random.randrange(10000, 26000))
-        try:
-            for port in range(first, first + count):
-                socket.create_server(("127.0.0.1", port)).close()
-            return first
-        except OSError:
-            assert "TORC_PORT" not in os.environ
 
 
 PORT = free_ports(4)
@@ -56,10 +45,6 @@ def shell(script):
     done = subprocess.run(words, cwd=SCRATCH, env=env, capture_output=True, text=True)
     assert done.returncode == 0, done
     return done.stdout
-
-
-def blocks_of(text):
-    return re.findall(r"^```console\n(.*?)^```", text, re.M | re.S)
 
 
 def without_numbers(text):
@@ -109,7 +94,8 @@ def the_readme_works():
     assert len(growing) == 2
     shell("\n".join(growing))
     assert "in 4 shards" in shell("./dev admin -- verify")
-    Reader().type(*(block for block in blocks_of(Path("docs/use/tour.md").read_text()) if "FLUSHALL" in block))
+    [undoing] = blocks_under("docs/use/tour.md", "Undo a FLUSHALL", "console")
+    Reader().type(undoing)
     assert dict(zip(USERS, client.mget(*USERS))) == USERS
 
 
@@ -136,7 +122,8 @@ def count_visits(over):
 
 
 def the_page_works():
-    *undoing, into_new = blocks_of(Path("docs/run/history.md").read_text())
+    undoing = blocks_under("docs/run/history.md", "Undoing a FLUSHALL", "console")
+    [into_new] = blocks_under("docs/run/history.md", "Restoring into a new cluster", "console")
     client.mset(dict.fromkeys(COUNTERS, 500))
     client.hset("cart", mapping={"apples": 3})
     wait_for_point()

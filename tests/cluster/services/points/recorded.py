@@ -5,14 +5,13 @@ import json
 import shutil
 import struct
 import subprocess
-import sys
 import time
-from pathlib import Path
 
-sys.path[:0] = ["tests/cluster/inspect/events", "tests/cluster/inspect/monitor"]
-import faults  # noqa: E402
-import watched  # noqa: E402
-from processes import ADMIN, wait_until  # noqa: E402
+import redis
+
+from tests.cluster.lib import watched
+from tests.cluster.lib.processes import ADMIN, library
+from tests.cluster.lib.waiting import wait_until
 
 
 class Cluster(watched.Cluster):
@@ -32,10 +31,10 @@ class Cluster(watched.Cluster):
 
     def start_tool(self, key, *words):
         """The tool obeys set_tool_clock and faults.fail_calls."""
-        libraries = ["clocks/libwrong_clock.so", "events/libfailing_calls.so"]
+        libraries = ["wrong_clock", "failing_calls"]
         env = dict(self.env, TORC_TEST_CLOCK=str(self.dir / "clock"),
                    TORC_TEST_FAULT=str(self.dir / "fault"),
-                   LD_PRELOAD=" ".join(str(Path("tests/cluster", name).resolve()) for name in libraries))
+                   LD_PRELOAD=" ".join(map(library, libraries)))
         with open(self.dir / f"{key}.log", "ab") as log:
             self.running[key] = subprocess.Popen(self.words(*words), env=env, stdout=log, stderr=log)
 
@@ -104,5 +103,5 @@ def judge_restore(load, source, target, at):
 def is_open(cluster):
     try:
         return cluster.client().ping()
-    except faults.redis.BusyLoadingError:
+    except redis.BusyLoadingError:
         return False

@@ -4,14 +4,12 @@
 import json
 import re
 import signal
-import sys
 from pathlib import Path
 
 import recorded
-from recorded import faults, wait_until, watched
-
-sys.path.insert(0, "tests/cluster/services/console")
-from browser import Browser  # noqa: E402
+from tests.cluster.lib import faults, processes, watched
+from tests.cluster.lib.browser import Browser
+from tests.cluster.lib.waiting import wait_until
 
 
 def both_are_well(cluster, standby, prometheus):
@@ -122,4 +120,4 @@ def faults_are_shown(cluster):
     wait_until(lambda: watched.scrape(cluster.http(1))["torc_journal_bytes"] == 0, "the journals are gone")
 
 
-faults.processes.run(faults_are_shown, kind=recorded.Cluster)
+processes.run(faults_are_shown, kind=recorded.Cluster)

@@ -11,16 +11,16 @@ import shutil
 import signal
 import socket
 import subprocess
-import sys
 import time
 import urllib.error
 import urllib.request
 
-sys.path[:0] = ["tests/cluster/shard/by_hand", "tests/cluster/services/points"]
-import processes  # noqa: E402
-import redis  # noqa: E402
-from processes import ADMIN, wait_until  # noqa: E402
-from workload import ACCOUNTS, BALANCE, Workload  # noqa: E402
+import redis
+
+from tests.cluster.lib import processes
+from tests.cluster.lib.processes import ADMIN
+from tests.cluster.lib.waiting import wait_until
+from tests.cluster.lib.workload import ACCOUNTS, BALANCE, Workload
 
 IS_LONG = "TORC_TEST_LONG" in os.environ
 

@@ -1,5 +1,5 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
-load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES", "torc_cluster_test")
+load("//tests/cluster:defs.bzl", "torc_cluster_test", "torc_python_test")
 
 # A cluster that is made by hand, with `format` and `init`, as on several machines.
 cc_library(
@@ -53,16 +53,11 @@ torc_cluster_test(
 
 # Nodes that are formatted without numbers.
 [
-    sh_test(
+    torc_python_test(
         name = name,
-        size = "medium",
-        srcs = ["no_numbers.py"],
+        script = "no_numbers.py",
         args = cases,
-        data = CLUSTER_BINARIES + [
-            "//tests/cluster/shard/by_hand:libnames.so",
-            "//tests/cluster/shard/by_hand:processes.py",
-        ],
-        tags = ["process"] + tags,
+        tags = tags,
     )
     for name, cases, tags in [
         ("no_numbers_test", ["a_new_node_waits", "machines_join"], []),

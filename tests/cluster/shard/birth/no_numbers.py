@@ -9,16 +9,15 @@ import shutil
 import signal
 import socket
 import subprocess
-import sys
 import time
 import urllib.error
 import urllib.request
 
 import redis
 
-sys.path.insert(0, "tests/cluster/shard/by_hand")
-import processes  # noqa: E402
-from processes import ADMIN, SHARD, wait_until  # noqa: E402
+from tests.cluster.lib import processes
+from tests.cluster.lib.processes import ADMIN, SHARD
+from tests.cluster.lib.waiting import wait_until
 
 PASSWORD = "c0ffee" * 8
 

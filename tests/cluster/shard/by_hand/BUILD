@@ -1,32 +1,12 @@
-load("@rules_cc//cc:defs.bzl", "cc_binary")
-load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
-
-exports_files(
-    ["processes.py"],
-    visibility = ["//tests:__subpackages__"],
-)
-
-# A library for LD_PRELOAD that stands in for the name server.
-cc_binary(
-    name = "libnames.so",
-    testonly = True,
-    srcs = ["names.c"],
-    linkshared = True,
-    visibility = ["//tests:__subpackages__"],
-)
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
 # Clusters without `torc-admin dev`, whose processes get their own addresses and standard error.
 [
-    sh_test(
+    torc_python_test(
         name = name,
-        size = "medium",
-        srcs = [script],
+        script = script,
         args = cases,
-        data = CLUSTER_BINARIES + [
-            "processes.py",
-            ":libnames.so",
-        ],
-        tags = ["process"] + tags,
+        tags = tags,
     )
     for name, script, cases, tags in [
         ("logs_test", "logs.py", [], []),

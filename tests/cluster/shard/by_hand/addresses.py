@@ -1,7 +1,8 @@
 #!/usr/bin/python3 -B
 """Nodes come back at other addresses."""
 
-from processes import run, wait_until
+from tests.cluster.lib.processes import run
+from tests.cluster.lib.waiting import wait_until
 
 
 def move(cluster, places):

@@ -4,7 +4,8 @@
 import re
 import subprocess
 
-from processes import ROUTER, SHARD, run, wait_until
+from tests.cluster.lib.processes import ROUTER, SHARD, run
+from tests.cluster.lib.waiting import wait_until
 
 
 def nodes_are_away(cluster):

@@ -4,7 +4,8 @@
 import os
 import signal
 
-from processes import run, wait_until
+from tests.cluster.lib.processes import run
+from tests.cluster.lib.waiting import wait_until
 
 
 def stalled_reader_stops_nothing(cluster):

@@ -1,5 +1,5 @@
 load("@rules_cc//cc:defs.bzl", "cc_binary")
-load("//tests/cluster:defs.bzl", "torc_cluster_test")
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
 # Deletes keys from the state of a stopped node.
 cc_binary(
@@ -14,16 +14,12 @@ cc_binary(
     ],
 )
 
-torc_cluster_test(
+torc_python_test(
     name = "holes_test",
-    srcs = ["//tests/cluster/router/transactions:main.c"],
+    script = "holes.py",
+    with_cluster = True,
     args = [
-        "$(location holes.py)",
         "$(location :lose_keys)",
     ],
-    data = [
-        "holes.py",
-        ":lose_keys",
-        "//tests/cluster/router/transactions:running.py",
-    ],
+    data = [":lose_keys"],
 )

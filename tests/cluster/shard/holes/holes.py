@@ -7,8 +7,8 @@ import signal
 import subprocess
 import sys
 
-sys.path.insert(0, "tests/cluster/router/transactions")
-from running import DIR, admin, admin_json, connect, repeating, wait_problem, wait_until  # noqa: E402
+from tests.cluster.lib.running import DIR, admin, admin_json, connect, repeating, wait_problem
+from tests.cluster.lib.waiting import wait_until
 
 KEYS, SHARD = 3000, 1
 BACKUP = f"{DIR}-backup"
@@ -25,10 +25,10 @@ def is_healthy():
 def lose_keys(node):
     stopped = process(node)
     os.kill(stopped["pid"], signal.SIGTERM)
-    wait_until(lambda: process(node)["state"] != "running", "the node ends")
+    wait_until(lambda: process(node)["state"] != "running", "the node ends", 30)
     subprocess.run([sys.argv[1], stopped["dir"] + "/state", str(SHARD), "100"], check=True)
     admin("dev", "restart", f"s{node}")
-    wait_until(is_healthy, "the node is back")
+    wait_until(is_healthy, "the node is back", 30)
 
 
 def log_says_damaged(node):
@@ -37,7 +37,7 @@ def log_says_damaged(node):
 
 
 def repair(node):
-    wait_until(lambda: log_says_damaged(node), "the node logs the damage")
+    wait_until(lambda: log_says_damaged(node), "the node logs the damage", 30)
     admin("replica", "replace", str(SHARD), str(node), "--yes", check=False)  # The node may be quicker.
     wait_until(is_healthy, "the replica is rebuilt", 60)
 

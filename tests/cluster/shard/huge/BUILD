@@ -1,18 +1,12 @@
-load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
 # The latency of other keys beside collections of ten million elements.
-sh_test(
+torc_python_test(
     name = "huge_test",
     size = "large",
-    srcs = ["huge.py"],
-    data = CLUSTER_BINARIES + [
-        "//tests/cluster/router/users:talk.py",
-        "//tests/cluster/shard/by_hand:libnames.so",
-        "//tests/cluster/shard/by_hand:processes.py",
-    ],
+    script = "huge.py",
     tags = [
         "exclusive",
         "long",
-        "process",
     ],
 )

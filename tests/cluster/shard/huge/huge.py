@@ -9,9 +9,9 @@ import sys
 import time
 from pathlib import Path
 
-sys.path[:0] = ["tests/cluster/shard/by_hand", "tests/cluster/router/users"]
-from processes import run, wait_until  # noqa: E402
-from talk import Client, add_router, address  # noqa: E402
+from tests.cluster.lib.processes import run
+from tests.cluster.lib.talk import Client, add_router, address
+from tests.cluster.lib.waiting import wait_until
 
 parser = argparse.ArgumentParser(description=__doc__)
 parser.add_argument("--elements", type=int, default=10_000_000, help="a multiple of 1,000")
@@ -129,9 +129,9 @@ class Bench:
         time.sleep(1.5)
         self.probe.only_reads.set()
         time.sleep(0.1)
-        before = chosen(self.cluster)
+        before = self.cluster.chosen()
         time.sleep(0.3)
-        rests = chosen(self.cluster) == before
+        rests = self.cluster.chosen() == before
         self.probe.only_reads.clear()
         return rests
 
@@ -139,10 +139,6 @@ class Bench:
         with self.measured("DEL huge, and its garbage"):
             assert self.client("DEL", "huge") == 1
             wait_until(self.logs_rest, "the garbage is freed", 600)
-
-
-def chosen(cluster):
-    return [max(replica["chosen"] for replica in group["replicas"]) for group in cluster.status()["groups"][1:]]
 
 
 def numbers(command):

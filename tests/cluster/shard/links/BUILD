@@ -1,18 +1,14 @@
-load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
 # A network of 100 Mbit/s.
 [
-    sh_test(
+    torc_python_test(
         name = name,
         size = "large" if tags else "medium",
-        srcs = ["slow.py"],
+        script = "slow.py",
         args = cases,
-        data = CLUSTER_BINARIES + [
-            "//tests/cluster/shard/by_hand:libnames.so",
-            "//tests/cluster/shard/by_hand:processes.py",
-        ],
         env = env,
-        tags = ["process"] + tags,
+        tags = tags,
     )
     for name, cases, env, tags in [
         ("paxos_test", ["paxos_writes"], {}, []),

@@ -16,10 +16,9 @@ import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-sys.path[:0] = ["tests/cluster/shard/by_hand"]
-import processes  # noqa: E402
+from tests.cluster.lib import processes
+from tests.cluster.lib.waiting import wait_until
 
-wait_until = processes.wait_until
 MIB = 1 << 20
 DEFAULTS = "TORC_TEST_DEFAULTS" in os.environ
 SLACK = 1.25 if DEFAULTS else 1.7  # One more copy of everything would make 2.

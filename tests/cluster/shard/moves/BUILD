@@ -1,4 +1,4 @@
-load("//tests/cluster:defs.bzl", "torc_cluster_test")
+load("//tests/cluster:defs.bzl", "torc_cluster_test", "torc_python_test")
 
 torc_cluster_test(
     name = "moves_test",
@@ -9,15 +9,11 @@ torc_cluster_test(
     ],
 )
 
-torc_cluster_test(
+torc_python_test(
     name = "large_test",
-    srcs = ["//tests/cluster/router/transactions:main.c"],
+    script = "large.py",
+    with_cluster = True,
     args = [
-        "$(location large.py)",
         "long_timeouts",  # A new leader would begin the copy again, with the written keys in its snapshot.
-    ],
-    data = [
-        "large.py",
-        "//tests/cluster/router/transactions:running.py",
     ],
 )

@@ -1,9 +1,7 @@
 """A vnode moves although clients write more keys during its snapshot than a leader can remember, and go on writing."""
 
-import sys
-
-sys.path.insert(0, "tests/cluster/router/transactions")
-from running import admin, admin_json, connect, repeating, wait_until  # noqa: E402
+from tests.cluster.lib.running import admin, admin_json, connect, repeating
+from tests.cluster.lib.waiting import wait_until
 
 OLD, NEW, BATCH = 2000, 9000, 100  # The new keys have 35 MiB, and a leader remembers 32 MiB.
 client = connect()
@@ -26,12 +24,13 @@ def new_key(i):
 client.mset({f"{tag}old{i}": "before" for i in range(OLD)})
 # At this rate the snapshot is taken, but none of its rows is sent for minutes.
 admin("rebalance", "--yes", "--detach", "--throttle=0.1kB", f"--weight={place['owner']}=0")
-wait_until(lambda: copy()["step"] == "copied", "the copy begins")
+wait_until(lambda: copy()["step"] == "copied", "the copy begins", 30, pause_s=0.05)
 client.mset({f"{tag}old{i}": "after" for i in range(OLD // 2)})
 client.delete(*(f"{tag}old{i}" for i in range(OLD // 2, OLD - 1)))
 for first in range(0, NEW, BATCH):
     client.mset({new_key(i): i for i in range(first, first + BATCH)})
-wait_until(lambda: copy()["sent_rows"] > NEW * 3 // 4, "written keys are sent before the snapshot ends")
+wait_until(lambda: copy()["sent_rows"] > NEW * 3 // 4,
+           "written keys are sent before the snapshot ends", 30, pause_s=0.05)
 
 counts = [0, 0]
 

@@ -5,13 +5,11 @@ TORC_SCALE multiplies the number of keys.
 """
 
 import os
-import sys
 import time
 
-sys.path[:0] = [f"tests/cluster/{name}" for name in
-                ("shard/by_hand", "router/payloads", "data/redis_files", "router/users")]
-from processes import run, wait_until  # noqa: E402
-from servers import LATER, Server, admin_json, create, do  # noqa: E402
+from tests.cluster.lib.processes import run
+from tests.cluster.lib.redis_servers import LATER, Server, admin_json, create, do
+from tests.cluster.lib.waiting import wait_until
 
 SCALE = float(os.environ.get("TORC_SCALE", 1))
 GETS_MAX = 0.1

@@ -1,4 +1,4 @@
-load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES", "torc_cluster_test")
+load("//tests/cluster:defs.bzl", "torc_cluster_test", "torc_python_test")
 
 # Files of running nodes are damaged or taken away.
 torc_cluster_test(
@@ -12,15 +12,9 @@ torc_cluster_test(
 )
 
 [
-    sh_test(
+    torc_python_test(
         name = name + "_test",
-        size = "medium",
-        srcs = [name + ".py"],
-        data = CLUSTER_BINARIES + [
-            "//tests/cluster/shard/by_hand:libnames.so",
-            "//tests/cluster/shard/by_hand:processes.py",
-        ],
-        tags = ["process"],
+        script = name + ".py",
     )
     for name in [
         "commands",

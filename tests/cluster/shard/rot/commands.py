@@ -2,11 +2,10 @@
 """Commands of an operator meet a node with a damaged state."""
 
 import os
-import sys
 import time
 
-sys.path.insert(0, "tests/cluster/shard/by_hand")
-from processes import run, wait_until  # noqa: E402
+from tests.cluster.lib.processes import run
+from tests.cluster.lib.waiting import wait_until
 
 VALUES = {f"value{i}": os.urandom(20000) for i in range(100)}
 

@@ -2,10 +2,9 @@
 """A node starts with a log or a state that cannot be opened, and is rebuilt without an operator."""
 
 import shutil
-import sys
 
-sys.path.insert(0, "tests/cluster/shard/by_hand")
-from processes import run, wait_until  # noqa: E402
+from tests.cluster.lib.processes import run
+from tests.cluster.lib.waiting import wait_until
 
 VALUES = {f"value{i}": b"%d" % i for i in range(100)}
 

@@ -1,5 +1,5 @@
 load("@rules_cc//cc:defs.bzl", "cc_binary")
-load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
 # Builds a torc-shard whose background work falls behind. The linker prefers the changed files to the originals.
 [
@@ -46,19 +46,13 @@ cc_binary(
 # Workloads on a constant amount of live data: two short ones, three against the planted bugs, and all for minutes on three nodes.
 # Without --long only the first runs.
 [
-    sh_test(
+    torc_python_test(
         name = name,
         size = size,
-        srcs = ["steady.py"],
+        script = "steady.py",
         args = args,
-        data = CLUSTER_BINARIES + data + [
-            "workloads.py",
-            "//tests/cluster/shard/by_hand:libnames.so",
-            "//tests/cluster/shard/by_hand:processes.py",
-            "//tests/cluster/inspect/monitor:watched.py",
-            "//tests/cluster/router/users:talk.py",
-        ],
-        tags = ["process"] + tags,
+        data = data,
+        tags = tags,
     )
     for name, size, args, data, tags in [
         ("steady_test", "large", ["sessions"], [], []),

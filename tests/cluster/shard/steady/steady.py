@@ -13,12 +13,11 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-sys.path[:0] = ["tests/cluster/shard/by_hand", "tests/cluster/inspect/monitor", "tests/cluster/router/users",
-                "tests/cluster/shard/steady"]
-import processes  # noqa: E402
-from talk import Client, address  # noqa: E402
-from watched import Cluster, scrape  # noqa: E402
-from workloads import CLIENTS, ROUND, WORKLOADS  # noqa: E402
+from tests.cluster.lib import processes
+from tests.cluster.lib.talk import Client, address
+from tests.cluster.lib.waiting import wait_until
+from tests.cluster.lib.watched import Cluster, scrape
+from workloads import CLIENTS, ROUND, WORKLOADS
 
 parser = argparse.ArgumentParser(description=__doc__)
 parser.add_argument("--times", type=int, default=1, help="run so many times as long, and from 10 on with less slack")
@@ -137,10 +136,10 @@ def levels_off(cluster, name):
         return
     assert not faults, faults
     assert Client(address(cluster))("FLUSHALL") == "OK"
-    processes.wait_until(lambda: not any(map(sample(cluster).get, ("keys", "pages", "expiries", "stages", "lag"))),
-                         "FLUSHALL leaves no row behind")
+    wait_until(lambda: not any(map(sample(cluster).get, ("keys", "pages", "expiries", "stages", "lag"))),
+               "FLUSHALL leaves no row behind")
     if options.times >= 10:
-        processes.wait_until(lambda: sample(cluster)["state"] <= DISK_AT_REST_MAX, "the disk space is freed", 120)
+        wait_until(lambda: sample(cluster)["state"] <= DISK_AT_REST_MAX, "the disk space is freed", 120)
 
 
 def case_of(name):

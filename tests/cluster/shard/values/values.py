@@ -2,13 +2,10 @@
 """Values of 2 to 100 KB on a real node: hot GETs ask RocksDB nothing, and no cached piece is ever stale."""
 
 import random
-import sys
 import time
 
-sys.path[:0] = [f"tests/cluster/{name}" for name in
-                ("shard/by_hand", "router/payloads", "data/redis_files", "router/users")]
-from processes import run  # noqa: E402
-from servers import admin_json, create, do  # noqa: E402
+from tests.cluster.lib.processes import run
+from tests.cluster.lib.redis_servers import admin_json, create, do
 
 SIZES = (2047, 2048, 4096, 16400, 65536, 100000)
 KEYS, ROUNDS = 36, 30

@@ -1,4 +1,4 @@
-load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
 filegroup(
     name = "applications",
@@ -13,22 +13,17 @@ filegroup(
     visibility = ["//tests/cluster/data/moving_in:__pkg__"],
 )
 
-# Job queues of whole applications, while nodes are killed; docs/use/clients.md has the results.
+# Job queues of whole applications, while nodes are killed; tests/compat/clients/README.md has the results.
 [
-    sh_test(
+    torc_python_test(
         name = name + "_test",
         size = "enormous",
-        srcs = ["queues.py"],
+        script = "queues.py",
         args = args,
-        data = CLUSTER_BINARIES + [
-            ":applications",
-            "//tests/cluster/shard/by_hand:libnames.so",
-            "//tests/cluster/shard/by_hand:processes.py",
-        ],
+        data = [":applications"],
         tags = [
             "exclusive",
             "long",
-            "process",
         ],
     )
     for name, args in {

@@ -22,16 +22,14 @@ import os
 import shutil
 import signal
 import subprocess
-import sys
 import tempfile
 import time
 from pathlib import Path
 
 import redis
 
-sys.path.insert(0, "tests/cluster/shard/by_hand")
-import processes  # noqa: E402
-from processes import wait_until  # noqa: E402
+from tests.cluster.lib import processes
+from tests.cluster.lib.waiting import wait_until
 
 HERE = "tests/compat/clients/queues"
 
@@ -274,7 +272,7 @@ def read_options() -> argparse.Namespace:
 def main() -> None:
     options = read_options()
     with tempfile.TemporaryDirectory(dir=os.environ.get("TEST_TMPDIR")) as folder:
-        os.environ.update(TEST_TMPDIR=str(Path(folder).resolve()), PYTHONDONTWRITEBYTECODE="1")
+        os.environ.update(TEST_TMPDIR=str(Path(folder).resolve()))
         version = version_of(options.application)
         print(version)
         if version.startswith("SKIPPED"):

@@ -10,14 +10,11 @@ import subprocess
 import sys
 import time
 
+import redis
+from redis.cluster import ClusterNode, RedisCluster
+
 NAME, WORD = sys.argv[1:3]
-NEWER = os.path.join(os.environ["TEST_TMPDIR"], "redis-py-7")
-if NAME == "redis-py-7":
-    sys.path.insert(0, NEWER)
-
-import redis  # noqa: E402
-from redis.cluster import ClusterNode, RedisCluster  # noqa: E402
-
+NEWER = os.path.join(os.environ["TEST_TMPDIR"], "redis-py-7")  # routers.py makes it the PYTHONPATH of that client.
 HOSTS, PORT = os.environ.get("JOBS_HOSTS", "").split(","), int(os.environ.get("JOBS_PORT", 0))
 CA, PASSWORD = os.environ.get("JOBS_CA"), os.environ.get("JOBS_PASSWORD")
 SECURE = {"ssl": True, "ssl_ca_certs": CA, "password": PASSWORD} if CA else {}

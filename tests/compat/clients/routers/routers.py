@@ -16,12 +16,11 @@ import os
 import shutil
 import signal
 import subprocess
-import sys
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, "tests/cluster/router/cluster_port")
-from three_routers import PASSWORD, ROUTERS, Cluster, processes, wait_until  # noqa: E402
+from tests.cluster.lib import processes
+from tests.cluster.lib.three_routers import PASSWORD, ROUTERS, Cluster
+from tests.cluster.lib.waiting import wait_until
 
 RETURN_SECONDS = 10  # An element of a dead router is back by then.
 HERE = "tests/compat/clients/routers"
@@ -31,7 +30,7 @@ CLIENTS = {
     "ioredis": [*NODE, "ioredis"],
     "node-redis": [*NODE, "node-redis"],
     "redis-py": [f"{HERE}/python_jobs.py", "redis-py"],
-    "redis-py-7": [f"{HERE}/python_jobs.py", "redis-py-7"],
+    "redis-py-7": ["env", f"PYTHONPATH={os.environ['TEST_TMPDIR']}/redis-py-7", f"{HERE}/python_jobs.py", "redis-py-7"],
     "redis-cli": [f"{HERE}/python_jobs.py", "redis-cli"],
     "ioredis-sentinel": [*NODE, "ioredis-sentinel"],
     "node-redis-sentinel": [*NODE, "node-redis-sentinel"],
@@ -197,5 +196,4 @@ def secure(cluster):
     work_off_jobs(cluster)
 
 
-os.environ["PYTHONDONTWRITEBYTECODE"] = "1"
 processes.run(plain, secure, kind=Cluster)

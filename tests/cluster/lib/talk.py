@@ -3,7 +3,8 @@
 import socket
 from typing import Any
 
-from processes import ROUTER, wait_until
+from tests.cluster.lib.processes import ROUTER
+from tests.cluster.lib.waiting import wait_until
 
 
 class Client:
@@ -41,6 +42,10 @@ class Client:
     def all(self, *commands):
         self.send(*commands)
         return [self.read() for _ in commands]
+
+
+def expect(found, expected):
+    assert found == expected, f"{found!r:.600}, expected {expected!r:.600}"
 
 
 def pairs(reply):

@@ -4,29 +4,35 @@ import json
 import shutil
 import subprocess
 
-from processes import ADMIN, wait_until
-from samples import collections, content, details
-from talk import Client, address, pairs
+from tests.cluster.lib.processes import ADMIN
+from tests.cluster.lib.samples import collections, content, details
+from tests.cluster.lib.talk import Client, address, pairs
+from tests.cluster.lib.waiting import wait_until
 
 DEBIAN = "redis-check-rdb"  # tests/cluster/lib/redis.c says why the executable has another name.
 LATER = 4102444800000  # The year 2100.
 STREAMS = ["stream", "emptied", "unused"]
 
 
+def start_redis(cluster, place, *options, program=DEBIAN):
+    """Starts a server whose key is its place, and returns its address."""
+    host, port = address(cluster, place)
+    words = ["redis-server", "--bind", host, "--port", port, "--save", "", "--protected-mode", "no", *options]
+    with open(cluster.dir / f"{place}.log", "ab") as log:
+        process = subprocess.Popen(list(map(str, words)), cwd=cluster.dir, stdout=log, executable=program)
+    cluster.running[place] = process
+    wait_until(lambda: cluster.listens(place) or process.poll() is not None, "the server listens")
+    return host, port
+
+
 class Server(Client):
     """It keeps its data in PLACE.rdb, and loads that file if it exists."""
 
     def __init__(self, cluster, place, *options, program=DEBIAN):
-        host, port = address(cluster, place)
         self.cluster, self.place, self.path = cluster, place, cluster.dir / f"{place}.rdb"
-        words = ["redis-server", "--bind", host, "--port", port, "--save", "", "--protected-mode", "no",
-                 "--enable-debug-command", "yes", "--sanitize-dump-payload", "yes", "--dbfilename", self.path.name,
-                 "--databases", 20, "--repl-diskless-sync-delay", 0, *options]
-        with open(cluster.dir / f"{place}.log", "ab") as log:
-            process = subprocess.Popen(list(map(str, words)), cwd=cluster.dir, stdout=log, executable=program)
-        cluster.running[place] = process
-        wait_until(lambda: cluster.listens(place) or process.poll() is not None, "the server listens")
-        super().__init__((host, port))
+        options = ["--enable-debug-command", "yes", "--sanitize-dump-payload", "yes", "--dbfilename", self.path.name,
+                   "--databases", 20, "--repl-diskless-sync-delay", 0, *options]
+        super().__init__(start_redis(cluster, place, *options, program=program))
         self.socket.settimeout(600)
         wait_until(lambda: self("PING") == "PONG", "the server has loaded its file")
 

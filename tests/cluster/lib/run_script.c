@@ -28,6 +28,7 @@ int main(int argc, char **argv)
     setenv("CLUSTER_PORT", port, 1);
     setenv("CLUSTER_DIR", cluster.dir, 1);
     setenv("CLUSTER_ADMIN", cluster_admin_binary(), 1);
+    setenv("PYTHONPATH", ".", 1);
     setenv("PYTHONDONTWRITEBYTECODE", "1", 1);
     argv[0] = python;
     CLUSTER_CHECK(posix_spawn(&pid, python, NULL, NULL, argv, environ) == 0);

@@ -4,9 +4,9 @@ import json
 import shutil
 import subprocess
 
-from processes import wait_until
-from servers import DEBIAN, Server, admin_json, admin_words
-from talk import Client, address, pairs
+from tests.cluster.lib.redis_servers import DEBIAN, Server, admin_json, admin_words
+from tests.cluster.lib.talk import Client, address, pairs
+from tests.cluster.lib.waiting import wait_until
 
 SOURCE, BACK = 201, 210
 LAST_SECOND_MS = 2 ** 44 // 1000 * 1000  # torc's clock ends within this second, in the year 2527.

@@ -1,14 +1,12 @@
 """A cluster whose routers have a cluster port. Router N has the places 200 + N and, for that port, 210 + N."""
 
 import subprocess
-import sys
 
 import redis
 from redis.cluster import ClusterNode, RedisCluster
 
-sys.path.insert(0, "tests/cluster/shard/by_hand")
-import processes  # noqa: E402
-from processes import wait_until  # noqa: E402
+from tests.cluster.lib import processes
+from tests.cluster.lib.waiting import wait_until
 
 ROUTERS = 0, 1, 2
 PASSWORD = "secret"

@@ -12,7 +12,7 @@ from collections.abc import Callable, Mapping
 from typing import Any
 from urllib.parse import parse_qsl, quote_plus, unquote
 
-import signing
+from tests.cluster.lib import signing
 
 Answer = tuple[int, bytes]
 

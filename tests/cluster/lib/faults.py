@@ -1,23 +1,17 @@
-"""Ways to cause faults in the clusters of by_hand/processes.py."""
+"""Ways to cause faults in the clusters of processes.py."""
 
 import os
 import socket
 import sys
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
 import redis
 
-sys.path.insert(0, "tests/cluster/shard/by_hand")
-import processes  # noqa: E402
+from tests.cluster.lib import processes
+from tests.cluster.lib.waiting import wait_until
 
 METRICS_PLACE = 101
 CASES_AT_ONCE = 3  # On a busy machine each test gets one share of the CPUs, however many clusters it runs.
-
-
-def preload(cluster, library):
-    """Gives a library under tests/cluster to the processes that start from now on."""
-    cluster.env["LD_PRELOAD"] += f" {Path('tests/cluster', library).resolve()}"
 
 
 def replace_text(path, text):
@@ -26,7 +20,7 @@ def replace_text(path, text):
 
 
 def allow_failing_calls(cluster):
-    preload(cluster, "events/libfailing_calls.so")
+    cluster.preload("failing_calls")
     cluster.env["TORC_TEST_FAULT"] = str(cluster.dir / "fault")
 
 
@@ -44,7 +38,7 @@ def metrics_setting(cluster):
 
 
 def metric(cluster, name):
-    processes.wait_until(lambda: cluster.listens(METRICS_PLACE), "the process serves its metrics")
+    wait_until(lambda: cluster.listens(METRICS_PLACE), "the process serves its metrics")
     with socket.create_connection((f"{cluster.net}.{METRICS_PLACE}", cluster.port)) as connection:
         connection.sendall(b"GET /metrics HTTP/1.0\r\n\r\n")
         return next(float(line.split()[1]) for line in connection.makefile() if line.startswith(f"{name} "))
@@ -66,7 +60,7 @@ def write_until_logged(cluster, key, text, size=100000, after=0):
             pass
         return text in cluster.log(key)[after:]
 
-    processes.wait_until(is_logged, f"{key} logs {text}")
+    wait_until(is_logged, f"{key} logs {text}")
 
 
 def run(*cases):

@@ -2,7 +2,7 @@
 
 import random
 
-from talk import pairs
+from tests.cluster.lib.talk import pairs
 
 DRAW = random.Random(1)
 INTEGERS = [sign * 2**bits + step for bits in (0, 4, 7, 12, 15, 23, 31, 62) for sign in (1, -1) for step in (-1, 0)]

@@ -5,19 +5,17 @@ import json
 import re
 import shutil
 import subprocess
-import sys
 import time
 import urllib.parse
 from pathlib import Path
 
-sys.path.insert(0, "tests/cluster/shard/by_hand")
-import processes  # noqa: E402
+from tests.cluster.lib import processes
 
 ALERTS = Path("packaging/alerts.yml")
 
 
 def program(name):
-    unpacked = Path(__file__).resolve().parents[4] / "tools/build/unpacked/usr/bin" / name
+    unpacked = Path(__file__).resolve().parents[3] / "tools/build/unpacked/usr/bin" / name
     found = shutil.which(name) or shutil.which(unpacked)
     assert found, f"{name} is missing: ./dev deps unpacks it"
     return found
@@ -100,8 +98,3 @@ class Prometheus:
             assert time.monotonic() < began + 60, f"{firing} did not end"
             time.sleep(0.1)
         print(f"{alerts} ended within {time.monotonic() - began:.1f} s")
-
-
-def run(kind, *cases):
-    """Does what processes.run does, with another class of clusters."""
-    processes.run(*cases, kind=kind)

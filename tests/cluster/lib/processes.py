@@ -15,18 +15,29 @@ from pathlib import Path
 
 import redis
 
+from tests.cluster.lib.waiting import wait_until
+
 PROGRAMS = Path(os.environ.get("TORC_BIN_DIR", ".")).resolve()
 SHARD = PROGRAMS / "shard/driver/torc-shard"
 ROUTER = PROGRAMS / "router/driver/torc-router"
 ADMIN = PROGRAMS / "admin/torc-admin"
-NAMES = Path("tests/cluster/shard/by_hand/libnames.so").resolve()
 
 
-def wait_until(condition, what, seconds=60):
-    deadline = time.monotonic() + seconds
-    while not condition():
-        assert time.monotonic() < deadline, f"not within {seconds} s: {what}"
-        time.sleep(0.1)
+def library(name):
+    """Returns the path of a library of preload/. It must exist, since the loader would only warn of a wrong path."""
+    return str(Path(f"tests/cluster/lib/preload/lib{name}.so").resolve(strict=True))
+
+
+def free_ports(count):
+    """Returns the first. They lie below the ports that the system hands out."""
+    while True:
+        first = int(os.environ.get("TORC_PORT") or random.randrange(10000, 26000))
+        try:
+            for port in range(first, first + count):
+                socket.create_server(("127.0.0.1", port)).close()
+            return first
+        except OSError:
+            assert "TORC_PORT" not in os.environ
 
 
 class Cluster:
@@ -42,8 +53,12 @@ class Cluster:
         self.running, self.places, self.storages = {}, {}, {}
         self.settings, self.router_settings = {}, {}  # Further settings of the nodes, and of the router.
         (self.dir / "names").mkdir()
-        self.env = dict(os.environ, LD_PRELOAD=str(NAMES), TORC_TEST_NAMES=str(self.dir / "names"))
+        self.env = dict(os.environ, LD_PRELOAD=library("names"), TORC_TEST_NAMES=str(self.dir / "names"))
         self.env["ASAN_OPTIONS"] = os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"
+
+    def preload(self, name):
+        """Gives a library of preload/ to the processes that start from now on."""
+        self.env["LD_PRELOAD"] += f" {library(name)}"
 
     def at(self, place):
         return f"tcp://{self.net}.{place}:{self.port}"
@@ -104,6 +119,10 @@ class Cluster:
 
     def status(self, nodes=None):
         return json.loads(self.admin("status", "--json", nodes=nodes)[1])
+
+    def chosen(self):
+        """Returns the last chosen slot of each shard."""
+        return [max(replica["chosen"] for replica in group["replicas"]) for group in self.status()["groups"][1:]]
 
     def problems(self, nodes=None):
         """Returns the code and node of each problem."""

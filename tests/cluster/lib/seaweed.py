@@ -20,9 +20,9 @@ import urllib.request
 from collections.abc import Mapping
 from pathlib import Path
 
-import signing
+from tests.cluster.lib import signing
 
-PROGRAM = Path(__file__).resolve().parents[4] / "tools/build/unpacked-seaweedfs/bin/weed"
+PROGRAM = Path(__file__).resolve().parents[3] / "tools/build/unpacked-seaweedfs/bin/weed"
 SERVICES = [f"{name}.port{grpc}" for name in ("master", "volume", "filer", "s3") for grpc in ("", ".grpc")]
 
 

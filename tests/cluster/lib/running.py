@@ -1,14 +1,15 @@
-"""The cluster that main.c has started."""
+"""The cluster that run_script.c has started."""
 
 import contextlib
 import json
 import os
 import subprocess
 import threading
-import time
 from concurrent.futures import ThreadPoolExecutor
 
 import redis
+
+from tests.cluster.lib.waiting import wait_until
 
 PORT, DIR = int(os.environ["CLUSTER_PORT"]), os.environ["CLUSTER_DIR"]
 
@@ -33,19 +34,12 @@ def problems():
     return [(problem["code"], problem["node"], problem["group"]) for problem in details]
 
 
-def wait_until(condition, what, seconds=30):
-    deadline = time.monotonic() + seconds
-    while not condition():
-        assert time.monotonic() < deadline, f"not within {seconds} s: {what}"
-        time.sleep(0.05)
-
-
 def wait_problem(code, node=None, group=None):
-    wait_until(lambda: (code, node, group) in problems(), f"the problem {code} begins")
+    wait_until(lambda: (code, node, group) in problems(), f"the problem {code} begins", 30)
 
 
 def wait_problem_ends(code):
-    wait_until(lambda: all(found != code for found, _, _ in problems()), f"the problem {code} ends")
+    wait_until(lambda: all(found != code for found, _, _ in problems()), f"the problem {code} ends", 30)
 
 
 @contextlib.contextmanager

@@ -1,7 +1,6 @@
 """A cluster with keys, whose processes a test starts one by one.
 
-    sys.path.insert(0, "tests/cluster/install/keys")
-    from keyed import run
+    from tests.cluster.lib.keyed import run
 
     def my_case(cluster):
         cluster.create_keyed()
@@ -10,22 +9,19 @@
             cluster.admin("status", expect=0)
 
     run(my_case)
-
-The test needs KEYED_DATA of defs.bzl as its data.
 """
 
 import contextlib
 import signal
 import subprocess
-import sys
 import threading
 import time
 
 import redis
 
-sys.path.insert(0, "tests/cluster/shard/by_hand")
-import processes  # noqa: E402
-from processes import ADMIN, wait_until  # noqa: E402
+from tests.cluster.lib import processes
+from tests.cluster.lib.processes import ADMIN
+from tests.cluster.lib.waiting import wait_until
 
 
 class KeyedCluster(processes.Cluster):

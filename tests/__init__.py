@@ -1,0 +1,1 @@
+"""Without this file, Python would prefer any installed package that is also called `tests`."""

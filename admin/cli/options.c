@@ -28,9 +28,10 @@ static const struct amount {
     [ADMIN_OPTION_DURATION_OR_DAYS] = {BASE_MILLISECONDS, BASE_DAY_MS, "days", "whole days",
                                        "h, d, w"},
     [ADMIN_OPTION_SIZE] = {BASE_BYTES, 1, "bytes", "a size", BASE_SIZE_UNITS},
-    [ADMIN_OPTION_RATE] = {BASE_BYTES_PER_SECOND, 0, NULL, "a size per second", BASE_SIZE_UNITS},
-    [ADMIN_OPTION_RATE_OR_MIB] = {BASE_BYTES_PER_SECOND, 1 << 20, "MiB", "a size per second",
-                                  BASE_SIZE_UNITS},
+    [ADMIN_OPTION_RATE] = {BASE_BYTES_PER_SECOND, 0, NULL, "a size per second, such as 50MiB,",
+                           BASE_SIZE_UNITS},
+    [ADMIN_OPTION_RATE_OR_MIB] = {BASE_BYTES_PER_SECOND, 1 << 20, "MiB",
+                                  "a size per second, such as 50MiB,", BASE_SIZE_UNITS},
     [ADMIN_OPTION_COUNT_RATE] = {BASE_COUNT_PER_SECOND, 1, NULL, "a whole number", "/s, or none"},
 };
 

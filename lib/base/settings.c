@@ -47,7 +47,11 @@ static bool field_fits(const struct base_settings_item *item)
     case BASE_SETTINGS_ID:
         return item->size == BASE_SETTINGS_ID_SIZE;
     case BASE_SETTINGS_INTEGER:
+    case BASE_SETTINGS_SECONDS:
+    case BASE_SETTINGS_MILLISECONDS:
+    case BASE_SETTINGS_MICROSECONDS:
     case BASE_SETTINGS_SIZE:
+    case BASE_SETTINGS_RATE:
     case BASE_SETTINGS_DURATION:
         break;
     }

@@ -45,7 +45,13 @@ enum base_settings_type {
     BASE_SETTINGS_STRING,   /* any text                 -> char * */
     BASE_SETTINGS_LIST,     /* [a, b] or a,b            -> struct base_settings_list */
     BASE_SETTINGS_ENUM,     /* one of `names`           -> int, its index */
-    BASE_SETTINGS_ID        /* 32 hexadecimal digits    -> uint8_t[BASE_SETTINGS_ID_SIZE] */
+    BASE_SETTINGS_ID,       /* 32 hexadecimal digits    -> uint8_t[BASE_SETTINGS_ID_SIZE] */
+    BASE_SETTINGS_RATE,     /* as a size, or 20MiB/s    -> uint64_t, bytes per second */
+    /* Integers that count time. They take a duration too, but are written as bare numbers, since Redis clients
+     * and older versions read only those. */
+    BASE_SETTINGS_SECONDS,
+    BASE_SETTINGS_MILLISECONDS,
+    BASE_SETTINGS_MICROSECONDS,
 };
 
 struct base_settings_list {
@@ -181,10 +187,6 @@ const char *base_settings_name(const struct base_settings *settings, size_t i);
 const char *base_settings_value(const struct base_settings *settings, size_t i, char *buffer,
                                 size_t buffer_size);
 
-/* Reads a size as in a settings file. False: the text is none. */
-bool base_settings_size_read(const char *text, uint64_t *ret_size);
-/* Reads a duration as in a settings file, such as "90s". False: the text is none. */
-bool base_settings_duration_read(const char *text, uint64_t *ret_ms);
 /* Writes a size as in a settings file, such as "64MiB". Returns buffer. */
 const char *base_settings_size(uint64_t size, char buffer[BASE_SETTINGS_NUMBER_SIZE]);
 

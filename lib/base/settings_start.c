@@ -6,13 +6,14 @@
 #include "lib/base/program.h"
 #include "lib/base/settings_int.h"
 #include "lib/base/settings_stored.h"
+#include "lib/base/units.h"
 
 /* Describes the values of a setting without the units, which the text above a list explains. */
 static const char *values_text(const struct base_settings_item *item,
                                char buffer[SETTINGS_TEXT_SIZE_MAX])
 {
     const char *wanted = settings_value_wanted(item, buffer, SETTINGS_TEXT_SIZE_MAX);
-    if (item->type == BASE_SETTINGS_SIZE || item->type == BASE_SETTINGS_DURATION)
+    if (strstr(wanted, "(units: ") != NULL)
         buffer[strcspn(buffer, ",")] = '\0';
     return wanted;
 }
@@ -89,8 +90,9 @@ static void usage_print(const struct base_settings *settings,
         "  -h, --help         this text\n"
         "  -V, --version      the version and the commit\n\n"
         "Exit status: 2 when the command line or a setting is wrong.\n\n"
-        "Settings. Sizes have a unit (B, KiB, MiB, GiB, TiB), and so have durations (ms, s, m,\n"
-        "h). In a file \"log.level: warn\" may also be written as \"log: {level: warn}\".\n"
+        "Settings. Sizes have a unit (" BASE_SIZE_UNITS "), and so have\n"
+        "durations (" BASE_DURATION_UNITS "): 1.5GiB, 1h30m. MB is 1,000,000 bytes.\n"
+        "In a file \"log.level: warn\" may also be written as \"log: {level: warn}\".\n"
         "`torc-admin config` stores many of them for the whole cluster; a file and --set win.\n\n",
         program->usage);
     base_settings_print_help(settings, out);

@@ -6,22 +6,7 @@
 #include "lib/base/alloc.h"
 #include "lib/base/assert.h"
 #include "lib/base/settings_int.h"
-
-struct unit {
-    const char *name;
-    uint64_t factor;
-};
-
-/* Largest unit first, so that a value is printed in the largest unit that divides it. */
-static const struct unit size_units[] = {{"TiB", UINT64_C(1) << 40},
-                                         {"GiB", UINT64_C(1) << 30},
-                                         {"MiB", UINT64_C(1) << 20},
-                                         {"KiB", UINT64_C(1) << 10},
-                                         {"B", 1},
-                                         {"", 1}};
-static const struct unit duration_units[] = {{"h", 3600000}, {"m", 60000}, {"s", 1000}, {"ms", 1}};
-
-enum { SIZE_UNITS = 6, DURATION_UNITS = 4 };
+#include "lib/base/units.h"
 
 static char *text_copy(const char *text, size_t size)
 {
@@ -45,66 +30,9 @@ void settings_list_free(struct base_settings_list *list)
     *list = (struct base_settings_list){NULL, 0};
 }
 
-/* Reads digits: no sign, no spaces, no overflow. Returns the text after them, or NULL if there are
- * none. */
-static const char *digits_read(const char *text, uint64_t *ret_value)
-{
-    uint64_t value = 0;
-    const char *at = text;
-    for (; *at >= '0' && *at <= '9'; at++) {
-        uint64_t digit = (uint64_t)(*at - '0');
-        if (value > (UINT64_MAX - digit) / 10)
-            return NULL;
-        value = value * 10 + digit;
-    }
-    if (at == text)
-        return NULL;
-    *ret_value = value;
-    return at;
-}
-
-/* Reads "64MiB" or "64 mib". Case does not matter, since no two units differ only by case. */
-static bool number_read(const char *text, const struct unit *units, size_t unit_count,
-                        uint64_t *ret_value)
-{
-    uint64_t value;
-    const char *rest = digits_read(text, &value);
-    if (rest == NULL)
-        return false;
-    if (*rest == ' ' && rest[1] != '\0')
-        rest++;
-    for (size_t i = 0; i < unit_count; i++) {
-        if (strcasecmp(rest, units[i].name) == 0 && value <= UINT64_MAX / units[i].factor) {
-            *ret_value = value * units[i].factor;
-            return true;
-        }
-    }
-    return false;
-}
-
-static void number_write(uint64_t value, const struct unit *units, size_t unit_count, char *buffer,
-                         size_t buffer_size)
-{
-    size_t i = 0;
-    while (i + 1 < unit_count && (value % units[i].factor != 0 || value == 0))
-        i++;
-    snprintf(buffer, buffer_size, "%" PRIu64 "%s", value / units[i].factor, units[i].name);
-}
-
-bool base_settings_size_read(const char *text, uint64_t *ret_size)
-{
-    return number_read(text, size_units, SIZE_UNITS, ret_size);
-}
-
-bool base_settings_duration_read(const char *text, uint64_t *ret_ms)
-{
-    return number_read(text, duration_units, DURATION_UNITS, ret_ms);
-}
-
 const char *base_settings_size(uint64_t size, char buffer[BASE_SETTINGS_NUMBER_SIZE])
 {
-    number_write(size, size_units, SIZE_UNITS - 1, buffer, BASE_SETTINGS_NUMBER_SIZE);
-    return buffer;
+    return base_spell_size(size, buffer);
 }
 
 static int hex_digit(char c)
@@ -160,7 +88,7 @@ bool settings_value_takes_auto(const struct base_settings_item *item)
 const char *settings_value_wanted(const struct base_settings_item *item, char *buffer,
                                   size_t buffer_size)
 {
-    char min[32], max[32];
+    char min[BASE_UNITS_SIZE], max[BASE_UNITS_SIZE];
     switch (item->type) {
     case BASE_SETTINGS_BOOL:
         return "true or false";
@@ -168,19 +96,28 @@ const char *settings_value_wanted(const struct base_settings_item *item, char *b
         snprintf(buffer, buffer_size, "a whole number from %" PRIu64 " to %" PRIu64, item->min,
                  item->max);
         return buffer;
-    case BASE_SETTINGS_SIZE:
-        number_write(item->min, size_units, SIZE_UNITS - 1, min, sizeof(min));
-        number_write(item->max, size_units, SIZE_UNITS - 1, max, sizeof(max));
+    case BASE_SETTINGS_SECONDS:
+    case BASE_SETTINGS_MILLISECONDS:
+    case BASE_SETTINGS_MICROSECONDS:
         snprintf(buffer, buffer_size,
-                 "%sa size from %s to %s, such as %s (units: B, KiB, MiB, GiB, TiB)",
-                 settings_value_takes_auto(item) ? "auto or " : "", min, max,
-                 item->min > 64 << 20 ? min : "64MiB");
+                 "a whole number from %" PRIu64 " to %" PRIu64
+                 ", or a duration of so many %sseconds (units: us, " BASE_DURATION_UNITS ")",
+                 item->min, item->max,
+                 item->type == BASE_SETTINGS_SECONDS        ? ""
+                 : item->type == BASE_SETTINGS_MILLISECONDS ? "milli"
+                                                            : "micro");
+        return buffer;
+    case BASE_SETTINGS_SIZE:
+    case BASE_SETTINGS_RATE:
+        snprintf(buffer, buffer_size,
+                 "%sa size from %s to %s, such as %s (units: " BASE_SIZE_UNITS ")",
+                 settings_value_takes_auto(item) ? "auto or " : "", base_spell_size(item->min, min),
+                 base_spell_size(item->max, max), item->min > 64 << 20 ? min : "64MiB");
         return buffer;
     case BASE_SETTINGS_DURATION:
-        number_write(item->min, duration_units, DURATION_UNITS, min, sizeof(min));
-        number_write(item->max, duration_units, DURATION_UNITS, max, sizeof(max));
         snprintf(buffer, buffer_size,
-                 "a duration from %s to %s, such as 300ms or 10s (units: ms, s, m, h)", min, max);
+                 "a duration from %s to %s, such as 300ms or 10s (units: " BASE_DURATION_UNITS ")",
+                 base_spell_duration(item->min, min), base_spell_duration(item->max, max));
         return buffer;
     case BASE_SETTINGS_ENUM:
         buffer[0] = '\0';
@@ -207,20 +144,45 @@ static bool names_milliseconds(const char *name)
     return size > 3 && strcmp(name + size - 3, "_ms") == 0;
 }
 
+static struct base_units_form form_of(const struct base_settings_item *item)
+{
+    switch (item->type) {
+    case BASE_SETTINGS_DURATION:
+        return (struct base_units_form){.quantity = BASE_MILLISECONDS,
+                                        .bare = names_milliseconds(item->name) ? 1 : 0};
+    case BASE_SETTINGS_SECONDS:
+        return (struct base_units_form){.quantity = BASE_MILLISECONDS, .bare = BASE_SECOND_MS};
+    case BASE_SETTINGS_MILLISECONDS:
+        return (struct base_units_form){.quantity = BASE_MILLISECONDS, .bare = 1};
+    case BASE_SETTINGS_MICROSECONDS:
+        return (struct base_units_form){.quantity = BASE_MICROSECONDS, .bare = 1};
+    case BASE_SETTINGS_RATE:
+        return (struct base_units_form){.quantity = BASE_BYTES_PER_SECOND, .bare = 1};
+    default: /* The digits of an integer read as a size does. */
+        return (struct base_units_form){.quantity = BASE_BYTES, .bare = 1};
+    }
+}
+
+static bool number_read(const struct base_settings_item *item, const char *text,
+                        uint64_t *ret_value)
+{
+    uint64_t value, step = item->type == BASE_SETTINGS_SECONDS ? BASE_SECOND_MS : 1;
+    if (item->type == BASE_SETTINGS_INTEGER && text[strspn(text, "0123456789")] != '\0')
+        return false;
+    if (base_units_read(form_of(item), text, &value) != NULL || value % step != 0)
+        return false;
+    *ret_value = value / step;
+    return true;
+}
+
 static bool number_set(const struct base_settings_item *item, void *at, const char *text)
 {
-    static const struct unit plain[] = {{"", 1}};
     if (settings_value_takes_auto(item) && strcmp(text, "auto") == 0) {
         *(uint64_t *)at = 0;
         return true;
     }
     uint64_t value;
-    bool read = item->type == BASE_SETTINGS_SIZE ? number_read(text, size_units, SIZE_UNITS, &value)
-                : item->type == BASE_SETTINGS_DURATION
-                    ? number_read(text, duration_units, DURATION_UNITS, &value) ||
-                          (names_milliseconds(item->name) && number_read(text, plain, 1, &value))
-                    : number_read(text, plain, 1, &value);
-    if (!read || value < item->min || value > item->max)
+    if (!number_read(item, text, &value) || value < item->min || value > item->max)
         return false;
     if (item->size == sizeof(uint32_t))
         *(uint32_t *)at = (uint32_t)value;
@@ -240,7 +202,11 @@ static const char *scalar_set(const struct base_settings_item *item, void *at, c
             break;
         return NULL;
     case BASE_SETTINGS_INTEGER:
+    case BASE_SETTINGS_SECONDS:
+    case BASE_SETTINGS_MILLISECONDS:
+    case BASE_SETTINGS_MICROSECONDS:
     case BASE_SETTINGS_SIZE:
+    case BASE_SETTINGS_RATE:
     case BASE_SETTINGS_DURATION:
         if (!number_set(item, at, text))
             break;
@@ -343,22 +309,27 @@ static uint64_t number_get(const struct base_settings_item *item, const void *at
 void settings_value_write(const struct base_settings_item *item, const void *at, char *buffer,
                           size_t buffer_size)
 {
+    char number[BASE_UNITS_SIZE];
     buffer[0] = '\0';
     switch (item->type) {
     case BASE_SETTINGS_BOOL:
         append(buffer, buffer_size, *(const bool *)at ? "true" : "false");
         break;
     case BASE_SETTINGS_INTEGER:
+    case BASE_SETTINGS_SECONDS:
+    case BASE_SETTINGS_MILLISECONDS:
+    case BASE_SETTINGS_MICROSECONDS:
         snprintf(buffer, buffer_size, "%" PRIu64, number_get(item, at));
         break;
     case BASE_SETTINGS_SIZE:
+    case BASE_SETTINGS_RATE:
         if (settings_value_takes_auto(item) && number_get(item, at) == 0)
             append(buffer, buffer_size, "auto");
         else
-            number_write(number_get(item, at), size_units, SIZE_UNITS - 1, buffer, buffer_size);
+            append(buffer, buffer_size, base_spell_size(number_get(item, at), number));
         break;
     case BASE_SETTINGS_DURATION:
-        number_write(number_get(item, at), duration_units, DURATION_UNITS, buffer, buffer_size);
+        append(buffer, buffer_size, base_spell_duration(number_get(item, at), number));
         break;
     case BASE_SETTINGS_STRING:
         append(buffer, buffer_size, *(char *const *)at);

@@ -8,6 +8,7 @@
 #include "lib/base/cgroup.h"
 #include "lib/base/log.h"
 #include "lib/base/settings_stored.h"
+#include "lib/base/units.h"
 #include "ring/cluster/addresses.h"
 #include "lib/net/address.h"
 
@@ -56,8 +57,9 @@ static const char *check_port(const char *text)
 /* False: the text is no size, or too large. */
 static bool size_read(const char *text, uint64_t *ret_size)
 {
+    const struct base_units_form form = {.quantity = BASE_BYTES, .bare = 1};
     uint64_t size;
-    if (!base_settings_size_read(text, &size) || size > UINT64_C(1) << 50)
+    if (base_units_read(form, text, &size) != NULL || size > UINT64_C(1) << 50)
         return false;
     *ret_size = size;
     return true;
@@ -110,16 +112,15 @@ static void check_log_size(const struct base_settings *settings,
                            const struct shard_driver_config *config,
                            struct base_settings_error *flaws)
 {
-    char least_text[BASE_SETTINGS_NUMBER_SIZE], segment[BASE_SETTINGS_NUMBER_SIZE],
-        flush[BASE_SETTINGS_NUMBER_SIZE];
+    char least_text[BASE_UNITS_SIZE], segment[BASE_UNITS_SIZE], flush[BASE_UNITS_SIZE];
     uint64_t least = shard_driver_log_size_min(config->segment_size, config->flush_bytes);
     if (config->log_size_max < least)
         base_settings_flaw(settings, flaws, "log_size_max", "flush_bytes",
                            "must be at least %s: %d log segments of %s and %d times flush_bytes "
                            "(%s)",
-                           base_settings_size(least, least_text), SHARD_LOG_SEGMENTS_MIN,
-                           base_settings_size(config->segment_size, segment), SHARD_LOG_FLUSHES_MIN,
-                           base_settings_size(config->flush_bytes, flush));
+                           base_spell_size(least, least_text), SHARD_LOG_SEGMENTS_MIN,
+                           base_spell_size(config->segment_size, segment), SHARD_LOG_FLUSHES_MIN,
+                           base_spell_size(config->flush_bytes, flush));
 }
 
 void shard_driver_relate(const struct base_settings *settings, const void *config,

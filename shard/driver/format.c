@@ -6,13 +6,14 @@
 #include <string.h>
 
 #include "lib/base/program.h"
+#include "lib/base/units.h"
 #include "lib/base/version.h"
 #include "lib/net/cluster_file.h"
 #include "shard/driver/config.h"
 #include "shard/store/driver/rocks.h"
 
 static const char usage[] =
-    "Usage: torc-shard format --dir DIR --cluster HEX32 [--node N] [--segment-size BYTES]\n"
+    "Usage: torc-shard format --dir DIR --cluster HEX32 [--node N] [--segment-size SIZE]\n"
     "\n"
     "Makes the data directory DIR for a node of the cluster, and prints its storage id.\n"
     "DIR must be empty, or not exist yet; nothing is ever formatted twice.\n"
@@ -23,7 +24,7 @@ static const char usage[] =
     "  --cluster-file FILE   takes the id from the file cluster.yaml, instead of --cluster\n"
     "  --node N              the node's number in the cluster, from 1 on. Without it,\n"
     "                        `torc-admin init`, `node add` or `node replace` gives the node one\n"
-    "  --segment-size BYTES  of the log's files (67108864)\n"
+    "  --segment-size SIZE   of the log's files (64MiB)\n"
     "  -h, --help            this text\n"
     "\n"
     "Example:\n"
@@ -49,6 +50,13 @@ static int complain(const char *text, const char *what)
     fprintf(stderr, "torc-shard format: %s%s (torc-shard format --help shows all options)\n", text,
             what);
     return 2;
+}
+
+static bool read_segment_size(const char *text, uint64_t *size)
+{
+    const struct base_units_form form = {.quantity = BASE_BYTES, .bare = 1};
+    return base_units_read(form, text, size) == NULL && *size >= FORMAT_SEGMENT_SIZE_MIN &&
+           *size <= FORMAT_SEGMENT_SIZE_MAX;
 }
 
 /* Reads 32 hexadecimal digits; false: the text is something else. */
@@ -131,9 +139,10 @@ static int parse(int argc, char **argv, struct format_arguments *ret)
             return BASE_EXIT_USAGE + 1;
         else if (option == 'n' && !read_number(optarg, 1, UINT32_MAX, &node))
             return complain("--node wants a number from 1 to 4294967295, not ", optarg) + 1;
-        else if (option == 's' && !read_number(optarg, FORMAT_SEGMENT_SIZE_MIN,
-                                               FORMAT_SEGMENT_SIZE_MAX, &segment_size))
-            return complain("--segment-size wants 20971520 to 1073741824 bytes, not ", optarg) + 1;
+        else if (option == 's' && !read_segment_size(optarg, &segment_size))
+            return complain("--segment-size wants a size from 20MiB (20971520) to 1GiB, not ",
+                            optarg) +
+                   1;
         else if (option == 'h')
             return fputs(usage, stdout), 1;
         else if (option == 'V')

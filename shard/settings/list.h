@@ -105,7 +105,7 @@
         "The node reads all its files once in this time, slowly and in the background, to find "   \
         "damage before a rebuild needs them. 0: never.",                                           \
         BASE_STORED_AT_RESTART)                                                                    \
-    NODE(uint64_t, rebuild_rate_max, "rebuild_rate_max", SIZE, 0, UINT64_C(1) << 40, "0",          \
+    NODE(uint64_t, rebuild_rate_max, "rebuild_rate_max", RATE, 0, UINT64_C(1) << 40, "0",          \
         "Bytes per second that this node sends to replicas that are being rebuilt. 0: no limit "   \
         "while it serves no client, else 8MiB for each CPU.",                                      \
         BASE_STORED_AT_ONCE)                                                                       \

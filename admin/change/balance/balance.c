@@ -251,8 +251,9 @@ int admin_balance_main(int argc, char **argv)
         {"--tolerance", ADMIN_OPTION_NUMBER, "PERCENT",
          "a shard or node that is at most so far above its share is balanced (15)",
          &wish->tolerance_percent, 1, CLUSTER_TOLERANCE_PERCENT_MAX},
-        {"--after", ADMIN_OPTION_TEXT, "TIME", "an imbalance must have lasted so long (30m)",
-         &wish->after, 0, 0},
+        {"--after", ADMIN_OPTION_DURATION, "DURATION",
+         "an imbalance must have lasted so long (30m)", &wish->after_ms, BASE_SECOND_MS,
+         7 * BASE_DAY_MS},
         {"--throttle", ADMIN_OPTION_TEXT, "RATE",
          "as that of `rebalance`, but only for automatic moves: auto, gentle, off, or bytes per "
          "second and shard, such as 20MiB (auto)",

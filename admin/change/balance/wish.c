@@ -7,8 +7,6 @@
 #include "lib/base/settings.h"
 #include "ring/cluster/decision.h"
 
-enum { AFTER_MS_MIN = 1000, AFTER_MS_MAX = 7 * 24 * 60 * 60 * 1000 };
-
 /* Finds the value up to `last` that has this name. */
 static bool name_read(const char *text, const char *(*name_of)(uint32_t), uint32_t last,
                       uint32_t *ret_value)
@@ -66,14 +64,8 @@ int admin_balance_wish_read(struct admin_balance_wish *wish)
         return admin_refuse("'show' changes nothing; leave it out to change a setting");
     if (wish->by != NULL && !name_read(wish->by, cluster_measure_name, CLUSTER_BY_LOAD, &measure))
         return admin_refuse("--by is '%s'; it must be size, load or vnodes", wish->by);
-    if (wish->after != NULL && (!base_settings_duration_read(wish->after, &values->after_ms) ||
-                                values->after_ms < AFTER_MS_MIN || values->after_ms > AFTER_MS_MAX))
-        return admin_refuse("--after is '%s'; it must be a time from 1s to 168h, such as 30m",
-                            wish->after);
-    if (wish->throttle != NULL && !admin_rate_read(wish->throttle, &values->bytes_max))
-        return admin_refuse("--throttle is '%s'; it must be auto, gentle, off, or what a shard may "
-                            "send per second, such as 50MiB (KiB, MiB, GiB, kB, MB, GB)",
-                            wish->throttle);
+    if (wish->throttle != NULL && admin_rate_read(wish->throttle, &values->bytes_max) != 0)
+        return 2;
     if (wish->window != NULL && !window_read(wish->window, values))
         return admin_refuse("--window is '%s'; it must be two different times of the day in UTC, "
                             "such as 22:00-06:00, or always",
@@ -86,7 +78,7 @@ int admin_balance_wish_read(struct admin_balance_wish *wish)
 
 bool admin_balance_wish_changes(const struct admin_balance_wish *wish)
 {
-    return wish->sets_mode || wish->by != NULL || wish->after != NULL || wish->throttle != NULL ||
+    return wish->sets_mode || wish->by != NULL || wish->after_ms != 0 || wish->throttle != NULL ||
            wish->window != NULL || wish->tolerance_percent != 0;
 }
 
@@ -98,8 +90,8 @@ void admin_balance_wish_apply(const struct admin_balance_wish *wish,
         automatic->mode = wish->values.mode;
     if (wish->tolerance_percent != 0)
         automatic->tolerance_percent = wish->values.tolerance_percent;
-    if (wish->after != NULL)
-        automatic->after_ms = wish->values.after_ms;
+    if (wish->after_ms != 0)
+        automatic->after_ms = wish->after_ms;
     if (wish->throttle != NULL)
         automatic->bytes_max = wish->values.bytes_max;
     if (wish->window != NULL) {

@@ -8,8 +8,8 @@
 
 struct admin_balance_wish {
     /* As typed. NULL or 0: not given. */
-    const char *action, *by, *after, *throttle, *window;
-    uint64_t tolerance_percent;
+    const char *action, *by, *throttle, *window;
+    uint64_t tolerance_percent, after_ms;
     /* admin_balance_wish_read sets these. */
     bool sets_mode;
     enum cluster_measure measure;

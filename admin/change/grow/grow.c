@@ -236,15 +236,13 @@ static int run_command(const struct admin_usage *usage, bool grows, int argc, ch
         {"--json", ADMIN_OPTION_FLAG, NULL, "the result for programs; the rest on standard error",
          &run.order.json, 0, 0},
     };
-    run.order.patience_s = ADMIN_ORDER_PATIENCE_S;
+    run.order.patience_ms = ADMIN_ORDER_PATIENCE_MS;
     int code = admin_options_read(usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
                                   &run.order.argument_count);
     if (code >= 0)
         return code;
-    if (run.throttle != NULL && !admin_rate_read(run.throttle, &run.bytes_max))
-        return admin_refuse("--throttle is '%s'; it must be auto, gentle, off, or what a shard may "
-                            "send per second, such as 50MiB",
-                            run.throttle);
+    if (run.throttle != NULL && admin_rate_read(run.throttle, &run.bytes_max) != 0)
+        return 2;
     code = admin_wish_read(by, NULL /* weights */, &wish);
     if (code != 0)
         return code;

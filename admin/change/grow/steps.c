@@ -18,7 +18,7 @@ enum {
     TRIES_MAX = 100,
     TRIES_BESIDE_MOVES = 5,
     TRIES_BESIDE_AUTOMATIC_MOVES = 20,
-    SHARD_GOES_S = 600
+    SHARD_GOES_MS = 600000
 };
 
 __attribute__((format(printf, 2, 3))) static void say(const struct admin_resize *run,
@@ -162,7 +162,7 @@ static int add_shards(struct admin_resize *run)
 static int remove_shards(struct admin_resize *run)
 {
     struct admin_shard_removal removal = {
-        .where = run->where, .timeout_s = SHARD_GOES_S, .agreed = true, .detach = true};
+        .where = run->where, .timeout_ms = SHARD_GOES_MS, .agreed = true, .detach = true};
     int code = 0;
     for (uint32_t i = 0; i < run->plan.removed_count && code == 0; i++) {
         removal.shard = run->plan.removed[i];

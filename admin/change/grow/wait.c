@@ -40,7 +40,7 @@ bool admin_resize_nodes_answer(const struct admin_resize *run)
 int admin_resize_wait_for_nodes(struct admin_resize *run)
 {
     struct admin_view *view = &run->order.view;
-    uint64_t deadline_ms = admin_now_ms() + run->order.patience_s * 1000;
+    uint64_t deadline_ms = admin_now_ms() + run->order.patience_ms;
     for (uint32_t told = 0; !admin_resize_nodes_answer(run); admin_view_refresh(view)) {
         uint32_t node = silent_node(run);
         if (admin_now_ms() >= deadline_ms && node == 0)

@@ -135,7 +135,7 @@ static int follow(struct admin_order *order, struct admin_caller *caller,
             "most nodes of group 0 reach each other, and no other node has this address "
             "there. Run this command for each other node that has moved, with the new "
             "addresses of all nodes in --nodes.");
-    for (uint64_t end_ms = admin_now_ms() + order->patience_s * 1000; !is_in_map(caller, node);
+    for (uint64_t end_ms = admin_now_ms() + order->patience_ms; !is_in_map(caller, node);
          admin_sleep_ms(PAUSE_MS)) {
         if (admin_now_ms() >= end_ms) {
             admin_fail("blocked: the nodes use the address, but group 0 has not put it into the "

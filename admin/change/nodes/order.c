@@ -36,7 +36,7 @@ int admin_order_main_with_two(const struct admin_usage *usage, const struct admi
                               const struct admin_option *second,
                               int (*run)(struct admin_order *order), int argc, char **argv)
 {
-    static struct admin_order order = {.patience_s = ADMIN_ORDER_PATIENCE_S};
+    static struct admin_order order = {.patience_ms = ADMIN_ORDER_PATIENCE_MS};
     struct admin_target_options where = {NULL, NULL};
     struct admin_option options[] = {
         first == NULL ? (struct admin_option){0} : *first,
@@ -201,7 +201,7 @@ int admin_order_wait(struct admin_order *order, const struct admin_goal *goal)
         admin_goal_rest(&order->view, goal, &rest);
         watch.free_ms = rest.blocked == 0 ? now_ms : watch.free_ms;
         watch.going_ms = rest.blocked < rest.groups ? now_ms : watch.going_ms;
-        if (rest.groups == 0 || now_ms - watch.going_ms >= order->patience_s * 1000)
+        if (rest.groups == 0 || now_ms - watch.going_ms >= order->patience_ms)
             break;
         show(&watch, &order->view, &rest, now_ms);
         admin_sleep_ms(LOOK_INTERVAL_MS);

@@ -12,13 +12,13 @@
 enum {
     ADMIN_EXIT_BLOCKED = 3,
     ADMIN_ORDER_STALE = -1, /* No exit status: the caller plans again. */
-    ADMIN_ORDER_PATIENCE_S = 30,
+    ADMIN_ORDER_PATIENCE_MS = 30000,
 };
 
 #define ADMIN_PATIENCE_OPTION(order)                                                               \
     {                                                                                              \
-        "--patience", ADMIN_OPTION_NUMBER, "SECONDS", "how long to wait while it is blocked (30)", \
-            &(order).patience_s, 1, 86400                                                          \
+        "--patience", ADMIN_OPTION_DURATION_OR_SECONDS, "DURATION",                                \
+            "how long to wait while it is blocked (30s)", &(order).patience_ms, 1, BASE_DAY_MS     \
     }
 
 #define ADMIN_NODE_HELP "NODE is a number, an address, or a host that has one node.\n"
@@ -42,7 +42,7 @@ struct admin_order {
     const char *text; /* The value of the command's own option with a value; NULL: not given. */
     bool flag;        /* The command's own flag was given. */
     bool agreed, detach, json;
-    uint64_t patience_s, began_ms;
+    uint64_t patience_ms, began_ms;
 };
 
 /* Opens the view of a command that reads its options itself. Close the view in any case. */

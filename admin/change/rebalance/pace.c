@@ -1,10 +1,9 @@
 #include "admin/change/rebalance/pace.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
+#include "admin/cli/options.h"
 #include "admin/cli/report.h"
 
 /* Within these bounds, the pause between two looks is a quarter of the time that is left. */
@@ -43,23 +42,6 @@ unsigned admin_pace_look_ms(const struct admin_pace *pace)
     return ms < LOOK_MS_MIN ? LOOK_MS_MIN : ms > LOOK_MS_MAX ? LOOK_MS_MAX : (unsigned)ms;
 }
 
-/* Returns the bytes of a unit such as "MiB" or "mb/s". 0: the text is none. */
-static uint64_t unit_read(const char *text)
-{
-    static const struct {
-        const char *name;
-        uint64_t bytes;
-    } units[] = {{"KiB", 1 << 10}, {"MiB", 1 << 20}, {"GiB", 1 << 30},
-                 {"kB", 1000},     {"MB", 1000000},  {"GB", 1000000000}};
-    for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++) {
-        size_t size = strlen(units[i].name);
-        if (strncasecmp(text, units[i].name, size) == 0 &&
-            (text[size] == '\0' || strcmp(text + size, "/s") == 0))
-            return units[i].bytes;
-    }
-    return 0;
-}
-
 const struct admin_throttle admin_throttles[ADMIN_THROTTLE_COUNT] = {
     {"auto", MOVE_PACE_AUTO, "moves get a share of a busy node, and all of an idle one"},
     {"gentle", MOVE_PACE_GENTLE, "each shard sends so slowly that clients hardly notice it"},
@@ -78,21 +60,24 @@ const char *admin_rate_text(uint64_t bytes_max, char buffer[ADMIN_RATE_TEXT_SIZE
     return buffer;
 }
 
-bool admin_rate_read(const char *text, uint64_t *ret_bytes_max)
+int admin_rate_read(const char *text, uint64_t *ret_bytes_max)
 {
     for (size_t i = 0; i < ADMIN_THROTTLE_COUNT; i++) {
         if (strcmp(text, admin_throttles[i].name) == 0) {
             *ret_bytes_max = admin_throttles[i].bytes_max;
-            return true;
+            return 0;
         }
     }
-    char *end;
-    double number = strtod(text, &end);
-    double bytes = number * (double)unit_read(end + (*end == ' '));
-    /* strtod also takes signs, exponents and "nan". */
-    if (end != text + strspn(text, "0123456789.") || number >= 1000000 || bytes < 1)
-        return false;
+    uint64_t bytes;
+    const struct admin_option option = {.name = "--throttle",
+                                        .type = ADMIN_OPTION_RATE,
+                                        .target = &bytes,
+                                        .min = 1,
+                                        .max = UINT64_C(1) << 50};
+    int code = admin_option_read_amount(&option, "auto, gentle, off", text);
+    if (code != 0)
+        return code;
     /* One rate stands for the gentle throttle, so it becomes a byte less. */
-    *ret_bytes_max = (uint64_t)bytes - ((uint64_t)bytes == MOVE_PACE_GENTLE);
-    return true;
+    *ret_bytes_max = bytes - (bytes == MOVE_PACE_GENTLE);
+    return 0;
 }

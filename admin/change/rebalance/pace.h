@@ -1,6 +1,6 @@
 /*
  * admin/change/rebalance/pace -- tells how far the moves between shards are while a command watches them, and
- * whether they have stopped. Reads and describes throttles. Pure.
+ * whether they have stopped. Reads and describes throttles.
  */
 #ifndef TORC_ADMIN_CHANGE_REBALANCE_PACE_H
 #define TORC_ADMIN_CHANGE_REBALANCE_PACE_H
@@ -33,9 +33,9 @@ unsigned admin_pace_look_ms(const struct admin_pace *pace);
 
 /*
  * Reads a throttle, as a limit of shard/move/pace.h: "auto", "gentle", "off", or bytes per second such as
- * "50MiB", "1.5 GiB", "800kB/s". Returns false if the text is none of these.
+ * "50MiB", "1.5 GiB", "800kB/s". Returns 0, or 2 after it has printed what is wrong.
  */
-bool admin_rate_read(const char *text, uint64_t *ret_bytes_max);
+int admin_rate_read(const char *text, uint64_t *ret_bytes_max);
 
 enum { ADMIN_RATE_TEXT_SIZE = 96 };
 /* Returns a sentence that says what shards do under the throttle, which may be in `buffer`. */

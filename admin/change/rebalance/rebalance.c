@@ -541,10 +541,8 @@ static int options_check(struct options *options)
     if (options->dry_run + options->watch + options->pause + options->resume + options->cancel > 1)
         return admin_refuse("--dry-run, --watch, --pause, --resume and --cancel do different "
                             "things; give one of them");
-    if (options->throttle != NULL && !admin_rate_read(options->throttle, &options->bytes_max))
-        return admin_refuse("--throttle is '%s'; it must be auto, gentle, off, or what a shard may "
-                            "send per second, such as 50MiB (KiB, MiB, GiB, kB, MB, GB)",
-                            options->throttle);
+    if (options->throttle != NULL && admin_rate_read(options->throttle, &options->bytes_max) != 0)
+        return 2;
     if (options->by != NULL &&
         (options->watch || options->pause || options->resume || options->cancel))
         return admin_refuse(

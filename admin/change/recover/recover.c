@@ -17,8 +17,8 @@ enum {
     EXIT_REFUSED = 3,
     PLAN_ID_SIZE = 8,
     LOOK_MS = 5000,
-    SILENCE_S = CLUSTER_LEASE_MS_MAX / 1000,
-    SILENCE_S_MIN = 3, /* A node that lives may be silent for a second. */
+    SILENCE_MS = CLUSTER_LEASE_MS_MAX,
+    SILENCE_MS_MIN = 3000, /* A node that lives may be silent for a second. */
     NAME_SIZE = CLUSTER_ADDRESS_SIZE + sizeof("host:"),
 };
 
@@ -26,7 +26,7 @@ struct command {
     struct admin_target_options where;
     struct admin_texts lost_names, empty_names;
     const char *plan_id; /* NULL: only print the plan. */
-    uint64_t silence_s, timeout_s;
+    uint64_t silence_ms, timeout_ms;
     bool agreed, reports, json;
 
     struct admin_view view;
@@ -87,7 +87,7 @@ static int read_wish(struct command *command)
     const struct cluster_map *map = &command->view.map;
     struct admin_recover_wish *wish = &command->wish;
     *wish = (struct admin_recover_wish){
-        .lost = command->lost, .empty = command->empty, .silence_ms = command->silence_s * 1000};
+        .lost = command->lost, .empty = command->empty, .silence_ms = command->silence_ms};
     int code = add_each(command, &command->lost_names, add_lost);
     for (uint32_t at = 0; at < map->node_count; at++) {
         if (command->is_lost[at])
@@ -100,9 +100,10 @@ static int read_wish(struct command *command)
 static void print_next(const struct command *command, const struct admin_recover_plan *plan)
 {
     static char lost[ADMIN_RECOVER_LIST_SIZE], empty[ADMIN_RECOVER_LIST_SIZE];
-    char silence[ADMIN_NUMBER_SIZE + sizeof(" --silence ")] = "";
-    if (command->silence_s != SILENCE_S)
-        (void)snprintf(silence, sizeof(silence), " --silence %" PRIu64, command->silence_s);
+    char duration[BASE_UNITS_SIZE], silence[ADMIN_NUMBER_SIZE + sizeof(" --silence ")] = "";
+    if (command->silence_ms != SILENCE_MS)
+        (void)snprintf(silence, sizeof(silence), " --silence %s",
+                       base_spell_duration(command->silence_ms, duration));
     admin_print(stdout,
                 "\nNothing has been changed. To carry this plan out, run\n"
                 "  `torc-admin recover --lost %s%s%s%s --apply %08x`\n",
@@ -192,17 +193,18 @@ static int carry_out(struct command *command)
     FILE *out = out_of(command);
     fputc('\n', out);
     admin_recover_run_apply(run);
-    bool is_in_time = admin_recover_drive(&command->driver, command->timeout_s * 1000, out);
+    char waited[ADMIN_NUMBER_SIZE];
+    bool is_in_time = admin_recover_drive(&command->driver, command->timeout_ms, out);
     enum admin_recover_step step = admin_recover_run_step(run);
     if (step == ADMIN_RECOVER_FAILED)
         return admin_fail("the recovery has not ended: %s. Unless another run is under way, "
                           "repeat the command; that does no harm",
                           admin_recover_run_text(run));
     if (!is_in_time && step != ADMIN_RECOVER_SPREAD)
-        return admin_fail("the recovery has not ended, since one step has waited for %" PRIu64
-                          " s: %s. Repeat the command; that does no harm. If another node is lost "
+        return admin_fail("the recovery has not ended, since one step has waited for %s: %s. "
+                          "Repeat the command; that does no harm. If another node is lost "
                           "now, add it to --lost, and make a new plan",
-                          command->timeout_s, admin_recover_run_text(run));
+                          admin_duration(command->timeout_ms, waited), admin_recover_run_text(run));
     if (!is_in_time)
         admin_print(out, "  the recovery has ended, but %s\n", admin_recover_run_text(run));
     fputc('\n', out);
@@ -315,8 +317,8 @@ int admin_recover_main(int argc, char **argv)
 {
     static struct command command;
     memset(&command, 0, sizeof(command));
-    command.silence_s = SILENCE_S;
-    command.timeout_s = 120;
+    command.silence_ms = SILENCE_MS;
+    command.timeout_ms = 2 * BASE_MINUTE_MS;
     const struct admin_option options[] = {
         {"--lost", ADMIN_OPTION_TEXTS, "NODES",
          "the lost nodes: numbers, addresses, hosts or zones, with commas", &command.lost_names, 0,
@@ -326,11 +328,11 @@ int admin_recover_main(int argc, char **argv)
         {"--apply", ADMIN_OPTION_TEXT, "PLAN_ID", "carry out the plan with this id",
          &command.plan_id, 0, 0},
         ADMIN_YES_OPTION(command.agreed),
-        {"--silence", ADMIN_OPTION_NUMBER, "SECONDS",
-         "how long the lost nodes must have been unreachable; at least a lease (60)",
-         &command.silence_s, SILENCE_S_MIN, 86400},
-        {"--timeout", ADMIN_OPTION_NUMBER, "SECONDS", "how long to wait for one step (120)",
-         &command.timeout_s, 1, 86400},
+        {"--silence", ADMIN_OPTION_DURATION_OR_SECONDS, "DURATION",
+         "how long the lost nodes must have been unreachable; at least a lease (60s)",
+         &command.silence_ms, SILENCE_MS_MIN, BASE_DAY_MS},
+        {"--timeout", ADMIN_OPTION_DURATION_OR_SECONDS, "DURATION",
+         "how long to wait for one step (2m)", &command.timeout_ms, 1, BASE_DAY_MS},
         {"--report", ADMIN_OPTION_FLAG, NULL, "print what the last recovery may have lost",
          &command.reports, 0, 0},
         ADMIN_TARGET_OPTIONS(command.where),

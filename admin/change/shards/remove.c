@@ -15,7 +15,7 @@ enum {
     /* Below that level: a leader tells the map in less time that it owns a vnode. */
     PUBLISHED_MS = 1000,
     WATCH_MS = 200,
-    TIMEOUT_S_DEFAULT = 60,
+    TIMEOUT_MS_DEFAULT = 60000,
 };
 
 /* ---- Whether it is needed ---- */
@@ -148,7 +148,7 @@ static int wait_until_gone(const struct admin_shard_removal *removal)
     static struct admin_target target;
     static struct admin_status status;
     const char *shown = NULL;
-    uint64_t began_ms = admin_now_ms(), deadline_ms = began_ms + removal->timeout_s * 1000;
+    uint64_t began_ms = admin_now_ms(), deadline_ms = began_ms + removal->timeout_ms;
     for (;;) {
         int code = admin_look(&removal->where, &target, &status);
         if (code != 0)
@@ -190,15 +190,15 @@ int admin_shard_remove(const struct admin_shard_removal *removal)
 
 int admin_shard_remove_main(int argc, char **argv)
 {
-    struct admin_shard_removal removal = {.timeout_s = TIMEOUT_S_DEFAULT};
+    struct admin_shard_removal removal = {.timeout_ms = TIMEOUT_MS_DEFAULT};
     bool json = false;
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(removal.where),
         ADMIN_YES_OPTION(removal.agreed),
         {"--detach", ADMIN_OPTION_FLAG, NULL, "do not wait until it has gone", &removal.detach, 0,
          0},
-        {"--timeout", ADMIN_OPTION_NUMBER, "SECONDS", "how long to wait for that (60)",
-         &removal.timeout_s, 1, 3600},
+        {"--timeout", ADMIN_OPTION_DURATION_OR_SECONDS, "DURATION",
+         "how long to wait for that (60s)", &removal.timeout_ms, 1, BASE_HOUR_MS},
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
     };
     static const struct admin_usage usage = {

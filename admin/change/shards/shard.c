@@ -19,7 +19,7 @@ enum {
     SAFE_REPLICAS = 3, /* With three replicas, the shard still has a majority after one is lost. */
     ADD_COUNT_MAX = 64,
     WATCH_MS = 200,
-    TIMEOUT_S_DEFAULT = 60,
+    TIMEOUT_MS_DEFAULT = 60000,
 };
 
 /* ---- What is there ---- */
@@ -313,7 +313,7 @@ static void additions_print_json(const struct additions *additions, bool serving
 
 struct add_options {
     struct admin_target_options where;
-    uint64_t timeout_s;
+    uint64_t timeout_ms;
     bool agreed, detach, json;
 };
 
@@ -336,7 +336,7 @@ static int add(const struct add_options *options, struct additions *additions)
     if (code == 0)
         code = additions_make(&options->where, status.map, additions);
     admin_status_free(&status);
-    uint64_t deadline_ms = admin_now_ms() + options->timeout_s * 1000;
+    uint64_t deadline_ms = admin_now_ms() + options->timeout_ms;
     for (uint32_t i = 0; i < additions->count && code == 0 && !options->detach; i++)
         code = admin_shard_wait(&options->where, additions->items[i].id, deadline_ms);
     if (code != 0)
@@ -354,7 +354,7 @@ static int add(const struct add_options *options, struct additions *additions)
 int admin_shard_add_main(int argc, char **argv)
 {
     static struct additions additions;
-    struct add_options add_options = {.timeout_s = TIMEOUT_S_DEFAULT};
+    struct add_options add_options = {.timeout_ms = TIMEOUT_MS_DEFAULT};
     uint64_t count = 1, replicas = 0;
     const char *consensus = NULL;
     bool force = false;
@@ -370,8 +370,8 @@ int admin_shard_add_main(int argc, char **argv)
         ADMIN_YES_OPTION(add_options.agreed),
         {"--detach", ADMIN_OPTION_FLAG, NULL, "do not wait until they serve", &add_options.detach,
          0, 0},
-        {"--timeout", ADMIN_OPTION_NUMBER, "SECONDS", "how long to wait for that (60)",
-         &add_options.timeout_s, 1, 3600},
+        {"--timeout", ADMIN_OPTION_DURATION_OR_SECONDS, "DURATION",
+         "how long to wait for that (60s)", &add_options.timeout_ms, 1, BASE_HOUR_MS},
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &add_options.json, 0, 0},
     };
     static const struct admin_usage usage = {

@@ -61,7 +61,7 @@ int admin_shard_wait(const struct admin_target_options *where, uint32_t shard,
 struct admin_shard_removal {
     struct admin_target_options where;
     uint32_t shard;
-    uint64_t timeout_s;
+    uint64_t timeout_ms;
     bool agreed, detach;
 };
 

@@ -6,10 +6,14 @@
 #include "admin/cli/report.h"
 #include "admin/configure/config/catalog.h"
 #include "lib/base/assert.h"
+#include "lib/base/units.h"
 #include "shard/driver/config.h"
 
 _Static_assert((int)BASE_SETTINGS_STORED_SIZE == (int)CLUSTER_CONFIG_VALUE_SIZE,
                "a value has one limit");
+
+static const struct base_units_form duration_form = {.quantity = BASE_MILLISECONDS};
+static const struct base_units_form size_form = {.quantity = BASE_BYTES, .bare = 1};
 
 /* ---- Edits ---- */
 
@@ -57,6 +61,15 @@ static int refuse_value(struct base_settings *table, size_t i, const char *value
                         outcomes[i].refusal);
 }
 
+/* This size is a text in the nodes' table, so base_settings_spell leaves units in it that older nodes refuse. */
+static void respell_free_size(const char *name, char spelled[BASE_SETTINGS_STORED_SIZE])
+{
+    uint64_t size;
+    if (strcmp(name, "state.free_size_min") == 0 &&
+        base_units_read(size_form, spelled, &size) == NULL)
+        base_spell_size(size, spelled);
+}
+
 int admin_config_plan_set(struct admin_config_plan *plan, unsigned programs, const char *name,
                           const char *value)
 {
@@ -71,6 +84,7 @@ int admin_config_plan_set(struct admin_config_plan *plan, unsigned programs, con
             return refuse_local(name);
         if (!base_settings_spell(table, base_settings_find(table, name), value, spelled))
             return refuse_value(table, base_settings_find(table, name), value);
+        respell_free_size(name, spelled);
         if (strlen(value) >= sizeof(spelled) || !cluster_config_fits(name, spelled))
             return admin_refuse("a stored value has at most %zu printable characters",
                                 sizeof(spelled) - 1);
@@ -135,7 +149,7 @@ static uint64_t duration_of(enum cluster_program program, const char *name)
     char text[BASE_SETTINGS_NUMBER_SIZE];
     uint64_t ms = 0;
     base_settings_value(table, base_settings_find(table, name), text, sizeof(text));
-    bool is_duration = base_settings_duration_read(text, &ms);
+    bool is_duration = base_units_read(duration_form, text, &ms) == NULL;
     TORC_ASSERT(is_duration);
     return ms;
 }
@@ -193,8 +207,8 @@ static const struct {
 static uint64_t number_of(const char *text)
 {
     uint64_t number = 0;
-    if (!base_settings_duration_read(text, &number))
-        (void)base_settings_size_read(text, &number);
+    if (base_units_read(duration_form, text, &number) != NULL)
+        (void)base_units_read(size_form, text, &number);
     return number;
 }
 

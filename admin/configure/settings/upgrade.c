@@ -16,7 +16,7 @@ enum {
     ASK_MS = 2000,
     PAUSE_MS = 100,
     TEXT_SIZE = 16384,
-    TIMEOUT_S_DEFAULT = 30,
+    TIMEOUT_MS_DEFAULT = 30000,
     QUESTION_SIZE = 128
 };
 
@@ -410,7 +410,7 @@ int admin_upgrade_main(int argc, char **argv)
     static struct admin_target target;
     struct admin_target_options where = {NULL, NULL};
     struct admin_texts without = {.count = 0};
-    uint64_t timeout_s = TIMEOUT_S_DEFAULT;
+    uint64_t timeout_ms = TIMEOUT_MS_DEFAULT;
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(where),
         {"--yes", ADMIN_OPTION_FLAG, NULL, "do not ask", &upgrade.yes, 0, 0},
@@ -419,7 +419,8 @@ int admin_upgrade_main(int argc, char **argv)
          "it "
          "again",
          &without, 0, 0},
-        {"--timeout", ADMIN_OPTION_NUMBER, "SECONDS", "how long to try (30)", &timeout_s, 1, 3600},
+        {"--timeout", ADMIN_OPTION_DURATION_OR_SECONDS, "DURATION", "how long to try (30s)",
+         &timeout_ms, 1, BASE_HOUR_MS},
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs; without --yes nothing changes",
          &upgrade.json, 0, 0},
     };
@@ -453,7 +454,7 @@ int admin_upgrade_main(int argc, char **argv)
     code = admin_target_find(&where, &target);
     if (code != 0)
         return code;
-    upgrade.options.deadline_ms = admin_now_ms() + timeout_s * 1000;
+    upgrade.options.deadline_ms = admin_now_ms() + timeout_ms;
     admin_status_discover(&target, &upgrade.status);
     if (upgrade.status.map == NULL) {
         admin_status_free(&upgrade.status);

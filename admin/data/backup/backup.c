@@ -27,7 +27,7 @@ struct backup {
     const char *dir;              /* The archive's directory, or its place in a bucket. */
     const char *temp_dir;         /* For the spool. NULL: `dir`. */
     const char *metrics_file;     /* NULL: none. */
-    uint64_t mib_per_second;      /* 0: no limit. */
+    uint64_t bytes_per_second;    /* 0: no limit. */
     uint64_t keep;                /* 0: the backup belongs to no rotation. */
     uint64_t began_ms, read_size; /* The nodes have sent so many bytes of rows since that time. */
     int64_t taken_s;
@@ -62,9 +62,8 @@ static bool take_row(void *context, struct base_bytes key, struct base_bytes val
 {
     const struct reading *reading = context;
     struct backup *backup = reading->backup;
-    if (backup->mib_per_second != 0) {
-        uint64_t due_ms =
-            backup->began_ms + backup->read_size * 1000 / (backup->mib_per_second << 20);
+    if (backup->bytes_per_second != 0) {
+        uint64_t due_ms = backup->began_ms + backup->read_size * 1000 / backup->bytes_per_second;
         uint64_t now_ms = admin_now_ms();
         if (due_ms > now_ms)
             admin_sleep_ms((unsigned)(due_ms - now_ms));
@@ -389,8 +388,8 @@ int admin_backup_main(int argc, char **argv)
     bool json = false, check = false;
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(where),
-        {"--rate", ADMIN_OPTION_NUMBER, "MIB", "copy at most so many MiB per second (no limit)",
-         &backup.mib_per_second, 1, 1 << 20},
+        {"--rate", ADMIN_OPTION_RATE_OR_MIB, "RATE", "copy at most so much per second (no limit)",
+         &backup.bytes_per_second, 1 << 20, UINT64_C(1) << 40},
         {"--keep", ADMIN_OPTION_NUMBER, "N", "add a backup to DIRECTORY, and keep the newest N",
          &backup.keep, 1, 100000},
         {"--metrics-file", ADMIN_OPTION_TEXT, "FILE",

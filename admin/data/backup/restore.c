@@ -457,7 +457,7 @@ int admin_restore_run(int argc, char **argv, const struct admin_point_source *po
          0, 0},
         {"--log", ADMIN_OPTION_TEXT, "FILE",
          "note each key's outcome; a repeat skips the keys that are done", &wish->log, 0, 0},
-        {"--rate", ADMIN_OPTION_NUMBER, "KEYS", "at most so many keys per second (no limit)",
+        {"--rate", ADMIN_OPTION_COUNT_RATE, "KEYS", "at most so many keys per second (no limit)",
          &wish->keys_per_second, 1, 1000000000},
         ADMIN_YES_OPTION(restore.agreed),
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &restore.json, 0, 0},

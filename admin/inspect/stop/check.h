@@ -9,8 +9,8 @@
 
 enum {
     /* A router finds a restarted node within 5 s, even at a new IP address (lib/net/README.md). */
-    ADMIN_STOP_SETTLE_S = 10,
-    ADMIN_STOP_TIMEOUT_S = 600,
+    ADMIN_STOP_SETTLE_MS = 10000,
+    ADMIN_STOP_TIMEOUT_MS = 600000,
     ADMIN_STOP_RESERVED_S = 60,
 };
 

@@ -8,11 +8,9 @@
 #include "admin/inspect/stop/machines.h"
 #include "lib/base/deadline.h"
 
-enum { DAY_S = 86400 };
-
 struct command {
     bool waits, reserves, ignores_routers, json;
-    uint64_t timeout_s, settle_s;
+    uint64_t timeout_ms, settle_ms;
     char *const *names;
     size_t name_count;
     struct admin_view view;
@@ -86,11 +84,11 @@ static int run(struct command *command)
         return code;
     if (command->ignores_routers)
         command->subject.has_router = NULL;
-    command->subject.settle_ms = command->settle_s * 1000;
+    command->subject.settle_ms = command->settle_ms;
     const struct admin_stop_manner manner = {.wait_ms = !command->waits ? 0
-                                                        : command->timeout_s == 0
+                                                        : command->timeout_ms == 0
                                                             ? BASE_NEVER
-                                                            : command->timeout_s * 1000,
+                                                            : command->timeout_ms,
                                              .reserves = command->reserves};
     admin_stop_check(&command->view, &command->subject, manner, &command->verdict);
     if (command->verdict.answer == ADMIN_STOP_YES)
@@ -128,18 +126,18 @@ static const struct admin_usage usage = {
 int admin_ok_to_stop_main(int argc, char **argv)
 {
     static struct command command;
-    command.timeout_s = ADMIN_STOP_TIMEOUT_S;
-    command.settle_s = ADMIN_STOP_SETTLE_S;
+    command.timeout_ms = ADMIN_STOP_TIMEOUT_MS;
+    command.settle_ms = ADMIN_STOP_SETTLE_MS;
     struct admin_target_options where = {NULL, NULL};
     const struct admin_option options[] = {
         {"--wait", ADMIN_OPTION_FLAG, NULL, "wait until they may stop", &command.waits, 0, 0},
-        {"--timeout", ADMIN_OPTION_NUMBER, "SECONDS", "with --wait; 0: no limit (600)",
-         &command.timeout_s, 0, DAY_S},
+        {"--timeout", ADMIN_OPTION_DURATION_OR_SECONDS, "DURATION",
+         "with --wait; 0: no limit (10m)", &command.timeout_ms, 0, BASE_DAY_MS},
         {"--reserve", ADMIN_OPTION_FLAG, NULL, "keep others from stopping a second machine",
          &command.reserves, 0, 0},
-        {"--settle", ADMIN_OPTION_NUMBER, "SECONDS",
-         "other nodes and routers count only after they have run for so long (10)",
-         &command.settle_s, 0, DAY_S},
+        {"--settle", ADMIN_OPTION_DURATION_OR_SECONDS, "DURATION",
+         "other nodes and routers count only after they have run for so long (10s)",
+         &command.settle_ms, 0, BASE_DAY_MS},
         {"--ignore-routers", ADMIN_OPTION_FLAG, NULL, "let the last router stop too",
          &command.ignores_routers, 0, 0},
         ADMIN_TARGET_OPTIONS(where),

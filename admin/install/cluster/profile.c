@@ -50,7 +50,8 @@ struct profile {
 
 struct request {
     const char *hosts, *names;
-    uint64_t port, days; /* 0 days: the default. */
+    uint64_t port;
+    uint64_t valid_ms; /* The lifetime of the certificate. 0: the default. */
     bool replaces, force, agreed;
 };
 /* clang-format off */
@@ -58,8 +59,9 @@ struct request {
     {"--names", ADMIN_OPTION_TEXT, "NAMES",                                                        \
      "further names or IP addresses by which clients reach routers, such as a load balancer's",    \
      &(request).names, 0, 0},                                                                      \
-    {"--days", ADMIN_OPTION_NUMBER, "N", "how long the routers' certificate is valid (365)",       \
-     &(request).days, 1, AUTHORITY_DAYS}
+    {"--days", ADMIN_OPTION_DURATION_OR_DAYS, "DURATION",                                          \
+     "how long the routers' certificate is valid (365d)",                                          \
+     &(request).valid_ms, BASE_DAY_MS, AUTHORITY_DAYS * BASE_DAY_MS}
 #define PROFILE_OPTION                                                                             \
     {"--profile", ADMIN_OPTION_CLUSTER, "DIR",                                                     \
      "the directory that `cluster new` made (TORC_PROFILE)", &admin_key_options.profile, 0, 0}
@@ -464,7 +466,7 @@ int admin_cluster_new_main(int argc, char **argv)
     sigset_t signals;
     admin_interrupts_hold(&signals); /* An unfinished directory would stay, with secrets in it. */
     if (code == 0)
-        code = make(&profile, dir, request.days);
+        code = make(&profile, dir, request.valid_ms / BASE_DAY_MS);
     admin_interrupts_restore(&signals);
     if (code == 0)
         print_next_steps(&profile, dir);
@@ -557,7 +559,7 @@ static int check_own_names(const struct profile *profile, const struct request *
 static int keep_own_certificate(struct profile *profile, const struct request *request)
 {
     char text[TLS_TEXT_SIZE];
-    if (request->days != 0 || (request->hosts == NULL && request->names == NULL))
+    if (request->valid_ms != 0 || (request->hosts == NULL && request->names == NULL))
         return admin_refuse("%s/tls.crt is not from the profile's CA, so this command cannot renew "
                             "it; nothing was changed. Get a new one " OWN_HELP
                             "`torc-admin cluster invite`. " REPLACE_HELP,
@@ -621,7 +623,8 @@ static int renew_certificate(struct profile *profile, struct request *request)
     if (is_made_here || request->replaces || (access(cert, F_OK) != 0 && errno == ENOENT)) {
         code = add_requested(profile, request);
         if (code == 0)
-            code = issue(profile, request->days, !is_made_here || !has_matching_key(profile));
+            code = issue(profile, request->valid_ms / BASE_DAY_MS,
+                         !is_made_here || !has_matching_key(profile));
     } else {
         code = keep_own_certificate(profile, request);
     }

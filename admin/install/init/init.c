@@ -18,14 +18,14 @@
 #include "admin/install/init/saved.h"
 #include "lib/base/assert.h"
 
-enum { SHARDS_DEFAULT = 3, VNODES_DEFAULT = 4096, TIMEOUT_S_DEFAULT = 30, REASON_SIZE = 32768 };
+enum { SHARDS_DEFAULT = 3, VNODES_DEFAULT = 4096, TIMEOUT_MS_DEFAULT = 30000, REASON_SIZE = 32768 };
 
 struct command { /* The options. 0 or NULL: not given. */
     const char *cluster, *nodes;
     uint64_t shards, replicas, vnodes, lease_ms;
     struct admin_protocol_options protocols;
     struct admin_limit_options limits;
-    uint64_t timeout_s;
+    uint64_t timeout_ms;
     bool agreed;
     const char *profile;
 };
@@ -79,7 +79,7 @@ void admin_init_warnings(const struct admin_map_spec *spec, char *ret_text, size
 
 static uint64_t deadline_of(const struct command *command)
 {
-    return admin_now_ms() + command->timeout_s * 1000;
+    return admin_now_ms() + command->timeout_ms;
 }
 
 static bool describes_map(const struct command *command)
@@ -276,7 +276,7 @@ static const struct admin_usage usage = {
 
 int admin_init_main(int argc, char **argv)
 {
-    struct command command = {.timeout_s = TIMEOUT_S_DEFAULT};
+    struct command command = {.timeout_ms = TIMEOUT_MS_DEFAULT};
     const struct admin_option options[] = {
         {"--nodes", ADMIN_OPTION_TEXT, "NODES",
          "addresses with commas between, such as db1 (port 7401) or tcp://10.0.0.2:7402",
@@ -290,16 +290,16 @@ int admin_init_main(int argc, char **argv)
          &command.replicas, 1, CLUSTER_NEW_REPLICAS_MAX},
         {"--vnodes", ADMIN_OPTION_NUMBER, "Q", "vnodes, a power of two, for ever (4096)",
          &command.vnodes, 1, 1 << CLUSTER_VNODE_BITS_MAX},
-        {"--lease", ADMIN_OPTION_NUMBER, "MS", ADMIN_LEASE_HELP, &command.lease_ms, 10,
-         CLUSTER_LEASE_MS_MAX},
+        {"--lease", ADMIN_OPTION_DURATION_OR_MS, "DURATION", ADMIN_LEASE_HELP, &command.lease_ms,
+         10, CLUSTER_LEASE_MS_MAX},
         ADMIN_KEY_OPTIONS,
         ADMIN_PROTOCOL_OPTIONS(command.protocols),
         ADMIN_LIMIT_OPTIONS(command.limits),
         {"--yes", ADMIN_OPTION_FLAG, NULL,
          "do not ask, not even before a cluster that nobody wrote to is given up", &command.agreed,
          0, 0},
-        {"--timeout", ADMIN_OPTION_NUMBER, "SECONDS",
-         "how long to wait for nodes at each step (30)", &command.timeout_s, 1, 3600},
+        {"--timeout", ADMIN_OPTION_DURATION_OR_SECONDS, "DURATION",
+         "how long to wait for nodes at each step (30s)", &command.timeout_ms, 1, BASE_HOUR_MS},
     };
     size_t none;
     int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,

@@ -9,12 +9,12 @@
 #include "admin/install/rotate/commands.h"
 #include "admin/install/rotate/rotation.h"
 
-enum { PATIENCE_S = 20, PAUSE_MS = 200, OBSTACLES_SHOWN_MAX = 12 };
+enum { PATIENCE_MS = 20000, PAUSE_MS = 200, OBSTACLES_SHOWN_MAX = 12 };
 
 struct command {
     const struct admin_rotate_kind *kind;
     struct admin_rotate rotation;
-    uint64_t patience_s;
+    uint64_t patience_ms;
     bool dry_run, json;
 };
 
@@ -53,7 +53,7 @@ static int refuse_unsafe(const struct command *command)
 static int await_safe(struct command *command, const struct admin_rotate_step *step)
 {
     struct admin_rotate *rotation = &command->rotation;
-    uint64_t deadline_ms = admin_now_ms() + command->patience_s * 1000;
+    uint64_t deadline_ms = admin_now_ms() + command->patience_ms;
     for (;; admin_sleep_ms(PAUSE_MS)) {
         int code = admin_rotate_look(rotation);
         if (code == 0 && step->check != NULL)
@@ -153,7 +153,7 @@ static const struct admin_usage usage = {
 
 int admin_cluster_rotate_main(int argc, char **argv)
 {
-    static struct command command = {.patience_s = PATIENCE_S};
+    static struct command command = {.patience_ms = PATIENCE_MS};
     struct admin_rotate *rotation = &command.rotation;
     struct admin_target_options where = {NULL, NULL};
     const struct admin_option options[] = {
@@ -166,8 +166,8 @@ int admin_cluster_rotate_main(int argc, char **argv)
         {"--without", ADMIN_OPTION_TEXTS, "HOST",
          "do not wait for this host, node or router, which is lost; it is locked out",
          &rotation->without, 0, 0},
-        {"--patience", ADMIN_OPTION_NUMBER, "SECONDS", "how long to wait until a step is safe (20)",
-         &command.patience_s, 0, 86400},
+        {"--patience", ADMIN_OPTION_DURATION_OR_SECONDS, "DURATION",
+         "how long to wait until a step is safe (20s)", &command.patience_ms, 0, BASE_DAY_MS},
         {"--dry-run", ADMIN_OPTION_FLAG, NULL, "only check the next step", &command.dry_run, 0, 0},
         ADMIN_YES_OPTION(rotation->agreed),
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &command.json, 0, 0},

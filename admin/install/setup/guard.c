@@ -59,7 +59,7 @@ static void subject_find(struct stop *stop)
 {
     const struct cluster_map *map = &stop->view.map;
     struct admin_stop_subject *subject = &stop->subject;
-    subject->settle_ms = ADMIN_STOP_SETTLE_S * UINT64_C(1000);
+    subject->settle_ms = ADMIN_STOP_SETTLE_MS;
     subject->context = stop;
     for (size_t i = 0; i < stop->count; i++) {
         const struct admin_setup_process *process = stop->running[i];
@@ -143,7 +143,7 @@ static int check(struct stop *stop)
 {
     const struct admin_setup_guard *guard = stop->guard;
     char harm[ADMIN_REVIEW_TEXT_SIZE];
-    uint64_t wait_ms = guard->timeout_s == 0 ? BASE_NEVER : guard->timeout_s * 1000;
+    uint64_t wait_ms = guard->timeout_ms == 0 ? BASE_NEVER : guard->timeout_ms;
     const struct admin_stop_manner manner = {.wait_ms = guard->waits ? wait_ms : 0,
                                              .reserves = guard->waits};
     admin_stop_check(&stop->view, &stop->subject, manner, &stop->verdict);

@@ -17,7 +17,7 @@
 #include "admin/inspect/stop/check.h"
 #include "lib/base/program.h"
 
-enum { EXIT_STOPPED = 3, DAY_S = 86400 };
+enum { EXIT_STOPPED = 3 };
 
 static struct admin_setup_machine machine;
 
@@ -267,13 +267,13 @@ static int verb_main(enum verb verb, int argc, char **argv)
         "back.\n\n" GUARD_HELP};
     const char *dir = NULL;
     bool json = false;
-    struct admin_setup_guard guard = {.timeout_s = ADMIN_STOP_TIMEOUT_S};
+    struct admin_setup_guard guard = {.timeout_ms = ADMIN_STOP_TIMEOUT_MS};
     struct admin_option options[] = {
         {"--dir", ADMIN_OPTION_TEXT, "DIR", "the directory of a setup with --dir", &dir, 0, 0},
         {"--wait", ADMIN_OPTION_FLAG, NULL, "wait until the stop is safe, or else stop nothing",
          &guard.waits, 0, 0},
-        {"--timeout", ADMIN_OPTION_NUMBER, "SECONDS", "with --wait; 0: no limit (600)",
-         &guard.timeout_s, 0, DAY_S},
+        {"--timeout", ADMIN_OPTION_DURATION_OR_SECONDS, "DURATION",
+         "with --wait; 0: no limit (10m)", &guard.timeout_ms, 0, BASE_DAY_MS},
         ADMIN_YES_OPTION(guard.agreed)};
     static const size_t option_counts[] = {2, 1, 4, 4};
     if (verb == STATUS)

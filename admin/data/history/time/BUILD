@@ -10,4 +10,5 @@ cc_library(
         "//admin/devcluster:__pkg__",
         "//tests:__subpackages__",
     ],
+    deps = ["//lib/base"],
 )

@@ -6,9 +6,9 @@
 #include <strings.h>
 #include <time.h>
 
-#define HOUR_MS         (UINT64_C(60) * 60 * 1000)
-#define DAY_MS          (24 * HOUR_MS)
-#define DURATION_MS_MAX (36525 * DAY_MS)
+#include "lib/base/units.h"
+
+#define DURATION_MS_MAX (36525 * BASE_DAY_MS)
 
 static const char no_form[] = "is no time. Write " ADMIN_HISTORY_TIME_FORMS;
 
@@ -67,45 +67,12 @@ static uint64_t fraction_take(const char **at)
 
 /* ---- Durations ---- */
 
-static uint64_t unit_take(const char **at)
-{
-    static const struct {
-        const char *names;
-        uint64_t ms;
-    } units[] = {
-        {" ms ", 1},
-        {" s sec secs second seconds ", 1000},
-        {" m min mins minute minutes ", 60000},
-        {" h hour hours ", HOUR_MS},
-        {" d day days ", DAY_MS},
-        {" w week weeks ", 7 * DAY_MS},
-    };
-    char word[16];
-    size_t size = strspn(*at, "abcdefghijklmnopqrstuvwxyz");
-    if (size == 0 || size > sizeof(word) - 3)
-        return 0;
-    snprintf(word, sizeof(word), " %.*s ", (int)size, *at);
-    *at += size;
-    for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++) {
-        if (strstr(units[i].names, word) != NULL)
-            return units[i].ms;
-    }
-    return 0;
-}
-
 static bool duration_take(const char **at, uint64_t *ret_ms)
 {
-    uint64_t ms = 0, count;
-    do {
-        if (!digits_take(at, 1, 13, &count))
-            return false;
-        spaces_skip(at);
-        uint64_t unit = unit_take(at);
-        if (unit == 0 || count > (DURATION_MS_MAX - ms) / unit)
-            return false;
-        ms += count * unit;
-        spaces_skip(at);
-    } while (is_digit(**at));
+    const struct base_units_form form = {.quantity = BASE_MILLISECONDS, .refuses_months = true};
+    uint64_t ms;
+    if (base_units_take(form, at, &ms) != NULL || ms > DURATION_MS_MAX)
+        return false;
     *ret_ms = ms;
     return true;
 }
@@ -191,8 +158,8 @@ long admin_history_zone_offset_s(uint64_t unix_ms)
 /* `wall_ms` is what the clock on the wall shows. A zone changes its offset at most once within two days. */
 static const char *local_to_unix(uint64_t wall_ms, uint64_t *ret_ms)
 {
-    const long offsets[] = {admin_history_zone_offset_s(wall_ms - DAY_MS),
-                            admin_history_zone_offset_s(wall_ms + DAY_MS)};
+    const long offsets[] = {admin_history_zone_offset_s(wall_ms - BASE_DAY_MS),
+                            admin_history_zone_offset_s(wall_ms + BASE_DAY_MS)};
     int count = 0;
     for (int i = 0; i < (offsets[0] == offsets[1] ? 1 : 2); i++) {
         uint64_t unix_ms = wall_ms - (uint64_t)(offsets[i] * 1000);

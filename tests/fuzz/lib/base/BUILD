@@ -22,3 +22,8 @@ torc_planted_bugs_test(
     fuzz = "settings_fuzz",
     deps = ["//lib/base:settings"],
 )
+
+torc_fuzz_test(
+    name = "units_fuzz",
+    corpus = glob(["corpus/units/*"]),
+)

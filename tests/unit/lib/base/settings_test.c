@@ -145,10 +145,10 @@ TEST_BODY(settings, wrong_values_are_placed_and_explained, set_up, tear_down)
                    "number from 50 to 60000");
     expect_refusal("state: {cache_size: 16777217TiB}\n",
                    "f.yaml:1:21: state.cache_size is 16777217TiB; it must be a size from 1KiB to "
-                   "1TiB, such as 64MiB (units: B, KiB, MiB, GiB, TiB)");
+                   "1TiB, such as 64MiB (units: B, KiB, MiB, GiB, TiB, kB, MB, GB, TB)");
     expect_refusal("state.pause: 10\n",
                    "f.yaml:1:14: state.pause is 10; it must be a duration from 1ms to 2h, such as "
-                   "300ms or 10s (units: ms, s, m, h)");
+                   "300ms or 10s (units: ms, s, m, h, d, w)");
     expect_refusal("insecure: 1\n", "f.yaml:1:11: insecure is 1; it must be true or false");
     expect_refusal("log: {level: \"lo ud\\n\"}\n",
                    "f.yaml:1:14: log.level is \"lo ud\\x0a\"; it must be one of debug, info, warn");
@@ -187,8 +187,8 @@ TEST_BODY(settings, ordinary_spellings_are_taken, set_up, tear_down)
         base_settings_free(settings);
         settings = base_settings_new(items, ITEM_COUNT, &config);
     }
-    /* "MB" is refused: it may mean 1,000,000 or 1,048,576 bytes. */
-    cr_assert_eq(parse("state.cache_size: 128 MB\n"), TORC_MALFORMED);
+    /* "M" is refused: it may mean 1,000,000 or 1,048,576 bytes. */
+    cr_assert_eq(parse("state.cache_size: 128 M\n"), TORC_MALFORMED);
     cr_assert_not_null(strstr(error.text, "units: B, KiB, MiB, GiB, TiB"));
 }
 
@@ -211,7 +211,7 @@ TEST_BODY(settings, all_errors_are_reported, set_up, tear_down)
                    "f.yaml:5:23: an element of a list must be a plain text\n"
                    "f.yaml:6:11: insecure must be true or false, not a mapping\n"
                    "f.yaml:7:21: state.cache_size is 1; it must be a size from 1KiB to 1TiB, such "
-                   "as 64MiB (units: B, KiB, MiB, GiB, TiB)");
+                   "as 64MiB (units: B, KiB, MiB, GiB, TiB, kB, MB, GB, TB)");
     cr_assert_eq(parse("election_timeout_ms: 1\nstate.pause: 3s\nlisten: 'x"), TORC_MALFORMED);
     cr_assert_eq(error.count, 2);
     cr_assert_str_eq(value_of("state.pause"), "3s");
@@ -420,7 +420,7 @@ Test(settings, least_values_and_plain_texts)
     cr_assert_str_eq(base_settings_value(two, 0, buffer, sizeof(buffer)), "0B");
     cr_assert_eq(base_settings_set(two, "size=3KiB", &error), TORC_MALFORMED);
     cr_assert_str_eq(error.text, "--set: size is 3KiB; it must be a size from 0B to 2KiB, such as "
-                                 "64MiB (units: B, KiB, MiB, GiB, TiB)");
+                                 "64MiB (units: B, KiB, MiB, GiB, TiB, kB, MB, GB, TB)");
     cr_assert_eq(base_settings_set(two, "name=a, b", &error), TORC_OK);
     cr_assert_str_eq(target.listen, "a, b");
     base_settings_free(two);
@@ -632,4 +632,33 @@ TEST_BODY(settings, start_and_check_refuse_the_same, set_up, tear_down)
     cr_assert_eq(START(cluster, odd), 2);
     cr_assert_eq(START(cluster, odd, WORD("--check-config")), 2);
     cr_assert_eq(START(odd), 2); /* The cluster id is missing too. */
+}
+
+Test(settings, an_integer_that_counts_time_takes_a_duration_and_stays_a_bare_number)
+{
+    static const struct {
+        enum base_settings_type type;
+        const char *assignment, *written;
+    } cases[] = {
+        {BASE_SETTINGS_SECONDS, "x=7", "7"},
+        {BASE_SETTINGS_SECONDS, "x=1.5m", "90"},
+        {BASE_SETTINGS_SECONDS, "x=500ms", NULL},
+        {BASE_SETTINGS_MILLISECONDS, "x=7", "7"},
+        {BASE_SETTINGS_MILLISECONDS, "x=2s", "2000"},
+        {BASE_SETTINGS_MICROSECONDS, "x=7", "7"},
+        {BASE_SETTINGS_MICROSECONDS, "x=0.5ms", "500"},
+        {BASE_SETTINGS_INTEGER, "x=1kB", NULL},
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        const struct base_settings_item item = {
+            .name = "x", .type = cases[i].type, .max = 5000, .preset = "1"};
+        uint64_t field;
+        char text[BASE_SETTINGS_NUMBER_SIZE];
+        struct base_settings *one = base_settings_new(&item, 1, &field);
+        cr_assert_eq(base_settings_set(one, cases[i].assignment, &error) == TORC_OK,
+                     cases[i].written != NULL);
+        cr_assert_str_eq(base_settings_value(one, 0, text, sizeof(text)),
+                         cases[i].written != NULL ? cases[i].written : "1");
+        base_settings_free(one);
+    }
 }

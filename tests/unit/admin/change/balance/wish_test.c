@@ -26,7 +26,7 @@ Test(balance_wish, settings_that_are_not_given_stay)
 {
     struct cluster_auto_balance expected = {CLUSTER_AUTO_ON, 20,      90000,
                                             1 << 20,         22 * 60, 6 * 60 + 5};
-    apply(WISH(.action = "on", .tolerance_percent = 20, .after = "90s", .throttle = "1MiB",
+    apply(WISH(.action = "on", .tolerance_percent = 20, .after_ms = 90000, .throttle = "1MiB",
                .window = "22:00-6:05"));
     cr_assert(cluster_auto_balance_equal(&balancing.automatic, &expected) && !balancing.is_chosen);
     apply(WISH(.by = "load"));
@@ -48,7 +48,7 @@ Test(balance_wish, show_changes_nothing)
 {
     struct admin_balance_wish wish = {.action = "show"};
     cr_assert(admin_balance_wish_read(&wish) == 0 && !admin_balance_wish_changes(&wish));
-    refuse(WISH(.action = "show", .after = "1h"), "'show' changes nothing");
+    refuse(WISH(.action = "show", .after_ms = 3600000), "'show' changes nothing");
 }
 
 Test(balance_wish, wrong_words_are_refused_with_the_right_ones)
@@ -60,8 +60,5 @@ Test(balance_wish, wrong_words_are_refused_with_the_right_ones)
         refuse(WISH(.window = windows[i]), "such as 22:00-06:00");
     refuse(WISH(.action = "now"), "show, on, recommend or off");
     refuse(WISH(.by = "unknown"), "size, load or vnodes");
-    refuse(WISH(.after = "30"), "such as 30m");
-    refuse(WISH(.after = "999ms"), "from 1s to 168h");
-    refuse(WISH(.after = "169h"), "from 1s to 168h");
     refuse(WISH(.throttle = "fast"), "such as 50MiB");
 }

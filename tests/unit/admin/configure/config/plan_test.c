@@ -48,3 +48,19 @@ Test(plan, values_that_may_harm_clients_are_risky)
     cr_assert(is_risky("heartbeat_interval_ms", "101") &&
               !is_risky("heartbeat_interval_ms", "100"));
 }
+
+Test(plan, amounts_are_stored_in_a_spelling_that_older_versions_read)
+{
+    static const char *const cases[][3] = {
+        {"replace_after", "1d", "24h"},
+        {"replace_after", "1h30m", "90m"},
+        {"rebuild_rate_max", "20MB/s", "20000000B"},
+        {"state.free_size_min", "1.5GiB", "1536MiB"},
+        {"state.free_size_min", "auto", "auto"},
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        plan.count = 0;
+        cr_assert_eq(admin_config_plan_set(&plan, ADMIN_CONFIG_BOTH, cases[i][0], cases[i][1]), 0);
+        cr_assert_str_eq(plan.edits[0].setting.value, cases[i][2]);
+    }
+}

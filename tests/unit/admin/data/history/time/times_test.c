@@ -29,6 +29,7 @@ Test(admin_history_times, all_forms_give_their_time)
         {"15:02", "2026-01-12T14:02:00.000Z"},
         {" 9:02:03Z ", "2026-01-12T09:02:03.000Z"},
         {"16:00", "2026-01-12T15:00:00.000Z"}, /* In the future, and not yesterday. */
+        {"1.5h ago", "2026-01-12T12:35:00.000Z"},
         {"10m ago", "2026-01-12T13:55:00.000Z"},
         {"1 hour 30 seconds ago", "2026-01-12T13:04:30.000Z"},
         {"@1768226579.25", "2026-01-12T14:02:59.250Z"},
@@ -67,6 +68,7 @@ Test(admin_history_times, a_bad_time_gets_its_reason)
         {"", "is no time"},
         {"yesterday", "is no time"},
         {"10m", "Add ' ago'"},
+        {"1M ago", "is no time"},
         {"10x ago", "is no time"},
         {"9999999999999w ago", "is no time"},
         {"14:2", "is no time"},
@@ -85,14 +87,4 @@ Test(admin_history_times, a_bad_time_gets_its_reason)
         const char *flaw = admin_history_moment_read(cases[i][0], NOW_MS, &moment);
         cr_assert(flaw != NULL && strstr(flaw, cases[i][1]) != NULL, "%s", cases[i][0]);
     }
-}
-
-Test(admin_history_times, durations_need_units)
-{
-    uint64_t ms;
-    cr_assert(admin_history_duration_read("500ms", &ms) && ms == 500);
-    cr_assert(admin_history_duration_read("1w2d3h", &ms) && ms == (9 * 24 + 3) * UINT64_C(3600000));
-    cr_assert_not(
-        admin_history_duration_read("7", &ms) || admin_history_duration_read("1.5s", &ms) ||
-        admin_history_duration_read("-1s", &ms) || admin_history_duration_read("7d x", &ms));
 }

@@ -39,6 +39,7 @@ void admin_interrupt_catch(unsigned flags)
 void admin_interrupt_release(void)
 {
     install((struct sigaction){.sa_handler = SIG_DFL});
+    is_interrupted = false;
 }
 
 bool admin_is_interrupted(void)

@@ -15,7 +15,7 @@ enum admin_interrupt_flag {
 
 /* Catches the signals from now on, and forgets an earlier request. */
 void admin_interrupt_catch(unsigned flags);
-/* Lets the caught signals kill the process again. */
+/* Lets the caught signals kill the process again. Forgets a request, which would cut later delays short. */
 void admin_interrupt_release(void);
 
 /* Whether a signal has come since admin_interrupt_catch. Any thread may ask. */

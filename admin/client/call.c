@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "admin/client/keys.h"
 #include "lib/base/alloc.h"
 #include "lib/net/call.h"
@@ -254,16 +255,16 @@ static enum torc_status leader_ask(const Torc__Wire__Map *map, struct admin_call
                                    const Torc__Wire__Place *place, unsigned timeout_ms,
                                    char *ret_text, bool *ret_repeated)
 {
-    uint64_t now_ms = admin_now_ms(), deadline_ms = now_ms + timeout_ms;
+    struct admin_wait wait = admin_wait_for(timeout_ms, PLACE_PAUSE_MS);
     *ret_repeated = false;
     const Torc__Wire__Node *named = NULL;
     size_t at = 0;
     snprintf(ret_text, ADMIN_PLACE_TEXT_SIZE, "the map has no placement group");
-    for (; now_ms < deadline_ms; now_ms = admin_now_ms()) {
+    for (uint64_t now_ms = wait.began_ms; now_ms < wait.deadline_ms; now_ms = admin_now_ms()) {
         const Torc__Wire__Node *node = named != NULL ? named : node_next(map, &at);
         if (node == NULL)
             return TORC_INVALID;
-        struct place_answer answer = node_ask(caller, node, place, deadline_ms - now_ms);
+        struct place_answer answer = node_ask(caller, node, place, wait.deadline_ms - now_ms);
         if (!is_passing(answer.status)) {
             snprintf(ret_text, ADMIN_PLACE_TEXT_SIZE, "%s",
                      answer.status == TORC_OK ? "" : answer.text);
@@ -277,8 +278,8 @@ static enum torc_status leader_ask(const Torc__Wire__Map *map, struct admin_call
                  timeout_ms / 1000, node->id, node->address, answer.text);
         named = named == NULL && answer.leader_node != node->id ? node_find(map, answer.leader_node)
                                                                 : NULL;
-        if (named == NULL)
-            admin_sleep_ms(PLACE_PAUSE_MS);
+        if (named == NULL && !admin_wait_next(&wait))
+            break;
     }
     return TORC_TIMEOUT;
 }

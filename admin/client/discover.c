@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "admin/client/keys.h"
 #include "ring/cluster/addresses.h"
 #include "lib/net/address.h"
@@ -232,6 +233,7 @@ static const struct admin_found *awaited(const struct admin_discovery *discovery
 
 int admin_discover(struct admin_discovery *discovery, bool whole_machines, uint64_t deadline_ms)
 {
+    struct admin_wait wait = admin_wait_until(deadline_ms, PAUSE_MS);
     for (bool has_told = false;;) {
         size_t count = discovery->count;
         admin_ask_each(&any_cluster, count, ask_node, discovery->found);
@@ -244,13 +246,12 @@ int admin_discover(struct admin_discovery *discovery, bool whole_machines, uint6
         if (discovery->count > count)
             continue;
         const struct admin_found *silent = awaited(discovery);
-        if (silent == NULL || admin_now_ms() >= deadline_ms)
-            return drop_repeated(discovery);
-        if (!has_told && deadline_ms > admin_now_ms() + ASK_MS)
+        if (silent != NULL && !has_told && deadline_ms > admin_now_ms() + ASK_MS)
             fprintf(stderr, "waiting for the node at %s, which %s\n", silent->reached,
                     silent->failure);
         has_told = true;
-        admin_sleep_ms(PAUSE_MS);
+        if (silent == NULL || !admin_wait_next(&wait))
+            return drop_repeated(discovery);
     }
 }
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 
 enum { ASK_MS = 2000, PAUSE_MS = 50, FAILURE_SIZE = 160 };
 
@@ -102,9 +103,10 @@ static bool try_to_give(struct admin_caller *caller, const struct cluster_map_no
 static void give_number(struct admin_caller *caller, size_t index, void *context)
 {
     struct giving *giving = context;
+    struct admin_wait wait = admin_wait_until(giving->deadline_ms, PAUSE_MS);
     while (!try_to_give(caller, giving->nodes[index], giving->failures[index]) &&
-           admin_now_ms() < giving->deadline_ms)
-        admin_sleep_ms(PAUSE_MS);
+           admin_wait_next(&wait))
+        continue;
 }
 
 bool admin_numbers_give(const struct wire_id *cluster, const struct cluster_map_node *const *nodes,

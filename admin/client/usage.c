@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "lib/base/alloc.h"
 #include "lib/base/assert.h"
 #include "ring/cluster/map.h"
@@ -251,10 +252,10 @@ static bool has_gap(const struct admin_ring_usage *usage)
 
 static void renew(const struct admin_status *status, struct admin_ring_usage *usage)
 {
-    for (unsigned tries = 1;
-         ask_once(status, usage) && tries < GAP_TRIES && has_gap(usage) && !usage->has_old_leader;
-         tries++)
-        admin_sleep_ms(GAP_PAUSE_MS);
+    struct admin_wait wait = admin_wait_tries(GAP_TRIES, GAP_PAUSE_MS);
+    while (ask_once(status, usage) && has_gap(usage) && !usage->has_old_leader &&
+           admin_wait_next(&wait))
+        continue;
 }
 
 void admin_usage_ask(const struct admin_status *status, struct admin_ring_usage *ret_usage)
@@ -266,13 +267,12 @@ void admin_usage_ask(const struct admin_status *status, struct admin_ring_usage 
 bool admin_usage_wait(const struct admin_status *status, bool needs_load, unsigned timeout_ms,
                       struct admin_ring_usage *ret_usage)
 {
-    uint64_t end_ms = admin_now_ms() + timeout_ms;
+    struct admin_wait wait = admin_wait_for(timeout_ms, WAIT_PAUSE_MS);
     for (admin_usage_ask(status, ret_usage);
          !ret_usage->knows_bytes || (needs_load && !ret_usage->knows_load);
          renew(status, ret_usage)) {
-        if (ret_usage->has_old_leader || admin_now_ms() >= end_ms)
+        if (ret_usage->has_old_leader || !admin_wait_next(&wait))
             return false;
-        admin_sleep_ms(WAIT_PAUSE_MS);
     }
     return true;
 }

@@ -10,6 +10,7 @@
 
 #include "admin/cli/options.h"
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "admin/client/dev_file.h"
 #include "admin/client/keys.h"
 #include "admin/devcluster/ready.h"
@@ -223,12 +224,10 @@ int admin_dev_down_main(int argc, char **argv)
     char reason[ADMIN_CONTROL_TEXT_SIZE];
     bool asked = admin_supervisor_ask(&dev, "down", ASK_DOWN_MS, reason) == 0;
     /* The supervisor answers shortly before it releases the lock. */
-    uint64_t deadline_ms = admin_now_ms() + (asked ? ADMIN_STOP_MS_MAX : 0);
+    struct admin_wait wait = admin_wait_for(asked ? ADMIN_STOP_MS_MAX : 0, 10 /* pause_ms */);
     int lock_fd = admin_supervisor_lock(&dev);
-    while (lock_fd == -1 && admin_now_ms() < deadline_ms) {
-        admin_sleep_ms(10);
+    while (lock_fd == -1 && admin_wait_next(&wait))
         lock_fd = admin_supervisor_lock(&dev);
-    }
     if (lock_fd < 0)
         return admin_fail("the supervisor of %s does not exit: %s; wait a little, and run "
                           "`torc-admin dev down` again",

@@ -3,7 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "admin/cli/interrupt.h"
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "admin/client/status.h"
 #include "admin/client/target.h"
 #include "admin/install/init/init.h"
@@ -68,34 +70,32 @@ static bool any_ended(const struct admin_dev *dev, bool with_router)
 
 struct start {
     const struct admin_dev *dev;
-    const volatile sig_atomic_t *stop;
     bool reported; /* The end of a process was reported. */
 };
 
-/* Returns true if waiting makes no sense any more: a process has ended, or *stop is set. */
+/* Returns true if waiting makes no sense any more: a process has ended, or Ctrl-C has come. */
 static bool should_give_up(void *context)
 {
     struct start *start = context;
     start->reported = start->reported || any_ended(start->dev, !start->dev->secure);
-    return *start->stop != 0 || start->reported;
+    return admin_is_interrupted() || start->reported;
 }
 
 /* Reports a process that ends shortly after the map was refused. That is often the cause: a process
  * whose port is taken cannot start, for example. Returns 1. */
 static int report_failed_process(struct start *start)
 {
-    uint64_t until_ms = admin_now_ms() + ENDING_MS;
-    while (!should_give_up(start) && admin_now_ms() < until_ms)
-        admin_sleep_ms(PAUSE_MS);
+    struct admin_wait wait = admin_wait_for(ENDING_MS, PAUSE_MS);
+    while (!should_give_up(start) && admin_wait_next(&wait))
+        continue;
     return 1;
 }
 
-int admin_dev_initialise(struct admin_dev *dev, uint64_t deadline_ms,
-                         const volatile sig_atomic_t *stop)
+int admin_dev_initialise(struct admin_dev *dev, uint64_t deadline_ms)
 {
     static struct admin_map_spec spec;
     char reason[512];
-    struct start start = {.dev = dev, .stop = stop};
+    struct start start = {.dev = dev};
     spec_make(dev, &spec);
     if (admin_init_send(&spec, deadline_ms, should_give_up, &start, reason, sizeof(reason)) != 0) {
         admin_fail("the initial configuration was not accepted: %s", reason);
@@ -153,12 +153,12 @@ static int secure_router_start(const struct admin_dev *dev)
     return 0;
 }
 
-int admin_dev_wait_all(const struct admin_dev *dev, uint64_t deadline_ms,
-                       const volatile sig_atomic_t *stop)
+int admin_dev_wait_all(const struct admin_dev *dev, uint64_t deadline_ms)
 {
     static struct admin_target target;
     static struct admin_status status;
     target_make(dev, &target);
+    struct admin_wait wait = admin_wait_until(deadline_ms, PAUSE_MS);
     for (bool has_router = !dev->secure;;) {
         char flaw[1024];
         if (any_ended(dev, has_router))
@@ -176,12 +176,11 @@ int admin_dev_wait_all(const struct admin_dev *dev, uint64_t deadline_ms,
         has_router = has_router || served;
         if (served && router_answers(dev))
             return 0;
-        if (*stop != 0)
+        if (admin_is_interrupted())
             return admin_fail("interrupted before the cluster served");
-        if (admin_now_ms() >= deadline_ms)
+        if (!admin_wait_next(&wait))
             return admin_fail("the cluster does not serve in time: %s",
                               served ? "the router does not answer PING" : flaw);
-        admin_sleep_ms(PAUSE_MS);
     }
 }
 
@@ -223,18 +222,18 @@ static int recorder_wait(const struct admin_dev *dev, size_t index, uint64_t dea
     static struct admin_status status;
     const uint64_t began_ms = admin_unix_ms();
     target_make(dev, &target);
+    struct admin_wait wait = admin_wait_until(deadline_ms, PAUSE_MS);
     while (!process_ended(dev, index)) {
         admin_status_gather(&target, &status);
         bool has_point = admin_history_point_ms(&status) >= began_ms;
         admin_status_free(&status);
         if (has_point)
             return 0;
-        if (admin_now_ms() >= deadline_ms) {
+        if (!admin_wait_next(&wait)) {
             admin_print(stdout, "the recorder has no new point yet; `torc-admin dev status` shows "
                                 "its progress\n");
             return 0;
         }
-        admin_sleep_ms(PAUSE_MS);
     }
     return 1;
 }
@@ -251,6 +250,7 @@ int admin_dev_wait_process(const struct admin_dev *dev, size_t index, uint64_t d
         memmove(target.addresses[0], target.addresses[index], sizeof(target.addresses[0]));
         target.count = 1;
     }
+    struct admin_wait wait = admin_wait_until(deadline_ms, PAUSE_MS);
     for (;;) {
         bool answers;
         if (process_ended(dev, index))
@@ -264,8 +264,7 @@ int admin_dev_wait_process(const struct admin_dev *dev, size_t index, uint64_t d
         }
         if (answers)
             return 0;
-        if (admin_now_ms() >= deadline_ms)
+        if (!admin_wait_next(&wait))
             return admin_fail("%s runs and does not answer", admin_dev_name(dev, index, name));
-        admin_sleep_ms(PAUSE_MS);
     }
 }

@@ -4,23 +4,19 @@
 #ifndef TORC_ADMIN_DEVCLUSTER_READY_H
 #define TORC_ADMIN_DEVCLUSTER_READY_H
 
-#include <signal.h>
-
 #include "admin/client/dev_file.h"
 
 /* Sends the first map until all nodes have accepted it. Returns 0, or 1 after it has printed why it
  * gave up. */
-int admin_dev_initialise(struct admin_dev *dev, uint64_t deadline_ms,
-                         const volatile sig_atomic_t *stop);
+int admin_dev_initialise(struct admin_dev *dev, uint64_t deadline_ms);
 
 /*
  * Waits until every group has a leader that serves, and the router answers. The router of a secure cluster
  * is started in between (admin/devcluster/secure.h). Returns 0. Returns
  * 1 after it has printed the reason if a process ends, a node has another storage id than the one
- * that was formatted for it, the deadline (admin_now_ms) passes, or *stop becomes non-zero.
+ * that was formatted for it, the deadline (admin_now_ms) passes, or Ctrl-C is caught.
  */
-int admin_dev_wait_all(const struct admin_dev *dev, uint64_t deadline_ms,
-                       const volatile sig_atomic_t *stop);
+int admin_dev_wait_all(const struct admin_dev *dev, uint64_t deadline_ms);
 
 /* Raises the feature level of a cluster that an older version made, and prints that it did. On one
  * machine, all nodes run the same version, so no older node needs the lower level. */

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "lib/base/assert.h"
 #include "lib/base/deadline.h"
 #include "admin/devcluster/http_port.h"
@@ -66,15 +67,14 @@ static bool process_gone(const struct admin_dev *dev, const struct admin_run *ru
 static void stop_range(const struct admin_dev *dev, struct admin_run *run, size_t first,
                        size_t last, FILE *out)
 {
-    uint64_t deadline_ms = admin_now_ms() + ADMIN_STOP_MS_MAX;
-    bool escalated = false;
+    struct admin_wait wait = admin_wait_for(ADMIN_STOP_MS_MAX, 10 /* pause_ms */);
     for (size_t i = first; i < last; i++) {
         if (!process_gone(dev, run, i)) {
             kill(run->processes[i].pid, SIGTERM);
             kill(run->processes[i].pid, SIGCONT); /* A stopped process could not end. */
         }
     }
-    for (bool waiting = true; waiting;) {
+    for (bool waiting = true, kills = false; waiting;) {
         waiting = false;
         for (size_t i = first; i < last; i++) {
             if (process_gone(dev, run, i)) {
@@ -82,7 +82,7 @@ static void stop_range(const struct admin_dev *dev, struct admin_run *run, size_
                 continue;
             }
             waiting = true;
-            if (!escalated && admin_now_ms() >= deadline_ms) {
+            if (kills) {
                 char name[ADMIN_DEV_NAME_SIZE];
                 fprintf(out,
                         "torc-admin: %s (pid %d) did not exit within %d s of SIGTERM: killing it\n",
@@ -91,9 +91,9 @@ static void stop_range(const struct admin_dev *dev, struct admin_run *run, size_
                 kill(run->processes[i].pid, SIGKILL);
             }
         }
-        escalated = escalated || admin_now_ms() >= deadline_ms;
-        if (waiting)
-            admin_sleep_ms(10);
+        kills = waiting && !admin_wait_next(&wait);
+        if (kills)
+            wait.deadline_ms = BASE_NEVER;
     }
 }
 

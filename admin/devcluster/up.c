@@ -7,6 +7,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "admin/cli/interrupt.h"
 #include "admin/cli/report.h"
 #include "admin/client/keys.h"
 #include "admin/client/target.h"
@@ -46,14 +47,6 @@ struct up {
     /* A loaded key, for the commands to try. "": there is none. */
     char sample_key[SAMPLE_KEY_SIZE];
 };
-
-/* The signal that asked the command to end. 0: none did. */
-static volatile sig_atomic_t stop_asked;
-
-static void stop_handle(int number)
-{
-    stop_asked = number;
-}
 
 /* ---- Before anything runs ---- */
 
@@ -309,7 +302,7 @@ static int dataset_load(const struct up *up, const struct admin_dataset *dataset
     fflush(stdout);
     int code = admin_digest_write(digest_path, ADMIN_DIGEST_LOADING, dataset);
     if (code == 0)
-        code = admin_load_run(&target, dataset, &stop_asked, &result);
+        code = admin_load_run(&target, dataset, &result);
     if (code == 0)
         code = admin_digest_write(digest_path, ADMIN_DIGEST_LOADED, dataset);
     if (code != 0)
@@ -464,7 +457,7 @@ static int foreground_wait(const struct up *up)
     sigaddset(&signals, SIGCHLD);
     sigprocmask(SIG_BLOCK, &signals, &before);
     int code = 0;
-    while (stop_asked == 0) {
+    while (!admin_is_interrupted()) {
         if (waitpid(up->supervisor, NULL, WNOHANG) == up->supervisor) {
             struct admin_run run;
             admin_run_load(&up->dev, &run);
@@ -492,12 +485,9 @@ static void child_note(int number)
 
 static void signals_prepare(void)
 {
-    struct sigaction action = {.sa_handler = stop_handle};
-    sigaction(SIGINT, &action, NULL);
-    sigaction(SIGTERM, &action, NULL);
-    sigaction(SIGHUP, &action, NULL);
-    action.sa_handler = child_note;
-    action.sa_flags = SA_RESTART | SA_NOCLDSTOP;
+    admin_interrupt_catch(ADMIN_INTERRUPT_HANGUP | ADMIN_INTERRUPT_EINTR);
+    const struct sigaction action = {.sa_handler = child_note,
+                                     .sa_flags = SA_RESTART | SA_NOCLDSTOP};
     sigaction(SIGCHLD, &action, NULL);
     signal(SIGPIPE, SIG_IGN);
 }
@@ -522,9 +512,9 @@ static int up_run(struct up *up)
         return code;
     uint64_t deadline_ms = admin_now_ms() + READY_MS_MAX;
     if (up->dev.phase != ADMIN_DEV_READY)
-        code = admin_dev_initialise(&up->dev, deadline_ms, &stop_asked);
+        code = admin_dev_initialise(&up->dev, deadline_ms);
     if (code == 0)
-        code = admin_dev_wait_all(&up->dev, deadline_ms, &stop_asked);
+        code = admin_dev_wait_all(&up->dev, deadline_ms);
     if (code == 0 && !up->no_load)
         code = data_load(up);
     if (code == 0 && !up->keep_level) /* Last, when the data was checked: there is no way back. */

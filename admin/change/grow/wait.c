@@ -5,6 +5,7 @@
 #include "admin/change/grow/run.h"
 #include "admin/change/rebalance/watch.h"
 #include "admin/change/shards/shard.h"
+#include "admin/cli/wait.h"
 
 enum { LOOK_INTERVAL_MS = 200, SHARD_BEGINS_MS = 120000 };
 
@@ -40,22 +41,21 @@ bool admin_resize_nodes_answer(const struct admin_resize *run)
 int admin_resize_wait_for_nodes(struct admin_resize *run)
 {
     struct admin_view *view = &run->order.view;
-    uint64_t deadline_ms = admin_now_ms() + run->order.patience_ms;
-    for (uint32_t told = 0; !admin_resize_nodes_answer(run); admin_view_refresh(view)) {
+    struct admin_wait wait = admin_wait_for(run->order.patience_ms, LOOK_INTERVAL_MS);
+    for (; !admin_resize_nodes_answer(run); admin_view_refresh(view)) {
         uint32_t node = silent_node(run);
-        if (admin_now_ms() >= deadline_ms && node == 0)
+        if (node != 0)
+            admin_wait_say(&wait, "waiting for node %u, which does not answer", node);
+        if (admin_wait_next(&wait))
+            continue;
+        if (node == 0)
             return admin_fail("the nodes do not answer any more; `torc-admin status` may say more");
-        if (admin_now_ms() >= deadline_ms && admin_view_is_in_trouble(view, node))
+        if (admin_view_is_in_trouble(view, node))
             return admin_fail("node %u " ADMIN_VIEW_TROUBLE, node);
-        if (admin_now_ms() >= deadline_ms)
-            return admin_fail("node %u does not answer, and the plan needs all nodes. Start it; if "
-                              "it is gone for good, run `torc-admin node remove %u --dead`. Then "
-                              "run this command again",
-                              node, node);
-        if (node != told && node != 0)
-            fprintf(stderr, "waiting for node %u, which does not answer\n", node);
-        told = node;
-        admin_sleep_ms(LOOK_INTERVAL_MS);
+        return admin_fail("node %u does not answer, and the plan needs all nodes. Start it; if "
+                          "it is gone for good, run `torc-admin node remove %u --dead`. Then "
+                          "run this command again",
+                          node, node);
     }
     return 0;
 }

@@ -6,6 +6,7 @@
 
 #include "admin/cli/report.h"
 #include "admin/change/nodes/order.h"
+#include "admin/cli/wait.h"
 #include "ring/cluster/addresses.h"
 
 enum { ASK_MS = 1000, ASK_TRIES = 3, STORE_MS = 15000, PAUSE_MS = 100 };
@@ -24,7 +25,8 @@ static enum torc_status tell(struct admin_caller *caller, const char *address, u
                                             .body = &place.base,
                                             .answer_type = WIRE_TYPE_RESULT,
                                             .timeout_ms = ASK_TRIES * ASK_MS};
-    for (uint64_t end_ms = admin_now_ms() + STORE_MS;; admin_sleep_ms(PAUSE_MS)) {
+    struct admin_wait wait = admin_wait_for(STORE_MS, PAUSE_MS);
+    for (;;) {
         struct wire_envelope answer;
         enum torc_status status = admin_caller_ask(caller, &question, &answer);
         if (status != TORC_OK)
@@ -33,7 +35,7 @@ static enum torc_status tell(struct admin_caller *caller, const char *address, u
             torc__wire__result__unpack(NULL, answer.body.size, answer.body.data);
         status = result == NULL ? TORC_MALFORMED : (enum torc_status)result->status;
         torc__wire__result__free_unpacked(result, NULL);
-        if (status != TORC_BUSY || admin_now_ms() >= end_ms)
+        if (status != TORC_BUSY || !admin_wait_next(&wait))
             return status;
     }
 }
@@ -135,9 +137,9 @@ static int follow(struct admin_order *order, struct admin_caller *caller,
             "most nodes of group 0 reach each other, and no other node has this address "
             "there. Run this command for each other node that has moved, with the new "
             "addresses of all nodes in --nodes.");
-    for (uint64_t end_ms = admin_now_ms() + order->patience_ms; !is_in_map(caller, node);
-         admin_sleep_ms(PAUSE_MS)) {
-        if (admin_now_ms() >= end_ms) {
+    struct admin_wait wait = admin_wait_for(order->patience_ms, PAUSE_MS);
+    while (!is_in_map(caller, node)) {
+        if (!admin_wait_next(&wait)) {
             admin_fail("blocked: the nodes use the address, but group 0 has not put it into the "
                        "map; `torc-admin status` shows which nodes do not reach each other. The "
                        "order stays, and the cluster continues as soon as it can");

@@ -2,6 +2,7 @@
 
 #include "admin/cli/report.h"
 #include "admin/change/nodes/order.h"
+#include "admin/cli/wait.h"
 #include "ring/cluster/balancing_codec.h"
 
 enum { TRANSFER_MS_MAX = 15000, LOOK_INTERVAL_MS = 200 };
@@ -89,9 +90,10 @@ static void unpin_all(const struct admin_view *view)
 static int carry_out(struct admin_view *view, const struct transfers *plan)
 {
     static uint32_t leaders[CLUSTER_GROUPS_MAX];
-    uint64_t deadline_ms = admin_now_ms() + TRANSFER_MS_MAX;
+    struct admin_wait wait = admin_wait_for(TRANSFER_MS_MAX, LOOK_INTERVAL_MS);
     /* A leader takes no writes while it tries to hand over, so the pauses between the tries grow. */
-    for (unsigned pause_ms = LOOK_INTERVAL_MS;; pause_ms *= 2) {
+    wait.pause_max_ms = TRANSFER_MS_MAX;
+    for (;;) {
         size_t open = plan->count;
         for (size_t i = 0; i < plan->count; i++) {
             leaders[i] = leader_of(view, plan->groups[i]);
@@ -99,13 +101,13 @@ static int carry_out(struct admin_view *view, const struct transfers *plan)
         }
         if (open == plan->count)
             return 0;
-        if (admin_now_ms() + pause_ms >= deadline_ms)
+        if (admin_now_ms() + wait.pause_ms >= wait.deadline_ms)
             return admin_fail("node %u has not taken group %u over; `torc-admin status` shows "
                               "whether it lags or is cut off",
                               plan->nodes[open], plan->groups[open]);
         for (uint32_t i = 0; i < view->map.node_count; i++)
             ask(view, &view->map.nodes[i], plan, leaders);
-        admin_sleep_ms(pause_ms);
+        (void)admin_wait_next(&wait); /* A look follows, even after the deadline. */
         admin_view_refresh(view);
     }
 }

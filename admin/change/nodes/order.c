@@ -6,6 +6,7 @@
 #include "admin/cli/agree.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "admin/inspect/status/rebuilds.h"
 
 enum {
@@ -145,8 +146,8 @@ int admin_order_planned_steps(struct admin_order *order, const struct admin_goal
 
 struct watch {
     uint64_t line_ms, said_ms;
-    uint64_t free_ms, going_ms; /* When last no group was blocked, and when last any was not. */
-    uint32_t groups;            /* So many were left at `advanced_ms`. */
+    uint64_t free_ms; /* When last no group was blocked. */
+    uint32_t groups;  /* So many were left at `advanced_ms`. */
     uint64_t bytes, advanced_ms;
     char said[ADMIN_BLOCKER_SIZE];
 };
@@ -195,16 +196,21 @@ static void show(struct watch *watch, const struct admin_view *view,
 int admin_order_wait(struct admin_order *order, const struct admin_goal *goal)
 {
     uint64_t now_ms = admin_now_ms();
-    struct watch watch = {.line_ms = now_ms, .free_ms = now_ms, .going_ms = now_ms};
+    struct watch watch = {.line_ms = now_ms, .free_ms = now_ms};
+    struct admin_wait wait = admin_wait_for(order->patience_ms, LOOK_INTERVAL_MS);
     struct admin_goal_rest rest;
     for (;; now_ms = admin_now_ms()) {
         admin_goal_rest(&order->view, goal, &rest);
         watch.free_ms = rest.blocked == 0 ? now_ms : watch.free_ms;
-        watch.going_ms = rest.blocked < rest.groups ? now_ms : watch.going_ms;
-        if (rest.groups == 0 || now_ms - watch.going_ms >= order->patience_ms)
+        if (rest.groups == 0)
             break;
         show(&watch, &order->view, &rest, now_ms);
-        admin_sleep_ms(LOOK_INTERVAL_MS);
+        /* The patience runs only while all groups are blocked. */
+        wait.deadline_ms = rest.blocked < rest.groups
+                               ? BASE_NEVER
+                               : base_earlier(wait.deadline_ms, now_ms + order->patience_ms);
+        if (!admin_wait_next(&wait))
+            break;
         admin_view_refresh(&order->view);
     }
     clear_line();

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "admin/inspect/verify/rows.h"
 
 enum {
@@ -35,11 +36,10 @@ static enum verdict examine(struct admin_view *view, uint32_t group,
     }
     admin_print(stderr, "Node %u reads its rows of shard %u, to find damage first.\n", voter->node,
                 group);
-    for (uint64_t end_ms = admin_now_ms() + READY_MS;; admin_sleep_ms(PAUSE_MS)) {
+    struct admin_wait wait = admin_wait_for(READY_MS, PAUSE_MS);
+    do {
         status = admin_rows_read(&view->status, group, voter->node, stderr, ret_reason);
-        if (status == TORC_OK || status == TORC_DAMAGED || admin_now_ms() >= end_ms)
-            break;
-    }
+    } while (status != TORC_OK && status != TORC_DAMAGED && admin_wait_next(&wait));
     admin_view_refresh(view);
     if (status != TORC_DAMAGED && admin_view_is_in_trouble(view, voter->node)) {
         snprintf(ret_reason, ADMIN_ROWS_REFUSAL_SIZE, "has found that its state is damaged");

@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "admin/client/look.h"
 #include "admin/client/size.h"
 #include "admin/change/rebalance/move_compare.h"
@@ -230,7 +231,7 @@ void admin_measure(const struct admin_target *target, struct admin_plan *plan)
     speed_measure(&before, plan);
     uint64_t took_ms = admin_now_ms() - from_ms;
     if (took_ms < MEASURE_MS)
-        admin_sleep_ms((unsigned)(MEASURE_MS - took_ms));
+        admin_wait_delay(MEASURE_MS - took_ms);
     admin_status_discover(target, &after);
     for (size_t i = 0; i < plan->shard_count; i++)
         plan->shards[i].load = admin_measure_load(&before, &after, plan->shards[i].id);

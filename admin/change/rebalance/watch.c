@@ -1,41 +1,16 @@
 #include "admin/change/rebalance/watch.h"
 
-#include <signal.h>
-
+#include "admin/cli/interrupt.h"
 #include "admin/cli/progress.h"
 #include "admin/cli/report.h"
 #include "admin/change/rebalance/time_left.h"
+#include "admin/cli/wait.h"
 
 #define PAUSED_TEXT "moves are paused; `torc-admin rebalance --resume` lets them continue"
 /* Does not suggest resuming the moves: that would delete old copies that may still be needed. */
 #define DIFFERS_TEXT                                                                               \
     "moves are paused: what arrived of a vnode is not what left; `torc-admin move compare` shows " \
     "the keys, and `torc-admin status` says what to do"
-
-static volatile sig_atomic_t ended;
-
-static void on_signal(int number)
-{
-    ended = number;
-}
-
-/* Installs the handlers without SA_RESTART, so that a signal ends a wait at once. */
-static void signals_take(void)
-{
-    struct sigaction action = {.sa_handler = on_signal};
-    sigemptyset(&action.sa_mask);
-    ended = 0;
-    sigaction(SIGINT, &action, NULL);
-    sigaction(SIGTERM, &action, NULL);
-    sigaction(SIGHUP, &action, NULL);
-}
-
-static void signals_leave(void)
-{
-    signal(SIGINT, SIG_DFL);
-    signal(SIGTERM, SIG_DFL);
-    signal(SIGHUP, SIG_DFL);
-}
 
 struct watch {
     const struct admin_target *target;
@@ -153,13 +128,13 @@ int admin_watch(const struct admin_target *target, uint64_t map_version, FILE *o
     static struct watch watch;
     watch = (struct watch){.target = target, .map_version = map_version, .out = out};
     watch.seen_ms = admin_now_ms();
-    signals_take();
+    admin_interrupt_catch(ADMIN_INTERRUPT_HANGUP | ADMIN_INTERRUPT_EINTR);
     bool done = step(&watch);
-    while (!done && ended == 0) {
-        admin_sleep_ms(admin_pace_look_ms(&watch.pace));
+    while (!done && !admin_is_interrupted()) {
+        admin_wait_delay(admin_pace_look_ms(&watch.pace));
         done = step(&watch);
     }
-    signals_leave();
+    admin_interrupt_release();
     if (watch.begun && watch.pace.total > 0)
         admin_progress_end(&watch.progress, watch.pace.total - watch.pace.left);
     admin_status_free(&watch.status);

@@ -3,6 +3,7 @@
 #include <sys/random.h>
 
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "admin/client/call.h"
 #include "lib/base/assert.h"
 #include "lib/base/builder.h"
@@ -146,7 +147,7 @@ bool admin_recover_drive(struct admin_recover_driver *driver, uint64_t patience_
         if (driver->letter_count > 0)
             exchange(driver);
         else
-            admin_sleep_ms(TICK_MS);
+            admin_wait_delay(TICK_MS);
         /* Only after the exchange: its answers may have completed the step. */
         if (is_overdue && admin_recover_run_text(driver->run)[0] != '\0')
             return false;

@@ -6,6 +6,7 @@
 #include "admin/cli/agree.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "admin/client/call.h"
 #include "admin/client/look.h"
 #include "admin/change/shards/shard.h"
@@ -79,7 +80,7 @@ static bool is_still_needed(const struct admin_target *target, uint32_t shard, c
                             size_t text_size)
 {
     static struct admin_status status;
-    admin_sleep_ms(PUBLISHED_MS);
+    admin_wait_delay(PUBLISHED_MS);
     admin_status_discover(target, &status);
     const char *reason = "the nodes do not answer any more; try again";
     if (status.map != NULL)
@@ -147,8 +148,8 @@ static int wait_until_gone(const struct admin_shard_removal *removal)
     enum { PATIENCE_MS = 2000 };
     static struct admin_target target;
     static struct admin_status status;
-    const char *shown = NULL;
-    uint64_t began_ms = admin_now_ms(), deadline_ms = began_ms + removal->timeout_ms;
+    struct admin_wait wait = admin_wait_for(removal->timeout_ms, WATCH_MS);
+    wait.quiet_ms = PATIENCE_MS;
     for (;;) {
         int code = admin_look(&removal->where, &target, &status);
         if (code != 0)
@@ -158,15 +159,11 @@ static int wait_until_gone(const struct admin_shard_removal *removal)
         admin_status_free(&status);
         if (gone)
             return 0;
-        if (admin_now_ms() >= deadline_ms)
+        admin_wait_say(&wait, "waiting for shard %u: %s", removal->shard, reason);
+        if (!admin_wait_next(&wait))
             return admin_fail("shard %u is being removed and is still there: %s. It will go by "
                               "itself after that",
                               removal->shard, reason);
-        if (reason != shown && admin_now_ms() - began_ms >= PATIENCE_MS) {
-            admin_print(stderr, "waiting for shard %u: %s\n", removal->shard, reason);
-            shown = reason;
-        }
-        admin_sleep_ms(WATCH_MS);
     }
 }
 

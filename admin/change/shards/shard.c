@@ -9,6 +9,7 @@
 #include "admin/cli/json.h"
 #include "admin/cli/protocols.h"
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "admin/client/call.h"
 #include "admin/client/look.h"
 #include "lib/base/assert.h"
@@ -275,8 +276,9 @@ int admin_shard_wait(const struct admin_target_options *where, uint32_t shard, u
 {
     static struct admin_target target;
     static struct admin_status status;
-    char shown[ADMIN_SHARD_TEXT_SIZE] = "", line[ADMIN_SHARD_TEXT_SIZE];
-    for (;; admin_sleep_ms(WATCH_MS)) {
+    char line[ADMIN_SHARD_TEXT_SIZE];
+    struct admin_wait wait = admin_wait_until(deadline_ms, WATCH_MS);
+    for (;;) {
         char lack[ADMIN_SHARD_TEXT_SIZE / 2];
         int code = admin_look(where, &target, &status);
         if (code != 0)
@@ -284,12 +286,10 @@ int admin_shard_wait(const struct admin_target_options *where, uint32_t shard, u
         bool ready = admin_shard_lack(&status, shard, lack, sizeof(lack)) == NULL;
         admin_status_free(&status);
         snprintf(line, sizeof(line), "shard %u: %s", shard, ready ? "serves" : lack);
-        if (strcmp(line, shown) != 0)
-            fprintf(stderr, "%s\n", line);
-        memcpy(shown, line, sizeof(shown));
+        admin_wait_say(&wait, "%s", line);
         if (ready)
             return 0;
-        if (admin_now_ms() >= deadline_ms)
+        if (!admin_wait_next(&wait))
             return admin_fail("%s. The shard is added, and will serve by itself when nothing "
                               "prevents it; `torc-admin status` says what is wrong",
                               line);

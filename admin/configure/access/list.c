@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/cli/wait.h"
 #include "admin/configure/access/commands.h"
 #include "admin/configure/access/record.h"
 #include "admin/cli/json.h"
@@ -135,7 +136,7 @@ static void survey_callers(const Torc__Wire__Map *map, struct admin_access_surve
     if (count == 0)
         return;
     admin_access_survey_fini(survey);
-    admin_sleep_ms(SECOND_LOOK_MS);
+    admin_wait_delay(SECOND_LOOK_MS);
     admin_access_survey(map, true, survey);
 }
 

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "admin/cli/wait.h"
 #include "lib/access/change.h"
 #include "lib/access/codec.h"
 #include "admin/cli/report.h"
@@ -94,7 +95,7 @@ const char *admin_access_obstacle(const struct admin_access_node *node, uint64_t
 bool admin_access_await(const Torc__Wire__Map *map, uint64_t version,
                         struct admin_access_survey *ret_survey)
 {
-    uint64_t deadline_ms = admin_now_ms() + PATIENCE_MS;
+    struct admin_wait wait = admin_wait_for(PATIENCE_MS, PAUSE_MS);
     while (true) {
         size_t confirmed = 0, silent = 0;
         admin_access_survey(map, false, ret_survey);
@@ -102,10 +103,9 @@ bool admin_access_await(const Torc__Wire__Map *map, uint64_t version,
             confirmed += admin_access_has_confirmed(&ret_survey->nodes[i], version);
             silent += ret_survey->nodes[i].reply == NULL;
         }
-        if (confirmed + silent == ret_survey->count || admin_now_ms() >= deadline_ms)
+        if (confirmed + silent == ret_survey->count || !admin_wait_next(&wait))
             return confirmed == ret_survey->count;
         admin_access_survey_fini(ret_survey);
-        admin_sleep_ms(PAUSE_MS);
     }
 }
 
@@ -153,18 +153,17 @@ static enum torc_status record_read(const Torc__Wire__Map *map, bool wants_keys,
                                     struct access_record *record,
                                     char ret_text[ADMIN_PLACE_TEXT_SIZE])
 {
-    uint64_t deadline_ms = admin_now_ms() + PATIENCE_MS;
+    struct admin_wait wait = admin_wait_for(PATIENCE_MS, PAUSE_MS);
     if (map->feature_level < CLUSTER_LEVEL_ACCESS)
         return TORC_OK;
     for (fetch_newest(map, wants_keys, record); record->version < map->access_version;
          fetch_newest(map, wants_keys, record)) {
-        if (admin_now_ms() >= deadline_ms) {
+        if (!admin_wait_next(&wait)) {
             snprintf(ret_text, ADMIN_PLACE_TEXT_SIZE,
                      "no node that answers has the newest access keys and users; `torc-admin "
                      "status` says which nodes are missing");
             return TORC_TIMEOUT;
         }
-        admin_sleep_ms(PAUSE_MS);
     }
     return TORC_OK;
 }

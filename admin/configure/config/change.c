@@ -4,6 +4,7 @@
 #include "admin/cli/agree.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "admin/client/call.h"
 #include "admin/client/view.h"
 #include "admin/configure/config/catalog.h"
@@ -160,14 +161,14 @@ static const struct admin_config_process *process_behind(const struct run *run)
 /* Waits until the map has at least this version of the settings, and the processes have it too. */
 static int await_processes(struct run *run, uint64_t version)
 {
-    uint64_t deadline_ms = admin_now_ms() + PATIENCE_MS;
-    for (;; admin_sleep_ms(LOOK_INTERVAL_MS)) {
+    struct admin_wait wait = admin_wait_for(PATIENCE_MS, LOOK_INTERVAL_MS);
+    for (;;) {
         admin_view_refresh(&run->view);
         look(run);
         const struct admin_config_process *behind = process_behind(run);
         if (behind == NULL && run->processes.stored.version >= version)
             return 0;
-        if (admin_now_ms() >= deadline_ms)
+        if (!admin_wait_next(&wait))
             return admin_fail("the settings are stored, but %s %s has not confirmed them; "
                               "`torc-admin status` may say why",
                               behind != NULL ? admin_config_one(behind->program) : "shard",

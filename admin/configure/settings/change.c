@@ -1,5 +1,6 @@
 /* Changes the settings in the map, and waits for the shards. */
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "admin/client/call.h"
 #include "admin/configure/settings/commands.h"
 
@@ -39,14 +40,14 @@ bool admin_settings_try(struct admin_view *view, Torc__Wire__Place *place,
     place->id = 1;
     if (admin_place(view->status.map, place, ADMIN_PLACE_TIMEOUT_MS, ret_text) != TORC_OK)
         return false;
-    uint64_t deadline_ms = admin_now_ms() + PATIENCE_MS;
-    for (unsigned pause_ms = LOOK_INTERVAL_MS;;
-         pause_ms += pause_ms < LOOK_INTERVAL_MAX_MS ? pause_ms : 0) {
+    struct admin_wait wait = admin_wait_for(PATIENCE_MS, LOOK_INTERVAL_MS);
+    wait.pause_max_ms = LOOK_INTERVAL_MAX_MS;
+    for (;;) {
         admin_view_refresh(view);
         const struct cluster_map_group *group = group_behind(view);
         if (group == NULL)
             return true;
-        if (admin_now_ms() >= deadline_ms) {
+        if (!admin_wait_next(&wait)) {
             snprintf(ret_text, ADMIN_PLACE_TEXT_SIZE,
                      "the map has the change, but group %u has not confirmed it. The group "
                      "takes the change as soon as it has a leader; `torc-admin status` says "
@@ -54,7 +55,6 @@ bool admin_settings_try(struct admin_view *view, Torc__Wire__Place *place,
                      group->id);
             return false;
         }
-        admin_sleep_ms(pause_ms);
     }
 }
 

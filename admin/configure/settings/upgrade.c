@@ -9,6 +9,7 @@
 #include "admin/cli/agree.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "admin/client/names.h"
 #include "ring/cluster/codec.h"
 
@@ -170,18 +171,10 @@ static enum torc_status node_mark(struct raising *raising, const Torc__Wire__Nod
     return status;
 }
 
-/* Pauses before another try. Returns false if the deadline has passed. */
-static bool wait_to_retry(const struct raising *raising)
-{
-    if (admin_now_ms() >= raising->options->deadline_ms)
-        return false;
-    admin_sleep_ms(PAUSE_MS);
-    return true;
-}
-
 static bool mark_all(struct raising *raising)
 {
     const Torc__Wire__Map *map = raising->status->map;
+    struct admin_wait wait = admin_wait_until(raising->options->deadline_ms, PAUSE_MS);
     raising->change.stored_data = 1;
     for (size_t i = 0; i < map->n_nodes; i++) {
         enum torc_status status = TORC_OK;
@@ -189,7 +182,7 @@ static bool mark_all(struct raising *raising)
             continue;
         do {
             status = node_mark(raising, map->nodes[i]);
-        } while ((status == TORC_BUSY || status == TORC_TIMEOUT) && wait_to_retry(raising));
+        } while ((status == TORC_BUSY || status == TORC_TIMEOUT) && admin_wait_next(&wait));
         if (status != TORC_OK)
             return false;
     }
@@ -255,8 +248,9 @@ bool admin_upgrade_raise(const struct admin_status *status, uint32_t level,
     ret_text[0] = '\0';
     bool raised = mark_all(&raising) && raise_map(&raising);
     admin_caller_free(raising.caller);
+    struct admin_wait wait = admin_wait_until(options->deadline_ms, PAUSE_MS);
     while (raised && !all_have(&raising, level))
-        raised = wait_to_retry(&raising);
+        raised = admin_wait_next(&wait);
     return raised;
 }
 

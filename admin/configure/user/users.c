@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "admin/cli/wait.h"
 #include "lib/access/codec.h"
 #include "admin/configure/access/record.h"
 #include "admin/cli/agree.h"
@@ -121,7 +122,7 @@ static enum torc_status change_send(const struct admin_users *users,
 int admin_users_change(struct admin_users *users, admin_users_plan *plan, void *context)
 {
     char text[ADMIN_PLACE_TEXT_SIZE];
-    uint64_t deadline_ms = admin_now_ms() + ADMIN_PLACE_TIMEOUT_MS;
+    struct admin_wait wait = admin_wait_for(ADMIN_PLACE_TIMEOUT_MS, STALE_PAUSE_MS);
     enum torc_status status = admin_access_check_level(users->map, text);
     while (status == TORC_OK) {
         bool repeated = false;
@@ -135,9 +136,8 @@ int admin_users_change(struct admin_users *users, admin_users_plan *plan, void *
         if (status == TORC_STALE && repeated) /* Rules that are applied twice may add a selector. */
             return admin_fail("another command has changed the users at the same time, and this "
                               "change may have been made before it; see `torc-admin user list`");
-        if (status != TORC_STALE || admin_now_ms() >= deadline_ms)
+        if (status != TORC_STALE || !admin_wait_next(&wait))
             break;
-        admin_sleep_ms(STALE_PAUSE_MS);
         status = admin_access_read(users->map, &users->record, text);
     }
     return admin_fail("%s", text);

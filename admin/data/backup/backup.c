@@ -3,11 +3,12 @@
  */
 #include <errno.h>
 #include <inttypes.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
+#include "admin/cli/interrupt.h"
+#include "admin/cli/wait.h"
 #include "admin/configure/access/record.h"
 #include "admin/data/backup/commands.h"
 #include "admin/data/backup/extract.h"
@@ -43,15 +44,6 @@ struct backup {
     struct admin_spread spread; /* Only with --check. */
 };
 
-static volatile sig_atomic_t is_interrupted;
-
-/* Lets the command release the nodes' views and delete its file. A second signal ends it at once. */
-static void interrupt(int number)
-{
-    is_interrupted = true;
-    signal(number, SIG_DFL);
-}
-
 struct reading {
     struct backup *backup;
     const struct admin_row_range *range;
@@ -66,10 +58,10 @@ static bool take_row(void *context, struct base_bytes key, struct base_bytes val
         uint64_t due_ms = backup->began_ms + backup->read_size * 1000 / backup->bytes_per_second;
         uint64_t now_ms = admin_now_ms();
         if (due_ms > now_ms)
-            admin_sleep_ms((unsigned)(due_ms - now_ms));
+            admin_wait_delay(due_ms - now_ms);
     }
     backup->read_size += key.size + value.size;
-    return !is_interrupted && reading->range->take(reading->range->context, key, value);
+    return !admin_is_interrupted() && reading->range->take(reading->range->context, key, value);
 }
 
 static bool read_range(void *context, const struct admin_row_range *range)
@@ -84,7 +76,7 @@ static bool read_range(void *context, const struct admin_row_range *range)
 static bool take_record(void *context, const struct admin_record *record)
 {
     struct backup *backup = context;
-    return !is_interrupted && (!record->is_collection || admin_cut_keep(backup->cut)) &&
+    return !admin_is_interrupted() && (!record->is_collection || admin_cut_keep(backup->cut)) &&
            admin_archive_add(&backup->archive, record);
 }
 
@@ -161,7 +153,7 @@ static int copy(struct backup *backup)
 static bool is_cancelled(void *context)
 {
     struct backup *backup = context;
-    return is_interrupted || (backup->cut != NULL && !admin_cut_keep(backup->cut));
+    return admin_is_interrupted() || (backup->cut != NULL && !admin_cut_keep(backup->cut));
 }
 
 static int try_once(struct backup *backup)
@@ -188,13 +180,13 @@ static int make(struct backup *backup)
         return admin_fail("the cluster has feature level %u, and backups need level %d. "
                           "`torc-admin upgrade` raises it",
                           backup->view.map.feature_level, CLUSTER_LEVEL_MEMBERS);
-    signal(SIGINT, interrupt);
-    signal(SIGTERM, interrupt);
+    /* Lets the command release the nodes' views and delete its file. */
+    admin_interrupt_catch(ADMIN_INTERRUPT_ONCE);
     for (int tries = 1, busy_tries = 0;; tries++) {
         if (cluster_map_is_loading(&backup->view.map))
             return admin_fail("no backup was made: %s", cluster_loading_text(&backup->view.map));
         int code = try_once(backup);
-        if (code != 0 && is_interrupted)
+        if (code != 0 && admin_is_interrupted())
             return admin_fail("interrupted: no backup was made");
         if (code != TRY_AGAIN)
             return code;
@@ -205,7 +197,7 @@ static int make(struct backup *backup)
                 backup->failure);
         if (!backup->is_busy || busy_tries == 1)
             fprintf(stderr, "beginning again: %s\n", backup->failure);
-        admin_sleep_ms(RETRY_PAUSE_MS);
+        admin_wait_delay(RETRY_PAUSE_MS);
         admin_view_refresh(&backup->view);
     }
 }

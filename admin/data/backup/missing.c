@@ -1,9 +1,9 @@
 #include "admin/data/backup/missing.h"
 
 #include <inttypes.h>
-#include <signal.h>
 #include <string.h>
 
+#include "admin/cli/interrupt.h"
 #include "admin/data/backup/parts.h"
 #include "admin/data/backup/refill.h"
 #include "admin/data/backup/shift.h"
@@ -40,15 +40,6 @@ struct missing {
     int pass;
     uint8_t key[BASE_KEY_HEAD_SIZE + UINT16_MAX];
 };
-
-static volatile sig_atomic_t is_interrupted;
-
-/* Lets the command unlock a collection, and say what it has done. A second signal ends it at once. */
-static void interrupt(int number)
-{
-    is_interrupted = true;
-    signal(number, SIG_DFL);
-}
 
 /* ---- Choosing keys ---- */
 
@@ -196,7 +187,7 @@ static bool offer_record(void *context, const struct admin_record *record)
 {
     struct missing *run = context;
     struct base_bytes key = follow(run, record);
-    if (is_interrupted)
+    if (admin_is_interrupted())
         return !admin_fail("interrupted");
     if (run->is_wanted && !record->continues &&
         admin_numbers_have(&run->ledger.settled, run->number)) {
@@ -230,8 +221,8 @@ static bool fill(struct missing *run)
     const struct admin_missing_wish *wish = run->wish;
     run->refill = admin_refill_new(run->view, &run->ledger, wish->keys_per_second);
     bool good = run->refill != NULL;
-    signal(SIGINT, interrupt);
-    signal(SIGTERM, interrupt);
+    /* Lets the command unlock a collection, and say what it has done. */
+    admin_interrupt_catch(ADMIN_INTERRUPT_ONCE);
     run->functions_fate = run->functions.size == 0 ? ADMIN_FUNCTIONS_NONE : ADMIN_FUNCTIONS_SKIPPED;
     if (good && takes_functions(run))
         good = admin_refill_functions(run->refill, base_builder_bytes(&run->functions),

@@ -2,6 +2,7 @@
 
 #include <sys/random.h>
 
+#include "admin/cli/wait.h"
 #include "admin/data/backup/handle.h"
 #include "admin/data/backup/parts.h"
 #include "admin/data/backup/writer.h"
@@ -63,13 +64,11 @@ static void call(struct admin_refill *refill, uint32_t timeout_ms)
 {
     const struct torc_call_options options = {.struct_size = sizeof(options),
                                               .timeout_ms = timeout_ms};
-    for (int tries = 1;; tries++) {
+    struct admin_wait wait = admin_wait_tries(TRIES_MAX, RETRY_PAUSE_MS);
+    do {
         torc_reply_free(refill->reply);
         refill->reply = torc_call(refill->torc, refill->request, &options);
-        if (torc_reply_status(refill->reply) != TORC_BUSY || tries == TRIES_MAX)
-            break;
-        admin_sleep_ms(RETRY_PAUSE_MS);
-    }
+    } while (torc_reply_status(refill->reply) == TORC_BUSY && admin_wait_next(&wait));
     torc_request_clear(refill->request);
 }
 
@@ -154,7 +153,7 @@ static void pace(struct admin_refill *refill, size_t key_count)
         return;
     uint64_t now_us = admin_now_ms() * 1000;
     if (refill->due_us > now_us)
-        admin_sleep_ms((unsigned)((refill->due_us - now_us) / 1000));
+        admin_wait_delay((refill->due_us - now_us) / 1000);
     else
         refill->due_us = now_us;
     refill->due_us += key_count * 1000000 / refill->keys_per_second;
@@ -338,15 +337,15 @@ static bool stage_open(struct admin_refill *refill, const struct admin_offer *of
     TORC_ASSERT(drawn == sizeof(id.number));
     (void)base_key_stage_write(refill->stage, ring_token(record->key, bits) & ~(UINT64_MAX >> bits),
                                id);
-    for (int tries = 0; tries < TRIES_MAX; tries++) {
+    struct admin_wait wait = admin_wait_tries(TRIES_MAX, RETRY_PAUSE_MS);
+    do {
         if (!part_send(refill, record))
             return false;
         if (refill->staged_parts > 0)
             return true;
         if (torc_reply_failed_check(refill->reply) >> 32 == WIRE_PART_CHECK)
             return settle(refill, offer, ADMIN_FATE_EXISTS);
-        admin_sleep_ms(RETRY_PAUSE_MS);
-    }
+    } while (admin_wait_next(&wait));
     return settle(refill, offer, ADMIN_FATE_BUSY);
 }
 
@@ -364,11 +363,13 @@ static bool stage_commit(struct admin_refill *refill, const struct admin_offer *
     refill->staged_parts = 0;
     if (!settle(refill, offer, ADMIN_FATE_RESTORED))
         return false;
-    do {
-        admin_sleep_ms(FINISH_PAUSE_MS);
+    struct admin_wait wait = admin_wait_for(BASE_NEVER, FINISH_PAUSE_MS);
+    while (admin_wait_next(&wait)) {
         stage_op_add(refill, WIRE_OP_STAGE_RENEW, 0);
         call(refill, TIMEOUT_MS);
-    } while (has_results(refill) && torc_reply_result(refill->reply, 0)->number > 0);
+        if (!has_results(refill) || torc_reply_result(refill->reply, 0)->number <= 0)
+            break;
+    }
     return true;
 }
 

@@ -1,6 +1,7 @@
 #include "admin/data/backup/swaps.h"
 
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "admin/client/read.h"
 #include "lib/base/hlc.h"
 #include "lib/base/key.h"
@@ -49,8 +50,8 @@ bool admin_last_swap(struct admin_view *view, uint64_t *ret_unix_ms)
     }
     struct admin_caller *caller = admin_caller_new(&view->map.cluster);
     bool is_known = ask(view, caller, ret_unix_ms);
-    for (int tries = 1; !is_known && tries < TRIES_MAX; tries++) {
-        admin_sleep_ms(RETRY_PAUSE_MS);
+    struct admin_wait wait = admin_wait_tries(TRIES_MAX, RETRY_PAUSE_MS);
+    while (!is_known && admin_wait_next(&wait)) {
         admin_view_refresh(view);
         is_known = ask(view, caller, ret_unix_ms);
     }

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "lib/base/assert.h"
 
 enum { POLL_MS = 100, CONNECT_MS = 10000, STALL_SIZE = 4096 };
@@ -263,11 +264,8 @@ void admin_s3_http_send(struct admin_s3_http *http, const struct admin_objects *
 
 bool admin_s3_http_pause(const struct admin_objects *owner, uint64_t ms)
 {
-    for (uint64_t end_ms = admin_now_ms() + ms; !is_cancelled(owner);) {
-        uint64_t now_ms = admin_now_ms();
-        if (now_ms >= end_ms)
-            return true;
-        admin_sleep_ms(end_ms - now_ms < POLL_MS ? (unsigned)(end_ms - now_ms) : POLL_MS);
-    }
-    return false;
+    struct admin_wait wait = admin_wait_for(BASE_NEVER, ms);
+    wait.is_cancelled = owner->is_cancelled;
+    wait.context = owner->cancel_context;
+    return admin_wait_next(&wait);
 }

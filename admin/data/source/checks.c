@@ -5,6 +5,7 @@
 
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "admin/data/source/disk.h"
 #include "admin/data/source/psync.h"
 #include "lib/base/builder.h"
@@ -217,7 +218,7 @@ static enum torc_status commands_check(struct examination *exam)
 static enum torc_status rate_measure(struct examination *exam, struct base_bytes before)
 {
     uint64_t start_ms = admin_now_ms();
-    admin_sleep_ms(WATCH_MS);
+    admin_wait_delay(WATCH_MS);
     enum torc_status status = text_get(exam, "INFO", &exam->kept);
     struct base_bytes after = base_builder_bytes(&exam->kept);
     const char *counter =

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <sys/random.h>
 
+#include "admin/cli/interrupt.h"
 #include "admin/cli/progress.h"
 #include "admin/cli/report.h"
 #include "lib/base/assert.h"
@@ -19,7 +20,7 @@ enum {
     INFLIGHT_SIZE_MAX = 64 << 20, /* Their bytes. Any single put fits. */
     TIMEOUT_MS = 10000,           /* For one try. */
     NO_PROGRESS_MS_MAX = 60000,
-    WAIT_MS = 100, /* Longest wait for a completion before *stop is checked again. */
+    WAIT_MS = 100, /* Longest wait for a completion before Ctrl-C is checked again. */
     KEY_TEXT_SIZE = 120,
 };
 
@@ -161,8 +162,7 @@ static bool load_step(struct loader *loader)
     return false;
 }
 
-static bool load_all(struct loader *loader, const volatile sig_atomic_t *stop,
-                     struct admin_progress *progress)
+static bool load_all(struct loader *loader, struct admin_progress *progress)
 {
     bool good = true;
     put_pool.free = NULL;
@@ -171,7 +171,7 @@ static bool load_all(struct loader *loader, const volatile sig_atomic_t *stop,
         put_pool.free = &put_pool.list[i];
     }
     loader->progress_ms = admin_now_ms();
-    while (good && *stop == 0 && loader->done < loader->dataset->count) {
+    while (good && !admin_is_interrupted() && loader->done < loader->dataset->count) {
         good = load_step(loader);
         admin_progress_show(progress, loader->done);
     }
@@ -180,7 +180,7 @@ static bool load_all(struct loader *loader, const volatile sig_atomic_t *stop,
 }
 
 int admin_load_run(const struct admin_load_target *target, const struct admin_dataset *dataset,
-                   const volatile sig_atomic_t *stop, struct admin_load_result *ret_result)
+                   struct admin_load_result *ret_result)
 {
     struct loader loader = {.dataset = dataset, .torc = handle_open(target)};
     struct admin_progress progress;
@@ -188,7 +188,7 @@ int admin_load_run(const struct admin_load_target *target, const struct admin_da
         return 1;
     loader.request = torc_request_new();
     admin_progress_start(&progress, stdout, "loading", "keys", dataset->count);
-    bool good = load_all(&loader, stop, &progress);
+    bool good = load_all(&loader, &progress);
     torc_close(loader.torc);
     torc_request_free(loader.request);
     if (good && loader.done < dataset->count)

@@ -8,7 +8,6 @@
 #ifndef TORC_ADMIN_DEVCLUSTER_DATA_LOAD_H
 #define TORC_ADMIN_DEVCLUSTER_DATA_LOAD_H
 
-#include <signal.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -29,10 +28,10 @@ struct admin_load_result {
 
 /*
  * Loads all pairs. Returns 0, or 1 after it has printed why it gave up: a put was refused (with the
- * key), no put was acknowledged for a minute, or *stop became non-zero.
+ * key), no put was acknowledged for a minute, or Ctrl-C was caught.
  */
 int admin_load_run(const struct admin_load_target *target, const struct admin_dataset *dataset,
-                   const volatile sig_atomic_t *stop, struct admin_load_result *ret_result);
+                   struct admin_load_result *ret_result);
 
 /*
  * Counts the keys, and compares `sample_count` randomly chosen values with the digest. If keys are

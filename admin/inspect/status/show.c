@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "admin/client/routers.h"
 #include "admin/inspect/status/health.h"
 #include "admin/inspect/status/history.h"
@@ -143,8 +144,6 @@ int admin_status_main(int argc, char **argv)
         fflush(stdout);
         code = check ? health_code(&status) : served_code(&status);
         admin_status_free(&status);
-        if (watch)
-            admin_sleep_ms(WATCH_MS);
-    } while (watch);
+    } while (watch && admin_wait_delay(WATCH_MS));
     return code;
 }

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "lib/base/deadline.h"
 #include "lib/base/prng.h"
 
@@ -110,8 +111,8 @@ void admin_stop_check(struct admin_view *view, const struct admin_stop_subject *
                       struct admin_stop_manner manner, struct admin_stop_verdict *ret_verdict)
 {
     static struct check check;
-    char said[ADMIN_STOP_TEXT_SIZE] = "";
-    uint64_t began_ms = admin_now_ms(), said_ms = began_ms;
+    struct admin_wait wait = admin_wait_for(manner.wait_ms, 0 /* pause_ms */);
+    wait.reminder_ms = REMINDER_MS;
     /* Pods that are deleted together may have the same pid and the same time. */
     struct base_prng prng =
         base_prng_seeded((admin_unix_ms() << 16) ^ ((uint64_t)getpid() << 8) ^ subject->nodes[0]);
@@ -120,20 +121,15 @@ void admin_stop_check(struct admin_view *view, const struct admin_stop_subject *
     check.verdict = ret_verdict;
     for (;;) {
         admin_stop_mark(view, &check.marks);
-        admin_sleep_ms(LAG_MS);
+        admin_wait_delay(LAG_MS);
         judge(&check);
         bool collides =
             ret_verdict->answer == ADMIN_STOP_YES && manner.reserves && !reserve(&check);
-        uint64_t now_ms = admin_now_ms();
-        if (ret_verdict->answer != ADMIN_STOP_NOT_NOW || now_ms - began_ms >= manner.wait_ms)
+        if (ret_verdict->answer != ADMIN_STOP_NOT_NOW || !admin_wait_next(&wait))
             return;
-        if (strcmp(said, ret_verdict->text) != 0 || now_ms - said_ms >= REMINDER_MS) {
-            admin_print(stderr, "waiting: %s\n", ret_verdict->text);
-            memcpy(said, ret_verdict->text, sizeof(said));
-            said_ms = now_ms;
-        }
+        admin_wait_say(&wait, "waiting: %s", ret_verdict->text);
         if (collides) { /* Both checks may have withdrawn, and must not try again in step. */
-            admin_sleep_ms((unsigned)base_prng_range(&prng, 0, BACK_OFF_MS_MAX));
+            admin_wait_delay(base_prng_range(&prng, 0, BACK_OFF_MS_MAX));
             admin_view_refresh(view);
         }
     }

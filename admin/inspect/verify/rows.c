@@ -5,6 +5,7 @@
 #include <sys/random.h>
 
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "admin/client/call.h"
 #include "lib/base/assert.h"
 
@@ -97,17 +98,16 @@ static bool take_views(struct comparison *run)
     for (size_t i = 0; i < run->count; i++)
         (void)ask(run, &run->replicas[i], TORC__WIRE__BACKUP__STEP__DROP);
     pause_all(run);
-    uint64_t end_ms = admin_now_ms() + CATCH_UP_MS;
-    for (bool waits = true; waits && admin_now_ms() < end_ms;) {
+    struct admin_wait wait = admin_wait_for(CATCH_UP_MS, 1 /* pause_ms */);
+    bool waits;
+    do {
         waits = false;
         for (size_t i = 0; i < run->count; i++) {
             if (run->replicas[i].status == TORC_BUSY)
                 (void)ask(run, &run->replicas[i], TORC__WIRE__BACKUP__STEP__VIEW);
             waits |= run->replicas[i].status == TORC_BUSY;
         }
-        if (waits)
-            admin_sleep_ms(1);
-    }
+    } while (waits && admin_wait_next(&wait));
     bool missed = false;
     for (size_t i = 0; i < run->count; i++)
         missed |= run->replicas[i].status == TORC_STALE || run->replicas[i].status == TORC_TIMEOUT;

@@ -8,6 +8,7 @@
 #include "admin/cli/json.h"
 #include "admin/cli/options.h"
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "admin/client/look.h"
 #include "admin/client/read.h"
 #include "admin/inspect/status/health.h"
@@ -62,7 +63,7 @@ __attribute__((format(printf, 2, 3))) static void flaw_add(struct verify *run, c
 static void status_renew(struct verify *run)
 {
     struct admin_status *next = &run->statuses[run->status == &run->statuses[0]];
-    admin_sleep_ms(PAUSE_MS);
+    admin_wait_delay(PAUSE_MS);
     admin_status_discover(&run->target, next);
     if (next->map == NULL) {
         admin_status_free(next);

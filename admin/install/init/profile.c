@@ -7,6 +7,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "admin/cli/wait.h"
 #include "router/acl/user.h"
 #include "admin/configure/access/record.h"
 #include "admin/cli/agree.h"
@@ -197,6 +198,7 @@ static int await_leaders(const struct admin_target *target, uint64_t deadline_ms
 {
     static struct admin_status status;
     char reason[REASON_SIZE];
+    struct admin_wait wait = admin_wait_until(deadline_ms, PAUSE_MS);
     for (;;) {
         admin_status_discover(target, &status);
         const char *flaw =
@@ -204,10 +206,9 @@ static int await_leaders(const struct admin_target *target, uint64_t deadline_ms
         admin_status_free(&status);
         if (flaw == NULL)
             return 0;
-        if (admin_now_ms() >= deadline_ms)
+        if (!admin_wait_next(&wait))
             return admin_fail("init: the cluster is made, but %s. `torc-admin status` says more",
                               flaw);
-        admin_sleep_ms(PAUSE_MS);
     }
 }
 

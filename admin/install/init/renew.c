@@ -8,6 +8,7 @@
 
 #include "admin/cli/agree.h"
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "admin/client/births.h"
 #include "admin/client/call.h"
 #include "admin/client/target.h"
@@ -93,14 +94,6 @@ static bool is_meant(const struct answer *answer, const struct cluster_map_node 
 {
     return answer->node == node->id &&
            memcmp(&answer->storage, &node->storage, sizeof(node->storage)) == 0;
-}
-
-static bool wait_to_retry(const struct renewal *renewal)
-{
-    if (admin_now_ms() >= renewal->options->deadline_ms)
-        return false;
-    admin_sleep_ms(PAUSE_MS);
-    return true;
 }
 
 /* Adds a line to the reason. */
@@ -241,12 +234,13 @@ static bool is_final(const struct renewal *renewal, const struct cluster_map_nod
 static bool member_step(struct renewal *renewal, const struct cluster_map_node *member,
                         Torc__Wire__RenewalStep step)
 {
+    struct admin_wait wait = admin_wait_until(renewal->options->deadline_ms, PAUSE_MS);
     for (;;) {
         struct answer answer = ask(renewal, member, step, renewal->token, false);
         bool final = is_final(renewal, member, &answer);
         if (!final && answer.status == TORC_OK && is_done(renewal, step, &answer))
             return true;
-        if (!final && wait_to_retry(renewal))
+        if (!final && admin_wait_next(&wait))
             continue;
         explain_answer(renewal, member, &answer);
         if (step != TORC__WIRE__RENEWAL_STEP__RESET && answer.status == TORC_OK &&

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "admin/client/births.h"
 #include "admin/client/numbers.h"
 #include "admin/client/target.h"
@@ -61,11 +62,10 @@ static struct admin_sending extended(const struct admin_sending *sending, uint64
 /* Pauses before another try. Returns false if there is no more time for one. */
 static bool wait_to_retry(const struct admin_sending *sending)
 {
-    if (admin_now_ms() >= sending->deadline_ms ||
-        (sending->stop != NULL && sending->stop(sending->context)))
-        return false;
-    admin_sleep_ms(PAUSE_MS);
-    return true;
+    struct admin_wait wait = admin_wait_until(sending->deadline_ms, PAUSE_MS);
+    wait.is_cancelled = sending->stop;
+    wait.context = sending->context;
+    return admin_wait_next(&wait);
 }
 
 /* Adds to the refusal of a node that has a map: to which cluster the node belongs, how that cluster

@@ -6,6 +6,7 @@
 #include "admin/cli/agree.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "admin/install/rotate/commands.h"
 #include "admin/install/rotate/rotation.h"
 
@@ -53,14 +54,14 @@ static int refuse_unsafe(const struct command *command)
 static int await_safe(struct command *command, const struct admin_rotate_step *step)
 {
     struct admin_rotate *rotation = &command->rotation;
-    uint64_t deadline_ms = admin_now_ms() + command->patience_ms;
-    for (;; admin_sleep_ms(PAUSE_MS)) {
+    struct admin_wait wait = admin_wait_for(command->patience_ms, PAUSE_MS);
+    for (;;) {
         int code = admin_rotate_look(rotation);
         if (code == 0 && step->check != NULL)
             code = step->check(rotation);
         if (code != 0 || json_array_size(rotation->obstacles) == 0)
             return code;
-        if (admin_now_ms() >= deadline_ms)
+        if (!admin_wait_next(&wait))
             return refuse_unsafe(command);
     }
 }

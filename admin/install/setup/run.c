@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "admin/install/cluster/batch.h"
 #include "admin/install/process/process.h"
 
@@ -144,12 +145,11 @@ static int stop_detached(const struct admin_setup_process *process)
     if (kill(pid, SIGTERM) != 0 && errno != ESRCH)
         return admin_fail("cannot stop %s (pid %d): %s", process->name, pid, strerror(errno));
     /* A process gives up the lock a moment before its ports. */
-    uint64_t deadline_ms = admin_now_ms() + STOP_TIMEOUT_MS;
+    struct admin_wait wait = admin_wait_for(STOP_TIMEOUT_MS, POLL_MS);
     for (pid_t other; holder_of(process, &other) || admin_process_runs(running, NULL /* mark */);) {
-        if (admin_now_ms() > deadline_ms)
+        if (!admin_wait_next(&wait))
             return admin_fail("%s has not exited in %d s; `kill -9 %d` kills it", process->name,
                               STOP_TIMEOUT_MS / 1000, pid);
-        admin_sleep_ms(POLL_MS);
     }
     return 0;
 }

@@ -6,6 +6,7 @@
 
 #include "admin/cli/options.h"
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "admin/data/history/commands/commands.h"
 #include "admin/data/history/commands/events.h"
 #include "admin/data/history/commands/source.h"
@@ -194,9 +195,9 @@ static enum torc_status points_await(struct feed *feed)
     uint64_t pause_ms = feed->interval_ms / 4;
     enum torc_status status = admin_history_read_head(feed->source.reader, span->newest + 1, &head);
     if (status == TORC_NOT_FOUND && admin_now_ms() - feed->listed_ms < LIST_EVERY_MS) {
-        admin_sleep_ms((unsigned)(pause_ms < POLL_MS_MIN   ? POLL_MS_MIN
-                                  : pause_ms > POLL_MS_MAX ? POLL_MS_MAX
-                                                           : pause_ms));
+        admin_wait_delay(pause_ms < POLL_MS_MIN   ? POLL_MS_MIN
+                         : pause_ms > POLL_MS_MAX ? POLL_MS_MAX
+                                                  : pause_ms);
         return TORC_OK;
     }
     if (status != TORC_OK && status != TORC_NOT_FOUND)
@@ -230,7 +231,7 @@ static int run(struct feed *feed)
         if (status == TORC_IO && feed->follows) {
             fprintf(stderr, "warning: %s; trying again.\n",
                     admin_history_reader_failure(feed->source.reader));
-            admin_sleep_ms(RETRY_MS);
+            admin_wait_delay(RETRY_MS);
         } else if (status != TORC_OK) {
             return admin_history_source_fail(&feed->source, status);
         }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "admin/client/call.h"
 #include "admin/client/target.h"
 #include "admin/install/init/map.h"
@@ -55,7 +56,7 @@ int main(int argc, char **argv)
     struct admin_caller *caller = admin_caller_new(&spec.cluster);
     for (uint32_t i = 0; i < NODES; i++) {
         while (map_send(caller, spec.nodes[i].address, &init) == TORC_BUSY)
-            admin_sleep_ms(PAUSE_MS);
+            admin_wait_delay(PAUSE_MS);
     }
     admin_caller_free(caller);
     admin_map_free(init.map);

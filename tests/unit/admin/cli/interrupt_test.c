@@ -19,7 +19,7 @@ Test(interrupt, each_signal_is_a_request_until_the_release)
         raise(numbers[i]);
         cr_assert(admin_is_interrupted() && !kills(numbers[i]));
         admin_interrupt_release();
-        cr_assert(kills(numbers[i]));
+        cr_assert(kills(numbers[i]) && !admin_is_interrupted());
     }
 }
 
@@ -35,6 +35,7 @@ Test(interrupt, a_command_under_nohup_still_ignores_a_hangup)
     signal(SIGHUP, SIG_IGN);
     admin_interrupt_catch(0);
     raise(SIGHUP);
+    cr_assert_not(admin_is_interrupted());
     admin_interrupt_release();
-    cr_assert_not(admin_is_interrupted() || kills(SIGHUP));
+    cr_assert_not(kills(SIGHUP));
 }

@@ -4,6 +4,8 @@
 #include <criterion/redirect.h>
 #include <stdlib.h>
 
+#include "admin/cli/wait.h"
+
 /* Checks what admin_print makes of a text. */
 static void expect_print(const char *text, const char *printed)
 {
@@ -84,7 +86,7 @@ Test(report, added_text_is_cut_at_the_end_of_its_buffer)
 Test(report, waits_are_at_least_as_long)
 {
     uint64_t before_ms = admin_now_ms();
-    admin_sleep_ms(30);
+    admin_wait_delay(30);
     cr_assert_geq(admin_now_ms(), before_ms + 30);
 }
 

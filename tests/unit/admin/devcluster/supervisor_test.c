@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "tests/lib/scratch.h"
 #include "tests/lib/test_body.h"
 
@@ -82,7 +83,7 @@ static pid_t pid_of(size_t index)
         uint64_t deadline_ms = admin_now_ms() + WAIT_MS_MAX;                                       \
         while (!(condition)) {                                                                     \
             cr_assert_lt(admin_now_ms(), deadline_ms, "waited in vain for %s", #condition);        \
-            admin_sleep_ms(5);                                                                     \
+            admin_wait_delay(5);                                                                   \
         }                                                                                          \
     } while (0)
 

@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "tests/unit/admin/mock.h"
 
 static struct mock mock;
@@ -49,7 +50,7 @@ Test(watch, ends_when_all_have_arrived, .timeout = 60)
 static void *interrupt(void *context)
 {
     while (*(volatile uint64_t *)context < 6) /* Wait until it has asked more than once. */
-        admin_sleep_ms(1);
+        admin_wait_delay(1);
     kill(getpid(), SIGINT);
     return NULL;
 }

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "admin/data/source/stream.h"
 #include "lib/base/assert.h"
 #include "lib/base/thread.h"
@@ -33,7 +34,7 @@ static void bytes_send(int fd, const char *bytes, enum mock_manner manner)
     for (size_t at = 0; at < size; at += step) {
         (void)send(fd, bytes + at, step, MSG_NOSIGNAL);
         if (manner == MOCK_TRICKLES)
-            admin_sleep_ms(1);
+            admin_wait_delay(1);
     }
     if (manner == MOCK_HANGS_UP)
         shutdown(fd, SHUT_WR);
@@ -173,6 +174,6 @@ void mock_await(struct mock *mock, const char *prefix)
     uint64_t deadline_ms = admin_now_ms() + 30000;
     while (mock_count(mock, prefix) == 0) {
         TORC_ASSERT(admin_now_ms() < deadline_ms);
-        admin_sleep_ms(2);
+        admin_wait_delay(2);
     }
 }

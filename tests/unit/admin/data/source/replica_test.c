@@ -3,6 +3,7 @@
 #include <criterion/criterion.h>
 
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "tests/lib/scratch.h"
 #include "tests/unit/admin/data/source/mock.h"
 
@@ -20,7 +21,7 @@ static struct mock *mock;
 
 #define AWAIT(condition)                                                                           \
     for (uint64_t deadline_ms = admin_now_ms() + 30000;                                            \
-         admin_source_replica_state(replica, &state), !(condition); admin_sleep_ms(2))             \
+         admin_source_replica_state(replica, &state), !(condition); admin_wait_delay(2))           \
     cr_assert_lt(admin_now_ms(), deadline_ms, "%s", state.trouble)
 
 static void setup(void)
@@ -97,17 +98,17 @@ Test(replica, acknowledgements_stay_one_byte_behind)
 {
     follow(0);
     while (mock_count(mock, "REPLCONF ACK 113\n") < 2)
-        admin_sleep_ms(10);
+        admin_wait_delay(10);
     mock_stream(mock, GETACK);
     while (mock_count(mock, "REPLCONF ACK 150\n") < 3)
-        admin_sleep_ms(10);
+        admin_wait_delay(10);
     cr_assert_eq(mock_count(mock, "REPLCONF ACK 114") + mock_count(mock, "REPLCONF ACK 151"), 0);
 }
 
 static void looks_await(void)
 {
     for (size_t count = mock_count(mock, "INFO") + 3; mock_count(mock, "INFO") < count;)
-        admin_sleep_ms(10);
+        admin_wait_delay(10);
 }
 
 Test(replica, it_leaves_a_server_that_shuts_down_only_with_all_writes)

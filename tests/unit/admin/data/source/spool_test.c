@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "tests/lib/scratch.h"
 #include "tests/unit/admin/data/source/mock.h"
 
@@ -190,7 +191,7 @@ Test(spool, it_survives_kills)
         close(fds[1]);
         if (round >= 8) /* The first rounds die during the snapshot or the recovery. */
             cr_assert_eq(read(fds[0], &synced, sizeof(synced)), sizeof(synced));
-        admin_sleep_ms(round % 8);
+        admin_wait_delay(round % 8);
         kill(child, SIGKILL);
         cr_assert(waitpid(child, &status, 0) == child && WIFSIGNALED(status));
         while (read(fds[0], &synced, sizeof(synced)) > 0)

@@ -4,6 +4,7 @@
 #include <poll.h>
 
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "tests/unit/admin/data/source/mock.h"
 
 #define FAILING_OVER "master_failover_state:waiting-for-sync\nslave0:ip=127.0.0.1,port=0\n"
@@ -33,7 +34,7 @@ static void show(const char *info)
 {
     mock_on_text(mock, "INFO", "%s", info);
     for (size_t count = mock_count(mock, "INFO") + 2; mock_count(mock, "INFO") < count;)
-        admin_sleep_ms(10);
+        admin_wait_delay(10);
 }
 
 /* The replica may come back, and without the tool the server would wait for it too. */

@@ -1,8 +1,10 @@
 #include "admin/devcluster/data/load.h"
 
 #include <criterion/criterion.h>
+#include <signal.h>
 #include <string.h>
 
+#include "admin/cli/interrupt.h"
 #include "lib/base/hash.h"
 
 /* No process listens at this address. tests/cluster/dev_test tests the parts that need a cluster:
@@ -26,8 +28,9 @@ Test(load, stops_when_asked, .timeout = 10)
 {
     struct admin_dataset dataset = dataset_of("a\tone\nb\ttwo\n");
     struct admin_load_result result;
-    volatile sig_atomic_t stop = 1;
-    cr_assert_eq(admin_load_run(&target, &dataset, &stop, &result), 1);
+    admin_interrupt_catch(0);
+    raise(SIGINT);
+    cr_assert_eq(admin_load_run(&target, &dataset, &result), 1);
     admin_dataset_free(&dataset);
 }
 
@@ -40,9 +43,8 @@ Test(load, a_wrong_target_is_an_error, .timeout = 10)
     struct admin_digest digest = {
         .state = ADMIN_DIGEST_LOADED, .source = "pairs", .count = 1, .entries = &entry};
     struct admin_load_result result;
-    volatile sig_atomic_t stop = 0;
     wrong.cluster = "not an id";
-    cr_assert_eq(admin_load_run(&wrong, &dataset, &stop, &result), 1);
+    cr_assert_eq(admin_load_run(&wrong, &dataset, &result), 1);
     cr_assert_eq(admin_load_check(&wrong, &digest, 1), 1);
     admin_dataset_free(&dataset);
 }

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "tests/lib/scratch.h"
 
 /* The directory above it can be removed only once it is empty. */
@@ -24,5 +25,5 @@ Test(admin_history_scratch, the_directory_goes_when_its_process_is_killed, .time
     }
     cr_assert(waitpid(child, &status, 0) == child && WIFSIGNALED(status));
     while (rmdir(parent) != 0)
-        admin_sleep_ms(10);
+        admin_wait_delay(10);
 }

@@ -8,8 +8,11 @@
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
 #include "admin/client/keys.h"
+#include "admin/client/leader.h"
+#include "admin/client/lookup.h"
 #include "lib/base/alloc.h"
 #include "lib/net/call.h"
+#include "ring/cluster/map.h"
 
 enum { CALL_ADDRESS_SIZE = 256 };
 
@@ -226,24 +229,14 @@ static bool is_passing(enum torc_status status)
            status == TORC_UNKNOWN;
 }
 
-static const Torc__Wire__Node *node_find(const Torc__Wire__Map *map, uint32_t id)
+/* Lists the nodes with a replica of the placement group, and returns their count. */
+static size_t placement_nodes(const Torc__Wire__Map *map, uint32_t ret_nodes[CLUSTER_REPLICAS_MAX])
 {
-    for (size_t i = 0; i < map->n_nodes; i++) {
-        if (map->nodes[i]->id == id)
-            return map->nodes[i];
-    }
-    return NULL;
-}
-
-/* Returns the next node with a replica of the placement group, and the first one after the last. */
-static const Torc__Wire__Node *node_next(const Torc__Wire__Map *map, size_t *at)
-{
-    const Torc__Wire__Group *group = NULL;
-    for (size_t i = 0; i < map->n_groups && group == NULL; i++)
-        group = map->groups[i]->id == PLACEMENT_GROUP ? map->groups[i] : NULL;
-    if (group == NULL || group->n_replicas == 0)
-        return NULL;
-    return node_find(map, group->replicas[(*at)++ % group->n_replicas]->node);
+    const Torc__Wire__Group *group = admin_lookup_group(map, PLACEMENT_GROUP);
+    size_t count = 0;
+    for (; group != NULL && count < group->n_replicas && count < CLUSTER_REPLICAS_MAX; count++)
+        ret_nodes[count] = group->replicas[count]->node;
+    return count;
 }
 
 /*
@@ -257,11 +250,12 @@ static enum torc_status leader_ask(const Torc__Wire__Map *map, struct admin_call
 {
     struct admin_wait wait = admin_wait_for(timeout_ms, PLACE_PAUSE_MS);
     *ret_repeated = false;
-    const Torc__Wire__Node *named = NULL;
-    size_t at = 0;
+    uint32_t nodes[CLUSTER_REPLICAS_MAX] = {0};
+    const size_t count = placement_nodes(map, nodes);
+    uint32_t listed = nodes[0], next = listed; /* They differ while a named node is asked. */
     snprintf(ret_text, ADMIN_PLACE_TEXT_SIZE, "the map has no placement group");
     for (uint64_t now_ms = wait.began_ms; now_ms < wait.deadline_ms; now_ms = admin_now_ms()) {
-        const Torc__Wire__Node *node = named != NULL ? named : node_next(map, &at);
+        const Torc__Wire__Node *node = count == 0 ? NULL : admin_lookup_node(map, next);
         if (node == NULL)
             return TORC_INVALID;
         struct place_answer answer = node_ask(caller, node, place, wait.deadline_ms - now_ms);
@@ -276,9 +270,13 @@ static enum torc_status leader_ask(const Torc__Wire__Map *map, struct admin_call
                  "within %u s (node %u at %s: %s); the "
                  "change may be made yet, and the same command again does no harm",
                  timeout_ms / 1000, node->id, node->address, answer.text);
-        named = named == NULL && answer.leader_node != node->id ? node_find(map, answer.leader_node)
-                                                                : NULL;
-        if (named == NULL && !admin_wait_next(&wait))
+        bool follows = next == listed && answer.leader_node != next &&
+                       admin_lookup_node(map, answer.leader_node) != NULL;
+        next = admin_leader_next(nodes, count, listed, follows ? answer.leader_node : 0);
+        if (follows)
+            continue;
+        listed = next;
+        if (!admin_wait_next(&wait))
             break;
     }
     return TORC_TIMEOUT;

@@ -2,6 +2,7 @@
 
 #include <sys/random.h>
 
+#include "admin/client/lookup.h"
 #include "lib/base/alloc.h"
 #include "lib/base/assert.h"
 #include "ring/cluster/map.h"
@@ -16,11 +17,8 @@ const char *admin_read_leader(const struct admin_status *status, const Torc__Wir
     if (admin_status_leader(status, group, &node) == NULL)
         return NULL;
     *ret_node = status->nodes[node].reply->node;
-    for (size_t i = 0; i < map->n_nodes; i++) {
-        if (map->nodes[i]->id == *ret_node)
-            return map->nodes[i]->address;
-    }
-    return NULL;
+    const Torc__Wire__Node *leader = admin_lookup_node(map, *ret_node);
+    return leader == NULL ? NULL : leader->address;
 }
 
 static const char *answer_read(const struct wire_envelope *envelope, struct wire_answer *ret_answer)

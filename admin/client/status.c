@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
+#include "admin/client/lookup.h"
 #include "lib/base/version.h"
 #include "ring/cluster/map.h"
 #include "ring/cluster/recovery.h"
@@ -312,6 +313,31 @@ uint32_t admin_status_node_id(const struct admin_status_node *node)
     return node->reply != NULL ? node->reply->node : node->id;
 }
 
+const struct admin_status_node *admin_status_listed(const struct admin_status *status, uint32_t id)
+{
+    for (size_t i = 0; i < status->count; i++) {
+        if (admin_status_node_id(&status->nodes[i]) == id)
+            return &status->nodes[i];
+    }
+    return NULL;
+}
+
+const struct admin_status_node *admin_status_answering(const struct admin_status *status,
+                                                       uint32_t id)
+{
+    for (size_t i = 0; status != NULL && i < status->count; i++) {
+        if (status->nodes[i].reply != NULL && status->nodes[i].reply->node == id)
+            return &status->nodes[i];
+    }
+    return NULL;
+}
+
+const Torc__Wire__StatusReply *admin_status_reply(const struct admin_status *status, uint32_t id)
+{
+    const struct admin_status_node *node = admin_status_answering(status, id);
+    return node == NULL ? NULL : node->reply;
+}
+
 const char *admin_status_missing(const struct admin_status *status, uint32_t group,
                                  const Torc__Wire__Replica *replica)
 {
@@ -333,11 +359,7 @@ const char *admin_status_missing(const struct admin_status *status, uint32_t gro
 
 const Torc__Wire__Group *admin_status_map_group(const struct admin_status *status, uint32_t group)
 {
-    for (size_t i = 0; status->map != NULL && i < status->map->n_groups; i++) {
-        if (status->map->groups[i]->id == group)
-            return status->map->groups[i];
-    }
-    return NULL;
+    return admin_lookup_group(status->map, group);
 }
 
 uint32_t admin_status_group_after(const struct admin_status *status, uint32_t group)

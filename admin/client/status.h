@@ -58,6 +58,12 @@ bool admin_births_text(const struct admin_status *status, char ret_text[ADMIN_BI
 
 /* The node's id, from its answer or the map. 0: unknown. */
 uint32_t admin_status_node_id(const struct admin_status_node *node);
+/* These find a node by its id, or return NULL. A node that has moved may be listed at two addresses.
+ * admin_status_listed takes the first entry; the others take the first with an answer, and allow a NULL status. */
+const struct admin_status_node *admin_status_listed(const struct admin_status *status, uint32_t id);
+const struct admin_status_node *admin_status_answering(const struct admin_status *status,
+                                                       uint32_t id);
+const Torc__Wire__StatusReply *admin_status_reply(const struct admin_status *status, uint32_t id);
 /* Why the node of a replica in the map does not report it (static memory). NULL: it does. */
 const char *admin_status_missing(const struct admin_status *status, uint32_t group,
                                  const Torc__Wire__Replica *replica);

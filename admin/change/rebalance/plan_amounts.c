@@ -25,15 +25,6 @@ uint64_t admin_plan_disk_room(const Torc__Wire__StatusReply *reply, enum cluster
     return cluster_room_bytes(cluster_room_of(&disk, reserve), reserve);
 }
 
-static const Torc__Wire__StatusReply *reply_of(const struct admin_status *status, uint32_t node)
-{
-    for (size_t i = 0; status != NULL && i < status->count; i++) {
-        if (status->nodes[i].reply != NULL && status->nodes[i].reply->node == node)
-            return status->nodes[i].reply;
-    }
-    return NULL;
-}
-
 static bool is_same_host(const Torc__Wire__Node *a, const Torc__Wire__Node *b)
 {
     return a == b || (a->host != NULL && b->host != NULL && a->host[0] != '\0' &&
@@ -44,13 +35,14 @@ static bool is_same_host(const Torc__Wire__Node *a, const Torc__Wire__Node *b)
 static uint64_t node_room(const Torc__Wire__Map *map, const struct admin_status *status,
                           const Torc__Wire__Node *node, enum cluster_measure by)
 {
-    const Torc__Wire__StatusReply *reply = reply_of(status, node->id);
+    const Torc__Wire__StatusReply *reply = admin_status_reply(status, node->id);
     uint64_t room = admin_plan_disk_room(reply, by), sharers = 0;
     if (room == UINT64_MAX)
         return room;
     for (size_t n = 0; n < map->n_nodes; n++) {
-        const Torc__Wire__StatusReply *other =
-            is_same_host(node, map->nodes[n]) ? reply_of(status, map->nodes[n]->id) : NULL;
+        const Torc__Wire__StatusReply *other = is_same_host(node, map->nodes[n])
+                                                   ? admin_status_reply(status, map->nodes[n]->id)
+                                                   : NULL;
         sharers += other != NULL && other->disk_id == reply->disk_id &&
                    other->disk_size_bytes == reply->disk_size_bytes;
     }

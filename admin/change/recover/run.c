@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "admin/change/recover/run_int.h"
+#include "admin/client/leader.h"
 #include "lib/base/assert.h"
 #include "lib/base/hash.h"
 #include "ring/cluster/codec.h"
@@ -290,10 +291,9 @@ static void redirect(const struct admin_recover_run *run, struct admin_recover_q
                      uint32_t named)
 {
     const struct admin_recover_survey *survey = &run->survey;
-    uint32_t at = admin_recover_survey_find(survey, named);
-    if (at == survey->count || named == question->node)
-        at = (admin_recover_survey_find(survey, question->node) + 1) % survey->count;
-    question->node = survey->nodes[at];
+    bool survives = admin_recover_survey_find(survey, named) < survey->count;
+    question->node =
+        admin_leader_next(survey->nodes, survey->count, question->node, survives ? named : 0);
 }
 
 void admin_recover_run_tick(struct admin_recover_run *run, uint64_t now_ms, uint64_t unix_ms)

@@ -6,16 +6,13 @@
 
 static const char *obstacle_of(const struct admin_status *status, uint32_t id)
 {
-    for (size_t i = 0; i < status->count; i++) {
-        const struct admin_status_node *node = &status->nodes[i];
-        if (admin_status_node_id(node) != id)
-            continue;
-        return node->reply == NULL               ? node->reason
-               : node->reply->trouble[0] != '\0' ? "takes part in nothing"
-               : node->reply->disk_full          ? "has a full disk"
-                                                 : NULL;
-    }
-    return "is not known";
+    const struct admin_status_node *node = admin_status_listed(status, id);
+    if (node == NULL)
+        return "is not known";
+    return node->reply == NULL               ? node->reason
+           : node->reply->trouble[0] != '\0' ? "takes part in nothing"
+           : node->reply->disk_full          ? "has a full disk"
+                                             : NULL;
 }
 
 void admin_shard_nodes_read(const struct admin_status *status, struct admin_shard_nodes *ret_nodes)

@@ -43,21 +43,13 @@ static bool is_left_out(const struct admin_upgrade_options *options, uint32_t no
     return i < options->without_count;
 }
 
-static const struct admin_status_node *node_find(const struct admin_status *status, uint32_t id)
-{
-    for (size_t i = 0; i < status->count; i++) {
-        if (admin_status_node_id(&status->nodes[i]) == id)
-            return &status->nodes[i];
-    }
-    return NULL;
-}
-
 /* Returns the highest level that any node of the map supports. */
 static uint32_t highest_level(const struct admin_status *status)
 {
     uint32_t highest = level_of(status->map->feature_level);
     for (size_t i = 0; i < status->map->n_nodes; i++) {
-        const struct admin_status_node *node = node_find(status, status->map->nodes[i]->id);
+        const struct admin_status_node *node =
+            admin_status_listed(status, status->map->nodes[i]->id);
         if (node != NULL && node->reply != NULL &&
             admin_upgrade_levels_of(node->reply).max > highest)
             highest = admin_upgrade_levels_of(node->reply).max;
@@ -70,7 +62,7 @@ static uint32_t highest_level(const struct admin_status *status)
 static uint32_t node_judge(const struct admin_status *status, const Torc__Wire__Node *named,
                            uint32_t highest, char *text, size_t text_size)
 {
-    const struct admin_status_node *node = node_find(status, named->id);
+    const struct admin_status_node *node = admin_status_listed(status, named->id);
     const char *line = text[0] == '\0' ? "" : "\n";
     uint32_t from = level_of(status->map->feature_level);
     if (node == NULL || node->reply == NULL) {
@@ -220,7 +212,7 @@ static bool all_have(struct raising *raising, uint32_t level)
     admin_status_discover(&target, &now);
     bool all = now.map != NULL && now.map->feature_level >= level;
     for (size_t i = 0; all && i < map->n_nodes; i++) {
-        const struct admin_status_node *node = node_find(&now, map->nodes[i]->id);
+        const struct admin_status_node *node = admin_status_listed(&now, map->nodes[i]->id);
         if (is_left_out(raising->options, map->nodes[i]->id))
             continue;
         all = node != NULL && node->reply != NULL && node->reply->level >= level &&

@@ -2,19 +2,10 @@
 
 #include "ring/cluster/codec.h"
 
-static const Torc__Wire__StatusReply *reply_of(const struct admin_status *status, uint32_t id)
-{
-    for (size_t i = 0; i < status->count; i++) {
-        if (status->nodes[i].reply != NULL && status->nodes[i].reply->node == id)
-            return status->nodes[i].reply;
-    }
-    return NULL;
-}
-
 static enum cluster_liveness liveness_of(const struct admin_status *status,
                                          const Torc__Wire__StatusReply *judge, uint32_t id)
 {
-    const Torc__Wire__StatusReply *reply = reply_of(status, id);
+    const Torc__Wire__StatusReply *reply = admin_status_reply(status, id);
     /* A node that has just started is heard in a moment, and a damaged one rebuilds its replicas itself. */
     bool returns =
         reply != NULL && (reply->uptime_ms <= ADMIN_STARTED_MS || reply->trouble[0] != '\0');

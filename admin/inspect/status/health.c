@@ -5,6 +5,7 @@
 
 #include "admin/cli/report.h"
 #include "admin/client/keys.h"
+#include "admin/client/lookup.h"
 #include "admin/client/mark.h"
 #include "admin/client/target.h"
 #include "admin/inspect/status/blocked.h"
@@ -105,15 +106,6 @@ static void copies_judge(const Torc__Wire__ReplicaStatus *leader, struct admin_h
             "you have read \"A moved vnode that differs\" in docs/run/repair.md",
             move->vnode, move->from, move->to);
     }
-}
-
-static const Torc__Wire__Node *map_node(const Torc__Wire__Map *map, uint32_t id)
-{
-    for (size_t i = 0; map != NULL && i < map->n_nodes; i++) {
-        if (map->nodes[i]->id == id)
-            return map->nodes[i];
-    }
-    return NULL;
 }
 
 /* Returns an address at which the node has answered with its data, or NULL. */
@@ -278,7 +270,7 @@ static void mapless_judge(const struct admin_status *status, const struct admin_
     const ProtobufCBinaryData storage = node->reply->storage;
     const uint32_t id = node->reply->node;
     const struct admin_about about = admin_about_node(ADMIN_NODE_MAPLESS, id);
-    const Torc__Wire__Node *known = map_node(status->map, id);
+    const Torc__Wire__Node *known = admin_lookup_node(status->map, id);
     bool is_same = known != NULL && known->storage.len == storage.len &&
                    memcmp(known->storage.data, storage.data, storage.len) == 0;
     if (status->map == NULL)
@@ -336,14 +328,14 @@ static const char *silence_text(const struct admin_status *status, uint32_t id,
 
 static uint32_t state_of(const Torc__Wire__Map *map, uint32_t id)
 {
-    const Torc__Wire__Node *node = map_node(map, id);
+    const Torc__Wire__Node *node = admin_lookup_node(map, id);
     return node == NULL ? CLUSTER_NODE_ACTIVE : node->state;
 }
 
 /* Whether a recovery has left the node out. Its replicas in the map only keep places for their replacements. */
 static bool is_lost(const Torc__Wire__Map *map, uint32_t id)
 {
-    const Torc__Wire__Node *node = map_node(map, id);
+    const Torc__Wire__Node *node = admin_lookup_node(map, id);
     return node != NULL && node->lost;
 }
 

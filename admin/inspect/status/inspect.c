@@ -8,6 +8,7 @@
 
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
+#include "admin/client/lookup.h"
 #include "admin/client/read.h"
 #include "admin/client/status.h"
 #include "admin/client/target.h"
@@ -65,10 +66,7 @@ static void facts_gather(const struct admin_target *target, const Torc__Wire__Ma
     facts->vnode = ring_vnode(facts->token, map->ring->vnode_bits);
     facts->group = map->ring->owners[facts->vnode];
     facts->epoch = facts->vnode < map->ring->n_epochs ? map->ring->epochs[facts->vnode] : 0;
-    for (size_t i = 0; i < map->n_groups; i++) {
-        if (map->groups[i]->id == facts->group)
-            facts->replicas = map->groups[i];
-    }
+    facts->replicas = admin_lookup_group(map, facts->group);
     admin_status_gather(target, &status);
     const char *address = admin_read_leader(&status, map, facts->group, &facts->leader);
     facts->problem = facts->leader == 0 ? "no replica leads the group"

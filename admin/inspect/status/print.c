@@ -6,6 +6,7 @@
 #include "admin/cli/json.h"
 #include "admin/cli/protocols.h"
 #include "admin/cli/report.h"
+#include "admin/client/lookup.h"
 #include "admin/configure/config/survey.h"
 #include "admin/inspect/status/balancer.h"
 #include "admin/inspect/status/history.h"
@@ -374,13 +375,9 @@ static json_t *node_json(const struct admin_status_node *node)
 /* Adds the host and zone that the map has for node number `at` of the status. Returns `json`. */
 static json_t *labels_add(json_t *json, const struct admin_status *status, size_t at)
 {
-    const char *host = "", *zone = "";
-    for (size_t i = 0; status->map != NULL && i < status->map->n_nodes; i++) {
-        if (status->map->nodes[i]->id == admin_status_node_id(&status->nodes[at])) {
-            host = status->map->nodes[i]->host;
-            zone = status->map->nodes[i]->zone;
-        }
-    }
+    const Torc__Wire__Node *node =
+        admin_lookup_node(status->map, admin_status_node_id(&status->nodes[at]));
+    const char *host = node == NULL ? "" : node->host, *zone = node == NULL ? "" : node->zone;
     json_object_set_new(json, "host", admin_json_label(host));
     json_object_set_new(json, "zone", admin_json_label(zone));
     return json;

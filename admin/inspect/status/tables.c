@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
+#include "admin/client/lookup.h"
 #include "admin/inspect/status/health.h"
 #include "lib/base/assert.h"
 #include "ring/cluster/map.h"
@@ -24,19 +25,9 @@ struct figures { /* They describe one node, or all nodes in a zone. */
     uint64_t memory_max;     /* 0: unknown. */
 };
 
-static const Torc__Wire__Node *map_node(const struct admin_status *status,
-                                        const struct admin_status_node *node)
-{
-    for (size_t i = 0; status->map != NULL && i < status->map->n_nodes; i++) {
-        if (status->map->nodes[i]->id == admin_status_node_id(node))
-            return status->map->nodes[i];
-    }
-    return NULL;
-}
-
 static const char *zone_of(const struct admin_status *status, const struct admin_status_node *node)
 {
-    const Torc__Wire__Node *known = map_node(status, node);
+    const Torc__Wire__Node *known = admin_lookup_node(status->map, admin_status_node_id(node));
     return known == NULL ? "" : known->zone;
 }
 
@@ -80,7 +71,7 @@ static const char *state_text(const struct admin_status *status,
                               const struct admin_status_node *node, char text[CELL_SIZE])
 {
     char uptime[ADMIN_NUMBER_SIZE];
-    const Torc__Wire__Node *known = map_node(status, node);
+    const Torc__Wire__Node *known = admin_lookup_node(status->map, admin_status_node_id(node));
     if (known != NULL && known->state != CLUSTER_NODE_ACTIVE)
         return known->state == CLUSTER_NODE_DRAINING ? "draining" : "leaving";
     (void)snprintf(text, CELL_SIZE, "up %s", admin_duration(node->reply->uptime_ms, uptime));

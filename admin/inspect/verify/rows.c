@@ -217,15 +217,6 @@ static void judge(struct comparison *run)
 
 /* ---- The replicas ---- */
 
-static const struct admin_status_node *find_node(const struct admin_status *status, uint32_t id)
-{
-    for (size_t i = 0; i < status->count; i++) {
-        if (status->nodes[i].reply != NULL && status->nodes[i].reply->node == id)
-            return &status->nodes[i];
-    }
-    return NULL;
-}
-
 /* Returns why the node's replica has stopped for good, or NULL. */
 static const char *damage_of(const Torc__Wire__StatusReply *reply, uint32_t shard)
 {
@@ -238,7 +229,7 @@ static const char *damage_of(const Torc__Wire__StatusReply *reply, uint32_t shar
 
 static void add_replica(struct comparison *run, const struct admin_status *status, uint32_t id)
 {
-    const struct admin_status_node *node = find_node(status, id);
+    const struct admin_status_node *node = admin_status_answering(status, id);
     const char *damage = node == NULL ? NULL : damage_of(node->reply, run->shard);
     if (node == NULL)
         leave_out(run, id, "does not answer");
@@ -296,7 +287,7 @@ void admin_verify_rows(const struct admin_status *status, const Torc__Wire__Grou
 enum torc_status admin_rows_read(const struct admin_status *status, uint32_t shard, uint32_t node,
                                  FILE *out, char ret_refusal[ADMIN_ROWS_REFUSAL_SIZE])
 {
-    const struct admin_status_node *asked = find_node(status, node);
+    const struct admin_status_node *asked = admin_status_answering(status, node);
     snprintf(ret_refusal, ADMIN_ROWS_REFUSAL_SIZE, "does not answer");
     if (asked == NULL)
         return TORC_TIMEOUT;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "admin/cli/protocols.h"
+#include "admin/client/lookup.h"
 
 struct comparison {
     char *text;
@@ -32,20 +33,12 @@ static void compare_numbers(const struct comparison *comparison, const char *wha
         add(comparison, "it has %zu %s, given were %zu", existing, what, given);
 }
 
-static const Torc__Wire__Node *node_find(const Torc__Wire__Map *map, uint32_t id)
-{
-    for (size_t i = 0; i < map->n_nodes; i++) {
-        if (map->nodes[i]->id == id)
-            return map->nodes[i];
-    }
-    return NULL;
-}
-
 static void compare_nodes(const struct comparison *comparison, const Torc__Wire__Map *existing,
                           const Torc__Wire__Map *given)
 {
     for (size_t i = 0; i < given->n_nodes; i++) {
-        const Torc__Wire__Node *node = given->nodes[i], *found = node_find(existing, node->id);
+        const Torc__Wire__Node *node = given->nodes[i],
+                               *found = admin_lookup_node(existing, node->id);
         if (found == NULL)
             add(comparison, "node %u is not in it", node->id);
         else if (strcmp(found->address, node->address) != 0)
@@ -55,7 +48,7 @@ static void compare_nodes(const struct comparison *comparison, const Torc__Wire_
             add(comparison, "in it node %u has another storage id", node->id);
     }
     for (size_t i = 0; i < existing->n_nodes; i++) {
-        if (node_find(given, existing->nodes[i]->id) == NULL)
+        if (admin_lookup_node(given, existing->nodes[i]->id) == NULL)
             add(comparison, "it has a node %u too", existing->nodes[i]->id);
     }
 }

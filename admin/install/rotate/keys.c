@@ -73,22 +73,12 @@ static int cluster_file_write(const struct admin_rotate *rotation,
 
 /* ---- Checks ---- */
 
-static const Torc__Wire__StatusReply *reply_of(const struct admin_rotate *rotation, uint32_t id)
-{
-    for (size_t i = 0; i < rotation->status.count; i++) {
-        const Torc__Wire__StatusReply *reply = rotation->status.nodes[i].reply;
-        if (reply != NULL && reply->node == id)
-            return reply;
-    }
-    return NULL;
-}
-
 /* Waits for the nodes that do not answer, or lack the newest access record. */
 static void need_nodes(struct admin_rotate *rotation)
 {
     for (uint32_t at = 0; at < rotation->map.node_count; at++) {
         const struct cluster_map_node *node = &rotation->map.nodes[at];
-        const Torc__Wire__StatusReply *reply = reply_of(rotation, node->id);
+        const Torc__Wire__StatusReply *reply = admin_status_reply(&rotation->status, node->id);
         if (admin_rotate_has_node(rotation, node) &&
             (reply == NULL || reply->access_stored_version < rotation->users.record.version))
             admin_rotate_wait_for(rotation, "node %u at %s %s", node->id, node->address,
@@ -106,7 +96,7 @@ static void need_new_key(struct admin_rotate *rotation, const struct keys *keys,
     admin_rotate_probe(rotation, &keys->new[CLUSTER], listener, failures);
     for (uint32_t at = 0; at < rotation->map.node_count; at++) {
         const struct cluster_map_node *node = &rotation->map.nodes[at];
-        if (failures[at] != NULL && reply_of(rotation, node->id) != NULL)
+        if (failures[at] != NULL && admin_status_reply(&rotation->status, node->id) != NULL)
             admin_rotate_wait_for(rotation, "node %u at %s %s", node->id, node->address, lack);
     }
 }
@@ -283,7 +273,8 @@ static int check_refused(struct admin_rotate *rotation)
     admin_rotate_probe(rotation, &keys.old[CLUSTER], &keys.new[CLUSTER].public_half, failures);
     for (uint32_t at = 0; at < rotation->map.node_count; at++) {
         const struct cluster_map_node *node = &rotation->map.nodes[at];
-        if (admin_rotate_has_node(rotation, node) && reply_of(rotation, node->id) != NULL &&
+        if (admin_rotate_has_node(rotation, node) &&
+            admin_status_reply(&rotation->status, node->id) != NULL &&
             (failures[at] == NULL || admin_failure_refusal(failures[at]) != NET_REFUSAL_STRANGER))
             admin_rotate_wait_for(rotation, "node %u at %s does not refuse the old cluster key",
                                   node->id, node->address);

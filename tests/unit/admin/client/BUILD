@@ -99,3 +99,8 @@ torc_unit_test(
     name = "leader_test",
     deps = ["//admin/client:leader"],
 )
+
+torc_unit_test(
+    name = "lookup_test",
+    deps = ["//admin/client"],
+)

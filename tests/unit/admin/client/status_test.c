@@ -95,3 +95,14 @@ Test(status, removed_groups_are_left_out, .init = set_up)
     map.n_groups = 1;
     cr_assert_null(admin_status_flaw(&status, 2, flaw, sizeof(flaw)));
 }
+
+/* A node that has moved is listed at its old address too, where it does not answer. */
+Test(status, a_node_is_found_where_it_answers, .init = set_up)
+{
+    uint32_t id = status.nodes[2].reply->node;
+    status.nodes[0] = (struct admin_status_node){.id = id};
+    cr_assert_eq(admin_status_listed(&status, id), &status.nodes[0]);
+    cr_assert_eq(admin_status_answering(&status, id), &status.nodes[2]);
+    cr_assert_eq(admin_status_reply(&status, id), status.nodes[2].reply);
+    cr_assert(admin_status_listed(&status, 99) == NULL && admin_status_reply(&status, 99) == NULL);
+}

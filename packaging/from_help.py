@@ -52,8 +52,8 @@ def entries_of(block: str) -> list[str]:
 
 
 def block_under(heading: str, text: str) -> str:
-    found = re.search(rf"^{heading}.*:\n((?:  .*\n)+)", text, re.M)
-    return found.group(1) if found else ""
+    """Joins the lists under all headings that begin with this word."""
+    return "".join(re.findall(rf"^{heading}.*:\n((?:  .*\n)+)", text, re.M))
 
 
 def option_of(entry: str) -> Option:

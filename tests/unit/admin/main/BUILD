@@ -5,6 +5,7 @@ sh_test(
     data = [
         "//admin:torc-admin",
         "//admin:torc-setup",
+        "//router/driver:torc-router",
         "//shard/driver:torc-shard",
     ],
     tags = ["unit"],

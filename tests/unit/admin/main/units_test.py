@@ -29,7 +29,7 @@ def all_options():
     seen = set()
     for program in ADMIN, SETUP:
         lists = "".join(re.findall(r"^Commands.*\n((?:  .*\n)+)", ask(program).stdout, re.M))
-        for words in re.findall(r"^  (\S+(?: \S+)?)  ", lists, re.M):
+        for words in [""] + re.findall(r"^  (\S+(?: \S+)?)  ", lists, re.M):
             command = [program, *words.split()]
             for option in re.findall(r"^  (--\S+) ([A-Z]\S*) +(.*)", ask(*command).stdout, re.M):
                 if (program, option) not in seen:

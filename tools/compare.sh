@@ -1,6 +1,6 @@
 #!/bin/bash
 # compare.sh [--server NAME|PATH]... [OPTIONS] -- compares a cluster with Redis 7.0, Redis 8.8 and Valkey 9.1, one after the
-# other. ./dev compare calls it. The other options are those of tests/cluster/differential_test.c.
+# other. ./dev compare calls it. The other options are those of tests/cluster/router/servers/differential_test.c.
 set -euo pipefail
 
 # shellcheck source=tools/lib.sh
@@ -27,7 +27,7 @@ named=${#servers[@]}
 
 install_needed
 [[ ! " ${servers[*]} " =~ \ (redis8|valkey9)\  ]] || get_later_servers
-bazel_build //tests/cluster:differential_test
+bazel_build //tests/cluster/router/servers:differential_test
 status=0
 for server in "${servers[@]}"; do
     case $server in
@@ -40,7 +40,7 @@ for server in "${servers[@]}"; do
         ((named == 0)) || status=1
         continue
     fi
-    bazel-bin/tests/cluster/differential_test "${choice[@]}" "${options[@]}" || status=$?
+    bazel-bin/tests/cluster/router/servers/differential_test "${choice[@]}" "${options[@]}" || status=$?
     ((status != 2)) || break
 done
 exit "$status"

@@ -43,3 +43,34 @@ torc_python_test(
     script = "roles.py",
     data = ["//router/libtorc:libtorc.so.0"],
 )
+
+# The test runs these examples of the C client library in this order.
+LIBTORC_EXAMPLES = [
+    "//router/libtorc/examples:" + name
+    for name in [
+        "put_get",
+        "conditions",
+        "transaction",
+        "poll",
+        "scan",
+        "bank",
+    ]
+]
+
+torc_cluster_test(
+    name = "libtorc_test",
+    args = ["$(location %s)" % example for example in LIBTORC_EXAMPLES],
+    data = LIBTORC_EXAMPLES,
+    deps = [
+        "//router/libtorc/driver:torc",
+        "//tests/cluster/lib:seeds",
+    ],
+)
+
+torc_cluster_test(
+    name = "libtorc_kill_test",
+    deps = [
+        "//router/libtorc/driver:torc",
+        "//tests/cluster/lib:seeds",
+    ],
+)

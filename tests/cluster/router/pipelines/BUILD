@@ -3,3 +3,13 @@ load("//tests/cluster:defs.bzl", "torc_cluster_test")
 torc_cluster_test(
     name = "closed_client_test",
 )
+
+torc_cluster_test(
+    name = "whole_pipeline_test",
+    tags = ["long"],
+)
+
+torc_cluster_test(
+    name = "large_pipeline_test",
+    deps = ["//lib/base:jansson"],
+)

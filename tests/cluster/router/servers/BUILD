@@ -1,4 +1,4 @@
-load("//tests/cluster:defs.bzl", "torc_python_test")
+load("//tests/cluster:defs.bzl", "torc_cluster_test", "torc_python_test")
 
 # Tests beside conda-forge's Redis 8.8 and Valkey 9.1. The servers are no inputs, so the tag `external` keeps Bazel from
 # caching that a test was skipped.
@@ -8,10 +8,10 @@ load("//tests/cluster:defs.bzl", "torc_python_test")
         name = server + "_test",
         script = "differential.py",
         args = [
-            "$(location //tests/cluster:differential_test)",
+            "$(location :differential_test)",
             server,
         ],
-        data = ["//tests/cluster:differential_test"],
+        data = [":differential_test"],
         tags = ["external"],
     )
     for server in [
@@ -31,5 +31,29 @@ torc_python_test(
     tags = [
         "external",
         "quick",
+    ],
+)
+
+torc_cluster_test(
+    name = "compare_test",
+    data = ["compare.txt"],
+    tags = ["quick"],
+    deps = [
+        "//router/command",
+        "//router/dispatch",
+        "//router/resp",
+        "//tests/cluster/lib:redis",
+    ],
+)
+
+torc_cluster_test(
+    name = "differential_test",
+    deps = [
+        "//router/command",
+        "//router/dispatch",
+        "//router/resp",
+        "//tests/cluster/lib:grammar",
+        "//tests/cluster/lib:redis",
+        "//tests/lib:scratch",
     ],
 )

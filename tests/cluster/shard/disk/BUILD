@@ -25,3 +25,15 @@ torc_cluster_test(
         "//tests/cluster/change/repair:support",
     ],
 )
+
+torc_cluster_test(
+    name = "retention_test",
+    deps = ["//lib/base:jansson"],
+)
+
+torc_cluster_test(
+    name = "stuck_group_test",
+    # Writes 720 MiB to each of three logs, which takes about 20 s on two cores.
+    tags = ["long"],
+    deps = ["//lib/base:jansson"],
+)

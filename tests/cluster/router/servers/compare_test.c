@@ -74,7 +74,7 @@ static void compare(struct peer *torc, struct peer *redis, const char *line)
 
 static void compare_file(struct peer *torc, struct peer *redis)
 {
-    FILE *file = fopen("tests/cluster/compare.txt", "r");
+    FILE *file = fopen("tests/cluster/router/servers/compare.txt", "r");
     char line[1024];
     CLUSTER_CHECK(file != NULL);
     while (fgets(line, sizeof(line), file) != NULL) {

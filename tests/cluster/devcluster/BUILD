@@ -1,0 +1,9 @@
+load("//tests/cluster:defs.bzl", "torc_cluster_test")
+
+torc_cluster_test(
+    name = "dev_test",
+    deps = [
+        "//lib/base:jansson",
+        "//tests/lib:scratch",
+    ],
+)

@@ -28,10 +28,7 @@ torc_python_test(
         "//docs:reference/commands.md",
         "//router/settings:list.h",
     ],
-    tags = [
-        "external",
-        "quick",
-    ],
+    tags = ["external"],
 )
 
 torc_cluster_test(

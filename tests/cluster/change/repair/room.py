@@ -6,8 +6,8 @@ import os
 import re
 import shutil
 import subprocess
-import sys
 
+from tests.cluster.lib.namespaces import enter_namespaces
 from tests.cluster.lib.processes import Cluster, run
 from tests.cluster.lib.waiting import wait_until
 
@@ -140,11 +140,6 @@ def moves_of_vnodes_wait(cluster):
     cluster.check_never_full()
 
 
-if "TORC_TEST_OWN_MOUNTS" not in os.environ:
-    unshare = ["unshare", "-m" if os.geteuid() == 0 else "-rm"]
-    if subprocess.call([*unshare, "true"]) != 0:
-        print("SKIPPED: this machine allows no mount namespace")
-        sys.exit(0)
-    os.execvpe("unshare", [*unshare, sys.executable, "-B", *sys.argv], dict(os.environ, TORC_TEST_OWN_MOUNTS="1"))
+enter_namespaces("--mount" if os.geteuid() == 0 else "--map-root-user --mount", "true", "a mount namespace")
 LONG = (a_snapshot_gives_its_room_back, a_shard_outgrows_the_room, moves_of_vnodes_wait)
 run(a_repair_waits, *(LONG if "TORC_TEST_LONG" in os.environ else ()), kind=Small)

@@ -6,12 +6,12 @@ import os
 import re
 import signal
 import subprocess
-import sys
 
 import redis
 
 from tests.cluster.lib import processes
 from tests.cluster.lib.manual import blocks_under, text_under
+from tests.cluster.lib.namespaces import enter_namespaces
 from tests.cluster.lib.waiting import wait_until
 from tests.released import released
 
@@ -135,13 +135,7 @@ def nodes_with_names(cluster):
 
 
 def main():
-    unshare = ["unshare", "--map-root-user", "--net"]
-    if "TORC_TEST_UNSHARED" not in os.environ:
-        if subprocess.run([*unshare, *unshare, "true"]).returncode != 0:
-            print("SKIPPED: this system does not let the test make network namespaces")
-            return
-        os.execvpe(unshare[0], [*unshare, sys.argv[0]], dict(os.environ, TORC_TEST_UNSHARED="1"))
-    os.environ["PATH"] += ":/usr/sbin"
+    enter_namespaces("--map-root-user --net", "unshare --map-root-user --net true", "nested network namespaces")
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     processes.run(data_of_level_3, kind=Archived)
     processes.run(nodes_with_names)

@@ -8,7 +8,6 @@ import os
 import signal
 import ssl
 import subprocess
-import sys
 import tempfile
 import threading
 import time
@@ -20,6 +19,7 @@ import kubelet
 from kubectl import pods_of, publish_names
 from kubelet import STATE, WAIT_S
 from tests.cluster.lib.manual import blocks_under
+from tests.cluster.lib.namespaces import enter_namespaces
 from tests.cluster.lib.waiting import wait_until
 
 TREE = Path.cwd()
@@ -198,16 +198,11 @@ def set_up(folder):
 
 
 def main():
-    os.environ["PATH"] += ":/usr/sbin:/sbin"
     os.umask(0o022)
-    unshare = "unshare --mount --net --pid --fork --kill-child --mount-proc".split()
-    if "TORC_TEST_UNSHARED" not in os.environ:
-        trial = ("ip link add name pods type bridge && mount -t tmpfs tmpfs /run && mkdir /run/a /run/b && "
-                 "mount -t cgroup2 cgroup2 /run/b && mount -t overlay overlay -o lowerdir=/run/a:/ /run/b")
-        if subprocess.run([*unshare, "sh", "-c", trial]).returncode != 0:
-            print("SKIPPED: it needs root, and a kernel with bridges, cgroup2 and overlays")
-            return
-        os.execvpe(unshare[0], [*unshare, sys.argv[0]], dict(os.environ, TORC_TEST_UNSHARED="1"))
+    trial = ("ip link add name pods type bridge && mount -t tmpfs tmpfs /run && mkdir /run/a /run/b && "
+             "mount -t cgroup2 cgroup2 /run/b && mount -t overlay overlay -o lowerdir=/run/a:/ /run/b")
+    enter_namespaces("--mount --net --pid --fork --kill-child --mount-proc", trial,
+                     "root, and a kernel with bridges, cgroup2 and overlays")
     with tempfile.TemporaryDirectory(dir=os.environ.get("TEST_TMPDIR")) as folder:
         set_up(folder)
         try:

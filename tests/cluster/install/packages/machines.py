@@ -17,6 +17,7 @@ import redis
 
 import packaged
 from packaged import run, succeeds
+from tests.cluster.lib.namespaces import enter_namespaces
 from tests.cluster.lib.waiting import wait_until
 
 HOSTS = "abcde"
@@ -48,16 +49,12 @@ exec nsenter --target "$(cat /run/$host.pid)" --net --uts --mount --root --wd {u
 def isolate():
     """Starts the test again in namespaces of its own."""
     packaged.need("unshare", "nsenter", "ip", "dpkg-deb", "redis-cli")
-    if "TORC_TEST_ISOLATED" in os.environ:
-        return
-    words = ["unshare", "--mount", "--net", "--uts", "--pid", "--fork", "--kill-child", "--mount-proc"]
-    words += ["--map-root-user"] if os.geteuid() != 0 else []
-    if subprocess.run([*words, "ip", "link", "add", "bridge", "type", "bridge"]).returncode != 0:
-        print("SKIPPED: this system does not let the test make network namespaces")
-        sys.exit(0)
-    os.environ["TORC_TEST_ISOLATED"] = "root" if os.geteuid() == 0 else "user"
+    options = "--mount --net --uts --pid --fork --kill-child --mount-proc"
+    options += " --map-root-user" if os.geteuid() != 0 else ""
+    os.environ.setdefault("TORC_TEST_ISOLATED", "root" if os.geteuid() == 0 else "user")
     # The shell is process 1, and collects the servers that have ended.
-    os.execvp("unshare", [*words, "bash", "-c", '"$@"; exit $?', "init", sys.executable, *sys.argv])
+    enter_namespaces(options, "ip link add bridge type bridge", "network namespaces with bridges",
+                     init=["bash", "-c", '"$@"; exit $?', "init"])
 
 
 class Network:

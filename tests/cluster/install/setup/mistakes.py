@@ -9,8 +9,9 @@ import signal
 import subprocess
 import sys
 import tempfile
-import time
 from pathlib import Path
+
+from tests.cluster.lib.waiting import wait_until
 
 ADMIN, SETUP = (str(Path.cwd() / "admin" / name) for name in ("torc-admin", "torc-setup"))
 os.environ["TORC_BIN_DIR"] = str(Path(os.environ["TEST_TMPDIR"]))
@@ -166,10 +167,8 @@ def router_addresses():
 def three_machines():
     set_up("abc")
     admin("init", "--yes")
-    deadline = time.monotonic() + 120
-    while router_addresses() != [f"{host}:{RESP_PORT}" for host in HOSTS.values()]:
-        assert time.monotonic() < deadline
-        time.sleep(0.5)
+    wanted = [f"{host}:{RESP_PORT}" for host in HOSTS.values()]
+    wait_until(lambda: router_addresses() == wanted, "all routers are listed", 120, pause_s=0.5)
     assert "warning" not in setup("c", "stop", "--wait")
     before = pids("a")
     said = setup("a", "restart", answer="no", expect=1)

@@ -12,11 +12,11 @@ import os
 import re
 import signal
 import subprocess
-import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
 from tests.cluster.lib import processes
+from tests.cluster.lib.namespaces import enter_namespaces
 from tests.cluster.lib.waiting import wait_until
 
 MIB = 1 << 20
@@ -171,13 +171,7 @@ def under(consensus, case):
     return run
 
 
-if "TORC_TEST_UNSHARED" not in os.environ:
-    os.environ["PATH"] += ":/usr/sbin:/sbin"
-    unshare = ["unshare", "--map-root-user", "--net"]
-    if subprocess.run([*unshare, "sh", "-c", "tc qdisc add dev lo root htb"]).returncode != 0:
-        print("SKIPPED: this machine has no network namespaces, or no tc with htb")
-        sys.exit(0)
-    os.execvpe(unshare[0], [*unshare, *sys.argv], dict(os.environ, TORC_TEST_UNSHARED="1"))
+enter_namespaces("--map-root-user --net", "tc qdisc add dev lo root htb", "network namespaces, and tc with htb")
 subprocess.run("ip link set lo up".split(), check=True)
 cases = [under(consensus, case) for case in (writes, copies, failover) for consensus in ("paxos", "raft")]
 processes.run(*cases, kind=Cluster)

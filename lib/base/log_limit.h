@@ -13,7 +13,7 @@ enum {
     BASE_LOG_LIMIT_LINES = 10,
     BASE_LOG_LIMIT_MS = 10000,
     BASE_LOG_LIMIT_EVENTS_MAX =
-        128, /* More than lib/base/events.def has. Further events have no limit. */
+        128, /* More than a node or a router logs. Further events have no limit. */
 };
 
 struct base_log_limit { /* Starts as all zero. */

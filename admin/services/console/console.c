@@ -4,16 +4,17 @@
  */
 #include "admin/services/console/console.h"
 
-#include <pthread.h>
-#include <signal.h>
 #include <stdatomic.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "admin/services/console/site.h"
 #include "admin/services/console/watch.h"
+#include "admin/services/frame/log.h"
+#include "admin/services/frame/service.h"
 #include "lib/base/assert.h"
+#include "lib/base/thread.h"
 
 enum { LOOK_MS = 1000, PAUSE_MS_MIN = 200, CONNECTION_MS = 10000 };
 
@@ -46,14 +47,25 @@ static void served_take(struct served *served, struct base_bytes *bytes)
     *bytes = base_bytes_text(next);
 }
 
+static void look(struct console *console)
+{
+    bool was_lost = console->watch.timeline.lost_ms != 0;
+    served_offer(&console->report, admin_watch_look(&console->watch));
+    bool is_lost = console->watch.timeline.lost_ms != 0;
+    TORC_ASSERT(is_lost || console->watch.state != NULL);
+    if (is_lost && !was_lost)
+        admin_service_log(BASE_LOG_WARN, "console_waits", "no node answers");
+    else if (was_lost && !is_lost)
+        admin_service_log(BASE_LOG_INFO, "console_resumed", "the cluster answers again");
+}
+
 static void *watch_run(void *context)
 {
     struct console *console = context;
     for (uint64_t took_ms = 0;;) {
-        admin_sleep_ms(took_ms + PAUSE_MS_MIN < LOOK_MS ? (unsigned)(LOOK_MS - took_ms)
-                                                        : PAUSE_MS_MIN);
+        admin_wait_delay(took_ms + PAUSE_MS_MIN < LOOK_MS ? LOOK_MS - took_ms : PAUSE_MS_MIN);
         uint64_t began_ms = admin_now_ms();
-        served_offer(&console->report, admin_watch_look(&console->watch));
+        look(console);
         /* The console keeps no history of the usage, so without a page the nodes need not tell it. */
         if (atomic_exchange(&console->is_watched, false))
             served_offer(&console->usage, admin_watch_usage(&console->watch));
@@ -66,6 +78,7 @@ static struct http_response answer(void *context, const struct http_request *req
 {
     struct console *console = context;
     served_take(&console->report, &console->site.report);
+    TORC_ASSERT(console->report.text != NULL); /* The first look comes before the loop runs. */
     served_take(&console->usage, &console->site.usage);
     const struct admin_site_request asked = {.path = request->path,
                                              .host = http_request_header(request, "Host"),
@@ -77,17 +90,10 @@ static struct http_response answer(void *context, const struct http_request *req
     return response;
 }
 
-/* The console has nothing to save. It ends without the handlers of exit, which would pull libraries from
- * under the thread that asks. */
-static void on_signal(int number)
-{
-    (void)number;
-    _exit(0);
-}
-
-/* Returns only if the port cannot be opened. */
+/* Returns only if the start fails. The console has nothing to save, so it may exit at any moment. */
 static int serve(struct console *console, uint64_t port)
 {
+    static const struct admin_service service = {.name = "console"};
     char address[NET_TCP_ADDRESS_SIZE] = "127.0.0.1:*", text[NET_TCP_TEXT_SIZE];
     if (port != 0)
         snprintf(address, sizeof(address), "127.0.0.1:%u", (unsigned)port);
@@ -101,15 +107,17 @@ static int serve(struct console *console, uint64_t port)
     if (http_server_open(uv_default_loop(), &config, text, &server) != TORC_OK)
         return admin_fail("%s; without --port, the system chooses a free one", text);
     admin_site_init(&console->site);
-    served_offer(&console->report, admin_watch_look(&console->watch));
-    signal(SIGPIPE, SIG_IGN);
-    signal(SIGINT, on_signal);
-    signal(SIGTERM, on_signal);
-    if (pthread_create(&thread, NULL, watch_run, console) != 0)
-        return admin_fail("the system has no thread to spare");
+    look(console);
+    int code = admin_service_begin(&service);
+    if (code == 0 && !base_thread_start(&thread, watch_run, console))
+        code = admin_fail("the system has no thread to spare");
+    if (code != 0)
+        return admin_service_end(code);
+    /* The token stays out of the log. */
     printf("the console is at http://%s/#%s\nCtrl-C stops it\n", http_server_address(server),
            console->site.token);
     fflush(stdout);
+    admin_service_ready();
     uv_run(uv_default_loop(), UV_RUN_DEFAULT);
     TORC_ASSERT(false); /* The server always has an active handle. */
     return 1;

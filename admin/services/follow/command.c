@@ -2,12 +2,11 @@
 
 #include <stdlib.h>
 
-#include "admin/data/backup/spool.h"
 #include "admin/cli/agree.h"
 #include "admin/cli/report.h"
-#include "admin/services/follow/wish.h"
-#include "admin/data/history/time/times.h"
+#include "admin/data/backup/spool.h"
 #include "admin/data/source/fetch.h"
+#include "admin/services/follow/wish.h"
 
 enum {
     FILES_MAX = ADMIN_SOURCE_PRIMARIES_MAX,
@@ -20,7 +19,6 @@ struct command {
     struct admin_target_options where;
     struct admin_view view;
     bool follows, finishes;
-    const char *pause;
     struct admin_rdb files[FILES_MAX];
     struct admin_source_snapshot snapshots[FILES_MAX];
 };
@@ -99,11 +97,8 @@ static int options_check(struct command *command, size_t count, size_t address_c
                             "--overwrite and --skip-unsupported are only for one snapshot");
     if (command->finishes && import->only_checks)
         return admin_refuse("--finish has no --check; `torc-admin status` shows the lag");
-    if ((command->pause != NULL || wish->sample_keys != 0) && !command->finishes)
+    if ((wish->pause_ms != 0 || wish->sample_keys != 0) && !command->finishes)
         return admin_refuse("--pause-writers and --sample belong to --finish");
-    if (command->pause != NULL && (!admin_history_duration_read(command->pause, &wish->pause_ms) ||
-                                   wish->pause_ms < PAUSE_MIN_MS))
-        return admin_refuse("--pause-writers takes a duration of at least 10s, such as 1h");
     return 0;
 }
 
@@ -158,8 +153,9 @@ static int options_read(struct command *command, int argc, char **argv, size_t *
          "--follow: drop what was imported, and take a new snapshot", &wish->restarts, 0, 0},
         {"--finish", ADMIN_OPTION_FLAG, NULL, "wait for the last write, and open the cluster",
          &command->finishes, 0, 0},
-        {"--pause-writers", ADMIN_OPTION_TEXT, "TIME",
-         "--finish: make the source's writers wait for so long, such as 1h", &command->pause, 0, 0},
+        {"--pause-writers", ADMIN_OPTION_DURATION, "DURATION",
+         "--finish: make the source's writers wait for so long, such as 1h", &wish->pause_ms,
+         PAUSE_MIN_MS, ADMIN_DURATION_MS_MAX},
         {"--sample", ADMIN_OPTION_NUMBER, "KEYS",
          "--finish: compare so many keys (as many as half a second allows)", &wish->sample_keys, 1,
          UINT32_MAX},

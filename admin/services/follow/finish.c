@@ -8,13 +8,15 @@
 #include <signal.h>
 #include <string.h>
 
+#include "admin/cli/interrupt.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
-#include "admin/services/follow/sample.h"
-#include "admin/services/follow/wish.h"
+#include "admin/cli/wait.h"
 #include "admin/configure/settings/commands.h"
 #include "admin/data/source/promotions.h"
 #include "admin/data/source/topology.h"
+#include "admin/services/follow/sample.h"
+#include "admin/services/follow/wish.h"
 #include "lib/base/key.h"
 #include "lib/base/word.h"
 
@@ -57,15 +59,6 @@ struct finish {
     bool has_saved;     /* A save has ended between the looks, so they say nothing about writes. */
     uint64_t keys, sampled;
 };
-
-static volatile sig_atomic_t is_interrupted;
-
-/* Lets the command end the pause. A second signal ends the command at once. */
-static void interrupt(int number)
-{
-    is_interrupted = true;
-    signal(number, SIG_DFL);
-}
 
 /* ---- The source ---- */
 
@@ -244,7 +237,7 @@ static int follower_await(struct finish *finish, bool wants_quiet)
     char bytes[ADMIN_NUMBER_SIZE];
     const struct admin_follow_position *position = &finish->site.position;
     uint64_t offset = position->offset, moved_ms = admin_now_ms(), told_ms = moved_ms;
-    for (unsigned pause_ms = POLL_MIN_MS;; pause_ms += pause_ms < POLL_MAX_MS) {
+    for (struct admin_wait wait = admin_wait_for(BASE_NEVER, POLL_MIN_MS);;) {
         bool has_answered;
         int code = position_read(finish, &has_answered);
         if (code != 0 || (position->offset >= finish->first.offset &&
@@ -255,7 +248,7 @@ static int follower_await(struct finish *finish, bool wants_quiet)
             finish->first.offset > position->offset ? finish->first.offset - position->offset : 0;
         moved_ms = position->offset != offset ? now_ms : moved_ms;
         offset = position->offset;
-        if (is_interrupted)
+        if (admin_is_interrupted())
             return admin_fail("interrupted. " CLOSED);
         if (now_ms - moved_ms > STALL_MS)
             return admin_fail(
@@ -274,7 +267,8 @@ static int follower_await(struct finish *finish, bool wants_quiet)
         if (wants_quiet && now_ms - finish->last.at_ms >= POLL_MAX_MS &&
             (code = quiet_check(finish)) != 0)
             return code;
-        admin_sleep_ms(pause_ms);
+        admin_wait_next(&wait);
+        wait.pause_ms += wait.pause_ms < POLL_MAX_MS; /* Slowly, since the writers wait. */
     }
 }
 
@@ -297,7 +291,8 @@ static bool pause_send(struct finish *finish)
 static int writers_pause(struct finish *finish)
 {
     char time[ADMIN_NUMBER_SIZE];
-    admin_sleep_ms(PROMOTION_NEWS_MS); /* Without a pause, QUIET_MS gives the follower that time. */
+    /* Without a pause, QUIET_MS gives the follower that time. */
+    admin_wait_delay(PROMOTION_NEWS_MS);
     for (int i = 0;; i++) {
         int code = look_take(finish, &finish->first);
         if (code != 0 || (code = follower_await(finish, false /* wants_quiet */)) != 0)
@@ -362,14 +357,14 @@ static int counts_compare(struct finish *finish)
     bool fits = false;
     int code;
     /* A shard applies a commit a little after its reply. */
-    for (uint64_t end_ms = admin_now_ms() + COUNT_PATIENCE_MS; admin_now_ms() < end_ms;
-         admin_sleep_ms(POLL_MAX_MS / 4)) {
+    struct admin_wait wait = admin_wait_for(COUNT_PATIENCE_MS, POLL_MAX_MS / 4);
+    do {
         if (!admin_follow_site_count_rows(site, &finish->keys))
             continue;
         finish->keys -= site->position.other_rows;
         if ((code = count_judge(finish, &fits)) != 0 || fits || finish->has_saved)
             return code;
-    }
+    } while (admin_wait_next(&wait));
     fputs("The shards' counts of keys do not fit, so all keys are counted.\n", stderr);
     if (!admin_follow_site_count_keys(site, &finish->keys))
         return admin_fail("%s. " CLOSED, site->trouble);
@@ -391,7 +386,7 @@ static int keys_compare(struct finish *finish)
         return admin_fail("%s. " CLOSED, site->trouble);
     if (finish->wish->sample_keys != 0)
         fputs("Comparing the sample...\n", stderr);
-    const struct admin_sample_size size = {finish->wish->sample_keys, &is_interrupted};
+    const struct admin_sample_size size = {finish->wish->sample_keys, admin_is_interrupted};
     status = admin_sample_compare(site, link, &finish->first.keyspace, size, &finish->sampled);
     admin_source_link_close(link);
     if (status == TORC_CONDITION)
@@ -424,11 +419,11 @@ static int compare(struct finish *finish)
         return code;
     uint64_t quiet_ms = admin_now_ms() - finish->first.at_ms;
     if (finish->paused_ms == 0 && quiet_ms < QUIET_MS)
-        admin_sleep_ms((unsigned)(QUIET_MS - quiet_ms));
+        admin_wait_delay(QUIET_MS - quiet_ms);
     code = servers_check(finish);
     if (code != 0)
         return code;
-    if (is_interrupted)
+    if (admin_is_interrupted())
         return admin_fail("interrupted. " CLOSED);
     if (finish->paused_ms != 0 &&
         admin_now_ms() + QUIET_MS > finish->paused_ms + finish->wish->pause_ms)
@@ -528,9 +523,8 @@ static int run(struct finish *finish)
         code = servers_check(finish);
     if (code != 0)
         return code;
-    signal(SIGINT, interrupt);
-    signal(SIGTERM, interrupt);
-    signal(SIGHUP, interrupt);
+    /* An interrupted command must still end the pause. */
+    admin_interrupt_catch(ADMIN_INTERRUPT_ONCE | ADMIN_INTERRUPT_HANGUP);
     signal(SIGPIPE, SIG_IGN); /* Ctrl-C also ends a `tee` behind this command. */
     if (finish->wish->pause_ms != 0 && (code = writers_pause(finish)) != 0)
         return code;

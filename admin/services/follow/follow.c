@@ -7,15 +7,18 @@
 #include "admin/cli/agree.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
+#include "admin/configure/settings/commands.h"
+#include "admin/data/source/checks.h"
 #include "admin/services/follow/applier.h"
 #include "admin/services/follow/effect.h"
 #include "admin/services/follow/reporter.h"
 #include "admin/services/follow/wish.h"
-#include "admin/configure/settings/commands.h"
-#include "admin/data/source/checks.h"
+#include "admin/services/frame/service.h"
+#include "lib/base/assert.h"
 #include "lib/base/key.h"
 
-enum { POLL_MS = 50, RETRY_MIN_MS = 50, RETRY_MAX_MS = 5000, LOADS_MAX = 5, FIRST_READS_MAX = 3 };
+enum { POLL_MS = 50, RETRY_MIN_MS = 50, LOADS_MAX = 5, FIRST_READS_MAX = 3 };
 
 #define RESTART_ADVICE "add --restart, which empties the cluster and takes a new snapshot"
 
@@ -38,6 +41,8 @@ struct follower {
 
 static void tell(struct follower *follower, enum admin_follow_phase phase, const char *trouble)
 {
+    TORC_ASSERT(follower->phase != ADMIN_PHASE_STOPPED);
+    TORC_ASSERT(phase != ADMIN_PHASE_STOPPED || trouble != NULL);
     const struct admin_follow_position *position = &follower->site.position;
     follower->phase = phase;
     admin_reporter_tell(
@@ -76,6 +81,7 @@ static struct admin_follow_position position_next(const struct follower *followe
 /* Clients have used the cluster until the mark was set, so only a count from then on shows that it is empty. */
 static enum admin_follow_outcome claim(struct follower *follower)
 {
+    TORC_ASSERT(follower->site.position.stage == ADMIN_FOLLOW_NO_ROW || follower->must_claim);
     struct admin_follow_site *site = &follower->site;
     const struct admin_follow_position next = {.stage = ADMIN_FOLLOW_CLAIMED};
     uint64_t count = 0;
@@ -94,6 +100,8 @@ static enum admin_follow_outcome claim(struct follower *follower)
 
 static enum admin_follow_outcome empty(struct follower *follower)
 {
+    TORC_ASSERT(follower->site.position.stage == ADMIN_FOLLOW_CLAIMED);
+    TORC_ASSERT(!follower->has_applied);
     const struct base_bytes flush = base_bytes_text("FLUSHALL");
     const struct admin_follow_position next = {.stage = ADMIN_FOLLOW_LOADING,
                                                .spool_id = follower->spool.spool_id,
@@ -102,7 +110,7 @@ static enum admin_follow_outcome empty(struct follower *follower)
         if (follower->spool.has_failed)
             return note(follower, ADMIN_FOLLOW_STOPPED, follower->spool.trouble);
         tell(follower, ADMIN_PHASE_WAITING, NULL);
-        admin_sleep_ms(POLL_MS);
+        admin_wait_delay(POLL_MS);
         return ADMIN_FOLLOW_DONE;
     }
     enum admin_follow_outcome outcome =
@@ -121,6 +129,8 @@ static void on_checked(void *context)
 /* Each record replaces its key, so a repeat doubles nothing. */
 static enum admin_follow_outcome load(struct follower *follower)
 {
+    TORC_ASSERT(follower->site.position.stage == ADMIN_FOLLOW_LOADING);
+    TORC_ASSERT(follower->load_count < LOADS_MAX);
     struct admin_import_wish wish = follower->wish->import;
     struct admin_rdb file;
     if (follower->spool.has_failed) /* The stream could not be applied to its end. */
@@ -153,6 +163,8 @@ static enum admin_follow_outcome load(struct follower *follower)
 
 static enum admin_follow_outcome stream_begin(struct follower *follower)
 {
+    TORC_ASSERT(follower->site.position.stage == ADMIN_FOLLOW_LOADING);
+    TORC_ASSERT(follower->is_loaded);
     struct admin_follow_site *site = &follower->site;
     struct admin_follow_position next = position_next(follower);
     uint64_t keys, rows;
@@ -185,6 +197,8 @@ static void next_step_print(const struct follower *follower)
 
 static enum admin_follow_outcome apply(struct follower *follower)
 {
+    TORC_ASSERT(follower->site.position.stage == ADMIN_FOLLOW_APPLYING);
+    TORC_ASSERT(follower->site.position.spool_id == follower->spool.spool_id);
     struct admin_follow_position next = position_next(follower);
     if (follower->spool.has_snapshot)
         admin_source_replica_drop_snapshot(follower->replica);
@@ -224,7 +238,7 @@ static enum admin_follow_outcome follow(struct follower *follower)
     struct admin_follow_site *site = &follower->site;
     enum admin_follow_outcome outcome = admin_follow_site_take(site);
     bool has_begun = false;
-    for (unsigned retry_ms = RETRY_MIN_MS;;) {
+    for (struct admin_wait retry = admin_service_backoff(RETRY_MIN_MS);;) {
         if (outcome == ADMIN_FOLLOW_OPEN || outcome == ADMIN_FOLLOW_STOPPED)
             return outcome;
         if (outcome == ADMIN_FOLLOW_DONE) {
@@ -234,15 +248,14 @@ static enum admin_follow_outcome follow(struct follower *follower)
             has_begun = site->position.stage != ADMIN_FOLLOW_NO_ROW;
             outcome = step(follower);
             if (outcome == ADMIN_FOLLOW_DONE) {
-                retry_ms = RETRY_MIN_MS;
+                retry = admin_service_backoff(RETRY_MIN_MS);
                 tell(follower, follower->phase, NULL);
             }
             continue;
         }
         /* One failure, as after an election or at the end of the mark, is not worth a word. */
-        tell(follower, follower->phase, retry_ms > RETRY_MIN_MS ? site->trouble : NULL);
-        admin_sleep_ms(retry_ms);
-        retry_ms = 2 * retry_ms < RETRY_MAX_MS ? 2 * retry_ms : RETRY_MAX_MS;
+        tell(follower, follower->phase, retry.tries > 1 ? site->trouble : NULL);
+        admin_wait_next(&retry);
         outcome = admin_follow_site_take(site);
         admin_reporter_set_map(follower->reporter, &site->view->map);
     }
@@ -378,6 +391,7 @@ static int serve(struct follower *follower)
 {
     struct admin_follow_site *site = &follower->site;
     bool resumes = site->position.stage == ADMIN_FOLLOW_APPLYING && !follower->must_claim;
+    admin_service_ready();
     admin_source_replica_start(follower->replica);
     follower->reporter = admin_reporter_start(follower->replica, &site->view->map,
                                               resumes ? site->position.unix_ms : admin_unix_ms(),
@@ -387,6 +401,7 @@ static int serve(struct follower *follower)
     admin_applier_init(&follower->applier, site, follower->replica);
     tell(follower, resumes ? ADMIN_PHASE_APPLYING : ADMIN_PHASE_WAITING, NULL);
     enum admin_follow_outcome outcome = follow(follower);
+    TORC_ASSERT(outcome == ADMIN_FOLLOW_OPEN || outcome == ADMIN_FOLLOW_STOPPED);
     if (outcome == ADMIN_FOLLOW_STOPPED)
         tell(follower, ADMIN_PHASE_STOPPED, site->trouble);
     admin_reporter_stop(follower->reporter);
@@ -407,6 +422,7 @@ static int serve(struct follower *follower)
 
 int admin_follow_run(struct admin_follow_wish *wish)
 {
+    static const struct admin_service service = {.name = "import", .dies_of_signal = true};
     static struct follower follower;
     follower = (struct follower){.wish = wish,
                                  .out = wish->import.json ? stderr : stdout,
@@ -415,9 +431,10 @@ int admin_follow_run(struct admin_follow_wish *wish)
     if (wish->import.only_checks)
         return source_check(&follower);
     int code = prepare(&follower);
-    if (code == 0)
+    bool is_service = code == 0;
+    if (is_service && (code = admin_service_begin(&service)) == 0)
         code = serve(&follower);
     admin_source_replica_close(follower.replica, code == 0 /* removes */);
     admin_follow_site_close(&follower.site);
-    return code;
+    return is_service ? admin_service_end(code) : code;
 }

@@ -4,9 +4,12 @@
 
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
-#include "admin/client/tool_report.h"
-#include "admin/services/follow/lag.h"
+#include "admin/cli/wait.h"
 #include "admin/data/source/promotions.h"
+#include "admin/services/follow/lag.h"
+#include "admin/services/frame/log.h"
+#include "admin/services/frame/nodes.h"
+#include "lib/base/assert.h"
 #include "lib/base/thread.h"
 
 enum {
@@ -96,8 +99,8 @@ static bool has_caught_up(const struct sight *sight)
     return sight->catches_up && sight->lag_ms < ADMIN_LAG_CLOSE_MS;
 }
 
-static void line_print(const struct admin_reporter *reporter, const struct sight *sight,
-                       uint64_t passed_ms)
+static void line_log(const struct admin_reporter *reporter, const struct sight *sight,
+                     uint64_t passed_ms)
 {
     char line[LINE_SIZE] = "", a[ADMIN_NUMBER_SIZE], b[ADMIN_NUMBER_SIZE], c[ADMIN_NUMBER_SIZE];
     const struct admin_source_state *source = &reporter->source;
@@ -122,8 +125,12 @@ static void line_print(const struct admin_reporter *reporter, const struct sight
                        admin_bytes(sight->lag_bytes, a), admin_duration(sight->lag_ms, b),
                        admin_count(rate, c));
     if (sight->trouble[0] != '\0')
-        admin_text_add(line, sizeof(line), "; %s", sight->trouble);
-    printf("%s %s\n", admin_date(admin_unix_ms(), "", a), line);
+        admin_service_log(BASE_LOG_WARN, "import_trouble", "%s; %s", line, sight->trouble);
+    else
+        admin_service_log(BASE_LOG_INFO, "import_progress", "%s", line);
+    /* Scripts wait for this line before they stop the writers. */
+    if (!reporter->json && has_caught_up(sight) && !has_caught_up(&reporter->shown))
+        printf("%s %s\n", admin_date(admin_unix_ms(), "", a), line);
 }
 
 static void json_print(const struct admin_reporter *reporter, const struct sight *sight)
@@ -156,31 +163,30 @@ static void show(struct admin_reporter *reporter, const struct sight *sight, uin
         return;
     if (reporter->json)
         json_print(reporter, sight);
-    else if (!has_bar || sight->trouble[0] != '\0')
-        line_print(reporter, sight, passed_ms);
+    if ((has_changed || !reporter->json) && (!has_bar || sight->trouble[0] != '\0'))
+        line_log(reporter, sight, passed_ms);
     fflush(stdout);
     reporter->shown = *sight;
     reporter->shown_ms = now_ms;
 }
 
-static void report_send(const struct admin_reporter *reporter, struct sight *sight)
+static void report_send(const struct admin_reporter *reporter, const struct sight *sight)
 {
-    Torc__Wire__ToolReport report = TORC__WIRE__TOOL_REPORT__INIT;
-    report.kind = TORC__WIRE__TOOL_REPORT__KIND__IMPORT;
-    report.phase = (char *)(uintptr_t)phase_names[sight->phase];
-    report.trouble = sight->trouble;
+    Torc__Wire__ToolReport report = admin_service_report(TORC__WIRE__TOOL_REPORT__KIND__IMPORT,
+                                                         phase_names[sight->phase], sight->trouble);
     report.lag_bytes = sight->lag_bytes;
     report.lag_ms = sight->lag_ms;
     report.point_ms = reporter->lag.reached_ms;
     report.catches_up = sight->catches_up;
-    (void)admin_tool_report_send(&reporter->map, &report);
+    admin_service_report_send(&reporter->map, &report);
 }
 
 static void *run(void *context)
 {
     struct admin_reporter *reporter = context;
-    struct sight sight;
-    for (admin_sleep_ms(LOOK_MS); look(reporter, &sight); admin_sleep_ms(LOOK_MS)) {
+    struct sight sight = {.phase = ADMIN_PHASE_WAITING};
+    struct admin_wait wait = admin_wait_for(BASE_NEVER, LOOK_MS);
+    while (admin_wait_next(&wait) && look(reporter, &sight)) {
         uint64_t now_ms = admin_now_ms();
         /* `--finish` must hear of a promotion at once. */
         bool is_news = (sight.trouble[0] == '\0') != (reporter->shown.trouble[0] == '\0');
@@ -236,6 +242,7 @@ void admin_reporter_stop(struct admin_reporter *reporter)
 
 void admin_reporter_tell(struct admin_reporter *reporter, struct admin_follow_progress progress)
 {
+    TORC_ASSERT(progress.phase != ADMIN_PHASE_RECEIVING);
     pthread_mutex_lock(&reporter->mutex);
     snprintf(reporter->trouble, sizeof(reporter->trouble), "%s",
              progress.trouble != NULL ? progress.trouble : "");

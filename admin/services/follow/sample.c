@@ -79,7 +79,7 @@ struct sample {
     struct admin_follow_site *site;
     struct admin_source_link *link;
     const struct admin_keyspace *keyspace;
-    const volatile sig_atomic_t *stops;
+    bool (*stops)(void);
     uint32_t database;
     uint64_t count, end_count, end_ms; /* The last two are for this database. */
     struct base_builder keys, types, drawn, theirs, ours;
@@ -353,7 +353,8 @@ static enum torc_status reads_match(struct sample *sample)
 
 static bool must_end(const struct sample *sample)
 {
-    return sample->count >= sample->end_count || admin_now_ms() >= sample->end_ms || *sample->stops;
+    return sample->count >= sample->end_count || admin_now_ms() >= sample->end_ms ||
+           sample->stops();
 }
 
 /* A read that does not match at once is repeated alone, and only that judges it. */

@@ -5,8 +5,6 @@
 #ifndef TORC_ADMIN_SERVICES_FOLLOW_SAMPLE_H
 #define TORC_ADMIN_SERVICES_FOLLOW_SAMPLE_H
 
-#include <signal.h>
-
 #include "admin/services/follow/site.h"
 #include "admin/data/source/link.h"
 
@@ -19,8 +17,8 @@ struct admin_keyspace {
 struct admin_keyspace admin_keyspace_read(struct base_bytes info);
 
 struct admin_sample_size {
-    uint64_t keys;                      /* 0: up to 1,000, for about half a second. */
-    const volatile sig_atomic_t *stops; /* Ends the comparison early. */
+    uint64_t keys;       /* 0: up to 1,000, for about half a second. */
+    bool (*stops)(void); /* Ends the comparison early. */
 };
 
 /*

@@ -2,8 +2,6 @@ load("@rules_cc//cc:defs.bzl", "cc_library")
 
 DRIVER = [
     "commands.c",
-    "log.c",
-    "log.h",
     "needs.c",
     "needs.h",
     "pruning.c",
@@ -33,6 +31,7 @@ cc_library(
         "//admin/data/cut:instant",
         "//admin/data/objects",
         "//admin/data/points",
+        "//admin/services/frame:report",
         "//lib/access",
         "//lib/base",
         "//lib/wire:proto",
@@ -62,8 +61,8 @@ cc_library(
         "//admin/data/cut",
         "//admin/data/history/prune",
         "//admin/data/history/read",
-        "//admin/data/history/time",
         "//admin/data/objects:open",
+        "//admin/services/frame",
         "//lib/base",
         "//lib/base:jansson",
         "//lib/base:thread",

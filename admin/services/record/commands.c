@@ -2,40 +2,37 @@
 
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
-#include "admin/data/cut/budget.h"
-#include "admin/services/record/log.h"
-#include "admin/services/record/service.h"
-#include "admin/data/history/time/times.h"
-#include "admin/data/objects/open.h"
 #include "admin/configure/settings/commands.h"
+#include "admin/data/cut/budget.h"
+#include "admin/data/objects/open.h"
+#include "admin/services/frame/log.h"
+#include "admin/services/frame/nodes.h"
+#include "admin/services/frame/service.h"
+#include "admin/services/record/service.h"
 #include "ring/cluster/settings.h"
 
-enum { INTERVAL_MS_MAX = 3600000, KEEP_MS_MIN = 1000, RETRY_MS = 500 };
+enum { INTERVAL_MS = 1000, INTERVAL_MS_MAX = 3600000, KEEP_MS_MIN = 1000 };
 
 #define JOURNAL_SIZE     (UINT64_C(4) << 30)
 #define JOURNAL_SIZE_MAX (UINT64_C(1) << 40)
 
 /* ---- history record ---- */
 
-/* A service starts with its machine, perhaps before any node. False: a signal has come. */
-static bool cluster_await(struct admin_view *view)
+static void wait_log(const char *text)
 {
-    for (uint64_t warned_ms = 0; !recorder_is_signalled(); admin_sleep_ms(RETRY_MS)) {
-        admin_status_discover(&view->target, &view->status);
-        const struct admin_status_node *first = &view->status.nodes[0];
-        bool has_map = view->status.map != NULL;
-        if (!has_map && recorder_log_is_due(&warned_ms))
-            recorder_log("history_waits", true, "waiting for the cluster: the node at %s %s",
-                         first->address, first->reply == NULL ? first->reason : "has no map");
-        admin_status_free(&view->status);
-        if (has_map)
-            return true;
-    }
-    return false;
+    admin_service_log(BASE_LOG_WARN, "history_waits", "%s", text);
+}
+
+static void exit_log(void)
+{
+    admin_service_log(BASE_LOG_INFO, "history_exiting",
+                      "the history stays on, and the shards keep their journals for the next "
+                      "recorder. `torc-admin history stop` ends it");
 }
 
 static int record(struct recorder_order *order, const struct admin_target_options *where)
 {
+    static const struct admin_service service = {.name = "recorder", .log_exit = exit_log};
     static struct admin_view view;
     char failure[ADMIN_OBJECTS_FAILURE_SIZE], every[ADMIN_NUMBER_SIZE];
     int code = admin_target_find(where, &view.target);
@@ -44,21 +41,19 @@ static int record(struct recorder_order *order, const struct admin_target_option
     order->objects = admin_objects_open(order->location, true /* may_create */, failure);
     if (order->objects == NULL)
         return admin_refuse("%s", failure);
-    recorder_signals_catch();
-    recorder_log("history_starting", false, "recording a point every %s into %s",
-                 admin_duration(order->interval_ms, every), order->objects->location);
-    if (cluster_await(&view)) {
+    code = admin_service_begin(&service);
+    if (code == 0) {
+        admin_service_ready();
+        admin_service_log(BASE_LOG_INFO, "history_starting", "recording a point every %s into %s",
+                          admin_duration(order->interval_ms, every), order->objects->location);
+        admin_service_await_cluster(&view.target, wait_log);
         code = admin_view_open(&view, where);
         if (code == 0)
             code = recorder_service_run(order, &view.map);
         admin_view_close(&view);
     }
-    if (code == 0 && recorder_is_signalled())
-        recorder_log("history_exiting", false,
-                     "the history stays on, and the shards keep their journals for the next "
-                     "recorder. `torc-admin history stop` ends it");
     admin_objects_close(order->objects);
-    return code;
+    return admin_service_end(code);
 }
 
 static const struct admin_usage record_usage = {
@@ -80,14 +75,15 @@ static const struct admin_usage record_usage = {
 int admin_history_record_main(int argc, char **argv)
 {
     struct admin_target_options where = {NULL, NULL};
-    struct recorder_order order = {.journal_size = JOURNAL_SIZE};
-    const char *every = "1s", *keep = "7d";
+    struct recorder_order order = {
+        .interval_ms = INTERVAL_MS, .keep_ms = UINT64_MAX, .journal_size = JOURNAL_SIZE};
+    const char *keep = "7d";
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(where),
-        {"--every", ADMIN_OPTION_TEXT, "TIME", "between two points, from 100ms to 1h (1s)", &every,
-         0, 0},
-        {"--keep", ADMIN_OPTION_TEXT, "TIME", "delete older points, unless it is `forever` (7d)",
-         &keep, 0, 0},
+        {"--every", ADMIN_OPTION_DURATION, "DURATION", "between two points, from 100ms to 1h (1s)",
+         &order.interval_ms, ADMIN_CUT_INTERVAL_MS_MIN, INTERVAL_MS_MAX},
+        {"--keep", ADMIN_OPTION_TEXT, "DURATION",
+         "delete older points, unless it is `forever` (7d)", &keep, 0, 0},
         {"--journal-size", ADMIN_OPTION_SIZE, "SIZE",
          "disk space on each node for changes that are not recorded yet (4GiB)",
          &order.journal_size, CLUSTER_JOURNAL_LIMIT_MIN, JOURNAL_SIZE_MAX},
@@ -97,16 +93,14 @@ int admin_history_record_main(int argc, char **argv)
                                   argc, argv, &count);
     if (code >= 0)
         return code;
-    if (!admin_history_duration_read(every, &order.interval_ms) ||
-        order.interval_ms < ADMIN_CUT_INTERVAL_MS_MIN || order.interval_ms > INTERVAL_MS_MAX)
-        return admin_refuse("--every takes a time from 100ms to 1h, such as 1s or 10s, not \"%s\"",
-                            every);
-    order.keep_ms = UINT64_MAX;
+    const struct admin_option keep_option = {.name = "--keep",
+                                             .type = ADMIN_OPTION_DURATION,
+                                             .target = &order.keep_ms,
+                                             .min = KEEP_MS_MIN,
+                                             .max = ADMIN_DURATION_MS_MAX};
     if (strcmp(keep, "forever") != 0 &&
-        (!admin_history_duration_read(keep, &order.keep_ms) || order.keep_ms < KEEP_MS_MIN))
-        return admin_refuse("--keep takes a time of at least 1s, such as 12h or 7d, or `forever`, "
-                            "not \"%s\"",
-                            keep);
+        admin_option_read_amount(&keep_option, "forever", keep) != 0)
+        return 2;
     order.location = argv[1];
     return record(&order, &where);
 }

@@ -3,6 +3,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "lib/base/assert.h"
+
 enum { KEEP_INTERVAL_US = 4000000 }; /* Nodes wait five times as long. */
 
 enum recorder_step recorder_fail(struct recorder_failure *failure, const char *format, ...)
@@ -104,6 +106,7 @@ struct recorder_job *recorder_job_begin(struct recorder_context *context,
 
 static void job_free(struct recorder_context *context, struct recorder_job *job)
 {
+    TORC_ASSERT(*job->link == job);
     *job->link = job->next;
     if (job->next != NULL)
         job->next->link = job->link;
@@ -113,6 +116,7 @@ static void job_free(struct recorder_context *context, struct recorder_job *job)
 
 void recorder_job_return(struct recorder_context *context, struct recorder_job *job)
 {
+    TORC_ASSERT(!job->is_done);
     if (!job->is_dropped) {
         job->is_done = true;
     } else if (job->job.kind == ADMIN_RECORD_PUT && job->job.status != ADMIN_OBJECTS_FAILED) {
@@ -126,6 +130,7 @@ void recorder_job_return(struct recorder_context *context, struct recorder_job *
 
 void recorder_job_drop(struct recorder_context *context, struct recorder_job *job)
 {
+    TORC_ASSERT(job == NULL || !job->is_dropped);
     if (job != NULL && job->is_done)
         job_free(context, job);
     else if (job != NULL)
@@ -143,6 +148,8 @@ void recorder_jobs_free(struct recorder_context *context)
 enum recorder_step recorder_job_fail(const struct recorder_job *job,
                                      struct recorder_failure *failure)
 {
+    TORC_ASSERT(job->is_done);
+    TORC_ASSERT(job->job.status != ADMIN_OBJECTS_OK);
     failure->is_of_archive |= failure->text[0] == '\0';
     return recorder_fail(failure, "%s",
                          job->job.failure[0] != '\0' ? job->job.failure : "the archive has failed");

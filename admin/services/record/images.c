@@ -2,6 +2,8 @@
 
 #include <stdlib.h>
 
+#include "lib/base/assert.h"
+
 enum {
     BURSTS_PER_ROUND = 16,
     /* A round is also due when the changes have so many times the size of the data. So a restore reads a bounded
@@ -52,6 +54,7 @@ void recorder_images_list(struct recorder_images *images, const struct recorder_
                           const struct admin_history_state *before,
                           struct admin_history_state *after, uint64_t changes_size)
 {
+    TORC_ASSERT(images->burst != NULL || !images->has_read);
     struct recorder_context *context = images->context;
     const struct admin_history_image empty = {.point = after->head.number};
     uint64_t count = images->burst == NULL ? 0 : recorder_burst_list(images->burst, after);
@@ -82,6 +85,7 @@ static int ages_compare(const void *first, const void *second)
 /* Chooses the `count` vnodes with the oldest images. */
 static void oldest_choose(const struct admin_history_state *state, uint64_t count, bool *wanted)
 {
+    TORC_ASSERT(count <= state->vnode_count);
     size_t size = state->vnode_count * sizeof(uint64_t);
     uint64_t *ages = base_alloc(state->allocator, size);
     for (uint32_t vnode = 0; vnode < state->vnode_count; vnode++)

@@ -2,6 +2,8 @@
 
 #include <inttypes.h>
 
+#include "admin/services/frame/report.h"
+
 enum {
     TROUBLE_US = 3000000, /* Longer than an election. */
     WARN_US_MIN = 10000000,
@@ -93,6 +95,17 @@ static const char *phase_of(const struct recorder_progress *progress,
     return images->burst != NULL ? "recording, and reading images" : "recording";
 }
 
+static const char *trouble_of(const struct recorder_progress *progress,
+                              const struct admin_history_head *head,
+                              const struct recorder_images *images)
+{
+    if (is_in_trouble(progress))
+        return progress->context->status.failure;
+    if (progress->has_lasting_gaps)
+        return progress->gap_reason;
+    return head->vnodes_missing > 0 ? images->failure.text : NULL;
+}
+
 void recorder_progress_report(struct recorder_progress *progress,
                               const struct admin_history_head *head,
                               const struct recorder_images *images)
@@ -103,24 +116,16 @@ void recorder_progress_report(struct recorder_progress *progress,
     if (context->config.is_for_switch || !context->status.has_history)
         return;
     if (context->now_us >= progress->report_at_us) {
-        Torc__Wire__ToolReport report = TORC__WIRE__TOOL_REPORT__INIT;
-        Torc__Wire__Backup step = TORC__WIRE__BACKUP__INIT;
-        report.kind = TORC__WIRE__TOOL_REPORT__KIND__RECORDER;
-        report.phase = (char *)(uintptr_t)phase_of(progress, images);
-        if (is_in_trouble(progress))
-            report.trouble = context->status.failure;
-        else if (progress->has_lasting_gaps)
-            report.trouble = (char *)(uintptr_t)progress->gap_reason;
-        else if (head->vnodes_missing > 0)
-            report.trouble = (char *)(uintptr_t)images->failure.text;
+        Torc__Wire__ToolReport report =
+            admin_service_report(TORC__WIRE__TOOL_REPORT__KIND__RECORDER,
+                                 phase_of(progress, images), trouble_of(progress, head, images));
         report.interval_ms = context->config.interval_ms;
         report.point = head->last_complete;
         report.point_ms = head->last_complete_ms;
         report.oldest_ms = progress->oldest_ms;
         report.vnodes_missing =
             head->number == 0 ? UINT32_C(1) << map->vnode_bits : head->vnodes_missing;
-        step.step = TORC__WIRE__BACKUP__STEP__REPORT;
-        step.report = &report;
+        Torc__Wire__Backup step = admin_service_report_step(&report);
         for (uint32_t i = 0; i < map->node_count; i++)
             recorder_tell(context, map->nodes[i].id, &step);
         progress->report_at_us = context->now_us + REPORT_US;

@@ -5,7 +5,7 @@
 #include <time.h>
 
 #include "admin/data/history/prune/prune.h"
-#include "admin/services/record/log.h"
+#include "admin/services/frame/log.h"
 #include "admin/services/record/needs.h"
 #include "lib/base/thread.h"
 
@@ -48,9 +48,10 @@ static void *prune(void *context)
         struct timespec until;
         if (result.oldest_ms != 0)
             pruning->oldest_ms = result.oldest_ms;
-        if (result.status != TORC_OK && !pruning->is_ending && recorder_log_is_due(&warned_ms))
-            recorder_log("history_not_pruned", true, "old points are not deleted: %s",
-                         result.failure);
+        if (result.status != TORC_OK && !pruning->is_ending &&
+            admin_service_warning_is_due(&warned_ms))
+            admin_service_log(BASE_LOG_WARN, "history_not_pruned", "old points are not deleted: %s",
+                              result.failure);
         if (result.status == TORC_OK && result.has_more)
             continue;
         if (result.status == TORC_OK)

@@ -83,6 +83,7 @@ static void failure_tell(struct admin_recorder *recorder)
 /* The next point covers more. */
 static enum stage try_drop(struct admin_recorder *recorder)
 {
+    TORC_ASSERT(recorder->stage == CUTS || recorder->stage == READS);
     recorder_changes_free(recorder->changes, true /* discards */);
     recorder->changes = NULL;
     recorder_views_end(&recorder->context, &recorder->survey.views);
@@ -238,6 +239,7 @@ static enum stage changes_read(struct admin_recorder *recorder)
 /* A shard keeps its open row, so one that has filled no row gets no message. */
 static void journals_trim(struct admin_recorder *recorder, const struct recorder_views *views)
 {
+    TORC_ASSERT(recorder->state.head.cut == recorder->cut); /* The point is durable. */
     const struct recorder_survey *survey = &recorder->survey;
     struct base_builder arguments = base_builder_empty(survey->allocator);
     for (uint32_t node_at = 0; node_at < views->count; node_at++) {
@@ -305,6 +307,33 @@ static enum stage commit(struct admin_recorder *recorder)
 
 /* ---- Driving ---- */
 
+/* Only this function changes the stage. It asserts what holds in each stage. */
+static void stage_set(struct admin_recorder *recorder, enum stage next)
+{
+    static const bool may_follow[COMMITS + 1][COMMITS + 1] = {
+        [RESTS] = {[LOOKS] = true, [CUTS] = true},
+        [LOOKS] = {[RESTS] = true},
+        [CUTS] = {[READS] = true, [RESTS] = true},
+        [READS] = {[COMMITS] = true, [RESTS] = true},
+        [COMMITS] = {[RESTS] = true},
+    };
+    TORC_ASSERT(next == recorder->stage || may_follow[recorder->stage][next]);
+    recorder->stage = next;
+    TORC_ASSERT((recorder->changes != NULL) == (next == READS));
+    TORC_ASSERT((recorder->commit.bytes.size > 0) == (next == COMMITS));
+    TORC_ASSERT(recorder->state.head.number == 0 ||
+                recorder->state.head.number == recorder->newest);
+    if (next == COMMITS)
+        TORC_ASSERT(recorder->after.head.number == recorder->newest + 1);
+    else
+        TORC_ASSERT(recorder->commit.job == NULL);
+    if (next != READS &&
+        next != COMMITS) /* A forgotten view would keep a node from freeing space. */
+        TORC_ASSERT(recorder->survey.views.count == 0);
+    if (next != RESTS && next != LOOKS)
+        TORC_ASSERT(!recorder->waits_for_map);
+}
+
 static const char *slow_phase(const struct admin_recorder *recorder)
 {
     if (recorder->context.now_us - recorder->survey.views.taken_us < SLOW_TRY_US)
@@ -324,7 +353,7 @@ uint64_t admin_recorder_tick(struct admin_recorder *recorder, uint64_t now_us, u
     recorder->times.ahead_us = unix_us - now_us;
     while (context->status.end == ADMIN_RECORDER_RUNS) {
         enum stage stage = recorder->stage;
-        recorder->stage = stages[stage](recorder);
+        stage_set(recorder, stages[stage](recorder));
         if (recorder->stage == stage)
             break;
     }

@@ -2,21 +2,20 @@
 
 #include <inttypes.h>
 #include <limits.h>
-#include <signal.h>
-#include <stdatomic.h>
 #include <stdlib.h>
 #include <sys/random.h>
 #include <time.h>
 
 #include "admin/cli/report.h"
-#include "admin/client/tool_report.h"
 #include "admin/data/cut/cut.h"
 #include "admin/data/history/read/reader.h"
-#include "admin/services/record/log.h"
+#include "admin/data/objects/open.h"
+#include "admin/services/frame/log.h"
+#include "admin/services/frame/nodes.h"
+#include "admin/services/frame/service.h"
 #include "admin/services/record/needs.h"
 #include "admin/services/record/pruning.h"
 #include "admin/services/record/workers.h"
-#include "admin/data/objects/open.h"
 #include "lib/base/assert.h"
 #include "lib/base/hash.h"
 
@@ -46,42 +45,24 @@ struct service {
     struct recorder_pruning *pruning;
 };
 
-/* ---- Signals ---- */
+/* ---- Stopping ---- */
 
-static atomic_bool is_signalled;
-static _Atomic(struct admin_lines *) signalled_lines;
-
-static void on_signal(int number)
+static void on_stop(void *lines)
 {
-    struct admin_lines *lines = signalled_lines;
-    is_signalled = true;
-    signal(number, SIG_DFL);
-    if (lines != NULL)
-        admin_lines_wake(lines); /* NOLINT(bugprone-signal-handler): libuv allows it. */
-}
-
-void recorder_signals_catch(void)
-{
-    signal(SIGTERM, on_signal);
-    signal(SIGINT, on_signal);
-    signal(SIGXFSZ, SIG_IGN); /* A limit on the size of files then counts as a full archive. */
-}
-
-bool recorder_is_signalled(void)
-{
-    return is_signalled;
+    admin_lines_wake(lines);
 }
 
 static bool must_end(void *context)
 {
     const struct service *service = context;
-    return is_signalled || admin_now_ms() >= service->deadline_ms;
+    return admin_service_is_stopping() || admin_now_ms() >= service->deadline_ms;
 }
 
+/* Waits in the loop of the connections, so that late answers do not pile up. */
 static void pause_for(struct service *service, uint64_t ms)
 {
     uint64_t until_ms = base_earlier(admin_now_ms() + ms, service->deadline_ms);
-    for (uint64_t now_ms; !is_signalled && (now_ms = admin_now_ms()) < until_ms;)
+    for (uint64_t now_ms; !admin_service_is_stopping() && (now_ms = admin_now_ms()) < until_ms;)
         admin_lines_wait(service->lines, (until_ms - now_ms) * 1000);
 }
 
@@ -129,8 +110,8 @@ static int damage_accept(struct service *service, uint64_t oldest)
                           "archive of its own");
     if (status != TORC_OK && status != TORC_DAMAGED && status != TORC_NOT_FOUND)
         return GOES_ON;
-    recorder_log("history_archive_damaged", true,
-                 "%s. The history continues with new images of all vnodes", service->failure);
+    admin_service_log(BASE_LOG_WARN, "history_archive_damaged",
+                      "%s. The history continues with new images of all vnodes", service->failure);
     admin_history_state_fini(&service->state);
     return 0;
 }
@@ -177,25 +158,25 @@ static int archive_try(struct service *service)
 
 static void trouble_report(struct service *service)
 {
-    Torc__Wire__ToolReport report = TORC__WIRE__TOOL_REPORT__INIT;
-    report.kind = TORC__WIRE__TOOL_REPORT__KIND__RECORDER;
-    report.phase = (char *)(uintptr_t) "waiting for the archive";
-    report.trouble = service->failure;
+    Torc__Wire__ToolReport report = admin_service_report(
+        TORC__WIRE__TOOL_REPORT__KIND__RECORDER, "waiting for the archive", service->failure);
     report.interval_ms = service->order->interval_ms;
     if (service->order->ret_single == NULL &&
         strcmp(service->map.settings.archive, service->name) == 0)
-        (void)admin_tool_report_send(&service->map, &report);
+        admin_service_report_send(&service->map, &report);
 }
 
 /* Reads the state of the newest point. Returns 0, also if the service must end, or the exit status. */
 static int archive_read(struct service *service)
 {
+    TORC_ASSERT(service->recorder == NULL);
     for (uint64_t warned_ms = 0; !must_end(service); pause_for(service, RETRY_MS)) {
         int code = archive_try(service);
         if (code != GOES_ON)
             return code;
-        if (!must_end(service) && recorder_log_is_due(&warned_ms))
-            recorder_log("history_waits", true, "waiting for the archive: %s", service->failure);
+        if (!must_end(service) && admin_service_warning_is_due(&warned_ms))
+            admin_service_log(BASE_LOG_WARN, "history_waits", "waiting for the archive: %s",
+                              service->failure);
         trouble_report(service);
     }
     return 0;
@@ -204,10 +185,13 @@ static int archive_read(struct service *service)
 /* Returns when the other recorder has missed some points. If it was only slow, one of the two loses the next put. */
 static void stand_by(struct service *service)
 {
+    TORC_ASSERT(service->recorder == NULL);
+    TORC_ASSERT(service->order->ret_single == NULL);
     struct admin_history_head head = {.number = service->newest,
                                       .interval_ms = service->order->interval_ms};
-    recorder_log("history_stands_by", true,
-                 "another recorder writes to this archive; this one takes over if that one stops");
+    admin_service_log(
+        BASE_LOG_WARN, "history_stands_by",
+        "another recorder writes to this archive; this one takes over if that one stops");
     for (uint64_t newest; !must_end(service);) {
         if (admin_history_read_newest(service->reader, head.number, &newest) != TORC_OK ||
             newest == head.number ||
@@ -216,7 +200,8 @@ static void stand_by(struct service *service)
         pause_for(service, RIVAL_INTERVALS * head.interval_ms + RETRY_MS / 2);
     }
     if (!must_end(service))
-        recorder_log("history_takes_over", false, "the other recorder writes no points any more");
+        admin_service_log(BASE_LOG_INFO, "history_takes_over",
+                          "the other recorder writes no points any more");
 }
 
 /* ---- One recorder ---- */
@@ -250,8 +235,9 @@ static void on_recorded(void *context, const struct admin_history_state *state)
 
 static void on_note(void *context, const char *event, bool is_warning, const char *text)
 {
+    enum base_log_level level = is_warning ? BASE_LOG_WARN : BASE_LOG_INFO;
     if (is_warning || ((struct service *)context)->order->ret_single == NULL)
-        recorder_log(event, is_warning, "%s", text);
+        admin_service_log(level, event, "%s", text);
 }
 
 static struct admin_recorder *recorder_make(struct service *service)
@@ -317,6 +303,10 @@ static void recorder_drive(struct service *service)
 /* Returns the recorder's last status. */
 static struct admin_recorder_status recorder_run(struct service *service)
 {
+    TORC_ASSERT(service->recorder == NULL);
+    TORC_ASSERT(service->workers == NULL);
+    TORC_ASSERT(service->pruning == NULL);
+    TORC_ASSERT(!service->has_single_point);
     service->workers = recorder_workers_new(service->order->objects, service->lines);
     if (service->workers == NULL)
         return (struct admin_recorder_status){.end = ADMIN_RECORDER_REFUSED,
@@ -327,6 +317,7 @@ static struct admin_recorder_status recorder_run(struct service *service)
     service->recorder = NULL;
     admin_lines_wait(service->lines, FLUSH_US);
     recorder_workers_free(service->workers);
+    service->workers = NULL;
     recorder_pruning_stop(service->pruning);
     service->pruning = NULL;
     struct admin_recorder_status status = *admin_recorder_status(recorder);
@@ -355,8 +346,8 @@ static int serve(struct service *service)
             (status.end == ADMIN_RECORDER_STOPPED && is_single))
             return admin_fail("%s", status.failure);
         if (status.end == ADMIN_RECORDER_STOPPED) {
-            recorder_log("history_stopped", false, "%s; the archive stays as it is",
-                         status.failure);
+            admin_service_log(BASE_LOG_INFO, "history_stopped", "%s; the archive stays as it is",
+                              status.failure);
             return 0;
         }
         if (status.end == ADMIN_RECORDER_OVERTAKEN && !is_single)
@@ -381,7 +372,8 @@ int recorder_service_run(const struct recorder_order *order, const struct cluste
     order->objects->cancel_context = service;
     service->lines = admin_lines_new(&map->cluster, on_receive, service);
     if (service->lines != NULL) {
-        signalled_lines = service->lines;
+        /* Nodes that hold for a cut, or keep a view, must hear that the recorder leaves. */
+        admin_service_defer_stop(service->lines, on_stop);
         cluster_map_init(&service->map, allocator);
         cluster_map_copy(&service->map, map);
         admin_history_state_init(&service->state, allocator);
@@ -390,7 +382,7 @@ int recorder_service_run(const struct recorder_order *order, const struct cluste
         admin_history_reader_free(service->reader);
         admin_history_state_fini(&service->state);
         cluster_map_fini(&service->map);
-        signalled_lines = NULL;
+        admin_service_defer_stop(NULL, NULL);
         admin_lines_free(service->lines);
     }
     order->objects->is_cancelled = NULL;

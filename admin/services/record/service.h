@@ -15,10 +15,6 @@ struct recorder_order {
     struct admin_history_head *ret_single;
 };
 
-/* From now on, SIGTERM and SIGINT end the service. A second signal ends the process at once. */
-void recorder_signals_catch(void);
-bool recorder_is_signalled(void);
-
 /* Returns 0 after a signal, the end of the history or the single point. Otherwise it has printed what is wrong. */
 int recorder_service_run(const struct recorder_order *order, const struct cluster_map *map);
 

@@ -1,5 +1,7 @@
 #include "admin/services/record/upload.h"
 
+#include "lib/base/assert.h"
+
 void recorder_upload_init(struct recorder_upload *upload, struct recorder_context *context,
                           uint64_t point, uint64_t cut, uint64_t stream)
 {
@@ -33,6 +35,8 @@ void recorder_upload_fini(struct recorder_upload *upload, uint64_t used_size)
 static enum recorder_step store(struct recorder_upload *upload, size_t keep_size,
                                 struct recorder_failure *failure)
 {
+    TORC_ASSERT(upload->job_count <= upload->jobs_max);
+    TORC_ASSERT(upload->job_count <= upload->packer.objects.count);
     struct admin_history_packer *packer = &upload->packer;
     struct admin_history_object object;
     struct base_bytes bytes;

@@ -16,6 +16,7 @@ cc_library(
     ],
     copts = TORC_CORE_COPTS,
     deps = [
+        "//admin/client:leader",
         "//lib/base",
         "//lib/wire:body",
         "//lib/wire:envelope",
@@ -74,6 +75,7 @@ cc_library(
         "//admin/data/history/extract",
         "//admin/data/history/time",
         "//admin/data/objects:open",
+        "//admin/services/frame",
         "//admin/services/record:commands",
         "//lib/base",
         "//lib/base:jansson",

@@ -1,5 +1,6 @@
 #include "admin/services/standby/feeder.h"
 
+#include "admin/client/leader.h"
 #include "lib/base/assert.h"
 #include "lib/base/deadline.h"
 #include "lib/base/hash.h"
@@ -201,21 +202,21 @@ static void request_make(struct admin_feeder *feeder, struct shard *shard, uint6
     }
 }
 
-static void next_node(const struct admin_feeder *feeder, struct shard *shard)
+static void next_node(const struct admin_feeder *feeder, struct shard *shard, uint32_t named)
 {
     const struct cluster_map_group *group =
         cluster_map_find_group(feeder->config.map, shard->group);
-    uint32_t at = 0;
-    while (group != NULL && at < group->replica_count && group->replicas[at].node != shard->node)
-        at++;
-    if (group != NULL)
-        shard->node = group->replicas[(at + 1) % group->replica_count].node;
+    uint32_t nodes[CLUSTER_REPLICAS_MAX] = {shard->node};
+    for (uint32_t i = 0; group != NULL && i < group->replica_count; i++)
+        nodes[i] = group->replicas[i].node;
+    shard->node =
+        admin_leader_next(nodes, group != NULL ? group->replica_count : 1, shard->node, named);
 }
 
 static void request_send(struct admin_feeder *feeder, struct shard *shard, uint64_t now_ms)
 {
     if (shard->is_silent)
-        next_node(feeder, shard);
+        next_node(feeder, shard, 0 /* named */);
     shard->is_silent = true;
     shard->due_ms = now_ms + SILENCE_MS;
     Torc__Wire__Request body = TORC__WIRE__REQUEST__INIT;
@@ -324,10 +325,7 @@ static void redirect(const struct admin_feeder *feeder, struct shard *shard, uin
                      uint64_t now_ms)
 {
     bool is_hint = leader != 0 && leader != shard->node;
-    if (is_hint)
-        shard->node = leader;
-    else
-        next_node(feeder, shard);
+    next_node(feeder, shard, leader);
     shard->is_silent = false;
     shard->due_ms = now_ms + (is_hint ? REDIRECT_MS : RETRY_MS);
 }

@@ -1,16 +1,18 @@
 /* The command `standby follow`. */
-#include <signal.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "admin/cli/agree.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
-#include "admin/services/record/commands.h"
-#include "admin/data/objects/open.h"
 #include "admin/configure/settings/commands.h"
+#include "admin/data/objects/open.h"
+#include "admin/services/frame/log.h"
+#include "admin/services/frame/nodes.h"
+#include "admin/services/frame/service.h"
+#include "admin/services/record/commands.h"
 #include "admin/services/standby/commands.h"
 #include "admin/services/standby/site.h"
+#include "lib/base/assert.h"
 #include "lib/base/deadline.h"
 #include "ring/cluster/settings.h"
 
@@ -19,27 +21,44 @@ enum {
     POLL_MIN_MS = 100,
     POLL_MAX_MS = 1000,
     POLLS_PER_INTERVAL = 10,
-    RETRY_MIN_MS = 250,
-    RETRY_MAX_MS = 5000,
+    RETRY_MIN_MS = 500,
+    IMAGES_LOG_MS = 5000,
 };
 
 struct follower {
-    struct admin_site site;
+    struct admin_site site; /* First. */
     char archive[ADMIN_POSITION_TEXT_SIZE];
     bool agreed, json;
     bool was_standby;
     bool has_checked; /* The archive fits the cluster, and the cluster's keys may go. */
     bool has_taken;   /* The standby was taken once since the start or the last pause. */
     uint64_t version; /* That of the settings when it was last taken. */
-    uint64_t retry_ms;
+    struct admin_wait retry;
     char trouble[ADMIN_LOADER_TEXT_SIZE];
     const char *shown_phase;
     uint64_t shown_point;
+    uint64_t images_logged_ms; /* 0: no images were loaded since the last point. */
 };
 
 /* ---- What the follower says ---- */
 
-/* People get a line when the phase or the trouble changes, and programs also one for each point. */
+static void wait_log(const char *text)
+{
+    admin_service_log(BASE_LOG_WARN, "standby_waits", "%s", text);
+}
+
+static void images_log(struct admin_site *site)
+{
+    struct follower *follower = (struct follower *)site;
+    const struct admin_standby *standby = site->standby;
+    if (standby->images_total == 0 || admin_now_ms() - follower->images_logged_ms < IMAGES_LOG_MS)
+        return;
+    follower->images_logged_ms = admin_now_ms();
+    admin_service_log(BASE_LOG_INFO, "standby_progress", "loading images: %u of %u vnodes",
+                      standby->images_done, standby->images_total);
+}
+
+/* The log gets a line when the phase or the trouble changes, and --json also one for each point. */
 static void show(struct follower *follower, const char *phase, const char *trouble)
 {
     struct admin_standby_point point = follower->site.standby->position.base;
@@ -53,36 +72,40 @@ static void show(struct follower *follower, const char *phase, const char *troub
         json_object_set_new(line, "phase", json_string(phase));
         json_object_set_new(line, "trouble", admin_json_label(follower->trouble));
         admin_json_print(line);
-    } else if (is_new) {
-        admin_print(stdout, "%s, with %s%s%s\n", phase,
-                    point.number != 0 ? admin_standby_point_text(point, text) : "no point",
-                    trouble[0] != '\0' ? ": " : "", trouble);
+        fflush(stdout);
     }
-    fflush(stdout);
+    const char *has = point.number != 0 ? admin_standby_point_text(point, text) : "no point";
+    if (is_new && trouble[0] != '\0')
+        admin_service_log(BASE_LOG_WARN, "standby_waits", "%s, with %s: %s", phase, has, trouble);
+    else if (is_new)
+        admin_service_log(BASE_LOG_INFO, "standby_progress", "%s, with %s", phase, has);
     follower->shown_phase = phase;
     follower->shown_point = point.number;
 }
 
-/* Also tells the nodes. */
-static int rest(struct follower *follower, const char *phase, const char *trouble, uint64_t wait_ms)
+/* Also tells the nodes, unless the cluster is no standby: its nodes would only raise an alarm. */
+static void tell(struct follower *follower, const char *phase, const char *trouble)
 {
     show(follower, phase, trouble);
+    if (!follower->was_standby)
+        return;
     follower->site.phase = phase;
     follower->site.trouble = follower->trouble;
+}
+
+static int rest(struct follower *follower, const char *phase, const char *trouble, uint64_t wait_ms)
+{
+    TORC_ASSERT(follower->was_standby);
+    tell(follower, phase, trouble);
     admin_site_wait(&follower->site, wait_ms);
     return GOES_ON;
 }
 
 static int retry(struct follower *follower, const char *trouble)
 {
-    uint64_t wait_ms = follower->retry_ms = base_earlier(2 * follower->retry_ms, RETRY_MAX_MS);
-    /* The nodes of a cluster that is no standby would only raise an alarm. */
-    if (!follower->was_standby) {
-        show(follower, "waiting", trouble);
-        admin_site_wait(&follower->site, wait_ms);
-        return GOES_ON;
-    }
-    return rest(follower, "waiting", trouble, wait_ms);
+    tell(follower, "waiting", trouble);
+    admin_site_wait_next(&follower->site, &follower->retry);
+    return GOES_ON;
 }
 
 /* ---- Becoming a standby ---- */
@@ -152,14 +175,19 @@ static int check(struct follower *follower)
 
 static int load(struct follower *follower)
 {
+    TORC_ASSERT(follower->was_standby);
+    TORC_ASSERT(admin_loader_has_taken(follower->site.loader));
+    TORC_ASSERT(follower->site.view.map.settings.history.id == 0);
     struct admin_site *site = &follower->site;
     const struct admin_standby *standby = site->standby;
     if (standby->is_blank && !follower->has_checked)
         return check(follower);
     enum admin_loader_status status = admin_loader_step(site->loader, &site->input, UINT64_MAX);
     /* The log must not end with the progress of images. */
-    if (status == ADMIN_LOADER_OK && site->progress.total != 0)
+    if (status == ADMIN_LOADER_OK && follower->images_logged_ms != 0) {
         follower->shown_phase = NULL;
+        follower->images_logged_ms = 0;
+    }
     uint64_t poll_ms =
         base_earlier(standby->position.interval_ms / POLLS_PER_INTERVAL, POLL_MAX_MS);
     if (status == ADMIN_LOADER_UNFIT)
@@ -173,7 +201,7 @@ static int load(struct follower *follower)
         admin_view_refresh(&site->view);
         return GOES_ON;
     }
-    follower->retry_ms = RETRY_MIN_MS;
+    follower->retry = admin_service_backoff(RETRY_MIN_MS);
     /* The operator has agreed for the keys of that moment, and not for any that come later. */
     if (status == ADMIN_LOADER_OK)
         follower->agreed = follower->has_checked = site->input.may_replace = false;
@@ -191,6 +219,8 @@ static int load(struct follower *follower)
  * be silent meanwhile. */
 static int take(struct follower *follower)
 {
+    TORC_ASSERT(follower->was_standby);
+    TORC_ASSERT(!admin_loader_has_taken(follower->site.loader));
     struct admin_site *site = &follower->site;
     bool was_replaced = site->view.map.settings.version != follower->version;
     if (follower->has_taken && was_replaced) {
@@ -217,6 +247,9 @@ static int take(struct follower *follower)
 
 static int turn(struct follower *follower)
 {
+    TORC_ASSERT(follower->site.input.spool != NULL);
+    TORC_ASSERT(follower->was_standby || !follower->has_taken);
+    TORC_ASSERT(follower->site.input.may_replace || !follower->has_checked);
     struct admin_site *site = &follower->site;
     const struct cluster_map_settings *settings = &site->view.map.settings;
     if (!cluster_map_is_standby(&site->view.map) && follower->was_standby) {
@@ -245,37 +278,50 @@ static int turn(struct follower *follower)
     return admin_loader_has_taken(site->loader) ? load(follower) : take(follower);
 }
 
-/* The shards know how far the loader has come, so it may end at any moment. */
-static void on_signal(int number)
+/* Opening a remote archive sends no request, so waiting after a failure is of no use. */
+static int address_check(const char *archive)
 {
-    (void)number;
-    _exit(0);
+    char failure[ADMIN_OBJECTS_FAILURE_SIZE];
+    if (!admin_objects_is_remote(archive))
+        return 0;
+    struct admin_objects *objects = admin_objects_open(archive, false /* may_create */, failure);
+    if (objects == NULL)
+        return admin_refuse("%s", failure);
+    admin_objects_close(objects);
+    return 0;
+}
+
+/* Only wrong settings make the follower give up. */
+static int site_await(struct admin_site *site, const struct admin_target_options *where)
+{
+    static struct admin_target target;
+    struct admin_wait wait = admin_service_backoff(RETRY_MIN_MS);
+    int code = admin_target_find(where, &target);
+    if (code != 2)
+        admin_service_ready();
+    for (;; code = admin_target_find(where, &target)) {
+        if (code == 0) {
+            admin_service_await_cluster(&target, wait_log);
+            code = admin_site_open(site, where);
+        }
+        if (code != 1)
+            return code;
+        admin_site_close(site);
+        admin_wait_next(&wait);
+    }
 }
 
 static int follow(struct follower *follower, const struct admin_target_options *where,
                   const char *spool, const struct admin_loader_input *wish)
 {
     struct admin_site *site = &follower->site;
-    char failure[ADMIN_OBJECTS_FAILURE_SIZE];
-    int code;
-    if (admin_objects_is_remote(
-            follower->archive)) { /* That sends no request, so waiting is of no use. */
-        struct admin_objects *objects = admin_objects_open(follower->archive, false, failure);
-        if (objects == NULL)
-            return admin_refuse("%s", failure);
-        admin_objects_close(objects);
-    }
-    signal(SIGTERM, on_signal);
-    signal(SIGINT, on_signal);
-    while ((code = admin_site_open(site, where)) == 1) {
-        admin_site_close(site);
-        admin_sleep_ms(RETRY_MAX_MS);
-    }
+    int code = site_await(site, where);
     if (code != 0 || (code = admin_site_open_spool(site, spool)) != 0)
         return code;
     site->input.keeps_users = wish->keeps_users;
     site->input.accepted_recovery = wish->accepted_recovery;
-    follower->retry_ms = RETRY_MIN_MS;
+    site->log_progress = images_log;
+    follower->retry = admin_service_backoff(RETRY_MIN_MS);
     do
         code = turn(follower);
     while (code == GOES_ON);
@@ -324,8 +370,13 @@ int admin_standby_follow_main(int argc, char **argv)
     if (code >= 0)
         return code;
     code = admin_site_name_archive(argv[1], follower.archive);
+    if (code != 0 || (code = address_check(follower.archive)) != 0)
+        return code;
+    /* The shards know how far the loader has come, so the process may exit at any moment. */
+    static const struct admin_service service = {.name = "standby"};
+    code = admin_service_begin(&service);
     if (code == 0)
         code = follow(&follower, &where, spool, &wish);
     admin_site_close(&follower.site);
-    return code;
+    return admin_service_end(code);
 }

@@ -9,14 +9,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "admin/data/backup/users.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
-#include "admin/client/tool_report.h"
+#include "admin/configure/settings/commands.h"
+#include "admin/data/backup/users.h"
 #include "admin/data/cut/lines.h"
 #include "admin/data/history/time/times.h"
 #include "admin/data/objects/open.h"
-#include "admin/configure/settings/commands.h"
+#include "admin/services/frame/nodes.h"
 #include "admin/services/standby/spool.h"
 #include "lib/base/assert.h"
 #include "lib/base/deadline.h"
@@ -39,10 +39,9 @@ enum {
 static Torc__Wire__ToolReport report_of(const struct admin_site *site)
 {
     const struct admin_standby *standby = site->standby;
-    Torc__Wire__ToolReport report = TORC__WIRE__TOOL_REPORT__INIT;
-    report.kind = TORC__WIRE__TOOL_REPORT__KIND__STANDBY;
-    report.phase = (char *)(uintptr_t)(standby->images_total > 0 ? "loading images" : site->phase);
-    report.trouble = (char *)(uintptr_t)(site->trouble != NULL ? site->trouble : "");
+    Torc__Wire__ToolReport report = admin_service_report(
+        TORC__WIRE__TOOL_REPORT__KIND__STANDBY,
+        standby->images_total > 0 ? "loading images" : site->phase, site->trouble);
     report.interval_ms = standby->position.interval_ms;
     report.point = standby->position.base.number;
     report.point_ms = standby->position.base.time_ms;
@@ -54,12 +53,7 @@ static Torc__Wire__ToolReport report_of(const struct admin_site *site)
 static void beat(struct admin_site *site)
 {
     const struct cluster_map *map = &site->view.map;
-    Torc__Wire__ToolReport report = report_of(site);
-    Torc__Wire__Backup step = TORC__WIRE__BACKUP__INIT;
     Torc__Wire__MapRequest question = TORC__WIRE__MAP_REQUEST__INIT;
-    step.id = 1;
-    step.step = TORC__WIRE__BACKUP__STEP__REPORT;
-    step.report = &report;
     question.known_version = ADMIN_WITHOUT_MAP;
     site->beat_ms = admin_now_ms();
     for (const struct cluster_map_node *node = map->nodes; node < map->nodes + map->node_count;
@@ -67,8 +61,11 @@ static void beat(struct admin_site *site)
         if (!cluster_node_has_address(node))
             continue;
         (void)admin_lines_send(site->lines, node, WIRE_TYPE_MAP_REQUEST, &question.base);
-        if (site->phase != NULL)
-            (void)admin_lines_send(site->lines, node, WIRE_TYPE_BACKUP, &step.base);
+        if (site->phase == NULL)
+            continue;
+        const Torc__Wire__ToolReport report = report_of(site);
+        const Torc__Wire__Backup step = admin_service_report_step(&report);
+        (void)admin_lines_send(site->lines, node, WIRE_TYPE_BACKUP, &step.base);
     }
 }
 
@@ -102,22 +99,37 @@ static bool on_wait(void *context, uint64_t wait_ms)
     if (site->has_old_map)
         admin_view_refresh(&site->view);
     site->has_old_map = false;
-    progress_show(site);
+    if (site->log_progress != NULL)
+        site->log_progress(site);
+    else
+        progress_show(site);
     return true;
+}
+
+/* A wait calls this function between the short slices of its pause. */
+static bool on_pause(void *context)
+{
+    return !on_wait(context, 0 /* wait_ms */);
+}
+
+bool admin_site_wait_next(struct admin_site *site, struct admin_wait *wait)
+{
+    wait->is_cancelled = on_pause;
+    wait->context = site;
+    return admin_wait_next(wait);
 }
 
 void admin_site_wait(struct admin_site *site, uint64_t wait_ms)
 {
-    uint64_t now_ms = admin_now_ms(), end_ms = now_ms + wait_ms;
-    for (; now_ms < end_ms; now_ms = admin_now_ms())
-        (void)on_wait(site, end_ms - now_ms);
+    struct admin_wait wait = admin_wait_for(wait_ms, wait_ms);
+    admin_site_wait_next(site, &wait);
 }
 
 void admin_site_announce(struct admin_site *site, const char *phase)
 {
     site->phase = phase;
     const Torc__Wire__ToolReport report = report_of(site);
-    (void)admin_tool_report_send(&site->view.map, &report);
+    admin_service_report_send(&site->view.map, &report);
 }
 
 bool admin_site_has_loader(const struct admin_site *site)
@@ -292,6 +304,8 @@ bool admin_site_open_archive(struct admin_site *site, const char *name)
 
 bool admin_site_newest(struct admin_site *site, struct admin_history_head *ret_head)
 {
+    TORC_ASSERT(site->input.reader != NULL);
+    TORC_ASSERT(site->asked_ms == 0);
     struct admin_history_reader *reader = site->input.reader;
     struct admin_history_span span;
     *ret_head = (struct admin_history_head){0};
@@ -413,9 +427,10 @@ static void await_whole(struct admin_site *site, uint64_t deadline_ms)
 {
     const char *phase = site->phase;
     site->phase = NULL;
-    while (admin_now_ms() < deadline_ms && admin_loader_look(site->loader) == ADMIN_LOADER_OK &&
-           !site->standby->is_whole)
-        admin_site_wait(site, LOOK_MS);
+    struct admin_wait wait = admin_wait_until(deadline_ms, LOOK_MS);
+    while (admin_loader_look(site->loader) == ADMIN_LOADER_OK && !site->standby->is_whole &&
+           admin_site_wait_next(site, &wait))
+        continue;
     site->phase = phase;
 }
 

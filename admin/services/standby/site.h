@@ -9,6 +9,7 @@
 #include <jansson.h>
 
 #include "admin/cli/progress.h"
+#include "admin/cli/wait.h"
 #include "admin/client/view.h"
 #include "admin/services/standby/loader.h"
 
@@ -25,6 +26,8 @@ struct admin_site { /* It is large: keep it in static memory, where it begins as
 
     /* The nodes get these once per second. While `phase` is NULL they get nothing. */
     const char *phase, *trouble;
+    /* Not NULL: each wait calls this instead of drawing a progress bar. */
+    void (*log_progress)(struct admin_site *site);
 
     struct admin_lines *lines;
     uint64_t beat_ms;
@@ -50,7 +53,8 @@ int admin_site_open_spool(struct admin_site *site, const char *dir);
 /* Only after the promotion, since a follower may use the same spool. */
 void admin_site_delete_spool(struct admin_site *site);
 
-/* Reports, and keeps the map up to date meanwhile. */
+/* These pause as admin_wait_next does, or for a fixed time. Meanwhile they report, and keep the map up to date. */
+bool admin_site_wait_next(struct admin_site *site, struct admin_wait *wait);
 void admin_site_wait(struct admin_site *site, uint64_t wait_ms);
 /* Reports at once. */
 void admin_site_announce(struct admin_site *site, const char *phase);

@@ -101,8 +101,8 @@ static int cut_take(struct admin_site *site, struct admin_cut *cut,
     const struct admin_standby *standby = site->standby;
     const char *failure =
         "it is never at rest between two points; `torc-admin standby pause` stops it";
-    for (uint64_t end_ms = admin_now_ms() + CUT_PATIENCE_MS; admin_now_ms() < end_ms;
-         admin_site_wait(site, CUT_RETRY_MS)) {
+    struct admin_wait wait = admin_wait_for(CUT_PATIENCE_MS, CUT_RETRY_MS);
+    do {
         uint64_t version = site->view.map.settings.version;
         if (admin_site_look(site) != 0)
             return 1;
@@ -121,7 +121,7 @@ static int cut_take(struct admin_site *site, struct admin_cut *cut,
         if (standby->is_whole && standby->position.checksum == checksum &&
             admin_cut_map(cut)->settings.version == version)
             return 0;
-    }
+    } while (admin_site_wait_next(site, &wait));
     return admin_fail("the standby cannot be read: %s", failure);
 }
 

@@ -47,9 +47,9 @@ static void print_limits(void)
          "options, and\n`torc-admin limits` shows or changes them.\n\n"
          "| option | values | meaning |\n|---|---|---|");
     for (size_t i = 0; i < COUNT(options); i++) {
-        char min[BASE_SETTINGS_NUMBER_SIZE], max[BASE_SETTINGS_NUMBER_SIZE];
+        char min[BASE_UNITS_SIZE], max[BASE_UNITS_SIZE];
         printf("| `%s` | a size from %s to %s | %s |\n", options[i].name,
-               base_settings_size(options[i].min, min), base_settings_size(options[i].max, max),
+               base_spell_size(options[i].min, min), base_spell_size(options[i].max, max),
                options[i].help);
     }
 }
@@ -67,7 +67,9 @@ static void print_settings(void)
         "The column `stored` says whether [`torc-admin config`](../run/configuring.md) can store a "
         "setting for the whole cluster, and when\na process applies a new value. A file and "
         "`--set` win over a stored value.\n\n"
-        "Sizes have a unit (B, KiB, MiB, GiB, TiB), and so have durations (ms, s, m, h). In a "
+        "Sizes have a unit (" BASE_SIZE_UNITS "), and so have durations (" BASE_DURATION_UNITS
+        "): `1.5GiB`, `1h30m`. MB is 1,000,000 bytes.\n"
+        "A whole number that counts time takes a duration too. In a "
         "file `log.level: warn` may also be\nwritten as `log: {level: warn}`.");
     print_program("torc-shard", shard_driver_settings(&shard));
     print_program("torc-router", router_driver_settings(&router));
@@ -162,7 +164,7 @@ static void print_counters(void)
 /* ---- Events ---- */
 
 enum { DEBUG = 1, INFO = 2, WARN = 4, ERROR = 8 };
-enum { NODE = 1, ROUTER = 2 };
+enum { NODE = 1, ROUTER = 2, SERVICES = 4, RECORDER = 8, STANDBY = 16, IMPORT = 32, CONSOLE = 64 };
 
 /* Prints a cell with the names of the bits that are set. */
 static void print_set(unsigned set, const char *const names[])
@@ -176,7 +178,8 @@ static void print_set(unsigned set, const char *const names[])
 static void print_events(void)
 {
     static const char *const level_names[] = {"debug", "info", "warn", "error"};
-    static const char *const program_names[] = {"node", "router"};
+    static const char *const program_names[] = {"node",    "router", "services", "recorder",
+                                                "standby", "import", "console"};
     static const struct {
         const char *name;
         unsigned levels, programs;
@@ -187,11 +190,14 @@ static void print_events(void)
 #undef EVENT
     };
     print_title("Log events");
-    puts("Nodes and routers write one line for each event to their "
+    puts("Nodes, routers and services write one line for each event to their "
          "[log](../run/monitoring.md#reading-the-logs):\n\n"
          "```\nts=2026-01-02T03:04:05.678Z level=info event=level_raised node=1 "
          "feature_level=8\n```\n\n"
          "Most warnings and errors have the field `why`, and many say in `remedy` what to do.\n\n"
+         "The services are `torc-admin history record` (the recorder), `standby follow`, "
+         "`import --follow` and `console`. Their own events have the field `text` instead, whose "
+         "wording may change.\n\n"
          "| event | level | logged by | meaning |\n|---|---|---|---|");
     for (size_t i = 0; i < COUNT(events); i++) {
         printf("| `%s` | ", events[i].name);
@@ -237,6 +243,7 @@ static void print_metrics(void)
         const char *labels, *help;
     } metrics[] = {
 #define METRIC(name, type, programs, labels, help) {#name, (type), (programs), (labels), (help)},
+#include "lib/base/units.h"
 #include "lib/monitor/metrics.def"
 #undef METRIC
     };

@@ -25,7 +25,7 @@ def command_lines(cluster, torc):
     at = source_address(cluster)
     for words, text in [([], "name an address"), ([at, "--follow"], "needs --spool"), ([at, "a.rdb"], "one address"),
                         (["a.rdb", "--finish"], "no file"), ([at, "--restart"], "belong to --follow"),
-                        (["--finish", "--pause-writers", "3s"], "at least 10s"),
+                        (["--finish", "--pause-writers", "3s"], "from 10s to"),
                         (follow_words(cluster, "--overwrite")[1:], "only for one snapshot")]:
         assert text in error_of(cluster, "import", *words, expect=2), words
     assert "follows no Redis" in error_of(cluster, "import", "--finish")

@@ -5,6 +5,7 @@ import json
 import os
 import shutil
 import signal
+import struct
 import subprocess
 import time
 
@@ -12,10 +13,11 @@ from tests.cluster.lib import processes
 from tests.cluster.lib.waiting import wait_until
 
 
-def record(cluster, key, *options, archive="archive", nodes=None):
+def record(cluster, key, *options, archive="archive", nodes=None, env=None):
     words = [processes.ADMIN, "history", "record", cluster.dir / archive, "--every", "200ms", *options]
     with open(cluster.dir / f"{key}.log", "ab") as log:
-        cluster.running[key] = subprocess.Popen(words + ["--nodes", nodes or cluster.addresses()[0]], stderr=log)
+        cluster.running[key] = subprocess.Popen(words + ["--nodes", nodes or cluster.addresses()[0]], stderr=log,
+                                                env=env)
 
 
 def listed(cluster, end):
@@ -96,10 +98,12 @@ def runs_as_a_service(cluster):
     wait_until(lambda: listed(cluster, "oldest")["point"] > point, "the first points are pruned")
 
     record(cluster, "second", "--keep", "2s")
-    losers = lambda: [key for key in ("first", "second") if "history_stands_by" in cluster.log(key)]  # noqa: E731
+    rivals = "first", "second"
+    losers = lambda: [key for key in rivals if "event=history_stands_by" in cluster.log(key)]  # noqa: E731
     wait_until(losers, "one of two recorders stands by")
     heir = losers()[0]
     cluster.stop("first" if heir == "second" else "second")
+    cluster.wait_logged(heir, "event=history_takes_over")
     await_point(cluster)
 
     # A file in the place of the archive fails all puts, whoever runs the test.
@@ -108,13 +112,15 @@ def runs_as_a_service(cluster):
     archive.rename(cluster.dir / "away")
     archive.touch()
     os.kill(cluster.running[heir].pid, signal.SIGCONT)
-    cluster.wait_logged(heir, f"history_waits: .*{archive}")
+    cluster.wait_logged(heir, f"event=history_waits .*{archive}")
+    cluster.wait_logged(heir, "event=history_not_pruned")
     assert cluster.serves()
     archive.unlink()
     (cluster.dir / "away").rename(archive)
     await_point(cluster)
 
-    assert "in another archive" in cluster.admin("history", "record", cluster.dir / "other", expect=1)[1]
+    told = cluster.admin("history", "record", cluster.dir / "other", expect=1)[1]
+    assert "in another archive" in told and "level=error event=stopped service=recorder status=1" in told
     for option, value in ("--every", "5"), ("--every", "2h"), ("--keep", "0s"), ("--journal-size", "1"):
         assert option in cluster.admin("history", "record", archive, option, value, expect=2)[1]
     cluster.admin("history", "record", cluster.dir / "no/parent", expect=2)
@@ -122,12 +128,13 @@ def runs_as_a_service(cluster):
     stopped = json.loads(cluster.admin("history", "stop", "--json")[1])
     assert stopped["stopped"] and "/archive" in stopped["archive"]
     assert cluster.running.pop(heir).wait(60) == 0
+    assert "event=history_stopped" in cluster.log(heir)
     assert "has no history" in cluster.admin("history", "stop", expect=0)[1]
 
     # A damaged newest point must not keep a new history from the archive.
     max(archive.glob("points/*/[0-9]*")).write_bytes(b"damaged")
     record(cluster, "third")
-    cluster.wait_logged("third", "(?s)history_archive_damaged.*history_complete")
+    cluster.wait_logged("third", "(?s)event=history_archive_damaged.*event=history_complete")
 
 
 def notices_lost_objects(cluster):
@@ -145,11 +152,28 @@ def notices_lost_objects(cluster):
     for count, folder in enumerate(["rows", "points"], 1):
         wait_until(extracts, "the newest point can be restored")
         (archive / folder).rename(cluster.dir / folder)
-        wait_until(lambda: cluster.log("recorder").count("history_begun") > count,  # noqa: B023
+        wait_until(lambda: cluster.log("recorder").count("event=history_begun") > count,  # noqa: B023
                    "it begins again")
     wait_until(extracts, "the newest point can be restored")
     assert "history_archive_damaged" in cluster.log("recorder")
 
 
+def logs_its_troubles(cluster):
+    """The recorder's clock is an hour ahead, a file stands in the place of the images, and the node restarts."""
+    cluster.create(count=1, shards=1)
+    cluster.client().set("large", os.urandom(300_000))
+    (cluster.dir / "clock").write_bytes(struct.pack("2q", 3600, 0))
+    (cluster.dir / "archive").mkdir()
+    (cluster.dir / "archive/rows").touch()
+    cluster.preload("wrong_clock")
+    record(cluster, "recorder", env=dict(cluster.env, TORC_TEST_CLOCK=str(cluster.dir / "clock")))
+    cluster.wait_logged("recorder", "event=history_clock_wrong .* ahead of")
+    cluster.wait_logged("recorder", "event=history_images_failed")
+    cluster.stop(1)
+    cluster.wait_logged("recorder", "event=history_waits")
+    cluster.start(1, 1)
+    cluster.wait_logged("recorder", "event=history_resumed")
+
+
 if __name__ == "__main__":
-    processes.run(brings_back_a_flushall, runs_as_a_service, notices_lost_objects)
+    processes.run(brings_back_a_flushall, runs_as_a_service, notices_lost_objects, logs_its_troubles)

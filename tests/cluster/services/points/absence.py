@@ -46,7 +46,7 @@ def gaps_end(cluster):
         times.append(cluster.wait_point())
         cluster.wait_problem_ends("recorder_stuck")
         keys = cluster.client().keys("*:00000*")
-    assert cluster.log("recorder").count("history_gap") >= 2
+    assert cluster.log("recorder").count("event=history_gap") >= 2
     cluster.check_archive()
     with recorded.another() as target:
         assert times[0] <= recorded.judge_restore(load, cluster, target, away) < times[1]

@@ -1,5 +1,6 @@
 #include "admin/services/follow/reporter.h"
 
+#include "admin/cli/wait.h"
 #include "tests/unit/admin/services/follow/spooled.h"
 
 /* The time that the position records stands still until the cluster has all that the spool has. */
@@ -14,12 +15,12 @@ Test(reporter, the_reached_time_follows_the_offset)
     spool(ping);
     struct admin_reporter *reporter = admin_reporter_start(replica, &map, 5, true /* json */);
     admin_reporter_tell(reporter, progress);
-    admin_sleep_ms(300);
+    admin_wait_delay(300);
     cr_assert_eq(admin_reporter_reached_ms(reporter), 5);
     progress.offset += strlen(ping);
     admin_reporter_tell(reporter, progress);
     for (uint64_t end_ms = admin_now_ms() + 30000; admin_reporter_reached_ms(reporter) == 5;
-         admin_sleep_ms(10))
+         admin_wait_delay(10))
         cr_assert_lt(admin_now_ms(), end_ms);
     admin_reporter_stop(reporter);
     spool_remove();

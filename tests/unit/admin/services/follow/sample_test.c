@@ -2,6 +2,7 @@
 
 #include <criterion/criterion.h>
 
+#include "admin/cli/interrupt.h"
 #include "tests/unit/admin/data/source/mock.h"
 
 /* A database that torc lacks still counts, so that the two sides differ. */
@@ -21,7 +22,7 @@ Test(sample, tells_a_missing_right_from_other_errors)
     const struct admin_keyspace keyspace = {.keys = {1}, .key_count = 1};
     struct mock *mock = mock_start();
     struct admin_source_link *link = mock_link(mock);
-    const struct admin_sample_size size = {0, &(sig_atomic_t){false}};
+    const struct admin_sample_size size = {0, admin_is_interrupted};
     uint64_t count;
     mock_on(mock, "SCAN", MOCK_WHOLE, "-NOPERM no permissions to run the 'scan' command\r\n");
     cr_assert_eq(admin_sample_compare(&site, link, &keyspace, size, &count), TORC_DENIED);

@@ -7,6 +7,7 @@
 #include <criterion/criterion.h>
 
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "admin/data/source/replica.h"
 #include "tests/lib/scratch.h"
 #include "tests/unit/admin/data/source/mock.h"
@@ -30,7 +31,7 @@ static inline void spool(const char *stream)
     cr_assert_eq(admin_source_replica_open(&config, error, &replica), TORC_OK, "%s", error);
     admin_source_replica_start(replica);
     for (uint64_t end_ms = admin_now_ms() + 30000;
-         state.synced_offset < SNAPSHOT_OFFSET + strlen(stream); admin_sleep_ms(2)) {
+         state.synced_offset < SNAPSHOT_OFFSET + strlen(stream); admin_wait_delay(2)) {
         cr_assert_lt(admin_now_ms(), end_ms, "%s", state.trouble);
         admin_source_replica_state(replica, &state);
     }

@@ -1,0 +1,39 @@
+#include "admin/services/frame/log.h"
+
+#include <stdarg.h>
+#include <stdlib.h>
+
+#include "admin/cli/report.h"
+#include "lib/base/assert.h"
+#include "lib/base/log_queue.h"
+
+enum {
+    REPEAT_MS = 300000,
+    /* Leaves room for time, level and event, so that base_log never cuts the closing quote off. */
+    QUOTED_SIZE = BASE_LOG_LINE_SIZE_MAX - 128,
+};
+
+void admin_service_log(enum base_log_level level, const char *event, const char *format, ...)
+{
+    char plain[BASE_LOG_LINE_SIZE_MAX], quoted[QUOTED_SIZE], *text;
+    size_t size;
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(plain, sizeof(plain), format, arguments);
+    va_end(arguments);
+    FILE *out = open_memstream(&text, &size);
+    TORC_ASSERT(out != NULL);
+    admin_print(out, "%s", plain);
+    fclose(out);
+    base_log(level, event, "text=%s", base_log_quote(quoted, sizeof(quoted), text, size));
+    free(text);
+}
+
+bool admin_service_warning_is_due(uint64_t *last_ms)
+{
+    uint64_t now_ms = admin_now_ms();
+    if (*last_ms != 0 && now_ms - *last_ms < REPEAT_MS)
+        return false;
+    *last_ms = now_ms;
+    return true;
+}

@@ -1,0 +1,56 @@
+#include "admin/services/frame/nodes.h"
+
+#include "admin/cli/report.h"
+#include "admin/cli/wait.h"
+#include "admin/client/call.h"
+#include "admin/client/status.h"
+#include "admin/services/frame/log.h"
+
+enum { LOOK_MS = 500, REPORT_TIMEOUT_MS = 300 };
+
+void admin_service_await_cluster(const struct admin_target *target, void (*warn)(const char *text))
+{
+    static struct admin_status status;
+    char text[ADMIN_SAID_SIZE];
+    struct admin_wait wait = admin_wait_for(BASE_NEVER, LOOK_MS);
+    uint64_t warned_ms = 0;
+    bool has_map;
+    do {
+        admin_status_discover(target, &status);
+        const struct admin_status_node *first = &status.nodes[0];
+        has_map = status.map != NULL;
+        if (!has_map && admin_service_warning_is_due(&warned_ms)) {
+            snprintf(text, sizeof(text), "waiting for the cluster: the node at %s %s",
+                     first->address, first->reply == NULL ? first->reason : "has no map");
+            warn(text);
+        }
+        admin_status_free(&status);
+    } while (!has_map && admin_wait_next(&wait));
+}
+
+struct sending {
+    const struct cluster_map *map;
+    Torc__Wire__Backup step;
+};
+
+/* A node that misses this report gets the next one. */
+static void send_to(struct admin_caller *caller, size_t index, void *context)
+{
+    struct sending *sending = context;
+    const struct cluster_map_node *node = &sending->map->nodes[index];
+    const struct admin_question question = {.address = node->address,
+                                            .node = node->id,
+                                            .type = WIRE_TYPE_BACKUP,
+                                            .body = &sending->step.base,
+                                            .answer_type = WIRE_TYPE_BACKUP_REPLY,
+                                            .timeout_ms = REPORT_TIMEOUT_MS};
+    struct wire_envelope answer;
+    if (cluster_node_has_address(node))
+        (void)!admin_caller_ask(caller, &question, &answer);
+}
+
+void admin_service_report_send(const struct cluster_map *map, const Torc__Wire__ToolReport *report)
+{
+    struct sending sending = {.map = map, .step = admin_service_report_step(report)};
+    admin_ask_each(&map->cluster, map->node_count, send_to, &sending);
+}

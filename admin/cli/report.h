@@ -71,7 +71,5 @@ const char *admin_date(uint64_t unix_ms, const char *unknown, char buffer[ADMIN_
 /* Return the times of CLOCK_MONOTONIC and of CLOCK_REALTIME. */
 uint64_t admin_now_ms(void);
 uint64_t admin_unix_ms(void);
-/* Waits. A signal ends the wait early. */
-void admin_sleep_ms(unsigned ms);
 
 #endif /* TORC_ADMIN_CLI_REPORT_H */

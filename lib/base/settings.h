@@ -187,7 +187,4 @@ const char *base_settings_name(const struct base_settings *settings, size_t i);
 const char *base_settings_value(const struct base_settings *settings, size_t i, char *buffer,
                                 size_t buffer_size);
 
-/* Writes a size as in a settings file, such as "64MiB". Returns buffer. */
-const char *base_settings_size(uint64_t size, char buffer[BASE_SETTINGS_NUMBER_SIZE]);
-
 #endif /* TORC_LIB_BASE_SETTINGS_H */

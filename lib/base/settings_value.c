@@ -30,11 +30,6 @@ void settings_list_free(struct base_settings_list *list)
     *list = (struct base_settings_list){NULL, 0};
 }
 
-const char *base_settings_size(uint64_t size, char buffer[BASE_SETTINGS_NUMBER_SIZE])
-{
-    return base_spell_size(size, buffer);
-}
-
 static int hex_digit(char c)
 {
     if (c >= '0' && c <= '9')

@@ -1,6 +1,6 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 
-# Times and durations as operators type and read them.
+# Times as operators type and read them.
 cc_library(
     name = "time",
     srcs = ["times.c"],

@@ -77,15 +77,6 @@ static bool duration_take(const char **at, uint64_t *ret_ms)
     return true;
 }
 
-bool admin_history_duration_read(const char *text, uint64_t *ret_ms)
-{
-    uint64_t ms;
-    if (!duration_take(&text, &ms) || !is_end(text))
-        return false;
-    *ret_ms = ms;
-    return true;
-}
-
 /* ---- Dates ---- */
 
 struct date {

@@ -1,5 +1,5 @@
 /*
- * admin/data/history/time/times -- times and durations as operators type and read them. A time without a zone is one of
+ * admin/data/history/time/times -- times as operators type and read them. A time without a zone is one of
  * this machine's zone, which the variable TZ can change.
  */
 #ifndef TORC_ADMIN_DATA_HISTORY_TIME_TIMES_H
@@ -7,9 +7,6 @@
 
 #include <stdbool.h>
 #include <stdint.h>
-
-/* Reads "500ms", "10s", "10m", "1h30m", "7d", "2w" or "10 minutes", up to 100 years. False: the text is none. */
-bool admin_history_duration_read(const char *text, uint64_t *ret_ms);
 
 /* A place in a history. */
 struct admin_history_moment {

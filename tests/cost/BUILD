@@ -58,7 +58,7 @@ cc_binary(
         "//shard/store/state:kv_int",
         "//tests/lib:long",
         "//tests/sim/planted:wrap",
-        "//tests/lib/presets",
+        "//tests/lib/presets:measured",
         "//tests/sim/store:sim_kv",
     ],
 )

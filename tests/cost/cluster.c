@@ -10,7 +10,7 @@
 #include "shard/store/state/cache.h"
 #include "tests/cost/disk.h"
 #include "tests/cost/meters.h"
-#include "tests/lib/presets/presets.h"
+#include "tests/lib/presets/measured.h"
 #include "lib/wire/bundle.h"
 
 enum {
@@ -24,7 +24,7 @@ enum {
 };
 
 #define ADDRESS        "tcp://127.0.0.1:1"
-#define MEMORY         "memory=4GiB"
+#define MEMORY         (UINT64_C(4) << 30)
 #define WALL_OFFSET_MS UINT64_C(1700000000000)
 /* The reply to this PING follows all others, also after SUBSCRIBE. */
 #define LAST_COMMAND "PING the-end\r\n"
@@ -81,7 +81,7 @@ static bool keeps_row(void *context, struct base_bytes state_key)
 
 static void node_start(const struct base_allocator *allocator)
 {
-    struct shard_node_config config = presets_node(MEMORY, NODE);
+    struct shard_node_config config = presets_measured_node(MEMORY, NODE);
     const char *text = "";
     config.cluster = cluster_id;
     config.storage = storage_id;
@@ -169,7 +169,7 @@ static void node_run(void)
 static void router_start(const struct base_allocator *allocator)
 {
     static const char *const seeds[] = {ADDRESS};
-    struct router_config config = presets_router(MEMORY, seeds);
+    struct router_config config = presets_measured_router(MEMORY, seeds);
     config.courier.cluster = cluster_id;
     config.courier.client.high = config.courier.client.low = 1;
     cluster.router = router_new(allocator, &config, cluster.now_ms * 1000);

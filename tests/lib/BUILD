@@ -80,14 +80,15 @@ cc_library(
     deps = [
         ":counting",
         "//lib/base",
-        "//ring/cluster",
+        "//lib/wire:body",
+        "//lib/wire:op",
         "//ring",
+        "//ring/cluster",
         "//shard/group",
         "//shard/node",
         "//shard/placement",
+        "//tests/lib/presets:node",
         "//tests/sim/store:sim_kv",
-        "//lib/wire:body",
-        "//lib/wire:op",
     ],
 )
 

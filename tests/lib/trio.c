@@ -11,42 +11,39 @@
 #include "ring/cluster/codec.h"
 #include "ring/token.h"
 #include "shard/placement/placement.h"
+#include "tests/lib/presets/node.h"
 #include "tests/lib/trio_internal.h"
 #include "tests/sim/store/sim_kv.h"
 #include "lib/wire/body.h"
 
 enum { TRIO_WALL_OFFSET_MS = 1000000 };
 
-static struct shard_timing timing(void)
-{
-    return (struct shard_timing){.heartbeat_interval_ms = 50,
-                                 .election_timeout_ms = 300,
-                                 .retransmit_timeout_ms = 200,
-                                 .clock_drift_per_mille = 50,
-                                 .window_entries_max = 256,
-                                 .window_bytes_max = 4 << 20,
-                                 .cache_bytes_max = 4096,
-                                 .message_bytes_max = 1 << 20,
-                                 .reads_max = 256};
-}
-
 /* ---- Processes ---- */
 
 static struct shard_node_config config_usual(void)
 {
-    return (struct shard_node_config){.timing = timing(),
-                                      .apply_bytes_max = 1 << 16,
-                                      .request_time_max_ms = 60000,
-                                      .records_bytes_max = 1 << 20,
-                                      .credit = 128,
-                                      .pending_max = 256,
-                                      .read_batches_max = 64,
-                                      .entries_max = 1,
-                                      .entry_bytes_max = 1 << 20,
-                                      .log_size_max = 1 << 30,
-                                      .flush_bytes = 1 << 20,
-                                      .slow_handover = true,
-                                      .greeting_timeout_ms = 500};
+    struct shard_node_config config = presets_node(PRESETS_MEMORY_SIZE);
+    /* Small limits, which a test reaches soon. */
+    config.timing.window_entries_max = 256;
+    config.timing.window_bytes_max = 4 << 20;
+    config.timing.cache_bytes_max = 4096;
+    config.timing.reads_max = 256;
+    config.apply_bytes_max = 1 << 16;
+    config.records_bytes_max = 1 << 20;
+    config.credit = 128;
+    config.pending_max = 256;
+    config.read_batches_max = 64;
+    config.entry_bytes_max = 1 << 20;
+    config.log_size_max = 1 << 30;
+    config.flush_bytes = 1 << 20;
+    config.greeting_timeout_ms = 500;
+    config.restless_groups_max = 0;
+    /* Off, unless a test switches them on through trio_config. */
+    config.leader_balance = false;
+    config.replace_after_ms = 0;
+    config.timing.rest_interval_ms = 0;
+    config.memory = (struct shard_memory){0};
+    return config;
 }
 
 /* Reports the first entry of each group on the disk. It may be older than the flushed state: peers

@@ -2,6 +2,7 @@
 
 #include "lib/base/prng.h"
 #include "router/courier/courier.h"
+#include "tests/lib/presets/node.h"
 #include "tests/sim/bandwidth.h"
 
 enum {
@@ -50,6 +51,20 @@ static bool chance(struct base_prng *prng, uint32_t per_mille)
     return base_prng_chance(prng, per_mille, 1000);
 }
 
+static struct shard_node_config node_before_draws(void)
+{
+    struct shard_node_config config = presets_node(PRESETS_MEMORY_SIZE);
+    /* No run balances leaders, or has a memory budget that its shards share. */
+    config.leader_balance = false;
+    config.memory = (struct shard_memory){0};
+    /* Only runs with repairs draw these two times. */
+    config.replace_after_ms = 0;
+    config.timing.rest_interval_ms = 0;
+    /* A run has too few shards to reach the product's threshold. */
+    config.restless_groups_max = 0;
+    return config;
+}
+
 static void draw_timing(struct base_prng *prng, struct sim_options *options)
 {
     struct shard_timing *timing = &options->node.timing;
@@ -68,7 +83,6 @@ static void draw_timing(struct base_prng *prng, struct sim_options *options)
         options->lease_ms = (uint32_t)draw(prng, 10, timing->election_timeout_ms);
     timing->heartbeat_interval_ms = timing->election_timeout_ms / (uint32_t)draw(prng, 3, 6);
     timing->retransmit_timeout_ms = (uint32_t)draw(prng, 20, 100);
-    timing->clock_drift_per_mille = 50;
     timing->window_entries_max = (uint32_t)draw(prng, 1, chance(prng, 300) ? 4 : 256);
     timing->window_bytes_max = draw(prng, 1024, 1 << 20);
     timing->cache_bytes_max = chance(prng, 500) ? 0 : draw(prng, 100, 20000);
@@ -86,7 +100,6 @@ static void draw_node(struct base_prng *prng, struct sim_options *options)
     node->read_batches_max = (uint32_t)draw(prng, 2, 64);
     node->flush_bytes = draw(prng, 1000, 100000);
     node->greeting_timeout_ms = (uint32_t)draw(prng, 200, 1000);
-    node->slow_handover = true;
     options->sector_size = 128u << draw(prng, 0, 2);
     options->batch_size_max = 1u << draw(prng, 14, 16);
     options->segment_size = 4u * options->batch_size_max;
@@ -375,7 +388,7 @@ void sim_options_draw(struct sim_options *options, uint64_t seed)
 {
     struct base_prng drawn = base_prng_seeded(seed);
     struct base_prng *prng = &drawn;
-    *options = (struct sim_options){.seed = seed};
+    *options = (struct sim_options){.seed = seed, .node = node_before_draws()};
     options->nodes = chance(prng, 600) ? 3 : (uint32_t)draw(prng, 4, SIM_NODES_MAX);
     options->replicas = options->nodes == 5 && chance(prng, 400) ? 5 : 3;
     options->groups = (uint32_t)draw(prng, 1, SIM_BORN_GROUPS_MAX);

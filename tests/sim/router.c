@@ -7,6 +7,8 @@
 
 #include "lib/base/assert.h"
 #include "router/libtorc/client.h"
+#include "tests/lib/presets/courier.h"
+#include "tests/lib/presets/router.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/jobs/jobs.h"
 #include "tests/sim/sim.h"
@@ -31,57 +33,54 @@ const struct router_courier *sim_router_courier(const struct sim_router *router)
 
 static struct router_courier_config courier_config(struct sim *sim, const struct sim_router *router)
 {
-    return (struct router_courier_config){
-        .cluster = sim->cluster,
-        .client = {.high = router->index + 1, .low = router->life},
-        .seed = sim->options.seed + router->index,
-        .seeds = sim->seeds,
-        .seed_count = sim->options.nodes,
-        .request_timeout_ms = sim->options.request_timeout_ms,
-        .silence_ms = sim->options.silence_ms,
-        .probe_ms = 50,
-        .probe_max_ms = 1000,
-        .resend_ms = 500,
-        .inflight_max = router->is_whole ? sim->options.inflight_max : ROUTER_COURIER_INFLIGHT_MAX,
-        /* As in production, the share for locked keys holds more than the largest requests. */
-        .inflight_size_max = sim->options.narrowing.bandwidth ? 4 << 20 : 1 << 20,
-        .message_size_max = sim->options.router_message_max,
-        .confirm_reads = sim->options.confirm_reads,
-        .read_linger_us = sim->options.narrowing.confirm ? 5000 : 0,
-        .witness = check_confirm_used,
-        .witness_context = sim,
-    };
+    struct router_courier_config config = presets_courier();
+    config.cluster = sim->cluster;
+    config.client = (struct wire_client_id){.high = router->index + 1, .low = router->life};
+    config.seed = sim->options.seed + router->index;
+    config.seeds = sim->seeds;
+    config.seed_count = sim->options.nodes;
+    config.request_timeout_ms = sim->options.request_timeout_ms;
+    config.silence_ms = sim->options.silence_ms;
+    config.inflight_max =
+        router->is_whole ? sim->options.inflight_max : ROUTER_COURIER_INFLIGHT_MAX;
+    /* As in production, the share for locked keys holds more than the largest requests. */
+    config.inflight_size_max = sim->options.narrowing.bandwidth ? 4 << 20 : 1 << 20;
+    config.message_size_max = sim->options.router_message_max;
+    config.confirm_reads = sim->options.confirm_reads;
+    config.read_linger_us = sim->options.narrowing.confirm ? 5000 : 0;
+    config.witness = check_confirm_used;
+    config.witness_context = sim;
+    config.fetches_users = false; /* No simulated client logs in. */
+    return config;
 }
 
 static struct router *whole_new(struct sim *sim, const struct sim_router *router)
 {
-    struct router_config config = {
-        .courier = courier_config(sim, router),
-        .clients_max = SIM_CLIENTS_MAX + (sim->options.narrowing.caches ? SIM_PROBES : 0),
-        .cache_size_max = sim->options.seed % 4 == 0 ? 4096 : 1 << 20,
-        .tracked_keys_max = sim->options.seed % 5 == 0 ? 10 : 0,
-        .client_inflight_max = router->commands_max,
-        .client_output_pause = sim->options.output_pause,
-        .client_output_max = 1 << 20,
-        .client_input_max = 1 << 20, /* More than a client ever has under way. */
-        .clients_size_max = 32 << 20,
-        .atomic_keys_max = WIRE_OPS_MAX - 1,
-        .transaction_size_max = 256 << 20,
-        .script_memory_max = 256 << 20,
-        .page_size = sim->options.page_size,
-        .long_timeout_ms = sim->options.long_timeout_ms,
-        .long_key_count = sim->options.long_key_counts[router->index],
-        .part_size = sim->options.part_size,
-        .databases = JOBS_DATABASES,
-        /* Without a clock for scripts, the time that one waits for shards counts as its own. */
-        .script_time_max_ms = UINT32_MAX,
-        /* Then nodes explain slow requests, and router_check adds up the causes. */
-        .slowlog_entries_max = sim->options.seed % 4 == 1 ? 16 : 0,
-        .slowlog_slower_than_us = 4000,
-        .version = "0",
-        .run_id = "0000000000000000000000000000000000000000",
-        .resp_address = "127.0.0.1:7379",
-    };
+    struct router_config config = presets_router();
+    config.courier = courier_config(sim, router);
+    config.clients_max = SIM_CLIENTS_MAX + (sim->options.narrowing.caches ? SIM_PROBES : 0);
+    config.cache_size_max = sim->options.seed % 4 == 0 ? 4096 : 1 << 20;
+    config.tracked_keys_max = sim->options.seed % 5 == 0 ? 10 : 0;
+    config.client_inflight_max = router->commands_max;
+    config.client_output_pause = sim->options.output_pause;
+    config.client_output_max = 1 << 20;
+    config.client_input_max = 1 << 20; /* More than a client ever has under way. */
+    config.clients_size_max = 32 << 20;
+    config.transaction_size_max = 256 << 20;
+    config.script_memory_max = 256 << 20;
+    config.page_size = sim->options.page_size;
+    config.long_timeout_ms = sim->options.long_timeout_ms;
+    config.long_key_count = sim->options.long_key_counts[router->index];
+    config.part_size = sim->options.part_size;
+    config.databases = JOBS_DATABASES;
+    /* Without a clock for scripts, the time that one waits for shards counts as its own. */
+    config.script_time_max_ms = UINT32_MAX;
+    /* Then nodes explain slow requests, and router_check adds up the causes. */
+    config.slowlog_entries_max = sim->options.seed % 4 == 1 ? 16 : 0;
+    config.slowlog_slower_than_us = 4000;
+    config.version = "0";
+    config.run_id = "0000000000000000000000000000000000000000";
+    config.resp_address = "127.0.0.1:7379";
     return router_new(sim->allocator, &config, sim->now_us);
 }
 

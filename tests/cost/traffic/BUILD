@@ -16,7 +16,7 @@ cc_library(
         "//shard/store/state:cache",
         "//shard/store/state:gather",
         "//shard/store/state:kv",
-        "//tests/lib/presets",
+        "//tests/lib/presets:measured",
         "//tests/sim/store:sim_kv",
     ],
 )

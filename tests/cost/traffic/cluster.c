@@ -11,7 +11,7 @@
 #include "shard/store/state/cache.h"
 #include "shard/store/state/filter.h"
 #include "shard/store/state/gather.h"
-#include "tests/lib/presets/presets.h"
+#include "tests/lib/presets/measured.h"
 #include "tests/sim/store/sim_kv.h"
 
 enum {
@@ -20,7 +20,7 @@ enum {
     GATHERED_MAX = 512 << 10, /* As in torc-shard. */
 };
 
-#define MEMORY         "memory=512MiB"
+#define MEMORY         (UINT64_C(512) << 20)
 #define ADDRESS_PREFIX "tcp://127.0.0.1:" /* The port is the node's id. */
 
 static const struct wire_id cluster_id = {{7}};
@@ -176,7 +176,7 @@ static void stores_open(const struct traffic_cluster *cluster, struct node_host 
 static void node_start(struct traffic_cluster *cluster, uint32_t id)
 {
     struct node_host *host = &cluster->nodes[id - 1];
-    struct shard_node_config config = presets_node(MEMORY, id);
+    struct shard_node_config config = presets_measured_node(MEMORY, id);
     config.cluster = cluster_id;
     config.storage = storage_of(id);
     config.leader_pool = &host->leader_pool;
@@ -316,7 +316,7 @@ static bool settle_leaders(struct traffic_cluster *cluster)
 static void router_start(struct traffic_cluster *cluster, uint32_t index)
 {
     static const char *const seeds[] = {ADDRESS_PREFIX "1"};
-    struct router_config config = presets_router(MEMORY, seeds);
+    struct router_config config = presets_measured_router(MEMORY, seeds);
     config.courier.cluster = cluster_id;
     config.courier.client.high = 1;
     config.courier.client.low = config.courier.seed = index;

@@ -22,6 +22,7 @@ cc_binary(
         "//router/courier",
         "//tests/lib:counting",
         "//tests/lib:simple_map",
+        "//tests/lib/presets:router",
     ],
 )
 

@@ -38,6 +38,7 @@
 #include "router/router.h"
 #include "ring/token.h"
 #include "tests/lib/counting.h"
+#include "tests/lib/presets/router.h"
 #include "tests/lib/simple_map.h"
 #include "lib/wire/body.h"
 #include "lib/wire/cover.h"
@@ -603,42 +604,41 @@ static void play_reply(struct player *player, char *line)
 static void play_router(struct player *player, const char *line)
 {
     static const struct router_setting settings[] = {{"probe_ms", "50"}, {"probe_max_ms", "1000"}};
-    struct router_config config = {
-        .settings = settings,
-        .setting_count = 2,
-        .courier =
-            {
-                .cluster = {.bytes = {7}},
-                .client = {1, 2},
-                .seed = 1,
-                .seeds = seeds,
-                .seed_count = (size_t)number_option(line, "seeds", 1),
-                .request_timeout_ms = (uint32_t)number_option(line, "timeout", 5000),
-                .silence_ms = 150,
-                .probe_ms = 50,
-                .probe_max_ms = (uint32_t)number_option(line, "probe_max", 1000),
-                .resend_ms = 500,
-                .inflight_max = (uint32_t)number_option(line, "inflight", 1000),
-                .inflight_size_max = 1 << 20,
-                .message_size_max = 1 << 16,
-            },
-        .clients_max = (uint32_t)number_option(line, "clients", 8),
-        .client_inflight_max = (uint32_t)number_option(line, "client_inflight", 100),
-        .client_output_pause = number_option(line, "output_pause", 1000),
-        .client_output_max = number_option(line, "output_max", 4000),
-        .clients_size_max = number_option(line, "clients_size_max", 1 << 20),
-        .transaction_size_max = 256 << 20,
-        .script_memory_max = 256 << 20,
-        .databases = 16,
-        .script_time_max_ms = 5000,
-        .version = "1.2.3",
-        .run_id = "0123456789012345678901234567890123456789",
-        .resp_address = "127.0.0.1:7379",
-        .process_id = 42,
-        .slowlog_slower_than_us = (int64_t)number_option(line, "slowlog", 10000),
-        .atomic_keys_max = (uint32_t)number_option(line, "atomic_keys", WIRE_OPS_MAX - 1),
-        .slowlog_entries_max = (uint32_t)number_option(line, "slowlog_entries", 3),
-    };
+    struct router_config config = presets_router();
+    config.settings = settings;
+    config.setting_count = 2;
+    config.courier.cluster = (struct wire_id){.bytes = {7}};
+    config.courier.client = (struct wire_client_id){1, 2};
+    config.courier.seed = 1;
+    config.courier.seeds = seeds;
+    config.courier.seed_count = (size_t)number_option(line, "seeds", 1);
+    config.courier.request_timeout_ms = (uint32_t)number_option(line, "timeout", 5000);
+    config.courier.probe_max_ms = (uint32_t)number_option(line, "probe_max", 1000);
+    config.courier.inflight_max = (uint32_t)number_option(line, "inflight", 1000);
+    config.courier.inflight_size_max = 1 << 20;
+    config.courier.message_size_max = 1 << 16;
+    config.clients_max = (uint32_t)number_option(line, "clients", 8);
+    config.client_inflight_max = (uint32_t)number_option(line, "client_inflight", 100);
+    config.client_output_pause = number_option(line, "output_pause", 1000);
+    config.client_output_max = number_option(line, "output_max", 4000);
+    config.clients_size_max = number_option(line, "clients_size_max", 1 << 20);
+    config.transaction_size_max = 256 << 20;
+    config.script_memory_max = 256 << 20;
+    config.version = "1.2.3";
+    config.run_id = "0123456789012345678901234567890123456789";
+    config.resp_address = "127.0.0.1:7379";
+    config.process_id = 42;
+    config.slowlog_slower_than_us = (int64_t)number_option(line, "slowlog", 10000);
+    config.atomic_keys_max = (uint32_t)number_option(line, "atomic_keys", WIRE_OPS_MAX - 1);
+    config.slowlog_entries_max = (uint32_t)number_option(line, "slowlog_entries", 3);
+    /* The scripts show the router without these features. */
+    config.courier.fetches_users = false;
+    config.courier.confirm_reads = ROUTER_CONFIRM_NEVER;
+    config.courier.read_linger_us = 0;
+    config.client_input_max = 0;
+    config.long_timeout_ms = 0;
+    config.cache_size_max = 0;
+    config.tracked_keys_max = 0;
     router_free(player->router);
     memset(player->clients, 0, sizeof(player->clients));
     player->router = router_new(player->allocator, &config, player->now_us);

@@ -28,6 +28,8 @@ cc_library(
         "//shard/txn",
         "//tests/lib:counting",
         "//tests/lib:simple_map",
+        "//tests/lib/presets:courier",
+        "//tests/lib/presets:node",
         "//tests/sim/store:sim_kv",
     ],
 )

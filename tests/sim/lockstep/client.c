@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
+#include "tests/lib/presets/courier.h"
 #include "tests/lib/simple_map.h"
 #include "tests/sim/lockstep/lockstep_int.h"
 
@@ -29,18 +30,19 @@ static void on_outcome(void *context, void *call, uint32_t part,
 void world_client_start(struct world *world)
 {
     world->seed = world->map.nodes[world->node_count - 1].address;
-    const struct router_courier_config config = {.cluster = world->map.cluster,
-                                                 .client = {1, 1},
-                                                 .seeds = &world->seed,
-                                                 .seed_count = 1,
-                                                 .request_timeout_ms = REQUEST_TIMEOUT_MS,
-                                                 .silence_ms = 150,
-                                                 .probe_ms = 50,
-                                                 .probe_max_ms = 1000,
-                                                 .resend_ms = 500,
-                                                 .inflight_max = 16,
-                                                 .inflight_size_max = MESSAGE_SIZE_MAX,
-                                                 .message_size_max = MESSAGE_SIZE_MAX};
+    struct router_courier_config config = presets_courier();
+    config.cluster = world->map.cluster;
+    config.client = (struct wire_client_id){1, 1};
+    config.seeds = &world->seed;
+    config.seed_count = 1;
+    config.request_timeout_ms = REQUEST_TIMEOUT_MS;
+    config.inflight_max = 16;
+    config.inflight_size_max = MESSAGE_SIZE_MAX;
+    config.message_size_max = MESSAGE_SIZE_MAX;
+    /* Off, so that a run shows only the steps of the protocol. */
+    config.fetches_users = false;
+    config.confirm_reads = ROUTER_CONFIRM_NEVER;
+    config.read_linger_us = 0;
     world->courier =
         router_courier_new(world->allocator, &config,
                            (struct router_courier_sink){.done = on_outcome, .context = world});

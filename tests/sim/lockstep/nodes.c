@@ -7,6 +7,7 @@
 #include "lib/base/version.h"
 #include "ring/token.h"
 #include "shard/machine/format/keys.h"
+#include "tests/lib/presets/node.h"
 #include "tests/sim/store/sim_kv.h"
 #include "tests/lib/simple_map.h"
 #include "tests/sim/lockstep/lockstep_int.h"
@@ -49,32 +50,42 @@ static void make_map(struct world *world)
     TORC_ASSERT(cluster_map_flaw(map) == NULL);
 }
 
+static struct shard_node_config config_of(const struct world *world, uint32_t id)
+{
+    struct shard_node_config config = presets_node(PRESETS_MEMORY_SIZE);
+    TORC_ASSERT(config.timing.heartbeat_interval_ms == WORLD_HEARTBEAT_MS);
+    config.cluster = world->map.cluster;
+    config.storage = world->map.nodes[id - 1].storage;
+    config.id = id;
+    config.incarnation = 1;
+    config.seed = id;
+    /* One operation needs little room. */
+    config.timing.window_entries_max = 64;
+    config.timing.window_bytes_max = 1 << 20;
+    config.timing.cache_bytes_max = 1 << 20;
+    config.timing.message_bytes_max = 1 << 16;
+    config.timing.reads_max = 16;
+    config.apply_bytes_max = 1 << 16;
+    config.records_bytes_max = 1 << 20;
+    config.credit = 64;
+    config.pending_max = 64;
+    config.read_batches_max = 16;
+    config.entry_bytes_max = 1 << 16;
+    config.log_size_max = 1 << 30;
+    config.flush_bytes = 1 << 20;
+    /* Off, so that a run shows only the steps of the protocol. */
+    config.leader_balance = false;
+    config.slow_handover = false;
+    config.replace_after_ms = 0;
+    config.greeting_timeout_ms = 0;
+    config.timing.rest_interval_ms = 0;
+    return config;
+}
+
 static void start(struct world *world, uint32_t id)
 {
     struct world_host *host = &world->hosts[id];
-    const struct shard_node_config config = {.cluster = world->map.cluster,
-                                             .storage = world->map.nodes[id - 1].storage,
-                                             .id = id,
-                                             .incarnation = 1,
-                                             .timing = {.heartbeat_interval_ms = WORLD_HEARTBEAT_MS,
-                                                        .election_timeout_ms = 300,
-                                                        .retransmit_timeout_ms = 200,
-                                                        .window_entries_max = 64,
-                                                        .window_bytes_max = 1 << 20,
-                                                        .cache_bytes_max = 1 << 20,
-                                                        .message_bytes_max = 1 << 16,
-                                                        .reads_max = 16},
-                                             .apply_bytes_max = 1 << 16,
-                                             .request_time_max_ms = 60000,
-                                             .records_bytes_max = 1 << 20,
-                                             .credit = 64,
-                                             .pending_max = 64,
-                                             .read_batches_max = 16,
-                                             .entries_max = 1,
-                                             .entry_bytes_max = 1 << 16,
-                                             .log_size_max = 1 << 30,
-                                             .flush_bytes = 1 << 20,
-                                             .seed = id};
+    const struct shard_node_config config = config_of(world, id);
     const char *text = "";
     base_pool_init(&host->pool, world->allocator, 1 << 24);
     host->kv = store_sim_kv_new(world->allocator, id);

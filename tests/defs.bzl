@@ -1,6 +1,7 @@
 """The kinds of test that the tree has; tests/README.md says what each is for."""
 
 load("@rules_cc//cc:defs.bzl", "cc_binary", "cc_test")
+load(":repetitions.bzl", "REPETITIONS")
 
 # Each of these needs seconds of a processor, and up to minutes with the sanitizers. They get the tag `slow`.
 SLOW = [
@@ -43,21 +44,39 @@ TOOLS = ["admin", "benchmarks"]
 USERS_OF_MALLOC = ["admin", "base", "driver", "http", "libtorc", "net", "tls"]
 
 def torc_unit_test(name, srcs = None, deps = [], size = "small", tags = [], data = [], args = []):
-    """A Criterion suite: tests/unit/MODULE/X_test.c tests MODULE/X.c."""
+    """A Criterion suite: tests/unit/MODULE/X_test.c tests MODULE/X.c.
+
+    The cases that repetitions.bzl lists run in a second target, NAME_repetitions, from the same program.
+    """
     words = (native.package_name() + "/" + name).split("/")
     uses_malloc = any([word in USERS_OF_MALLOC for word in words])
-    is_slow = native.package_name() + ":" + name in SLOW or words[2] in TOOLS
+    label = native.package_name() + ":" + name
+    is_slow = label in SLOW or words[2] in TOOLS
+    repetitions = "|".join(REPETITIONS.get(label, []))
+    args = ["-j1", "--short-filename"] + args
+    env = {} if uses_malloc else {"ASAN_OPTIONS": "detect_leaks=0"}
+    tags = ["unit"] + tags + (["slow"] if is_slow else [])
     cc_test(
         name = name,
         srcs = srcs or [name + ".c"],
-        args = ["-j1", "--short-filename"] + args,
+        args = args + (["--filter='*/!(%s)'" % repetitions] if repetitions else []),
         data = data,
-        env = {} if uses_malloc else {"ASAN_OPTIONS": "detect_leaks=0"},
+        env = env,
         size = size,
-        tags = ["unit"] + tags + (["slow"] if is_slow else []),
+        tags = tags,
         visibility = ["//tests/sim/planted:__pkg__"],
         deps = deps + ["//lib/base", "//lib/base:criterion", "//tests/lib:no_certificates", "//tests/lib:test_body"],
     )
+    if repetitions:
+        native.sh_test(
+            name = name + "_repetitions",
+            srcs = [name],
+            args = args + ["--filter='*/@(%s)'" % repetitions],
+            data = data,
+            env = env,
+            size = size,
+            tags = tags + ["repetitions"],
+        )
 
 def torc_program_test(name, srcs = None, deps = [], size = "medium", tags = [], data = [], args = [], visibility = None):
     """A test with a main() of its own: exit 0 passes. For threads, simulation and harnesses."""

@@ -54,11 +54,26 @@ install_needed() {
     install_packages "${names[@]}"
 }
 
-# The same without the last part of the list, for a first cluster.
-install_for_a_cluster() {
+# install_above HEADING -- installs the packages that stand above this heading in the list.
+install_above() {
     local names
-    mapfile -t names < <(sed '/^# Tests of the console/,$d' tools/build/packages.txt | package_names)
+    mapfile -t names < <(sed "/^# $1/,\$d" tools/build/packages.txt | package_names)
     install_packages "${names[@]}"
+}
+
+install_for_a_cluster() {
+    install_above "The quick tests"
+}
+
+install_for_quick_tests() {
+    install_above "All other tests"
+}
+
+install_for_all_tests() {
+    install_needed
+    unpack_prometheus
+    get_later_servers
+    get_s3_server
 }
 
 # Installs what the long tests in tests/cluster/install/packages and tests/compat/clients would be skipped without.

@@ -6,7 +6,7 @@ set -euo pipefail
 # shellcheck source=tools/lib.sh
 source tools/lib.sh
 
-all=0 # 0: only the unit tests without sanitizers, and the tests with the tag `quick`.
+all=0 # 0: only the unit tests without sanitizers and repetitions, and the tests with the tag `quick`.
 long=0
 resume=0
 targets=()
@@ -25,6 +25,13 @@ if ((${#targets[@]} == 0)); then
     whole_tree=1
     targets=("//...")
 fi
+
+if ((all)); then
+    install_for_all_tests
+else
+    install_for_quick_tests
+fi
+((long == 0)) || install_for_long_tests
 
 work=$(mktemp -d)
 tidy_pid=
@@ -97,8 +104,9 @@ tagged() { # tagged TAG -- prints a query for the tests in $all that have the ta
     echo "attr(tags, '[\\[ ]$1[,\\]]', \$all)"
 }
 
-# labels_of BASE TAG... -- prints the labels of tests with one of the tags. Without --long it omits long
-# tests, and with sanitizers also slow ones. A test with the tag `quick` or `exclusive` is only in that tier.
+# labels_of BASE TAG... -- prints the labels of tests with one of the tags. Without --all it omits repetitions.
+# Without --long it omits long tests, and with sanitizers also slow ones.
+# A test with the tag `quick` or `exclusive` is only in that tier.
 labels_of() {
     local base=$1 expression="" tag
     shift
@@ -106,6 +114,7 @@ labels_of() {
         expression+="${expression:+ + }$(tagged "$tag")"
     done
     expression="($expression)"
+    ((all)) || expression+=" - $(tagged repetitions)"
     ((long)) || expression+=" - $(tagged long)"
     ((long)) || [[ $base == plain ]] || expression+=" - $(tagged slow)"
     [[ " $* " == *" quick "* ]] || expression+=" - $(tagged quick)"
@@ -209,14 +218,13 @@ run_tier() {
         "$(minutes $((SECONDS - started)))" "$(minutes "$built")"
 }
 
-# Starts the checks of the house rules, and with --all also the tests of the tools. They use one
+# Starts the checks of the house rules, and the tests of the tools. They use one
 # processor, and Bazel begins with one too, so they run beside the build. Each leaves its output in a file.
 start_checks() {
     mkdir "$work/checks"
     {
         tools/check.py >"$work/checks/rules" 2>&1 || true
         for script in tests/rules/tools/*_test.py; do
-            ((all)) || break
             "$script" >"$work/checks/${script##*/}" 2>&1 || touch "$work/checks/${script##*/}.failed"
         done
     } </dev/null &
@@ -234,7 +242,6 @@ count_checks() {
     done <"$work/checks/rules"
     ((passed > passed_before)) || fail_one checks "tools/check.py did not run"
     for script in tests/rules/tools/*_test.py; do
-        ((all)) || break
         said=$work/checks/${script##*/}
         if [[ -e $said.failed ]]; then
             cat "$said"
@@ -325,10 +332,10 @@ print_commits() {
 
 both=$(nproc)
 open_results
-((whole_tree == 0)) || start_checks
+((!all || !whole_tree)) || start_checks
 run_build
-((whole_tree == 0)) || count_checks
 if ((all && whole_tree)); then
+    count_checks
     start_tidy
     start_asan_build
 fi
@@ -349,7 +356,7 @@ if ((all)); then
     ((long == 0)) || run_tier threads tsan "$both" tsan
     ((long == 0)) || in_base tsan shutdown >/dev/null 2>&1 || true
 else
-    echo "These were the quick tests. ./dev test --all adds sanitizers, clang-tidy, more seeds and more processes."
+    echo "These were the quick tests. ./dev test --all adds the house rules, linters, sanitizers, more seeds and more processes."
 fi
 
 print_slowest

@@ -300,10 +300,7 @@ sh_test(
         "--seeds",
         "1..200",
     ],
-    tags = [
-        "harness",
-        "quick",
-    ],
+    tags = ["harness"],
 )
 
 # The same with Raft, and with groups of both protocols. Only a batch of 200 seeds checks that all paths were taken.
@@ -318,7 +315,7 @@ sh_test(
     for name, consensus, seeds, tags in [
         ("raft_test", "raft", "1..40", []),
         ("raft_long_test", "raft", "1..280", ["long"]),
-        ("mixed_test", "mixed", "1..15", []),
+        ("mixed_test", "mixed", "1..15", ["quick"]),
         ("mixed_long_test", "mixed", "1..430", ["long"]),
     ]
 ]
@@ -380,10 +377,7 @@ sh_test(
     size = "medium",
     srcs = [":sim"],
     args = ["--collections --consensus mixed --seeds 1..40"],
-    tags = [
-        "harness",
-        "quick",
-    ],
+    tags = ["harness"],
 )
 
 # The routers' caches, and those of tracking clients.

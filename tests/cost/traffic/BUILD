@@ -46,6 +46,7 @@ cc_binary(
 
 torc_unit_test(
     name = "traffic_test",
+    tags = ["repetitions"],
     deps = [":measure"],
 )
 
@@ -80,5 +81,6 @@ cc_binary(
 
 torc_unit_test(
     name = "cuts_test",
+    tags = ["repetitions"],
     deps = [":measure_cuts"],
 )

@@ -50,7 +50,8 @@ sh_test(
     tags = ["purity"],
 )
 
-# Tests that the product has no switches for planted bugs.
+# Tests that the product has no switches for planted bugs. This is no quick test, because //tests/sim:mutants
+# compiles all cores and the simulator a second time.
 sh_test(
     name = "mutants_test",
     size = "small",
@@ -67,5 +68,5 @@ sh_test(
         "//shard/driver:torc-shard",
         "//tests/sim:mutants",
     ],
-    tags = ["purity"],
+    tags = ["harness"],
 )

@@ -158,8 +158,21 @@ class DevTest(unittest.TestCase):
             "//a:smoke": {"tags": ["process", "quick"], "log": synthesis(100, 100)},
             "//a:kill": {"tags": ["process"], "log": synthesis(1000, 1000)},
         }
-        self.assertEqual(self.last_line(tests, 0, ()), "111 passed, 0 failed")
+        self.assertEqual(self.last_line(tests, 0, ()), "110 passed, 0 failed")
         self.assertEqual(self.last_line(tests, 0, ("--all",)), "1124 passed, 0 failed")
+
+    def test_repetitions_run_only_with_all_and_then_also_with_sanitizers(self):
+        tests = {"//a:x": {"tags": ["purity"]}, "//a:y": {"tags": ["unit", "repetitions"], "log": synthesis(10, 10)}}
+        self.assertEqual(self.last_line(tests, 0, ()), "1 passed, 0 failed")
+        self.assertEqual(self.last_line(tests, 0, ("--all",)), "25 passed, 0 failed")
+
+    def test_the_quick_tests_get_only_the_packages_that_they_use(self):
+        missing = "chromium clang-tidy gcc libcriterion-dev prometheus"
+        quick = self.run_in(["dev", "test"], FAKE_MISSING=missing).stdout
+        self.assertEqual(re.findall(r"(?m)^dev: (.*)", quick), ["installing gcc libcriterion-dev"])
+        everything = self.run_in(["dev", "test", "--all"], FAKE_MISSING=missing).stdout
+        for words in ("installing chromium clang-tidy gcc", "unpacking prometheus", "valkey-server", "seaweedfs"):
+            self.assertIn(words, everything)
 
     def test_a_slow_test_gets_sanitizers_only_with_long(self):
         tests = {"//a:x_test": {"tags": ["unit", "slow"], "log": synthesis(3, 3)}}
@@ -170,7 +183,7 @@ class DevTest(unittest.TestCase):
         scenario = {"tests": {"//a:x_test": {"tags": ["unit"], "log": synthesis(3, 3)}}}
         commands = (["dev", "test"], ["dev", "test", "--all"])
         plain = [self.run_in(command, scenario).stdout.splitlines()[-1] for command in commands]
-        self.assertEqual(plain, ["4 passed, 0 failed", "10 passed, 0 failed"])
+        self.assertEqual(plain, ["3 passed, 0 failed", "10 passed, 0 failed"])
         output = self.run_in([".ci/run"], scenario, CI="true").stdout
         self.assertEqual(re.findall(r"(?m)^\d+ passed.*", output), plain)
 
@@ -218,8 +231,8 @@ class DevTest(unittest.TestCase):
 
     def test_a_bazel_that_dies_without_output_fails(self):
         tests = {"//a:x": {"tags": ["purity"]}}
-        self.assertEqual(self.last_line(tests, 1, (), dies=37), "1 passed, 1 failed")
-        self.assertEqual(self.last_line(tests, 1, (), dies=0), "1 passed, 1 failed")
+        self.assertEqual(self.last_line(tests, 1, (), dies=37), "0 passed, 1 failed")
+        self.assertEqual(self.last_line(tests, 1, (), dies=0), "0 passed, 1 failed")
 
     def test_a_bazel_that_fails_although_all_tests_pass_fails(self):
         tests = {"//a:x": {"tags": ["process"]}}
@@ -334,7 +347,7 @@ class DevTest(unittest.TestCase):
         self.assertTrue(calls[1].endswith(" install --yes --no-install-recommends gcc libzmq3-dev"), calls)
 
     def test_a_first_cluster_does_not_wait_for_a_browser(self):
-        done = self.run_in(["dev", "up", "--detach"], FAKE_MISSING="gcc chromium")
+        done = self.run_in(["dev", "up", "--detach"], FAKE_MISSING="gcc libcriterion-dev chromium")
         self.assertIn("installing gcc\n", done.stdout)
         self.assertIn("installing chromium\n", self.run_in(["dev", "deps"], FAKE_MISSING="chromium").stdout)
 

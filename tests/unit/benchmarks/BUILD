@@ -17,6 +17,7 @@ torc_unit_test(
 
 torc_unit_test(
     name = "allocations_test",
+    tags = ["repetitions"],
     deps = [
         "//benchmarks/micro:parts",
         "//tests/lib:counting",

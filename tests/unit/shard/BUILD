@@ -256,6 +256,7 @@ torc_program_test(
     size = "small",
     args = ["sound"],
     tags = [
+        "repetitions",
         "slow",
         "unit",
     ],

@@ -1,7 +1,7 @@
 /*
  * Checks that a router sends a leader no more requests than the leader takes
  * (docs/understand/messages.md, "Credit"). Otherwise a busy leader's memory grows without a limit.
- * router/courier/group.c keeps this rule.
+ * router/courier/send.c keeps this rule.
  *
  * Credits are totals, counted per group and per life of the leader.
  */

@@ -3,7 +3,7 @@
  * all acknowledged additions, and an appended word is there once if it was acknowledged, and never
  * if "nothing was done". Commands that one client sends for one key take effect in that order.
  *
- * This is what a client of a store relies on, so the whole path keeps it. router/courier/request.c
+ * This is what a client of a store relies on, so the whole path keeps it. router/courier/add.c
  * keeps the order.
  */
 #include <stdlib.h>

@@ -15,6 +15,7 @@ cc_library(
         "courier_int.h",
         "outbox.h",
         "overdue.h",
+        "state.h",
         "voters.h",
         "waits.h",
         "withdraw.h",

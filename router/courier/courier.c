@@ -4,11 +4,8 @@
 
 #include "lib/base/assert.h"
 #include "router/courier/withdraw.h"
-#include "lib/base/search.h"
 #include "router/courier/courier_int.h"
-#include "router/courier/roster.h"
 #include "router/courier/claims.h"
-#include "router/courier/notifications.h"
 #include "router/courier/outbox.h"
 #include "router/courier/voters.h"
 #include "lib/wire/bundle.h"
@@ -16,15 +13,7 @@
 
 enum {
     ARENA_SIZE_MAX = 64 << 20, /* For one decoded message. A map of 65,536 vnodes fits. */
-    MAP_RETRY_US = 200 * 1000, /* Between two requests for the first map. */
-    /* Between two subscriptions to new maps. Each goes to the next node. */
-    MAP_REFRESH_US = 2 * 1000 * 1000,
-    /* Between two requests for a newer map of which a node has told. */
-    MAP_ASK_PAUSE_US = 50 * 1000,
 };
-
-/* The first request to a seed may be lost, because there is no connection yet. */
-_Static_assert((int)ROUTER_SEED_ANSWERS_WAIT_US > (int)MAP_RETRY_US, "each seed is asked again");
 
 struct router_courier *router_courier_new(const struct base_allocator *allocator,
                                           const struct router_courier_config *config,
@@ -116,14 +105,6 @@ const char *router_courier_warning(struct router_courier *courier)
     return courier->choice.warning;
 }
 
-const char *router_courier_trouble(const struct router_courier *courier)
-{
-    if (courier->map != NULL && !courier->choice.stopped)
-        return NULL;
-    const char *trouble = courier->choice.stopped ? NULL : router_users_trouble(courier);
-    return trouble != NULL ? trouble : router_cluster_choice_text(&courier->choice);
-}
-
 void router_courier_turn(struct router_courier *courier, uint64_t now_us)
 {
     TORC_ASSERT(now_us >= courier->now_us);
@@ -149,256 +130,6 @@ void router_courier_abandon(struct router_courier *courier)
         router_request_fail(courier, courier->deadlines[0]);
 }
 
-bool router_courier_has_room(const struct router_courier *courier, size_t count, size_t size)
-{
-    return router_courier_could_fit(courier, courier->recipient_count + count,
-                                    courier->bytes_size + size);
-}
-
-bool router_courier_could_fit(const struct router_courier *courier, size_t count, size_t size)
-{
-    size_t heads = WIRE_REQUEST_HEADER_SIZE + WIRE_OP_HEADER_SIZE;
-    return count <= courier->config.inflight_max &&
-           size + count * heads <= courier->config.inflight_size_max;
-}
-
-/* ---- Peers, groups, map ---- */
-
-/* Returns peer_count if no peer has the address. */
-static uint32_t peer_at(const struct router_courier *courier, const char *address)
-{
-    uint32_t i = 0;
-    while (i < courier->peer_count && strcmp(courier->peers[i].address, address) != 0)
-        i++;
-    return i;
-}
-
-uint32_t router_courier_peer(struct router_courier *courier, const char *address)
-{
-    uint32_t known = peer_at(courier, address);
-    if (known < courier->peer_count)
-        return known;
-    size_t size = strlen(address) + 1;
-    TORC_ASSERT(size <= ROUTER_ADDRESS_SIZE_MAX);
-    courier->peers = base_array_reserve(courier->allocator, courier->peers, &courier->peer_capacity,
-                                        courier->peer_count + 1, sizeof(*courier->peers));
-    courier->peers[courier->peer_count] = (struct router_peer){0};
-    memcpy(courier->peers[courier->peer_count].address, address, size);
-    return (uint32_t)courier->peer_count++;
-}
-
-static const char *address_of(const struct router_courier *courier,
-                              const struct cluster_map_node *node)
-{
-    return cluster_addresses_of(&courier->addresses, node, courier->map->version);
-}
-
-uint32_t router_courier_node_peer(struct router_courier *courier,
-                                  const struct cluster_map_node *node)
-{
-    return router_courier_peer(courier, address_of(courier, node));
-}
-
-bool router_courier_find_peer(const struct router_courier *courier,
-                              const struct cluster_map_node *node, uint32_t *ret_peer)
-{
-    *ret_peer = peer_at(courier, address_of(courier, node));
-    return *ret_peer < courier->peer_count;
-}
-
-size_t router_courier_peer_count(const struct router_courier *courier)
-{
-    return courier->peer_count;
-}
-
-const char *router_courier_peer_address(const struct router_courier *courier, uint32_t peer)
-{
-    TORC_ASSERT(peer < courier->peer_count);
-    return courier->peers[peer].address;
-}
-
-struct router_group *router_courier_group(const struct router_courier *courier, uint32_t id)
-{
-    size_t at = BASE_LOWER_BOUND(i, courier->group_count, courier->groups[i]->id < id);
-    return at < courier->group_count && courier->groups[at]->id == id ? courier->groups[at] : NULL;
-}
-
-const struct router_map *router_courier_map(const struct router_courier *courier)
-{
-    return courier->map;
-}
-
-void router_courier_map_version(struct router_courier *courier, uint32_t node, uint64_t version)
-{
-    if (courier->map == NULL || version > courier->map->version)
-        courier->map_ask_node = node;
-}
-
-bool router_courier_seeks_leader(const struct router_courier *courier, uint32_t id)
-{
-    const struct router_group *group = router_courier_group(courier, id);
-    return group != NULL && group->leader == ROUTER_NO_LEADER;
-}
-
-void router_courier_reroute(struct router_courier *courier, struct router_group *group)
-{
-    for (size_t left = group->waiting.count; left > 0; left--) {
-        struct router_request *request = group->waiting.first;
-        router_request_list_remove(&group->waiting, request);
-        router_request_route(courier, request);
-    }
-}
-
-/* Retires the groups of the former map that the present one does not have. */
-static void groups_retire(struct router_courier *courier, struct router_group **former,
-                          size_t former_count)
-{
-    for (size_t i = 0; i < former_count; i++) {
-        struct router_group *group = former[i];
-        if (router_courier_group(courier, group->id) == group)
-            continue;
-        router_group_retire(courier, group);
-        group->removed_next = courier->removed;
-        courier->removed = group;
-    }
-}
-
-static void map_adopt(struct router_courier *courier, struct router_map *map)
-{
-    struct router_map *old = courier->map;
-    struct router_group **former = courier->groups;
-    size_t former_count = courier->group_count;
-    courier->map = map;
-    struct router_group **groups =
-        base_alloc(courier->allocator, map->group_count * sizeof(*groups));
-    for (size_t i = 0; i < map->group_count; i++) {
-        groups[i] = router_courier_group(courier, map->groups[i].id);
-        if (groups[i] == NULL)
-            groups[i] = router_group_new(courier, map->groups[i].id);
-        /* A recovery may have set the group's clock back. Its leader would then look deposed. */
-        if (old != NULL && old->recovery != map->recovery)
-            groups[i]->clock = 0;
-        router_group_update(courier, groups[i], &map->groups[i]);
-    }
-    courier->groups = groups;
-    courier->group_count = map->group_count;
-    groups_retire(courier, former, former_count);
-    base_free(courier->allocator, former, former_count * sizeof(*former));
-    router_map_free(old);
-    for (size_t i = 0; i < courier->group_count; i++)
-        router_courier_reroute(courier, courier->groups[i]);
-    for (struct router_group *group = courier->removed; group != NULL; group = group->removed_next)
-        router_courier_reroute(courier, group);
-    router_requests_reroute(courier, true /* all */);
-}
-
-/* Takes the waiting requests back from a group whose map is forgotten. Operations on keys wait for
- * the next map. Steps of a walk fail, because they were planned with the ring of this map. */
-static void requests_withdraw(struct router_courier *courier, struct router_group *group)
-{
-    for (size_t left = group->waiting.count; left > 0; left--) {
-        struct router_request *request = group->waiting.first;
-        if (!request->ordered && !request->whole) {
-            router_request_fail(courier, request);
-            continue;
-        }
-        router_request_list_remove(&group->waiting, request);
-        request->group = NULL;
-        request->reason = NULL;
-        router_request_route(courier, request);
-    }
-}
-
-/* Forgets the map of a younger cluster, to which no request has gone. */
-static void map_forget(struct router_courier *courier)
-{
-    struct router_group **former = courier->groups;
-    size_t former_count = courier->group_count;
-    router_map_free(courier->first_map);
-    router_map_free(courier->map);
-    cluster_addresses_fini(&courier->addresses);
-    router_users_forget(courier);
-    courier->first_map = NULL;
-    courier->map = NULL;
-    courier->groups = NULL;
-    courier->group_count = 0;
-    courier->map_ask_node = 0;
-    courier->map_at_us = courier->now_us;
-    groups_retire(courier, former, former_count);
-    for (size_t i = 0; i < former_count; i++)
-        requests_withdraw(courier, former[i]);
-    base_free(courier->allocator, former, former_count * sizeof(*former));
-}
-
-/* Begins to use the first map, once all seeds have answered or had time to. One of them may know an
- * older cluster with the same id. */
-void router_courier_adopt_first_map(struct router_courier *courier)
-{
-    struct router_map *map = courier->first_map;
-    if (map == NULL || !router_seed_answers_suffice(&courier->seed_answers, courier->now_us) ||
-        !router_users_admit_first_map(courier))
-        return;
-    courier->first_map = NULL;
-    map_adopt(courier, map);
-}
-
-static void map_take(struct router_courier *courier, const Torc__Wire__Map *message)
-{
-    struct router_map *map;
-    const struct router_map *known = courier->map != NULL ? courier->map : courier->first_map;
-    enum torc_status status =
-        router_map_read(courier->allocator, message, &courier->config.cluster, known, &map);
-    if (status == TORC_STALE)
-        return;
-    if (status != TORC_OK) {
-        courier->counters.messages_rejected++;
-        return;
-    }
-    router_notifications_restrict(map, courier->config.notifies);
-    if (courier->map != NULL) {
-        map_adopt(courier, map);
-        return;
-    }
-    router_map_free(courier->first_map);
-    courier->first_map = map;
-    router_seed_answers_map_arrived(&courier->seed_answers, courier->now_us);
-}
-
-static void addresses_take(struct router_courier *courier, const Torc__Wire__MapReply *reply)
-{
-    const struct router_map *map = courier->map != NULL ? courier->map : courier->first_map;
-    if (map == NULL)
-        return;
-    const struct cluster_nodes nodes = {map->nodes, map->node_count};
-    cluster_addresses_prune(&courier->addresses, &nodes);
-    if (!cluster_addresses_merge(&courier->addresses, reply->addresses, reply->n_addresses, &nodes))
-        return;
-    for (size_t i = 0; i < courier->group_count; i++)
-        router_group_update(courier, courier->groups[i], &map->groups[i]);
-}
-
-static void map_reply_take(struct router_courier *courier, uint32_t node,
-                           const Torc__Wire__MapReply *reply, bool known_storage)
-{
-    struct router_birth birth = {.made_ms = reply->made_ms, .hash = reply->first_entry_hash};
-    enum router_cluster_verdict verdict = router_cluster_choice_judge(
-        &courier->choice, &birth, courier->counters.copies > 0 /* used */);
-    if (verdict == ROUTER_CLUSTER_OLDER)
-        map_forget(courier);
-    /* The map of another cluster is not read: it may have the same nodes and another ring. */
-    if (verdict == ROUTER_CLUSTER_OTHER || (verdict == ROUTER_CLUSTER_SERVED && !known_storage)) {
-        courier->counters.messages_rejected++;
-        return;
-    }
-    router_users_hear(courier, reply->access_version);
-    if (reply->map != NULL) /* NULL: the node has no newer map. */
-        map_take(courier, reply->map);
-    addresses_take(courier, reply);
-    if (reply->roster != NULL && courier->roster != NULL &&
-        !router_roster_take(courier->roster, node, reply->roster))
-        courier->counters.messages_rejected++;
-}
-
 /* ---- Receiving ---- */
 
 static bool is_of_cluster(struct router_courier *courier, const struct wire_envelope *envelope)
@@ -422,23 +153,6 @@ static bool has_known_storage(const struct router_courier *courier,
         return true;
     const struct cluster_map_node *node = router_map_node_find(courier->map, envelope->node);
     return node == NULL || memcmp(&node->storage, &envelope->storage, sizeof(node->storage)) == 0;
-}
-
-bool router_courier_admits(const struct router_courier *courier, uint32_t peer,
-                           const struct wire_envelope *envelope)
-{
-    TORC_ASSERT(peer < courier->peer_count);
-    if (courier->map == NULL || envelope->type == WIRE_TYPE_MAP)
-        return true;
-    const struct cluster_map_node *node = router_map_node_find(courier->map, envelope->node);
-    /* A node that has left the map may still answer what it was asked before. */
-    return node == NULL || strcmp(address_of(courier, node), courier->peers[peer].address) == 0;
-}
-
-void router_courier_large(struct router_courier *courier, size_t size)
-{
-    if (size > ROUTER_LARGE_MIN && !courier->large_delayed)
-        courier->turn_large += size;
 }
 
 static void welcome_take(struct router_courier *courier, const struct wire_envelope *envelope,
@@ -488,6 +202,18 @@ static void replies_take(struct router_courier *courier, const struct wire_envel
     }
 }
 
+/* False: the message is not about users, or is malformed. */
+static bool users_take(struct router_courier *courier, const struct wire_envelope *envelope,
+                       const ProtobufCMessage *body)
+{
+    if (!router_users_accept_sender(courier, envelope))
+        return false;
+    bool is_taken = router_users_receive(courier, envelope, body);
+    if (envelope->type == WIRE_TYPE_ACCESS) /* The first map may have waited for the users. */
+        router_courier_adopt_first_map(courier);
+    return is_taken;
+}
+
 void router_courier_receive(struct router_courier *courier, const struct wire_envelope *envelope)
 {
     const ProtobufCMessage *body;
@@ -503,10 +229,11 @@ void router_courier_receive(struct router_courier *courier, const struct wire_en
         courier->counters.messages_rejected++;
         return;
     }
-    if (router_users_receive(courier, envelope, body))
+    if (users_take(courier, envelope, body))
         return;
     if (envelope->type == WIRE_TYPE_MAP) {
-        map_reply_take(courier, envelope->node, (const Torc__Wire__MapReply *)body, known);
+        router_map_exchange_receive(courier, envelope->node, (const Torc__Wire__MapReply *)body,
+                                    known);
         router_courier_adopt_first_map(courier);
     } else if (envelope->type == WIRE_TYPE_WELCOME) {
         welcome_take(courier, envelope, (const Torc__Wire__Welcome *)body);
@@ -525,70 +252,6 @@ void router_courier_peer_lost(struct router_courier *courier, uint32_t peer)
 
 /* ---- Sending ---- */
 
-static void map_request_send(struct router_courier *courier, uint32_t peer, uint32_t node)
-{
-    Torc__Wire__MapRequest request = TORC__WIRE__MAP_REQUEST__INIT;
-    request.known_version = courier->map == NULL ? 0 : courier->map->version;
-    request.subscribe = true;
-    request.key = router_courier_public_key(&courier->config);
-    router_courier_send(courier, peer, node, WIRE_TYPE_MAP_REQUEST, &request.base);
-}
-
-static void map_request_node(struct router_courier *courier, const struct cluster_map_node *node)
-{
-    map_request_send(courier, router_courier_node_peer(courier, node), node->id);
-}
-
-/* Asks the seeds that are not in the map. They may be nodes of another cluster with the same id.
- * The router has to notice that, above all when it serves the younger one. */
-static void unknown_seeds_ask(struct router_courier *courier)
-{
-    for (uint32_t i = 0; i < courier->seed_peers; i++) {
-        size_t at = 0;
-        while (at < courier->map->node_count &&
-               strcmp(address_of(courier, &courier->map->nodes[at]), courier->peers[i].address) !=
-                   0)
-            at++;
-        if (at == courier->map->node_count)
-            map_request_send(courier, i, 0);
-    }
-}
-
-/* Asks all seeds for the first map, and later any node that is known to have a newer one. Also
- * subscribes to new maps at one node after another, again and again, because a node that restarts
- * forgets its subscribers. */
-static void map_turn(struct router_courier *courier)
-{
-    uint64_t now_us = courier->now_us;
-    if (courier->map == NULL) {
-        if (now_us >= courier->map_at_us) {
-            for (uint32_t i = 0; i < courier->seed_peers; i++)
-                map_request_send(courier, i, 0);
-            courier->map_at_us = now_us + MAP_RETRY_US;
-        }
-        router_courier_wake(courier, courier->map_at_us);
-        if (courier->first_map != NULL && now_us < courier->seed_answers.end_us)
-            router_courier_wake(courier, courier->seed_answers.end_us);
-        return;
-    }
-    const struct cluster_map_node *asked =
-        router_map_node_find(courier->map, courier->map_ask_node);
-    if (asked != NULL && now_us >= courier->map_ask_at_us) {
-        map_request_node(courier, asked);
-        courier->map_ask_node = 0;
-        courier->map_ask_at_us = now_us + MAP_ASK_PAUSE_US;
-    } else if (asked != NULL) {
-        router_courier_wake(courier, courier->map_ask_at_us);
-    }
-    if (now_us >= courier->map_at_us) {
-        size_t index = courier->map_refreshed++ % courier->map->node_count;
-        map_request_node(courier, &courier->map->nodes[index]);
-        unknown_seeds_ask(courier);
-        courier->map_at_us = now_us + MAP_REFRESH_US;
-    }
-    router_courier_wake(courier, courier->map_at_us);
-}
-
 size_t router_courier_messages(struct router_courier *courier,
                                const struct router_message **ret_messages)
 {
@@ -600,7 +263,7 @@ size_t router_courier_messages(struct router_courier *courier,
         *ret_messages = courier->messages;
         return 0;
     }
-    map_turn(courier);
+    router_map_exchange_turn(courier);
     router_users_send(courier);
     if (courier->unrouted.count > 0 && courier->map != NULL) {
         if (courier->now_us >= courier->unrouted_at_us)
@@ -627,6 +290,12 @@ uint64_t router_courier_wake_at_us(const struct router_courier *courier)
 }
 
 /* ---- Looking ---- */
+
+bool router_courier_seeks_leader(const struct router_courier *courier, uint32_t id)
+{
+    const struct router_group *group = router_courier_group(courier, id);
+    return group != NULL && group->leader == ROUTER_NO_LEADER;
+}
 
 const struct router_courier_counters *router_courier_counters(const struct router_courier *courier)
 {
@@ -669,62 +338,4 @@ bool router_courier_group_info(const struct router_courier *courier, size_t inde
         .is_unreachable = is_unreachable(courier, group),
     };
     return true;
-}
-
-static size_t check_list(const struct router_request_list *list, enum router_request_state state)
-{
-    size_t count = 0;
-    const struct router_request *previous = NULL;
-    for (const struct router_request *at = list->first; at != NULL; at = at->next) {
-        TORC_ASSERT(at->state == state);
-        TORC_ASSERT(at->previous == previous);
-        previous = at;
-        count++;
-    }
-    TORC_ASSERT(list->last == previous);
-    TORC_ASSERT(list->count == count);
-    return count;
-}
-
-static void check_request(const struct router_courier *courier,
-                          const struct router_request *request)
-{
-    TORC_ASSERT(request->recipient_count > 0);
-    TORC_ASSERT(request->stamped || !request->in_doubt);
-    TORC_ASSERT(request->stamped || request->state != ROUTER_REQUEST_SENT);
-    TORC_ASSERT(!request->stamped || request->state != ROUTER_REQUEST_HELD);
-    TORC_ASSERT(request->ordered || request->held == NULL);
-    TORC_ASSERT(request->keyed || !request->ordered);
-    TORC_ASSERT(!request->whole || request->recipient_count == 1);
-    TORC_ASSERT(!request->whole || !request->ordered || request->has_questions);
-    TORC_ASSERT(request->held == NULL || request->held->state == ROUTER_REQUEST_HELD);
-    TORC_ASSERT(request->held == NULL || (request->held->owner == request->owner &&
-                                          request->held->key_hash == request->key_hash));
-    TORC_ASSERT(router_request_by_number(courier, request->number) == request);
-}
-
-void router_courier_check(const struct router_courier *courier)
-{
-    size_t listed = check_list(&courier->unrouted, ROUTER_REQUEST_UNROUTED);
-    for (size_t i = 0; i < courier->group_count; i++) {
-        const struct router_group *group = courier->groups[i];
-        listed += check_list(&group->waiting, ROUTER_REQUEST_WAITING);
-        listed += check_list(&group->sent, ROUTER_REQUEST_SENT);
-        TORC_ASSERT(group->leader != ROUTER_NO_LEADER || group->sent.count == 0);
-        TORC_ASSERT(group->leader == ROUTER_NO_LEADER || group->leader < group->replica_count);
-    }
-    size_t requests = 0, recipients = 0, bytes = 0, stale = 0;
-    router_deadlines_check(courier);
-    for (; requests < courier->request_count; requests++) {
-        const struct router_request *at = courier->deadlines[requests];
-        check_request(courier, at);
-        listed += at->state == ROUTER_REQUEST_HELD;
-        recipients += at->recipient_count;
-        bytes += at->bytes.size;
-        stale += at->stale;
-    }
-    TORC_ASSERT(requests == listed);
-    TORC_ASSERT(stale == courier->stale_count);
-    TORC_ASSERT(recipients == courier->recipient_count);
-    TORC_ASSERT(bytes == courier->bytes_size);
 }

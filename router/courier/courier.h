@@ -9,11 +9,7 @@
  * order in which they were added. Those that come while an earlier one is under way wait for its
  * answer, and then go together as one request. Operations on different keys go side by side.
  *
- *                    add                credit, and a leader                answer, deadline
- *   operation ──▶ request: HELD ──▶ WAITING ─────────────▶ SENT ──────────────▶ an outcome for each
- *                 (an earlier one       ▲                    │                   of its operations
- *                  on the key is        └─ not leader, busy, ┘
- *                  under way)              silence, new leader
+ * README.md has the states of a request.
  *
  * The operations of a request that is added as a whole (router_courier_add_request) take effect
  * together. It has one outcome, a deadline of its own, and no order with other requests.

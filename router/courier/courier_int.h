@@ -1,6 +1,6 @@
 /*
- * router/courier/courier_int -- the state of a courier, shared by its files: requests (request.c,
- * deadlines.c), groups and their leaders (group.c), messages (outbox.c), and the whole with its map (courier.c).
+ * router/courier/courier_int -- the state of a courier, and the functions that its files share. The
+ * lowest file comes first. README.md has the order of all files.
  */
 #ifndef TORC_ROUTER_COURIER_COURIER_INT_H
 #define TORC_ROUTER_COURIER_COURIER_INT_H
@@ -31,11 +31,14 @@ enum {
 
 /* ---- Requests ---- */
 
+/* Only router_request_enter (state.h) changes it. */
 enum router_request_state {
-    ROUTER_REQUEST_HELD = 1, /* Waits for an earlier request of its owner on its key. In no list. */
-    ROUTER_REQUEST_UNROUTED, /* There is no map, or no group owns its vnode now. */
+    ROUTER_REQUEST_NEW = 0,  /* Is being made. In no list. */
+    ROUTER_REQUEST_HELD,     /* Waits for an earlier request of its owner on its key. In no list. */
+    ROUTER_REQUEST_UNROUTED, /* Waits for a map, or until route_at_us, in courier->unrouted. */
     ROUTER_REQUEST_WAITING,  /* Waits to be sent, in group->waiting. */
     ROUTER_REQUEST_SENT,     /* Was sent to the leader, and is in group->sent. */
+    ROUTER_REQUEST_ENDED,    /* Its recipients get their outcomes, or it is spare. */
 };
 
 /* `sink.done` gets `call` and `part` with the outcome of an operation. */
@@ -58,7 +61,7 @@ struct router_request {
     bool stale;       /* Any replica may answer it. */
     bool needs_round; /* Voters have not confirmed an earlier answer. */
     /* is_question: the courier itself asks whether a disk of the group is full, and no client gets
-     * the outcome. has_questions: the request waits for such questions (request.c). */
+     * the outcome. has_questions: the request waits for such questions (full_disk.c). */
     bool is_question, has_questions;
     bool writes;            /* An operation may change something. */
     struct value_cost cost; /* The cost of its operations, if it is not whole. */
@@ -103,13 +106,19 @@ static inline bool router_request_is_large(const struct router_request *request)
     return request->bytes.size > ROUTER_LARGE_MIN;
 }
 
+/* The operations of a request, for wire_op_next. */
+static inline struct wire_request router_request_encoded(const struct router_request *request)
+{
+    return (struct wire_request){.op_count = request->op_count,
+                                 .ops =
+                                     base_bytes_of(request->bytes.data + WIRE_REQUEST_HEADER_SIZE,
+                                                   request->bytes.size - WIRE_REQUEST_HEADER_SIZE)};
+}
+
 struct router_request_list {
     struct router_request *first, *last;
     size_t count;
 };
-
-void router_request_list_append(struct router_request_list *list, struct router_request *request);
-void router_request_list_remove(struct router_request_list *list, struct router_request *request);
 
 /* ---- Groups ---- */
 
@@ -259,6 +268,13 @@ struct router_users_copy {
     size_t voter_count;   /* Chooses the node otherwise. */
 };
 
+static inline bool router_users_are_behind(const struct router_users_copy *users,
+                                           const struct router_map *map)
+{
+    return users->record.version < map->access_version ||
+           users->record.version < users->heard_version;
+}
+
 /* Explains slow requests: waits.c. */
 struct router_explainer {
     uint64_t slow_us;
@@ -338,50 +354,175 @@ struct router_courier {
     struct router_explainer waits;
 };
 
-/* courier.c: begins to use the first map, if it is time. */
-void router_courier_adopt_first_map(struct router_courier *courier);
+/* Counts bytes that are copied in this turn. If they are many, large requests wait for the next. */
+static inline void router_courier_large(struct router_courier *courier, size_t size)
+{
+    if (size > ROUTER_LARGE_MIN && !courier->large_delayed)
+        courier->turn_large += size;
+}
 
-/* users.c */
-/* A node of the served cluster has this version of the record. */
-void router_users_hear(struct router_courier *courier, uint64_t version);
-/* Whether the first map may be used now. The caller then adopts it. */
-bool router_users_admit_first_map(struct router_courier *courier);
-/* Why the first map is not used, if that is for the users' sake. Else NULL. */
-const char *router_users_trouble(const struct router_courier *courier);
-/* The courier changes to another cluster with the same id. */
-void router_users_forget(struct router_courier *courier);
-/* Takes an ACCESS, or the answer to a change. False: the message is neither. */
-bool router_users_receive(struct router_courier *courier, const struct wire_envelope *envelope,
-                          const ProtobufCMessage *body);
-void router_users_send(struct router_courier *courier);
+/* ---- list.c ---- */
 
-/* deadlines.c: both take O(log requests). */
+/* Only for router_request_enter. */
+void router_request_list_append(struct router_request_list *list, struct router_request *request);
+void router_request_list_remove(struct router_request_list *list, struct router_request *request);
+/* Moves a request of the list to its front. */
+void router_request_list_put_first(struct router_request_list *list,
+                                   struct router_request *request);
+
+/* ---- deadlines.c ---- */
+
+/* Both take O(log requests). */
 void router_deadlines_add(struct router_courier *courier, struct router_request *request);
 void router_deadlines_remove(struct router_courier *courier, struct router_request *request);
 /* Asserts the order of the heap. */
 void router_deadlines_check(const struct router_courier *courier);
 
-/* request.c */
+/* ---- peers.c ---- */
+
+/* Returns the number of the peer with this address. Adds the peer if it is new. */
+uint32_t router_courier_peer(struct router_courier *courier, const char *address);
+/* Does the same for the address at which a node of the map is reached. */
+uint32_t router_courier_node_peer(struct router_courier *courier,
+                                  const struct cluster_map_node *node);
+const char *router_courier_node_address(const struct router_courier *courier,
+                                        const struct cluster_map_node *node);
+
+/* ---- group.c ---- */
+
+struct router_group *router_group_new(struct router_courier *courier, uint32_t id);
+struct router_group *router_courier_group(const struct router_courier *courier, uint32_t id);
+/* The group that owns the operation's key, or the token at which it begins. If the group of a SUBSCRIBE has
+ * gone, another one answers. */
+uint32_t router_courier_op_group(const struct router_courier *courier, const struct wire_op *op);
+/* Returns the index of the node's replica, or ROUTER_NO_LEADER. */
+uint32_t router_group_replica(const struct router_group *group, uint32_t node);
+/* Returns how far the group's clock is ahead of the courier's, by the newest message. */
+int64_t router_group_clock_lead_ms(const struct router_courier *courier,
+                                   const struct router_group *group);
+/* Notes the clock of a message, and the stamp of a leader (else 0). */
+void router_group_note_clock(struct router_courier *courier, struct router_group *group,
+                             uint64_t clock, uint64_t stamp);
+
+/* ---- outbox.c ---- */
+
+/* The next turn has to come at this time or earlier. */
+void router_courier_wake(struct router_courier *courier, uint64_t at_us);
+/* Adds a message with this body. The caller sets the size of its payload, which is the end of
+ * courier->payloads. */
+struct router_message *router_courier_send(struct router_courier *courier, uint32_t peer,
+                                           uint32_t node, enum wire_type type,
+                                           const ProtobufCMessage *body);
+
+/* ---- window.c ---- */
+
+/* Call these when a request joins group->sent, when it leaves that list, and when the leader is too busy for it. */
+void router_window_enter(struct router_request *request);
+void router_window_leave(const struct router_request *request);
+void router_window_busy(const struct router_courier *courier, const struct router_request *request);
+/* Returns the part of the leader's credit that may be used now. May reorder the waiting requests. */
+uint64_t router_window_credit(struct router_courier *courier, struct router_group *group);
+
+/* ---- request.c ---- */
+
 struct router_request *router_request_by_number(const struct router_courier *courier,
                                                 uint64_t number);
+/* The first unfinished request of an owner on a key. The later ones wait for it. */
+struct router_request *router_request_by_key(const struct router_courier *courier, uint64_t owner,
+                                             uint64_t key_hash);
+/* Makes the request that first one. */
+void router_request_insert_by_key(struct router_courier *courier, struct router_request *request);
 /* Prefetches what the first `count` requests of the list need when they end. */
 void router_requests_expect(const struct router_courier *courier,
                             const struct router_request_list *list, size_t count);
-/* Adds a request, which must be in no list, to the list of its group or to the unrouted ones. */
+/* The cost of no operation. The router does not know the key's value, so that may have any size. */
+struct value_cost router_cost_begin(const struct router_courier *courier);
+void router_cost_add(const struct router_courier *courier, struct value_cost *cost,
+                     const struct wire_op *op);
+/* Both return a request in the state NEW, even if its deadline has passed. */
+struct router_request *router_request_new(struct router_courier *courier, uint64_t deadline_us,
+                                          uint8_t flags);
+struct router_request *router_request_new_whole(struct router_courier *courier,
+                                                const struct router_courier_request *added);
+/* Makes a request for the same owner and key as `before`, which runs right after it. */
+struct router_request *router_request_new_behind(struct router_courier *courier,
+                                                 struct router_request *before);
+/* Adds an operation to a request that is neither whole nor stamped. */
+void router_request_append(struct router_courier *courier, struct router_request *request,
+                           const struct wire_op *op, struct router_recipient recipient);
+/* The number of its operations. */
+size_t router_request_ops(const struct router_request *request);
+/* Gives the request a new number. Its bytes have changed, and nodes take requests with the same
+ * number for copies. */
+void router_request_renumber(struct router_courier *courier, struct router_request *request);
+/* Takes the request out of courier->stuck. */
+void router_request_unstick(struct router_courier *courier, struct router_request *request);
+/* Makes the request ENDED, and takes it out of all tables. Returns the request that becomes the first
+ * on its key, or NULL. The caller must route that one. */
+struct router_request *router_request_remove(struct router_courier *courier,
+                                             struct router_request *request);
+/* Keeps an ended request as a spare one, or frees it. */
+void router_request_recycle(struct router_courier *courier, struct router_request *request);
+void router_request_destroy(struct router_courier *courier, struct router_request *request);
+
+/* ---- split_read.c ---- */
+
+enum router_split_step {
+    ROUTER_SPLIT_PENDING = 1, /* Other parts of the round are under way. */
+    ROUTER_SPLIT_NEXT_ROUND,  /* The read has new parts to send. */
+    /* The read has ended and is freed, or waits for room. Call router_split_reads_resume. */
+    ROUTER_SPLIT_ROOM_FREED,
+};
+
+/* Plans the first round of a request that only reads, and has keys of several groups. */
+struct router_split_read *router_split_read_new(struct router_courier *courier,
+                                                const struct router_courier_request *request);
+/* The requests of the present round. They borrow the read's memory. */
+size_t router_split_read_part_count(const struct router_split_read *read);
+struct router_courier_request router_split_read_part(struct router_split_read *read, uint32_t i);
+/* Takes the outcome of a part. NULL: its keys are no longer in one group. */
+enum router_split_step router_split_read_done(struct router_courier *courier,
+                                              struct router_split_read *read, uint32_t part,
+                                              const struct router_outcome *outcome);
+/* Returns a waiting read for which there is room now, with new parts to send. NULL: there is none. */
+struct router_split_read *router_split_reads_resume(struct router_courier *courier);
+/* The call that gets the outcome of the whole read. */
+void *router_split_read_call(const struct router_split_read *read);
+void router_split_read_free(struct router_courier *courier, struct router_split_read *read);
+
+/* ---- route.c ---- */
+
+/* Makes the request wait for the group of its key, or for a map. May also end the request. */
 void router_request_route(struct router_courier *courier, struct router_request *request);
+/* Routes the request again at that time, or with the next map. Other requests pass it meanwhile. */
+void router_request_postpone(struct router_courier *courier, struct router_request *request,
+                             uint64_t until_us);
 /* Routes the unrouted requests again: all, or those whose route_at_us has come. */
 void router_requests_reroute(struct router_courier *courier, bool all);
+/* Moves waiting requests whose keys the group no longer owns to the new owners. */
+void router_courier_reroute(struct router_courier *courier, struct router_group *group);
 /* The group that owns its key, as far as the router knows. */
 struct router_group *router_request_owner(const struct router_courier *courier,
                                           const struct router_request *request);
-/* Removes the request from the list of its state. */
-void router_request_unlist(struct router_courier *courier, struct router_request *request);
-/* The number of its operations. */
-size_t router_request_ops(const struct router_request *request);
+/* Returns whether the request's keys belong to several groups. */
+bool router_request_spans_groups(const struct router_courier *courier,
+                                 const struct router_request *request);
+/* Gives the first `count` recipients their outcomes. */
+void router_request_tell(struct router_courier *courier, struct router_request *request,
+                         const struct router_outcome *outcome, const struct wire_answer *answer,
+                         size_t count);
 /* Ends the request: all recipients get `outcome`, each with its own result when there is an answer.
  * The answer has the right number of results. */
 void router_request_finish(struct router_courier *courier, struct router_request *request,
                            const struct router_outcome *outcome, const struct wire_answer *answer);
+
+/* ---- failure.c ---- */
+
+/* Ends a request whose deadline has passed, or that came too late. */
+void router_request_fail(struct router_courier *courier, struct router_request *request);
+
+/* ---- reshape.c ---- */
+
 /* How many results of an answer can be used. An answer to several reads may lack room for a value.
  * Then only the results before that one count, or that one alone if it is the first. */
 size_t router_request_fitting(const struct router_request *request,
@@ -391,102 +532,117 @@ size_t router_request_fitting(const struct router_request *request,
 void router_request_shorten(struct router_courier *courier, struct router_request *request,
                             const struct router_outcome *outcome, const struct wire_answer *answer,
                             size_t count);
-/*
- * Handles a request that was refused because a disk is nearly full. True: it is not over yet.
- *
- * If several operations share the request, some of them may be allowed. So each is sent alone, in
- * their order. If it is a transaction, another group may have refused it. So the leaders of its
- * groups are asked about their disks, and the error can name the right node.
- */
-bool router_request_full(struct router_courier *courier, struct router_request *request);
-/* The text about a full disk, of a group whose keys the request writes. */
-const char *router_request_shortage(const struct router_courier *courier,
-                                    const struct router_request *request);
 /* Divides a request that is not whole into requests of at most `ops_max` operations, which keep their order.
  * All its copies must have been refused. */
 void router_request_split(struct router_courier *courier, struct router_request *request,
                           size_t ops_max);
 /* Sends a request anew, with another number and last time. All its copies must have been refused. */
 void router_request_renew(struct router_courier *courier, struct router_request *request);
-/* Ends a request whose deadline has passed, or that came too late. */
-void router_request_fail(struct router_courier *courier, struct router_request *request);
-void router_request_destroy(struct router_courier *courier, struct router_request *request);
 
-/* Like router_courier_add_request, but also takes a request whose deadline has passed. */
-void router_request_add_whole(struct router_courier *courier,
-                              const struct router_courier_request *added, bool is_part);
+/* ---- full_disk.c ---- */
 
-/* window.c */
+/* Learns from the leader's reply whether a disk of the group is nearly full. */
+void router_group_note_disks(struct router_group *group, const Torc__Wire__Reply *reply);
+/* Another group than its own may have refused a transaction for a full disk. So the request waits
+ * while their leaders are asked, and is then sent again. False: there is nothing to ask. */
+bool router_request_ask_disks(struct router_courier *courier, struct router_request *request);
+/* The text about a full disk, of a group whose keys the request writes. */
+const char *router_request_shortage(const struct router_courier *courier,
+                                    const struct router_request *request);
 
-/* Call these when a request joins group->sent, when it leaves that list, and when the leader is too busy for it. */
-void router_window_enter(struct router_request *request);
-void router_window_leave(const struct router_request *request);
-void router_window_busy(const struct router_courier *courier, const struct router_request *request);
-/* Returns the part of the leader's credit that may be used now. May reorder the waiting requests. */
-uint64_t router_window_credit(struct router_courier *courier, struct router_group *group);
-
-/* locked_keys.c */
+/* ---- locked_keys.c ---- */
 
 /* Handles a sent request that the leader has refused with this detail of WIRE_BUSY. */
 void router_request_locked(struct router_courier *courier, struct router_request *request,
                            enum wire_busy_detail detail);
-/* Takes the request out of courier->stuck. */
-void router_request_unstick(struct router_courier *courier, struct router_request *request);
 
-/* linger.c: returns true if the waiting requests stay for more to join them, and then lowers courier->wake_at_us. */
-bool router_linger(struct router_courier *courier);
+/* ---- no_time.c ---- */
 
-/* split_read.c */
+/* Learns from a reply whether its node knows the time. */
+void router_group_note_no_time(const struct router_courier *courier, struct router_group *group,
+                               const Torc__Wire__Reply *reply);
+void router_request_lacks_time(struct router_courier *courier, struct router_request *request);
 
-/* Begins a request that only reads, and has keys of several groups. */
-void router_split_read_begin(struct router_courier *courier,
-                             const struct router_courier_request *request);
-/* Takes the outcome of a part. NULL: its keys are no longer in one group. */
-void router_split_read_done(struct router_courier *courier, struct router_split_read *read,
-                            uint32_t part, const struct router_outcome *outcome);
-/* The call that gets the outcome of the whole read. */
-void *router_split_read_call(const struct router_split_read *read);
-void router_split_read_free(struct router_courier *courier, struct router_split_read *read);
+/* ---- refusal.c ---- */
 
-/* group.c */
-struct router_group *router_group_new(struct router_courier *courier, uint32_t id);
+/* Takes an answer without a result to the request's newest copy. May end the request. */
+void router_refusal_take(struct router_courier *courier, struct router_request *request,
+                         const struct wire_answer *answer);
+
+/* ---- leader.c ---- */
+
 /* Sets the replicas of the group from the map. Replicas that stay keep their state. */
 void router_group_update(struct router_courier *courier, struct router_group *group,
                          const struct router_map_group *row);
-void router_group_welcome(struct router_courier *courier, struct router_group *group,
-                          const struct wire_envelope *envelope, const Torc__Wire__Welcome *welcome);
-void router_group_reply(struct router_courier *courier, struct router_group *group,
-                        const struct wire_envelope *envelope, const Torc__Wire__Reply *reply);
-void router_group_confirmation(struct router_courier *courier, struct router_group *group,
-                               uint32_t node, const struct wire_confirmation *confirmation);
 /* Called when the map no longer has the group. Its sent requests wait again. */
 void router_group_retire(struct router_courier *courier, struct router_group *group);
 void router_group_peer_lost(struct router_courier *courier, struct router_group *group,
                             uint32_t peer);
+/* Stops waiting for answers to copies that were sent up to `sent_until_us`. Their requests move to
+ * the front of the waiting ones, in their order. They are in doubt, since a copy may still run. */
+void router_leader_give_up_copies(struct router_courier *courier, struct router_group *group,
+                                  uint64_t sent_until_us);
+/* Returns the index of the replica that has sent the message, and notes whether it has restarted.
+ * ROUTER_NO_LEADER: the message is rejected. */
+uint32_t router_group_sender(struct router_courier *courier, struct router_group *group,
+                             const struct wire_envelope *envelope);
+void router_group_welcome(struct router_courier *courier, struct router_group *group,
+                          const struct wire_envelope *envelope, const Torc__Wire__Welcome *welcome);
+/* Call it after the answers of the leader's reply. The reply may say that another node leads. */
+void router_leader_replied(struct router_courier *courier, struct router_group *group,
+                           const Torc__Wire__Reply *reply);
+/* Asks every replica which node leads, unless the last round was just now. */
+void router_leader_probe(struct router_courier *courier, struct router_group *group);
+void router_hello_send(struct router_courier *courier, struct router_group *group,
+                       struct router_replica *replica);
+
+/* ---- answers.c ---- */
+
+void router_group_reply(struct router_courier *courier, struct router_group *group,
+                        const struct wire_envelope *envelope, const Torc__Wire__Reply *reply);
+void router_group_confirmation(struct router_courier *courier, struct router_group *group,
+                               uint32_t node, const struct wire_confirmation *confirmation);
+/* Makes the reads wait again whose answers no voters have confirmed in time. */
+void router_group_expire_claims(struct router_courier *courier, struct router_group *group);
+
+/* ---- stale_reads.c ---- */
+
+void router_stale_reads_turn(struct router_courier *courier, struct router_group *group);
+
+/* ---- linger.c ---- */
+
+/* Returns true if the waiting requests stay for more to join them, and then lowers courier->wake_at_us. */
+bool router_linger(struct router_courier *courier);
+
+/* ---- send.c ---- */
+
 /* Sends all that can be sent now, and lowers courier->wake_at_us to the time when more can be. */
 void router_group_turn(struct router_courier *courier, struct router_group *group);
 
-/* outbox.c */
-/* The next turn has to come at this time or earlier. */
-void router_courier_wake(struct router_courier *courier, uint64_t at_us);
-/* Adds a message with this body. The caller sets the size of its payload, which is the end of
- * courier->payloads. */
-struct router_message *router_courier_send(struct router_courier *courier, uint32_t peer,
-                                           uint32_t node, enum wire_type type,
-                                           const ProtobufCMessage *body);
+/* ---- users.c ---- */
 
-/* courier.c */
-struct router_group *router_courier_group(const struct router_courier *courier, uint32_t id);
-/* Returns the number of the peer with this address. Adds the peer if it is new. */
-uint32_t router_courier_peer(struct router_courier *courier, const char *address);
-/* Does the same for the address at which a node of the map is reached. */
-uint32_t router_courier_node_peer(struct router_courier *courier,
-                                  const struct cluster_map_node *node);
-/* Counts bytes that are copied in this turn. If they are many, large requests wait for the next. */
-void router_courier_large(struct router_courier *courier, size_t size);
-/* Moves waiting requests whose keys the group no longer owns to the new owners. */
-void router_courier_reroute(struct router_courier *courier, struct router_group *group);
+/* A node of the served cluster has this version of the record. */
+void router_users_hear(struct router_courier *courier, uint64_t version);
+/* Whether the first map may be used now. The caller then adopts it. */
+bool router_users_admit_first_map(struct router_courier *courier);
+/* The courier changes to another cluster with the same id. */
+void router_users_forget(struct router_courier *courier);
+/* Whether router_users_receive may get this message. */
+bool router_users_accept_sender(const struct router_courier *courier,
+                                const struct wire_envelope *envelope);
+/* Takes an ACCESS, or the answer to a change. False: the message is neither. */
+bool router_users_receive(struct router_courier *courier, const struct wire_envelope *envelope,
+                          const ProtobufCMessage *body);
+void router_users_send(struct router_courier *courier);
+
+/* ---- map_exchange.c ---- */
+
+/* Begins to use the first map, if it is time. */
+void router_courier_adopt_first_map(struct router_courier *courier);
 /* Notes that a node has a map of this version. The courier asks for it if it is newer. */
 void router_courier_map_version(struct router_courier *courier, uint32_t node, uint64_t version);
+void router_map_exchange_receive(struct router_courier *courier, uint32_t node,
+                                 const Torc__Wire__MapReply *reply, bool known_storage);
+void router_map_exchange_turn(struct router_courier *courier);
 
 #endif /* TORC_ROUTER_COURIER_COURIER_INT_H */

@@ -4,6 +4,8 @@
  */
 #include "router/courier/courier_int.h"
 
+#include "router/courier/state.h"
+
 enum {
     PAUSE_MIN_US = 1000, /* The pause doubles with each refusal. */
     DOUBLINGS_STUCK = 5, /* A lock that has stayed for a second is unlikely to go at once. */
@@ -13,13 +15,6 @@ enum {
     STUCK_SHARE = 4,
     STUCK_RECIPIENTS_MIN = 256,
 };
-
-void router_request_unstick(struct router_courier *courier, struct router_request *request)
-{
-    courier->stuck.recipient_count -= request->stuck.recipient_count;
-    courier->stuck.bytes_size -= request->stuck.bytes_size;
-    request->stuck = (struct router_share){0};
-}
 
 /* Counts the request, with those that wait behind it, in courier->stuck. False: the share is used
  * up. */
@@ -44,15 +39,12 @@ void router_request_locked(struct router_courier *courier, struct router_request
 {
     bool is_stuck = detail == WIRE_BUSY_STUCK;
     courier->counters.busy++;
-    router_request_unlist(courier, request);
-    request->state = ROUTER_REQUEST_UNROUTED;
-    router_request_list_append(&courier->unrouted, request);
-    request->reason = is_stuck ? "a transaction keeps a key locked; `torc-admin txn list` shows it"
-                               : "a key is locked by transactions, or is moving to another group";
     router_request_unstick(courier, request);
     if (is_stuck && !stick(courier, request)) {
         request->reason = "a transaction keeps a key locked, and too many commands wait for it; "
                           "`torc-admin txn list` shows it";
+        /* A write that failed in the state SENT would count as unknown. */
+        router_request_enter(courier, request, ROUTER_REQUEST_UNROUTED, request->group);
         router_request_fail(courier, request);
         return;
     }
@@ -61,7 +53,5 @@ void router_request_locked(struct router_courier *courier, struct router_request
     uint64_t pause_us = (uint64_t)PAUSE_MIN_US << request->pauses;
     request->pauses += request->pauses < DOUBLINGS_MAX;
     /* Requests with the same pause go together, which saves passes over the list, and messages. */
-    request->route_at_us = (courier->now_us / pause_us + 1) * pause_us;
-    if (request->route_at_us < courier->unrouted_at_us)
-        courier->unrouted_at_us = request->route_at_us;
+    router_request_postpone(courier, request, (courier->now_us / pause_us + 1) * pause_us);
 }

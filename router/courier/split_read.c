@@ -10,6 +10,8 @@
  * reads together may keep inflight_size_max bytes. A read whose values find no room drops them, and
  * begins again when there is room. The read with the earliest deadline always has room, so one makes
  * progress, and no read waits past its deadline.
+ *
+ * This file plans the rounds and judges their answers. route.c makes the requests.
  */
 #include "router/courier/courier_int.h"
 
@@ -106,21 +108,22 @@ static uint16_t part_add(const struct router_courier *courier, struct router_spl
     return i;
 }
 
-/* The last part may end the read at once, which frees it. */
-static void parts_send(struct router_courier *courier, struct router_split_read *read)
+size_t router_split_read_part_count(const struct router_split_read *read)
 {
-    size_t count = read->pending = read->part_count;
-    for (uint32_t i = 0; i < count; i++) {
-        const struct router_courier_request request = {
-            .ops = base_builder_bytes(&read->parts[i].ops),
-            .op_count = read->parts[i].op_count,
-            .flags = read->round == ROUND_LOCK ? 0 : read->request.flags,
-            .deadline_us = read->request.deadline_us,
-            .call = read,
-            .part = i,
-        };
-        router_request_add_whole(courier, &request, true /* is_part */);
-    }
+    return read->part_count;
+}
+
+struct router_courier_request router_split_read_part(struct router_split_read *read, uint32_t i)
+{
+    TORC_ASSERT(i < read->part_count);
+    return (struct router_courier_request){
+        .ops = base_builder_bytes(&read->parts[i].ops),
+        .op_count = read->parts[i].op_count,
+        .flags = read->round == ROUND_LOCK ? 0 : read->request.flags,
+        .deadline_us = read->request.deadline_us,
+        .call = read,
+        .part = i,
+    };
 }
 
 /* A read takes locks by an empty write to its last key. That write must fit into the request too. */
@@ -154,7 +157,7 @@ static void try_begin(struct router_courier *courier, struct router_split_read *
     read->round = locks ? ROUND_LOCK : ROUND_READ;
     read->changed = read->lacks_room = false;
     read->size = read->clock = 0;
-    parts_send(courier, read);
+    read->pending = read->part_count;
 }
 
 static void confirm_begin(struct router_courier *courier, struct router_split_read *read)
@@ -168,11 +171,11 @@ static void confirm_begin(struct router_courier *courier, struct router_split_re
         part->ops = stats;
     }
     read->round = ROUND_CONFIRM;
-    parts_send(courier, read);
+    read->pending = read->part_count;
 }
 
-void router_split_read_begin(struct router_courier *courier,
-                             const struct router_courier_request *request)
+struct router_split_read *router_split_read_new(struct router_courier *courier,
+                                                const struct router_courier_request *request)
 {
     struct router_split_read *read = base_alloc(courier->allocator, sizeof(*read));
     *read = (struct router_split_read){
@@ -188,6 +191,7 @@ void router_split_read_begin(struct router_courier *courier,
     courier->split_reads = read;
     base_builder_append(&read->ops, request->ops);
     try_begin(courier, read);
+    return read;
 }
 
 /* ---- Room ---- */
@@ -237,24 +241,15 @@ static void results_keep(struct router_courier *courier, struct router_split_rea
     }
 }
 
-/* Begins the waiting reads again for which there is room. A wait is no conflict, so it costs no try. */
-static void waiting_resume(struct router_courier *courier)
+struct router_split_read *router_split_reads_resume(struct router_courier *courier)
 {
-    while (courier->split_reads_wait) {
-        struct router_split_read *read = most_urgent(courier, true);
-        courier->split_reads_wait = read != NULL;
-        if (read == NULL || !room_take(courier, read))
-            return;
-        read->tries--;
-        try_begin(courier, read);
-    }
-}
-
-/* The reads that took the room may have ended while the last parts of this one were pending. */
-static void room_await(struct router_courier *courier)
-{
-    courier->split_reads_wait = true;
-    waiting_resume(courier);
+    struct router_split_read *read = courier->split_reads_wait ? most_urgent(courier, true) : NULL;
+    courier->split_reads_wait = read != NULL;
+    if (read == NULL || !room_take(courier, read))
+        return NULL;
+    read->tries--; /* A wait is no conflict, so it costs no try. */
+    try_begin(courier, read);
+    return read;
 }
 
 /* ---- Answers ---- */
@@ -265,7 +260,6 @@ static void finish(struct router_courier *courier, struct router_split_read *rea
     read->lacks_room = false; /* It waits no more, whatever the sink sets off. */
     courier->sink.done(courier->sink.context, read->request.call, read->request.part, outcome);
     router_split_read_free(courier, read);
-    waiting_resume(courier);
 }
 
 /* Ends the read with one answer, which has the results in the order of the operations. */
@@ -330,8 +324,9 @@ static void answer_take(struct router_courier *courier, struct router_split_read
     }
 }
 
-void router_split_read_done(struct router_courier *courier, struct router_split_read *read,
-                            uint32_t part, const struct router_outcome *outcome)
+enum router_split_step router_split_read_done(struct router_courier *courier,
+                                              struct router_split_read *read, uint32_t part,
+                                              const struct router_outcome *outcome)
 {
     if (outcome == NULL)
         read->changed = true;
@@ -340,19 +335,24 @@ void router_split_read_done(struct router_courier *courier, struct router_split_
     else if (read->failure.type == 0)
         read->failure = *outcome;
     if (--read->pending > 0)
-        return;
+        return ROUTER_SPLIT_PENDING;
     bool holds = read->failed_check == read->request.op_count;
     if (read->failure.type == ROUTER_UNKNOWN) /* The transaction changes nothing in any case. */
         read->failure.type = ROUTER_NOTHING_DONE;
-    if (holds && read->failure.type != 0)
+    if (holds && read->failure.type != 0) {
         finish(courier, read, &read->failure);
-    else if (holds && read->lacks_room)
-        room_await(courier);
-    else if (holds && read->changed)
+    } else if (holds && read->lacks_room) {
+        /* The reads that took the room may have ended while the last parts of this one were pending. */
+        courier->split_reads_wait = true;
+    } else if (holds && read->changed) {
         try_begin(courier, read);
-    else if (holds && read->round == ROUND_READ && read->part_count > 1 &&
-             !TORC_MUTANT(READ_UNCONFIRMED))
+        return ROUTER_SPLIT_NEXT_ROUND;
+    } else if (holds && read->round == ROUND_READ && read->part_count > 1 &&
+               !TORC_MUTANT(READ_UNCONFIRMED)) {
         confirm_begin(courier, read);
-    else
+        return ROUTER_SPLIT_NEXT_ROUND;
+    } else {
         finish_answered(courier, read);
+    }
+    return ROUTER_SPLIT_ROOM_FREED;
 }

@@ -27,12 +27,6 @@ void router_users_hear(struct router_courier *courier, uint64_t version)
         courier->users.heard_version = version;
 }
 
-static bool is_behind(const struct router_users_copy *users, const struct router_map *map)
-{
-    return users->record.version < map->access_version ||
-           users->record.version < users->heard_version;
-}
-
 bool router_courier_users_are_denied(const struct router_courier *courier)
 {
     return courier->users.is_denied;
@@ -51,7 +45,7 @@ bool router_users_admit_first_map(struct router_courier *courier)
     struct router_users_copy *users = &courier->users;
     if (!courier->config.fetches_users)
         return true;
-    bool is_current = !is_behind(users, courier->first_map);
+    bool is_current = !router_users_are_behind(users, courier->first_map);
     users->holds_map = is_current && users->record.user_count > 0 && !users->is_released;
     if (!is_current || users->holds_map)
         return false;
@@ -59,28 +53,9 @@ bool router_users_admit_first_map(struct router_courier *courier)
     return true;
 }
 
-const char *router_users_trouble(const struct router_courier *courier)
-{
-    if (courier->users.holds_map)
-        return "the command came before this router knew the users, and was not run; send it again";
-    return courier->config.fetches_users && courier->first_map != NULL &&
-                   is_behind(&courier->users, courier->first_map)
-               ? "no seed has sent the users of the cluster; with access keys, that needs the role "
-                 "router"
-               : NULL;
-}
-
 bool router_courier_holds_map(const struct router_courier *courier)
 {
     return courier->users.holds_map;
-}
-
-void router_courier_release_map(struct router_courier *courier)
-{
-    TORC_ASSERT(courier->users.holds_map && courier->request_count == 0);
-    courier->users.is_released = true;
-    router_courier_adopt_first_map(courier);
-    courier->users.is_released = false;
 }
 
 void router_users_forget(struct router_courier *courier)
@@ -130,7 +105,8 @@ static void fetch_turn(struct router_courier *courier)
     const struct router_map *map = newest_map(courier);
     if (users->holds_map) /* The next turn refuses what was added in this one. */
         router_courier_wake(courier, courier->now_us + HOLD_PAUSE_US);
-    if (map == NULL || (!is_behind(users, map) && users->phase != ROUTER_USERS_FETCHING)) {
+    if (map == NULL ||
+        (!router_users_are_behind(users, map) && users->phase != ROUTER_USERS_FETCHING)) {
         users->fetch_at_us = 0;
         return;
     }
@@ -309,25 +285,29 @@ static bool result_take(struct router_courier *courier, const struct wire_envelo
 
 /* ---- For the courier ---- */
 
+bool router_users_accept_sender(const struct router_courier *courier,
+                                const struct wire_envelope *envelope)
+{
+    return courier->config.fetches_users && is_from_map(courier, envelope);
+}
+
 bool router_users_receive(struct router_courier *courier, const struct wire_envelope *envelope,
                           const ProtobufCMessage *body)
 {
     struct router_users_copy *users = &courier->users;
-    if (!courier->config.fetches_users || !is_from_map(courier, envelope))
-        return false;
+    TORC_ASSERT(courier->config.fetches_users);
     if (envelope->type == WIRE_TYPE_RESULT)
         return result_take(courier, envelope, (const Torc__Wire__Result *)body);
     /* A denial does not name its question. But a key with the role router gets none at all. */
     if (envelope->type == WIRE_TYPE_DENIED) {
-        set_denied(users, courier->map != NULL && is_behind(users, courier->map));
+        set_denied(users, courier->map != NULL && router_users_are_behind(users, courier->map));
         return true;
     }
     if (envelope->type != WIRE_TYPE_ACCESS)
         return false;
     bool fits = record_take(courier, envelope, (const Torc__Wire__AccessReply *)body);
-    if (!is_behind(users, newest_map(courier)))
+    if (!router_users_are_behind(users, newest_map(courier)))
         set_denied(users, false);
-    router_courier_adopt_first_map(courier);
     return fits;
 }
 

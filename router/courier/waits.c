@@ -205,17 +205,6 @@ static void charge_answered(struct router_courier *courier, const struct router_
     trace->next = WIRE_CAUSE_ROUTER_QUEUE;
 }
 
-enum wire_cause router_waits_cause_of_refusal(const struct wire_answer *answer)
-{
-    bool is_locked = answer->status == WIRE_BUSY &&
-                     (answer->detail == WIRE_BUSY_KEY || answer->detail == WIRE_BUSY_STUCK);
-    if (answer->status == WIRE_NOT_LEADER || answer->status == WIRE_NO_ANSWER)
-        return WIRE_CAUSE_NO_LEADER;
-    if (answer->status == WIRE_MOVED)
-        return WIRE_CAUSE_MOVE;
-    return is_locked ? WIRE_CAUSE_LOCK : WIRE_CAUSE_RETRIES;
-}
-
 void router_trace_answer(struct router_courier *courier, struct router_request *request,
                          const struct wire_answer *answer)
 {

@@ -66,7 +66,6 @@ static inline void router_waits_answered(struct router_courier *courier,
 /* Call it when the copy under way has failed for this cause. The time until the next copy counts for it too. */
 void router_trace_failure(struct router_courier *courier, struct router_request *request,
                           enum wire_cause cause);
-enum wire_cause router_waits_cause_of_refusal(const struct wire_answer *answer);
 
 /* Call it before the first `count` recipients get their outcomes.
  * A command may have many requests that are not ordered, so these are reported even if they are fast. */

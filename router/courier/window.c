@@ -58,12 +58,7 @@ static uint64_t others_pass(struct router_request_list *waiting, const struct ro
         request->is_held_back = needs_room(request);
         if (request->is_held_back)
             continue;
-        at->next = request->next;
-        *(request->next != NULL ? &request->next->previous : &waiting->last) = at;
-        request->previous = NULL;
-        request->next = waiting->first;
-        waiting->first->previous = request;
-        waiting->first = request;
+        router_request_list_put_first(waiting, request);
         count++;
     }
     return count;

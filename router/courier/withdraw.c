@@ -48,11 +48,8 @@ static bool has_wanted_write(const struct router_courier *courier, const struct 
 /* An earlier copy may run until the deadline, so the request can neither change nor end before. */
 static void keep_back(struct router_courier *courier, struct router_request *request)
 {
-    router_request_unlist(courier, request);
-    request->state = ROUTER_REQUEST_UNROUTED;
-    request->route_at_us = courier->now_us + (uint64_t)courier->config.probe_ms * 1000;
-    router_request_list_append(&courier->unrouted, request);
-    courier->unrouted_at_us = base_earlier(courier->unrouted_at_us, request->route_at_us);
+    router_request_postpone(courier, request,
+                            courier->now_us + (uint64_t)courier->config.probe_ms * 1000);
     router_courier_wake(courier, request->route_at_us);
 }
 

@@ -101,7 +101,9 @@ cc_library(
         "courier/group_test",
         "courier/linger_test",
         "courier/outbox_test",
+        "courier/refusal_test",
         "courier/reports_test",
+        "courier/state_test",
         "courier/voters_test",
     ]
 ]

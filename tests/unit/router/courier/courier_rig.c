@@ -13,8 +13,9 @@ static void done(void *context, void *call, uint32_t part, const struct router_o
     struct rig *rig = context;
     (void)call;
     (void)part;
-    cr_assert_eq(outcome->type, ROUTER_ANSWERED);
-    rig->answered_count++;
+    cr_assert(outcome->type == ROUTER_ANSWERED || rig->allows_failures);
+    rig->answered_count += outcome->type == ROUTER_ANSWERED;
+    rig->outcome = outcome->type;
 }
 
 void rig_receive(struct rig *rig, uint32_t node, enum wire_type type, const ProtobufCMessage *body,
@@ -79,7 +80,7 @@ void rig_start(struct rig *rig, struct rig_setup setup)
                                                  .inflight_max = 4096,
                                                  .inflight_size_max = 4 * VALUE_SIZE_MAX,
                                                  .message_size_max = 1 << 20};
-    *rig = (struct rig){.incarnations = {0, 1, 1, 1}};
+    *rig = (struct rig){.incarnations = {0, 1, 1, 1}, .allows_failures = setup.allows_failures};
     const struct base_allocator *allocator = counting_init(&rig->counting);
     rig->arena = wire_arena_new(allocator, 1 << 20);
     rig->courier = router_courier_new(allocator, &config,

@@ -16,6 +16,7 @@ struct rig_setup {
     uint32_t level, shard_count, linger_us;
     enum router_confirm confirm;
     bool has_leases;
+    bool allows_failures; /* Otherwise every outcome must be an answer. */
 };
 
 struct rig {
@@ -28,6 +29,8 @@ struct rig {
     const struct router_message *sent;    /* By the last rig_send. */
     size_t sent_count;
     uint32_t answered_count;
+    bool allows_failures;
+    enum router_outcome_type outcome; /* The last one. 0: none. */
 };
 
 static inline uint32_t rig_leader(uint32_t shard)

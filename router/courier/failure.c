@@ -1,0 +1,105 @@
+/*
+ * router/courier/failure -- ends a request that has no answer, and says why, and whether a write may have run.
+ */
+#include "router/courier/courier_int.h"
+
+#include "lib/base/assert.h"
+#include "lib/base/mutant.h"
+
+/* Why the first map is not used, if that is for the users' sake. Else NULL. */
+static const char *users_trouble(const struct router_courier *courier)
+{
+    if (courier->users.holds_map)
+        return "the command came before this router knew the users, and was not run; send it again";
+    return courier->config.fetches_users && courier->first_map != NULL &&
+                   router_users_are_behind(&courier->users, courier->first_map)
+               ? "no seed has sent the users of the cluster; with access keys, that needs the role "
+                 "router"
+               : NULL;
+}
+
+const char *router_courier_trouble(const struct router_courier *courier)
+{
+    if (courier->map != NULL && !courier->choice.stopped)
+        return NULL;
+    const char *trouble = courier->choice.stopped ? NULL : users_trouble(courier);
+    return trouble != NULL ? trouble : router_cluster_choice_text(&courier->choice);
+}
+
+/* A leader that answers other messages is not at fault. NULL: the leader has been silent, or no lock is likely. */
+static const char *held_reason(const struct router_courier *courier,
+                               const struct router_request *request)
+{
+    const struct router_group *group = request->group;
+    if (group->answered_us <= request->created_us ||
+        courier->now_us - group->answered_us > (uint64_t)courier->config.probe_max_ms * 1500)
+        return NULL;
+    if (request->pauses > 0)
+        return "a key is locked by transactions, or is moving to another group";
+    if (request->whole && request->writes && router_request_spans_groups(courier, request))
+        return "the transaction waited for the locks of others, or for another of its shards";
+    return NULL;
+}
+
+static const char *fail_reason(const struct router_courier *courier,
+                               const struct router_request *request)
+{
+    if (courier->choice.stopped)
+        return router_cluster_choice_text(&courier->choice);
+    switch (request->state) {
+    case ROUTER_REQUEST_HELD:
+        if (request->has_questions)
+            return request->reason;
+        return "an earlier command of this connection on the same key has no answer yet";
+    case ROUTER_REQUEST_SENT: {
+        const char *reason = held_reason(courier, request);
+        return reason != NULL ? reason : "the leader did not answer";
+    }
+    default:
+        break;
+    }
+    if (courier->map == NULL)
+        return router_courier_trouble(courier);
+    if (request->group != NULL && request->group->leader == ROUTER_NO_LEADER &&
+        request->group->is_refused)
+        return "a node serves 4096 routers and libtorc programs, and refuses more until one ends";
+    if (request->reason != NULL)
+        return request->reason;
+    TORC_ASSERT(request->group != NULL); /* The map has routed the request. */
+    return request->group->leader == ROUTER_NO_LEADER
+               ? "no leader was found"
+               : "the leader takes no more requests at present";
+}
+
+void router_request_fail(struct router_courier *courier, struct router_request *request)
+{
+    if (request->group != NULL && request->deadline_us <= courier->now_us &&
+        request->group->answered_us < request->created_us)
+        request->group->given_up_us = courier->now_us;
+    bool may_happen = request->writes &&
+                      (request->in_doubt || request->state == ROUTER_REQUEST_SENT) &&
+                      !TORC_MUTANT(NOTHING_DONE_EARLY);
+    bool refused = (courier->choice.stopped || courier->users.holds_map) && !may_happen;
+    struct router_outcome outcome = {
+        .type = may_happen ? ROUTER_UNKNOWN
+                : refused  ? ROUTER_REFUSED
+                           : ROUTER_NOTHING_DONE,
+        .status = !refused                  ? TORC_OK
+                  : courier->choice.stopped ? TORC_FOREIGN
+                                            : TORC_LOADING,
+        .reason = fail_reason(courier, request),
+        .group = request->group == NULL ? 0 : request->group->id,
+    };
+    if (may_happen)
+        courier->counters.unknown++;
+    else if (refused)
+        courier->counters.refused++;
+    else
+        courier->counters.nothing_done++;
+    if (request->group != NULL && !refused && !request->is_question) {
+        request->group->timeouts.unknown += may_happen;
+        request->group->timeouts.nothing_done += !may_happen;
+        request->group->timeouts.reason = outcome.reason;
+    }
+    router_request_finish(courier, request, &outcome, NULL);
+}

@@ -44,6 +44,15 @@ static void ask(struct move_mover *mover, struct mover_copy *copy, const struct 
     mover_wake(mover, copy->resend_at_ms);
 }
 
+/* Ends a comparison: the old rows may be deleted. */
+static void compare_end(struct move_mover *mover, struct mover_copy *copy)
+{
+    copy->stage = MOVER_END;
+    copy->answer = MOVE_ANSWER_ACTIVATED;
+    copy->obstacle = NULL;
+    mover_wake(mover, 0);
+}
+
 /* Ends a comparison for which the destination has no count. */
 static void end_uncompared(struct move_mover *mover, struct mover_copy *copy,
                            const struct move_turn *turn)
@@ -55,7 +64,7 @@ static void end_uncompared(struct move_mover *mover, struct mover_copy *copy,
         return;
     }
     mover->history->counters.uncompared++;
-    mover_source_end(mover, copy);
+    compare_end(mover, copy);
 }
 
 /* Compares the counts of both groups. */
@@ -64,7 +73,7 @@ static void compare(struct move_mover *mover, struct mover_copy *copy,
 {
     if (move_tally_equal(ours, &copy->theirs)) {
         mover->history->counters.compared++;
-        mover_source_end(mover, copy);
+        compare_end(mover, copy);
         return;
     }
     mover->history->counters.differing++;
@@ -94,7 +103,7 @@ void mover_compare_turn(struct move_mover *mover, struct mover_copy *copy,
     if (copy->differs) {
         copy->pause_seen |= turn->paused;
         if (copy->pause_seen && !turn->paused)
-            mover_source_end(mover, copy);
+            compare_end(mover, copy);
     } else if (copy->uncounted || silent) {
         end_uncompared(mover, copy, turn);
     } else if (copy->counted && ours != NULL && ours->done) {

@@ -1,7 +1,5 @@
 /*
- * Counts the rows of vnodes that have changed hands, so that the two groups can compare them. This
- * runs in the loop that also serves clients. So each turn reads only a few rows, and the pace of
- * copies limits how many are read in a second.
+ * Counts the rows of vnodes that have changed hands, so that the two groups can compare them.
  */
 #include "lib/base/assert.h"
 #include "shard/move/mover_int.h"
@@ -10,9 +8,6 @@ enum {
     /* Finished counts that are kept until their source asks. A source whose count was dropped hears
      * that the rows were not counted. */
     COUNTS_KEPT_MAX = 256,
-    /* Finding a vnode's first row takes time too, so one turn counts no more vnodes than this. */
-    COUNTS_IN_TURN_MAX = 64,
-    COUNTS_READING_MAX = 8, /* Counts that wait for the disk at once. Each has rows in memory. */
 };
 
 struct mover_count *mover_count_of(const struct move_mover *mover, uint32_t vnode,
@@ -89,10 +84,8 @@ void mover_count_begin(struct move_mover *mover, uint32_t vnode, const struct mo
     mover_wake(mover, 0);
 }
 
-/* Counts further rows, up to the end of the vnode or about `bytes_max` bytes. Returns the bytes
- * that were read. Sets *ret_waits if the next row is on its way from the disk. */
-static size_t count_rows(struct move_mover *mover, struct mover_count *count, size_t bytes_max,
-                         bool *ret_waits)
+size_t mover_count_rows(struct move_mover *mover, struct mover_count *count, size_t bytes_max,
+                        bool *ret_waits)
 {
     size_t bytes = 0;
     if (count->scan == NULL)
@@ -117,33 +110,6 @@ static size_t count_rows(struct move_mover *mover, struct mover_count *count, si
         break;
     }
     return bytes;
-}
-
-void mover_counts_turn(struct move_mover *mover, const struct move_turn *turn)
-{
-    size_t left = mover->config.chunk_bytes, waiting = 0;
-    if (mover->postpones)
-        return;
-    for (struct mover_count *count = mover->counts; count != NULL; count = count->next) {
-        if (count->done)
-            continue;
-        if (left == 0 || !move_pace_allows(&mover->pace)) {
-            mover_wake(mover, left == 0 ? turn->now_ms : move_pace_wake_at(&mover->pace));
-            return;
-        }
-        bool waits = false;
-        size_t bytes = count_rows(mover, count, left, &waits);
-        move_pace_spend(&mover->pace, bytes / MOVE_PACE_COUNT_SHARE);
-        bytes += mover->config.chunk_bytes / COUNTS_IN_TURN_MAX;
-        left -= bytes < left ? bytes : left;
-        if (count->done && count->source != 0)
-            mover_sink_answer(mover, count->vnode, count->source, &count->name, MOVE_OBSTACLE_NONE,
-                              turn);
-        else if (!count->done && !waits)
-            mover_wake(mover, turn->now_ms);
-        if (waits && ++waiting == COUNTS_READING_MAX)
-            return;
-    }
 }
 
 /* The index and the totals must agree with the list. */

@@ -7,10 +7,12 @@
 
 enum {
     MOVER_RECEIVED_BYTES_MAX = 16 << 20,
-    MOVER_RETRY_MS = 5,
     MOVER_POSTPONE_MS = 30000,
     MOVER_REST_MS = 3000, /* Postponed work begins if no copy has gone on for this time. */
     MOVER_BULK_BYTES = 2 << 20,
+    /* Finding a vnode's first row takes time too, so one turn counts no more vnodes than this. */
+    COUNTS_IN_TURN_MAX = 64,
+    COUNTS_READING_MAX = 8, /* Counts that wait for the disk at once. Each has rows in memory. */
 };
 
 /* ---- Lifecycle ---- */
@@ -103,48 +105,6 @@ void move_mover_dropped(struct move_mover *mover)
     mover->wake_at_ms = 0;
 }
 
-void mover_wake(struct move_mover *mover, uint64_t at_ms)
-{
-    if (at_ms < mover->wake_at_ms)
-        mover->wake_at_ms = at_ms;
-}
-
-/* ---- Entries ---- */
-
-uint32_t mover_proposed_of(const struct move_mover *mover, uint32_t vnode)
-{
-    return mover->proposed == NULL ? 0 : mover->proposed[vnode];
-}
-
-void mover_proposed_add(struct move_mover *mover, uint32_t vnode)
-{
-    if (mover->proposed == NULL)
-        mover->proposed =
-            base_alloc_zero(mover->allocator, mover->config.vnode_count * sizeof(*mover->proposed));
-    mover->proposed[vnode]++;
-}
-
-bool mover_propose(struct move_mover *mover, const struct move_turn *turn, uint32_t vnode,
-                   struct base_bytes entry)
-{
-    if (!turn->propose(turn->context, entry)) {
-        mover_wake(mover, turn->now_ms + MOVER_RETRY_MS);
-        return false;
-    }
-    mover_proposed_add(mover, vnode);
-    return true;
-}
-
-bool mover_propose_own(struct move_mover *mover, const struct move_turn *turn,
-                       const struct move_entry *entry)
-{
-    size_t size = move_entry_size(entry);
-    mover->scratch =
-        base_array_reserve(mover->allocator, mover->scratch, &mover->scratch_capacity, size, 1);
-    move_entry_write(entry, mover->scratch);
-    return mover_propose(mover, turn, entry->vnode, base_bytes_of(mover->scratch, size));
-}
-
 /* ---- Events ---- */
 
 /* Returns true for the entries that a source sends for the destination's log. */
@@ -222,7 +182,8 @@ void move_mover_wrote(struct move_mover *mover, uint64_t ms)
 
 /* ---- The turn ---- */
 
-void mover_look(struct move_mover *mover, uint32_t vnode, const struct move_turn *turn)
+/* Decides what to do about a vnode, from its state in the log and in the map. */
+static void mover_look(struct move_mover *mover, uint32_t vnode, const struct move_turn *turn)
 {
     const struct move_vnode *log = mover->group.vnode(mover->group.context, vnode);
     mover_source_look(mover, vnode, log, turn);
@@ -246,6 +207,35 @@ static void look(struct move_mover *mover, const struct move_turn *turn)
     uint32_t first = mover->history->look_from;
     for (uint32_t i = 0; i < mover->config.vnode_count && (at_all || !mover->begins_no_more); i++)
         mover_look(mover, (first + i) % mover->config.vnode_count, turn);
+}
+
+/* Counting runs in the loop that also serves clients. So each turn reads only a few rows, and the pace
+ * of copies limits how many are read per second. */
+static void counts_turn(struct move_mover *mover, const struct move_turn *turn)
+{
+    size_t left = mover->config.chunk_bytes, waiting = 0;
+    if (mover->postpones)
+        return;
+    for (struct mover_count *count = mover->counts; count != NULL; count = count->next) {
+        if (count->done)
+            continue;
+        if (left == 0 || !move_pace_allows(&mover->pace)) {
+            mover_wake(mover, left == 0 ? turn->now_ms : move_pace_wake_at(&mover->pace));
+            return;
+        }
+        bool waits = false;
+        size_t bytes = mover_count_rows(mover, count, left, &waits);
+        move_pace_spend(&mover->pace, bytes / MOVE_PACE_COUNT_SHARE);
+        bytes += mover->config.chunk_bytes / COUNTS_IN_TURN_MAX;
+        left -= bytes < left ? bytes : left;
+        if (count->done && count->source != 0)
+            mover_sink_answer(mover, count->vnode, count->source, &count->name, MOVE_OBSTACLE_NONE,
+                              turn);
+        else if (!count->done && !waits)
+            mover_wake(mover, turn->now_ms);
+        if (waits && ++waiting == COUNTS_READING_MAX)
+            return;
+    }
 }
 
 /* Deletes the rows of vnodes that have moved away, one entry at a time. Between two entries it
@@ -362,7 +352,7 @@ void move_mover_turn(struct move_mover *mover, const struct move_turn *turn)
     move_pace_turn(&mover->pace, turn->now_ms, turn->bytes_max, turn->processors, turn->request_ms);
     postpone(mover, turn);
     /* Counts come first, because new copies may use up what the pace allows. */
-    mover_counts_turn(mover, turn);
+    counts_turn(mover, turn);
     look(mover, turn);
     while (mover->received != NULL) {
         mover_sink_take(mover, &mover->received->message, turn);

@@ -1,7 +1,5 @@
 /*
- * shard/move/mover_int -- shared by the files of the mover: mover.c (life, messages, the turn), source.c
- * (copies that this group sends), chunks.c (their rows), sink.c (copies that it takes), count.c (counts
- * the rows of vnodes that have moved), compare.c (compares the counts of both groups).
+ * shard/move/mover_int -- shared by the files of the mover. README.md has their jobs and their order.
  */
 #ifndef TORC_SHARD_MOVE_MOVER_INT_H
 #define TORC_SHARD_MOVE_MOVER_INT_H
@@ -197,7 +195,13 @@ struct move_mover {
     size_t scratch_capacity;
 };
 
-/* mover.c */
+static inline void mover_wake(struct move_mover *mover, uint64_t at_ms)
+{
+    if (at_ms < mover->wake_at_ms)
+        mover->wake_at_ms = at_ms;
+}
+
+/* proposals.c */
 /* Proposes an entry, from this group or from the leader of a source. Returns false if the log has
  * no room now. */
 bool mover_propose(struct move_mover *mover, const struct move_turn *turn, uint32_t vnode,
@@ -208,9 +212,6 @@ bool mover_propose_own(struct move_mover *mover, const struct move_turn *turn,
 void mover_proposed_add(struct move_mover *mover, uint32_t vnode);
 /* Returns how many entries about the vnode are proposed and not applied yet. */
 uint32_t mover_proposed_of(const struct move_mover *mover, uint32_t vnode);
-/* Decides what to do about a vnode, from its state in the log and in the map. */
-void mover_look(struct move_mover *mover, uint32_t vnode, const struct move_turn *turn);
-void mover_wake(struct move_mover *mover, uint64_t at_ms);
 
 /* source.c */
 void mover_source_look(struct move_mover *mover, uint32_t vnode, const struct move_vnode *log,
@@ -220,10 +221,15 @@ void mover_source_turn(struct move_mover *mover, const struct move_turn *turn);
 void mover_source_fini(struct move_mover *mover);
 /* Returns why a copy does not end, for people, or NULL. */
 const char *mover_source_obstacle(const struct move_mover *mover, const struct mover_copy *copy);
+
+/* copies.c */
+struct mover_copy *mover_copy_add(struct move_mover *mover, uint32_t vnode, uint32_t to,
+                                  const struct move_copy *name, uint64_t now_ms);
+/* Frees the snapshot and the chunks of a copy. */
+void mover_copy_clear(struct move_mover *mover, struct mover_copy *copy);
+void mover_copy_end(struct move_mover *mover, struct mover_copy *copy);
 /* Frees the snapshot and the chunks of a copy that is not sealed, and offers it under a new name. */
-void mover_source_offer_again(struct move_mover *mover, struct mover_copy *copy);
-/* Ends a comparison: the old rows may be deleted. */
-void mover_source_end(struct move_mover *mover, struct mover_copy *copy);
+void mover_copy_offer_again(struct move_mover *mover, struct mover_copy *copy);
 struct mover_copy *mover_copy_of(const struct move_mover *mover, uint32_t vnode);
 /* Return the rest of the list after `postponed_last`, and the pointer that leads to it. */
 struct mover_copy *mover_copies_at_work(const struct move_mover *mover);
@@ -304,7 +310,10 @@ struct mover_count *mover_count_of(const struct move_mover *mover, uint32_t vnod
 void mover_count_begin(struct move_mover *mover, uint32_t vnode, const struct move_copy *name,
                        uint32_t source);
 void mover_count_end(struct move_mover *mover, struct mover_count *count); /* NULL is a no-op. */
-void mover_counts_turn(struct move_mover *mover, const struct move_turn *turn);
+/* Counts further rows, up to the end of the vnode or about `bytes_max` bytes. Returns the bytes
+ * that were read. Sets *ret_waits if the next row is on its way from the disk. */
+size_t mover_count_rows(struct move_mover *mover, struct mover_count *count, size_t bytes_max,
+                        bool *ret_waits);
 void mover_counts_fini(struct move_mover *mover);
 void mover_counts_check(const struct move_mover *mover);
 

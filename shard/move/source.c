@@ -25,83 +25,20 @@ _Static_assert((int)MOVE_PACE_ROW_COST == (int)MOVE_ROW_HEAD_SIZE,
 
 /* ---- Copies ---- */
 
-struct mover_copy *mover_copy_of(const struct move_mover *mover, uint32_t vnode)
-{
-    return mover->copy_of[vnode];
-}
-
-struct mover_copy *mover_copies_at_work(const struct move_mover *mover)
-{
-    return mover->postponed_last == NULL ? mover->copies : mover->postponed_last->next;
-}
-
-struct mover_copy **mover_copies_at_work_link(struct move_mover *mover)
-{
-    return mover->postponed_last == NULL ? &mover->copies : &mover->postponed_last->next;
-}
-
-static void copy_clear(struct move_mover *mover, struct mover_copy *copy)
-{
-    mover_rows_end(mover, copy);
-    (void)mover_chunks_taken(mover, copy, UINT64_MAX);
-}
-
-/* Removes a copy, so that another vnode can begin. */
-static void copy_end(struct move_mover *mover, struct mover_copy *copy)
-{
-    struct mover_copy **at = &mover->copies;
-    while (*at != copy)
-        at = &(*at)->next;
-    *at = copy->next;
-    mover->postponed_last = NULL;
-    mover->copy_of[copy->vnode] = NULL;
-    copy_clear(mover, copy);
-    mover_count_end(mover, mover_count_of(mover, copy->vnode, &copy->name));
-    base_free(mover->allocator, copy, sizeof(*copy));
-    mover->look_at_all = true;
-    mover_wake(mover, 0);
-}
-
 static void copy_fail(struct move_mover *mover, struct mover_copy *copy, uint64_t now_ms,
                       const char *obstacle)
 {
-    copy_clear(mover, copy);
+    mover_copy_clear(mover, copy);
     copy->stage = MOVER_PAUSE;
     copy->obstacle = obstacle;
     copy->resend_at_ms = now_ms + SOURCE_PAUSE_MS;
     mover_wake(mover, copy->resend_at_ms);
 }
 
-void mover_source_end(struct move_mover *mover, struct mover_copy *copy)
-{
-    copy->stage = MOVER_END;
-    copy->answer = MOVE_ANSWER_ACTIVATED;
-    copy->obstacle = NULL;
-    mover_wake(mover, 0);
-}
-
 void mover_source_fini(struct move_mover *mover)
 {
     while (mover->copies != NULL)
-        copy_end(mover, mover->copies);
-}
-
-/* Adds a copy behind the others. So neighbouring vnodes are read in the order of their rows, and what
- * the store reads ahead for one vnode serves the next. */
-static struct mover_copy *copy_add(struct move_mover *mover, uint32_t vnode, uint32_t to,
-                                   const struct move_copy *name, uint64_t now_ms)
-{
-    struct mover_copy *copy = base_alloc_zero(mover->allocator, sizeof(*copy));
-    copy->vnode = vnode;
-    copy->to = to;
-    copy->name = *name;
-    copy->since_ms = now_ms;
-    copy->seal_deadline_ms = BASE_NEVER;
-    struct mover_copy **at = mover_copies_at_work_link(mover);
-    while (*at != NULL)
-        at = &(*at)->next;
-    *at = mover->copy_of[vnode] = copy;
-    return copy;
+        mover_copy_end(mover, mover->copies);
 }
 
 /* Returns true if another copy may begin. Copies that the destination does not take yet do not count,
@@ -190,25 +127,11 @@ static void copy_begin(struct move_mover *mover, uint32_t vnode, const struct mo
         .generation = mover->generation,
         .number = ++mover->copy_number,
     };
-    struct mover_copy *copy = copy_add(mover, vnode, wish->target, &name, now_ms);
+    struct mover_copy *copy = mover_copy_add(mover, vnode, wish->target, &name, now_ms);
     copy->stage = MOVER_OFFER;
     move_pace_spend(&mover->pace, MOVE_PACE_VNODE_COST);
     mover->history->look_from = vnode + 1 < mover->config.vnode_count ? vnode + 1 : 0;
     mover->history->counters.copies++;
-}
-
-void mover_source_offer_again(struct move_mover *mover, struct mover_copy *copy)
-{
-    copy_clear(mover, copy);
-    *copy = (struct mover_copy){.next = copy->next,
-                                .vnode = copy->vnode,
-                                .to = copy->to,
-                                .name = copy->name,
-                                .stage = MOVER_OFFER,
-                                .since_ms = copy->since_ms,
-                                .seal_deadline_ms = BASE_NEVER,
-                                .repeats = copy->repeats};
-    copy->name.number = ++mover->copy_number;
 }
 
 /* ---- Sending ---- */
@@ -282,7 +205,7 @@ static void offer(struct move_mover *mover, struct mover_copy *copy, const struc
     /* No other vnode would fare better at a stalled group, and new offers would use up the pace. */
     bool stays = mover_is_stalled(copy) && !turn->paused;
     if (copy->obstacle != NULL && !stays && turn->now_ms - copy->since_ms > SOURCE_OFFER_MS) {
-        copy_end(mover, copy);
+        mover_copy_end(mover, copy);
         return;
     }
     if (is_overdue(mover, copy, turn)) {
@@ -493,7 +416,7 @@ void move_mover_written(struct move_mover *mover, uint32_t vnode, struct base_by
 
 static void finish_begin(struct move_mover *mover, struct mover_copy *copy, uint64_t now_ms)
 {
-    copy_clear(mover, copy);
+    mover_copy_clear(mover, copy);
     copy->stage = MOVER_FINISH;
     copy->obstacle = NULL;
     copy->next_number = 0;
@@ -509,11 +432,11 @@ static void sealed_look(struct move_mover *mover, uint32_t vnode, const struct m
 {
     struct mover_copy *copy = mover_copy_of(mover, vnode);
     if (copy != NULL && !move_copy_equal(&copy->name, &log->sealed)) {
-        copy_end(mover, copy);
+        mover_copy_end(mover, copy);
         copy = NULL;
     }
     if (copy == NULL)
-        copy = copy_add(mover, vnode, log->to, &log->sealed, turn->now_ms);
+        copy = mover_copy_add(mover, vnode, log->to, &log->sealed, turn->now_ms);
     if (copy->stage == MOVER_SEAL) {
         mover->history->counters.moved_vnodes++;
         mover->history->counters.moved_keys += copy->snapshot_keys;
@@ -526,7 +449,7 @@ static void sealed_look(struct move_mover *mover, uint32_t vnode, const struct m
     }
     if (wish->epoch >= copy->name.order && copy->stage != MOVER_COMPARE &&
         copy->stage != MOVER_END) {
-        copy_clear(mover, copy);
+        mover_copy_clear(mover, copy);
         mover_compare_begin(mover, copy);
     }
 }
@@ -559,7 +482,7 @@ void mover_source_look(struct move_mover *mover, uint32_t vnode, const struct mo
         return;
     }
     if (copy != NULL && is_past(mover, copy, log, &wish)) {
-        copy_end(mover, copy);
+        mover_copy_end(mover, copy);
         copy = NULL;
     }
     if (copy != NULL || !may_begin || wish.target == 0 || wish.target == mover->config.group ||
@@ -606,7 +529,7 @@ static void taking_heard(struct move_mover *mover, struct mover_copy *copy,
 
 static void finished(struct move_mover *mover, struct mover_copy *copy, enum move_answer answer)
 {
-    copy_clear(mover, copy);
+    mover_copy_clear(mover, copy);
     if (answer == MOVE_ANSWER_ACTIVATED) {
         mover_compare_begin(mover, copy);
         return;
@@ -668,7 +591,7 @@ static void one_turn(struct move_mover *mover, struct mover_copy *copy,
     /* The copy's snapshot keeps deleted rows on the disks, and the destination may wait for that very space. */
     if (copy->stage == MOVER_COPY && copy->meets_full_disk && copy->first != NULL &&
         mover_is_stalled(copy))
-        mover_source_offer_again(mover, copy);
+        mover_copy_offer_again(mover, copy);
     switch (copy->stage) {
     case MOVER_OFFER:
         offer(mover, copy, turn);
@@ -690,7 +613,7 @@ static void one_turn(struct move_mover *mover, struct mover_copy *copy,
         break;
     case MOVER_PAUSE:
         if (turn->now_ms >= copy->resend_at_ms)
-            copy_end(mover, copy);
+            mover_copy_end(mover, copy);
         else
             mover_wake(mover, copy->resend_at_ms);
         break;

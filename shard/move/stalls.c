@@ -125,7 +125,7 @@ static void snapshots_limit(struct move_mover *mover)
         else if (!stall->has_snapshot)
             stall->has_snapshot = true;
         else if (++surplus > SNAPSHOTS_MAX)
-            mover_source_offer_again(mover, copy);
+            mover_copy_offer_again(mover, copy);
     }
     mover->snapshots_left = others < SNAPSHOTS_MAX ? SNAPSHOTS_MAX - others : 0;
 }

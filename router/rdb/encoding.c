@@ -23,20 +23,7 @@ struct base_bytes rdb_bytes_read(struct rdb_input *input, uint64_t size)
 {
     if (size > input->rest.size && input->window != NULL)
         rdb_window_fill(input, size);
-    struct base_bytes rest = input->rest;
-    if (!rdb_input_expect(input, size <= rest.size) || size == 0)
-        return base_bytes_of(NULL, 0);
-    input->rest = base_bytes_of(rest.data + size, rest.size - (size_t)size);
-    return base_bytes_of(rest.data, (size_t)size);
-}
-
-void rdb_bytes_skip(struct rdb_input *input, uint64_t size)
-{
-    while (size > input->rest.size && input->window != NULL && rdb_input_is_ok(input)) {
-        size -= rdb_bytes_read(input, input->rest.size).size;
-        rdb_window_fill(input, 1);
-    }
-    (void)rdb_bytes_read(input, size);
+    return rdb_input_take(input, size);
 }
 
 uint64_t rdb_big_endian_read(struct rdb_input *input, size_t size)

@@ -56,8 +56,7 @@ static inline bool rdb_input_expect(struct rdb_input *input, bool holds)
 /* The bytes are borrowed from the input; with a window only until the next read. */
 struct base_bytes rdb_bytes_read(struct rdb_input *input, uint64_t size);
 
-/* These two take no memory, and no room. */
-void rdb_bytes_skip(struct rdb_input *input, uint64_t size);
+/* Takes no memory, and no room. */
 void rdb_string_skip(struct rdb_input *input);
 
 /* Each reads an integer of `size` bytes, up to 8. Signed integers are little-endian. */

@@ -6,6 +6,7 @@
  *     an array           count, 1 and a cursor or else 0, then for each element its index, a tag, its value
  */
 #include "router/rdb/value_int.h"
+#include "router/rdb/window.h"
 
 enum { MODULE_END, MODULE_SIGNED, MODULE_UNSIGNED, MODULE_FLOAT, MODULE_DOUBLE, MODULE_STRING };
 enum { TAG_STRING, TAG_INTEGER, TAG_DOUBLE, TAG_SHORT_STRING };

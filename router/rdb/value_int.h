@@ -1,5 +1,5 @@
 /*
- * router/rdb/value_int -- what value.c, stream.c, skip.c and file.c share.
+ * router/rdb/value_int -- what value.c, stream.c, room.c, skip.c and file.c share.
  */
 #ifndef TORC_ROUTER_RDB_VALUE_INT_H
 #define TORC_ROUTER_RDB_VALUE_INT_H
@@ -63,6 +63,8 @@ static inline void rdb_writer_drain(const struct rdb_writer *writer)
 /* The form must have a type (rdb_form_type). */
 const struct rdb_form *rdb_form_find(unsigned form);
 double rdb_score_read(struct rdb_input *input, enum rdb_layout layout);
+
+/* ---- room.c ---- */
 
 /* To be called before each addition, with the size of its largest word. A few bytes of input can stand for
  * many items, so the size of the input is no bound. It may spill, so nothing may be borrowed from the

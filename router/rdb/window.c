@@ -64,6 +64,15 @@ void rdb_window_fill(struct rdb_input *input, uint64_t size)
     checksum_extend(window);
 }
 
+void rdb_bytes_skip(struct rdb_input *input, uint64_t size)
+{
+    while (size > input->rest.size && input->window != NULL && rdb_input_is_ok(input)) {
+        size -= rdb_input_take(input, input->rest.size).size;
+        rdb_window_fill(input, 1);
+    }
+    (void)rdb_input_take(input, size);
+}
+
 void rdb_window_rewind(struct rdb_input *input, uint64_t offset)
 {
     struct rdb_window *window = input->window;

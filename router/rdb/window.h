@@ -34,6 +34,19 @@ void rdb_window_close(struct rdb_window *window);
 /* Makes input->rest at least `size` bytes long, or notes a failure. Borrowed bytes are gone. */
 void rdb_window_fill(struct rdb_input *input, uint64_t size);
 
+/* Takes bytes from input->rest, without filling it. */
+static inline struct base_bytes rdb_input_take(struct rdb_input *input, uint64_t size)
+{
+    struct base_bytes rest = input->rest;
+    if (!rdb_input_expect(input, size <= rest.size) || size == 0)
+        return base_bytes_of(NULL, 0);
+    input->rest = base_bytes_of(rest.data + size, rest.size - (size_t)size);
+    return base_bytes_of(rest.data, (size_t)size);
+}
+
+/* Takes no memory, and no room. The input need not have a window. */
+void rdb_bytes_skip(struct rdb_input *input, uint64_t size);
+
 uint64_t rdb_window_offset(const struct rdb_input *input);
 
 /* Goes to an offset that the input has reached before, and forgets its failure. */

@@ -16,6 +16,7 @@
 #include "lib/base/bytes.h"
 #include "router/command/command_int.h"
 #include "router/command/local/key_count.h"
+#include "router/resp/reply.h"
 
 /* The version of Redis that the router claims to be. Tools choose commands by it. */
 static inline const char *router_redis_version(const struct router *router)
@@ -79,5 +80,12 @@ uint32_t router_info_sections(const struct base_bytes *args, size_t arg_count);
 bool router_info_has_keyspace(uint32_t sections);
 void router_info_reply(struct router *router, const struct router_connection *connection,
                        uint32_t asked, unsigned protocol, struct base_builder *out);
+
+/* RESP2 cannot tell messages from replies, so its subscribers may send only a few commands. */
+static inline bool router_pubsub_is_restricted(const struct router_connection *connection)
+{
+    return connection->protocol == ROUTER_PROTOCOL_2 &&
+           router_subscriber_count(&connection->subscriber) > 0;
+}
 
 #endif /* TORC_ROUTER_COMMAND_LOCAL_LOCAL_H */

@@ -8,12 +8,6 @@
 
 /* ---- Whether a command may begin ---- */
 
-bool router_pubsub_is_restricted(const struct router_connection *connection)
-{
-    return connection->protocol == ROUTER_PROTOCOL_2 &&
-           router_subscriber_count(&connection->subscriber) > 0;
-}
-
 static bool subscribes(const struct router_command *command)
 {
     return command->local == router_local_subscribe || command->local == router_local_psubscribe ||

@@ -11,8 +11,6 @@
 
 #include "router/command/command_int.h"
 
-/* RESP2 cannot tell messages from replies, so its subscribers may send only a few commands. */
-bool router_pubsub_is_restricted(const struct router_connection *connection);
 /* Call it before any command begins. True: the command was refused or has to wait, as *ret_begun
  * says. */
 bool router_pubsub_intercepts(struct router *router, struct router_connection *connection,

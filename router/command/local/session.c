@@ -5,7 +5,6 @@
 #include "lib/base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
-#include "router/command/local/pubsub.h"
 #include "router/resp/reply.h"
 
 /* A subscriber in RESP2 expects every reply in the form of a message. */

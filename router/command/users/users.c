@@ -1,51 +1,9 @@
 #include "router/command/users/users.h"
 
 #include "lib/base/assert.h"
-#include "lib/base/search.h"
 #include "router/courier/users.h"
 
 enum { DENIALS_PRESET = 128 };
-
-static struct base_bytes name_of(const struct acl_user *user)
-{
-    return base_builder_bytes(&user->name);
-}
-
-struct acl_user *router_users_find(const struct router *router, struct base_bytes name)
-{
-    const struct router_users *users = router_users_of(router);
-    size_t at =
-        BASE_LOWER_BOUND(i, users->count, base_bytes_compare(name_of(users->list[i]), name) < 0);
-    return at < users->count && base_bytes_equal(name_of(users->list[at]), name) ? users->list[at]
-                                                                                 : NULL;
-}
-
-size_t router_users_command(const struct router *router, const struct router_command *command)
-{
-    return router_users_of(router)->commands[router_command_place(router_table(router), command)];
-}
-
-void router_audit(const struct router *router, const struct router_connection *connection,
-                  struct router_audit record)
-{
-    record.client = connection->id;
-    record.address = connection->address;
-    if (router->config.audit != NULL)
-        router->config.audit(router->config.audit_context, &record);
-}
-
-void router_audit_deletion(const struct router *router, const struct router_connection *connection,
-                           const struct acl_user *user, const struct router_command *command,
-                           struct base_bytes object)
-{
-    router_audit(
-        router, connection,
-        (struct router_audit){.type = ROUTER_AUDIT_DELETION,
-                              .user = user != NULL ? name_of(user) : router_user_name(connection),
-                              .action = command->name,
-                              .object = object,
-                              .outcome = "started"});
-}
 
 /* ---- The list ---- */
 
@@ -141,8 +99,8 @@ static void expel(struct router *router, struct router_connection *connection, c
 static void connection_renew(struct router *router, struct router_connection *connection)
 {
     const struct acl_user *old = connection->user;
-    if (old != NULL && !acl_name_is_default(name_of(old))) {
-        struct acl_user *user = router_users_find(router, name_of(old));
+    if (old != NULL && !acl_name_is_default(router_users_name(old))) {
+        struct acl_user *user = router_users_find(router, router_users_name(old));
         if (user == NULL || user->born != old->born) {
             expel(router, connection, "user_deleted");
             return;

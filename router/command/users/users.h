@@ -5,6 +5,8 @@
  *     guard.c    checks commands
  *     change.c   ACL SETUSER, ACL DELUSER and CONFIG SET requirepass
  *     denials.c  keeps the entries of ACL LOG
+ *     audit.c    hands records to the audit log
+ *     lookup.c   finds users and the numbers of commands
  *
  * AUTH and the subcommands of ACL that only read are in ../local/.
  */
@@ -52,6 +54,11 @@ static inline bool router_users_are_stored(const struct router *router)
     return router->default_user != NULL;
 }
 
+static inline struct base_bytes router_users_name(const struct acl_user *user)
+{
+    return base_builder_bytes(&user->name);
+}
+
 /* ---- users.c ---- */
 
 void router_users_init(struct router *router);
@@ -59,10 +66,16 @@ void router_users_init(struct router *router);
 void router_users_fini(struct router *router);
 /* Takes new users from the courier. Call it before the turn's commands are settled. */
 void router_users_turn(struct router *router);
+
+/* ---- lookup.c ---- */
+
 /* NULL: there is none. Valid until the next router_users_turn. */
 struct acl_user *router_users_find(const struct router *router, struct base_bytes name);
 /* The command's number in router/acl/command.h. */
 size_t router_users_command(const struct router *router, const struct router_command *command);
+
+/* ---- audit.c ---- */
+
 /* Fills in the client, and hands the record to the driver's audit log. */
 void router_audit(const struct router *router, const struct router_connection *connection,
                   struct router_audit record);

@@ -138,12 +138,14 @@ static void leader_turn(struct router_courier *courier, struct router_group *gro
 
 void router_group_turn(struct router_courier *courier, struct router_group *group)
 {
-    router_group_expire_claims(courier, group);
+    if (group->claimed != NULL)
+        router_group_expire_claims(courier, group);
     if (group->leader != ROUTER_NO_LEADER)
         leader_turn(courier, group);
     else
         router_leader_probe(courier, group);
-    router_stale_reads_turn(courier, group);
+    if (courier->stale_count > 0)
+        router_stale_reads_turn(courier, group);
     for (uint32_t i = 0; i < group->replica_count; i++) {
         if (group->replicas[i].hello_wanted)
             router_hello_send(courier, group, &group->replicas[i]);

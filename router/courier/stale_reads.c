@@ -60,8 +60,6 @@ static uint64_t first_stale_copy_at_us(const struct router_courier *courier,
                                        const struct router_group *group)
 {
     uint64_t at_us = BASE_NEVER;
-    if (courier->stale_count == 0)
-        return at_us;
     if (group->waiting.first != NULL)
         at_us = stale_copy_at_us(courier, group, group->waiting.first);
     if (group->sent.first != NULL && stale_copy_at_us(courier, group, group->sent.first) < at_us)

@@ -135,7 +135,7 @@
         "which saves the leader's round. auto: where that takes no further message, or the "       \
         "leader is a millisecond or more away. Reads are linearizable with every value.",          \
         .names = confirm_modes)                                                                    \
-    COURIER(uint32_t, read_linger_us, "read_linger_us", INTEGER, 0, 10000, "500",                  \
+    COURIER(uint32_t, read_linger_us, "read_linger_us", MICROSECONDS, 0, 10000, "500",             \
         "While eight or more reads are under way, further reads wait for up to so many "           \
         "microseconds after the last ones were sent, so that they share their messages. The "      \
         "router's timer may round that up to a millisecond. 0: reads never wait.",                 \
@@ -186,7 +186,7 @@
         "reads, and for its replies. Past it, the transaction fails with an error and does "       \
         "nothing. The values of all transactions together may take twice as much; further "        \
         "transactions wait. auto: at most 256MiB.")                                                \
-    ROUTER(uint32_t, long_timeout_ms, "long_timeout_ms", INTEGER, 0, 3600000, "120000",            \
+    ROUTER(uint32_t, long_timeout_ms, "long_timeout_ms", MILLISECONDS, 0, 3600000, "120000",       \
         "A long transaction, which has more than 4096 keys or request_size_max bytes, fails after " \
         "so many milliseconds, and then has done nothing. 0: each commit must fit into one "       \
         "request, and into request_timeout_ms.",                                                   \
@@ -202,7 +202,7 @@
     ROUTER(uint32_t, databases, "databases", INTEGER, 1, BASE_DATABASES_MAX, "16",                 \
         "How many databases clients can SELECT. Keys of further databases stay stored.",           \
         BASE_STORED_AT_ONCE)                                                                       \
-    ROUTER(uint32_t, idle_timeout_s, "timeout", INTEGER, 0, INT32_MAX, "0",                        \
+    ROUTER(uint32_t, idle_timeout_s, "timeout", SECONDS, 0, INT32_MAX, "0",                        \
         "The router closes a client that has sent and read nothing for so many seconds, unless "   \
         "it is subscribed or waits for a command. 0: never.",                                      \
         BASE_STORED_AT_ONCE)                                                                       \
@@ -210,7 +210,7 @@
         "Blocking pops deliver at least once: if a router dies before its client has taken an "    \
         "element over, the element goes back to its key. It needs feature level 19.",              \
         BASE_STORED_AT_ONCE)                                                                       \
-    ROUTER(uint32_t, script_time_max_ms, "busy-reply-threshold", INTEGER, 1, 3600000, "5000",      \
+    ROUTER(uint32_t, script_time_max_ms, "busy-reply-threshold", MILLISECONDS, 1, 3600000, "5000", \
         "A script is stopped after so many milliseconds, and then has done nothing. A long "       \
         "transaction has long_timeout_ms instead.",                                                \
         BASE_STORED_AT_ONCE)                                                                       \
@@ -220,7 +220,7 @@
         "clients_size_max, it invalidates the oldest. 0: only the memory limits them.",            \
         BASE_STORED_AT_ONCE)                                                                       \
     ROUTER(int64_t, slowlog_slower_than_us, "slowlog-log-slower-than",                             \
-        INTEGER, 0, 1000000000, "10000",                                                           \
+        MICROSECONDS, 0, 1000000000, "10000",                                                      \
         "SLOWLOG keeps commands that took so many microseconds or more. 0: all commands.",         \
         BASE_STORED_AT_ONCE)                                                                       \
     ROUTER(uint32_t, slowlog_entries_max, "slowlog-max-len", INTEGER, 0, 65536, "128",             \

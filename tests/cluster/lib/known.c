@@ -248,13 +248,24 @@ static bool same_times(const char *name, struct base_bytes torc, struct base_byt
     return torc.size == redis.size;
 }
 
+static bool is_seen_earlier(struct base_bytes field, long long torc, long long redis,
+                            uint64_t unseen_ms)
+{
+    bool is_idle = matches("idle\r\n", field);
+    if (torc < 0 || redis < 0 || !(is_idle || matches("seen-time\r\n", field)))
+        return false;
+    long long earlier_ms = is_idle ? torc - redis : redis - torc;
+    return earlier_ms > 0 && (uint64_t)earlier_ms <= unseen_ms;
+}
+
 /* A time follows its name, or stands before the number of deliveries. */
-static bool same_but_times(struct base_bytes torc, struct base_bytes redis)
+static bool same_but_times(struct base_bytes torc, struct base_bytes redis, uint64_t unseen_ms)
 {
     struct base_bytes before = base_bytes_text("");
     while (torc.size > 0 && redis.size > 0) {
         struct base_bytes a = line_take(&torc), b = line_take(&redis);
-        if (!base_bytes_equal(a, b) && !matches("radix-tree-*", before)) {
+        if (!base_bytes_equal(a, b) && !matches("radix-tree-*", before) &&
+            !is_seen_earlier(before, integer_of(a), integer_of(b), unseen_ms)) {
             bool is_time = matches("idle\r\n", before) || matches("inactive\r\n", before) ||
                            matches("active-time\r\n", before) || matches("seen-time\r\n", before) ||
                            (redis.size > 0 && redis.data[0] == ':');
@@ -285,7 +296,8 @@ static struct base_bytes without_minus_zero(struct base_bytes reply, uint8_t *co
     return base_bytes_of(copy, size);
 }
 
-bool known_same(const struct grammar *grammar, struct base_bytes torc, struct base_bytes redis)
+bool known_same(const struct grammar *grammar, struct base_bytes torc, struct base_bytes redis,
+                uint64_t unseen_ms)
 {
     static uint8_t torc_copy[REDIS_REPLY_MAX], redis_copy[REDIS_REPLY_MAX];
     if (grammar->name[0] == 'z' || strncmp(grammar->name, "bz", 2) == 0) {
@@ -301,7 +313,7 @@ bool known_same(const struct grammar *grammar, struct base_bytes torc, struct ba
         return same_lines(torc, redis) ||
                (strcmp(grammar->name, "scan") == 0 && is_part_of_scan(torc, redis));
     case GRAMMAR_STREAM:
-        return same_but_times(torc, redis);
+        return same_but_times(torc, redis, unseen_ms);
     case GRAMMAR_ERRORS:
         return torc.data[0] != '-' && torc.data[0] == redis.data[0] &&
                known_is_nil(torc) == known_is_nil(redis);

@@ -42,7 +42,11 @@ bool known_nearly(struct base_bytes torc, struct base_bytes redis, long double s
 bool known_is_nil(struct base_bytes reply);
 /* Whether only one of the servers counts the command as a change of a watched key. */
 bool known_watch_differs(const struct grammar *grammar);
-/* Returns true if the replies are equal in the way that the grammar demands. */
-bool known_same(const struct grammar *grammar, struct base_bytes torc, struct base_bytes redis);
+/*
+ * Returns true if the replies are equal in the way that the grammar demands. In torc, a consumer may have been seen up
+ * to `unseen_ms` earlier: only servers after Redis 7.0 count a read that finds nothing (docs/use/collections.md).
+ */
+bool known_same(const struct grammar *grammar, struct base_bytes torc, struct base_bytes redis,
+                uint64_t unseen_ms);
 
 #endif /* TORC_TESTS_CLUSTER_LIB_KNOWN_H */

@@ -33,6 +33,7 @@ static const struct known knowns[] = {
     {"@89 hello", "-WRONGPASS *", "-ERR Syntax error in HELLO*", 0, true,
      "HELLO 3 AUTH foo bar FOO"},
     {"@9 client|list", "-ERR Invalid client ID*", "[$=]*", 0, true, "CLIENT LIST ID ID"},
+    {"@9 client|list", "-ERR syntax error*", "[$=][04]\r*", 0, true, "CLIENT LIST ID 99999999 ID"},
     {"@9 scan", "*", "-ERR unknown type name*", 0, true, "SCAN 0 TYPE foo"},
     {"@9 client|list", "-ERR Invalid client ID*", "-ERR syntax error*", 0, true,
      "CLIENT LIST ID abc"},

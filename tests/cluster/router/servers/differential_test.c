@@ -35,6 +35,7 @@ enum {
     SHRUNK_MAX = 4, /* Shrinking takes seconds. */
     SHOWN_MAX = 40, /* The test ends after this number of reported differences. */
     SHOWN_OF_COMMAND_MAX = 2,
+    SHOWN_SIZE_MAX = 20000, /* XINFO STREAM FULL has its groups behind all entries. */
     INLINE_PERCENT = 15,
     SCRIPT_PERCENT = 15,
     WITNESS_TRIES = 50,
@@ -84,6 +85,7 @@ static enum redis_kind server;
 static struct base_builder spelled_torc, spelled_redis;
 static uint16_t torc_port, redis_port;
 static uint64_t seed, commands_done, commands_in_exec, commands_in_scripts, differences_known;
+static uint64_t epoch_began_ms;
 static unsigned differences, differences_more;
 
 static const char usage[] =
@@ -199,7 +201,7 @@ static void show_reply(const char *whose, struct base_bytes reply)
 {
     static char text[4 * REDIS_REPLY_MAX + 2];
     size_t size = put_quoted(text, reply);
-    printf("  %s %.*s\n", whose, size > 2000 ? 2000 : (int)size, text);
+    printf("  %s %.*s\n", whose, size > SHOWN_SIZE_MAX ? SHOWN_SIZE_MAX : (int)size, text);
 }
 
 /* ---- A lane ---- */
@@ -419,7 +421,8 @@ static enum outcome compare_replies(const struct entry *entry, struct base_bytes
 {
     torc = known_later_spelled(&entry->command, torc, &spelled_torc);
     redis = known_later_spelled(&entry->command, redis, &spelled_redis);
-    if (known_same(entry->command.grammar, torc, redis))
+    uint64_t unseen_ms = server == REDIS_7 ? 0 : cluster_now_ms() - epoch_began_ms;
+    if (known_same(entry->command.grammar, torc, redis, unseen_ms))
         return SAME;
     const struct known *known = known_of(&entry->command, torc, redis);
     if (known == NULL)
@@ -590,6 +593,7 @@ static void compare_sent(struct lane *lane, uint64_t epoch, bool alone)
 
 static void run_epoch(uint64_t epoch, unsigned lane_count, bool alone)
 {
+    epoch_began_ms = cluster_now_ms();
     for (unsigned i = 0; i < lane_count; i++) {
         struct lane *lane = &lanes[i];
         reset_lane(lane, lane->over, alone);

@@ -31,8 +31,7 @@ struct follower {
     bool agreed, json;
     bool was_standby;
     bool has_checked; /* The archive fits the cluster, and the cluster's keys may go. */
-    bool has_taken;   /* The standby was taken once since the start or the last pause. */
-    uint64_t version; /* That of the settings when it was last taken. */
+    uint64_t version; /* The settings keep it until another loader takes the standby. 0: unknown. */
     struct admin_wait retry;
     char trouble[ADMIN_LOADER_TEXT_SIZE];
     const char *shown_phase;
@@ -223,7 +222,7 @@ static int take(struct follower *follower)
     TORC_ASSERT(!admin_loader_has_taken(follower->site.loader));
     struct admin_site *site = &follower->site;
     bool was_replaced = site->view.map.settings.version != follower->version;
-    if (follower->has_taken && was_replaced) {
+    if (follower->version != 0 && was_replaced) {
         site->phase = NULL;
         admin_view_refresh(&site->view);
         if (admin_site_has_loader(site)) {
@@ -235,7 +234,6 @@ static int take(struct follower *follower)
     if (site->view.map.settings.history.id != 0 ||
         site->view.map.settings.mark != WIRE_MARK_STANDBY)
         return GOES_ON;
-    follower->has_taken = true;
     follower->version = site->view.map.settings.version + 1;
     site->phase = "following";
     enum admin_loader_status status = admin_loader_take(site->loader);
@@ -248,7 +246,7 @@ static int take(struct follower *follower)
 static int turn(struct follower *follower)
 {
     TORC_ASSERT(follower->site.input.spool != NULL);
-    TORC_ASSERT(follower->was_standby || !follower->has_taken);
+    TORC_ASSERT(follower->was_standby || follower->version == 0);
     TORC_ASSERT(follower->site.input.may_replace || !follower->has_checked);
     struct admin_site *site = &follower->site;
     const struct cluster_map_settings *settings = &site->view.map.settings;
@@ -269,7 +267,8 @@ static int turn(struct follower *follower)
     if (settings->mark == WIRE_MARK_PAUSED) {
         if (follower->shown_phase == NULL || strcmp(follower->shown_phase, "paused") != 0)
             (void)!admin_loader_look(site->loader);
-        follower->has_taken = false;
+        /* `standby resume` raises the version once. A further rise means that a command has taken the standby. */
+        follower->version = settings->version + 1;
         return rest(follower, "paused", "", POLL_MIN_MS);
     }
     if (settings->history.id != 0)

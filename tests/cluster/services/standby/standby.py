@@ -338,4 +338,24 @@ def refuses_and_waits(first):
         assert second.client().dbsize() == 0 and second.wait_exit("follower") == 0
 
 
-processes.run(switches_there_and_back, loses_only_what_promote_says, pauses_for_readers, refuses_and_waits, kind=Site)
+def gives_way_after_a_pause(first):
+    """A second follower stands for a command, such as `promote --empty`, that ends the pause and takes the standby."""
+    first.create(count=1, shards=1)
+    first.record()
+    with second_site(shards=1) as second:
+        second.follow(first)
+        second.wait_point()
+        second.standby("pause")
+        wait_until(lambda: second.lines()[-1]["phase"] == "paused", "the follower knows of the pause")
+        second.running["follower"].send_signal(signal.SIGSTOP)
+        before = len(second.lines())
+        second.standby("resume")
+        second.start_tool("other", "standby", "follow", first.archive, "--json", "--spool", first.dir)
+        wait_until(lambda: '"following"' in second.log("other"), "the other loader has the standby")
+        second.running["follower"].send_signal(signal.SIGCONT)
+        wait_until(lambda: len(second.lines()) > before, "the follower knows that the pause is over")
+        assert second.lines()[before]["phase"] == "giving way to another command", second.lines()
+
+
+processes.run(switches_there_and_back, loses_only_what_promote_says, pauses_for_readers, refuses_and_waits,
+              gives_way_after_a_pause, kind=Site)

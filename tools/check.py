@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""House rules that a compiler does not check. Run by ./dev test; alone: tools/check.py [RULE...]
+"""House rules that a compiler does not check. Run by ./dev test --all; alone: tools/check.py [RULE...]
 
 A rule is a function from the tree (a dict of path to text) to its findings, "path:line: what".
 tools/allowed.txt holds the exceptions, each with its reason. tests/rules/tools/check_test.py shows each
@@ -69,6 +69,7 @@ BANNED_CALLS_IN_TESTS = {
     "sleep": "a wait on the condition, with a deadline",
     "usleep": "a wait on the condition, with a deadline",
 }
+BANNED_CALLS_IN_ADMIN = dict.fromkeys(("sleep", "usleep", "nanosleep", "clock_nanosleep"), "admin/cli/wait.h")
 
 
 def is_c(path: str) -> bool:
@@ -123,6 +124,8 @@ def rule_banned_calls(tree: Tree) -> Iterator[str]:
         banned = dict(BANNED_CALLS)
         if path.startswith("tests/"):
             banned.update(BANNED_CALLS_IN_TESTS)
+        if path.startswith("admin/") and path != "admin/cli/wait.c":
+            banned.update(BANNED_CALLS_IN_ADMIN)
         pattern = re.compile(r"(?<![.>\w])(" + "|".join(banned) + r")\s*\(")
         for number, line in lines_of(code_only(text)):
             for match in pattern.finditer(line):
@@ -231,6 +234,16 @@ def rule_batch_states(tree: Tree) -> Iterator[str]:
                 for field in assignment.findall(line):
                     if path != owners[field]:
                         yield f"{path}:{number}: sets the `{field}` of a batch: leave that to {owners[field]}"
+
+
+def rule_request_states(tree: Tree) -> Iterator[str]:
+    """In router/courier, only one file changes the state of a request, or the list that holds the request."""
+    change = re.compile(r"(?:->|\.)state\s*(?:[-+|&]?=(?!=)|\+\+|--)|(?<!void )router_request_list_(?:append|remove)\(")
+    for path, text in tree.items():
+        if is_c(path) and path.startswith("router/courier/") and path != "router/courier/state.h":
+            for number, line in lines_of(code_only(text)):
+                if change.search(line):
+                    yield f"{path}:{number}: changes the state or the list of a request: use router_request_enter"
 
 
 def rule_machine_paths(tree: Tree) -> Iterator[str]:
@@ -346,7 +359,7 @@ def rule_versions(tree: Tree) -> Iterator[str]:
 
 
 def rule_manual_length(tree: Tree) -> Iterator[str]:
-    """The pages of docs/run stay short enough to be read."""
+    """The handwritten pages of the manual stay short enough to be read."""
     return words.too_long(tree)
 
 

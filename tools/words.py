@@ -1,12 +1,18 @@
-"""Keeps the operator's manual short, and its words and those of the programs the usual ones of the field."""
+"""Keeps the manual short, and its words and those of the programs the usual ones of the field."""
 
 import re
 from collections.abc import Iterator
 
-MANUAL = "docs/run/"
-MANUAL_WORDS_MAX = 22300
-GENERATED = "<!-- Made from the lists in the code."
-PAGES = (MANUAL, "docs/reference/", "docs/use/", "docs/README.md", "README.md")
+WORDS_MAX = {
+    "README.md": 700,
+    "docs/use/": 18000,
+    "docs/run/": 20000,
+    "docs/reference/": 4000,
+    "docs/understand/": 22000,
+    "docs/change/": 11000,
+}
+GENERATED = re.compile("<!-- Made from the lists in the code|This page is made from the table")
+PAGES = ("docs/run/", "docs/reference/", "docs/use/", "docs/README.md", "README.md")
 NO_MESSAGES = ("tests/", "benchmarks/", "tools/demo/")
 
 # Only expressions that are wrong wherever they stand. "Ends", "sums" and "silent" alone also have good uses.
@@ -30,10 +36,11 @@ LITERAL = r'"(?:\\.|[^"\\\n])*"'
 
 def too_long(tree: dict[str, str]) -> Iterator[str]:
     """Counts as `wc -w` does, without the generated references."""
-    pages = [text for path, text in tree.items() if path.startswith(MANUAL) and GENERATED not in text]
-    count = sum(len(text.split()) for text in pages)
-    if count > MANUAL_WORDS_MAX:
-        yield f"{MANUAL}:1: {count} words; {MANUAL_WORDS_MAX} at most. Leave out what the programs say themselves"
+    for part, limit in WORDS_MAX.items():
+        pages = [text for path, text in tree.items() if path.startswith(part) and not GENERATED.search(text)]
+        count = sum(len(text.split()) for text in pages)
+        if count > limit:
+            yield f"{part}:1: {count} words; {limit} at most. Leave out what the programs say themselves"
 
 
 def messages_of(source: str) -> Iterator[tuple[int, str]]:

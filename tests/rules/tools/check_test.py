@@ -68,10 +68,10 @@ SAMPLES = {
     ),
     "manual-length": (
         [
-            {"docs/run/a.md": "word " * 22300, "docs/use/b.md": "word"},
-            {"docs/run/a.md": "<!-- Made from the lists in the code. -->\n" + "word " * 22300},
+            {"docs/run/a.md": "word " * 20000, "docs/use/b.md": "word"},
+            {"docs/run/a.md": "<!-- Made from the lists in the code. -->\n" + "word " * 20000},
         ],
-        [{"docs/run/a.md": "word " * 22300, "docs/run/b.md": "word"}],
+        [{"docs/run/a.md": "word " * 20000, "docs/run/b.md": "word"}, {"README.md": "word " * 701}],
     ),
     "words": (
         [
@@ -148,7 +148,8 @@ SAMPLES = {
             {"a/x.c": "sleep(1);\n"},
         ],
         [{"a/x.c": f"int y;\nx = {call} (1);\n"} for call in check.BANNED_CALLS]
-        + [{"tests/unit/a/x_test.c": f"{call}(1);\n"} for call in check.BANNED_CALLS_IN_TESTS],
+        + [{"tests/unit/a/x_test.c": f"{call}(1);\n"} for call in check.BANNED_CALLS_IN_TESTS]
+        + [{"admin/a/x.c": f"{call}(1);\n"} for call in check.BANNED_CALLS_IN_ADMIN],
     ),
     "roots": ([{"dev": "", ".ci/run": "", "shard/store/x.c": ""}], [{"store/x.c": ""}]),
     "cycles": (
@@ -197,6 +198,10 @@ SAMPLES = {
                 "if (x || (TORC_MUTANT(A) && is_old(x))) return",
             )
         ],
+    ),
+    "request-states": (
+        [{"router/courier/state.h": "request->state = A;", "router/courier/x.c": "x = request->state == A;"}],
+        [{"router/courier/x.c": line} for line in ("request->state = A;", "router_request_list_remove(a, b);")],
     ),
     "node-core": (
         [

@@ -2,7 +2,7 @@ load("@rules_cc//cc:defs.bzl", "cc_binary")
 
 package(default_visibility = ["//visibility:private"])
 
-# tests/cluster/libtorc_test runs them.
+# tests/cluster/router/libtorc/libtorc_test runs them.
 [
     cc_binary(
         name = source[:-2],

@@ -224,7 +224,7 @@ static void print_problems(void)
          "changes its meaning, but later\nversions may add codes. `node` and `group` are fields of "
          "the "
          "problem in `status --json`, and null where they do not apply.\n"
-         "[admin](../run/monitoring.md#problems) has an example.");
+         "[Monitoring](../run/monitoring.md#problems) says more.");
     for (size_t i = 0; i < COUNT(problems); i++)
         printf("\n## %s\n\n%s\n\n**What to do:** %s See [%s](%s).\n", problems[i].code,
                problems[i].meaning, problems[i].advice, problems[i].title, problems[i].page);

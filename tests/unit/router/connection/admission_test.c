@@ -94,7 +94,7 @@ Test(admission, one_large_command_begins_in_a_turn)
 }
 
 /* The values may be large, so fewer commands are under way than client_inflight_max allows.
- * tests/cluster:large_test has real large values. */
+ * tests/cluster/router/limits:large_test has real large values. */
 Test(admission, reads_are_limited_by_the_size_of_their_replies)
 {
     struct counting counting;

@@ -1,5 +1,5 @@
 /*
- * A client that sends commands and reads no replies. tests/cluster:whole_pipeline_test does the
+ * A client that sends commands and reads no replies. tests/cluster/router/pipelines:whole_pipeline_test does the
  * same with a real cluster.
  */
 #include "router/router.h"

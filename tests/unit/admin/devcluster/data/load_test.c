@@ -7,7 +7,7 @@
 #include "admin/cli/interrupt.h"
 #include "lib/base/hash.h"
 
-/* No process listens at this address. tests/cluster/dev_test tests the parts that need a cluster:
+/* No process listens at this address. tests/cluster/devcluster/dev_test tests the parts that need a cluster:
  * loading, and finding keys that differ or are missing. */
 static const char *const nobody[] = {"tcp://127.0.0.1:1"};
 static const struct admin_load_target target = {

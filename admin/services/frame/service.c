@@ -50,6 +50,15 @@ static void end_log(int code)
 
 /* ---- Signals ---- */
 
+/* A script starts its background jobs with SIGINT ignored, so that Ctrl-C on the script does not kill them. */
+static void signal_add(int number)
+{
+    struct sigaction inherited;
+    bool is_ignored = sigaction(number, NULL, &inherited) == 0 && inherited.sa_handler == SIG_IGN;
+    if (!is_ignored || !frame.service->dies_of_signal)
+        sigaddset(&frame.signals, number);
+}
+
 static void signals_make_fatal(void)
 {
     signal(SIGTERM, SIG_DFL);
@@ -125,8 +134,8 @@ int admin_service_begin(const struct admin_service *service)
     signal(SIGPIPE, SIG_IGN);
     signal(SIGXFSZ, SIG_IGN);
     sigemptyset(&frame.signals);
-    sigaddset(&frame.signals, SIGTERM);
-    sigaddset(&frame.signals, SIGINT);
+    signal_add(SIGTERM);
+    signal_add(SIGINT);
     pthread_sigmask(SIG_BLOCK, &frame.signals, NULL);
     if (!base_thread_start(&thread, signals_take, NULL))
         return admin_fail("the system has no thread to spare");

@@ -369,7 +369,8 @@ int admin_standby_follow_main(int argc, char **argv)
     if (code >= 0)
         return code;
     code = admin_site_name_archive(argv[1], follower.archive);
-    if (code != 0 || (code = address_check(follower.archive)) != 0)
+    if (code != 0 || (code = address_check(follower.archive)) != 0 ||
+        (code = admin_site_check_spool(spool)) != 0)
         return code;
     /* The shards know how far the loader has come, so the process may exit at any moment. */
     static const struct admin_service service = {.name = "standby"};

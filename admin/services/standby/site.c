@@ -336,13 +336,26 @@ static const char *variable(const char *name)
 }
 
 /* The spool has clients' data, and its parent may be open to all users. */
+static const char *spool_parent(const char *dir)
+{
+    dir = dir != NULL ? dir : variable("STATE_DIRECTORY");
+    dir = dir != NULL ? dir : variable("TMPDIR");
+    return dir != NULL ? dir : "/var/tmp";
+}
+
+int admin_site_check_spool(const char *dir)
+{
+    dir = spool_parent(dir);
+    return access(dir, X_OK) == 0
+               ? 0
+               : admin_refuse("the spool cannot be made in %s: %s", dir, strerror(errno));
+}
+
 int admin_site_open_spool(struct admin_site *site, const char *dir)
 {
     char path[PATH_MAX], id[33], failure[ADMIN_OBJECTS_FAILURE_SIZE];
     struct stat found;
-    dir = dir != NULL ? dir : variable("STATE_DIRECTORY");
-    dir = dir != NULL ? dir : variable("TMPDIR");
-    snprintf(path, sizeof(path), "%s/torc-spool-%s-%u", dir != NULL ? dir : "/var/tmp",
+    snprintf(path, sizeof(path), "%s/torc-spool-%s-%u", spool_parent(dir),
              admin_id_text(site->view.map.cluster.bytes, WIRE_ID_SIZE, id), (unsigned)geteuid());
     if (name_make(path, true /* is_path */, site->spool_name) != 0)
         return 2;

@@ -50,6 +50,8 @@ bool admin_site_open_archive(struct admin_site *site, const char *name);
 bool admin_site_newest(struct admin_site *site, struct admin_history_head *ret_head);
 /* `dir` NULL: the usual one. */
 int admin_site_open_spool(struct admin_site *site, const char *dir);
+/* Refuses a missing directory before the cluster is known, whose id names the spool. */
+int admin_site_check_spool(const char *dir);
 /* Only after the promotion, since a follower may use the same spool. */
 void admin_site_delete_spool(struct admin_site *site);
 

@@ -30,7 +30,7 @@ class Service:
     def command(self):
         return [processes.ADMIN, *self.words, "--nodes", self.cluster.at(1)]
 
-    def start(self, output=None):
+    def start(self, output=None, sigint=signal.SIG_DFL):
         """Returns when the service is ready. `output` replaces both of its outputs."""
         cluster = self.cluster
         with (socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd,
@@ -39,7 +39,8 @@ class Service:
             systemd.settimeout(60)
             env = dict(cluster.env, NOTIFY_SOCKET=f"@{cluster.id}", TMPDIR=str(cluster.dir))
             cluster.running["service"] = subprocess.Popen(self.command(), env=env, stdin=subprocess.DEVNULL,
-                                                          stdout=output or printed, stderr=output or log)
+                                                          stdout=output or printed, stderr=output or log,
+                                                          preexec_fn=lambda: signal.signal(signal.SIGINT, sigint))
             assert systemd.recv(100) == b"READY=1"
 
     def wait(self, pattern):
@@ -122,6 +123,8 @@ def standby(cluster):
     service = Service(cluster, "standby", ["standby", "follow", cluster.dir / "archive"],
                       works='event=standby_progress text="following, with point',
                       waits="level=warn event=standby_waits", starts_without_cluster=True)
+    wrong = subprocess.run([*service.command(), "--spool", cluster.dir / "missing"], capture_output=True, text=True)
+    assert wrong.returncode == 2 and "spool" in wrong.stderr and "event=started" not in wrong.stderr, wrong
     for number in signal.SIGTERM, signal.SIGINT:  # During the backoff after a look for the archive.
         service.start()
         service.wait(service.waits)
@@ -144,7 +147,8 @@ def importer(cluster):
     source = following.source_start(cluster)
     service = Service(cluster, "import", following.follow_words(cluster), dies_of_signal=True,
                       works='event=import_progress text="caught up: ', waits="level=warn event=import_trouble")
-    service.start()
+    service.start(sigint=signal.SIG_IGN)  # As a background job of a script.
+    cluster.running["service"].send_signal(signal.SIGINT)
     cluster.wait_logged("printed", r"(?m)^\S+Z caught up: ")
     service.end_by(signal.SIGTERM)
     check(service, make_work=lambda: source("SET", "key", "value"))

@@ -94,13 +94,15 @@ const char *settings_value_wanted(const struct base_settings_item *item, char *b
     case BASE_SETTINGS_SECONDS:
     case BASE_SETTINGS_MILLISECONDS:
     case BASE_SETTINGS_MICROSECONDS:
-        snprintf(buffer, buffer_size,
-                 "a whole number from %" PRIu64 " to %" PRIu64
-                 ", or a duration of so many %sseconds (units: us, " BASE_DURATION_UNITS ")",
-                 item->min, item->max,
-                 item->type == BASE_SETTINGS_SECONDS        ? ""
-                 : item->type == BASE_SETTINGS_MILLISECONDS ? "milli"
-                                                            : "micro");
+        snprintf(
+            buffer, buffer_size,
+            "a whole number from %" PRIu64 " to %" PRIu64
+            " or a duration of so many %sseconds, with its unit (units: us, " BASE_DURATION_UNITS
+            ")",
+            item->min, item->max,
+            item->type == BASE_SETTINGS_SECONDS        ? ""
+            : item->type == BASE_SETTINGS_MILLISECONDS ? "milli"
+                                                       : "micro");
         return buffer;
     case BASE_SETTINGS_SIZE:
     case BASE_SETTINGS_RATE:
@@ -146,7 +148,8 @@ static struct base_units_form form_of(const struct base_settings_item *item)
         return (struct base_units_form){.quantity = BASE_MILLISECONDS,
                                         .bare = names_milliseconds(item->name) ? 1 : 0};
     case BASE_SETTINGS_SECONDS:
-        return (struct base_units_form){.quantity = BASE_MILLISECONDS, .bare = BASE_SECOND_MS};
+        return (struct base_units_form){
+            .quantity = BASE_MILLISECONDS, .bare = BASE_SECOND_MS, .refuses_months = true};
     case BASE_SETTINGS_MILLISECONDS:
         return (struct base_units_form){.quantity = BASE_MILLISECONDS, .bare = 1};
     case BASE_SETTINGS_MICROSECONDS:
@@ -162,7 +165,10 @@ static bool number_read(const struct base_settings_item *item, const char *text,
                         uint64_t *ret_value)
 {
     uint64_t value, step = item->type == BASE_SETTINGS_SECONDS ? BASE_SECOND_MS : 1;
-    if (item->type == BASE_SETTINGS_INTEGER && text[strspn(text, "0123456789")] != '\0')
+    /* A number without a unit must be whole, since many countries write 120,000 as "120.000". */
+    bool is_bare = text[strspn(text, "0123456789.")] == '\0';
+    if ((is_bare || item->type == BASE_SETTINGS_INTEGER) &&
+        text[strspn(text, "0123456789")] != '\0')
         return false;
     if (base_units_read(form_of(item), text, &value) != NULL || value % step != 0)
         return false;

@@ -643,6 +643,8 @@ Test(settings, an_integer_that_counts_time_takes_a_duration_and_stays_a_bare_num
         {BASE_SETTINGS_SECONDS, "x=7", "7"},
         {BASE_SETTINGS_SECONDS, "x=1.5m", "90"},
         {BASE_SETTINGS_SECONDS, "x=500ms", NULL},
+        {BASE_SETTINGS_SECONDS, "x=6M", NULL},
+        {BASE_SETTINGS_MILLISECONDS, "x=2.000", NULL},
         {BASE_SETTINGS_MILLISECONDS, "x=7", "7"},
         {BASE_SETTINGS_MILLISECONDS, "x=2s", "2000"},
         {BASE_SETTINGS_MICROSECONDS, "x=7", "7"},

@@ -69,7 +69,7 @@ class CyclesTest(unittest.TestCase):
 
     def test_the_list_excuses_no_cycle_of_folders(self):
         found = include_findings({"a/b/x.h": "a/c/y.h", "a/c/y.h": "a/b/x.h"}, "a/b/x.h\na/c/y.h\n")
-        self.assertEqual([one.partition(":")[0] for one in found], ["a/b"])
+        self.assertEqual([one.partition(":")[0] for one in found], ["a/b/"])
 
 
 if __name__ == "__main__":

@@ -316,8 +316,9 @@ class DevTest(unittest.TestCase):
         self.assertEqual(self.last_line(tests, 1, ("--all",)), "3 passed, 1 failed")
 
     def test_ci_ends_with_the_status_of_the_tests(self):
-        good = {"tests": {"//a:x": {"tags": ["process"]}}}
-        bad = {"tests": {"//a:x": {"tags": ["process"], "state": "FAILED"}}}
+        quick = {"//a:quick": {"tags": ["unit"]}}
+        good = {"tests": {**quick, "//a:x": {"tags": ["process"]}}}
+        bad = {"tests": {**quick, "//a:x": {"tags": ["process"], "state": "FAILED"}}}
         self.assertEqual(self.run_in([".ci/run"], good).returncode, 0)
         self.assertEqual(self.run_in([".ci/run"], bad).returncode, 1)
 

@@ -91,4 +91,5 @@ sh_test(
 torc_purity_test(
     name = "purity_test",
     core = "//admin/services/standby:feeder",
+    parts = ["//admin/client:leader"],
 )

@@ -33,7 +33,14 @@ static const struct grammar grammars[] = {
      GRAMMAR_SAME, GRAMMAR_ANY},
 };
 
-static const struct known knowns[] = {};
+/* Entries that one XCLAIM has given the same old time. torc claims them in the order of their ids. */
+#define TWO_OLD_ENTRIES "*:1????????????\r*:1????????????\r*"
+
+static const struct known knowns[] = {
+    {"@8 xreadgroup", TWO_OLD_ENTRIES, TWO_OLD_ENTRIES, 1e12, false,
+     "XADD k 1 f v\nXADD k 2 f v\nXGROUP CREATE k g $\nXCLAIM k g u 0 2 1 TIME 5 FORCE\n"
+     "XREADGROUP GROUP g v CLAIM 1000000000000 STREAMS k >"},
+};
 
 const struct grammar_part grammar_streams = {grammars, sizeof(grammars) / sizeof(grammars[0])};
 const struct known_part known_streams = {knowns, sizeof(knowns) / sizeof(knowns[0])};

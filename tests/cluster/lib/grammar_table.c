@@ -367,7 +367,8 @@ static const struct grammar grammars[] = {
      "%y|%k %k > >|%k %k 0 >|%k $}",
      GRAMMAR_SAME, GRAMMAR_ANY},
     {"xrevrange", "%k {+|%Y} {-|%Y} ?{COUNT %h}", GRAMMAR_SAME, GRAMMAR_ANY},
-    {"xsetid", "%k %y *{ENTRIESADDED %q|ENTRIESADDED 5000|MAXDELETEDID %y}", GRAMMAR_SAME,
+    /* Only Redis 8 has DELREF, which differs after a false MAXDELETEDID (docs/use/collections.md). */
+    {"xsetid", "%k %y *{ENTRIESADDED %q|ENTRIESADDED 5000|@79 MAXDELETEDID %y}", GRAMMAR_SAME,
      GRAMMAR_ANY},
     {"xtrim", "%k {" TRIM "|" TRIM "|LIMIT %h|MAXLEN 1 MINID 1}", GRAMMAR_SAME, GRAMMAR_ANY},
     {"zadd", "%k ?{NX|XX|GT|LT|CH|INCR|CH *{NX|XX|GT|LT|incr}} {%z %e|+{%z %e}|+{%z %e}|%Z}",

@@ -754,6 +754,13 @@ int main(int argc, char **argv)
     /* Redis notices the timeout of a blocked client only at its next tick. */
     redis_send(&lanes[0].redis[0], base_bytes_text("CONFIG SET hz 500\r\n"));
     redis_reply(&lanes[0].redis[0]);
+    if (server == REDIS_8) {
+        /* Redis may end a trim with ACKED at the end of a node. torc trims as Redis does within one node. */
+        redis_send(
+            &lanes[0].redis[0],
+            base_bytes_text("CONFIG SET stream-node-max-entries 0 stream-node-max-bytes 0\r\n"));
+        redis_reply(&lanes[0].redis[0]);
+    }
     for (uint64_t epoch = 0; commands_done < wanted; epoch++) {
         run_epoch(2 * epoch, LANES, false);
         run_epoch(2 * epoch + 1, 1, true);

@@ -8,7 +8,6 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
-#include <linux/filter.h>
 #include <stdio.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -27,12 +26,12 @@ static int listen_on_loopback(char address[NET_TEXT_SIZE])
     return fd;
 }
 
-/* Makes the system drop everything that arrives on the connection, even acknowledgements. */
+/* Makes the system drop everything that arrives on the connection, even acknowledgements: packets start with a
+ * lower time to live. A socket filter would need root on newer kernels. */
 static void go_dead(int fd)
 {
-    struct sock_filter nothing = BPF_STMT(BPF_RET | BPF_K, 0);
-    struct sock_fprog program = {.len = 1, .filter = &nothing};
-    cr_assert_eq(setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof(program)), 0);
+    const int ttl_min = 255;
+    cr_assert_eq(setsockopt(fd, IPPROTO_IP, IP_MINTTL, &ttl_min, sizeof(ttl_min)), 0);
 }
 
 /* The next connection. The test plays the ROUTER at its other end. */

@@ -6,6 +6,7 @@
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "shard/store/driver/background.h"
@@ -30,8 +31,11 @@ static void set_up(void)
     rig_set_up();
     (void)mkdir(rig_path, 0700);
     if (unshare(CLONE_NEWNS) != 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0 ||
-        mount("tmpfs", rig_path, "tmpfs", 0, "size=16m") != 0)
-        cr_skip_test("SKIPPED: no mount namespace on this machine");
+        mount("tmpfs", rig_path, "tmpfs", 0, "size=16m") != 0) {
+        /* Without this line, a suite that has run no case counts as failed. */
+        fputs("SKIPPED: mounting a small file system needs root\n", stderr);
+        cr_skip_test();
+    }
     other_fd = open(rig_path, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
     cr_assert_geq(other_fd, 0);
 }
@@ -138,10 +142,17 @@ Test(rocks_calls, a_store_closes_on_a_full_disk)
     reopen_and_expect(kv, 1);
 }
 
-/* A supervisor starts the node again after this status. */
-Test(rocks_calls, an_open_without_room_exits, .exit_code = STORE_EXIT_FULL)
+/* A supervisor starts the node again after this status. Criterion cannot skip a case with `.exit_code`. */
+Test(rocks_calls, an_open_without_room_exits)
 {
-    store_kv_close(store_create());
-    disk_fill();
-    (void)rig_open(NULL);
+    int status;
+    pid_t child = fork();
+    if (child == 0) {
+        store_kv_close(store_create());
+        disk_fill();
+        (void)rig_open(NULL);
+        _exit(0);
+    }
+    cr_assert(child > 0 && waitpid(child, &status, 0) == child);
+    cr_assert(WIFEXITED(status) && WEXITSTATUS(status) == STORE_EXIT_FULL, "status %d", status);
 }

@@ -263,6 +263,14 @@
     X(HISTORY_OVERFLOW_IGNORED, "a moved vnode has no gap when its old owner's journal overflows") \
     X(HISTORY_NO_GAP_AFTER_RECOVER, "a history goes on over a recovery without new images")        \
     X(HISTORY_JOURNAL_MISSES_WRITE, "the key journal does not note deletions")                     \
+    X(OVERLOAD_RATE_IGNORED, "a node proposes writes faster than its store takes them")            \
+    X(OVERLOAD_FOLLOWER_IGNORED, "a leader does not slow down for a follower's store")             \
+    X(OVERLOAD_DELETES_WAIT, "deletes wait behind paced writes")                                   \
+    X(OVERLOAD_NO_WINDOW, "a router sends all writes at once, however slow the shard is")          \
+    X(OVERLOAD_WINDOW_STAYS, "a router's window never grows again after it has shrunk")            \
+    X(OVERLOAD_READS_WAIT, "reads wait in the router behind writes")                               \
+    X(OVERLOAD_LATE_SENT, "a router sends a write that has too little time left")                  \
+    X(OVERLOAD_LOG_DROPPED, "a leader drops the log that a new replica needs after its copy")      \
     X(STANDBY_LATE_LOAD_COUNTS, "a shard applies the LOAD of an earlier loader")                   \
     X(STANDBY_REMOVES_EXPIRED, "a standby removes expired keys by itself")                         \
     X(STANDBY_PROMOTED_MID_LOAD, "a standby is promoted before it has reached its target")         \

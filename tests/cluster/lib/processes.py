@@ -60,6 +60,12 @@ class Cluster:
         """Gives a library of preload/ to the processes that start from now on."""
         self.env["LD_PRELOAD"] += f" {library(name)}"
 
+    def volumes(self, mb_s):
+        """Gives each node that starts from now on a volume that writes so many MB per second. 0: the real disk."""
+        if "TORC_TEST_VOLUME_MB_S" not in self.env:
+            self.preload("volume")
+        self.env["TORC_TEST_VOLUME_MB_S"] = str(mb_s)
+
     def at(self, place):
         return f"tcp://{self.net}.{place}:{self.port}"
 

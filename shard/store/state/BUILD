@@ -77,6 +77,16 @@ cc_library(
     ],
 )
 
+# The rate of writes that a store can take. Pure.
+cc_library(
+    name = "intake",
+    srcs = ["intake.c"],
+    hdrs = ["intake.h"],
+    copts = TORC_CORE_COPTS,
+    visibility = ["//shard/store:users"],
+    deps = ["//lib/base"],
+)
+
 # tests/sim/models checks that the functions named in docs/models/README.md are in these files.
 filegroup(
     name = "sources",

@@ -1,0 +1,143 @@
+#include "shard/store/state/intake.h"
+
+#include "lib/base/assert.h"
+
+enum {
+    MS_PER_SECOND = 1000,
+    /* The speed is a mean over about this time, because a compaction pauses for each sync. */
+    SPEED_MEAN_MS = 4000,
+    SPEED_AT_START = 32 << 20,
+    /* The room ends here. Writes that are under way, or that always pass, add the other files. */
+    ROOM_FILES = STORE_INTAKE_FILES_MAX - 3,
+    /* The limit tightens from STORE_INTAKE_FREE_FILES on, and has its full strictness here. */
+    STRICT_FILES = 28,
+    STRICTNESS_FULL = 256,
+    /* The same for the backlog of all levels, which can grow while level 0 is small. */
+    FREE_BACKLOG_GIB = 32,
+    STRICT_BACKLOG_GIB = 64,
+    /* Compactions read a written byte fewer times than this, even in a store of terabytes. So a deep
+     * backlog shrinks at this fraction of their speed, and a lower rate would only hurt the writers. */
+    AMPLIFICATION_MAX = 32,
+    /* A shorter flush holds no write up for long, and its speed cannot be measured. */
+    FLUSH_SLOW_MS = 2 * STORE_INTAKE_INTERVAL_MS,
+    /* At least this fraction of a flush counts as left, so that room remains for its last sync. */
+    FLUSH_LEFT_SHARE = 4,
+    /* A flush that writes little may be dropping overwritten rows. It is expected to end in this time. */
+    FLUSH_SECONDS_MAX = 30,
+};
+
+static uint64_t lesser(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+static uint64_t greater(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
+}
+
+static uint64_t excess(uint64_t value, uint64_t bound)
+{
+    return value > bound ? value - bound : 0;
+}
+
+/* value * numerator / denominator. Gives up precision where the product would overflow. */
+static uint64_t scaled(uint64_t value, uint64_t numerator, uint64_t denominator)
+{
+    while (numerator > 0 && value > UINT64_MAX / numerator) {
+        numerator /= 2;
+        denominator /= 2;
+    }
+    return value * numerator / greater(denominator, 1);
+}
+
+/* ---- Compactions ---- */
+
+/* Time without a compaction does not count: it says nothing about their speed. */
+static void measure_compactions(struct store_intake *intake, const struct store_intake_facts *facts,
+                                uint64_t elapsed_ms)
+{
+    if (!intake->facts.is_compacting || !facts->is_compacting)
+        return;
+    TORC_ASSERT(facts->compacted_bytes >= intake->facts.compacted_bytes);
+    uint64_t bytes = facts->compacted_bytes - intake->facts.compacted_bytes;
+    intake->compaction_speed = (intake->compaction_speed * SPEED_MEAN_MS + bytes * MS_PER_SECOND) /
+                               (SPEED_MEAN_MS + elapsed_ms);
+}
+
+static uint64_t strictness_between(uint64_t value, uint64_t free, uint64_t strict)
+{
+    return excess(lesser(value, strict), free) * STRICTNESS_FULL / (strict - free);
+}
+
+/* The strictness does not fall until the store has caught up. Level 0 shrinks whenever its compaction
+ * ends, but the work has then only moved down a level, and writers would rush and brake in turns. */
+static void update_strictness(struct store_intake *intake, const struct store_intake_facts *facts,
+                              uint64_t room)
+{
+    uint64_t due = greater(
+        strictness_between(facts->level0_files, STORE_INTAKE_FREE_FILES, STRICT_FILES),
+        strictness_between(facts->backlog_bytes >> 30, FREE_BACKLOG_GIB, STRICT_BACKLOG_GIB));
+    bool has_caught_up = due == 0 && facts->backlog_bytes <= room;
+    /* Slower writers do not help a store that may not compact. */
+    bool is_in_vain = facts->compactions_are_off && !facts->is_compacting;
+    intake->strictness = has_caught_up || is_in_vain ? 0 : greater(intake->strictness, due);
+}
+
+static uint64_t rate_for_compactions(struct store_intake *intake,
+                                     const struct store_intake_facts *facts)
+{
+    uint64_t room = greater(excess(ROOM_FILES, facts->level0_files), 1) * facts->file_size;
+    update_strictness(intake, facts, room);
+    if (intake->strictness == 0)
+        return STORE_INTAKE_UNLIMITED;
+    uint64_t deep_max = facts->file_size * ROOM_FILES * AMPLIFICATION_MAX;
+    uint64_t backlog = greater(facts->level0_backlog_bytes, lesser(facts->backlog_bytes, deep_max));
+    return scaled(intake->compaction_speed * STRICTNESS_FULL / intake->strictness, room, backlog);
+}
+
+/* ---- Flushes ---- */
+
+static uint64_t rate_for_flushes(struct store_intake *intake,
+                                 const struct store_intake_facts *facts, uint64_t now_ms)
+{
+    if (!intake->facts.is_flushing || facts->flush_count != intake->facts.flush_count) {
+        intake->flush_seen_ms = now_ms;
+        intake->flush_seen_bytes = facts->flushed_bytes;
+        intake->flush_size = facts->unflushed_bytes;
+    }
+    uint64_t took_ms = now_ms - intake->flush_seen_ms;
+    uint64_t room = excess(facts->unflushed_bytes_max, facts->unflushed_bytes);
+    /* A flush begins with a third to a half of the memory. */
+    if (!facts->is_flushing || took_ms < FLUSH_SLOW_MS ||
+        room >= facts->unflushed_bytes_max * 2 / 5)
+        return STORE_INTAKE_UNLIMITED;
+    TORC_ASSERT(facts->flushed_bytes >= intake->flush_seen_bytes);
+    uint64_t done = facts->flushed_bytes - intake->flush_seen_bytes;
+    uint64_t left =
+        greater(excess(intake->flush_size, done), intake->flush_size / FLUSH_LEFT_SHARE);
+    return greater(scaled(done * MS_PER_SECOND / took_ms, room, left), room / FLUSH_SECONDS_MAX);
+}
+
+/* ---- Interface ---- */
+
+struct store_intake_limit store_intake_update(struct store_intake *intake,
+                                              const struct store_intake_facts *facts,
+                                              uint64_t now_ms)
+{
+    TORC_ASSERT(now_ms >= intake->updated_ms);
+    if (!intake->has_facts)
+        intake->compaction_speed = SPEED_AT_START;
+    measure_compactions(intake, facts, now_ms - intake->updated_ms);
+    uint64_t compactions = rate_for_compactions(intake, facts);
+    uint64_t flushes = rate_for_flushes(intake, facts, now_ms);
+    intake->has_facts = true;
+    intake->facts = *facts;
+    intake->updated_ms = now_ms;
+
+    uint64_t rate = greater(lesser(compactions, flushes), STORE_INTAKE_RATE_MIN);
+    if (rate == STORE_INTAKE_UNLIMITED)
+        return (struct store_intake_limit){STORE_INTAKE_NONE, rate};
+    return (struct store_intake_limit){
+        flushes < compactions ? STORE_INTAKE_FLUSHES : STORE_INTAKE_COMPACTIONS, rate};
+}

@@ -39,7 +39,8 @@
     X(LOCK, "lock")                                                                                \
     X(MOVE, "move")                                                                                \
     X(BACKLOG, "backlog")                                                                          \
-    X(OTHER_SHARDS, "other_shards")
+    X(OTHER_SHARDS, "other_shards")                                                                \
+    X(PACED, "paced")
 
 enum wire_cause {
 #define WIRE_CAUSE_ENUM(name, text) WIRE_CAUSE_##name,
@@ -48,6 +49,10 @@ enum wire_cause {
 };
 
 const char *wire_cause_name(enum wire_cause cause);
+
+/* The detail of WIRE_BUSY for a write that adds data to an overloaded shard. The leader still takes reads and
+ * deletes. Older routers treat this detail like 0. */
+enum { WIRE_BUSY_PACED = 1 << 15 };
 
 /* Where the time of a request or a command went. */
 struct wire_waits {

@@ -25,6 +25,7 @@ cc_library(
         "feed.h",
         "gap.h",
         "leader.h",
+        "limit.h",
         "linger.h",
         "listeners.h",
         "moves.h",

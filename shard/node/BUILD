@@ -29,6 +29,7 @@ cc_library(
         "//ring/balancer",
         "//ring/cluster",
         "//shard/group",
+        "//shard/leader",
         "//shard/machine",
         "//shard/node/backup",
         "//shard/node/balancer",
@@ -43,6 +44,7 @@ cc_library(
         "//shard/node/status",
         "//shard/node/usage",
         "//shard/snapshot",
+        "//shard/store/state:intake",
         "//shard/store/state:kv",
     ],
 )

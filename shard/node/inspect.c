@@ -19,6 +19,11 @@ const struct access_record *shard_node_access(const struct shard_node *node)
     return &node->core.access.record;
 }
 
+struct shard_pacing shard_node_pacing(const struct shard_node *node)
+{
+    return node->core.limits.pacing;
+}
+
 struct shard_speed shard_node_speed(const struct shard_node *node)
 {
     return node_speed(node->health);

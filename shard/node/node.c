@@ -258,6 +258,13 @@ void shard_node_loaded(struct shard_node *node, uint32_t group,
         (struct consensus_event){.type = CONSENSUS_LOADED, .u.loaded = {entries, entry_count}});
 }
 
+void shard_node_store_facts(struct shard_node *node, const struct store_intake_facts *facts,
+                            uint64_t now_ms)
+{
+    node_set_time(&node->core, now_ms);
+    node_take_store_facts(&node->core, facts);
+}
+
 void shard_node_processors(struct shard_node *node, struct move_processors processors)
 {
     node_set_processors(&node->core, processors);

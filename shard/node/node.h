@@ -23,8 +23,10 @@
 #include "shard/node/core/types.h"
 #include "shard/node/lifecycle/recovery.h"
 #include "shard/group/turn.h"
+#include "shard/leader/limit.h"
 #include "shard/snapshot/install.h"
 #include "shard/store/state/fetcher.h"
+#include "shard/store/state/intake.h"
 #include "shard/store/state/kv.h"
 #include "lib/wire/envelope.h"
 #include "lib/wire/routers.h"
@@ -113,6 +115,10 @@ bool shard_node_disk_is_full(const struct shard_node *node);
 void shard_node_scrub_facts(struct shard_node *node, struct shard_scrub_facts facts);
 /* Tells the counters of the store's fetcher, for the status. */
 void shard_node_fetch_facts(struct shard_node *node, struct store_fetcher_stats stats);
+/* Tells the backlog of the store, from which the node paces writes. The driver tells this before a turn,
+ * once STORE_INTAKE_INTERVAL_MS have passed. Without facts, the store sets no limit. */
+void shard_node_store_facts(struct shard_node *node, const struct store_intake_facts *facts,
+                            uint64_t now_ms);
 /* Tells how busy the machine is, for the pace of moves. The driver tells this about once a second. */
 void shard_node_processors(struct shard_node *node, struct move_processors processors);
 
@@ -178,6 +184,8 @@ enum snapshot_stage shard_node_install_stage(const struct shard_node *node, uint
 /* Why the node does not know the time, and so sets no expiry. Empty: it knows the time. */
 const char *shard_node_no_time(const struct shard_node *node);
 struct shard_speed shard_node_speed(const struct shard_node *node);
+/* What has held back the writes of the shards that this node leads. */
+struct shard_pacing shard_node_pacing(const struct shard_node *node);
 /* This node's wall clock minus the nodes' time. 0: the node does not know the time. */
 int64_t shard_node_clock_error_ms(const struct shard_node *node);
 /* For how long the node has had no message of a peer. 0: it is no peer, or need not send any. */

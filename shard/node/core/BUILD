@@ -34,6 +34,7 @@ cc_library(
         "//shard/node:counter_list",
         "//shard/placement",
         "//shard/settings",
+        "//shard/store/state:intake",
     ],
 )
 

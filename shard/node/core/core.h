@@ -14,12 +14,14 @@
 #include "ring/cluster/map.h"
 #include "shard/group/turn.h"
 #include "shard/leader/clock.h"
+#include "shard/leader/limit.h"
 #include "shard/machine/memory/records.h"
 #include "shard/node/core/counters.h"
 #include "shard/node/core/link.h"
 #include "shard/node/core/replica.h"
 #include "shard/node/core/stretch.h"
 #include "shard/node/core/types.h"
+#include "shard/store/state/intake.h"
 #include "lib/wire/body.h"
 #include "lib/wire/dedup.h"
 
@@ -163,6 +165,13 @@ struct node_log {
     uint64_t unflushed_bytes; /* Handed to the log since the last flush was asked for. */
 };
 
+struct node_limits { /* See docs/understand/overload.md. */
+    struct store_intake intake;
+    struct store_intake_limit store; /* For all shards together. */
+    uint64_t written_bytes;          /* As in the store's last facts. */
+    struct shard_pacing pacing;
+};
+
 struct node_core {
     const struct base_allocator *allocator;
     struct base_pool *pool;
@@ -208,6 +217,7 @@ struct node_core {
     uint32_t lookahead_count; /* See struct shard_machine_config. */
     struct shard_turn turn;
     struct node_log log;
+    struct node_limits limits;
     struct node_sends sends;
     struct base_builder explanations; /* Scratch memory for the replies. */
 };
@@ -277,6 +287,11 @@ void node_flush_early(struct node_core *node, uint64_t unflushed_bytes_min);
 /* Flushes the state if flush_bytes were logged since the last flush. */
 void node_flush_turn(struct node_core *node);
 void node_free_log(struct node_core *node);
+
+/* limits.c */
+void node_take_store_facts(struct node_core *node, const struct store_intake_facts *facts);
+/* Limits the bytes of entries that the replica proposes while it leads, for a rebuild. 0 lifts the cap. */
+void node_cap_writes(struct node_replica *replica, uint64_t bytes_per_second);
 
 /* peers.c */
 struct node_peer *node_find_peer(struct node_core *node, uint32_t id);

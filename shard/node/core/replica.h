@@ -61,6 +61,7 @@ struct node_replica {
     uint64_t trimmed; /* The log was told to drop entries up to this slot. */
     /* A recovery has stopped it. It gets no messages and no ticks, but applies decided entries. */
     bool is_stopped;
+    uint64_t write_cap; /* See node_cap_writes. */
 
     /* All parts read these fields. lifecycle/ sets the first one, and groups/ the others. */
     struct cluster_birth birth;

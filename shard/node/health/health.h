@@ -43,6 +43,7 @@ struct shard_speed node_speed(const struct node_health *health);
 void node_set_disk(struct node_health *health, uint64_t size_bytes, uint64_t id,
                    uint64_t step_bytes);
 uint64_t node_disk_size(const struct node_health *health);
+uint64_t node_disk_step(const struct node_health *health);
 uint64_t node_disk_id(const struct node_health *health);
 /* See shard_node_disk_room. */
 void node_disk_room(struct node_health *health, uint64_t free_bytes, uint64_t needed_bytes);

@@ -196,6 +196,11 @@ void node_set_disk(struct node_health *health, uint64_t size_bytes, uint64_t id,
     health->disk_step_bytes = step_bytes;
 }
 
+uint64_t node_disk_step(const struct node_health *health)
+{
+    return health->disk_step_bytes;
+}
+
 uint64_t node_disk_id(const struct node_health *health)
 {
     return health->disk_id;

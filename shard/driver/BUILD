@@ -244,6 +244,7 @@ cc_library(
     visibility = ["//tests:__subpackages__"],
     deps = [
         ":config",
+        ":processors",
         ":rebuild",
         ":refusal",
         "//lib/base",

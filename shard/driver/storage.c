@@ -15,6 +15,7 @@
 #include "lib/base/descriptors.h"
 #include "lib/base/log.h"
 #include "lib/base/thread.h"
+#include "shard/driver/processors.h"
 #include "shard/driver/rebuild.h"
 #include "shard/driver/refusal.h"
 #include "shard/machine/format/keys.h"
@@ -165,12 +166,21 @@ static int state_files_max(const struct host_storage *storage,
     return (int)(left < wanted ? left : wanted);
 }
 
+static int compaction_threads(const struct shard_driver_config *config)
+{
+    struct shard_processors processors = {0};
+    shard_processors_measure(&processors);
+    return store_rocks_compaction_threads(processors.measured.count, config->split.memory_budget);
+}
+
 static bool open_state(struct host_storage *storage, const struct shard_driver_config *config)
 {
     struct store_rocks_config rocks =
         store_rocks_config_default(store_directory_state_path(storage->directory));
     rocks.write_buffer_size =
         staggered(config->state_write_buffer_bytes, storage->superblock->node);
+    rocks.flush_size = config->flush_bytes;
+    rocks.compaction_threads = compaction_threads(config);
     rocks.unflushed_size_max = config->split.memory_unflushed;
     rocks.block_cache_size = config->state_cache_bytes;
     rocks.free_size_min = STORE_ROCKS_FREE_SIZE; /* The node refuses writes long before. */

@@ -260,6 +260,7 @@ cc_library(
         "//lib/base",
         "//lib/base:log",
         "//lib/base:rocksdb",
+        "//shard/store/state:intake",
         "//shard/store/state:kv",
         "//shard/store/state:kv_int",
     ],

@@ -58,8 +58,9 @@ enum {
      * in addition. */
     ROOM_SHARE = 8,
     OPTION_FREE_SIZE = 2 << 20, /* A file system may refuse writes while it shows a little space. */
-    BULK_FREE_GIB = 8, /* Compactions wait only with this much free space beside their own. */
-    SHRUNK_SHARE = 4,  /* The block cache is emptied when the files have shrunk so many times. */
+    BULK_FREE_GIB = 8,     /* Compactions wait only with this much free space beside their own. */
+    PARALLEL_FREE_GIB = 8, /* Several compactions run only with this much beside the first. */
+    SHRUNK_SHARE = 4, /* The block cache is emptied when the files have shrunk so many times. */
     CACHE_STEP_SIZE = 4 << 20, /* Gets wait while so many bytes leave the block cache. */
 };
 
@@ -70,12 +71,15 @@ struct store_compactor {
     char *path;
     uint64_t free_size_min;
     uint8_t bulk_key, page_key;
+    int threads_max;
+    void (*set_threads)(int count);
     struct store_dead_rows *dead_rows;
     _Atomic uint64_t deleted;      /* Rows with these keys deleted since the last worker began. */
     _Atomic uint64_t written_size; /* Since the last check. */
     _Atomic uint64_t upcoming_size;
     atomic_bool has_deleted; /* `deleted` has grown since the last check. */
     atomic_bool bulk;
+    atomic_bool disabled; /* Automatic compactions are disabled. */
 
     struct store_background background;
     pthread_t worker;
@@ -85,8 +89,8 @@ struct store_compactor {
     /* Used by the thread only: */
     bool worker_started; /* The worker was started and must be joined. */
     bool low_space;      /* The next automatic compaction may not fit. */
-    bool disabled;       /* Automatic compactions are disabled. */
-    bool is_early;       /* RocksDB compacts level 0 at EARLY_FILES. */
+    int threads;
+    bool is_early; /* RocksDB compacts level 0 at EARLY_FILES. */
     uint64_t retry_ms, survey_ms, checked_ms;
     uint64_t busy_until_ms, growing_since_ms, growing_until_ms;
     uint64_t dead_size; /* When it last grew or shrank. */
@@ -140,6 +144,14 @@ bool store_compaction_fits(uint64_t size, uint64_t free_bytes, uint64_t free_siz
            free_bytes - free_size_min >= size + (low_space ? size / ROOM_SHARE : 0);
 }
 
+int store_compaction_threads(const struct store_levels *levels, uint64_t free_bytes,
+                             int threads_max)
+{
+    bool fits = store_compaction_fits(store_levels_upcoming_size(levels), free_bytes,
+                                      (uint64_t)PARALLEL_FREE_GIB << 30, false);
+    return fits ? threads_max : 1;
+}
+
 bool store_compaction_may_wait(const struct store_levels *levels, uint64_t free_bytes,
                                bool compacts)
 {
@@ -170,7 +182,7 @@ static uint64_t property(const struct store_compactor *compactor, const char *na
     return number;
 }
 
-static struct store_levels levels_of(const struct store_compactor *compactor)
+struct store_levels store_compactor_levels(const struct store_compactor *compactor)
 {
     struct store_levels levels;
     char *text = rocksdb_property_value(compactor->db, "rocksdb.levelstats");
@@ -210,6 +222,15 @@ static void set_early(struct store_compactor *compactor, bool is_early)
     snprintf(files, sizeof(files), "%d", is_early ? EARLY_FILES : STORE_LEVEL0_FILES);
     if (set_option(compactor, "level0_file_num_compaction_trigger", files))
         compactor->is_early = is_early;
+}
+
+static void fit_threads(struct store_compactor *compactor, const struct store_levels *levels,
+                        uint64_t free_bytes)
+{
+    int threads = store_compaction_threads(levels, free_bytes, compactor->threads_max);
+    if (threads != compactor->threads)
+        compactor->set_threads(threads);
+    compactor->threads = threads;
 }
 
 /* True if the remaining rows fit on the disk beside the files that contain them now. Reads them
@@ -436,9 +457,10 @@ static bool compacts(const struct store_compactor *compactor)
 /* Decides whether RocksDB may compact automatically, and whether to start a compaction now. */
 static void check(struct store_compactor *compactor)
 {
-    struct store_levels levels = levels_of(compactor);
+    struct store_levels levels = store_compactor_levels(compactor);
     uint64_t upcoming = store_levels_upcoming_size(&levels), free_bytes = free_size(compactor);
     compactor->upcoming_size = upcoming;
+    fit_threads(compactor, &levels, free_bytes);
     empty_cache_if_shrunk(compactor, &levels);
     (void)has_failed(compactor); /* A flush or an automatic compaction. */
     bool low_space = !store_compaction_fits(upcoming, free_bytes, compactor->free_size_min,
@@ -487,7 +509,8 @@ static void *run(void *context)
 /* Runs before the thread does, so that a store that has just been opened is not busy. */
 static void check_first(struct store_compactor *compactor)
 {
-    struct store_levels levels = levels_of(compactor);
+    struct store_levels levels = store_compactor_levels(compactor);
+    fit_threads(compactor, &levels, free_size(compactor));
     compactor->low_space =
         !store_compaction_fits(store_levels_upcoming_size(&levels), free_size(compactor),
                                compactor->free_size_min, compactor->low_space);
@@ -508,6 +531,8 @@ struct store_compactor *store_compactor_new(const struct store_compactor_config 
     TORC_ASSERT(compactor->path != NULL);
     compactor->free_size_min = config->free_size_min;
     compactor->low_space = compactor->disabled = config->started_without;
+    compactor->threads = compactor->threads_max = config->threads;
+    compactor->set_threads = config->set_threads;
     compactor->bulk_key = config->bulk_key;
     compactor->page_key = config->page_key;
     compactor->dead_rows = store_dead_rows_new(config->db, compactor->path);
@@ -547,6 +572,11 @@ void store_compactor_expect_bulk(struct store_compactor *compactor, bool bulk)
 {
     if (atomic_exchange(&compactor->bulk, bulk) != bulk)
         store_background_wake(&compactor->background); /* Or the next check follows soon. */
+}
+
+bool store_compactor_is_off(const struct store_compactor *compactor)
+{
+    return compactor->disabled;
 }
 
 uint64_t store_compactor_upcoming_size(const struct store_compactor *compactor)

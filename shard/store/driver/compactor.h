@@ -8,7 +8,8 @@
  *   compacts the ranges of keys in which that pays (dead_range.h).
  * - If the disk becomes full during a compaction, RocksDB then asks for twice the space before
  *   it compacts again. So the compactor disables compactions that may not fit. It then compacts
- *   deleted rows under supervision, and stops before the disk is full.
+ *   deleted rows under supervision, and stops before the disk is full. Several compactions run at once
+ *   only while the disk has plenty of room.
  * - Each compaction of level 0 rewrites all of level 1. While rows arrive in bulk, these rewrites
  *   cost several times as much as the rows themselves. So the compactor then lets level 0 grow to
  *   STORE_BULK_FILES_MAX files. Reads have to ask the filters of more files meanwhile.
@@ -47,6 +48,8 @@ struct store_compactor_config {
     uint64_t free_size_min;     /* Bytes that compactions must leave free on the disk. */
     uint8_t bulk_key, page_key; /* See struct store_rocks_config. */
     bool started_without;       /* The store was opened with automatic compactions disabled. */
+    int threads;                /* So many threads compact at first, and at most. */
+    void (*set_threads)(int count);
     /* Borrowed. The compactor holds it while it changes an option, which makes writes and flushes wait. */
     pthread_mutex_t *write_lock;
 };
@@ -64,12 +67,16 @@ void store_compactor_expect_bulk(struct store_compactor *compactor, bool bulk);
 /* Bytes that the next compaction may write before it frees any. */
 uint64_t store_compactor_upcoming_size(const struct store_compactor *compactor);
 
-/* ---- Decisions, public for their tests ---- */
+/* True while RocksDB may not begin compactions by itself. */
+bool store_compactor_is_off(const struct store_compactor *compactor);
 
 /* Sizes of RocksDB's levels, as its statistics report them. */
 struct store_levels {
     uint64_t first_files, first_size, second_size, rest_size;
 };
+struct store_levels store_compactor_levels(const struct store_compactor *compactor);
+
+/* ---- Decisions, public for their tests ---- */
 
 /* Parses the property rocksdb.levelstats. Returns false if the text is something else. */
 bool store_levels_read(const char *text, struct store_levels *ret_levels);
@@ -80,6 +87,11 @@ uint64_t store_levels_upcoming_size(const struct store_levels *levels);
  * fit before. Some extra space is then required, so that the answer does not alternate. */
 bool store_compaction_fits(uint64_t size, uint64_t free_bytes, uint64_t free_size_min,
                            bool low_space);
+
+/* How many compactions may run at once. store_levels_upcoming_size counts one, so the others must have ended
+ * long before the disk is nearly full. */
+int store_compaction_threads(const struct store_levels *levels, uint64_t free_bytes,
+                             int threads_max);
 
 /* True if compactions may wait for more rows of a bulk load. They do not if level 0 has too many
  * files, or if the disk might lack the space for the larger compaction. Once they run, they go on

@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/statvfs.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "lib/base/assert.h"
@@ -21,14 +20,12 @@
 
 enum {
     BATCH_KEPT_MAX = 16 << 20, /* The memory of a larger batch is freed after its write. */
-    LEVEL0_FLUSH_FILES_MAX = LEVEL0_SLOWDOWN_FILES - 2,
     LEVEL0_LOAD_FILES_MAX = STORE_BULK_FILES_MAX + 4,
     READ_TIER_BLOCK_CACHE = 1,
     READ_TIER_PERSISTED = 2,
     CHECK_SIZE = 256 << 10, /* Bytes written between two checks of disk and compactions. */
-    /* Bytes per second when the compaction backlog just exceeds its bound. A larger backlog lowers
-     * the rate. */
-    PACE_RATE = 16 << 20,
+    /* From STORE_ROCKS_OVERRUN_FILES on, compactions must read so many bytes for each written one. */
+    OVERRUN_FACTOR = 32,
     ROOMY_GIB = 8, /* With this much free space, every compaction fits. */
 };
 
@@ -67,13 +64,6 @@ static uint64_t level0_files(const struct rocks_kv *kv)
     uint64_t files = strtoull(text, NULL, 10);
     rocksdb_free(text);
     return files;
-}
-
-static uint64_t now_ns(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec;
 }
 
 /* UINT64_MAX if the system does not know. */
@@ -118,7 +108,7 @@ static void flush_if_wanted(struct rocks_kv *kv)
         property(kv, "rocksdb.num-immutable-mem-table") > kv->memtables_waiting_max ||
         property(kv, "rocksdb.is-write-stopped") != 0 ||
         property(kv, "rocksdb.actual-delayed-write-rate") != 0 ||
-        level0_files(kv) > LEVEL0_FLUSH_FILES_MAX || pthread_mutex_trylock(&kv->write_lock) != 0)
+        pthread_mutex_trylock(&kv->write_lock) != 0)
         return;
     char *error = NULL;
     kv->flush_wanted = false;
@@ -142,21 +132,17 @@ static size_t rocks_unflushed_size(struct store_kv *store)
     return (size_t)property(rocks_of(store), "rocksdb.cur-size-all-mem-tables");
 }
 
-/* Sets the time of the next write. The larger the compaction backlog, the later. RocksDB's own
- * limits are off, because with them RocksDB would wait in the caller's thread. */
-static void check_compactions(struct rocks_kv *kv, size_t written_size)
+/* Bounds level 0 against writes that no leader has paced, such as those from a leader of an older
+ * version. A write waits for a part of the running compaction, never for its end. */
+static void check_level0(struct rocks_kv *kv, size_t size)
 {
-    uint64_t debt = property(kv, "rocksdb.estimate-pending-compaction-bytes");
-    bool behind = debt > kv->debt_max;
-    if (behind && !kv->behind)
-        base_log(BASE_LOG_WARN, "state_behind",
-                 "compaction_bytes=%llu bytes_max=%llu why=\"compactions are behind: writes are "
-                 "slowed down until they have caught up\"",
-                 (unsigned long long)debt, (unsigned long long)kv->debt_max);
-    kv->behind = behind;
-    if (behind)
-        kv->write_at_ns = now_ns() + (uint64_t)((double)written_size / PACE_RATE * 1e9 *
-                                                ((double)debt / (double)(kv->debt_max + 1)));
+    uint64_t compacted = rocks_calls_progress().compacted_bytes;
+    bool is_crowded = level0_files(kv) >= STORE_ROCKS_OVERRUN_FILES &&
+                      property(kv, "rocksdb.num-running-compactions") > 0;
+    kv->is_overrun = is_crowded && compacted < kv->overrun_until_bytes;
+    if (is_crowded && !kv->is_overrun)
+        kv->overrun_until_bytes =
+            compacted + OVERRUN_FACTOR * (uint64_t)(size > CHECK_SIZE ? size : CHECK_SIZE);
 }
 
 static void check_memory(struct rocks_kv *kv)
@@ -172,18 +158,17 @@ static void check_memory(struct rocks_kv *kv)
  * can elect leaders, delete keys and answer reads. */
 static enum torc_status may_write(struct rocks_kv *kv, size_t size)
 {
-    if (kv->behind && now_ns() < kv->write_at_ns)
-        return TORC_BUSY;
     kv->unchecked_size += size;
-    if (kv->full || kv->crowded || kv->unchecked_size >= CHECK_SIZE ||
+    if (kv->full || kv->crowded || kv->is_overrun || kv->unchecked_size >= CHECK_SIZE ||
         store_full_disk_has_waiters()) {
         check_disk(kv);
         check_memory(kv);
         /* A write that is refused must not delay the next one. */
-        check_compactions(kv, kv->crowded ? 0 : kv->unchecked_size);
+        if (!kv->crowded)
+            check_level0(kv, kv->unchecked_size);
         kv->unchecked_size = 0;
     }
-    if (!kv->full && kv->crowded)
+    if (!kv->full && (kv->crowded || kv->is_overrun))
         return TORC_BUSY;
     if (!kv->full)
         return TORC_OK;
@@ -244,6 +229,7 @@ static enum torc_status rocks_write(struct store_kv *store, const struct store_b
         return TORC_FULL;
     rocks_die_on_error(kv, "write", error);
     store_compactor_written(kv->compactor, batch);
+    kv->written_bytes += store_batch_live_size(batch);
     return TORC_OK;
 }
 
@@ -262,6 +248,37 @@ struct store_rocks_usage store_rocks_usage(struct store_kv *store)
         .compaction_pending_bytes = property(kv, "rocksdb.estimate-pending-compaction-bytes"),
         .blocks_bytes = property(kv, "rocksdb.block-cache-usage"),
         .unflushed_bytes = property(kv, "rocksdb.cur-size-all-mem-tables"),
+    };
+}
+
+/* With a small write buffer, RocksDB's limit on the number of memtables comes before crowded_size. */
+static uint64_t unflushed_size_max(const struct rocks_kv *kv, uint64_t unflushed)
+{
+    uint64_t waiting = property(kv, "rocksdb.num-immutable-mem-table");
+    uint64_t size = waiting == 0 ? UINT64_MAX : unflushed / waiting * kv->memtables_waiting_max;
+    return size < kv->crowded_size ? size : kv->crowded_size;
+}
+
+struct store_intake_facts store_rocks_intake_facts(struct store_kv *store)
+{
+    const struct rocks_kv *kv = rocks_of(store);
+    struct store_levels levels = store_compactor_levels(kv->compactor);
+    struct rocks_progress progress = rocks_calls_progress();
+    uint64_t unflushed = property(kv, "rocksdb.cur-size-all-mem-tables");
+    return (struct store_intake_facts){
+        .written_bytes = kv->written_bytes,
+        .unflushed_bytes = unflushed,
+        .unflushed_bytes_max = unflushed_size_max(kv, unflushed),
+        .flush_count = progress.flush_count,
+        .flushed_bytes = progress.flushed_bytes,
+        .file_size = kv->file_size,
+        .level0_files = levels.first_files,
+        .level0_backlog_bytes = levels.first_size + levels.second_size,
+        .backlog_bytes = property(kv, "rocksdb.estimate-pending-compaction-bytes"),
+        .compacted_bytes = progress.compacted_bytes,
+        .is_flushing = property(kv, "rocksdb.num-running-flushes") > 0,
+        .is_compacting = property(kv, "rocksdb.num-running-compactions") > 0,
+        .compactions_are_off = store_compactor_is_off(kv->compactor),
     };
 }
 
@@ -367,7 +384,7 @@ static enum torc_status check_loader(struct rocks_load *load)
 
 static enum torc_status may_load(struct rocks_kv *kv, size_t size)
 {
-    /* Files go to level 0 if it has deletes of their keys. Too many there would stop all writes. */
+    /* Files go to level 0 if it has deletes of their keys. They must leave room for clients. */
     if (level0_files(kv) >= LEVEL0_LOAD_FILES_MAX)
         return TORC_BUSY;
     uint64_t unwritten = property(kv, "rocksdb.cur-size-all-mem-tables") +
@@ -460,14 +477,14 @@ struct store_rocks_config store_rocks_config_default(const char *path)
 {
     return (struct store_rocks_config){.path = path,
                                        .write_buffer_size = 64 << 20,
+                                       .flush_size = 128 << 20,
                                        .unflushed_size_max = 192 << 20,
                                        .block_cache_size = 128 << 20,
                                        .open_files_max = 512,
-                                       .background_jobs_max = 2,
+                                       .compaction_threads = 1,
                                        .free_size_min = 128 << 20,
                                        .bulk_key = 'd',
-                                       .page_key = 'c',
-                                       .compaction_debt_max = UINT64_C(32) << 30};
+                                       .page_key = 'c'};
 }
 
 /* RocksDB reports the reason only as text. */
@@ -556,7 +573,7 @@ enum torc_status store_rocks_open(const struct store_rocks_config *config, char 
     if (!has_whole_footers(config->path, error, error_size))
         return TORC_DAMAGED;
     rocks_calls_opening(config->path);
-    rocks_threads_start();
+    rocks_threads_set(config->compaction_threads);
     rocksdb_cache_t *block_cache = rocks_block_cache_new(config);
     rocksdb_options_t *options = rocks_options_new(config, block_cache);
     /* With little free space, a compaction may not fit, so the compactor decides. */
@@ -587,7 +604,8 @@ enum torc_status store_rocks_open(const struct store_rocks_config *config, char 
     if (kv->crowded_size < config->unflushed_size_max)
         kv->crowded_size = config->unflushed_size_max;
     kv->memtables_waiting_max = (uint64_t)rocks_memtables_max(config) - 3;
-    kv->debt_max = config->compaction_debt_max;
+    kv->file_size = config->flush_size < config->write_buffer_size ? config->flush_size
+                                                                   : config->write_buffer_size;
     kv->damaged = config->damaged;
     kv->damaged_context = config->damaged_context;
     kv->unchecked_size = CHECK_SIZE; /* So that the first write checks the disk. */
@@ -616,6 +634,8 @@ enum torc_status store_rocks_open(const struct store_rocks_config *config, char 
                                                              .bulk_key = config->bulk_key,
                                                              .page_key = config->page_key,
                                                              .started_without = !roomy,
+                                                             .threads = config->compaction_threads,
+                                                             .set_threads = rocks_threads_set,
                                                              .write_lock = &kv->write_lock});
     kv->scrubber = store_scrubber_new(&(struct store_scrubber_config){
         .db = db, .path = kv->path, .interval_ms = config->scrub_interval_ms});

@@ -14,12 +14,16 @@
 
 #include "shard/store/driver/readers.h"
 #include "shard/store/driver/scrubber.h"
+#include "shard/store/state/intake.h"
 #include "shard/store/state/kv.h"
 
 enum {
     STORE_ROCKS_FAILED_EXIT = 74, /* EX_IOERR of sysexits.h */
     /* With less free space, the store is neither opened nor flushed. */
     STORE_ROCKS_FREE_SIZE = 4 << 20,
+    /* Only writers that ignore the store's rate (shard/store/state/intake.h) bring level 0 to so many files.
+     * Each file takes memory and a descriptor, so writes then advance only in step with the compactions. */
+    STORE_ROCKS_OVERRUN_FILES = 128,
 };
 
 struct store_rocks_config {
@@ -27,13 +31,14 @@ struct store_rocks_config {
     /* True: creates a store, which must not exist. False: opens a store, which must exist. */
     bool create;
     size_t write_buffer_size; /* Bytes in memory before RocksDB flushes automatically. */
+    uint64_t flush_size;      /* The caller asks for a flush after about so many bytes. */
     /* RocksDB counts memtables, but one large write makes a memtable of any size. So the store takes
      * no writes while they have this size, or two write buffers if that is more. At half of that it
      * asks for a flush. */
     size_t unflushed_size_max;
     size_t block_cache_size; /* For blocks of rows, indexes and filters. */
     int open_files_max;
-    int background_jobs_max;
+    int compaction_threads; /* With little free space, one compaction runs at a time. */
     /* Bytes that flushes and compactions leave free on the disk, at least STORE_ROCKS_FREE_SIZE. If
      * the data in memory does not fit beside them, the store does not flush. Writes then return
      * TORC_FULL once half a write buffer is in memory. */
@@ -43,8 +48,6 @@ struct store_rocks_config {
     uint8_t bulk_key;
     uint8_t
         page_key; /* First byte of other keys whose tombstones count: moves and backups skip them. */
-    /* Compaction backlog in bytes above which writes are slowed down: they return TORC_BUSY. */
-    uint64_t compaction_debt_max;
     uint64_t scrub_interval_ms; /* See struct store_scrubber_config. */
     /* Called when a file of the store is damaged. `error` names the file, and is valid during the
      * call. If the function returns or is NULL, a failed read or write ends the process, and an
@@ -54,8 +57,10 @@ struct store_rocks_config {
 };
 
 /* The configuration of a node, which opens an existing store. In the order of the fields: 64 MiB,
- * 192 MiB, 128 MiB, 512, 2, 128 MiB, 'd', 'c', 32 GiB, 0. */
+ * 128 MiB, 192 MiB, 128 MiB, 512, 1, 128 MiB, 'd', 'c', 0. */
 struct store_rocks_config store_rocks_config_default(const char *path);
+/* The compaction_threads for a process with so many CPUs, and with this budget of memory. */
+int store_rocks_compaction_threads(uint32_t cpu_count, uint64_t memory_size);
 
 /*
  * Opens the store. store_kv_close closes it. On every status but TORC_OK, `error` gets a text that
@@ -83,6 +88,9 @@ struct store_rocks_usage {
 };
 /* Asks RocksDB, which reads no file for it. */
 struct store_rocks_usage store_rocks_usage(struct store_kv *kv);
+
+/* Reads no file either. The totals of flushes and compactions are those of all stores in the process. */
+struct store_intake_facts store_rocks_intake_facts(struct store_kv *kv);
 
 /* Gets of single rows that RocksDB was asked for, by the loop or for it, since the store was opened. */
 uint64_t store_rocks_get_count(struct store_kv *kv);

@@ -1,9 +1,10 @@
 /*
- * Hides a full disk from RocksDB, which does not survive most failed writes (ADR 82).
+ * Hides a full disk from RocksDB, which does not survive most failed writes (ADR 82). Also counts the progress of
+ * flushes and compactions, which RocksDB's properties show only when a whole one has ended (ADR 83).
  *
  * RocksDB's C interface cannot replace its file system. So this file defines the functions of the C library with
- * which RocksDB writes, and the dynamic linker prefers these. All code of the process calls them. They only pass
- * the call on, unless it fails for lack of space on one of RocksDB's files.
+ * which RocksDB reads and writes, and the dynamic linker prefers these. All code of the process calls them. They
+ * only pass the call on, unless it fails for lack of space on one of RocksDB's files.
  */
 #undef _FORTIFY_SOURCE /* It would define open as an inline function. */
 
@@ -22,6 +23,36 @@
 
 #include "shard/store/driver/full_disk.h"
 #include "shard/store/driver/rocks_int.h"
+
+/* ---- RocksDB's threads ---- */
+
+enum job { UNKNOWN, FLUSHES, COMPACTS, OTHER };
+
+/* Signal handlers and the loop's wake-ups write fewer bytes, and must not pay for thread_job. */
+enum { COUNTED_WRITE_SIZE_MIN = 4096 };
+
+static _Atomic uint64_t flush_count, flushed_bytes, compacted_bytes;
+
+/* RocksDB names its threads after their pools before they get work. The threads that share a compaction
+ * inherit the name. */
+static enum job thread_job(void)
+{
+    static _Thread_local enum job job;
+    if (job != UNKNOWN)
+        return job;
+    char name[16] = "";
+    (void)prctl(PR_GET_NAME, name);
+    if (fnmatch("rocksdb:high*", name, 0) == 0)
+        job = FLUSHES;
+    else
+        job = fnmatch("rocksdb:low*", name, 0) == 0 ? COMPACTS : OTHER;
+    return job;
+}
+
+struct rocks_progress rocks_calls_progress(void)
+{
+    return (struct rocks_progress){flush_count, flushed_bytes, compacted_bytes};
+}
 
 /* ---- What a call does without room ---- */
 
@@ -55,13 +86,6 @@ static bool is_in_store(const char *path)
     return is_store(parent);
 }
 
-/* RocksDB names its threads after their pools, and flushes in the pool "high". */
-static bool is_compaction_thread(void)
-{
-    char name[16] = "";
-    return prctl(PR_GET_NAME, name) == 0 && strcmp(name, "rocksdb:low") == 0;
-}
-
 static enum reaction reaction_for_name(const char *name)
 {
     /* RocksDB also writes these lines in the loop's thread, and while it holds its mutex. */
@@ -69,7 +93,7 @@ static enum reaction reaction_for_name(const char *name)
         return DISCARDS;
     /* A compaction must give its space back, because it may itself have filled the disk. */
     if (fnmatch("*.sst", name, 0) == 0)
-        return is_closing || is_compaction_thread() ? RETURNS : WAITS;
+        return is_closing || thread_job() == COMPACTS ? RETURNS : WAITS;
     /* The names of the loader's and the scrubber's files begin with a small letter. */
     return name[0] >= 'a' && name[0] <= 'z' ? RETURNS : WAITS;
 }
@@ -115,7 +139,7 @@ static int sync_judge(int fd, int result)
 
 /* ---- The C library's functions ---- */
 
-static _Atomic(void *) next_open, next_write, next_rename, next_fsync, next_fdatasync,
+static _Atomic(void *) next_open, next_pread, next_write, next_rename, next_fsync, next_fdatasync,
     next_sync_file_range;
 
 static void *next_find(_Atomic(void *) *known, const char *name)
@@ -140,6 +164,8 @@ int open(const char *file, int oflag, ...)
     bool has_mode = (oflag & O_CREAT) != 0 || (oflag & O_TMPFILE) == O_TMPFILE;
     mode_t mode = has_mode ? va_arg(rest, mode_t) : 0;
     va_end(rest);
+    if (has_mode && thread_job() == FLUSHES && fnmatch("*.sst", file, 0) == 0)
+        flush_count++;
     for (;;) {
         int fd = NEXT(open)(file, oflag, mode);
         enum reaction reaction = fd >= 0 ? RETURNS : reaction_for(file);
@@ -154,6 +180,8 @@ ssize_t write(int fd, const void *buf, size_t n)
     for (;;) {
         char path[PATH_MAX];
         ssize_t written = NEXT(write)(fd, buf, n);
+        if (written >= COUNTED_WRITE_SIZE_MIN && thread_job() == FLUSHES)
+            flushed_bytes += (uint64_t)written;
         if (written >= 0 || !store_full_disk_is_cause(errno))
             return written;
         path_of(fd, path);
@@ -175,7 +203,16 @@ int rename(const char *old, const char *new)
     }
 }
 
-/* These three are weak, because tests and benchmarks that count or delay syncs define them too. */
+/* These four are weak, because tests and benchmarks that count or delay reads and syncs define them too. */
+
+/* The output of a compaction is no measure of its progress: it may drop or compress most of its input. */
+__attribute__((weak)) ssize_t pread(int fd, void *buf, size_t nbytes, off_t offset)
+{
+    ssize_t size = NEXT(pread)(fd, buf, nbytes, offset);
+    if (size > 0 && thread_job() == COMPACTS)
+        compacted_bytes += (uint64_t)size;
+    return size;
+}
 
 __attribute__((weak)) int fsync(int fd)
 {

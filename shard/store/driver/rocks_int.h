@@ -2,7 +2,8 @@
  * shard/store/driver/rocks_int -- what the files of shard/store/driver/rocks.h share. rocks.c opens the store
  * and writes, rocks_options.c configures RocksDB, rocks_get.c reads single rows, rocks_iterator.c
  * reads ranges, rocks_flushed.c waits until a write is on the disk,
- * rocks_threads.c starts its threads, rocks_calls.c hides a full disk from it, and rocks_error.c handles its errors.
+ * rocks_threads.c starts its threads, rocks_calls.c hides a full disk from it and counts its progress,
+ * and rocks_error.c handles its errors.
  */
 #ifndef TORC_SHARD_STORE_DRIVER_ROCKS_INT_H
 #define TORC_SHARD_STORE_DRIVER_ROCKS_INT_H
@@ -16,12 +17,6 @@
 #include "shard/store/driver/readers.h"
 #include "shard/store/driver/rocks.h"
 #include "shard/store/state/kv_int.h"
-
-enum {
-    /* Leaves room for the files that come during the compaction after a bulk load. RocksDB stops
-     * writes at 36. */
-    LEVEL0_SLOWDOWN_FILES = STORE_BULK_FILES_MAX + 12,
-};
 
 struct store_snapshot {
     const rocksdb_snapshot_t *snapshot;
@@ -54,9 +49,9 @@ struct rocks_kv {
     struct store_scrubber *scrubber;
     struct store_readers *readers;
     uint8_t bulk_key;
-    uint64_t debt_max;
-    bool behind;          /* The compaction backlog exceeds debt_max. */
-    uint64_t write_at_ns; /* While `behind` is true, no write starts before this time. */
+    uint64_t written_bytes, file_size; /* See struct store_intake_facts. */
+    bool is_overrun; /* Writes wait until compactions have read overrun_until_bytes. */
+    uint64_t overrun_until_bytes;
     char *path;
     size_t snapshots_out, iterators_out, loads_out;
     void (*damaged)(void *context, const char *error); /* See struct store_rocks_config. */
@@ -83,13 +78,19 @@ bool rocks_is_damage(const char *error);
 /* Ends the process after an error, since the state of the store is unknown. NULL is a no-op. */
 void rocks_die_on_error(const struct rocks_kv *kv, const char *operation, const char *error);
 
-/* Call it before RocksDB is opened, which would start the threads with the caller's priority. */
-void rocks_threads_start(void);
+/* Sets the number of threads that compact. Call it before RocksDB is opened, which would start the
+ * threads with the caller's priority. A thread that is no longer wanted finishes its compaction. */
+void rocks_threads_set(int count);
 
 /* Names the directory of the store that is opened next. Only that store is safe from a full disk. */
 void rocks_calls_opening(const char *path);
 /* From now on a flush without room fails. No load may follow. */
 void rocks_calls_closing(void);
+
+struct rocks_progress {
+    uint64_t flush_count, flushed_bytes, compacted_bytes; /* See struct store_intake_facts. */
+};
+struct rocks_progress rocks_calls_progress(void);
 
 /* The most memtables that RocksDB keeps. */
 int rocks_memtables_max(const struct store_rocks_config *config);

@@ -19,6 +19,7 @@ enum {
     COMPACTION_READ_SIZE = 256 << 10, /* Otherwise a compaction reads each block by itself. */
     LOG_LEVEL_WARN = 2,
     LEVELS = 7,
+    FILES_OUT_OF_REACH = 1 << 20,
     /* A table file goes to the disk in pieces of this size, and a sync of the log may wait for one or two.
      * Smaller pieces would slow down flushes and compactions on a disk that takes a millisecond for each. */
     FILE_SYNC_SIZE = 256 << 10,
@@ -86,10 +87,11 @@ static size_t memtables_merged(const struct store_rocks_config *config)
     return count < MEMTABLES_MERGED_MAX ? count : MEMTABLES_MERGED_MAX;
 }
 
-/* Two write buffers: the store fills one while RocksDB flushes the other. */
+/* The store fills one write buffer while RocksDB flushes another. Writers slow down in the rest if the flush
+ * is late. Unless the write buffer was set small, unflushed_size_max is reached first. */
 int rocks_memtables_max(const struct store_rocks_config *config)
 {
-    return 2 * (int)memtables_merged(config);
+    return 4 * (int)memtables_merged(config);
 }
 
 rocksdb_cache_t *rocks_block_cache_new(const struct store_rocks_config *config)
@@ -114,16 +116,20 @@ rocksdb_options_t *rocks_options_new(const struct store_rocks_config *config,
     rocksdb_options_set_min_write_buffer_number_to_merge(options, (int)merged);
     rocksdb_options_set_max_write_buffer_number(options, rocks_memtables_max(config));
     rocksdb_options_set_level0_file_num_compaction_trigger(options, STORE_LEVEL0_FILES);
-    rocksdb_options_set_level0_slowdown_writes_trigger(options, LEVEL0_SLOWDOWN_FILES);
     rocksdb_options_set_max_bytes_for_level_base(options, level1_size(config));
     rocksdb_options_set_max_bytes_for_level_multiplier(options, LEVEL_GROWTH);
-    /* check_compactions replaces these limits. */
+    /* At these limits RocksDB would refuse all writes until a whole compaction has ended. The node
+     * paces writers instead (shard/store/state/intake.h). */
+    rocksdb_options_set_level0_slowdown_writes_trigger(options, FILES_OUT_OF_REACH);
+    rocksdb_options_set_level0_stop_writes_trigger(options, FILES_OUT_OF_REACH);
     rocksdb_options_set_soft_pending_compaction_bytes_limit(options, 0);
     rocksdb_options_set_hard_pending_compaction_bytes_limit(options, 0);
     rocksdb_options_set_manifest_preallocation_size(options, MANIFEST_STEP);
     rocksdb_options_set_max_compaction_bytes(options, STORE_COMPACTION_SIZE_MAX);
     rocksdb_options_set_max_open_files(options, config->open_files_max);
-    rocksdb_options_set_max_background_jobs(options, config->background_jobs_max);
+    rocksdb_options_set_max_background_jobs(options, config->compaction_threads + 1 /* flushes */);
+    /* Level 0 has only one compaction at a time, so threads must share that one by ranges of keys. */
+    rocksdb_options_set_max_subcompactions(options, (uint32_t)config->compaction_threads);
     rocksdb_options_set_bytes_per_sync(options, FILE_SYNC_SIZE);
     /* RocksDB syncs only when it empties this buffer, which would otherwise have 1 MiB. */
     rocksdb_options_set_writable_file_max_buffer_size(options, FILE_SYNC_SIZE);

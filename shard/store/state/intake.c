@@ -6,7 +6,8 @@ enum {
     MS_PER_SECOND = 1000,
     /* The speed is a mean over about this time, because a compaction pauses for each sync. */
     SPEED_MEAN_MS = 4000,
-    SPEED_AT_START = 32 << 20,
+    FILE_MEAN_COUNT = 8,
+    FILE_SECONDS_MAX = 8, /* With small files, the lowest limit fills one in this time. */
     /* The room ends here. Writes that are under way, or that always pass, add the other files. */
     ROOM_FILES = STORE_INTAKE_FILES_MAX - 3,
     /* The limit tightens from STORE_INTAKE_FREE_FILES on, and has its full strictness here. */
@@ -61,8 +62,25 @@ static void measure_compactions(struct store_intake *intake, const struct store_
         return;
     TORC_ASSERT(facts->compacted_bytes >= intake->facts.compacted_bytes);
     uint64_t bytes = facts->compacted_bytes - intake->facts.compacted_bytes;
-    intake->compaction_speed = (intake->compaction_speed * SPEED_MEAN_MS + bytes * MS_PER_SECOND) /
-                               (SPEED_MEAN_MS + elapsed_ms);
+    intake->compaction_speed =
+        (intake->compaction_speed * intake->measured_ms + bytes * MS_PER_SECOND) /
+        (intake->measured_ms + elapsed_ms);
+    intake->measured_ms = lesser(intake->measured_ms + elapsed_ms, SPEED_MEAN_MS);
+}
+
+/* Small rows fill a write buffer with fewer bytes than its size, and large batches overfill it. A much
+ * smaller file has another cause than writes, such as a new cluster map. */
+static void measure_files(struct store_intake *intake, const struct store_intake_facts *facts)
+{
+    TORC_ASSERT(facts->flush_count >= intake->facts.flush_count);
+    uint64_t count = facts->flush_count - intake->facts.flush_count;
+    if (count > 0) {
+        uint64_t bytes = facts->written_bytes - intake->file_began_bytes;
+        intake->file_size =
+            (intake->file_size * FILE_MEAN_COUNT + bytes) / (FILE_MEAN_COUNT + count);
+        intake->file_began_bytes = facts->written_bytes;
+    }
+    intake->file_size = greater(intake->file_size, facts->file_size / 2);
 }
 
 static uint64_t strictness_between(uint64_t value, uint64_t free, uint64_t strict)
@@ -87,11 +105,11 @@ static void update_strictness(struct store_intake *intake, const struct store_in
 static uint64_t rate_for_compactions(struct store_intake *intake,
                                      const struct store_intake_facts *facts)
 {
-    uint64_t room = greater(excess(ROOM_FILES, facts->level0_files), 1) * facts->file_size;
+    uint64_t room = greater(excess(ROOM_FILES, facts->level0_files), 1) * intake->file_size;
     update_strictness(intake, facts, room);
     if (intake->strictness == 0)
         return STORE_INTAKE_UNLIMITED;
-    uint64_t deep_max = facts->file_size * ROOM_FILES * AMPLIFICATION_MAX;
+    uint64_t deep_max = intake->file_size * ROOM_FILES * AMPLIFICATION_MAX;
     uint64_t backlog = greater(facts->level0_backlog_bytes, lesser(facts->backlog_bytes, deep_max));
     return scaled(intake->compaction_speed * STRICTNESS_FULL / intake->strictness, room, backlog);
 }
@@ -121,21 +139,33 @@ static uint64_t rate_for_flushes(struct store_intake *intake,
 
 /* ---- Interface ---- */
 
+/* A store may start with a backlog. The first measurements soon outweigh this guess of its speed. */
+static struct store_intake intake_at_start(const struct store_intake_facts *facts)
+{
+    return (struct store_intake){.has_facts = true,
+                                 .facts.flush_count = facts->flush_count,
+                                 .compaction_speed = facts->file_size,
+                                 .measured_ms = STORE_INTAKE_INTERVAL_MS,
+                                 .file_size = facts->file_size,
+                                 .file_began_bytes = facts->written_bytes};
+}
+
 struct store_intake_limit store_intake_update(struct store_intake *intake,
                                               const struct store_intake_facts *facts,
                                               uint64_t now_ms)
 {
     TORC_ASSERT(now_ms >= intake->updated_ms);
     if (!intake->has_facts)
-        intake->compaction_speed = SPEED_AT_START;
+        *intake = intake_at_start(facts);
+    measure_files(intake, facts);
     measure_compactions(intake, facts, now_ms - intake->updated_ms);
     uint64_t compactions = rate_for_compactions(intake, facts);
     uint64_t flushes = rate_for_flushes(intake, facts, now_ms);
-    intake->has_facts = true;
     intake->facts = *facts;
     intake->updated_ms = now_ms;
 
-    uint64_t rate = greater(lesser(compactions, flushes), STORE_INTAKE_RATE_MIN);
+    uint64_t rate_min = lesser(facts->file_size / FILE_SECONDS_MAX + 1, STORE_INTAKE_RATE_MIN);
+    uint64_t rate = greater(lesser(compactions, flushes), rate_min);
     if (rate == STORE_INTAKE_UNLIMITED)
         return (struct store_intake_limit){STORE_INTAKE_NONE, rate};
     return (struct store_intake_limit){

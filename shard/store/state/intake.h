@@ -21,7 +21,7 @@
 
 enum {
     STORE_INTAKE_INTERVAL_MS = 100,    /* The time between two updates while writes arrive. */
-    STORE_INTAKE_RATE_MIN = 128 << 10, /* No limit is lower. */
+    STORE_INTAKE_RATE_MIN = 128 << 10, /* The lowest limit, unless files are below 1 MiB. */
     STORE_INTAKE_FREE_FILES = 16,      /* So many files in level 0 cause no limit. */
     STORE_INTAKE_FILES_MAX = 48,       /* Writers that keep to the rate leave fewer in level 0. */
 };
@@ -38,7 +38,7 @@ struct store_intake_facts {
     uint64_t flush_count;         /* Total of the flushes that have begun. */
     uint64_t flushed_bytes;       /* Total that flushes have written. */
 
-    uint64_t file_size; /* About so many written bytes add a file to level 0. */
+    uint64_t file_size; /* The written bytes for which the settings expect a file in level 0. */
     uint64_t level0_files;
     uint64_t level0_backlog_bytes; /* What a compaction of level 0 reads: levels 0 and 1. */
     uint64_t backlog_bytes;        /* What all due compactions read, in all levels. */
@@ -65,7 +65,10 @@ struct store_intake {
     struct store_intake_facts facts; /* Of the last update. */
     uint64_t updated_ms;
     uint64_t compaction_speed; /* Bytes per second while compactions run. */
-    uint64_t strictness;
+    uint64_t measured_ms;      /* The time on which that speed rests. */
+    uint64_t file_size;        /* The mean of the written bytes between two flushes. */
+    uint64_t file_began_bytes; /* written_bytes when the last flush began. */
+    uint64_t strictness;       /* 0: compactions set no limit. */
     /* The time, flushed_bytes and unflushed_bytes at the first update during the present flush. */
     uint64_t flush_seen_ms, flush_seen_bytes, flush_size;
 };

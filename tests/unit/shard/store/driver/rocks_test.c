@@ -284,47 +284,6 @@ TEST_BODY(store_driver, rocks_tells_stalls_from_errors, setup, teardown)
     cr_assert_not(store_rocks_is_stall("IO error: File too large"));
 }
 
-/* With a large compaction backlog, writes are slowed down, but no call waits. When the backlog is
- * gone, writes are fast again. */
-TEST_BODY(store_driver, rocks_slows_down_behind_its_compactions, setup, teardown)
-{
-    enum { VALUE_SIZE = 300 << 10, BUSY_MAX = 3 };
-    static uint8_t bytes[VALUE_SIZE];
-    struct base_prng prng = base_prng_seeded(1);
-    for (size_t i = 0; i < VALUE_SIZE; i++)
-        bytes[i] = (uint8_t)base_prng_next(&prng);
-    struct store_rocks_config config = store_rocks_config_default(path);
-    struct store_kv *kv;
-    config.create = true;
-    config.free_size_min = 0;
-    config.compaction_debt_max = VALUE_SIZE;
-    cr_assert_eq(store_rocks_open(&config, error, sizeof(error), &kv), TORC_OK, "%s", error);
-    rocksdb_env_t *env = rocksdb_create_default_env();
-    rocksdb_env_set_background_threads(env, 0); /* No threads, so nothing is compacted. */
-    uint64_t deadline_ms = now_ms() + 30000;
-    unsigned busy = 0, written = 0;
-    while (busy < BUSY_MAX && now_ms() < deadline_ms) {
-        char key[16];
-        snprintf(key, sizeof(key), "%u", written % 50);
-        bool done = put_once(kv, key, base_bytes_of(bytes, VALUE_SIZE)) == TORC_OK;
-        written += done;
-        busy += !done;
-        store_kv_flush(kv);
-        nanosleep(&(struct timespec){.tv_nsec = 5000000}, NULL);
-    }
-    cr_assert_eq(busy, BUSY_MAX);
-    cr_assert_lt(written * VALUE_SIZE, 64U << 20); /* RocksDB's memory was not full. */
-    rocksdb_env_set_background_threads(env, 1);
-    for (unsigned in_a_row = 0; in_a_row < 20 && now_ms() < deadline_ms; in_a_row++) {
-        if (put_once(kv, "key", base_bytes_of(bytes, VALUE_SIZE)) != TORC_OK)
-            in_a_row = 0;
-        nanosleep(&(struct timespec){.tv_nsec = 5000000}, NULL);
-    }
-    cr_assert_lt(now_ms(), deadline_ms);
-    rocksdb_env_destroy(env);
-    store_kv_close(kv);
-}
-
 /* On a full disk, writes continue in memory until it would have to be flushed. All data can be
  * read. */
 TEST_BODY(store_driver, rocks_says_full_on_a_full_disk, setup, teardown)

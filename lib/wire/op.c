@@ -311,13 +311,20 @@ static bool op_drains(const struct wire_op *op)
     return info_of(op->type)->effect == WIRE_ADDS && (op->flags & WIRE_OP_DRAINS) != 0;
 }
 
+enum wire_growth wire_op_growth(const struct wire_op *op)
+{
+    if (info_of(op->type)->effect == WIRE_ADDS || (op->type == WIRE_OP_LOAD && op->b != 0))
+        return op_drains(op) ? WIRE_GROWTH_DRAINING : WIRE_GROWTH_ANY;
+    return WIRE_GROWTH_NONE;
+}
+
 enum wire_growth wire_request_growth(const struct wire_request *request)
 {
     enum wire_growth growth = WIRE_GROWTH_NONE;
     struct wire_op op;
     for (size_t cursor = 0; growth != WIRE_GROWTH_ANY && wire_op_next(request, &cursor, &op);) {
-        if (info_of(op.type)->effect == WIRE_ADDS || (op.type == WIRE_OP_LOAD && op.b != 0))
-            growth = op_drains(&op) ? WIRE_GROWTH_DRAINING : WIRE_GROWTH_ANY;
+        enum wire_growth of_op = wire_op_growth(&op);
+        growth = of_op > growth ? of_op : growth;
     }
     return growth;
 }

@@ -397,6 +397,7 @@ enum wire_growth {
     WIRE_GROWTH_DRAINING, /* All operations with the effect WIRE_ADDS have WIRE_OP_DRAINS. */
     WIRE_GROWTH_ANY,
 };
+enum wire_growth wire_op_growth(const struct wire_op *op);
 enum wire_growth wire_request_growth(const struct wire_request *request);
 /* Returns true if the request is a part of a long transaction. */
 static inline bool wire_request_is_staged(const struct wire_request *request)

@@ -40,7 +40,8 @@
     X(MOVE, "move")                                                                                \
     X(BACKLOG, "backlog")                                                                          \
     X(OTHER_SHARDS, "other_shards")                                                                \
-    X(PACED, "paced")
+    X(PACED, "paced")                                                                              \
+    X(OVERLOAD, "overload")
 
 enum wire_cause {
 #define WIRE_CAUSE_ENUM(name, text) WIRE_CAUSE_##name,

@@ -84,6 +84,17 @@ void data_value_write(uint8_t *value, size_t size, const uint8_t key[DATA_KEY_SI
     memcpy(value + DATA_VALUE_SIZE_MIN, pool() + place, size - DATA_VALUE_SIZE_MIN);
 }
 
+void data_noise_write(uint8_t *value, size_t size, struct base_prng *prng)
+{
+    size_t at = 0;
+    for (; size - at >= sizeof(uint64_t); at += sizeof(uint64_t)) {
+        uint64_t word = base_prng_next(prng);
+        memcpy(value + at, &word, sizeof(word));
+    }
+    for (; at < size; at++)
+        value[at] = (uint8_t)base_prng_next(prng);
+}
+
 bool data_value_good(struct base_bytes value, size_t size, const uint8_t key[DATA_KEY_SIZE])
 {
     if (value.size != size || memcmp(value.data, key, DATA_KEY_SIZE) != 0)

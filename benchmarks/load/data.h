@@ -39,6 +39,8 @@ void data_key_write(uint8_t key[DATA_KEY_SIZE], uint64_t index);
 /* Creates a value of this key. */
 void data_value_write(uint8_t *value, size_t size, const uint8_t key[DATA_KEY_SIZE],
                       struct base_prng *prng);
+/* Creates a value that shares no bytes with others. Values from the pool overlap now and then, and compress a little. */
+void data_noise_write(uint8_t *value, size_t size, struct base_prng *prng);
 /* Returns true if the value belongs to this key, has this size, and every byte is right. */
 bool data_value_good(struct base_bytes value, size_t size, const uint8_t key[DATA_KEY_SIZE]);
 

@@ -11,7 +11,7 @@
 #include "lib/base/alloc.h"
 #include "lib/base/assert.h"
 
-enum { EVENTS_MAX = 256, SILENCE_S_MAX = 30 };
+enum { EVENTS_MAX = 256, SILENCE_S_MAX = 30, CLOCK_INTERVAL_NS = 10000000 };
 
 #define NS_PER_S UINT64_C(1000000000)
 
@@ -35,7 +35,10 @@ uint64_t load_now_ns(void)
 
 void load_value_write(struct load *load, const struct load_request *request, uint8_t *value)
 {
-    data_value_write(value, load->options.value_size, request->key, &load->prng);
+    if (load->options.noise)
+        data_noise_write(value, load->options.value_size, &load->prng);
+    else
+        data_value_write(value, load->options.value_size, request->key, &load->prng);
 }
 
 bool load_value_good(const struct load *load, const struct load_request *request,
@@ -132,7 +135,7 @@ static uint64_t begin_due_rounds(struct load *load)
         uint64_t due_ns = next_due_ns(load), now_ns = load_now_ns();
         if (due_ns > now_ns)
             return due_ns - now_ns;
-        if (now_ns - due_ns > SILENCE_S_MAX * NS_PER_S)
+        if (!load->options.overload && now_ns - due_ns > SILENCE_S_MAX * NS_PER_S)
             load_fail("the server is %d s behind the rate", SILENCE_S_MAX);
         struct load_client *client = load->first_idle;
         load->first_idle = client->next_idle;
@@ -145,9 +148,8 @@ static uint64_t begin_due_rounds(struct load *load)
 
 /* ---- The loop ---- */
 
-static void end_round(struct load *load, struct load_client *client)
+static void count_round(struct load *load, struct load_client *client)
 {
-    uint64_t now_ns = load_now_ns();
     for (unsigned i = 0; client->wait_bad && i < client->request_count; i++)
         client->bad += client->requests[i].op == LOAD_SET;
     unsigned wanted = client->request_count;
@@ -155,7 +157,14 @@ static void end_round(struct load *load, struct load_client *client)
     unsigned bad = client->bad < wanted ? client->bad : wanted;
     load->errors += bad;
     load->done += wanted - bad;
-    if (bad == 0)
+}
+
+static void end_round(struct load *load, struct load_client *client)
+{
+    uint64_t now_ns = load_now_ns();
+    if (!load->options.overload)
+        count_round(load, client);
+    if (load->options.overload || client->bad == 0)
         summary_add(&load->summary, now_ns - client->began_ns);
     load->ended_ns = now_ns;
     bool over = load->options.mode != LOAD_MODE_FILL && now_ns >= load->end_ns;
@@ -172,6 +181,8 @@ void load_answered(struct load *load, struct load_request *request, bool good)
         client->wait_bad = true;
     else if (!good)
         client->bad++;
+    if (load->options.overload)
+        (*(good ? &load->done : &load->errors))++;
     TORC_ASSERT(client->answered < client->request_count);
     if (++client->answered == client->request_count)
         end_round(load, client);
@@ -190,6 +201,8 @@ static void turn(struct load *load, int epoll_fd)
 {
     struct epoll_event events[EVENTS_MAX];
     uint64_t wait_ns = begin_due_rounds(load);
+    if (load->options.overload && (wait_ns == 0 || wait_ns > CLOCK_INTERVAL_NS))
+        wait_ns = CLOCK_INTERVAL_NS;
     const struct timespec wait = {(time_t)(wait_ns / NS_PER_S), (long)(wait_ns % NS_PER_S)};
     int count = wait_ns > 0 ? epoll_pwait2(epoll_fd, events, EVENTS_MAX, &wait, NULL)
                             : epoll_wait(epoll_fd, events, EVENTS_MAX, SILENCE_S_MAX * 1000);
@@ -199,17 +212,37 @@ static void turn(struct load *load, int epoll_fd)
         load_fail("no reply for %d s", SILENCE_S_MAX);
     for (int i = 0; i < count; i++)
         load->options.backend->receive(load, events[i].data.ptr);
+    if (load->options.overload)
+        load->ended_ns = load_now_ns();
+}
+
+static bool is_over(const struct load *load)
+{
+    if (load->options.overload && (load->ended_ns >= load->end_ns || load->is_stopped))
+        return true;
+    return load->live == 0 && !has_rounds_left(load);
+}
+
+/* These rounds count with their time so far. Otherwise a server that answers nothing would have no latency. */
+static void add_unfinished_rounds(struct load *load)
+{
+    for (unsigned i = 0; i < load->options.clients; i++) {
+        const struct load_client *client = &load->clients[i];
+        if (client->answered < client->request_count)
+            summary_add(&load->summary, load_now_ns() - client->began_ns);
+    }
+    for (; has_rounds_left(load) && next_due_ns(load) < load->ended_ns; load->rounds++)
+        summary_add(&load->summary, load->ended_ns - next_due_ns(load));
 }
 
 static void report_when_due(struct load *load)
 {
     uint64_t due_ns = load->begin_ns + load->options.report_seconds * UINT64_C(1000000000);
-    if (load->options.report_seconds == 0 || load->ended_ns < due_ns ||
-        (load->live == 0 && !has_rounds_left(load)))
+    if (load->options.report_seconds == 0 || load->ended_ns < due_ns || is_over(load))
         return;
     load->options.report(load);
     load->begin_ns = load->ended_ns;
-    load->done = load->errors = 0;
+    load->done = load->errors = load->unknown = 0;
     load->summary = (struct summary){0};
 }
 
@@ -241,10 +274,11 @@ void load_run(struct load *load)
         else
             load->live += begin_round(load, client);
     }
-    while (load->live > 0 || has_rounds_left(load)) {
+    while (!is_over(load)) {
         turn(load, epoll_fd);
         report_when_due(load);
     }
+    add_unfinished_rounds(load);
     options->backend->close(load);
     base_free(allocator, load->connections, connections_size);
     base_free(allocator, load->clients, clients_size);

@@ -7,10 +7,14 @@
  *
  * With a fixed rate, rounds are due at even intervals, and any idle client takes the next one. The time of a
  * round counts from when it was due. So a pause of the server also shows in the rounds that it has put off.
+ *
+ * An overloaded server may never catch up. So with `overload` the clock alone decides when the loop reports and ends.
+ * Each reply then counts when it arrives, and the summary also has the rounds that failed or are not over at the end.
  */
 #ifndef TORC_BENCHMARKS_LOAD_LOAD_H
 #define TORC_BENCHMARKS_LOAD_LOAD_H
 
+#include <signal.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -48,7 +52,9 @@ struct load_options {
     size_t value_size;
     uint64_t key_count, seed;
     bool zipf;
-    int cpu; /* Run only on this CPU. -1: on any. */
+    bool overload;
+    bool noise; /* Every byte of a value is random, so no reader can check it. */
+    int cpu;    /* Run only on this CPU. -1: on any. */
     /* Call `report` every so many seconds and start the counts again. 0: never. */
     unsigned report_seconds;
     void (*report)(const struct load *load);
@@ -92,7 +98,9 @@ struct load {
     uint64_t begin_ns; /* Start of the current measurement. */
     uint64_t end_ns, ended_ns;
     uint64_t done, errors;
-    unsigned live; /* Clients that wait for replies. */
+    uint64_t unknown;                 /* Errors that begin with UNKNOWN. */
+    volatile sig_atomic_t is_stopped; /* Ends a run with `overload` early. */
+    unsigned live;                    /* Clients that wait for replies. */
     /* With a fixed rate: when the first round was due, the rounds so far, and a queue of the idle clients. */
     uint64_t first_due_ns, rounds;
     struct load_client *first_idle, *last_idle;

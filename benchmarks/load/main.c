@@ -34,18 +34,27 @@ static double us(const struct summary *summary, unsigned permille)
 static void print(const struct load *load)
 {
     double seconds = (double)(load->ended_ns - load->begin_ns) / 1e9;
-    printf("{\"operations\": %" PRIu64 ", \"errors\": %" PRIu64 ", \"seconds\": %.3f, "
+    printf("{\"operations\": %" PRIu64 ", \"errors\": %" PRIu64 ", \"unknown\": %" PRIu64
+           ", \"seconds\": %.3f, "
            "\"ops_s\": %.1f, \"p50_us\": %.1f, \"p99_us\": %.1f, \"p999_us\": %.1f, "
            "\"max_us\": %.1f, \"client_cpu_s\": %.3f}\n",
-           load->done, load->errors, seconds, seconds > 0 ? (double)load->done / seconds : 0,
-           us(&load->summary, 500), us(&load->summary, 990), us(&load->summary, 999),
-           us(&load->summary, 1000), cpu_seconds());
+           load->done, load->errors, load->unknown, seconds,
+           seconds > 0 ? (double)load->done / seconds : 0, us(&load->summary, 500),
+           us(&load->summary, 990), us(&load->summary, 999), us(&load->summary, 1000),
+           cpu_seconds());
     fflush(stdout);
+}
+
+static struct load load;
+
+static void stop(int number)
+{
+    (void)number;
+    load.is_stopped = true;
 }
 
 int main(int argc, char **argv)
 {
-    static struct load load;
     char text[512];
     switch (options_read(argc, argv, &load.options, text, sizeof(text))) {
     case OPTIONS_HELP:
@@ -59,6 +68,8 @@ int main(int argc, char **argv)
     }
     if (load.options.cpu >= 0)
         pin_to_cpu(load.options.cpu);
+    if (load.options.overload)
+        signal(SIGTERM, stop);
     load.options.report = print;
     load_run(&load);
     print(&load);

@@ -27,6 +27,9 @@ static const char help[] =
     "  --rate N           begin so many rounds per second, and count their time from when they "
     "were "
     "due\n"
+    "  --overload         resp, etcd: report and end on time, or at SIGTERM, however far the\n"
+    "                     server is behind. Failed and unfinished rounds count in the latencies\n"
+    "  --noise            write values that do not compress at all; a GET of them is an error\n"
     "  --seconds N        length of the load (5)\n"
     "  --value BYTES      size of the values (256)\n"
     "  --keys N           number of keys (1000000)\n"
@@ -168,6 +171,9 @@ static const char *check_combination(struct load_options *options, bool op_given
         return "--wait works only with --backend resp or redis-cluster";
     if (options->rate > 0 && options->mode == LOAD_MODE_FILL)
         return "--rate does not work with --op fill";
+    if (options->overload &&
+        (options->wait || (options->backend != &load_resp && options->backend != &load_etcd)))
+        return "--overload works only with --backend resp or etcd, and without --wait";
     if (options->first != NULL && options->backend != &load_resp)
         return "--first works only with --backend resp";
     if ((options->backend == &load_torc) != (options->cluster != NULL))
@@ -203,6 +209,10 @@ enum options_outcome options_read(int argc, char **argv, struct load_options *re
         op_given = op_given || strcmp(argv[i], "--op") == 0;
         if (strcmp(argv[i], "--wait") == 0) {
             options.wait = true;
+        } else if (strcmp(argv[i], "--overload") == 0) {
+            options.overload = true;
+        } else if (strcmp(argv[i], "--noise") == 0) {
+            options.noise = true;
         } else if (i + 1 == argc || !read_option(argv[i], argv[i + 1], &options)) {
             snprintf(text, text_size, "there is no option %s that accepts '%s'", argv[i],
                      i + 1 < argc ? argv[i + 1] : "");

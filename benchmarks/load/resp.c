@@ -82,6 +82,7 @@ static size_t read_reply(const struct load *load, const struct load_request *req
 
 static void resp_receive(struct load *load, struct load_connection *connection)
 {
+    static const char unknown[] = "-UNKNOWN";
     struct load_client *client = connection->client;
     load_receive(connection);
     size_t used = 0, size;
@@ -95,6 +96,8 @@ static void resp_receive(struct load *load, struct load_connection *connection)
                           base_bytes_of(connection->in + used, connection->in_size - used), &good);
         if (size == 0)
             break;
+        if (!good && size > sizeof(unknown))
+            load->unknown += memcmp(connection->in + used, unknown, sizeof(unknown) - 1) == 0;
         used += size;
         answered++;
         if (answered == wanted)

@@ -11,6 +11,11 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "load_test",
+    deps = ["//benchmarks/load"],
+)
+
+torc_unit_test(
     name = "options_test",
     deps = ["//benchmarks/load"],
 )

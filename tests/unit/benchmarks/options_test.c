@@ -88,6 +88,7 @@ Test(load_options, that_are_wrong_are_refused)
         "--backend resp --ports 1 --op set --cluster x",
         "--backend resp --ports 1 --op set --colour red",
         "--backend etcd --ports 1 --op set --wait",
+        "--backend resp --ports 1 --op set --wait --overload",
         "--backend libtorc --ports 1 --op set",
     };
     for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {

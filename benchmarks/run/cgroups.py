@@ -1,4 +1,4 @@
-"""Limits processes to a share of a CPU, in cgroups that the run creates and removes. Works with cgroup v1 and v2.
+"""Limits the CPU time or the writes of processes, in cgroups that the run creates and removes: cgroup v1 or v2.
 
 The run writes only into cgroups that it has created. So it never enables a controller in an existing cgroup, and never
 moves a process back into one: the processes exit where they are.
@@ -22,14 +22,15 @@ QUOTA_US, PERCENT_MIN, PERCENT_MAX = 2000, 2, 100
 WEIGHT = 16
 V1_SHARES_DEFAULT, V2_WEIGHT_DEFAULT = 1024, 100
 REMOVAL_SECONDS_MAX = 10
+V1_NAMES = {"cpu": "cpu", "io": "blkio"}
 
 
 class Unavailable(Failure):
-    """This system does not let the run create a cgroup with a CPU quota."""
+    """This system does not let the run create a cgroup with the wanted limit."""
 
 
 class Place(NamedTuple):
-    """An existing cgroup whose children have the CPU controller."""
+    """An existing cgroup whose children have the wanted controller."""
 
     folder: Path
     version: int
@@ -42,40 +43,40 @@ def words_in(path: Path) -> list[str]:
         return []
 
 
-def own_cgroup(proc: Path, version: int) -> Optional[tuple[Path, Path]]:
-    """Returns the mount point and the folder of this process's cgroup, in the hierarchy with the CPU controller."""
+def own_cgroup(proc: Path, version: int, controller: str) -> Optional[tuple[Path, Path]]:
+    """Returns the mount point and the folder of this process's cgroup, in the hierarchy with the controller."""
     memberships = [line.split(":", 2) for line in (proc / "cgroup").read_text(encoding="utf-8").splitlines()]
-    wanted = "cpu" if version == 1 else ""
+    wanted = V1_NAMES[controller] if version == 1 else ""
     paths = [Path(path) for _, controllers, path in memberships if wanted in controllers.split(",")]
     # A line is "ID PARENT DEVICE TOP MOUNT_POINT ... - TYPE SOURCE OPTIONS". In a container, TOP is its own cgroup.
     for line in (proc / "mountinfo").read_text(encoding="utf-8").splitlines():
         mount, _, file_system = (part.split() for part in line.partition(" - "))
-        is_v1 = file_system[0] == "cgroup" and "cpu" in file_system[-1].split(",")
+        is_v1 = file_system[0] == "cgroup" and wanted in file_system[-1].split(",")
         fits = is_v1 if version == 1 else file_system[0] == "cgroup2"
         if fits and paths and paths[0].is_relative_to(mount[3]) and ".." not in paths[0].parts:
             return Path(mount[4]), mount[4] / paths[0].relative_to(mount[3])
     return None
 
 
-def find_place(proc: Path = Path("/proc/self")) -> Place:
+def find_place(proc: Path = Path("/proc/self"), controller: str = "cpu") -> Place:
     """In v1 that is this process's cgroup. In v2 a cgroup with processes passes no controller on, unless it is the
     root. So the search goes up to the nearest cgroup that does, but not past a limit that the servers would escape."""
     try:
-        v1, v2 = own_cgroup(proc, 1), own_cgroup(proc, 2)
+        v1, v2 = own_cgroup(proc, 1, controller), own_cgroup(proc, 2, controller)
     except OSError as error:
         raise Unavailable(f"{error.filename}: {error.strerror}") from None
     if v1 is not None:
         return Place(v1[1], 1)
     if v2 is None:
-        raise Unavailable("no cgroup file system with the CPU controller is mounted")
+        raise Unavailable(f"no cgroup file system with the controller `{controller}` is mounted")
     top, folder = v2
-    while "cpu" not in words_in(folder / "cgroup.subtree_control"):
+    while controller not in words_in(folder / "cgroup.subtree_control"):
         if folder == top:
-            raise Unavailable(f"neither {v2[1]} nor a cgroup above it has `cpu` in its cgroup.subtree_control")
-        for name in "cpu.max", "memory.max", "memory.high":
+            raise Unavailable(f"neither {v2[1]} nor a cgroup above it has `{controller}` in its cgroup.subtree_control")
+        for name in "cpu.max", "memory.max", "memory.high", "io.max":
             if words_in(folder / name)[:1] not in ([], ["max"]):
-                raise Unavailable(f"{folder} has no `cpu` in its cgroup.subtree_control, and outside of it the servers"
-                                  f" would escape its {name}")
+                raise Unavailable(f"{folder} has no `{controller}` in its cgroup.subtree_control, and outside of it"
+                                  f" the servers would escape its {name}")
         folder = folder.parent
     return Place(folder, 2)
 
@@ -106,11 +107,11 @@ def remove(folder: Path) -> None:
         time.sleep(0.05)
 
 
-class Quotas:
-    """The cgroups of a run: a parent, and in it a child for each node. Use `quotas` to get one."""
+class Tree:
+    """The cgroups of a run: a parent, and in it a child for each node."""
 
-    def __init__(self, place: Place, percent: float) -> None:
-        self.version, self.percent = place.version, percent
+    def __init__(self, place: Place) -> None:
+        self.version = place.version
         self.parent = place.folder / f"torc-bench-{os.getpid()}"
         self.created: list[Path] = []
 
@@ -121,6 +122,25 @@ class Quotas:
             except OSError as error:
                 raise Unavailable(f"{folder} cannot be created: {error.strerror}") from None
             self.created.append(folder)
+
+    def lift(self) -> None:
+        """Ends all limits, so that the servers can stop at full speed."""
+        raise NotImplementedError
+
+    def remove_all(self) -> None:
+        with signals_held(), contextlib.ExitStack() as stack:
+            for folder in self.created:
+                stack.callback(remove, folder)
+            self.lift()  # A process needs CPU time to exit.
+            self.created = []
+
+
+class Quotas(Tree):
+    """Limits CPU time. Use `quotas` to get one."""
+
+    def __init__(self, place: Place, percent: float) -> None:
+        super().__init__(place)
+        self.percent = percent
 
     def create_parent(self) -> None:
         self.create(self.parent)
@@ -151,18 +171,47 @@ class Quotas:
             self.set_quota(folder, percent)
 
     def lift(self) -> None:
-        """Ends all quotas, so that the servers can stop at full speed."""
         name, unlimited = ("cpu.cfs_quota_us", "-1") if self.version == 1 else ("cpu.max", "max")
         for folder in self.created[1:]:
             with contextlib.suppress(Unavailable):
                 write(folder / name, unlimited)
 
-    def remove_all(self) -> None:
-        with signals_held(), contextlib.ExitStack() as stack:
-            for folder in self.created:
-                stack.callback(remove, folder)
-            self.lift()  # A process needs CPU time to exit.
-            self.created = []
+
+class WriteLimits(Tree):
+    """Limits the writes to one disk. Use `write_limits` to get one.
+
+    In v1 the limit holds only for direct writes, and for those that the process syncs itself."""
+
+    def __init__(self, place: Place, disk: str) -> None:
+        super().__init__(place)
+        self.disk = disk
+
+    def set_rate(self, folder: Path, bytes_s: Optional[int]) -> None:
+        if self.version == 1:
+            write(folder / "blkio.throttle.write_bps_device", f"{self.disk} {bytes_s or 0}")
+        else:
+            write(folder / "io.max", f"{self.disk} wbps={bytes_s or 'max'}")
+
+    def limit(self, pid: int, bytes_s: int) -> None:
+        folder = self.parent / f"node{len(self.created)}"
+        self.create(folder)
+        self.set_rate(folder, bytes_s)
+        write(folder / "cgroup.procs", pid)
+
+    def lift(self) -> None:
+        for folder in self.created[1:]:
+            with contextlib.suppress(Unavailable):
+                self.set_rate(folder, None)
+
+
+def disk_under(folder: str) -> str:
+    """Returns MAJOR:MINOR of the whole disk, since the kernel takes no limit for a partition."""
+    number = os.stat(folder).st_dev
+    device = Path(f"/sys/dev/block/{os.major(number)}:{os.minor(number)}").resolve()
+    words = words_in((device.parent if (device / "partition").exists() else device) / "dev")
+    if not words:
+        raise Unavailable(f"{folder} is on no block device")
+    return words[0]
 
 
 @contextlib.contextmanager
@@ -180,6 +229,19 @@ def quotas(place: Place, percent: float) -> Iterator[Quotas]:
     made = Quotas(place, percent)
     try:
         made.create_parent()
+        yield made
+    finally:
+        made.remove_all()
+
+
+@contextlib.contextmanager
+def write_limits(place: Place, disk: str) -> Iterator[WriteLimits]:
+    """However the block ends, no cgroup of it remains."""
+    made = WriteLimits(place, disk)
+    try:
+        made.create(made.parent)
+        if place.version == 2:
+            write(made.parent / "cgroup.subtree_control", "+io")
         yield made
     finally:
         made.remove_all()

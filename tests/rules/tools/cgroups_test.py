@@ -110,6 +110,24 @@ class ImitatedTest(unittest.TestCase):
         files = {"cpu.weight": "1600", "cgroup.subtree_control": "+cpu", "node1/cpu.max": "2000 25000"}
         self.check_quotas("fs/user", files, "node1/cpu.max", "max")
 
+    def check_write_limit(self, below, name, limited_text, unlimited_text):
+        before = self.files()
+        with cgroups.write_limits(cgroups.find_place(self.root / "proc", "io"), "8:0") as disks:
+            disks.limit(NO_PID, 1000)
+            self.assertEqual(self.files(f"{below}/{NAME}/node1"), {"cgroup.procs": str(NO_PID), name: limited_text})
+            disks.lift()
+            self.assertEqual(self.files(f"{below}/{NAME}/node1")[name], unlimited_text)
+        self.assertEqual(self.files(), before)
+
+    def test_v1_limits_writes_in_the_hierarchy_of_blkio(self):
+        self.put({"proc/cgroup": "2:cpu:/other\n1:blkio:/job\n", "blkio/job/tasks": "1",
+                  "proc/mountinfo": f"1 0 0:1 / {self.root}/blkio rw - cgroup cgroup rw,blkio\n"})
+        self.check_write_limit("blkio/job", "blkio.throttle.write_bps_device", "8:0 1000", "8:0 0")
+
+    def test_v2_limits_writes_where_io_is_passed_on(self):
+        self.v2({"fs/cgroup.subtree_control": "cpu io", "fs/user/cgroup.subtree_control": "cpu"})
+        self.check_write_limit("fs", "io.max", "8:0 wbps=1000", "8:0 wbps=max")
+
     def test_a_failure_and_ctrl_c_leave_no_cgroup(self):
         self.v1()
         for error in Failure, KeyboardInterrupt:

@@ -1,6 +1,6 @@
 #!/bin/bash
-# bench.sh all|redis|torc|capacity|cuts|micro|layout|instructions DIR [PART...] -- installs and builds the programs that
-# ./dev bench measures. The PARTs are those of `capacity`.
+# bench.sh all|redis|etcd|torc|capacity|cuts|micro|layout|instructions DIR [PART...] -- installs and builds the programs
+# that ./dev bench measures. The PARTs are those of `capacity`.
 set -euo pipefail
 
 # shellcheck source=tools/lib.sh
@@ -46,6 +46,7 @@ capacity)
     done
     ;;
 redis) install_packages redis-server ;;
+etcd) install_peers etcd-server etcd-client ;;
 *)
     mapfile -t names < <(package_names <benchmarks/packages.txt)
     install_peers "${names[@]}"
@@ -53,4 +54,4 @@ redis) install_packages redis-server ;;
         go build -o "$dir/etcd-load" benchmarks/etcd_load/main.go || fail "etcd-load was not built; the errors of the Go compiler are above"
     ;;
 esac
-bazel_build "//benchmarks/load:all //admin:all //shard/driver:all //router/driver:all //tests/cluster/shard/slow_reads:libslow_reads.so"
+bazel_build "//benchmarks/load:all //admin:all //shard/driver:all //router/driver:all //tests/cluster/shard/slow_reads:libslow_reads.so //tests/cluster/lib/preload:libvolume.so"

@@ -85,3 +85,10 @@ cc_binary(
     linkopts = ["-ldl"],
     linkshared = True,
 )
+
+cc_binary(
+    name = "libdetour.so",
+    srcs = ["detour.c"],
+    linkopts = ["-ldl"],
+    linkshared = True,
+)

@@ -15,7 +15,7 @@ import statistics
 import outputs
 from filled import CLIENTS, Found, bar_table, judged, say
 from processes import Failure, cpu_seconds, run
-from servers import ADMIN, FILL, LOAD
+from servers import FILL, LOAD, admin_of
 
 KEYS, PAIRS_PER_ROUND, TURNS = 10000, 4, 4
 CASES = [(op, pipeline) for pipeline in (1, 16) for op in ("get", "set")]
@@ -25,7 +25,7 @@ class Cluster:
     """Uses only options that every version of `torc-admin dev` has."""
 
     def __init__(self, checkout: str, folder: str, port: int, value: int) -> None:
-        self.admin, self.folder, self.port = os.path.abspath(os.path.join(checkout, ADMIN)), folder, port
+        self.admin, self.folder, self.port = admin_of(checkout), folder, port
         self.load = [LOAD, "--backend", "resp", "--ports", str(port), "--keys", str(KEYS), "--value", str(value)]
         self.pids: list[int] = []
 
@@ -72,8 +72,6 @@ def run_against(options: argparse.Namespace, folder: str, machine: Found) -> boo
     """Returns True if the report was written."""
     ours = Cluster(".", f"{folder}/ours", options.port, options.value)
     theirs = Cluster(options.against, f"{folder}/theirs", options.port + 10, options.value)
-    if not os.access(theirs.admin, os.X_OK):
-        raise Failure(f"there is no {theirs.admin}: run ./dev build in that checkout")
     names = [f"{op.upper()}, pipeline {pipeline}" for op, pipeline in CASES]
     pairs = []
     for _ in range(PAIRS_PER_ROUND * options.rounds):

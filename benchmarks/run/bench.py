@@ -22,6 +22,7 @@ import capacity  # noqa: E402
 import cgroups  # noqa: E402
 import figures  # noqa: E402
 import outputs  # noqa: E402
+import overload  # noqa: E402
 import plot  # noqa: E402
 from figures import Row  # noqa: E402
 from processes import Failure, Refusal, check_ports, cpu_seconds, run, stay_on  # noqa: E402
@@ -52,7 +53,9 @@ class Mode(NamedTuple):
 MODES = {
     "instructions": Mode("instructions", "rounds renew"),
     "capacity": Mode("capacity", "quick only rounds seconds value quota"),
-    "bulk": Mode("torc", "quick keys"),
+    "bulk": Mode("torc", "quick keys rounds against"),
+    "overload": Mode("torc", "quick only seconds against"),
+    "fill": Mode("torc", "quick size seconds", size=7630),  # 8 GB
     "values": Mode("torc", "quick size seconds value", value=4096, size=800),
     "cache": Mode("redis", "quick keys rounds seconds value"),
     "against": Mode("torc", "rounds value"),
@@ -60,7 +63,7 @@ MODES = {
     "elements": Mode("redis", "quick rounds"),
     "hyperloglog": Mode("torc", "quick rounds"),
     "layout": Mode("layout", "size", size=16),
-    "tail": Mode("all", "quick keys seconds value rate", value=1000),
+    "tail": Mode("etcd", "quick keys rounds seconds value rate", value=1000),
     "cuts": Mode("cuts", "quick rounds seconds value rate"),
     "history": Mode("torc", "quick keys rounds seconds value rate size big_size", size=1430),
     "follow": Mode("torc", "quick value size big_size", value=1000, size=96),  # 100 MB
@@ -140,6 +143,7 @@ def make_parser() -> Parser:
     parser.add_argument("--quick", action="store_true", help="fewer keys and cases, one round: only a trial run")
     words = "run only these peers, operations, numbers of clients, xPIPELINE, choices of keys, or pinned cases"
     words += f"; with --capacity: {', '.join(capacity.WORDS)}, or numbers of nodes"
+    words += f"; with --overload: {', '.join(overload.WORDS)}"
     parser.add_argument("--only", metavar="WORD,...", help=words)
     parser.add_argument("--json", metavar="FILE", help="results, with a picture beside the file (DIR/bench.json)")
     parser.add_argument("--keep", action="store_true", help="keep the servers' data and logs")
@@ -182,12 +186,20 @@ def make_parser() -> Parser:
     parser.add_argument("--rate", type=positive, help="SETs per second for --tail, --history (2000), --cuts (500)")
     bulk = "only measure how fast one connection loads keys of 1,000 bytes"
     parser.add_argument("--bulk", action="store_true", help=bulk)
+    delay = "--bulk: the time of a message between two nodes, and between the router and a node, in each direction"
+    parser.add_argument("--delay", type=positive, metavar="MS", help=delay)
+    overloaded = "only offer half to ten times the writes that the disk or a CPU takes, beside etcd and Kvrocks"
+    parser.add_argument("--overload", action="store_true", help=overloaded)
+    parser.add_argument("--beside", metavar="FILE", help="--overload: also show the curves of this earlier result")
+    fill = "only fill three nodes on volumes of 125 MB/s, for --seconds (900) or to --size (7630), beside a reader"
+    parser.add_argument("--fill", action="store_true", help=fill)
     values = "only measure values of 2 to 100 KB: hot GETs, deep pipelines, and overwriting --size of them (800)"
     parser.add_argument("--values", nargs="?", const="all", choices=["all", "hot", "pipelines", "overwrite"],
                         help=values)
     cache = "only measure what the router's cache saves the nodes, and its rate beside Redis"
     parser.add_argument("--cache", action="store_true", help=cache)
     against = "only compare the CPU time for cached GETs and SETs with that of another built checkout"
+    against += "; with --bulk or --overload: also measure that checkout"
     parser.add_argument("--against", metavar="DIR", help=against)
     security = "only measure what users, keys and TLS add to the servers' CPU time"
     parser.add_argument("--security", action="store_true", help=security)
@@ -227,6 +239,15 @@ def read_capacity_options(parser: Parser, options: argparse.Namespace) -> None:
         parser.error(f"--quota is {options.quota}; it must be from {cgroups.PERCENT_MIN} to {cgroups.PERCENT_MAX}")
 
 
+def read_overload_options(parser: Parser, options: argparse.Namespace) -> None:
+    try:
+        overload.chosen(options)
+        overload.earlier_curves(options.beside)
+    except ValueError as error:
+        parser.error(str(error))
+    options.seconds = options.seconds or (4 if options.quick else overload.SECONDS)
+
+
 def read_options(arguments: list[str]) -> argparse.Namespace:
     parser = make_parser()
     options = parser.parse_args(arguments)
@@ -234,6 +255,8 @@ def read_options(arguments: list[str]) -> argparse.Namespace:
         read_capacity_options(parser, options)
     elif options.quota:
         parser.error("--quota goes with --capacity")
+    elif options.overload:
+        read_overload_options(parser, options)
     elif options.only is not None:
         read_only(parser, options)
     options.mode = next((name for name in MODES if getattr(options, name)), None)
@@ -243,6 +266,12 @@ def read_options(arguments: list[str]) -> argparse.Namespace:
         parser.error("--renew goes with --instructions")
     if options.rate and options.mode not in ("tail", "cuts", "history"):
         parser.error("--rate goes with --tail, --cuts or --history")
+    if options.delay and options.mode != "bulk":
+        parser.error("--delay goes with --bulk")
+    if options.beside and options.mode != "overload":
+        parser.error("--beside goes with --overload")
+    if options.mode == "bulk" and options.rounds and not options.against:
+        parser.error("--bulk has --rounds only with --against")
     if options.micro and options.json:
         parser.error("--micro writes no file: leave --json away")
     for option in (f"--{name.replace('_', '-')}" for name in sorted(limited) if getattr(options, name)):
@@ -253,7 +282,12 @@ def read_options(arguments: list[str]) -> argparse.Namespace:
         parser.error(f"--{options.mode} runs alone, without {option}: beside it there are {beside}, --json, --keep,"
                      " --dir and --port")
     if options.tail:
-        options.rate, options.seconds = options.rate or 2000, options.seconds or (10 if options.quick else 60)
+        options.rate, options.seconds = options.rate or 2000, options.seconds or (3 if options.quick else 15)
+        options.rounds = options.rounds or (1 if options.quick else 5)
+    if options.bulk and options.against and not options.quick:
+        options.rounds, options.keys = options.rounds or 4, options.keys or 400000
+    if options.fill:
+        options.seconds = options.seconds or (10 if options.quick else 900)
     if options.cuts or options.history:
         options.rate = options.rate or (500 if options.cuts else 2000)
         options.rounds = options.rounds or (1 if options.quick else 4)
@@ -528,6 +562,8 @@ def prepare(options: argparse.Namespace) -> None:
         check_ports(options.port, PORT_COUNT)
     what = MODES.get(options.mode, COMPARISON).builds
     parts = capacity.chosen(options.only)[0] if options.capacity else []
+    if options.overload and "etcd" in overload.chosen(options).stores:
+        what = "etcd"
     if subprocess.run(["tools/bench.sh", what, options.dir, *parts], check=False).returncode != 0:
         raise Failure("the programs could not be built; the reason is above")
     options.go_client = os.path.join(options.dir, "etcd-load")
@@ -549,8 +585,8 @@ def check_outputs(options: argparse.Namespace) -> None:
     option = "--json" if options.json else "--dir"
     options.json = options.json or os.path.join(options.dir, f"{options.mode or 'bench'}.json")
     stem = options.json.removesuffix(".json")
-    endings = {None: ["svg", "md"], "soak": ["svg", "csv"], "capacity": ["svg"]}.get(options.mode, [])
-    outputs.check([options.json, *(f"{stem}.{ending}" for ending in endings)], option)
+    endings = {None: ["svg", "md"], "soak": ["svg", "csv"], "capacity": ["svg"], "overload": ["svg"]}
+    outputs.check([options.json, *(f"{stem}.{ending}" for ending in endings.get(options.mode, []))], option)
 
 
 def work(options: argparse.Namespace) -> bool:

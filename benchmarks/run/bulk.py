@@ -2,27 +2,31 @@
 
 The client sends without waiting for replies. torc-load cannot do that, since its clients wait after each round.
 The first load fills an empty cluster. The second adds further new keys after a restart, when the nodes' filters of
-new keys no longer cover the vnodes.
+new keys no longer cover the vnodes. With --against, two checkouts take turns at the first load.
 """
 
 import argparse
 import contextlib
 import json
+import os
 import random
+import shutil
 import socket
+import statistics
 import threading
 import time
 from collections.abc import Iterator
 
+import distance
 import outputs
 from filled import KEY_SIZE, Found, bar_table, judged, say
 from processes import Failure, cpu_seconds, run
-from servers import ADMIN, Torc
+from servers import ADMIN, Torc, admin_of
 
 VALUE_SIZE, KEYS_PER_WRITE = 1000, 256
 POOL_SIZE = 16 << 20  # Values are parts of so many random bytes, so they do not compress.
 SILENCE_SECONDS_MAX = 60
-AIM_MB_S, GETS_MAX = 50, 0.1
+AIM_MB_S, GETS_MAX, AGAINST_LEAST = 50, 0.1, 0.9
 COUNTERS_SECONDS = 2  # Followers catch up, and nodes renew their counters once per second.
 OK = b"+OK\r\n"
 
@@ -80,9 +84,34 @@ def measured(torc: Torc, count: int, start: int) -> Found:
             "processors": cpu / seconds, "gets": (state_gets(torc) - gets) / count}
 
 
-def run_bulk(options: argparse.Namespace, folder: str, machine: Found) -> bool:
-    """Returns True if the report was written."""
-    torc = Torc(f"{folder}/torc", options.port)
+def fresh_mb_s(torc: Torc, count: int) -> float:
+    os.sync()  # The disk must be done with the files of the turn before.
+    try:
+        torc.start()
+        torc.balance_leaders()
+        return count * (KEY_SIZE + VALUE_SIZE) / 1e6 / load(torc.port, count)
+    finally:
+        torc.stop()
+
+
+def bars_against(options: argparse.Namespace, torc: Torc) -> list[Found]:
+    """Each checkout is the first in every other round."""
+    admins = {"here": ADMIN, "there": admin_of(options.against)}
+    rates: dict[str, list[float]] = {name: [] for name in admins}
+    for number in range(options.rounds):
+        for name in sorted(admins, reverse=number % 2 == 1):
+            shutil.rmtree(torc.folder, ignore_errors=True)
+            torc.admin = admins[name]
+            rates[name].append(fresh_mb_s(torc, options.keys))
+            say(f"round {number + 1}, {name}: {options.keys:,} keys at {rates[name][-1]:.1f} MB/s")
+    ratios = [here / there for here, there in zip(rates["here"], rates["there"], strict=True)]
+    return judged([
+        *((f"MB of keys and values per second, {name}", None, None, statistics.median(rates[name])) for name in rates),
+        ("here / there, the median of the rounds", ">=", AGAINST_LEAST, statistics.median(ratios)),
+    ])
+
+
+def bars_alone(options: argparse.Namespace, torc: Torc) -> list[Found]:
     try:
         torc.start()
         say(f"one connection loads {options.keys:,} keys of {KEY_SIZE} + {VALUE_SIZE} bytes")
@@ -95,7 +124,7 @@ def run_bulk(options: argparse.Namespace, folder: str, machine: Found) -> bool:
         later = measured(torc, options.keys, options.keys)
     finally:
         torc.stop()
-    bars = judged([
+    return judged([
         ("MB of keys and values a second", ">=", AIM_MB_S, first["mb_s"]),
         ("server CPU for a key, µs", None, None, first["cpu_us"]),
         ("processors that the servers kept busy", None, None, first["processors"]),
@@ -104,6 +133,14 @@ def run_bulk(options: argparse.Namespace, folder: str, machine: Found) -> bool:
         ("after a restart: server CPU for a key, µs", None, None, later["cpu_us"]),
         ("after a restart: gets of RocksDB for a key", None, None, later["gets"]),
     ])
+
+
+def run_bulk(options: argparse.Namespace, folder: str, machine: Found) -> bool:
+    """Returns True if the report was written."""
+    torc = Torc(f"{folder}/torc", options.port)
+    with distance.apart(torc, options.delay) if options.delay else contextlib.nullcontext():
+        bars = bars_against(options, torc) if options.against else bars_alone(options, torc)
     say(bar_table(bars))
-    report = {"machine": machine, "settings": {"keys": options.keys, "value": VALUE_SIZE}, "bars": bars}
+    settings = {"keys": options.keys, "value": VALUE_SIZE, "delay_ms": options.delay, "against": options.against}
+    report = {"machine": machine, "settings": settings, "bars": bars}
     return outputs.write({options.json: json.dumps(report, indent=1)})

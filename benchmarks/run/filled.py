@@ -93,3 +93,10 @@ def bar_table(listed: list[Found]) -> str:
     for one in listed:
         lines.append(f"| {one['name']} | {figures.measured(one['value'])} |")
     return "\n".join(lines)
+
+
+def verdicts(kind: str, listed: list[Found]) -> str:
+    """Returns a line for each measured bar that has a bound. `kind` is "must" or "aim"."""
+    return "\n".join(f"{kind} {'met' if one['met'] else 'MISSED'}: {one['name']}: {figures.measured(one['value'])}"
+                     f" (at {'least' if one['relation'] == '>=' else 'most'} {one['bound']})"
+                     for one in listed if one["met"] is not None)

@@ -35,6 +35,7 @@ from processes import Failure, Refusal, machine_ticks, run  # noqa: E402
 
 PAGE, FRONT_PAGE = "benchmarks/README.md", "README.md"
 PICTURE = "docs/pictures/scaling.svg"
+PICTURES = {"capacity": PICTURE, "overload": "docs/pictures/overload.svg"}
 BLOCK = re.compile(r"^(<!-- figures (\w+)(?:: (.*?))? -->\n)((?:.*\n)*?)(?=<!-- end -->$)", re.M)
 LOOK_SECONDS, BUSY_SHARE = 2, 0.15  # A machine that is so busy before or after a run is not quiet.
 LINE_WIDTH = 150
@@ -106,7 +107,7 @@ SUMMARIES: dict[str, Callable[[Found], str]] = {"comparison": comparison_summary
 
 def clean_commit() -> str:
     """Returns the commit. Only the files that this command writes may differ from it."""
-    changed = set(run(["git", "diff", "--name-only", "HEAD"]).splitlines()) - {PAGE, FRONT_PAGE, PICTURE}
+    changed = set(run(["git", "diff", "--name-only", "HEAD"]).splitlines()) - {PAGE, FRONT_PAGE, *PICTURES.values()}
     if changed:
         raise Refusal(f"{min(changed)} has changes, so the figures would belong to no commit; commit them first")
     return run(["git", "rev-parse", "--short=8", "HEAD"]).strip()
@@ -158,8 +159,8 @@ def renew(block: Block, commit: str, options: argparse.Namespace) -> None:
     if block.name in SUMMARIES:
         summary = SUMMARIES[block.name](json.loads(result.read_text(encoding="utf-8")))
         write_block(FRONT_PAGE, block.name, f"{summary}\n\nMeasured at {where}")
-    if block.name == "capacity":
-        outputs.replace(PICTURE, result.with_suffix(".svg").read_text(encoding="utf-8"))
+    if block.name in PICTURES:
+        outputs.replace(PICTURES[block.name], result.with_suffix(".svg").read_text(encoding="utf-8"))
     write_block(PAGE, block.name, section(block.options, seconds, where, machine, tables))
 
 

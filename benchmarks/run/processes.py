@@ -56,8 +56,12 @@ class Process:
         try:
             self.child.wait(10)
         except subprocess.TimeoutExpired:
-            self.child.kill()
-            self.child.wait()
+            self.kill()
+
+    def kill(self) -> None:
+        """For a server that would work off a long backlog before it exits."""
+        self.child.kill()
+        self.child.wait()
 
 
 def run(command: list[str], limit: float = 600, env: Optional[dict[str, str]] = None) -> str:

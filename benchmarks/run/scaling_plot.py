@@ -21,7 +21,7 @@ text { fill: #1f2328; }
 .band { fill: #f0f3f6; }
 .ideal { stroke: #8c959f; stroke-dasharray: 4 4; fill: none; }
 .mean { stroke: #8c959f; stroke-width: 2; }
-.store0 { color: #0969da; } .store1 { color: #bc4c00; } .store2 { color: #1a7f37; }
+.store0 { color: #0969da; } .store1 { color: #bc4c00; } .store2 { color: #1a7f37; } .store3 { color: #8c959f; }
 .rate { stroke: currentColor; stroke-width: 2; fill: none; }
 .dot { stroke: currentColor; stroke-width: 2; fill: currentColor; }
 .open { fill: #ffffff; }
@@ -194,6 +194,11 @@ def picture(title: str, points: list[Point], seconds: list[Second]) -> str:
         parts += time_panel(Frame(MARGIN + AXIS_WIDTH, WIDTH - LABEL_WIDTH, top + TITLE_HEIGHT,
                                   top + TIME_HEIGHT - FOOT_HEIGHT), seconds)
         top += TIME_HEIGHT
+    return page(title, parts, top)
+
+
+def page(title: str, parts: list[str], top: float) -> str:
+    """`top` is where a further part would begin."""
     return "\n".join([
         f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {top:.0f}" width="{WIDTH}" height="{top:.0f}"'
         ' role="img">', f"<title>{escape(title)}</title>", f"<style>{STYLE}</style>",

@@ -37,6 +37,13 @@ def counted(folder: str, pid: int) -> int:
         return struct.unpack("<Q", stream.read(8))[0]
 
 
+def admin_of(checkout: str) -> str:
+    admin = os.path.abspath(os.path.join(checkout, ADMIN))
+    if not os.access(admin, os.X_OK):
+        raise Failure(f"there is no {admin}: run ./dev build in that checkout")
+    return admin
+
+
 class Client:
     """A load generator for a server. The run adds the options of a case to `command`."""
 
@@ -78,9 +85,10 @@ class Torc:
         self.started = self.is_secure = False
         self.settings: list[str] = []  # NAME=VALUE, for the next start.
         self.env: dict[str, str] = {}  # If set, the nodes run with it, and do not count their syncs.
+        self.admin = ADMIN  # It starts the programs of its own checkout.
 
     def start(self) -> None:
-        command = [ADMIN, "dev", "up", "--detach", "--no-load", "--dir", self.folder, "--port", str(self.port)]
+        command = [self.admin, "dev", "up", "--detach", "--no-load", "--dir", self.folder, "--port", str(self.port)]
         command += ["--nodes", str(self.nodes), "--shards", str(self.shards or self.nodes)]
         command += ["--secure"] if self.is_secure else []
         self.started = True
@@ -91,8 +99,12 @@ class Torc:
         with open(os.path.join(self.folder, "cluster.json"), encoding="utf-8") as stream:
             self.cluster = json.load(stream)["cluster"]
 
+    def balance_leaders(self) -> None:
+        """Shards with one leader share their messages, so clusters only compare if their leaders are spread."""
+        run([self.admin, "leader", "balance", "--dir", self.folder], 120)
+
     def processes(self) -> list[dict[str, Any]]:
-        return json.loads(run([ADMIN, "dev", "ps", "--json", "--dir", self.folder]))
+        return json.loads(run([self.admin, "dev", "ps", "--json", "--dir", self.folder]))
 
     def pids(self) -> list[int]:
         listed = self.processes()
@@ -127,7 +139,7 @@ class Torc:
     def stop(self) -> None:
         # If `dev up` failed early, there is no cluster to end.
         if self.started and os.path.exists(os.path.join(self.folder, "cluster.json")):
-            run([ADMIN, "dev", "down", "--dir", self.folder], 60)
+            run([self.admin, "dev", "down", "--dir", self.folder], 60)
             self.started = False
 
 
@@ -211,6 +223,10 @@ class Etcd:
         for member in self.members:
             member.end()
         self.members = []
+
+    def kill(self) -> None:
+        for member in self.members:
+            member.kill()
 
 
 class Redis:
@@ -313,6 +329,16 @@ class Kvrocks:
         self.server = Process(command, f"{self.folder}/log", env)
         wait_until(self.listens, "Kvrocks answers")
 
+    def start_syncing(self) -> None:
+        """Starts with default settings, except that it syncs its write-ahead log before it answers."""
+        os.makedirs(self.folder)
+        setting = "rocksdb.write_options.sync"
+        command = [self.program, "--bind", "127.0.0.1", "--port", str(self.port), "--dir", self.folder]
+        self.server = Process(command + [f"--{setting}", "yes"], f"{self.folder}/log")
+        wait_until(self.listens, "Kvrocks answers")
+        if run(["redis-cli", "-p", str(self.port), "CONFIG", "GET", setting], 30).split() != [setting, "yes"]:
+            raise Failure(f"{self.program} does not sync its writes, although it was told to")
+
     def listens(self) -> bool:
         with socket.socket() as probe:
             return probe.connect_ex(("127.0.0.1", self.port)) == 0
@@ -324,6 +350,10 @@ class Kvrocks:
     def stop(self) -> None:
         if self.server is not None:
             self.server.end()
+
+    def kill(self) -> None:
+        if self.server is not None:
+            self.server.kill()
 
 
 Server = Union[Torc, Etcd, Redis]

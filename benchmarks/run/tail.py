@@ -1,20 +1,26 @@
 """./dev bench --tail: the slowest synced SETs of torc, etcd and Kvrocks at one fixed rate, and torc's causes.
 
 A SET's time counts from when it was due, so a server that pauses cannot hide the SETs that it has put off.
+During each turn a bare writer syncs a file of its own, which shows the pauses that the disk gives to any program.
 """
 
 import argparse
 import collections
 import functools
 import json
+import math
 import os
 import socket
+import statistics
+import time
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any, BinaryIO, NamedTuple, Optional
 
 import outputs
+from capacity import table
 from cold import install_kvrocks
 from filled import KEY_SIZE, Found, bar_table, judged, say
-from processes import Failure, Process, run, wait_until
+from processes import Failure, run
 from servers import LOAD, Etcd, Kvrocks, Torc
 
 # At the fixed rate most clients are idle. The others take the SETs that become due while a server pauses.
@@ -23,7 +29,8 @@ ETCD_PORT_OFFSET = 20
 SLOWLOG_ENTRIES = 65536
 SLOW_TIMES_P50 = 2  # SLOWLOG keeps the SETs that take so many times the median of the warm-up.
 WARM_UP_SECONDS = 2
-P999_TIMES_P50_MOST = 5
+BARE_RATE, BARE_BLOCK_SIZE, BARE_BLOCKS = 200, 4096, 256
+QUANTILES = {"p50_us": 500, "p99_us": 990, "p999_us": 999, "max_us": 1000}
 FLAT_OUT = "torc, flat out"
 
 
@@ -79,28 +86,55 @@ def explain(slow: list[Slow], operations: int) -> Found:
 def causes_table(found: dict[str, Found]) -> str:
     lines = ["| run | SETs | where their time in torc went |", "|---|---|---|"]
     for name, one in found.items():
-        for part, causes in one.get("causes", {}).items():
+        for part, causes in one.items():
             listed = ", ".join(f"{cause} {share:.0%}" for cause, share in causes.items() if share >= 0.005)
             lines.append(f"| {name} | {part} | {listed} |")
     return "\n".join(lines)
 
 
-def times_table(found: dict[str, Found]) -> str:
-    lines = ["| run | SETs per second | p50 ms | p99 ms | p99.9 ms | worst ms |", "|---|---|---|---|---|---|"]
-    for name, one in found.items():
-        times = " | ".join(f"{one[key] / 1000:.1f}" for key in ("p50_us", "p99_us", "p999_us", "max_us"))
-        lines.append(f"| {name} | {one['ops_s']:,.0f} | {times} |")
-    return "\n".join(lines)
+def write_bare(path: str, seconds: int) -> Found:
+    """Overwrites blocks at a fixed rate, and syncs them, as a log does. One sync serves all writes that are due."""
+    block, times_us = os.urandom(BARE_BLOCK_SIZE), list[float]()
+    with open(path, "wb", buffering=0) as file:
+        for _ in range(BARE_BLOCKS):  # After one large write, the kernel might write the file back in large pieces.
+            file.write(block)
+        os.fsync(file)
+        began = time.monotonic()
+        while (done := len(times_us)) < seconds * BARE_RATE:
+            time.sleep(max(0, began + done / BARE_RATE - time.monotonic()))
+            last_due = max(done, int((time.monotonic() - began) * BARE_RATE))
+            os.pwrite(file.fileno(), block, done % BARE_BLOCKS * BARE_BLOCK_SIZE)
+            os.fdatasync(file)
+            synced = time.monotonic() - began
+            times_us += [(synced - number / BARE_RATE) * 1e6 for number in range(done, last_due + 1)]
+    times_us.sort()
+    return {"ops_s": BARE_RATE,
+            **{key: times_us[math.ceil(len(times_us) * permille / 1000) - 1] for key, permille in QUANTILES.items()}}
 
 
-def bars(found: dict[str, Found]) -> list[Found]:
-    def beside(peer: str) -> Optional[float]:
-        return float(found["torc"]["p999_us"] / found[peer]["p999_us"]) if peer in found else None
+def times_row(name: str, turns: list[Found]) -> list[str]:
+    row = [name, f"{statistics.median(one['ops_s'] for one in turns):,.0f}"]
+    for key in QUANTILES:
+        ms = [one[key] / 1000 for one in turns]
+        row.append(f"{statistics.median(ms):.1f}" + (f" ({min(ms):.1f}-{max(ms):.1f})" if len(ms) > 1 else ""))
+    return row
+
+
+def times_table(found: dict[str, list[Found]]) -> str:
+    rows = []
+    for name, turns in found.items():
+        rows += [times_row(name, turns), times_row(f"the disk beside {name}", [one["disk"] for one in turns])]
+    return table(["run", "writes per second", "p50 ms", "p99 ms", "p99.9 ms", "worst ms"], rows)
+
+
+def bars(found: dict[str, list[Found]]) -> list[Found]:
+    def beside(others: list[Found]) -> Optional[float]:
+        ratios = [float(one["p999_us"] / other["p999_us"]) for one, other in zip(found["torc"], others)]
+        return statistics.median(ratios) if ratios else None
 
     return judged([
-        *((f"{name}: p99.9 / p50", "<=", P999_TIMES_P50_MOST, found[name]["p999_us"] / found[name]["p50_us"])
-          for name in ("torc", FLAT_OUT)),
-        *((f"p99.9, torc / {peer}", "<=", 1, beside(peer)) for peer in ("etcd", "Kvrocks")),
+        ("p99.9, torc / the disk beside it", None, None, beside([one["disk"] for one in found["torc"]])),
+        *((f"p99.9, torc / {peer}", "<=", 1, beside(found.get(peer, []))) for peer in ("etcd", "Kvrocks")),
     ])
 
 
@@ -108,7 +142,11 @@ class Tail:
     def __init__(self, options: argparse.Namespace, folder: str) -> None:
         self.options, self.folder = options, folder
         self.paced = ["--rate", str(options.rate), "--clients", str(CLIENTS)]
-        self.found: dict[str, Found] = {}
+        self.found: dict[str, list[Found]] = {}
+        self.slow: dict[str, list[Slow]] = {}
+
+    def turn_folder(self) -> str:
+        return f"{self.folder}/turn{sum(map(len, self.found.values()))}"
 
     def load(self, backend: str, port: int, clients: list[str], seconds: int) -> Found:
         command = [LOAD, "--backend", backend, "--ports", str(port), "--op", "set", "--seconds", str(seconds)]
@@ -118,26 +156,31 @@ class Tail:
             raise Failure(f"{result['errors']} SETs failed on port {port}; --keep keeps the servers' logs")
         return result
 
+    def turn(self, name: str, backend: str, port: int, clients: list[str]) -> None:
+        with ThreadPoolExecutor() as threads:
+            disk = threads.submit(write_bare, f"{self.turn_folder()}-bare", self.options.seconds)
+            one = {**self.load(backend, port, clients, self.options.seconds), "disk": disk.result()}
+        self.found.setdefault(name, []).append(one)
+        say(f"{name}: p99.9 {one['p999_us'] / 1000:.1f} ms; the disk beside it {one['disk']['p999_us'] / 1000:.1f} ms")
+
     def measure(self, name: str, backend: str, port: int) -> None:
-        say(f"{name}: {self.options.seconds} s")
         self.load(backend, port, self.paced, WARM_UP_SECONDS)
-        self.found[name] = self.load(backend, port, self.paced, self.options.seconds)
+        self.turn(name, backend, port, self.paced)
 
     def run_torc(self, name: str, clients: list[str]) -> None:
-        say(f"{name}: {self.options.seconds} s")
-        torc = Torc(f"{self.folder}/torc-{len(self.found)}", self.options.port)
+        torc = Torc(self.turn_folder(), self.options.port)
         try:
             torc.start()
             slow_us = int(SLOW_TIMES_P50 * self.load("resp", torc.port, clients, WARM_UP_SECONDS)["p50_us"])
             ask(torc.port, f"CONFIG SET slowlog-max-len {SLOWLOG_ENTRIES} slowlog-log-slower-than {slow_us}")
             ask(torc.port, "SLOWLOG RESET")
-            found = self.found[name] = self.load("resp", torc.port, clients, self.options.seconds)
-            found["causes"] = explain(slow_commands(torc.port), found["operations"])
+            self.turn(name, "resp", torc.port, clients)
+            self.slow.setdefault(name, []).extend(slow_commands(torc.port))
         finally:
             torc.stop()
 
     def run_etcd(self) -> None:
-        etcd = Etcd(f"{self.folder}/etcd", self.options.port + ETCD_PORT_OFFSET, self.options.go_client)
+        etcd = Etcd(self.turn_folder(), self.options.port + ETCD_PORT_OFFSET)
         try:
             etcd.start()
             self.measure("etcd", "etcd", etcd.leader() or etcd.port)
@@ -146,14 +189,9 @@ class Tail:
 
     def run_kvrocks(self, program: str) -> None:
         """One server without replicas. It syncs its write-ahead log before it answers."""
-        kvrocks = Kvrocks(program, f"{self.folder}/kvrocks", self.options.port + Kvrocks.PORT_OFFSET)
-        os.makedirs(kvrocks.folder)
-        command = [program, "--bind", "127.0.0.1", "--port", str(kvrocks.port), "--dir", kvrocks.folder]
-        kvrocks.server = Process(command + ["--rocksdb.write_options.sync", "yes"], f"{kvrocks.folder}/log")
+        kvrocks = Kvrocks(program, self.turn_folder(), self.options.port + Kvrocks.PORT_OFFSET)
         try:
-            wait_until(kvrocks.listens, "Kvrocks answers")
-            if ask(kvrocks.port, "CONFIG GET rocksdb.write_options.sync")[1:] != [b"yes"]:
-                raise Failure(f"{program} does not sync its writes, although it was told to")
+            kvrocks.start_syncing()
             self.measure("Kvrocks", "resp", kvrocks.port)
         finally:
             kvrocks.stop()
@@ -163,16 +201,18 @@ def run_tail(options: argparse.Namespace, folder: str, machine: Found) -> bool:
     """Returns True if the report was written. All data stays until the end, since deleting it would load the disk."""
     program = install_kvrocks(options.dir)
     tail = Tail(options, folder)
-    say(f"{options.rate:,} SETs per second of {KEY_SIZE} + {options.value} bytes, each run on empty servers")
+    say(f"{options.rate:,} SETs per second of {KEY_SIZE} + {options.value} bytes, each turn on empty servers")
     steps = [lambda: tail.run_torc("torc", tail.paced), tail.run_etcd]
     if program is not None:
         steps.append(functools.partial(tail.run_kvrocks, program))
-    steps.append(lambda: tail.run_torc(FLAT_OUT, ["--clients", str(FLAT_OUT_CLIENTS)]))
-    for step in steps:
+    turns = [steps[(number + i) % len(steps)] for number in range(options.rounds) for i in range(len(steps))]
+    for step in [*turns, lambda: tail.run_torc(FLAT_OUT, ["--clients", str(FLAT_OUT_CLIENTS)])]:
         os.sync()
         step()
+    causes = {name: explain(slow, sum(one["operations"] for one in tail.found[name]))
+              for name, slow in tail.slow.items()}
     listed = bars(tail.found)
-    say("\n\n".join([times_table(tail.found), causes_table(tail.found), bar_table(listed)]))
+    say("\n\n".join([times_table(tail.found), causes_table(causes), bar_table(listed)]))
     settings = {"keys": options.keys, "value": options.value, "seconds": options.seconds, "rate": options.rate}
-    report = {"machine": machine, "settings": settings, "figures": tail.found, "bars": listed}
+    report = {"machine": machine, "settings": settings, "turns": tail.found, "causes": causes, "bars": listed}
     return outputs.write({options.json: json.dumps(report, indent=1)})

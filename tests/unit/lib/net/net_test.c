@@ -209,10 +209,11 @@ TEST_BODY(net, disconnect_ends_delivery_at_once, endpoint_setup, endpoint_teardo
 {
     struct endpoint server = {0}, client = {0};
     struct net_peer *peer = endpoint_open_pair(&server, &client);
+    /* All answers leave before the loop runs, because the server's route ends with the disconnect. */
     for (int i = 0; i < 50; i++)
-        cr_assert_eq(net_send(client.net, peer, text_of("work")), TORC_OK);
+        cr_assert_eq(net_answer(server.net, server.route, text_of("work")), TORC_OK);
     client.disconnect = true;
-    ENDPOINT_RUN_UNTIL(server.requests == 51 && client.answers == 2);
+    ENDPOINT_RUN_UNTIL(client.answers >= 2);
     for (int i = 0; i < 20; i++)
         uv_run(&endpoint_loop, UV_RUN_ONCE);
     cr_assert_eq(client.answers, 2);

@@ -237,7 +237,9 @@ static int take(struct follower *follower)
     follower->version = site->view.map.settings.version + 1;
     site->phase = "following";
     enum admin_loader_status status = admin_loader_take(site->loader);
-    if (status == ADMIN_LOADER_FAILED && site->view.map.settings.version < follower->version)
+    /* If another loader was quicker, the settings have the expected version too, but it is not this follower's. */
+    if (status == ADMIN_LOADER_REPLACED ||
+        (status == ADMIN_LOADER_FAILED && site->view.map.settings.version < follower->version))
         follower->version--;
     return status == ADMIN_LOADER_FAILED ? retry(follower, admin_loader_failure(site->loader))
                                          : GOES_ON;
@@ -265,10 +267,10 @@ static int turn(struct follower *follower)
     if (!follower->was_standby)
         return check(follower);
     if (settings->mark == WIRE_MARK_PAUSED) {
-        if (follower->shown_phase == NULL || strcmp(follower->shown_phase, "paused") != 0)
-            (void)!admin_loader_look(site->loader);
         /* `standby resume` raises the version once. A further rise means that a command has taken the standby. */
         follower->version = settings->version + 1;
+        if (follower->shown_phase == NULL || strcmp(follower->shown_phase, "paused") != 0)
+            (void)!admin_loader_look(site->loader); /* This may bring newer settings. */
         return rest(follower, "paused", "", POLL_MIN_MS);
     }
     if (settings->history.id != 0)

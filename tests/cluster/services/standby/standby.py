@@ -7,6 +7,7 @@ import json
 import math
 import os
 import random
+import re
 import shutil
 import signal
 import socket
@@ -355,6 +356,22 @@ def gives_way_after_a_pause(first):
         second.running["follower"].send_signal(signal.SIGCONT)
         wait_until(lambda: len(second.lines()) > before, "the follower knows that the pause is over")
         assert second.lines()[before]["phase"] == "giving way to another command", second.lines()
+
+        # Both learn at the same moment that a pause is over. The one that comes second must not try again.
+        def phases():
+            return sorted(re.findall(r'"phase":"([^"]*)"', second.log(name))[-1] for name in both)
+        both = ("follower", "other")
+        second.standby("pause")
+        wait_until(lambda: phases() == ["paused", "paused"], "both know of the pause")
+        for name in both:
+            second.running[name].send_signal(signal.SIGSTOP)
+        second.standby("resume")
+        before = second.log(1).count("what=set_loading outcome=done")
+        time.sleep(1)  # Each asks for the map once a second.
+        for name in both:
+            second.running[name].send_signal(signal.SIGCONT)
+        wait_until(lambda: phases() == ["following", "giving way to another command"], "one of them follows")
+        assert second.log(1).count("what=set_loading outcome=done") == before + 1
 
 
 processes.run(switches_there_and_back, loses_only_what_promote_says, pauses_for_readers, refuses_and_waits,

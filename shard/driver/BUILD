@@ -254,6 +254,7 @@ cc_library(
         "//lib/base:uv",
         "//shard/node",
         "//shard/store/driver:directory",
+        "//shard/store/driver:file_device",
         "//shard/store/driver:full_disk",
         "//shard/store/driver:rocks",
         "//shard/store/driver:storage_thread",

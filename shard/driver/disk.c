@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/statvfs.h>
 
 #include "lib/base/assert.h"
 #include "lib/base/log.h"
@@ -14,6 +15,9 @@ enum {
     DISK_BUFFER_SIZE = SHARD_LOG_BATCH_SIZE_MAX, /* Any entry fits. */
     DISK_CHECK_INTERVAL_MS = 1000,
     DISK_CHECK_SIZE_MAX = 4 << 20, /* Writes of the log wait while the thread reads this. */
+    DISK_EXTRA_SPARES = 5,
+    DISK_SPARES_FREE_GIB = 8, /* Extra spares need this much free space above the node's minimum, */
+    DISK_SPARES_CHECKS = 30,  /* and a log that has begun a segment within so many checks. */
 };
 
 /* A request to the storage thread. */
@@ -43,6 +47,7 @@ struct shard_disk {
     size_t waiting_count, waiting_capacity;
     bool asking_facts;
     uint64_t log_bytes;
+    uint64_t segment, segment_checks; /* The log's newest segment, and the checks since it began. */
     struct monitor_histogram sync_times;
     uint64_t timed_batch;                       /* The last batch of the log in sync_times. */
     const struct shard_driver_config *checking; /* NULL: no check is under way. */
@@ -230,6 +235,20 @@ void shard_disk_ask_facts(struct shard_disk *disk)
     submit(disk, new_request(disk, STORE_REQUEST_STATS));
 }
 
+/* Spares count towards log_size_max, and must not make the node drop entries that a follower needs. */
+static uint32_t extra_spares(const struct shard_disk *disk,
+                             const struct shard_driver_config *config)
+{
+    struct statvfs space;
+    if (disk->segment_checks > DISK_SPARES_CHECKS || disk->log_bytes > config->log_size_max / 2 ||
+        statvfs(config->dir, &space) != 0)
+        return 0;
+    uint64_t needed =
+        shard_driver_free_size_min(config, (uint64_t)space.f_blocks * space.f_frsize) +
+        ((uint64_t)DISK_SPARES_FREE_GIB << 30);
+    return (uint64_t)space.f_bavail * space.f_frsize >= needed ? DISK_EXTRA_SPARES : 0;
+}
+
 /* The cursor is not stored, because every start reads the whole log. */
 void shard_disk_check_log(struct shard_disk *disk, const struct shard_driver_config *config)
 {
@@ -238,6 +257,8 @@ void shard_disk_check_log(struct shard_disk *disk, const struct shard_driver_con
     disk->checking = config;
     struct disk_request *request = new_request(disk, STORE_REQUEST_CHECK);
     request->request.u.check.cursor = disk->cursor;
+    request->request.u.check.extra_spares = extra_spares(disk, config);
+    disk->segment_checks++;
     if (config->scrub_interval_ms > 0) {
         /* Twice as fast as needed, since the size is rounded down to whole blocks. */
         uint64_t size =
@@ -283,6 +304,9 @@ static void finish(struct shard_disk *disk, struct disk_request *request, struct
     case STORE_REQUEST_STATS:
         disk->asking_facts = false;
         disk->log_bytes = request->request.u.stats.bytes;
+        if (disk->segment != request->request.u.stats.position.segment)
+            disk->segment_checks = 0;
+        disk->segment = request->request.u.stats.position.segment;
         shard_node_log_facts(node, request->request.u.stats.bytes, request->request.u.stats.appends,
                              request->request.u.stats.syncs);
         break;

@@ -28,7 +28,8 @@ void shard_disk_submit(struct shard_disk *disk, const struct shard_node_ready *r
 void shard_disk_ask_facts(struct shard_disk *disk);
 /* Call it about once a second. Has the thread check that the log's files still exist, and read its
  * share of them for scrub_interval. If a file is gone, the process ends. If a block is damaged, a
- * later shard_disk_collect starts the process anew (shard/driver/refusal.h). Borrows `config`. */
+ * later shard_disk_collect starts the process anew (shard/driver/refusal.h). Borrows `config`.
+ * The call also gives spare segments back when the disk fills or the log rests. */
 void shard_disk_check_log(struct shard_disk *disk, const struct shard_driver_config *config);
 /* Tells the node which requests are done. Returns whether there were any. */
 bool shard_disk_collect(struct shard_disk *disk, struct shard_node *node, uint64_t now_ms);

@@ -21,6 +21,7 @@
 #include "shard/machine/format/keys.h"
 #include "shard/node/state_facts.h"
 #include "shard/store/state/cache.h"
+#include "shard/store/driver/file_device.h"
 #include "shard/store/driver/full_disk.h"
 #include "shard/store/driver/rocks.h"
 #include "shard/store/state/fetcher.h"
@@ -276,7 +277,8 @@ static bool open_log(struct host_storage *storage, const struct shard_driver_con
 {
     struct store_log_config log = {.batch_size_max = SHARD_LOG_BATCH_SIZE_MAX,
                                    .spare_segments = STORAGE_SPARE_SEGMENTS,
-                                   .slack_segments = STORAGE_SLACK_SEGMENTS};
+                                   .slack_segments = STORAGE_SLACK_SEGMENTS,
+                                   .piece_size = STORE_FILE_PIECE_SIZE};
     storage->recovery = shard_recovery_new(storage->kv, &storage->pool, base_allocator_system());
     struct store_log_visitor visitor = {.context = storage->recovery,
                                         .record = visit_record,

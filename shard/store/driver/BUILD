@@ -34,7 +34,7 @@ cc_library(
     name = "file_device",
     srcs = ["file_device.c"],
     hdrs = ["file_device.h"],
-    visibility = ["//tests:__subpackages__"],
+    visibility = [":users"],
     deps = [
         ":full_disk",
         "//lib/base",

@@ -18,6 +18,8 @@ enum {
     US_PER_MS = 1000,
     /* After a full disk, the thread tries again to make a spare segment after this time. */
     FULL_PAUSE_US = 1000 * US_PER_MS,
+    /* After this time without a write, the thread makes spare segments at full speed. */
+    QUIET_US = 100 * US_PER_MS,
 };
 
 /* A queue of requests. */
@@ -53,6 +55,7 @@ struct store_thread {
     uint64_t written_at_us; /* When the last append ended. */
     uint64_t prepare_at_us; /* No spare segment is made before this time. */
     bool prepared;          /* There are enough spare segments. */
+    bool has_made_piece;    /* Since the last append. */
 };
 
 static void chain_add(struct chain *chain, struct store_request *request)
@@ -100,6 +103,7 @@ static void do_writes(struct store_thread *thread, const struct chain *taken)
     enum torc_status status = store_log_append(thread->log, thread->records, count, &thread->batch);
     thread->written_at_us = now_us();
     thread->prepared = false; /* The append may have used a spare segment. */
+    thread->has_made_piece = false;
     for (struct store_request *request = taken->head; request != NULL; request = request->next) {
         if (request->kind != STORE_REQUEST_WRITE)
             continue;
@@ -145,6 +149,8 @@ static enum torc_status check(struct store_thread *thread, struct store_request 
     const struct store_device *device = thread->device;
     enum torc_status status =
         device->check_names == NULL ? TORC_OK : device->check_names(device->context);
+    if (status == TORC_OK)
+        status = store_log_keep_spares(thread->log, request->u.check.extra_spares);
     if (status != TORC_OK || request->u.check.size_max == 0)
         return status;
     return store_log_verify(thread->log, &request->u.check.cursor, request->u.check.size_max);
@@ -184,11 +190,22 @@ static void do_request(struct store_thread *thread, struct store_request *reques
     }
 }
 
+/* Zeroes in every gap between writes would take a slow disk from the state's flushes, for a segment
+ * that the next trim may make needless. */
+static uint64_t next_piece_us(const struct store_thread *thread)
+{
+    if (thread->prepared)
+        return BASE_NEVER;
+    uint64_t quiet_us = thread->has_made_piece ? thread->written_at_us + QUIET_US : 0;
+    return quiet_us > thread->prepare_at_us ? quiet_us : thread->prepare_at_us;
+}
+
 /* Does one step only, so that a new write waits no longer than that. */
 static void do_prepare(struct store_thread *thread)
 {
-    if (thread->prepared || now_us() < thread->prepare_at_us)
+    if (thread->prepared || now_us() < next_piece_us(thread))
         return;
+    thread->has_made_piece = true;
     enum torc_status status = store_log_prepare(thread->log, &thread->prepared);
     if (status != TORC_OK)
         thread->prepare_at_us = now_us() + FULL_PAUSE_US;
@@ -225,9 +242,8 @@ static uint64_t next_work_us(const struct store_thread *thread)
     uint64_t due = BASE_NEVER;
     if (!store_log_position_is_saved(thread->log))
         due = thread->written_at_us + STORE_THREAD_IDLE_MS * US_PER_MS;
-    if (!thread->prepared && thread->prepare_at_us < due)
-        due = thread->prepare_at_us;
-    return due;
+    uint64_t piece_us = next_piece_us(thread);
+    return piece_us < due ? piece_us : due;
 }
 
 /* Waits until there are requests, the time is over, or the thread should stop. Takes all requests.

@@ -4,8 +4,8 @@
  * The loop thread submits requests and continues. The storage thread takes all waiting requests at
  * once and combines their writes into one append with one sync (group commit over all groups). It
  * signals finished requests on an event descriptor. So batches grow with the load, and no timer
- * adds latency. Between appends, the thread makes spare segments in small steps. After 10 ms
- * without a write, it saves the log's position in the superblock.
+ * adds latency. Between two appends, the thread makes one piece of a spare segment, and more only when
+ * writes have paused. After 10 ms without a write, it saves the log's position in the superblock.
  *
  * Ownership: from store_thread_submit until store_thread_take returns it, a request and everything
  * it points to belongs to the storage thread. The submitter keeps its references to entry buffers
@@ -67,10 +67,11 @@ struct store_request {
             uint32_t feature_level;
         } superblock;
         struct store_log_stats stats;
-        /* Has the device check its names. Then calls store_log_verify, unless size_max is 0. */
+        /* Has the device check its names, and calls store_log_keep_spares. Then calls store_log_verify, unless size_max is 0. */
         struct {
             struct store_log_cursor cursor;
             size_t size_max;
+            uint32_t extra_spares;
         } check;
     } u;
     void *context;           /* For the submitter. */

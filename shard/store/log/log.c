@@ -61,9 +61,30 @@ static enum torc_status prepare_piece(struct store_log *log)
                                                    log->geometry.segment_size, &done);
     if (status == TORC_OK && done)
         store_log_spare_add(log, log->preparing);
+    log->prepared_size += log->config.piece_size;
+    log->lacks_room = status == TORC_FULL;
     if (status != TORC_OK || done)
-        log->preparing = 0;
+        log->preparing = log->prepared_size = 0;
     return store_log_note_failure(log, status);
+}
+
+/*
+ * Fills the next segment as far as the present one will be used after a batch of `size` bytes. So a
+ * batch that does not fit finds less than its own size left to fill. No piece begins after `zeroes_max`
+ * bytes. A full disk is no failure yet: store_log_prepare tries again.
+ */
+static enum torc_status prepare_in_step(struct store_log *log, uint64_t size, uint64_t zeroes_max)
+{
+    uint64_t used = (uint64_t)(log->position.block - 1) * log->geometry.block_size + size;
+    if (used > log->prepared_size + zeroes_max)
+        used = log->prepared_size + zeroes_max;
+    while (log->config.piece_size > 0 && log->spare_count == 0 && !log->lacks_room &&
+           log->prepared_size < used) {
+        enum torc_status status = prepare_piece(log);
+        if (status != TORC_OK && status != TORC_FULL)
+            return status;
+    }
+    return TORC_OK;
 }
 
 enum torc_status store_log_prepare(struct store_log *log, bool *ret_done)
@@ -154,6 +175,10 @@ enum torc_status store_log_write_batch(struct store_log *log, const struct store
         if (status != TORC_OK)
             return status;
     }
+    size_t size = (size_t)blocks * geometry->block_size;
+    enum torc_status status = prepare_in_step(log, size, 2 * (uint64_t)size);
+    if (status != TORC_OK)
+        return status;
     struct store_log_writer writer = {.geometry = geometry, .blocks = log->blocks};
     for (size_t i = 0; i < count; i++) {
         const struct store_log_location at = {.slot = records[i].slot,
@@ -171,9 +196,8 @@ enum torc_status store_log_write_batch(struct store_log *log, const struct store
     store_log_writer_seal(&writer, log->position.segment, log->position.block,
                           log->position.batch + 1);
     const struct store_device *device = log->device;
-    enum torc_status status = device->write(device->context, log->position.segment,
-                                            (uint64_t)log->position.block * geometry->block_size,
-                                            log->blocks, (size_t)blocks * geometry->block_size);
+    status = device->write(device->context, log->position.segment,
+                           (uint64_t)log->position.block * geometry->block_size, log->blocks, size);
     if (status != TORC_OK)
         return store_log_note_failure(log, TORC_IO);
     log->syncs++;
@@ -484,6 +508,8 @@ enum torc_status store_log_open(const struct store_log_config *config,
     blocks_allocate(log);
     if (status == TORC_OK && superblock->position.segment == 0)
         status = start_segment(log);
+    if (status == TORC_OK) /* The device keeps no unfinished segment from before a restart. */
+        status = prepare_in_step(log, 0 /* size */, geometry.segment_size);
     if (status != TORC_OK) {
         store_log_close(log);
         return status;

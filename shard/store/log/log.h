@@ -45,6 +45,10 @@ struct store_log_config {
     /* How many segments the log may have beyond twice the size of the needed records. If it has
      * more, it copies records out of the oldest segment to free it. At least 1. */
     uint32_t slack_segments;
+    /* The zeroes that one `prepare` of the device writes. While the log has no spare, each batch then
+     * pays for its share of the next segment: at most twice its own size and one such piece. 0: the
+     * device makes a segment in one step. */
+    uint32_t piece_size;
 };
 
 /* Functions that store_log_open calls to report what it finds. */
@@ -198,6 +202,13 @@ bool store_log_position_is_saved(const struct store_log *log);
  * TORC_FULL: no space; the log continues with the segments that it has. TORC_IO.
  */
 enum torc_status store_log_prepare(struct store_log *log, bool *ret_done);
+
+/*
+ * Lets the log keep `count` more freed segments as spares than it does at first, and removes the spares
+ * beyond that. A log whose length swings then reuses its segments, and need not fill new ones with
+ * zeroes. TORC_IO.
+ */
+enum torc_status store_log_keep_spares(struct store_log *log, uint32_t count);
 
 void store_log_stats(const struct store_log *log, struct store_log_stats *ret_stats);
 

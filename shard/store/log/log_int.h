@@ -40,8 +40,11 @@ struct store_log {
     uint64_t *spares;               /* Segments on the device that are not live. */
     size_t spare_count;
     size_t spare_capacity;
-    uint64_t next_segment; /* Above all segment numbers that were ever on the device. */
-    uint64_t preparing;    /* Number of the segment that is being made. 0: none. */
+    uint64_t next_segment;  /* Above all segment numbers that were ever on the device. */
+    uint64_t preparing;     /* Number of the segment that is being made. 0: none. */
+    uint64_t prepared_size; /* Bytes of it that exist. */
+    bool lacks_room;        /* The last piece did not fit on the disk. */
+    uint32_t extra_spares;  /* See store_log_keep_spares. */
     /* The configured maximum, or the largest recovered record if that is larger. */
     uint32_t batch_size_max;
     uint8_t *blocks; /* Aligned buffer of batch_blocks_max blocks, in which a batch is built. */

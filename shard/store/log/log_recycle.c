@@ -145,6 +145,17 @@ static bool copying_pays(const struct store_log *log, size_t freed)
                2 * log->index.needed_bytes + log->config.slack_segments * size;
 }
 
+static enum torc_status remove_spares(struct store_log *log)
+{
+    size_t kept = (size_t)log->config.spare_segments + STORE_LOG_SPARE_SLACK + log->extra_spares;
+    while (log->spare_count > kept) {
+        if (log->device->remove(log->device->context, log->spares[log->spare_count - 1]) != TORC_OK)
+            return store_log_note_failure(log, TORC_IO);
+        log->spare_count--;
+    }
+    return TORC_OK;
+}
+
 /* Saves the new oldest segment in both copies of the superblock first. Only then may the old
  * segments be reused. */
 static enum torc_status free_segments(struct store_log *log, size_t count)
@@ -155,13 +166,13 @@ static enum torc_status free_segments(struct store_log *log, size_t count)
     for (size_t i = 0; i < count; i++)
         store_log_spare_add(log, log->index.segments[i].segment);
     store_log_index_drop_segments(&log->index, count);
-    while (log->spare_count > log->config.spare_segments + STORE_LOG_SPARE_SLACK) {
-        status = log->device->remove(log->device->context, log->spares[log->spare_count - 1]);
-        if (status != TORC_OK)
-            return store_log_note_failure(log, TORC_IO);
-        log->spare_count--;
-    }
-    return TORC_OK;
+    return remove_spares(log);
+}
+
+enum torc_status store_log_keep_spares(struct store_log *log, uint32_t count)
+{
+    log->extra_spares = count;
+    return log->failed ? TORC_IO : remove_spares(log);
 }
 
 void store_log_drop(struct store_log *log, uint32_t group, uint64_t slot)

@@ -5,6 +5,7 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "lib/base/log.h"
@@ -489,6 +490,52 @@ Test(shard_driver_disk, the_size_of_the_log_is_told, .init = set_up)
     shard_disk_ask_facts(host.disk);
     while (host.facts == 1)
         collect();
+    tear_down();
+}
+
+static uint64_t free_gib = 100;
+
+int statvfs(const char *restrict path, struct statvfs *restrict disk)
+{
+    (void)path;
+    *disk = (struct statvfs){.f_frsize = 1 << 30, .f_blocks = 100, .f_bavail = free_gib};
+    return 0;
+}
+
+/* Does what a node does each second, and returns the number of live and spare segments. */
+static uint64_t segments_after_check(void)
+{
+    static const struct shard_driver_config config = {
+        .dir = ".", .state_free_size_min = "auto", .log_size_max = 2 * CAPACITY};
+    shard_disk_check_log(host.disk, &config);
+    shard_disk_ask_facts(host.disk);
+    for (uint64_t facts = host.facts; host.facts == facts;)
+        collect();
+    return host.log_bytes / SEGMENT_SIZE;
+}
+
+static void leave_extra_spares(void)
+{
+    const struct shard_trim trim = {.group = 1, .slot = 36};
+    set_up_with(CAPACITY, CAPACITY);
+    segments_after_check();
+    write_slots(1, 1, trim.slot, 1 << 20);
+    shard_disk_submit(host.disk, &(struct shard_node_ready){.trims = &trim, .trim_count = 1});
+    cr_assert_gt(segments_after_check(), 4);
+}
+
+Test(shard_driver_disk, a_disk_that_fills_gets_spares_back, .init = leave_extra_spares)
+{
+    free_gib = 9;
+    cr_assert_eq(segments_after_check(), 4);
+    tear_down();
+}
+
+Test(shard_driver_disk, a_log_that_rests_gives_spares_back, .init = leave_extra_spares)
+{
+    for (int i = 0; i < 31; i++)
+        cr_assert_gt(segments_after_check(), 4);
+    cr_assert_eq(segments_after_check(), 4);
     tear_down();
 }
 

@@ -98,3 +98,11 @@ torc_program_test(
         "superblock",
     ]
 ]
+
+torc_unit_test(
+    name = "log_spares_test",
+    deps = [
+        "//shard/store/log",
+        "//tests/lib:log_disk",
+    ],
+)

@@ -229,3 +229,13 @@ torc_unit_test(
     name = "full_disk_test",
     deps = ["//shard/store/driver:full_disk"],
 )
+
+torc_unit_test(
+    name = "backlog_test",
+    size = "medium",
+    deps = [
+        ":rocks_rig",
+        "//shard/store/driver:background",
+        "//shard/store/state:kv",
+    ],
+)

@@ -54,6 +54,13 @@ Test(store_driver, compactor_begins_nothing_that_may_not_fit)
     cr_assert_not(store_compaction_fits(0, 100, UINT64_MAX, false));
 }
 
+Test(compactor, several_compactions_need_plenty_of_room)
+{
+    const struct store_levels levels = {.first_size = 1000 * MIB, .second_size = 1000 * MIB};
+    cr_assert_eq(store_compaction_threads(&levels, 11000 * MIB, 4), 4);
+    cr_assert_eq(store_compaction_threads(&levels, 10000 * MIB, 4), 1);
+}
+
 /* Compactions wait only if none runs, level 0 has room for more files, and the disk has plenty. */
 Test(store_driver, compactor_waits_only_within_bounds)
 {

@@ -99,6 +99,7 @@ static void turn(uint64_t began_ms, const char *what)
     store_snapshot_release(kv, snapshot);
     (void)store_kv_unflushed_size(kv);
     (void)store_rocks_usage(kv);
+    (void)store_rocks_intake_facts(kv);
     (void)store_rocks_check(kv);
     turns++;
     cr_assert_not(has_stalled, "the loop has waited for a sync of %s", stalled_path);

@@ -93,3 +93,13 @@ torc_unit_test(
         "//tests/sim/store:sim_kv",
     ],
 )
+
+torc_unit_test(
+    name = "intake_test",
+    deps = ["//shard/store/state:intake"],
+)
+
+torc_purity_test(
+    name = "intake_purity_test",
+    core = "//shard/store/state:intake",
+)

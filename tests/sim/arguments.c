@@ -37,6 +37,7 @@ static const char help[] =
     "  --confirm             routers confirm all reads that they can; goes with each scenario\n"
     "  --history             a recorder writes points into an archive; goes with each of these\n"
     "  --bandwidth           large values on slow links; goes with no other scenario\n"
+    "  --overload            more writes than the disks take; goes with no other scenario\n"
     "smaller runs\n"
     "  --faults LIST         only these kinds, with commas between them; or none, or all\n"
     "  --nodes N  --replicas R  --groups G  --routers R  --clients C\n"
@@ -106,6 +107,7 @@ static const struct option flags[] = {{"--trace", AT(trace), 0, 0},
                                       {"--confirm", AT(narrowing.confirm), 0, 0},
                                       {"--history", AT(narrowing.history), 0, 0},
                                       {"--bandwidth", AT(narrowing.bandwidth), 0, 0},
+                                      {"--overload", AT(narrowing.overload), 0, 0},
                                       {"--long", AT(narrowing.long_transactions), 0, 0},
                                       {"--twice", AT(twice), 0, 0},
                                       {"--shrink", AT(shrink), 0, 0},
@@ -220,6 +222,9 @@ static void check(const struct sim_arguments *arguments)
     if (n->bandwidth && (n->zones || n->recover || n->collections || n->caches ||
                          n->long_transactions || n->history))
         refuse("--bandwidth goes with no other scenario: give one of them");
+    if (n->overload && (n->zones || n->recover || n->collections || n->caches || n->bandwidth ||
+                        n->long_transactions || n->history || n->confirm || n->faults != 0))
+        refuse("--overload goes with no other scenario, and with no faults");
     if (n->bandwidth && n->routers == 1)
         refuse("--bandwidth needs two routers: the second one writes the large values");
     if (arguments->shrink && !arguments->one)

@@ -101,6 +101,7 @@ uint64_t sim_batch_run(const struct sim_arguments *arguments, uint64_t seed,
     uint64_t answered = tally->coverage.answered;
     running = &sim;
     sim_init(&sim, &options, &tally->coverage, tally->figures);
+    sim.is_alone = arguments->one;
     sim.trace = arguments->trace;
     sim.commit = arguments->commit;
     sim.keeps_going = arguments->keep_going;

@@ -76,7 +76,10 @@ void check_outcome_not_early(struct sim *sim, const struct sim_task *task,
     uint64_t waited_us = sim->now_us - task->asked_us;
     if (task->is_batched && outcome->type == ROUTER_UNKNOWN)
         return; /* A commit has the deadline of its oldest transaction. */
-    if (given_up && waited_us < least_wait_us(sim, task, too_late))
+    /* A write that has waited for half of its time need not be sent: its outcome might become unknown. */
+    bool is_shed = outcome->type == ROUTER_NOTHING_DONE && outcome->reason != NULL &&
+                   strncmp(outcome->reason, CLIENT_OVERLOADED, strlen(CLIENT_OVERLOADED)) == 0;
+    if (given_up && waited_us < least_wait_us(sim, task, too_late) / (is_shed ? 2 : 1))
         sim_fail(sim, "deadline",
                  "client %u hears after only %llu us that operation %d on %s was given up",
                  task->client + 1, (unsigned long long)waited_us, (int)task->op.type,

@@ -1,6 +1,7 @@
 /* The router's end of client connections: does with simulated streams what router/driver/clients.c
  * does with sockets. */
 #include "lib/base/assert.h"
+#include "tests/sim/overload/load.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/stream.h"
 
@@ -121,7 +122,8 @@ bool connections_act(struct sim *sim, struct sim_router *router,
     for (size_t i = 0; i < count; i++) {
         struct sim_stream *stream = router->streams[actions[i].connection];
         if (stream == NULL) {
-            again |= caches_act(sim, router, &actions[i]);
+            again |= sim->load != NULL ? load_act(sim, router, &actions[i])
+                                       : caches_act(sim, router, &actions[i]);
             continue;
         }
         switch (actions[i].type) {
@@ -162,7 +164,7 @@ bool connections_report_unread(struct sim_router *router, const uint32_t *connec
 
 void connections_router_died(struct sim *sim, struct sim_router *router)
 {
-    for (uint32_t i = 0; i < SIM_CLIENTS_MAX + SIM_PROBES; i++) {
+    for (uint32_t i = 0; i < SIM_CONNECTIONS_MAX; i++) {
         struct sim_stream *stream = router->streams[i];
         if (stream == NULL)
             continue;

@@ -96,6 +96,21 @@ static void job_clear(struct sim *sim, struct sim_job *job)
     *job = (struct sim_job){0};
 }
 
+/* Returns how long the node's volume takes for the current job's records. */
+static uint64_t volume_wait_us(const struct sim *sim, struct sim_host *host)
+{
+    const struct sim_job *job = &host->current_job;
+    uint64_t size = 0;
+    if (host->volume.config.disk_rate == 0 || job->write_count == 0)
+        return 0;
+    for (size_t i = 0; i < job->write_count; i++) {
+        for (size_t r = 0; r < job->writes[i]->record_count; r++)
+            size += STORE_RECORD_HEADER_SIZE + job->writes[i]->records[r].payload.size;
+    }
+    volume_advance(&host->volume, sim->now_us);
+    return volume_append(&host->volume, size, sim->now_us) - sim->now_us;
+}
+
 /* Gives the storage thread all work that waits. It is done after a drawn time. */
 static void start_job(struct sim *sim, struct sim_host *host)
 {
@@ -109,6 +124,7 @@ static void start_job(struct sim *sim, struct sim_host *host)
     host->current_job = taken;
     host->storing = true;
     uint64_t took_us = sim_draw(sim, sim->options.sync_us_min, sim->options.sync_us_max);
+    took_us += volume_wait_us(sim, host);
     if (sim->now_us < host->slow_disk_until_us) {
         sim_happened(sim, SIM_FAULT_slow_disks);
         took_us *= host->slow_factor;
@@ -168,7 +184,7 @@ void disk_submit(struct sim *sim, struct sim_host *host, const struct shard_node
 /* In some runs, a disk that was full stays nearly full for a while afterwards. */
 static void tell_free_space(struct sim *sim, struct sim_host *host)
 {
-    if (sim->options.seed % DISK_LOW_SEEDS != DISK_LOW_SEED)
+    if (sim->options.seed % DISK_LOW_SEEDS != DISK_LOW_SEED && !sim->options.narrowing.overload)
         return;
     bool low = !sim->healed && host->state_full_until_us > 0 &&
                sim->now_us < host->state_full_until_us + DISK_LOW_US;

@@ -75,7 +75,9 @@
     X(moves, true)     /* Vnodes move between groups; groups are added and removed. */             \
     X(handovers, true) /* Nodes fail, or orders change, while a vnode changes hands. */            \
     /* Members. */                                                                                 \
-    X(repairs, true) /* Nodes and replicas come, go and die for good; logs are small. */
+    X(repairs, true) /* Nodes and replicas come, go and die for good; logs are small. */           \
+    /* Pacing. */                                                                                  \
+    X(backlog, true) /* Stores report a backlog for a while, so that writes wait. */
 
 enum sim_fault {
 #define SIM_FAULT_ENUM(name, need) SIM_FAULT_##name,

@@ -77,6 +77,20 @@ void repairs_set_state(struct sim *sim, uint32_t node, enum cluster_node_state s
     map_change(sim, &place);
 }
 
+void repairs_replace(struct sim *sim, uint32_t group, uint64_t replica, uint32_t node)
+{
+    Torc__Wire__ReplaceReplicas replace = TORC__WIRE__REPLACE_REPLICAS__INIT;
+    replace.replicas = &replica;
+    replace.nodes = &node;
+    replace.n_replicas = replace.n_nodes = 1;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_REPLACE_REPLICAS;
+    place.replace_replicas = &replace;
+    check_spread_excuse(sim, replica); /* As with --force. */
+    sim_trace(sim, "replace replica", SIM_TOOL, group, replica, node);
+    map_change(sim, &place);
+}
+
 static void replace_replica(struct sim *sim, const struct cluster_map *map)
 {
     const struct cluster_map_group *group = &map->groups[sim_draw(sim, 0, map->group_count - 1)];
@@ -88,16 +102,7 @@ static void replace_replica(struct sim *sim, const struct cluster_map *map)
     /* A rebuild in place gives up a copy first, so it counts as the loss of one. */
     if (old.node == node && !faults_may_forget(sim, &sim->hosts[node - 1]))
         return;
-    Torc__Wire__ReplaceReplicas replace = TORC__WIRE__REPLACE_REPLICAS__INIT;
-    replace.replicas = &old.id;
-    replace.nodes = &node;
-    replace.n_replicas = replace.n_nodes = 1;
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_REPLACE_REPLICAS;
-    place.replace_replicas = &replace;
-    check_spread_excuse(sim, old.id); /* As with --force. */
-    sim_trace(sim, "replace replica", SIM_TOOL, group->id, old.id, node);
-    map_change(sim, &place);
+    repairs_replace(sim, group->id, old.id, node);
 }
 
 /* A backup makes a node hold its state, and dies. */

@@ -154,4 +154,7 @@ void fault_overload(struct sim *sim);
 void fault_garbage(struct sim *sim);
 void fault_late_copies(struct sim *sim);
 
+/* fault_backlog.c: returns what the node's store reports now. */
+struct store_intake_facts fault_backlog(struct sim *sim, struct sim_host *host);
+
 #endif /* TORC_TESTS_SIM_FAULTS_H */

@@ -255,6 +255,8 @@ static void count_store_faults(struct sim *sim, struct sim_host *host,
 static size_t gather_size(const struct sim *sim)
 {
     static const size_t sizes[] = {0, 1 << 10, 16 << 10, 256 << 10};
+    if (sim->options.narrowing.overload)
+        return VOLUME_FILE_SIZE / 16;
     return sizes[sim->options.seed % (sizeof(sizes) / sizeof(sizes[0]))];
 }
 
@@ -269,6 +271,8 @@ static uint32_t miss_ppm(const struct sim *sim, const struct sim_host *host)
 {
     static const uint32_t rates[] = {0, HOST_PPM / 50, HOST_PPM / 4, HOST_PPM};
     uint64_t seed = sim->options.seed / 12;
+    if (sim->options.narrowing.overload)
+        return 0; /* Slow reads of files would be a second limit. */
     return seed % 2 == 0 ? 0 : rates[(seed / 2 + host->id) % (sizeof(rates) / sizeof(rates[0]))];
 }
 
@@ -422,6 +426,19 @@ static bool send_all(struct sim *sim, struct sim_host *host, const struct shard_
     return true;
 }
 
+static void tell_backlog(struct sim *sim, struct sim_host *host)
+{
+    bool has_volume = host->volume.config.disk_rate != 0;
+    volume_advance(&host->volume, sim->now_us);
+    if ((!has_volume && !sim_has(sim, SIM_FAULT_backlog)) ||
+        sim->now_us < host->backlog_told_us + STORE_INTAKE_INTERVAL_MS * UINT64_C(1000))
+        return;
+    host->backlog_told_us = sim->now_us;
+    struct store_intake_facts facts =
+        has_volume ? volume_facts(&host->volume) : fault_backlog(sim, host);
+    shard_node_store_facts(host->node, &facts, host_now_ms(sim, host));
+}
+
 /* Sets the faults that the state's store has in this turn. */
 static void set_faults(struct sim *sim, struct sim_host *host)
 {
@@ -431,7 +448,7 @@ static void set_faults(struct sim *sim, struct sim_host *host)
                        sim_chance(sim, host->state_busy ? 700 : sim->options.busy);
     if (host->state_busy)
         sim_happened(sim, SIM_FAULT_busy);
-    faults.write_busy_ppm = host->state_busy ? HOST_PPM : 0;
+    faults.write_busy_ppm = host->state_busy || volume_is_crowded(&host->volume) ? HOST_PPM : 0;
     faults.write_full = faulty && sim->now_us < host->state_full_until_us;
     faults.flush_waits = faulty && sim_has(sim, SIM_FAULT_flush);
     store_sim_kv_faults_set(host->kv, faults);
@@ -487,6 +504,9 @@ static bool take_turn(struct sim *sim, struct sim_host *host, uint64_t now_ms,
     check_work_begin(host);
     shard_node_turn(host->node, now_ms, host_wall_ms(sim, host), ret_ready);
     check_work(sim, host, ret_ready);
+    if (host->volume.config.disk_rate != 0)
+        volume_write(&host->volume, store_sim_kv_counters(host->kv).written - before.written,
+                     sim->now_us);
     count_store_faults(sim, host, &before);
     if (has_met_damage(host, &before)) {
         disk_drop(sim, ret_ready->log);
@@ -527,6 +547,7 @@ void host_turn(struct sim *sim, struct sim_host *host)
     host->turn_us = UINT64_MAX;
     end_expired_faults(sim, host);
     host_clock_step(host);
+    tell_backlog(sim, host);
     set_faults(sim, host);
     end_reads(sim, host);
     struct shard_node_ready ready;

@@ -15,6 +15,7 @@
 #include "tests/sim/disk.h"
 #include "tests/sim/events.h"
 #include "tests/sim/network.h"
+#include "tests/sim/overload/volume.h"
 
 /* Steps at which a fault can kill a node. */
 enum sim_point {
@@ -98,21 +99,24 @@ struct sim_host {
     struct store_record *records; /* Scratch memory of an append. */
     size_t records_capacity;
     uint8_t *buffer; /* Scratch memory of a read. */
+    struct volume volume;
+    uint64_t backlog_told_us; /* When the node last got the facts of its store. */
     struct sim_disk_copy old_disk;
     struct sim_disk_copy own_disk; /* Its own disk, kept while it runs on another one. */
 
     /* Faults that last for a while. */
     uint64_t drift_until_us, log_full_until_us, state_full_until_us, low_memory_until_us;
     uint64_t slow_until_us, slow_disk_until_us;
-    uint32_t slow_us;          /* Added to each turn. */
-    uint32_t slow_factor;      /* Multiplies the time of each disk job. */
-    bool state_busy;           /* The state refuses writes in this turn. */
-    enum sim_fault disk_fault; /* Planned for its disk. SIM_FAULT_COUNT: none. */
-    uint64_t disk_faults_met;  /* Already counted in the coverage table. */
-    bool disk_failed;          /* The last disk operation met a planned error. */
-    bool ignores_syncs;        /* The disk reports success and does nothing. */
-    bool ignored_syncs;        /* It did so once: a power loss may lose durable data. */
-    bool cut_off_at_transfer;  /* When it asks another node to take over, its links are cut. */
+    uint64_t backlog_file_size; /* See fault_backlog.c. 0: no backlog. */
+    uint32_t slow_us;           /* Added to each turn. */
+    uint32_t slow_factor;       /* Multiplies the time of each disk job. */
+    bool state_busy;            /* The state refuses writes in this turn. */
+    enum sim_fault disk_fault;  /* Planned for its disk. SIM_FAULT_COUNT: none. */
+    uint64_t disk_faults_met;   /* Already counted in the coverage table. */
+    bool disk_failed;           /* The last disk operation met a planned error. */
+    bool ignores_syncs;         /* The disk reports success and does nothing. */
+    bool ignored_syncs;         /* It did so once: a power loss may lose durable data. */
+    bool cut_off_at_transfer;   /* When it asks another node to take over, its links are cut. */
     uint64_t late_transfers_until_us; /* Until then, requests to take over are delayed. */
     uint32_t recovery_crashes;        /* Starts in a row that crashed. */
 

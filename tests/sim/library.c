@@ -2,6 +2,7 @@
  * outcomes. router/torc.h says what replies promise. They do not tell the group's clock. */
 #include "lib/base/assert.h"
 #include "router/libtorc/client.h"
+#include "tests/sim/overload/load.h"
 #include "tests/sim/sim.h"
 
 void library_ask(struct sim *sim, struct libtorc_client *library, struct sim_task *task)
@@ -79,7 +80,8 @@ void library_hear(struct sim *sim, struct libtorc_client *library)
 {
     for (struct libtorc_call *call; (call = libtorc_client_done(library)) != NULL;) {
         sim->coverage->library_replies++;
-        hear(sim, call->context, call->reply);
+        if (!load_hear(sim, call))
+            hear(sim, call->context, call->reply);
         libtorc_call_free(call);
     }
 }

@@ -72,6 +72,7 @@ static const char all_checkers[] =
     "linearizability liveness log map members order own ownership promises reads recovery resp "
     "room routes scan snapshots pieces spread sums trimming words work "
     "points pages queues trees types wakes stages backup walks cursors bulk staleness tracking "
+    "goodput rebound unknown debt reader deleter copy outcomes "
     "bank expiring hot journal model progress recover serial skew swaps watch fields removal";
 
 static const struct known_bug *find(const struct known_bug *bugs, size_t count, const char *name)
@@ -203,6 +204,11 @@ static bool is_of_confirm(const struct mutant *mutant)
     return strncmp(mutant->name, "CONFIRM_", strlen("CONFIRM_")) == 0;
 }
 
+static bool is_of_overload(const struct mutant *mutant)
+{
+    return strncmp(mutant->name, "OVERLOAD_", strlen("OVERLOAD_")) == 0;
+}
+
 static bool is_of_history(const struct mutant *mutant)
 {
     return strncmp(mutant->name, "HISTORY_", strlen("HISTORY_")) == 0;
@@ -221,7 +227,8 @@ static bool is_tried_first(const struct mutant *mutant, uint64_t seed)
     if (is_of_bandwidth(mutant))
         return seed % 2 == 0; /* The calm runs. */
     if (is_of_zones(mutant) || is_of_recovery(mutant) || is_of_collections(mutant) ||
-        is_of_caches(mutant) || is_of_confirm(mutant) || is_of_history(mutant))
+        is_of_caches(mutant) || is_of_confirm(mutant) || is_of_history(mutant) ||
+        is_of_overload(mutant))
         return true;
     if (mutant->other >= TORC_MUTANT_SWAP_NOT_MOVED &&
         mutant->other <= TORC_MUTANT_DATABASE_IGNORED)
@@ -261,6 +268,7 @@ static _Noreturn void run_seeds(const struct mutant *mutant, struct verdict *ver
                                             .narrowing.caches = is_of_caches(mutant),
                                             .narrowing.confirm = is_of_confirm(mutant),
                                             .narrowing.history = is_of_history(mutant),
+                                            .narrowing.overload = is_of_overload(mutant),
                                             .narrowing.bandwidth = is_of_bandwidth(mutant),
                                             .narrowing.long_transactions = is_of_long(mutant)};
     dup2(fileno(errors), STDERR_FILENO);

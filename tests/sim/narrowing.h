@@ -20,6 +20,7 @@ struct sim_narrowing { /* 0: as drawn. */
     bool long_transactions; /* See stages.h. */
     bool caches;            /* See caches.h. */
     bool bandwidth;         /* See bandwidth.h. */
+    bool overload;          /* See overload/run.h. */
     bool confirm;           /* See sim_options_draw_confirm. */
     bool history;           /* See recording.h. */
     uint32_t nodes, replicas, groups, routers, clients;

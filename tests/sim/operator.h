@@ -55,6 +55,8 @@ uint32_t repairs_first_nodes(const struct sim *sim); /* So many are in the first
 /* Returns true for the one living node that the operator drains and removes. */
 bool repairs_may_leave(const struct sim *sim, const struct sim_host *host);
 void repairs_set_state(struct sim *sim, uint32_t node, enum cluster_node_state state);
+/* Orders a new replica on `node` in the place of this one. */
+void repairs_replace(struct sim *sim, uint32_t group, uint64_t replica, uint32_t node);
 void repairs_continue(struct sim *sim);
 /* Call it after the core's turn. True: a change or an installation has taken a step. */
 bool repairs_note_steps(struct sim *sim, struct sim_host *host);

@@ -11,6 +11,7 @@ enum {
     FAULT_KINDS_MIN = 6,
     REPAIRS_PER_MILLE = 400, /* Runs in which members change. */
     REPAIRS_CHAOS_US_MAX = 40000000,
+    BACKLOG_PER_MILLE = 250,
     MOVES_PER_MILLE = 350,     /* Runs with moves. */
     HANDOVERS_PER_MILLE = 800, /* Runs with faults during handovers, among those with moves. */
     /* The limit on values exceeds the largest written value by at least this. */
@@ -189,6 +190,13 @@ static void draw_moves(struct sim_options *options)
         options->faults |= UINT64_C(1) << SIM_FAULT_moves;
     if ((options->faults >> SIM_FAULT_moves & 1) != 0 && chance(&drawn, HANDOVERS_PER_MILLE))
         options->faults |= UINT64_C(1) << SIM_FAULT_handovers;
+}
+
+static void draw_backlog(struct sim_options *options)
+{
+    struct base_prng drawn = base_prng_seeded(options->seed ^ UINT64_C(0x6261636B6C6F67));
+    if (chance(&drawn, BACKLOG_PER_MILLE))
+        options->faults |= UINT64_C(1) << SIM_FAULT_backlog;
 }
 
 void sim_options_draw_repairs(struct sim_options *options, bool always)
@@ -418,6 +426,7 @@ void sim_options_draw(struct sim_options *options, uint64_t seed)
     draw_limits(options);
     draw_faults(options);
     draw_moves(options);
+    draw_backlog(options);
     sim_options_draw_repairs(options, false /* always */);
     draw_wrong_clock(options);
 }
@@ -445,6 +454,8 @@ void sim_options_print(const struct sim_options *o, FILE *out)
     fprintf(out, " faults=");
     sim_faults_print(o->faults, out);
     print_weights(o, out);
+    if (o->narrowing.overload)
+        overload_plan_print(&o->overload, out);
     if (o->link_rate != 0)
         fprintf(out, " link_rate=%llu switch_us=%llu", (unsigned long long)o->link_rate,
                 (unsigned long long)o->switch_us);

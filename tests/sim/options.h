@@ -14,6 +14,7 @@
 #include "shard/node/node.h"
 #include "tests/sim/fault_kinds.h"
 #include "tests/sim/narrowing.h"
+#include "tests/sim/overload/plan.h"
 
 enum {
     SIM_NODES_MAX = 5,
@@ -28,7 +29,7 @@ enum {
     SIM_VALUE_SIZE_MAX = 3000,     /* One written value. Appended ones grow beyond it. */
 };
 
-/* The kinds of fault that draw_faults chooses from. The kinds after them concern moves. */
+/* The kinds of fault that draw_faults chooses from. The kinds after them have draws of their own. */
 enum { SIM_FAULT_DRAWN = SIM_FAULT_moves };
 /* A run whose options the command line did not change has at least so many kinds of fault. */
 enum { SIM_KINDS_MIN = 5 };
@@ -97,6 +98,7 @@ struct sim_options {
     enum { SIM_STALL_NONE, SIM_STALL_OPEN, SIM_STALL_VOTED } stall; /* See fault_stages.c. */
     uint32_t collections_share;                                     /* Per mille of jobs. */
 
+    struct overload_plan overload;
     struct wire_limits limits;      /* In the first cluster map. */
     struct shard_node_config node;  /* The settings that all nodes share. */
     struct sim_narrowing narrowing; /* The changes that the command line made. */

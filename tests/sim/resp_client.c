@@ -151,6 +151,8 @@ static struct router_outcome outcome_of_error(struct sim *sim, const struct sim_
     result->kind = WIRE_RESULT_ERROR;
     result->error = WIRE_ERROR_TOO_LARGE;
     const char *reason = memmem(text.data, text.size, CLIENT_TOO_LATE, strlen(CLIENT_TOO_LATE));
+    if (reason == NULL)
+        reason = memmem(text.data, text.size, CLIENT_OVERLOADED, strlen(CLIENT_OVERLOADED));
     if (!get && resp_begins(text, "UNKNOWN outcome unknown: "))
         return (struct router_outcome){.type = ROUTER_UNKNOWN, .reason = reason};
     if (resp_begins(text, get ? "TIMEOUT no answer: " : "TIMEOUT nothing was done: "))

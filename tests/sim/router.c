@@ -21,7 +21,9 @@ static const uint64_t unix_us = UINT64_C(1000000000000000);
 enum {
     ROUTER_TURN_US_MAX = 50, /* Events within this time belong to one turn. */
     ROUTER_COURIER_INFLIGHT_MAX = 1024,
-    ROUTER_OPS_SIZE_MAX = 1 << 14, /* More than the map's limit on requests. */
+    ROUTER_OVERLOAD_SIZE = 256 << 20,  /* The memory for requests and clients in production. */
+    ROUTER_OVERLOAD_CHECK_TURNS = 500, /* A check visits each of the thousands of commands. */
+    ROUTER_OPS_SIZE_MAX = 1 << 14,     /* More than the map's limit on requests. */
 };
 
 const struct router_courier *sim_router_courier(const struct sim_router *router)
@@ -45,6 +47,10 @@ static struct router_courier_config courier_config(struct sim *sim, const struct
         router->is_whole ? sim->options.inflight_max : ROUTER_COURIER_INFLIGHT_MAX;
     /* As in production, the share for locked keys holds more than the largest requests. */
     config.inflight_size_max = sim->options.narrowing.bandwidth ? 4 << 20 : 1 << 20;
+    if (sim->options.narrowing.overload) {
+        config.inflight_max = sim->options.inflight_max;
+        config.inflight_size_max = ROUTER_OVERLOAD_SIZE;
+    }
     config.message_size_max = sim->options.router_message_max;
     config.confirm_reads = sim->options.confirm_reads;
     config.read_linger_us = sim->options.narrowing.confirm ? 5000 : 0;
@@ -78,6 +84,11 @@ static struct router *whole_new(struct sim *sim, const struct sim_router *router
     /* Then nodes explain slow requests, and router_check adds up the causes. */
     config.slowlog_entries_max = sim->options.seed % 4 == 1 ? 16 : 0;
     config.slowlog_slower_than_us = 4000;
+    if (sim->options.narrowing.overload) {
+        config.clients_max = SIM_CONNECTIONS_MAX;
+        config.client_inflight_max = presets_router().client_inflight_max;
+        config.client_input_max = config.clients_size_max = ROUTER_OVERLOAD_SIZE;
+    }
     config.version = "0";
     config.run_id = "0000000000000000000000000000000000000000";
     config.resp_address = "127.0.0.1:7379";
@@ -91,6 +102,8 @@ static bool is_whole(const struct sim *sim, uint32_t index)
     struct base_prng drawn = base_prng_seeded(sim->options.seed ^ UINT64_C(0x646F6F72));
     if (sim->options.narrowing.bandwidth)
         return index != SIM_BANDWIDTH_ROUTER;
+    if (sim->options.narrowing.overload)
+        return index == 0 || !sim->options.overload.has_library;
     bool is_likely = sim->options.narrowing.collections || sim->options.narrowing.long_transactions;
     return index == 0 || sim->options.narrowing.caches ||
            (is_likely ? base_prng_chance(&drawn, 5, 6) : base_prng_chance(&drawn, 1, 3));
@@ -101,6 +114,8 @@ static bool is_whole(const struct sim *sim, uint32_t index)
 static bool is_library(const struct sim *sim, uint32_t index)
 {
     struct base_prng drawn = base_prng_seeded(sim->options.seed ^ UINT64_C(0x6C6962) ^ index);
+    if (sim->options.narrowing.overload)
+        return true;
     return !sim->options.narrowing.bandwidth && base_prng_chance(&drawn, 1, 2);
 }
 
@@ -348,13 +363,17 @@ static void turn_whole(struct sim *sim, struct sim_router *router)
 
 void sim_router_turn(struct sim *sim, struct sim_router *router)
 {
+    bool checks =
+        !sim->options.narrowing.overload || router->turns++ % ROUTER_OVERLOAD_CHECK_TURNS == 0;
     if (router->is_whole) {
         turn_whole(sim, router);
-        router_check(router->whole);
+        if (checks)
+            router_check(router->whole);
         return;
     }
     router_courier_turn(router->courier, sim->now_us);
-    router_courier_check(router->courier);
+    if (checks)
+        router_courier_check(router->courier);
     flush_courier(sim, router);
 }
 
@@ -371,6 +390,14 @@ void sim_router_add(struct sim *sim, struct sim_router *router, struct sim_task 
      * and often puts them into one request. */
     router_courier_add(router->courier, task->client / 2 + 1, &task->op, task, 0);
     flush_courier(sim, router);
+}
+
+void sim_router_add_call(struct sim *sim, struct sim_router *router, struct libtorc_call *call)
+{
+    libtorc_client_turn(router->library, sim->now_us, unix_us + sim->now_us);
+    libtorc_client_add(router->library, call);
+    if (router->wake_us != sim->now_us)
+        turn_at(sim, router, sim->now_us);
 }
 
 void sim_router_add_whole(struct sim *sim, struct sim_router *router,

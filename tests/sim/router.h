@@ -8,6 +8,7 @@
 #include "router/router.h"
 #include "tests/sim/caches.h"
 #include "tests/sim/network.h"
+#include "tests/sim/overload/load.h"
 #include "lib/wire/dedup.h"
 
 struct libtorc_client;
@@ -15,6 +16,7 @@ struct sim_stream;
 struct sim_task;
 
 enum { SIM_REQUESTS_MAX = 1 << 20 };
+enum { SIM_CONNECTIONS_MAX = SIM_CLIENTS_MAX + SIM_PROBES + LOAD_CONNECTIONS_MAX };
 
 /* A request of one life of a router, by its number. */
 struct sim_request {
@@ -49,13 +51,12 @@ struct sim_router {
     struct router_courier *courier; /* That program's courier, which finds leaders and retries. */
     struct libtorc_client *library; /* Has that courier. NULL: the courier is used directly. */
     uint32_t commands_max;          /* Commands in flight of each connection. */
-    uint64_t wake_us;
-    bool turn_wanted; /* Something arrived since the last turn. */
-    struct sim_stream
-        *streams[SIM_CLIENTS_MAX + SIM_PROBES]; /* By the router's number of the connection. */
-    uint64_t message_number;                    /* The last message has it. */
-    uint64_t report_at_us;                      /* A later turn sends a report. */
-    struct wire_window windows[SIM_NODES_MAX];  /* Messages that nodes have sent. */
+    uint64_t wake_us, turns;
+    bool turn_wanted;                                /* Something arrived since the last turn. */
+    struct sim_stream *streams[SIM_CONNECTIONS_MAX]; /* By the router's number of the connection. */
+    uint64_t message_number;                         /* The last message has it. */
+    uint64_t report_at_us;                           /* A later turn sends a report. */
+    struct wire_window windows[SIM_NODES_MAX];       /* Messages that nodes have sent. */
 
     /* A REQUEST message to repeat long after its answers. */
     uint8_t *kept;
@@ -93,6 +94,8 @@ void sim_router_add_request(struct sim *sim, struct sim_router *router, struct s
 /* The same for a request that is encoded already. */
 void sim_router_add_whole(struct sim *sim, struct sim_router *router,
                           const struct router_courier_request *request);
+/* Gives the library a call, which it sends in its next turn. */
+void sim_router_add_call(struct sim *sim, struct sim_router *router, struct libtorc_call *call);
 /* Repeats a message whose requests were all answered. Returns false if there is none that is old
  * enough. */
 bool sim_router_send_kept(struct sim *sim, struct sim_router *router);

@@ -15,7 +15,7 @@
  *   jobs/      transactions over RESP         protocol.h  how Multi-Paxos and Raft differ
  *   zones.h    hosts and zones                recover.h   a lost majority
  *   stages.h   long transactions              bandwidth.h large values on slow links
- *   recording.h a recorder and its archive
+ *   recording.h a recorder and its archive    overload/   more writes than the disks take
  *
  * world.c runs the phases: the birth of the cluster, faults under load, and rest. After the last
  * fault every request must end, every key must be readable, and all replicas must reach the same
@@ -113,6 +113,7 @@ struct sim {
 
     /* Clients. */
     struct sim_caches *caches; /* NULL without --caches. */
+    struct sim_load *load;     /* NULL without --overload. */
     struct sim_jobs *jobs;
     struct sim_key *keys;
     uint32_t key_count;
@@ -149,7 +150,8 @@ struct sim {
     struct sim_histogram *figures;    /* By enum sim_figure. */
     uint32_t serving[SIM_GROUPS_MAX]; /* Bits of nodes that serve as leaders. */
     uint64_t leaderless_since_us[SIM_GROUPS_MAX];
-    bool trace; /* Print each event. */
+    bool is_alone; /* The run is no part of a batch, and may print figures. */
+    bool trace;    /* Print each event. */
     struct sim_trace last[SIM_TRACE_MAX];
     uint64_t trace_count;
     const char *commit; /* The commit of the program. */

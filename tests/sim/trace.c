@@ -77,6 +77,7 @@ static const struct trace_kind {
     {"pause", TRACE_COURSE, {"life", "us", NULL}},
     {"slow node", TRACE_COURSE, {"life", "us", NULL}},
     {"stalls", TRACE_COURSE, {"life", "has voted", NULL}},
+    {"backlog", TRACE_COURSE, {"file size", NULL, NULL}},
     {"slow disk", TRACE_COURSE, {"life", "times", NULL}},
     {"drift", TRACE_COURSE, {"life", "rate", NULL}},
     {"partition", TRACE_COURSE, {NULL, NULL, "#cut"}},

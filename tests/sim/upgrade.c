@@ -16,7 +16,8 @@ enum {
 static bool may_begin_older(const struct sim *sim)
 {
     return sim->options.narrowing.consensus != SIM_RAFT && !sim->options.narrowing.three_phase &&
-           !sim->options.narrowing.recover && !sim->options.narrowing.bandwidth;
+           !sim->options.narrowing.recover && !sim->options.narrowing.bandwidth &&
+           !sim->options.narrowing.overload;
 }
 
 bool upgrade_is_wanted(const struct sim *sim)

@@ -8,6 +8,8 @@
 #include "tests/sim/jobs/jobs.h"
 #include "tests/sim/ledger.h"
 #include "tests/sim/operator.h"
+#include "tests/sim/overload/load.h"
+#include "tests/sim/overload/run.h"
 #include "tests/sim/recording.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/stream.h"
@@ -267,6 +269,7 @@ void sim_fini(struct sim *sim)
             network_unref(sim, sim->heap[i].packet);
     }
     client_fini(sim);
+    load_free(sim);
     ledger_fini(sim);
     history_set_fini(&sim->histories);
     cluster_map_fini(&sim->map);
@@ -427,7 +430,10 @@ uint64_t sim_run(struct sim *sim)
         caches_begin(sim);
     if (sim->options.narrowing.bandwidth)
         bandwidth_step(sim);
-    run_faults(sim);
+    if (sim->options.narrowing.overload)
+        overload_run(sim);
+    else
+        run_faults(sim);
     if (sim->now_us < sim->stages.stall.until_us)
         sim_run_until(sim, sim->stages.stall.until_us);
     if (sim->options.narrowing.history)
@@ -451,6 +457,8 @@ uint64_t sim_run(struct sim *sim)
         check_spread_end(sim);
     if (bandwidth_is_calm(&sim->options))
         check_bandwidth(sim);
+    if (sim->options.narrowing.overload)
+        load_check(sim);
     check_owners(sim);
     check_moves(sim);
     check_rows(sim);

@@ -26,10 +26,11 @@ struct store_sim_kv_faults {
     bool flush_waits; /* A flush ends only when store_sim_kv_flush_end is called. */
 };
 
-/* Counts reads, and faults that had an effect, since the store was made. */
+/* Counts reads, writes, and faults that had an effect, since the store was made. */
 struct store_sim_kv_counters {
     uint64_t gets;    /* Reads of single rows. */
     uint64_t steps;   /* Steps of iterators. */
+    uint64_t written; /* Bytes of batches. */
     uint64_t full;    /* Writes that returned TORC_FULL. */
     uint64_t corrupt; /* Iterators that reached a corrupt range. */
 };

@@ -1,0 +1,281 @@
+/*
+ * Under any load the cluster must slow down and never stop (docs/understand/overload.md). These checkers say what
+ * that means:
+ *
+ *   goodput   Under overload, 0.7 of the calm rate is acknowledged.
+ *   rebound   So it is soon after a failover or a slowdown of the disks, and after the overload.
+ *   unknown   Few writes end with an unknown outcome.
+ *   debt      Level 0 stays within its bound on every node.
+ *   reader    A light client's reads wait only briefly, ...
+ *   deleter   ... and so do its deletes.
+ *   copy      A move or a rebuild ends during the overload, and a rebuild needs one snapshot.
+ */
+#include "tests/sim/overload/run.h"
+
+#include "tests/sim/checks.h"
+#include "tests/sim/faults.h"
+#include "tests/sim/operator.h"
+#include "tests/sim/overload/load.h"
+
+enum {
+    SECOND_US = 1000000,
+    CALM_WRITES =
+        48, /* Under way in the calm. They keep a disk busy, and none comes near its timeout. */
+    CALM_SECONDS = 4,
+    SETTLE_SECONDS = 6, /* Longer than a request's timeout, so that a collapse has begun by then. */
+    TROUBLE_SECONDS = 3,
+    WAIT_SECONDS_MAX = 180,
+    SLOWDOWN = 10,
+    FOLLOWER_PERCENT = 60, /* Above the half down to which a leader follows. */
+
+    RATE_PERCENT_MIN = 70,
+    UNKNOWN_PER_MILLE_MAX = 5,
+    READ_US_MAX = 250000,
+    DELETE_US_MAX = 1000000,
+};
+
+struct run {
+    struct sim *sim;
+    struct load_offer offer;
+    uint64_t calm_rate; /* Writes per second. */
+    uint64_t acknowledged, unknown;
+    struct cluster_map_replica rebuilt; /* The replica of group 1 that is replaced. */
+    uint32_t snapshots;
+    bool is_receiving;
+};
+
+struct phase {
+    const char *name;
+    uint64_t seconds, files_most;
+    struct load_counts counts;
+};
+
+static uint64_t greater(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
+}
+
+/* ---- Time passes ---- */
+
+static void watch_nodes(struct run *run, struct phase *phase)
+{
+    struct sim *sim = run->sim;
+    for (const struct sim_host *host = sim->hosts; host < sim->hosts + sim->options.nodes; host++) {
+        phase->files_most = greater(phase->files_most, volume_level0_files(&host->volume));
+        if (host->id != run->rebuilt.node)
+            continue;
+        bool is_receiving = host->stages[1] == SNAPSHOT_RECEIVING;
+        run->snapshots += is_receiving && !run->is_receiving;
+        run->is_receiving = is_receiving;
+    }
+}
+
+static void print_second(const struct sim *sim, const char *name, const struct load_counts *counts)
+{
+    printf("%4u s %-9s acknowledged=%-4u nothing_done=%-4u unknown=%-4u waiting=%-5u read_ms=%-4u "
+           "delete_ms=%-4u level0=",
+           (unsigned)(sim->now_us / SECOND_US), name, (unsigned)counts->acknowledged,
+           (unsigned)counts->nothing_done, (unsigned)counts->unknown, load_writes_under_way(sim),
+           (unsigned)(counts->longest_us[LOAD_READER] / 1000),
+           (unsigned)(counts->longest_us[LOAD_DELETER] / 1000));
+    for (uint32_t i = 0; i < sim->options.nodes; i++)
+        printf("%u%c", (unsigned)volume_level0_files(&sim->hosts[i].volume),
+               i + 1 < sim->options.nodes ? '/' : '\n');
+}
+
+static void run_second(struct run *run, struct phase *phase)
+{
+    struct sim *sim = run->sim;
+    for (uint32_t i = 0; i < SECOND_US / LOAD_STEP_US; i++) {
+        load_step(sim, run->offer);
+        sim_run_until(sim, sim->now_us + LOAD_STEP_US);
+        watch_nodes(run, phase);
+    }
+    struct load_counts counts = load_take_counts(sim);
+    if (sim->is_alone)
+        print_second(sim, phase->name, &counts);
+    run->acknowledged += counts.acknowledged;
+    run->unknown += counts.unknown;
+    phase->seconds++;
+    phase->counts.acknowledged += counts.acknowledged;
+    for (enum load_role role = 0; role < LOAD_WRITER; role++)
+        phase->counts.longest_us[role] =
+            greater(phase->counts.longest_us[role], counts.longest_us[role]);
+}
+
+static struct phase run_phase(struct run *run, const char *name, uint64_t seconds)
+{
+    struct phase phase = {.name = name};
+    while (phase.seconds < seconds)
+        run_second(run, &phase);
+    return phase;
+}
+
+/* ---- Demands ---- */
+
+static void judge(const struct run *run, const struct phase *phase, const char *rate_checker)
+{
+    struct sim *sim = run->sim;
+    unsigned percent =
+        (unsigned)(100 * phase->counts.acknowledged / phase->seconds / run->calm_rate);
+    unsigned read_us = (unsigned)phase->counts.longest_us[LOAD_READER];
+    unsigned delete_us = (unsigned)phase->counts.longest_us[LOAD_DELETER];
+    if (sim->is_alone)
+        printf("phase %s: %u %% of %u writes per second, unknown=%u read_ms=%u delete_ms=%u "
+               "level0=%u\n",
+               phase->name, percent, (unsigned)run->calm_rate, (unsigned)run->unknown,
+               read_us / 1000, delete_us / 1000, (unsigned)phase->files_most);
+    if (percent < RATE_PERCENT_MIN)
+        sim_miss(sim, rate_checker, "phase %s has %u %% of the calm rate", phase->name, percent);
+    if (run->unknown * 1000 > run->acknowledged * UNKNOWN_PER_MILLE_MAX)
+        sim_miss(sim, "unknown", "%u writes have an unknown outcome, and %u are acknowledged",
+                 (unsigned)run->unknown, (unsigned)run->acknowledged);
+    if (phase->files_most >= STORE_INTAKE_FILES_MAX)
+        sim_miss(sim, "debt", "level 0 has %u files in phase %s", (unsigned)phase->files_most,
+                 phase->name);
+    if (read_us > READ_US_MAX)
+        sim_miss(sim, "reader", "a read waits %u us in phase %s", read_us, phase->name);
+    if (delete_us > DELETE_US_MAX)
+        sim_miss(sim, "deleter", "a delete waits %u us in phase %s", delete_us, phase->name);
+}
+
+/* ---- The calm ---- */
+
+/* Returns a replica of group 1, if possible on a node that leads no data group. */
+static struct cluster_map_replica choose_follower(const struct sim *sim)
+{
+    const struct cluster_map_group *group = &sim->groups[1];
+    struct cluster_map_replica chosen = group->replicas[0];
+    for (uint32_t i = 0; i < group->replica_count; i++) {
+        bool leads = false;
+        for (uint32_t g = 1; g <= sim->group_last; g++)
+            leads |= sim->leaders[g] == group->replicas[i].node;
+        if (!leads || chosen.node == sim->leaders[1])
+            chosen = group->replicas[i];
+    }
+    return chosen;
+}
+
+static void mount_volumes(struct sim *sim)
+{
+    const struct overload_plan *plan = &sim->options.overload;
+    for (uint32_t i = 0; i < sim->options.nodes; i++)
+        sim->hosts[i].volume.config = plan->volume;
+    if (plan->limit == OVERLOAD_FOLLOWER)
+        sim->hosts[choose_follower(sim).node - 1].volume.config.compaction_rate =
+            plan->volume.compaction_rate * FOLLOWER_PERCENT / 100;
+}
+
+/* A short calm leaves work for later compactions. So its writes count for as long as the busiest volume
+ * needs for them in all. */
+static void measure_calm(struct run *run)
+{
+    struct sim *sim = run->sim;
+    run->offer = (struct load_offer){.under_way = CALM_WRITES};
+    struct phase calm = run_phase(run, "calm", CALM_SECONDS);
+    uint64_t cost_us = calm.seconds * SECOND_US;
+    for (uint32_t i = 0; i < sim->options.nodes; i++) {
+        const struct volume *volume = &sim->hosts[i].volume;
+        cost_us = greater(
+            cost_us, volume_cost_us(&volume->config, volume->logged_bytes, volume->written_bytes));
+    }
+    run->calm_rate = greater(calm.counts.acknowledged * SECOND_US / cost_us, 1);
+}
+
+/* ---- Events during the overload ---- */
+
+static void fail_over(struct run *run)
+{
+    struct sim *sim = run->sim;
+    struct sim_host *leader = &sim->hosts[sim->leaders[1] - 1];
+    host_crash(sim, leader, false /* power */);
+    run_phase(run, "failover", TROUBLE_SECONDS);
+    host_start(sim, leader);
+}
+
+static void set_disk_rates(struct sim *sim, uint64_t rate)
+{
+    for (uint32_t i = 0; i < sim->options.nodes; i++)
+        sim->hosts[i].volume.config.disk_rate = rate;
+}
+
+static void slow_down(struct run *run)
+{
+    uint64_t rate = run->sim->options.overload.volume.disk_rate;
+    set_disk_rates(run->sim, rate / SLOWDOWN);
+    run_phase(run, "slowdown", TROUBLE_SECONDS);
+    set_disk_rates(run->sim, rate);
+}
+
+static void order_rebuild(struct run *run)
+{
+    struct sim *sim = run->sim;
+    run->rebuilt = choose_follower(sim);
+    repairs_replace(sim, 1 /* group */, run->rebuilt.id, run->rebuilt.node);
+}
+
+static bool is_copying(const struct run *run)
+{
+    const struct cluster_map_group *group = &run->sim->groups[1];
+    for (uint32_t i = 0; i < group->replica_count; i++) {
+        if (group->replicas[i].id == run->rebuilt.id || !group->replicas[i].voter)
+            return true;
+    }
+    return !check_moves_at_rest(run->sim);
+}
+
+/* ---- The run ---- */
+
+static void overload(struct run *run)
+{
+    struct sim *sim = run->sim;
+    enum overload_event event = sim->options.overload.event;
+    bool has_trouble = event == OVERLOAD_FAILOVER || event == OVERLOAD_SLOWDOWN;
+    run->offer = (struct load_offer){.rate = run->calm_rate * sim->options.overload.factor};
+    if (event == OVERLOAD_REBUILD)
+        order_rebuild(run); /* Now, while the plan knows the size of the shard. */
+    run_phase(run, "onset", SETTLE_SECONDS);
+    if (event == OVERLOAD_FAILOVER)
+        fail_over(run);
+    else if (event == OVERLOAD_SLOWDOWN)
+        slow_down(run);
+    else if (event == OVERLOAD_MOVE)
+        moves_order(sim, 0 /* vnode */, sim->group_last);
+    if (has_trouble)
+        run_phase(run, "settling", TROUBLE_SECONDS);
+    struct phase phase = run_phase(run, "overload", sim->options.chaos_us / SECOND_US);
+    while (is_copying(run) && run->snapshots <= 1 && phase.seconds < WAIT_SECONDS_MAX)
+        run_second(run, &phase);
+    if (run->snapshots > 1)
+        sim_miss(sim, "copy", "node %u needs a second snapshot", run->rebuilt.node);
+    judge(run, &phase, has_trouble ? "rebound" : "goodput");
+    if (is_copying(run))
+        sim_miss(sim, "copy", "a move or rebuild has not ended in %d s", WAIT_SECONDS_MAX);
+}
+
+static void drain(struct run *run)
+{
+    struct phase phase = {.name = "drain"};
+    run->offer = (struct load_offer){0};
+    while (load_writes_under_way(run->sim) > 0) {
+        if (phase.seconds == WAIT_SECONDS_MAX)
+            sim_fail(run->sim, "liveness", "%u writes have no outcome after %d s",
+                     load_writes_under_way(run->sim), WAIT_SECONDS_MAX);
+        run_second(run, &phase);
+    }
+}
+
+void overload_run(struct sim *sim)
+{
+    struct run run = {.sim = sim};
+    sim_run_until(sim, sim->now_us + SECOND_US); /* The routers find the leaders. */
+    mount_volumes(sim);
+    load_begin(sim);
+    measure_calm(&run);
+    overload(&run);
+    drain(&run);
+    run.offer = (struct load_offer){.under_way = CALM_WRITES};
+    struct phase after = run_phase(&run, "after", sim->options.chaos_us / SECOND_US / 3 + 1);
+    judge(&run, &after, "rebound");
+    drain(&run);
+}

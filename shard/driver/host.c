@@ -82,6 +82,7 @@ struct host {
     uint64_t logged_bytes, logged_before_bytes, flushed_bytes;
     uint64_t measured_snapshot_bytes; /* The counter snapshot_bytes at that time. */
     bool disk_full;                   /* Less was free than needed at the last measurement. */
+    uint64_t store_facts_ms;          /* When the node last got them. */
     struct shard_events *events;
     struct shard_access_file *access_file;
     uint32_t map_nodes, map_groups; /* In the map that was logged last. */
@@ -363,6 +364,16 @@ static void tell_busy(struct host *host)
         shard_node_was_busy(host->node, busy_ms, now_ms());
 }
 
+/* The node paces at multiples of the interval, so it gets the facts in the same turn. */
+static void tell_store_facts(struct host *host, uint64_t now)
+{
+    if (now / STORE_INTAKE_INTERVAL_MS == host->store_facts_ms / STORE_INTAKE_INTERVAL_MS)
+        return;
+    host->store_facts_ms = now;
+    const struct store_intake_facts facts = store_rocks_intake_facts(host->storage.rocks);
+    shard_node_store_facts(host->node, &facts, now);
+}
+
 static void take_turn(struct host *host)
 {
     struct shard_node_ready ready;
@@ -372,6 +383,7 @@ static void take_turn(struct host *host)
     if (host->unmeasured_bytes + copied_bytes >= HOST_LOOK_SIZE)
         measure_disk(host);
     watch_clocks(host, (uint32_t)host->config->node, wall, now);
+    tell_store_facts(host, now);
     shard_node_work(host->node, now, wall);
     uv_update_time(&host->loop);
     tell_busy(host);

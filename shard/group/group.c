@@ -34,6 +34,7 @@ struct shard_group {
     uint64_t batch_slot;    /* Last slot in the batch. 0: the batch is empty. */
     size_t batch_bytes;     /* Size of the entries in the batch. */
     enum torc_status stall; /* Why the store has refused the batch. TORC_OK: it has not. */
+    uint64_t stored_size;
 
     enum stage stage; /* STAGE_CONSENSUS between turns. */
     /* The caller has reads in the memory of consensus. A step would invalidate them. */
@@ -337,14 +338,19 @@ void shard_group_applied(struct shard_group *group, enum torc_status status)
 }
 
 /* Writes the batch to the state store. False: the store refused it, and the group is stalled. */
-static bool write_batch(struct shard_group *group, uint64_t now_ms)
+static bool write_batch(struct shard_group *group, uint64_t now_ms, struct shard_applied *ret_sizes)
 {
+    size_t size = store_batch_size(group->batch);
     enum torc_status status = store_kv_write(group->kv, group->batch);
     if (status != TORC_OK && !(TORC_MUTANT(REFUSED_BATCH_FORGOTTEN) && status == TORC_BUSY)) {
         group->stall = status;
         return false;
     }
     group->stall = TORC_OK;
+    *ret_sizes = (struct shard_applied){.logged_size = group->batch_bytes,
+                                        .stored_size =
+                                            size > group->batch_bytes ? size : group->batch_bytes};
+    group->stored_size += ret_sizes->stored_size;
     struct consensus_event event = {
         .type = CONSENSUS_APPLIED, .now_ms = now_ms, .u.applied_slot = group->batch_slot};
     if (store_batch_size(group->batch) > GROUP_BATCH_KEPT_MAX) {
@@ -416,7 +422,7 @@ enum shard_group_event shard_group_turn(struct shard_group *group, struct shard_
             ret_output->apply = lend_entry(group);
             ret_output->batch = group->batch;
             return SHARD_GROUP_DECIDED;
-        } else if (write_batch(group, turn->now_ms)) {
+        } else if (write_batch(group, turn->now_ms, &ret_output->sizes)) {
             return SHARD_GROUP_APPLIED;
         } else {
             group->stage = STAGE_END;
@@ -458,6 +464,11 @@ const struct consensus_counters *shard_group_counters(const struct shard_group *
 const struct consensus_entry *shard_group_entry_at(const struct shard_group *group, uint64_t slot)
 {
     return consensus_entry_at(group->consensus, slot);
+}
+
+uint64_t shard_group_stored_size(const struct shard_group *group)
+{
+    return group->stored_size;
 }
 
 uint32_t shard_group_id(const struct shard_group *group)

@@ -84,6 +84,10 @@ enum shard_group_event {
     SHARD_GROUP_DECIDED,  /* The caller must apply the next decided entry to its state. */
     SHARD_GROUP_APPLIED,  /* Everything applied so far is written, so outcomes may be shown. */
 };
+struct shard_applied {
+    uint64_t logged_size; /* The size of some entries, */
+    uint64_t stored_size; /* and that of their changes, or their own if that is larger. */
+};
 struct shard_group_output { /* An event sets only its own fields. */
     /* SHARD_GROUP_READS */
     const struct consensus_read *reads;
@@ -91,6 +95,8 @@ struct shard_group_output { /* An event sets only its own fields. */
     /* SHARD_GROUP_DECIDED: the entry, and the batch that takes its changes. */
     struct shard_apply apply;
     struct store_batch *batch;
+    /* SHARD_GROUP_APPLIED */
+    struct shard_applied sizes;
 };
 /* Runs the group's turn up to the next event, and returns that. Gives records and messages of
  * consensus to `turn`. Call it until it returns SHARD_GROUP_IDLE.
@@ -112,6 +118,8 @@ void shard_group_info(const struct shard_group *group, struct consensus_info *re
 const struct consensus_counters *shard_group_counters(const struct shard_group *group);
 /* As consensus_entry_at. */
 const struct consensus_entry *shard_group_entry_at(const struct shard_group *group, uint64_t slot);
+/* The sum of stored_size over all entries that the group has applied since its start. */
+uint64_t shard_group_stored_size(const struct shard_group *group);
 uint32_t shard_group_id(const struct shard_group *group);
 uint64_t shard_group_replica(const struct shard_group *group);
 /* As consensus_members, consensus_applied_members and consensus_progress. */

@@ -24,6 +24,28 @@ struct shard_limit {
     uint64_t bytes_per_second;
 };
 
+/* Rates stay within these bounds, also those that peers report. */
+#define SHARD_LIMIT_RATE_MIN (UINT64_C(4) << 10)
+#define SHARD_LIMIT_RATE_MAX (UINT64_C(1) << 38)
+
+/* A rate of 0 gives no limit. */
+static inline struct shard_limit shard_limit_of(enum shard_limit_cause cause, uint32_t node,
+                                                uint64_t rate)
+{
+    if (rate == 0 || rate > SHARD_LIMIT_RATE_MAX)
+        return (struct shard_limit){0};
+    return (struct shard_limit){cause, node,
+                                rate > SHARD_LIMIT_RATE_MIN ? rate : SHARD_LIMIT_RATE_MIN};
+}
+
+/* Returns the stricter limit, and `a` if both are equal. */
+static inline struct shard_limit shard_limit_lower(struct shard_limit a, struct shard_limit b)
+{
+    if (b.cause == SHARD_LIMIT_NONE)
+        return a;
+    return a.cause == SHARD_LIMIT_NONE || b.bytes_per_second < a.bytes_per_second ? b : a;
+}
+
 /* What has held back the writes of one shard, or of all shards that a node leads. */
 struct shard_pacing {
     uint64_t held_ms;         /* The total time in which some write has waited for a limit. */

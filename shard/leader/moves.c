@@ -311,6 +311,7 @@ void shard_moves_wrote(struct shard_moves *moves, uint64_t ms)
 struct turn { /* The context of the mover's turn. */
     struct shard_moves *moves;
     const struct shard_leader_sink *sink;
+    struct shard_throttle *throttle;
 };
 
 /* Wraps an entry of shard/move/entry.h in an internal request. Borrowed until the next call. */
@@ -334,6 +335,12 @@ static bool turn_propose_next(void *context, struct base_bytes entry)
 {
     const struct turn *at = context;
     return at->sink->propose_entry(at->sink->context, request_of(at->moves, entry)) > 0;
+}
+
+static bool turn_takes_chunk(void *context, size_t size)
+{
+    const struct turn *at = context;
+    return shard_throttle_take(at->throttle, SHARD_WRITE_CHUNK, size);
 }
 
 static void turn_send(void *context, const struct move_message *message)
@@ -362,7 +369,7 @@ void shard_moves_turn(struct shard_moves *moves, const struct shard_moves_turn *
 {
     TORC_ASSERT(moves->mover != NULL);
     follow_balancer(moves, turn);
-    struct turn at = {moves, sink};
+    struct turn at = {moves, sink, turn->throttle};
     const struct move_turn calls = {
         .now_ms = turn->now_ms,
         .quiet = turn->quiet,
@@ -379,6 +386,7 @@ void shard_moves_turn(struct shard_moves *moves, const struct shard_moves_turn *
         .delay = turn->delay,
         .propose = turn_propose,
         .propose_next = turn_propose_next,
+        .takes_chunk = turn->throttle != NULL ? turn_takes_chunk : NULL,
         .send = turn_send,
         .context = &at,
     };

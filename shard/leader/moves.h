@@ -12,6 +12,7 @@
 #include "lib/base/alloc.h"
 #include "shard/move/mover.h"
 #include "shard/leader/leader.h"
+#include "shard/leader/throttle.h"
 #include "shard/machine/machine.h"
 #include "ring/cluster/map.h"
 
@@ -55,6 +56,7 @@ struct shard_moves_turn {
     uint64_t request_ms;     /* As in struct shard_turn. */
     struct base_delay delay; /* The same. */
     struct move_processors processors;
+    struct shard_throttle *throttle; /* Decides on the chunks that come. NULL: all pass. */
 };
 /* Sends and proposes everything that is due. Call it only on the leader, when all applied changes
  * are written. */

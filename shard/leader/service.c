@@ -32,10 +32,15 @@ enum torc_status shard_service_new(const struct shard_service_config *config,
     service->config = *config;
     service->machine = machine;
     service->pending = shard_pending_new(allocator, config->pending_max);
-    service->waiting = service->blocked = service->slowed = shard_waiting_empty(
+    service->waiting = service->blocked = shard_waiting_empty(
         allocator, config->waiting_bytes_max > 0 ? config->waiting_bytes_max : SHARD_WAITING_MAX);
+    service->gate = (struct shard_gate){.allocator = allocator,
+                                        .size_max = service->waiting.size_max,
+                                        .count_max = config->pending_max / 4 + 1};
+    shard_throttle_begin(&service->throttle, &service->waiting, 0 /* ms */);
     struct shard_transactions_config txns = shard_transactions_preset(
         config->machine.group, config->entry_bytes_max - WIRE_ENTRY_HEADER_SIZE, config->seed);
+    txns.throttle = &service->throttle;
     txns.has_three_phases = birth->commit == CLUSTER_COMMIT_THREE_PHASE;
     service->owners = shard_owners_new(config->machine.group, machine, config->map, allocator);
     service->moves =
@@ -80,7 +85,7 @@ void shard_service_free(struct shard_service *service)
                     sizeof(*service->routes));
     shard_waiting_fini(&service->waiting);
     shard_waiting_fini(&service->blocked);
-    shard_waiting_fini(&service->slowed);
+    shard_gate_fini(&service->gate);
     base_array_free(allocator, service->groups, &service->groups_capacity,
                     sizeof(*service->groups));
     shard_transactions_free(service->txns);
@@ -104,7 +109,6 @@ void shard_service_trim(struct shard_service *service, size_t keep_max)
 {
     shard_waiting_trim(&service->waiting, keep_max);
     shard_waiting_trim(&service->blocked, keep_max);
-    shard_waiting_trim(&service->slowed, keep_max);
     shard_pending_trim(service->pending, keep_max);
     shard_outcomes_trim(service->outcomes, keep_max);
     shard_outcomes_trim(service->answers, keep_max);
@@ -261,6 +265,7 @@ static enum torc_status begin_transaction(struct shard_service *service,
     if (service->config.map->feature_level >= CLUSTER_LEVEL_DATABASES)
         shard_transactions_allow_decide(service->txns);
     shard_gap_note(shard_transactions_gap(service->txns), service->machine, request);
+    shard_throttle_begun(&service->throttle, request->encoded.size);
     return shard_transactions_begin(service->txns, request, service->groups, now_ms + left_ms);
 }
 
@@ -272,10 +277,9 @@ static bool fits_level(const struct shard_service *service, const struct wire_re
 }
 
 void service_start_write(struct shard_service *service, const struct wire_request *request,
-                         bool has_room, uint64_t route, struct shard_turn *turn)
+                         uint64_t route, struct shard_turn *turn)
 {
-    enum torc_status status = has_room ? TORC_OK : TORC_BUSY;
-    if (status == TORC_OK && service_stage_gives_way(service, request, turn->now_ms)) {
+    if (service_stage_gives_way(service, request, turn->now_ms)) {
         service_answer_status(service, turn, route, WIRE_CHECK_FAILED, request->number,
                               SERVICE_PART_AGAIN);
         return;
@@ -283,15 +287,15 @@ void service_start_write(struct shard_service *service, const struct wire_reques
     bool spans = request->op_count > 1 && !wire_request_is_staged(request) &&
                  !shard_moves_await(service->moves, request) && spans_groups(service, request);
     /* In a transaction each group decides this for its own part. */
-    if (status == TORC_OK && !spans && service->shortage.node != 0 &&
+    if (!spans && service->shortage.node != 0 &&
         (wire_request_growth(request) > growth_max(&service->shortage) ||
          TORC_MUTANT(DELETES_REFUSED))) {
         service_answer_status(service, turn, route, WIRE_REFUSED, request->number, TORC_FULL);
         return;
     }
-    if (status == TORC_OK &&
-        (shard_pending_is_full(service->pending) || !fits_level(service, request)))
-        status = TORC_BUSY;
+    enum torc_status status =
+        shard_pending_is_full(service->pending) || !fits_level(service, request) ? TORC_BUSY
+                                                                                 : TORC_OK;
     uint64_t detail = 0;
     size_t blocked_size = shard_waiting_bytes(&service->blocked).size;
     if (status == TORC_OK && spans) {
@@ -312,6 +316,30 @@ void service_start_write(struct shard_service *service, const struct wire_reques
         shard_wait_begin(stage, turn->now_ms);
 }
 
+bool service_admit_write(struct shard_service *service, const struct wire_request *request,
+                         uint64_t route, uint64_t stamp, struct shard_turn *turn)
+{
+    enum torc_status status =
+        shard_machine_admit(service->machine, request, stamp, service->answers);
+    if (status == TORC_OK && service->leadership.lacks_time && wire_request_sets_expiry(request)) {
+        service_answer_status(service, turn, route, WIRE_TOO_EARLY, request->number, WIRE_NO_TIME);
+        return false;
+    }
+    if (status == TORC_EXISTS) {
+        service_show_answers(service, turn, route);
+        return false;
+    }
+    if (status == TORC_INVALID) {
+        bool internal = (request->flags & WIRE_REQUEST_INTERNAL) != 0;
+        service_answer_status(service, turn, route, internal ? WIRE_REFUSED : WIRE_TOO_EARLY,
+                              request->number, internal ? TORC_INVALID : 0);
+        return false;
+    }
+    if (status != TORC_OK)
+        service_answer_status(service, turn, route, WIRE_BUSY, request->number, 0);
+    return status == TORC_OK;
+}
+
 /* Takes one request that writes. Queues it, starts a transaction for it, or answers it. */
 static void admit_write(struct shard_service *service, const struct wire_request *request,
                         uint64_t route, uint64_t stamp, struct shard_turn *turn)
@@ -326,32 +354,9 @@ static void admit_write(struct shard_service *service, const struct wire_request
         service_answer_status(service, turn, route, WIRE_REFUSED, request->number, TORC_INVALID);
         return;
     }
-    enum torc_status status =
-        shard_machine_admit(service->machine, request, stamp, service->answers);
-    if (status == TORC_OK && service->leadership.lacks_time && wire_request_sets_expiry(request)) {
-        service_answer_status(service, turn, route, WIRE_TOO_EARLY, request->number, WIRE_NO_TIME);
-        return;
-    }
-    if (status == TORC_EXISTS) {
-        service_show_answers(service, turn, route);
-        return;
-    }
-    if (status == TORC_INVALID) {
-        bool internal = (request->flags & WIRE_REQUEST_INTERNAL) != 0;
-        service_answer_status(service, turn, route, internal ? WIRE_REFUSED : WIRE_TOO_EARLY,
-                              request->number, internal ? TORC_INVALID : 0);
-        return;
-    }
-    if (status == TORC_OK && !shard_pending_is_full(service->pending) &&
-        service_must_slow(service, request)) {
-        if (service_slow(service, request, turn->now_ms))
-            *shard_pending_add(service->pending, request->client, request->number, route) =
-                shard_wait_begin(WIRE_CAUSE_BACKLOG, turn->now_ms);
-        else
-            service_answer_status(service, turn, route, WIRE_BUSY, request->number, 0);
-        return;
-    }
-    service_start_write(service, request, status == TORC_OK, route, turn);
+    if (service_admit_write(service, request, route, stamp, turn) &&
+        !service_gate_takes(service, request, route, turn))
+        service_start_write(service, request, route, turn);
 }
 
 /* ---- Leadership ---- */
@@ -375,7 +380,7 @@ static void stop_leading(struct shard_service *service, struct shard_turn *turn)
     service->timed_slot = 0;
     service_waiting_refuse(service, &service->waiting, turn);
     service_waiting_refuse(service, &service->blocked, turn);
-    service_waiting_refuse(service, &service->slowed, turn);
+    service_gate_refuse(service, turn);
     while (shard_pending_take_oldest(service->pending, &number, &route))
         service_answer_status(service, turn, route, WIRE_NO_ANSWER, number, 0);
     service_reads_refuse_all(service, turn);
@@ -397,7 +402,10 @@ bool service_follow_leadership(struct shard_service *service, const struct conse
             (struct shard_leadership){.stage = SHARD_ADMITS, .generation = info->generation};
         shard_upkeep_reset(&service->upkeep);
         service->stamp = (struct shard_stamp){0};
+        shard_throttle_begin(&service->throttle, &service->waiting, turn->now_ms);
     }
+    if (leads)
+        shard_throttle_advance(&service->throttle, turn->now_ms);
     return leads;
 }
 
@@ -624,6 +632,8 @@ void shard_service_run_group(struct shard_service *service, struct shard_turn *t
             shard_group_applied(service->group, status);
         } else if (event == SHARD_GROUP_APPLIED) {
             take_outcomes(service, turn);
+            shard_throttle_applied(&service->throttle, output.sizes);
+            service->requeued |= service->gate.count > 0;
         } else {
             for (uint32_t i = 0; i < output.read_count; i++)
                 service_reads_done(service, &output.reads[i], turn);

@@ -20,6 +20,7 @@
 
 #include "ring/cluster/codec.h"
 #include "shard/leader/clock.h"
+#include "shard/leader/limit.h"
 #include "shard/group/group.h"
 #include "shard/machine/machine.h"
 #include "shard/machine/vnodes/recover.h"
@@ -92,6 +93,12 @@ struct shard_shortage {
 void shard_service_set_shortage(struct shard_service *service,
                                 const struct shard_shortage *shortage);
 const struct shard_shortage *shard_service_shortage(const struct shard_service *service);
+
+/* Limits the writes that add data, until this leadership ends. `limit` counts stored bytes. `rebuild_cap`
+ * counts bytes of entries per second, and is 0 for none. */
+void shard_service_limit(struct shard_service *service, struct shard_limit limit,
+                         uint64_t rebuild_cap);
+struct shard_pacing shard_service_pacing(const struct shard_service *service);
 
 /* Has the leader drop the whole rows of its key journal before `position`. TORC_OK: there are none, and the group
  * may stay idle. TORC_BUSY: give the group a turn; it then proposes the steps by itself, for as long as this replica

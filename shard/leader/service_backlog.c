@@ -1,71 +1,206 @@
 /*
- * shard/leader/service_backlog -- holds back the writes that add to a backlog which the leader does not
- * remove fast enough (pace.h), and reports the backlogs. All other requests pass those writes.
+ * shard/leader/service_backlog -- holds back the writes that add to a backlog: of removal (pace.h), or of the
+ * stores and logs (throttle.h). All other requests pass those writes. It also reports the backlogs of removal.
  */
 #include "lib/base/hlc.h"
+#include "lib/base/mutant.h"
 #include "shard/leader/service_int.h"
 #include "shard/machine/state/first_count.h"
 
-/* Writes wait at most so long, even if removal stands still. Routers would give them up. */
-enum { SLOWED_MS_MAX = 1000 };
+enum {
+    /* Writes wait at most so long, even if removal stands still. Routers would give them up. */
+    SLOWED_MS_MAX = 1000,
+    /* A router sends an unanswered write again after 500 ms. From then on, no refusal lets it tell its client
+     * that nothing was done. */
+    PACED_MS_MAX = 400,
+    GATE_INTERVAL_MS = 10,
+};
 
-bool service_must_slow(const struct shard_service *service, const struct wire_request *request)
+void shard_service_limit(struct shard_service *service, struct shard_limit limit,
+                         uint64_t rebuild_cap)
+{
+    uint64_t cap = rebuild_cap <= SHARD_LIMIT_RATE_MAX
+                       ? shard_throttle_cost(&service->throttle, rebuild_cap)
+                       : 0;
+    shard_throttle_limit(
+        &service->throttle,
+        shard_limit_lower(limit, shard_limit_of(SHARD_LIMIT_REBUILD, 0 /* node */, cap)));
+}
+
+struct shard_pacing shard_service_pacing(const struct shard_service *service)
+{
+    struct shard_pacing pacing = service->throttle.pacing;
+    pacing.group = service->config.machine.group;
+    return pacing;
+}
+
+/* ---- Writes that come ---- */
+
+/* Once a long transaction has opened its stage, others wait for its locks. */
+static bool holds_locks(const struct wire_request *request)
 {
     struct wire_op op;
+    return wire_request_is_staged(request) && wire_op_next(request, &(size_t){0}, &op) && op.a != 0;
+}
+
+static uint64_t left_ms(const struct shard_service *service, const struct wire_request *request)
+{
+    uint64_t last_ms = base_hlc_to_ms(request->last_time);
+    uint64_t now_ms = base_hlc_to_ms(service->leadership.stamp);
+    return last_ms > now_ms ? last_ms - now_ms : 0;
+}
+
+/* Such a write would use the disk, and its client would only learn that the outcome is unknown. */
+static bool would_be_late(const struct shard_service *service, const struct wire_request *request)
+{
+    uint64_t delay_ms = shard_throttle_delay_ms(&service->throttle);
+    return delay_ms > 0 && left_ms(service, request) < 2 * delay_ms;
+}
+
+/* An eighth of the places stays free. Without it, routers would get no credit for reads and deletes. */
+static bool has_place(const struct shard_service *service)
+{
+    uint32_t count_max = service->config.pending_max;
+    return shard_pending_count(service->pending) < count_max - count_max / 8;
+}
+
+static enum shard_write_kind kind_of(size_t size)
+{
+    return size <= SHARD_WRITE_SMALL_SIZE ? SHARD_WRITE_SMALL : SHARD_WRITE_LARGE;
+}
+
+static void refuse(struct shard_service *service, const struct wire_request *request,
+                   uint64_t route, struct shard_turn *turn)
+{
+    service_answer_status(service, turn, route, WIRE_BUSY, request->number, WIRE_BUSY_PACED);
+}
+
+static void hold(struct shard_service *service, const struct wire_request *request,
+                 enum shard_gate_class of_class, uint64_t route, struct shard_turn *turn)
+{
+    bool is_paced = of_class != SHARD_GATE_REMOVAL;
+    uint64_t until_ms = base_earlier(turn->now_ms + (is_paced ? PACED_MS_MAX : SLOWED_MS_MAX),
+                                     turn->now_ms + left_ms(service, request) / 2);
     /* Until the leader acts, an entry of its predecessor may still answer the request. */
-    if (service->leadership.stage != SHARD_ACTS ||
-        !shard_remover_slows(&service->upkeep.remover, request))
-        return false;
-    /* Once a long transaction has opened its stage, others wait for its locks. */
-    return !wire_request_is_staged(request) ||
-           (wire_op_next(request, &(size_t){0}, &op) && op.a == 0);
-}
-
-bool service_slow(struct shard_service *service, const struct wire_request *request,
-                  uint64_t now_ms)
-{
-    if (service->slowed.end == 0)
-        service->slowed_until_ms = now_ms + SLOWED_MS_MAX;
-    service->slowed_count++;
-    return shard_waiting_add(&service->slowed, request->encoded);
-}
-
-uint64_t service_slowed_wake_at(const struct shard_service *service)
-{
-    if (service->slowed.end == 0)
-        return BASE_NEVER;
-    return shard_remover_slows_writers(&service->upkeep.remover) ? service->slowed_until_ms : 0;
-}
-
-/* The write is pending anew, and keeps the time that it has waited here. */
-static void start_slowed(struct shard_service *service, const struct wire_request *request,
-                         struct shard_turn *turn)
-{
-    uint64_t route;
-    struct shard_wait slowed;
-    if (!shard_pending_take_with_wait(service->pending, request->client, request->number, &route,
-                                      &slowed))
+    if (service->leadership.stage != SHARD_ACTS || !has_place(service) ||
+        !shard_gate_add(&service->gate, request, of_class, until_ms)) {
+        refuse(service, request, route, turn);
         return;
-    service_start_write(service, request, true /* has_room */, route, turn);
-    struct shard_wait *wait =
-        shard_pending_wait(service->pending, request->client, request->number);
+    }
+    *shard_pending_add(service->pending, request->client, request->number, route) =
+        shard_wait_begin(is_paced ? WIRE_CAUSE_PACED : WIRE_CAUSE_BACKLOG, turn->now_ms);
+}
+
+/* Holds or refuses a write for the throttle. False: the write may start. */
+static bool pace(struct shard_service *service, const struct wire_request *request, uint64_t route,
+                 struct shard_turn *turn)
+{
+    size_t size = request->encoded.size;
+    bool is_first = service->gate.count == 0;
+    bool is_refused = !has_place(service) || would_be_late(service, request);
+    if (is_first && !is_refused && shard_throttle_is_open(&service->throttle, size))
+        return false;
+    if (wire_request_growth(request) == WIRE_GROWTH_NONE && !TORC_MUTANT(OVERLOAD_DELETES_WAIT))
+        return false;
+    if (is_refused)
+        refuse(service, request, route, turn);
+    else if (is_first && shard_throttle_take(&service->throttle, kind_of(size), size))
+        return false;
+    else
+        hold(service, request,
+             kind_of(size) == SHARD_WRITE_SMALL ? SHARD_GATE_SMALL : SHARD_GATE_LARGE, route, turn);
+    return true;
+}
+
+bool service_gate_takes(struct shard_service *service, const struct wire_request *request,
+                        uint64_t route, struct shard_turn *turn)
+{
+    if (service->leadership.stage != SHARD_ACTS ||
+        !shard_remover_slows(&service->upkeep.remover, request) || holds_locks(request))
+        return pace(service, request, route, turn);
+    service->slowed_count++;
+    hold(service, request, SHARD_GATE_REMOVAL, route, turn);
+    return true;
+}
+
+/* ---- Writes that leave the gate ---- */
+
+static struct wire_request request_of(const struct shard_held *held)
+{
+    return service_read_queued(base_bytes_of(held->request, held->size));
+}
+
+/* An overdue part of an open stage starts, or the stage would time out. */
+static bool may_start(struct shard_service *service, const struct wire_request *request,
+                      bool is_overdue)
+{
+    return !would_be_late(service, request) &&
+           (!is_overdue || holds_locks(request) ||
+            shard_throttle_take_overdue(&service->throttle, request->encoded.size));
+}
+
+/* The write is pending anew, and keeps the time that it has waited here. It is admitted again, because a vnode
+ * may have brought its record meanwhile. */
+static void leave(struct shard_service *service, const struct shard_held *held, bool is_overdue,
+                  struct shard_turn *turn)
+{
+    struct wire_request request = request_of(held);
+    uint64_t route;
+    struct shard_wait waited;
+    if (!shard_pending_take_with_wait(service->pending, request.client, request.number, &route,
+                                      &waited) ||
+        !service_admit_write(service, &request, route, service->leadership.stamp, turn))
+        return;
+    bool was_paced = held->of_class != SHARD_GATE_REMOVAL;
+    if (was_paced && !may_start(service, &request, is_overdue))
+        refuse(service, &request, route, turn);
+    else if (was_paced || !pace(service, &request, route, turn))
+        service_start_write(service, &request, route, turn);
+    struct shard_wait *wait = shard_pending_wait(service->pending, request.client, request.number);
     if (wait == NULL)
         return;
-    shard_wait_enter(&slowed, wait->present, turn->now_ms);
-    *wait = slowed;
+    shard_wait_enter(&waited, wait->present, turn->now_ms);
+    *wait = waited;
 }
 
-void service_slowed_turn(struct shard_service *service, struct shard_turn *turn)
+static bool may_pass(void *context, const struct shard_held *held)
 {
-    shard_remover_update(&service->upkeep.remover);
-    if (service_slowed_wake_at(service) > turn->now_ms)
+    struct shard_service *service = context;
+    if (held->of_class == SHARD_GATE_REMOVAL)
+        return !shard_remover_slows_writers(&service->upkeep.remover);
+    return shard_throttle_take(&service->throttle, kind_of(held->size), held->size);
+}
+
+void service_gate_turn(struct shard_service *service, struct shard_turn *turn)
+{
+    struct shard_gate *gate = &service->gate;
+    struct shard_held *held;
+    while (gate->count > 0 && (held = shard_gate_take(gate, may_pass, service)) != NULL) {
+        leave(service, held, false /* is_overdue */, turn);
+        (void)shard_gate_release(gate, held);
+    }
+    if (gate->count == 0 || turn->now_ms < service->gate_at_ms)
         return;
-    for (struct base_bytes rest; (rest = shard_waiting_bytes(&service->slowed)).size > 0;) {
-        struct wire_request request = service_read_queued(rest);
-        start_slowed(service, &request, turn);
-        shard_waiting_drop(&service->slowed, request.encoded.size);
+    /* All shards of a node use the same moments, so their entries share a sync. */
+    service->gate_at_ms = (turn->now_ms / GATE_INTERVAL_MS + 1) * GATE_INTERVAL_MS;
+    for (held = shard_gate_take_overdue(gate, turn->now_ms); held != NULL;
+         held = shard_gate_release(gate, held))
+        leave(service, held, true /* is_overdue */, turn);
+}
+
+void service_gate_refuse(struct shard_service *service, struct shard_turn *turn)
+{
+    uint32_t leader = shard_service_leader_node(service);
+    struct shard_held *held = shard_gate_take_overdue(&service->gate, BASE_NEVER);
+    for (; held != NULL; held = shard_gate_release(&service->gate, held)) {
+        struct wire_request request = request_of(held);
+        uint64_t route;
+        if (shard_pending_take(service->pending, request.client, request.number, &route))
+            service_answer_status(service, turn, route, WIRE_NOT_LEADER, request.number, leader);
     }
 }
+
+/* ---- The report ---- */
 
 static uint64_t age_ms(const struct shard_service *service, enum shard_removal_kind kind,
                        uint64_t clock_ms)

@@ -7,12 +7,14 @@
 #define TORC_SHARD_LEADER_SERVICE_INT_H
 
 #include "shard/leader/feed.h"
+#include "shard/leader/gate.h"
 #include "shard/leader/linger.h"
 #include "shard/leader/listeners.h"
 #include "shard/leader/moves.h"
 #include "shard/leader/pending.h"
 #include "shard/leader/reservations.h"
 #include "shard/leader/service.h"
+#include "shard/leader/throttle.h"
 #include "shard/leader/upkeep.h"
 #include "shard/leader/waiting.h"
 #include "shard/machine/requests/walk.h"
@@ -113,9 +115,10 @@ struct shard_service {
     struct shard_pending *pending;
     struct shard_waiting waiting; /* Writes that wait for an entry. */
     struct shard_waiting blocked; /* Writes that wait for a lock or a moving vnode. */
-    /* Writes that wait until removal has caught up, at most until slowed_until_ms, and how many ever did. */
-    struct shard_waiting slowed;
-    uint64_t slowed_until_ms, slowed_count;
+    struct shard_gate gate; /* Writes that wait for the throttle, or until removal has caught up. */
+    struct shard_throttle throttle;
+    uint64_t gate_at_ms;       /* The next look for overdue writes in the gate. */
+    uint64_t slowed_count;     /* Writes that have waited for removal. */
     bool unlocked;             /* A lock was released or a vnode moved: look at `blocked` again. */
     uint64_t blocked_since_ms; /* Since when the first of `blocked` is the first. */
     struct service_all_waiters waiters;
@@ -124,7 +127,8 @@ struct shard_service {
     size_t finishing_size;
     uint64_t finish_at_ms;
     struct shard_linger linger;
-    bool requeued; /* A full entry has given writes back since the leader's last turn. */
+    bool
+        requeued; /* Since the leader's last turn, an entry has given writes back, or made room for some. */
     struct shard_reservations *reservations;
     struct shard_listeners listeners;
     struct shard_feed *feed;
@@ -183,10 +187,12 @@ void service_answer_status(struct shard_service *service, struct shard_turn *tur
 /* Sends all `answers` to one requester and clears them. */
 void service_show_answers(struct shard_service *service, struct shard_turn *turn, uint64_t route);
 
-/* Queues an admitted write or starts a transaction for it, and makes it pending. Or refuses it, for example
- * if the request records have no room. */
+/* Checks a write against the request records and the clock. False: the write was answered. */
+bool service_admit_write(struct shard_service *service, const struct wire_request *request,
+                         uint64_t route, uint64_t stamp, struct shard_turn *turn);
+/* Queues an admitted write or starts a transaction for it, and makes it pending. Or refuses it. */
 void service_start_write(struct shard_service *service, const struct wire_request *request,
-                         bool has_room, uint64_t route, struct shard_turn *turn);
+                         uint64_t route, struct shard_turn *turn);
 /* Answers a client's request if it is pending here. Otherwise does nothing. */
 void service_answer_pending(struct shard_service *service, struct wire_client_id client,
                             uint64_t number, struct base_bytes answer, struct shard_turn *turn);
@@ -252,14 +258,13 @@ bool service_may_lock(struct shard_service *service, const struct wire_request *
 
 /* service_backlog.c */
 
-/* Whether a write that has just come must wait for removal. */
-bool service_must_slow(const struct shard_service *service, const struct wire_request *request);
-/* Lets it wait. False: there is no room for it. */
-bool service_slow(struct shard_service *service, const struct wire_request *request,
-                  uint64_t now_ms);
-/* Starts those writes when they have waited enough. Call it in each turn of a leader. */
-void service_slowed_turn(struct shard_service *service, struct shard_turn *turn);
-uint64_t service_slowed_wake_at(const struct shard_service *service);
+/* Takes an admitted write that has just come, if it may not start now: puts it into the gate, or refuses it. */
+bool service_gate_takes(struct shard_service *service, const struct wire_request *request,
+                        uint64_t route, struct shard_turn *turn);
+/* Starts the writes that need not wait any more, and refuses those that have waited too long. */
+void service_gate_turn(struct shard_service *service, struct shard_turn *turn);
+/* Empties the gate, and answers its writes NOT_LEADER. */
+void service_gate_refuse(struct shard_service *service, struct shard_turn *turn);
 
 /* service_turn.c */
 

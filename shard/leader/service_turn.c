@@ -84,6 +84,7 @@ static enum torc_status propose_entry(struct shard_service *service, struct shar
     }
     shard_linger_proposed(&service->linger, count, turn->processors.busy_percent, turn->now_ms);
     shard_waiting_drop(&service->waiting, size);
+    shard_throttle_proposed(&service->throttle, WIRE_ENTRY_HEADER_SIZE + size);
     service->has_left_requests = count == ENTRY_REQUESTS_MAX && next > 0;
     return TORC_OK;
 }
@@ -220,6 +221,7 @@ static uint64_t sink_propose_entry(void *context, struct base_bytes request)
     service->window_full = status == TORC_FULL;
     if (status != TORC_OK)
         return 0;
+    shard_throttle_proposed(&service->throttle, WIRE_ENTRY_HEADER_SIZE + request.size);
     struct consensus_info info;
     shard_group_info(service->group, &info);
     return info.last;
@@ -277,7 +279,8 @@ static void lead_moves(struct shard_service *service, const struct shard_clocks 
                                                 .clock_is_ahead = is_ahead,
                                                 .request_ms = turn->request_ms,
                                                 .delay = turn->delay,
-                                                .processors = turn->processors};
+                                                .processors = turn->processors,
+                                                .throttle = &service->throttle};
     shard_moves_turn(service->moves, &moves_turn, sink);
 }
 
@@ -344,7 +347,8 @@ void shard_service_lead(struct shard_service *service, struct shard_clocks *cloc
     service->pool_full = service->window_full = service->requeued = false;
     /* Reads answer with the last stamp, also while the parts may not act. */
     (void)service_next_stamp(service, clocks, turn->now_ms);
-    service_slowed_turn(service, turn);
+    shard_remover_update(&service->upkeep.remover);
+    service_gate_turn(service, turn);
     propose_waiting(service, clocks, turn);
     if (!may_act(service, &info))
         return;
@@ -354,6 +358,7 @@ void shard_service_lead(struct shard_service *service, struct shard_clocks *cloc
     service_unblock(service, turn);
     service_reads_resume(service, true /* acts */, turn);
     service_reads_walk_on(service, turn);
+    service_gate_turn(service, turn); /* A large write needs the queue that was just emptied. */
     lead_parts(service, clocks, turn);
     propose_waiting(service, clocks, turn);
     if (service->reads_again > 0)
@@ -396,8 +401,9 @@ uint64_t shard_service_wake_at(const struct shard_service *service,
         wake_at = service->finish_at_ms;
     if (shard_service_leads(service) && service->linger.until_ms != 0)
         wake_at = base_earlier(wake_at, service->linger.until_ms);
-    uint64_t slowed_at = service_slowed_wake_at(service);
-    wake_at = base_earlier(wake_at, slowed_at > now_ms ? slowed_at : now_ms);
+    if (service->gate.count > 0)
+        wake_at =
+            base_earlier(wake_at, service->gate_at_ms > now_ms ? service->gate_at_ms : now_ms);
     /* While the parts may not act, their timers would wake the leader again and again for nothing.
      * The event that lets them act causes a turn anyway. */
     if (!acts)

@@ -259,6 +259,18 @@ static void refuse_part(struct shard_transactions *txns, const struct txn_messag
                      txns_status_answer(at, status, message->age.number, 0 /* clock */, detail));
 }
 
+/* The coordinator's gate has paced the transaction only for its own shard. A part that waited here would keep
+ * its locks in the other shards, so it is refused, and waits in its router. */
+static bool is_overloaded(const struct shard_transactions *txns, const struct txn_message *message,
+                          const struct wire_request *part)
+{
+    struct shard_throttle *throttle = txns->config.throttle;
+    return throttle != NULL && message->from != txns->config.group &&
+           !shard_throttle_is_open(throttle, part->encoded.size) &&
+           wire_request_growth(part) != WIRE_GROWTH_NONE &&
+           !shard_throttle_take(throttle, SHARD_WRITE_PART, part->encoded.size);
+}
+
 /* Hands a part to the voter, as the value of its PREPARE entry. False: the part is malformed. */
 static bool receive_prepare(struct shard_transactions *txns, const struct txn_message *message)
 {
@@ -278,6 +290,10 @@ static bool receive_prepare(struct shard_transactions *txns, const struct txn_me
     }
     if (txns->leadership->lacks_time && wire_request_sets_expiry(&request)) {
         refuse_part(txns, message, WIRE_TOO_EARLY, WIRE_NO_TIME);
+        return true;
+    }
+    if (is_overloaded(txns, message, &request)) {
+        refuse_part(txns, message, WIRE_BUSY, WIRE_BUSY_PACED);
         return true;
     }
     shard_gap_note(&txns->gap, txns->machine, &request);

@@ -21,6 +21,7 @@
 #include "shard/leader/leader.h"
 #include "shard/leader/moves.h"
 #include "shard/leader/owners.h"
+#include "shard/leader/throttle.h"
 #include "shard/machine/machine.h"
 #include "shard/txn/coordinator.h"
 #include "shard/txn/message.h"
@@ -39,6 +40,8 @@ struct shard_transactions_config {
     /* Size of all requests that the group coordinates at once. A single one may exceed it. */
     size_t bytes_max;
     uint64_t seed; /* Randomizes the pauses between attempts. */
+    /* Decides on the parts from other coordinators. Borrowed. NULL: all pass. */
+    struct shard_throttle *throttle;
 };
 
 /* The configuration that nodes use. */

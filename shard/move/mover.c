@@ -7,6 +7,7 @@
 
 enum {
     MOVER_RECEIVED_BYTES_MAX = 16 << 20,
+    MOVER_HELD_RETRY_MS = 10,
     MOVER_POSTPONE_MS = 30000,
     MOVER_REST_MS = 3000, /* Postponed work begins if no copy has gone on for this time. */
     MOVER_BULK_BYTES = 2 << 20,
@@ -60,12 +61,10 @@ struct move_mover *move_mover_new(const struct move_mover_config *config,
     return mover;
 }
 
-static void received_drop(struct move_mover *mover)
+static void received_drop(struct move_mover *mover, struct mover_received **link)
 {
-    struct mover_received *received = mover->received;
-    mover->received = received->next;
-    if (mover->received == NULL)
-        mover->received_last = NULL;
+    struct mover_received *received = *link;
+    *link = received->next;
     mover->received_bytes -= received->size;
     base_free(mover->allocator, received, received->size);
 }
@@ -87,7 +86,7 @@ void move_mover_free(struct move_mover *mover)
     mover_sink_fini(mover);
     mover_counts_fini(mover);
     while (mover->received != NULL)
-        received_drop(mover);
+        received_drop(mover, &mover->received);
     base_array_free(allocator, mover->touched, &mover->touched_capacity, sizeof(*mover->touched));
     base_array_free(allocator, mover->stalled, &mover->stalled_capacity, sizeof(*mover->stalled));
     proposed_forget(mover);
@@ -125,6 +124,28 @@ bool move_mover_is_valid_message(const struct move_mover_config *config,
             entry.vnode == message->vnode && move_copy_equal(&entry.copy, &message->copy));
 }
 
+/* Returns true for a chunk with rows that the group has not proposed yet. Only such chunks may wait: offers have no
+ * rows, and the vnode of a final chunk has no owner. */
+static bool is_new_chunk(const struct move_mover *mover, const struct move_message *message)
+{
+    struct move_entry entry;
+    const struct mover_take *take = mover_take_of(mover, message->vnode);
+    return message->entry.size > 0 && move_entry_read(message->entry, &entry) == TORC_OK &&
+           entry.kind == MOVE_ENTRY_CHUNK && entry.number > 0 &&
+           (take == NULL || entry.number >= take->chunks);
+}
+
+/* Sources repeat the chunks that wait here. Those must not take the room of the final chunks. */
+static bool is_surplus(const struct move_mover *mover, const struct move_message *message)
+{
+    if (!mover->holds_chunks)
+        return false;
+    const struct mover_received *held = mover->received;
+    while (held != NULL && !base_bytes_equal(held->message.entry, message->entry))
+        held = held->next;
+    return held != NULL || mover->received_bytes > MOVER_RECEIVED_BYTES_MAX / 2;
+}
+
 enum torc_status move_mover_receive(struct move_mover *mover, const struct move_message *message)
 {
     if (!move_mover_is_valid_message(&mover->config, message))
@@ -134,13 +155,16 @@ enum torc_status move_mover_receive(struct move_mover *mover, const struct move_
         mover_source_answered(mover, message);
         return TORC_OK;
     }
+    bool may_wait = is_new_chunk(mover, message);
     size_t size = sizeof(struct mover_received) + message->entry.size;
-    if (mover->received_bytes + size > MOVER_RECEIVED_BYTES_MAX && mover->received != NULL)
+    if ((mover->received_bytes + size > MOVER_RECEIVED_BYTES_MAX && mover->received != NULL) ||
+        (may_wait && is_surplus(mover, message)))
         return TORC_OK; /* The sender repeats the message. */
     struct mover_received *received = base_alloc(mover->allocator, size);
     received->next = NULL;
     received->message = *message;
     received->size = size;
+    received->may_wait = may_wait;
     if (message->entry.size > 0)
         memcpy(received->entry, message->entry.data, message->entry.size);
     received->message.entry.data = received->entry;
@@ -343,6 +367,28 @@ static void pass_over_postponed(struct move_mover *mover)
     }
 }
 
+/* A chunk that waits is not acknowledged, so the window of its source stops the copy. */
+static void take_received(struct move_mover *mover, const struct move_turn *turn)
+{
+    mover->holds_chunks = false;
+    mover->received_last = NULL;
+    for (struct mover_received **link = &mover->received; *link != NULL;) {
+        struct mover_received *received = *link;
+        const struct move_message *message = &received->message;
+        if (received->may_wait && turn->takes_chunk != NULL &&
+            (mover->holds_chunks || !turn->takes_chunk(turn->context, message->entry.size))) {
+            mover->holds_chunks = true;
+            mover->received_last = received;
+            link = &received->next;
+        } else {
+            mover_sink_take(mover, message, turn);
+            received_drop(mover, link);
+        }
+    }
+    if (mover->holds_chunks)
+        mover_wake(mover, turn->now_ms + MOVER_HELD_RETRY_MS);
+}
+
 void move_mover_turn(struct move_mover *mover, const struct move_turn *turn)
 {
     mover->wake_at_ms = BASE_NEVER;
@@ -354,10 +400,7 @@ void move_mover_turn(struct move_mover *mover, const struct move_turn *turn)
     /* Counts come first, because new copies may use up what the pace allows. */
     counts_turn(mover, turn);
     look(mover, turn);
-    while (mover->received != NULL) {
-        mover_sink_take(mover, &mover->received->message, turn);
-        received_drop(mover);
-    }
+    take_received(mover, turn);
     mover_stalls_turn(mover, turn->now_ms);
     mover_source_turn(mover, turn);
     measure_outages(mover, turn->now_ms);

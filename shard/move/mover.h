@@ -107,6 +107,8 @@ struct move_turn {
     /* Proposes an entry that comes before all others that wait for the log. Call it only if the log
      * is quiet. Several entries of one turn keep their order. */
     bool (*propose_next)(void *context, struct base_bytes entry);
+    /* Whether the group's rate of writes allows a chunk of rows now. NULL: always. */
+    bool (*takes_chunk)(void *context, size_t size);
     void (*send)(void *context, const struct move_message *message);
     void *context;
 };

@@ -132,6 +132,7 @@ struct mover_received { /* A received message, kept for the next turn. */
     struct mover_received *next;
     struct move_message message;
     size_t size;
+    bool may_wait;
     uint8_t entry[];
 };
 
@@ -187,6 +188,7 @@ struct move_mover {
     uint32_t counts_open, counts_kept; /* Counts for other groups that go on, and that are done. */
     struct mover_received *received, *received_last;
     size_t received_bytes;
+    bool holds_chunks; /* The last turn has left chunks in `received`. */
 
     uint32_t leaving; /* The vnode whose rows are being deleted, or MOVER_NO_VNODE. */
     uint64_t delete_at_ms, deleted_from_ms;

@@ -102,6 +102,7 @@ static void forget_replica(struct shard_node *node, struct node_replica *replica
 {
     node_repair_forget(node->repair, replica);
     node_lifecycle_forget(node->lifecycle, replica);
+    node_pace_forget(&node->core, replica);
     node_health_forget(node->health, replica);
     node_groups_forget(node->groups, replica);
 }
@@ -337,6 +338,7 @@ static uint64_t turn_parts(struct shard_node *node)
     node_removed_answers_turn(node->groups);
     node_routers_turn(node->routers);
     node_status_turn(&node->status);
+    node_pace_turn(&node->pace, core); /* Before the pulse, which tells the share. */
     uint64_t at_ms = node_backups_turn(node->backups);
     at_ms = base_earlier(at_ms, node_health_turn(node->health));
     at_ms = base_earlier(at_ms, node_repair_turn(node->repair));

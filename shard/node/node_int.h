@@ -12,6 +12,7 @@
 #include "shard/node/hot/hot.h"
 #include "shard/node/lifecycle/lifecycle.h"
 #include "shard/node/node.h"
+#include "shard/node/pace/pace.h"
 #include "shard/node/relay.h"
 #include "shard/node/repair/repair.h"
 #include "shard/node/routers/routers.h"
@@ -38,6 +39,7 @@ struct shard_node {
     struct node_balancer *balancer;
     struct node_routers *routers;
     struct node_status status;
+    struct node_pace pace;
     struct node_recounts recounts;
     struct shard_relay relay;
     struct node_watch watch;

@@ -47,6 +47,7 @@ static void receive_consensus(struct shard_node *node, struct node_peer *peer,
     if (body->pulse != NULL) {
         node_pulse_heard(node->health, peer, body->pulse);
         node_time_pulse(&node->core, peer, body->pulse);
+        node_share_heard(&node->core, peer, body->pulse->share);
     }
     size_t payload_at = 0;
     for (size_t i = 0; i < body->n_messages; i++) {

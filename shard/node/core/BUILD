@@ -14,6 +14,7 @@ cc_library(
         "//shard/node/groups:__pkg__",
         "//shard/node/health:__pkg__",
         "//shard/node/lifecycle:__pkg__",
+        "//shard/node/pace:__pkg__",
         "//shard/node/recover:__pkg__",
         "//shard/node/repair:__pkg__",
         "//shard/node/routers:__pkg__",

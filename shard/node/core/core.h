@@ -47,7 +47,8 @@ struct node_peer {
     /* The same for the connection that the peer has opened. A peer that connects to a wrong address
      * still answers on this node's connection, but none of its replicas is heard. */
     uint64_t reached_ms;
-    bool shares_group; /* The map has a group with replicas on both nodes. */
+    bool shares_group;        /* The map has a group with replicas on both nodes. */
+    uint64_t share, share_ms; /* From its last pulse, and when that came. */
     bool has_queued_pulse;
     Torc__Wire__Pulse queued_pulse; /* It leaves with the outbox. */
 };
@@ -169,6 +170,7 @@ struct node_limits { /* See docs/understand/overload.md. */
     struct store_intake intake;
     struct store_intake_limit store; /* For all shards together. */
     uint64_t written_bytes;          /* As in the store's last facts. */
+    uint64_t share;                  /* Bytes per second for any one shard. 0: no limit. */
     struct shard_pacing pacing;
 };
 
@@ -290,6 +292,9 @@ void node_free_log(struct node_core *node);
 
 /* limits.c */
 void node_take_store_facts(struct node_core *node, const struct store_intake_facts *facts);
+void node_share_heard(const struct node_core *node, struct node_peer *peer, uint64_t share);
+/* Sets this node's share, and adds what has held writes back since the last call. */
+void node_note_pacing(struct node_core *node, uint64_t share, const struct shard_pacing *recent);
 /* Limits the bytes of entries that the replica proposes while it leads, for a rebuild. 0 lifts the cap. */
 void node_cap_writes(struct node_replica *replica, uint64_t bytes_per_second);
 

@@ -14,3 +14,18 @@ void node_cap_writes(struct node_replica *replica, uint64_t bytes_per_second)
 {
     replica->write_cap = bytes_per_second;
 }
+
+void node_share_heard(const struct node_core *node, struct node_peer *peer, uint64_t share)
+{
+    peer->share = share;
+    peer->share_ms = node->now_ms;
+}
+
+void node_note_pacing(struct node_core *node, uint64_t share, const struct shard_pacing *recent)
+{
+    struct shard_pacing *pacing = &node->limits.pacing;
+    node->limits.share = share;
+    if (recent->held_ms > 0)
+        *pacing =
+            (struct shard_pacing){pacing->held_ms + recent->held_ms, recent->limit, recent->group};
+}

@@ -81,6 +81,7 @@ struct node_replica {
     struct node_replica_groups *groups;
     struct node_replica_health *health;
     struct node_replica_lifecycle *lifecycle;
+    struct node_replica_pace *pace;
     struct node_replica_repair *repair;
 };
 

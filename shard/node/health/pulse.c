@@ -196,6 +196,7 @@ static void send_pulse(struct node_health *health, struct node_peer *peer)
                                                               node->now_ms - known->arrived_ms);
     pulse.disk_ms = health->pulse.disk_ms;
     pulse.link_ms = health->pulse.link_ms;
+    pulse.share = node->limits.share;
     node_queue_pulse(peer, &pulse);
 }
 

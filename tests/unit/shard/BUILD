@@ -219,6 +219,16 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "leader/gate_test",
+    deps = ["//shard/leader"],
+)
+
+torc_unit_test(
+    name = "leader/throttle_test",
+    deps = ["//shard/leader"],
+)
+
+torc_unit_test(
     name = "leader/linger_test",
     deps = ["//shard/leader"],
 )
@@ -405,6 +415,7 @@ torc_purity_test(
         "//shard/node/health",
         "//shard/node/hot",
         "//shard/node/lifecycle",
+        "//shard/node/pace",
         "//shard/node/recover",
         "//shard/node/repair",
         "//shard/node/routers",

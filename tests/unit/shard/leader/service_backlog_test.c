@@ -110,3 +110,88 @@ Test(service_backlog, an_idle_group_sweeps_after_the_upgrade)
     cr_assert(backlog_of(bench).sweeps == 0 && backlog_of(bench).expiries == KEYS_PER_REQUEST);
     bench_end(bench);
 }
+
+/* ---- Backlogs of the store and the log ---- */
+
+static struct wire_op put_of_size(size_t size)
+{
+    static const uint8_t value[VALUE_SIZE_MAX];
+    return (struct wire_op){
+        .type = WIRE_OP_PUT, .key = base_bytes_text("large"), .value = {value, size}};
+}
+
+/* Returns a leader that has spent a rebuild's cap for many seconds. */
+static struct bench *begin_in_debt(void)
+{
+    pending_max = 64;
+    struct bench *bench = begin_at(CLUSTER_LEVEL_STEADY);
+    shard_service_limit(bench->service, (struct shard_limit){0}, SHARD_LIMIT_RATE_MIN);
+    for (int i = 0; i < 2; i++) {
+        add(bench, put_of_size(100000));
+        send(bench);
+        await_answer(bench, bench->number);
+        cr_assert_eq(status_of(bench, bench->number), WIRE_DONE);
+    }
+    return bench;
+}
+
+/* The bulk has filled the gate. Its writes run when the limit ends. */
+Test(service_backlog, reads_deletes_and_small_writes_pass_paced_writes)
+{
+    struct bench *bench = begin_in_debt();
+    uint64_t paced = bench->number + 1;
+    for (uint32_t i = 0; i < pending_max; i++)
+        add(bench, put_of_size(20000));
+    uint64_t refused = bench->number;
+    add(bench, put("light", "v"));
+    add(bench, get("large"));
+    for (int i = 0; i < 20; i++)
+        add(bench, (struct wire_op){.type = WIRE_OP_DELETE, .key = base_bytes_text("large")});
+    send(bench);
+    rig_run(&bench->rig, 20);
+    cr_assert_eq(status_of(bench, refused), WIRE_BUSY);
+    for (uint64_t number = refused + 1; number <= bench->number; number++)
+        cr_assert_eq(status_of(bench, number), WIRE_DONE);
+    cr_assert_null(rig_answer(&bench->rig, paced));
+    cr_assert_eq(shard_service_pacing(bench->service).limit.cause, SHARD_LIMIT_REBUILD);
+    shard_service_limit(bench->service, (struct shard_limit){0}, 0);
+    await_answer(bench, paced);
+    cr_assert_eq(status_of(bench, paced), WIRE_DONE);
+    cr_assert_eq(rig_answer(&bench->rig, paced)->wait.earlier, WIRE_CAUSE_PACED);
+    bench_end(bench);
+}
+
+/* The refusal comes before the write's deadline, and before its router would send it again. */
+Test(service_backlog, a_write_that_waits_too_long_is_refused_in_time)
+{
+    struct bench *bench = begin_in_debt();
+    const struct wire_op op = put_of_size(20000);
+    uint64_t patient = add(bench, op), hasty = ++bench->number, records = bench->rig.records;
+    add_until(bench, hasty, 100, &op);
+    send(bench);
+    rig_run(&bench->rig, 70);
+    cr_assert(status_of(bench, hasty) == WIRE_BUSY && rig_answer(&bench->rig, patient) == NULL);
+    rig_run(&bench->rig, 350);
+    cr_assert_eq(status_of(bench, patient), WIRE_BUSY);
+    cr_assert_eq(rig_answer(&bench->rig, patient)->detail, WIRE_BUSY_PACED);
+    cr_assert_eq(bench->rig.records, records);
+    bench_end(bench);
+}
+
+/* No rate holds, and the window has room. */
+Test(service_backlog, a_write_with_less_time_than_the_log_needs_is_refused)
+{
+    struct bench *bench = begin_at(CLUSTER_LEVEL_STEADY);
+    const struct wire_op op = put_of_size(20000);
+    bench->rig.cut = true;
+    add(bench, op);
+    send(bench);
+    rig_run(&bench->rig, 40);
+    uint64_t patient = add(bench, op), hasty = ++bench->number;
+    add_until(bench, hasty, 50, &op);
+    send(bench);
+    bench->rig.cut = false;
+    await_answer(bench, patient);
+    cr_assert(status_of(bench, hasty) == WIRE_BUSY && status_of(bench, patient) == WIRE_DONE);
+    bench_end(bench);
+}

@@ -175,7 +175,7 @@ Test(service, writes_linger_on_a_busy_machine)
     bench_end(bench);
 }
 
-/* When the queue of waiting writes is full, further ones get BUSY. The queued ones are executed. */
+/* When the leader has no more room for writes, further ones get BUSY. The queued ones are executed. */
 Test(service, too_much_that_waits_is_busy)
 {
     enum { VALUE_SIZE = 1 << 20, WRITES = 8 };
@@ -191,11 +191,11 @@ Test(service, too_much_that_waits_is_busy)
         send(bench);
         rig_turn(&bench->rig);
     }
-    cr_assert_eq(status_of(bench, first + 3 + 1), WIRE_BUSY, "3 MiB and their heads wait");
+    cr_assert_eq(status_of(bench, first + PENDING_MAX), WIRE_BUSY);
     cr_assert_eq(status_of(bench, first + WRITES), WIRE_BUSY);
     bench->rig.cut = false;
     rig_run(&bench->rig, 200);
-    for (uint64_t number = first; number <= first + 3; number++)
+    for (uint64_t number = first; number < first + PENDING_MAX; number++)
         cr_assert_eq(status_of(bench, number), WIRE_DONE);
     free(value);
     bench_end(bench);

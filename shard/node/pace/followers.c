@@ -1,0 +1,88 @@
+#include "shard/node/pace/followers.h"
+
+#include "lib/base/assert.h"
+
+enum {
+    PERIOD_MS = 1000,
+    WAITED_PERIODS_MAX = 9,
+    /* The rate falls from the majority's to nothing while a lag grows between these fractions of the log. */
+    LAG_FREE_SHARE = 32,
+    LAG_FULL_SHARE = 4,
+};
+
+static bool measures_majority(const struct shard_followers *followers)
+{
+    return followers->waited_periods == WAITED_PERIODS_MAX;
+}
+
+static void measure(struct shard_followers *followers, const struct shard_followers_facts *facts)
+{
+    followers->period_ms += facts->passed_ms;
+    followers->period_size += facts->stored_size;
+    followers->period_has_waited |= facts->has_waited;
+    if (followers->period_ms < PERIOD_MS)
+        return;
+    struct shard_followers next = {.free_rate = followers->free_rate};
+    if (followers->period_has_waited && !measures_majority(followers)) {
+        next.waited_periods = followers->waited_periods + 1;
+    } else {
+        /* One period in which the clients pause must not set the rate of the next nine. */
+        uint64_t rate = followers->period_size * 1000 / followers->period_ms;
+        next.free_rate = rate > next.free_rate / 4 * 3 ? rate : next.free_rate / 4 * 3;
+    }
+    *followers = next;
+}
+
+static struct shard_limit limit_of(const struct shard_follower *follower, uint64_t rate)
+{
+    return shard_limit_of(SHARD_LIMIT_FOLLOWER, follower->node, rate);
+}
+
+/* Returns the highest share that enough followers take to make a majority with the leader. */
+static struct shard_limit majority_limit(const struct shard_followers_facts *facts)
+{
+    struct shard_limit limit = {0};
+    for (uint32_t i = 0; i < facts->live_count; i++) {
+        uint64_t share = facts->live[i].share;
+        uint32_t faster_count = 0;
+        for (uint32_t j = 0; j < facts->live_count; j++)
+            faster_count += facts->live[j].share == 0 || facts->live[j].share > share;
+        if (faster_count < facts->voter_count / 2)
+            limit = shard_limit_lower(limit, limit_of(&facts->live[i], share));
+    }
+    return limit;
+}
+
+/* Returns 0 for a lag that sets no limit. */
+static uint64_t lag_rate(uint64_t lag_size, uint64_t log_size_max, uint64_t free_rate)
+{
+    uint64_t from = log_size_max / LAG_FREE_SHARE, to = log_size_max / LAG_FULL_SHARE;
+    if (lag_size <= from || to == from)
+        return 0;
+    uint64_t percent = lag_size < to ? (to - lag_size) / ((to - from) / 100 + 1) : 0;
+    return free_rate * percent / 100 + 1;
+}
+
+struct shard_limit shard_followers_update(struct shard_followers *followers,
+                                          const struct shard_followers_facts *facts)
+{
+    TORC_ASSERT(facts->live_count <= facts->voter_count);
+    measure(followers, facts);
+    struct shard_limit majority = majority_limit(facts), slowest = {0};
+    if (measures_majority(followers))
+        return majority;
+    /* A shard with few writes lags behind the bulk of other shards. Slowing that shard would not help. */
+    uint64_t free_rate =
+        followers->free_rate > facts->busiest_rate ? followers->free_rate : facts->busiest_rate;
+    if (majority.cause != SHARD_LIMIT_NONE && majority.bytes_per_second < free_rate)
+        free_rate = majority.bytes_per_second;
+    for (uint32_t i = 0; i < facts->live_count; i++) {
+        const struct shard_follower *follower = &facts->live[i];
+        uint64_t by_lag = lag_rate(follower->lag_size, facts->log_size_max, free_rate);
+        slowest = shard_limit_lower(slowest, limit_of(follower, follower->share));
+        slowest = shard_limit_lower(slowest, limit_of(follower, by_lag));
+    }
+    if (slowest.cause != SHARD_LIMIT_NONE && slowest.bytes_per_second < free_rate / 2)
+        return shard_limit_of(SHARD_LIMIT_FOLLOWER, slowest.node, free_rate / 2);
+    return slowest;
+}

@@ -1,0 +1,43 @@
+/*
+ * shard/node/pace/followers -- computes the rate at which a shard's followers let it write.
+ *
+ * A leader follows its slowest live voter, but only down to half of the rate of its majority: one bad disk
+ * must not take the shard's throughput. The majority's rate cannot be seen while the leader waits for the
+ * slowest voter. So the leader ignores that voter for one second in ten, and measures.
+ */
+#ifndef TORC_SHARD_NODE_PACE_FOLLOWERS_H
+#define TORC_SHARD_NODE_PACE_FOLLOWERS_H
+
+#include <stdbool.h>
+
+#include "paxos/members.h"
+#include "shard/leader/limit.h"
+
+struct shard_followers_facts {
+    struct shard_follower {
+        uint32_t node;
+        uint64_t share;    /* As in its pulse. 0: no limit. */
+        uint64_t lag_size; /* See grown_size in lag.h. */
+    } live[CONSENSUS_MEMBERS_MAX];
+    uint32_t live_count;
+    uint32_t voter_count; /* With the leader, and with voters that are not live. */
+    uint64_t log_size_max;
+    uint64_t busiest_rate; /* Of any shard on this node. */
+    /* Since the last update: */
+    uint64_t passed_ms, stored_size;
+    bool has_waited; /* A write has waited for SHARD_LIMIT_FOLLOWER. */
+};
+
+/* All zero at first. */
+struct shard_followers {
+    uint64_t
+        free_rate; /* What the shard has stored per second without the slowest voter's limit. */
+    uint64_t period_ms, period_size;
+    bool period_has_waited;
+    uint32_t waited_periods;
+};
+
+struct shard_limit shard_followers_update(struct shard_followers *followers,
+                                          const struct shard_followers_facts *facts);
+
+#endif /* TORC_SHARD_NODE_PACE_FOLLOWERS_H */

@@ -1,0 +1,48 @@
+#include "shard/node/pace/lag.h"
+
+#include "lib/base/assert.h"
+
+static struct shard_lag_mark mark_at(const struct shard_lag_marks *marks, uint64_t age)
+{
+    TORC_ASSERT(age < marks->count);
+    return marks->list[(marks->count - 1 - age) % SHARD_LAG_MARKS];
+}
+
+void shard_lag_mark(struct shard_lag_marks *marks, struct shard_lag_mark now, uint64_t span_size)
+{
+    TORC_ASSERT(now.logged_size >= marks->now.logged_size);
+    marks->now = now;
+    if (marks->count == 0 ||
+        now.logged_size - mark_at(marks, 0).logged_size > span_size / SHARD_LAG_MARKS)
+        marks->list[marks->count++ % SHARD_LAG_MARKS] = now;
+}
+
+/* Returns the bytes that were logged since the oldest mark which the follower has not reached. */
+static uint64_t lag_size(const struct shard_lag_marks *marks, uint64_t durable)
+{
+    uint64_t size = 0;
+    for (uint64_t age = 0;
+         age < marks->count && age < SHARD_LAG_MARKS && mark_at(marks, age).slot > durable; age++)
+        size = marks->now.logged_size - mark_at(marks, age).logged_size;
+    return size;
+}
+
+/* The lag is measured only when the follower advances. So it does not grow while a follower hangs. */
+void shard_lag_update(struct shard_lag *lag, const struct shard_lag_marks *marks, uint64_t durable,
+                      uint64_t now_ms)
+{
+    if (durable <= lag->durable && durable < marks->now.slot) {
+        if (now_ms - lag->advanced_ms >= SHARD_LAG_HUNG_MS)
+            *lag = (struct shard_lag){.durable = durable};
+        return;
+    }
+    uint64_t size = lag_size(marks, durable);
+    /* Before the leader's first mark the lag is unknown, and would seem to grow with every write. */
+    bool is_unknown = marks->count <= SHARD_LAG_MARKS && durable < marks->list[0].slot;
+    if (!lag->is_live || is_unknown || size < lag->least_size)
+        lag->least_size = size;
+    lag->grown_size = size - lag->least_size;
+    lag->is_live = true;
+    lag->durable = durable;
+    lag->advanced_ms = now_ms;
+}

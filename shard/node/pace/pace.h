@@ -1,0 +1,23 @@
+/*
+ * shard/node/pace/pace -- divides the rate of the node's store among its shards, and gives each shard that the
+ * node leads the lowest of its limits (docs/understand/overload.md).
+ */
+#ifndef TORC_SHARD_NODE_PACE_PACE_H
+#define TORC_SHARD_NODE_PACE_PACE_H
+
+#include "shard/node/core/core.h"
+
+/* All zero at first. */
+struct node_pace {
+    uint64_t at_ms, turned_ms;
+    uint64_t written_bytes; /* As in the store's facts at the last turn. */
+    /* What the shards have stored lately, and what the store has counted meanwhile. */
+    uint64_t stored_size, written_size;
+};
+
+/* Needs no timer, since every write causes a turn of the node. It wakes no replica. */
+void node_pace_turn(struct node_pace *pace, struct node_core *node);
+/* Call it before the core frees a replica. */
+void node_pace_forget(const struct node_core *node, struct node_replica *replica);
+
+#endif /* TORC_SHARD_NODE_PACE_PACE_H */

@@ -1,0 +1,163 @@
+#include "shard/leader/throttle.h"
+
+#include <criterion/criterion.h>
+
+#define MB UINT64_C(1000000)
+enum { ENTRIES_MAX = 1 << 12 };
+
+/* A log whose disk has a speed, and whose replicas have a distance. Each test is a process. */
+static struct {
+    uint64_t disk_rate, distance_ms, stored_factor;
+    struct shard_waiting waiting;
+    struct shard_throttle throttle;
+    uint64_t now_ms, disk_free_us, delay_ms;
+    struct {
+        uint64_t size, done_ms;
+    } entries[ENTRIES_MAX];
+    size_t first, end;
+} model;
+
+static void begin(uint64_t disk_rate, uint64_t distance_ms, uint64_t rate)
+{
+    model.disk_rate = disk_rate;
+    model.distance_ms = distance_ms;
+    model.stored_factor = 1;
+    model.waiting.size_max = SHARD_WAITING_MAX;
+    shard_throttle_begin(&model.throttle, &model.waiting, 0);
+    shard_throttle_limit(&model.throttle, shard_limit_of(SHARD_LIMIT_COMPACTIONS, 0, rate));
+}
+
+static void tick(void)
+{
+    size_t size = model.waiting.end;
+    if (size > 0) {
+        if (model.disk_free_us < model.now_ms * 1000)
+            model.disk_free_us = model.now_ms * 1000;
+        model.disk_free_us += size * MB / model.disk_rate;
+        model.delay_ms = model.disk_free_us / 1000 + model.distance_ms - model.now_ms;
+        model.entries[model.end % ENTRIES_MAX].size = size;
+        model.entries[model.end++ % ENTRIES_MAX].done_ms = model.now_ms + model.delay_ms;
+        model.waiting.end = 0;
+        shard_throttle_proposed(&model.throttle, size);
+    }
+    shard_throttle_advance(&model.throttle, ++model.now_ms);
+    while (model.first < model.end &&
+           model.entries[model.first % ENTRIES_MAX].done_ms <= model.now_ms) {
+        size = model.entries[model.first++ % ENTRIES_MAX].size;
+        shard_throttle_applied(&model.throttle,
+                               (struct shard_applied){size, size * model.stored_factor});
+    }
+}
+
+static bool offer(size_t size)
+{
+    bool passes = shard_throttle_take(
+        &model.throttle, size > SHARD_WRITE_SMALL_SIZE ? SHARD_WRITE_LARGE : SHARD_WRITE_SMALL,
+        size);
+    model.waiting.end += passes ? size : 0;
+    return passes;
+}
+
+/* Writes as fast as the throttle allows. Returns the bytes per second. */
+static uint64_t flood(size_t size, uint64_t seconds)
+{
+    uint64_t total = 0;
+    for (uint64_t ms = 0; ms < seconds * 1000; ms++, tick()) {
+        while (offer(size))
+            total += size;
+    }
+    return total / seconds;
+}
+
+static void assert_near(uint64_t value, uint64_t wanted)
+{
+    cr_assert(value > wanted * 9 / 10 && value < wanted * 12 / 10, "%lu, not %lu",
+              (unsigned long)value, (unsigned long)wanted);
+}
+
+/* The bytes under way are reserved, and must not take from the rate. */
+Test(throttle, far_replicas_get_the_whole_rate)
+{
+    begin(100 * MB, 150, MB);
+    assert_near(flood(1000, 10), MB);
+    assert_near(model.throttle.pacing.held_ms, 10000);
+    cr_assert_eq(model.throttle.pacing.limit.cause, SHARD_LIMIT_COMPACTIONS);
+}
+
+/* Each small request rewrites a large value, as SETRANGE does. */
+Test(throttle, the_rate_counts_stored_bytes)
+{
+    begin(100 * MB, 2, MB);
+    model.stored_factor = 50;
+    (void)flood(100, 10);
+    assert_near(flood(100, 10), MB / 50);
+}
+
+/* A value takes the budget of eight seconds. */
+Test(throttle, large_values_pass_and_pay)
+{
+    begin(100 * MB, 2, MB);
+    assert_near(flood(8 * MB, 200), MB);
+    cr_assert(!offer(8 * MB) && offer(100));
+}
+
+/* Deletes take ten times the rate, and never ask. */
+Test(throttle, writes_that_always_pass_starve_nobody)
+{
+    begin(100 * MB, 2, MB);
+    uint64_t total = 0;
+    for (int ms = 0; ms < 10000; ms++, tick()) {
+        model.waiting.end += 10000;
+        total += offer(1000) ? 1000 : 0;
+    }
+    assert_near(total / 10, MB / 8);
+    (void)flood(1000, 3);
+    assert_near(flood(1000, 2), MB);
+}
+
+/* The window follows a disk that becomes twenty times slower, and fast again. */
+Test(throttle, the_window_keeps_the_disk_busy_and_its_queue_short)
+{
+    static const uint64_t rates[] = {40 * MB, 2 * MB, 40 * MB};
+    begin(rates[0], 20, 0);
+    for (size_t i = 0; i < 3; i++) {
+        model.disk_rate = rates[i];
+        (void)flood(4000, i == 1 ? 20 : 2);
+        assert_near(flood(4000, 5), rates[i]);
+        cr_assert_lt(model.delay_ms, 400);
+    }
+    cr_assert_eq(model.throttle.pacing.limit.cause, SHARD_LIMIT_LOG);
+}
+
+/* Fewer bytes would not shorten these rounds. */
+Test(throttle, slow_syncs_leave_a_full_entry_per_round)
+{
+    begin(100 * MB, 1, 0);
+    (void)flood(4000, 1);
+    model.distance_ms = 500;
+    (void)flood(4000, 20);
+    cr_assert_gt(flood(4000, 10), MB / 2);
+}
+
+/* Their entries come later, so nothing else would close the throttle. */
+Test(throttle, transactions_count_from_their_beginning)
+{
+    begin(100 * MB, 2, MB);
+    for (int count = 0; shard_throttle_take(&model.throttle, SHARD_WRITE_SMALL, 1000); count++) {
+        cr_assert_lt(count, 200);
+        shard_throttle_begun(&model.throttle, 1000);
+    }
+}
+
+/* The rate falls a hundredfold. */
+Test(throttle, savings_pay_for_a_bounded_number_of_overdue_writes)
+{
+    begin(100 * MB, 2, 16 * MB);
+    cr_assert_not(shard_throttle_take_overdue(&model.throttle, 1000));
+    (void)flood(4000, 2);
+    shard_throttle_limit(&model.throttle, shard_limit_of(SHARD_LIMIT_FLUSHES, 0, MB / 6));
+    uint64_t total = 0;
+    while (total < 8 * MB && shard_throttle_take_overdue(&model.throttle, 1000))
+        total += 1000;
+    assert_near(total, 2 * MB);
+}

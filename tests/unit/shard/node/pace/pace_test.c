@@ -1,0 +1,138 @@
+#include <criterion/criterion.h>
+#include <stdio.h>
+
+#include "tests/lib/trio_map.h"
+#include "tests/lib/trio_txn.h"
+
+/* Whole nodes, whose stores report a backlog. Node n leads shard n. */
+
+enum { VALUE_SIZE = 2000, STEP_MS = 10, WRITES_PER_SECOND = STORE_INTAKE_RATE_MIN / VALUE_SIZE };
+
+static struct trio *trio; /* Each test is a process. */
+static struct trio_txn_keys keys;
+static uint64_t number;
+static bool is_behind[TRIO_NODES + 1];
+
+static void begin(enum trio_txn_layout layout)
+{
+    trio = trio_txn_new(CLUSTER_COMMIT_TWO_PHASE, layout);
+    keys = trio_txn_keys(trio, "k");
+}
+
+/* The compactions of a store that is behind stand still, so it has the lowest rate. */
+static void step(void)
+{
+    for (uint32_t id = 1; id <= TRIO_NODES; id++) {
+        const struct store_intake_facts facts = {
+            .written_bytes = trio_done(trio) * VALUE_SIZE,
+            .file_size = 4 << 20,
+            .level0_files = is_behind[id] ? STORE_INTAKE_FILES_MAX : 0,
+            .level0_backlog_bytes = is_behind[id] ? 1 << 30 : 0,
+            .is_compacting = is_behind[id]};
+        if (trio_node(trio, id) != NULL)
+            shard_node_store_facts(trio_node(trio, id), &facts, trio_now_ms(trio));
+    }
+    trio_run(trio, STEP_MS);
+}
+
+static struct wire_op put(const char *key)
+{
+    static const uint8_t value[VALUE_SIZE];
+    return (struct wire_op){
+        .type = WIRE_OP_PUT, .key = base_bytes_text(key), .value = {value, sizeof(value)}};
+}
+
+/* Offers 200 writes per second to each of the first shards. Returns those that are done per second. */
+static uint64_t flood(uint32_t shard_count, uint64_t seconds)
+{
+    uint64_t before = trio_done(trio);
+    for (uint64_t ms = 0; ms < seconds * 1000; ms += STEP_MS) {
+        for (uint32_t group = 1; group <= shard_count; group++) {
+            const struct wire_op ops[] = {put(keys.names[group - 1]), put(keys.names[group - 1])};
+            trio_request_burst(trio, group, group, number += 2, ops, 2);
+        }
+        step();
+    }
+    return (trio_done(trio) - before) / seconds;
+}
+
+static void assert_near(uint64_t value, uint64_t wanted)
+{
+    cr_assert(value >= wanted * 8 / 10 && value <= wanted * 12 / 10, "%d, not %d", (int)value,
+              (int)wanted);
+}
+
+/* The shards have different leaders. One shard gets what the others leave. */
+Test(pace, shards_share_the_rate_of_a_store)
+{
+    begin(TRIO_TXN_REPLICATED);
+    is_behind[1] = is_behind[2] = is_behind[3] = true;
+    (void)flood(3, 2);
+    assert_near(flood(3, 2), WRITES_PER_SECOND);
+    (void)flood(1, 3);
+    assert_near(flood(1, 2), WRITES_PER_SECOND);
+    is_behind[1] = is_behind[2] = is_behind[3] = false;
+    (void)flood(1, 1);
+    assert_near(flood(1, 1), 200);
+    trio_free(trio);
+}
+
+/* The follower's store takes a third of what the others do. */
+Test(pace, a_follower_halves_the_rate_until_it_dies)
+{
+    begin(TRIO_TXN_REPLICATED);
+    (void)flood(1, 2);
+    cr_assert_eq(shard_node_pacing(trio_node(trio, 1)).held_ms, 0);
+    is_behind[3] = true;
+    (void)flood(1, 2);
+    assert_near(flood(1, 2), 100);
+    struct shard_pacing pacing = shard_node_pacing(trio_node(trio, 1));
+    cr_assert(pacing.limit.cause == SHARD_LIMIT_FOLLOWER && pacing.limit.node == 3 &&
+              pacing.group == 1);
+    assert_near(pacing.held_ms, 4000);
+    trio_kill(trio, 3);
+    (void)flood(1, 3);
+    assert_near(flood(1, 1), 200);
+    trio_free(trio);
+}
+
+/* The coordinator's own nodes have no backlog. */
+Test(pace, a_participant_refuses_transactions_beyond_its_rate)
+{
+    begin(TRIO_TXN_APART);
+    is_behind[2] = true;
+    (void)flood(0, 1);
+    const struct wire_op ops[] = {put(keys.names[0]), put(keys.names[1])};
+    struct trio_answer answer;
+    do {
+        cr_assert_lt(number, 2 * WRITES_PER_SECOND);
+        cr_assert(trio_request_ops(trio, 1, ++number, ops, 2, 100, &answer));
+    } while (answer.status == WIRE_DONE);
+    cr_assert(answer.status == WIRE_BUSY && answer.detail == WIRE_BUSY_PACED);
+    (void)flood(0, 1);
+    cr_assert(trio_request_ops(trio, 1, number, ops, 2, 100, &answer) &&
+              answer.status == WIRE_DONE);
+    trio_free(trio);
+}
+
+/* The rows are four seconds of the destination's rate. */
+Test(pace, a_move_keeps_to_the_rate_of_its_destination)
+{
+    begin(TRIO_TXN_APART);
+    for (unsigned i = 0; trio_done(trio) / 4 < WRITES_PER_SECOND; i++) {
+        char key[16];
+        snprintf(key, sizeof(key), "m%u", i);
+        const struct wire_op op = put(key);
+        struct trio_answer answer;
+        if (trio_group_of(trio, key) == 1)
+            cr_assert(trio_request(trio, 1, ++number, &op, 100, &answer));
+    }
+    is_behind[2] = true;
+    (void)flood(0, 1);
+    uint64_t from_ms = trio_now_ms(trio);
+    trio_order_all(trio, 1, 2);
+    for (; trio_owned(trio, 1) > 0; step())
+        cr_assert_lt(trio_now_ms(trio) - from_ms, 8000);
+    cr_assert_gt(shard_node_pacing(trio_node(trio, 2)).held_ms, 2000);
+    trio_free(trio);
+}

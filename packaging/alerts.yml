@@ -147,6 +147,15 @@ groups:
           summary: "One in a hundred syncs on {{ $labels.instance }} takes more than 100 ms"
           runbook_url: docs/reference/alerts.md#torcsyncslow
 
+      # The limit may change meanwhile, so its label must not restart the wait.
+      - alert: TorcPacingLasts
+        expr: max without (limit) (torc_pacing) > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The process {{ $labels.instance }} is at its limit, and slows clients down"
+          runbook_url: docs/reference/alerts.md#torcpacinglasts
+
       - alert: TorcClockWrong
         expr: abs(torc_clock_offset_seconds) > 2
         for: 2m

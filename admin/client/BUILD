@@ -34,6 +34,7 @@ cc_library(
         "//lib/base",
         "//lib/base:jansson",
         "//lib/base:whole_file",
+        "//lib/monitor",
         "//lib/net:address",
         "//lib/net:call",
         "//lib/net:key",

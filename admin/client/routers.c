@@ -285,6 +285,8 @@ json_t *admin_router_json(const struct admin_router *router)
     json_object_set_new(json, "version", admin_json_label(report->version));
     json_object_set_new(json, "uptime_ms", admin_json_number(is_current, report->uptime_ms));
     json_object_set_new(json, "clients", admin_json_number(is_current, report->clients));
+    json_object_set_new(json, "throttled_clients",
+                        admin_json_number(is_current, report->throttled_clients));
     json_object_set_new(json, "commands_per_s",
                         admin_json_number(is_current, report->commands_per_s));
     json_object_set_new(json, "certificate_expires_ms",

@@ -65,6 +65,6 @@ json_t *admin_router_json(const struct admin_router *router);
     "              each start), host, peer (its IP address as nodes see it), zone, key, listen,\n" \
     "              tls_listen, cluster_address (for cluster and Sentinel clients), version,\n"     \
     "              uptime_ms, clients, commands_per_s and certificate_expires_ms (Unix time).\n"   \
-    "              What is not known is null\n"
+    "              throttled_clients are held back by overload. What is not known is null\n"
 
 #endif /* TORC_ADMIN_CLIENT_ROUTERS_H */

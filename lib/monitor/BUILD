@@ -4,6 +4,8 @@ load("//:torc.bzl", "TORC_CORE_COPTS")
 package_group(
     name = "users",
     packages = [
+        "//admin/client",
+        "//admin/inspect/status",
         "//admin/services/console",
         "//lib/monitor/driver",
         "//router/command",
@@ -17,15 +19,17 @@ package_group(
     ],
 )
 
-# The list of metrics, histograms, and Prometheus's text format. Pure.
+# The list of metrics, histograms, the limit of a paced process, and Prometheus's text format. Pure.
 cc_library(
     name = "monitor",
     srcs = [
         "histogram.c",
+        "pacing.c",
         "page.c",
     ],
     hdrs = [
         "histogram.h",
+        "pacing.h",
         "page.h",
     ],
     copts = TORC_CORE_COPTS,

@@ -167,6 +167,7 @@ cc_library(
         "//lib/base:settings",
         "//lib/base:uv",
         "//lib/monitor/driver",
+        "//lib/monitor/driver:pacing_log",
         "//lib/net",
         "//lib/net:address",
         "//lib/wire:envelope",

@@ -16,6 +16,7 @@
 #include "lib/base/version.h"
 #include "ring/cluster/addresses.h"
 #include "lib/monitor/driver/endpoint.h"
+#include "lib/monitor/driver/pacing_log.h"
 #include "lib/net/address.h"
 #include "lib/net/net.h"
 #include "router/driver/announced.h"
@@ -72,6 +73,7 @@ struct host {
     uint64_t map_version;
     size_t map_nodes, map_groups; /* In the map that was logged last. */
     struct router_events events;
+    struct monitor_pacing_log pacing_log;
     struct router_reporter *reporter;
     size_t farewells_awaited; /* Nodes that have not answered the report that the router stops. */
     bool turn_wanted, draining;
@@ -306,6 +308,10 @@ static void on_look(uv_timer_t *timer)
     struct host *host = timer->data;
     router_events_look(&host->events, router_courier(host->router), silence_of, host,
                        now_us() / 1000);
+    const struct monitor_pacing_facts facts = {.now_ms = now_us() / 1000,
+                                               .loop_ms = monitor_thread_busy_ms()};
+    monitor_pacing_log_look(&host->pacing_log, host->events.process.name, &facts);
+    router_reporter_set_paced(host->reporter, host->pacing_log.pacing.for_ms);
     report(host);
 }
 
@@ -365,6 +371,7 @@ static void write_metrics(void *context, struct monitor_page *page)
     const struct host *host = context;
     router_metrics(host->router, page);
     router_clients_metrics(host->clients, page);
+    monitor_pacing_metrics(&host->pacing_log.pacing, page);
     monitor_page_add(page, MONITOR_groups_unreachable, host->events.unreachable_count);
     monitor_page_add_histogram(page, MONITOR_loop_turn_seconds, NULL, &host->turn_times);
 }
@@ -591,6 +598,7 @@ static void close_all(struct host *host)
     router_reporter_free(host->reporter);
     router_clients_free(host->clients);
     router_free(host->router);
+    monitor_pacing_log_fini(&host->pacing_log);
     router_events_fini(&host->events);
     router_stored_free(host->stored);
     free(host->peers);
@@ -603,6 +611,7 @@ int router_host_run(struct router_driver_config *config, struct base_settings *s
     uv_loop_init(&host.loop);
     make_identity(&host);
     router_events_init(&host.events, config->id);
+    host.pacing_log.pacing.is_router = true;
     if (router_audit_open(config->id, config->audit_file) && open_clients(&host) &&
         open_net(&host) && open_endpoint(&host)) {
         host.stored = router_stored_new(config, settings, host.clients, host.endpoint);

@@ -74,6 +74,11 @@ void router_reporter_set_config(struct router_reporter *reporter, struct base_by
     reporter->report.config = (ProtobufCBinaryData){.len = config.size, .data = reporter->config};
 }
 
+void router_reporter_set_paced(struct router_reporter *reporter, uint64_t paced_ms)
+{
+    reporter->report.paced_ms = paced_ms;
+}
+
 static uint64_t received(const struct router_reporter *reporter)
 {
     return router_courier_counters(router_courier(reporter->router))->messages_received;

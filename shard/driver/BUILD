@@ -283,6 +283,8 @@ cc_library(
         "//ring/balancer",
         "//lib/base",
         "//lib/base:log",
+        "//lib/monitor",
+        "//lib/monitor/driver:pacing_log",
         "//ring/cluster",
         "//ring/plan/nodes",
         "//shard/node",

@@ -8,6 +8,7 @@
 #include "lib/base/log.h"
 #include "lib/base/process_events.h"
 #include "lib/base/search.h"
+#include "lib/monitor/driver/pacing_log.h"
 #include "shard/driver/map_events.h"
 #include "shard/driver/router_events.h"
 #include "shard/leader/clock.h"
@@ -45,6 +46,7 @@ struct shard_events {
     const char *dir;
     struct base_process_events process;
     struct shard_map_events map;
+    struct monitor_pacing_log pacing;
     struct base_conditions silent, leaderless, degraded, slow, clock_wrong, no_time, blocked,
         disk_full, state_full, routers;
     struct seen_replicas seen, seen_before;
@@ -83,6 +85,7 @@ void shard_events_free(struct shard_events *events)
     base_array_free(allocator, events->seen_before.list, &events->seen_before.capacity,
                     sizeof(struct seen_replica));
     base_conditions_fini(&events->routers);
+    monitor_pacing_log_fini(&events->pacing);
     shard_map_events_fini(&events->map);
     base_free(allocator, events, sizeof(*events));
 }
@@ -433,6 +436,46 @@ static void log_state_full(struct shard_events *events, uint64_t now_ms)
                      "the node then continues by itself\"",
                      events->id, events->dir, news.seconds);
     }
+}
+
+/* ---- Pacing ---- */
+
+static struct monitor_pace pace_of(const struct shard_pacing *held)
+{
+    const struct shard_limit *limit = &held->limit;
+    switch (limit->cause) {
+    case SHARD_LIMIT_COMPACTIONS:
+        return (struct monitor_pace){.limit = MONITOR_LIMIT_COMPACTIONS};
+    case SHARD_LIMIT_FLUSHES:
+        return (struct monitor_pace){.limit = MONITOR_LIMIT_DISK};
+    case SHARD_LIMIT_FOLLOWER:
+        return (struct monitor_pace){MONITOR_LIMIT_FOLLOWER, limit->node, held->group,
+                                     limit->bytes_per_second};
+    case SHARD_LIMIT_REBUILD:
+        return (struct monitor_pace){MONITOR_LIMIT_REBUILD, 0 /* follower */, held->group,
+                                     limit->bytes_per_second};
+    case SHARD_LIMIT_NONE:
+    case SHARD_LIMIT_LOG:
+        break;
+    }
+    return (struct monitor_pace){.limit = MONITOR_LIMIT_NONE};
+}
+
+const struct monitor_pacing *shard_events_pacing(struct shard_events *events,
+                                                 const struct monitor_histogram *sync_times,
+                                                 uint64_t logged_bytes, uint64_t now_ms)
+{
+    const struct shard_pacing held = shard_node_pacing(events->node);
+    struct monitor_pacing_facts facts = {.now_ms = now_ms,
+                                         .held_ms = held.held_ms,
+                                         .held_by = pace_of(&held),
+                                         .loop_ms = monitor_thread_busy_ms(),
+                                         .sync_ms = sync_times->sum_us / 1000,
+                                         .logged_bytes = logged_bytes};
+    for (size_t i = 0; i < MONITOR_BUCKETS; i++)
+        facts.sync_count += sync_times->counts[i];
+    monitor_pacing_log_look(&events->pacing, events->process.name, &facts);
+    return &events->pacing.pacing;
 }
 
 /* ---- Damage ---- */

@@ -370,6 +370,8 @@ void shard_node_metrics(struct shard_node *node, struct monitor_page *page)
     write_routers(node, page);
     write_history(node, page);
     write_import(node, page);
+    monitor_pacing_metrics(&node->status.pacing, page);
+    monitor_page_add(page, MONITOR_state_level0_files, core->counters.level0_files);
     monitor_page_add(page, MONITOR_map_version, core->map.version);
     monitor_page_add(page, MONITOR_groups, core->map.group_count);
     monitor_page_add(page, MONITOR_vnodes_moving, vnodes_moving(&core->map));

@@ -208,6 +208,11 @@ void shard_node_log_facts(struct shard_node *node, uint64_t bytes, uint64_t batc
     node_trim_log_size(node->repair, bytes);
 }
 
+void shard_node_show_pacing(struct shard_node *node, const struct monitor_pacing *pacing)
+{
+    node->status.pacing = *pacing;
+}
+
 void shard_node_scrub_facts(struct shard_node *node, struct shard_scrub_facts facts)
 {
     node->status.scrub = facts;
@@ -259,10 +264,14 @@ void shard_node_loaded(struct shard_node *node, uint32_t group,
         (struct consensus_event){.type = CONSENSUS_LOADED, .u.loaded = {entries, entry_count}});
 }
 
+BASE_COUNTER(shard_node_counters, level0_files, "level0_files", GAUGE, "files",
+             "Files in RocksDB's level 0, which wait for a compaction.");
+
 void shard_node_store_facts(struct shard_node *node, const struct store_intake_facts *facts,
                             uint64_t now_ms)
 {
     node_set_time(&node->core, now_ms);
+    node->core.counters.level0_files = facts->level0_files;
     node_take_store_facts(&node->core, facts);
 }
 

@@ -113,6 +113,9 @@ void shard_node_disk_facts(struct shard_node *node, uint64_t size_bytes, uint64_
 bool shard_node_disk_is_full(const struct shard_node *node);
 /* Tells how far the background read of the state's files has come, for the status. */
 void shard_node_scrub_facts(struct shard_node *node, struct shard_scrub_facts facts);
+/* Tells which limit the driver has found, for the status and the metrics. */
+struct monitor_pacing;
+void shard_node_show_pacing(struct shard_node *node, const struct monitor_pacing *pacing);
 /* Tells the counters of the store's fetcher, for the status. */
 void shard_node_fetch_facts(struct shard_node *node, struct store_fetcher_stats stats);
 /* Tells the backlog of the store, from which the node paces writes. The driver tells this before a turn,

@@ -8,6 +8,7 @@
 #include "admin/cli/report.h"
 #include "admin/client/figures_show.h"
 #include "admin/client/look.h"
+#include "admin/client/pacing.h"
 #include "admin/client/read.h"
 #include "admin/change/rebalance/move_list.h"
 #include "lib/base/log.h"
@@ -51,6 +52,15 @@ static void move_print(const struct admin_explanation *explanation,
         admin_print(out, "%s%s\n", i == 0 ? "because " : "        ", reasons->items[i]);
 }
 
+static void pacing_print(const struct admin_status *status, uint32_t group, FILE *out)
+{
+    json_t *list = admin_pacing_json_of_group(status, group);
+    for (size_t i = 0; i < json_array_size(list); i++)
+        admin_print(out, "pacing  %s\n",
+                    json_string_value(json_object_get(json_array_get(list, i), "text")));
+    json_decref(list);
+}
+
 void admin_explain_print(const struct admin_explanation *explanation,
                          const struct admin_status *status, const struct admin_moves *moves,
                          FILE *out)
@@ -76,6 +86,7 @@ void admin_explain_print(const struct admin_explanation *explanation,
     char text[ADMIN_DECISION_TEXT_SIZE];
     if (admin_decision_of(status->map, explanation->move->vnode, &decision))
         fprintf(out, "reason  %s\n", admin_decision_text(&decision, text));
+    pacing_print(status, explanation->owner, out);
 }
 
 static void figure_print(const struct admin_figures *figures, uint32_t vnode)
@@ -123,6 +134,7 @@ static int explanation_print_json(const struct admin_explanation *explanation,
                             ? admin_decision_json(&decision)
                             : json_null());
     json_object_set_new(json, "usage", admin_figure_json(&figures->vnodes[vnode]));
+    json_object_set_new(json, "pacing", admin_pacing_json_of_group(status, explanation->owner));
     admin_json_print(json);
     return 0;
 }
@@ -142,6 +154,7 @@ int admin_explain_main(int argc, char **argv)
         "  owner, target  the shard that has it by the cluster map, and the one that should\n"
         "  move           null: it is where it should be; else as `torc-admin move list --json`\n"
         "  because[]      why the move is blocked; empty if it runs, or waits for its turn\n"
+        "  pacing[]       the owner's nodes that slow clients down, as in `torc-admin status`\n"
         "  usage          of the whole vnode:\n" ADMIN_FIGURE_FIELDS_HELP
         "  decision       the last one to move the vnode; null: the map keeps none for "
         "it\n" ADMIN_DECISION_FIELDS_HELP,

@@ -24,6 +24,7 @@ cc_library(
         "//lib/base",
         "//lib/base:jansson",
         "//lib/base:log",
+        "//lib/monitor",
         "//lib/net:address",
         "//lib/net:key",
         "//lib/wire:op",

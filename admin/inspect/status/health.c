@@ -7,6 +7,7 @@
 #include "admin/client/keys.h"
 #include "admin/client/lookup.h"
 #include "admin/client/mark.h"
+#include "admin/client/pacing.h"
 #include "admin/client/target.h"
 #include "admin/inspect/status/blocked.h"
 #include "admin/inspect/status/rebuilds.h"
@@ -14,6 +15,7 @@
 #include "admin/inspect/status/room.h"
 #include "admin/inspect/status/routers.h"
 #include "lib/base/troubles.h"
+#include "lib/monitor/pacing.h"
 #include "lib/wire/op.h"
 #include "ring/cluster/map.h"
 
@@ -743,6 +745,23 @@ static void idle_note(const struct admin_status *status, const Torc__Wire__Node 
             node->id);
 }
 
+/* A paced cluster serves every key, and may need `grow` or a restart most. So pacing is no problem, which would
+ * keep these commands waiting. Each limit gets a line of its own. */
+static void pacing_notes(const struct admin_status *status, struct admin_health *health)
+{
+    json_t *list = admin_pacing_json(status);
+    for (enum monitor_limit limit = 0; limit < MONITOR_LIMIT_COUNT; limit++) {
+        const char *name = monitor_limit_name(limit);
+        for (size_t i = 0; i < json_array_size(list); i++) {
+            const json_t *item = json_array_get(list, i);
+            if (strcmp(json_string_value(json_object_get(item, "limit")), name) == 0)
+                admin_health_note_of_kind(health, name,
+                                          json_string_value(json_object_get(item, "text")));
+        }
+    }
+    json_decref(list);
+}
+
 static void notes_add(const struct admin_status *status, struct admin_health *health)
 {
     pause_note(status, health);
@@ -763,6 +782,7 @@ static void notes_add(const struct admin_status *status, struct admin_health *he
     const Torc__Wire__Map *map = status->map;
     for (size_t i = 0; map != NULL && i < map->n_nodes && i < ADMIN_TARGET_NODES_MAX; i++)
         idle_note(status, map->nodes[i], health);
+    pacing_notes(status, health);
 }
 
 const char *admin_loading_text(const Torc__Wire__Map *map, char text[ADMIN_LOADING_TEXT_SIZE])

@@ -7,6 +7,7 @@
 #include "admin/cli/protocols.h"
 #include "admin/cli/report.h"
 #include "admin/client/lookup.h"
+#include "admin/client/pacing.h"
 #include "admin/configure/config/survey.h"
 #include "admin/inspect/status/balancer.h"
 #include "admin/inspect/status/history.h"
@@ -481,6 +482,7 @@ void admin_status_print_json(const struct admin_status *status, FILE *out)
     json_object_set_new(json, "feature_level",
                         status->map == NULL ? json_null()
                                             : json_integer(feature_level_of(status->map)));
+    json_object_set_new(json, "pacing", admin_pacing_json(status));
     json_object_set_new(json, "balancer", admin_balancer_json(status));
     admin_history_json_add(json, status, admin_unix_ms());
     json_object_update(json, verdict.places);

@@ -139,13 +139,20 @@ void admin_health_add(struct admin_health *health, struct admin_about about, con
         add_distinct(kind->groups, &kind->group_count, ADMIN_KIND_GROUPS_MAX, about.group);
 }
 
-void admin_health_note(struct admin_health *health, const char *format, ...)
+void admin_health_note_of_kind(struct admin_health *health, const char *kind, const char *text)
 {
     if (health->note_count == ADMIN_NOTES_MAX)
         return;
+    (void)snprintf(health->notes[health->note_count], ADMIN_NOTE_SIZE, "%s", text);
+    health->note_formats[health->note_count++] = kind;
+}
+
+void admin_health_note(struct admin_health *health, const char *format, ...)
+{
+    char text[ADMIN_NOTE_SIZE];
     va_list arguments;
     va_start(arguments, format);
-    vsnprintf(health->notes[health->note_count], ADMIN_NOTE_SIZE, format, arguments);
+    vsnprintf(text, sizeof(text), format, arguments);
     va_end(arguments);
-    health->note_formats[health->note_count++] = format;
+    admin_health_note_of_kind(health, format, text);
 }

@@ -78,8 +78,8 @@ struct admin_health { /* It is large: keep it in static memory. */
     size_t count, left_out; /* left_out: problems for which there was no room. */
     struct admin_problem_kind kinds[ADMIN_KINDS_MAX];
     size_t kind_count;
-    /* Notes remind the operator of commands that may be forgotten, such as the end of a pause of moves. They
-     * are no faults, so they do not change `state`. */
+    /* Notes remind the operator of commands that may be forgotten, such as the end of a pause of moves, or
+     * tell of pacing. They are no faults, so they do not change `state`. */
     char notes[ADMIN_NOTES_MAX][ADMIN_NOTE_SIZE];
     const char *note_formats[ADMIN_NOTES_MAX];
     size_t note_count;
@@ -105,5 +105,7 @@ void admin_health_add(struct admin_health *health, struct admin_about about, con
                       ...) __attribute__((format(printf, 3, 4)));
 void admin_health_note(struct admin_health *health, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+/* Adds a note whose text is ready. Notes of one `kind` share a line, as those of one format do. Keeps `kind`. */
+void admin_health_note_of_kind(struct admin_health *health, const char *kind, const char *text);
 
 #endif /* TORC_ADMIN_INSPECT_STATUS_PROBLEMS_H */

@@ -4,6 +4,7 @@
 
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
+#include "admin/client/pacing.h"
 #include "admin/client/routers.h"
 #include "admin/inspect/status/health.h"
 #include "admin/inspect/status/history.h"
@@ -82,7 +83,8 @@ int admin_status_main(int argc, char **argv)
         "    advice, manual    what to do about this code, and its section in the manual\n"
         "  problems_left_out   how many more there are; every code that applies is listed\n"
         "  notes[]     what is not wrong and may have been forgotten: moves that are paused, a\n"
-        "              removed node that still runs, a node without replicas, an unused seed\n"
+        "              removed node that still runs, a node without replicas, an unused seed;\n"
+        "              also the texts of pacing[]\n" ADMIN_PACING_JSON_HELP
         "  warnings[]  what is dangerous, and leaves the health as it is: three-phase commit,\n"
         "              users in a cluster without keys, users of whom none can log in, replicas\n"
         "              that share a host or zone, or too little room for the loss of a machine\n"

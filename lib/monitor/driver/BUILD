@@ -21,3 +21,19 @@ cc_library(
         "//lib/net:address",
     ],
 )
+
+# Logs when a node or router paces its clients.
+cc_library(
+    name = "pacing_log",
+    srcs = ["pacing_log.c"],
+    hdrs = ["pacing_log.h"],
+    visibility = [
+        "//router/driver:__pkg__",
+        "//shard/driver:__pkg__",
+        "//tests:__subpackages__",
+    ],
+    deps = [
+        "//lib/base:log",
+        "//lib/monitor",
+    ],
+)

@@ -13,6 +13,7 @@ cc_library(
     ],
     deps = [
         "//lib/base",
+        "//lib/monitor",
         "//lib/wire:status_counters",
         "//ring",
         "//shard/leader",

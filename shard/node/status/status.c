@@ -332,6 +332,20 @@ static void fill_disk(const struct node_health *health, Torc__Wire__StatusReply 
     reply->disk_id = node_disk_id(health);
 }
 
+static void fill_pacing(const struct monitor_pacing *from, Torc__Wire__Pacing *memory,
+                        Torc__Wire__StatusReply *reply)
+{
+    if (from->for_ms == 0)
+        return;
+    torc__wire__pacing__init(memory);
+    memory->limit = from->shown.limit;
+    memory->for_ms = from->for_ms;
+    memory->follower = from->shown.follower;
+    memory->group = from->shown.group;
+    memory->bytes_per_s = from->shown.bytes_per_s;
+    reply->pacing = memory;
+}
+
 struct status_extras { /* The parts that a reply has only if they were asked for. */
     Torc__Wire__VnodeRows *rows;
     const Torc__Wire__TxnsRequest *txns;
@@ -421,6 +435,8 @@ static void reply_send(const struct node_status *facts, uint64_t route, uint64_t
     reply.requesters = (uint32_t)node->requesters.count;
     reply.refuses_requesters = node->requesters.refused_ms != 0 &&
                                node->now_ms - node->requesters.refused_ms < REFUSAL_SHOWN_MS;
+    Torc__Wire__Pacing pacing;
+    fill_pacing(&facts->pacing, &pacing, &reply);
     struct status_counters counters;
     list_counters(node, &counters, &reply);
     struct node_peers_status peers;

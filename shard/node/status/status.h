@@ -4,6 +4,7 @@
 #ifndef TORC_SHARD_NODE_STATUS_STATUS_H
 #define TORC_SHARD_NODE_STATUS_STATUS_H
 
+#include "lib/monitor/pacing.h"
 #include "shard/node/backup/reports.h"
 #include "shard/node/balancer/balancer.h"
 #include "shard/node/core/core.h"
@@ -28,6 +29,7 @@ struct node_status {
     uint64_t started_ms;
     uint64_t log_bytes, log_batches, log_syncs;
     struct shard_scrub_facts scrub;
+    struct monitor_pacing pacing;
     struct node_status_parked parked;
     uint64_t stop_reserved_until_ms; /* Only in memory, so that a restart ends the reservation. */
     bool is_stopping;

@@ -118,6 +118,9 @@ CASES = [
      {'torc_log_sync_seconds_bucket{le="0.1"}': rising((995, 600), (900, 1800), (995, 1200)),
       'torc_log_sync_seconds_bucket{le="0.25"}': rising((1000, 3600)),
       'torc_log_sync_seconds_bucket{le="+Inf"}': rising((1000, 3600))}, [1200, 2700], [1260, 2400]),
+    # The limit changes after 10 minutes.
+    ("TorcPacingLasts", {'torc_pacing{limit="disk"}': steps((0, 600), (1, 600), (0, 2400)),
+                         'torc_pacing{limit="loop"}': steps((0, 1200), (1, 1200), (0, 1200))}, *around(900)),
     ("TorcClockWrong", {"torc_clock_offset_seconds": fault(2, -2.5)}, *around(120)),
     # It has 14 days left after 10 minutes, and is renewed after 40.
     ("TorcCertificateExpires",

@@ -22,6 +22,19 @@ torc_unit_test(
     ],
 )
 
+torc_unit_test(
+    name = "pacing_test",
+    deps = ["//lib/monitor"],
+)
+
+torc_unit_test(
+    name = "driver/pacing_log_test",
+    deps = [
+        "//lib/monitor/driver:pacing_log",
+        "//tests/lib:logged",
+    ],
+)
+
 # The metrics of shard/node.
 torc_unit_test(
     name = "node_test",

@@ -7,6 +7,7 @@
 
 #include "admin/cli/report.h"
 #include "tests/lib/simple_map.h"
+#include "lib/monitor/pacing.h"
 #include "lib/wire/routers.h"
 
 enum { NODES_MAX = 256, SHARDS_MAX = 1024, PER_NODE_MAX = 16, ROUTERS_MAX = 100, ZONES = 3 };
@@ -178,4 +179,17 @@ Test(summary, like_notes_share_a_line)
     cr_assert_leq(show(true), ADMIN_SCREEN_ROWS);
     show(false);
     SAYS("(and 249 more like it)\n");
+}
+
+Test(summary, each_limit_of_a_paced_cluster_has_one_line_and_the_cluster_is_healthy)
+{
+    Torc__Wire__Pacing disk = TORC__WIRE__PACING__INIT, loop = TORC__WIRE__PACING__INIT;
+    disk.limit = MONITOR_LIMIT_DISK;
+    loop.limit = MONITOR_LIMIT_LOOP;
+    cluster_make(12, 48, 3, 0 /* zones_down */);
+    for (size_t i = 0; i < 12; i++)
+        replies[i].pacing = i == 4 ? &loop : &disk;
+    (void)show(false);
+    SAYS("the cluster is healthy\n  note: node 1 is pacing writes, because its disk");
+    SAYS("(and 10 more like it)\n  note: node 5 is pacing clients, because its loop");
 }

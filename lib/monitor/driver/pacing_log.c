@@ -1,0 +1,55 @@
+#include "lib/monitor/driver/pacing_log.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "lib/base/log.h"
+
+void monitor_pacing_log_fini(struct monitor_pacing_log *log)
+{
+    base_conditions_fini(&log->told);
+}
+
+void monitor_pacing_log_look(struct monitor_pacing_log *log, const char *name,
+                             const struct monitor_pacing_facts *facts)
+{
+    char why[MONITOR_PACE_TEXT_SIZE];
+    const struct monitor_pace *pace = &log->pacing.shown;
+    monitor_pacing_note(&log->pacing, facts);
+    base_conditions_note(&log->told, 0, log->pacing.for_ms > 0, log->pacing.for_ms, facts->now_ms);
+    for (struct base_news news; base_conditions_news(&log->told, facts->now_ms, &news);) {
+        if (news.has_ended)
+            base_log(BASE_LOG_INFO, "pacing_ended", "%s after_s=%u", name, news.seconds);
+        else
+            base_log(BASE_LOG_WARN, "pacing",
+                     "%s limit=%s for_s=%u bytes_per_s=%llu why=\"this process slows clients down, "
+                     "because %s\" remedy=\"%s\"",
+                     name, monitor_limit_name(pace->limit), news.seconds,
+                     (unsigned long long)pace->bytes_per_s, monitor_pace_why(pace, why),
+                     monitor_limit_remedy(pace->limit));
+        if (pace->limit == MONITOR_LIMIT_COMPACTIONS) /* Operators may alert on this older event. */
+            base_log(BASE_LOG_WARN, "state_behind", "%s why=\"compactions are behind\"", name);
+    }
+}
+
+/* The second number of the file is the time in the run queue. 0: the kernel does not tell it. */
+static uint64_t thread_waited_ns(void)
+{
+    char text[80] = "";
+    int fd = open("/proc/thread-self/schedstat", O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return 0;
+    const char *second = read(fd, text, sizeof(text) - 1) > 0 ? strchr(text, ' ') : NULL;
+    (void)close(fd);
+    return second == NULL ? 0 : strtoull(second, NULL, 10);
+}
+
+uint64_t monitor_thread_busy_ms(void)
+{
+    struct timespec ran = {0};
+    (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &ran);
+    return (uint64_t)ran.tv_sec * 1000 + ((uint64_t)ran.tv_nsec + thread_waited_ns()) / 1000000;
+}

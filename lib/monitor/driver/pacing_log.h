@@ -1,0 +1,26 @@
+/*
+ * lib/monitor/driver/pacing_log -- measures the loop of a node or router for lib/monitor/pacing.h, and logs when the
+ * pacing begins, lasts and ends.
+ */
+#ifndef TORC_LIB_MONITOR_DRIVER_PACING_LOG_H
+#define TORC_LIB_MONITOR_DRIVER_PACING_LOG_H
+
+#include <stdint.h>
+
+#include "lib/base/conditions.h"
+#include "lib/monitor/pacing.h"
+
+struct monitor_pacing_log { /* Starts as all zero, but for `pacing.is_router`. */
+    struct monitor_pacing pacing;
+    struct base_conditions told;
+};
+
+void monitor_pacing_log_fini(struct monitor_pacing_log *log);
+/* Call it every second. `name` is the field that names the process, such as "node=1". */
+void monitor_pacing_log_look(struct monitor_pacing_log *log, const char *name,
+                             const struct monitor_pacing_facts *facts);
+
+/* The time for which the calling thread has run or waited for a CPU. The kernel counts it, so turns pay nothing. */
+uint64_t monitor_thread_busy_ms(void);
+
+#endif /* TORC_LIB_MONITOR_DRIVER_PACING_LOG_H */
